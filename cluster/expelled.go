@@ -160,8 +160,7 @@ func (n *Node) expel(text string) bool {
 // shutOut acts on an expulsion that is news.
 func (n *Node) shutOut(e pki.Expulsion, text string) {
 	n.spawn(n.out.save)
-	n.gossip.queue.QueueBroadcast(&notice{e.HostID, append([]byte{kindNotice}, text...)})
-	n.gossip.stir()
+	n.gossip.broadcast(&notice{e.HostID, append([]byte{kindNotice}, text...)})
 	if e.HostID == n.cfg.HostID {
 		n.log.Error("this host was forgotten, and no other host talks to it any more", "when", e.Time, "by", e.By, "why", e.Reason)
 	} else {

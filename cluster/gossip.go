@@ -37,6 +37,12 @@ type gossip struct {
 	news    chan struct{} // there is something to spread
 	probes  chan probe    // to be answered
 	echoes  chan probe
+
+	described atomic.Bool   // SetAdvert has been called
+	unsent    atomic.Bool   // a broadcast was queued since the last packet
+	recent    atomic.Int64  // new adverts of hosts outside the Raft group; exchange halves it in each round
+	owed      atomic.Int64  // exchanges that are to make up for adverts not passed on
+	counted   chan struct{} // one of the two has risen
 }
 
 // heard is one host as gossip knows it, ourselves included.
@@ -53,7 +59,7 @@ type heard struct {
 func newGossip(n *Node) *gossip {
 	g := &gossip{
 		n: n, hosts: map[string]*heard{}, partial: map[string]*partial{}, wake: make(chan struct{}, 1), news: make(chan struct{}, 1),
-		probes: make(chan probe, 64), echoes: make(chan probe, 64), keys: &memberlist.Keyring{},
+		probes: make(chan probe, 64), echoes: make(chan probe, 64), counted: make(chan struct{}, 1), keys: &memberlist.Keyring{},
 	}
 	g.queue = newQueue(g.aliveCount)
 	// Sequence numbers go on growing over a restart because they start at the
@@ -81,7 +87,7 @@ func (g *gossip) start() error {
 		m.AdvertiseAddr, m.AdvertisePort = c.GossipAdvertise.Addr().String(), int(c.GossipAdvertise.Port())
 	}
 	m.ProbeInterval, m.ProbeTimeout, m.PushPullInterval = t.ProbeInterval, t.ProbeTimeout, t.PushPull
-	m.GossipInterval = gossipIdle
+	m.GossipInterval, m.GossipNodes = gossipIdle, gossipTo
 	m.EnableCompression = false // adverts are packed already, and the rest is a few bytes
 	m.TCPTimeout = 5 * time.Second
 	m.DeadNodeReclaimTime = 10 * time.Second // a dead host may come back at another address
@@ -169,10 +175,12 @@ func (g *gossip) NotifyMsg(b []byte) {
 		return
 	}
 	g.mu.Lock()
-	if h := g.hosts[c.host]; h != nil && h.packed != nil && h.advert.Seq >= c.seq && c.host != g.own.HostID {
+	h := g.hosts[c.host]
+	if h != nil && h.packed != nil && h.advert.Seq >= c.seq && c.host != g.own.HostID {
 		g.mu.Unlock()
 		return
 	}
+	ofPeer := h != nil && h.advert.RaftRole != RoleNone
 	p := g.partial[c.host]
 	if p == nil {
 		if len(g.partial) >= membersMax {
@@ -187,7 +195,7 @@ func (g *gossip) NotifyMsg(b []byte) {
 	}
 	g.mu.Unlock()
 	if fresh && c.host != g.n.cfg.HostID {
-		g.tell(c)
+		g.relay(c, ofPeer)
 	}
 	if packed != nil {
 		g.merge(packed, false)
@@ -228,9 +236,12 @@ func (g *gossip) merge(packed []byte, spread bool) {
 	}
 	h.advert, h.packed, h.advertAt = a, packed, time.Now()
 	g.mu.Unlock()
+	if a.RaftRole == RoleNone {
+		g.countAdvert()
+	}
 	if spread {
 		for _, c := range split(a.HostID, a.Seq, packed) {
-			g.tell(c)
+			g.relay(c, a.RaftRole != RoleNone)
 		}
 	}
 	g.n.changed()
@@ -238,7 +249,13 @@ func (g *gossip) merge(packed []byte, spread bool) {
 
 // GetBroadcasts hands memberlist what fits in its next packet.
 func (g *gossip) GetBroadcasts(overhead, limit int) [][]byte {
-	return g.queue.GetBroadcasts(overhead, limit)
+	unsent := g.unsent.Swap(false)
+	out := g.queue.GetBroadcasts(overhead, limit)
+	if unsent && len(out) == 0 {
+		// memberlist's own news comes first. After a start it tells of each host, which fills the packets for long.
+		g.oweExchanges()
+	}
+	return out
 }
 
 // LocalState is every expulsion and every advert known, each behind its length (4 bytes,

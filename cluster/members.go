@@ -90,9 +90,9 @@ func (n *Node) knownHosts() []KnownHost {
 
 // SetAdvert replaces the caller's part of this host's advert. Changes spread
 // within a second in a small cluster, at most once per 250 ms times the number of hosts.
-// ErrTooLarge leaves the old one.
+// The first one is sent at once. ErrTooLarge leaves the old one.
 func (n *Node) SetAdvert(a Advert) error {
-	return n.gossip.update(false, func(own *Advert) {
+	return n.gossip.update(!n.gossip.described.Swap(true), func(own *Advert) {
 		kept := *own
 		*own = a
 		own.Name, own.FailureDomain, own.NeverPeer = kept.Name, kept.FailureDomain, kept.NeverPeer

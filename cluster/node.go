@@ -125,6 +125,7 @@ func (n *Node) start() (err error) {
 	n.spawn(func() { <-n.done; cancel() })
 	n.spawn(func() { n.gossip.publish(ctx) })
 	n.spawn(func() { n.gossip.spread(ctx) })
+	n.spawn(func() { n.gossip.exchange(ctx) })
 	n.spawn(func() { n.rejoin(ctx) })
 	n.spawn(func() { n.keepUp(ctx) })
 	n.spawn(func() { n.watchVitals(ctx) })

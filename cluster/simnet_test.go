@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -25,6 +26,7 @@ type simNet struct {
 	writes    map[string]int         // on connections, by the IP that wrote
 	narrow    string                 // the IP whose port has an MTU
 	mtu       int
+	packets   atomic.Int64 // of gossip
 }
 
 func newSimNet() *simNet {
@@ -274,6 +276,7 @@ func (g *simGossip) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 
 func (g *simGossip) WriteTo(b []byte, addr string) (time.Time, error) {
 	now := time.Now()
+	g.port.net.packets.Add(1)
 	g.port.net.mu.Lock()
 	defer g.port.net.mu.Unlock()
 	to := g.port.net.gossips[addr]

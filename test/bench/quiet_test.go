@@ -37,7 +37,9 @@ func BenchmarkQuiet(b *testing.B) {
 		}
 		b.Run("hosts="+count, func(b *testing.B) {
 			c := newCrowd(b, hosts, false)
-			b.Run("start", c.powerCut)
+			if !b.Run("start", c.powerCut) {
+				return
+			}
 			b.Run("idle", c.watch)
 			b.Run("busy", func(b *testing.B) {
 				for range 8 * runtime.NumCPU() {
@@ -82,11 +84,11 @@ func (c crowd) reportTrouble(before, after totals) {
 	c.b.ReportMetric(0, "ns/op")
 }
 
-func (c crowd) signal(sig syscall.Signal, hosts ...*testbed.Host) {
+func signalHosts(b *testing.B, sig syscall.Signal, hosts ...*testbed.Host) {
 	for _, h := range hosts {
 		pid, err := h.PID()
-		check(c.b, err)
-		check(c.b, syscall.Kill(pid, sig))
+		check(b, err)
+		check(b, syscall.Kill(pid, sig))
 	}
 }
 
@@ -94,16 +96,16 @@ func (c crowd) signal(sig syscall.Signal, hosts ...*testbed.Host) {
 func (c crowd) powerCut(b *testing.B) {
 	c.b = b
 	before, cut := c.totals(), time.Now()
-	c.signal(syscall.SIGSTOP, c.Hosts...)
+	signalHosts(b, syscall.SIGSTOP, c.Hosts...)
 	for i, h := range c.Hosts {
 		check(b, h.Kill())
 		check(b, h.Start(b.Context()))
 		setPriority(b, h, i < crowdPeers)
-		c.signal(syscall.SIGSTOP, h)
+		signalHosts(b, syscall.SIGSTOP, h)
 	}
 	for b.Loop() {
-		c.signal(syscall.SIGCONT, c.Hosts...)
-		check(b, testbed.Wait(b.Context(), sizeStepMax, "all hosts to be back", func() (bool, string) {
+		signalHosts(b, syscall.SIGCONT, c.Hosts...)
+		check(b, testbed.Wait(b.Context(), calmWaitMax, "all hosts to be back", func() (bool, string) {
 			awaitCalm(b, c.Hosts, time.Second)
 			hosts, err := query[api.List[api.Host]](b.Context(), c.Testbed, "host", "list")
 			back := slices.DeleteFunc(hosts.Items, func(h api.Host) bool { return !h.Ready || h.Started == nil || h.Started.Before(cut) })

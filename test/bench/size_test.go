@@ -28,7 +28,8 @@ var sizes = flag.String("sizes", "25:100,25:1000,100:1000", "HOSTS:WORKERS of ea
 
 const (
 	sizeStepMax = 15 * time.Minute
-	crowdPeers  = 5 // the first hosts are the Raft group
+	calmWaitMax = 4 * time.Minute // hosts that are busy for longer have collapsed
+	crowdPeers  = 5               // the first hosts are the Raft group
 )
 
 // crowd is a testbed of many real vcnd, whose nodes are stand-ins: see daemon/standin.go.
@@ -110,13 +111,17 @@ func usageOfHost(b *testing.B, h *testbed.Host) usage {
 
 // awaitCalm waits for a time in which the hosts together take less than half of this machine's processors.
 func awaitCalm(b *testing.B, hosts []*testbed.Host, span time.Duration) {
-	check(b, testbed.Wait(b.Context(), sizeStepMax, "the hosts to be calm", func() (bool, string) {
+	err := testbed.Wait(b.Context(), calmWaitMax, "the hosts to be calm", func() (bool, string) {
 		began, before := time.Now(), cpuOf(b, hosts)
 		time.Sleep(span)
 		passed := time.Since(began)
 		cores := (cpuOf(b, hosts) - before).Seconds() / passed.Seconds()
 		return cores < float64(runtime.NumCPU())/2, fmt.Sprintf("they take %.1f cores", cores)
-	}))
+	})
+	if err != nil {
+		signalHosts(b, syscall.SIGKILL, hosts...) // they would starve the cleanup
+		b.Fatal(err)
+	}
 }
 
 func (c crowd) ctl(args ...string) {

@@ -242,6 +242,7 @@ func (t *tx) owe(was, r *model.Reservation) {
 		switch n := &r.Nodes[i]; {
 		case !r.Running() && !r.InGrace(), n.Power.Off && n.Power.OffCause() != model.OffEvicted, n.State == model.NodeReady, n.State == model.NodeDraining:
 			n.Owed = time.Time{}
+		case n.Owed.Equal(Forever) && n.State != model.NodeBooting: // it stays so, and atFault is dear for a thousand nodes
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
 			n.Owed = Forever
 		case n.State == model.NodeBooting:

@@ -94,7 +94,7 @@ func (e *edit) volumesProgress() (begun, served bool) {
 		return true, true
 	}
 	served = e.t.dataWait(e.r) == ""
-	for i := range e.r.Nodes {
+	for i := 0; i < len(e.r.Nodes) && (served || !begun); i++ {
 		n := &e.r.Nodes[i]
 		ok, _ := e.t.volumeReady(n.Volume, n.Generation)
 		served = served && ok

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"strings"
 
 	"vcn/fsm/model"
 )
@@ -14,6 +15,12 @@ func (w *work) cluster(r *model.Reservation) {
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "",
 		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
+	}
+	if w.Format() >= formatFourthRelease { // all peers must answer the same for one version
+		c.Secrets = w.secrets(c)
+		for i := range c.Nodes {
+			c.Nodes[i].StripPlacement()
+		}
 	}
 	w.hardware(r, &c)
 	w.elastic(r, &c)
@@ -58,4 +65,24 @@ func seedNodes(nodes []model.Node) []model.Node {
 		}
 	}
 	return out
+}
+
+// secrets returns the secrets that this host needs for its nodes of a cluster. An added roll may ask for those of any node.
+func (w *work) secrets(c model.ClusterWork) map[string][]byte {
+	var mine []string
+	for i := range w.a.Nodes {
+		if n := &w.a.Nodes[i]; n.Reservation == c.ID {
+			if rolls, _ := n.Software(c); slices.ContainsFunc(rolls, w.isAdded) {
+				return c.Secrets
+			}
+			mine = append(mine, n.Node)
+		}
+	}
+	return c.SecretsFor(mine...)
+}
+
+func (w *work) isAdded(roll string) bool {
+	name, version, _ := strings.Cut(roll, "@")
+	_, ok := first[model.AddedRoll](w.reader, tabAddedRolls, "id", key(name, version))
+	return ok
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
@@ -53,6 +54,34 @@ func TestOnlyHostsThatLackAnImageHearOfItsSources(t *testing.T) {
 		}
 		if got := w.f.View().AssignmentFor("b").Images[0].Sources; !slices.Equal(got, step.sources) {
 			t.Errorf("its sources are %v, want %v", got, step.sources)
+		}
+	}
+}
+
+func TestAHostGetsThePrivateHostKeysOfItsOwnNodes(t *testing.T) {
+	for name, c := range map[string]struct {
+		rolls  []string
+		others bool
+	}{
+		"built-in rolls":  {[]string{"base@1.4"}, false},
+		"an added roll":   {[]string{"base@1.4", "render@1"}, true},
+		"a released base": {[]string{"base@1.3"}, true},
+	} {
+		w := formed(t)
+		w.must(render("1", "x"))
+		book := w.lab("lab")
+		r := &book.Reservations[0]
+		r.Rolls = c.rolls
+		for _, n := range r.Nodes {
+			book.Bind.Secrets[model.HostKeys+n.Name], book.Bind.Secrets[model.HostKeys+n.Name+".pub"] = []byte("private"), []byte("public")
+		}
+		w.must(book)
+		want := maps.Clone(book.Bind.Secrets)
+		maps.DeleteFunc(want, func(name string, _ []byte) bool {
+			return !c.others && (name == hostKeyOf || name == model.HostKeys+r.Nodes[1].Name)
+		})
+		if got := w.f.View().AssignmentFor(r.Nodes[2].Host).Clusters[r.ID].Secrets; !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("%s: it gets %q, want %q", name, got, want)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // hostKeyOf begins the names of the frontend's ssh host key among a reservation's secrets.
-const hostKeyOf = "base/hostkey/" + api.FrontendName
+const hostKeyOf = model.HostKeys + api.FrontendName
 
 // hostKey returns the frontend's ssh host key from a reservation's secrets; nil if it is not there.
 func hostKey(secrets map[string][]byte) map[string][]byte {

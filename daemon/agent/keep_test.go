@@ -44,3 +44,14 @@ func TestTheSumOfAClusterFollowsEachChange(t *testing.T) {
 		t.Error("a new user leaves it as it was")
 	}
 }
+
+func TestTheKeyOfANodeThatMovesHereChangesNoOtherNode(t *testing.T) {
+	c := model.ClusterWork{Subnet: "10.0.0.0/24", Rolls: []string{"base@1.4"}, Secrets: map[string][]byte{}}
+	before := clusterSum(c, rolls.Site{})
+	if c.Secrets[model.HostKeys+"compute-0"] = []byte("private"); clusterSum(c, rolls.Site{}) != before {
+		t.Error("a private key changes the sum")
+	}
+	if c.Secrets[model.HostKeys+"compute-0.pub"] = []byte("public"); clusterSum(c, rolls.Site{}) == before {
+		t.Error("a public key leaves the sum as it was")
+	}
+}

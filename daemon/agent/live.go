@@ -64,6 +64,7 @@ func clusterSum(c model.ClusterWork, site rolls.Site) string {
 	if c.Imported {
 		data.Name, data.End = "", time.Time{} // its seeds have neither
 	}
+	data.Secrets = c.SecretsFor() // a node that moves here brings its key, which changes no other node
 	return digest([]any{data, c.Rolls})
 }
 

@@ -231,3 +231,9 @@ func (n *Node) StripForSeed() {
 	n.SetState("", "", time.Time{})
 	n.Rehosted, n.Stays, n.Owed = [RehostedMax]time.Time{}, "", time.Time{}
 }
+
+// StripPlacement clears where the node and its disk are. No seed says that, and the ids are a third of a node's bytes.
+func (n *Node) StripPlacement() {
+	n.Sit(Seat{})
+	n.Volume, n.Generation, n.OverheadBytes = "", 0, 0
+}

@@ -227,7 +227,7 @@ func (x *renderer) one(f File, u *User) error {
 	case f.Secret != "":
 		e.data, err = x.lookup(f.Roll, f.Secret, "", name)
 	default:
-		e.data, err = x.execute(f.Roll, f.Source, string(f.Content()), u)
+		e.data, err = x.file(f, u)
 	}
 	if err != nil {
 		return err

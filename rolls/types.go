@@ -142,6 +142,7 @@ type Cluster struct {
 	Spare   []Node `json:",omitempty"`
 	Site    Site
 	Secrets Secrets
+	Common  *Common `json:"-"` // may be nil
 }
 
 // Share is a directory of the site, which each node mounts from its host.

@@ -22,6 +22,7 @@ type clusterMemos struct {
 type clusterMemo struct {
 	work    model.ClusterWork
 	sum     func() string
+	data    func() (rolls.Cluster, error)
 	encoded func() ([]byte, error)
 }
 
@@ -34,7 +35,12 @@ func (m *clusterMemos) of(c model.ClusterWork, site rolls.Site) *clusterMemo {
 		return have
 	}
 	return &clusterMemo{work: c,
-		sum:     sync.OnceValue(func() string { return clusterSum(c, site) }),
+		sum: sync.OnceValue(func() string { return clusterSum(c, site) }),
+		data: sync.OnceValues(func() (rolls.Cluster, error) {
+			data, err := clusterData(c, site)
+			data.Common = &rolls.Common{}
+			return data, err
+		}),
 		encoded: sync.OnceValues(func() ([]byte, error) { return json.Marshal(c) })}
 }
 

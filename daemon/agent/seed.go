@@ -69,7 +69,8 @@ func (a *Agent) render(ctx context.Context, n model.NodeWork, c model.ClusterWor
 	if have := recipe.Digest(); have != image.Recipe {
 		return out, fmt.Errorf("render seed of node %s: its image was made of recipe %.12s, the rolls of this vcnd make %.12s", n.Node, image.Recipe, have)
 	}
-	data, err := clusterData(c, a.cfg.Site)
+	memo := a.memos.of(c, a.cfg.Site)
+	data, err := memo.data()
 	if err != nil {
 		return out, fmt.Errorf("describe cluster %s: %w", c.Name, err)
 	}
@@ -86,7 +87,7 @@ func (a *Agent) render(ctx context.Context, n model.NodeWork, c model.ClusterWor
 			return out, fmt.Errorf("list live files of node %s: %w", n.Node, err)
 		}
 	}
-	out.state = liveState{Cluster: a.memos.of(c, a.cfg.Site).sum(), Tar: tarDigest(out.live), Listed: out.files != nil, Sizes: sizesSum(n, c)}
+	out.state = liveState{Cluster: memo.sum(), Tar: tarDigest(out.live), Listed: out.files != nil, Sizes: sizesSum(n, c)}
 	return out, nil
 }
 

@@ -161,5 +161,5 @@ func (s *Server) listener(role caller.Role, routes []rawRoute) http.Handler {
 		}
 		mux.HandleFunc(route.pattern, s.guardRaw(role, route))
 	}
-	return s.bounded(mux)
+	return s.bounded(compressed(mux))
 }

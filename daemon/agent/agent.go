@@ -270,7 +270,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	for {
 		report, next := a.Look(ctx)
 		if report.Host != "" {
-			rep.set(report)
+			a.mu.Lock()
+			rep.set(report, a.assign)
+			a.mu.Unlock()
 		}
 		timer := time.NewTimer(next)
 		select {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/pause"
 )
@@ -77,10 +78,11 @@ type reporter struct {
 	source Source
 	log    *slog.Logger
 
-	mu   sync.Mutex
-	last model.HostReport
-	at   time.Time // when it was true
-	wake chan struct{}
+	mu    sync.Mutex
+	last  model.HostReport
+	at    time.Time     // when it was true
+	batch time.Duration // its batchTime
+	wake  chan struct{}
 }
 
 const (
@@ -91,7 +93,31 @@ const (
 	progressEvery = time.Second
 	reportGapMin  = 50 * time.Millisecond
 	reportGapMax  = 2 * time.Second
+	// A host waits batchPerHost for each other host of its largest cluster, if these are batchHostsMin or more. So a
+	// cluster of up to a hundred hosts sends some twenty reports of unfinished work a second.
+	batchPerHost  = 50 * time.Millisecond
+	batchHostsMin = 10
+	batchMax      = 5 * time.Second
 )
+
+// batchTime returns how long a report may wait for the end of the work that it tells of. Workers wait for the news of
+// their frontend, and a node that moves may be paused, so these never wait.
+func batchTime(r model.HostReport, as model.Assignment) time.Duration {
+	hosts, busy := 0, false
+	for _, n := range as.Networks {
+		hosts = max(hosts, len(n.Peers))
+	}
+	for _, o := range r.Objects {
+		if o.Migration != 0 {
+			return 0
+		}
+		busy = busy || o.Config == api.ConfigUpdating || o.State == model.ObjWorking && o.Kind != model.KindImage || o.State == model.ObjBooting
+	}
+	if !busy || hosts < batchHostsMin || slices.ContainsFunc(as.Nodes, func(n model.NodeWork) bool { return n.Frontend || n.Migration != nil }) {
+		return 0
+	}
+	return min(time.Duration(hosts)*batchPerHost, batchMax)
+}
 
 // reportGap returns the pause after a report. Each report names all objects, and each object brings news.
 // So the bytes of a busy host would grow with the square of its objects, if the pause did not grow.
@@ -105,11 +131,28 @@ func newReporter(source Source, log *slog.Logger) *reporter {
 }
 
 // set replaces what is to be sent.
-func (r *reporter) set(rep model.HostReport) {
+func (r *reporter) set(rep model.HostReport, as model.Assignment) {
 	r.mu.Lock()
-	r.last, r.at = rep, time.Now()
+	r.last, r.at, r.batch = rep, time.Now(), batchTime(rep, as)
 	r.mu.Unlock()
 	pause.Wake(r.wake)
+}
+
+// afterBatch returns the latest report once its batchTime has passed since a time.
+func (r *reporter) afterBatch(ctx context.Context, since time.Time) model.HostReport {
+	for {
+		r.mu.Lock()
+		rep, left := r.last, r.batch-time.Since(since)
+		r.mu.Unlock()
+		if left <= 0 || ctx.Err() != nil {
+			return rep
+		}
+		select {
+		case <-r.wake:
+		case <-time.After(left):
+		case <-ctx.Done():
+		}
+	}
 }
 
 // run sends changed reports until ctx ends.
@@ -132,10 +175,8 @@ func (r *reporter) run(ctx context.Context) {
 			}
 			r.mu.Unlock()
 		}
-		for ctx.Err() == nil {
-			r.mu.Lock()
-			rep := r.last
-			r.mu.Unlock()
+		for since := time.Now(); ctx.Err() == nil; {
+			rep := r.afterBatch(ctx, since)
 			sum := digest(rep)
 			if rep.Host == "" || sum == sent {
 				break
@@ -150,7 +191,7 @@ func (r *reporter) run(ctx context.Context) {
 			err := r.source.Report(sctx, rep)
 			cancel()
 			if err == nil {
-				sent, states, sentAt = sum, now, time.Now()
+				sent, states, sentAt, since = sum, now, time.Now(), time.Now()
 				backoff.Reset()
 				pause.For(ctx, reportGap(rep, time.Since(began)))
 				continue

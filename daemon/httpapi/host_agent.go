@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/pause"
 )
 
 type agentRoutes group[agentControl]
@@ -131,6 +132,9 @@ func (s agentRoutes) serveReport(w http.ResponseWriter, r *http.Request) {
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		if in.Host != sender {
 			return nil, foreign(sender, in.Host)
+		}
+		if !pause.For(ctx, s.reports.delay(sender, time.Now())) {
+			return nil, noLeader("the request ended before its report was committed")
 		}
 		return nil, s.control.Report(ctx, in)
 	})

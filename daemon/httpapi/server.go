@@ -168,6 +168,7 @@ type Server struct {
 	importers importers
 	relayed   sshCounts
 	sent      sentViews
+	reports   reportBatches
 	encoders  chan struct{} // taken while an assignment is encoded
 }
 

@@ -193,7 +193,9 @@ func (c crowd) written() (bytes int64) {
 }
 
 // BenchmarkSize provisions a cluster of stand-ins with local disks, changes it twice, and releases it.
+// It compares the time until ready with that of the first run that had as many nodes.
 func BenchmarkSize(b *testing.B) {
+	first := map[int]time.Duration{}
 	for size := range strings.SplitSeq(*sizes, ",") {
 		var hosts, nodes int
 		_, err := fmt.Sscanf(size, "%d:%d", &hosts, &nodes)
@@ -201,20 +203,29 @@ func BenchmarkSize(b *testing.B) {
 		b.Run(fmt.Sprintf("hosts=%d/nodes=%d", hosts, nodes), func(b *testing.B) {
 			c := newCrowd(b, hosts, false)
 			for b.Loop() {
-				c.life(nodes)
+				if ready := c.life(nodes); first[nodes] == 0 {
+					first[nodes] = ready
+				} else {
+					b.ReportMetric(ready.Seconds()/first[nodes].Seconds(), "times-the-first-until-ready")
+				}
 			}
 		})
 	}
 }
 
-func (c crowd) life(nodes int) {
+func (c crowd) life(nodes int) (ready time.Duration) {
 	b, key := c.b, filepath.Join(c.b.TempDir(), "key")
 	check(b, exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).Run())
 	images, err := query[api.List[api.Image]](b.Context(), c.Testbed, "image", "build", "--rolls", "slurm")
 	check(b, err)
-	began, elections := time.Now(), c.elections()
+	elections, index := c.elections(), c.status().Index
+	peers, all, began := cpuOf(b, c.Hosts[:min(crowdPeers, len(c.Hosts))]), cpuOf(b, c.Hosts), time.Now()
 	c.ctl("reserve", "farm", "--project", "bench", "--for", "2h", "--rolls", "slurm", "--workers", strconv.Itoa(nodes-1), "--disks", "local", "--key", key+".pub", "--wait")
-	b.ReportMetric(time.Since(began).Seconds(), "s-until-ready")
+	ready = time.Since(began)
+	b.ReportMetric(ready.Seconds(), "s-until-ready")
+	b.ReportMetric((cpuOf(b, c.Hosts) - all).Seconds(), "cpu-s-until-ready")
+	b.ReportMetric((cpuOf(b, c.Hosts[:min(crowdPeers, len(c.Hosts))]) - peers).Seconds(), "cpu-s-of-peers-until-ready")
+	b.ReportMetric(float64(c.status().Index-index), "entries-until-ready")
 	b.ReportMetric(float64(c.written())/float64(nodes)/1024, "KiB-written/node")
 	b.ReportMetric(100*float64(c.written())/float64(nodes)/float64(images.Items[0].SizeBytes), "%-of-image")
 	for _, change := range []struct {
@@ -238,4 +249,5 @@ func (c crowd) life(nodes int) {
 	b.ReportMetric(time.Since(began).Seconds(), "s-release")
 	b.ReportMetric(float64(c.elections()-elections), "elections")
 	b.ReportMetric(0, "ns/op")
+	return ready
 }

@@ -61,7 +61,7 @@ var editors = []struct {
 	edits           []edit
 }{
 	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares)`, "", append([]edit{{"--description D", "description", "--description="},
-		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reach", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"}}, limitEdits...)},
+		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"}}, limitEdits...)},
 	{"project default", "", "project default", "", "", limitEdits},
 	{"policy set", "", "policy show", "", "", []edit{
 		{"--hold-max 0", "holdMax", "--hold-max 1h"}, {"--holds-max 0", "holdsMax", "--holds-max 10"}, {"--park-max 2weeks", "parkMax", "--park-max 90d"},

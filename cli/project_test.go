@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -92,4 +94,24 @@ func TestApplyingAProjectAgainWritesNothing(t *testing.T) {
 		t.Errorf("the row was written again at %d", after.Modified)
 	}
 	h.says(t, "project apply -f "+h.file(t, "typo.yaml", "name: physics\nquota: {core: 1}"), 2, "typo.yaml", "cores")
+}
+
+func TestProjectIsClosedAndGrantedShares(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.says(t, "project create clinic --reach 192.0.2.7:27000 --reach-from 198.51.100.0/24 --shares genomes", 0,
+			`^May reach: +192.0.2.7:27000/tcp$`, `^Shares: +genomes`, "no host offers the share genomes")
+		h.says(t, "project change clinic --reach=", 2, "none, all, or")
+		h.says(t, "project change clinic --cores 64", 0, `^Reached from: +198.51.100.0/24`)
+		key := filepath.Join(t.TempDir(), "key.pub")
+		if err := os.WriteFile(key, []byte(controltest.Key), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		reserve := strings.Replace(reserveLater, "KEY", key, 1) + " --project clinic "
+		h.says(t, reserve+"--reach all", 2, "allows the project: 192.0.2.7")
+		h.says(t, reserve+"--reach example.org", 2, `--reach: "example.org"`)
+		h.says(t, reserve+"--share genomes:/data:rw", 2, "read-only")
+		h.says(t, reserve+"--share models:/data", 2, "granted to project clinic: genomes")
+		h.says(t, reserve+"--reach none", 0)
+		h.says(t, "show mine", 0, `^May reach: +none`, `^Reached from: +198.51.100.0/24`)
+	})
 }

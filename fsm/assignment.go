@@ -195,7 +195,7 @@ func (w *work) nodes(r *model.Reservation) {
 		if n.Host != w.self && n.Destination() != w.self || n.LeftIndex != 0 {
 			continue
 		}
-		if r.Nodes[0].Closed && w.leak(n, w.self) != "" {
+		if w.withheld(r, n, w.self) != "" {
 			continue // hosts of every release stop a node that is not assigned
 		}
 		mine = true

@@ -32,7 +32,7 @@ func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message stri
 	if state, message, ok := t.powerState(r, n); ok {
 		return state, message
 	}
-	waitsFor := ""
+	waitsFor := t.withheld(r, n, n.Host)
 	if o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
 		case model.ObjWaiting:

@@ -17,7 +17,7 @@ const tabProjects table[model.Project] = "projects"
 var _ = registerTable(tabProjects, schema[model.Project]{
 	place: 20, since: 6,
 	id:     func(p *model.Project) string { return key(p.Name) },
-	checks: []func(*View) error{(*View).checkProjectLines},
+	checks: []func(*View) error{(*View).checkProjectLines, (*View).checkAccess},
 })
 
 func (r reader) project(name string) (*model.Project, bool) {

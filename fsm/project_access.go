@@ -70,6 +70,15 @@ func (x reader) leak(n *model.Node, host string) string {
 	return ""
 }
 
+// withheld says why a node must not run on a host, or returns "". Only a host that has changed since it got the node
+// gives a reason.
+func (x reader) withheld(r *model.Reservation, n *model.Node, host string) string {
+	if !r.Nodes[0].Closed || x.leak(n, host) == "" {
+		return ""
+	}
+	return "the cluster is closed, and " + x.leak(n, host)
+}
+
 // conform checks a reservation against its project, and notes in its nodes what they need of their hosts. It reports
 // whether that has changed.
 func (t *tx) conform(r *model.Reservation) (changed bool, err error) {
@@ -129,6 +138,19 @@ func (t *tx) applyAccess(old, p *model.Project) error {
 		}
 		t.save(r)
 		t.touchAll(r.ID)
+	}
+	return nil
+}
+
+// checkAccess is the invariant that conform keeps.
+func (v *View) checkAccess() error {
+	for r := range scan(v.reader, tabReservations, "name", "") {
+		closed, shares := v.Perimeter(r.Project, &r.Spec) != nil, model.SharesOf(&r.Spec)
+		for i := range r.Nodes {
+			if n := &r.Nodes[i]; n.Closed != (closed && i == 0) || n.Shares != shares {
+				return fmt.Errorf("node %s of %s has closed=%t and the shares %q, unlike its cluster", n.Name, r.ID, n.Closed, n.Shares)
+			}
+		}
 	}
 	return nil
 }

@@ -103,9 +103,6 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := c.rebook(t, r, old); err != nil {
 		return err
 	}
-	if err := t.reconform(r); err != nil {
-		return err
-	}
 	if err := t.replug(r, old); err != nil {
 		return err
 	}
@@ -132,21 +129,26 @@ func (c ReservationChange) apply(t *tx) error {
 }
 
 // rebook takes over the slot and the nodes, as far as the reservation's state allows it.
-func (c ReservationChange) rebook(t *tx, r, old *model.Reservation) error {
+func (c ReservationChange) rebook(t *tx, r, old *model.Reservation) (err error) {
 	if err := resizeHomes(r, c.Nodes); err != nil {
 		return err
 	}
 	switch {
 	case r.State == api.StateWaitlisted:
-		return c.waiting(t, r)
+		err = c.waiting(t, r)
 	case r.State == api.StateBooked:
-		return c.promise(t, r)
+		err = c.promise(t, r)
 	case r.Running():
-		return c.running(t, r)
+		err = c.running(t, r)
 	case r.State == api.StateParked:
-		return c.parked(t, r, old)
+		err = c.parked(t, r, old)
+	default:
+		err = fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
 	}
-	return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
+	if err != nil {
+		return err
+	}
+	return t.reconform(r)
 }
 
 // announce tells the people and the nodes of a cluster that runs what has changed.

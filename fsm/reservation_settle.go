@@ -211,6 +211,8 @@ func (e *edit) degraded() {
 		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
 		case n.State == model.NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
+		case e.t.withheld(e.r, n, n.Host) != "":
+			bad = append(bad, n.Name+" may not run: "+e.t.withheld(e.r, n, n.Host))
 		case n.Power.Off:
 			bad = append(bad, n.Name+" was "+n.Power.Last)
 		case n.State == model.NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:

@@ -81,7 +81,10 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	}
 	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
-	pairs = append(pairs, "May reach", strings.Join(p.Reach, ", "), "Reached from", strings.Join(p.ReachFrom, ", "), "Shares", strings.Join(p.Shares, ", "))
+	if len(p.Reach)+len(p.ReachFrom) > 0 {
+		pairs = append(pairs, "May reach", cmp.Or(strings.Join(p.Reach, ", "), api.ReachAll), "Reached from", cmp.Or(strings.Join(p.ReachFrom, ", "), api.ReachAll))
+	}
+	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "))
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
 	showBalances(a, "BUDGET", p.Balances)

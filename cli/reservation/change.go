@@ -236,20 +236,12 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 			*to.to = &to.from
 		}
 	}
-	if set.Changed("rolls") {
-		ch.Rolls = &f.rolls
-	}
+	ch.Rolls, ch.Reach, ch.ReachFrom = listOfFlag(set, "rolls", f.rolls), listOfFlag(set, "reach", f.reach), listOfFlag(set, "reach-from", f.from)
 	if set.Changed("packages") {
 		ch.Packages = new(app.NamesIn(f.packages))
 	}
 	if set.Changed("expose") {
 		ch.Expose = (*[]string)(&f.expose)
-	}
-	if f.reach != nil {
-		ch.Reach = &f.reach
-	}
-	if f.from != nil {
-		ch.ReachFrom = &f.from
 	}
 	if set.Changed("home") {
 		ch.Home = &f.home
@@ -487,4 +479,12 @@ func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFl
 		volume.WarnOfSurplus(ctx, a, c, r, ch)
 	}
 	return ch, err
+}
+
+// listOfFlag returns the list of a flag, or nil if the flag is not given.
+func listOfFlag(set *pflag.FlagSet, name string, list []string) *[]string {
+	if !set.Changed(name) {
+		return nil
+	}
+	return &list
 }

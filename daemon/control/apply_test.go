@@ -44,6 +44,9 @@ func sent[T any](f failer, v T) (got T) {
 func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
 	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio", Shares: []string{"genomes"}}})
+	for n := range 3 {
+		equip(r, n, withGenomes)
+	}
 	r.Member("studio", "vera", api.RoleMember)
 	if spec.Image != "" {
 		importImage(r, "", spec.Image)
@@ -79,6 +82,7 @@ func essenceOf(r model.Reservation) essence {
 	sorted := func(list []string) []string { return slices.Sorted(slices.Values(list)) }
 	s.Slot, s.AtEnd, s.Users = api.Slot{Zone: s.Slot.Zone}, nil, nil
 	s.Rolls, s.Packages, s.Expose = sorted(s.Rolls), sorted(s.Packages), sorted(s.Expose)
+	s.Reach, s.ReachFrom = (*api.Perimeter)(nil).Narrow(s.Reach, s.ReachFrom).Texts() // 80 is 80/tcp
 	s.Workers = slices.SortedFunc(slices.Values(s.Workers), func(a, b api.WorkerGroup) int { return cmp.Compare(a.Name, b.Name) })
 	s.Volumes = slices.SortedFunc(slices.Values(s.Volumes), func(a, b api.VolumeMount) int { return cmp.Compare(a.Name, b.Name) })
 	s.Notify = new(*made(&s.Notify))

@@ -52,7 +52,7 @@ func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
 			}
 		}
 	}
-	move(plan.WithoutDevices(v, hosts), "a device of its host is out of service")
+	move(plan.WithoutDevices(v, hosts), "its host lacks a device, a share or the support for closed clusters")
 	move(plan.Evicted(v), "its host is drained")
 	return next, nil
 }

@@ -78,6 +78,9 @@ func (h *history) spec(p picker) api.Spec {
 		s.AtEnd = &api.AtEnd{Action: api.EndPark, ParkFor: "12h", Grace: "10m"}
 	}
 	s.KeepAddress = h.scarce && h.count%3 == 0
+	if h.count%4 == 1 {
+		s.Reach = reachNone
+	}
 	return s
 }
 
@@ -100,6 +103,7 @@ func (h *history) act(ctx context.Context, p picker) {
 		what = "host"
 	case kind < 17:
 		h.r.SettleOnce()
+		err = h.r.Control.ApplyProject(ctx, op, api.ProjectSpec{Name: "studio", ReachFrom: [][]string{reachNone, {api.ReachAll}}[kind%2]}, false)
 		what = "settle"
 	default:
 		h.now = h.now.Add([]time.Duration{time.Second, 7 * time.Minute, time.Hour, 5 * time.Hour}[p.n("pass", 4)])

@@ -35,7 +35,8 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		}
 		p.Budgets, p.Groups = replaced(p.Budgets, spec.Budgets), replaced(p.Groups, spec.Groups)
 		p.Reach, p.ReachFrom = replaced(p.Reach, spec.Reach), replaced(p.ReachFrom, spec.ReachFrom)
-		p.Reach, p.ReachFrom = p.Perimeter().Texts() // an open project stores nothing that older hosts do not know
+		reach, from := p.Perimeter().Texts()
+		p.Reach, p.ReachFrom = unlessAll(reach), unlessAll(from)
 		p.Shares = slices.Sorted(slices.Values(replaced(p.Shares, spec.Shares)))
 		return c.applyMembers(v, cmd, spec.Members)
 	})
@@ -47,6 +48,14 @@ func replaced[T any](old, given []T) []T {
 		return old
 	}
 	return given
+}
+
+// unlessAll returns nil for rules that allow everything, so that an open project has no field that older hosts refuse.
+func unlessAll(rules []string) []string {
+	if slices.Contains(rules, api.ReachAll) {
+		return nil
+	}
+	return rules
 }
 
 // SuspendProject suspends a project for a reason. An empty reason resumes it.

@@ -152,3 +152,23 @@ func TestAccountsNearALimitComeFirstUntilTheirProgramsAreEnded(t *testing.T) {
 		t.Error("the programs of alice still run")
 	}
 }
+
+func TestAClosedClusterShowsWhatItsGatewayHasDropped(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	r, one := lab(w)
+	gateway := controltest.HostID(0)
+	decode[api.ProjectDetail](t, w.ask(gateway, w.rig.Operator, "PUT", api.PathProjects+"/studio", api.ProjectSpec{Name: "studio", Reach: []string{"none"}}), 200)
+	show := func() api.Reservation {
+		return decode[api.Reservation](t, w.ask(gateway, w.rig.Operator, "GET", one, nil), 200)
+	}
+	if got := show(); got.Dropped != nil || len(got.Reach) != 1 || got.Reach[0] != "none" {
+		t.Errorf("without meters: %v, %v", got.Reach, got.Dropped)
+	}
+	w.hosts[gateway].meters = func(context.Context) ([]httpapi.Metered, error) {
+		return []httpapi.Metered{{Reservation: r.ID, Node: api.FrontendName, Counters: api.Counters{DroppedPackets: 17}}}, nil
+	}
+	before := w.rig.FSM.View().Index()
+	if got := show(); got.Dropped == nil || *got.Dropped != 17 || w.rig.FSM.View().Index() != before {
+		t.Errorf("dropped: %v, after %d entries", got.Dropped, w.rig.FSM.View().Index()-before)
+	}
+}

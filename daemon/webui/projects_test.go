@@ -36,3 +36,23 @@ func TestOperatorCreatesLimitsSuspendsAndRemovesAProject(t *testing.T) {
 	}
 	v.post("/projects/physics/remove", url.Values{"sure": {"physics"}}).wants(t, "There is no project to show")
 }
+
+func TestOnlyTheOperatorClosesAProject(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	v.post("/projects", url.Values{"name": {"physics"}})
+	const access, open = "/projects/physics/access", "reach=all&reachfrom=all&shares="
+	form := func(reach, shares string) url.Values {
+		return url.Values{"shown": {open}, "reach": {reach}, "reachfrom": {"all"}, "shares": {shares}}
+	}
+	if page := v.post(access, form("licences", "")); page.status != 422 || !page.has(`value="licences"`) || !page.has("IPv4") {
+		t.Errorf("a wrong rule gives %d, and must stay in its field:\n%s", page.status, page.text)
+	}
+	const closed = "<dd>192.0.2.7:27000/tcp, 192.0.2.8</dd>"
+	v.post(access, form("192.0.2.7:27000, 192.0.2.8", "")).wants(t, closed)
+	v.post(access, form("all", "genomes")).wants(t, closed, "no host offers the share genomes") // from a page that was open before
+	v.post("/projects/physics/limits", url.Values{"cores": {"8"}}).wants(t, closed, "<dd>genomes</dd>")
+	if page := s.visitor(s.token("physics")).post(access, url.Values{"reach": {"all"}, "reachfrom": {"all"}}); page.status != 403 {
+		t.Errorf("a member opens the project: %d", page.status)
+	}
+}

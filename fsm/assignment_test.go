@@ -58,6 +58,16 @@ func TestOnlyHostsThatLackAnImageHearOfItsSources(t *testing.T) {
 	}
 }
 
+func TestAHostThatIsBackIsWokenToReport(t *testing.T) {
+	w := formed(t)
+	w.must(w.lab("lab"))
+	w.work(4, "a", "b", "c")
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	if got := w.woken(HostStatusSet{Host: "b", Status: model.HostAlive}); !slices.Contains(got, "b") {
+		t.Errorf("only %v are woken", got)
+	}
+}
+
 func TestAHostGetsThePrivateHostKeysOfItsOwnNodes(t *testing.T) {
 	for name, c := range map[string]struct {
 		rolls  []string

@@ -60,7 +60,7 @@ func (c HostStatusSet) apply(t *tx) error {
 // images count as sources only while it lives.
 func (t *tx) hostMoved(host string) {
 	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", key(host, model.KindImage))) {
-		t.touchFetchers(o.ID, "")
+		t.touchFetchers(o.ID, host)
 		if t.alive(host) && t.findImage(host, o.ID) {
 			t.imageChanged(o.ID)
 		}
@@ -78,8 +78,8 @@ func (t *tx) settleOn(host, reporter string) {
 }
 
 // touchFetchers touches the hosts that are told where an image is, because its sources have changed. A host that has
-// all of it is not told. reporter is the host that has just got or lost it, if any.
-func (t *tx) touchFetchers(recipe, reporter string) {
+// all of it is not told. The source that has changed is touched too: if it is back, its nodes are lost until it reports.
+func (t *tx) touchFetchers(recipe, source string) {
 	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
 	if t.rules < formatFourthRelease || !ok || img.Digest == "" {
 		t.touchUsers(recipe)
@@ -93,7 +93,7 @@ func (t *tx) touchFetchers(recipe, reporter string) {
 		hosts = append(hosts, t.involved(r)...)
 	}
 	for _, h := range hosts {
-		if h == reporter || !t.hasWhole(h, img) {
+		if h == source || !t.hasWhole(h, img) {
 			t.touch(h)
 		}
 	}

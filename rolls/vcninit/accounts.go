@@ -130,8 +130,9 @@ func parseAccounts(text string) ([]account, error) {
 // admins' group. What the image or the owner has added stays as it is: an
 // existing password, another shell or name, other members, other accounts.
 func (t *tables) merge(as []account, admins []string) error {
-	for _, a := range as {
-		if i := find(t.passwd, a.name); i >= 0 {
+	passwd, group, shadow, gshadow := index(t.passwd), index(t.group), index(t.shadow), index(t.gshadow)
+	for _, a := range as { // each name comes once
+		if i, ok := passwd[a.name]; ok {
 			old, err := strconv.Atoi(field(t.passwd[i], 2))
 			if err != nil || old < userUIDMin {
 				return fmt.Errorf("account %s: the name belongs to the system", a.name)
@@ -143,16 +144,16 @@ func (t *tables) merge(as []account, admins []string) error {
 			t.passwd = append(t.passwd, a.line)
 		}
 		gid := strconv.Itoa(a.gid)
-		if i := find(t.group, a.name); i < 0 {
+		if i, ok := group[a.name]; !ok {
 			t.group = append(t.group, a.name+":x:"+gid+":")
 		} else if field(t.group[i], 2) != gid {
 			return fmt.Errorf("group %s: exists with the number %s, want %s", a.name, field(t.group[i], 2), gid)
 		}
-		if find(t.shadow, a.name) < 0 {
+		if _, ok := shadow[a.name]; !ok {
 			// "*": no password will do; the key is the way in.
 			t.shadow = append(t.shadow, a.name+":*:19000:0:99999:7:::")
 		}
-		if find(t.gshadow, a.name) < 0 {
+		if _, ok := gshadow[a.name]; !ok {
 			t.gshadow = append(t.gshadow, a.name+":!::")
 		}
 	}
@@ -164,8 +165,8 @@ func (t *tables) addAdmins(admins []string) error {
 		return nil
 	}
 	for _, lines := range []*[]string{&t.group, &t.gshadow} {
-		i := find(*lines, adminGroup)
-		if i < 0 {
+		i, ok := index(*lines)[adminGroup]
+		if !ok {
 			return fmt.Errorf("no group %s for the admins", adminGroup)
 		}
 		(*lines)[i] = addMembers((*lines)[i], admins)
@@ -188,8 +189,14 @@ func addMembers(line string, names []string) string {
 	return head + strings.Join(members, ",")
 }
 
-func find(lines []string, name string) int {
-	return slices.IndexFunc(lines, func(l string) bool { return field(l, 0) == name })
+// index returns the place of each name's first line.
+func index(lines []string) map[string]int {
+	at := make(map[string]int, len(lines))
+	for i, line := range slices.Backward(lines) {
+		name, _, _ := strings.Cut(line, ":")
+		at[name] = i
+	}
+	return at
 }
 
 func field(line string, n int) string {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -35,8 +34,9 @@ type unpacker struct {
 	root *os.Root
 	// again: the disk had a seed before, so what differs may be the owner's work.
 	again bool
-	seen  map[string]bool // files of this seed
-	made  map[string]bool // directories that are known to be there
+	seen  map[string]bool     // files of this seed
+	made  map[string]bool     // directories that are known to be there
+	dirs  map[string]*os.File // those that create has opened
 	tally
 }
 
@@ -74,7 +74,7 @@ func (u *unpacker) file(name string, b []byte, mode fs.FileMode, uid, gid int, m
 			}
 		}
 	}
-	if err := writeStream(u.root, name, bytes.NewReader(b), mode, uid, gid, mtime); err != nil {
+	if err := u.write(name, b, mode, uid, gid, mtime); err != nil {
 		return err
 	}
 	return u.record(name, want)
@@ -138,7 +138,7 @@ func (u *unpacker) record(name, sum string) error {
 	if err := u.mkdir(path.Dir(at), 0o700); err != nil {
 		return err
 	}
-	return replaceFile(u.root, at, []byte(sum+"\n"), 0o600, os.Getuid(), os.Getgid())
+	return u.write(at, []byte(sum+"\n"), 0o600, os.Getuid(), os.Getgid(), time.Time{})
 }
 
 // forget takes away what an earlier seed wrote and this one does not have, such as

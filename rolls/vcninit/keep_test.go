@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
 // disk is a node's root in a directory.
@@ -220,4 +222,26 @@ func TestInterruptedApplicationGoesOn(t *testing.T) {
 	d.want("etc/a.vcn-saved", "")
 	d.want("etc/b", "b2")
 	d.want("etc/b.vcn-saved", "mine")
+}
+
+func TestFirstSeedWithManyDirectoriesWritesThroughNoLink(t *testing.T) {
+	root, err := os.OpenRoot(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	u, at := &unpacker{root: root, dirs: map[string]*os.File{}}, time.Unix(1e9, 0)
+	defer u.closeDirs()
+	for i := range 2 * openDirsMax {
+		dir := strconv.Itoa(i)
+		if err := errors.Join(root.Mkdir(dir, 0o755), root.Symlink("target", dir+"/link")); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{dir + "/new", dir + "/link"} {
+			err := u.write(name, []byte("text"), 0o664, os.Getuid(), os.Getgid(), at)
+			if fi, _ := root.Lstat(name); err != nil || fi.Mode() != 0o664 || fi.Size() != 4 || !fi.ModTime().Equal(at) || len(u.dirs) > openDirsMax {
+				t.Fatalf("%s: %v, %v, with %d open directories", name, fi, err, len(u.dirs))
+			}
+		}
+	}
 }

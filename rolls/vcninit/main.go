@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"time"
@@ -45,6 +46,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "vcn-init: is the init of a node's initrd and does nothing elsewhere")
 		os.Exit(2)
 	}
+	// Few boots fill 64 MiB, and an emulator would have to translate the collector first.
+	debug.SetGCPercent(1600)
+	debug.SetMemoryLimit(64 << 20)
 	err := boot()
 	// Only failure returns from boot: success has become systemd.
 	say("%v", err)

@@ -33,7 +33,8 @@ func applySeed(root *os.Root, tarball []byte) (changed bool, did tally, err erro
 	if err == nil && string(old) == digest {
 		return false, did, nil
 	}
-	u := &unpacker{root: root, again: err == nil, seen: map[string]bool{}, made: map[string]bool{}}
+	u := &unpacker{root: root, again: err == nil, seen: map[string]bool{}, made: map[string]bool{}, dirs: map[string]*os.File{}}
+	defer u.closeDirs()
 	if err := root.MkdirAll("var/lib/vcn", 0o755); err != nil {
 		return false, u.tally, err
 	}

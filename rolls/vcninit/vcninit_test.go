@@ -67,7 +67,7 @@ func read(t *testing.T, parts ...string) string {
 }
 
 func unpack(root *os.Root, r io.Reader) (int, error) {
-	u := &unpacker{root: root, seen: map[string]bool{}, made: map[string]bool{}}
+	u := &unpacker{root: root, seen: map[string]bool{}, made: map[string]bool{}, dirs: map[string]*os.File{}}
 	err := u.untar(r)
 	return u.files, err
 }
@@ -248,10 +248,10 @@ func TestMergeKeepsAPasswordTheOwnerSet(t *testing.T) {
 	if err := tb.merge(as, nil); err != nil {
 		t.Fatal(err)
 	}
-	if got := tb.passwd[find(tb.passwd, "alice")]; !strings.HasSuffix(got, "/bin/zsh") {
+	if got := tb.passwd[index(tb.passwd)["alice"]]; !strings.HasSuffix(got, "/bin/zsh") {
 		t.Errorf("the shell alice chose is gone: %q", got)
 	}
-	if got := tb.shadow[find(tb.shadow, "alice")]; got != "alice:$y$hash:20000:0:99999:7:::" {
+	if got := tb.shadow[index(tb.shadow)["alice"]]; got != "alice:$y$hash:20000:0:99999:7:::" {
 		t.Errorf("shadow %q", got)
 	}
 }

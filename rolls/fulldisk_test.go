@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,12 +15,12 @@ const noRoom = `echo "${0##*/}: No space left on device" >&2; exit 1`
 // fill has the programs fail that need room on the disk, until the test writes the file "room".
 func (s *shell) fill() {
 	s.t.Helper()
-	cp, err := exec.LookPath("cp")
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	s.write("Full.pm", `*CORE::GLOBAL::sysopen = sub (*$$;$) {
+	if ($_[1] =~ /\.vcn-new$/ && !-e "$ENV{VCN_ROOT}/room") { $! = 28; return }
+	CORE::sysopen $_[0], $_[1], $_[2], $_[3];
+};`)
+	s.env = append(s.env, "PERL5LIB="+s.root, "PERL5OPT=-MFull")
 	full := `[ -e $VCN_ROOT/room ] || { ` + noRoom + "; }\n"
-	s.stub("cp", full+`exec `+cp+` "$@"`)
 	s.stub("useradd", full+`for name; do :; done; echo "$name:x:2002::" >>$VCN_ROOT/etc/passwd`)
 	s.stub("userdel", full+`for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd $VCN_ROOT/etc/shadow`)
 	s.stub("usermod", full+`echo "$*" >>$VCN_ROOT/modified`)
@@ -33,8 +32,8 @@ func (s *shell) push(pairs ...string) (why string) {
 	s.t.Helper()
 	b := liveTar(s.t, pairs...)
 	sum := sha256.Sum256(b)
-	cmd := exec.Command("sh", "builtin/base/live", hex.EncodeToString(sum[:]))
-	cmd.Env, cmd.Stdin = s.env, bytes.NewReader(b)
+	cmd := s.command("builtin/base/live", hex.EncodeToString(sum[:]))
+	cmd.Stdin = bytes.NewReader(b)
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return ""
@@ -82,7 +81,7 @@ func TestAccessIsTakenAwayAlsoOnAFullDisk_Slow(t *testing.T) {
 			change := []string{"etc/vcn/users", "alice 2000 user\ndave 2002 user\ncarol - gone\n" + padding,
 				"etc/ssh/authorized_keys.d/alice", "new\n", "etc/ssh/authorized_keys.d/dave", "his\n",
 				"etc/vcn/reload.d/00-base", noRoom, "etc/vcn/reload.d/01-users", accounts}
-			if why := s.push(change...); why != "/etc/ssh/authorized_keys.d/dave: cp: No space left on device" {
+			if why := s.push(change...); why != "/etc/ssh/authorized_keys.d/dave: No space left on device" {
 				t.Errorf("it says %q", why)
 			}
 			s.want("etc/ssh/authorized_keys.d/alice", "new\n")

@@ -11,13 +11,13 @@ import (
 
 // withAccounts gives a frontend the accounts u0, u1 and so on, as its seed does.
 func (s *shell) withAccounts(n int) {
-	var passwd, list strings.Builder
+	var passwd, list, keys strings.Builder
 	for i := range n {
 		fmt.Fprintf(&passwd, "u%d:x:%d::\n", i, 2001+i)
 		fmt.Fprintf(&list, "u%d %d user\n", i, 2001+i)
-		s.write(fmt.Sprintf("etc/vcn/keys/u%d", i), fmt.Sprint("key ", i))
-		s.write(fmt.Sprintf("etc/vcn/keys/u%d.pub", i), fmt.Sprint("public ", i))
+		fmt.Fprintf(&keys, "account u%d\npublic %[1]d\nkey\n%[1]d\n", i)
 	}
+	s.write("etc/vcn/account-keys", keys.String())
 	s.write("etc/passwd", passwd.String())
 	s.write("etc/group", "sudo:x:27:\n")
 	s.write("etc/vcn/users", list.String())
@@ -41,7 +41,7 @@ func TestHomesAreMadeWithoutAProgramForEach(t *testing.T) {
 		t.Fatal(out)
 	}
 	s.want("started", "flock\nawk\nperl\n")
-	s.want("home/u19/.ssh/id_ed25519", "key 19")
+	s.want("home/u19/.ssh/id_ed25519", "key\n19\n")
 	for path, want := range map[string]os.FileMode{"home/u0": 0o700, "home/u0/.ssh": 0o700, "home/u0/.ssh/id_ed25519": 0o600} {
 		if fi, err := os.Stat(filepath.Join(s.root, path)); err != nil || fi.Mode().Perm() != want {
 			t.Errorf("%s: %v, %v, want mode %v", path, fi, err, want)
@@ -59,20 +59,18 @@ func TestHomeThatAnotherRollHasBegunIsCompleted(t *testing.T) {
 		t.Fatalf("%s: %v", out, err)
 	}
 	s.want("home/u0/.ssh/config", "of a roll")
-	s.want("home/u0/.ssh/id_ed25519.pub", "public 0")
+	s.want("home/u0/.ssh/id_ed25519.pub", "public 0\n")
 }
 
 func TestHomeThatFailsHoldsUpNoOther(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(2)
-	if err := os.Remove(filepath.Join(s.root, "etc/vcn/keys/u0")); err != nil {
-		t.Fatal(err)
-	}
+	s.write("etc/vcn/account-keys", "account u1\npublic\nkey 1")
 	if _, code := s.run(nil, "builtin/users/accounts"); code == 0 {
 		t.Error("it succeeded")
 	}
 	s.want("home/u1/.ssh/id_ed25519", "key 1")
-	s.write("etc/vcn/keys/u0", "late")
+	s.write("etc/vcn/account-keys", "account u0\npublic\nlate")
 	if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
 		t.Fatal(out)
 	}

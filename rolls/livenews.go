@@ -18,7 +18,7 @@ import (
 type LiveFiles map[string]string
 
 const (
-	// tailSuffix ends the name of what is added to a file. See /usr/lib/vcn/live, which looks for it
+	// tailSuffix ends the name of what is added to a file. See /usr/lib/vcn/live, which in base 1.3 looks for it
 	// at most one directory below /etc.
 	tailSuffix = ".vcn-tail"
 	// tailAfterBytes is the length from which a file that only grows is not sent again.

@@ -5,10 +5,12 @@ import (
 	"strings"
 )
 
-// Schedulers tell vcn of their queues by programs in QueueHooks. QueueProgram runs them all.
+// Schedulers tell vcn of their queues by programs in QueueHooks. QueueProgram runs them all. QueueWaitProgram
+// returns when they may have news.
 const (
-	QueueHooks   = "/usr/lib/vcn/queue.d/"
-	QueueProgram = "/usr/lib/vcn/queue"
+	QueueHooks       = "/usr/lib/vcn/queue.d/"
+	QueueProgram     = "/usr/lib/vcn/queue"
+	QueueWaitProgram = "/usr/lib/vcn/queue-wait"
 )
 
 // TellsQueue reports whether workers can follow the queue of a frontend of this recipe.

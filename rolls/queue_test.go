@@ -23,9 +23,9 @@ func TestSlurmTellsOfJobsThatMoreWorkersWouldHelp(t *testing.T) {
 		"Resources|N/A|1|1|1|7:58:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|vcn: runs until the slot ends":               "jobs 1 1 1 0 0 0",
 		"ReqNodeNotAvail, Reserved for maintenance|N/A|1|1|1|UNLIMITED|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":    "jobs 1 1 1 0 0 0",
 		"Resources|N/A|1|1|1|3:00|cpu=1|N/A|gres:gpu:2|N/A|OK||(null)|(null)|(null)|gres:gpu:16":                      "jobs 1 1 32 0 2 180",
-		"JobHeldUser|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                       "",
-		"Dependency|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "",
-		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "",
+		"JobHeldUser|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                       "soon",
+		"Dependency|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "soon",
+		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "soon",
 	} {
 		s := newShell(t)
 		s.stub("squeue", "echo '"+line+"'")
@@ -125,5 +125,78 @@ func TestANodeSaysWhatUsesIt(t *testing.T) {
 		if out, _ := s.run(nil, "builtin/base/in-use", "300"); out != c.want+"\n" {
 			t.Errorf("%+v: %q", c, out)
 		}
+	}
+}
+
+// aged writes a file that has not changed for an hour.
+func (s *shell) aged(name string) {
+	s.t.Helper()
+	s.write(name, "old")
+	if err := os.Chtimes(filepath.Join(s.root, name), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestTheWaitForAQueueEndsWithAChangeOrItsTime(t *testing.T) {
+	s := newShell(t)
+	wait := func(seconds, mark string) string {
+		out, _ := s.run(nil, "builtin/base/queue-wait", seconds, mark)
+		return strings.TrimSpace(out)
+	}
+	s.hook("usr/lib/vcn/queue.d/a", "")
+	if mark := wait("3600", "none"); mark != "" {
+		t.Errorf("a scheduler names no files, and the mark is %q", mark)
+	}
+	s.write("usr/lib/vcn/queue.d/a.watch", "/state/jobs\n/state/absent\n")
+	s.aged("state/jobs")
+	first := wait("3600", "none")
+	woken := make(chan string, 1)
+	go func() { woken <- wait("3600", first) }()
+	s.write("state/other", "no news")
+	if mark := wait("1", first); mark != first || first == "" {
+		t.Errorf("without a change the mark %q became %q", first, mark)
+	}
+	s.write("state/absent", "")
+	if mark := <-woken; mark == first || mark == "" {
+		t.Errorf("with a change the mark %q became %q", first, mark)
+	}
+}
+
+func TestAnUnusedFrontendLooksAgainOnlyAfterAChange(t *testing.T) {
+	for file, text := range map[string]string{"other": "", "proc/7/schedstat": "2 2 2\n", "proc/7/task/7/children": "8 ",
+		"proc/uptime": "250.00 0\n", "state/jobs": "new"} {
+		s := newShell(t)
+		s.write("run/sshd.pid", "7\n")
+		s.write("proc/7/schedstat", "1 1 1\n")
+		s.write("proc/7/task/7/children", "")
+		s.write("proc/uptime", "10.00 0\n")
+		s.write("usr/lib/vcn/queue.d/a.watch", "/state/jobs\n")
+		s.aged("state/jobs")
+		s.hook("usr/lib/vcn/queue.d/a", "")
+		s.hook("usr/lib/vcn/queue", "")
+		s.stub("ps", "")
+		s.stub("journalctl", "")
+		s.run(nil, "builtin/base/in-use", "300")
+		s.stub("journalctl", "echo Accepted publickey")
+		s.write(file, text)
+		for range 2 {
+			if out, _ := s.run(nil, "builtin/base/in-use", "300"); (out == "a login\n") == (file == "other") || out == "" {
+				t.Errorf("after a change of %s: %q", file, out)
+			}
+		}
+	}
+}
+
+func TestAnEmptyQueueIsNotAskedForTimeLimitsUntilItIsSaved(t *testing.T) {
+	s := slot(t, time.Now().Add(time.Hour))
+	s.write("run/vcn-slurmctld/settled", "")
+	s.aged("var/lib/slurm/slurmctld/job_state")
+	s.stub("squeue", "echo asked >>$VCN_ROOT/log")
+	s.stub("sleep", `cd $VCN_ROOT; echo slept >>log
+case $(grep -c slept log) in 2) touch var/lib/slurm/slurmctld/job_state ;; 3) rm -r run/vcn-slurmctld ;; esac`)
+	s.run(nil, "builtin/slurm/slurm-slot", "follow")
+	s.want("log", "asked\nslept\nslept\nasked\nslept\n")
+	if n := strings.Count(s.updates(), "MaxTime"); n != 3 {
+		t.Errorf("the partition's limit was set %d times in three rounds", n)
 	}
 }

@@ -41,10 +41,21 @@ func (s *shell) stub(name, script string) {
 	}
 }
 
+// command runs a script by the interpreter that it names.
+func (s *shell) command(script string, args ...string) *exec.Cmd {
+	interpreter := "sh"
+	if text, _ := os.ReadFile(script); bytes.HasPrefix(text, []byte("#!/usr/bin/perl")) {
+		interpreter = "perl"
+	}
+	cmd := exec.CommandContext(s.t.Context(), interpreter, append([]string{script}, args...)...)
+	cmd.Env = s.env
+	return cmd
+}
+
 func (s *shell) run(stdin []byte, script string, args ...string) (out string, code int) {
 	s.t.Helper()
-	cmd := exec.Command("sh", append([]string{script}, args...)...)
-	cmd.Env, cmd.Stdin = s.env, bytes.NewReader(stdin)
+	cmd := s.command(script, args...)
+	cmd.Stdin = bytes.NewReader(stdin)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Run()
@@ -285,7 +296,8 @@ func TestJobsOfAnAccountThatIsGoneAreCancelledOnceTheSchedulerAnswers(t *testing
 	s := newShell(t)
 	s.write("etc/passwd", "root:x:0:0::/root:/bin/sh\nben:x:2001::\ncarol:x:2002::\n")
 	s.write("etc/group", "sudo:x:27:\n")
-	s.write("etc/vcn/keys/carol", "k")
+	s.write("etc/vcn/account-keys", "")
+	s.write("etc/ssh/authorized_keys.d/carol", "k")
 	s.write("etc/vcn/users", "ben - gone\ncarol - gone\n")
 	s.stub("userdel", `for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd`)
 	s.stub("pkill", `echo "$*" >>$VCN_ROOT/killed`)
@@ -302,7 +314,7 @@ func TestJobsOfAnAccountThatIsGoneAreCancelledOnceTheSchedulerAnswers(t *testing
 	s.want("asked", "--user=ben\n") // and not once more for Carol
 	s.want("killed", "-TERM -U ben\n-KILL -U ben\n-TERM -U carol\n-KILL -U carol\n")
 	s.want("etc/passwd", "root:x:0:0::/root:/bin/sh\nben:x:2001::\ncarol:x:2002::\n")
-	s.want("etc/vcn/keys/carol", "")
+	s.want("etc/ssh/authorized_keys.d/carol", "")
 	s.want("again", "--quiet --collect --on-active=1min /usr/lib/vcn/accounts\n")
 	s.stub("scancel", `echo "$*" >>$VCN_ROOT/cancelled`)
 	run()
@@ -323,7 +335,7 @@ func TestAnAccountThatComesBackHasItsKeysAndItsHome(t *testing.T) {
 	}
 	s.stub("pgrep", "exit 1")
 	const key = "etc/ssh/authorized_keys.d/carol"
-	with := []string{"etc/vcn/users", "carol 2001 user\n", key, "hers\n", "etc/vcn/keys/carol", "k", "etc/vcn/keys/carol.pub", "p"}
+	with := []string{"etc/vcn/users", "carol 2001 user\n", key, "hers\n", "etc/vcn/account-keys", "account carol\np\nk"}
 	update := func(files ...string) {
 		t.Helper()
 		if out, code := s.live(files...); code != 0 {
@@ -335,13 +347,26 @@ func TestAnAccountThatComesBackHasItsKeysAndItsHome(t *testing.T) {
 	}
 	update(with...)
 	s.write("home/carol/work", "done\n")
-	update("etc/vcn/users", "carol - gone\n")
+	update("etc/vcn/users", "carol - gone\n", "etc/vcn/account-keys", "")
 	s.want("etc/passwd", "root:x:0:0::/root:/bin/sh\n")
 	s.want(key, "")
 	s.want("home/carol/work", "done\n")
 	update(with...)
 	s.want(key, "hers\n")
-	s.want("etc/vcn/keys/carol", "k")
+	s.want("etc/vcn/account-keys", "account carol\np\nk")
 	s.want("home/carol/work", "done\n")
 	s.want("home/carol/.ssh/id_ed25519", "k")
+}
+
+func TestLiveTakesLongNamesAndEmptyFiles(t *testing.T) {
+	s := newShell(t)
+	deep, long := "etc/"+strings.Repeat("dir/", 30)+"file", "etc/"+strings.Repeat("ä", 80)
+	if out, code := s.live(deep, "1", long, strings.Repeat("2", 512), "etc/empty", "", "etc/zero", "0"); code != 0 {
+		t.Fatal(out)
+	}
+	s.want(deep, "1")
+	s.want(long, strings.Repeat("2", 512))
+	s.want("etc/zero", "0")
+	s.want("var/lib/vcn/written/etc/empty", hexOf(""))
+	s.want("run/vcn-live/new/tar", "")
 }

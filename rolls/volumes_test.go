@@ -123,7 +123,7 @@ func TestKeyOfAHomeOnAVolumeIsLetIn(t *testing.T) {
 	s.write("etc/passwd", "carol:x:2001:2001::/home/carol:/bin/sh\n")
 	s.write("etc/group", "sudo:x:27:\n")
 	s.write("etc/vcn/users", "carol 2001 user\n")
-	s.write("etc/vcn/keys/carol", "this cluster's")
+	s.write("etc/vcn/account-keys", "account carol\npublic\nthis cluster's")
 	s.write("home/carol/.ssh/id_ed25519", "an earlier cluster's")
 	s.write("home/carol/.ssh/id_ed25519.pub", "earlier key carol\n")
 	const keys = "home/carol/.ssh/authorized_keys"

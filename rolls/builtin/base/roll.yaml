@@ -54,7 +54,6 @@ apply:
       - {path: /etc/systemd/system/vcn-shares.service, source: vcn-shares.service}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}
       - {path: /etc/systemd/system/vcn-ready.service, source: vcn-ready.service}
-      - {path: /etc/systemd/system/vcn-grow.service, source: vcn-grow.service}
       - {path: /etc/systemd/system/vcn-late.path, source: vcn-late.path}
       - {path: /etc/systemd/system/vcn-late.service, source: vcn-late.service}
       - {path: /etc/systemd/system/vcn-late.timer, source: vcn-late.timer}
@@ -77,7 +76,7 @@ apply:
     enable: [vcn-firstrun.service, vcn-shares.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
-    scripts: [trim.sh, locale.sh, proxy.sh, reserve.sh, debian13.sh]
+    scripts: [trim.sh, locale.sh, proxy.sh, reserve.sh, debian13.sh, modules.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
     ready: ["{{if .Shares}}systemctl start vcn-shares.service || exit; {{end}}grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:
@@ -91,6 +90,7 @@ apply:
       - {path: /etc/nftables.d/README, source: nft.README}
       - {path: /usr/lib/vcn/drain, source: drain, mode: "0755"}
       - {path: /usr/lib/vcn/queue, source: queue, mode: "0755"}
+      - {path: /usr/lib/vcn/queue-wait, source: queue-wait, mode: "0755"}
       - {path: /usr/lib/vcn/handover, source: handover, mode: "0755"}
       - {path: /etc/systemd/system/vcn-handover.service, source: vcn-handover.service}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}

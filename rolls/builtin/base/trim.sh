@@ -1,7 +1,7 @@
 #!/bin/sh
 # Takes off the way to readiness what a node of a virtual cluster does not need
-# there: generators for hardware it has not, one-off state keeping, udev and
-# logind, which vcn-late.service starts once the node is ready. Measured on an emulated
+# there: generators for hardware it has not, one-off state keeping, logind, and
+# udev, which vcn-late.service starts once the node is ready. Measured on an emulated
 # processor: boot to ssh in 6 s instead of 19 s.
 set -eu
 units=/etc/systemd/system
@@ -30,7 +30,7 @@ mask getty@tty1.service kmod-static-nodes.service ldconfig.service systemd-boot-
 	systemd-update-utmp.service
 mask systemd-creds.socket systemd-hibernate-clear.service systemd-pcrextend.socket systemd-pcrlock.socket \
 	systemd-sysext.socket systemd-tpm2-setup-early.service systemd-tpm2-setup.service \
-	systemd-tmpfiles-setup-dev-early.service
+	systemd-tmpfiles-setup-dev-early.service systemd-udev-load-credentials.service
 mask systemd-ask-password-console.path systemd-ask-password-wall.path systemd-initctl.socket \
 	systemd-journald-audit.socket
 mask cryptsetup.target integritysetup.target nss-user-lookup.target remote-cryptsetup.target \

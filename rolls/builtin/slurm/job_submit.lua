@@ -134,6 +134,12 @@ local function size(job, partition)
 	end
 end
 
+-- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
+local function announce()
+	local file = io.open("/var/lib/slurm/slurmctld/vcn-submitted", "w")
+	if file then file:close() end
+end
+
 function slurm_job_submit(job, partitions, uid)
 	if not array_fits(job) then return slurm.ERROR end
 	foreign(job, partitions)
@@ -147,6 +153,7 @@ function slurm_job_submit(job, partitions, uid)
 		size(job, partition)
 	end
 	begin(job)
+	announce()
 	return slurm.SUCCESS
 end
 

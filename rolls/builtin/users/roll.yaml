@@ -30,8 +30,7 @@ apply:
     seed:
       - {path: /etc/vcn/apps, source: apps}
       - {path: /etc/nftables.d/vcn-apps.nft, source: apps.nft}
-      - {path: "/etc/vcn/keys/{{.User.Name}}", secret: key, mode: "0600", forEach: user, live: true}
-      - {path: "/etc/vcn/keys/{{.User.Name}}.pub", secret: key.pub, forEach: user, live: true}
+      - {path: /etc/vcn/account-keys, source: account-keys, mode: "0600", live: true}
     scripts: [pam.sh]
     enable: [vcn-app-guard.service, vcn-slices.service]
     firstRun: [homes.sh]

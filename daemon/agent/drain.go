@@ -206,7 +206,9 @@ func askDrains(n model.NodeWork, drains []model.DrainWork, known string) runFunc
 		} else {
 			st.unknowns = 0
 		}
-		st.next = asked.began.Add(pause.Backoff{First: drainEvery, Max: drainEveryMax}.Nth(st.unknowns))
+		// A slow frontend gets a rest, in which its other work has the processor.
+		took := time.Since(asked.began)
+		st.next = asked.began.Add(max(pause.Backoff{First: drainEvery, Max: drainEveryMax}.Nth(st.unknowns), took+min(took, drainEvery)))
 		a.drainEnds(n.Reservation, st)
 		return nil
 	}

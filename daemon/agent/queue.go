@@ -1,9 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/fsm/model"
@@ -13,14 +16,20 @@ import (
 )
 
 // The agent asks the frontends of clusters with upTo for their queues. Like the question for free space, this runs
-// beside the loop, which hears only of answers that differ.
+// beside the loop, which hears only of answers that differ. Before each question it waits in the frontend for a change.
 
 const (
 	// queueEvery is the shortest time between two questions to a frontend. One that takes long to answer is left alone
-	// queueRest times as long.
+	// queueRest times as long, and at most queueRestMax.
 	queueEvery   = 3 * time.Second
-	queueRest    = 3
-	queueTimeMax = 30 * time.Second
+	queueRest    = 2
+	queueRestMax = 10 * time.Second
+	// queueHooksMax is generous, because on a slow frontend a question that is cut off has only taken the processor.
+	queueHooksMax = time.Minute
+	queueGrace    = 30 * time.Second // beyond the time that a program in the frontend is given
+	// A frontend that shows no change is asked after queueCalm. While time alone can change its answer, it is asked after queueSoon.
+	queueCalm = 5 * time.Minute
+	queueSoon = 10 * time.Second
 	// queueLife is how long an answer counts while later questions fail. A scheduler restarts when workers join.
 	queueLife = 2 * time.Minute
 )
@@ -29,6 +38,9 @@ const (
 type queueState struct {
 	ready    bool // the frontend has booted
 	asking   bool
+	polled   bool                 // it cannot wait for a change
+	mark     string               // what rolls.QueueWaitProgram printed before the last answer
+	calm     bool                 // it has neither waiting jobs nor extra workers
 	next     time.Time            // when to ask again
 	answered time.Time            // when text was the answer
 	text     string               // for the report
@@ -37,9 +49,9 @@ type queueState struct {
 
 // probeQueues hands start a question for each frontend that is due. It returns the pause before the next round.
 func (a *Agent) probeQueues(ctx context.Context, start func(ask func())) time.Duration {
-	as, due, some := a.queuesDue()
+	due, some := a.queuesDue()
 	for _, n := range due {
-		start(func() { a.askQueue(ctx, n, as.Clusters[n.Reservation]) })
+		start(func() { a.askQueue(ctx, n) })
 	}
 	if !some {
 		return resyncEvery
@@ -53,7 +65,7 @@ func (a *Agent) LookAtQueues(ctx context.Context) {
 }
 
 // queuesDue returns the frontends to ask now, and whether this host has any with a queue to follow.
-func (a *Agent) queuesDue() (as model.Assignment, due []model.NodeWork, some bool) {
+func (a *Agent) queuesDue() (due []model.NodeWork, some bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	here := map[hostops.LeasedNode]bool{}
@@ -68,7 +80,7 @@ func (a *Agent) queuesDue() (as model.Assignment, due []model.NodeWork, some boo
 		}
 	}
 	maps.DeleteFunc(a.queues, func(n hostops.LeasedNode, q queueState) bool { return !here[n] && !q.asking })
-	return a.assign, due, len(here) > 0
+	return due, len(here) > 0
 }
 
 // queueOf returns what a node that is ready reports of its queue. From then on it is asked.
@@ -86,22 +98,45 @@ func askable(n model.NodeWork) bool {
 	return n.Run && !n.Imported && !n.Off && !n.Stop && n.Migration == nil
 }
 
-func (a *Agent) askQueue(ctx context.Context, n model.NodeWork, c model.ClusterWork) {
-	ctx, cancel := context.WithTimeout(ctx, queueTimeMax)
+// awaitQueue returns when a frontend's queue may have changed. It returns the next mark, and whether the frontend cannot wait.
+func (a *Agent) awaitQueue(ctx context.Context, n model.NodeWork) (mark string, polled bool) {
+	a.mu.Lock()
+	q, wait := a.queues[leasedNode(n)], queueSoon
+	a.mu.Unlock()
+	if q.polled {
+		return "", true
+	}
+	if q.calm {
+		wait = queueCalm
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait+queueGrace)
+	defer cancel()
+	out, err := a.inGuest(ctx, n, nil, rolls.QueueWaitProgram, fmt.Sprint(wait.Seconds()), cmp.Or(q.mark, "none"))
+	return words(out), absent(err) || err == nil && out == ""
+}
+
+func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
+	mark, polled := a.awaitQueue(ctx, n)
+	ctx, cancel := context.WithTimeout(ctx, queueHooksMax+queueGrace)
 	defer cancel()
 	began := time.Now()
-	out, err := a.inGuest(ctx, n, nil, timeoutProgram, "--signal=KILL", "20", rolls.QueueProgram)
+	out, err := a.inGuest(ctx, n, nil, timeoutProgram, "--signal=KILL", fmt.Sprint(queueHooksMax.Seconds()), rolls.QueueProgram)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	was := a.queues[leasedNode(n)]
+	was, c := a.queues[leasedNode(n)], a.assign.Clusters[n.Reservation]
 	now := was
+	now.mark = "" // after a failure the next question does not wait
 	if err == nil {
 		now = was.with(jobqueue.Parse(out), c, began)
+		now.mark = mark
+		now.calm = now.text == "" && len(now.free) == 0 && !slices.Contains(strings.Split(out, "\n"), "soon")
 	} else if began.Sub(was.answered) > queueLife {
 		now = queueState{}
 		a.log.Debug("ask for the queue", "reservation", n.Reservation, "err", err)
 	}
-	now.ready, now.asking, now.next = was.ready, false, began.Add(max(queueEvery, queueRest*time.Since(began)))
+	took := time.Since(began)
+	now.ready, now.asking, now.polled = was.ready, false, polled
+	now.next = began.Add(max(queueEvery, took+min(queueRest*took, queueRestMax)))
 	if a.queues[leasedNode(n)] = now; now.text != was.text {
 		a.poke()
 	}

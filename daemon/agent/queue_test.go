@@ -121,3 +121,45 @@ func TestANodeWhoseAgentIsAwayIsNotAskedWhetherItIsInUse(t *testing.T) {
 		}
 	})
 }
+
+func TestAFrontendThatCanWaitIsAskedWhenItsQueueChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, changed := newRig(t, fake.Config{}), make(chan struct{})
+		says, calls := saying(r, timeoutProgram, "")
+		r.host.Handle(rolls.QueueWaitProgram, func(ctx context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
+			if wait, _ := time.ParseDuration(c.Args[1] + "s"); c.Args[2] == "17" {
+				select {
+				case <-changed:
+				case <-time.After(wait):
+				case <-ctx.Done():
+				}
+			}
+			return hostops.GuestResult{Stdout: []byte("17\n")}
+		})
+		r.start()
+		defer r.end()
+		as := r.cluster(1, 1)
+		c := as.Clusters[res]
+		c.Elastic = []api.WorkerGroup{{Name: "compute", UpTo: 4, NodeShape: api.NodeShape{CPUs: 1, Memory: api.GiB}}}
+		as.Clusters[res] = c
+		r.peer.set(as)
+		if pass(time.Hour); calls.Load() != 12 {
+			t.Errorf("an empty queue was asked %d times in an hour", calls.Load())
+		}
+		const job = "jobs 1 1 1 0 0 60\n"
+		for _, step := range []struct {
+			says, want string
+			asked      int64 // in the next minute, at least
+		}{{job, job, 4}, {"soon\n", "", 4}, {"", "", 0}, {"fail", "", 15}} {
+			says.Store(&step.says)
+			changed <- struct{}{}
+			if pass(2 * time.Second); r.node().Queue != step.want {
+				t.Errorf("after %q the report has %q", step.says, r.node().Queue)
+			}
+			calls.Store(0)
+			if pass(time.Minute); calls.Load() < step.asked || calls.Load() > 2*step.asked {
+				t.Errorf("after %q it was asked %d times in a minute", step.says, calls.Load())
+			}
+		}
+	})
+}

@@ -65,6 +65,7 @@ func fillOf(f api.FileSystem, was fill) fill {
 type space struct {
 	next     time.Time // when to ask again
 	measured bool
+	written  int64 // bytes, by the host's meter before the measurement
 	systems  []api.FileSystem
 	fills    map[string]fill // by path
 	warning  string
@@ -91,11 +92,20 @@ func (a *Agent) probeSpace(ctx context.Context) time.Duration {
 	var asking sync.WaitGroup
 	slots := make(chan struct{}, spaceAtOnce)
 	as, due := a.spaceDue()
+	written := map[hostops.LeasedNode]int64{}
+	if a.cfg.Meters != nil && len(due) > 0 {
+		ctx, cancel := context.WithTimeout(ctx, meterTimeMax)
+		defer cancel()
+		meters, _ := a.cfg.Meters.Meters(ctx) // without them every node is asked
+		for _, m := range meters {
+			written[hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}] = m.Disk.WrittenBytes
+		}
+	}
 	for _, n := range due {
 		slots <- struct{}{}
 		asking.Go(func() {
 			defer func() { <-slots }()
-			a.measure(ctx, n, as.Clusters[n.Reservation])
+			a.measure(ctx, n, as.Clusters[n.Reservation], written[leasedNode(n)])
 		})
 	}
 	asking.Wait()
@@ -117,17 +127,22 @@ func (a *Agent) spaceDue() (as model.Assignment, due []model.NodeWork) {
 	return a.assign, due
 }
 
-// measure asks one node. What it said before stands if it does not answer.
-func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWork) {
+// measure asks one node, unless it has written nothing since its last answer. What it said before stands if it does not answer.
+func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWork, written int64) {
 	ctx, cancel := context.WithTimeout(ctx, spaceTimeMax)
 	defer cancel()
 	a.mu.Lock()
 	was := a.spaces[leasedNode(n)]
 	a.mu.Unlock()
+	names, _ := n.Software(c)
+	scratch := n.Frontend && slices.ContainsFunc(names, func(r string) bool { return strings.HasPrefix(r, "scratch@") })
+	if written > 0 && written == was.written && !scratch {
+		return
+	}
 	began, now := time.Now(), was
 	// Only the node's own file systems: one that is served by another node may hang.
 	systems, err := a.df(ctx, n, "--type=ext4", "--type=xfs", "--type=btrfs")
-	if names, _ := n.Software(c); err == nil && n.Frontend && slices.ContainsFunc(names, func(r string) bool { return strings.HasPrefix(r, "scratch@") }) {
+	if err == nil && scratch {
 		shared, err := a.df(ctx, n, scratchPath)
 		if err != nil {
 			shared = was.systems
@@ -138,6 +153,7 @@ func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWo
 	}
 	if err == nil {
 		now = was.with(systems)
+		now.written = written
 	}
 	now.next = began.Add(min(spaceRest*time.Since(began), spaceRestMax))
 	if rested := began.Add(workersSlower * a.cfg.SpaceEvery); !n.Frontend && now.measured && rested.After(now.next) {

@@ -100,3 +100,22 @@ func TestWhatANodeSaysOfItsDisksIsBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeIsMeasuredAgainWhenItHasWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, says := dfRig(t)
+		defer r.end()
+		write := func() {
+			r.host.Use(res, "frontend", func(m *hostops.Meter) { m.Disk.WrittenBytes += 4096 })
+			pass(2 * SpaceEvery)
+		}
+		write()
+		says.Store(new("100 0 0 0 /\n"))
+		if pass(time.Hour); r.node().Full != "" {
+			t.Error("a node was asked that has written nothing")
+		}
+		if write(); r.node().Full == "" {
+			t.Error("a node was not asked that has written")
+		}
+	})
+}

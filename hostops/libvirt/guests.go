@@ -27,6 +27,8 @@ const (
 	// Between two looks at a command that runs.
 	guestPollMin = 20 * time.Millisecond
 	guestPollMax = time.Second
+	// A command that has run for guestWaits mostly sleeps, and each look wakes its node. It gets half as many.
+	guestWaits = 20 * time.Second
 	// agentMisses is how many looks in a row an agent may leave unanswered: an
 	// emulated guest that boots or works hard is slow.
 	agentMisses = 3
@@ -161,12 +163,14 @@ func (d *Driver) execOne(ctx context.Context, ask agent, c hostops.GuestCommand)
 		return hostops.GuestResult{}, err
 	}
 	status := statusCommand(pid)
-	misses, wait := 0, guestPollMin
+	misses, wait, began := 0, guestPollMin, time.Now()
 	for {
 		if !pause.For(ctx, wait) {
 			return hostops.GuestResult{}, ctx.Err()
 		}
-		wait = min(wait*3/2, guestPollMax)
+		if wait = min(wait*3/2, guestPollMax); time.Since(began) > guestWaits {
+			wait = 2 * guestPollMax
+		}
 		answer, err := ask(ctx, status, agentCallMax)
 		if err != nil {
 			err = agentError(err)

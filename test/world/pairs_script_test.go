@@ -195,8 +195,11 @@ func (s *script) join() bool {
 	})
 	s.queues.stirred(s.id)
 	came = s.within(time.Hour, func() bool { return s.node().Extra() })
-	s.queues.stirred(s.id)
-	return came
+	// A job that still waited in the state would prolong the worker for as long as reports are held.
+	return came && s.within(time.Minute, func() bool {
+		s.queues.stirred(s.id)
+		return len(s.log.view.Queue(s.cluster()).Jobs) == 0
+	})
 }
 
 func (s *script) leave() bool {

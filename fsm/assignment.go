@@ -229,7 +229,10 @@ func (w *work) nodes(r *model.Reservation) {
 		if n.Destination() == w.self {
 			w.incoming(r, n, &work)
 		}
-		work.Stop = r.State == api.StateEnding && r.StopAt.IsZero() && (i > 0 || r.FrontendStops)
+		if r.State == api.StateEnding && r.StopAt.IsZero() {
+			work.Stop = i > 0 || r.FrontendStops
+			work.StopsNext = !work.Stop && w.Format() >= formatFourthRelease
+		}
 		w.a.Nodes = append(w.a.Nodes, work)
 		if !work.Imported {
 			w.need(vol.Recipe, true) // not that of the reservation: rolls may have been changed since

@@ -65,7 +65,7 @@ func TestNodesToBeParkedStopCleanly(t *testing.T) {
 			w.must(w.lab("lab"))
 			w.work(3, abc...)
 			w.must(ReservationPark{ID: "r1", For: time.Hour})
-			if n := w.f.View().AssignmentFor("a").Nodes[0]; n.Node != "frontend" || n.Stop {
+			if n := w.f.View().AssignmentFor("a").Nodes[0]; n.Node != "frontend" || n.Stop || !n.StopsNext {
 				t.Fatalf("the frontend, whose home the workers write to, is to stop before them: %+v", n)
 			}
 			for _, h := range []string{"b", "c", "a"} {

@@ -94,10 +94,11 @@ func writeLive(files Files, dir string, l liveState) error {
 }
 
 // diffLive adds to a ready node's action what brings its live files up to date.
-// The node stays ready meanwhile.
+// The node stays ready meanwhile. A frontend that stops next is left alone: an update may restart the
+// scheduler, to which its workers are giving their jobs back.
 func diffLive(in diffInput, n model.NodeWork, act *action) {
 	want := in.sums[n.Reservation]
-	if want == "" || !in.answers(n) {
+	if want == "" || n.StopsNext || !in.answers(n) {
 		return
 	}
 	have := in.seen.lives[nodeKey(n.Reservation, n.Node)]

@@ -100,6 +100,20 @@ func TestChangeThatConcernsNoLiveFileIsNotPushed(t *testing.T) {
 	})
 }
 
+func TestFrontendIsNotUpdatedWhileItsWorkersPowerOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := readyRig(t)
+		defer r.end()
+		as := r.grown(2, 1, 1)
+		as.Nodes[0].StopsNext = true
+		r.peer.set(as)
+		pass(time.Minute)
+		if n := r.calls("Guests.Run res-1/frontend " + liveProgram); n != 0 || r.node().State != model.ObjReady {
+			t.Errorf("%d updates; the node is %s", n, r.node().State)
+		}
+	})
+}
+
 func TestUpdateThatFailsIsToldAndTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)

@@ -124,6 +124,8 @@ type NodeWork struct {
 	NoDisk bool `json:",omitempty"`
 	// Stop: it is to be powered off cleanly and then not to run; its volume stays.
 	Stop bool
+	// StopsNext is set on a frontend while its workers power off.
+	StopsNext bool `json:",omitzero"`
 	// Off says that the node shall be off, and keeps its disk and files. Restarts is
 	// Power.Restarts. Cut says that the power is cut without asking the guest.
 	Off      bool   `json:",omitempty"`

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
@@ -325,69 +324,50 @@ func TestJobsThatAskedForNoLimitGetTheRestOfTheSlotWhenTheyRunAgain(t *testing.T
 	}
 }
 
-// settling returns a controller on which these jobs run, each as "WORKER START". Worker w-0 has
-// booted at 900, w-1 at 1100, and w-2 has not registered.
-func settling(t *testing.T, jobs string) *shell {
+// settling returns a controller of some age on which these jobs run, each as "WORKER START BATCH REQUEUE ID TASK". Worker w-0
+// has booted at 900, and w-2 has not registered. The others seem to have booted at 1100: w-1 runs job 17, and w-3 is silent.
+func settling(t *testing.T, age time.Duration, jobs string) *shell {
 	s := slot(t, time.Now().Add(time.Hour))
-	s.stub("squeue", `case "$*" in *%B*) printf '`+jobs+`' ;; esac`)
+	s.stub("squeue", `case "$*" in *BatchHost*) printf '`+jobs+`' ;; esac`)
+	s.stub("scancel", `echo "cancel $*" >>$STUB/updates`)
 	s.stub("scontrol", `case "$*" in
-	*show*) printf 'NodeName=%s State=ALLOCATED BootTime=%s SlurmdStartTime=1200\n' w-0 900 w-1 1100 w-2 None ;;
+	*nodes) printf 'NodeName=%s State=ALLOCATED BootTime=%s SlurmdStartTime=1200\n' w-0 900 w-1 1100 w-2 None w-3 1100 ;;
+	*slurmd) [ $SLURMD_NODENAME != w-3 ] && echo 'Active Steps             = 17.batch,17.7' ;;
+	update*) ;;
 	*) echo "$*" >>$STUB/updates ;;
 	esac`)
+	started := time.Now().Add(-age)
+	if err := os.Chtimes(filepath.Join(s.root, "run/vcn-slurmctld"), started, started); err != nil {
+		t.Fatal(err)
+	}
 	return s
 }
 
-func TestControllerIsNotReconfiguredUnlessAPowerCutEndedAJob(t *testing.T) {
-	for _, jobs := range []string{``, `w-0 1000\n`, `w-0 1000\nw-1 1150\nw-2 1000\nn/a 1000\n`} {
-		s := settling(t, jobs)
-		run, old := filepath.Join(s.root, "run/vcn-slurmctld"), time.Now().Add(-time.Minute)
-		if err := os.Chtimes(run, old, old); err != nil {
-			t.Fatal(err)
-		}
-		if _, code := s.run(nil, "builtin/slurm/slurm-slot", "settle"); code != 0 || strings.Contains(s.updates(), "reconfigure") {
-			t.Errorf("jobs %q: exit code %d after %q", jobs, code, s.updates())
-		}
-		if _, err := os.Stat(filepath.Join(run, "settled")); err != nil {
-			t.Errorf("jobs %q: it would look again: %v", jobs, err)
-		}
-	}
-}
-
-func TestWorkersRegisterAgainOnceAfterAPowerCut(t *testing.T) {
-	s := settling(t, `w-0 1000\nw-1 1000\n`)
-	reconfigured := func() int {
-		s.run(nil, "builtin/slurm/slurm-slot", "settle")
-		return strings.Count(s.updates(), "reconfigure\n")
-	}
-	if n := reconfigured(); n != 0 {
-		t.Errorf("%d times just after the start: the controller would not listen", n)
-	}
-	old := time.Now().Add(-time.Minute)
-	if err := os.Chtimes(filepath.Join(s.root, "run/vcn-slurmctld"), old, old); err != nil {
-		t.Fatal(err)
-	}
-	changing, err := os.Create(filepath.Join(s.root, "var/lib/vcn/lock"))
-	if err == nil {
-		defer changing.Close()
-		err = syscall.Flock(int(changing.Fd()), syscall.LOCK_EX)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := reconfigured(); n != 0 {
-		t.Errorf("%d times while the list of nodes changes: the controller would die of it", n)
-	}
-	if err := syscall.Flock(int(changing.Fd()), syscall.LOCK_UN); err != nil {
-		t.Fatal(err)
-	}
-	if n := reconfigured(); n != 1 {
-		t.Errorf("%d times, want once", n)
-	}
-	if err := os.Chtimes(filepath.Join(s.root, "run/vcn-slurmctld"), old, old); err != nil {
-		t.Fatal(err)
-	}
-	if n := reconfigured(); n != 1 {
-		t.Errorf("%d times, want once", n)
+func TestOnlyJobsThatAPowerCutEndedAreRequeued(t *testing.T) {
+	for _, c := range []struct {
+		name, jobs, want string
+		young, again     bool
+	}{
+		{name: "no job"},
+		{name: "no boot since", jobs: `w-0 1000 1 1 5 5\nw-1 1150 1 1 6 6\nw-2 1000 1 1 7 7\nn/a 1000 0 1 8 8\n`},
+		{name: "a worker that was paused", jobs: `w-1 1000 1 1 17 17\nw-1 1000 0 1 18 18\n`},
+		{name: "a power cut", jobs: `w-1 1000 1 1 7 3_4\nw-1 1000 1 0 1 1\n`, want: "requeue 3_4\ncancel 1\n"},
+		{name: "a silent worker", jobs: `w-3 1000 1 1 6 6\nw-1 1000 1 1 7 7\n`, want: "requeue 7\n", again: true},
+		{name: "before workers have registered", jobs: `w-1 1000 1 1 7 7\n`, young: true, again: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			age := time.Minute
+			if c.young {
+				age = 0
+			}
+			s := settling(t, age, c.jobs)
+			if _, code := s.run(nil, "builtin/slurm/slurm-slot", "settle"); code != 0 || s.updates() != c.want {
+				t.Errorf("exit code %d after %q, want %q", code, s.updates(), c.want)
+			}
+			if _, err := os.Stat(filepath.Join(s.root, "run/vcn-slurmctld/settled")); (err != nil) != c.again {
+				t.Errorf("it looks again: %t, want %t", err != nil, c.again)
+			}
+		})
 	}
 }
 

@@ -274,7 +274,7 @@ func (s *site) commit(cmd fsm.Command) {
 
 // host is a large host of every class. It has no API address, because vcnctl would learn it and dial it.
 func (s *site) host(i, cores int) model.Host {
-	address := fmt.Sprintf("10.9.%d.%d", i/250, i%250+1)
+	address := fmt.Sprintf("127.9.%d.%d", i/250, i%250+1)
 	internal := address + ":7443"
 	if i < len(s.nodes) {
 		internal = s.nodes[i].Addr().String()

@@ -230,10 +230,10 @@ func (r *Rig) addHosts(o Options) {
 			classes = []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage}
 		}
 		r.Apply(fsm.HostRegister{Host: model.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
-			Internal: fmt.Sprintf("10.9.%d.%d:7443", i/250, i%250+1), API: fmt.Sprintf("10.9.%d.%d:8443", i/250, i%250+1),
-			Storage: fmt.Sprintf("10.9.%d.%d:3260", i/250, i%250+1), Underlay: fmt.Sprintf("10.9.%d.%d", i/250, i%250+1),
+			Internal: fmt.Sprintf("127.9.%d.%d:7443", i/250, i%250+1), API: fmt.Sprintf("127.9.%d.%d:8443", i/250, i%250+1),
+			Storage: fmt.Sprintf("127.9.%d.%d:3260", i/250, i%250+1), Underlay: fmt.Sprintf("127.9.%d.%d", i/250, i%250+1),
 			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test", EnforcesReach: true}})
-		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Gossip: fmt.Sprintf("10.9.%d.%d:7946", i/250, i%250+1)})
+		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Gossip: fmt.Sprintf("127.9.%d.%d:7946", i/250, i%250+1)})
 	}
 }
 

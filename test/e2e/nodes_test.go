@@ -73,7 +73,7 @@ scancel -n large
 for option in --array=1-20000 --tmp=1T -pgpu; do sbatch $option --wrap true 2>&1 | grep -o 'MaxJobCount\|has 4096 MiB\|one of: all'; done
 export XAUTHORITY=$(mktemp) DISPLAY=localhost:77.0
 xauth add frontend/unix:77 . $(mcookie)
-perl -MIO::Socket::INET -e 'alarm 120; $x = IO::Socket::INET->new(Listen => 1, LocalPort => 6077)->accept; print $x "a window\n"; <$x>' >/dev/null 2>&1 &
+perl -MIO::Socket::INET -e '$l = IO::Socket::INET->new(Listen => 1, LocalPort => 6077); exit if fork; alarm 120; $x = $l->accept; print $x "a window\n"; <$x>' </dev/null >/dev/null 2>&1
 srun -Q --x11 bash -c 'n=${DISPLAY#*:}; head -n 1 </dev/tcp/127.0.0.1/$((6000 + ${n%.*}))' </dev/null
 `
 	habitsSay = `UTF-8

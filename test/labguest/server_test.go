@@ -44,6 +44,9 @@ func TestLabServer(t *testing.T) {
 			h := labHost(m)
 			b.unpack(t, m, deb)
 			b.sh(t, h, "apt-get check; modprobe kvm_amd || modprobe kvm_intel")
+			// KVM patches the scheduler for its first guest and after its last. An emulated CPU may miss the end of such a
+			// patch by the other, and the kernel dies with "Oops: int3". So a paused guest stays.
+			b.sh(t, h, "qemu-system-x86_64 -accel kvm -S -m 16 -nodefaults -display none -daemonize")
 			b.suite(t, h, "labserver,rooted", "-test.run 'TestServer/("+*domains+")'")
 		})
 	}

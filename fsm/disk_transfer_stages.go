@@ -237,6 +237,9 @@ func (t *tx) awaitBackup(x *model.Transfer) bool {
 
 // failTransfer gives a transfer up. The original is as it was.
 func (t *tx) failTransfer(x *model.Transfer, why string) {
+	if x.Stage == model.StageSaving && t.rules >= formatFourthRelease {
+		x.Try.User = model.DiskUser{} // it has let go of the node, and another transfer may have it
+	}
 	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, model.StageReleasing
 	t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
 	t.abandonRestore(x)

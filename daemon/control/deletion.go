@@ -95,6 +95,8 @@ func (c *Control) AdoptVolume(ctx context.Context, who caller.Caller, host, id s
 	_, err := c.apply(ctx, fsm.VolumeAdopt{Host: host, ID: id, Name: req.Name, Project: req.Project, Owner: who.Owner(), By: who.Name})
 	if errors.Is(err, fsm.ErrVolumeBooked) {
 		return refuse(api.CodeConflict, "a frontend that the state does not know runs on that host, and may write to the volume", "vcnctl doctor --fix removes that node, and leaves the volume")
+	} else if errors.Is(err, fsm.ErrExists) {
+		return refuse(api.CodeConflict, "another volume has just got this id or name", "see vcnctl volume list, and try again")
 	}
 	return c.problem(err)
 }

@@ -41,6 +41,9 @@ func (t *tx) beginCensus() {
 	}
 }
 
+// InCensus reports whether a restored state still waits for the reports of its hosts.
+func (v *View) InCensus() bool { return v.st.Census }
+
 func (v *View) censusDeadline(due func(time.Time)) {
 	if v.st.Census {
 		due(v.st.Gap.To.Add(censusMax))

@@ -134,7 +134,7 @@ func (w *World) attend() {
 
 // noteAbsent notes what the stores have that a census has not reached.
 func (w *World) noteAbsent(v *fsm.View) {
-	if w.gaps.founded == 0 || v.AssignmentFor("").Census {
+	if w.gaps.founded == 0 || v.InCensus() {
 		return
 	}
 	for _, h := range w.hosts {

@@ -129,9 +129,12 @@ func TestWorld(t *testing.T) {
 
 // foundFaults has each world that has found a fault. Add the seed in the commit that mends the fault.
 var foundFaults = map[uint64]string{
-	19405062549605604: "a leader whose clock jumps calls a host dead",
-	20892445808985607: "a jump of time counts as jobs that wait",
-	30626693901321890: "a restored host starts a node on a disk that has moved",
+	19405062549605604:   "a leader whose clock jumps calls a host dead",
+	20892445808985607:   "a jump of time counts as jobs that wait",
+	30626693901321890:   "a restored host starts a node on a disk that has moved",
+	1798713192910572325: "two operators adopt copies of one volume at once",
+	1798713192910572629: "a failed backup takes back a node that it had let go",
+	1798713192910572901: "a restored state gives a lease to a node that was replaced",
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.

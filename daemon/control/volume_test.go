@@ -221,3 +221,22 @@ func TestOffersKeepOffADataVolumeInUse(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestACopyThatHasFailedIsRefusedToANewCluster(t *testing.T) {
+	r, op := controltest.New(t, controltest.Options{}), caller.Caller{Token: "op", Name: "olga", Grants: operators}
+	createVolume(t, r, "course", api.GiB, "")
+	reserve(t, r, homesOf("first", api.StartAsap))
+	r.Settle()
+	d, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: "copy", Project: "studio", From: "course"})
+	if err == nil {
+		err = r.Control.CancelTransfer(t.Context(), op, d.ID)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	spec := homesOf("second", api.StartAsap)
+	spec.Volumes[0].Name = "copy"
+	if _, err := r.Control.Reserve(t.Context(), op, spec); err == nil || !strings.Contains(err.Error(), "has failed: cancelled by olga") {
+		t.Errorf("the answer is %v", err)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/base32"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -148,7 +149,7 @@ func newDataID() (string, error) {
 }
 
 // volumesMissing refuses a specification that names data volumes which its project does not have, or
-// has lost with their host.
+// whose content is not there.
 func volumesMissing(v *fsm.View, spec api.Spec) error {
 	var errs []api.FieldError
 	for i, m := range spec.Volumes {
@@ -156,6 +157,11 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 			if h, lost := v.ForgottenHost(d.Location().Server()); lost {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
 					Next: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
+			}
+			// A cluster that has it already may still be changed.
+			if x, _ := v.TransferOf(&d); d.Filling && x.Failed != "" && !slices.ContainsFunc(v.DataUsers(d), func(r model.Reservation) bool { return r.Name == spec.Name }) {
+				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s has no content, because its %s has failed: %s", d.Name, x.Purpose(), x.Failed),
+					Next: advice{wording.Do("delete it and make it again, or name another data volume")}}
 			}
 			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
 				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: advice{wording.Do("mount it without :ro")}}

@@ -107,11 +107,22 @@ func (w *World) hurt(v *fsm.View, r *model.Reservation) bool {
 		return true
 	}
 	for _, m := range r.Mounts() {
-		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Location().Server()).gone) {
+		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Location().Server()).gone || w.staysBlank(v, r, &d)) {
 			return true
 		}
 	}
 	return w.importLost(v, r)
+}
+
+// staysBlank reports whether a copy that a reservation mounts has failed, or waits for another cluster that is hurt.
+func (w *World) staysBlank(v *fsm.View, r *model.Reservation, d *model.DataVolume) bool {
+	if !d.Filling {
+		return false
+	}
+	x, _ := v.TransferOf(d)
+	original, _ := v.DataVolume(x.Volume)
+	user, used := v.Reservation(original.Reservation)
+	return x.Failed != "" || used && user.Created.Before(r.Created) && w.hurt(v, &user)
 }
 
 // giveAllUp releases every reservation and deletes every data volume.

@@ -51,6 +51,7 @@ cat each.0 each.1`, "compute-0 alice /home/alice\ncompute-1 alice /home/alice\n"
 import http.cookiejar, json, subprocess, time, urllib.request as web
 jar = http.cookiejar.CookieJar()
 browser = web.build_opener(web.HTTPCookieProcessor(jar))
+browser.addheaders = [("Accept", "*/*")]  # JupyterHub 3.0 fails without it
 browser.open(subprocess.run("jupyter-link", capture_output=True, text=True, check=True).stdout.strip())
 while "/hub/" in browser.open("http://localhost:8000/user/alice/").url:
     time.sleep(1)

@@ -114,7 +114,7 @@ func (w *World) hurt(v *fsm.View, r *model.Reservation) bool {
 	return w.importLost(v, r)
 }
 
-// staysBlank reports whether a copy that a reservation mounts has failed, or waits for another cluster that is hurt.
+// staysBlank reports whether a copy that a reservation mounts has failed since its booking, or waits for another cluster that is hurt.
 func (w *World) staysBlank(v *fsm.View, r *model.Reservation, d *model.DataVolume) bool {
 	if !d.Filling {
 		return false
@@ -122,7 +122,7 @@ func (w *World) staysBlank(v *fsm.View, r *model.Reservation, d *model.DataVolum
 	x, _ := v.TransferOf(d)
 	original, _ := v.DataVolume(x.Volume)
 	user, used := v.Reservation(original.Reservation)
-	return x.Failed != "" || used && user.Created.Before(r.Created) && w.hurt(v, &user)
+	return x.Failed != "" && !x.Since.Before(r.Created) || used && user.Created.Before(r.Created) && w.hurt(v, &user)
 }
 
 // giveAllUp releases every reservation and deletes every data volume.

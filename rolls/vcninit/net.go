@@ -8,12 +8,17 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
-const netLinksMax = 16
+const (
+	netLinksMax    = 16
+	carrierWaitMax = 2 * time.Second
+)
 
 // link is one network card's addresses.
 type link struct {
@@ -126,6 +131,9 @@ func configureNet(links []link) error {
 		if err := setUp(sock, name); err != nil {
 			return err
 		}
+		if err := announce(name, l); err != nil {
+			say("announce %s: %v", l.addr.Addr(), err)
+		}
 		if l.gateway.IsValid() {
 			if err := addDefaultRoute(sock, l.gateway); err != nil {
 				return err
@@ -133,6 +141,37 @@ func configureNet(links []link) error {
 		}
 	}
 	return nil
+}
+
+// announce sends a gratuitous ARP request as soon as a card has its carrier. Linux 6.12 may give a virtio
+// card its carrier after it has come up, and then drops its own announcement.
+func announce(name string, l link) error {
+	sock, err := syscall.Socket(syscall.AF_PACKET, syscall.SOCK_DGRAM, 0)
+	if err != nil {
+		return err
+	}
+	defer syscall.Close(sock)
+	const qdiscBypass = 20 // a queue would drop the frame without an error
+	r := newIfreq(name)
+	mac, err := hex.DecodeString(strings.ReplaceAll(l.mac, ":", ""))
+	if err = errors.Join(err, syscall.SetsockoptInt(sock, syscall.SOL_PACKET, qdiscBypass, 1), ioctl(sock, syscall.SIOCGIFINDEX, unsafe.Pointer(&r))); err != nil {
+		return err
+	}
+	everybody := &syscall.SockaddrLinklayer{
+		Protocol: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, syscall.ETH_P_ARP)),
+		Ifindex:  int(binary.NativeEndian.Uint32(r.data[:])),
+		Halen:    6, Addr: [8]byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff},
+	}
+	header := []byte{0, 1, 8, 0, 6, 4, 0, 1} // Ethernet, IPv4, the sizes of their addresses, request
+	ip := l.addr.Addr().AsSlice()
+	request := slices.Concat(header, mac, ip, make([]byte, 6), ip)
+	for range carrierWaitMax / devicePollEvery {
+		if err := syscall.Sendto(sock, request, 0, everybody); err != syscall.ENOBUFS {
+			return err
+		}
+		time.Sleep(devicePollEvery)
+	}
+	return fmt.Errorf("%s has no carrier after %v", name, carrierWaitMax)
 }
 
 func cardsByMAC() (map[string]string, error) {

@@ -64,7 +64,8 @@ func (a *account) pass(r *model.Reservation, from, until time.Time) {
 		if r.State == api.StateBooked || n.State == model.NodeLost && !n.Power.Off {
 			a.refundMin += cores
 		}
-		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != model.NodeReady && (!n.Power.Off || n.Evict) {
+		evicted := n.Evict || n.Leaving && n.Power.OffCause() == model.OffEvicted
+		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != model.NodeReady && (!n.Power.Off || evicted) {
 			a.refundMax += cores
 		}
 	}

@@ -160,7 +160,7 @@ func (w *work) serveData(v *model.DataVolume) {
 		work = w.serve(v, nil)
 	}
 	if work.Blank, work.Copy = true, v.From; w.KeepsDeleted() {
-		work.Label.Project, work.Label.Name = v.Project, w.DataName(v)
+		work.Label.Project, work.Label.Name, work.Label.Scheduled = v.Project, w.DataName(v), v.Origin != ""
 	}
 	w.a.Volumes = append(w.a.Volumes, work)
 }

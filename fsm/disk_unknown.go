@@ -88,7 +88,8 @@ func (t *tx) judgeOwn(o *objectRow) {
 			t.filled(*v, "")
 			t.touch(o.Host)
 		}
-	case v.GoneCause == api.CauseAsked, !t.keepsBack() && v.GoneIndex > t.state.Allowed && v.GoneCause != "" && v.GoneCause != api.CauseEmpty: // a whole copy may lack its label
+	case v.GoneCause == api.CauseAsked, !t.keepsBack() && v.GoneIndex > t.state.Allowed && v.GoneCause != "" && v.GoneCause != api.CauseEmpty &&
+		!o.Label.LeftSchedule(v.Origin != ""): // a whole copy may lack its label
 		t.discard(o, v.GoneCause)
 	default:
 		t.forgetData(v)
@@ -223,6 +224,20 @@ func (s *survey) moved(o *objectRow) {
 		if rival, ok := t.object(seen.Host, model.KindVolume, o.ID); ok && rival.State == model.ObjKept && model.IsDataID(o.ID) {
 			t.dispute(rival)
 		}
+	}
+}
+
+// unscheduled takes a snapshot from its schedule, if it has left that in the time that the state has missed. A cluster
+// may have written to it since.
+func (s *survey) unscheduled(o *objectRow) {
+	if o.Label.Name == "" {
+		return
+	}
+	v, _ := get[model.DataVolume](s.t.reader, tabDataVolumes, key(o.ID))
+	if v.Named() && o.Label.LeftSchedule(v.Origin != "") {
+		v.Original, v.Origin = api.Original{}, ""
+		s.t.touchDisk(v.Location())
+		s.t.dataEvent(s.t.putData(v), "kept", "no schedule deletes it: it was changed or mounted for writing in the time that the restored state has missed")
 	}
 }
 

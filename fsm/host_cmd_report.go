@@ -91,6 +91,7 @@ func (s *survey) merge(objects []model.Object) {
 		s.made(row)
 		s.grown(row)
 		s.moved(row)
+		s.unscheduled(row)
 		s.overtaken(row)
 	}
 	for _, old := range all(scan[objectRow](t.reader, tabObjects, "id", key(s.host))) {

@@ -147,6 +147,26 @@ func TestNoTransferOverwritesAKeptVolume(t *testing.T) {
 	})
 }
 
+func TestSnapshotNeverReturnsToItsSchedule(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		for i, step := range []struct {
+			scheduled, reported bool
+			label               string
+		}{{true, false, "studio+thesis+0+scheduled"}, {false, false, "studio+thesis+1"}, {true, true, "studio+thesis+2"}} {
+			volumes := thesis(i)
+			volumes[0].Label.Scheduled = step.scheduled
+			r.follow(model.Assignment{Version: uint64(i + 1), Volumes: volumes})
+			r.await("the label "+step.label, func() bool {
+				all, _ := r.host.Volumes().List(t.Context())
+				return all[0].Label == step.label
+			})
+			if got := r.peer.last(model.KindVolume).Label; (got.Name != "") != step.reported || got.Scheduled {
+				t.Errorf("with %s it reports %+v", step.label, got)
+			}
+		}
+	})
+}
+
 func TestVolumeIsServedWhileItsLabelFails(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
 		r.host.Fail("Volumes.SetLabel", 1000, hostops.ErrNoSpace)

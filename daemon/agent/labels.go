@@ -2,22 +2,29 @@ package agent
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
 	"vcn/fsm/model"
 )
 
-// formatLabel returns a label as stores keep it: PROJECT+NAME+MOVES.
+const scheduledMark = "scheduled"
+
+// formatLabel returns a label as stores keep it: PROJECT+NAME+MOVES[+scheduled].
 func formatLabel(l model.DiskLabel) string {
-	return l.Project + "+" + l.Name + "+" + strconv.Itoa(l.Moves)
+	text := l.Project + "+" + l.Name + "+" + strconv.Itoa(l.Moves)
+	if l.Scheduled {
+		text += "+" + scheduledMark
+	}
+	return text
 }
 
 // parseLabel returns the zero label for a text that is none. It ignores fields that a later release may append.
 func parseLabel(text string) model.DiskLabel {
 	if fields := strings.Split(text, "+"); len(fields) >= 3 {
 		if moves, err := strconv.Atoi(fields[2]); err == nil {
-			return model.DiskLabel{Project: fields[0], Name: fields[1], Moves: moves}
+			return model.DiskLabel{Project: fields[0], Name: fields[1], Moves: moves, Scheduled: slices.Contains(fields[3:], scheduledMark)}
 		}
 	}
 	return model.DiskLabel{}
@@ -32,6 +39,9 @@ func diffLabels(in diffInput) (acts []action) {
 			continue
 		}
 		id, has, want := v.ID, parseLabel(got.Label), v.Label
+		if has.LeftSchedule(want.Scheduled) {
+			want.Scheduled = false
+		}
 		// A restored state must not make a disk look older than the copies that it has left behind.
 		if want.Moves = max(want.Moves, has.Moves); want == has {
 			continue

@@ -68,7 +68,7 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 			act.object.SizeBytes = got.SizeBytes
 		}
 	}
-	if label := parseLabel(got.Label); label.Moves > v.Label.Moves { // it has left and come back, unknown to a restored state
+	if label := parseLabel(got.Label); label.Moves > v.Label.Moves || label.LeftSchedule(v.Label.Scheduled) { // news to a restored state
 		act.object.Label = label
 	}
 	switch {

@@ -45,6 +45,12 @@ func (d *Disk) Fit(n *Node) {
 type DiskLabel struct {
 	Project, Name string `json:",omitempty"` // of a data volume, or of the homes
 	Moves         int    `json:",omitempty"` // of two disks with one ID, the one with more is the newer
+	Scheduled     bool   `json:",omitempty"` // it is a snapshot that its schedule will delete
+}
+
+// LeftSchedule reports whether a store's label contradicts a state that has the disk as a scheduled snapshot.
+func (l DiskLabel) LeftSchedule(scheduled bool) bool {
+	return scheduled && l.Name != "" && !l.Scheduled
 }
 
 // IsDataID reports whether an ID is that of a data volume or of homes, and not that of a node's own disk.

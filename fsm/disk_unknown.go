@@ -88,14 +88,26 @@ func (t *tx) judgeOwn(o *objectRow) {
 			t.filled(*v, "")
 			t.touch(o.Host)
 		}
-	case v.GoneCause == api.CauseAsked, !t.keepsBack() && v.GoneIndex > t.state.Allowed && v.GoneCause != "" && v.GoneCause != api.CauseEmpty &&
-		!o.Label.LeftSchedule(v.Origin != ""): // a whole copy may lack its label
+	case t.deletionHolds(v, o.Label):
 		t.discard(o, v.GoneCause)
 	default:
 		t.forgetData(v)
 		t.dataEvent(v, "kept", "host %s keeps it as an unknown volume, because the control state was restored; an operator can adopt it", t.hostName(o.Host))
 		t.settle(o.Reservation)
 	}
+}
+
+// deletionHolds reports whether a restored state knew what it deleted.
+func (t *tx) deletionHolds(v *model.DataVolume, label model.DiskLabel) bool {
+	switch {
+	case !v.Made && label != model.DiskLabel{}: // it took the volume for empty, and left no time to take it back
+		return false
+	case v.GoneCause == api.CauseAsked:
+		return true
+	case v.GoneCause == "", v.GoneCause == api.CauseEmpty, label.LeftSchedule(v.Origin != ""): // a whole copy may lack its label
+		return false
+	}
+	return !t.keepsBack() && v.GoneIndex > t.state.Allowed
 }
 
 // judgeRival judges a kept volume that the state has on another host.

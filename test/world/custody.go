@@ -31,6 +31,7 @@ type datum struct {
 	created  time.Time
 	restored bool      // its owner has asked for a restore in place
 	expires  time.Time // as its owner was told
+	lapsed   time.Time // the expiry that had passed when it was adopted or taken back
 	backedUp bool      // its owner was told that it has a schedule of backups
 }
 
@@ -156,6 +157,9 @@ func (c *custody) learn(v *fsm.View, d *model.DataVolume, cluster string) {
 		c.data[d.ID] = &datum{name: v.DataName(d), cluster: cluster, origin: c.first(d.Origin), created: d.Created}
 	}
 	if known := c.data[d.ID]; known != nil && d.Named() {
+		if expired(known.expires) && !expired(d.Expires) {
+			known.lapsed = known.expires
+		}
 		known.expires = d.Expires
 	}
 }

@@ -101,6 +101,9 @@ func (w *World) forgetSince(saved *fsm.View) {
 	for id, d := range w.custody.data {
 		old, _ := saved.DataVolume(id)
 		d.backedUp = d.backedUp && old.Backups.Every > 0
+		if old.Deleted != nil && expired(d.lapsed) { // expiries are those of the saved state
+			d.expires = d.lapsed
+		}
 	}
 	for id := range w.disks.used {
 		w.gaps.unmade[id] = !diskOf(saved, id).Made

@@ -81,7 +81,8 @@ func (s *survey) overtaken(o *objectRow) {
 		own, _ := get[model.Volume](t.reader, tabVolumes, key(o.ID))
 		reservation, node = own.Reservation, own.Node
 		if data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); ok {
-			reservation, node, beyond = data.Reservation, api.FrontendName, 0
+			// Each generation that the state has missed may have been one of the frontend, which may still run.
+			reservation, node, beyond = data.Reservation, api.FrontendName, data.Node+o.Generation-d.Generation
 			t.editDisk(o.ID, func(d *model.Disk) { d.Generation = o.Generation + 1 })
 			t.touch(s.host)
 			t.touchAll(reservation)

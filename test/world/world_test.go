@@ -137,6 +137,7 @@ var foundFaults = map[uint64]string{
 	1798713192910572901: "a restored state gives a lease to a node that was replaced",
 	1798717560454172645: "a restored schedule deletes a snapshot that a cluster has written to",
 	1798722623743627057: "a restored state purges a volume that it takes for not made",
+	1798729919368256833: "a restored state gives a frontend the generation that still runs",
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.

@@ -53,7 +53,7 @@ type Object struct {
 	Quiet bool `json:",omitempty"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
-	// Label is that of a volume in the state ObjKept, which also has SizeBytes, or one that is news to a restored state.
+	// Label is set for a volume in the state ObjKept, which also has SizeBytes, and if the label contradicts a restored state.
 	Label DiskLabel `json:",omitzero"`
 	// Blocked says that a node is ObjPaused because a store does not take its writes. BlockedBy is the ID of the
 	// disk, if the hypervisor names it.

@@ -78,7 +78,7 @@ func (t *tx) settleOn(host, reporter string) {
 }
 
 // touchFetchers touches the hosts that are told where an image is, because its sources have changed. A host that has
-// all of it is not told. The source that has changed is touched too: if it is back, its nodes are lost until it reports.
+// all of it is not told. The source that has changed is touched too.
 func (t *tx) touchFetchers(recipe, source string) {
 	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
 	if t.rules < formatFourthRelease || !ok || img.Digest == "" {

@@ -15,6 +15,9 @@ func (e *edit) node(i int, find func(*model.Reservation, *model.Node) (state, me
 	if state == n.State && message == n.Message {
 		return
 	}
+	if state == model.NodeLost && e.t.alive(n.Host) && e.t.rules >= formatFourthRelease {
+		e.t.touch(n.Host) // so that it reports at once, although it has no news
+	}
 	since := n.Since
 	if state != n.State {
 		e.tellStep(n, state, message)

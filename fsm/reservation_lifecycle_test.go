@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -275,6 +276,19 @@ func TestDegradedWhileANodeIsNotReady(t *testing.T) {
 	w.work(1, "c")
 	if r = w.state("r1", api.StateActive); len(r.Conditions) != 0 || r.Nodes[2].State != model.NodeReady {
 		t.Fatalf("not cleared: %+v", r)
+	}
+}
+
+func TestHostWithoutImagesIsAskedToReportWhenItIsBack(t *testing.T) {
+	w, _ := running(t)
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	report := w.obedient("c")
+	report.Objects = slices.DeleteFunc(report.Objects, func(o model.Object) bool { return o.Kind == model.KindImage })
+	w.must(report)
+	before := w.f.View().AssignmentVersion("c")
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+	if w.nodeIs("compute-1", model.NodeLost); w.f.View().AssignmentVersion("c") == before {
+		t.Error("the node waits for a report, and its host has no reason to send one")
 	}
 }
 

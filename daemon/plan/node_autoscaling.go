@@ -259,7 +259,8 @@ func (f *autoscaler) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, s
 	_, granted := f.ends(need)
 	last := f.r.End.Add(-f.boot - time.Duration(need.Seconds)*time.Second)
 	if from, _, err := inv.Earliest(f.request(more, time.Time{}, granted), latest(last, f.now)); err == nil && from.After(f.now) {
-		return from.UTC(), "hosts are booked until then"
+		// Room that is held past its time comes free later with each commit. An exact time would be news each time.
+		return f.end(from.Sub(f.now)), "hosts are booked until then"
 	} else if need.Seconds == 0 {
 		return time.Time{}, "no host has room until the slot ends; a job with a time limit needs less"
 	}

@@ -124,6 +124,7 @@ func (t *tx) startAnew(reservation, node string, beyond uint64) {
 		beyond = max(beyond, n.Migration.Generation)
 	}
 	n.Fence(beyond)
+	t.packAgain(n)
 	t.editDisk(n.Volume, func(d *model.Disk) {
 		*d = d.ServedTo(n.Generation, d.User, model.DataSecret(d.Secret, d.ID, n.Generation))
 	})

@@ -3,6 +3,7 @@ package fsm
 import (
 	"maps"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -58,6 +59,8 @@ func (e *edit) handingOver() {
 	case !seen:
 	case n.Renewed:
 		why = "it has not become ready with the last one"
+	case n.State != model.NodeReady && t.diskGone(n):
+		why = "the last one is lost"
 	case n.State != model.NodeReady || !answered:
 	case o.State == model.ObjReady:
 		why = "it has packed the state of its services"
@@ -67,6 +70,21 @@ func (e *edit) handingOver() {
 	if why != "" && e.retire(0, why) {
 		e.succeed(why)
 	}
+}
+
+// packAgain starts a frontend that a restored state has shut down for its new disk. A successor may have run in the
+// time that the state has missed, and has then removed the archive.
+func (t *tx) packAgain(n *model.Node) {
+	if n.Role == api.RoleFrontend && n.Renewal != nil && n.Power.OffCause() == model.OffDrained {
+		n.Restart("started again: it packs the state of its services once more", t.index)
+		n.DrainFrom(t.index)
+	}
+}
+
+// diskGone reports whether the owner was told that a node's disk is not in its storage any more.
+func (t *tx) diskGone(n *model.Node) bool {
+	o, reported := t.diskReport(new(t.disk(n.Volume)))
+	return reported && o.Missing() && !t.keepsBack() && t.rules >= formatFourthRelease
 }
 
 // keepsDisk ends the renewal of a frontend that still has its old disk.

@@ -209,6 +209,44 @@ func TestFrontendKeepsItsDiskUnlessItHasPacked(t *testing.T) {
 	}
 }
 
+// restoredInHandover is a lab whose restored state has a frontend that has packed, while its host has run the successor.
+func restoredInHandover(t *testing.T) (*world, model.Node) {
+	w := withHomes(t, nil)
+	w.must(reinstall("frontend"))
+	w.jobsOn("frontend", model.ObjReady)
+	old := w.nodeIs("frontend", model.NodeStopping)
+	w.must(GroupFounded{Era: 1, From: w.now})
+	w.reportWith("a", model.Object{Kind: model.KindNode, ID: "r1/frontend", Reservation: "r1", Node: "frontend", State: model.ObjKept, Generation: old.Generation + 1})
+	return w, old
+}
+
+func TestRestoredFrontendPacksAgainAfterItsSuccessorHasRun(t *testing.T) {
+	w, old := restoredInHandover(t)
+	w.busy("frontend", model.ObjWorking)
+	if n := w.nodeIs("frontend", model.NodeReady); n.Volume != old.Volume {
+		t.Fatalf("it has lost its disk while it packs: %+v", n)
+	}
+	w.work(5, abc...)
+	if n := w.nodeIs("frontend", model.NodeReady); n.Volume == old.Volume || n.Renews() {
+		t.Errorf("it has packed, and is %+v", n)
+	}
+}
+
+func TestHandoverGoesOnWithoutADiskThatIsLost(t *testing.T) {
+	w, old := restoredInHandover(t)
+	renewed := func() bool {
+		w.reportWith("a", model.Object{Kind: model.KindVolume, ID: old.Volume, State: model.ObjFailed, Message: model.DataGone},
+			model.Object{Kind: model.KindNode, ID: "r1/frontend", State: model.ObjWaiting, Generation: w.get("r1").Nodes[0].Generation})
+		return w.get("r1").Nodes[0].Volume != old.Volume
+	}
+	if renewed() {
+		t.Fatal("the disk is given up while another host may have it")
+	}
+	if w.must(RemovalsAllow{By: "op"}); !renewed() {
+		t.Errorf("it waits for a disk that is lost: %+v", w.get("r1").Nodes[0])
+	}
+}
+
 func TestFrontendThatDoesNotComeBackGetsAnotherDiskWithoutPacking(t *testing.T) {
 	w := withHomes(t, nil)
 	w.must(reinstall("frontend"))

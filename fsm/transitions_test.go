@@ -84,6 +84,9 @@ func checkRenewed(v *View, before, after *model.Reservation) error {
 		if !had || !n.Renewed || o.Renewed || v.forgotten(o.Storage) {
 			continue
 		}
+		if disk, _ := v.Object(o.Location().Server(), model.KindVolume, o.Volume); o.Role == api.RoleFrontend && disk.Missing() {
+			continue // it cannot pack what is lost
+		}
 		front := after.Nodes[0]
 		drain, said := v.Object(front.Host, model.KindDrain, nodeID(after.ID, n.Name))
 		report, _ := v.HostStatus(front.Host)

@@ -45,7 +45,7 @@ func (w *World) notePacked(reservation string, generation uint64, c hostops.Gues
 }
 
 // checkRenewals returns an error if an entry has taken the disk of a frontend that had not packed, or has
-// given a node of a rollout a disk whose image is not built.
+// given a node of a rollout a disk whose image is not built. A disk that its storage misses has nothing to pack.
 func (w *World) checkRenewals(before, v *fsm.View) error {
 	for r := range v.EachReservation() {
 		if !r.Running() || r.Rollout == nil && !r.Nodes[0].Renewed {
@@ -57,10 +57,11 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 			if i < 0 || r.Nodes[i].Volume == o.Volume {
 				continue
 			}
-			if o.Role == api.RoleFrontend && !o.Renewed && !w.packed[packing{r.ID, o.Generation}] {
+			was, _ := before.Volume(o.Volume)
+			there, _ := v.DiskReport(&was.Disk)
+			if o.Role == api.RoleFrontend && !o.Renewed && !w.packed[packing{r.ID, o.Generation}] && !there.Missing() {
 				return fmt.Errorf("the frontend of %s has lost its disk, and had not packed", r.Name)
 			}
-			was, _ := before.Volume(o.Volume)
 			disk, _ := v.Volume(r.Nodes[i].Volume)
 			if img, _ := v.Image(disk.Recipe); img.Digest == "" && disk.Recipe != was.Recipe {
 				return fmt.Errorf("%s of %s has lost its disk for an image that is not built", o.Name, r.Name)

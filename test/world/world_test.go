@@ -138,6 +138,8 @@ var foundFaults = map[uint64]string{
 	1798717560454172645: "a restored schedule deletes a snapshot that a cluster has written to",
 	1798722623743627057: "a restored state purges a volume that it takes for not made",
 	1798729919368256833: "a restored state gives a frontend the generation that still runs",
+	1798731299851718207: "autoscaling commits without end beside room that is held past its time",
+	1798731299851721361: "a restored state trusts an archive that the next frontend has removed",
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.

@@ -128,8 +128,11 @@ test-hosts: build test-images ## real hosts: the upgrade from the last release, 
 	build/vcn-golden -cache $(VCN_CACHE) -os debian-12 slurm
 	$(TEST) $(TAGGED)rooted $(call in-files,$(filter-out test/e2e/%,$(filter test/%,$(ROOTED_FILES))))
 
+# Chromium drops its requests, also those to localhost, whenever a link or an address of its network namespace changes.
+OWN_NETWORK = -exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh"
+
 test-browser: test-deps ## the pages in Chromium
-	$(TEST_RACE) $(CACHED)programs,browser $(call in-files,$(BROWSER_FILES))
+	$(TEST_RACE) -timeout $(TIMEOUT) $(TAGS)programs,browser $(OWN_NETWORK) $(call in-files,$(BROWSER_FILES))
 
 test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
 	$(TEST) -count=1 -timeout $(TIMEOUT) -run '_NoRace$$' $(call only,./test/world)

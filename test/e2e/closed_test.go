@@ -15,11 +15,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	"golang.org/x/sys/unix"
 
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/daemon/config"
+	"vcn/test/browser"
 	"vcn/test/testbed"
 )
 
@@ -107,6 +109,7 @@ func TestClosedCluster(t *testing.T) {
 	step(t, "its clock is set", func(t *testing.T) { w.hasHostsTime(t, "ward", api.FrontendName) })
 	step(t, "it holds without vcnd", w.withoutDaemon)
 	step(t, "it holds after a migration", w.migrated)
+	step(t, "a notebook runs without any rule", w.notebook)
 }
 
 func (l login) reserve(name, project string, workers int) []string {
@@ -225,6 +228,22 @@ func (w *ward) migrated(t *testing.T) {
 		t.Errorf("the frontend has not migrated: it is on %s, with the boot id %q after %q", now.Host, after, before)
 	}
 	w.reachesOnlyTheProxy(t, api.FrontendName)
+}
+
+func (w *ward) notebook(t *testing.T) {
+	ctl(t, "release", "ward")
+	ctl(t, "host", "uncordon", "host1")
+	ctl(t, "project", "change", "ward", "--reach", "none", "--reach-from", "none")
+	ctl(t, "reserve", "exam", "--project", "ward", "--blueprint", "notebook", "--user", "alice", "--key", w.key+".pub", "--for", "2h")
+	awaitState(t, "exam", api.StateActive, imagesMax+provisionMax)
+	page := browser.Open(t, "https://"+bed.Hosts[1].API()+"/login")
+	page.Do(chromedp.Navigate(must[api.AppAddress](t, "open", "exam", "jupyter").URL))
+	page.InJupyter()
+	page.NewNotebook()
+	cell := fmt.Sprintf("import os; print(os.system('timeout 5 bash -c \"</dev/tcp/%s\"') >> 8)", strings.Replace(w.servers[0], ":", "/", 1))
+	if got := strings.TrimSpace(page.RunInNotebook(cell)); got != "124" {
+		t.Errorf("a connection from the notebook ends with %q, want the timeout's 124", got)
+	}
 }
 
 // BenchmarkClosedFrontend has one frontend send to a server, closed and open in turns.

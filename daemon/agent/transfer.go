@@ -193,11 +193,14 @@ func makeCopy(x model.TransferWork, c model.CopyWork) runFunc {
 }
 
 // beginCopy removes any volume with the copy's ID, once for each try.
+// A slow look may order a try that has ended. Its copy may be the disk by now, and IncomingFile may have forgotten it.
 func (a *Agent) beginCopy(ctx context.Context, x model.TransferWork, id string) error {
 	a.mu.Lock()
-	begun := a.transfers.begun[id] == x.Try
+	begun, ended := a.transfers.begun[id] == x.Try, !a.receives(id, x.Try)
 	a.mu.Unlock()
-	if begun {
+	if ended {
+		return errLater
+	} else if begun {
 		return nil
 	}
 	if err := removeVolume(id)(ctx, a, nil); err != nil {
@@ -208,7 +211,7 @@ func (a *Agent) beginCopy(ctx context.Context, x model.TransferWork, id string) 
 	a.mu.Lock()
 	now := map[string]uint64{id: x.Try}
 	for other, try := range a.transfers.begun {
-		if other != id && slices.ContainsFunc(a.assign.Transfers, func(o model.TransferWork) bool { return o.Try == try }) {
+		if other != id && a.receives(other, try) {
 			now[other] = try
 		}
 	}
@@ -224,6 +227,13 @@ func (a *Agent) beginCopy(ctx context.Context, x model.TransferWork, id string) 
 	defer a.mu.Unlock()
 	a.transfers.begun = now
 	return nil
+}
+
+// receives reports whether the latest assignment has a try that makes a copy. The caller holds a.mu.
+func (a *Agent) receives(id string, try uint64) bool {
+	return slices.ContainsFunc(a.assign.Transfers, func(x model.TransferWork) bool {
+		return x.Try == try && slices.ContainsFunc(x.Copies, func(c model.CopyWork) bool { return c.Target.ID == id })
+	})
 }
 
 // paced returns a writer that reports its progress, and takes at most rate bytes a second. A rate of 0 is no bound.

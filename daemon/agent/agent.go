@@ -360,6 +360,9 @@ func (a *Agent) take(as model.Assignment) error {
 		return err
 	}
 	a.mu.Lock()
+	if a.live && as.Era > a.assign.Era { // a restored state may name a node that has moved away; no earlier grant covers that
+		a.lease.until = time.Time{}
+	}
 	a.assign, a.live, a.sums = as, true, sums
 	a.withdrawOffers()
 	a.mu.Unlock()

@@ -86,6 +86,24 @@ func TestNodeThatWasMovedStaysSilentUntilItIsRemoved(t *testing.T) {
 	})
 }
 
+func TestNoLeaseOutlastsARestoreOfTheState(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(r.elsewhere(1, 1))
+		r.host.Fail("Domains.List", -1, hostops.ErrBusy)
+		r.peer.set(model.Assignment{Version: 5, Host: "h1"}) // it runs elsewhere
+		synctest.Wait()
+		r.peer.silence(errors.New("a census is under way"))
+		restored := r.elsewhere(100, 1)
+		restored.Era, restored.Census = 1, true
+		if err := r.agent.Learn(restored); err != nil {
+			t.Fatal(err)
+		}
+		if time.Sleep(2 * time.Second); r.speaks(1) {
+			t.Error("the old copy speaks")
+		}
+	})
+}
+
 func TestNodeThatWasMovedStaysSilentWhileANewAgentHasNotSeenIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})

@@ -40,7 +40,7 @@ func (w *World) findings() (found []api.Finding, ok bool) {
 	for _, h := range w.hosts {
 		m := doctor.Member{Away: h.gossip != model.HostAlive, Votes: true, ClockAhead: h.skew - at.skew}
 		// Real hosts repeat their last report every minute. These do not, so that the world stays fast.
-		repeats := h.proc != nil && h.tells(at) && h.proc.latest.Host != "" && h.proc.latest.Applied >= v.AssignmentVersion(h.id)
+		repeats := h.proc != nil && h.tells(at) && h.proc.retry == 0 && h.proc.latest.Host != "" && h.proc.latest.Applied >= v.AssignmentVersion(h.id)
 		if known, ok := v.Host(h.id); ok && s.Leads && !repeats {
 			m.Silent = at.proc.control.Silence(&known)
 		}

@@ -92,6 +92,19 @@ func (s *survey) overtaken(o *objectRow) {
 	s.concerned[reservation] = true
 }
 
+// ranWithout is called before a node's disk counts as made. A machine that its host has reported before has another disk.
+func (s *survey) ranWithout(v *model.Volume) {
+	r, err := s.t.reservation(v.Reservation)
+	if s.t.state.Era == 0 || err != nil {
+		return
+	}
+	if n, ok := nodeNamed(r, v.Node); ok {
+		if o, ok := s.t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok {
+			s.overtaken(o)
+		}
+	}
+}
+
 // strange reports whether a machine has the name of a node, and was started in the time that the state has missed.
 func (t *tx) strange(o *objectRow) bool {
 	r, err := t.reservation(o.Reservation)
@@ -106,7 +119,8 @@ func (t *tx) strange(o *objectRow) bool {
 		return o.Generation > n.Generation
 	}
 	d := t.disk(n.Volume)
-	return !t.state.Census && d.ID != "" && !d.Made && t.counted(d.Location().Server()) && (o.State == model.ObjReady || o.State == model.ObjBooting || o.State == model.ObjPaused)
+	runs := o.State == model.ObjReady || o.State == model.ObjBooting || o.State == model.ObjPaused || o.State == model.ObjKept && o.Host == n.Host
+	return runs && !t.state.Census && d.ID != "" && !d.Made && t.counted(d.Location().Server())
 }
 
 // startAnew gives a node a generation beyond its own and another one. The caller settles its reservation.

@@ -186,6 +186,38 @@ func TestRestoredStateGoesBeyondTheGenerationThatAHostServes(t *testing.T) {
 	}
 }
 
+func TestRestoredStateRestartsAMachineThatRanBeforeItsDiskWasMade(t *testing.T) {
+	w := restored(t, day)
+	id := w.must(w.class("class", 0, time.Hour)).Reservation.ID
+	worker := w.get(id).Nodes[1]
+	w.must(HostReport{Host: "c", Applied: w.f.View().AssignmentFor("c").Index, Objects: []model.Object{
+		{Kind: model.KindNode, ID: nodeID(id, worker.Name), Reservation: id, Node: worker.Name, State: model.ObjReady, Generation: worker.Generation}}})
+	w.work(3, "b", "a")
+	if n := w.get(id).Nodes[1]; n.Generation == worker.Generation {
+		t.Errorf("the machine goes on without its disk: %+v", n)
+	}
+}
+
+func TestBookedCopyOutlivesAnOriginalThatARestoredStateFindsElsewhere(t *testing.T) {
+	for name, label := range map[string]model.DiskLabel{"it was made": {Project: "studio", Name: "course"}, "it was never made": {}} {
+		t.Run(name, func(t *testing.T) {
+			w := formed(t)
+			w.must(VolumeCreate{ID: "dv-1", Name: "original", Project: "studio", Host: "b", SizeBytes: gib})
+			w.work(1, abc...)
+			w.must(VolumeCreate{ID: "dv-2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, From: "dv-1"})
+			w.must(w.class("class", 0, time.Hour))
+			w.must(GroupFounded{Era: 1, From: w.now})
+			w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-2", State: model.ObjWorking, Label: label})
+			w.reportWith("a", keptVolume("dv-1", model.DiskLabel{Project: "studio", Name: "original", Moves: 1}))
+			d := w.volume("course")
+			x, _ := w.f.View().TransferOf(&d)
+			if whole := label.Name != ""; !w.assigned("a", "dv-1") || !d.Present() || d.Made != whole || (x.Failed == "") != whole {
+				t.Errorf("the copy is %+v, with the transfer %+v", d, x)
+			}
+		})
+	}
+}
+
 func TestStoreChangesItsLevelOnlyWithAMargin(t *testing.T) {
 	var r model.StoreRoom
 	for _, step := range []struct {

@@ -193,9 +193,33 @@ func (t *tx) foundData(was *model.DataVolume) []string {
 	t.holdData(v)
 	t.copied(was)
 	for to, ok := t.copyOf(was); ok; to, ok = t.copyOf(was) {
-		t.deleteData(to, model.Deletion{Cause: api.CauseEmpty, Why: "its original has left the host"})
+		t.failCopy(*to, "its original has left the host")
 	}
 	return t.concerned(v.ID)
+}
+
+// failCopy gives up a copy within one store. It stays blank while reservations name it, as that of a failed transfer does.
+func (t *tx) failCopy(v model.DataVolume, why string) {
+	if len(t.usersOf(&v)) == 0 {
+		t.deleteData(&v, model.Deletion{Cause: api.CauseEmpty, Why: why})
+		return
+	}
+	store := v.Location().Server()
+	x := &model.Transfer{ID: v.ID + "-fill", Kind: model.TransferSnapshot, Project: v.Project, Volume: v.From, Into: v.ID, From: store, To: store, Began: t.now, Index: t.index, Broke: true}
+	v.From, v.Filling = "", true
+	t.putData(v)
+	t.failTransfer(x, why)
+	t.put(tabTransfers, x)
+	t.settleUsers(v.ID)
+}
+
+// copiedInGap reports whether a store has a copy that a restored state still waits for. Only whole volumes have a label.
+func (t *tx) copiedInGap(o *objectRow) bool {
+	if o.Label.Name == "" || t.rules < formatFourthRelease {
+		return false
+	}
+	v, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(o.ID))
+	return v.From != "" && v.GoneIndex == 0
 }
 
 // grewInGap gives a data volume the size that it got in the time that the state has missed, even without room. A later

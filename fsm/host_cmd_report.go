@@ -125,7 +125,7 @@ func (s *survey) merge(objects []model.Object) {
 // made remembers that a volume has been made. It looks at what is there, not at
 // what changed, so that no order of commands can leave it out.
 func (s *survey) made(o *objectRow) {
-	if o.Kind != model.KindVolume || o.State != model.ObjReady {
+	if o.Kind != model.KindVolume || o.State != model.ObjReady && !s.t.copiedInGap(o) {
 		return
 	}
 	if d, ok := first[model.DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made && !d.Filling {
@@ -141,7 +141,8 @@ func (s *survey) made(o *objectRow) {
 	if !ok || !v.Location().On(s.host) || v.Made {
 		return
 	}
-	now := *v
+	s.ranWithout(v)
+	now, _ := get[model.Volume](s.t.reader, tabVolumes, key(o.ID))
 	now.Made = true
 	if img, ok := first[model.Image](s.t.reader, tabImages, "id", key(v.Recipe)); ok {
 		now.ImageDigest = img.Digest

@@ -68,7 +68,8 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 			act.object.SizeBytes = got.SizeBytes
 		}
 	}
-	if label := parseLabel(got.Label); label.Moves > v.Label.Moves || label.LeftSchedule(v.Label.Scheduled) { // news to a restored state
+	unknownCopy := in.assign.Era > 0 && v.Copy != "" && !v.Made
+	if label := parseLabel(got.Label); label.Moves > v.Label.Moves || label.LeftSchedule(v.Label.Scheduled) || unknownCopy { // news to a restored state
 		act.object.Label = label
 	}
 	switch {

@@ -233,6 +233,9 @@ func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 			}
 		}
 		for _, n := range r.Nodes {
+			if o, _ := v.Object(n.Host, model.KindNode, r.ID+"/"+n.Name); o.State == model.ObjKept {
+				continue // after a restore, it waits for the operator
+			}
 			if h := q.w.host(n.Host); n.Extra() && n.Until.Before(now) && h.inOrder() && h.runs(r.ID, n.Name) {
 				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), model.Turnaround})
 			}

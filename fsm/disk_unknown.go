@@ -100,7 +100,7 @@ func (t *tx) judgeOwn(o *objectRow) {
 // deletionHolds reports whether a store may remove a volume that a restored state has deleted.
 func (t *tx) deletionHolds(v *model.DataVolume, label model.DiskLabel) bool {
 	switch {
-	case !v.Made && label != model.DiskLabel{}: // it took the volume for empty, and left no time to take it back
+	case !v.Made: // it took the volume for empty, and left no time to take it back
 		return false
 	case v.GoneCause == api.CauseAsked:
 		return true

@@ -14,9 +14,11 @@ import (
 const censusMax = 5 * time.Minute
 
 // counted reports whether a host has reported to the restored state.
-func (t *tx) counted(host string) bool {
-	rep, ok := first[reportRow](t.reader, tabReports, "id", key(host))
-	return ok && rep.Applied >= t.state.Founded
+func (t *tx) counted(host string) bool { return t.reportedSince(host, t.state.Founded) }
+
+func (r reader) reportedSince(host string, index uint64) bool {
+	rep, ok := first[reportRow](r, tabReports, "id", key(host))
+	return ok && rep.Applied >= index
 }
 
 func (t *tx) allCounted() bool {

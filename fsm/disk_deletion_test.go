@@ -218,6 +218,22 @@ func TestBookedCopyOutlivesAnOriginalThatARestoredStateFindsElsewhere(t *testing
 	}
 }
 
+func TestRestoredStateLiftsNoBarOfAHostThatHasNotReported(t *testing.T) {
+	w := restored(t, day)
+	store, lost := testHost("b", api.ClassStorage), testHost("c", api.ClassCompute)
+	store.ID, store.Name, store.Shared, lost.StoreAddr = "ceph", "ceph", true, "192.0.2.3"
+	w.must(HostRegister{store})
+	w.must(HostRegister{lost})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	w.work(1, "a", "b", "ceph")
+	before := w.f.View().AssignmentFor("ceph")
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+	w.work(1, "c")
+	if now := w.f.View().AssignmentFor("ceph"); before.Census || len(before.Clients) != 0 || len(now.Clients) != 1 || now.Version == before.Version {
+		t.Errorf("the store is told %+v, and after the report %+v", before, now)
+	}
+}
+
 func TestStoreChangesItsLevelOnlyWithAMargin(t *testing.T) {
 	var r model.StoreRoom
 	for _, step := range []struct {

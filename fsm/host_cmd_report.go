@@ -39,6 +39,9 @@ func (c HostReport) apply(t *tx) error {
 	if c.Applied < t.state.Founded { // it answers an assignment of the group before
 		return nil
 	}
+	if t.state.Founded > 0 && !t.state.Census && !t.counted(c.Host) {
+		t.touchStores() // which admit it now
+	}
 	t.put(tabReports, &reportRow{Host: c.Host, Applied: c.Applied, Time: t.now})
 	s := &survey{t: t, host: c.Host, concerned: map[string]bool{}}
 	s.merge(c.Objects)

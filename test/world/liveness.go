@@ -55,7 +55,7 @@ func (w *World) behind(r *model.Reservation) string {
 	}
 	bad, now := "", time.Now()
 	switch {
-	case r.State == api.StateBooked && r.Provision.Before(now):
+	case r.State == api.StateBooked && r.Provision.Before(now) && !w.crowdedOut(r):
 		bad = "its provisioning is due"
 	case r.State == api.StateProvisioning && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return w.homeless(r, &n) }):
 		bad = "it is not ready"

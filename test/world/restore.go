@@ -108,6 +108,11 @@ func (w *World) forgetSince(saved *fsm.View) {
 	for id := range w.disks.used {
 		w.gaps.unmade[id] = !diskOf(saved, id).Made
 	}
+	for _, h := range w.keepers() { // a node may yet start by its old assignment
+		for _, id := range h.machine.Inventory().Volumes {
+			w.gaps.unmade[id] = !diskOf(saved, id).Made
+		}
+	}
 	w.mail.owed = nil
 	clear(w.books)
 	clear(w.budgets.ran)
@@ -133,6 +138,12 @@ func (w *World) attend() {
 			})
 		}
 	}
+}
+
+// crowdedOut reports whether disks that were found or adopted after a restore have taken the room of a reservation.
+func (w *World) crowdedOut(r *model.Reservation) bool {
+	v := w.log.view
+	return w.gaps.era > 0 && slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Short != "" && v.ShortFor(r.ID, h) })
 }
 
 // noteAbsent notes what the stores have that a census has not reached.

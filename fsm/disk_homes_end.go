@@ -53,11 +53,12 @@ func (t *tx) leaveHomes(r *model.Reservation) {
 	if r.HomeVolume == "" || !ok || v.ID != homeDiskID(r.ID) || len(t.usersOf(v)) > 0 {
 		return
 	}
+	mayHaveRun := t.state.Founded > 0 && !v.Unused // in the time that a restored state has missed
 	switch _, copied := t.copyOf(v); {
 	case copied:
-	case v.Last == "":
+	case v.Last == "" && !mayHaveRun:
 		t.deleteData(v, model.Deletion{Cause: api.CauseEmpty, Why: r.Name + " has ended before it had homes"})
-	case r.Spec.KeptHomes() == "" && v.Last == r.ID:
+	case r.Spec.KeptHomes() == "" && (v.Last == r.ID || v.Last == ""):
 		t.deleteData(v, endOf(r, "the homes of "+r.Name+" were not to be kept"))
 	}
 }

@@ -142,6 +142,7 @@ var foundFaults = map[uint64]string{
 	1798731299851721361: "a restored state trusts an archive that the next frontend has removed",
 	1798736404446639905: "a slow look removes a disk that has just moved to its host",
 	1798736935383601393: "a restored state purges a whole snapshot that has no label yet",
+	1798737787145257201: "a restored state deletes kept homes that it takes for empty",
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.

@@ -34,6 +34,9 @@ func (a *Agent) Vouch(host string, disks map[string]string) (lasts time.Duration
 		return vouchLasts, nil
 	}
 	for _, v := range a.assign.Volumes {
+		if a.assign.Census && a.served[v.ID] != servedAs(v) {
+			continue // the restored state may name a host that has lost the disk since
+		}
 		user, asked := disks[v.ID]
 		// A host that has forgotten a migration must not start the node anew: its copy may yet go on.
 		if asked && user != "" && v.Migration == 0 && slices.ContainsFunc(v.Access, func(w model.AccessWork) bool { return w.Host == host && w.User == user }) {

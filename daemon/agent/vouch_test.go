@@ -100,3 +100,20 @@ func TestADiskIsGivenToNobodyElseWhileItsHostVouches(t *testing.T) {
 		}
 	})
 }
+
+func TestStoreVouchesInACensusOnlyForTheHostThatItServes(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		servedTo := func(host string) []model.VolumeWork {
+			disks := blanks("dv-a")
+			disks[0].Access = []model.AccessWork{{Host: host, Addr: "192.0.2.7", User: host, Secret: "0123456789ab"}}
+			return disks
+		}
+		r.follow(model.Assignment{Version: 9, Volumes: servedTo("h3")})
+		for want, host := range []string{"h2", "h3"} {
+			r.follow(model.Assignment{Version: uint64(100 + want), Era: 1, Census: true, Volumes: servedTo(host)})
+			if _, kept := r.agent.Vouch(host, map[string]string{"dv-a": host}); len(kept) != want {
+				t.Errorf("it vouches to %s for %v", host, kept)
+			}
+		}
+	})
+}

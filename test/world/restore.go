@@ -84,7 +84,9 @@ func (l *log) restore(saved *fsm.View) {
 // forgetSince has the checks of the state expect no more than a snapshot of it knows.
 func (w *World) forgetSince(saved *fsm.View) {
 	for r := range w.log.view.EachReservation() {
-		if old, ok := saved.Reservation(r.ID); !ok || !old.Live() && r.Live() || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
+		old, ok := saved.Reservation(r.ID)
+		revived := !old.Live() && r.Live() || old.State == api.StateEnding && r.Running() // by an earlier restore
+		if !ok || revived || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
 			w.gaps.orphans[r.ID] = true
 		}
 	}
@@ -100,7 +102,9 @@ func (w *World) forgetSince(saved *fsm.View) {
 	}
 	for id, d := range w.custody.data {
 		old, _ := saved.DataVolume(id)
-		d.backedUp = d.backedUp && old.Backups.Every > 0
+		now, _ := w.log.view.DataVolume(id)
+		takenBack := old.Deleted != nil && now.Named() // the saved state knows of no writes since
+		d.backedUp = d.backedUp && old.Backups.Every > 0 && !takenBack
 		if old.Deleted != nil && expired(d.lapsed) { // expiries are those of the saved state
 			d.expires = d.lapsed
 		}

@@ -37,6 +37,9 @@ func (c ImageAssign) apply(t *tx) error {
 		img.State, img.Message, img.Lasting = model.ImageWanted, "", false
 	}
 	t.put(tabImages, &img)
+	if c.Builder != "" && t.rules >= formatFourthRelease { // a retired edition is needed again when the later ones are lost
+		t.keepImage(c.Recipe)
+	}
 	for _, h := range []string{c.Builder, old.Builder} {
 		if h != "" {
 			t.touch(h)

@@ -143,6 +143,7 @@ var foundFaults = map[uint64]string{
 	1798736404446639905: "a slow look removes a disk that has just moved to its host",
 	1798736935383601393: "a restored state purges a whole snapshot that has no label yet",
 	1798737787145257201: "a restored state deletes kept homes that it takes for empty",
+	1798738196597822245: "a retired image is built again, and stays retired",
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.

@@ -92,6 +92,19 @@ func TestARetiredImageIsKeptWhenADiskNeedsItAfterAll(t *testing.T) {
 	}
 }
 
+func TestARetiredImageIsKeptWhenItIsBuiltAgain(t *testing.T) {
+	w, _ := running(t)
+	w.edition("2026-12-02")
+	w.work(2, abc...)
+	w.over("r1")
+	w.must(ImageRetire{"rec-w"})
+	w.work(1, abc...)
+	w.must(ImageAssign{"rec-w", "b"})
+	if got := w.f.View().AssignmentFor("b").Retired; len(got) > 0 {
+		t.Errorf("its builder removes %q", got)
+	}
+}
+
 func TestAnImageThatNobodyHasUsedForAMonthIsRemovedAndBuiltAgainWhenItIsWanted(t *testing.T) {
 	w, _ := running(t)
 	w.over("r1")

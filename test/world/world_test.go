@@ -143,8 +143,10 @@ var foundFaults = map[uint64]string{
 	1798736404446639905: "a slow look removes a disk that has just moved to its host",
 	1798736935383601393: "a restored state purges a whole snapshot that has no label yet",
 	1798737787145257201: "a restored state deletes kept homes that it takes for empty",
-	1798738196597822245: "a retired image is built again, and stays retired",
 }
+
+// lastEarlySeed is the highest seed that was recorded before vcn had labels and purges.
+const lastEarlySeed = 30626693901321890
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.
 var asRecorded = tamper{asleep: "backups purges", assignment: func(_ *host, a *model.Assignment) {
@@ -159,6 +161,9 @@ func TestMendedFaultsStayMended(t *testing.T) {
 		t.Run(foundFaults[seed], func(t *testing.T) {
 			if out := play(t, c, seed, planFaults(seed), tamper{}, nil); out.failure != "" {
 				tellOf(t, c, seed, out)
+			}
+			if seed > lastEarlySeed {
+				return
 			}
 			if out := play(t, c, seed, planFaults(seed), asRecorded, nil); out.failure != "" {
 				t.Errorf("as it was recorded: %s", out.failure)

@@ -85,7 +85,7 @@ func (l *log) restore(saved *fsm.View) {
 func (w *World) forgetSince(saved *fsm.View) {
 	for r := range w.log.view.EachReservation() {
 		old, ok := saved.Reservation(r.ID)
-		revived := !old.Live() && r.Live() || old.State == api.StateEnding && r.Running() // by an earlier restore
+		revived := !old.Live() && r.Live() || old.State == api.StateEnding && saved.Era() != w.log.view.Era() // by an earlier restore
 		if !ok || revived || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
 			w.gaps.orphans[r.ID] = true
 		}

@@ -37,7 +37,10 @@ func SurplusSnapshots(v *fsm.View, d *model.DataVolume) []model.DataVolume {
 	if d.Snapshots.Every == 0 || v.KeepsBack() { // the owner may have changed the schedule in the time that the state has missed
 		return nil
 	}
-	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s model.DataVolume) bool { return !s.Made })
+	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s model.DataVolume) bool {
+		// Before log format 7 a snapshot had no Original, and stayed in its schedule when a cluster wrote to it.
+		return !s.Made || s.Original.ID == "" && s.Last != ""
+	})
 	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s model.DataVolume) bool {
 		x, has := v.TransferOf(&s)
 		_, copied := v.DataCopy(s)

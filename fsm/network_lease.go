@@ -36,6 +36,13 @@ func (t *tx) identify(r *model.Reservation) error {
 	if err != nil {
 		return err
 	}
+	if r.VLAN == 0 && r.Spec.KeepAddress && t.rules >= formatFourthRelease {
+		// No planner has checked the pools for it. The promise says why they are used up, and a missing VLAN does not.
+		keeper, _ := t.keeper(r)
+		if err := t.keepAddress(keeper, t.asks); err != nil {
+			return err
+		}
+	}
 	if r.VLAN == 0 {
 		vlan, err := t.freeVLAN(pools.vlans)
 		if err != nil {

@@ -194,6 +194,7 @@ func (q *queues) checkWorker(r *model.Reservation, was model.Node, now time.Time
 	switch {
 	case n.Until.Before(was.Until):
 		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)
+	case was.Power.Off && !was.Since.After(q.w.log.view.Gap().From): // a restored state shuts down what it had found idle
 	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != model.NodeStopped:
 		return fmt.Errorf("leaves %s before its end, and has a job", was.Until.Sub(now))
 	}

@@ -143,6 +143,9 @@ var foundFaults = map[uint64]string{
 	1798736404446639905: "a slow look removes a disk that has just moved to its host",
 	1798736935383601393: "a restored state purges a whole snapshot that has no label yet",
 	1798737787145257201: "a restored state deletes kept homes that it takes for empty",
+	1798741605336177700: "a kept address without a free VLAN is taken for a stale plan",
+	1798741605336179249: "a restored state makes blank homes for a cluster that ends",
+	1798741605336182229: "a schedule deletes a snapshot that a cluster wrote to before an upgrade",
 }
 
 // lastEarlySeed is the highest seed that was recorded before vcn had labels and purges.

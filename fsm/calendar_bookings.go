@@ -156,11 +156,16 @@ func checkTimes(r *model.Reservation, now time.Time) error {
 	return checkEnd(r, now)
 }
 
+// ErrEndPassed says that a slot is over when its command is applied. The clock may have jumped since it was planned.
+var ErrEndPassed = errors.New("want a time ahead")
+
 func checkEnd(r *model.Reservation, now time.Time) error {
 	switch {
 	case !r.End.After(r.Start) || r.End.Sub(r.Start) > model.SlotMax:
 		return invalid("end %s: want at most %s after start %s", r.End, model.SlotMax, r.Start)
-	case !r.End.After(now) || r.End.After(now.Add(model.HorizonMax)):
+	case !r.End.After(now):
+		return fmt.Errorf("%w: end %s: %w", ErrInvalid, r.End, ErrEndPassed)
+	case r.End.After(now.Add(model.HorizonMax)):
 		return invalid("end %s: want a time ahead", r.End)
 	case r.Grace < 0 || r.Grace > model.GraceMax:
 		return invalid("grace %s: want 0s-%s", r.Grace, model.GraceMax)

@@ -27,7 +27,7 @@ var ErrNothingToDo = errors.New("there is nothing to do any more")
 
 // stale lists the refusals that mean that the state moved under a plan.
 var stale = []error{
-	errSlotTaken, fsm.ErrChanged, fsm.ErrTurn, fsm.ErrNoHold,
+	errSlotTaken, fsm.ErrChanged, fsm.ErrTurn, fsm.ErrNoHold, fsm.ErrEndPassed,
 	fsm.ErrVolumeBooked, fsm.ErrNoCapacity, fsm.ErrHostUnfit, fsm.ErrUnknownHost, fsm.ErrUnknownImage, fsm.ErrPoolEmpty, fsm.ErrRollGone, fsm.ErrLimit,
 }
 

@@ -146,6 +146,7 @@ var foundFaults = map[uint64]string{
 	1798741605336177700: "a kept address without a free VLAN is taken for a stale plan",
 	1798741605336179249: "a restored state makes blank homes for a cluster that ends",
 	1798741605336182229: "a schedule deletes a snapshot that a cluster wrote to before an upgrade",
+	1798742865696512140: "a clock that jumps between plan and commit gives an internal error",
 }
 
 // lastEarlySeed is the highest seed that was recorded before vcn had labels and purges.

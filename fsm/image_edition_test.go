@@ -75,13 +75,19 @@ func TestHostsRemoveAnImageOnceNoDiskNeedsItAndThereIsALaterOne(t *testing.T) {
 	}
 }
 
-func TestARetiredImageIsKeptWhenADiskNeedsItAfterAll(t *testing.T) {
+// withRetiredImage returns a world in which the workers' first image is retired, and no host has the later edition.
+func withRetiredImage(t *testing.T) *world {
 	w, _ := running(t)
 	w.edition("2026-12-02")
 	w.work(2, abc...)
 	w.over("r1")
 	w.must(ImageRetire{"rec-w"})
-	w.work(1, abc...) // and nobody has the later one any more
+	w.work(1, abc...)
+	return w
+}
+
+func TestARetiredImageIsKeptWhenADiskNeedsItAfterAll(t *testing.T) {
+	w := withRetiredImage(t)
 	w.must(ImageAssign{"rec-w 2026-12-02", "b"})
 	w.must(w.lab("again"))
 	if got := w.madeFrom("r2", 1); got != "rec-w" {
@@ -93,12 +99,7 @@ func TestARetiredImageIsKeptWhenADiskNeedsItAfterAll(t *testing.T) {
 }
 
 func TestARetiredImageIsKeptWhenItIsBuiltAgain(t *testing.T) {
-	w, _ := running(t)
-	w.edition("2026-12-02")
-	w.work(2, abc...)
-	w.over("r1")
-	w.must(ImageRetire{"rec-w"})
-	w.work(1, abc...)
+	w := withRetiredImage(t)
 	w.must(ImageAssign{"rec-w", "b"})
 	if got := w.f.View().AssignmentFor("b").Retired; len(got) > 0 {
 		t.Errorf("its builder removes %q", got)

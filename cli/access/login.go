@@ -18,8 +18,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // confirmWaitMax is how long vcnctl login waits for a person to confirm its code.

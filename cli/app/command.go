@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // Output forms.

@@ -14,8 +14,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/proxy"
-	"vcn/internal/wording"
 )
 
 // SilentExit ends the command with a code and no message of its own: what there

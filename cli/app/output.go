@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // Encode is v as a whole document in a form for programs; nil for people.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // Printable drops control characters but line ends from text that others

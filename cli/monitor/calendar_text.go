@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // render is the whole chart as text.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // changeWatch follows one change of a running cluster. The hosts record phases of

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/internal/hostlist"
-	"vcn/internal/wording"
 )
 
 // NodeRowsMax is the most nodes that get a row each. A larger cluster gets a row for each kind of node.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // RolloutText says in a line how far nodes are with other software.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // plainView writes a timestamped line for each change, and one now and then

@@ -8,9 +8,9 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/internal/pause"
-	"vcn/internal/wording"
 )
 
 // Settled: there is nothing to wait for.

@@ -10,8 +10,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 const approvalLong = `A cluster that the project's quota or budget refuses can be asked for with

@@ -18,8 +18,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 const toUsage = "the zip file to make; it must not exist (default: named after the folder)"

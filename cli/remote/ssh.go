@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // What ssh takes, by its manual, but -i, -l and -o, which are flags of their own.

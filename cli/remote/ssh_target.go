@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // target names a node of a cluster as people do: [USER@]CLUSTER[/NODE].

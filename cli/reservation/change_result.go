@@ -10,9 +10,9 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
-	"vcn/internal/wording"
 )
 
 func showChangePlan(a *app.App, p api.ChangePlan) {

@@ -12,10 +12,10 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/remote"
-	"vcn/internal/wording"
 )
 
 func NodeCommand(a *app.App) *cobra.Command {

@@ -12,8 +12,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 const whenLong = `Asks when a virtual cluster could be had, and holds the answers for a while: the

@@ -11,10 +11,10 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/volume"
-	"vcn/internal/copies"
-	"vcn/internal/wording"
 )
 
 // keepHomes makes the homes of a reservation a data volume, and returns the reservation's id.

@@ -14,10 +14,10 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/api/people"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/project"
-	"vcn/internal/wording"
 )
 
 const reserveLong = `Reserves a virtual cluster: a frontend, workers, a private network and disks for

@@ -12,8 +12,8 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/api/people"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // eachAccountMin is the least room that a cluster's name must leave for accounts.

@@ -11,11 +11,11 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/software"
 	"vcn/cli/volume"
-	"vcn/internal/wording"
 )
 
 func ListCommand(a *app.App) *cobra.Command {

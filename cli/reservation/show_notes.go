@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
-	"vcn/internal/wording"
 )
 
 // usableLine says when it was usable, or is expected to be.

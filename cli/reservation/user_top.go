@@ -9,8 +9,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 func userTopCommand(a *app.App) *cobra.Command {

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/simulate"
 	"vcn/cli/simulate/swf"
-	"vcn/internal/wording"
 )
 
 const simulateLong = `Answers "what if": replays requests against hosts and a policy of asking, with the

@@ -10,8 +10,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 func DoctorCommand(a *app.App) *cobra.Command {

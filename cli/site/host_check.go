@@ -13,8 +13,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // stopTimeMax bounds the wait for the cluster of a stopped check to go.

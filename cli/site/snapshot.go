@@ -14,9 +14,9 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/api/snapshot"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/internal/durable"
-	"vcn/internal/wording"
 )
 
 func SnapshotCommand(a *app.App) *cobra.Command {

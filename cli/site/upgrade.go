@@ -13,8 +13,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 // rejoinMax is how long a leader that has just restarted may take to find the other hosts.

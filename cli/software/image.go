@@ -11,8 +11,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/wording"
 )
 
 var ImageHeader = []string{"APPLIANCE", "SYSTEM", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}

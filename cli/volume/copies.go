@@ -12,8 +12,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
 	"vcn/cli/app"
-	"vcn/internal/copies"
 )
 
 // cancelTimeMax bounds the call that gives a transfer up after Ctrl-C.

@@ -10,10 +10,10 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
-	"vcn/internal/copies"
-	"vcn/internal/wording"
 )
 
 // UnlessRoom qualifies each promise that deleted data stays.

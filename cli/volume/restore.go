@@ -12,9 +12,9 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
+	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/copies"
-	"vcn/internal/wording"
 )
 
 type restoreFlags struct {

@@ -12,8 +12,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
 	"vcn/cli/app"
-	"vcn/internal/copies"
 )
 
 // keepValue is the flag for how many copies stay. It refuses 0, which the API reads as "not given".

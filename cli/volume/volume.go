@@ -11,9 +11,9 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/copies"
 	"vcn/cli/app"
 	"vcn/cli/progress"
-	"vcn/internal/copies"
 )
 
 func Command(a *app.App) *cobra.Command {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // slicesProgram is of the roll users. The guest agent runs it, so it needs no login, and works while accounts are at their limits.

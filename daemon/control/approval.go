@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // AskApproval asks the operators for a cluster that only the project's limits refuse.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // CreateCodes makes one-time codes, with which people set the keys of accounts that a cluster does

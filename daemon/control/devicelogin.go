@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // deviceWaitMax is how long a person waits for the next request of a program, which asks every two seconds.

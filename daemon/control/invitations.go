@@ -11,10 +11,10 @@ import (
 
 	"vcn/api"
 	"vcn/api/people"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // invitationLife is how long a link waits to be used.

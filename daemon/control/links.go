@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // Links returns the accounts of a course with their personal links.

@@ -12,11 +12,11 @@ import (
 	"github.com/google/uuid"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // Maintain plans a maintenance of a host, or with dryRun only says what it would do. It is refused if

@@ -11,10 +11,10 @@ import (
 	"unicode"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // SetMember adds a person to a project, or changes their role or budgets. If nothing differs, it

@@ -7,9 +7,9 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
-	"vcn/internal/wording"
 )
 
 // causedProblem is a problem that keeps its cause.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // ApplyProject makes a project what its specification says. With onlyNew it refuses a project that

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // behindMax bounds the nodes that one finding names.

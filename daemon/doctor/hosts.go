@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
 	"vcn/internal/vitals"
-	"vcn/internal/wording"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // stores finds stores that are down or nearly full, and hosts that cannot use the shared one.

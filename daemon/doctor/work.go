@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
-	"vcn/internal/wording"
 )
 
 const (

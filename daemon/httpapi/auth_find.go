@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // owned is a kind of object that belongs to a project. Handlers get such objects from its methods,

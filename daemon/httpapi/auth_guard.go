@@ -10,9 +10,9 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 // extensionAction is the field of an operation in the OpenAPI document that names its action.

@@ -8,10 +8,10 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 type deletionRoutes group[deletionControl]

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 func (s volumeRoutes) registerStorage() {

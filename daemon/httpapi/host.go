@@ -6,11 +6,11 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 type hostRoutes group[hostControl]

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 type projectRoutes group[projectControl]

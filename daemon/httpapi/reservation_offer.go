@@ -7,8 +7,8 @@ import (
 	"regexp"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/internal/caller"
-	"vcn/internal/wording"
 )
 
 func (s bookingRoutes) registerOffers() {

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // bindOwn returns an account as a member's if it is evidently for the member who asks for it. first says

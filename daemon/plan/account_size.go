@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
-	"vcn/internal/wording"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // Change asks for a change of a reservation. It is made as a whole or not at all.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // content works out rolls and nodes.

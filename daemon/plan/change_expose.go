@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // closedBase is the version of the roll base that opens no ports to the public.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // newGroups checks the worker groups that come, and gives d the recipes that it lacks for them. These are made of

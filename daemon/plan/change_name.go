@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // namedSlurm is the last version of the roll that writes the cluster's name into Slurm's configuration.

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 	"vcn/placement"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 )
 
 // runningNodes works out which workers of a running cluster join and which leave.

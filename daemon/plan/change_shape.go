@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // promisedNodes changes the nodes of a cluster that does not exist yet. So everything changes in place.

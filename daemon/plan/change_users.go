@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // fixedUsers is the version of the roll users that cannot change accounts on a node that exists.

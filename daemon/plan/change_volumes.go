@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // volumes notes which data volumes come and go. Whether the calendar has them free is checked with the seats.

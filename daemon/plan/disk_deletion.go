@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 )
 
 // deletedBytes returns the size of the deleted volumes of each store.

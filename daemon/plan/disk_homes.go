@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 	"vcn/placement"
 )
 

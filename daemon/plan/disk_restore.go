@@ -4,10 +4,10 @@ import (
 	"cmp"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 )
 
 // Restore asks that a data volume is restored in place.

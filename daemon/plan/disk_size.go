@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // diskFor returns the smallest disk for packages of that size: they may fill three quarters of it.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 	"vcn/placement"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // Some hosts run only paravirtual machines. These have no firmware, and the host's kernel serves their disks.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // importedRecipes returns the recipes of a cluster whose nodes all have one imported image.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
-	"vcn/internal/wording"
 	"vcn/rolls"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 	"vcn/rolls"
 )
 

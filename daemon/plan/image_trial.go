@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 	"vcn/rolls"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 )
 
 // withSiteLimits gives the nodes of a specification the operator's rates where they have none.

@@ -7,9 +7,9 @@ import (
 	"github.com/google/uuid"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 	"vcn/placement"
 )
 

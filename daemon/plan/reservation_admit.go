@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
-	"vcn/internal/wording"
 )
 
 // admit returns why drafts cannot be booked at all, before anything is chosen for them.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // OpeningLength is how far ahead an opening is booked, where there is room.

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/internal/wording"
 )
 
 // resumeDraft returns a parked reservation in a new slot as a draft.

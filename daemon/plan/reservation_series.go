@@ -11,9 +11,9 @@ import (
 
 	"vcn/api"
 	"vcn/api/recur"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/wording"
 )
 
 // Series asks for the dates of a recurring slot, or for a cluster for each of several people: all

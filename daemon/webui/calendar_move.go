@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // moveBody is the form with which a booking is moved, stretched or shortened. Its preview and its

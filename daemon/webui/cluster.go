@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.

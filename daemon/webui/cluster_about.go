@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // namesFew is how many accounts the summary of a cluster names.

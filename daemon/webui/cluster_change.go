@@ -13,7 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 // doneCookie tells the next page what a form has done. An address would say it again whenever it

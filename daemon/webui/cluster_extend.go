@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // reach is how long a slot could be.

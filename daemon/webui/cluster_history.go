@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // loadChart is one measure over the last api.LoadKept, in a box of 100 by 100.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/internal/hostlist"
-	"vcn/internal/wording"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 // Grows reports whether the cluster's workers and data volumes can change.

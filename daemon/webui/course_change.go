@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 func (s *Server) courseChangeRoutes(mux *http.ServeMux) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // A form that changes a date of a series asks "this date, or all that follow?". A page asks so:

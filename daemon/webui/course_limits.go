@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // limitsBody is what each person uses on the frontend of a date.

@@ -10,7 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // allFailures is the choice among eventKinds that is no beginning of a kind.

@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 // materialBody is the page on which a teacher hands out material and collects work.

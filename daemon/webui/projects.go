@@ -8,7 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // projectsBody is the list of projects. Operators also create projects there, and set the default.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // worded is a refusal as pages/shared/problem.html shows it. Its times are still those of the hosts.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // againField has the id of a cluster that is reserved again. The form shows what it has fields for, and all

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/copies"
-	"vcn/internal/wording"
+	"vcn/api/copies"
+	"vcn/api/wording"
 )
 
 // reserveAnswer is what the page says of a form before it is sent.

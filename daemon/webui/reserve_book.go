@@ -13,7 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // bookTimeMax bounds the steps of one booking together.

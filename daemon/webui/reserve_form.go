@@ -15,7 +15,7 @@ import (
 	"vcn/api"
 	"vcn/api/blueprint"
 	"vcn/api/people"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // reserveForm is what somebody has typed, by the names of the fields. It goes back into the

@@ -7,7 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // Rolls by their part in the form. All others are tools, also those that a site has added.

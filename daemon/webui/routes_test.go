@@ -140,7 +140,7 @@ func clientMethodsOfPages(t *testing.T) []string {
 	calls := check("vcn/api/client", "../../api/client", onlyClient{}, nil)
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	check("vcn/daemon/webui", ".", onlyClient{calls}, info)
-	check("vcn/internal/copies", "../../internal/copies", onlyClient{calls}, info)
+	check("vcn/api/copies", "../../api/copies", onlyClient{calls}, info)
 	methods := map[string]bool{}
 	for _, used := range info.Uses {
 		if f, ok := used.(*types.Func); ok && strings.HasPrefix(f.FullName(), "(*vcn/api/client.Client).") {

@@ -12,7 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // shownField is the hidden field in which a form sends back the values that it was filled with.

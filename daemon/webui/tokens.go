@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 type tokensBody struct {

@@ -13,7 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 // backupsShown is how many of the latest backups a page lists.

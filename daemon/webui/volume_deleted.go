@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/copies"
-	"vcn/internal/wording"
+	"vcn/api/copies"
+	"vcn/api/wording"
 )
 
 func deletedVolumeRoutes(all formPage[volumesBody]) {

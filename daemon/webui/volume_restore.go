@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 // backupSource begins the value of a choice that is a backup. Any other value is the name of a snapshot.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/copies"
+	"vcn/api/copies"
 )
 
 type volumesBody struct {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // functions are what templates may call.

@@ -9,7 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // pathWorkspace, followed by a workspace's id, is its page for a visitor who is logged in.

@@ -11,7 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/internal/wording"
+	"vcn/api/wording"
 )
 
 // datesShownMax is how many dates a person's page lists before it folds the others.

@@ -53,8 +53,6 @@ var thirdPartyWalls = []struct {
 var ours = map[string][]string{
 	"api":                        {"api", "internal"},
 	"internal":                   {},
-	"internal/copies":            {"api"}, // the command and the pages share it
-	"internal/wording":           {"api"},
 	"placement":                  {"internal"},
 	"cluster":                    {"cluster", "internal"},
 	"fsm":                        {"api", "fsm/model", "internal"},

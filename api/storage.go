@@ -210,7 +210,7 @@ type Backup struct {
 	Scheduled bool      `json:"scheduled,omitempty" doc:"a schedule has made it, and will delete it"`
 	Site      string    `json:"site" doc:"id of the installation that made it"`
 
-	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 73f6de87 have none"`
+	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 0.3 have none"`
 }
 
 // VolumeRestore asks that a data volume gets the content of a backup, or of a snapshot.

@@ -62,7 +62,7 @@ func (s Spec) Defaults() Spec {
 			g.Appliance = DefaultWorkerAppliance
 		}
 		if g.Boot == BootClone {
-			g.Boot = "" // hosts of the first release do not know the field
+			g.Boot = "" // hosts of release 0.1 do not know the field
 		}
 		if g.Disks == DisksShared {
 			g.Disks = ""

@@ -61,7 +61,7 @@ type Bars interface {
 type Backup struct {
 	ID                    string
 	Site, Project, Volume string // Site is the ID of the cluster of hosts that made it
-	VolumeID              string // names are used again; backups of release 73f6de87 have none
+	VolumeID              string // names are used again; backups of release 0.3 have none
 	SizeBytes             int64
 	Time                  time.Time
 	Scheduled             bool

@@ -48,6 +48,6 @@ func TestPortsThatCannotBeExposedAreRefused(t *testing.T) {
 	old := mustResolve(t, c, ApplianceFrontend, "base@1.1", "users@1.0", "home@1.0")
 	cl.Exposed = []Ports{{"tcp", "443"}}
 	if _, err := Render(cl, "frontend", old, testManifest(old)); !errors.Is(err, ErrCluster) || !strings.Contains(err.Error(), "base 1.2") {
-		t.Errorf("a frontend of the first release: %v", err)
+		t.Errorf("a frontend of release 0.1: %v", err)
 	}
 }

@@ -41,11 +41,11 @@ lab-xen: TIMEOUT = 2h
 lab-xen: build build/vcn-lab ## the drivers' suites under Xen, and clusters on a host with QEMU and one with Xen
 	$(TEST) $(TAGGED)labguest,labxen -run TestLabXen $(LAB_GUESTS)
 
-upgrade-first: test-deps build ## hosts are upgraded from d7e2db0 (log format 3)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from d7e2db0
+upgrade-first: test-deps build ## hosts are upgraded from 0.1 (log format 3)
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.1
 
-upgrade-second: test-deps build ## hosts are upgraded from 8f51829 (log format 5)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 8f51829
+upgrade-second: test-deps build ## hosts are upgraded from 0.2 (log format 5)
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.2
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients

@@ -22,7 +22,7 @@ func unrecorded(accounts string) (users []api.User, homes []api.Home) {
 	return users, homes
 }
 
-// TestPeopleKeepTheAccountsOfEarlierVersions has lists with the accounts that 8f51829 made of them.
+// TestPeopleKeepTheAccountsOfEarlierVersions has lists with the accounts that 0.2 made of them.
 func TestPeopleKeepTheAccountsOfEarlierVersions(t *testing.T) {
 	for list, accounts := range map[string]string{
 		week1: "wei-wang mara-lind",

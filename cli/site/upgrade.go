@@ -68,7 +68,7 @@ daemons are done. Guests with a disk there pause for a moment.`,
 }
 
 // upgradeSteps returns what is to restart, in order: hosts outside the Raft group first and the
-// leader last, then the processes that serve disks. version is that of vcnctl: the first release
+// leader last, then the processes that serve disks. version is that of vcnctl: release 0.1
 // does not say what is installed.
 func upgradeSteps(hosts []api.Host, version string, targets bool) []upgradeStep {
 	rank := func(h api.Host) int { return slices.Index([]string{"follower", "spare", "voter", "leader"}, h.Raft) }
@@ -224,7 +224,7 @@ func (s *upgradeStep) well(hosts []api.Host, i int) bool {
 		return false
 	case s.Target:
 		return h.NewerForTarget == "" && h.Ready
-	case !tells: // a leader of the first release answers: it knows only the version
+	case !tells: // a leader of release 0.1 answers: it knows only the version
 		return s.ByHand && h.Version == s.To
 	case h.Started == nil:
 		return false

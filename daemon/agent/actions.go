@@ -79,7 +79,7 @@ func serveVolume(v model.VolumeWork, path string) runFunc {
 		}
 		err := a.cfg.Targets.Publish(ctx, e)
 		if errors.Is(err, hostops.ErrInvalid) && v.Migration != 0 {
-			// A target process of the first release knows no Next. It cuts the new host's session at the
+			// A target process of release 0.1 knows no Next. It cuts the new host's session at the
 			// switch, and the host logs in again.
 			for i := range e.Access {
 				e.Access[i].Next = false

@@ -180,7 +180,7 @@ func (t *Trail) Read(q api.AuditQuery, reaches func(project string) bool) (api.A
 		e := &list.Items[i]
 		e.Changes = slices.DeleteFunc(e.Changes, func(c api.AuditChange) bool { return !reads(c.Project, e.Time) })
 		for _, c := range e.Changes {
-			hidePeople(c.Fields) // release 73f6de87 has stored them
+			hidePeople(c.Fields) // release 0.3 has stored them
 		}
 	}
 	return list, err

@@ -91,7 +91,7 @@ func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartReq
 	switch res.StatusCode {
 	case http.StatusAccepted:
 		return nil
-	case http.StatusNotFound: // the first release has no such route
+	case http.StatusNotFound: // release 0.1 has no such route
 		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s runs %s, which cannot restart itself", h.Name, h.Version), "run on it: systemctl restart vcnd")
 	}
 	return fmt.Errorf("ask host %s to restart: %w", h.Name, refusalIn(res))

@@ -102,7 +102,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids, b.VolumeID = append(ids, id), "h-1" // the first is as release 73f6de87 made them
+		ids, b.VolumeID = append(ids, id), "h-1" // the first is as release 0.3 made them
 	}
 	for _, forget := range [][]string{nil, {strings.Repeat("f", 64), ids[1]}, {ids[1]}} {
 		if err := r.Forget(ctx, forget); err != nil {

@@ -24,7 +24,7 @@ var idleFor = flag.Duration("idle-for", 10*time.Minute, "how long BenchmarkNodes
 
 const (
 	afterFirstJob = 75 * time.Second
-	// releasedRolls are those of release 73f6de87.
+	// releasedRolls are those of release 0.3.
 	releasedRolls = "base@1.3,users@1.2,home@1.2,slurm@1.3"
 )
 

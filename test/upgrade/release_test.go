@@ -25,12 +25,12 @@ type release struct {
 }
 
 var releases = map[string]release{
-	"d7e2db0":  {"d7e2db09c666dd44d4c59ebf0310cf41549a3d1c", 3, rolls.Debian12, "base@1.1,users@1.0,home@1.0", false},
-	"8f51829":  {"8f51829bcba5ab08e1bd5c3a1af026c876b17c37", 5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
-	"73f6de87": {"73f6de8700da8628a51ec1b65793db72feb9dc1e", 6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
+	"0.1": {"d7e2db09c666dd44d4c59ebf0310cf41549a3d1c", 3, rolls.Debian12, "base@1.1,users@1.0,home@1.0", false},
+	"0.2": {"8f51829bcba5ab08e1bd5c3a1af026c876b17c37", 5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
+	"0.3": {"73f6de8700da8628a51ec1b65793db72feb9dc1e", 6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
 }
 
-const lastRelease = "73f6de87"
+const lastRelease = "0.3"
 
 var from = flag.String("from", lastRelease, "the release that hosts are upgraded from")
 

@@ -42,7 +42,7 @@ func (w *walk) withoutFSRM(dir string) {
 	}
 }
 
-// onDebian12 lets the hosts see the name and the package sources of Debian 12. The first two releases build images of
+// onDebian12 lets the hosts see the name and the package sources of Debian 12. Releases 0.1 and 0.2 build images of
 // their host's system, and can do that for no other. "ip netns exec" lays /etc/netns/NAME over /etc.
 func (w *walk) onDebian12(ctx context.Context) {
 	w.t.Helper()

@@ -73,7 +73,7 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	people()
 	w.upgradeTargets(ctx)
 	kept.mustHaveRun(ctx)
-	if w.from.restarts { // the rolls of the first release take no new accounts
+	if w.from.restarts { // the rolls of release 0.1 take no new accounts
 		kept.addUser(ctx)
 	}
 	kept.parkAndResume(ctx)

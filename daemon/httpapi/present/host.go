@@ -28,7 +28,7 @@ type Member struct {
 	Vitals   vitals.Vitals
 }
 
-// Program is what a host says of the programs that it runs. It is empty for the first release.
+// Program is what a host says of the programs that it runs. It is empty for release 0.1.
 type Program struct {
 	Version string
 	Started time.Time

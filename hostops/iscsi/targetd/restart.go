@@ -23,8 +23,8 @@ func (s *Server) serveRestart(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// Restart asks the process to start anew, as the program that is on the disk now. Programs of the
-// first release answer ErrNotFound.
+// Restart asks the process to start anew, as the program that is on the disk now. Programs of
+// release 0.1 answer ErrNotFound.
 func (c *Client) Restart(ctx context.Context) error {
 	return c.once(ctx, http.MethodPost, pathRestart, nil, nil)
 }

@@ -1,4 +1,4 @@
-# Every field that vcnd.yaml had in this release, but for those in 73f6de87.files.yaml. It is never changed.
+# Every field that vcnd.yaml had in this release, but for those in 0.3.files.yaml. It is never changed.
 address: 10.0.0.1
 name: h1
 classes: [gateway, compute, storage]

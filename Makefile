@@ -30,7 +30,11 @@ help:
 deps: build-deps ## install the Debian packages and the Go that the demo needs
 	@deploy/install-deps
 
-test-deps: build-deps
+unit-deps: build-deps
+	@deploy/install-deps unit
+
+# After unit-deps, because two runs of apt cannot overlap.
+test-deps: unit-deps
 	@deploy/install-deps test
 
 build-deps:

@@ -23,14 +23,18 @@ packages-of = $(sort $(patsubst %/,./%,$(dir $(1))))
 tests-of = $(filter-out TestMain,$(shell grep -hoE '^func Test\w+' $(1) /dev/null | cut -c6-))
 # only gives "go test" its packages. PKGS and RUN narrow a part: make test-unit PKGS=./fsm RUN=TestSnapshot
 only = $(if $(RUN),-run '$(RUN)') $(or $(PKGS),$(1))
-# in-files gives it the tests of some files, and no others of their packages.
-in-files = -run '^($(subst $() ,|,$(call tests-of,$(1))))$$' $(call only,$(call packages-of,$(1)))
+# exactly is a pattern that matches these names of tests.
+exactly = '^($(subst $() ,|,$(1)))$$'
+# in-files gives "go test" the tests of some files, and no others of their packages.
+in-files = -run $(call exactly,$(call tests-of,$(1))) $(call only,$(call packages-of,$(1)))
 SCENARIO_FILES = $(call files-with,^//go:build .*scenarios)
 ROOTED_FILES = $(filter-out $(SCENARIO_FILES),$(call files-with,^//go:build .*rooted))
 BROWSER_FILES = $(filter-out $(SCENARIO_FILES),$(call files-with,^//go:build .*browser))
 # Those of stories_test.go take longest.
 STORIES = $(call tests-of,test/e2e/stories_test.go $(filter-out %/stories_test.go,$(filter test/e2e/%,$(ROOTED_FILES))))
 FIRST_STORY = TestClusterOutlivesItsLeader
+# Each of these plays up to thousands of worlds.
+ORACLE_TESTS = $(filter %_NoRace,$(call tests-of,test/world/*_test.go))
 
 PARTS = build/vcn-batch test/all
 
@@ -39,12 +43,14 @@ PARTS = build/vcn-batch test/all
 check: test-runner ## before each commit: quick tests, generated files, gofmt, vet; needs Go alone
 	@$(PARTS) -x test-quick vet
 
-test: build-deps ## check, then lint, all unit tests, fixed worlds and one real cluster; as root
-	@$(MAKE) --no-print-directory check
-	@$(MAKE) --no-print-directory test-first
-	@$(PARTS) -j 2 test-unit $(FIRST_STORY) lint test-world
+test: build-deps ## all unit tests, some simulated clusters and a real one; as root
+	@$(MAKE) --no-print-directory -j2 slurm-images programs
+	@$(MAKE) --no-print-directory test-runner
+	@$(PARTS) -j 2 test-unit $(FIRST_STORY)
 
-test-system: test-first ## the rest of CI: all other stories, drivers, images, upgrades, browser, lab; as root
+# The parts of the first line keep all processors busy, and would starve the guests of the second.
+test-system: test-first ## the rest of CI: lint, race detector, more worlds, other stories, drivers, upgrades, browser, lab; as root
+	@$(PARTS) -j 2 test-race lint test-world
 	@$(PARTS) -j 3 lab $(filter-out $(FIRST_STORY),$(STORIES)) test-hosts test-drivers test-builder test-browser test-bench test-oracle
 
 test-long: test-first ## fresh seeds, scenarios and the labs; hours; as root
@@ -58,7 +64,7 @@ STORY_FILE = $(filter $(ROOTED_FILES) $(SCENARIO_FILES),$(call files-with,^func 
 list-stories:
 	@printf '%s\n' $(STORIES) $(call tests-of,$(SCENARIO_FILES))
 
-update: test-deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
+update: unit-deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
 	$(TEST) -count=1 $(TAGS)programs ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update
 
 test-runner:
@@ -70,10 +76,13 @@ test-first:
 	@$(MAKE) --no-print-directory -j2 test-images test-programs
 
 # The demo has built the same images.
-test-images: test-deps build/vcn-golden
+slurm-images: unit-deps build/vcn-golden
 	@if [ ! -e $(VCN_CACHE) ] && [ -d $(DEMO_DIR)/images ]; then \
 		mkdir -p $(VCN_CACHE)/images && cp -a $(DEMO_DIR)/cache $(VCN_CACHE)/ && cp -a $(DEMO_DIR)/images/[0-9a-f]* $(VCN_CACHE)/images/ || rm -rf $(VCN_CACHE); fi
-	@build/vcn-golden -cache $(VCN_CACHE) -rolls test/e2e/testdata slurm slurm,no-aslr
+	@build/vcn-golden -cache $(VCN_CACHE) slurm
+
+test-images: test-deps slurm-images
+	@build/vcn-golden -cache $(VCN_CACHE) -rolls test/e2e/testdata slurm,no-aslr
 
 test-programs: programs
 	@$(MAKE) --no-print-directory -o test-deps build/vcn-lab test-runner
@@ -87,6 +96,11 @@ vet: ## gofmt, and vet with all build tags
 	@bad=$$("$$($(GO) env GOROOT)/bin/gofmt" -l $(SOURCES)) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }
 	$(GO) vet -tags=$(ALL_TAGS) ./...
 
+test-unit: unit-deps ## all unit tests, also those with the tag programs, and the first worlds
+	$(TEST) $(CACHED)programs -skip $(call exactly,$(ORACLE_TESTS)) $(call only,./...)
+
+##@ Parts of test-system (as root)
+
 # oasdiff runs for less than a second, so it is compiled without optimization.
 lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps what releases promised
 	@deploy/install-deps lint
@@ -99,19 +113,14 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
 
 # A test whose name ends in _NoRace is long, and one goroutine does most of its work. The race detector finds nothing
-# there that it does not find in shorter tests, and takes ten times as long. test-oracle runs those of test/world.
-NO_RACE_PKGS = $(filter-out ./test/world,$(call packages-of,$(call files-with,^func Test.*_NoRace)))
+# there that it does not find in shorter tests, and takes ten times as long. test/structure only reads the sources.
+test-race: unit-deps ## the unit tests under the race detector, but those named …_NoRace
+	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,$$($(GO) list $(TAGS)programs ./... | grep -vx vcn/test/structure))
 
-test-unit: test-deps ## all unit tests, also those with the tag programs, under the race detector
-	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,./...)
-	$(TEST) $(CACHED)programs -run '_NoRace$$' $(call only,$(NO_RACE_PKGS))
-	$(if $(PKGS),,$(TEST) $(CACHED)programs -run TestLoginsLeaveNothing ./hostops/iscsi/targetd) # many more than with -race
-
+# test-unit plays the first 20 seeds, and runs the tests that do not depend on the number of worlds.
 WORLDS ?= 1000
-test-world: ## simulated clusters with faults, in virtual time, from fixed seeds (WORLDS=1000)
-	$(TEST) -count=1 -timeout $(TIMEOUT) -v -skip '_NoRace$$' $(call only,./test/world) -worlds $(WORLDS)
-
-##@ Parts of test-system (as root)
+test-world: ## more simulated clusters with faults, from fixed seeds (WORLDS=1000); needs no root
+	$(TEST) -count=1 -timeout $(TIMEOUT) -v -run '^TestA?World' $(call only,./test/world) -first 21 -worlds $(WORLDS)
 
 test-rooted: test-first ## the stories, and the next three
 	@$(PARTS) -j 3 $(STORIES) test-hosts test-drivers test-builder
@@ -135,7 +144,7 @@ test-browser: test-deps ## the pages in Chromium
 	$(TEST_RACE) -timeout $(TIMEOUT) $(TAGS)programs,browser $(OWN_NETWORK) $(call in-files,$(BROWSER_FILES))
 
 test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
-	$(TEST) -count=1 -timeout $(TIMEOUT) -run '_NoRace$$' $(call only,./test/world)
+	$(TEST) -count=1 -timeout $(TIMEOUT) -run $(call exactly,$(ORACLE_TESTS)) $(call only,./test/world)
 
 build/vcn-lab: test-deps
 	@mkdir -p build

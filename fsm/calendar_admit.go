@@ -60,7 +60,7 @@ func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, kept own) 
 	from, until := ahead(b, t.now)
 	var late Amounts
 	if !b.From.After(t.now) {
-		late = t.overrun(b.Host, t.now, t.rules)
+		late = t.overrun(b.Host, t.now)
 	}
 	if calendar.Fits(b.Amounts, have.Minus(line.Peak(from, until)).Minus(late)) {
 		return nil
@@ -150,7 +150,7 @@ func (t *tx) holder(id string) string {
 // overrun returns what is still held of a host past its time, by reservations that are ending and
 // not yet clean. Their bookings come first, because a host's bookings are ordered by Until. An
 // offer that is held runs nothing, so it does not count, whenever its slot is.
-func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) {
+func (r reader) overrun(host string, clock time.Time) (sum Amounts) {
 	for b := range scan[Booking](r, tabBookings, "host", key(host)) {
 		if b.Until.After(clock) {
 			break
@@ -158,7 +158,7 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 		if IsMaintenance(b) { // it runs nothing
 			continue
 		}
-		if _, held := first[model.Hold](r, tabHolds, "id", key(b.Owner)); !held || rules < FormatFirstRelease {
+		if _, held := first[model.Hold](r, tabHolds, "id", key(b.Owner)); !held {
 			sum = sum.Plus(b.Amounts)
 		}
 	}

@@ -150,7 +150,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 
 // A log entry is a header and a JSON body:
 //
-//	byte 0      format (2 to 7)
+//	byte 0      format
 //	bytes 1-2   type, big endian
 //	bytes 3-10  the leader's time: Unix nanoseconds, big endian
 //	bytes 11-   body
@@ -163,7 +163,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 // at such an entry, and goes on when it is upgraded.
 const (
 	entryFormat      = formatFourthRelease
-	entryFormatMin   = 2
+	entryFormatMin   = FormatFirstRelease
 	entryHeaderBytes = 11
 )
 

@@ -15,7 +15,7 @@ import (
 )
 
 // The formats of log entries, by the programs that write them. Code that keeps an old behaviour compares
-// tx.rules or View.Format with one of these. Format 2 is older than any release.
+// tx.rules or View.Format with one of these.
 const (
 	FormatFirstRelease    = 3
 	formatBetweenReleases = 4 // between the first and the second

@@ -31,7 +31,7 @@ func (e *edit) leaving() {
 		switch {
 		case n.LeftIndex == 0 && n.Power.OffCause() == model.OffDrained:
 			e.depart(i, "it was shut down")
-		case n.LeftIndex == 0 && (t.rules < FormatFirstRelease || r.Relieved(n)):
+		case n.LeftIndex == 0 && r.Relieved(n):
 			if n.LeaveIndex == 0 {
 				e.change(n).DrainFrom(t.index)
 			}
@@ -158,9 +158,7 @@ func (e *edit) joined() {
 		n := &e.r.Nodes[i]
 		if n.Joining && n.State == model.NodeReady {
 			e.change(n).SetJoining(false)
-			if e.t.rules >= FormatFirstRelease {
-				e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
-			}
+			e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
 			if (e.r.State == api.StateActive || e.r.State == api.StateReady) && !n.Extra() {
 				e.t.event(e.r.ID, n.Host, "node.joined", "%s has joined %s", n.Name, e.r.Name)
 			}

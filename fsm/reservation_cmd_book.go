@@ -127,7 +127,7 @@ func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	if err := t.checkPromise(r); err != nil {
 		return err
 	}
-	if err := t.parkQuota(r, nil, t.rules); err != nil {
+	if err := t.parkQuota(r, nil); err != nil {
 		return err
 	}
 	if err := t.admit(bookingsOf(r), nil); err != nil {

@@ -109,7 +109,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.fitHomes(r, old); err != nil {
 		return err
 	}
-	if err := t.parkQuota(r, old, t.rules); err != nil {
+	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
 	t.event(r.ID, "", "reservation.changed", "%s: %s: %d nodes from %s to %s", r.Name, by("changed", c.By), len(r.Nodes),
@@ -356,7 +356,7 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 			return invalid("node %s is no worker", n.Name)
 		case leaves:
 			n.BeginLeave(t.index)
-			n.SetDeadline(at, t.rules >= FormatFirstRelease && !at.IsZero() && !at.After(t.now))
+			n.SetDeadline(at, !at.IsZero() && !at.After(t.now))
 			delete(by, n.Name)
 		case n.Renews() && i == 0:
 		case n.Renews():

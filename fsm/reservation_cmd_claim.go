@@ -55,7 +55,7 @@ func (c ReservationClaim) apply(t *tx) error {
 	if err := t.checkPromise(r); err != nil {
 		return err
 	}
-	if err := t.parkQuota(r, nil, t.rules); err != nil {
+	if err := t.parkQuota(r, nil); err != nil {
 		return err
 	}
 	if err := t.admit(bookingsOf(r), nil); err != nil {

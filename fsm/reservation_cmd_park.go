@@ -43,7 +43,7 @@ func (c ReservationPark) apply(t *tx) error {
 		return invalid("parking for %s: want 1h-%s", c.For, limit)
 	}
 	parkAt(r, t.now, c.For)
-	if err := t.parkQuota(r, nil, t.rules); err != nil {
+	if err := t.parkQuota(r, nil); err != nil {
 		return err
 	}
 	return t.park(r, by("parked", c.By))
@@ -79,9 +79,9 @@ func (t *tx) park(r *model.Reservation, why string) error {
 // ParkQuota bounds what a project's parked volumes may hold together, those
 // included that are promised to be parked. Who was within it and grows no
 // larger is not asked again; old may be nil.
-func (v *View) ParkQuota(r, old *model.Reservation) error { return v.parkQuota(r, old, entryFormat) }
+func (v *View) ParkQuota(r, old *model.Reservation) error { return v.parkQuota(r, old) }
 
-func (x reader) parkQuota(r, old *model.Reservation, rules byte) error {
+func (x reader) parkQuota(r, old *model.Reservation) error {
 	if !model.Parks(r) && !r.Kept {
 		return nil
 	}
@@ -89,13 +89,13 @@ func (x reader) parkQuota(r, old *model.Reservation, rules byte) error {
 	if err != nil {
 		return err
 	}
-	limit, sum := m.Policy.OrDefault().ParkBytes, diskBytes(r, rules)
-	if limit == 0 || old != nil && (model.Parks(old) || old.Kept) && sum <= diskBytes(old, rules) {
+	limit, sum := m.Policy.OrDefault().ParkBytes, diskBytes(r)
+	if limit == 0 || old != nil && (model.Parks(old) || old.Kept) && sum <= diskBytes(old) {
 		return nil
 	}
 	for o := range scan[model.Reservation](x, tabReservations, "name", "") {
 		if o.Project == r.Project && o.ID != r.ID && (model.Parks(o) || o.Kept) {
-			sum += diskBytes(o, rules)
+			sum += diskBytes(o)
 		}
 	}
 	if sum > limit {
@@ -105,9 +105,9 @@ func (x reader) parkQuota(r, old *model.Reservation, rules byte) error {
 }
 
 // diskBytes is what would be kept of it: nothing of workers that leave.
-func diskBytes(r *model.Reservation, rules byte) (sum int64) {
+func diskBytes(r *model.Reservation) (sum int64) {
 	for i := range r.Nodes {
-		if rules < FormatFirstRelease || !r.Nodes[i].Leaving && !r.Nodes[i].Extra() {
+		if !r.Nodes[i].Leaving && !r.Nodes[i].Extra() {
 			sum += r.Nodes[i].DiskBytes + r.Nodes[i].HomeBytes
 		}
 	}

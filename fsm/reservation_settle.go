@@ -99,7 +99,7 @@ func (e *edit) up() {
 	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != model.NodeDraining || !n.Drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.Relieved(n)) {
+		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != model.NodeDraining || !n.Drains() || n.Power.Off || n.Leaving && !e.r.Relieved(n)) {
 			e.node(i, e.t.nodeState)
 		}
 	}

@@ -94,9 +94,7 @@ func (t *tx) passing(r *model.Reservation) {
 		}
 		if n.Drains() && !n.LeaveBy.IsZero() && !n.LeaveBy.After(t.now) {
 			n.SetDeadline(n.LeaveBy, true)
-			if t.rules >= FormatFirstRelease {
-				t.touch(r.Nodes[0].Host) // which may have to drain it now
-			}
+			t.touch(r.Nodes[0].Host) // which may have to drain it now
 		}
 	}
 	t.save(r)

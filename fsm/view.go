@@ -436,7 +436,7 @@ func (v *View) Notified() uint64 { return v.st.Notified }
 func (v *View) Used(host string) Amounts {
 	now := calendar.Instant(v.st.Clock)
 	line := v.lineAround(host, now, now)
-	return line.At(now).Plus(v.overrun(host, v.st.Clock, entryFormat))
+	return line.At(now).Plus(v.overrun(host, v.st.Clock))
 }
 
 // NextDeadline returns when the next ClockAdvance is due; false if nothing

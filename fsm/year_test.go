@@ -59,7 +59,7 @@ func (y *year) fit(class api.Class, b Booking) string {
 		if h.Status != model.HostAlive || !slices.Contains(h.Classes, class) {
 			continue
 		}
-		line, late := v.line(h.ID), v.overrun(h.ID, v.Clock(), entryFormat)
+		line, late := v.line(h.ID), v.overrun(h.ID, v.Clock())
 		if calendar.Fits(b.Amounts, h.Capacity().Minus(line.Peak(ahead(&b, y.now))).Minus(late)) {
 			return h.ID
 		}

@@ -27,8 +27,8 @@ func (c CodesChange) apply(t *tx) error {
 	if !old.TakesCodes() {
 		return fmt.Errorf("reservation %q is %s: %w", old.ID, old.State, ErrState)
 	}
-	if n := len(c.New) + len(c.End); n == 0 || n > accountsMax(t.rules) {
-		return invalid("%d codes: want 1 to %d", n, accountsMax(t.rules))
+	if n := len(c.New) + len(c.End); n == 0 || n > accountsMax(t.ruleSet) {
+		return invalid("%d codes: want 1 to %d", n, accountsMax(t.ruleSet))
 	}
 	r := clone(old)
 	r.Codes = slices.Clone(old.Codes)
@@ -54,8 +54,8 @@ func (c CodesChange) apply(t *tx) error {
 			r.Codes = append(r.Codes, k)
 		}
 	}
-	if sum := len(r.Spec.Users) + len(r.Codes); len(c.New) > 0 && sum > accountsMax(t.rules) {
-		return fmt.Errorf("reservation %q would have %d accounts and codes, at most %d: %w", r.ID, sum, accountsMax(t.rules), ErrTooLarge)
+	if sum := len(r.Spec.Users) + len(r.Codes); len(c.New) > 0 && sum > accountsMax(t.ruleSet) {
+		return fmt.Errorf("reservation %q would have %d accounts and codes, at most %d: %w", r.ID, sum, accountsMax(t.ruleSet), ErrTooLarge)
 	}
 	if len(names) > 0 {
 		t.event(r.ID, "", "codes.created", "%s: %s: %s", r.Name, by("one-time codes made", c.By), fewOf(names))

@@ -24,7 +24,7 @@ func (c AccountsFollow) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	users, behind := t.accountsBehind(old, t.rules)
+	users, behind := t.accountsBehind(old, t.ruleSet)
 	if !behind {
 		return fmt.Errorf("the accounts of reservation %q are up to date: %w", old.ID, ErrChanged)
 	}

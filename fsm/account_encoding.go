@@ -13,23 +13,23 @@ import (
 // and a change has only those that differ. Rows share them in memory, too.
 
 // accountsMax bounds the accounts and one-time codes of a reservation.
-func accountsMax(rules byte) int {
-	if rules < formatThirdRelease {
+func accountsMax(rules ruleSet) int {
+	if !rules.has(manyAccounts) {
 		return api.UsersMax
 	}
 	return api.AccountsMax
 }
 
 // accountsEverMax bounds the accounts that a reservation has and has had.
-func accountsEverMax(rules byte) int {
-	if rules < formatThirdRelease {
+func accountsEverMax(rules ruleSet) int {
+	if !rules.has(manyAccounts) {
 		return 1000
 	}
 	return 5000
 }
 
 // AccountsMax returns how many accounts and one-time codes a reservation may have now.
-func (v *View) AccountsMax() int { return accountsMax(v.Format()) }
+func (v *View) AccountsMax() int { return accountsMax(v.rules()) }
 
 // CheckAccountCount returns ErrFormat if some hosts could not serve a cluster with n accounts.
 func (v *View) CheckAccountCount(n int) error {
@@ -84,7 +84,7 @@ type AccountChanges struct {
 
 // Against returns the same change of was for a log of a format: if it can, with only the accounts that differ.
 func (c ReservationChange) Against(was *model.Reservation, format byte) ReservationChange {
-	if format < formatThirdRelease {
+	if !compactAccounts.in(format) {
 		return c
 	}
 	var d AccountChanges

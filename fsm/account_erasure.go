@@ -47,7 +47,7 @@ func (t *tx) beginErasure() {
 // withErasure gives a time to each home that has a person and no such time yet.
 func (t *tx) withErasure(homes []api.Home) []api.Home {
 	for i, h := range homes {
-		if t.rules >= formatFourthRelease && h.Person != (api.Identity{}) && h.PersonUntil.IsZero() {
+		if t.has(personalDataErasure) && h.Person != (api.Identity{}) && h.PersonUntil.IsZero() {
 			homes[i].PersonUntil = erasureAfter(t.now)
 		}
 	}
@@ -73,7 +73,7 @@ func dataVolumeByErasure(v *model.DataVolume) string {
 
 // reconcileReviews runs after each command. A person's time begins anew with a login, and when a role of theirs changes.
 func (t *tx) reconcileReviews() {
-	if t.rules < formatFourthRelease {
+	if !t.has(personalDataErasure) {
 		return
 	}
 	for _, w := range t.writes {
@@ -89,7 +89,7 @@ func (t *tx) keepPerson(id string) { t.put(tabReviews, &personReview{id, erasure
 
 // erasureDeadlines tells when something is to be erased next.
 func (v *View) erasureDeadlines(tell func(time.Time)) {
-	if v.Format() < formatFourthRelease {
+	if !v.Uses(personalDataErasure) {
 		return
 	}
 	tellFirst(scan(v.reader, tabEvents, "id", ""), eventErasure, tell)
@@ -113,7 +113,7 @@ func dueRows[T any](t *tx, tab table[T], ix string, at func(*T) time.Time) []*T 
 
 // erasePeople erases what is due.
 func (t *tx) erasePeople() {
-	if t.rules < formatFourthRelease {
+	if !t.has(personalDataErasure) {
 		return
 	}
 	for _, e := range dueRows(t, tabEvents, "id", eventErasure) {

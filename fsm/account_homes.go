@@ -68,7 +68,7 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 
 // recordHomes notes on a data volume whose homes a reservation leaves on it.
 func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
-	if t.rules < formatThirdRelease {
+	if !t.has(homeRecords) {
 		return
 	}
 	ran := *r
@@ -81,7 +81,7 @@ func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
 
 // firstHomes gives a new data volume its records: none, or those of the volume that it copies.
 func (t *tx) firstHomes(v *model.DataVolume) {
-	if t.rules < formatThirdRelease {
+	if !t.has(homeRecords) {
 		return
 	}
 	v.HomesKnown = true

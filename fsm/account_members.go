@@ -16,7 +16,7 @@ import (
 func (v *View) MembersIndex() uint64 { return v.state().MembersIndex }
 
 // KnowsOwnKeys reports whether all living hosts can follow a member's account that has keys of its own.
-func (v *View) KnowsOwnKeys() bool { return v.Format() >= formatFourthRelease }
+func (v *View) KnowsOwnKeys() bool { return v.Uses(ownKeysOfMembers) }
 
 // movesAccounts reports whether a write may leave the accounts of some reservation behind.
 func movesAccounts(w write) bool {
@@ -52,10 +52,10 @@ func (v *View) PersonByAccount(name string) (model.Person, bool) {
 // AccountsDue returns the accounts that a reservation shall have now. full says that some members
 // get none, because the reservation has no room for more.
 func (v *View) AccountsDue(r *model.Reservation) (users []api.User, full bool) {
-	return v.accountsDue(r, v.Format())
+	return v.accountsDue(r, v.rules())
 }
 
-func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.User, full bool) {
+func (r reader) accountsDue(res *model.Reservation, rules ruleSet) (users []api.User, full bool) {
 	served, named := map[string]bool{}, res.Spec.Users
 	if res.Opens != "" {
 		named = r.accountsOfOpening(res)
@@ -95,10 +95,10 @@ func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.Use
 
 // AccountsBehind returns the accounts that a reservation shall have, if it has others.
 func (v *View) AccountsBehind(r *model.Reservation) (users []api.User, behind bool) {
-	return v.accountsBehind(r, v.Format())
+	return v.accountsBehind(r, v.rules())
 }
 
-func (r reader) accountsBehind(res *model.Reservation, rules byte) ([]api.User, bool) {
+func (r reader) accountsBehind(res *model.Reservation, rules ruleSet) ([]api.User, bool) {
 	if !res.SyncsMembers() && reservationIfOpen(res) == "" {
 		return nil, false
 	}

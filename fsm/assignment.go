@@ -134,7 +134,7 @@ func (w *work) volumes(r *model.Reservation) {
 		work := w.serve(vol, user)
 		work.Reservation, work.Node, work.Recipe, work.Empty = r.ID, vol.Node, vol.Recipe, ok && n.Netboot
 		work.ImageDigest, _ = w.imageFor(vol.ID)
-		work.MayOverlay = !work.Made && w.Format() >= formatThirdRelease
+		work.MayOverlay = !work.Made && w.Uses(overlayDisks)
 		w.a.Volumes = append(w.a.Volumes, work)
 		if r.State != api.StateEnding && !r.Kept && !work.Empty {
 			w.need(vol.Recipe, false)
@@ -231,7 +231,7 @@ func (w *work) nodes(r *model.Reservation) {
 		}
 		if r.State == api.StateEnding && r.StopAt.IsZero() {
 			work.Stop = i > 0 || r.FrontendStops
-			work.StopsNext = !work.Stop && w.Format() >= formatFourthRelease
+			work.StopsNext = !work.Stop && w.Uses(stopOrder)
 		}
 		w.a.Nodes = append(w.a.Nodes, work)
 		if !work.Imported {
@@ -251,7 +251,7 @@ func (w *work) need(recipe string, bootOnly bool) *model.ImageWork {
 		have = &model.ImageWork{
 			Recipe: recipe, Appliance: img.Appliance, OS: img.OS, Rolls: img.Rolls, Packages: img.Packages, Edition: img.Edition, Digest: img.Digest, BootOnly: bootOnly,
 		}
-		if img.Digest != "" && (w.Format() < formatFourthRelease || !w.hasWhole(w.self, &img)) {
+		if img.Digest != "" && (!w.Uses(sourcesOnlyForFetchers) || !w.hasWhole(w.self, &img)) {
 			have.Sources = w.sources(&img, w.self, model.SourcesMax)
 		}
 		w.images[recipe] = have

@@ -16,7 +16,7 @@ func (w *work) cluster(r *model.Reservation) {
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "",
 		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
 	}
-	if w.Format() >= formatFourthRelease { // all peers must answer the same for one version
+	if w.Uses(slimAssignments) { // all peers must answer the same for one version
 		c.Secrets = w.secrets(c)
 		for i := range c.Nodes {
 			c.Nodes[i].StripPlacement()

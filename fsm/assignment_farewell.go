@@ -9,7 +9,7 @@ import (
 
 // farewell tells those who are logged in that the nodes stop now.
 func (t *tx) farewell(r *model.Reservation, why string) {
-	if t.rules >= formatThirdRelease && r.Bound {
+	if t.has(farewellNotices) && r.Bound {
 		parks := r.Outcome == api.StateParked
 		t.notice(r, t.endNotice(r, "now", parks, fmt.Sprintf("%s ends now (%s): its nodes stop, and %s", r.Name, why, r.Spec.Fate(parks))))
 	}

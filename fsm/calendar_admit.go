@@ -30,7 +30,7 @@ func (t *tx) admit(bookings, had []*Booking) error {
 		}
 		w := t.window(b)
 		// An extra worker that its host has not removed in time asks for nothing new.
-		overdue := t.rules >= formatThirdRelease && !b.Until.After(t.now) && slices.ContainsFunc(had, func(o *Booking) bool { return *o == *b })
+		overdue := t.has(overdueBookings) && !b.Until.After(t.now) && slices.ContainsFunc(had, func(o *Booking) bool { return *o == *b })
 		if err := t.checkRoom(b, &w.line, have, own{had, bookings[:i]}); err != nil && !overdue {
 			return err
 		}

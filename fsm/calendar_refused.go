@@ -50,7 +50,7 @@ func (r reader) lateRefusals(project, name string, now time.Time) (count int, na
 // TakesRefusal reports whether a RefusalNote is worth a log entry. So a program that asks again and again makes few.
 func (v *View) TakesRefusal(project, name string, now time.Time) bool {
 	count, named := v.lateRefusals(project, name, now)
-	return v.Format() >= formatThirdRelease && (named == nil && count < refusalsDailyMax || named != nil && now.Sub(named.Time) >= time.Minute)
+	return v.Uses(refusalRecords) && (named == nil && count < refusalsDailyMax || named != nil && now.Sub(named.Time) >= time.Minute)
 }
 
 // RefusalNote records a request for which hosts had no room.
@@ -81,7 +81,7 @@ func (t *tx) noteRefusal(q api.RefusedRequest) {
 
 // noteWaited records a reservation that has waited in vain.
 func (t *tx) noteWaited(r *model.Reservation) {
-	if t.rules >= formatThirdRelease {
+	if t.has(refusalRecords) {
 		t.noteRefusal(api.RefusedRequest{Project: r.Project, Name: r.Name, Start: r.Wait.Earliest, Seconds: int64(r.Wait.Length / time.Second),
 			Frontend: r.Spec.Frontend, Workers: r.Spec.Workers, Waited: true})
 	}

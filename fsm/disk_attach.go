@@ -22,7 +22,7 @@ func (t *tx) attach(r *model.Reservation) {
 		row := *v
 		row.Disk = v.HandedTo(disk.Generation, disk.User, disk.Secret)
 		row.Reservation, row.Node, row.Last = r.ID, r.Nodes[0].Generation, r.ID
-		if t.rules >= formatFourthRelease && !m.ReadOnly && v.Original.ID+v.Origin != "" {
+		if t.has(snapshotOrigins) && !m.ReadOnly && v.Original.ID+v.Origin != "" {
 			row.Original, row.Origin = api.Original{}, ""
 			t.dataEvent(&row, "writable", "%s may write to it, so it is no snapshot any more, and no schedule deletes it", r.Name)
 		}
@@ -146,7 +146,7 @@ func (t *tx) dataDead(r *model.Reservation) (bad []string) {
 		if !ok {
 			continue
 		}
-		if t.rules >= formatThirdRelease && t.locationGone(v.Location()) {
+		if t.has(lossReports) && t.locationGone(v.Location()) {
 			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
 		} else if h, out := t.Outage(v.Location()); out {
 			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)

@@ -71,7 +71,7 @@ func (t *tx) endCensus() bool {
 // its disk, or a machine without the disk that the state has given it.
 func (s *survey) overtaken(o *objectRow) {
 	t := s.t
-	if t.state.Era == 0 || t.rules < formatFourthRelease {
+	if t.state.Era == 0 || !t.has(restoreCensus) {
 		return
 	}
 	reservation, node, beyond := o.Reservation, o.Node, o.Generation

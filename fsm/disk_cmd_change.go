@@ -40,7 +40,8 @@ func (c VolumeChange) apply(t *tx) error {
 		t.dataEvent(&v, "kept", "%s: kept %s", by("changed", c.By), keptText(v.Expires))
 	}
 	if v.Origin != "" { // also if nothing else changes: a schedule's snapshots have no expiry
-		if v.Origin = ""; t.rules >= formatFourthRelease {
+		v.Origin = ""
+		if t.has(diskLabels) {
 			t.touchDisk(v.Location()) // for its label
 		}
 		t.dataEvent(t.putData(v), "kept", "%s: its schedule will not delete it", by("changed", c.By))

@@ -59,8 +59,9 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v)
-	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); t.rules >= formatFourthRelease {
-		if v.Unused = c.From+c.Backup == ""; ok {
+	if t.has(snapshotOrigins) {
+		v.Unused = c.From+c.Backup == ""
+		if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); ok {
 			v.Original = api.Original{ID: from.ID, Name: t.DataName(from)}
 		}
 	}
@@ -102,7 +103,7 @@ func (t *tx) filling(c VolumeCreate) (*model.Transfer, error) {
 	}
 	v := &View{reader: t.reader}
 	from, ok := v.DataVolume(c.From)
-	if !ok || t.rules < formatThirdRelease || !readable(&from, c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
+	if !ok || !t.has(copyByTransfer) || !readable(&from, c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
 		return nil, t.checkCopy(c)
 	}
 	if err := underWay(v.TransferOf(&from)); err != nil {

@@ -82,7 +82,8 @@ func (t *tx) switchDisks(x *model.Transfer) error {
 func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
 	for _, d := range x.Try.AllDisks() {
 		t.editDisk(d.ID, func(d *model.Disk) {
-			if d.Locate(model.LocationOn(x.To)); t.rules >= formatFourthRelease {
+			d.Locate(model.LocationOn(x.To))
+			if t.has(diskLabels) {
 				d.Moves++
 			}
 		})

@@ -41,7 +41,7 @@ func dataVolumeIfGoing(v *model.DataVolume) string {
 }
 
 // KeepsDeleted reports whether all hosts can follow deleted, adopted and restored volumes.
-func (v *View) KeepsDeleted() bool { return v.Format() >= formatFourthRelease }
+func (v *View) KeepsDeleted() bool { return v.Uses(deferredDeletion) }
 
 // DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
 func (r reader) DeletedVolumes(project string) (out []model.DataVolume) {
@@ -68,7 +68,7 @@ func (r reader) keepDeleted() time.Duration {
 
 // deleteData deletes a data volume, or the homes of a cluster. It keeps them for as long as the policy says, or a copy needs.
 func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
-	if t.rules < formatFourthRelease {
+	if !t.has(deferredDeletion) {
 		t.dropData(v, d)
 		return
 	}
@@ -209,7 +209,8 @@ func (t *tx) loseDeleted(h *model.Host) {
 // dropData has a data volume removed by its host.
 func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
 	row := *v
-	if row.GoneIndex = t.index; t.rules >= formatFourthRelease {
+	row.GoneIndex = t.index
+	if t.has(deletionCauses) {
 		row.GoneCause = d.Cause
 	}
 	t.putData(row)
@@ -252,7 +253,7 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 		return
 	}
 	t.del(tabVolumes, v)
-	if r, err := t.reservation(v.Reservation); err == nil && t.rules >= formatFourthRelease && v.Made && v.Node == api.FrontendName && !r.HomesApart() {
+	if r, err := t.reservation(v.Reservation); err == nil && t.has(deletionCauses) && v.Made && v.Node == api.FrontendName && !r.HomesApart() {
 		t.event(r.ID, v.Location().Server(), "volume.deleting", "the homes of %s are deleted with the disk of its frontend (%s)", r.Name, cause)
 	}
 }

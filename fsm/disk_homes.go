@@ -91,7 +91,8 @@ func (m mounted) title() string {
 // newHomeDisk returns the record of a reservation's homes that are not made yet.
 func (t *tx) newHomeDisk(r *model.Reservation) (model.DataVolume, error) {
 	v := model.DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: model.Disk{ID: homeDiskID(r.ID), Generation: 1}}
-	v.Unused, v.Snapshots, v.Backups = t.rules >= formatFourthRelease, ScheduleOf(r.Spec.HomeSnapshots), ScheduleOf(r.Spec.HomeBackups)
+	v.Unused = t.has(deferredDeletion)
+	v.Snapshots, v.Backups = ScheduleOf(r.Spec.HomeSnapshots), ScheduleOf(r.Spec.HomeBackups)
 	if _, dup := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {
 		return v, fmt.Errorf("disk %q of the homes: %w", v.ID, ErrExists)
 	}
@@ -174,7 +175,7 @@ func (t *tx) fitHomes(r, old *model.Reservation) error {
 
 // rescheduleHomes gives the disk of the homes the schedules that a change of the specification names.
 func (t *tx) rescheduleHomes(r, old *model.Reservation) {
-	if old == nil || t.rules < formatFourthRelease {
+	if old == nil || !t.has(homeSchedules) {
 		return
 	}
 	v, ok := (&View{reader: t.reader}).HomeDisk(old)

@@ -24,7 +24,7 @@ import (
 // other cluster is promised it meanwhile. A frontend that migrates has no change, so its disks stay the same.
 
 // ChangesDisks reports whether all hosts can change the data volumes of a reservation, and the workers of a parked one.
-func (v *View) ChangesDisks() bool { return v.Format() >= formatThirdRelease }
+func (v *View) ChangesDisks() bool { return v.Uses(volumeHotplug) }
 
 // CanHotplug reports whether a node mounts, unmounts and grows data volumes while it runs.
 func (v *View) CanHotplug(n *model.Node) bool { return v.hasRolls(n, hotplugs) }
@@ -53,7 +53,7 @@ func hotplugs(rolls []string) bool {
 // replug notes the data volumes that come and go with a change. The caller touches the hosts.
 func (t *tx) replug(r, old *model.Reservation) error {
 	come, gone := model.MountsWithout(r.Spec.Volumes, old.Spec.Volumes), model.MountsWithout(old.Spec.Volumes, r.Spec.Volumes)
-	if t.rules < formatThirdRelease || len(come)+len(gone) == 0 {
+	if !t.has(volumeHotplug) || len(come)+len(gone) == 0 {
 		return nil
 	}
 	if slices.ContainsFunc(slices.Concat(come, gone), func(m api.VolumeMount) bool { return m.Mount == api.HomeMount }) {
@@ -78,7 +78,7 @@ func (t *tx) replug(r, old *model.Reservation) error {
 
 // giveBack frees the data volumes of old that a saved reservation does not hold any more.
 func (t *tx) giveBack(r *model.Reservation, old []api.VolumeMount) {
-	if t.rules < formatThirdRelease {
+	if !t.has(volumeHotplug) {
 		return
 	}
 	for _, m := range old {
@@ -193,11 +193,11 @@ func (r reader) storageBehind(res *model.Reservation) string {
 func (s *survey) grown(o *objectRow) {
 	t := s.t
 	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	if t.rules < formatThirdRelease || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) {
+	if !t.has(volumeHotplug) || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) {
 		return
 	}
 	size := o.SizeBytes
-	if size > v.SizeBytes && t.state.Era > 0 && t.rules >= formatFourthRelease {
+	if size > v.SizeBytes && t.state.Era > 0 && t.has(restoreCensus) {
 		v = t.grewInGap(v, size)
 		size = v.SizeBytes
 	}

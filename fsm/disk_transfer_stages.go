@@ -24,7 +24,7 @@ func (t *tx) reconcileTransfers() {
 			if goesOn && x == was {
 				break
 			}
-			if into, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Into)); x.Failed != was.Failed && t.rules >= formatFourthRelease {
+			if into, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Into)); x.Failed != was.Failed && t.has(failedCopyReports) {
 				x.Broke = x.Kind == model.TransferBackup || ok && into.GoneIndex == 0
 			}
 			if x.Stage != was.Stage {
@@ -237,7 +237,7 @@ func (t *tx) awaitBackup(x *model.Transfer) bool {
 
 // failTransfer gives a transfer up. The original is as it was.
 func (t *tx) failTransfer(x *model.Transfer, why string) {
-	if x.Stage == model.StageSaving && t.rules >= formatFourthRelease {
+	if x.Stage == model.StageSaving && t.has(failedBackupFreesNode) {
 		x.Try.User = model.DiskUser{} // it has let go of the node, and another transfer may have it
 	}
 	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, model.StageReleasing
@@ -278,7 +278,7 @@ func (t *tx) transferEvent(x *model.Transfer, kind, format string, args ...any) 
 
 // transferTrouble is transferEvent for what owners must hear, also while no cluster has the volume.
 func (t *tx) transferTrouble(x *model.Transfer, kind, text string) {
-	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.rules >= formatFourthRelease {
+	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.has(failedCopyReports) {
 		t.tellOwners(d, kind, text)
 	} else {
 		t.transferEvent(x, kind, "%s", text)

@@ -65,7 +65,7 @@ func (t *tx) subjectOf(x *model.Transfer) (disks []*model.Disk, res *model.Reser
 		if !ok || d.GoneIndex != 0 || !d.Present() && x.Kind == model.TransferMove {
 			return nil, nil, nil
 		}
-		if owner, err := r.reservation(d.Of); err == nil && !owner.KeepsDisks() && t.rules < formatFourthRelease {
+		if owner, err := r.reservation(d.Of); err == nil && !owner.KeepsDisks() && !t.has(deferredDeletion) {
 			return nil, nil, nil
 		}
 		if res, err := r.reservation(d.Reservation); err == nil {

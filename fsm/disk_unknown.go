@@ -21,7 +21,7 @@ func objectIfKeptVolume(o *objectRow) string {
 
 // keepsBack is View.KeepsBack for the rules that look for disks on other hosts.
 func (t *tx) keepsBack() bool {
-	return t.rules >= formatFourthRelease && t.state.Era > 0 && t.state.Allowed == 0
+	return t.has(restoreCensus) && t.state.Era > 0 && t.state.Allowed == 0
 }
 
 // distrustData forgets what a restored state says of work under way. Hosts may have finished it long ago, and a new
@@ -43,7 +43,7 @@ func (t *tx) distrustData() {
 
 // reconcileKept judges each volume that a host keeps. It runs after every command.
 func (t *tx) reconcileKept() {
-	if t.state.Era == 0 || t.rules < formatFourthRelease {
+	if t.state.Era == 0 || !t.has(restoreCensus) {
 		return
 	}
 	t.judgeKept()
@@ -215,7 +215,7 @@ func (t *tx) failCopy(v model.DataVolume, why string) {
 
 // copiedInGap reports whether a store has a copy that a restored state still waits for. Only whole volumes have a label.
 func (t *tx) copiedInGap(o *objectRow) bool {
-	if o.Label.Name == "" || t.rules < formatFourthRelease {
+	if o.Label.Name == "" || !t.has(restoreCensus) {
 		return false
 	}
 	v, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(o.ID))

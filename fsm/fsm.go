@@ -93,7 +93,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err != nil {
 		panic(fmt.Sprintf("fsm: cannot apply log entry %d: %v", l.Index, err))
 	}
-	t := &tx{reader: b.reader, index: l.Index, rules: l.Data[0], now: b.state.Clock.Add(time.Nanosecond), state: b.state, eventsMax: f.eventsMax, writes: b.spare}
+	t := &tx{reader: b.reader, index: l.Index, ruleSet: ruleSet{l.Data[0]}, now: b.state.Clock.Add(time.Nanosecond), state: b.state, eventsMax: f.eventsMax, writes: b.spare}
 	if stamp.After(t.now) {
 		t.now = stamp
 	}
@@ -113,8 +113,8 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err == nil {
 		err = cmp.Or(t.illegal, t.enforce())
 	}
-	if t.rules >= FormatSecondRelease { // earlier programs did not write it down
-		t.state.Format = max(t.state.Format, t.rules)
+	if t.has(storedFormat) {
+		t.state.Format = max(t.state.Format, t.format)
 	}
 	if err == nil {
 		t.reconcileRoles()

@@ -67,10 +67,10 @@ func (c HostCordon) apply(t *tx) error {
 }
 
 // KeepsCordonCause reports whether the log's format stores whose a cordon is.
-func (v *View) KeepsCordonCause() bool { return v.Format() >= formatFourthRelease }
+func (v *View) KeepsCordonCause() bool { return v.Uses(cordonCauses) }
 
 func (t *tx) cordonCause(maintenance string) model.CordonCause {
-	if t.rules < formatFourthRelease {
+	if !t.has(cordonCauses) {
 		return model.CordonCause{}
 	}
 	return model.CordonCause{Operator: maintenance == "", Maintenance: maintenance}

@@ -75,7 +75,7 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) {
 	t.put(tabHosts, h)
 	t.retryDrainMoves(h.ID)
 	what := "is being drained"
-	if t.rules < formatThirdRelease {
+	if !t.has(drainBeginsEvent) {
 		what = "is drained"
 	}
 	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)

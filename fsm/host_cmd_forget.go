@@ -61,7 +61,7 @@ func (c HostForget) apply(t *tx) error {
 		text += ": " + c.Reason
 	}
 	t.event("", h.ID, "host.forgotten", "host %s %s", h.Name, text)
-	if t.rules >= formatThirdRelease {
+	if t.has(lossReports) {
 		t.tellLosses(&h)
 	}
 	t.silence(h.ID)
@@ -147,7 +147,7 @@ func (t *tx) dropLostDisks(r *model.Reservation) (any bool) {
 			continue
 		}
 		t.deleteDisk(n.Volume, api.CauseLost)
-		if t.rules < formatThirdRelease { // tellLosses has said so otherwise
+		if !t.has(lossReports) { // tellLosses has said so otherwise
 			t.event(r.ID, n.Location().Server(), "node.disk_lost",
 				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))
 		}

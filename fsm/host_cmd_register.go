@@ -35,7 +35,7 @@ func (c HostRegister) apply(t *tx) error {
 	h.Away, h.DrainRate, h.CordonCause, h.Check = time.Time{}, 0, model.CordonCause{}, nil
 	old, err := t.host(h.ID)
 	known := err == nil
-	if known && t.rules >= formatThirdRelease {
+	if known && t.has(hostRelocation) {
 		if err := t.relocate(old, &h); err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (c HostRegister) apply(t *tx) error {
 // is the same wakes no other host.
 func (t *tx) registeredAgain(old, h *model.Host) {
 	switch {
-	case t.rules < formatFourthRelease || h.Status != old.Status:
+	case !t.has(quietRegistration) || h.Status != old.Status:
 		t.hostMoved(h.ID)
 	case sameHost(old, h):
 		t.settleOn(h.ID, h.ID)

@@ -49,7 +49,7 @@ func (c HostReport) apply(t *tx) error {
 	t.dataGone(c.Host)
 	t.unbar(c)
 	reporter := c.Host
-	if s.images || s.learned || t.rules < formatThirdRelease {
+	if s.images || s.learned || !t.has(partialSettling) {
 		reporter = "" // the nodes of all hosts may wait for an image
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.concerned)) {
@@ -249,7 +249,7 @@ func (s *survey) changed(old, now *objectRow) {
 	if now != nil && now.Missing() && t.keepsBack() {
 		return // another host may have it; RemovalsAllow tells of those that none has
 	}
-	if now != nil && now.Missing() && (old == nil || !old.Missing()) && t.rules >= formatThirdRelease {
+	if now != nil && now.Missing() && (old == nil || !old.Missing()) && t.has(lossReports) {
 		t.tellGone(s.host, o.ID)
 	}
 	if now != nil && now.State == model.ObjFailed && moved && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {

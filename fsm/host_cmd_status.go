@@ -28,7 +28,7 @@ func (c HostStatusSet) apply(t *tx) error {
 		return invalid("host status %q: want alive, dead or left", c.Status)
 	}
 	h := *old
-	if c.Status == model.HostAlive && t.rules >= FormatSecondRelease {
+	if c.Status == model.HostAlive && t.has(HostAbsence) {
 		h.Away = c.Away.UTC()
 	}
 	switch {
@@ -50,7 +50,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
 	t.keepImports()
 	t.hostMoved(h.ID)
-	if lost := t.LostTogether(); len(lost) > 0 && !many && t.rules >= FormatSecondRelease {
+	if lost := t.LostTogether(); len(lost) > 0 && !many && t.has(manyLostEvent) {
 		t.event("", h.ID, "host.many_lost", "%s", ManyLost(lost))
 	}
 	return nil
@@ -81,7 +81,7 @@ func (t *tx) settleOn(host, reporter string) {
 // all of it is not told. The source that has changed is touched too.
 func (t *tx) touchFetchers(recipe, source string) {
 	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
-	if t.rules < formatFourthRelease || !ok || img.Digest == "" {
+	if !t.has(sourcesOnlyForFetchers) || !ok || img.Digest == "" {
 		t.touchUsers(recipe)
 		return
 	}

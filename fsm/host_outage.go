@@ -63,7 +63,7 @@ func (e *edit) stays() {
 // cutsOff says which host has yet to serve a disk to the host that its node has now, and to no other.
 // It is empty if that is done, or if the disk is new.
 func (t *tx) cutsOff(v *model.Volume) string {
-	if !v.Made || t.rules < FormatSecondRelease {
+	if !v.Made || !t.has(fencingMessages) {
 		return ""
 	}
 	if o, ok := t.diskReport(&v.Disk); ok && o.Generation == v.Generation {

@@ -45,13 +45,14 @@ func (t *tx) learnImage(host, recipe string) bool {
 		return false
 	case o.State == model.ObjFailed:
 		img.State, img.Message, img.Output = model.ImageFailed, o.Message, o.Output
-		if t.rules >= FormatSecondRelease {
+		if t.has(imageFailures) {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
-		if t.rules >= formatThirdRelease {
+		if t.has(buildOutput) {
 			img.Failure, _, _ = strings.Cut(img.Failure, "\n")
 		}
-		if img.Lasting = t.rules >= formatThirdRelease && o.Lasting; img.Lasting {
+		img.Lasting = t.has(lastingBuildFailures) && o.Lasting
+		if img.Lasting {
 			img.Builder = ""
 			t.touch(host)
 			t.tellUnbuildable(&img)

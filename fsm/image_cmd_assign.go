@@ -37,7 +37,7 @@ func (c ImageAssign) apply(t *tx) error {
 		img.State, img.Message, img.Lasting = model.ImageWanted, "", false
 	}
 	t.put(tabImages, &img)
-	if c.Builder != "" && t.rules >= formatFourthRelease { // a retired edition is needed again when the later ones are lost
+	if c.Builder != "" && t.has(rebuiltImagesKept) { // a retired edition is needed again when the later ones are lost
 		t.keepImage(c.Recipe)
 	}
 	for _, h := range []string{c.Builder, old.Builder} {

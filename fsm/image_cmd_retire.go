@@ -19,7 +19,7 @@ func (c ImageRetire) apply(t *tx) error {
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
 	}
-	if t.rules >= formatThirdRelease && t.unwanted(old) {
+	if t.has(unwantedImagesDropped) && t.unwanted(old) {
 		t.del(tabImages, old)
 		if old.Builder != "" {
 			t.touch(old.Builder)

@@ -31,7 +31,7 @@ var _ = register[ImageWant](TypeImageWant)
 func (c ImageWant) apply(t *tx) error { return t.askImage(c, false) }
 
 // wantImage asks for an image on behalf of a reservation.
-func (t *tx) wantImage(c ImageWant) error { return t.askImage(c, t.rules >= formatThirdRelease) }
+func (t *tx) wantImage(c ImageWant) error { return t.askImage(c, t.has(lastingBuildFailures)) }
 
 // askImage makes the record, or completes one that was learned from a host
 // that happened to have the image. A builder once chosen stays; ImageAssign

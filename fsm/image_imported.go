@@ -45,7 +45,7 @@ func (r reader) imported(project, name string) (*model.Image, bool) {
 }
 
 // KnowsFirmware reports whether all living hosts can follow an image that boots by UEFI alone.
-func (v *View) KnowsFirmware() bool { return v.Format() >= formatFourthRelease }
+func (v *View) KnowsFirmware() bool { return v.Uses(imageFirmware) }
 
 // ImportedImage returns the image that a name means in a project: its own, or else the one for all.
 func (v *View) ImportedImage(project, name string) (model.Image, bool) {

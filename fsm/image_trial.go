@@ -11,7 +11,7 @@ import (
 // noteAsker records who asks for an image without a reservation, and reports whether that is news.
 // With made the image would not be there without this request, and with built a build begins for it.
 func (t *tx) noteAsker(img *model.Image, project string, made, built bool) bool {
-	if t.rules < formatThirdRelease {
+	if !t.has(TrialBuilds) {
 		return false
 	}
 	news := !img.Asked(project)
@@ -42,7 +42,7 @@ func (r reader) young(img *model.Image, now time.Time) bool {
 
 // clipOutput returns what the state keeps of the output in a report.
 func (t *tx) clipOutput(s string) string {
-	if t.rules < formatThirdRelease {
+	if !t.has(buildOutput) {
 		return ""
 	}
 	return strings.ToValidUTF8(s[max(0, len(s)-model.OutputBytesMax):], "")

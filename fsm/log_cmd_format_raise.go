@@ -9,22 +9,24 @@ type FormatRaise struct{}
 var _ = register[FormatRaise](TypeFormatRaise)
 
 func (FormatRaise) apply(t *tx) error {
-	if t.state.Format >= t.rules {
+	if t.state.Format >= t.format {
 		return fmt.Errorf("log format %d is in use already: %w", t.state.Format, ErrState)
 	}
-	if t.rules >= formatThirdRelease {
+	if t.has(overlayDisks) {
 		t.touchHosts() // see VolumeWork.MayOverlay
 	}
-	if t.state.Format < formatFourthRelease && t.rules >= formatFourthRelease {
+	if !projectHistory.in(t.state.Format) && t.has(projectHistory) {
 		t.rekeyEarlierRemovals()
+	}
+	if !personalDataErasure.in(t.state.Format) && t.has(personalDataErasure) {
 		t.beginErasure()
 	}
-	t.event("", "", "log.format", "all hosts run a vcnd that reads log format %d: what is new with it can be used", t.rules)
+	t.event("", "", "log.format", "all hosts run a vcnd that reads log format %d: what is new with it can be used", t.format)
 	return nil
 }
 
 // KnowsHomeDisks reports whether all living hosts can follow homes that have a disk of their own.
-func (v *View) KnowsHomeDisks() bool { return v.Format() >= formatThirdRelease }
+func (v *View) KnowsHomeDisks() bool { return v.Uses(homeDisks) }
 
 // Format returns the format in which a leader writes the log. All living hosts read it.
 func (v *View) Format() byte { return max(v.st.Format, FormatUnsaid) }

@@ -157,8 +157,8 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 //
 // The format is also the rules that the entry is applied by. After an upgrade each
 // host replays the log from a snapshot of its own, so what an entry once did it must
-// always do. Who changes that raises entryFormat and keeps the old way for lower
-// tx.rules; TestEntriesDoWhatTheyDid pins it. A leader writes the format that all hosts
+// always do. Who changes that raises entryFormat and adds a Rule;
+// TestEntriesDoWhatTheyDid pins it. A leader writes the format that all hosts
 // read (see FormatRaise). A host that was off meanwhile and still has an older vcnd stops
 // at such an entry, and goes on when it is upgraded.
 const (
@@ -181,7 +181,7 @@ func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
 	if y := now.UTC().Year(); y < 1970 || y > 2261 {
 		return nil, fmt.Errorf("encode %s: %w", k.name, invalid("time %s", now))
 	}
-	if c, ok := cmd.(repeater); ok && format >= formatThirdRelease {
+	if c, ok := cmd.(repeater); ok && compactAccounts.in(format) {
 		cmd = c.withAccountsOnce()
 	}
 	body, err := json.Marshal(cmd, jsonOptions)

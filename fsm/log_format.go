@@ -14,8 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The formats of log entries, by the programs that write them. Code that keeps an old behaviour compares
-// tx.rules or View.Format with one of these.
+// The formats of log entries, by the programs that write them. log_rules.go says what each has brought.
 const (
 	FormatFirstRelease    = 3
 	formatBetweenReleases = 4 // between the first and the second

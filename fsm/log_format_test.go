@@ -122,15 +122,15 @@ func TestVocabulary(t *testing.T) {
 	}
 }
 
-func TestFormatsAreComparedByName(t *testing.T) {
-	bare := regexp.MustCompile(`\b(rules|Format\(\)) (<|<=|==|!=|>=|>) \d+`)
+func TestFormatsAreComparedOnlyThroughRules(t *testing.T) {
+	bare := regexp.MustCompile(`[fF]ormat(Reads|\(\))? (<|<=|==|!=|>=|>) (\d+|\w+Releases?)\b`)
 	for _, file := range sources(t, ".") {
 		src, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, found := range bare.FindAll(src, -1) {
-			t.Errorf("%s has %q: use the format's name from log_format.go", file, found)
+			t.Errorf("%s has %q: give the rule a name in log_rules.go", file, found)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func addressUntil(r *model.Reservation) time.Time {
 
 // reconcileAddresses runs after each command, and brings the addresses up to the reservations that it wrote.
 func (t *tx) reconcileAddresses() error {
-	if t.rules < formatThirdRelease {
+	if !t.has(keptAddresses) {
 		return nil
 	}
 	var keepers []string
@@ -318,7 +318,7 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 // preferAddress notes the address that a reservation gives back. reconcileAddresses drops the note if nothing
 // comes after the reservation.
 func (t *tx) preferAddress(r *model.Reservation) {
-	if t.rules < formatThirdRelease || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {
+	if !t.has(keptAddresses) || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {
 		return
 	}
 	a := model.Address{Project: r.Project, Value: r.Nodes[0].PublicIP}

@@ -24,7 +24,7 @@ var stalled = "its boot has made no progress for " + api.FormatDuration(model.St
 // booting lets workers start after their frontend, and keeps the time at which the boot stalls.
 func (e *edit) booting() {
 	t, r := e.t, e.r
-	if t.rules < formatThirdRelease {
+	if !t.has(orderedBoot) {
 		return
 	}
 	started := r.Nodes[0].State == model.NodeBooting || r.Nodes[0].State == model.NodeReady

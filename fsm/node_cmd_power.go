@@ -65,7 +65,7 @@ func (c NodePower) apply(t *tx) error {
 			return fmt.Errorf("%s: %w", why, ErrState)
 		}
 		stopped := n.Power.Off
-		if c.Action == api.PowerStop && t.rules >= formatFourthRelease {
+		if c.Action == api.PowerStop && t.has(ownerStopWins) {
 			n.YieldShutdown()
 		}
 		if n.Command(c.Action, c.Now, c.done(), t.index, t.now) {

@@ -65,7 +65,7 @@ func (c NodeReinstall) apply(t *tx) error {
 		names[i] = n.Name
 		q := model.Queued{ID: v.ID, User: v.User, Secret: v.Secret}
 		switch front := n.Role == api.RoleFrontend; {
-		case front && t.rules < formatThirdRelease:
+		case front && !t.has(frontendReinstall):
 			return fmt.Errorf("%s has the homes of all users on its disk: it cannot get a new one: %w", n.Name, ErrState)
 		case front:
 			n.QueueRenewal(q)

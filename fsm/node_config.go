@@ -21,7 +21,7 @@ import (
 
 // reconfigure notes that nodes lack what this entry changes. The caller touches their hosts.
 func (t *tx) reconfigure(nodes []model.Node) {
-	if t.rules < formatThirdRelease {
+	if !t.has(configTracking) {
 		return
 	}
 	for i := range nodes {
@@ -50,7 +50,7 @@ func changedFor(old, r *model.Reservation) []model.Node {
 
 // configLag brings the lag of each node up to its host's report.
 func (e *edit) configLag() {
-	if e.t.rules < formatThirdRelease {
+	if !e.t.has(configTracking) {
 		return
 	}
 	for i := range e.r.Nodes {
@@ -142,7 +142,7 @@ func lasting(r *model.Reservation) (texts []string) {
 // and while hosts may be too old to report it.
 func (v *View) Config(r *model.Reservation, n *model.Node) (state, why string) {
 	switch {
-	case !r.Running() || v.Format() < formatThirdRelease:
+	case !r.Running() || !v.Uses(configTracking):
 		return "", ""
 	case n.Lag.State != "":
 		return n.Lag.State, n.Lag.Why

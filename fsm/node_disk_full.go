@@ -10,7 +10,7 @@ import (
 // A node keeps its warning while nobody measures it: a node that is off has the same disks.
 func (e *edit) fullDisks() {
 	t, r := e.t, e.r
-	if t.rules < formatThirdRelease {
+	if !t.has(fullDiskWarnings) {
 		return
 	}
 	for i := range r.Nodes {

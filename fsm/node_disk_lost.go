@@ -27,7 +27,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 	default:
 		why = "it leaves host " + t.hostName(n.Host) + ", and its disk was local"
 	}
-	stays := m.Host == n.Host && t.alive(n.Host) && t.rules >= formatFourthRelease // a cordon keeps only new nodes away
+	stays := m.Host == n.Host && t.alive(n.Host) && t.has(newDiskOnCordonedHost) // a cordon keeps only new nodes away
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil && !stays {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
@@ -45,7 +45,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 		}
 		r.Vacate(n.Host, t.index)
 	}
-	if n.Evict && (n.LocalDisk || t.rules >= formatFourthRelease) {
+	if n.Evict && (n.LocalDisk || t.has(newDiskEndsDrain)) {
 		n.DrainFrom(0)
 	}
 	n.Sit(seat)

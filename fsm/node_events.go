@@ -27,7 +27,7 @@ var wayUp = []string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, mo
 
 // tellStep tells that a node gets another state.
 func (e *edit) tellStep(n *model.Node, state, message string) {
-	if len(e.r.Nodes) <= nodeEventsMax || n.Role == api.RoleFrontend || e.t.rules < formatThirdRelease {
+	if len(e.r.Nodes) <= nodeEventsMax || n.Role == api.RoleFrontend || !e.t.has(groupedNodeEvents) {
 		e.stepEvent(nodeStep{n.State, state, message, n.Host, []string{n.Name}})
 		return
 	}
@@ -60,7 +60,7 @@ func (e *edit) stepEvent(s nodeStep) {
 
 // nodeList names nodes in a text.
 func (t *tx) nodeList(names []string) string {
-	if t.rules < formatThirdRelease || len(names) <= 4 {
+	if !t.has(groupedNodeEvents) || len(names) <= 4 {
 		return fewOf(names)
 	}
 	return clip(hostlist.Fold(names))

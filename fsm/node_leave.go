@@ -43,7 +43,8 @@ func (e *edit) leaving() {
 			n.DrainFrom(0)
 		case n.State != model.NodeGone:
 			if !t.holds(n.Host, model.KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
-				if e.nodeGone(n); t.rules >= formatFourthRelease {
+				e.nodeGone(n)
+				if t.has(leaveWithoutReport) {
 					i-- // no report follows if the host of its disk is forgotten
 				}
 			}
@@ -75,7 +76,7 @@ func (e *edit) drained(n *model.Node) string {
 		return "no job runs on it"
 	case n.Extra() && !n.Until.After(e.t.now):
 		return "its promised end has come"
-	case n.State == model.NodeStopped && e.r.Nodes[0].State == model.NodeStopped && e.t.rules >= formatThirdRelease:
+	case n.State == model.NodeStopped && e.r.Nodes[0].State == model.NodeStopped && e.t.has(stoppedWorkersLeave):
 		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
 	case busy && n.LeaveDue:
 		return "its deadline is over; " + why
@@ -99,7 +100,7 @@ func (t *tx) jobs(r *model.Reservation, n *model.Node) (idle, busy bool, why str
 	switch {
 	case ok && o.State == model.ObjReady:
 		return true, false, ""
-	case ok && o.State == model.ObjWorking && t.rules < FormatSecondRelease:
+	case ok && o.State == model.ObjWorking && !t.has(drainSaysInUse):
 		return false, true, "jobs run on it: " + o.Message
 	case ok && o.State == model.ObjWorking:
 		return false, true, "it is in use: " + o.Message

@@ -28,7 +28,7 @@ func reservationByRollout(r *model.Reservation) string {
 }
 
 // KnowsRollouts reports whether all hosts can run nodes whose software is not that of their reservation.
-func (v *View) KnowsRollouts() bool { return v.Format() >= formatThirdRelease }
+func (v *View) KnowsRollouts() bool { return v.Uses(rollouts) }
 
 // origin returns the recipe of the first edition of an image.
 func (r reader) origin(recipe string) string {
@@ -133,7 +133,7 @@ func (t *tx) nextDisk(old *model.Volume) model.Disk {
 func (e *edit) reconsider() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		stopped := n.Power.OffCause() == model.OffByOwner && e.t.rules >= formatFourthRelease // a new disk would start it
+		stopped := n.Power.OffCause() == model.OffByOwner && e.t.has(ownerStopWins) // a new disk would start it
 		if n.ForRollout() && (stopped || e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host)

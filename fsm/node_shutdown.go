@@ -13,7 +13,7 @@ import (
 // worker does not run, or its host cannot be asked.
 func (e *edit) retire(i int, why string) bool {
 	t, n := e.t, &e.r.Nodes[i]
-	if t.rules < formatThirdRelease || !t.alive(n.Host) {
+	if !t.has(shutdownAfterDrain) || !t.alive(n.Host) {
 		return true
 	}
 	if n.Power.Off {
@@ -39,7 +39,7 @@ func (e *edit) shutDown(i int, cause model.OffCause, text string) {
 func (e *edit) recall() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		unmoved := n.Power.OffCause() == model.OffEvicted && !n.Evict && e.t.rules >= formatFourthRelease
+		unmoved := n.Power.OffCause() == model.OffEvicted && !n.Evict && e.t.has(restartAfterEviction)
 		if (n.Power.OffCause() == model.OffDrained || unmoved) && !n.Leaving && n.Renewal == nil {
 			e.change(n).Restart("started again: it stays", e.t.index)
 			e.t.touch(n.Host)

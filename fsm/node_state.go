@@ -15,7 +15,7 @@ func (e *edit) node(i int, find func(*model.Reservation, *model.Node) (state, me
 	if state == n.State && message == n.Message {
 		return
 	}
-	if state == model.NodeLost && e.t.alive(n.Host) && e.t.rules >= formatFourthRelease {
+	if state == model.NodeLost && e.t.alive(n.Host) && e.t.has(lostNodeWakesHost) {
 		e.t.touch(n.Host) // so that it reports at once, although it has no news
 	}
 	since := n.Since
@@ -39,11 +39,11 @@ func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message stri
 	if o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
 		case model.ObjWaiting:
-			if t.rules >= formatThirdRelease && !o.AwaitsDisk() { // of that the state knows better
+			if t.has(hostMessagesOnNodes) && !o.AwaitsDisk() { // of that the state knows better
 				waitsFor = o.Message
 			}
 		case model.ObjReady:
-			if t.rules < formatThirdRelease {
+			if !t.has(hostMessagesOnNodes) {
 				return model.NodeReady, ""
 			}
 			return model.NodeReady, o.Message

@@ -38,17 +38,17 @@ func (v *View) Projects() []model.Project {
 }
 
 // HasProject reports whether a project has a row, a token, anything that it holds, or a history.
-func (v *View) HasProject(name string) bool { return v.hasProject(name, v.Format()) }
+func (v *View) HasProject(name string) bool { return v.hasProject(name, v.rules()) }
 
 // HasProject is View.HasProject by the rules of the entry.
-func (t *tx) HasProject(name string) bool { return t.hasProject(name, t.rules) }
+func (t *tx) HasProject(name string) bool { return t.hasProject(name, t.ruleSet) }
 
-func (r reader) hasProject(name string, format byte) bool {
+func (r reader) hasProject(name string, rules ruleSet) bool {
 	if _, ok := r.project(name); ok || exists(scan(r, tabTokens, "project", key(name))) || len(r.belongings(name)) > 0 || len(r.DeletedVolumes(name)) > 0 {
 		return true
 	}
 	// Only a removal frees a name: a new project would inherit the history otherwise.
-	return format >= formatFourthRelease && name == ProjectName(name) && (exists(scan(r, tabLedger, "id", key(name))) ||
+	return rules.has(projectHistory) && name == ProjectName(name) && (exists(scan(r, tabLedger, "id", key(name))) ||
 		slices.ContainsFunc(all(scan(r, tabReservations, "id", "")), func(res *model.Reservation) bool { return res.Project == name }))
 }
 

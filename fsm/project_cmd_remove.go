@@ -37,7 +37,7 @@ func (c ProjectRemove) apply(t *tx) error {
 		t.del(tabTokens, k)
 	}
 	owner := c.Name
-	if t.rules >= formatFourthRelease {
+	if t.has(projectHistory) {
 		owner = t.freeName(c.Name, t.now)
 		t.rekey(removals{c.Name: {{owner, Forever}}})
 	}

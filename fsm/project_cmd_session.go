@@ -82,7 +82,7 @@ func (t *tx) believe(c Claims, sessionEnd time.Time) error {
 	p.MailVerified = c.MailVerified && p.Mail == c.Mail
 	p.Groups = slices.Compact(slices.Sorted(slices.Values(c.Groups)))
 	p.GroupsUntil, p.GroupsWithheld = time.Time{}, c.GroupsWithheld
-	if t.rules >= formatFourthRelease && len(p.Groups) > 0 {
+	if t.has(groupExpiry) && len(p.Groups) > 0 {
 		p.GroupsUntil = t.now.Add(max(cmp.Or(c.GroupsFor, groupsLife), sessionEnd.Sub(t.now)))
 	}
 	t.putPerson(p)

@@ -21,7 +21,7 @@ var ErrRole = errors.New("the person does not have the role")
 var _ = register[TokenCreate](TypeTokenCreate)
 
 func (c TokenCreate) apply(t *tx) error {
-	if t.rules >= formatThirdRelease {
+	if t.has(defaultLimits) {
 		if err := t.limitIfNew(c.Token.Project, c.By); err != nil {
 			return err
 		}
@@ -29,7 +29,7 @@ func (c TokenCreate) apply(t *tx) error {
 	if err := t.addToken(c.Token); err != nil {
 		return err
 	}
-	if t.rules >= formatBetweenReleases {
+	if t.has(tokenEvents) {
 		k := c.Token
 		what := fmt.Sprintf("%s token %s", k.Kind, k.ID)
 		if k.Project != "" {

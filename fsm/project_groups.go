@@ -27,7 +27,7 @@ func personByLapse(p *model.Person) string {
 
 func (v *View) groupsDeadline(due func(time.Time)) {
 	for p := range scan[model.Person](v.reader, tabPeople, "due", "") {
-		if v.Format() >= formatFourthRelease {
+		if v.Uses(groupExpiry) {
 			due(groupsDue(p))
 		}
 		break
@@ -36,7 +36,7 @@ func (v *View) groupsDeadline(due func(time.Time)) {
 
 // lapseGroups forgets the groups of people who have not logged in for too long. reconcileRoles ends what rested on them.
 func (t *tx) lapseGroups() {
-	if t.rules < formatFourthRelease {
+	if !t.has(groupExpiry) {
 		return
 	}
 	for _, old := range all(upTo(scan[model.Person](t.reader, tabPeople, "due", ""), func(p *model.Person) bool { return !groupsDue(p).After(t.now) })) {

@@ -18,7 +18,7 @@ import (
 // meter writes down what a reservation has accrued between its stored record and the one that is being
 // saved.
 func (t *tx) meter(was, r *model.Reservation) {
-	if t.rules < formatThirdRelease {
+	if !t.has(usageLedger) {
 		return
 	}
 	for m := range metersOf(was) {
@@ -35,14 +35,14 @@ func (t *tx) meter(was, r *model.Reservation) {
 // meterLast writes down the periods of a closed reservation that is forgotten, if an older program has
 // closed it.
 func (t *tx) meterLast(r *model.Reservation) {
-	if t.rules >= formatThirdRelease {
+	if t.has(usageLedger) {
 		metered{Reservation: r}.accrued(t.now, func(s Span) { t.record(clusterAccount(r, ""), s) })
 	}
 }
 
 // meterData writes down what a data volume has accrued until its record is replaced.
 func (t *tx) meterData(v *model.DataVolume) {
-	if t.rules < formatThirdRelease || v.Of != "" {
+	if !t.has(usageLedger) || v.Of != "" {
 		return
 	}
 	if was, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {

@@ -19,7 +19,7 @@ var _ = registerTable(tabProjectNames, schema[projectName]{place: 35, since: 7, 
 
 // beginProjectRow is called before a project gets a row. It may have lived on its tokens for long.
 func (t *tx) beginProjectRow(name string) {
-	if _, noted := first[projectName](t.reader, tabProjectNames, "id", key(name)); !noted && t.rules >= formatFourthRelease && t.HasProject(name) {
+	if _, noted := first[projectName](t.reader, tabProjectNames, "id", key(name)); !noted && t.has(projectHistory) && t.HasProject(name) {
 		t.put(tabProjectNames, &projectName{Name: name})
 	}
 }

@@ -46,7 +46,7 @@ func (v *View) RoleIn(project, person string) api.ProjectRole {
 // keepDefault is called before a person may get a role, so that their requests mean the same afterwards.
 func (t *tx) keepDefault(person string) {
 	p, ok := get[model.Person](t.reader, tabPeople, key(person))
-	if !ok || t.rules < formatFourthRelease || t.Standing(p.Default, person).Role != "" {
+	if !ok || !t.has(stableDefaultProject) || t.Standing(p.Default, person).Role != "" {
 		return
 	}
 	only := ""

@@ -140,7 +140,7 @@ func (t *tx) giveVolumes(r *model.Reservation, vols []model.Volume) error {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		v := given[n.Name]
-		if v == nil && n.LeftIndex != 0 && t.rules >= FormatSecondRelease {
+		if v == nil && n.LeftIndex != 0 && t.has(leftWorkersNeedNoDisk) {
 			continue // its disk is being deleted
 		}
 		if v == nil {

@@ -83,13 +83,13 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.checkName(r); err != nil {
 		return err
 	}
-	if t.rules >= formatThirdRelease {
+	if t.has(removedAccountRecords) {
 		r.Left = leftAfter(old, r.Spec)
 	}
-	if t.rules >= FormatSecondRelease {
+	if t.has(MutableAccounts) {
 		r.Users = accountsAfter(r.Users, r.Spec)
-		if len(r.Users) > accountsEverMax(t.rules) {
-			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.rules), ErrTooLarge)
+		if len(r.Users) > accountsEverMax(t.ruleSet) {
+			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.ruleSet), ErrTooLarge)
 		}
 	}
 	for _, w := range c.Images {
@@ -159,7 +159,7 @@ func (c ReservationChange) announce(t *tx, r, old *model.Reservation) {
 	case !slices.Equal(old.Spec.Warnings(), r.Spec.Warnings()):
 		r.Warned = passedWarnings(r, t.now)
 	}
-	if t.rules >= formatThirdRelease && overtaken(old, r, t.now) {
+	if t.has(warningAfterChange) && overtaken(old, r, t.now) {
 		t.warn(r)
 	}
 	if !c.Reinstall {
@@ -288,7 +288,7 @@ func (c ReservationChange) running(t *tx, r *model.Reservation) error {
 			return err
 		}
 	}
-	if len(r.Nodes) > before || c.Reinstall || t.rules >= FormatSecondRelease && len(c.Binding.Secrets) > 0 {
+	if len(r.Nodes) > before || c.Reinstall || t.has(secretsOnChange) && len(c.Binding.Secrets) > 0 {
 		r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
 	}
 	t.touchAll(r.ID)
@@ -364,7 +364,7 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 		case n.LeftIndex != 0:
 			return fmt.Errorf("node %s has been stopped to leave: %w", n.Name, ErrState)
 		default:
-			recalled := n.Leaving && t.rules >= formatFourthRelease
+			recalled := n.Leaving && t.has(lateEviction)
 			if n.CancelLeave(t.index); recalled {
 				n.ForgetMove()
 				t.evictLate(r, n)

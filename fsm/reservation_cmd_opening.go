@@ -100,7 +100,7 @@ func (c ReservationChange) lingering(t *tx, old *model.Reservation) error {
 	if r.Spec.Users = c.Spec.Users; c.Accounts != nil {
 		r.Spec.Users = c.Accounts.applyTo(old.Spec.Users)
 	}
-	if r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec); len(r.Users) > accountsEverMax(t.rules) {
+	if r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec); len(r.Users) > accountsEverMax(t.ruleSet) {
 		return fmt.Errorf("reservation %q has had %d accounts: %w", r.ID, len(r.Users), ErrTooLarge)
 	}
 	t.event(r.ID, "", "accounts.changed", "%s: %s: %s", r.Name, by("changed", c.By), fewOf(accountNews(old, r)))

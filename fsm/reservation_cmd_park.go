@@ -132,7 +132,8 @@ func (t *tx) parked(r *model.Reservation) {
 	r.VLAN, r.Subnet, r.Conditions, r.Notices, r.NodesGone, r.EndIndex, r.Vacated = 0, "", nil, nil, false, 0, nil
 	closePhases(r, t)
 	for i := range r.Nodes {
-		if r.Nodes[i].Park(t.now); t.rules >= formatFourthRelease {
+		r.Nodes[i].Park(t.now)
+		if t.has(parkingEndsMoves) {
 			r.Nodes[i].ForgetMove()
 		}
 	}

@@ -109,7 +109,7 @@ func (e *edit) ending() {
 		if len(waiting) > 0 {
 			which = "all nodes but those of dead hosts"
 		}
-		if r.Outcome == api.StateParked && t.rules >= formatThirdRelease {
+		if r.Outcome == api.StateParked && t.has(exactEndTexts) {
 			then = "off; their disks are kept"
 		}
 		t.event(r.ID, "", "reservation.stopped", "%s: %s are %s", r.Name, which, then)
@@ -244,7 +244,7 @@ func (t *tx) unclean(r *model.Reservation, hosts []string, kind string) []string
 	for o := range scan[objectRow](t.reader, tabObjects, "reservation", key(r.ID)) {
 		keeps := o.Kind == model.KindImage || o.Kind == model.KindDrain
 		switch {
-		case o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID) && t.rules >= formatFourthRelease:
+		case o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID) && t.has(restoreCensus):
 			keeps = true // it may wait for an operator
 		case o.Kind == model.KindVolume && r.Outcome == api.StateParked:
 			_, keeps = first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))
@@ -305,7 +305,8 @@ func (t *tx) close(r *model.Reservation) {
 	t.unbookAll(r.ID)
 	t.setState(r, r.Outcome)
 	r.Closed, r.Conditions, r.Rollout = t.now, nil, nil
-	if r.Secrets = hostKey(r.Secrets); t.rules < FormatSecondRelease {
+	r.Secrets = hostKey(r.Secrets)
+	if !t.has(keptHostKeys) {
 		r.Secrets = nil
 	}
 	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated = nil, false, nil, time.Time{}, nil

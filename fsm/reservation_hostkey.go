@@ -36,7 +36,7 @@ func reservationByHostKey(r *model.Reservation) string {
 // another date of its series, or of the last one of its project that ended with its name. The latter
 // key is moved, so that of two clusters that run only dates of one series can have the same key.
 func (t *tx) inheritHostKey(r *model.Reservation) {
-	if t.rules < FormatSecondRelease || hostKey(r.Secrets) != nil {
+	if !t.has(keptHostKeys) || hostKey(r.Secrets) != nil {
 		return
 	}
 	if o := t.otherDate(r, func(o *model.Reservation) bool { return hostKey(o.Secrets) != nil }); o != nil {

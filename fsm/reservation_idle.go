@@ -18,7 +18,7 @@ import (
 // idle brings the reservation up to what hosts say of the use of its nodes.
 func (e *edit) idle() {
 	t, r := e.t, e.r
-	if t.rules < formatThirdRelease {
+	if !t.has(idleTracking) {
 		return
 	}
 	idle := r.State == api.StateActive

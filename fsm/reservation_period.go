@@ -67,7 +67,7 @@ func sizeOf(r *model.Reservation) (s model.Size) {
 // ran brings the periods up to the state of a reservation that is about to be saved: one
 // begins when it is active, and ends when it is neither that nor in its grace.
 func (t *tx) ran(r *model.Reservation) {
-	if t.rules < formatBetweenReleases {
+	if !t.has(usagePeriods) {
 		return
 	}
 	last := len(r.Periods) - 1

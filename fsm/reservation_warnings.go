@@ -43,13 +43,13 @@ func (t *tx) warn(r *model.Reservation) {
 // endTexts say when the slot ends and what happens then: to the owner, and to those who work in the cluster.
 func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 	left := r.End.Sub(t.now).Round(time.Minute)
-	if t.rules >= formatThirdRelease && left == 0 {
+	if t.has(exactEndTexts) && left == 0 {
 		left = r.End.Sub(t.now).Round(time.Second)
 	}
 	what := "it is released, with all that is on its disks"
 	if model.Parks(r) {
 		what = "it is parked: its disks are kept"
-	} else if t.rules >= formatThirdRelease {
+	} else if t.has(exactEndTexts) {
 		what = "it is released: " + r.Spec.Fate(false)
 	}
 	when := fmt.Sprintf("in %s, at %s", api.FormatDuration(left), r.End.Format(time.RFC3339))
@@ -62,7 +62,7 @@ func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 func (t *tx) endNotice(r *model.Reservation, when string, parks bool, former string) string {
 	files := "The files in your home are deleted."
 	switch {
-	case t.rules < formatFourthRelease:
+	case !t.has(noticesForUsers):
 		return former
 	case parks:
 		files = "Your files are kept."
@@ -75,11 +75,11 @@ func (t *tx) endNotice(r *model.Reservation, when string, parks bool, former str
 // notice shows a text inside the cluster, in place of those before it.
 func (t *tx) notice(r *model.Reservation, text string) {
 	r.Notices = []model.NoticeWork{{ID: fmt.Sprintf("%s-%d", r.ID, t.index), Text: clip(text)}}
-	if t.rules >= formatFourthRelease {
+	if t.has(noticesForUsers) {
 		r.Notices[0].Zone = r.Zone
 	}
 	for _, h := range noticeHosts(r) {
-		if t.rules >= FormatSecondRelease || h == r.Nodes[0].Host {
+		if t.has(loginNodeNotices) || h == r.Nodes[0].Host {
 			t.touch(h)
 		}
 	}
@@ -100,7 +100,7 @@ func noticeHosts(r *model.Reservation) []string {
 // and who was warned of the old one is told.
 func (t *tx) rewarn(r *model.Reservation, old time.Time) {
 	r.Warned = passedWarnings(r, t.now)
-	if t.rules >= formatBetweenReleases && r.Placed() {
+	if t.has(frontendKnowsEnd) && r.Placed() {
 		t.touch(r.Nodes[0].Host) // its scheduler plans with the end
 	}
 	t.event(r.ID, "", "reservation.end_moved", "%s ends at %s, not at %s", r.Name, r.End.Format(time.RFC3339), old.Format(time.RFC3339))

@@ -31,7 +31,7 @@ func (c GroupFounded) apply(t *tx) error {
 	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, model.Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()
-	if t.rules >= formatFourthRelease {
+	if t.has(restoreCensus) {
 		t.distrustData()
 		t.beginCensus()
 	}
@@ -56,7 +56,7 @@ func (t *tx) skipIdentifiers() error {
 		return err
 	}
 	macParts := uint64(2)
-	if t.rules >= formatFourthRelease { // two restores of one copy must not give out the same MACs
+	if t.has(distinctMACsPerEra) { // two restores of one copy must not give out the same MACs
 		macParts <<= (t.state.Era - 1) % 12
 	}
 	t.state.LastSubnet, t.state.LastPublic = pools.subnets.skip(t.state.LastSubnet, 2), pools.publics.skip(t.state.LastPublic, 2)

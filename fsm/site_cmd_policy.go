@@ -32,10 +32,10 @@ var DefaultPolicy = Policy{
 // NewSitePolicy returns the policy of a new site. An upgraded site keeps its system, and keeps no deleted volumes.
 func NewSitePolicy() Policy {
 	p := DefaultPolicy
-	if FormatReads >= formatThirdRelease { // see formatLimit
+	if defaultOS.in(FormatReads) { // see formatLimit
 		p.OS = api.OSDebian13
 	}
-	if FormatReads >= formatFourthRelease {
+	if deferredDeletion.in(FormatReads) {
 		p.KeepDeleted = api.KeepDeletedDefault
 	}
 	return p
@@ -80,7 +80,7 @@ func (c PolicySet) apply(t *tx) error {
 		t.withdrawIdleWarnings()
 	}
 	text := "the operator's policy was changed"
-	if t.rules >= formatBetweenReleases {
+	if t.has(policyEventsListChanges) {
 		changes := old.Policy.OrDefault().changes(p.OrDefault())
 		if changes == "" {
 			return nil

@@ -27,7 +27,7 @@ var (
 // Keyring returns the keys of the hosts.
 func (v *View) Keyring() model.Keyring {
 	k := v.keyring()
-	if v.Format() < formatThirdRelease {
+	if !v.Uses(keyRotation) {
 		k.Serial = 0
 	}
 	return k

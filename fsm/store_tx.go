@@ -14,8 +14,8 @@ import (
 // tx is one command's part of a transaction, with its time and index.
 type tx struct {
 	reader
+	ruleSet   // of the entry's format
 	index     uint64
-	rules     byte // the entry's format: see entryFormat
 	now       time.Time
 	state     stateRow // written with the batch
 	writes    []write

@@ -11,9 +11,9 @@ import (
 	"vcn/internal/caller"
 )
 
-// MayCheck refuses a check of hosts during an upgrade, because older hosts cannot take part.
+// MayCheck refuses a check of hosts while some hosts are too old to take part.
 func (c *Control) MayCheck() error {
-	if c.cfg.State.View().Format() < fsm.FormatReads {
+	if !c.cfg.State.View().Uses(fsm.HostChecks) {
 		return c.formatProblem(fmt.Errorf("checks of hosts: %w", fsm.ErrFormat))
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 // project means an image for all.
 func (c *Control) ImportRoom(project, name string) (int64, error) {
 	v := c.cfg.State.View()
-	if v.Format() <= fsm.FormatSecondRelease {
+	if !v.Uses(fsm.ImageImports) {
 		return 0, c.formatProblem(fmt.Errorf("imported images: %w", fsm.ErrFormat))
 	}
 	room, err := v.ImportRoom(project, name)

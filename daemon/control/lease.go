@@ -103,7 +103,7 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 	}
 	set := fsm.HostStatusSet{Host: host, Status: model.HostAlive}
 	switch {
-	case away && v.Format() < fsm.FormatSecondRelease:
+	case away && !v.Uses(fsm.HostAbsence):
 		// The state cannot keep a long lease while hosts run release 0.1. A restart takes less
 		// time than a short one lasts.
 	case away:

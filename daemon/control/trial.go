@@ -19,7 +19,7 @@ func (c *Control) TryImages(ctx context.Context, project string, req api.ImageRe
 		return nil, api.Invalid("only an operator has images built anew, because other clusters get their new disks from them",
 			[]api.FieldError{{Field: "fresh", Value: "true", Want: "nothing; a new version of a roll is built from the packages of today"}})
 	}
-	if c.cfg.State.View().Format() <= fsm.FormatSecondRelease { // the log would not say whose build it is
+	if !c.cfg.State.View().Uses(fsm.TrialBuilds) { // the log would not say whose build it is
 		return nil, c.formatProblem(fmt.Errorf("a project's build: %w", fsm.ErrFormat))
 	}
 	recipes, err := c.wantImages(ctx, project, req)

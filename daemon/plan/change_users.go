@@ -24,7 +24,7 @@ func (w *changePlan) accounts() error {
 	if len(w.ch.Users)+len(w.ch.RemoveUsers) == 0 {
 		return nil
 	}
-	if w.v.Format() < fsm.FormatSecondRelease {
+	if !w.v.Uses(fsm.MutableAccounts) {
 		return fmt.Errorf("change accounts: %w", fsm.ErrFormat)
 	}
 	if w.ch.Rolls == nil && HasFixedAccounts(&w.r) {

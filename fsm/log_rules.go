@@ -1,0 +1,139 @@
+package fsm
+
+// A Rule is a behaviour that came with a log format, and its value is that format. Entries of earlier
+// formats are applied without it for ever. The constants below are the table of all rules.
+type Rule byte
+
+// The rules of format 4, which lies between releases 0.1 and 0.2.
+const (
+	_ Rule = formatBetweenReleases
+
+	frontendKnowsEnd        // a new end changes the assignment of the frontend's host
+	policyEventsListChanges // the event of a new policy lists what has changed
+	tokenEvents             // a new token has an event
+	usagePeriods            // a reservation records when it was active
+)
+
+// The rules of format 5 (release 0.2).
+const (
+	_ Rule = FormatSecondRelease
+
+	MutableAccounts       // a change can add and remove accounts
+	drainSaysInUse        // a busy worker is called "in use", since logins count as well as jobs
+	fencingMessages       // a node says which store has yet to fence its old host
+	HostAbsence           // a host can announce that it is away for a while
+	imageFailures         // an image keeps the reason of its last failed build
+	keptHostKeys          // a frontend's SSH host key outlives its reservation
+	leftWorkersNeedNoDisk // a worker that has left gets no disk
+	loginNodeNotices      // notices reach login nodes too
+	manyLostEvent         // the loss of many hosts at once has an event
+	secretsOnChange       // each change can add secrets
+	storedFormat          // the state records the log's format
+)
+
+// The rules of format 6 (release 0.3).
+const (
+	_ Rule = formatThirdRelease
+
+	buildOutput           // a failed build has a reason of one line, and keeps its output apart
+	configTracking        // a node records that it lacks a change of its configuration
+	copyByTransfer        // a data volume can be copied while in use, and to another host
+	defaultLimits         // a project's first token brings the default limits
+	drainBeginsEvent      // the event of a drain says that it begins
+	exactEndTexts         // texts about an end count seconds, and say what happens to the disks
+	farewellNotices       // users get a notice when their cluster stops
+	frontendReinstall     // a frontend can get a new disk
+	fullDiskWarnings      // a node records which of its disks are nearly full
+	groupedNodeEvents     // one event names many nodes
+	homeRecords           // a data volume records whose homes it has
+	hostMessagesOnNodes   // a node that waits or is ready shows its host's message
+	hostRelocation        // an outdated copy of a host is refused, and a new address has an event
+	idleTracking          // a reservation records since when it is idle
+	keptAddresses         // a public address is kept for later dates and for a resume
+	lastingBuildFailures  // a build that cannot succeed is not tried again
+	lossReports           // owners are told of each lost disk and data volume
+	manyAccounts          // a reservation can have api.AccountsMax accounts
+	orderedBoot           // workers start after their frontend, and a boot has a deadline
+	overdueBookings       // a booking that is past its end need not fit again
+	overlayDisks          // a new disk may be an overlay of its image
+	parkedResize          // a parked cluster can gain and lose workers
+	partialSettling       // a report settles only the nodes that its host knows of
+	refusalRecords        // requests that found no room are recorded
+	removedAccountRecords // a reservation records the accounts that were removed
+	shutdownAfterDrain    // a drained worker is shut down before it is removed
+	stoppedWorkersLeave   // a stopped worker leaves without an answer from its stopped frontend
+	TrialBuilds           // an image records which projects asked for it
+	unwantedImagesDropped // an image that nobody needs any more is not built
+	usageLedger           // usage is written to the ledger
+	volumeHotplug         // data volumes come, go and grow while a cluster runs
+	warningAfterChange    // a change that overtakes a warning of the end warns at once
+
+	// These decide what a leader writes or a host is told. Apply does not ask for them.
+
+	compactAccounts // an entry has each account once, and a change only those that differ
+	defaultOS       // a new site starts with Debian 13
+	ExtendedRolls   // a roll can name web applications, systems, sources and a kernel
+	homeDisks       // homes have a disk of their own
+	ImageImports    // owners can import images
+	keyRotation     // the hosts' keys have serial numbers
+	rollouts        // a node's software can differ from its reservation's
+	SealedFiles     // hosts encrypt their stored state
+)
+
+// The rules of format 7 (release 0.4).
+const (
+	_ Rule = formatFourthRelease
+
+	addressBeforeVLAN      // a kept address is checked before a VLAN is leased
+	checkedTransitions     // a reservation changes its state only as nextStates allows
+	cordonCauses           // a cordon records whether an operator or a maintenance set it
+	deferredDeletion       // deleted volumes and homes stay for a while, and for their copies
+	deletionCauses         // each deletion of data records its cause
+	diskLabels             // stores label each disk with its origin and the number of its moves
+	distinctMACsPerEra     // two restores of one snapshot give out different MACs
+	failedBackupFreesNode  // a backup that fails while it saves does not wait for the node
+	failedCopyReports      // a failed copy is recorded, and its owners are told
+	groupExpiry            // a person's groups lapse without a login
+	handoverWithoutDisk    // a frontend whose disk is lost need not pack its state
+	homeSchedules          // a change sets the schedules of the homes' snapshots and backups
+	lateEviction           // a node leaves a drained host once its other operation is over
+	leaveWithoutReport     // a worker whose store is forgotten leaves without a further report
+	lostNodeWakesHost      // a living host is asked to report a node that is lost
+	newDiskEndsDrain       // a new disk ends the drain of an evicted node
+	newDiskOnCordonedHost  // a node that has lost its disk may stay on a cordoned host
+	noticesForUsers        // a notice has the cluster's time zone, and says what happens to the homes
+	ownerStopWins          // an owner's stop outlasts a drain and a rollout
+	parkingEndsMoves       // a parked node forgets its move
+	personalDataErasure    // personal data is erased after its time
+	projectHistory         // a project keeps its name and its history until it is removed
+	quietRegistration      // a host that registers again wakes no other host
+	rebuiltImagesKept      // an image that is built again is no longer retired
+	restartAfterEviction   // a node starts again if its eviction is cancelled
+	restoreCensus          // a restored state learns from the hosts' reports what it has missed
+	snapshotOrigins        // a copy names its original until a cluster may write to it
+	sourcesOnlyForFetchers // only hosts that lack an image are told its sources
+	stableDefaultProject   // a second role does not change a person's default project
+
+	// These decide what a leader writes or a host is told. Apply does not ask for them.
+
+	HostChecks       // hosts can check each other
+	imageFirmware    // an imported image can boot by UEFI alone
+	ownKeysOfMembers // a member's account can have keys of its own
+	slimAssignments  // an assignment leaves out secrets and seats that its host does not need
+	stopOrder        // an assignment says which nodes stop next
+)
+
+// in reports whether a log format has the rule.
+func (r Rule) in(format byte) bool { return format >= byte(r) }
+
+// Uses reports whether the log's present format has the rule. All living hosts can then follow it.
+func (v *View) Uses(r Rule) bool { return r.in(v.Format()) }
+
+// ruleSet is the set of rules by which an entry is applied.
+type ruleSet struct{ format byte }
+
+// rules returns the set by which the next entry will be applied.
+func (v *View) rules() ruleSet { return ruleSet{v.Format()} }
+
+// has reports whether a rule applies. Code that Apply reaches asks in no other way.
+func (s ruleSet) has(r Rule) bool { return r.in(s.format) }

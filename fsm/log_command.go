@@ -162,7 +162,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 // read (see FormatRaise). A host that was off meanwhile and still has an older vcnd stops
 // at such an entry, and goes on when it is upgraded.
 const (
-	entryFormat      = formatFourthRelease
+	entryFormat      = formatFifthRelease
 	entryFormatMin   = FormatFirstRelease
 	entryHeaderBytes = 11
 )

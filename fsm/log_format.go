@@ -21,6 +21,7 @@ const (
 	FormatSecondRelease   = 5
 	formatThirdRelease    = 6
 	formatFourthRelease   = 7
+	formatFifthRelease    = 8
 )
 
 // FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The

@@ -60,6 +60,7 @@ var releasedVocabularies = map[int]string{
 	FormatFirstRelease:  "6e24e805e64f64125632784d1ebe82668bab82ef4a849a9b15bac4d3579d861a",
 	FormatSecondRelease: "d41ec9716304fdf902bce41f41d71b400f87e490dd1cbda13eff8b674b46eab7",
 	formatThirdRelease:  "1010ec966a5fca0b0f44bb4492773d24a68d3e2108bc0761cc3ff0ec4f0bd503",
+	formatFourthRelease: "550e3fdddde366c77100e4df33074d8117a7546915bcb93240f1272adfd25966",
 }
 
 // frozen reports whether a release reads the format.

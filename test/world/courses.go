@@ -14,7 +14,7 @@ import (
 // beginCourse has a teacher book a course in one world of eleven. Its students open it, and go away again.
 func (p *people) beginCourse() {
 	w := p.w
-	if w.seed%11 != 7 || w.log.format != fsm.FormatReads {
+	if w.seed%11 != 7 || w.log.format < formatAllFeatures {
 		return
 	}
 	w.idling.forsaken, p.studying = map[string]bool{}, map[*control.Control]bool{}

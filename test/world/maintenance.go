@@ -102,7 +102,7 @@ func (w *World) endMaintenances(ctx context.Context) {
 // checkCordons returns an error if the entry e of the maintenance task has taken a host out of service
 // without need, or has touched an operator's cordon. before is the state that e was applied to.
 func checkCordons(before, v *fsm.View, e *entry) error {
-	if e.by != "maintenance" || e.cmd[0] < fsm.FormatReads { // older formats cannot refuse a command that comes late
+	if e.by != "maintenance" || e.cmd[0] < formatAllFeatures { // older formats cannot refuse a command that comes late
 		return nil
 	}
 	for _, h := range v.Hosts() {

@@ -126,15 +126,15 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if spec.AllMembers = w.staffed; w.staffed {
 		spec.Users = append(spec.Users, lina)
 	}
-	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() == fsm.FormatReads
-	if p.made%4 == 1 && w.log.view.Format() == fsm.FormatReads {
+	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() >= formatAllFeatures
+	if p.made%4 == 1 && w.log.view.Format() >= formatAllFeatures {
 		spec.Workers[0].Disks = api.DisksLocal
-	} else if p.made%4 == 2 && w.log.view.Format() == fsm.FormatReads {
+	} else if p.made%4 == 2 && w.log.view.Format() >= formatAllFeatures {
 		spec.MinWorkers = 1
 	}
 	if p.made%7 == 0 && w.log.view.KnowsHomeDisks() {
 		spec.AtEnd = keepingHomes(spec)
-	} else if p.made%importEvery == 0 && w.log.view.Format() == fsm.FormatReads {
+	} else if p.made%importEvery == 0 && w.log.view.Format() >= formatAllFeatures {
 		p.importFor(ctx, c, who, &spec)
 	}
 	p.wantDevices(&spec)

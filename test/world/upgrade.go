@@ -11,14 +11,17 @@ import (
 // A world with an upgrade among its faults begins with the log format of a release. All hosts run
 // the code of this commit. An old one says that it reads only that format, and stops at a newer entry.
 
-// releasedFormats are those of d7e2db0, 8f51829 and 73f6de87.
-var releasedFormats = []byte{3, 5, 6}
+// releasedFormats are those of releases 0.1 to 0.4.
+var releasedFormats = []byte{3, 5, 6, 7}
 
 // Disks are copied from the first of these log formats on. From the second on, an end waits for its copies.
 const (
 	formatCopies    = 6
 	formatKeepsData = 7
 )
+
+// formatAllFeatures is the first log format that has all that people in a world may ask for.
+const formatAllFeatures = 7
 
 // olderFormats leaves out this program's own format, from which there is nothing to upgrade.
 var olderFormats = slices.DeleteFunc(slices.Clone(releasedFormats), func(f byte) bool { return f == fsm.FormatReads })

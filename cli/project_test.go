@@ -64,10 +64,21 @@ func TestAMistypedProjectIsNamedAndCanBeRemoved(t *testing.T) {
 		h.says(t, "reserve --dry-run --project phisics"+lab, 0, "warning: the project phisics is new")
 		h.says(t, "reserve --project phisics"+lab, 0, "warning: the project phisics is new")
 		h.says(t, "release lab", 0)
-		h.says(t, "project create phisics", 1, "exists already")
 		h.says(t, "project remove phisics", 0, "is removed")
 		h.says(t, "list --all --project phisics~1", 0, `^lab `)
 		h.says(t, "usage --project phisics~1", 0)
+	})
+}
+
+func TestAProjectIsCreatedAfterItsTrialCluster(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		start := time.Now().UTC().AddDate(0, 0, 2).Format(time.RFC3339)
+		h.says(t, "reserve trial --project physics --workers 1 --for 1h --start "+start+" --key "+h.file(t, "key.pub", controltest.Key), 0)
+		h.says(t, "project create physics", 1, "exists already")
+		h.says(t, "release trial", 0)
+		h.says(t, "project default --cores 2", 0)
+		h.says(t, "project create physics", 0, `^Cores: +2`)
+		h.says(t, "list --all --project physics", 0, `^trial `)
 	})
 }
 

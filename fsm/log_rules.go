@@ -123,6 +123,13 @@ const (
 	stopOrder        // an assignment says which nodes stop next
 )
 
+// The rules of format 8 (release 0.5).
+const (
+	_ Rule = formatFifthRelease
+
+	defaultLimitsAfterHistory // a name that has only a history gets the default limits with its first token
+)
+
 // in reports whether a log format has the rule.
 func (r Rule) in(format byte) bool { return format >= byte(r) }
 

@@ -43,8 +43,15 @@ func (v *View) HasProject(name string) bool { return v.hasProject(name, v.rules(
 // HasProject is View.HasProject by the rules of the entry.
 func (t *tx) HasProject(name string) bool { return t.hasProject(name, t.ruleSet) }
 
+// ProjectInUse reports whether a project has a row, a token, or anything that it holds. A name that has only past
+// clusters and deleted volumes is not in use. It can be created, and then keeps that history.
+func (r reader) ProjectInUse(name string) bool {
+	_, hasRow := r.project(name)
+	return hasRow || exists(scan(r, tabTokens, "project", key(name))) || len(r.belongings(name)) > 0
+}
+
 func (r reader) hasProject(name string, rules ruleSet) bool {
-	if _, ok := r.project(name); ok || exists(scan(r, tabTokens, "project", key(name))) || len(r.belongings(name)) > 0 || len(r.DeletedVolumes(name)) > 0 {
+	if r.ProjectInUse(name) || len(r.DeletedVolumes(name)) > 0 {
 		return true
 	}
 	// Only a removal frees a name: a new project would inherit the history otherwise.

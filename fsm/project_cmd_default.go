@@ -28,10 +28,16 @@ func (c ProjectDefaultSet) apply(t *tx) error {
 	return nil
 }
 
-// limitIfNew gives the default limits to a project that is named for the first time.
+// limitIfNew gives the default limits to a project that is not in use yet.
 func (t *tx) limitIfNew(name, who string) error {
 	m, err := t.meta()
-	if err != nil || m.NewProjects == nil || name == "" || t.HasProject(name) {
+	if err != nil || m.NewProjects == nil || name == "" {
+		return nil
+	}
+	if t.ProjectInUse(name) {
+		return nil
+	}
+	if !t.has(defaultLimitsAfterHistory) && t.HasProject(name) {
 		return nil
 	}
 	return ProjectSet{Project: model.Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)

@@ -90,3 +90,18 @@ func TestEachProjectOfANameHasItsOwnHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstTokenAfterAPastClusterBringsTheDefaultLimits(t *testing.T) {
+	for format, want := range map[byte]bool{formatThirdRelease: true, formatFourthRelease: false, entryFormat: true} {
+		w := formed(t).inFormat(format)
+		w.must(ProjectDefaultSet{Limits: api.Limits{Budgets: []api.Budget{{Hours: 10, Per: "month"}}}})
+		trial := w.must(w.lab("trial")).Reservation
+		w.must(ReservationRelease{ID: trial.ID})
+		w.work(4, abc...)
+		w.must(TokenCreate{Token: model.Token{ID: "first", Kind: api.TokenProject, Project: "studio", Hash: make([]byte, 32), Expires: w.now.Add(day)}})
+		p, _ := w.f.View().Project("studio")
+		if limited := len(p.Budgets) == 1; limited != want {
+			t.Errorf("format %d: the project has the budgets %v; want the default: %v", format, p.Budgets, want)
+		}
+	}
+}

@@ -22,7 +22,7 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 	}
 	return c.setProject(ctx, who, spec.Name, func(v *fsm.View, cmd *fsm.ProjectSet) error {
 		p := &cmd.Project
-		switch known := v.HasProject(p.Name); {
+		switch known := v.ProjectInUse(p.Name); {
 		case known && onlyNew:
 			return advise(api.CodeConflict, "project "+p.Name+" exists already", wording.RunWith("change it", "project change "+p.Name))
 		case !known:

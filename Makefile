@@ -13,7 +13,8 @@ export VCN_CACHE ?= $(WORK)/.cache
 GO = $(shell deploy/go-path)
 # Only the race detector needs cgo.
 export CGO_ENABLED = 0
-VERSION = $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+COMMIT = $(shell git describe --always --dirty --exclude '*' 2>/dev/null)
+VERSION = $(shell deploy/version)$(addprefix +,$(COMMIT))
 LDFLAGS = -s -w -X vcn/daemon.Version=$(VERSION) -X vcn/cli.Version=$(VERSION)
 # Where "make install" puts things; DESTDIR is set in front, for packages.
 PREFIX ?= /usr/local

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"vcn/cli/app"
+	"vcn/internal/version"
 )
 
-// Version is set by the linker.
-var Version = "dev"
+// Version is that of vcnctl. "make build" adds the commit.
+var Version = version.Number
 
 // Main runs one command and returns its exit code. args has no program name.
 // Ending ctx interrupts the command.

@@ -39,9 +39,10 @@ ssh's code.`
 // rootCommand builds the whole command tree.
 func rootCommand(a *app.App) *cobra.Command {
 	root := &cobra.Command{
-		Use:   "vcnctl",
-		Short: "Reserve and use virtual clusters",
-		Long:  rootLong,
+		Use:     "vcnctl",
+		Short:   "Reserve and use virtual clusters",
+		Long:    rootLong,
+		Version: Version,
 		Example: app.Examples(
 			"Log in with the account of your site", "vcnctl login https://vcn.example.org",
 			"Remember a cluster of hosts by the token its operator gave you", "vcnctl context add lab --host https://192.0.2.10:7443 --token vcn.project.…",
@@ -54,6 +55,7 @@ func rootCommand(a *app.App) *cobra.Command {
 		Args: func(cmd *cobra.Command, args []string) error { return app.UnknownCommand(cmd, args) },
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+	root.Flags().Bool("version", false, "show the version of vcnctl") // cobra's own flag would take -v too
 	f := root.PersistentFlags()
 	f.StringVar(&a.Flags.Context, "context", "", "context to use instead of the current one")
 	f.StringVar(&a.Flags.Config, "config", "", "file of contexts (default $XDG_CONFIG_HOME/vcn/config.yaml)")

@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/version"
 )
 
 // safeBuffer may be written and read at once.
@@ -222,7 +223,7 @@ func TestFollowingRidesOutAnOutage(t *testing.T) {
 
 func TestMainRuns(t *testing.T) {
 	var out, errs bytes.Buffer
-	if code := Main(t.Context(), []string{"version", "-o", "yaml"}, nil, &out, &errs, func(string) string { return "" }); code != 0 || !strings.Contains(out.String(), "version: dev") {
+	if code := Main(t.Context(), []string{"version", "-o", "yaml"}, nil, &out, &errs, func(string) string { return "" }); code != 0 || !strings.Contains(out.String(), `version: "`+version.Number+`"`) {
 		t.Errorf("%d %s %s", code, out.String(), errs.String())
 	}
 }

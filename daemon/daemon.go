@@ -27,11 +27,12 @@ import (
 	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
 	"vcn/fsm"
+	"vcn/internal/version"
 	"vcn/rolls"
 )
 
-// Version is set at build time; a build without it is "dev".
-var Version = "dev"
+// Version is that of vcnd. "make build" adds the commit.
+var Version = version.Number
 
 // Daemon is one running vcnd.
 type Daemon struct {

@@ -17,6 +17,7 @@ import (
 	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/internal/durable"
+	"vcn/internal/version"
 )
 
 func SnapshotCommand(a *app.App) *cobra.Command {
@@ -104,7 +105,7 @@ func snapshotShowCommand(a *app.App) *cobra.Command {
 			}
 			return a.Print(about, func() {
 				a.Pairs("Cluster", app.Printable(about.Cluster)+" ("+app.Printable(about.ClusterID)+")", "Time", a.ClockTime(about.Time), "Index", strconv.FormatUint(about.Index, 10),
-					"Hosts", strconv.Itoa(about.Hosts), "Reservations", strconv.Itoa(about.Reservations), "Written by", "vcn "+app.Printable(about.Version), "Checksum", "right", "Sealed", sealedText(about))
+					"Hosts", strconv.Itoa(about.Hosts), "Reservations", strconv.Itoa(about.Reservations), "Written by", "vcn "+app.Printable(version.Display(about.Version)), "Checksum", "right", "Sealed", sealedText(about))
 			})
 		}),
 	}

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/version"
 )
 
 func StatusCommand(a *app.App) *cobra.Command {
@@ -35,7 +36,7 @@ func StatusCommand(a *app.App) *cobra.Command {
 				}
 				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
 					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
-					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", s.Version}
+					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", version.Display(s.Version)}
 				if s.Rotation != "" {
 					about = append(about, "Rotation", s.Rotation)
 				}

@@ -15,6 +15,7 @@ import (
 	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/internal/version"
 )
 
 // rejoinMax is how long a leader that has just restarted may take to find the other hosts.
@@ -68,9 +69,9 @@ daemons are done. Guests with a disk there pause for a moment.`,
 }
 
 // upgradeSteps returns what is to restart, in order: hosts outside the Raft group first and the
-// leader last, then the processes that serve disks. version is that of vcnctl: release 0.1
+// leader last, then the processes that serve disks. own is the version of vcnctl: release 0.1
 // does not say what is installed.
-func upgradeSteps(hosts []api.Host, version string, targets bool) []upgradeStep {
+func upgradeSteps(hosts []api.Host, own string, targets bool) []upgradeStep {
 	rank := func(h api.Host) int { return slices.Index([]string{"follower", "spare", "voter", "leader"}, h.Raft) }
 	hosts = slices.SortedFunc(slices.Values(hosts), func(a, b api.Host) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name)) })
 	var daemons, disks []upgradeStep
@@ -79,8 +80,8 @@ func upgradeSteps(hosts []api.Host, version string, targets bool) []upgradeStep 
 			continue
 		}
 		s := upgradeStep{Host: h.Name, Raft: h.Raft, From: h.Version, To: h.Newer, before: h}
-		if h.Newer == "" && h.Started == nil && h.Version != version {
-			s.To, s.ByHand = version, true
+		if h.Newer == "" && h.Started == nil && h.Version != own {
+			s.To, s.ByHand = own, true
 		}
 		if s.To != "" {
 			daemons = append(daemons, s)
@@ -107,7 +108,7 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 	var done []upgradeStep
 	for len(steps) > 0 {
 		s := steps[0]
-		a.Note("%s: restarting %s, %s → %s (%d to go)", s.Host, s.process(), s.From, s.To, len(steps))
+		a.Note("%s: restarting %s, %s → %s (%d to go)", s.Host, s.process(), version.Display(s.From), version.Display(s.To), len(steps))
 		began := a.Now()
 		if err := upgradeOne(ctx, a, c, &s, timeout); err != nil {
 			return upgradeStopped(ctx, a, s, targets, err)
@@ -151,7 +152,7 @@ func showUpgrade(a *app.App, steps []upgradeStep) error {
 		if s.ByHand {
 			by = "hand"
 		}
-		return []string{s.Host, s.Raft, s.process(), s.From, s.To, by}
+		return []string{s.Host, s.Raft, s.process(), version.Display(s.From), version.Display(s.To), by}
 	})
 }
 
@@ -178,7 +179,7 @@ func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
 // or another one is away for a moment.
 func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeStep, timeout time.Duration) error {
 	if s.ByHand {
-		a.Note("%s runs %s, which cannot restart itself. Install the new package there, and run on it: systemctl restart %s", s.Host, s.From, s.process())
+		a.Note("%s runs %s, which cannot restart itself. Install the new package there, and run on it: systemctl restart %s", s.Host, version.Display(s.From), s.process())
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -192,7 +193,7 @@ func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeSte
 		case i >= 0 && s.well(hosts, i):
 			return nil
 		case i >= 0:
-			seen = fmt.Sprintf("it is %s and runs %s", hosts[i].Status, hosts[i].Version)
+			seen = fmt.Sprintf("it is %s and runs %s", hosts[i].Status, version.Display(hosts[i].Version))
 		}
 		if !asked {
 			req := api.RestartRequest{Target: s.Target}
@@ -256,7 +257,7 @@ To go on when it is mended: %s`, s.Host, s.process(), s.process(), again)
 // versionOf tells what a host runs, and what it would run after a restart.
 func versionOf(h api.Host) string {
 	if h.Newer == "" {
-		return h.Version
+		return version.Display(h.Version)
 	}
-	return h.Version + " (installed: " + h.Newer + ")"
+	return version.Display(h.Version) + " (installed: " + version.Display(h.Newer) + ")"
 }

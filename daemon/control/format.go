@@ -12,6 +12,7 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/version"
 )
 
 // behind returns the living hosts whose program reads no newer log than format, and the newest
@@ -80,7 +81,7 @@ func (c *Control) formatProblem(err error) error {
 	hosts, _ := behind(v, c.cfg.Members.Members(), v.Format())
 	var names []string
 	for _, h := range hosts {
-		names = append(names, fmt.Sprintf("%s (%s)", h.Name, h.Version))
+		names = append(names, fmt.Sprintf("%s (%s)", h.Name, version.Display(h.Version)))
 	}
 	slices.Sort(names)
 	p := refuse(api.CodeConflict, "this is new, and some hosts still run an older program that cannot follow it", "try again in some seconds")

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/fsm/model"
+	"vcn/internal/version"
 	"vcn/internal/vitals"
 )
 
@@ -54,7 +55,7 @@ func (e *exam) host(h *model.Host) {
 		e.warn(about(f.Problem, f.Remedy))
 	}
 	if h.Version != e.Version {
-		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", h.Version, e.Version), "upgrade the older one"))
+		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", version.Display(h.Version), e.Version), "upgrade the older one"))
 	}
 	if h.System != "" && !slices.Contains(api.Systems(), h.System) {
 		e.find(about("its system is "+h.System+": vcn is not tested with that system's kernel, QEMU, libvirt and LVM", "install Debian 13 or 12 there"))

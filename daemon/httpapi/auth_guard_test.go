@@ -35,7 +35,7 @@ func (s *Server) AddWithoutAction(path string) {
 }
 
 func TestServerDoesNotStartWithARouteWithoutAnAction(t *testing.T) {
-	s := &Server{api: humago.New(http.NewServeMux(), apiConfig("test"))}
+	s := &Server{api: humago.New(http.NewServeMux(), apiConfig())}
 	op := func(a caller.Action) func() {
 		return func() {
 			add(s, operation("new", http.MethodGet, "/v1/new", "", "", 204, a), func(context.Context, *nothing) (*nothing, error) { return nil, nil })

@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/version"
 )
 
 // pathRestart is where the leader asks a host to restart: POST RestartRequest.
@@ -92,7 +93,7 @@ func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartReq
 	case http.StatusAccepted:
 		return nil
 	case http.StatusNotFound: // release 0.1 has no such route
-		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s runs %s, which cannot restart itself", h.Name, h.Version), "run on it: systemctl restart vcnd")
+		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s runs %s, which cannot restart itself", h.Name, version.Display(h.Version)), "run on it: systemctl restart vcnd")
 	}
 	return fmt.Errorf("ask host %s to restart: %w", h.Name, refusalIn(res))
 }

@@ -194,7 +194,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	if err := s.registerMetrics(); err != nil {
 		return nil, err
 	}
-	s.api = humago.New(s.local, apiConfig(cfg.Version))
+	s.api = humago.New(s.local, apiConfig())
 	s.api.UseMiddleware(s.guard, s.checkQuery, s.checkRevision)
 	s.registerOperations(control)
 	describeBookedSpec(s.api.OpenAPI().Components.Schemas)

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
+	"vcn/internal/version"
 )
 
 // Names of the security schemes in the OpenAPI document.
@@ -21,7 +22,7 @@ const (
 	securityFeedName = "feed"
 )
 
-func apiConfig(version string) huma.Config {
+func apiConfig() huma.Config {
 	registry := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
 	// huma does not inline a struct whose json tag says so, and would refuse
 	// what encoding/json takes.
@@ -33,7 +34,7 @@ func apiConfig(version string) huma.Config {
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",
 			Info: &huma.Info{
-				Title: "vcn", Version: version,
+				Title: "vcn", Version: version.Number,
 				Description: "Virtual clusters by reservation. Any host of the cluster of hosts answers; what changes something is carried out by the one that leads. " +
 					"Errors are application/problem+json (RFC 9457) with a code for programs and a next step for people. " +
 					"Bodies may be JSON or YAML; unknown fields are refused.",

@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/version"
 )
 
 // Status returns what the state and gossip say of the cluster of hosts.
@@ -88,7 +89,7 @@ func upgradeWarnings(hosts []api.Host) []string {
 	case len(versions) > 1:
 		var all []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
-			all = append(all, v+" on "+strings.Join(versions[v], ", "))
+			all = append(all, version.Display(v)+" on "+strings.Join(versions[v], ", "))
 		}
 		return []string{"hosts run several versions: " + strings.Join(all, "; ") + ". What is new waits until all run the newest one; install it everywhere, and then: vcnctl upgrade"}
 	}

@@ -1,0 +1,28 @@
+package version
+
+import "strings"
+
+// Number is the release that this source tree is, or will become. deploy/version reads this line.
+const Number = "0.5"
+
+// Commits has the commit of each earlier release, by its number.
+var Commits = map[string]string{
+	"0.1": "d7e2db09c666dd44d4c59ebf0310cf41549a3d1c",
+	"0.2": "8f51829bcba5ab08e1bd5c3a1af026c876b17c37",
+	"0.3": "73f6de8700da8628a51ec1b65793db72feb9dc1e",
+	"0.4": "1f3f0fd6cba197db2f4c3cd603e46f49025650a6",
+}
+
+// shortCommitMin is the length of the shortest commit that git prints.
+const shortCommitMin = 7
+
+// Display returns the version that a program has reported, for a message. Releases up to 0.4 report their commit,
+// which it replaces with their number.
+func Display(reported string) string {
+	for number, commit := range Commits {
+		if len(reported) >= shortCommitMin && strings.HasPrefix(commit, reported) {
+			return number
+		}
+	}
+	return reported
+}

@@ -9,6 +9,7 @@ import (
 	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/internal/version"
 )
 
 // upgraded runs vcnctl upgrade on four hosts that run 0.1 and have 0.2 installed. h0 leads, and h3 does not vote.
@@ -90,6 +91,39 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 				if !strings.Contains(notes, text) {
 					t.Errorf("it does not say %q:\n%s", text, notes)
 				}
+			}
+		})
+	}
+}
+
+func TestUpgradeWaitsUntilHostsNoticeThePackage(t *testing.T) {
+	const never = time.Hour
+	old := version.Commits["0.4"][:8]
+	for name, c := range map[string]struct {
+		runs           string
+		leader, others time.Duration // when they notice it
+		restarts, says string
+	}{
+		"no host has noticed it yet":        {old, 5 * time.Second, 5 * time.Second, "3120", "h3: restarting vcnd, 0.4 → "},
+		"the leader is still the last":      {old, 0, 5 * time.Second, "3120", "waiting for the hosts"},
+		"another build of the same version": {Version, 5 * time.Second, 7 * time.Second, "3120", "h0: well again"},
+		"adverts are lost":                  {old, 0, 37 * time.Second, "3120", "h0: well again"},
+		"a host did not get the package":    {old, never, 0, "312", "another version is installed on h0 (0.4)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, notes, restarts := upgraded(t, func(m *machines, restarts string) {
+				if restarts != "" {
+					return
+				}
+				for i, after := range []time.Duration{c.leader, c.others, c.others, c.others} {
+					program := &m.members[i].Program
+					installed := program.Newer
+					program.Version, program.Newer = c.runs, ""
+					time.AfterFunc(after, func() { m.locked(func() { program.Newer = installed }) })
+				}
+			})
+			if code != app.ExitOK || restarts != c.restarts || !strings.Contains(notes, c.says) {
+				t.Errorf("exit code %d after restarts of %q, want 0, %q and the note %q\n%s", code, restarts, c.restarts, c.says, notes)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,14 @@ import (
 
 // rejoinMax is how long a leader that has just restarted may take to find the other hosts.
 const rejoinMax = 30 * time.Second
+
+// These times bound how long the news of an installed program takes to reach the leader. Released daemons cannot be
+// asked to look now, and do not say when they last did.
+const (
+	noticeMax     = 15 * time.Second       // a daemon looks every 5 s, hashes both programs and runs the new one
+	noticePerHost = 250 * time.Millisecond // the pause between two adverts of a host grows with the site
+	resendMax     = 30 * time.Second       // gossip's full exchange makes up for a lost advert
+)
 
 // upgradeStep is the restart of one process of one host.
 type upgradeStep struct {
@@ -47,7 +56,9 @@ func UpgradeCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "upgrade", Short: "Restart hosts one after the other, as the program that is installed on them",
 		Long: `Install the new package on the hosts first. Each host goes on with the old program until it is restarted.
-This command restarts the daemons one at a time, that of the leader last. It waits until each is well, and stops at the
+Hosts take some seconds to notice the package. This command waits for that, so a script can run it at once.
+
+It restarts the daemons one at a time, that of the leader last. It waits until each is well, and stops at the
 first that is not. No guest stops. Ctrl-C leaves the remaining hosts as they are; the same command goes on later.
 
 The process that serves a host's disks goes on with the old program. --targets restarts these processes too, when all
@@ -94,7 +105,7 @@ func upgradeSteps(hosts []api.Host, own string, targets bool) []upgradeStep {
 }
 
 func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun bool, timeout time.Duration) error {
-	hosts, err := c.ListHosts(ctx)
+	hosts, err := awaitInstalled(ctx, a, c)
 	if err != nil {
 		return err
 	}
@@ -125,18 +136,48 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 	return showUpgrade(a, done)
 }
 
+// awaitInstalled lists the hosts when each has reported a new program, or has had the time to. A host that runs
+// another version than vcnctl probably has one, and gets more time.
+func awaitInstalled(ctx context.Context, a *app.App, c *client.Client) ([]api.Host, error) {
+	hosts, err := c.ListHosts(ctx)
+	if err != nil || !slices.ContainsFunc(hosts, reportsNoNewProgram) {
+		return hosts, err
+	}
+	a.Note("waiting for the hosts to notice what is installed on them")
+	wait := noticeMax + time.Duration(len(hosts))*noticePerHost
+	if _, err := pollHosts(ctx, a, c, wait, reportsNoNewProgram); err != nil {
+		return nil, err
+	}
+	return pollHosts(ctx, a, c, resendMax, func(h api.Host) bool { return keepsOtherVersion(h, a.Version) })
+}
+
+// reportsNoNewProgram is true of a host that could report an installed program, and does not. Release 0.1 cannot.
+func reportsNoNewProgram(h api.Host) bool {
+	return h.Status == "alive" && h.Started != nil && h.Newer == ""
+}
+
+// keepsOtherVersion is true of a host that runs another version than own, and reports no new program.
+func keepsOtherVersion(h api.Host, own string) bool {
+	return reportsNoNewProgram(h) && h.Version != own
+}
+
 // hostsAgain lists the hosts after a restart. It waits a while for those that were alive before: the restarted host
 // may lead now, and know nothing of them yet.
-func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.Host, wait time.Duration) (hosts []api.Host, err error) {
+func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.Host, wait time.Duration) ([]api.Host, error) {
 	alive := map[string]bool{}
 	for _, h := range before {
 		alive[h.ID] = h.Status == "alive"
 	}
 	missing := func(h api.Host) bool { return alive[h.ID] && h.Status != "alive" }
+	return pollHosts(ctx, a, c, wait, missing)
+}
+
+// pollHosts lists the hosts until none is pending or wait has passed, and returns the last list.
+func pollHosts(ctx context.Context, a *app.App, c *client.Client, wait time.Duration, pending func(api.Host) bool) (hosts []api.Host, err error) {
 	limited, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for range app.Poll(limited, a.PollEvery) {
-		if hosts, err = c.ListHosts(ctx); err != nil || !slices.ContainsFunc(hosts, missing) {
+		if hosts, err = c.ListHosts(ctx); err != nil || !slices.ContainsFunc(hosts, pending) {
 			break
 		}
 	}
@@ -159,16 +200,23 @@ func showUpgrade(a *app.App, steps []upgradeStep) error {
 // upgradeNotes says what is left to do.
 func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
 	if done == 0 {
-		a.Note("nothing to restart: each host runs the program that is installed on it (hosts notice a new one within seconds)")
+		a.Note("nothing to restart: each host runs the program that is installed on it")
 	}
 	old := 0
+	var others []string
 	for _, h := range hosts {
+		if keepsOtherVersion(h, a.Version) {
+			others = append(others, fmt.Sprintf("%s (%s)", h.Name, version.Display(h.Version)))
+		}
 		switch {
 		case h.Status != "alive":
 			a.Note("%s is away; it runs the program that is installed there when it starts", h.Name)
 		case h.NewerForTarget != "":
 			old++
 		}
+	}
+	if len(others) > 0 {
+		a.Note("vcnctl is %s, and another version is installed on %s", a.Version, strings.Join(others, ", "))
 	}
 	if old > 0 && !targets {
 		a.Note("on %s the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", wording.Count(old, "host"))

@@ -46,10 +46,9 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 
 	began = time.Now()
 	w.install("vcnd", "vcnctl")
-	w.noticed(ctx)
 	w.upgrade(ctx)
 	t.Logf("from %s to this program: %v", old, time.Since(began).Round(time.Second))
-	w.mustRun(ctx)
+	w.mustRun(ctx, began)
 	if w.from.restarts {
 		w.upgradeTargets(ctx)
 	} else {
@@ -65,11 +64,11 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	w.mustSeal(ctx)
 
 	began = time.Now()
-	w.rebuild(ctx)
+	w.rebuild()
 	w.killed, w.rebuilt = false, true
 	w.upgrade(ctx)
 	t.Logf("to another build: %v", time.Since(began).Round(time.Second))
-	w.mustRun(ctx)
+	w.mustRun(ctx, began)
 	people()
 	w.upgradeTargets(ctx)
 	kept.mustHaveRun(ctx)
@@ -171,25 +170,13 @@ func (w *walk) put(name string, content []byte) error {
 }
 
 // rebuild installs a vcnd that does the same and is another file.
-func (w *walk) rebuild(ctx context.Context) {
+func (w *walk) rebuild() {
 	w.t.Helper()
 	b, err := os.ReadFile(filepath.Join(w.bin, "vcnd"))
 	if err == nil {
 		err = w.put("vcnd", append(b, "another build"...))
 	}
 	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.noticed(ctx)
-}
-
-// noticed waits until vcnctl upgrade would restart every host.
-func (w *walk) noticed(ctx context.Context) {
-	w.t.Helper()
-	if err := testbed.Wait(ctx, time.Minute, "hosts to notice what is installed", func() (bool, string) {
-		out, err := w.bed.Vcnctl(ctx, "upgrade", "--dry-run")
-		return err == nil && strings.Count(out, "\n") == 1+len(w.bed.Hosts), out
-	}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -287,8 +274,8 @@ func (w *walk) renewTargets(ctx context.Context) {
 	}
 }
 
-// mustRun fails unless every host is well and runs what is installed.
-func (w *walk) mustRun(ctx context.Context) {
+// mustRun fails unless every host is well and runs what was installed at a time.
+func (w *walk) mustRun(ctx context.Context, installed time.Time) {
 	w.t.Helper()
 	out, err := w.bed.Vcnctl(ctx, "host", "list", "-o", "json")
 	var hosts api.List[api.Host]
@@ -301,6 +288,8 @@ func (w *walk) mustRun(ctx context.Context) {
 	for _, h := range hosts.Items {
 		if h.Status != "alive" || h.Started == nil || h.Newer != "" {
 			w.t.Errorf("%s is %s and runs %s, and %q is installed", h.Name, h.Status, h.Version, h.Newer)
+		} else if h.Started.Before(installed.Truncate(time.Second)) {
+			w.t.Errorf("%s was not restarted: it runs %s since %v", h.Name, h.Version, h.Started)
 		}
 	}
 }

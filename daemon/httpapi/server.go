@@ -197,7 +197,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	s.api = humago.New(s.local, apiConfig())
 	s.api.UseMiddleware(s.guard, s.checkQuery, s.checkRevision)
 	s.registerOperations(control)
-	describeBookedSpec(s.api.OpenAPI().Components.Schemas)
+	completeDocument(s.api.OpenAPI())
 	s.routes = operationsByPattern(s.api.OpenAPI())
 	s.local.HandleFunc("/", s.noRoute)
 	// Most hosts are never asked for these two, and making them would be most of a server's start.

@@ -54,6 +54,9 @@ type schema struct {
 	Items      *schema
 	Properties map[string]schema
 	Required   []string
+
+	Description          string
+	AdditionalProperties json.RawMessage // true, false or a schema
 }
 
 // named: it is a schema with a name, or one of some.

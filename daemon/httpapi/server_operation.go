@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"maps"
 	"net/http"
 	"reflect"
 	"strconv"
@@ -23,7 +22,7 @@ const (
 )
 
 func apiConfig() huma.Config {
-	registry := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
+	registry := huma.NewMapRegistry(schemaPrefix, huma.DefaultSchemaNamer)
 	// huma does not inline a struct whose json tag says so, and would refuse
 	// what encoding/json takes.
 	registry.RegisterTypeAlias(reflect.TypeFor[api.WorkerGroup](), reflect.TypeFor[workerGroup]())
@@ -37,7 +36,7 @@ func apiConfig() huma.Config {
 				Title: "vcn", Version: version.Number,
 				Description: "Virtual clusters by reservation. Any host of the cluster of hosts answers; what changes something is carried out by the one that leads. " +
 					"Errors are application/problem+json (RFC 9457) with a code for programs and a next step for people. " +
-					"Bodies may be JSON or YAML; unknown fields are refused.",
+					"Bodies may be JSON or YAML; unknown fields are refused. Later releases add fields to answers, so clients must ignore those that they do not know.",
 			},
 			Components: &huma.Components{
 				Schemas: registry,
@@ -69,21 +68,6 @@ type workerGroup struct {
 
 	UpTo      int  `json:"upTo,omitempty" doc:"the group grows to so many workers while jobs wait, as far as calendar, quota and budget allow. These extra workers go when they are idle; default: it does not grow"`
 	ExtraOnly bool `json:"extraOnly,omitempty" doc:"with count: 1 and upTo, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
-}
-
-// describeBookedSpec gives the specification of a reservation a schema of its own. Only a request may have a count of 0.
-func describeBookedSpec(registry huma.Registry) {
-	const prefix = "#/components/schemas/"
-	all := registry.Map()
-	derive := func(name, property string, edit func(*huma.Schema)) string {
-		schema, changed := *all[name], *all[name].Properties[property]
-		edit(&changed)
-		schema.Properties = maps.Clone(schema.Properties)
-		schema.Properties[property], all["Booked"+name] = &changed, &schema
-		return prefix + "Booked" + name
-	}
-	group := derive("WorkerGroup", "count", func(s *huma.Schema) { s.Minimum, s.Description = new(1.0), "1-1000; see extraOnly" })
-	all["Reservation"].Properties["spec"].Ref = derive("Spec", "workers", func(s *huma.Schema) { s.Items = &huma.Schema{Ref: group} })
 }
 
 // quantity is api.Quantity's schema.

@@ -79,6 +79,7 @@ func TestReleasedSnapshotFormatsKeepTheirTables(t *testing.T) {
 		{"addedrolls"},
 		{"forgotten"},
 		{"projects", "people", "members", "sessions", "invitations", "ledger", "keyring", "hostpins", "approvals", "links", "mailcounts", "addresses", "transfers", "bars", "refusals"},
+		{"projectnames", "personreviews", "prices"},
 	} {
 		want = append(want, added...)
 		var got []string

@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"strings"
 
+	"vcn/internal/version"
 	"vcn/rolls"
 )
 
-// release is a commit that hosts are upgraded from.
+// release describes a release that hosts are upgraded from.
 type release struct {
-	commit string
 	format int          // of its log
 	system rolls.System // of clusters that name none
 	// rolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
@@ -25,12 +25,13 @@ type release struct {
 }
 
 var releases = map[string]release{
-	"0.1": {"d7e2db09c666dd44d4c59ebf0310cf41549a3d1c", 3, rolls.Debian12, "base@1.1,users@1.0,home@1.0", false},
-	"0.2": {"8f51829bcba5ab08e1bd5c3a1af026c876b17c37", 5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
-	"0.3": {"73f6de8700da8628a51ec1b65793db72feb9dc1e", 6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
+	"0.1": {3, rolls.Debian12, "base@1.1,users@1.0,home@1.0", false},
+	"0.2": {5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
+	"0.3": {6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
+	"0.4": {7, rolls.Debian13, "base@1.4,users@1.3,home@1.3", true},
 }
 
-const lastRelease = "0.3"
+const lastRelease = "0.4"
 
 var from = flag.String("from", lastRelease, "the release that hosts are upgraded from")
 
@@ -42,7 +43,7 @@ func (w *walk) installRelease(ctx context.Context) string {
 	kept := filepath.Join(w.cache, "upgrade", *from)
 	what := "release " + *from
 	if _, err := os.Stat(filepath.Join(kept, "vcnctl")); err != nil {
-		if err := exec.CommandContext(ctx, "git", "cat-file", "-e", w.from.commit+"^{commit}").Run(); err != nil {
+		if err := exec.CommandContext(ctx, "git", "cat-file", "-e", version.Commits[*from]+"^{commit}").Run(); err != nil {
 			what = "this program, made to read that release's log only, because the repository has no history"
 			kept = w.t.TempDir()
 			w.compile(ctx, filepath.Join("..", ".."), kept, fmt.Sprint("-X vcn/fsm.formatLimit=", w.from.format))
@@ -67,7 +68,7 @@ func (w *walk) checkout(ctx context.Context) string {
 	w.t.Helper()
 	dir := w.t.TempDir()
 	pack := filepath.Join(dir, "release.tar")
-	for _, args := range [][]string{{"git", "-C", filepath.Join("..", ".."), "archive", "-o", pack, w.from.commit}, {"tar", "-xf", pack, "-C", dir}} {
+	for _, args := range [][]string{{"git", "-C", filepath.Join("..", ".."), "archive", "-o", pack, version.Commits[*from]}, {"tar", "-xf", pack, "-C", dir}} {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
 			w.t.Fatalf("%s: %v: %s", strings.Join(args, " "), err, out)
 		}
@@ -83,7 +84,7 @@ func (w *walk) compile(ctx context.Context, source, to, flags string) {
 		w.t.Fatal(err)
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-tags=hashicorpmetrics", "-gcflags=all=-dwarf=false",
-		"-ldflags", fmt.Sprintf("-s -w -X vcn/daemon.Version=released -X vcn/cli.Version=released %s", flags), "-o", to+"/", "./daemon/vcnd", "./cli/vcnctl")
+		"-ldflags", fmt.Sprintf("-s -w -X vcn/daemon.Version=%.8[1]s -X vcn/cli.Version=%.8[1]s %[2]s", version.Commits[*from], flags), "-o", to+"/", "./daemon/vcnd", "./cli/vcnctl")
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

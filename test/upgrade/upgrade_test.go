@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/snapshot"
 	"vcn/daemon/config"
 	"vcn/fsm"
 	"vcn/internal/qemupath"
@@ -54,11 +56,8 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	} else {
 		w.renewTargets(ctx)
 	}
-	// This command needs log format 7, and seals need 6. They show that the format was raised.
-	if err := testbed.Wait(ctx, time.Minute, "a command that is new", func() (bool, string) {
-		_, err := w.bed.Vcnctl(ctx, "policy", "set", "--keep-deleted", "3d")
-		return err == nil, fmt.Sprint(err)
-	}); err != nil {
+	w.mustRaiseFormat(ctx)
+	if _, err := w.bed.Vcnctl(ctx, "policy", "set", "--keep-deleted", "3d"); err != nil { // it needs log format 7
 		t.Error(err)
 	}
 	w.mustSeal(ctx)
@@ -110,7 +109,7 @@ func newWalk(t *testing.T) *walk {
 		return filepath.Join(root, name)
 	}
 	w := &walk{t: t, build: dir("VCN_BIN", "build"), cache: dir("VCN_CACHE", ".cache")}
-	if w.from = releases[*from]; w.from.commit == "" {
+	if w.from = releases[*from]; w.from == (release{}) {
 		t.Fatalf("-from: %q: want one of %q", *from, slices.Sorted(maps.Keys(releases)))
 	}
 	w.rebuilt = w.from.restarts
@@ -292,6 +291,35 @@ func (w *walk) mustRun(ctx context.Context, installed time.Time) {
 			w.t.Errorf("%s was not restarted: it runs %s since %v", h.Name, h.Version, h.Started)
 		}
 	}
+}
+
+// mustRaiseFormat waits until the log has the format of this program.
+func (w *walk) mustRaiseFormat(ctx context.Context) {
+	w.t.Helper()
+	if err := testbed.Wait(ctx, time.Minute, "the newest log format", func() (bool, string) {
+		format, err := w.logFormat(ctx)
+		return format == fsm.FormatReads, fmt.Sprint(format, err)
+	}); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Logf("the log went from format %d to %d", w.from.format, fsm.FormatReads)
+}
+
+// logFormat reads the format in use from a snapshot of the leader.
+func (w *walk) logFormat(ctx context.Context) (byte, error) {
+	file, err := w.bed.Vcnctl(ctx, "snapshot", "save", "-")
+	if err != nil {
+		return 0, err
+	}
+	_, rows, err := snapshot.Open([]byte(file))
+	if err != nil {
+		return 0, err
+	}
+	state := fsm.New(slog.New(slog.DiscardHandler))
+	if err := state.Restore(rows); err != nil {
+		return 0, err
+	}
+	return state.View().Format(), nil
 }
 
 // work reserves and releases a cluster again and again until the function that it returns is called.

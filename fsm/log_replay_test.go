@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/gob"
@@ -21,16 +22,84 @@ import (
 
 // recording is a log that a program of some format wrote.
 type recording struct {
-	Name    string
-	Entries []*raft.Log
+	Name     string
+	Snapshot []byte // the state before the first entry; nil: an empty one
+	Entries  []*raft.Log
+}
+
+// begin returns the state before the first entry.
+func (r recording) begin(t *testing.T) *FSM {
+	t.Helper()
+	f := New(quiet())
+	if r.Snapshot != nil {
+		if err := f.Restore(io.NopCloser(bytes.NewReader(r.Snapshot))); err != nil {
+			t.Fatalf("%s: %v", r.Name, err)
+		}
+	}
+	return f
+}
+
+// effect is what an entry has done.
+type effect struct {
+	refused bool
+	changes string // each row that is new, different or gone
+}
+
+// applyEntry applies an entry, and returns its effect. To write a row as it was has none.
+func applyEntry(t *testing.T, f *FSM, l *raft.Log) effect {
+	before := f.version()
+	res, _ := f.Apply(l).(Result)
+	var changes strings.Builder
+	for _, table := range tablesOf(snapshotFormatMax()) {
+		old, now := before.table(table.name).trees[0], f.version().table(table.name).trees[0]
+		if old == now {
+			continue
+		}
+		for _, c := range replacedRows(old.Items(), now.Items()) {
+			if text := rowText(t, c.now); text != rowText(t, c.old) {
+				fmt.Fprintf(&changes, "%s %q %s", table.name, cmp.Or(c.now.key, c.old.key), text)
+			}
+		}
+	}
+	return effect{refused: res.Err != nil, changes: changes.String()}
+}
+
+// replacement has two versions of a row. One is zero if the row is new or gone.
+type replacement struct{ old, now entry }
+
+// replacedRows compares two sorted versions of a table.
+func replacedRows(old, now []entry) (out []replacement) {
+	for len(old)+len(now) > 0 {
+		var c replacement
+		takeOld := len(now) == 0 || len(old) > 0 && old[0].key <= now[0].key
+		takeNow := len(old) == 0 || len(now) > 0 && now[0].key <= old[0].key
+		if takeOld {
+			c.old, old = old[0], old[1:]
+		}
+		if takeNow {
+			c.now, now = now[0], now[1:]
+		}
+		if c.old != c.now {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+func rowText(t *testing.T, e entry) string {
+	var text strings.Builder
+	if err := writeLine(&text, e.row); err != nil {
+		t.Fatal(err)
+	}
+	return text.String()
 }
 
 func recordingPath(format int) string {
 	return filepath.Join("testdata", "replay", fmt.Sprintf("format-%d.gob.gz", format))
 }
 
-// TestEntriesDoWhatTheyDid applies logs that each format's first program wrote, and
-// compares answers and states with what they were then. Where it fails, hosts that
+// TestEntriesDoWhatTheyDid applies logs that earlier programs wrote, and compares the answers,
+// each entry's changes and the last state with what they were then. Where it fails, hosts that
 // replay their logs after an upgrade would no longer agree: see entryFormat. Rows that
 // have got a new field, other than zero for old entries, are the one good reason to write
 // the golden file anew. Empty it first, because -update changes no line of a released format.
@@ -41,17 +110,20 @@ func TestEntriesDoWhatTheyDid(t *testing.T) {
 	var got strings.Builder
 	for format := entryFormatMin; format <= entryFormat; format++ {
 		for _, r := range recordings(t, format) {
-			f, answers := New(quiet()), sha256.New()
+			f, answers, changes := r.begin(t), sha256.New(), sha256.New()
 			for _, l := range r.Entries {
-				if res, ok := f.Apply(l).(Result); ok && res.Err != nil {
+				did := applyEntry(t, f, l)
+				if did.refused {
 					fmt.Fprintln(answers, l.Index)
 				}
+				fmt.Fprintln(changes, did.changes)
 			}
 			var saved, again bytes.Buffer
 			if err := f.View().WriteSnapshot(&saved); err != nil {
 				t.Fatal(err)
 			}
-			fmt.Fprintf(&got, "%d %s: %d entries, refused %.8x, state %.8x\n", format, r.Name, len(r.Entries), answers.Sum(nil), sha256.Sum256(saved.Bytes()))
+			fmt.Fprintf(&got, "%d %s: %d entries, refused %.8x, state %.8x, changes %.8x\n",
+				format, r.Name, len(r.Entries), answers.Sum(nil), sha256.Sum256(saved.Bytes()), changes.Sum(nil))
 			g := New(quiet())
 			err := g.Restore(io.NopCloser(bytes.NewReader(saved.Bytes())))
 			if err == nil {
@@ -103,7 +175,7 @@ func recordings(t *testing.T, format int) (out []recording) {
 		t.Fatal(err)
 	}
 	out = unpack(t, b)
-	// A release may have learnt more than the first program of its format.
+	// Random histories reach only a part of the rules. See TestEachRuleDecidesAPinnedLog_NoRace.
 	later, _ := filepath.Glob(filepath.Join("testdata", "replay", fmt.Sprintf("format-%d.*.gob.gz", format)))
 	for _, path := range later {
 		if b, err = os.ReadFile(path); err != nil {
@@ -169,8 +241,13 @@ func record(t *testing.T) []byte {
 			rt.Repeat(h.steps())
 			return h.log
 		}).Example(seed)
-		all = append(all, recording{fmt.Sprint("random ", seed), log})
+		all = append(all, recording{Name: fmt.Sprint("random ", seed), Entries: log})
 	}
+	return pack(t, all)
+}
+
+func pack(t *testing.T, all []recording) []byte {
+	t.Helper()
 	var b bytes.Buffer
 	z, err := gzip.NewWriterLevel(&b, gzip.BestCompression)
 	if err == nil {

@@ -5,8 +5,8 @@ import (
 	"vcn/fsm/model"
 )
 
-// attach gives a running cluster its data volumes, as far as no other cluster has them.
-func (t *tx) attach(r *model.Reservation) {
+// attachDataVolumes gives a running cluster its data volumes, as far as no other cluster has them.
+func (t *tx) attachDataVolumes(r *model.Reservation) {
 	for _, m := range t.mounted(r) {
 		v := m.data
 		if v == nil || v.Reservation != "" && v.Reservation != r.ID || v.Reservation == r.ID && v.Node == r.Nodes[0].Generation {
@@ -34,8 +34,8 @@ func (t *tx) attach(r *model.Reservation) {
 	}
 }
 
-// formatted notes that a frontend which is ready has given its data volumes a file system.
-func (t *tx) formatted(r *model.Reservation) {
+// markVolumesFormatted notes that a frontend which is ready has given its data volumes a file system.
+func (t *tx) markVolumesFormatted(r *model.Reservation) {
 	for _, m := range t.mounted(r) {
 		if v := m.data; v != nil && v.Unused && v.Reservation == r.ID && r.Nodes[0].State == model.NodeReady && r.StageOf(m.VolumeMount) == "" {
 			row := *v
@@ -69,7 +69,7 @@ func (t *tx) detachOne(r *model.Reservation, v *model.DataVolume) {
 func (t *tx) attachNext(v *model.DataVolume, but string) {
 	for _, o := range t.usersOf(v) {
 		if o.ID != but && o.Running() {
-			t.attach(o)
+			t.attachDataVolumes(o)
 			break
 		}
 	}

@@ -93,8 +93,8 @@ func (t *tx) giveBack(r *model.Reservation, old []api.VolumeMount) {
 	}
 }
 
-// plugging moves data volumes on to their next stages.
-func (e *edit) plugging() {
+// advanceHotplug moves data volumes on to their next stages.
+func (e *edit) advanceHotplug() {
 	t, r := e.t, e.r
 	if len(r.Plugs) == 0 {
 		return
@@ -128,7 +128,7 @@ func (e *edit) plugging() {
 	for _, nodes := range told {
 		t.reconfigure(nodes)
 	}
-	e.configLag()
+	e.updateConfigLag()
 	t.touchAll(r.ID)
 	t.save(r) // others that wait for a volume find it free
 	t.giveBack(r, had)

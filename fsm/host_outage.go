@@ -51,8 +51,8 @@ func ManyLost(hosts []model.Host) string {
 		len(hosts), strings.ReplaceAll(fewOf(names), "; ", ", "))
 }
 
-// stays forgets why nodes did not leave hosts that are back.
-func (e *edit) stays() {
+// clearFailoverReasons forgets why nodes did not leave hosts that are back.
+func (e *edit) clearFailoverReasons() {
 	for i := range e.r.Nodes {
 		if n := &e.r.Nodes[i]; n.Stays != "" && e.t.alive(n.Host) {
 			e.change(n).SetStays("")

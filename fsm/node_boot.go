@@ -21,8 +21,8 @@ import (
 
 var stalled = "its boot has made no progress for " + api.FormatDuration(model.StallAfter)
 
-// booting lets workers start after their frontend, and keeps the time at which the boot stalls.
-func (e *edit) booting() {
+// trackBoot lets workers start after their frontend, and keeps the time at which the boot stalls.
+func (e *edit) trackBoot() {
 	t, r := e.t, e.r
 	if !t.has(orderedBoot) {
 		return

@@ -48,13 +48,13 @@ func changedFor(old, r *model.Reservation) []model.Node {
 	return nil
 }
 
-// configLag brings the lag of each node up to its host's report.
-func (e *edit) configLag() {
+// updateConfigLag brings the lag of each node up to its host's report.
+func (e *edit) updateConfigLag() {
 	if !e.t.has(configTracking) {
 		return
 	}
 	for i := range e.r.Nodes {
-		if e.apart(i) {
+		if e.unaffected(i) {
 			continue
 		}
 		n := &e.r.Nodes[i]

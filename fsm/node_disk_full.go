@@ -6,15 +6,15 @@ import (
 	"vcn/fsm/model"
 )
 
-// fullDisks takes over what hosts report of nearly full disks, and writes an event for each change.
+// updateDiskWarnings takes over what hosts report of nearly full disks, and writes an event for each change.
 // A node keeps its warning while nobody measures it: a node that is off has the same disks.
-func (e *edit) fullDisks() {
+func (e *edit) updateDiskWarnings() {
 	t, r := e.t, e.r
 	if !t.has(fullDiskWarnings) {
 		return
 	}
 	for i := range r.Nodes {
-		if e.apart(i) {
+		if e.unaffected(i) {
 			continue
 		}
 		n := &r.Nodes[i]

@@ -28,7 +28,7 @@ var wayUp = []string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, mo
 // tellStep tells that a node gets another state.
 func (e *edit) tellStep(n *model.Node, state, message string) {
 	if len(e.r.Nodes) <= nodeEventsMax || n.Role == api.RoleFrontend || !e.t.has(groupedNodeEvents) {
-		e.stepEvent(nodeStep{n.State, state, message, n.Host, []string{n.Name}})
+		e.writeStepEvent(nodeStep{n.State, state, message, n.Host, []string{n.Name}})
 		return
 	}
 	from := slices.Index(wayUp, n.State)
@@ -45,7 +45,7 @@ func (e *edit) tellStep(n *model.Node, state, message string) {
 	}
 }
 
-func (e *edit) stepEvent(s nodeStep) {
+func (e *edit) writeStepEvent(s nodeStep) {
 	var text strings.Builder
 	text.WriteString(hostlist.Fold(s.nodes))
 	if s.host != "" || len(s.nodes) == 1 {

@@ -101,8 +101,8 @@ func (t *tx) remain(n *model.Node, why string) {
 	n.CancelEviction(clip("started again: "+why), t.index)
 }
 
-// evicting powers nodes off that may leave their hosts now.
-func (e *edit) evicting() {
+// advanceEvictions powers nodes off that may leave their hosts now.
+func (e *edit) advanceEvictions() {
 	if e.r.State == api.StateProvisioning {
 		return
 	}

@@ -109,6 +109,6 @@ func (e *edit) succeed(why string) {
 		r.Rollout = &next
 	}
 	e.renew(0, why)
-	t.attach(r)
+	t.attachDataVolumes(r)
 	n.Succeed(t.now)
 }

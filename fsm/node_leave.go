@@ -21,7 +21,7 @@ import (
 // on the worker ends it, or, after the deadline, its word that jobs do run. A
 // running worker whose jobs are not known is never stopped, but an extra one at its promised end.
 
-func (e *edit) leaving() {
+func (e *edit) advanceLeaves() {
 	t, r := e.t, e.r
 	for i := 0; i < len(r.Nodes); i++ {
 		n := &r.Nodes[i]
@@ -149,12 +149,12 @@ func (e *edit) left(i int) {
 
 // setNode moves a node to a state that was found out here.
 func (e *edit) setNode(n *model.Node, state, message string) {
-	e.node(slices.IndexFunc(e.r.Nodes, func(o model.Node) bool { return o.Name == n.Name }),
+	e.updateNodeState(slices.IndexFunc(e.r.Nodes, func(o model.Node) bool { return o.Name == n.Name }),
 		func(*model.Reservation, *model.Node) (string, string) { return state, message })
 }
 
-// joined notes workers that have become ready for the first time.
-func (e *edit) joined() {
+// completeJoins notes workers that have become ready for the first time.
+func (e *edit) completeJoins() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		if n.Joining && n.State == model.NodeReady {

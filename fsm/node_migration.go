@@ -99,8 +99,8 @@ func (r reader) others(n *model.Node) iter.Seq[*model.Host] {
 	}
 }
 
-// migrating switches the nodes whose memory has arrived, and ends the migrations that are over.
-func (e *edit) migrating() {
+// advanceMigrations switches the nodes whose memory has arrived, and ends the migrations that are over.
+func (e *edit) advanceMigrations() {
 	t, r := e.t, e.r
 	for i := range r.Nodes {
 		n := &r.Nodes[i]

@@ -36,9 +36,9 @@ func (t *tx) powerState(r *model.Reservation, n *model.Node) (state, message str
 	return model.NodeStopping, p.Last, true
 }
 
-// powered records which hosts have seen the latest power command, and which nodes are
+// confirmPowerCommands records which hosts have seen the latest power command, and which nodes are
 // back.
-func (e *edit) powered() {
+func (e *edit) confirmPowerCommands() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		if n.Power.Index != 0 {

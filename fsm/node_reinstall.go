@@ -16,7 +16,7 @@ import (
 //
 // The scheduler gives it no jobs before it is ready again.
 
-func (e *edit) renewing() {
+func (e *edit) advanceRenewals() {
 	e.handingOver()
 	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
@@ -37,8 +37,8 @@ func (e *edit) renewing() {
 		}
 	}
 	e.dequeue()
-	e.rollOut()
-	e.rolledOut()
+	e.renewNextOutdated()
+	e.updateRolloutProgress()
 }
 
 // dequeue begins with the workers whose turn has come. One that does not come back holds up the rest.
@@ -78,7 +78,7 @@ func (e *edit) renew(i int, why string) {
 	t.swapDisk(e.r, e.change(n), *n.Renewal, true)
 	t.touchAll(e.r.ID)
 	t.event(e.r.ID, n.Host, "node.reinstalling", "%s of %s gets a new disk: %s", n.Name, e.r.Name, why)
-	e.node(i, t.nodeState)
+	e.updateNodeState(i, t.nodeState)
 }
 
 // swapDisk replaces a node's volume by one of which the id and the credentials are given, or else are

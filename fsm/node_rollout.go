@@ -129,8 +129,8 @@ func (t *tx) nextDisk(old *model.Volume) model.Disk {
 	return model.Disk{ID: id, User: old.User, Secret: model.DataSecret(old.Secret, id, old.Generation)}
 }
 
-// reconsider gives those workers jobs again that were drained for software which they are not to get now.
-func (e *edit) reconsider() {
+// cancelNeedlessRenewals gives those workers jobs again that were drained for software which they are not to get now.
+func (e *edit) cancelNeedlessRenewals() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		stopped := n.Power.OffCause() == model.OffByOwner && e.t.has(ownerStopWins) // a new disk would start it
@@ -142,9 +142,9 @@ func (e *edit) reconsider() {
 	}
 }
 
-// rollOut begins with the next outdated worker, unless one is away. A worker that is not back from an earlier
+// renewNextOutdated begins with the next outdated worker, unless one is away. A worker that is not back from an earlier
 // change goes again at once: that software may be why.
-func (e *edit) rollOut() {
+func (e *edit) renewNextOutdated() {
 	t, r := e.t, e.r
 	if front := &r.Nodes[0]; r.Rollout == nil || r.State == api.StateProvisioning || front.State != model.NodeReady || front.Renews() || t.unbuilt(r) != nil {
 		return
@@ -162,8 +162,8 @@ func (e *edit) rollOut() {
 	}
 }
 
-// rolledOut tells how far a rollout is, and ends it when all nodes have the new software and are back.
-func (e *edit) rolledOut() {
+// updateRolloutProgress tells how far a rollout is, and ends it when all nodes have the new software and are back.
+func (e *edit) updateRolloutProgress() {
 	t, r := e.t, e.r
 	if r.Rollout == nil {
 		return

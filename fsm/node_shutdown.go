@@ -32,11 +32,11 @@ func (e *edit) shutDown(i int, cause model.OffCause, text string) {
 	n.ShutDown(cause, e.t.index)
 	e.t.touch(n.Host)
 	e.t.event(e.r.ID, n.Host, "node.stop", "%s", text)
-	e.node(i, e.t.nodeState)
+	e.updateNodeState(i, e.t.nodeState)
 }
 
-// recall starts the workers again that were shut down, and are to stay as they are after all.
-func (e *edit) recall() {
+// restartKeptWorkers starts the workers again that were shut down, and are to stay as they are after all.
+func (e *edit) restartKeptWorkers() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		unmoved := n.Power.OffCause() == model.OffEvicted && !n.Evict && e.t.has(restartAfterEviction)

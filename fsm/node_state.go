@@ -7,8 +7,8 @@ import (
 	"vcn/fsm/model"
 )
 
-// node gives one node the state that find returns, and writes an event if that is another one.
-func (e *edit) node(i int, find func(*model.Reservation, *model.Node) (state, message string)) {
+// updateNodeState gives one node the state that find returns, and writes an event if that is another one.
+func (e *edit) updateNodeState(i int, find func(*model.Reservation, *model.Node) (state, message string)) {
 	n := &e.r.Nodes[i]
 	state, message := find(e.r, n)
 	message = clip(message)

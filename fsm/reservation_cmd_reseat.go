@@ -54,8 +54,8 @@ func (c ReservationReseat) apply(t *tx) error {
 			return err
 		}
 		e := &edit{t: t, r: r}
-		e.resources()
-		e.condition(model.CondChanged, clip(fmt.Sprintf("%s: %s", c.Why, t.fewHosts(from))))
+		e.settleBooked()
+		e.setCondition(model.CondChanged, clip(fmt.Sprintf("%s: %s", c.Why, t.fewHosts(from))))
 		t.save(r)
 	}
 	return nil

@@ -63,7 +63,7 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	t.event(r.ID, "", "reservation.ending", "%s is ending: %s", r.Name, why)
 	t.touchAll(r.ID)
 	e := &edit{t: t, r: r}
-	e.ending()
+	e.settleEnding()
 	t.save(r)
 }
 
@@ -76,16 +76,16 @@ func closePhases(r *model.Reservation, t *tx) {
 	}
 }
 
-func (e *edit) ending() {
+func (e *edit) settleEnding() {
 	t, r := e.t, e.r
-	e.migrating()
+	e.advanceMigrations()
 	if !r.StopAt.IsZero() { // its nodes still run
 		for i := range r.Nodes {
 			if !r.Nodes[i].Extra() {
-				e.node(i, e.t.nodeState)
+				e.updateNodeState(i, e.t.nodeState)
 			}
 		}
-		e.leaving()
+		e.advanceLeaves()
 		return
 	}
 	e.workersOff()
@@ -93,7 +93,7 @@ func (e *edit) ending() {
 	if !r.NodesGone {
 		waiting := t.unclean(r, t.carriers(r), model.KindNode)
 		for i := range r.Nodes {
-			e.node(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
+			e.updateNodeState(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
 		}
 		e.holdBack(waiting)
 		if slices.ContainsFunc(waiting, t.alive) {
@@ -129,7 +129,7 @@ func (e *edit) ending() {
 		return
 	}
 	for i := range r.Nodes { // those of dead hosts are left
-		e.node(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
+		e.updateNodeState(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
 	}
 	e.free(waiting)
 }
@@ -290,7 +290,7 @@ func (e *edit) holdBack(waiting []string) {
 		e.r.Message = message
 		e.dirty = true
 	}
-	e.condition(model.CondDegraded, cond)
+	e.setCondition(model.CondDegraded, cond)
 }
 
 // close ends the reservation for good and frees everything it held. Nothing of

@@ -15,8 +15,8 @@ import (
 //	warned   Idle.ParkAt is set. Any use ends that, and so does ReservationKeep
 //	parked   its disks are kept at least as long as its slot would have kept them
 
-// idle brings the reservation up to what hosts say of the use of its nodes.
-func (e *edit) idle() {
+// trackIdleTime brings the reservation up to what hosts say of the use of its nodes.
+func (e *edit) trackIdleTime() {
 	t, r := e.t, e.r
 	if !t.has(idleTracking) {
 		return
@@ -24,7 +24,7 @@ func (e *edit) idle() {
 	idle := r.State == api.StateActive
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if !e.apart(i) {
+		if !e.unaffected(i) {
 			o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
 			if quiet := n.State == model.NodeStopped || n.State == model.NodeReady && ok && o.Quiet; quiet != n.Quiet {
 				n.Quiet, e.dirty = quiet, true

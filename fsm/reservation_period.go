@@ -64,9 +64,9 @@ func sizeOf(r *model.Reservation) (s model.Size) {
 	return s
 }
 
-// ran brings the periods up to the state of a reservation that is about to be saved: one
+// updatePeriods brings the periods up to the state of a reservation that is about to be saved: one
 // begins when it is active, and ends when it is neither that nor in its grace.
-func (t *tx) ran(r *model.Reservation) {
+func (t *tx) updatePeriods(r *model.Reservation) {
 	if !t.has(usagePeriods) {
 		return
 	}

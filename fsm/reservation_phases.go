@@ -28,7 +28,7 @@ func firstPhases(now time.Time) []api.Phase {
 	return []api.Phase{{Name: phaseImages, Start: now}, {Name: phaseNetworks, Start: now}}
 }
 
-func (e *edit) phases() {
+func (e *edit) updatePhases() {
 	begun, served := e.volumesProgress()
 	if e.open(phaseImages) && (served || e.imagesHere()) {
 		e.phaseEnd(phaseImages)

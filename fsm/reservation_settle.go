@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -24,16 +23,16 @@ func (t *tx) settleAfter(id, reporter string) {
 	e := &edit{t: t, r: clone(old), reporter: reporter}
 	switch {
 	case old.State == api.StateEnding:
-		e.ending()
+		e.settleEnding()
 	case old.Running():
-		e.up()
+		e.settleRunning()
 	case old.State == api.StateParked:
-		e.storage()
+		e.settleParked()
 	case old.State == api.StateBooked:
-		e.resources()
+		e.settleBooked()
 	}
 	for _, s := range e.steps {
-		e.stepEvent(s)
+		e.writeStepEvent(s)
 	}
 	if e.dirty {
 		t.save(e.r)
@@ -55,7 +54,7 @@ func (t *tx) save(r *model.Reservation) {
 	if stored, ok := first[model.Reservation](t.reader, tabReservations, "id", key(r.ID)); ok {
 		was = *stored
 	}
-	t.ran(r)
+	t.updatePeriods(r)
 	t.meter(&was, r)
 	endCodes(r)
 	if !r.Running() {
@@ -81,54 +80,121 @@ func (e *edit) change(n *model.Node) *model.Node {
 	return n
 }
 
-// apart reports whether node i is a worker that nothing is being done to, and that the reporter knows nothing of.
+// unaffected reports whether settling can skip node i: it is a worker at rest, and the reporter knows nothing of it.
 // A large cluster gets many reports, so the work for one must not grow with its nodes.
-func (e *edit) apart(i int) bool {
+func (e *edit) unaffected(i int) bool {
+	if e.reporter == "" || i == 0 {
+		return false
+	}
 	n := &e.r.Nodes[i]
-	untimed := n.Lag.Index != 0 && n.Lag.Due.IsZero() && !n.Lag.Lasts // it gets its time also if its own host is silent
-	return e.reporter != "" && i > 0 && !untimed && n.Host != e.reporter && !n.Location().On(e.reporter) &&
-		!n.Leaving && !n.Evict && !n.Renewed && n.Renewal == nil && n.Migration == nil && n.Power.Index == 0
+	if n.Host == e.reporter || n.Location().On(e.reporter) {
+		return false
+	}
+	// A change of the configuration gets its deadline also if the node's own host is silent.
+	needsDeadline := n.Lag.Index != 0 && n.Lag.Due.IsZero() && !n.Lag.Lasts
+	return !needsDeadline && !hasWorkUnderWay(n)
 }
 
-// up settles a reservation that is provisioning, ready or active. Operations that have lost their reason end first.
-// Then nodes get their states, and operations advance: joins before the leaves that wait for them, and evictions last,
-// because they yield to all others. The rest only sums up the nodes.
-func (e *edit) up() {
-	e.migrating()
-	e.reconsider()
-	e.recall()
-	e.t.attach(e.r)
+// hasWorkUnderWay reports whether a node leaves its cluster or its host, gets a new disk, or has a new power command.
+func hasWorkUnderWay(n *model.Node) bool {
+	leaves := n.Leaving || n.Evict || n.Migration != nil
+	getsNewDisk := n.Renewal != nil || n.Renewed
+	return leaves || getsNewDisk || n.Power.Index != 0
+}
+
+// settleRunning settles a reservation that is provisioning, ready or active. Each phase reads what those before
+// it have written. The order of all steps is also the order of their events, so it is part of the log's meaning.
+func (e *edit) settleRunning() {
+	e.updateDesiredState()
+	e.observeNodes()
+	e.advanceOperations()
+	e.advanceProvisioning()
+	e.confirmHostWork()
+	e.summarizeHealth()
+}
+
+// updateDesiredState decides where each node is to run, and with which disks. Operations that have lost their
+// reason end here, before any node gets a state from them.
+func (e *edit) updateDesiredState() {
+	e.advanceMigrations()
+	e.cancelNeedlessRenewals()
+	e.restartKeptWorkers()
+	e.t.attachDataVolumes(e.r)
+}
+
+// observeNodes brings each node up to the status of its host, and to what that host reports.
+func (e *edit) observeNodes() {
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != model.NodeDraining || !n.Drains() || n.Power.Off || n.Leaving && !e.r.Relieved(n)) {
-			e.node(i, e.t.nodeState)
+		if e.needsStateUpdate(i) {
+			e.updateNodeState(i, e.t.nodeState)
 		}
 	}
-	e.powered()
-	e.stays()
-	e.joined()
-	e.leaving()
-	e.renewing()
-	e.evicting()
-	if e.r.State == api.StateProvisioning {
-		e.phases()
-		if e.r.Nodes[0].State == model.NodeReady && e.r.WorkersReady() {
-			e.ready()
-			e.rollOut()
-			e.rolledOut()
-		}
-	}
-	e.booting()
-	e.vacated()
-	e.configLag()
-	e.plugging()
-	e.t.formatted(e.r)
-	e.fullDisks()
-	e.idle()
-	e.degraded()
+	e.confirmPowerCommands()
+	e.clearFailoverReasons()
 }
 
-// vacated forgets the hosts that have reported since nodes left them. What they hold is known.
-func (e *edit) vacated() {
+// needsStateUpdate reports whether node i takes its state from its host's report. A node that is being
+// drained or removed gets its state from that operation.
+func (e *edit) needsStateUpdate(i int) bool {
+	if e.unaffected(i) {
+		return false
+	}
+	n := &e.r.Nodes[i]
+	beingRemoved := n.LeftIndex != 0
+	return !beingRemoved && !e.stillDraining(n)
+}
+
+// stillDraining reports whether a node is in the state "draining", and has a reason to stay in it.
+func (e *edit) stillDraining(n *model.Node) bool {
+	if n.State != model.NodeDraining || n.Power.Off {
+		return false
+	}
+	if n.Leaving {
+		return e.r.Relieved(n) // it takes jobs until its replacements are ready
+	}
+	return n.Drains()
+}
+
+// advanceOperations takes each node's operation as far as it can go. Joins come before the leaves that wait
+// for them. Evictions come last, because they yield to all others.
+func (e *edit) advanceOperations() {
+	e.completeJoins()
+	e.advanceLeaves()
+	e.advanceRenewals()
+	e.advanceEvictions()
+}
+
+// advanceProvisioning makes the cluster ready once its frontend and enough workers are, and watches the nodes that still boot.
+func (e *edit) advanceProvisioning() {
+	if e.r.State == api.StateProvisioning {
+		e.updatePhases()
+		if e.r.Nodes[0].State == model.NodeReady && e.r.WorkersReady() {
+			e.markReady()
+			// A rollout waits until the cluster is ready.
+			e.renewNextOutdated()
+			e.updateRolloutProgress()
+		}
+	}
+	e.trackBoot()
+}
+
+// confirmHostWork records which changes of seats, configuration and data volumes the hosts have carried out.
+func (e *edit) confirmHostWork() {
+	e.releaseVacatedHosts()
+	e.updateConfigLag()
+	e.advanceHotplug()
+	e.t.markVolumesFormatted(e.r)
+}
+
+// summarizeHealth updates what owners are warned of.
+func (e *edit) summarizeHealth() {
+	e.updateDiskWarnings()
+	e.trackIdleTime()
+	e.updateDegraded()
+}
+
+// releaseVacatedHosts forgets the hosts that have reported since nodes left them. What they hold is known.
+func (e *edit) releaseVacatedHosts() {
 	n := len(e.r.Vacated)
 	if n == 0 {
 		return
@@ -146,7 +212,8 @@ func (e *edit) vacated() {
 	}
 }
 
-func (e *edit) ready() {
+// markReady ends the provisioning. The cluster is active at once if its slot has begun, or was asked for "asap".
+func (e *edit) markReady() {
 	t, r := e.t, e.r
 	e.dirty = true
 	t.setState(r, api.StateReady)
@@ -173,120 +240,6 @@ func (e *edit) ready() {
 func (t *tx) activate(r *model.Reservation) {
 	t.setState(r, api.StateActive)
 	t.event(r.ID, "", "reservation.active", "%s is active until %s", r.Name, r.End.Format(time.RFC3339))
-}
-
-// condition sets a condition. An empty message clears it.
-func (e *edit) condition(kind, message string) {
-	r := e.r
-	message = clip(message)
-	i := slices.IndexFunc(r.Conditions, func(c api.Condition) bool { return c.Type == kind })
-	switch {
-	case i < 0 && message == "":
-	case i < 0:
-		r.Conditions = append(r.Conditions, api.Condition{Type: kind, Message: message, Since: e.t.now})
-		e.t.event(r.ID, "", "reservation."+kind, "%s: %s", r.Name, message)
-		e.dirty = true
-	case message == "":
-		r.Conditions = slices.Delete(r.Conditions, i, i+1)
-		if len(r.Conditions) == 0 {
-			r.Conditions = nil
-		}
-		e.t.event(r.ID, "", "reservation."+kind+".cleared", "%s: no longer %s", r.Name, strings.ReplaceAll(kind, "_", " "))
-		e.dirty = true
-	case r.Conditions[i].Message != message:
-		r.Conditions[i].Message = message
-		e.dirty = true
-	}
-}
-
-// degraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
-// While provisioning, only lost nodes and disks count, and changes that nodes do not take.
-func (e *edit) degraded() {
-	bad, well := lasting(e.r), map[model.Location]bool{}
-	for i := range e.r.Nodes {
-		n := &e.r.Nodes[i]
-		switch {
-		case n.DoesNotBoot() && !n.Leaving:
-			bad = append(bad, n.Name+" does not boot")
-		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
-		case n.State == model.NodeLost:
-			bad = append(bad, n.Name+": "+n.Message)
-		case e.t.withheld(e.r, n, n.Host) != "":
-			bad = append(bad, n.Name+" may not run: "+e.t.withheld(e.r, n, n.Host))
-		case n.Power.Off:
-			bad = append(bad, n.Name+" was "+n.Power.Last)
-		case n.State == model.NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
-			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
-		case n.State == model.NodeStarting && e.t.Blocked(e.r, n) != "":
-			bad = append(bad, n.Name+" is "+n.Message)
-		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
-		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
-			bad = append(bad, n.Name+" is "+n.State)
-		case !well[n.Location()]:
-			if why := e.t.storageDead(n); why != "" {
-				bad = append(bad, why)
-			} else if h, out := e.t.Outage(n.Location()); h != nil && !out {
-				well[n.Location()] = true
-			}
-		}
-	}
-	e.condition(model.CondDegraded, fewOf(append(bad, e.t.dataDead(e.r)...)))
-}
-
-func (t *tx) storageDead(n *model.Node) string {
-	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
-	if !ok {
-		return ""
-	}
-	if t.locationGone(v.Location()) {
-		return "the disk of " + n.Name + " was on host " + t.locationName(v.Location()) + ", which is gone for good"
-	}
-	if h, out := t.Outage(v.Location()); out {
-		return "disk of " + n.Name + ": host " + h.Name + " is " + h.Status
-	}
-	return ""
-}
-
-// resources settles a reservation that is booked: it sets the condition "missing_resources" if a
-// host of it cannot be used now.
-func (e *edit) resources() {
-	var bad []string
-	for _, id := range e.t.involved(e.r.ID) {
-		h, err := e.t.host(id)
-		switch {
-		case err != nil:
-			bad = append(bad, err.Error())
-		case h.Status != model.HostAlive:
-			bad = append(bad, "host "+h.Name+" is "+h.Status)
-		case h.Cordoned != "":
-			bad = append(bad, "host "+h.Name+" is cordoned: "+h.Cordoned)
-		case h.Meeting(e.r) != nil:
-			bad = append(bad, "host "+h.Name+" is under maintenance "+h.Meeting(e.r).Span())
-		case h.Short != "" && e.t.shortFor(e.r.ID, h, e.t.now):
-			bad = append(bad, "host "+h.Name+" "+h.Short)
-		}
-	}
-	e.condition(model.CondMissing, fewOf(append(bad, e.t.dataDead(e.r)...)))
-}
-
-// storage settles a reservation that is parked: it is degraded if the host of a volume is dead.
-func (e *edit) storage() {
-	var bad []string
-	for i := range e.r.Nodes {
-		if why := e.t.storageDead(&e.r.Nodes[i]); why != "" {
-			bad = append(bad, why)
-		}
-	}
-	e.condition(model.CondDegraded, fewOf(bad))
-}
-
-// fewOf joins the first texts of a list, and counts the others.
-func fewOf(list []string) string {
-	const few = 4
-	if len(list) > few {
-		return strings.Join(list[:few], "; ") + fmt.Sprintf("; and %d more", len(list)-few)
-	}
-	return strings.Join(list, "; ")
 }
 
 // provision makes a booked reservation provisioning.

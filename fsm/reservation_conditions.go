@@ -1,0 +1,124 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// setCondition sets a condition. An empty message clears it.
+func (e *edit) setCondition(kind, message string) {
+	r := e.r
+	message = clip(message)
+	i := slices.IndexFunc(r.Conditions, func(c api.Condition) bool { return c.Type == kind })
+	switch {
+	case i < 0 && message == "":
+	case i < 0:
+		r.Conditions = append(r.Conditions, api.Condition{Type: kind, Message: message, Since: e.t.now})
+		e.t.event(r.ID, "", "reservation."+kind, "%s: %s", r.Name, message)
+		e.dirty = true
+	case message == "":
+		r.Conditions = slices.Delete(r.Conditions, i, i+1)
+		if len(r.Conditions) == 0 {
+			r.Conditions = nil
+		}
+		e.t.event(r.ID, "", "reservation."+kind+".cleared", "%s: no longer %s", r.Name, strings.ReplaceAll(kind, "_", " "))
+		e.dirty = true
+	case r.Conditions[i].Message != message:
+		r.Conditions[i].Message = message
+		e.dirty = true
+	}
+}
+
+// updateDegraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
+// While provisioning, only lost nodes and disks count, and changes that nodes do not take.
+func (e *edit) updateDegraded() {
+	bad, well := lasting(e.r), map[model.Location]bool{}
+	for i := range e.r.Nodes {
+		n := &e.r.Nodes[i]
+		switch {
+		case n.DoesNotBoot() && !n.Leaving:
+			bad = append(bad, n.Name+" does not boot")
+		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
+		case n.State == model.NodeLost:
+			bad = append(bad, n.Name+": "+n.Message)
+		case e.t.withheld(e.r, n, n.Host) != "":
+			bad = append(bad, n.Name+" may not run: "+e.t.withheld(e.r, n, n.Host))
+		case n.Power.Off:
+			bad = append(bad, n.Name+" was "+n.Power.Last)
+		case n.State == model.NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
+			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
+		case n.State == model.NodeStarting && e.t.Blocked(e.r, n) != "":
+			bad = append(bad, n.Name+" is "+n.Message)
+		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
+		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
+			bad = append(bad, n.Name+" is "+n.State)
+		case !well[n.Location()]:
+			if why := e.t.storageDead(n); why != "" {
+				bad = append(bad, why)
+			} else if h, out := e.t.Outage(n.Location()); h != nil && !out {
+				well[n.Location()] = true
+			}
+		}
+	}
+	e.setCondition(model.CondDegraded, fewOf(append(bad, e.t.dataDead(e.r)...)))
+}
+
+func (t *tx) storageDead(n *model.Node) string {
+	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
+	if !ok {
+		return ""
+	}
+	if t.locationGone(v.Location()) {
+		return "the disk of " + n.Name + " was on host " + t.locationName(v.Location()) + ", which is gone for good"
+	}
+	if h, out := t.Outage(v.Location()); out {
+		return "disk of " + n.Name + ": host " + h.Name + " is " + h.Status
+	}
+	return ""
+}
+
+// settleBooked settles a reservation that is booked: it sets the condition "missing_resources" if a
+// host of it cannot be used now.
+func (e *edit) settleBooked() {
+	var bad []string
+	for _, id := range e.t.involved(e.r.ID) {
+		h, err := e.t.host(id)
+		switch {
+		case err != nil:
+			bad = append(bad, err.Error())
+		case h.Status != model.HostAlive:
+			bad = append(bad, "host "+h.Name+" is "+h.Status)
+		case h.Cordoned != "":
+			bad = append(bad, "host "+h.Name+" is cordoned: "+h.Cordoned)
+		case h.Meeting(e.r) != nil:
+			bad = append(bad, "host "+h.Name+" is under maintenance "+h.Meeting(e.r).Span())
+		case h.Short != "" && e.t.shortFor(e.r.ID, h, e.t.now):
+			bad = append(bad, "host "+h.Name+" "+h.Short)
+		}
+	}
+	e.setCondition(model.CondMissing, fewOf(append(bad, e.t.dataDead(e.r)...)))
+}
+
+// settleParked settles a reservation that is parked: it is degraded if the host of a volume is dead.
+func (e *edit) settleParked() {
+	var bad []string
+	for i := range e.r.Nodes {
+		if why := e.t.storageDead(&e.r.Nodes[i]); why != "" {
+			bad = append(bad, why)
+		}
+	}
+	e.setCondition(model.CondDegraded, fewOf(bad))
+}
+
+// fewOf joins the first texts of a list, and counts the others.
+func fewOf(list []string) string {
+	const few = 4
+	if len(list) > few {
+		return strings.Join(list[:few], "; ") + fmt.Sprintf("; and %d more", len(list)-few)
+	}
+	return strings.Join(list, "; ")
+}

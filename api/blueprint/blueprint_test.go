@@ -1,16 +1,10 @@
 package blueprint
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"vcn/api"
-	"vcn/daemon/control/controltest"
-	"vcn/fsm"
-	"vcn/fsm/model"
-	"vcn/internal/caller"
-	"vcn/rolls"
 )
 
 func all(t *testing.T) []Blueprint {
@@ -60,64 +54,6 @@ func TestBlueprintsAreValidWithEachOfTheirOptions(t *testing.T) {
 		spec.Users = somebody
 		if errs := spec.Defaults().Validate(); len(errs) > 0 || len(spec.Volumes) == 0 {
 			t.Errorf("%s: %v, volumes %v", b.Name, errs, spec.Volumes)
-		}
-	}
-}
-
-func TestBlueprintsResolveAgainstTheBuiltInRolls(t *testing.T) {
-	catalog, err := rolls.Builtin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	wants := map[string][]string{
-		"farm":     {"slurm", "accounting", "openmpi", "devel", "modules"},
-		"notebook": {"jupyter"}, "gpu": {"slurm", "nvidia"}, "mpi": {"slurm", "openmpi"}, "autoscaling": {"slurm"},
-		"class": {"slurm", "python", "devel"},
-	}
-	for _, b := range all(t) {
-		appliances := []string{"frontend"}
-		for _, g := range b.Spec.Defaults().Workers {
-			appliances = append(appliances, g.Appliance)
-		}
-		for _, appliance := range appliances {
-			recipe, err := catalog.Resolve(b.Spec.Rolls, appliance)
-			if err != nil {
-				t.Errorf("%s, %s: %v", b.Name, appliance, err)
-				continue
-			}
-			for _, name := range wants[b.Name] {
-				if !slices.ContainsFunc(recipe.Rolls, func(r *rolls.Roll) bool { return r.Name == name }) {
-					t.Errorf("%s, %s: lacks %s", b.Name, appliance, name)
-				}
-			}
-		}
-	}
-}
-
-// modest is an installation of three hosts with 4 cores, a GPU, 8 GiB of memory and 50 GiB for disks each.
-func modest(t *testing.T) *controltest.Rig {
-	t.Helper()
-	rig := controltest.New(t, controltest.Options{})
-	for i := range 3 {
-		host, ok := rig.FSM.View().Host(controltest.HostID(i))
-		if !ok {
-			t.Fatal("there is no host", i)
-		}
-		host.CPUs, host.MemoryBytes, host.StorageBytes = 4, 8<<30, 50<<30
-		host.UEFI, host.Devices = true, []model.Device{{Pool: "gpu", Address: "0000:01:00.0"}}
-		rig.Apply(fsm.HostRegister{Host: host})
-	}
-	return rig
-}
-
-func TestBlueprintsFitAModestInstallation(t *testing.T) {
-	for _, b := range all(t) {
-		b.Spec.Project, b.Spec.Users = "studio", somebody
-		r, err := modest(t).Control.Reserve(t.Context(), caller.Caller{Token: "op", Key: "k"}, b.Spec)
-		if err != nil {
-			t.Errorf("%s: %+v", b.Name, err)
-		} else if want := 1 + b.Spec.Workers[0].Count; r.State != api.StateProvisioning || len(r.Nodes) != want {
-			t.Errorf("%s is %s with %d nodes, want %d that are provisioned", b.Name, r.State, len(r.Nodes), want)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"vcn/api"
-	"vcn/internal/caller"
 )
 
 func TestATitleGivesAName(t *testing.T) {
@@ -32,12 +31,6 @@ func TestACourseIsSizedByItsPeople(t *testing.T) {
 		s.Name, s.Slot, s.Users = "course", api.Slot{Start: api.StartAsap, For: "2h"}, somebody
 		if errs := s.Defaults().Validate(); len(errs) > 0 {
 			t.Errorf("%d people: %v", c.people, errs)
-		}
-		if c.people == 13 {
-			s.Project = "studio"
-			if _, err := modest(t).Control.Reserve(t.Context(), caller.Caller{Token: "op", Key: "k"}, s); err != nil {
-				t.Errorf("a small course does not fit a modest installation: %v", err)
-			}
 		}
 	}
 	chosen := api.Spec{Frontend: api.NodeShape{Memory: 2 * api.GiB}, Workers: []api.WorkerGroup{{NodeShape: api.NodeShape{CPUs: 8}}}}

@@ -233,6 +233,26 @@ func TestRoomsImportOnlyWhatTheTableSays(t *testing.T) {
 	}
 }
 
+// layers has the top-level directories from the lowest to the highest.
+var layers = []string{"internal", "api", "rolls", "placement", "cluster", "fsm", "hostops", "daemon", "cli", "test"}
+
+// No line in the table of rooms excuses an import that runs upward. Only tests may use the helpers under test.
+func TestNoDependencyBetweenTopDirectoriesRunsUpward(t *testing.T) {
+	layerOf := func(room string) int {
+		top, _, _ := strings.Cut(room, "/")
+		return slices.Index(layers, top)
+	}
+	for _, f := range parseTree(t) {
+		for _, im := range imports(f) {
+			room, isOurs := strings.CutPrefix(im, "vcn/")
+			isTestHelper := f.test && within(room, "test")
+			if isOurs && !isTestHelper && layerOf(room) > layerOf(f.room) {
+				t.Errorf("%s imports %s: a directory may import only those before it in %v", f.path, im, layers)
+			}
+		}
+	}
+}
+
 // The top level of daemon may import every room. A new room below it must state its walls.
 func TestEveryRoomOfTheDaemonHasWalls(t *testing.T) {
 	for _, f := range parseTree(t) {

@@ -215,7 +215,7 @@ func (t *tx) failCopy(v model.DataVolume, why string) {
 
 // copiedInGap reports whether a store has a copy that a restored state still waits for. Only whole volumes have a label.
 func (t *tx) copiedInGap(o *objectRow) bool {
-	if o.Label.Name == "" || !t.has(restoreCensus) {
+	if o.Label.Name == "" {
 		return false
 	}
 	v, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(o.ID))

@@ -74,7 +74,8 @@ func (s *survey) merge(objects []model.Object) {
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
-		if o.Output = t.clipOutput(o.Output); len(o.Queue) > queueBytesMax {
+		o.Output = clipOutput(o.Output)
+		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""
 		}
 		switch data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {

@@ -48,10 +48,10 @@ func (t *tx) learnImage(host, recipe string) bool {
 		if t.has(imageFailures) {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
-		if t.has(buildOutput) {
+		if t.has(oneLineFailures) {
 			img.Failure, _, _ = strings.Cut(img.Failure, "\n")
 		}
-		img.Lasting = t.has(lastingBuildFailures) && o.Lasting
+		img.Lasting = o.Lasting
 		if img.Lasting {
 			img.Builder = ""
 			t.touch(host)

@@ -41,9 +41,6 @@ func (r reader) young(img *model.Image, now time.Time) bool {
 }
 
 // clipOutput returns what the state keeps of the output in a report.
-func (t *tx) clipOutput(s string) string {
-	if !t.has(buildOutput) {
-		return ""
-	}
+func clipOutput(s string) string {
 	return strings.ToValidUTF8(s[max(0, len(s)-model.OutputBytesMax):], "")
 }

@@ -15,10 +15,12 @@ func (FormatRaise) apply(t *tx) error {
 	if t.has(overlayDisks) {
 		t.touchHosts() // see VolumeWork.MayOverlay
 	}
-	if !projectHistory.in(t.state.Format) && t.has(projectHistory) {
+	// A state that is raised to a format before these rules has no removed projects and no people.
+	before := ruleSet{t.state.Format}
+	if !before.has(projectHistory) {
 		t.rekeyEarlierRemovals()
 	}
-	if !personalDataErasure.in(t.state.Format) && t.has(personalDataErasure) {
+	if !before.has(personalDataErasure) {
 		t.beginErasure()
 	}
 	t.event("", "", "log.format", "all hosts run a vcnd that reads log format %d: what is new with it can be used", t.format)

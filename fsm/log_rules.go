@@ -8,7 +8,6 @@ type Rule byte
 const (
 	_ Rule = formatBetweenReleases
 
-	frontendKnowsEnd        // a new end changes the assignment of the frontend's host
 	policyEventsListChanges // the event of a new policy lists what has changed
 	tokenEvents             // a new token has an event
 	usagePeriods            // a reservation records when it was active
@@ -35,7 +34,6 @@ const (
 const (
 	_ Rule = formatThirdRelease
 
-	buildOutput           // a failed build has a reason of one line, and keeps its output apart
 	configTracking        // a node records that it lacks a change of its configuration
 	copyByTransfer        // a data volume can be copied while in use, and to another host
 	defaultLimits         // a project's first token brings the default limits
@@ -43,7 +41,6 @@ const (
 	exactEndTexts         // texts about an end count seconds, and say what happens to the disks
 	farewellNotices       // users get a notice when their cluster stops
 	frontendReinstall     // a frontend can get a new disk
-	fullDiskWarnings      // a node records which of its disks are nearly full
 	groupedNodeEvents     // one event names many nodes
 	homeRecords           // a data volume records whose homes it has
 	hostMessagesOnNodes   // a node that waits or is ready shows its host's message
@@ -53,6 +50,7 @@ const (
 	lastingBuildFailures  // a build that cannot succeed is not tried again
 	lossReports           // owners are told of each lost disk and data volume
 	manyAccounts          // a reservation can have api.AccountsMax accounts
+	oneLineFailures       // the reason of a failed build has one line
 	orderedBoot           // workers start after their frontend, and a boot has a deadline
 	overdueBookings       // a booking that is past its end need not fit again
 	overlayDisks          // a new disk may be an overlay of its image
@@ -84,8 +82,6 @@ const (
 const (
 	_ Rule = formatFourthRelease
 
-	addressBeforeVLAN      // a kept address is checked before a VLAN is leased
-	checkedTransitions     // a reservation changes its state only as nextStates allows
 	cordonCauses           // a cordon records whether an operator or a maintenance set it
 	deferredDeletion       // deleted volumes and homes stay for a while, and for their copies
 	deletionCauses         // each deletion of data records its cause

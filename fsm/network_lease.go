@@ -36,7 +36,7 @@ func (t *tx) identify(r *model.Reservation) error {
 	if err != nil {
 		return err
 	}
-	if r.VLAN == 0 && r.Spec.KeepAddress && t.has(addressBeforeVLAN) {
+	if r.VLAN == 0 && r.Spec.KeepAddress {
 		// No planner has checked the pools for it. The promise says why they are used up, and a missing VLAN does not.
 		keeper, _ := t.keeper(r)
 		if err := t.keepAddress(keeper, t.asks); err != nil {

@@ -10,9 +10,6 @@ import (
 // A node keeps its warning while nobody measures it: a node that is off has the same disks.
 func (e *edit) updateDiskWarnings() {
 	t, r := e.t, e.r
-	if !t.has(fullDiskWarnings) {
-		return
-	}
 	for i := range r.Nodes {
 		if e.unaffected(i) {
 			continue

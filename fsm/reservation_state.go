@@ -31,7 +31,7 @@ func enter(r *model.Reservation) {
 
 // setState alone changes the state of a reservation. A step that the table lacks has the whole command refused.
 func (t *tx) setState(r *model.Reservation, to api.State) {
-	if to != r.State && !slices.Contains(nextStates[r.State], to) && t.has(checkedTransitions) {
+	if to != r.State && !slices.Contains(nextStates[r.State], to) {
 		t.illegal = fmt.Errorf("reservation %q is %s, and cannot become %s: %w", r.ID, r.State, to, ErrState)
 	}
 	r.State = to

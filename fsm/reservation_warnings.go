@@ -100,7 +100,7 @@ func noticeHosts(r *model.Reservation) []string {
 // and who was warned of the old one is told.
 func (t *tx) rewarn(r *model.Reservation, old time.Time) {
 	r.Warned = passedWarnings(r, t.now)
-	if t.has(frontendKnowsEnd) && r.Placed() {
+	if r.Placed() {
 		t.touch(r.Nodes[0].Host) // its scheduler plans with the end
 	}
 	t.event(r.ID, "", "reservation.end_moved", "%s ends at %s, not at %s", r.Name, r.End.Format(time.RFC3339), old.Format(time.RFC3339))

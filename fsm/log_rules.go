@@ -139,4 +139,12 @@ type ruleSet struct{ format byte }
 func (v *View) rules() ruleSet { return ruleSet{v.Format()} }
 
 // has reports whether a rule applies. Code that Apply reaches asks in no other way.
-func (s ruleSet) has(r Rule) bool { return r.in(s.format) }
+func (s ruleSet) has(r Rule) bool {
+	if switchRule != nil {
+		return switchRule(r.in(s.format))
+	}
+	return r.in(s.format)
+}
+
+// switchRule is nil except in the test that reverses each answer of has in turn.
+var switchRule func(applies bool) bool

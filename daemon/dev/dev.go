@@ -21,10 +21,13 @@ const stopMax = 2 * time.Minute
 var errRuns = errors.New("vcnd dev runs already")
 
 // Run is "vcnd dev": it makes a host that offers everything, runs it until ctx ends, and removes it
-// with all its clusters.
+// with all its clusters. After a failure its log stays.
 func Run(ctx context.Context, o Options) (err error) {
 	h, err := newHost(o)
 	if err != nil {
+		return err
+	}
+	if err := h.checkDirectory(); err != nil {
 		return err
 	}
 	conn, err := net.Dial("unix", h.c.Libvirt.Socket)
@@ -39,6 +42,11 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	defer dir.Close()
+	links, err := lockLinks()
+	if err != nil {
+		return err
+	}
+	defer links.Close()
 	if err := h.remove(ctx); err != nil { // a killed one may have left something
 		return fmt.Errorf("remove what an earlier vcnd dev left: %w", err)
 	}
@@ -51,7 +59,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		}
 		err = errors.Join(err, h.remove(rctx))
 		if err == nil {
-			err = os.RemoveAll(o.Dir)
+			err = h.removeDirectory()
 		}
 	}()
 	if err := h.make(ctx); err != nil {
@@ -70,6 +78,9 @@ func Stop(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+	if err := h.checkDirectory(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, stopMax)
 	defer cancel()
 	dir, pid, err := lock(o.Dir)
@@ -86,11 +97,30 @@ func Stop(ctx context.Context, o Options) error {
 		return err
 	}
 	defer dir.Close()
+	links, err := lockLinks()
+	if err != nil {
+		return err
+	}
+	defer links.Close()
 	if err := h.remove(ctx); err != nil {
 		return err
 	}
 	fmt.Fprintln(o.Out, "Nothing of vcnd dev is left.")
-	return os.RemoveAll(o.Dir)
+	return h.removeDirectory()
+}
+
+// lockLinks keeps a vcnd dev with another directory from removing the links of this one, which have the
+// same names. The lock is an abstract socket: like the links it belongs to the network namespace, and it
+// ends with the process.
+func lockLinks() (net.Listener, error) {
+	l, err := net.Listen("unix", "@"+lanBridge)
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, fmt.Errorf("%w, with another --dir: end that one first", errRuns)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("lock the links of vcnd dev: %w", err)
+	}
+	return l, nil
 }
 
 // lock makes the directory if it is missing and locks it. If another process has it, the error is
@@ -102,7 +132,7 @@ func lock(path string) (dir *os.File, pid int, err error) {
 	if dir, err = os.Open(path); err != nil {
 		return nil, 0, fmt.Errorf("lock %s: %w", path, err)
 	}
-	pidPath := filepath.Join(path, "pid")
+	pidPath := filepath.Join(path, pidFile)
 	if err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		err = errRuns
 		if b, rerr := os.ReadFile(pidPath); rerr == nil {

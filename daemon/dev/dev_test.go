@@ -75,3 +75,55 @@ func TestWithoutLibvirtdItSaysHowToStartItAndMakesNothing(t *testing.T) {
 		t.Error("it leaves its directory")
 	}
 }
+
+func writeFiles(t *testing.T, dir string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestTheDirectoriesOfAnInstalledHostAreRefused(t *testing.T) {
+	for name, files := range map[string]map[string]string{
+		"its data":                 {"identity.json": `{"Name":"h1"}`},
+		"its configuration":        {"vcnd.yaml": "name: h1"},
+		"the parent of its data":   {"data/identity.json": `{"Name":"h1"}`, pidFile: "0"},
+		"a host that is named dev": {"data/identity.json": `{"Name":"dev"}`},
+	} {
+		o := Options{Dir: t.TempDir(), Network: "10.213.0.0/24"}
+		o.Config.Libvirt.Socket = filepath.Join(t.TempDir(), "absent")
+		writeFiles(t, o.Dir, files)
+		for _, err := range []error{Run(t.Context(), o), Stop(t.Context(), o)} {
+			if err == nil || !strings.Contains(err.Error(), "a directory for vcnd dev alone") {
+				t.Errorf("%s: %v, want a refusal of the directory", name, err)
+			}
+		}
+		for file, want := range files {
+			got, err := os.ReadFile(filepath.Join(o.Dir, file))
+			if string(got) != want {
+				t.Errorf("%s: %s now holds %q (%v)", name, file, got, err)
+			}
+		}
+	}
+}
+
+func TestFilesOfOthersStayInTheDirectory(t *testing.T) {
+	h, err := newHost(Options{Dir: t.TempDir(), Network: "10.213.0.0/24"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFiles(t, h.o.Dir, map[string]string{pidFile: "0", logFile: "", "vcn/identity.json": "{}"})
+	if err := h.removeDirectory(); err != nil {
+		t.Fatal(err)
+	}
+	left, err := os.ReadDir(h.o.Dir)
+	if len(left) != 1 || left[0].Name() != "vcn" {
+		t.Errorf("the directory holds %v (%v), want only vcn", left, err)
+	}
+}

@@ -138,7 +138,7 @@ func (h *host) make(ctx context.Context) error {
 func (h *host) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	logPath := h.path("vcnd.log")
+	logPath := h.path(logFile)
 	out, err := os.OpenFile(logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
@@ -177,9 +177,18 @@ Ctrl-C, or "vcnd dev --stop", ends the host and removes its clusters with all th
 `, contextName, contextName, contextName, logPath)
 }
 
-// remove removes all that a host to try vcn on has made, but for its directory. What is not there is
-// fine.
+// remove removes all that a host to try vcn on has made, but for its directory and its log. What is not
+// there is fine.
 func (h *host) remove(ctx context.Context) error {
+	if err := h.removeFromMachine(ctx); err != nil {
+		return err // the next try needs the identity to find the guests
+	}
+	return h.removeFiles(hostFiles...)
+}
+
+// removeFromMachine removes what is outside the directory: guests, the target process, links, and the
+// context of vcnctl.
+func (h *host) removeFromMachine(ctx context.Context) error {
 	id, err := identity.Load(h.c.DataDir)
 	if errors.Is(err, identity.ErrNone) {
 		return h.removeLinks(ctx)

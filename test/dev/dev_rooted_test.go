@@ -118,6 +118,112 @@ func (m *machine) vcnctl(limit time.Duration, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// trial is a running "vcnd dev".
+type trial struct {
+	t       *testing.T
+	process *os.Process
+	said    screen
+	ended   chan error
+}
+
+func (m *machine) devCommand(ctx context.Context, flags []string) *exec.Cmd {
+	return m.command(ctx, append([]string{filepath.Join(m.bin, "vcnd"), "dev"}, flags...)...)
+}
+
+// startTrial starts "vcnd dev", and waits until its host is there.
+func (m *machine) startTrial(flags ...string) *trial {
+	m.t.Helper()
+	r := &trial{t: m.t, ended: make(chan error, 1)}
+	vcnd := m.devCommand(m.t.Context(), flags)
+	vcnd.Stdout, vcnd.Stderr = &r.said, &r.said
+	if err := vcnd.Start(); err != nil {
+		m.t.Fatal(err)
+	}
+	r.process = vcnd.Process
+	go func() { r.ended <- vcnd.Wait() }()
+	m.t.Cleanup(func() { // nothing, if all went well
+		m.sh(filepath.Join(m.bin, "vcnd") + " dev --stop " + strings.Join(flags, " "))
+	})
+	for deadline := time.Now().Add(startMax); !strings.Contains(r.said.String(), "Ctrl-C"); time.Sleep(50 * time.Millisecond) {
+		select {
+		case err := <-r.ended:
+			m.t.Fatalf("vcnd dev ended: %v: %s", err, r.said.String())
+		default:
+		}
+		if time.Now().After(deadline) {
+			m.t.Fatalf("the host is not there after %v: %s", startMax, r.said.String())
+		}
+	}
+	return r
+}
+
+// endWith sends a signal, and returns how the process has ended.
+func (r *trial) endWith(signal syscall.Signal) (err error) {
+	r.t.Helper()
+	if err := r.process.Signal(signal); err != nil {
+		r.t.Fatal(err)
+	}
+	select {
+	case err = <-r.ended:
+	case <-time.After(stopMax):
+		r.t.Fatalf("vcnd dev does not end: %s", r.said.String())
+	}
+	return err
+}
+
+// wantFailure runs a "vcnd dev" that must fail with these words.
+func (m *machine) wantFailure(words string, flags ...string) {
+	m.t.Helper()
+	ctx, cancel := context.WithTimeout(m.t.Context(), startMax)
+	defer cancel()
+	out, err := m.devCommand(ctx, flags).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), words) {
+		m.t.Fatalf("vcnd dev %v: %v: %s; want a failure with %q", flags, err, out, words)
+	}
+}
+
+// writeSettings writes a configuration with the machine's libvirtd, and returns its path.
+func (m *machine) writeSettings(name, more string) string {
+	m.t.Helper()
+	path := filepath.Join(m.dir, name)
+	if err := os.WriteFile(path, []byte("libvirt: {socket: "+m.ctl.Socket()+"}\n"+more), 0o600); err != nil {
+		m.t.Fatal(err)
+	}
+	return path
+}
+
+func TestATrialStartsAfterAFailureAndAfterAKill(t *testing.T) {
+	m := newMachine(t)
+	dir := filepath.Join(m.dir, "trial")
+	good := m.writeSettings("good.yaml", "")
+	bad := m.writeSettings("bad.yaml", "pages: {listen: '198.18.0.1:8443'}\n") // no address of the machine
+	links := m.sh("ls /sys/class/net")
+
+	m.wantFailure("listen at pages.listen", "--config", bad, "--dir", dir)
+	if _, err := os.Stat(filepath.Join(dir, "vcnd.log")); err != nil {
+		t.Errorf("the log of the failure is gone: %v", err)
+	}
+	if err := m.startTrial("--config", good, "--dir", dir).endWith(syscall.SIGKILL); err == nil {
+		t.Fatal("the process has ended by itself")
+	}
+	vcnd := m.startTrial("--config", good, "--dir", dir)
+
+	// Others leave the running one alone.
+	other := filepath.Join(m.dir, "other")
+	m.wantFailure("runs already, as process", "--config", good, "--dir", dir)
+	m.wantFailure("runs already, with another --dir", "--config", good, "--dir", other)
+	m.wantFailure("runs already, with another --dir", "--config", good, "--dir", other, "--stop")
+	m.vcnctl(startMax, "--context", "dev", "host", "list")
+
+	if err := vcnd.endWith(syscall.SIGINT); err != nil {
+		t.Errorf("vcnd dev: %v: %s", err, vcnd.said.String())
+	}
+	if after := m.sh("ls /sys/class/net"); after != links {
+		t.Errorf("links were\n%s\nand are\n%s", links, after)
+	}
+	m.wantNothingLeft(dir)
+}
+
 func TestATrialRunsAJobAndLeavesNothingBehind(t *testing.T) {
 	cache := os.Getenv("VCN_CACHE")
 	if cache == "" {
@@ -128,33 +234,11 @@ func TestATrialRunsAJobAndLeavesNothingBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := newMachine(t)
-	conf, dir, key := filepath.Join(m.dir, "settings.yaml"), filepath.Join(m.dir, "trial"), filepath.Join(m.dir, "key")
-	if err := os.WriteFile(conf, []byte("libvirt: {socket: "+m.ctl.Socket()+"}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	conf := m.writeSettings("settings.yaml", "")
+	dir, key := filepath.Join(m.dir, "trial"), filepath.Join(m.dir, "key")
 	before := m.sh("ls /sys/class/net; iptables-save -t nat | grep -c vcn-dev || true")
 
-	var said screen
-	vcnd := m.command(t.Context(), filepath.Join(m.bin, "vcnd"), "dev", "--config", conf, "--dir", dir, "--cache", cache)
-	vcnd.Stdout, vcnd.Stderr = &said, &said
-	if err := vcnd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- vcnd.Wait() }()
-	t.Cleanup(func() { // nothing, if all went well
-		m.sh(filepath.Join(m.bin, "vcnd") + " dev --stop --config " + conf + " --dir " + dir)
-	})
-	for deadline := time.Now().Add(startMax); !strings.Contains(said.String(), "Ctrl-C"); time.Sleep(50 * time.Millisecond) {
-		select {
-		case err := <-ended:
-			t.Fatalf("vcnd dev ended: %v: %s", err, said.String())
-		default:
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the host is not there after %v: %s", startMax, said.String())
-		}
-	}
+	vcnd := m.startTrial("--config", conf, "--dir", dir, "--cache", cache)
 
 	m.sh("ssh-keygen -q -t ed25519 -N '' -f " + key)
 	// This is the one cluster of Debian 12 in CI. The cache has its images, since this machine reaches no package source.
@@ -165,20 +249,19 @@ func TestATrialRunsAJobAndLeavesNothingBehind(t *testing.T) {
 	}
 	m.vcnctl(startMax, "host", "check", "--all", "--quick")
 
-	if err := vcnd.Process.Signal(syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case err := <-ended:
-		if err != nil {
-			t.Errorf("vcnd dev: %v: %s", err, said.String())
-		}
-	case <-time.After(stopMax):
-		t.Fatalf("vcnd dev does not end: %s", said.String())
+	if err := vcnd.endWith(syscall.SIGINT); err != nil {
+		t.Errorf("vcnd dev: %v: %s", err, vcnd.said.String())
 	}
 	if after := m.sh("ls /sys/class/net; iptables-save -t nat | grep -c vcn-dev || true"); after != before {
 		t.Errorf("links and rules were\n%s\nand are\n%s", before, after)
 	}
+	m.wantNothingLeft(dir)
+}
+
+// wantNothingLeft looks for the guests, the directory, the processes and the context of an ended trial.
+func (m *machine) wantNothingLeft(dir string) {
+	t := m.t
+	t.Helper()
 	if out := m.sh("virsh -q -c 'qemu:///system?socket=" + m.ctl.Socket() + "' list --all --name"); out != "" {
 		t.Errorf("guests are left: %s", out)
 	}

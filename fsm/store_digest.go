@@ -1,9 +1,13 @@
 package fsm
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
+
+	"github.com/go-json-experiment/json"
 )
 
 // Digest returns the same for two states between which nothing has changed but time and what hosts
@@ -19,4 +23,37 @@ func (v *View) Digest() (string, error) {
 		}
 	}
 	return hex.EncodeToString(sum.Sum(nil)), nil
+}
+
+// TableDigests returns a digest of each table that snapshots hold, by its name. Raft peers that have
+// applied the same log get the same digests. It reads the whole state, and gives up when ctx ends.
+func (v *View) TableDigests(ctx context.Context) (map[string]string, error) {
+	digests := map[string]string{}
+	for _, t := range tablesOf(snapshotFormatMax()) {
+		sum := sha256.New()
+		for _, e := range v.db.table(t.name).trees[0].Items() {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			if err := t.writeAsRestored(sum, e); err != nil {
+				return nil, fmt.Errorf("digest table %s: %w", t.name, err)
+			}
+		}
+		digests[t.name] = hex.EncodeToString(sum.Sum(nil))
+	}
+	return digests, nil
+}
+
+// writeAsRestored writes a row as a peer would that has read it from a snapshot. The row itself may give
+// other bytes: a struct with only an empty list is written as {}, comes back as zero, and is then left out.
+func (t *tableInfo) writeAsRestored(w io.Writer, e entry) error {
+	line, err := json.Marshal(e.row, jsonOptions)
+	if err != nil {
+		return err
+	}
+	restored, err := t.read(line)
+	if err != nil {
+		return err
+	}
+	return writeLine(w, restored)
 }

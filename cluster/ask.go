@@ -103,16 +103,24 @@ func askStanding(ctx context.Context, c *Config, id *identity, h Server) Answer 
 	a := Answer{Server: h}
 	t := reach(c, id, h)
 	defer t.CloseIdleConnections()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+h.HostID+"/_cluster/raft/standing", nil)
-	if err == nil {
-		a.Err = a.read(c, t, req)
-	} else {
-		a.Err = err
+	var s standing
+	a.Err = getJSON(ctx, t, h.HostID, "raft/standing", &s)
+	if a.Err != nil {
+		return a
+	}
+	a.Group, a.Index, a.Term, a.Leads = s.Group, s.Index, s.Term, s.Leads
+	if s.Follows != nil && s.Follows.check(c.ClusterID, c.credentials()) == nil {
+		a.Era = s.Follows.Era
 	}
 	return a
 }
 
-func (a *Answer) read(c *Config, t *http.Transport, req *http.Request) error {
+// getJSON makes one request from a stopped host, and decodes the answer.
+func getJSON[Out any](ctx context.Context, t *http.Transport, hostID, path string, out *Out) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+hostID+"/_cluster/"+path, nil)
+	if err != nil {
+		return err
+	}
 	resp, err := t.RoundTrip(req)
 	if err != nil {
 		return err
@@ -127,13 +135,5 @@ func (a *Answer) read(c *Config, t *http.Transport, req *http.Request) error {
 	case resp.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(string(b)))
 	}
-	var s standing
-	if err := json.Unmarshal(b, &s); err != nil {
-		return err
-	}
-	a.Group, a.Index, a.Term, a.Leads = s.Group, s.Index, s.Term, s.Leads
-	if s.Follows != nil && s.Follows.check(c.ClusterID, c.credentials()) == nil {
-		a.Era = s.Follows.Era
-	}
-	return nil
+	return json.Unmarshal(b, out)
 }

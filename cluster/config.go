@@ -75,6 +75,10 @@ type Config struct {
 	MTU func() int
 
 	FSM raft.FSM // required
+	// View returns the present state of FSM. It must be cheap. nil: the peers' states are not compared.
+	View func() StateView
+	// Version is that of the program. Only peers of one version compare their states.
+	Version string
 
 	FailureDomain string // hosts that fail together; empty: the host is its own
 	VotersMax     int    // odd, 1-9; default 3
@@ -120,6 +124,7 @@ type Timing struct {
 	ProbeInterval time.Duration // 1 s: memberlist's
 	ProbeTimeout  time.Duration // 500 ms: memberlist's
 	PushPull      time.Duration // 30 s: memberlist's full exchange
+	Compare       time.Duration // 1 h: pace of the comparison of the peers' states while they agree
 }
 
 // Network is where connections come from. The default is TCP and UDP.
@@ -167,6 +172,7 @@ func (t *Timing) defaults() {
 	orDefault(&t.ProbeInterval, time.Second)
 	orDefault(&t.ProbeTimeout, 500*time.Millisecond)
 	orDefault(&t.PushPull, 30*time.Second)
+	orDefault(&t.Compare, time.Hour)
 }
 
 // check fills defaults and refuses what cannot work.

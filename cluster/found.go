@@ -56,17 +56,7 @@ func ReadRemains(c Config) (r Remains, err error) {
 	if err := c.check(); err != nil {
 		return r, err
 	}
-	disk := c.files()
-	switch some, err := disk.Exists(); {
-	case err != nil:
-		return r, err
-	case !some:
-		return r, ErrNoRemains
-	}
-	stores, err := disk.Open()
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return r, ErrRuns
-	}
+	stores, err := c.files().openExisting()
 	if err != nil {
 		return r, err
 	}
@@ -86,6 +76,21 @@ func ReadRemains(c Config) (r Remains, err error) {
 		r.Era = known.Era
 	}
 	return r, r.replay(stores, newOnceFSM(c.FSM))
+}
+
+// openExisting opens and locks the Raft data of a stopped host. Errors: ErrNoRemains, ErrRuns.
+func (f files) openExisting() (RaftStores, error) {
+	switch some, err := f.Exists(); {
+	case err != nil:
+		return RaftStores{}, err
+	case !some:
+		return RaftStores{}, ErrNoRemains
+	}
+	stores, err := f.Open()
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return RaftStores{}, ErrRuns
+	}
+	return stores, err
 }
 
 // replay gives the state machine the newest snapshot and all entries after it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -20,6 +21,8 @@ var errCatchingUp = errors.New("cluster: state machine is ahead of raft, no snap
 type onceFSM struct {
 	inner raft.FSM
 	batch raft.BatchingFSM // inner, if it can
+
+	recording atomic.Pointer[recording] // nil unless the leader is comparing states
 
 	mu      sync.Mutex
 	applied uint64 // highest index ever given to inner; 0 after Restore
@@ -63,7 +66,7 @@ func (f *onceFSM) ApplyBatch(logs []*raft.Log) []any {
 	out := make([]any, len(logs))
 	rest := logs[skip:]
 	if len(rest) > 0 {
-		copy(out[skip:], f.give(rest))
+		copy(out[skip:], f.giveAndRecord(rest))
 	}
 	if len(logs) > 0 {
 		f.seen = max(f.seen, logs[len(logs)-1].Index)
@@ -71,6 +74,20 @@ func (f *onceFSM) ApplyBatch(logs []*raft.Log) []any {
 		f.apart = f.seen < f.applied
 	}
 	return out
+}
+
+// giveAndRecord is give. During a recording it takes the batch apart, so that there is a state at each index.
+func (f *onceFSM) giveAndRecord(entries []*raft.Log) []any {
+	r := f.recording.Load()
+	if r == nil {
+		return f.give(entries)
+	}
+	answers := make([]any, 0, len(entries))
+	for i := range entries {
+		answers = append(answers, f.give(entries[i:i+1])...)
+		r.addCurrentView()
+	}
+	return answers
 }
 
 // give hands entries to inner, the commands of a pack each as a log of its own
@@ -140,5 +157,8 @@ func (f *onceFSM) Restore(r io.ReadCloser) error {
 		return err
 	}
 	f.applied, f.seen, f.apart = 0, 0, false
+	if active := f.recording.Load(); active != nil {
+		active.addCurrentView()
+	}
 	return nil
 }

@@ -125,6 +125,8 @@ type world struct {
 	config func(*Config)
 	// measured keeps the default timing on real sockets too.
 	measured bool
+	// compares has the leader compare the peers' states.
+	compares bool
 }
 
 type host struct {
@@ -226,6 +228,9 @@ func (w *world) add(change ...func(*Config)) *host {
 
 func (h *host) start() {
 	h.w.t.Helper()
+	if h.w.compares {
+		h.cfg.View = h.fsm.view
+	}
 	n, err := New(h.cfg)
 	if err != nil {
 		h.w.t.Fatalf("start %s: %v", h.cfg.HostID, err)

@@ -44,6 +44,9 @@ type Node struct {
 	sealing  atomic.Bool                // new Raft data is sealed from its beginning
 	follows  atomic.Pointer[Succession] // nil: the first group of all
 
+	comparing chan struct{} // full while this host compares the peers' states
+	peerAdded chan struct{} // wakes watchStates
+
 	dutyMu sync.Mutex
 	duties []duty
 	term   *term
@@ -67,6 +70,7 @@ func New(cfg Config) (*Node, error) {
 		cfg: cfg, log: cfg.Log.With("host", cfg.HostID), net: cfg.Net, storage: cfg.Storage, timing: cfg.Timing,
 		fsm: newOnceFSM(cfg.FSM), startedAt: time.Now(), inFlight: make(chan struct{}, applyInFlightMax),
 		watchers: map[chan struct{}]struct{}{}, done: make(chan struct{}),
+		comparing: make(chan struct{}, 1), peerAdded: make(chan struct{}, 1),
 	}
 	if n.net == nil {
 		n.net = sockets{}
@@ -120,6 +124,9 @@ func (n *Node) start() (err error) {
 	})
 	if err != nil {
 		return err
+	}
+	if n.cfg.View != nil {
+		n.RunAsLeader("compare states", n.watchStates)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n.spawn(func() { <-n.done; cancel() })

@@ -204,6 +204,7 @@ func (r *reconciler) add(ctx context.Context, id, addr string) {
 		return
 	}
 	r.n.log.Info("host added to the raft group", "host", id)
+	pause.Wake(r.n.peerAdded)
 	delete(r.strange, id)
 }
 

@@ -23,6 +23,9 @@ import (
 //	GET  raft/member  host → leader: am I in the configuration? Answered only with a quorum's consent
 //	GET  raft/stats   leader → peer: how far are you
 //	GET  raft/standing  stopped host → host: what are you to which group (see Ask)
+//	POST state/record leader → peer: keep your state at each index from now on (see compare.go)
+//	POST state/digest leader → peer: what was your state at this index
+//	GET  state/verify stopped host → leader: do you commit without me, and is your state good (see Resync)
 //	POST claim        host that starts → host: where do you know me (see Inquiry)
 //	POST copy         refused copy → host: I am at this address
 type startRequest struct {
@@ -49,6 +52,9 @@ func (n *Node) routes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /_cluster/raft/member", handle(n.onMember))
 	mux.HandleFunc("GET /_cluster/raft/stats", handle(n.onStats))
 	mux.HandleFunc("GET /_cluster/raft/standing", handle(n.onStanding))
+	mux.HandleFunc("POST /_cluster/state/record", handle(n.onRecord))
+	mux.HandleFunc("POST /_cluster/state/digest", handle(n.onDigest))
+	mux.HandleFunc("GET /_cluster/state/verify", handle(n.onVerify))
 	mux.HandleFunc("POST /_cluster/claim", handle(n.onClaim))
 	mux.HandleFunc("POST /_cluster/copy", handle(n.onConfession))
 	mux.HandleFunc("/_cluster/", http.NotFound)

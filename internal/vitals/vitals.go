@@ -16,6 +16,8 @@ type Vitals struct {
 	Stalled bool `json:"stalled,omitempty"`
 	// Lagging lists, at the leader, the ids of living Raft peers that have long not followed the log.
 	Lagging []string `json:"lagging,omitempty"`
+	// Divergence is set at the leader while the states of Raft peers differ.
+	Divergence *Divergence `json:"divergence,omitempty"`
 	// Copies lists the copies of data directories that lately told this host of their refusal.
 	Copies []Copy `json:"copies,omitempty"`
 	// Shares lists what is wrong with the host's shares.

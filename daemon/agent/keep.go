@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 
 	"vcn/fsm/model"
 )
@@ -63,4 +64,24 @@ func isOriginal(files Files, path string) bool {
 	written, readErr := files.Read(path + stampSuffix)
 	stamp, err := files.Stamp(path)
 	return readErr == nil && err == nil && stamp == string(written)
+}
+
+// DistrustAssignment marks the kept assignment of a stopped host as one from a diverged state. Its version
+// may be above the true one, and the agent would then refuse what the leader sends. So it loses its version
+// and, like one from a backup, its stamp.
+func DistrustAssignment(dataDir string) error {
+	files, path := hostFiles{}, filepath.Join(dataDir, assignmentFile)
+	as, err := loadAssignment(files, path)
+	if err != nil || as.Host == "" {
+		return err
+	}
+	as.Version = 0
+	b, err := json.Marshal(as)
+	if err != nil {
+		return fmt.Errorf("encode assignment: %w", err)
+	}
+	if err := files.RemoveAll(path + stampSuffix); err != nil {
+		return err
+	}
+	return files.Write(path, b)
 }

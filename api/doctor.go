@@ -30,6 +30,7 @@ const (
 	FindingBooking  = "booking"  // a booking cannot be kept
 	FindingCheck    = "check"    // the last check of a host has failed
 	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
+	FindingDiverged = "diverged" // Raft peers have different control states
 )
 
 // Finding is something that is not as it should be.

@@ -137,6 +137,8 @@ func (d *Daemon) buildNode() error {
 		return err
 	}
 	conf.KnownHosts, conf.Bootstrap, conf.MTU = d.knownHosts, d.id.Bootstrap != nil, machine.LinkMTU(conf.GossipBind.Addr())
+	conf.Version = Version
+	conf.View = func() cluster.StateView { return d.state.View() }
 	node, err := cluster.New(conf)
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", err)

@@ -13,7 +13,7 @@
 //	   └─ agent ──▶ machine: libvirt, netlink, volume, images, target process
 //
 // The other commands of vcnd have rooms of their own: bootstrap (init, join, token), rescue
-// (recover, restore), admission (adopt), target and dev.
+// (recover, restore, resync), admission (adopt), target and dev.
 //
 // The order of stopping matters: the API stops taking requests, the agent ends its
 // steps, Raft's own shutdown hands leadership over, the state closes. Guests, links and

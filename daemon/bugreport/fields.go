@@ -29,7 +29,10 @@ var (
 	findingTexts = strings.Fields(`kind host problem manual`)
 	checkTexts   = strings.Fields(`id host time state passed slow figures.kind figures.peer problems.kind problems.host problems.remedy`)
 	// Findings of these kinds speak of hosts alone, so their problem is allowed.
-	kindsOfHosts = []string{api.FindingLeader, api.FindingHost, api.FindingMTU, api.FindingCopy, api.FindingSnapshot, api.FindingStore}
+	kindsOfHosts = []string{
+		api.FindingLeader, api.FindingHost, api.FindingMTU, api.FindingCopy, api.FindingSnapshot, api.FindingStore,
+		api.FindingDiverged,
+	}
 )
 
 // allowed returns a value as JSON, with leftOut in place of each text whose path is not listed.

@@ -6,6 +6,7 @@
 //	gossip, vitals ───┼─▶ Sight ─▶ Examine hosts.go    dead, silent, full or copied hosts
 //	the leader ───────┘                 ├─ paths.go    packets of full size that are lost
 //	                                    ├─ checks.go   what checks of hosts have found
+//	                                    ├─ divergence.go  Raft peers whose states differ
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

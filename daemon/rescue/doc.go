@@ -5,5 +5,7 @@
 //
 // Making a Plan changes nothing. It fails with ErrNotLost while the old group still works.
 //
+// Resync is for a group that works: it drops the state of one stopped host that has diverged from the others.
+//
 // Decisions: docs/design/cluster.md.
 package rescue

@@ -68,6 +68,24 @@ allow them to remove what the snapshot does not know.`,
 	return cmd
 }
 
+func resyncCommand(conf *string) *cobra.Command {
+	return &cobra.Command{
+		Use:   "resync",
+		Short: "replace this host's copy of the control state with the leader's",
+		Long: `Repairs a host whose control state differs from that of the others, as "vcnctl doctor" reports it.
+It moves this host's copy to raft.old in the data directory. Stop vcnd here first, and start it
+straight afterwards, also after a refusal. Guests, their networks and their disks go on meanwhile.
+
+It refuses if the other voters have no majority without this host, and if the leader's own state
+differs from that of most peers.`,
+		Example: `  systemctl stop vcnd; vcnd resync; systemctl start vcnd`,
+		Args:    cobra.NoArgs,
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
+			return rescue.Resync(cmd.Context(), c, cmd.OutOrStdout())
+		}),
+	}
+}
+
 // planned is a change of a stopped host that an operator confirms first.
 type planned interface {
 	Describe(w io.Writer)

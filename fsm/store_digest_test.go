@@ -76,3 +76,17 @@ func TestTableDigestsSurviveASnapshotThatChangesBytes(t *testing.T) {
 		t.Error("a peer that has restored a snapshot has other digests")
 	}
 }
+
+func BenchmarkTableDigests(b *testing.B) {
+	view := usualCrowd(b).f.View()
+	var snapshot bytes.Buffer
+	if err := view.WriteSnapshot(&snapshot); err != nil {
+		b.Fatal(err)
+	}
+	b.SetBytes(int64(snapshot.Len()))
+	for b.Loop() {
+		if _, err := view.TableDigests(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -64,7 +64,7 @@ func (b *budgets) set(ctx context.Context, c *control.Control) error {
 	p, _ := b.w.log.view.Project(thrift)
 	p.Name, p.Budgets = thrift, hours()
 	set := fsm.ProjectSet{Project: p, Was: p.Modified, SetMembers: true, Members: []model.Member{{Project: thrift, Person: saver, Role: api.RoleMember, Budgets: hours()}}}
-	entry, err := fsm.Encode(set, time.Now()) // nothing here would doubt a false clock of the leader
+	entry, err := fsm.EncodeAs(set, time.Now(), b.w.log.view.Format()) // nothing here would doubt a false clock of the leader
 	if err == nil {
 		_, _, _ = applier{b.w.leader}.Apply(ctx, entry) // the old budgets may stay
 	}

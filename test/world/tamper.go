@@ -37,7 +37,7 @@ func (l *log) apply(e *entry) {
 	if p, ok := v.Project(thrift); ok && l.w.tamper.lavish && typeOf(e.cmd) == fsm.TypeReservationBook {
 		set := func(p model.Project, members []model.Member) {
 			now, _ := l.state.View().Project(thrift)
-			cmd, _ := fsm.Encode(fsm.ProjectSet{Project: p, Was: now.Modified, Members: members, SetMembers: true}, v.Clock())
+			cmd, _ := fsm.EncodeAs(fsm.ProjectSet{Project: p, Was: now.Modified, Members: members, SetMembers: true}, v.Clock(), v.Format())
 			_, _, _ = l.local.Apply(context.Background(), cmd)
 		}
 		set(model.Project{Name: thrift}, nil)

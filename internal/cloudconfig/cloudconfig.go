@@ -120,7 +120,7 @@ func (f *Findings) checkYAML(n *yaml.Node, anchors map[string]bool) {
 			case resolved(c).Kind != yaml.ScalarNode:
 				f.want(c, "quotes around the value with brackets", wholeFile)
 			case lines[c.Value] > 0:
-				f.want(c, "a key that is not there already", fmt.Sprintf("the one of line %d", lines[c.Value]))
+				f.warn(c, fmt.Sprintf("this key replaces the one of line %d", lines[c.Value]))
 			}
 			lines[c.Value] = c.Line
 		}

@@ -27,7 +27,6 @@ func TestWhatCloudInitDropsIsRefusedWithItsLine(t *testing.T) {
 		"runcmd:\n- [test, a, =, b]":                                  "line 3 quotes",
 		"users:\n- expiredate: 2031-02-30":                            "line 3 quotes",
 		"a: &x 1\nb: &x 2":                                            "line 3 an anchor",
-		"runcmd: [a]\nruncmd: [b]":                                    "the one of line 2",
 		"runcmd:\n- echo hunter2: done":                               "line 3 quotes around the command",
 		"bootcmd:\n- yes":                                             "all of bootcmd",
 		"runcmd: |\n  ls":                                             "line 2 a list",
@@ -44,6 +43,7 @@ func TestWhatMayNotBeMeantIsAWarning(t *testing.T) {
 	for text, want := range map[string]string{
 		"manage_etc_hosts: false\ntimezone: UTC":        "",
 		"manage_etc_hosts: true":                        "line 2 of the user data: manage_etc_hosts",
+		"runcmd: [a]\nruncmd: [b]":                      "the one of line 2",
 		"hostname: hunter2":                             "the same name",
 		"vendor_data: {enabled: false}":                 "the firewall",
 		"hunter2: [ls]":                                 "spelling",

@@ -107,8 +107,6 @@ func (l Limits) With(t LimitsText) (Limits, []FieldError) {
 		anyCount, anySize = new(quotaCountMax), new(Quantity(quotaBytesMax))
 		if t.Devices == Usual {
 			t.Devices = Unlimited // the period names no pool
-		} else if t.Devices == Unlimited && q.Devices != "" {
-			c.bad("devices", t.Devices, "a number for each pool, or "+Usual+" for "+string(q.Devices))
 		}
 		p := q.periodNamed(t)
 		cores, memory, storage, clusters, devices = &p.Cores, &p.Memory, &p.Storage, &p.Clusters, &p.Devices

@@ -42,7 +42,7 @@ func ReadStrict(r io.Reader, max int64, v any) error {
 	if err != nil {
 		return err
 	}
-	return decodeTree(tree, v, walker{})
+	return decodeTree(tree, v, &walker{})
 }
 
 func readTree(r io.Reader, max int64) (any, error) {
@@ -69,7 +69,7 @@ func readTree(r io.Reader, max int64) (any, error) {
 }
 
 // decodeTree decodes a tree into v after checking it against v's type.
-func decodeTree(tree, v any, w walker) error {
+func decodeTree(tree, v any, w *walker) error {
 	if tree == nil {
 		return Invalid("the text is empty", nil)
 	}
@@ -97,8 +97,16 @@ func countErrors(n int) string {
 // walker checks a plain tree against Go types and collects what is wrong.
 type walker struct {
 	errs []FieldError
-	// noNull refuses a name without a value, where "none" and "as it is" are different things.
-	noNull bool
+	// warnings name what is accepted, and looks like a mistake.
+	warnings []string
+	// warnOfNull is for files in which "none" and "as it is" are different things.
+	warnOfNull bool
+}
+
+func (w *walker) warn(field, text string) {
+	if len(w.warnings) < fieldErrorsMax {
+		w.warnings = append(w.warnings, field+": "+text)
+	}
 }
 
 func (w *walker) bad(field, value, want string) {
@@ -117,8 +125,8 @@ var (
 // that v belongs to.
 func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 	if v == nil {
-		if w.noNull {
-			w.bad(path, "", "a value"+map[reflect.Kind]string{reflect.Slice: ", or [] for none", reflect.String: `, or "" for none`}[t.Kind()]+"; or leave the field out")
+		if w.warnOfNull {
+			w.warn(path, "it has no value, and is read as "+meaningOfNull(t))
 		}
 		return nil
 	}
@@ -173,11 +181,22 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 			w.bad(path, rule.shown(v), wantNumber(v))
 		} else if _, err := strconv.ParseInt(n.String(), 10, 64); err != nil {
 			w.bad(path, s.Text, "a whole number")
-		} else if thousands.MatchString(s.Text) {
-			w.bad(path, s.Text, "a whole number without a point: "+strings.ReplaceAll(s.Text, ".", "")+" or "+n.String())
+		} else if warning := DecimalPointWarning(s.Text); warning != "" {
+			w.warn(path, warning)
 		}
 	}
 	return v
+}
+
+// meaningOfNull says how a field of a type is read if it has no value.
+func meaningOfNull(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Slice:
+		return "left out; write [] for none"
+	case reflect.String:
+		return "empty"
+	}
+	return "left out"
 }
 
 // text reads a text. Words that only YAML 1.1 takes for true or false are text; so are numbers
@@ -191,7 +210,7 @@ func (w *walker) text(path string, v any, rule fieldRule) any {
 		w.bad(path, rule.shown(v), rule.wantText(plainText(v)))
 		return v
 	}
-	if rule.length {
+	if rule.length && !thousands.MatchString(s) {
 		return NormalLength(s)
 	}
 	if rule.read != nil {
@@ -215,7 +234,7 @@ func (w *walker) quantity(path string, v any, rule fieldRule) any {
 		return nil
 	}
 	q, err := ParseSize(s)
-	if rule.rate {
+	if rule.rate && !thousands.MatchString(s) {
 		q, err = ParseRate(s)
 		err = cmp.Or(err, CheckRateUnits("rate="+s))
 	}
@@ -255,7 +274,7 @@ func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 	case reflect.TypeFor[Budget]():
 		if m["hours"] == nil {
 			delete(m, "hours")
-			w.bad(path+".hours", "", "a whole number of hours, such as 5000")
+			w.warn(path+".hours", "it is missing, so this budget has 0 hours")
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {

@@ -11,24 +11,40 @@ import (
 	"vcn/internal/yamltree"
 )
 
-// ReadSpecFile is ReadSpec that also takes a whole Reservation, as it is shown. Only its spec counts then.
-func ReadSpecFile(r io.Reader) (s Spec, shown bool, err error) {
+// SpecFile is a specification as a file has it.
+type SpecFile struct {
+	Spec     Spec
+	Shown    bool     // the file has a whole Reservation, of which only the spec counts
+	Warnings []string // what looks like a mistake, for people
+}
+
+// DecodeSpecFile is ReadSpec that also takes a whole Reservation, as it is shown.
+func DecodeSpecFile(r io.Reader) (f SpecFile, err error) {
 	tree, err := readTree(r, SpecSizeMax)
 	if err != nil {
-		return s, false, err
+		return f, err
 	}
 	if m, _ := tree.(map[string]any); m["id"] != nil && m["spec"] != nil {
-		tree, shown = m["spec"], true
+		tree, f.Shown = m["spec"], true
 	}
-	err = decodeTree(tree, &s, walker{})
-	return s, shown, err
+	var w walker
+	err = decodeTree(tree, &f.Spec, &w)
+	f.Warnings = w.warnings
+	return f, err
+}
+
+// ReadSpecFile is [DecodeSpecFile] without the warnings.
+func ReadSpecFile(r io.Reader) (s Spec, shown bool, err error) {
+	f, err := DecodeSpecFile(r)
+	return f.Spec, f.Shown, err
 }
 
 // ProjectFile is a project as a file has it.
 type ProjectFile struct {
 	Spec           ProjectSpec
 	HasDescription bool
-	Suspended      bool // no specification can change this
+	Suspended      bool     // no specification can change this
+	Warnings       []string // what looks like a mistake, for people
 }
 
 // ReadProjectFile reads a ProjectSpec, or a ProjectDetail without what only the hosts can say. Its errors
@@ -39,7 +55,8 @@ func ReadProjectFile(r io.Reader) (f ProjectFile, err error) {
 		return f, err
 	}
 	m, _ := tree.(map[string]any)
-	f.HasDescription, f.Suspended = m["description"] != nil, m["suspended"] != nil
+	_, f.HasDescription = m["description"]
+	f.Suspended = m["suspended"] != nil
 	dropShown[ProjectDetail, ProjectSpec](m)
 	if members, ok := m["members"].([]any); ok {
 		m["members"] = slices.DeleteFunc(members, func(entry any) bool {
@@ -55,7 +72,9 @@ func ReadProjectFile(r io.Reader) (f ProjectFile, err error) {
 			return byRule && member["role"] == nil
 		})
 	}
-	err = decodeTree(tree, &f.Spec, walker{noNull: true})
+	w := walker{warnOfNull: true}
+	err = decodeTree(tree, &f.Spec, &w)
+	f.Warnings = w.warnings
 	return f, err
 }
 

@@ -10,12 +10,12 @@ import (
 
 func TestAProjectsFileIsReadAsItIsMeant(t *testing.T) {
 	for text, want := range map[string]string{
-		"members:":                              "members: want a value, or [] for none",
-		"quota:\n  cores:":                      "quota.cores: want a value",
-		"groups:\n-":                            "groups[0]: want a value",
-		"budgets: [{hours: 5.000, per: month}]": "5000 or 5",
+		"members:":                              "members: it has no value, and is read as left out; write [] for none",
+		"quota:\n  cores:":                      "quota.cores: it has no value",
+		"groups:\n-":                            "groups[0]: it has no value",
+		"budgets: [{hours: 5.000, per: month}]": "decimal point, not as 5000",
 		"quota: {storage: 1.000 GB}":            `quota.storage: "1.000 GB"`,
-		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: want",
+		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: it is missing",
 		"members: [{subject: a, mail: b}]":      "members[0].mail: want a known field",
 		"description: >\n  a\n  b\n":            `"description":"a b"`,
 		"budgets: unlimited":                    `"budgets":[]`,
@@ -24,7 +24,7 @@ func TestAProjectsFileIsReadAsItIsMeant(t *testing.T) {
 		"members: [{id: a, subject: a, role: manager, group: g}, {id: b, subject: b, role: manager, added: viewer, group: g}]": `"members":[{"subject":"b","role":"viewer"}]`,
 	} {
 		f, err := ReadProjectFile(strings.NewReader(text))
-		got, _ := json.Marshal(f.Spec)
+		got, _ := json.Marshal(f)
 		if err != nil {
 			got = []byte(err.Error())
 		}

@@ -16,7 +16,7 @@ const typedNumber = `(\d{1,9}(?:\.\d{1,9}|,\d{1,2})?)`
 
 var (
 	// thousands matches 5.000, which is five in English and five thousand in German.
-	thousands   = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}\.\d{3}($|\D)`)
+	thousands   = regexp.MustCompile(`(?:^|[^\d.])([1-9]\d{0,2}\.\d{3})(?:$|\D)`)
 	typedClock  = regexp.MustCompile(`^(\d{1,4}):([0-5]\d)(?: ?h)?$`)
 	typedLength = regexp.MustCompile(`^` + typedNumber + ` ?([A-Za-z]+)(?:,? and |,? )?`)
 	typedSize   = regexp.MustCompile(`^` + typedNumber + ` ?([kmgt])(?:i?b?)$`)
@@ -37,7 +37,7 @@ func NormalLength(text string) string {
 	}
 	if rest == "0" {
 		return "0s"
-	} else if rest == "" || thousands.MatchString(rest) {
+	} else if rest == "" {
 		return text
 	}
 	rest = typedClock.ReplaceAllString(rest, "${1}h${2}m")
@@ -67,7 +67,7 @@ func NormalLength(text string) string {
 // other text as it is.
 func NormalSize(text string) string {
 	m := typedSize.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
-	if m == nil || thousands.MatchString(text) {
+	if m == nil {
 		return text
 	}
 	smaller := Quantity(1) << (10 * strings.Index("kmgt", m[2]))
@@ -78,8 +78,23 @@ func NormalSize(text string) string {
 	return (n * smaller).String()
 }
 
-// ParseSize reads a size as people type it. The error is a FieldError without a field.
-func ParseSize(text string) (Quantity, error) { return ParseQuantity(NormalSize(text)) }
+// ParseSize reads a size as people type it. It refuses 1.000GB, which [NormalSize] takes for one GiB.
+// The error is a FieldError without a field.
+func ParseSize(text string) (Quantity, error) {
+	if thousands.MatchString(text) {
+		return ParseQuantity(text)
+	}
+	return ParseQuantity(NormalSize(text))
+}
+
+// DecimalPointWarning returns a warning if a text has a number such as 5.000. Otherwise it is empty.
+func DecimalPointWarning(text string) string {
+	m := thousands.FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	}
+	return m[1] + " is read with a decimal point, not as " + strings.ReplaceAll(m[1], ".", "")
+}
 
 // WantRate says what a rate is.
 const WantRate = "bytes a second, not bits, with a unit such as MiB or GiB: 10 Gbit/s are 1192MiB"
@@ -88,19 +103,19 @@ const WantRate = "bytes a second, not bits, with a unit such as MiB or GiB: 10 G
 // The error is a FieldError without a field.
 func ParseRate(text string) (Quantity, error) {
 	size := strings.TrimSuffix(strings.TrimSpace(text), "/s")
-	q, err := ParseSize(size)
+	q, err := ParseQuantity(NormalSize(size))
 	if err != nil || strings.HasSuffix(size, "b") {
 		return 0, FieldError{Value: text, Want: WantRate}
 	}
 	return q, nil
 }
 
-var rateWithoutB = regexp.MustCompile(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?)\b`)
+var rateInBits = regexp.MustCompile(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?(?-i:b)?)\b`)
 
-// CheckRateUnits finds a rate such as netRate=10G in a text. It may mean bits, by which links are named.
+// CheckRateUnits finds a rate such as netRate=10G or rate=100Mb in a text. It may mean bits, by which links are named.
 // The error is a FieldError without a field.
 func CheckRateUnits(text string) error {
-	if m := rateWithoutB.FindStringSubmatch(text); m != nil {
+	if m := rateInBits.FindStringSubmatch(text); m != nil {
 		return FieldError{Value: m[1], Want: WantRate}
 	}
 	return nil

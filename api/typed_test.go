@@ -7,7 +7,7 @@ import (
 
 func TestLengthsAreTakenAsPeopleTypeThem(t *testing.T) {
 	for in, want := range map[string]string{
-		"2 hours": "2h", "1:30": "1h30m", "1.5h": "1h30m", "1,5 h": "1h30m", "90 min": "1h30m", "1 Day and 6 hours": "1d6h", " 2w ": "2w", "90m": "90m",
+		"2 hours": "2h", "1:30": "1h30m", "1.5h": "1h30m", "1.500h": "1h30m", "1,5 h": "1h30m", "90 min": "1h30m", "1 Day and 6 hours": "1d6h", " 2w ": "2w", "90m": "90m",
 		"": "", "8": "", "1M": "", "2 months": "", "1:75": "", "-1h": "", "1,000h": "", "999999999 years": "", "5ms": "",
 	} {
 		if got := NormalLength(in); got != cmp.Or(want, in) {
@@ -18,7 +18,7 @@ func TestLengthsAreTakenAsPeopleTypeThem(t *testing.T) {
 
 func TestSizesAreTakenAsPeopleTypeThem(t *testing.T) {
 	for in, want := range map[string]string{
-		"2 GB": "2GiB", "512m": "512MiB", "1.5 GiB": "1536MiB", "0,5tb": "512GiB", "4GiB": "4GiB",
+		"2 GB": "2GiB", "512m": "512MiB", "1.125GiB": "1152MiB", "1.5 GiB": "1536MiB", "0,5tb": "512GiB", "4GiB": "4GiB",
 		"": "", "4096": "", "4 PB": "", "-1GB": "", "1,000 MB": "", "999999999TB": "",
 	} {
 		if got := NormalSize(in); got != cmp.Or(want, in) {

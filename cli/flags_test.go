@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -71,17 +72,6 @@ func TestEveryFlagOfAnAmountTakesEverySpelling(t *testing.T) {
 func TestAValueThatWouldBeLostIsRefusedOrNamed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveLater, reserveCourse, "change course-20261209 --grace 5m")
-		for line, want := range map[string]string{
-			"project change studio --devices a=1 --devices a=2": "each once",
-			"change mine --workers 2 --workers compute=3":       "compute only once",
-			"change mine --limits iops=100 --limits iops=200":   "each once",
-			"change mine --cpus 2 --shape compute:cpus=4":       "cpus only once",
-			"change mine --add-group big:count=1,count=2":       "each once",
-			"host drain h1 --rate 100Mb":                        "not bits",
-			"simulate --add 3:cpus=2,cpus=4":                    "cpus only once",
-		} {
-			h.says(t, line, app.ExitUsage, want)
-		}
 		h.says(t, "project change studio --cores 1 --cores 200", 0, "--cores is given more than once", "200")
 		h.says(t, "project change studio --cores= --clusters 20", 0, "--cores is empty")
 		h.says(t, "project change studio --period p --from 2031-01-01 --until 2031-02-01 --cores 1 --budget 500h/week", 0, "holds at all times")
@@ -94,6 +84,33 @@ func TestAValueThatWouldBeLostIsRefusedOrNamed(t *testing.T) {
 		h.says(t, "project change studio --devices h100=1 --budget 500h/week", 0, "a100=4 is removed", "device:gpu=5h/week is removed")
 		h.says(t, "policy set --limits iops=100", 0)
 		h.says(t, "change mine --limits iops=0", 1, "policy limits each node")
+		h.says(t, "change mine --limits= --extend 1h", 0, "--limits is empty", "policy limits iops of each node")
+	})
+}
+
+func TestDoubtfulInputIsAcceptedWithAWarning(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.prepare(t, reserveLater, "volume create data --size 1GiB --project studio")
+		time.Sleep(5 * stepEvery) // virtual time, in which the agents make the volume
+		const change = "change mine --dry-run "
+		apply := "project apply -f " + h.file(t, "project.yaml", "{name: p, quota: {cores: 5.000, memory: null}}")
+		for _, c := range []struct{ line, warning, result string }{
+			{change + "--workers 1 --workers compute=3", "compute is given more than once", "compute-2"},
+			{change + "--limits iops=100 --limits iops=200", "is read as iops=200", `"iops": 200`},
+			{change + "--cpus 2 --shape compute:cpus=4", "cpus is given more than once", `"cpus": 4`},
+			{change + "--add-group big:count=1,count=2", "count is given more than once", "big-1"},
+			{change + "--memory 1.125GiB", "not as 1125", "1152MiB"},
+			{change + "--for 1.500h", "not as 1500", ":30:00"},
+			{"host drain h1 --reason old --rate 100Mb --dry-run", "not bits", "h1"},
+			{"volume snapshot data --keep 3", "--keep is ignored", "snapshotOf"},
+			{"project change studio --devices a=1 --devices a=2", "only the last one counts", `"a": 2`},
+			{apply, "quota.memory: it has no value", `"cores": 5`},
+		} {
+			code, stdout, stderr := h.vcnctl(t.Context(), strings.Fields(c.line+" -o json")...)
+			if code != 0 || strings.Count(stderr, c.warning) != 1 || !strings.Contains(stdout, c.result) {
+				t.Errorf("%s: exit code %d; want %q, and one warning %q\n%s%s", c.line, code, c.result, c.warning, stdout, stderr)
+			}
+		}
 	})
 }
 

@@ -140,6 +140,9 @@ func profileSetCommand(a *app.App) *cobra.Command {
 		if !named && len(keys)+len(more) == 0 {
 			return app.Usage("nothing is to be set", "Give --account, --key or --add-key")
 		}
+		if named && account == "" {
+			a.Note("--account is empty, which resets the name of your account")
+		}
 		files := slices.Concat(slices.DeleteFunc(slices.Clone(keys), func(file string) bool { return file == "" }), more)
 		read := sync.OnceValues(func() ([]string, error) { return ReadKeys(a, files) }) // a file may be a pipe
 		me, err := app.Ask(ctx, a, "the profile", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Me, error) {

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,16 +33,17 @@ type App struct {
 	// Tests set these; see cli.Main for what they are otherwise.
 	Now           func() time.Time
 	Zone          *time.Location
-	PollEvery     time.Duration // between looks at what has no long poll
-	BeatEvery     time.Duration // between plain lines when nothing changes
-	PatienceAfter time.Duration // silence before a request is said to be slow
-	AtTerminal    func() bool   // somebody can be asked
-	Direct        client.Dial   // connects to hosts where there is no proxy; nil: TCP
+	PollEvery     time.Duration     // between looks at what has no long poll
+	BeatEvery     time.Duration     // between plain lines when nothing changes
+	PatienceAfter time.Duration     // silence before a request is said to be slow
+	AtTerminal    func() bool       // somebody can be asked
+	Direct        client.Dial       // connects to hosts where there is no proxy; nil: TCP
+	Transport     http.RoundTripper // answers requests instead of the hosts; usually nil
 
 	Flags   GlobalFlags
-	running bool   // a command's own code has begun: errors are no longer usage errors
-	printed bool   // the answer was written
-	warned  string // the last warning of a host
+	running bool     // a command's own code has begun: errors are no longer usage errors
+	printed bool     // the answer was written
+	noted   []string // what NoteOnce has written
 
 	// These are set with the access in use.
 	Operator    bool   // the token is an operator's
@@ -73,7 +75,7 @@ func (a *App) Run(f func(ctx context.Context, args []string) error) func(*cobra.
 		}
 		cmd.Flags().Visit(func(f *pflag.Flag) {
 			for _, note := range FlagNotes(f) {
-				a.Note("%s", note)
+				a.NoteOnce(note)
 			}
 		})
 		a.running = true

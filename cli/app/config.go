@@ -222,7 +222,7 @@ func (a *App) NewClient(hosts []string, ca []byte, token string) (*client.Client
 	}
 	var mu sync.Mutex
 	told := map[string]bool{}
-	return client.New(client.Config{Hosts: hosts, CA: ca, SystemRoots: a.SystemRoots, Token: token, Project: a.Project, Dial: dial, OnWarning: a.warnOnce, OnRetry: func(host string, err error) {
+	noteRetry := func(host string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if !told[host] && !(len(hosts) == 1 && errors.Is(err, client.ErrWrongCluster)) {
@@ -230,7 +230,11 @@ func (a *App) NewClient(hosts []string, ca []byte, token string) (*client.Client
 			first, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), host+": "), "\n")
 			a.Note("%s cannot serve now (%s); trying on", host, Printable(first))
 		}
-	}})
+	}
+	return client.New(client.Config{
+		Hosts: hosts, CA: ca, SystemRoots: a.SystemRoots, Token: token, Project: a.Project,
+		Dial: dial, Transport: a.Transport, OnWarning: a.warnOnce, OnRetry: noteRetry,
+	})
 }
 
 // ContextInUse is the context named by --context or the current one. Without

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -24,22 +23,67 @@ func (d *DevicesValue) Set(s string) error {
 
 func (*DevicesValue) Repeatable() {}
 
-// LimitsValue is a flag of rates that may be repeated.
+// DeviceLimitsValue is a flag of limits by pool that may be repeated. Its values add up if they name
+// different pools. Otherwise the last one counts.
+type DeviceLimitsValue struct {
+	To       *string
+	texts    []string
+	replaced bool
+}
+
+func (d *DeviceLimitsValue) String() string { return *d.To }
+func (d *DeviceLimitsValue) Type() string   { return "string" }
+func (*DeviceLimitsValue) Repeatable()      {}
+func (d *DeviceLimitsValue) Set(s string) error {
+	d.texts = append(d.texts, s)
+	*d.To = strings.TrimLeft(strings.Join(d.texts, ","), ",")
+	_, wrong := api.Limits{}.With(api.LimitsText{Devices: *d.To})
+	d.replaced = len(wrong) > 0 && *d.To != s
+	if d.replaced {
+		*d.To = s
+	}
+	return nil
+}
+
+// LimitsValue is a flag of rates that may be repeated. A later rate replaces an earlier one. A value
+// removes no rate that another value sets.
 type LimitsValue struct {
 	To      *api.NodeLimits
 	Removed []string // rates that were given as 0 or unlimited
 	texts   []string
+	empty   bool // the last value was, as that of an unset variable is
 }
 
 func (l *LimitsValue) String() string { return l.To.String() }
 func (l *LimitsValue) Type() string   { return "rates" }
 func (*LimitsValue) Repeatable()      {}
-func (l *LimitsValue) Set(s string) (err error) {
-	if s = cmp.Or(s, api.Unlimited); !slices.Contains(l.texts, s) {
-		l.texts = append(l.texts, s)
+func (l *LimitsValue) Set(s string) error {
+	given, _, err := api.ParseLimitsChange(s)
+	if err != nil {
+		return err
 	}
-	*l.To, l.Removed, err = api.ParseLimitsChange(strings.Join(l.texts, ","))
+	*l.To = given.Or(*l.To)
+	l.empty = s == ""
+	if s == api.Unlimited {
+		s = ""
+	}
+	l.texts = slices.Compact(append(l.texts, s))
+	_, removed, err := api.ParseLimitsChange(strings.Join(l.texts, ","))
+	l.Removed = RatesNotIn(*l.To, removed)
 	return err
+}
+
+// overlaps reports whether the values name a rate more than once. An empty value names all.
+func (l *LimitsValue) overlaps() bool {
+	if len(l.texts) > 1 && slices.Contains(l.texts, "") {
+		return true
+	}
+	return KeyTwice(strings.ReplaceAll(strings.Join(l.texts, ","), ";", ",")) != ""
+}
+
+// RatesNotIn returns those of the named rates that the limits do not set.
+func RatesNotIn(limits api.NodeLimits, names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(limits.Names(), name) })
 }
 
 // RemovedLimits returns the rates that a flag removes. A command without the flag removes none.
@@ -75,18 +119,18 @@ func (q *QuantityValue) String() string {
 }
 func (q *QuantityValue) Type() string { return "size" }
 func (q *QuantityValue) Set(s string) error {
-	v, err := api.ParseSize(s)
+	v, err := api.ParseQuantity(api.NormalSize(s))
 	*q = QuantityValue(v)
 	return err
 }
 
-// RateValue is a flag of bytes a second.
+// RateValue is a flag of bytes a second. It takes every size, and FlagNotes warns of those that may mean bits.
 type RateValue api.Quantity
 
 func (r *RateValue) String() string { return (*QuantityValue)(r).String() }
 func (r *RateValue) Type() string   { return "size" }
 func (r *RateValue) Set(s string) error {
-	v, err := api.ParseRate(s)
+	v, err := api.ParseRate(api.NormalSize(s))
 	*r = RateValue(v)
 	return err
 }

@@ -3,6 +3,7 @@ package app
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -130,9 +131,21 @@ func (a *App) Note(format string, args ...any) {
 
 // warnOnce notes a host's warning, which a preview and its booking both get.
 func (a *App) warnOnce(text string) {
-	if text != a.warned {
-		a.warned = text
-		a.Note("warning: %s", Printable(text))
+	a.NoteOnce("warning: " + text)
+}
+
+// NoteOnce is Note for code that may run several times in one command.
+func (a *App) NoteOnce(text string) {
+	if !slices.Contains(a.noted, text) {
+		a.noted = append(a.noted, text)
+		a.Note("%s", Printable(text))
+	}
+}
+
+// NoteFileWarnings notes what looks like a mistake in a file.
+func (a *App) NoteFileWarnings(path string, warnings []string) {
+	for _, text := range warnings {
+		a.Note("%s: %s", FileName(path), Printable(text))
 	}
 }
 

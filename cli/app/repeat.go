@@ -1,6 +1,8 @@
 package app
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,33 +37,57 @@ func (s *single) Set(text string) error {
 
 // FlagNotes says where a flag may not do what was meant. Such flags are not refused, because scripts rely on them.
 func FlagNotes(f *pflag.Flag) (notes []string) {
-	var texts []string
+	flag := "--" + f.Name
+	var amounts []string // the values that may have sizes, lengths or rates
 	switch v := f.Value.(type) {
 	case *single:
-		if texts = v.texts; len(texts) > 1 { // the values may be secrets
-			notes = append(notes, "--"+f.Name+" is given more than once, and only its last value counts")
+		if len(v.texts) > 1 { // the values may be secrets
+			notes = append(notes, flag+" is given more than once, and only its last value counts")
+		}
+		if takesAmount(v.Value) {
+			amounts = v.texts
 		}
 	case *LimitsValue:
-		texts = v.texts
+		amounts = v.texts
+		if v.overlaps() {
+			notes = append(notes, flag+" gives a rate more than once, and is read as "+cmp.Or(v.String(), api.Unlimited))
+		} else if v.empty {
+			notes = append(notes, flag+" is empty, and is read as "+api.Unlimited)
+		}
+	case *DeviceLimitsValue:
+		if v.replaced {
+			notes = append(notes, flag+" has values that do not go together, and only the last one counts")
+		}
 	case pflag.SliceValue:
-		texts = v.GetSlice()
+		for _, text := range v.GetSlice() {
+			if strings.Contains(text, "=") {
+				amounts = append(amounts, text)
+			}
+			if key := KeyTwice(groupPrefix.ReplaceAllString(text, "")); key != "" {
+				notes = append(notes, KeyTwiceNote(flag, key))
+			}
+		}
 	}
-	if err := api.CheckRateUnits(f.Name + "=" + strings.Join(texts, ",")); err != nil {
-		notes = append(notes, "--"+f.Name+" is read as "+api.WantRate)
+	all := strings.Join(amounts, ",")
+	if err := api.CheckRateUnits(f.Name + "=" + all); err != nil {
+		notes = append(notes, flag+" is read as "+api.WantRate)
+	}
+	if warning := api.DecimalPointWarning(all); warning != "" {
+		notes = append(notes, flag+": "+warning)
 	}
 	return notes
 }
 
-// JoinedValue is a flag whose values are joined by commas.
-type JoinedValue string
-
-func (j *JoinedValue) String() string { return string(*j) }
-func (j *JoinedValue) Type() string   { return "string" }
-func (*JoinedValue) Repeatable()      {}
-func (j *JoinedValue) Set(s string) error {
-	*j = JoinedValue(strings.TrimPrefix(string(*j)+","+s, ","))
-	return nil
+func takesAmount(v pflag.Value) bool {
+	switch v.(type) {
+	case *QuantityValue, *RateValue, *SpanValue, *DurationValue, lengthText:
+		return true
+	}
+	return false
 }
+
+// groupPrefix matches what stands before the pairs in big:count=2,cpus=4.
+var groupPrefix = regexp.MustCompile(`^[^=:,]*:`)
 
 // KeyTwice returns a key that a text such as cpus=2,memory=4GiB has twice. It is empty if there is none.
 func KeyTwice(text string) string {
@@ -75,6 +101,11 @@ func KeyTwice(text string) string {
 		seen[plain] = true
 	}
 	return ""
+}
+
+// KeyTwiceNote returns the note for a flag that gives one key several values.
+func KeyTwiceNote(flag, key string) string {
+	return flag + ": " + key + " is given more than once, and only one value counts"
 }
 
 // NoteEmpty names those of some flags that were given an empty text, which changes nothing.

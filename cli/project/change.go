@@ -28,12 +28,15 @@ func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
 		if t.Period != "" && t.Budgets != nil {
 			a.Note("--budget holds at all times, not only in the period")
 		}
+		if t.Period != "" && t.Devices == api.Unlimited {
+			a.Note("--devices %s gives the period the limits of all other times; to lift one, give its pool a higher number", api.Unlimited)
+		}
 	}
 	fl.StringVar(&t.Cores, "cores", "", "cores of all nodes together")
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
 	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
 	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
-	fl.Var((*app.JoinedValue)(&t.Devices), "devices", "devices by pool, such as a100=4,h100=0; may be repeated; a pool that is not named has no limit")
+	fl.Var(&app.DeviceLimitsValue{To: &t.Devices}, "devices", "devices by pool, such as a100=4,h100=0; may be repeated; a pool that is not named has no limit")
 	app.LengthVar(fl, &t.Longest, "longest", "", "length of one slot, such as 30d")
 	app.LengthVar(fl, &t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
 	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")
@@ -206,6 +209,9 @@ if the file leaves it out. The file may be what vcnctl project show -o yaml prin
 			}
 			if !file.HasDescription {
 				file.Spec.Description = now.Description
+				if now.Description != "" {
+					a.NoteOnce(`the file has no description, so the project keeps its own; description: "" removes it`)
+				}
 			}
 			if file.Suspended && now.Suspended == "" {
 				a.Note("the field suspended is not applied; to suspend the project: vcnctl project suspend %s --reason TEXT", file.Spec.Name)
@@ -232,6 +238,7 @@ func readProjectFile(a *app.App, path string) (f api.ProjectFile, err error) {
 	if f, err = api.ReadProjectFile(in); err == nil {
 		err = app.UsageIf("the project is not right", f.Spec.Validate())
 	}
+	a.NoteFileWarnings(path, f.Warnings)
 	if p, ok := errors.AsType[*api.Problem](err); ok {
 		p.Detail, p.Next = app.FileName(path)+": "+p.Detail, "Nothing was changed. An example is in: vcnctl project apply --help"
 	}

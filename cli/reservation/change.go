@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -259,13 +258,13 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 		return ch, err
 	}
 	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)
-	if ch.Workers, err = f.counts(spec, "--workers", f.workers); err != nil {
+	if ch.Workers, err = f.counts(a, spec, "--workers", f.workers); err != nil {
 		return ch, err
 	}
-	if ch.UpTo, err = f.counts(spec, "--up-to", f.upTo); err != nil {
+	if ch.UpTo, err = f.counts(a, spec, "--up-to", f.upTo); err != nil {
 		return ch, err
 	}
-	if err := f.addShapes(&ch, spec, set); err != nil {
+	if err := f.addShapes(a, &ch, spec, set); err != nil {
 		return ch, err
 	}
 	if f.frontend != (api.NodeShape{}) {
@@ -328,7 +327,7 @@ func onlyGroup(spec api.Spec, flag, value, form string) (string, error) {
 }
 
 // counts reads N and GROUP=N.
-func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[string]int, error) {
+func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []string) (map[string]int, error) {
 	var out map[string]int
 	for _, text := range texts {
 		group, number, named := strings.Cut(text, "=")
@@ -359,62 +358,14 @@ func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[st
 				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
 		}
 		if had, twice := out[group]; twice && had != n {
-			return nil, app.Usage("the change is not right", "Nothing was changed.", api.FieldError{Field: flag, Value: text, Want: "the group " + group + " only once"})
-		} else if out == nil {
+			a.NoteOnce(app.KeyTwiceNote(flag, group))
+		}
+		if out == nil {
 			out = map[string]int{}
 		}
 		out[group] = n
 	}
 	return out, nil
-}
-
-// addShapes puts what was given of shapes into a change; the rest of them stays.
-func (f *changeFlags) addShapes(ch *api.Change, spec api.Spec, set *pflag.FlagSet) error {
-	parts := map[string][]string{} // by group, as --shape has them
-	if removed := app.RemovedLimits(set, "limits"); f.shape != (api.NodeShape{}) || len(removed) > 0 {
-		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
-		if err != nil {
-			return err
-		}
-		parts[group] = shapeArgs(f.shape, "", "=")
-		for _, rate := range removed {
-			parts[group] = append(parts[group], rate+"=0")
-		}
-	}
-	wrong := func(e api.FieldError) error { return app.Usage("the change is not right", "Nothing was changed.", e) }
-	for _, text := range f.shapes {
-		group, shape, named := strings.Cut(text, ":")
-		if !named {
-			return wrong(api.FieldError{Field: "--shape", Value: text, Want: "GROUP:cpus=N,memory=SIZE,disk=SIZE, such as compute:cpus=8"})
-		} else if !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group }) {
-			return wrong(api.FieldError{Field: "--shape", Value: text, Want: "one of its groups: " + groupNames(spec)})
-		}
-		parts[group] = append(parts[group], strings.Split(shape, ",")...)
-	}
-	ch.Shapes = map[string]api.NodeShape{}
-	for _, group := range slices.Sorted(maps.Keys(parts)) {
-		var n api.NodeShape
-		if err := parseShape("--shape", strings.Join(parts[group], ","), &n); err != nil {
-			return wrong(err.(api.FieldError))
-		} else if n != (api.NodeShape{}) {
-			ch.Shapes[group] = n
-		}
-		for _, part := range parts[group] {
-			_, removed, _ := api.ParseLimitsChange(part) // a part that is no rate removes none
-			removeLimits(ch, group, removed)
-		}
-	}
-	removeLimits(ch, api.FrontendName, app.RemovedLimits(set, "frontend-limits"))
-	return nil
-}
-
-func removeLimits(ch *api.Change, group string, rates []string) {
-	if len(rates) == 0 {
-		return
-	} else if ch.RemoveLimits == nil {
-		ch.RemoveLimits = map[string][]string{}
-	}
-	ch.RemoveLimits[group] = append(ch.RemoveLimits[group], rates...)
 }
 
 func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pflag.FlagSet) error {
@@ -434,6 +385,9 @@ func tryChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags,
 	defer done()
 	ch, err := readAndChange(ctx, a, c, f, ref, set)
 	if err != nil {
+		return err
+	}
+	if err := keepPolicyLimits(ctx, a, c, &ch); err != nil {
 		return err
 	}
 	if f.dryRun {
@@ -466,7 +420,7 @@ func asFarAsItGoes(a *app.App, err error, ref string) error {
 // readAndChange reads what is there only if the change builds on it.
 func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
 	var r api.Reservation
-	builds := []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "keep-homes-as", "warn", "webhook", "mail", "add-volume"}
+	builds := []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "frontend-limits", "shape", "at-end", "grace", "park-for", "keep-homes-as", "warn", "webhook", "mail", "add-volume"}
 	if slices.ContainsFunc(append(builds, volume.HomeScheduleFlags...), set.Changed) {
 		var err error
 		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil {

@@ -56,6 +56,9 @@ long that is.`,
 			return app.Usage("the change is not right", "Nothing was changed.",
 				api.FieldError{Field: "LENGTH", Value: args[1], Want: "a length such as 90m, 8h, 30d or 2w"})
 		}
+		if warning := api.DecimalPointWarning(args[1]); warning != "" {
+			a.Note("%s", warning)
+		}
 		if err := fl.Set("extend", api.NormalLength(args[1])); err != nil {
 			return err
 		}

@@ -221,6 +221,9 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		if err == nil {
 			err = sameForAllDates(a, s, from, ch, of)
 		}
+		if err == nil {
+			err = keepPolicyLimits(ctx, a, c, &ch)
+		}
 		if err != nil {
 			return api.SeriesResult{}, err
 		}

@@ -228,8 +228,9 @@ func readSpecFile(a *app.App, path string) (api.Spec, error) {
 		defer file.Close()
 		in = file
 	}
-	spec, shown, err := api.ReadSpecFile(in)
-	if shown {
+	read, err := api.DecodeSpecFile(in)
+	a.NoteFileWarnings(path, read.Warnings)
+	if read.Shown {
 		a.Note("%s is a whole reservation; only its field spec counts", app.FileName(path))
 	}
 	var p *api.Problem
@@ -239,7 +240,7 @@ func readSpecFile(a *app.App, path string) (api.Spec, error) {
 	} else if err != nil {
 		err = app.Usage("cannot read the specification: "+err.Error(), "Check the path after --file")
 	}
-	return spec, err
+	return read.Spec, err
 }
 
 // zeroSizes are flags that were given and would silently mean the default.

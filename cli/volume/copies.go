@@ -143,8 +143,6 @@ vcnctl volume restore goes back to it. It lies in the same store if that has roo
 	})
 	registerExpiry(c, &req.For, &req.Expires)
 	orSchedule(a, c, copies.Snapshots)
-	c.MarkFlagsMutuallyExclusive("keep", "for")
-	c.MarkFlagsMutuallyExclusive("keep", "expires")
 	c.MarkFlagsMutuallyExclusive("every", "for")
 	c.MarkFlagsMutuallyExclusive("every", "expires")
 	return c

@@ -3,6 +3,7 @@ package volume
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -16,6 +17,10 @@ import (
 	"vcn/cli/app"
 )
 
+var wantKeep = fmt.Sprintf("1 to %d", api.ScheduleKeepMax)
+
+func validKeep(n int) bool { return n >= 1 && n <= api.ScheduleKeepMax }
+
 // keepValue is the flag for how many copies stay. It refuses 0, which the API reads as "not given".
 type keepValue int
 
@@ -23,35 +28,56 @@ func (k *keepValue) String() string { return strconv.Itoa(int(*k)) }
 func (k *keepValue) Type() string   { return "int" }
 func (k *keepValue) Set(s string) error {
 	n, err := strconv.Atoi(s)
-	if err != nil || n < 1 || n > api.ScheduleKeepMax {
-		return api.FieldError{Value: s, Want: fmt.Sprintf("1 to %d", api.ScheduleKeepMax)}
+	if err != nil || !validKeep(n) {
+		return api.FieldError{Value: s, Want: wantKeep}
 	}
 	*k = keepValue(n)
 	return nil
 }
 
-func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, every, keep, what string) {
-	app.LengthVar(fl, &s.Every, every, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
-	fl.Var((*keepValue)(&s.Keep), keep, fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault))
+var keepHelp = fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault)
+
+func everyFlag(fl *pflag.FlagSet, s *api.Schedule, name, what string) {
+	app.LengthVar(fl, &s.Every, name, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
 }
+
+func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, every, keep, what string) {
+	everyFlag(fl, s, every, what)
+	fl.Var((*keepValue)(&s.Keep), keep, keepHelp)
+}
+
+// errNoSchedule says that --keep was given without --every, for a volume that has no schedule.
+var errNoSchedule = errors.New("no schedule")
 
 // orSchedule lets a command that makes one copy change the schedule instead, if --every or --keep is given.
 func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	var given api.Schedule
 	var yes bool
-	scheduleFlags(c.Flags(), &given, "every", "keep", string(kind))
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
+	fl := c.Flags()
+	everyFlag(fl, &given, "every", string(kind))
+	fl.IntVar(&given.Keep, "keep", 0, keepHelp)
+	fl.BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE
-	c.RunE = func(cmd *cobra.Command, args []string) error {
-		a.NoteEmpty(c.Flags(), "a length such as 1d, or never", "every")
-		if given == (api.Schedule{}) {
-			return once(cmd, args)
+	schedule := a.Run(func(ctx context.Context, args []string) error {
+		if given.Every != api.ScheduleNever && fl.Changed("keep") && !validKeep(given.Keep) {
+			return app.Usage("the change is not right", "", api.FieldError{Field: "--keep", Value: strconv.Itoa(given.Keep), Want: wantKeep})
 		}
-		return a.Run(func(ctx context.Context, args []string) error {
-			return client.Update(ctx, func(ctx context.Context) error {
-				return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
-			})
-		})(cmd, args)
+		return client.Update(ctx, func(ctx context.Context) error {
+			return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
+		})
+	})
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		a.NoteEmpty(fl, "a length such as 1d, or never", "every")
+		oneCopy := fl.Changed("for") || fl.Changed("expires")
+		if given.Every != "" || validKeep(given.Keep) && !oneCopy {
+			if err := schedule(cmd, args); !errors.Is(err, errNoSchedule) {
+				return err
+			}
+		}
+		if fl.Changed("keep") {
+			a.Note("--keep is ignored, and one copy is made now; for a schedule add --every, such as --every 1d")
+		}
+		return once(cmd, args)
 	}
 }
 
@@ -75,7 +101,10 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 	}
 	whole := cmp.Or(given.Over(kind.Schedule(v)), given) // hosts of earlier releases want both fields
 	if whole.Every == "" {
-		return app.Usage(fmt.Sprintf("%s has no schedule of %s", v.Name, kind), "--keep is part of one: add --every, such as --every 1d")
+		return errNoSchedule
+	}
+	if given.Every == "" {
+		a.NoteOnce("--keep changes the schedule, and makes no copy now")
 	}
 	warning, err := app.Ask(ctx, a, "the "+string(kind), func(c *client.Client) (string, error) { return surplusWarning(ctx, c, v, kind, given), nil })
 	if warning != "" && !yes && a.AtTerminal() {

@@ -174,7 +174,11 @@ func limitsWithForm(l api.Limits, description string, r *http.Request) (api.Limi
 	} else if err := keepUntouched(r.PostForm, limitFields(l, description)); err != nil {
 		return l, err
 	}
-	l, errs := l.With(typedLimits(r))
+	typed := typedLimits(r)
+	l, errs := l.With(typed)
+	if typed.Period != "" && typed.Devices == api.Unlimited && l.Quota.Devices != "" { // it would lift no limit
+		errs = append(errs, api.FieldError{Field: "devices", Value: typed.Devices, Want: "a number for each pool, or " + api.Usual + " for " + string(l.Quota.Devices)})
+	}
 	for i, e := range errs {
 		errs[i].Field = wording.Capital(e.Field) // as a field of a reservation, storage is a class
 	}

@@ -37,7 +37,10 @@ Exit codes: 0 done; 1 error; 2 wrong usage or input; 3 no capacity (no fit);
 ssh's code.`
 
 // rootCommand builds the whole command tree.
-func rootCommand(a *app.App) *cobra.Command {
+func rootCommand(a *app.App) *cobra.Command { return rootWith(a, allTasks) }
+
+// rootWith builds a tree with the commands of some tasks.
+func rootWith(a *app.App, tasks []task) *cobra.Command {
 	root := &cobra.Command{
 		Use:     "vcnctl",
 		Short:   "Reserve and use virtual clusters",
@@ -66,7 +69,7 @@ func rootCommand(a *app.App) *cobra.Command {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return app.FlagError(cmd.CommandPath(), err) })
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
-	addCommands(a, root)
+	addCommands(a, root, tasks)
 	strictFlags(root)
 	return root
 }
@@ -74,30 +77,59 @@ func rootCommand(a *app.App) *cobra.Command {
 // Help lists commands in the order in which they are added, the common ones first.
 func init() { cobra.EnableCommandSorting = false }
 
-// addCommands adds the commands by task: the everyday ones first, the operator's last.
-func addCommands(a *app.App, root *cobra.Command) {
-	task := func(title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-		for _, c := range commands {
-			c.GroupID = title
+type commandMaker func(*app.App) *cobra.Command
+
+// task is a group of commands in the help.
+type task struct {
+	title    string
+	commands []commandMaker
+}
+
+const setUp = "Log in and set up vcnctl"
+
+// allTasks has the everyday commands first, and the operator's last.
+var allTasks = []task{
+	{"Reserve and use a cluster", []commandMaker{
+		reservation.ReserveCommand, reservation.ListCommand, reservation.ShowCommand, remote.SSHCommand, remote.CopyCommand,
+		remote.FilesCommand, remote.OpenCommand, reservation.ReleaseCommand,
+	}},
+	{setUp, []commandMaker{
+		access.LoginCommand, access.LogoutCommand, access.WhoamiCommand, access.ProfileCommand, reservation.KeyCommand, access.ContextCommand,
+		remote.SSHConfigCommand, remote.InventoryCommand, remote.RelayCommand, versionCommand,
+	}},
+	{"Plan ahead", []commandMaker{
+		reservation.WhenCommand, reservation.OfferCommand, monitor.CalendarCommand, reservation.SeriesCommand,
+	}},
+	{"Change a cluster", []commandMaker{
+		reservation.ExtendCommand, reservation.GrowCommand, reservation.ShrinkCommand, reservation.ChangeCommand, reservation.ApplyCommand,
+		reservation.UserCommand, reservation.ParkCommand, reservation.ResumeCommand, reservation.KeepCommand,
+	}},
+	{"Watch and repair a cluster", []commandMaker{
+		reservation.WatchCommand, monitor.TopCommand, monitor.EventsCommand, monitor.ExplainCommand, reservation.NodeCommand,
+	}},
+	{"Choose software and keep data", []commandMaker{
+		reservation.BlueprintCommand, software.RollCommand, software.PackageCommand, software.ImageCommand,
+		volume.Command, volume.StorageCommand,
+	}},
+	{"Manage a project", []commandMaker{
+		project.Command, project.MemberCommand, access.TokenCommand, project.UsageCommand, project.ApprovalCommand,
+		project.AuditCommand,
+	}},
+	{"Operate the site", []commandMaker{
+		site.StatusCommand, site.DoctorCommand, site.HostCommand, site.UpgradeCommand, site.SnapshotCommand,
+		site.PolicyCommand, site.PriceCommand, site.PoolCommand, site.LeaseCommand, site.CACommand, site.WasteCommand, simcmd.Command,
+	}},
+}
+
+func addCommands(a *app.App, root *cobra.Command, tasks []task) {
+	for _, t := range tasks {
+		root.AddGroup(&cobra.Group{ID: t.title, Title: t.title + ":"})
+		for _, newCommand := range t.commands {
+			c := newCommand(a)
+			c.GroupID = t.title
+			root.AddCommand(c)
 		}
-		root.AddCommand(commands...)
 	}
-	const setUp = "Log in and set up vcnctl"
-	task("Reserve and use a cluster", reservation.ReserveCommand(a), reservation.ListCommand(a), reservation.ShowCommand(a), remote.SSHCommand(a), remote.CopyCommand(a),
-		remote.FilesCommand(a), remote.OpenCommand(a), reservation.ReleaseCommand(a))
-	task(setUp, access.LoginCommand(a), access.LogoutCommand(a), access.WhoamiCommand(a), access.ProfileCommand(a), reservation.KeyCommand(a), access.ContextCommand(a),
-		remote.SSHConfigCommand(a), remote.InventoryCommand(a), remote.RelayCommand(a), versionCommand(a))
-	task("Plan ahead", reservation.WhenCommand(a), reservation.OfferCommand(a), monitor.CalendarCommand(a), reservation.SeriesCommand(a))
-	task("Change a cluster", reservation.ExtendCommand(a), reservation.GrowCommand(a), reservation.ShrinkCommand(a), reservation.ChangeCommand(a), reservation.ApplyCommand(a),
-		reservation.UserCommand(a), reservation.ParkCommand(a), reservation.ResumeCommand(a), reservation.KeepCommand(a))
-	task("Watch and repair a cluster", reservation.WatchCommand(a), monitor.TopCommand(a), monitor.EventsCommand(a), monitor.ExplainCommand(a), reservation.NodeCommand(a))
-	task("Choose software and keep data", reservation.BlueprintCommand(a), software.RollCommand(a), software.PackageCommand(a), software.ImageCommand(a),
-		volume.Command(a), volume.StorageCommand(a))
-	task("Manage a project", project.Command(a), project.MemberCommand(a), access.TokenCommand(a), project.UsageCommand(a), project.ApprovalCommand(a),
-		project.AuditCommand(a))
-	task("Operate the site", site.StatusCommand(a), site.DoctorCommand(a), site.HostCommand(a), site.UpgradeCommand(a), site.SnapshotCommand(a),
-		site.PolicyCommand(a), site.PriceCommand(a), site.PoolCommand(a), site.LeaseCommand(a), site.CACommand(a), site.WasteCommand(a), simcmd.Command(a))
 	root.SetHelpCommandGroupID(setUp)
 	root.SetCompletionCommandGroupID(setUp)
 }

@@ -45,7 +45,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/coreos/go-oidc", []string{"daemon/provider"}, "one room speaks to the provider of logins"},
 	{"github.com/zitadel/oidc", []string{"test/login"}, "it is the provider of tests, and must stay independent of the client"},
 	{"github.com/pkg/sftp", []string{"daemon/httpapi"}, "one room reads what frontends say of their files"},
-	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd"}, "commands are flags and their help"},
+	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 
 // ours says what rooms of ours a room may import: a longer prefix wins. Rooms
@@ -118,7 +118,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "test/virtiofsd", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/spellings", "test/tutorial", "test/virtiofsd", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

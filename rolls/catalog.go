@@ -66,7 +66,7 @@ func LoadAll(fsys fs.FS, dir string) (*Catalog, error) {
 	return NewCatalog(rolls...)
 }
 
-// Builtin returns the catalog of the rolls that come with vcn.
+// Builtin returns the catalog of the rolls that come with vcn. All callers share them, and must not change them.
 func Builtin() (*Catalog, error) { return builtin() }
 
 var builtin = sync.OnceValues(func() (*Catalog, error) {
@@ -79,6 +79,7 @@ var builtin = sync.OnceValues(func() (*Catalog, error) {
 	}
 	for _, r := range c.Rolls() {
 		r.builtin, r.onlyDebian12 = true, slices.Contains(onlyDebian12, r.ID())
+		r.cachedDigest = sync.OnceValue(r.computeDigest)
 	}
 	return c, nil
 })

@@ -16,6 +16,13 @@ import (
 // (requires, conflicts, packages, units, files, secrets); the order of scripts,
 // first-run scripts and ready commands counts.
 func (r *Roll) Digest() string {
+	if r.cachedDigest != nil {
+		return r.cachedDigest()
+	}
+	return r.computeDigest()
+}
+
+func (r *Roll) computeDigest() string {
 	h := sha256.New()
 	io.WriteString(h, "vcn roll 1\n")
 	j, err := json.Marshal(canonical(r))

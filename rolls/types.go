@@ -27,6 +27,8 @@ type Roll struct {
 
 	builtin      bool // it comes with vcn
 	onlyDebian12 bool // see onlyDebian12
+	// cachedDigest is set for built-in rolls, which never change.
+	cachedDigest func() string
 }
 
 // Apply is what a roll does to one appliance.

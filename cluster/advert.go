@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"sync"
 
 	"vcn/internal/vitals"
 )
@@ -60,6 +61,12 @@ type Advert struct {
 	Seq     uint64      `json:"seq"` // grows with every change, also across restarts
 }
 
+// compressors keeps DEFLATE writers for reuse. A new one allocates over a megabyte.
+var compressors = sync.Pool{New: func() any {
+	w, _ := flate.NewWriter(nil, flate.BestSpeed) // only an unknown level fails
+	return w
+}}
+
 // encode packs an advert: JSON under DEFLATE (RFC 1951).
 func (a *Advert) encode() ([]byte, error) {
 	plain, err := json.Marshal(a)
@@ -67,10 +74,9 @@ func (a *Advert) encode() ([]byte, error) {
 		return nil, fmt.Errorf("encode advert: %w", err)
 	}
 	var b bytes.Buffer
-	w, err := flate.NewWriter(&b, flate.BestSpeed)
-	if err != nil {
-		return nil, fmt.Errorf("encode advert: %w", err)
-	}
+	w := compressors.Get().(*flate.Writer)
+	defer compressors.Put(w)
+	w.Reset(&b)
 	if _, err := w.Write(plain); err != nil {
 		return nil, fmt.Errorf("encode advert: %w", err)
 	}

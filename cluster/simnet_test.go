@@ -19,7 +19,8 @@ import (
 // was sent waits, and goes on when the cut heals; nobody is told.
 type simNet struct {
 	mu        sync.Mutex
-	cond      *sync.Cond // everything that waits on the network waits here
+	rewired   *sync.Cond        // dialers wait here for a cut to heal
+	conns     map[*simConn]bool // those that are open
 	listeners map[string]*simListener
 	gossips   map[string]*simGossip
 	apart     func(a, b string) bool // by IP
@@ -31,7 +32,8 @@ type simNet struct {
 
 func newSimNet() *simNet {
 	s := &simNet{listeners: map[string]*simListener{}, gossips: map[string]*simGossip{}, writes: map[string]int{}}
-	s.cond = sync.NewCond(&s.mu)
+	s.conns = map[*simConn]bool{}
+	s.rewired = sync.NewCond(&s.mu)
 	return s
 }
 
@@ -40,7 +42,10 @@ func (s *simNet) cut(apart func(a, b string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.apart = apart
-	s.cond.Broadcast()
+	s.rewired.Broadcast()
+	for c := range s.conns {
+		c.wakeWaiters()
+	}
 }
 
 // limit gives the switch port of one host an MTU, for packets of gossip.
@@ -102,7 +107,9 @@ func (p simPort) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if l == nil {
 		return nil, syscall.ECONNREFUSED
 	}
+	p.net.mu.Lock()
 	here, there := p.net.pipe(p.ip, to)
+	p.net.mu.Unlock()
 	if err := l.put(ctx, there); err != nil {
 		return nil, err
 	}
@@ -114,7 +121,7 @@ func (p simPort) reach(ctx context.Context, to netip.AddrPort) error {
 	stop := context.AfterFunc(ctx, func() {
 		p.net.mu.Lock()
 		defer p.net.mu.Unlock()
-		p.net.cond.Broadcast()
+		p.net.rewired.Broadcast()
 	})
 	defer stop()
 	p.net.mu.Lock()
@@ -123,13 +130,14 @@ func (p simPort) reach(ctx context.Context, to netip.AddrPort) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		p.net.cond.Wait()
+		p.net.rewired.Wait()
 	}
 	return ctx.Err()
 }
 
 // half is one direction of a connection.
 type half struct {
+	changed *sync.Cond // its reader and its writer wait here, so that a message wakes nobody else
 	buf     []byte
 	ended   bool // the writer has closed
 	dropped bool // the reader has closed
@@ -147,13 +155,20 @@ type simConn struct {
 	remote     net.Addr
 }
 
+// pipe makes a connection. The caller holds s.mu.
 func (s *simNet) pipe(fromIP string, to netip.AddrPort) (here, there *simConn) {
-	a, b := &half{}, &half{}
+	a, b := &half{changed: sync.NewCond(&s.mu)}, &half{changed: sync.NewCond(&s.mu)}
 	toIP := to.Addr().String()
 	here = &simConn{net: s, ip: fromIP, peer: toIP, in: a, out: b, remote: net.TCPAddrFromAddrPort(to)}
 	there = &simConn{net: s, ip: toIP, peer: fromIP, in: b, out: a,
 		remote: &net.TCPAddr{IP: net.ParseIP(fromIP), Port: 40000}}
+	s.conns[here], s.conns[there] = true, true
 	return here, there
+}
+
+func (c *simConn) wakeWaiters() {
+	c.in.changed.Broadcast()
+	c.out.changed.Broadcast()
 }
 
 func past(d time.Time) bool { return !d.IsZero() && !time.Now().Before(d) }
@@ -171,12 +186,12 @@ func (c *simConn) Read(p []byte) (int, error) {
 		case len(c.in.buf) > 0 && !cut:
 			n := copy(p, c.in.buf)
 			c.in.buf = c.in.buf[n:]
-			c.net.cond.Broadcast()
+			c.in.changed.Broadcast()
 			return n, nil
 		case c.in.ended && !cut:
 			return 0, io.EOF
 		}
-		c.net.cond.Wait()
+		c.in.changed.Wait()
 	}
 }
 
@@ -197,12 +212,12 @@ func (c *simConn) Write(p []byte) (n int, err error) {
 			take := min(room, len(p)-n)
 			c.out.buf = append(c.out.buf, p[n:n+take]...)
 			n += take
-			c.net.cond.Broadcast()
+			c.out.changed.Broadcast()
 		}
 		if n == len(p) {
 			return n, nil
 		}
-		c.net.cond.Wait()
+		c.out.changed.Wait()
 	}
 }
 
@@ -216,7 +231,8 @@ func (c *simConn) Close() error {
 				t.Stop()
 			}
 		}
-		c.net.cond.Broadcast()
+		delete(c.net.conns, c)
+		c.wakeWaiters()
 	}
 	return nil
 }
@@ -244,10 +260,9 @@ func (c *simConn) arm(dl *time.Time, tmr **time.Timer, t time.Time) error {
 		*tmr = time.AfterFunc(time.Until(t), func() {
 			c.net.mu.Lock()
 			defer c.net.mu.Unlock()
-			c.net.cond.Broadcast()
+			c.wakeWaiters()
 		})
 	}
-	c.net.cond.Broadcast()
 	return nil
 }
 

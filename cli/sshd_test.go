@@ -92,7 +92,9 @@ StrictModes no
 UsePAM no
 PasswordAuthentication no
 PermitRootLogin prohibit-password
-SetEnv AT=ADDRESS
+# Logins are cheaper with this exchange, and without the .bashrc of whoever runs the tests.
+KexAlgorithms curve25519-sha256
+SetEnv AT=ADDRESS HOME=DIR
 Subsystem sftp internal-sftp
 `))
 	var log safeBuffer

@@ -103,9 +103,9 @@ func TestPromisesMakeRoomForAMaintenance(t *testing.T) {
 
 func TestMaintenanceNamesWhatHasNoRoomElsewhere_Slow(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
-		res := reserve(t, r, specAt("lab", 2, at(24*time.Hour, "4h")))
+		res := reserve(t, r, specAt("lab", 2, at(2*time.Hour, "4h")))
 		gateway := res.Nodes[0].Host // there is no other
-		req := api.MaintenanceRequest{Slot: at(25*time.Hour, "2h"), Reason: "new memory"}
+		req := api.MaintenanceRequest{Slot: at(3*time.Hour, "2h"), Reason: "new memory"}
 		_, err := r.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, gateway, req, false)
 		if p := problem(t, err, api.CodeNoFit); len(p.Reasons) != 1 || !strings.HasSuffix(p.Reasons[0], "/lab") {
 			t.Errorf("it says %+v", p)
@@ -117,7 +117,7 @@ func TestMaintenanceNamesWhatHasNoRoomElsewhere_Slow(t *testing.T) {
 		if _, err := r.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, gateway, req, false); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(26 * time.Hour)
+		time.Sleep(4 * time.Hour)
 		synctest.Wait()
 		if now, _ := r.FSM.View().Reservation(res.ID); now.State != api.StateProvisioning && now.State != api.StateActive {
 			t.Errorf("what stays is %s: %s", now.State, now.Message)

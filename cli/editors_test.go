@@ -179,7 +179,7 @@ func isWrite(r *http.Request) bool {
 	return (r.Method == http.MethodPut || r.Method == http.MethodPatch) && !r.URL.Query().Has("dryRun")
 }
 
-func TestAFlagChangesOnlyItsFieldAndCanBeTakenBack_Slow(t *testing.T) {
+func TestAFlagChangesOnlyItsFieldAndCanBeTakenBack_NoRace(t *testing.T) {
 	for _, c := range editors {
 		t.Run(c.command, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T, h *realHost) {

@@ -67,8 +67,8 @@ func (h *realHost) booked() (text string, entries int) {
 	return text, entries
 }
 
-// TestDryRunsOfListsAgreeWithTheirCommands_Slow plays commands with lists around each limit on one host.
-func TestDryRunsOfListsAgreeWithTheirCommands_Slow(t *testing.T) {
+// TestDryRunsOfListsAgreeWithTheirCommands_NoRace plays commands with lists around each limit on one host.
+func TestDryRunsOfListsAgreeWithTheirCommands_NoRace(t *testing.T) {
 	const seed = 1
 	rng := rand.New(rand.NewPCG(seed, 0))
 	h := newRealHost(t)

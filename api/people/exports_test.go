@@ -97,8 +97,8 @@ func TestReadTakesWesternSignsInWindows1252(t *testing.T) {
 	}
 }
 
-// TestReadEndsOnLongLists_Slow would take hours if a step compared each row, word or key with each other.
-func TestReadEndsOnLongLists_Slow(t *testing.T) {
+// TestReadEndsOnLongLists_NoRace would take hours if a step compared each row, word or key with each other.
+func TestReadEndsOnLongLists_NoRace(t *testing.T) {
 	rows := func(format string) string {
 		var b strings.Builder
 		for i := range PeopleMax {

@@ -23,7 +23,7 @@ func TestReadTakesTheSheetWithTheList(t *testing.T) {
 	}
 }
 
-func TestReadBoundsTheTextOfAWorkbook(t *testing.T) {
+func TestReadBoundsTheTextOfAWorkbook_NoRace(t *testing.T) {
 	long := xlsxtest.Parts{Strings: "<si><t>" + strings.Repeat("a", 30_000) + "</t></si>"}
 	for name, rows := range map[string]string{
 		"one long string in many cells": strings.Repeat(`<row><c t="s"><v>0</v></c></row>`, 1000),

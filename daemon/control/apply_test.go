@@ -181,7 +181,7 @@ func TestApplyChangesOrRefusesEachField(t *testing.T) {
 	}
 }
 
-func TestApplyReachesAFixedPoint_Slow(t *testing.T) {
+func TestApplyReachesAFixedPoint_NoRace(t *testing.T) {
 	vary := func(rt *rapid.T, c choice, most int) choice {
 		c = maps.Clone(c)
 		for _, name := range rapid.SliceOfN(rapid.SampledFrom(rapid.Permutation(specFieldNames).Draw(rt, "order")), 1, most).Draw(rt, "fields") {

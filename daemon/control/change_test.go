@@ -77,8 +77,8 @@ func inState(t *testing.T, r *controltest.Rig, state string) string {
 	return id
 }
 
-// TestWhatEachChangeDoesInEachState_Slow: how a field is changed, or the code of its refusal.
-func TestWhatEachChangeDoesInEachState_Slow(t *testing.T) {
+// TestWhatEachChangeDoesInEachState_NoRace: how a field is changed, or the code of its refusal.
+func TestWhatEachChangeDoesInEachState_NoRace(t *testing.T) {
 	changes := map[string]api.Change{
 		"name":     {Name: new("renamed")},
 		"start":    {Start: new("asap")},

@@ -46,7 +46,7 @@ func (s thrifty) usage() api.LedgerTally {
 	return r.Total
 }
 
-func TestCostOfADryRunIsWhatUsageShowsLater(t *testing.T) {
+func TestCostOfADryRunIsWhatUsageShowsLater_NoRace(t *testing.T) {
 	for seed := range uint64(25) {
 		withBudgets(t, "", func(t *testing.T, s thrifty) {
 			rng := rand.New(rand.NewPCG(seed, 1))

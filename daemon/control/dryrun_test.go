@@ -201,7 +201,7 @@ func (l *limited) noteRefusal(to fsm.DryRun, err error) {
 	}
 }
 
-func TestADryRunAndTheRealRequestAgree_Slow(t *testing.T) {
+func TestADryRunAndTheRealRequestAgree_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := &limited{t: t, rt: rt, r: newHistory(t, rt, controltest.Options{CPUs: 6, Pools: threeAddresses}).r}
 		l.limitProject()

@@ -18,8 +18,8 @@ import (
 	"vcn/internal/caller"
 )
 
-// TestFewerWorkersAreAsManyAsFit_Slow asks about each number of workers by itself.
-func TestFewerWorkersAreAsManyAsFit_Slow(t *testing.T) {
+// TestFewerWorkersAreAsManyAsFit_NoRace asks about each number of workers by itself.
+func TestFewerWorkersAreAsManyAsFit_NoRace(t *testing.T) {
 	offered := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(t, rt, controltest.Options{Hosts: rapid.IntRange(2, 4).Draw(rt, "hosts"), CPUs: 6})
@@ -171,7 +171,7 @@ func secondAlone(ctx context.Context, fatalf func(string, ...any), r *controltes
 	return first, second, true
 }
 
-func TestTheSecondSlotOfASplitIsTheEarliestBesideTheFirst_Slow(t *testing.T) {
+func TestTheSecondSlotOfASplitIsTheEarliestBesideTheFirst_NoRace(t *testing.T) {
 	offered := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(t, rt, controltest.Options{Hosts: rapid.IntRange(1, 5).Draw(rt, "hosts"), CPUs: 8})

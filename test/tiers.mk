@@ -14,7 +14,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OASDIFF = github.com/oasdiff/oasdiff@v1.39.0
 APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,standin,programs,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labxen,clients
+ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labxen,clients
 
 # Tests are found in their files, so that a new one cannot be forgotten.
 SOURCES = $(filter-out build,$(patsubst %/,%,$(wildcard */)))
@@ -33,8 +33,7 @@ BROWSER_FILES = $(filter-out $(SCENARIO_FILES),$(call files-with,^//go:build .*b
 # Those of stories_test.go take longest.
 STORIES = $(call tests-of,test/e2e/stories_test.go $(filter-out %/stories_test.go,$(filter test/e2e/%,$(ROOTED_FILES))))
 FIRST_STORY = TestClusterOutlivesItsLeader
-# Each of these plays up to thousands of worlds.
-ORACLE_TESTS = $(filter %_NoRace,$(call tests-of,test/world/*_test.go))
+ORACLE_FILES = $(call files-with,^//go:build oracle)
 
 PARTS = build/vcn-batch test/all
 
@@ -97,7 +96,7 @@ vet: ## gofmt, and vet with all build tags
 	$(GO) vet -tags=$(ALL_TAGS) ./...
 
 test-unit: unit-deps ## all unit tests, also those with the tag programs, and the first worlds
-	$(TEST) $(CACHED)programs -skip $(call exactly,$(ORACLE_TESTS)) $(call only,./...)
+	$(TEST) $(CACHED)programs $(call only,./...)
 
 ##@ Parts of test-system (as root)
 
@@ -144,7 +143,7 @@ test-browser: test-deps ## the pages in Chromium
 	$(TEST_RACE) -timeout $(TIMEOUT) $(TAGS)programs,browser $(OWN_NETWORK) $(call in-files,$(BROWSER_FILES))
 
 test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
-	$(TEST) -count=1 -timeout $(TIMEOUT) -run $(call exactly,$(ORACLE_TESTS)) $(call only,./test/world)
+	$(TEST) $(TAGGED)oracle $(call in-files,$(ORACLE_FILES))
 
 build/vcn-lab: test-deps
 	@mkdir -p build

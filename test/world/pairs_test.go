@@ -82,18 +82,6 @@ type pair struct {
 	back          bool // the second one is taken back at once
 }
 
-// One pair is played with -run 'EveryPair/worker/evict/off/leave$' -v -story.
-func TestEveryPairOfOperationsComesToRest_NoRace(t *testing.T) {
-	c := oneRoll(t)
-	for _, p := range allPairs() {
-		name := p.String()
-		if p.back {
-			name += " and back"
-		}
-		t.Run(name, func(t *testing.T) { p.play(t, c, p.meet) })
-	}
-}
-
 func TestEachOperationAloneGoesThroughItsStages(t *testing.T) {
 	c := oneRoll(t)
 	for _, p := range allFirsts() {

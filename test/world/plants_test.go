@@ -1,3 +1,5 @@
+//go:build oracle
+
 package world
 
 import (
@@ -19,8 +21,8 @@ import (
 // plantedWithin is how many worlds it may take to notice a mistake.
 const plantedWithin = 2000
 
-// TestPlantedMistakesAreFound_NoRace shows what the worlds' checks are worth.
-func TestPlantedMistakesAreFound_NoRace(t *testing.T) {
+// TestPlantedMistakesAreFound shows what the worlds' checks are worth.
+func TestPlantedMistakesAreFound(t *testing.T) {
 	findPlants(t, plants, func(uint64) bool { return true })
 	findPlants(t, dataPlants, risky)
 	findPlants(t, map[string]tamper{"a lost host is not barred from the shared store": skip("bar")}, func(seed uint64) bool { return seed%8 == 1 })

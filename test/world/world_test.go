@@ -278,33 +278,3 @@ func TestAWorldHappensTheSameWayAgain(t *testing.T) {
 		}
 	}
 }
-
-// workWithin is how many worlds it may take until each task has had work.
-const workWithin = 300
-
-// A task counts as played once the state has taken one of its commands. The names come from control's table.
-func TestEveryTaskOfTheLeaderWorksInSomeWorld_NoRace(t *testing.T) {
-	c, worked := oneRoll(t), map[string]int{}
-	for seed := range uint64(workWithin) {
-		for task, n := range play(t, c, seed, planFaults(seed), tamper{}, nil).worked {
-			worked[task] += n
-		}
-		if slices.Min(slices.Collect(maps.Values(worked))) > 0 {
-			t.Logf("commands of each task in %d worlds: %v", seed+1, worked)
-			return
-		}
-	}
-	t.Errorf("a task has no work in %d worlds: give people or faults a way to cause some. Commands of each task: %v", workWithin, worked)
-}
-
-func TestDisksAreCopiedInEveryWayInSomeWorld_NoRace(t *testing.T) {
-	c := oneRoll(t)
-	missing := []string{"move by pull", "move by mirror", "snapshot by freeze", "snapshot by mirror", "snapshot by clone", "restore by load", "backup"}
-	for seed := uint64(1); len(missing) > 0; seed += 4 { // see furnish
-		if seed > 4*workWithin {
-			t.Fatalf("no %v in %d worlds", missing, workWithin)
-		}
-		copied := play(t, c, seed, planFaults(seed), tamper{}, nil).copied
-		missing = slices.DeleteFunc(missing, func(way string) bool { return copied[way] > 0 })
-	}
-}

@@ -49,8 +49,14 @@ func (r reader) lateRefusals(project, name string, now time.Time) (count int, na
 
 // TakesRefusal reports whether a RefusalNote is worth a log entry. So a program that asks again and again makes few.
 func (v *View) TakesRefusal(project, name string, now time.Time) bool {
+	if !v.Uses(refusalRecords) {
+		return false
+	}
 	count, named := v.lateRefusals(project, name, now)
-	return v.Uses(refusalRecords) && (named == nil && count < refusalsDailyMax || named != nil && now.Sub(named.Time) >= time.Minute)
+	if named == nil {
+		return count < refusalsDailyMax
+	}
+	return now.Sub(named.Time) >= time.Minute
 }
 
 // RefusalNote records a request for which hosts had no room.

@@ -103,7 +103,8 @@ func (t *tx) filling(c VolumeCreate) (*model.Transfer, error) {
 	}
 	v := &View{reader: t.reader}
 	from, ok := v.DataVolume(c.From)
-	if !ok || !t.has(copyByTransfer) || !readable(&from, c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
+	fits := ok && from.Project == c.Project && from.SizeBytes <= c.SizeBytes
+	if !fits || !t.has(copyByTransfer) || !readable(&from, c.Scheduled) {
 		return nil, t.checkCopy(c)
 	}
 	if err := underWay(v.TransferOf(&from)); err != nil {

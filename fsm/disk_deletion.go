@@ -253,7 +253,11 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 		return
 	}
 	t.del(tabVolumes, v)
-	if r, err := t.reservation(v.Reservation); err == nil && t.has(deletionCauses) && v.Made && v.Node == api.FrontendName && !r.HomesApart() {
+	r, err := t.reservation(v.Reservation)
+	if err != nil || !t.has(deletionCauses) {
+		return
+	}
+	if v.Made && v.Node == api.FrontendName && !r.HomesApart() {
 		t.event(r.ID, v.Location().Server(), "volume.deleting", "the homes of %s are deleted with the disk of its frontend (%s)", r.Name, cause)
 	}
 }

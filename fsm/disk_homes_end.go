@@ -8,7 +8,10 @@ import (
 // homesStay reports whether the homes of a cluster that ends will be read afterwards.
 func (t *tx) homesStay(r *model.Reservation) bool {
 	v, ok := t.clusterHomes(r)
-	if !ok || !t.has(deferredDeletion) || v.Unused || t.locationGone(v.Location()) {
+	if !ok || !t.has(deferredDeletion) {
+		return false
+	}
+	if v.Unused || t.locationGone(v.Location()) {
 		return false
 	}
 	return t.BeingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(lastCopies(v, api.CauseEnded)) > 0)
@@ -25,7 +28,8 @@ func endOf(r *model.Reservation, why string) model.Deletion {
 // deleteHomes makes the homes of a cluster that has stopped for good a deleted volume.
 func (t *tx) deleteHomes(r *model.Reservation) {
 	v, ok := t.clusterHomes(r)
-	if !ok || !t.has(deferredDeletion) || r.Outcome == api.StateParked || r.Bound && !r.NodesGone {
+	stillNeeded := r.Outcome == api.StateParked || r.Bound && !r.NodesGone
+	if !ok || !t.has(deferredDeletion) || stillNeeded {
 		return
 	}
 	row := *v

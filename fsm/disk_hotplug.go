@@ -193,7 +193,8 @@ func (r reader) storageBehind(res *model.Reservation) string {
 func (s *survey) grown(o *objectRow) {
 	t := s.t
 	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	if !t.has(volumeHotplug) || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) {
+	servedHere := ok && o.Kind == model.KindVolume && v.Location().On(s.host)
+	if !servedHere || !t.has(volumeHotplug) {
 		return
 	}
 	size := o.SizeBytes

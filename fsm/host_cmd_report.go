@@ -250,7 +250,9 @@ func (s *survey) changed(old, now *objectRow) {
 	if now != nil && now.Missing() && t.keepsBack() {
 		return // another host may have it; RemovalsAllow tells of those that none has
 	}
-	if now != nil && now.Missing() && (old == nil || !old.Missing()) && t.has(lossReports) {
+	wasMissing := old != nil && old.Missing()
+	isMissing := now != nil && now.Missing()
+	if isMissing && !wasMissing && t.has(lossReports) {
 		t.tellGone(s.host, o.ID)
 	}
 	if now != nil && now.State == model.ObjFailed && moved && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {

@@ -39,7 +39,7 @@ func recordings(t *testing.T, format int) (out []recording) {
 		t.Fatal(err)
 	}
 	out = unpack(t, b)
-	// Random histories reach only a part of the rules. See TestEachRuleDecidesAPinnedLog_NoRace.
+	// Random histories reach only a part of the rules. See TestEachRuleDecidesAPinnedLog_Slow.
 	later, _ := filepath.Glob(filepath.Join("testdata", "replay", fmt.Sprintf("format-%d.*.gob.gz", format)))
 	for _, path := range later {
 		if b, err = os.ReadFile(path); err != nil {

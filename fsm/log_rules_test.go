@@ -24,10 +24,10 @@ type branch struct {
 	applies bool
 }
 
-// TestEachRuleDecidesAPinnedLog_NoRace switches each rule at each place that asks for it: on for older entries, and off
+// TestEachRuleDecidesAPinnedLog_Slow switches each rule at each place that asks for it: on for older entries, and off
 // for newer ones. Each time, an entry of a pinned log must have another effect. So TestEntriesDoWhatTheyDid
 // notices if either behaviour is lost. This test sets switchRule, and cannot run in parallel with others.
-func TestEachRuleDecidesAPinnedLog_NoRace(t *testing.T) {
+func TestEachRuleDecidesAPinnedLog_Slow(t *testing.T) {
 	open := ruleBranches(t)
 	var pinned []recording
 	for format := entryFormatMin; format <= entryFormat; format++ {

@@ -318,7 +318,8 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 // preferAddress notes the address that a reservation gives back. reconcileAddresses drops the note if nothing
 // comes after the reservation.
 func (t *tx) preferAddress(r *model.Reservation) {
-	if !t.has(keptAddresses) || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {
+	hasAddress := len(r.Nodes) > 0 && r.Nodes[0].PublicIP != ""
+	if !t.has(keptAddresses) || r.Spec.KeepAddress || !hasAddress {
 		return
 	}
 	a := model.Address{Project: r.Project, Value: r.Nodes[0].PublicIP}

@@ -19,7 +19,9 @@ func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 
 // evictLate has a node leave a drained host after an operation that has refused or replaced its eviction.
 func (t *tx) evictLate(r *model.Reservation, n *model.Node) {
-	if h, err := t.host(n.Host); err == nil && !h.Drained.IsZero() && r.Running() && t.has(lateEviction) {
+	h, err := t.host(n.Host)
+	drained := err == nil && !h.Drained.IsZero()
+	if drained && r.Running() && t.has(lateEviction) {
 		t.markEvicted(r, n, h, h.Cordoned)
 	}
 }

@@ -84,7 +84,8 @@ func (t *tx) packAgain(n *model.Node) {
 // diskGone reports whether the owner was told that a node's disk is not in its storage any more.
 func (t *tx) diskGone(n *model.Node) bool {
 	o, reported := t.diskReport(new(t.disk(n.Volume)))
-	return reported && o.Missing() && !t.keepsBack() && t.has(handoverWithoutDisk)
+	lost := reported && o.Missing() && !t.keepsBack()
+	return lost && t.has(handoverWithoutDisk)
 }
 
 // keepsDisk ends the renewal of a frontend that still has its old disk.

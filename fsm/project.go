@@ -54,9 +54,14 @@ func (r reader) hasProject(name string, rules ruleSet) bool {
 	if r.ProjectInUse(name) || len(r.DeletedVolumes(name)) > 0 {
 		return true
 	}
-	// Only a removal frees a name: a new project would inherit the history otherwise.
-	return rules.has(projectHistory) && name == ProjectName(name) && (exists(scan(r, tabLedger, "id", key(name))) ||
-		slices.ContainsFunc(all(scan(r, tabReservations, "id", "")), func(res *model.Reservation) bool { return res.Project == name }))
+	// Only a removal parts a name from its history, so such a project must be there to be removed.
+	return rules.has(projectHistory) && name == ProjectName(name) && r.hasHistory(name)
+}
+
+// hasHistory reports whether the ledger or any reservation names a project.
+func (r reader) hasHistory(name string) bool {
+	return exists(scan(r, tabLedger, "id", key(name))) ||
+		slices.ContainsFunc(all(scan(r, tabReservations, "id", "")), func(res *model.Reservation) bool { return res.Project == name })
 }
 
 // belongings names the first object of each kind that a project holds.

@@ -280,7 +280,8 @@ func (c ReservationChange) running(t *tx, r *model.Reservation) error {
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return err
 	}
-	if len(r.Nodes) > before || c.Reinstall {
+	getsDisks := len(r.Nodes) > before || c.Reinstall
+	if getsDisks {
 		if err := t.identify(r); err != nil {
 			return err
 		}
@@ -288,7 +289,7 @@ func (c ReservationChange) running(t *tx, r *model.Reservation) error {
 			return err
 		}
 	}
-	if len(r.Nodes) > before || c.Reinstall || t.has(secretsOnChange) && len(c.Binding.Secrets) > 0 {
+	if getsDisks || t.has(secretsOnChange) && len(c.Binding.Secrets) > 0 {
 		r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
 	}
 	t.touchAll(r.ID)

@@ -90,7 +90,8 @@ func (x reader) parkQuota(r, old *model.Reservation) error {
 		return err
 	}
 	limit, sum := m.Policy.OrDefault().ParkBytes, diskBytes(r)
-	if limit == 0 || old != nil && (model.Parks(old) || old.Kept) && sum <= diskBytes(old) {
+	wasCounted := old != nil && (model.Parks(old) || old.Kept)
+	if limit == 0 || wasCounted && sum <= diskBytes(old) {
 		return nil
 	}
 	for o := range scan[model.Reservation](x, tabReservations, "name", "") {

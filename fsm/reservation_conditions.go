@@ -39,10 +39,11 @@ func (e *edit) updateDegraded() {
 	bad, well := lasting(e.r), map[model.Location]bool{}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
+		getsNewDisk := n.Renewal != nil || n.Renewed && i > 0
 		switch {
 		case n.DoesNotBoot() && !n.Leaving:
 			bad = append(bad, n.Name+" does not boot")
-		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
+		case n.Leaving || n.Joining || getsNewDisk:
 		case n.State == model.NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
 		case e.t.withheld(e.r, n, n.Host) != "":

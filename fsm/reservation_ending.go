@@ -243,8 +243,9 @@ func (t *tx) unclean(r *model.Reservation, hosts []string, kind string) []string
 	bad := map[string]bool{}
 	for o := range scan[objectRow](t.reader, tabObjects, "reservation", key(r.ID)) {
 		keeps := o.Kind == model.KindImage || o.Kind == model.KindDrain
+		keptData := o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID)
 		switch {
-		case o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID) && t.has(restoreCensus):
+		case keptData && t.has(restoreCensus):
 			keeps = true // it may wait for an operator
 		case o.Kind == model.KindVolume && r.Outcome == api.StateParked:
 			_, keeps = first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))

@@ -1,0 +1,24 @@
+package api
+
+import "time"
+
+// Recovery describes a site whose control state was restored, and is not yet merged with what its hosts know.
+type Recovery struct {
+	From  time.Time `json:"from" doc:"the time that the restored state shows"`
+	Since time.Time `json:"since" doc:"when it was restored"`
+
+	Awaited []string `json:"awaited,omitempty" doc:"hosts that are up and have not answered yet; nothing is merged before they have"`
+	Absent  []string `json:"absent,omitempty" doc:"hosts that are down; doctor --fix goes on without them, so they must be switched off"`
+
+	Differences     []Difference `json:"differences,omitempty"`
+	MoreDifferences int          `json:"moreDifferences,omitempty" doc:"how many are left out"`
+}
+
+// Difference is something that has changed since the time that a restored state shows.
+type Difference struct {
+	Kind    string `json:"kind" doc:"such as cluster, volume, project or token"`
+	Project string `json:"project,omitempty"`
+	Name    string `json:"name"`
+	Found   string `json:"found" doc:"what differs"`
+	Action  string `json:"action" doc:"what doctor --fix will do, or what vcn has done already"`
+}

@@ -39,16 +39,21 @@ func (c VolumeDelete) apply(t *tx) error {
 	switch {
 	case c.Cause == "":
 		d.Cause = api.CauseAsked
-	case c.Cause == api.CauseSurplus && t.surplus(v):
+	case c.Cause == api.CauseSurplus && t.surplus(v) && !t.state.reprieves(v.Created):
 	case c.Cause == api.CauseRoom && v.Deleted != nil:
 		d.Why = "host " + t.locationName(v.Location()) + " needs its room"
-	case c.Cause == api.CauseExpired && v.Deleted != nil && v.Overdue:
+	case c.Cause == api.CauseExpired && v.Deleted != nil && t.mayStopWaiting(v):
 		d.Why = "it has waited too long for its last copy"
 	default:
 		return fmt.Errorf("data volume %s cannot go for the cause %q: %w", v.Name, c.Cause, ErrChanged)
 	}
 	t.deleteData(v, d)
 	return nil
+}
+
+// mayStopWaiting reports whether a deleted volume may go without its last copy.
+func (t *tx) mayStopWaiting(v *model.DataVolume) bool {
+	return v.Overdue && !t.state.reprieves(v.Deleted.At)
 }
 
 // surplus reports whether a snapshot's schedule has enough newer ones that are whole.

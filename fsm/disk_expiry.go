@@ -23,10 +23,7 @@ func (t *tx) expireData() {
 		row.Warned = passedExpiryWarnings(v.Expires, t.now)
 		if v.Expires.After(t.now) {
 			t.putData(row)
-			told := row
-			told.Reservation = v.Last // its owner wants to be told, perhaps
-			t.dataEvent(&told, "expires_soon", "it is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
-				api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
+			t.warnOfExpiry(row, "")
 			continue
 		}
 		if users := t.usersOf(v); len(users) > 0 {
@@ -43,4 +40,11 @@ func (t *tx) expireData() {
 		}
 		t.deleteData(t.putData(row), expiry)
 	}
+}
+
+// warnOfExpiry tells the owners of a data volume when it is deleted. preface begins the sentence.
+func (t *tx) warnOfExpiry(v model.DataVolume, preface string) {
+	v.Reservation = v.Last // its owner wants to be told, perhaps
+	t.dataEvent(&v, "expires_soon", "%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
+		preface, api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
 }

@@ -100,6 +100,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if l.Index == b.state.Index {
 		t.sub = b.subs
 	}
+	t.before = b.state.Clock
 	t.state.Index, t.state.Clock = l.Index, t.now
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)

@@ -106,6 +106,7 @@ const (
 	TypeCourseAccessSet    Type = 80
 	TypeOpeningEnd         Type = 81
 	TypePriceSet           Type = 85
+	TypeOutageNote         Type = 91
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

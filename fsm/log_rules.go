@@ -124,6 +124,10 @@ const (
 	_ Rule = formatFifthRelease
 
 	defaultLimitsAfterHistory // a name that has only a history gets the default limits with its first token
+
+	// These decide what a leader writes or a host is told. Apply does not ask for them.
+
+	OutageNotes // a leader records an outage of the site
 )
 
 // in reports whether a log format has the rule.

@@ -13,7 +13,7 @@ import (
 //
 //	booked     its nodes and their disks within the slot and its grace, and its disks while they are parked
 //	ran        its periods, and the parked disks
-//	refunded   the booked share of each node that vcn owes (Node.Owed); before it is ready, of all nodes
+//	refunded   the booked share of each node that vcn owes (Node.Owed); before it is ready, of all nodes; disks in a reprieve
 
 // meter writes down what a reservation has accrued between its stored record and the one that is being
 // saved.
@@ -46,7 +46,7 @@ func (t *tx) meterData(v *model.DataVolume) {
 		return
 	}
 	if was, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {
-		t.record(volumeAccount(v), volumeAccrued(was, t.now))
+		volumeAccrued(was, t.now, func(s Span) { t.record(volumeAccount(v), s) })
 	}
 	v.Metered = t.now
 }
@@ -62,7 +62,7 @@ func (x reader) unrecorded(project string, now time.Time, give func(Account, Spa
 		}
 	}
 	for v := range scan[model.DataVolume](x, tabDataVolumes, "name", key(project)) {
-		give(volumeAccount(v), volumeAccrued(v, now))
+		volumeAccrued(v, now, func(s Span) { give(volumeAccount(v), s) })
 	}
 }
 
@@ -118,12 +118,21 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-func volumeAccrued(v *model.DataVolume, now time.Time) Span {
+func volumeAccrued(v *model.DataVolume, now time.Time, give func(Span)) {
 	if !v.Present() {
-		return Span{}
+		return
 	}
 	size := SumOf(model.DiskNeeds(v.SizeBytes), 1)
-	return steady(later(v.Created, v.Metered), model.Earliest(now, v.Until), Tally{Booked: size, Ran: size})
+	kept := steady(later(v.Created, v.Metered), model.Earliest(now, v.Until), Tally{Booked: size, Ran: size})
+	give(kept)
+	give(kept.refund(v.Reprieve.From, v.Reprieve.Until))
+}
+
+// refund returns the span that cancels what s charges in [from, until).
+func (s Span) refund(from, until time.Time) Span {
+	part := s.part(from.Unix(), until.Unix())
+	part.Tally = Tally{Refunded: part.Charged()}
+	return part
 }
 
 // rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
@@ -173,7 +182,9 @@ func (r metered) accrued(now time.Time, give func(Span)) {
 		if r.OpenPeriod() == nil {
 			second.Ran = second.Booked
 		}
-		give(steady(since, until, second))
+		kept := steady(since, until, second)
+		give(kept)
+		give(kept.refund(r.Reprieve.From, r.Reprieve.Until))
 	}
 }
 
@@ -238,6 +249,7 @@ func beforeLedger(r *model.Reservation, now time.Time, give func(Span)) time.Tim
 // of vcn, until it is ready. What a guest does is up to its owner, so its boot is owed for BootOwedMax only.
 func (t *tx) owe(was, r *model.Reservation) {
 	begins := r.State == api.StateProvisioning && (was.State == api.StateBooked || was.Metered.IsZero())
+	rebootBy := t.state.Outage.To.Add(model.BootOwedMax) // a power cut shows only as nodes that are off
 	for i := range r.Nodes {
 		switch n := &r.Nodes[i]; {
 		case !r.Running() && !r.InGrace(), n.Power.Off && n.Power.OffCause() != model.OffEvicted, n.State == model.NodeReady, n.State == model.NodeDraining:
@@ -245,6 +257,8 @@ func (t *tx) owe(was, r *model.Reservation) {
 		case n.Owed.Equal(Forever) && n.State != model.NodeBooting: // it stays so, and atFault is dear for a thousand nodes
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
 			n.Owed = Forever
+		case n.Owed.Before(rebootBy) && t.now.Before(rebootBy):
+			n.Owed = rebootBy
 		case n.State == model.NodeBooting:
 			n.Owed = model.Earliest(n.Owed, t.now.Add(model.BootOwedMax))
 		}

@@ -109,6 +109,10 @@ func (h *history) limp(*rapid.T) {
 
 func (h *history) wait(*rapid.T) {
 	h.now = h.now.Add(time.Duration(rapid.IntRange(0, 90*60).Draw(h.rt, "seconds")) * time.Second)
+	if rapid.IntRange(0, 3).Draw(h.rt, "outage") == 3 {
+		h.now = h.now.Add(h.minutes("without a leader", 0, 300))
+		h.must(OutageNote{})
+	}
 	h.must(ClockAdvance{})
 	h.bind()
 }

@@ -243,7 +243,7 @@ func (c ReservationChange) parked(t *tx, r, old *model.Reservation) error {
 		if !until.After(t.now) || keep > model.ParkMax {
 			return invalid("parked until %s: want a time ahead, at most %s after %s", until, model.ParkMax, r.ParkedAt)
 		}
-		r.ParkedUntil = until
+		r.ParkedUntil, r.Reprieve = until, model.Reprieve{}
 	}
 	if err := checkShapes(r.Nodes); err != nil {
 		return err

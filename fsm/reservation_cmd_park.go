@@ -120,9 +120,12 @@ func (t *tx) parked(r *model.Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	r.FormerAddress = ""
-	until := r.End.Add(r.Grace + r.Spec.ParkFor())
+	until := r.AskedUntil()
 	if model.Resumed(r) { // it was not to be parked now, or not yet
 		until = keptUntil(r, t.now)
+	} else if r.Reprieved() {
+		r.Reprieve.From = until // the slot may have changed
+		until = r.Reprieve.Until
 	}
 	t.setState(r, api.StateParked)
 	r.Outcome, r.Kept, r.Bound = "", true, false

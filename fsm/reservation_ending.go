@@ -42,8 +42,7 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
 	if stop.After(t.now) {
 		r.StopAt = stop
-		at := "at " + stop.Format(time.RFC3339)
-		t.notice(r, t.endNotice(r, at+". Save your work now", outcome == api.StateParked, r.Name+": its slot is over; its nodes stop "+at))
+		t.noticeGrace(r)
 	} else {
 		t.farewell(r, why)
 	}
@@ -65,6 +64,12 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	e := &edit{t: t, r: r}
 	e.settleEnding()
 	t.save(r)
+}
+
+// noticeGrace tells the users of a cluster in its grace when the nodes stop.
+func (t *tx) noticeGrace(r *model.Reservation) {
+	at := "at " + r.StopAt.Format(time.RFC3339)
+	t.notice(r, t.endNotice(r, at+". Save your work now", r.Outcome == api.StateParked, r.Name+": its slot is over; its nodes stop "+at))
 }
 
 func closePhases(r *model.Reservation, t *tx) {

@@ -49,7 +49,7 @@ func (t *tx) unwarn(r *model.Reservation, why string) {
 	}
 	r.Idle.ParkAt = time.Time{}
 	t.event(r.ID, "", "reservation.idle.cleared", "%s is not parked: %s", r.Name, why)
-	if r.Warned > 0 && r.End.Add(-r.Spec.Warnings()[r.Warned-1]).After(r.ReadyAt) { // the warning of its end comes back
+	if wasWarned(r) { // the warning of its end comes back
 		_, text := t.endTexts(r)
 		t.notice(r, text)
 		return

@@ -23,6 +23,11 @@ func passedWarnings(r *model.Reservation, now time.Time) int {
 	return n
 }
 
+// wasWarned reports whether the users of a running cluster have had a warning of its end.
+func wasWarned(r *model.Reservation) bool {
+	return r.Warned > 0 && r.End.Add(-r.Spec.Warnings()[r.Warned-1]).After(r.ReadyAt)
+}
+
 // nextWarning is when the next one is due.
 func nextWarning(r *model.Reservation) (time.Time, bool) {
 	list := r.Spec.Warnings()
@@ -47,14 +52,16 @@ func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 		left = r.End.Sub(t.now).Round(time.Second)
 	}
 	what := "it is released, with all that is on its disks"
-	if model.Parks(r) {
+	if r.Reprieved() {
+		what = "it is parked: its disks are kept until " + r.Reprieve.Until.Format(time.RFC3339)
+	} else if model.Parks(r) {
 		what = "it is parked: its disks are kept"
 	} else if t.has(exactEndTexts) {
 		what = "it is released: " + r.Spec.Fate(false)
 	}
 	when := fmt.Sprintf("in %s, at %s", api.FormatDuration(left), r.End.Format(time.RFC3339))
 	event = r.Name + " ends " + when + ": then " + what
-	return event, t.endNotice(r, when+". Save your work", model.Parks(r), event)
+	return event, t.endNotice(r, when+". Save your work", model.Parks(r) || r.Reprieved(), event)
 }
 
 // endNotice tells people who know nothing of vcn when their cluster ends, and what becomes of their files.
@@ -64,6 +71,8 @@ func (t *tx) endNotice(r *model.Reservation, when string, parks bool, former str
 	switch {
 	case !t.has(noticesForUsers):
 		return former
+	case parks && r.Reprieved():
+		files = "Your files are kept until " + r.Reprieve.Until.Format(time.RFC3339) + "."
 	case parks:
 		files = "Your files are kept."
 	case r.Spec.HomeVolume() != "" || r.Spec.KeptHomes() != "":

@@ -57,6 +57,8 @@ func (t *tx) elapse(r *model.Reservation) {
 		t.close(r)
 	case r.State == api.StateProvisioning && over && model.Resumed(r):
 		t.end(r, api.StateParked, "its slot ended before it was ready again")
+	case r.State == api.StateProvisioning && over && r.Reprieved():
+		t.end(r, api.StateParked, "its slot ended before it was ready")
 	case r.State == api.StateProvisioning && over:
 		t.end(r, api.StateFailed, "its slot ended before it was ready")
 	case r.State == api.StateEnding: // its grace is over
@@ -65,9 +67,11 @@ func (t *tx) elapse(r *model.Reservation) {
 		t.touchAll(r.ID)
 		t.save(r)
 		t.settle(r.ID)
+	case r.State == api.StateParked && r.ParkedUntil.Equal(r.Reprieve.Until):
+		t.end(r, api.StateEnded, "it was kept for seven days after "+reprieveCause)
 	case r.State == api.StateParked:
 		t.end(r, api.StateEnded, "it was parked for as long as was asked for")
-	case over && model.Parks(r):
+	case over && (model.Parks(r) || r.Reprieved()):
 		t.endBy(r, api.StateParked, "its slot is over", r.End.Add(r.Grace))
 	case over:
 		t.endBy(r, api.StateEnded, "its slot is over", r.End.Add(r.Grace))

@@ -44,6 +44,10 @@ type stateRow struct {
 	LastSubnet string
 	LastPublic string
 	LastMAC    string
+	// Outage is the last time in which the site was out of service; see OutageNote.
+	Outage model.Gap `json:",omitzero"`
+	// Reprieve is the last one of the whole site; see disk_reprieve.go.
+	Reprieve model.Reprieve `json:",omitzero"`
 	// Format is the newest format of any entry of the log; 0 is FormatUnsaid or older.
 	Format  byte
 	Era     uint64    // see GroupFounded

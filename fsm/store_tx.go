@@ -17,7 +17,8 @@ type tx struct {
 	ruleSet   // of the entry's format
 	index     uint64
 	now       time.Time
-	state     stateRow // written with the batch
+	before    time.Time // the state's clock before this command
+	state     stateRow  // written with the batch
 	writes    []write
 	sub       int // events so far
 	eventsMax int

@@ -60,7 +60,7 @@ var told = map[string]bool{
 	"reservation.disk_full": true, "reservation.disk_full.cleared": true, "reservation.address_changed": true,
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
-	diskLost: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true,
+	diskLost: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
 }
 

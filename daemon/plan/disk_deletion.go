@@ -33,7 +33,7 @@ func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []
 		switch size := h.Capacity()[calendar.Storage]; {
 		case v.BeingRead(&d) || h.Status != model.HostAlive:
 			continue
-		case d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait:
+		case d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait && !v.Reprieves(d.Deleted.At):
 			purge.Cause = api.CauseExpired
 		case size > 0 && v.Used(h.ID)[calendar.Storage]+kept[h.ID] > size: // a store that cannot say its size offers 0
 		case storeFull(h) != "" && !eased[h.ID] && measured(h.ID):
@@ -51,7 +51,7 @@ func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []
 func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNote {
 	m, _ := v.Meta()
 	note := fsm.BackupsNote{Volume: d.ID, Keep: d.Backups.Keep, Missing: d.SavedAs}
-	var scheduled []string
+	var scheduled []api.Backup
 	for _, b := range all {
 		if strings.HasPrefix(b.ID, d.SavedAs) { // restic may name a new one by the beginning of its id
 			note.Missing = ""
@@ -60,11 +60,15 @@ func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNo
 			continue
 		}
 		if note.Saved, note.SavedAs = b.Time, b.ID; b.Scheduled {
-			scheduled = append(scheduled, b.ID)
+			scheduled = append(scheduled, b)
 		}
 	}
 	if d.Backups.Every > 0 && note.Missing == "" && !v.KeepsBack() {
-		note.Surplus = scheduled[:max(len(scheduled)-d.Backups.Keep, 0)]
+		for _, b := range scheduled[:max(len(scheduled)-d.Backups.Keep, 0)] {
+			if !v.Reprieves(b.Time) {
+				note.Surplus = append(note.Surplus, b.ID)
+			}
+		}
 	}
 	return note
 }

@@ -42,6 +42,9 @@ func SurplusSnapshots(v *fsm.View, d *model.DataVolume) []model.DataVolume {
 		return !s.Made || s.Original.ID == "" && s.Last != ""
 	})
 	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s model.DataVolume) bool {
+		if v.Reprieves(s.Created) {
+			return true
+		}
 		x, has := v.TransferOf(&s)
 		_, copied := v.DataCopy(s)
 		return len(v.DataUsers(s)) > 0 || copied || has && x.Active()

@@ -110,6 +110,8 @@ type DataVolume struct {
 	Expires time.Time `json:",omitzero"` // zero: never
 	// Until is the end of the time for which its storage is booked.
 	Until time.Time
+	// Reprieve is the part of that time which an outage or a restore has added.
+	Reprieve Reprieve `json:",omitzero"`
 	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
 	// and goes as soon as no reservation names it any more.
 	Warned  int  `json:",omitempty"`

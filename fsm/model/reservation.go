@@ -40,6 +40,8 @@ type Reservation struct {
 	// reservation again.
 	Kept                  bool      `json:",omitempty"`
 	ParkedAt, ParkedUntil time.Time // zero if never
+	// Reprieve keeps the disks after an outage or a restore, whatever the specification says.
+	Reprieve Reprieve `json:",omitzero"`
 	// StopAt is the end of the grace. It is set while ending, as long as users may save their work.
 	StopAt time.Time `json:",omitzero"`
 	// FrontendStops says that the frontend of a cluster that is being parked may stop, because no
@@ -345,6 +347,9 @@ func StorageUntil(r *Reservation) time.Time {
 	until := HeldUntil(r)
 	if Parks(r) {
 		until = until.Add(r.Spec.ParkFor())
+	}
+	if r.Reprieved() {
+		until = r.Reprieve.Until.Add(Turnaround)
 	}
 	if again := r.ParkedUntil.Add(Turnaround); (r.Kept || Resumed(r)) && again.After(until) {
 		until = again

@@ -1,0 +1,131 @@
+package fsm
+
+import (
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// After a long outage or a restore, owners get time to act: the reprieve. It moves the expiries in the rows, so that
+// whatever shows, books or warns of an expiry needs no rule of its own. It asks neither for room nor for quota.
+
+const reprieveCause = "the site was out of service"
+
+// postponeExpiries lets nothing that exists now expire for model.ReprieveLength.
+func (t *tx) postponeExpiries() {
+	until := t.now.Add(model.ReprieveLength)
+	t.state.Reprieve = model.Reprieve{From: t.now, Until: until}
+	for _, r := range all(scan(t.reader, tabReservations, "name", "")) {
+		if losesDisksBefore(r, until, t.now) {
+			t.reprieveCluster(clone(r), until)
+		}
+	}
+	// Volumes come second, because they are booked for as long as the clusters that name them.
+	for _, v := range list(scan(t.reader, tabDataVolumes, "id", "")) {
+		switch {
+		case v.Recoverable():
+			t.reprieveDeleted(v, until)
+		case v.Named() && !v.Expires.IsZero():
+			t.reprieveVolume(v, until)
+		}
+	}
+	for _, h := range all(scan(t.reader, tabHosts, "id", "")) {
+		if slices.Contains(h.Classes, api.ClassStorage) {
+			t.noteShort(h.ID)
+		}
+	}
+	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
+}
+
+// losesDisksBefore reports whether time alone may delete the disks of a cluster before until.
+func losesDisksBefore(r *model.Reservation, until, now time.Time) bool {
+	switch {
+	case !r.KeepsDisks() && !r.InGrace():
+		return false
+	case r.State == api.StateParked:
+		return r.ParkedUntil.Before(until)
+	case r.Kept || model.Resumed(r): // a failure would park it again
+		return r.AskedUntil().Before(until) || keptUntil(r, now).Before(until)
+	}
+	return r.AskedUntil().Before(until) && !handsHomesOn(r)
+}
+
+// handsHomesOn reports whether a cluster is a date or an opening that leaves its homes to the next one on a data
+// volume. To park it would save no home, and the course would take it for its current date.
+func handsHomesOn(r *model.Reservation) bool {
+	inCourse := r.Series != "" || r.Opens != "" || r.Access != model.Access{}
+	return inCourse && r.Spec.HomeVolume() != "" && !model.Parks(r)
+}
+
+// reprieveCluster keeps the disks of a cluster until a time, and tells its owner and its users.
+func (t *tx) reprieveCluster(r *model.Reservation, until time.Time) {
+	mayParkAgain := r.Kept || model.Resumed(r)
+	if r.State == api.StateParked || mayParkAgain && keptUntil(r, t.now).Before(until) {
+		r.Reprieve = r.Reprieve.Extended(r.ParkedUntil, until)
+		r.ParkedUntil = until
+	} else {
+		r.Reprieve = model.Reprieve{From: r.AskedUntil(), Until: until}
+	}
+	if r.InGrace() {
+		r.Outcome = api.StateParked
+		t.noticeGrace(r)
+	} else if r.Running() && wasWarned(r) && r.End.After(t.now) {
+		_, notice := t.endTexts(r)
+		t.notice(r, notice)
+	}
+	what := "its disks are kept"
+	if r.Reprieved() {
+		what = "the end of its slot parks it, and its disks are kept"
+	}
+	t.event(r.ID, "", "reservation.reprieved", "%s: %s at least until %s, because %s", r.Name, what, until.Format(time.RFC3339), reprieveCause)
+	t.rehold(r)
+	t.save(r)
+	t.touchAll(r.ID)
+	t.reprieveAddress(r)
+}
+
+// reprieveAddress books a promised address for as long as the disks. If the pool has no room for that, the cluster
+// holds the address past its booking, as one does that is late in ending.
+func (t *tx) reprieveAddress(r *model.Reservation) {
+	keeper, _ := t.keeper(r)
+	mark := len(t.writes)
+	if t.keepAddress(keeper, true) != nil {
+		t.undoTo(mark)
+	}
+}
+
+// reprieveVolume keeps a data volume until a time at least, and tells its owner.
+func (t *tx) reprieveVolume(v model.DataVolume, until time.Time) {
+	postponed := v.Expires.Before(until)
+	if postponed {
+		v.Expires, v.Warned, v.Overdue = until, passedExpiryWarnings(until, t.now), false
+		t.warnOfExpiry(v, "its expiry is postponed, because "+reprieveCause+": ")
+	}
+	if booked := t.keepUntil(&v); booked.After(v.Until) {
+		v.Reprieve = v.Reprieve.Extended(v.Until, booked)
+		v.Until = booked
+	} else if !postponed {
+		return
+	}
+	t.holdData(v)
+	t.touchDisk(v.Location())
+}
+
+// reprieveDeleted lets a deleted volume be taken back until a time, unless its time was over already.
+func (t *tx) reprieveDeleted(v model.DataVolume, until time.Time) {
+	if v.Overdue || !v.Expires.Before(until) {
+		return
+	}
+	v.Expires = until
+	t.dataEvent(t.putData(v), "kept", "it stays, because %s; %s", reprieveCause, undeleteAdvice(&v))
+	t.touchDisk(v.Location())
+}
+
+// Reprieves reports whether a reprieve lasts that began after a time. A snapshot or backup of that time is not pruned.
+func (v *View) Reprieves(made time.Time) bool { return v.st.reprieves(made) }
+
+func (s *stateRow) reprieves(made time.Time) bool {
+	return s.Clock.Before(s.Reprieve.Until) && !made.After(s.Reprieve.From)
+}

@@ -42,6 +42,19 @@ type Result struct {
 	Reservation *model.Reservation
 }
 
+// RefusalError is the error of each command that the state refuses.
+type RefusalError struct {
+	Command string
+	// StateIndex is the index of the state that has refused. It is the command's own index if
+	// another command came before it in the same log entry.
+	StateIndex uint64
+	Reason     error
+}
+
+func (e *RefusalError) Error() string { return e.Command + ": " + e.Reason.Error() }
+
+func (e *RefusalError) Unwrap() error { return e.Reason }
+
 // New returns an empty state.
 func New(log *slog.Logger) *FSM {
 	return &FSM{log: log, eventsMax: model.EventsMax, db: newStore(), waiters: waiters{}, changes: &changeLog{}}
@@ -137,8 +150,8 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if l.Index != b.state.Index {
 		b.subs = 0
 	}
+	err = &RefusalError{Command: registry[typeOf(cmd)].name, StateIndex: b.state.Index, Reason: err}
 	b.state.Index, b.state.Clock, b.state.Format = l.Index, t.now, t.state.Format
-	err = fmt.Errorf("%s: %w", registry[typeOf(cmd)].name, err)
 	f.log.Debug("refused a command", "index", l.Index, "err", err)
 	return Result{Index: l.Index, Err: err}
 }

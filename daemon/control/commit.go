@@ -31,20 +31,32 @@ const (
 func commit[T any](c *Control, q request, earlier func(request) (T, bool, error), try func() (T, error)) (T, error) {
 	var none T
 	var failed error
+	var plannedAt uint64
 	for tries := 0; ; tries++ {
 		if q.Key != "" {
 			if old, ok, err := earlier(q); ok || err != nil {
 				return old, err
 			}
 		}
-		if failed != nil && (!plan.Stale(failed) || tries == planTriesMax) {
+		if failed != nil && (!needsNewPlan(failed, plannedAt) || tries == planTriesMax) {
 			return none, c.problem(failed)
 		}
+		plannedAt = c.cfg.State.View().Index()
 		made, err := try()
 		if failed = err; err == nil {
 			return made, nil
 		}
 	}
+}
+
+// needsNewPlan reports whether a try that began at this index of the state may have failed because the
+// state has changed. A command whose outcome is unknown is no refusal, so it is never repeated.
+func needsNewPlan(err error, plannedAt uint64) bool {
+	if plan.Stale(err) {
+		return true
+	}
+	refusal, ok := errors.AsType[*fsm.RefusalError](err)
+	return ok && refusal.StateIndex > plannedAt
 }
 
 // request says which request a commit answers, so that a repeated one finds what the first one

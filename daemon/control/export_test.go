@@ -49,3 +49,6 @@ const (
 	RoomSoon     = plan.MoveSoon
 	RoomWhy      = plan.MoveWhy
 )
+
+// NeedsNewPlan decides whether a request is planned again.
+var NeedsNewPlan = needsNewPlan

@@ -16,7 +16,7 @@ import (
 	"vcn/rolls"
 )
 
-var storyFlag = flag.Bool("story", false, "tell the story of each pair of operations")
+var storyFlag = flag.Bool("story", false, "tell the story of each pair of operations, and of each scenario")
 
 // way is one way to begin an operation. Those that end the whole cluster have the kind OpNone.
 type way struct {

@@ -28,6 +28,11 @@ func (w *World) furnish(dir string) {
 	if w.copying = w.seed%4 == 1 && w.log.format >= formatCopies; !w.copying || w.seed%8 != 1 {
 		return
 	}
+	w.addStore(dir)
+}
+
+// addStore gives the world its shared store.
+func (w *World) addStore(dir string) {
 	h := &host{w: w, id: "ceph-world", classes: []api.Class{api.ClassStorage}, gossip: model.HostAlive, reads: fsm.FormatReads, alone: map[int]string{}}
 	h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 	h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, TotalBytes: 200 << 30, Shared: true, SharesBlocks: true})
@@ -110,7 +115,7 @@ func (p *people) copyData(ctx context.Context, c *control.Control, who caller.Ca
 // chance alone would seldom hit one.
 func (w *World) disturbCopy() {
 	switch n := w.rng.IntN(8); {
-	case w.healed:
+	case w.healed, w.calm:
 	case n < 3 && len(w.faults) > 0:
 		w.faults = slices.Clone(w.faults)
 		w.faults[0].step = w.sched.steps + w.rng.IntN(80)

@@ -261,3 +261,13 @@ func TestEachClusterKeepsAnAddressWithinTheQuotaOfClusters(t *testing.T) {
 		reserve(t, s.Rig, specAt("later", 1, at(48*time.Hour, "1h")))
 	})
 }
+
+func TestKeptAddressWithoutAFreeVLANDoesNotFit(t *testing.T) {
+	pools := threeAddresses
+	pools.VLANLast = pools.VLANFirst
+	r := controltest.New(t, controltest.Options{Pools: pools})
+	reserve(t, r, controltest.Spec("first", 1))
+	spec := controltest.Spec("second", 1)
+	spec.KeepAddress = true
+	problem(t, tryReserve(t, r, spec), api.CodeNoFit)
+}

@@ -260,3 +260,18 @@ func TestUpToIsRefusedWhereNoQueueCanBeFollowed(t *testing.T) {
 		}
 	})
 }
+
+func TestJobThatWaitsForOverdueRoomDoesNotFillTheLog(t *testing.T) {
+	elastic(t, 5, func(t *testing.T, w *watched) {
+		other := reserve(t, w.Rig, specAt("other", 9, api.Slot{Start: api.StartAsap, For: "10m"}))
+		w.wantExtras("jobs 1 5 0 0 0 1800", 0)
+		time.Sleep(time.Until(other.End) + model.Turnaround + time.Minute) // no host reports that it is clean
+		w.Apply(fsm.ClockAdvance{})
+		before := w.FSM.View().Index()
+		time.Sleep(5 * time.Minute)
+		w.wantWaiting("hosts are booked")
+		if entries := w.FSM.View().Index() - before; entries > 15 {
+			t.Errorf("%d entries in five minutes", entries)
+		}
+	})
+}

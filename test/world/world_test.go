@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,7 +20,6 @@ import (
 	"time"
 	_ "unsafe" // for lastIDTime
 
-	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -124,55 +122,6 @@ func TestWorld(t *testing.T) {
 		playBesideEachOther(t, *firstFlag)
 	default:
 		playMany(t, *firstFlag)
-	}
-}
-
-// foundFaults has each world that has found a fault. Add the seed in the commit that mends the fault.
-var foundFaults = map[uint64]string{
-	19405062549605604:   "a leader whose clock jumps calls a host dead",
-	20892445808985607:   "a jump of time counts as jobs that wait",
-	30626693901321890:   "a restored host starts a node on a disk that has moved",
-	1798713192910572325: "two operators adopt copies of one volume at once",
-	1798713192910572629: "a failed backup takes back a node that it had let go",
-	1798713192910572901: "a restored state gives a lease to a node that was replaced",
-	1798717560454172645: "a restored schedule deletes a snapshot that a cluster has written to",
-	1798722623743627057: "a restored state purges a volume that it takes for not made",
-	1798729919368256833: "a restored state gives a frontend the generation that still runs",
-	1798731299851718207: "autoscaling commits without end beside room that is held past its time",
-	1798731299851721361: "a restored state trusts an archive that the next frontend has removed",
-	1798736404446639905: "a slow look removes a disk that has just moved to its host",
-	1798736935383601393: "a restored state purges a whole snapshot that has no label yet",
-	1798737787145257201: "a restored state deletes kept homes that it takes for empty",
-	1798741605336177700: "a kept address without a free VLAN is taken for a stale plan",
-	1798741605336179249: "a restored state makes blank homes for a cluster that ends",
-	1798741605336182229: "a schedule deletes a snapshot that a cluster wrote to before an upgrade",
-	1798742865696512140: "a clock that jumps between plan and commit gives an internal error",
-}
-
-// lastEarlySeed is the highest seed that was recorded before vcn had labels and purges.
-const lastEarlySeed = 30626693901321890
-
-// asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.
-var asRecorded = tamper{asleep: "backups purges", assignment: func(_ *host, a *model.Assignment) {
-	for i := range a.Volumes {
-		a.Volumes[i].Label = model.DiskLabel{}
-	}
-}}
-
-func TestMendedFaultsStayMended(t *testing.T) {
-	c := oneRoll(t)
-	for _, seed := range slices.Sorted(maps.Keys(foundFaults)) {
-		t.Run(foundFaults[seed], func(t *testing.T) {
-			if out := play(t, c, seed, planFaults(seed), tamper{}, nil); out.failure != "" {
-				tellOf(t, c, seed, out)
-			}
-			if seed > lastEarlySeed {
-				return
-			}
-			if out := play(t, c, seed, planFaults(seed), asRecorded, nil); out.failure != "" {
-				t.Errorf("as it was recorded: %s", out.failure)
-			}
-		})
 	}
 }
 

@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Recovery describes a site whose control state was restored, and is not yet merged with what its hosts know.
 type Recovery struct {
@@ -12,6 +15,9 @@ type Recovery struct {
 
 	Differences     []Difference `json:"differences,omitempty"`
 	MoreDifferences int          `json:"moreDifferences,omitempty" doc:"how many are left out"`
+
+	AllowedBy string `json:"allowedBy,omitempty" doc:"who has run doctor --fix"`
+	Problem   string `json:"problem,omitempty" doc:"why the recovery does not go on"`
 }
 
 // Difference is something that has changed since the time that a restored state shows.
@@ -21,4 +27,19 @@ type Difference struct {
 	Name    string `json:"name"`
 	Found   string `json:"found" doc:"what differs"`
 	Action  string `json:"action" doc:"what doctor --fix will do, or what vcn has done already"`
+}
+
+// Lines returns one line for each difference.
+func (r Recovery) Lines() (lines []string) {
+	for _, d := range r.Differences {
+		name := d.Name
+		if d.Project != "" {
+			name = d.Project + "/" + name
+		}
+		lines = append(lines, fmt.Sprintf("%s %s: %s → %s", d.Kind, name, d.Found, d.Action))
+	}
+	if r.MoreDifferences > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", r.MoreDifferences))
+	}
+	return lines
 }

@@ -471,6 +471,8 @@ type Status struct {
 	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`
 	OutOfService []string `json:"outOfService,omitempty" doc:"hosts that take nothing new, each with who said so and why"`
 	Rotation     string   `json:"rotation,omitempty" doc:"how far the replacement of the CA is, while something is under way or left to do"`
+
+	Recovery *Recovery `json:"recovery,omitempty" doc:"set from a restore until its merge; only those who may list hosts get more than its times"`
 }
 
 // JoinRequest is what a new host posts to /v1/join, with a join token as

@@ -25,6 +25,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 )
 
 var updateGolden = flag.Bool("update", false, "rewrite golden parts of scripts, and docs/reference/cli.md")
@@ -63,6 +64,7 @@ func TestScripts(t *testing.T) {
 
 // scripted is the state of one running script.
 type scripted struct {
+	savedState *fsm.View
 	t          *testing.T
 	host       *realHost
 	places     *strings.Replacer

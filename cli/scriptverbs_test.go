@@ -82,7 +82,7 @@ func (sc *scripted) api(_ *script.State, args []string) (string, string, error) 
 //	site full HOST              its store has 20MiB left
 //	site keeps HOST             hosts stop, and this one keeps homes and a data volume that the state does not know
 //	site restored HOST          the state is from a snapshot, and the host keeps two things
-func (sc *scripted) site(_ *script.State, args []string) (string, string, error) {
+func (sc *scripted) site(s *script.State, args []string) (string, string, error) {
 	h := sc.host
 	args = append(args, "", "", "")
 	host, _ := h.FSM.View().HostByName(args[1])
@@ -122,11 +122,21 @@ func (sc *scripted) site(_ *script.State, args []string) (string, string, error)
 		kept := func(id, name string) model.Object {
 			return model.Object{Kind: model.KindVolume, ID: id, State: model.ObjKept, SizeBytes: 1 << 30, Label: model.DiskLabel{Project: "studio", Name: name}}
 		}
-		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []model.Object{kept("h-lab", "lab.homes"), kept("dv-input", "input")}})
-	case "restored":
-		h.Apply(fsm.GroupFounded{Era: 1, From: time.Now().Add(-time.Hour)})
+		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []model.Object{kept("h-lab", "lab.homes"), kept("dv-input", "input"), kept("v9", "")}})
+	case "saves":
+		sc.savedState = h.FSM.View()
+	case "restores":
+		held := h.Holdings()
+		h.Restore(sc.savedState)
+		for _, answer := range held {
+			if err := h.Control.TakeHoldings(s.Context(), answer); err != nil {
+				return "", "", err
+			}
+		}
+	case "restored": // the host has missed the recovery
+		h.Recover()
 		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []model.Object{
-			{Kind: model.KindNode, ID: "r9/frontend", State: model.ObjKept}, {Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
+			{Kind: model.KindVolume, ID: "v8", State: model.ObjKept}, {Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
 	default:
 		return "", "", script.ErrUsage
 	}

@@ -20,12 +20,16 @@ import (
 // command that changes one of these touches the hosts concerned; a property
 // test compares, after every apply, all assignments with their versions.
 func (v *View) AssignmentFor(host string) model.Assignment {
+	if v.InRecovery() {
+		return model.Assignment{Index: v.st.Index, Version: v.AssignmentVersion(host), Era: v.st.Era, Hold: host}
+	}
 	a := model.Assignment{Index: v.st.Index, Version: v.AssignmentVersion(host), Era: v.st.Era, Allowed: v.st.Allowed, Census: v.st.Census, Host: host, Clusters: map[string]model.ClusterWork{}}
 	if v.forgotten(host) {
 		return a
 	}
 	w := &work{View: v, a: &a, self: host, images: map[string]*model.ImageWork{}}
-	for _, r := range w.placed() {
+	placed := w.placed()
+	for _, r := range placed {
 		parks := r.Kept || r.Outcome == api.StateParked
 		if r.State == api.StateEnding && r.NodesGone && !parks || r.State == api.StateEnding && !r.Bound {
 			continue
@@ -50,6 +54,7 @@ func (v *View) AssignmentFor(host string) model.Assignment {
 	w.rolls()
 	w.moved()
 	w.discards()
+	w.records(placed)
 	for _, recipe := range slices.Sorted(maps.Keys(w.images)) {
 		a.Images = append(a.Images, *w.images[recipe])
 	}
@@ -61,7 +66,7 @@ func (v *View) AssignmentVersion(host string) uint64 {
 	if row, ok := first[touchedRow](v.reader, tabTouched, "id", key(host)); ok {
 		return row.Index
 	}
-	return 0
+	return v.st.Founded // a host that the restored state lacks has had lower ones
 }
 
 // work is one assignment being computed.
@@ -70,22 +75,6 @@ type work struct {
 	a      *model.Assignment
 	self   string
 	images map[string]*model.ImageWork
-}
-
-// moved finds the nodes that this host keeps although they run elsewhere.
-func (w *work) moved() {
-	if w.st.Era == 0 {
-		return
-	}
-	for o := range scan[objectRow](w.reader, tabObjects, "id", key(w.self, model.KindNode)) {
-		r, err := w.reservation(o.Reservation)
-		if err != nil || o.State != model.ObjKept || !r.Running() {
-			continue
-		}
-		if n, ok := nodeNamed(r, o.Node); ok && n.Host != w.self {
-			w.a.Moved = append(w.a.Moved, o.ID)
-		}
-	}
 }
 
 // placed returns the reservations that have a part on this host now, by id.

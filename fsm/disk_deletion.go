@@ -246,6 +246,13 @@ func (t *tx) forgetData(v *model.DataVolume) {
 	t.del(tabDataVolumes, v)
 }
 
+// forgetNodeDisks removes the rows of all disks of nodes, for a merge to write them anew. Hosts keep those that it leaves out.
+func (t *tx) forgetNodeDisks() {
+	for _, v := range all(scan[model.Volume](t.reader, tabVolumes, "id", "")) {
+		t.del(tabVolumes, v)
+	}
+}
+
 // deleteDisk has the own disk of a node removed, if it has one. Only a disk with homes on it gets an event.
 func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(id))

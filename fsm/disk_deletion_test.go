@@ -119,7 +119,7 @@ func restored(t *testing.T, kept time.Duration) *world {
 	w := formed(t)
 	w.must(VolumeCreate{ID: "dv-1", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, Expires: w.now.Add(kept)})
 	w.work(1, abc...)
-	w.must(GroupFounded{Era: 1, From: w.now})
+	w.beginCensus()
 	return w
 }
 
@@ -206,7 +206,7 @@ func TestBookedCopyOutlivesAnOriginalThatARestoredStateFindsElsewhere(t *testing
 			w.work(1, abc...)
 			w.must(VolumeCreate{ID: "dv-2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, From: "dv-1"})
 			w.must(w.class("class", 0, time.Hour))
-			w.must(GroupFounded{Era: 1, From: w.now})
+			w.beginCensus()
 			w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-2", State: model.ObjWorking, Label: label})
 			w.reportWith("a", keptVolume("dv-1", model.DiskLabel{Project: "studio", Name: "original", Moves: 1}))
 			d := w.volume("course")
@@ -282,7 +282,7 @@ func TestHomesOfAClusterThatIsYetToStartCannotBeAdopted(t *testing.T) {
 func TestDiskOfAnEndedWorkerGoesAlsoWhereItHasMovedInAGap(t *testing.T) {
 	w, id := drainable(t)
 	disk := w.get(id).Nodes[1].Volume
-	w.must(GroupFounded{Era: 1, From: w.now})
+	w.beginCensus()
 	w.must(ReservationRelease{ID: id})
 	w.work(1, "b", "c")
 	w.reportWith("a", keptVolume(disk, model.DiskLabel{Moves: 1}))

@@ -261,7 +261,7 @@ func (w *work) homeDisk(r *model.Reservation) {
 	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) {
 		// A restored state does not look for the homes of a cluster that ends. Blank ones would hide those on another store.
 		homes := *v
-		homes.Made = v.Made || w.st.Founded > 0 && !v.Unused && !r.KeepsDisks()
+		homes.Made = v.Made || w.tookCensus() && !v.Unused && !r.KeepsDisks()
 		w.serveData(&homes)
 	}
 }

@@ -57,7 +57,7 @@ func (t *tx) leaveHomes(r *model.Reservation) {
 	if r.HomeVolume == "" || !ok || v.ID != homeDiskID(r.ID) || len(t.usersOf(v)) > 0 {
 		return
 	}
-	mayHaveRun := t.state.Founded > 0 && !v.Unused // in the time that a restored state has missed
+	mayHaveRun := t.tookCensus() && !v.Unused // in the time that a restored state has missed
 	switch _, copied := t.copyOf(v); {
 	case copied:
 	case v.Last == "" && !mayHaveRun:

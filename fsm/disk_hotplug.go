@@ -198,7 +198,7 @@ func (s *survey) grown(o *objectRow) {
 		return
 	}
 	size := o.SizeBytes
-	if size > v.SizeBytes && t.state.Era > 0 && t.has(restoreCensus) {
+	if size > v.SizeBytes && t.usesCensus() {
 		v = t.grewInGap(v, size)
 		size = v.SizeBytes
 	}

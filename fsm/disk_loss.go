@@ -46,7 +46,7 @@ func (t *tx) tellLosses(h *model.Host) {
 
 // tellGone records the loss of a volume that its host does not find any more.
 func (t *tx) tellGone(host, volume string) {
-	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) && (d.Made || t.state.Founded == 0) {
+	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) && (d.Made || !t.tookCensus()) {
 		if r, err := t.reservation(d.Of); err == nil {
 			t.tellDiskLost(r, "the homes", host, missingOn(t.hostName(host)))
 		} else {

@@ -27,6 +27,7 @@
 //	network_       VLANs, subnets and addresses
 //	node_          the operations of a node, one file each
 //	project_       people, roles, quotas, budgets and the ledger; only project_limits.go refuses by a limit
+//	recovery_      a restored state, until it has caught up with its hosts
 //	reservation_   from booking to the end; reservation_settle.go brings a record up to the rest of the state
 //	site_          settings, keys and the clock
 //

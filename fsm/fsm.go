@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -106,7 +107,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err != nil {
 		panic(fmt.Sprintf("fsm: cannot apply log entry %d: %v", l.Index, err))
 	}
-	t := &tx{reader: b.reader, index: l.Index, ruleSet: ruleSet{l.Data[0]}, now: b.state.Clock.Add(time.Nanosecond), state: b.state, eventsMax: f.eventsMax, writes: b.spare}
+	t := &tx{reader: b.reader, index: l.Index, ruleSet: ruleSet{l.Data[0]}, now: b.state.Clock.Add(time.Nanosecond), state: b.state, previous: b.state.Index, eventsMax: f.eventsMax, writes: b.spare}
 	if stamp.After(t.now) {
 		t.now = stamp
 	}
@@ -118,7 +119,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)
 	}
-	if err == nil {
+	if err == nil && !t.inRecovery() {
 		t.reconcileKept()
 		t.reconcileTransfers()
 		t.reconcileDeleted()
@@ -136,6 +137,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.reconcileLinks()
 		t.reconcileReviews()
 		t.ease()
+		t.refreshRecords(cmd)
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)
 		b.awake = t.watched(b.awake)
@@ -156,10 +158,13 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	return Result{Index: l.Index, Err: err}
 }
 
-// check refuses everything but ClusterInit before ClusterInit.
+// check refuses everything but ClusterInit before ClusterInit, and most commands during a recovery.
 func (t *tx) check(cmd Command) error {
 	if typeOf(cmd) == TypeClusterInit {
 		return nil
+	}
+	if t.inRecovery() && !slices.Contains(allowedInRecovery, typeOf(cmd)) {
+		return ErrRecovery
 	}
 	_, err := t.meta()
 	return err

@@ -16,9 +16,17 @@ type HostReport model.HostReport
 
 var _ = register[HostReport](TypeHostReport)
 
-// apply stores what differs from the last report, then settles every
-// reservation that it may concern.
 func (c HostReport) apply(t *tx) error {
+	if err := c.check(t); err != nil {
+		return err
+	}
+	if c.Applied >= t.state.Founded && !t.inRecovery() { // else it answers an assignment of an earlier Raft group
+		t.takeReport(c)
+	}
+	return nil
+}
+
+func (c HostReport) check(t *tx) error {
 	if _, err := t.host(c.Host); err != nil {
 		return err
 	}
@@ -36,12 +44,13 @@ func (c HostReport) apply(t *tx) error {
 			return invalid("report of host %s has an object of kind %q, id %q, state %q", c.Host, o.Kind, o.ID, o.State)
 		}
 	}
-	if c.Applied < t.state.Founded { // it answers an assignment of the group before
-		return nil
-	}
-	if t.state.Founded > 0 && !t.state.Census && !t.counted(c.Host) {
-		t.touchStores() // which admit it now
-	}
+	return nil
+}
+
+// takeReport stores what differs from the last report, then settles every
+// reservation that it may concern.
+func (t *tx) takeReport(c HostReport) {
+	t.countLate(c.Host)
 	t.put(tabReports, &reportRow{Host: c.Host, Applied: c.Applied, Time: t.now})
 	s := &survey{t: t, host: c.Host, concerned: map[string]bool{}}
 	s.merge(c.Objects)
@@ -55,7 +64,6 @@ func (c HostReport) apply(t *tx) error {
 	for _, id := range slices.Sorted(maps.Keys(s.concerned)) {
 		t.settleAfter(id, reporter)
 	}
-	return nil
 }
 
 // survey is one report being taken in.
@@ -94,9 +102,7 @@ func (s *survey) merge(objects []model.Object) {
 		row := fresh[string(key(o.Kind, o.ID))]
 		s.made(row)
 		s.grown(row)
-		s.moved(row)
-		s.unscheduled(row)
-		s.overtaken(row)
+		s.takeCensus(row)
 	}
 	for _, old := range all(scan[objectRow](t.reader, tabObjects, "id", key(s.host))) {
 		k := string(key(old.Kind, old.ID))

@@ -91,7 +91,6 @@ func (t *tx) touchStores() {
 }
 
 // clients tells a shared store whom to bar, and whom to admit. It says nothing of other addresses.
-// A restored state may have missed a bar, so it admits no host that has not reported to it.
 func (w *work) clients() {
 	if self, err := w.host(w.self); err != nil || !self.Shared {
 		return
@@ -100,7 +99,7 @@ func (w *work) clients() {
 		w.a.Clients = append(w.a.Clients, model.ClientWork{Addr: b.Addr, Barred: true})
 	}
 	for h := range scan[model.Host](w.reader, tabHosts, "id", "") {
-		if w.st.Census || w.st.Founded > 0 && !w.reportedSince(h.ID, w.st.Founded) {
+		if w.uncounted(h.ID) {
 			continue
 		}
 		if _, barred := first[model.Bar](w.reader, tabBars, "id", key(h.StoreAddr)); !barred && h.StoreAddr != "" && h.Status != model.HostForgotten {

@@ -106,6 +106,10 @@ const (
 	TypeCourseAccessSet    Type = 80
 	TypeOpeningEnd         Type = 81
 	TypePriceSet           Type = 85
+	TypeRecoveryNote       Type = 86
+	TypeRecoveryAllow      Type = 87
+	TypeRecoveryMerge      Type = 88
+	TypeRecoveryEnd        Type = 89
 	TypeOutageNote         Type = 91
 )
 

@@ -124,6 +124,7 @@ const (
 	_ Rule = formatFifthRelease
 
 	defaultLimitsAfterHistory // a name that has only a history gets the default limits with its first token
+	recoveryMode              // hosts keep records, and a restored state is merged with them before it commands anything
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

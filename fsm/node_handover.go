@@ -3,7 +3,6 @@ package fsm
 import (
 	"maps"
 
-	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -69,15 +68,6 @@ func (e *edit) handingOver() {
 	}
 	if why != "" && e.retire(0, why) {
 		e.succeed(why)
-	}
-}
-
-// packAgain starts a frontend that a restored state has shut down for its new disk. A successor may have run in the
-// time that the state has missed, and has then removed the archive.
-func (t *tx) packAgain(n *model.Node) {
-	if n.Role == api.RoleFrontend && n.Renewal != nil && n.Power.OffCause() == model.OffDrained {
-		n.Restart("started again: it packs the state of its services once more", t.index)
-		n.DrainFrom(t.index)
 	}
 }
 

@@ -215,7 +215,7 @@ func restoredInHandover(t *testing.T) (*world, model.Node) {
 	w.must(reinstall("frontend"))
 	w.jobsOn("frontend", model.ObjReady)
 	old := w.nodeIs("frontend", model.NodeStopping)
-	w.must(GroupFounded{Era: 1, From: w.now})
+	w.beginCensus()
 	w.reportWith("a", model.Object{Kind: model.KindNode, ID: "r1/frontend", Reservation: "r1", Node: "frontend", State: model.ObjKept, Generation: old.Generation + 1})
 	return w, old
 }

@@ -121,6 +121,9 @@ func (h *history) wait(*rapid.T) {
 func (h *history) found(*rapid.T) {
 	v := h.f.View()
 	h.must(GroupFounded{Era: v.Era() + 1, From: v.Clock()})
+	h.must(RecoveryNote{})
+	h.must(RecoveryAllow{By: "op"})
+	h.endRecovery(h.unchanged())
 	h.must(RemovalsAllow{By: "op"})
 	h.must(SnapshotKeySet{PublicKey: fmt.Sprintf("%064x", v.Era()), Replace: true, By: "op"})
 }

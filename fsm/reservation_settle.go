@@ -22,6 +22,7 @@ func (t *tx) settleAfter(id, reporter string) {
 	}
 	e := &edit{t: t, r: clone(old), reporter: reporter}
 	switch {
+	case t.inRecovery() && old.State != api.StateBooked: // hosts may know better
 	case old.State == api.StateEnding:
 		e.settleEnding()
 	case old.Running():

@@ -8,8 +8,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// RemovalsAllow ends the time after GroupFounded in which hosts keep what they had then. An operator
-// has looked at it.
+// RemovalsAllow lets hosts remove the disks of nodes that they keep. An operator has looked at them.
 type RemovalsAllow struct{ By string }
 
 var _ = register[RemovalsAllow](TypeRemovalsAllow)
@@ -22,6 +21,10 @@ func (c RemovalsAllow) apply(t *tx) error {
 		if o.Missing() && t.keepsBack() {
 			t.tellGone(o.Host, o.ID)
 		}
+		nodeDisk := objectIfKeptVolume(o) != "" && !model.IsDataID(o.ID)
+		if nodeDisk && (t.disk(o.ID).ID == "" || o.Disputed) && !t.infers() {
+			t.discard(o, api.CauseAsked)
+		}
 	}
 	t.state.Allowed = t.index
 	t.touchHosts()
@@ -29,7 +32,7 @@ func (c RemovalsAllow) apply(t *tx) error {
 	return nil
 }
 
-// KeepsBack reports whether hosts still wait for RemovalsAllow.
+// KeepsBack reports whether an older release has restored the state, and hosts still wait for RemovalsAllow.
 func (v *View) KeepsBack() bool { return v.st.Era > 0 && v.st.Allowed == 0 }
 
 // touchHosts gives every host a new version of its assignment.

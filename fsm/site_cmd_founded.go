@@ -28,10 +28,13 @@ func (c GroupFounded) apply(t *tx) error {
 	if c.Era <= t.state.Era {
 		return fmt.Errorf("raft group of era %d, after that of era %d: %w", c.Era, t.state.Era, ErrState)
 	}
+	earlier := t.state.Gap
 	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, model.Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()
-	if t.has(restoreCensus) {
+	if t.has(recoveryMode) {
+		t.beginRecovery(earlier)
+	} else if t.has(restoreCensus) {
 		t.distrustData()
 		t.beginCensus()
 	}
@@ -65,15 +68,16 @@ func (t *tx) skipIdentifiers() error {
 	return err
 }
 
-// freeVLAN returns the next free VLAN. After a gap hosts may have networks on some that are not leased.
+// freeVLAN returns the next free VLAN. A host that was away may still have a network on one that is not leased.
 func (t *tx) freeVLAN(p pool) (vlan string, err error) {
 	last := strconv.Itoa(t.state.LastVLAN)
+	asksHosts := t.state.Era > 0 || !t.infers()
 	for range p.size {
 		found, err := t.next(p, last, 1)
 		if err != nil {
 			return "", err
 		}
-		if last = found[0]; t.state.Era == 0 || !t.wired(last) {
+		if last = found[0]; !asksHosts || !t.wired(last) {
 			return last, nil
 		}
 	}

@@ -27,6 +27,12 @@ func TestStateOfANewGroupKnowsWhatItMissed(t *testing.T) {
 	}
 }
 
+// beginCensus restores the state as release 0.4 does.
+func (w *world) beginCensus() {
+	w.format = formatFourthRelease
+	w.must(GroupFounded{Era: 1, From: w.now})
+}
+
 func TestCensusLastsUntilAllHostsHaveReportedOrItsTimeIsOver(t *testing.T) {
 	for name, end := range map[string]func(*world){
 		"the last host reports": func(w *world) { w.reportWith("c") },
@@ -82,6 +88,7 @@ func TestTwoRestoresOfOneCopyGiveOutOtherMACs(t *testing.T) {
 	macIn := func(era uint64) string {
 		w := formed(t)
 		w.must(GroupFounded{Era: era, From: w.now})
+		w.endRecovery(w.unchanged())
 		return w.must(w.lab("lab")).Reservation.Nodes[0].PrivateMAC
 	}
 	if first, second := macIn(1), macIn(2); first == second {

@@ -19,6 +19,7 @@ type tx struct {
 	now       time.Time
 	before    time.Time // the state's clock before this command
 	state     stateRow  // written with the batch
+	previous  uint64    // the index before this command
 	writes    []write
 	sub       int // events so far
 	eventsMax int

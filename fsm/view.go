@@ -443,6 +443,9 @@ func (v *View) Used(host string) Amounts {
 // waits for time.
 func (v *View) NextDeadline() (time.Time, bool) {
 	var at time.Time
+	if v.InRecovery() {
+		return at, false
+	}
 	sooner := func(d time.Time) {
 		if at.IsZero() || d.Before(at) {
 			at = d

@@ -123,6 +123,7 @@ func (w *world) verify(old *View, c Command, res Result) {
 		a, was := v.AssignmentFor(h.ID), w.before[h.ID]
 		w.before[h.ID] = a
 		was.Index, a.Index = 0, 0
+		was.Records, a.Records = model.Records{}, model.Records{} // they are as of the index
 		if was.Host != "" && was.Version == a.Version && !reflect.DeepEqual(was, a) {
 			w.t.Fatalf("%T changed the assignment of %s without raising its version %d:\n%+v\n%+v", c, h.ID, a.Version, was, a)
 		}

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -28,6 +27,8 @@ type Source interface {
 	// returns at once, and what it returns is no older than the call.
 	Assignment(ctx context.Context, after uint64) (model.Assignment, error)
 	Report(ctx context.Context, r model.HostReport) error
+	// Holdings hands the leader of a restored state what this host has.
+	Holdings(ctx context.Context, h model.Holdings) error
 	// Image opens the image stream of a host that has it.
 	Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error)
 	// Memory opens the stream that another host's SendMemory writes, and carries the answers there.
@@ -130,9 +131,10 @@ const (
 
 // Agent runs the reconcile loop. Make one with New, run it with Run.
 type Agent struct {
-	cfg  Config
-	log  *slog.Logger
-	wake chan struct{}
+	cfg      Config
+	log      *slog.Logger
+	wake     chan struct{}
+	answered chan struct{} // see sendHoldings
 
 	mu     sync.Mutex
 	assign model.Assignment
@@ -156,6 +158,7 @@ type Agent struct {
 	lease   lease
 	offers  map[string]*offer // by ticket
 	kept    keptBack
+	hold    hold
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
 	queues  map[hostops.LeasedNode]queueState
@@ -207,7 +210,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg.Files = hostFiles{}
 	}
 	a := &Agent{
-		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1),
+		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
@@ -252,7 +255,7 @@ func New(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-func (a *Agent) assignmentPath() string { return filepath.Join(a.cfg.DataDir, assignmentFile) }
+func (a *Agent) assignmentPath() string { return filepath.Join(a.cfg.DataDir, AssignmentFile) }
 func (a *Agent) nodesDir() string       { return filepath.Join(a.cfg.DataDir, "nodes") }
 
 // Run reconciles until ctx ends, then cancels steps and waits for them. It
@@ -265,6 +268,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	rep := newReporter(a.cfg.Source, a.log)
 	loops.Go(func() { rep.run(ctx) })
 	loops.Go(func() { a.keepLeases(ctx) })
+	loops.Go(func() { a.sendHoldings(ctx) })
 	loops.Go(func() { a.runProbes(ctx) })
 	events := a.cfg.Domains.Watch(ctx)
 	for {
@@ -304,80 +308,12 @@ func (a *Agent) poke() {
 	pause.Wake(a.wake)
 }
 
-// pollAssignments long-polls and hands each new assignment to the loop. The
-// first one since the start comes from the leader (after 0). Versions only
-// rise, also over restarts: a lower one than ever seen is a peer that lags
-// behind, and to act on it would remove what it does not know yet.
-func (a *Agent) pollAssignments(ctx context.Context) {
-	after := uint64(0)
-	backoff := pause.Backoff{First: retryFirst, Max: assignmentRetryMax}
-	for ctx.Err() == nil {
-		as, err := a.cfg.Source.Assignment(ctx, after)
-		if ctx.Err() != nil {
-			return
-		}
-		if err == nil {
-			err = a.Learn(as) // also if the long poll has ended without a change
-		}
-		if err == nil {
-			if slices.ContainsFunc(as.Nodes, func(n model.NodeWork) bool { return n.Frontend && as.Clusters[n.Reservation].Closed != nil }) {
-				a.bindCards(ctx) // the loop may be waiting for a hypervisor that hangs
-			}
-			// A host that has never had anything has version 0; asking after 1
-			// is a long poll all the same.
-			after = max(as.Version, 1)
-			backoff.Reset()
-			continue
-		}
-		a.log.Warn("poll assignment", "err", err)
-		pause.For(ctx, backoff.Next())
-	}
-}
-
-// Learn takes an assignment that a peer has answered since the start. It refuses one of another
-// host, and one that is older than the one held.
-func (a *Agent) Learn(as model.Assignment) error {
-	a.mu.Lock()
-	held, live := a.assign.Version, a.live
-	a.mu.Unlock()
-	switch {
-	case as.Host != a.cfg.HostID:
-		return fmt.Errorf("learn assignment: it is for host %q", as.Host)
-	case as.Version < held:
-		return fmt.Errorf("learn assignment: its version %d is older than %d, which is held", as.Version, held)
-	case as.Version == held && live:
-		return nil // nothing has changed
-	}
-	return a.take(as)
-}
-
-// take keeps an assignment on disk and then makes it the one to reconcile with:
-// what is reported as seen must be what a restart would know.
-func (a *Agent) take(as model.Assignment) error {
-	as.Places = a.placesFor(as)
-	clusters, sums := a.memos.keep(as, a.cfg.Site)
-	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters); err != nil {
-		return err
-	}
-	a.mu.Lock()
-	if a.live && as.Era > a.assign.Era { // a restored state may name a node that has moved away; no earlier grant covers that
-		a.lease.until = time.Time{}
-	}
-	a.assign, a.live, a.sums = as, true, sums
-	a.withdrawOffers()
-	a.mu.Unlock()
-	a.forgetRolls(as)
-	pause.Wake(a.lease.wake)
-	a.poke()
-	return nil
-}
-
 // Look observes the host once and starts the steps that are needed. It returns what to report,
 // which has no host while there is nothing to say, and after how long the next look is due at the
 // latest. Run does it again and again. Whoever calls it instead of Run drives time: see Config.Go.
 func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	a.mu.Lock()
-	as, live, sums := a.assign, a.live, a.sums
+	as, live, sums, holds := a.assign, a.live, a.sums, a.hold.active()
 	// Read before the host is: a step that ends between the two is then seen
 	// either as running or by what it made.
 	ranBefore := a.running()
@@ -401,10 +337,11 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	a.sawAt, a.lostShares = now, lostShares(seen)
 	a.hideScratch(seen)
 	a.sawNodes(seen)
-	if wait := aloneAfter - now.Sub(a.began); !live && wait > 0 {
+	alone := !live && !holds
+	if wait := aloneAfter - now.Sub(a.began); alone && wait > 0 {
 		a.mu.Unlock()
 		return model.HostReport{}, wait
-	} else if !live && a.restored {
+	} else if alone && a.restored {
 		a.mu.Unlock()
 		return model.HostReport{}, resyncEvery
 	}
@@ -425,11 +362,17 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 			return model.HostReport{}, resyncEvery
 		}
 	}
+	if holds || as.Census {
+		suspendSteps(acts)
+	}
 	next := a.dispatch(ctx, acts, now)
 	if next == resyncEvery && nothingHeld(acts) {
 		next = resyncIdle
 	}
-	objects := describe(acts, a.steps, append(ranBefore, as.Places...))
+	objects := describe(acts, a.steps, ranBefore)
+	if a.hold.active() && as.Version == a.assign.Version {
+		a.answerHold(as, seen, objects)
+	}
 	a.mu.Unlock()
 	if !live {
 		return model.HostReport{}, next

@@ -183,10 +183,6 @@ func diffNode(in diffInput, n model.NodeWork) action {
 		return act
 	}
 	d, have := in.seen.domains[key]
-	if in.assign.Discards && d.Generation > n.Generation { // the restored state goes beyond it then
-		act.object.Generation = d.Generation
-		return act
-	}
 	if have && d.Generation >= n.Generation {
 		switch d.State {
 		case hostops.DomainRunning:

@@ -37,7 +37,7 @@ func (hostFiles) Read(path string) ([]byte, error) { return os.ReadFile(path) }
 
 // Write lets a host whose disks have filled the file system learn which of them are to move or to go.
 func (hostFiles) Write(path string, data []byte) error {
-	if name := filepath.Base(path); name == assignmentFile || name == assignmentFile+stampSuffix {
+	if name := filepath.Base(path); name == AssignmentFile || name == AssignmentFile+stampSuffix {
 		return durable.WriteWithBallast(path, data, 0o600)
 	}
 	return durable.WriteFile(path, data, 0o600)

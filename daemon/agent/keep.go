@@ -10,7 +10,8 @@ import (
 	"vcn/fsm/model"
 )
 
-const assignmentFile = "assignment.json"
+// AssignmentFile has the last assignment.
+const AssignmentFile = "assignment.json"
 
 // loadAssignment reads the assignment kept on disk; a missing file is an empty
 // assignment.
@@ -70,7 +71,7 @@ func isOriginal(files Files, path string) bool {
 // may be above the true one, and the agent would then refuse what the leader sends. So it loses its version
 // and, like one from a backup, its stamp.
 func DistrustAssignment(dataDir string) error {
-	files, path := hostFiles{}, filepath.Join(dataDir, assignmentFile)
+	files, path := hostFiles{}, filepath.Join(dataDir, AssignmentFile)
 	as, err := loadAssignment(files, path)
 	if err != nil || as.Host == "" {
 		return err

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,10 +12,9 @@ import (
 	"vcn/fsm/model"
 )
 
-// keptBack is what this host does not remove, because the control state may have forgotten
-// why it is here: after the Raft group was founded anew from a copy, the state knows
-// nothing of the time since that copy. An operator ends it (fsm.RemovalsAllow). A volume that the state does not
-// know stays even then, until the assignment discards it.
+// keptBack is what this host does not remove, because a restored state may not know why it is here. These are the
+// volumes that it had at the first assignment of an era, until each is assigned or discarded. Under a state that an
+// older release has restored, nodes and networks are kept too, until Assignment.Allowed is set.
 type keptBack struct {
 	Era     uint64   // model.Assignment.Era of which this is
 	Version uint64   // of the first assignment of that era
@@ -52,8 +50,7 @@ func (k keptBack) has(key string) bool {
 
 // holds reports whether a volume must stay although it is not assigned.
 func (k keptBack) holds(as model.Assignment, id string) bool {
-	discarded := slices.Contains(as.Discard, id) && (model.IsDataID(id) || as.Allowed > k.Version)
-	return as.Era > k.Era || k.has(volumeKey(id)) && !discarded
+	return as.Era > k.Era || k.has(volumeKey(id)) && !slices.Contains(as.Discard, id)
 }
 
 // keptNow returns what is kept under an assignment. In a new era it has only the volumes: keepBack adds the rest.
@@ -66,9 +63,8 @@ func (a *Agent) keptNow(as model.Assignment, s seen) keptBack {
 			k.Keys = append(k.Keys, volumeKey(id))
 		}
 		slices.Sort(k.Keys)
-		return k
 	}
-	allowed := as.Allowed > k.Version
+	allowed := as.Allowed > 0
 	k.Keys = slices.DeleteFunc(slices.Clone(k.Keys), func(key string) bool {
 		id, isVolume := strings.CutPrefix(key, volumeKey(""))
 		if !isVolume {
@@ -77,17 +73,17 @@ func (a *Agent) keptNow(as model.Assignment, s seen) keptBack {
 		if _, here := s.volumes[id]; !here {
 			return a.cfg.Volumes != nil // a store that is not configured may come back
 		}
-		return allowed && (!as.Discards || slices.ContainsFunc(as.Volumes, func(v model.VolumeWork) bool { return v.ID == id }))
+		assigned := slices.ContainsFunc(as.Volumes, func(v model.VolumeWork) bool { return v.ID == id })
+		return allowed && assigned || !as.Discards && as.Allowed > k.Version
 	})
 	return k
 }
 
 // keepBack stores the result of keptNow, and takes the removals of kept nodes and networks out of the actions.
-// During a census it takes out all steps on nodes and disks.
 // The caller holds a.mu. An error means that nothing may be done now.
 func (a *Agent) keepBack(as model.Assignment, now keptBack, acts []action) error {
 	newEra := now.Era != a.kept.Era
-	if newEra {
+	if newEra && as.Allowed == 0 {
 		for _, act := range acts {
 			if act.object.Kind != model.KindImage && !strings.HasPrefix(act.key, volumeKey("")) {
 				now.Keys = append(now.Keys, act.key)
@@ -109,57 +105,10 @@ func (a *Agent) keepBack(as model.Assignment, now keptBack, acts []action) error
 	}
 	for i := range acts {
 		act := &acts[i]
-		if as.Census && act.object.Kind != model.KindNetwork && act.object.Kind != model.KindImage {
-			act.run = nil
-		}
 		if act.removes && act.object.Kind != model.KindVolume && now.has(act.key) && !slices.Contains(as.Moved, act.object.ID) {
 			act.run = nil
 			act.object.State, act.object.Message = model.ObjKept, keptMessage
 		}
 	}
 	return nil
-}
-
-// strangerHas reports whether a machine of this host has a volume that a restored state gives to another one. No export
-// shuts that machine out.
-func (in diffInput) strangerHas(v model.VolumeWork) bool {
-	if in.assign.Era == 0 || v.Node == "" {
-		return false
-	}
-	for _, d := range in.seen.domains {
-		same := d.Reservation == v.Reservation && d.Node == v.Node
-		assigned := slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return n.Reservation == d.Reservation && n.Node == d.Node })
-		if up(d) && !d.Sent && (same && !assigned || !same && slices.Contains(d.Data, v.ID)) {
-			return true
-		}
-	}
-	return false
-}
-
-// placesFor returns where the group before had the disks that have moved, until the restored state has settled.
-func (a *Agent) placesFor(as model.Assignment) (out []model.Object) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	old := a.assign
-	if !as.Discards || as.Era == a.kept.Era && as.Allowed > a.kept.Version && !as.Census {
-		return nil
-	} else if as.Era == old.Era {
-		return old.Places
-	}
-	add := func(id, store string, moves int) {
-		if moves > 0 {
-			out = append(out, model.Object{Kind: model.KindPlace, ID: id, State: model.ObjReady, Digest: store, Label: model.DiskLabel{Moves: moves}})
-		}
-	}
-	for _, v := range old.Volumes {
-		add(v.ID, as.Host, v.Label.Moves)
-	}
-	for _, n := range old.Nodes {
-		for _, d := range n.Disks() {
-			add(d.Volume, cmp.Or(d.Storage, as.Host), d.Moves)
-		}
-	}
-	out = append(out, old.Places...)
-	slices.SortStableFunc(out, func(a, b model.Object) int { return cmp.Or(cmp.Compare(a.ID, b.ID), b.Label.Moves-a.Label.Moves) })
-	return slices.CompactFunc(out, func(a, b model.Object) bool { return a.ID == b.ID })
 }

@@ -201,8 +201,8 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 	a.mu.Lock()
 	need, silent := a.limited()
 	until, now := a.lease.until, time.Now()
-	live := a.live
-	current := live && a.assign.Version >= a.lease.version
+	live := a.live || a.hold.active() // a leader in recovery grants a lease for the assignment that is held
+	current := live && max(a.assign.Version, a.hold.version) >= a.lease.version
 	vouched, others := a.lease.vouchedFor(need, now)
 	vouchedTo := a.lease.vouchedTo
 	a.mu.Unlock()

@@ -150,3 +150,5 @@ func TestPowerAsTheStateSeesIt(t *testing.T) {
 		}
 	})
 }
+
+func (s stateSource) Holdings(context.Context, model.Holdings) error { return errors.ErrUnsupported }

@@ -64,13 +64,7 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 		act.object.Migration = v.Migration
 	}
 	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
-		if act.object.SizeBytes = v.SizeBytes; in.assign.Discards { // a restored state may have missed its growth
-			act.object.SizeBytes = got.SizeBytes
-		}
-	}
-	unknownCopy := in.assign.Era > 0 && v.Copy != "" && !v.Made
-	if label := parseLabel(got.Label); label.Moves > v.Label.Moves || label.LeftSchedule(v.Label.Scheduled) || unknownCopy { // news to a restored state
-		act.object.Label = label
+		act.object.SizeBytes = v.SizeBytes
 	}
 	switch {
 	case len(v.Access) > 0 && have && exp.Generation > v.Generation:
@@ -149,4 +143,20 @@ func diffExport(in diffInput, v model.VolumeWork, act action) action {
 		act.object.Message = "this host lost power and with it what the node had written and not flushed: restart the node"
 	}
 	return act
+}
+
+// strangerHas reports whether a machine of this host has a volume that the assignment gives to another one. No export
+// shuts that machine out.
+func (in diffInput) strangerHas(v model.VolumeWork) bool {
+	if v.Node == "" {
+		return false
+	}
+	for _, d := range in.seen.domains {
+		same := d.Reservation == v.Reservation && d.Node == v.Node
+		assigned := slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return n.Reservation == d.Reservation && n.Node == d.Node })
+		if up(d) && !d.Sent && (same && !assigned || !same && slices.Contains(d.Data, v.ID)) {
+			return true
+		}
+	}
+	return false
 }

@@ -117,6 +117,7 @@ type Control struct {
 	heartbeats   heartbeats
 	reporters    reporters
 	leases       leases
+	answers      answers
 	deviceLogins deviceLogins
 }
 
@@ -183,6 +184,9 @@ func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte)
 	res, ok := answer.(fsm.Result)
 	if !ok {
 		return fsm.Result{}, fmt.Errorf("apply %T at %d: answer of type %T", cmd, index, answer)
+	}
+	if errors.Is(res.Err, fsm.ErrRecovery) {
+		return res, problem(res.Err)
 	}
 	return res, res.Err
 }

@@ -76,6 +76,8 @@ func problem(err error) error {
 		p := refuse(api.CodeConflict, fmt.Sprintf("the state changed under the plan %d times in a row", planTriesMax), "try again in a moment")
 		p.Reasons = []string{err.Error()}
 		return &causedProblem{p, err}
+	case errors.Is(err, fsm.ErrRecovery):
+		return refuse(api.CodeConflict, fsm.ErrRecovery.Error(), "clusters run on, and nothing expires; try again when an operator has ended the recovery (vcnctl doctor)")
 	case errors.Is(err, fsm.ErrKeyReused):
 		return refuse(api.CodeConflict, "this Idempotency-Key was used before, for another request", "use a new key for a new reservation")
 	case errors.Is(err, fsm.ErrQuota):

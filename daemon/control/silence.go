@@ -43,7 +43,7 @@ func (c *Control) Silence(h *model.Host) time.Duration {
 	r.mu.Lock()
 	last, since := r.last[h.ID].at, r.since
 	r.mu.Unlock()
-	if since.IsZero() {
+	if since.IsZero() || c.cfg.State.View().InRecovery() {
 		return 0
 	}
 	if last.IsZero() {

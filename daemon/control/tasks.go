@@ -38,7 +38,8 @@ func (c *Control) tasks() []*Task {
 		{Name: "autoscale", wakes: autoscale.wakes, round: autoscale.round, perStep: 1},
 		{Name: "idle", wakes: idle.wakes, round: idle.round},
 		{Name: "openings", wakes: openings.wakes, round: openings.round},
-		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true},
+		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true, inRecovery: true},
+		{Name: "recovery", wakes: onRecovery, round: c.advanceRecovery, inRecovery: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
@@ -82,6 +83,8 @@ type Task struct {
 	round func(ctx context.Context, v *fsm.View) (Next, error)
 	// perStep bounds the task's rounds in one Step. Zero leaves the task out: it needs real hosts.
 	perStep int
+	// inRecovery says that the task also works during a recovery. All others rest, and are due at its end.
+	inRecovery bool
 
 	c       *Control
 	changed <-chan struct{} // Config.Changed for a task that listens to gossip, until it is closed
@@ -101,6 +104,7 @@ type lastRound struct {
 	index, hosts, members uint64 // of the state that it began with
 	ended                 time.Time
 	polls                 bool // it left work in hand
+	rested                bool // it was skipped for a recovery
 }
 
 // onAnyChange wakes a task after each commit.
@@ -128,7 +132,17 @@ func nowIf(due bool) time.Duration {
 }
 
 // Due returns how long from now the state v leaves until the task's next round, or Never.
-func (t *Task) Due(v *fsm.View) time.Duration { return max(t.wakes(v, t.last), 0) }
+func (t *Task) Due(v *fsm.View) time.Duration {
+	switch {
+	case t.rests(v):
+		return Never
+	case t.last.rested:
+		return 0
+	}
+	return max(t.wakes(v, t.last), 0)
+}
+
+func (t *Task) rests(v *fsm.View) bool { return v.InRecovery() && !t.inRecovery }
 
 // Round does one round on the latest state, and logs its failure.
 func (t *Task) Round(ctx context.Context) Next {
@@ -142,6 +156,10 @@ func (t *Task) Round(ctx context.Context) Next {
 // try does one round on the latest state.
 func (t *Task) try(ctx context.Context) (Next, error) {
 	v := t.c.cfg.State.View()
+	if t.rests(v) {
+		t.last = lastRound{ended: time.Now(), rested: true}
+		return Next{}, nil
+	}
 	next, err := t.round(ctx, v)
 	t.last = lastRound{index: v.Index(), hosts: v.HostsIndex(), members: v.MembersIndex(), ended: time.Now(), polls: next.Poll > 0}
 	return next, err
@@ -152,6 +170,7 @@ func (t *Task) try(ctx context.Context) (Next, error) {
 func (c *Control) Begin(ctx context.Context) []*Task {
 	c.planner.Reset()
 	c.heartbeats.reset()
+	c.answers.reset()
 	c.reporters.begin(time.Now())
 	c.leases.begin(time.Now())
 	c.registerRolls(ctx)

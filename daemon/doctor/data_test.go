@@ -41,7 +41,7 @@ func TestBookingWithALostVolumeIsAFinding(t *testing.T) {
 
 func TestUnknownVolumeIsNothingToFix(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
-	rig.Apply(fsm.GroupFounded{Era: 1})
+	rig.Recover()
 	rig.Apply(fsm.HostReport{Host: id(1), Applied: rig.FSM.Index(), Objects: []model.Object{{Kind: model.KindVolume, ID: "dv-1", State: model.ObjKept}}})
 	rig.Apply(fsm.RemovalsAllow{})
 	report := doctor.Examine(well(rig))

@@ -69,6 +69,10 @@ func Examine(s Sight) Report {
 	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Machines(), func(h model.Host) bool { return h.Status == model.HostForgotten })}
 	slices.SortFunc(e.hosts, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
 	e.leader()
+	recovery, inRecovery := s.View.Recovery()
+	if inRecovery {
+		e.recovery(recovery)
+	}
 	e.findDivergence()
 	e.paths()
 	e.checks()
@@ -77,6 +81,9 @@ func Examine(s Sight) Report {
 	}
 	e.copies()
 	e.stores()
+	if inRecovery { // what the state says of the hosts' work is out of date
+		return e.Report
+	}
 	e.backups()
 	e.images()
 	e.objects()

@@ -24,6 +24,7 @@ type agentControl interface {
 	RegisterHost(ctx context.Context, h model.Host) error
 	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
 	Report(ctx context.Context, r model.HostReport) error
+	TakeHoldings(ctx context.Context, h model.Holdings) error
 }
 
 // freshMax is how long a peer may not have heard from its leader and still
@@ -140,6 +141,16 @@ func (s agentRoutes) serveReport(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+func (s agentRoutes) serveHoldings(w http.ResponseWriter, r *http.Request) {
+	var in model.Holdings
+	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
+		if in.Host != sender {
+			return nil, foreign(sender, in.Host)
+		}
+		return nil, s.control.TakeHoldings(ctx, in)
+	})
+}
+
 func (s agentRoutes) serveRegister(w http.ResponseWriter, r *http.Request) {
 	var in fsm.HostRegister
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
@@ -192,7 +203,11 @@ func foreign(sender, named string) *api.Problem {
 // leader, one hop on. What do returns is the answer; nil is none.
 func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do func(ctx context.Context, sender string) (any, error)) {
 	peer := s.peer(r)
-	body, err := readBody(w, r, reportBytesMax)
+	limit := int64(reportBytesMax)
+	if r.URL.Path == agentclient.PathHoldings {
+		limit = holdingsBytesMax
+	}
+	body, err := readBody(w, r, limit)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -237,6 +252,9 @@ const headerSender = "X-Vcn-Sender"
 
 // reportBytesMax bounds a report: model.ObjectsMax objects are some 16 MiB.
 const reportBytesMax = 16 << 20
+
+// holdingsBytesMax has room for the largest assignment, a report, and all added rolls.
+const holdingsBytesMax = 128 << 20
 
 // passOn hands an agent's request to the leader. The agent itself repeats it
 // when that fails, so nothing is held here.

@@ -126,6 +126,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"/v1/", caller.Cooperate, s.serveForwarded},
 		{"GET " + agentclient.PathAssignment, caller.Cooperate, s.serveAssignment},
 		{"POST " + agentclient.PathReport, caller.Cooperate, agentRoutes{s, c}.serveReport},
+		{"POST " + agentclient.PathHoldings, caller.Cooperate, agentRoutes{s, c}.serveHoldings},
 		{"POST " + agentclient.PathRegister, caller.Cooperate, agentRoutes{s, c}.serveRegister},
 		{"GET " + agentclient.PathRolls + "/{digest}", caller.Cooperate, s.serveRoll},
 		{"GET " + pathConsole, caller.Cooperate, s.serveConsole},

@@ -47,10 +47,12 @@ func (s doctorRoutes) registerDoctor() {
 			return listAt(index, s.findings(ctx, !in.Passive && s.stalled(ctx))), nil
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
-		"Hosts remove the nodes and networks that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
+		"In a recovery, the restored state is merged with what the hosts know, without the hosts that are down; the status shows when that is done. "+
+			"Otherwise hosts remove the disks of nodes that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
 	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
-		func(context.Context, *nothing) (*oneOf[api.Status], error) {
+		func(ctx context.Context, _ *nothing) (*oneOf[api.Status], error) {
 			st := s.status()
+			st.Recovery = s.recoveryFor(callerOf(ctx))
 			return &oneOf[api.Status]{at(st.Index), st}, nil
 		})
 }
@@ -208,4 +210,16 @@ func (s doctorRoutes) plainStatus(v *fsm.View) api.Status {
 		out.Leader = s.cfg.HostName
 	}
 	return out
+}
+
+// recoveryFor returns what a caller may know of a recovery, or nil outside one. The differences name other projects.
+func (s doctorRoutes) recoveryFor(who caller.Caller) *api.Recovery {
+	r, ok := s.cfg.State.View().Recovery()
+	switch {
+	case !ok:
+		return nil
+	case who.May(caller.ReadHosts, ""):
+		return &r
+	}
+	return &api.Recovery{From: r.From, Since: r.Since}
 }

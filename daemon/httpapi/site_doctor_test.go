@@ -27,7 +27,7 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 		t.Fatalf("all is well, and it finds %+v", f)
 	}
 	host := controltest.HostID(1)
-	w.rig.Apply(fsm.GroupFounded{Era: 1, From: w.rig.FSM.View().Clock()})
+	w.rig.Recover()
 	w.rig.Apply(fsm.HostReport{Host: host, Applied: w.rig.FSM.Index(), Objects: []model.Object{
 		{Kind: model.KindVolume, ID: "v9", State: model.ObjKept}, {Kind: model.KindNetwork, ID: "150", State: model.ObjFailed, Message: "no such link"}}})
 	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead})
@@ -38,14 +38,14 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 			t.Errorf("%+v", f)
 		}
 	}
-	if want := []string{api.FindingHost, api.FindingKept, api.FindingFailed, api.FindingKept}; !slices.Equal(kinds, want) {
+	if want := []string{api.FindingHost, api.FindingFailed, api.FindingKept}; !slices.Equal(kinds, want) {
 		t.Errorf("it finds %v, want %v", kinds, want)
 	}
-	if f := found("POST", api.PathDoctor+"/fix"); len(f) != 2 || len(f[1].Things) != 1 {
+	if f := found("POST", api.PathDoctor+"/fix"); len(f) != 1 || len(f[0].Things) != 1 {
 		t.Errorf("it fixes %+v", f)
 	}
 	v := w.rig.FSM.View()
-	if as := v.AssignmentFor(host); as.Allowed == 0 || as.Version < as.Allowed {
+	if as := v.AssignmentFor(host); !slices.Equal(as.Discard, []string{"v9"}) {
 		t.Errorf("the host is not told: %+v", as)
 	}
 	if a := w.ask(controltest.HostID(0), w.token(api.TokenProject, "studio").Secret, "POST", api.PathDoctor+"/fix", nil); a.status != 403 {

@@ -18,19 +18,19 @@ type noteStore interface {
 	WriteNote(ctx context.Context, name string, note []byte) error
 }
 
-// notes are the agent's files. It keeps no assignment, because it works only with the leader's.
+// notes are the agent's files. Its assignment has no stamp, so the agent never acts on the stored one. That is for a recovery.
 type notes struct {
 	ctx   context.Context
 	store noteStore
 
 	mu sync.Mutex
-	// unsaved is the agent.KeptFile that a full pool did not take. The agent removes no disk until it has written that
-	// file, so the pool would stay full. A next leader that reads the older file only keeps more.
-	unsaved []byte
+	// unsaved has the files that a full pool did not take, by name. The agent removes no disk until it has written them, so the
+	// pool would stay full. A next leader that reads the older ones only keeps more.
+	unsaved map[string][]byte
 }
 
 func kept(path string) bool {
-	return slices.Contains([]string{agent.IncomingFile, agent.KeptFile}, filepath.Base(path))
+	return slices.Contains([]string{agent.IncomingFile, agent.KeptFile, agent.AssignmentFile}, filepath.Base(path))
 }
 
 func (n *notes) Read(path string) ([]byte, error) {
@@ -54,11 +54,14 @@ func (n *notes) write(name string, data []byte) error {
 	defer cancel()
 	err := n.store.WriteNote(ctx, name, data)
 	switch {
-	case name != agent.KeptFile:
+	case name == agent.IncomingFile:
 	case err == nil:
-		n.unsaved = nil
+		delete(n.unsaved, name)
 	case errors.Is(err, hostops.ErrNoSpace):
-		n.unsaved, err = data, nil
+		if n.unsaved == nil {
+			n.unsaved = map[string][]byte{}
+		}
+		n.unsaved[name], err = data, nil
 	}
 	return err
 }
@@ -67,10 +70,11 @@ func (n *notes) write(name string, data []byte) error {
 func (n *notes) catchUp() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.unsaved == nil {
-		return nil
+	var err error
+	for name, data := range n.unsaved {
+		err = errors.Join(err, n.write(name, data))
 	}
-	return n.write(agent.KeptFile, n.unsaved)
+	return err
 }
 
 func (*notes) Stamp(string) (string, error)  { return "", nil }

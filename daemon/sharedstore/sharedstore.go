@@ -34,6 +34,7 @@ var errSlow = errors.New("it takes long to open: see ceph status")
 type Leader interface {
 	RegisterHost(ctx context.Context, h model.Host) error
 	Report(ctx context.Context, r model.HostReport) error
+	TakeHoldings(ctx context.Context, h model.Holdings) error
 	SetStoreStatus(ctx context.Context, id, status string) error
 }
 
@@ -195,8 +196,17 @@ func (s source) Assignment(ctx context.Context, after uint64) (model.Assignment,
 	return s.k.State.WatchHost(ctx, s.id, after).AssignmentFor(s.id), ctx.Err()
 }
 
-// Report leaves out the images. They are this host's, and nobody can fetch them from the pool.
 func (s source) Report(ctx context.Context, r model.HostReport) error {
-	r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o model.Object) bool { return o.Kind == model.KindImage })
+	r.Objects = withoutImages(r.Objects)
 	return s.k.Leader.Report(ctx, r)
+}
+
+func (s source) Holdings(ctx context.Context, h model.Holdings) error {
+	h.Objects = withoutImages(h.Objects)
+	return s.k.Leader.TakeHoldings(ctx, h)
+}
+
+// withoutImages leaves out the images. They are this host's, and nobody can fetch them from the pool.
+func withoutImages(objects []model.Object) []model.Object {
+	return slices.DeleteFunc(slices.Clone(objects), func(o model.Object) bool { return o.Kind == model.KindImage })
 }

@@ -165,7 +165,7 @@ func TestHostsPageHasTheFindingsOfALeaderThatKnowsNoPassiveDoctor(t *testing.T) 
 
 func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})
+	s.Recover()
 	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.Index(), Objects: []model.Object{{Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
 	v := s.visitor(s.Operator)
 	v.get("/hosts").wants(t, "volume v9", "Delete them for good")

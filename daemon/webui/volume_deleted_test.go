@@ -42,7 +42,7 @@ func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
 
 func TestAnOperatorAdoptsAndDiscardsUnknownVolumes(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	s.Apply(fsm.GroupFounded{Era: 1, From: time.Now().Add(-time.Hour)})
+	s.Recover()
 	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.View().Index(), Objects: []model.Object{
 		{Kind: model.KindVolume, ID: "dv-a", State: model.ObjKept, SizeBytes: 1 << 30, Label: model.DiskLabel{Project: "studio", Name: "input"}},
 		{Kind: model.KindVolume, ID: "dv-b", State: model.ObjKept, SizeBytes: 1 << 30}}})

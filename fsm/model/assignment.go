@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"time"
 
 	"vcn/api"
@@ -14,19 +15,20 @@ type Assignment struct {
 	// changed. While it stands, everything below but Index is the same, on
 	// every peer; FSM.WatchHost waits for it to rise.
 	Version uint64
-	// Era and Allowed are of the last GroupFounded and RemovalsAllow. What a host had when it first
-	// heard of an era it keeps until a removal is allowed that is newer than that.
-	Era     uint64 `json:",omitempty"`
-	Allowed uint64 `json:",omitempty"`
-	// Discards says that Allowed alone frees no volume that is kept: Discard has to name it.
-	Discards bool     `json:",omitempty"`
-	Discard  []string `json:",omitempty"`
-	// Census says that the host only reports what it has; see fsm/disk_census.go.
-	Census bool `json:",omitempty"`
-	// Places are objects of KindPlace. The host adds them itself, from its last assignment of the era before.
-	Places []Object `json:",omitempty"`
-	// Moved names nodes that run on other hosts now. They are not kept.
-	Moved    []string `json:",omitempty"`
+	// Era is that of the last GroupFounded. A volume that a host has when it gets the first assignment of an era, and
+	// that this does not name, stays until Discard names it.
+	Era     uint64   `json:",omitempty"`
+	Discard []string `json:",omitempty"`
+	// Hold names the host, in place of Host, while the state is in recovery. The host keeps its last assignment, and
+	// answers with Holdings. Older releases refuse an assignment without their Host, and so keep theirs too.
+	Hold string `json:",omitempty"`
+
+	// These four are for a state that release 0.4 or an older one has restored; see fsm/recovery_census.go.
+	Allowed  uint64   `json:",omitempty"` // zero until RemovalsAllow: nodes and networks are kept, too
+	Discards bool     `json:",omitempty"` // false: Allowed frees the kept volumes
+	Census   bool     `json:",omitempty"` // the host only reports what it has
+	Moved    []string `json:",omitempty"` // nodes that run on other hosts now, and are not kept
+
 	Host     string
 	Networks []NetworkWork
 	Volumes  []VolumeWork
@@ -42,6 +44,9 @@ type Assignment struct {
 	// Records are as of Index. Unlike the other fields, they may differ between two assignments of one version.
 	Records Records `json:",omitzero"`
 }
+
+// Addressee returns the host that the assignment is for.
+func (a Assignment) Addressee() string { return cmp.Or(a.Host, a.Hold) }
 
 // NetworkWork is one private network to hold.
 type NetworkWork struct {

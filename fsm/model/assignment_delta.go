@@ -51,6 +51,13 @@ func (a Assignment) Since(old Assignment) Assignment {
 			n.Peers, n.SamePeers = nil, true
 		}
 	}
+	a.Records.Clusters = slices.Clone(a.Records.Clusters)
+	for i := range a.Records.Clusters {
+		// The host may have got that version at an earlier index than old was computed at.
+		if c := &a.Records.Clusters[i]; c.Reservation.Modified <= old.Version && old.recordOf(c.Reservation.ID) != nil {
+			c.Reservation, c.Same = Reservation{ID: c.Reservation.ID}, true
+		}
+	}
 	return a
 }
 
@@ -85,7 +92,26 @@ func (a Assignment) Onto(old Assignment) (Assignment, error) {
 			}
 		}
 	}
+	a.Records.Clusters = slices.Clone(a.Records.Clusters)
+	for i := range a.Records.Clusters {
+		if c := &a.Records.Clusters[i]; c.Same {
+			was := old.recordOf(c.Reservation.ID)
+			if was == nil {
+				return Assignment{}, ErrNoBase
+			}
+			c.Reservation, c.Same = *was, false
+		}
+	}
 	return a, nil
+}
+
+func (a Assignment) recordOf(reservation string) *Reservation {
+	for i := range a.Records.Clusters {
+		if r := &a.Records.Clusters[i].Reservation; r.ID == reservation {
+			return r
+		}
+	}
+	return nil
 }
 
 func (a Assignment) peers(reservation string) []string {

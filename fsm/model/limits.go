@@ -118,3 +118,6 @@ const (
 )
 
 func Earliest(list ...time.Time) time.Time { return slices.MinFunc(list, time.Time.Compare) }
+
+// Latest returns the last of some times.
+func Latest(list ...time.Time) time.Time { return slices.MaxFunc(list, time.Time.Compare) }

@@ -17,6 +17,22 @@ func (n *Node) SetState(state, message string, since time.Time) {
 // Fence gives the node a generation after its own and after another one. Its disk is served to no earlier one.
 func (n *Node) Fence(beyond uint64) { n.Generation = max(n.Generation, beyond) + 1 }
 
+// Recover has the node start anew after a restore, with a generation beyond another one. Its memory is void, and so is
+// what it has packed for a new disk.
+func (n *Node) Recover(beyond, index uint64) {
+	n.Fence(beyond)
+	n.Migration = nil
+	n.PackAgain(index)
+}
+
+// PackAgain starts a frontend again that was shut down for a new disk, so that it packs its state once more.
+func (n *Node) PackAgain(index uint64) {
+	if n.Role == api.RoleFrontend && n.Renewal != nil && n.Power.OffCause() == OffDrained {
+		n.Restart("started again: it packs the state of its services once more", index)
+		n.DrainFrom(index)
+	}
+}
+
 // Command takes over a power command of people. It returns false if nothing changes.
 func (n *Node) Command(action string, cut bool, text string, index uint64, now time.Time) bool {
 	switch p := &n.Power; {

@@ -5,7 +5,8 @@ package model
 type Records struct {
 	Clusters    []ClusterRecord `json:",omitempty"`
 	DataVolumes []DataVolume    `json:",omitempty"`
-	// Images and Projects are those that the rows above name.
+	// Series, Images and Projects are those that the rows above name.
+	Series   []Series  `json:",omitempty"`
 	Images   []Image   `json:",omitempty"`
 	Projects []Project `json:",omitempty"`
 }
@@ -14,6 +15,9 @@ type Records struct {
 type ClusterRecord struct {
 	Reservation Reservation
 	Volumes     []Volume `json:",omitempty"`
+	Address     Address  `json:",omitzero"` // if one is promised to it
+	// Same is set only in the result of Assignment.Since. Reservation has nothing but its ID then.
+	Same bool `json:",omitzero"`
 }
 
 // Holdings is a host's answer to a restored state.
@@ -22,6 +26,10 @@ type Holdings struct {
 	Era  uint64 // of the state that has asked
 	// Assignment is the last one before the restore. It is zero if the host has none.
 	Assignment Assignment
+	// Unverified says that the host may have had a later one, because its file is lost or is a copy.
+	Unverified bool `json:",omitzero"`
+	// Rolls has the archives of the added rolls that it names, by digest.
+	Rolls map[string][]byte `json:",omitempty"`
 	// Objects is the host's report on that assignment.
 	Objects []Object `json:",omitempty"`
 	// Disks lists all that the host's store has, assigned or not.
@@ -34,4 +42,19 @@ type StoredDisk struct {
 	SizeBytes  int64
 	Generation uint64    `json:",omitempty"` // to which it is served
 	Label      DiskLabel `json:",omitzero"`
+}
+
+// Merge is what a restored state becomes.
+type Merge struct {
+	// Records has all live reservations but those in Ended, and all data volumes. Its other rows are added.
+	Records
+	Rolls []AddedRoll
+	// Ended and Parked say why a reservation is closed, or gives up its slot.
+	Ended, Parked map[string]string
+	// Reports are of the hosts that have answered. Discard has, by host, the kept volumes in them that may go.
+	Reports []HostReport
+	Discard map[string][]string
+	// Absent are the other hosts. Barred are those that the shared store must shut out.
+	Absent, Barred []string
+	Events         []Event
 }

@@ -79,6 +79,7 @@ type process struct {
 	latest  model.HostReport
 	sent    model.HostReport // the last report that arrived
 	sending bool
+	answers bool             // it repeats its answer to a recovery
 	retry   time.Duration    // of a report that got no answer
 	fresh   bool             // a peer has answered since the start
 	version uint64           // of the assignment that it got last
@@ -208,6 +209,7 @@ func (p *process) look(ctx context.Context) time.Duration {
 	if p.agent.LeasesWait() && p.h != p.h.w.store {
 		p.leases.soon(0)
 	}
+	p.answerRecovery()
 	if rep.Host != "" {
 		if p.h == p.h.w.store { // the images are the leader's
 			rep.Objects = slices.DeleteFunc(rep.Objects, func(o model.Object) bool { return o.Kind == model.KindImage })
@@ -301,7 +303,10 @@ func (p *process) poll() {
 	if f := w.tamper.assignment; f != nil {
 		f(p.h, &as)
 	}
-	if err := p.agent.Learn(as); err == nil {
+	if err := p.agent.Learn(as); err == nil && as.Hold != "" {
+		p.fresh, p.version = true, as.Version
+		p.h.poke(0)
+	} else if err == nil {
 		p.fresh, p.version = true, as.Version
 		p.era, p.nodes = as.Era, as.Nodes
 		w.noteIPs(&as)
@@ -347,6 +352,10 @@ func (s peer) Assignment(context.Context, uint64) (model.Assignment, error) {
 
 func (s peer) Report(context.Context, model.HostReport) error {
 	return errors.New("the world takes reports")
+}
+
+func (s peer) Holdings(context.Context, model.Holdings) error {
+	return errors.New("the world takes holdings")
 }
 
 // Lease asks the leader.

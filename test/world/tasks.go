@@ -96,8 +96,8 @@ func (w *World) elect() {
 	w.sched.spawn(term.ctx, term, 0, "term of "+w.leader.id, func(ctx context.Context) {
 		w.duties = w.dutiesOf(term, p.control.Begin(ctx))
 		if w.store != nil && !term.over {
-			delete(w.store.files.data, filepath.Join(w.store.dir, "assignment.json")) // the store keeps none
-			w.store.room = model.StoreRoom{}                                          // each leader registers it anew
+			delete(w.store.files.data, filepath.Join(w.store.dir, "assignment.json.stamp")) // the store keeps none
+			w.store.room = model.StoreRoom{}                                                // each leader registers it anew
 			w.store.start()
 		}
 	})

@@ -25,6 +25,7 @@ import (
 const (
 	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: model.Assignment; with &delta it may be one Since version N
 	PathReport     = "/internal/report"     // POST model.HostReport: 204
+	PathHoldings   = "/internal/holdings"   // POST model.Holdings: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
 	PathLease      = "/internal/lease"      // POST LeaseRequest: Lease
@@ -158,8 +159,8 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment
 		}
 		return err
 	}, after > 0)
-	if err == nil && a.Host != c.cfg.Host {
-		return model.Assignment{}, fmt.Errorf("get assignment: it is of host %q: %w", a.Host, ErrRefused)
+	if err == nil && a.Addressee() != c.cfg.Host {
+		return model.Assignment{}, fmt.Errorf("get assignment: it is of host %q: %w", a.Addressee(), ErrRefused)
 	}
 	return a, err
 }
@@ -167,6 +168,11 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment
 // Report hands the host's account to the leader. It tries until ctx ends.
 func (c *Client) Report(ctx context.Context, r model.HostReport) error {
 	return c.post(ctx, "report", PathReport, r, nil)
+}
+
+// Holdings hands the leader of a restored state what the host has. It tries until ctx ends.
+func (c *Client) Holdings(ctx context.Context, h model.Holdings) error {
+	return c.post(ctx, "send holdings", PathHoldings, h, nil)
 }
 
 // Register makes the host known, or updates it. It tries until ctx ends.

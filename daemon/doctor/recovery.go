@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"cmp"
+
+	"vcn/api"
+	"vcn/api/wording"
+)
+
+const troubleRecovery = "in recovery"
+
+// recovery tells of a restored state that is not merged yet: whom it waits for, what differs, and what --fix will do.
+func (e *exam) recovery(r api.Recovery) {
+	e.Trouble = cmp.Or(e.Trouble, troubleRecovery)
+	e.warn(api.Finding{Kind: api.FindingKept, Fixable: true,
+		Problem: "the control state was restored from " + utc(r.From) + ": clusters run on, but hosts start and remove nothing, and nothing can be booked or changed",
+		Remedy:  recoveryRemedy(r)})
+	if r.Problem != "" {
+		e.find(api.Finding{Kind: api.FindingRecovery, Problem: r.Problem, Remedy: "mend the cause, or save a bug report: vcnctl doctor --report FILE"})
+	}
+	if len(r.Awaited) > 0 {
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Awaited, Problem: "the recovery waits for the answer of " + wording.Count(len(r.Awaited), "host"),
+			Remedy: "that takes some seconds. A host with an older release never answers: upgrade it. Else read its log, or switch it off"})
+	}
+	if len(r.Absent) > 0 {
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Absent, Problem: "the recovery lacks the answer of " + wording.Count(len(r.Absent), "host") + " that cannot be reached",
+			Remedy: "start vcnd there, or switch the machine off: --fix goes on without what it knows, and starts its nodes elsewhere"})
+	}
+	if n := len(r.Differences) + r.MoreDifferences; n > 0 {
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Lines(), Problem: "the hosts know of " + wording.Count(n, "difference") + " from the restored state",
+			Remedy: "--fix does what each line says. It removes no data volume and no homes"})
+	}
+}
+
+func recoveryRemedy(r api.Recovery) string {
+	if r.AllowedBy != "" {
+		return "an operator has allowed the merge. It begins when each host has answered or counts as dead; repeat vcnctl doctor --fix if another host has gone down since"
+	}
+	return "an operator reads vcnctl doctor, and merges what the hosts know with vcnctl doctor --fix"
+}

@@ -1,0 +1,245 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// RecoveryMerge carries a part of an encoded model.Merge, which may be larger than a log entry. The last part applies it.
+type RecoveryMerge struct {
+	Offset int
+	Part   []byte
+	Last   bool
+}
+
+var _ = register[RecoveryMerge](TypeRecoveryMerge)
+
+const mergePartBytes = 256 << 10
+
+// MergeCommands returns the commands that apply a merge, in their order.
+func MergeCommands(m *model.Merge) ([]RecoveryMerge, error) {
+	text, err := json.Marshal(m, jsonOptions)
+	if err != nil {
+		return nil, fmt.Errorf("encode merge: %w", err)
+	}
+	var out []RecoveryMerge
+	for part := range slices.Chunk(text, mergePartBytes) {
+		out = append(out, RecoveryMerge{Offset: len(out) * mergePartBytes, Part: part})
+	}
+	out[len(out)-1].Last = true
+	return out, nil
+}
+
+func (c RecoveryMerge) apply(t *tx) error {
+	r, err := t.editRecovery()
+	if err != nil {
+		return err
+	}
+	if c.Offset == 0 {
+		r.Upload = nil // an earlier leader may have stopped half way
+	}
+	if r.Merged || c.Offset != len(r.Upload) {
+		return fmt.Errorf("part of a merge at byte %d: %w", c.Offset, ErrState)
+	}
+	r.Upload = slices.Concat(r.Upload, c.Part)
+	if !c.Last {
+		return nil
+	}
+	var m model.Merge
+	if err := json.Unmarshal(r.Upload, &m, jsonOptions); err != nil {
+		return invalid("merge: %v", err)
+	}
+	r.Upload, r.Merged = nil, true
+	return t.installMerge(&m)
+}
+
+// installMerge replaces all live reservations and all disks, and derives the calendar and the leases from the new rows.
+// What they hold exists already, so neither room nor limits refuse it.
+func (t *tx) installMerge(m *model.Merge) error {
+	for i := range m.Clusters {
+		if err := checkShapes(m.Clusters[i].Reservation.Nodes); err != nil {
+			return err
+		}
+	}
+	t.refundSince(t.state.Gap.To)
+	t.clearForMerge(m)
+	t.addMissingRows(m)
+	for i := range m.Clusters {
+		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])
+	}
+	t.installAddresses(m)
+	t.installDataVolumes(m.DataVolumes)
+	if err := t.installReports(m); err != nil {
+		return err
+	}
+	for _, h := range all(scan[model.Host](t.reader, tabHosts, "id", "")) {
+		t.noteShort(h.ID)
+	}
+	t.keepImports()
+	t.settleAll()
+	for _, e := range m.Events {
+		t.eventOf(e.Project, e.Reservation, "", e.Kind, "%s", clip(e.Message))
+	}
+	return nil
+}
+
+// clearForMerge removes the rows that a merge replaces, and closes the reservations that it lacks. Data volumes go first,
+// so that no end deletes one.
+func (t *tx) clearForMerge(m *model.Merge) {
+	for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
+		t.unbookAll(x.ID)
+		t.del(tabTransfers, x)
+	}
+	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
+		t.forgetData(v)
+	}
+	t.forgetNodeDisks()
+	for _, r := range all(scan[model.Reservation](t.reader, tabReservations, "name", "")) {
+		if why, ended := m.Ended[r.ID]; ended {
+			t.closeEnded(clone(r), why)
+			continue
+		}
+		t.unlease(r.ID, "")
+		t.unbookAll(r.ID)
+		t.del(tabReservations, r)
+	}
+}
+
+// closeEnded closes a reservation that has ended at an unknown time since the restored state.
+func (t *tx) closeEnded(r *model.Reservation, why string) {
+	r.Outcome, r.Message = api.StateCancelled, clip(why)
+	if r.Placed() {
+		t.setState(r, api.StateEnding)
+		r.Outcome = api.StateEnded
+	}
+	t.close(r)
+}
+
+// addMissingRows adds what the merged rows name, and the restored state lacks.
+func (t *tx) addMissingRows(m *model.Merge) {
+	for _, id := range m.Absent {
+		if _, err := t.host(id); err != nil { // it has joined since, and describes itself when it is back
+			t.put(tabHosts, &model.Host{ID: id, Name: id, Status: model.HostDead, StatusSince: t.now, Registered: t.now})
+		}
+	}
+	for i := range m.Projects {
+		if _, known := t.project(m.Projects[i].Name); !known {
+			t.beginProjectRow(m.Projects[i].Name)
+			t.put(tabProjects, &m.Projects[i])
+		}
+	}
+	for i := range m.Series {
+		t.put(tabSeries, &m.Series[i])
+	}
+	for i := range m.Images {
+		t.put(tabImages, &m.Images[i])
+	}
+	for i := range m.Rolls {
+		r := &m.Rolls[i]
+		t.put(tabAddedRolls, r)
+		t.put(tabRolls, &model.Roll{Name: r.Name, Version: r.Version, Digest: r.Digest, Registered: t.now})
+	}
+}
+
+// installCluster writes the rows of a reservation. With a reason in parked, it gives up all but its disks.
+func (t *tx) installCluster(c *model.ClusterRecord, parked string) {
+	r := &c.Reservation
+	r.Modified = t.index
+	r.Nodes[0].Closed = t.Perimeter(r.Project, &r.Spec) != nil
+	t.put(tabReservations, r)
+	for i := range c.Volumes {
+		t.put(tabVolumes, &c.Volumes[i])
+		t.keepImage(c.Volumes[i].Recipe)
+	}
+	if parked != "" {
+		t.parkDisplaced(clone(r), parked)
+		return
+	}
+	for _, l := range leasesOf(r) {
+		t.put(tabLeases, &l)
+	}
+	t.rehold(r)
+}
+
+// parkDisplaced parks a cluster that has to yield to a newer one.
+func (t *tx) parkDisplaced(r *model.Reservation, why string) {
+	if r.State == api.StateBooked {
+		t.parkAgain(r, why)
+		return
+	}
+	parkAt(r, t.now, max(r.Spec.ParkFor(), model.ReprieveLength))
+	t.setState(r, api.StateEnding)
+	r.Outcome, r.Message = api.StateParked, why
+	(&edit{t: t, r: r}).dropLeaving()
+	t.parked(r)
+}
+
+// installAddresses replaces the promises of public addresses.
+func (t *tx) installAddresses(m *model.Merge) {
+	for _, a := range all(scan[model.Address](t.reader, tabAddresses, "id", "")) {
+		if a.Promised() || len(t.usersOfAddress(a.ID)) == 0 {
+			t.unbookAll(a.Owner())
+			t.del(tabAddresses, a)
+		}
+	}
+	for i := range m.Clusters {
+		a := m.Clusters[i].Address
+		if !a.Promised() {
+			continue
+		}
+		for _, r := range t.usersOfAddress(a.ID) {
+			a.Until = model.Latest(a.Until, addressUntil(r))
+		}
+		t.unbookAll(a.Owner())
+		t.put(tabAddresses, &a)
+		t.book(addressBookings(&a)[0])
+	}
+}
+
+func (t *tx) installDataVolumes(volumes []model.DataVolume) {
+	for _, v := range volumes {
+		if v.Named() {
+			v.Until = model.Latest(v.Until, t.keepUntil(&v))
+		}
+		if v.Recoverable() && v.Overdue { // it has stayed for a copy, which is given up now
+			v.Overdue, v.Expires = false, t.now.Add(model.ReprieveLength)
+		}
+		t.holdData(v)
+	}
+	for _, v := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
+		if v.Filling && v.GoneIndex == 0 {
+			t.failCopy(v, "the control state was restored before the copy was whole")
+		}
+	}
+}
+
+// installReports replaces what the restored state knows of the hosts' objects.
+func (t *tx) installReports(m *model.Merge) error {
+	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", "")) {
+		if o.Kind != model.KindImage {
+			t.del(tabObjects, o)
+		}
+	}
+	for _, report := range m.Reports {
+		if err := HostReport(report).check(t); err != nil {
+			return err
+		}
+		t.takeReport(HostReport(report))
+		for _, id := range m.Discard[report.Host] {
+			if o, ok := t.object(report.Host, model.KindVolume, id); ok {
+				t.discard(o, api.CauseEnded)
+			}
+		}
+	}
+	for _, id := range m.Barred {
+		if h, err := t.host(id); err == nil && h.StoreAddr != "" {
+			t.put(tabBars, &model.Bar{Host: id, Addr: h.StoreAddr, Index: t.index})
+		}
+	}
+	return nil
+}

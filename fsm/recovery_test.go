@@ -1,0 +1,142 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/fsm/model"
+)
+
+// unchanged returns the merge of a state in recovery whose hosts know no more than it does.
+func (w *world) unchanged() *model.Merge {
+	v := w.f.View()
+	m := &model.Merge{Records: v.Records()}
+	for _, h := range v.Hosts() {
+		if s, ok := v.HostStatus(h.ID); ok {
+			m.Reports = append(m.Reports, model.HostReport{Host: h.ID, Applied: s.Applied, Objects: s.Objects})
+		}
+	}
+	return m
+}
+
+func (w *world) mergeCommands(m *model.Merge) []RecoveryMerge {
+	commands, err := MergeCommands(m)
+	if err != nil {
+		w.t.Fatalf("%v", err)
+	}
+	return commands
+}
+
+func (w *world) endRecovery(m *model.Merge) {
+	for _, c := range w.mergeCommands(m) {
+		w.must(c)
+	}
+	w.must(RecoveryEnd{})
+}
+
+// inRecovery returns a world whose state was just restored, and has the volume dv-1 on host b for an hour.
+func inRecovery(t *testing.T) *world {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "dv-1", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, Expires: w.now.Add(time.Hour)})
+	w.work(1, abc...)
+	w.must(GroupFounded{Era: 1, From: w.now})
+	return w
+}
+
+func recovered(t *testing.T) *world {
+	w := inRecovery(t)
+	w.endRecovery(w.unchanged())
+	return w
+}
+
+func TestStateInRecoveryCommandsNothing(t *testing.T) {
+	w := inRecovery(t)
+	w.now = w.now.Add(30 * day)
+	for _, c := range []Command{ClockAdvance{}, w.lab("lab"), VolumeDelete{ID: "dv-1"}, RemovalsAllow{}} {
+		w.refusedWith(ErrRecovery, c)
+	}
+	w.refusedWith(ErrState, RecoveryEnd{})
+	if a := w.f.View().AssignmentFor("b"); a.Hold != "b" || a.Host != "" {
+		t.Errorf("a host is told %+v", a)
+	}
+	w.endRecovery(w.unchanged())
+	if w.pass(6 * day); !w.assigned("b", "dv-1") {
+		t.Error("the volume has expired within seven days of the recovery's end")
+	}
+}
+
+func TestSecondRestoreDuringARecoveryKnowsNoMoreThanTheFirst(t *testing.T) {
+	w := inRecovery(t)
+	first := w.f.View()
+	w.must(RecoveryAllow{By: "op"})
+	w.now = w.now.Add(time.Hour)
+	w.must(GroupFounded{Era: 2, From: w.now})
+	v := w.f.View()
+	if r, _ := v.Recovery(); v.RestoredIndex() != first.Index()-1 || !r.From.Equal(first.Gap().From) || r.AllowedBy != "" {
+		t.Errorf("it is restored from index %d: %+v", v.RestoredIndex(), r)
+	}
+}
+
+func TestLargeMergeComesInPartsAndCanBeginAgain(t *testing.T) {
+	w := inRecovery(t)
+	m := w.unchanged()
+	m.DataVolumes[0].Name = "renamed"
+	m.Events = []model.Event{{Kind: "long", Message: strings.Repeat("x", 2*mergePartBytes)}}
+	parts := w.mergeCommands(m)
+	w.must(parts[0])
+	w.refusedWith(ErrState, parts[2])
+	w.volume("course")
+	w.endRecovery(m)
+	w.volume("renamed")
+}
+
+func TestStoreGetsTheRecordOfAChangedSchedule(t *testing.T) {
+	w := recovered(t)
+	before := w.f.View().AssignmentVersion("b")
+	w.must(VolumeSchedule{ID: "dv-1", Snapshots: &model.Schedule{Every: day, Keep: 2}})
+	if a := w.f.View().AssignmentFor("b"); a.Version == before || a.Records.DataVolumes[0].Snapshots.Keep != 2 {
+		t.Errorf("the store is told %+v", a)
+	}
+}
+
+func TestDisksOfAHostThatMissedTheRecoveryWaitForAnOperator(t *testing.T) {
+	w := recovered(t)
+	newer := model.DiskLabel{Project: "studio", Name: "course", Moves: 1}
+	w.reportWith("a", keptVolume("dv-1", newer), keptVolume("h-2", newer), keptVolume("of-a-node", model.DiskLabel{}))
+	if v := w.f.View(); len(v.UnknownVolumes()) != 2 || len(v.AssignmentFor("a").Discard) > 0 {
+		t.Fatalf("unknown are %+v, and discarded %v", v.UnknownVolumes(), v.AssignmentFor("a").Discard)
+	}
+	w.must(RemovalsAllow{})
+	if got := w.f.View().AssignmentFor("a").Discard; !slices.Equal(got, []string{"of-a-node"}) {
+		t.Errorf("it discards %v", got)
+	}
+	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-1", State: model.ObjFailed, Message: model.DataGone})
+	if !w.assigned("a", "dv-1") {
+		t.Errorf("the only copy is not the disk: %+v", w.volume("course").Disk)
+	}
+}
+
+func TestVLANOfWhichAHostStillHasANetworkIsNotLeased(t *testing.T) {
+	probe := formed(t)
+	next := probe.must(probe.lab("lab")).Reservation.VLAN
+	w := formed(t)
+	w.reportWith("c", model.Object{Kind: model.KindNetwork, ID: vlanID(next), State: model.ObjStopping})
+	if got := w.must(w.lab("lab")).Reservation.VLAN; got == next {
+		t.Errorf("it gets VLAN %d", got)
+	}
+}
+
+func TestCensusOfAnOlderReleaseGoesOnAfterTheUpgrade(t *testing.T) {
+	w := restored(t, day)
+	w.format = 0
+	w.reportWith("a", keptVolume("of-a-node", model.DiskLabel{}))
+	w.work(1, "b", "c")
+	if v := w.f.View(); v.InCensus() || !v.KeepsBack() {
+		t.Fatal("want the census to end, and hosts to wait for the operator")
+	}
+	if w.must(RemovalsAllow{}); len(w.f.View().AssignmentFor("a").Discard) != 1 {
+		t.Error("the disk stays")
+	}
+}

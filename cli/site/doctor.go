@@ -26,13 +26,14 @@ data directories, reservations that stand still, images, disks and networks that
 things that no reservation names, stores that are nearly full, copies of the control state that
 are too old.
 
-The exit status is 0 if all is well, and 1 if not. After a restore of the control state, --fix
-removes the nodes, networks and disks of nodes that it does not know. It never removes a data
-volume or homes: see vcnctl volume list --unknown.
+The exit status is 0 if all is well, and 1 if not. After a restore of the control state, the doctor
+lists what the hosts know beyond that state, and --fix merges the two. Later, --fix removes the
+disks of nodes that no reservation names. It never removes a data volume or homes: see
+vcnctl volume list --unknown.
 
 --report saves a zip archive for a bug report: versions, configuration, findings, the last host
 checks, and recent events and logs. It has no secret, and no name of a person, project or cluster.`,
-		Example: app.Examples("Is all well?", "vcnctl doctor", "After a restore: remove the nodes that the control state does not know", "vcnctl doctor --fix",
+		Example: app.Examples("Is all well?", "vcnctl doctor", "After a restore: merge the control state with what the hosts know", "vcnctl doctor --fix",
 			"Save an archive for a bug report", "vcnctl doctor --report report.zip"),
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
@@ -49,7 +50,7 @@ checks, and recent events and logs. It has no secret, and no name of a person, p
 			return showFindings(a, found)
 		}),
 	}
-	c.Flags().BoolVar(&fix, "fix", false, "remove unknown nodes, networks and disks of nodes; it asks first")
+	c.Flags().BoolVar(&fix, "fix", false, "end a recovery, or remove unknown disks of nodes; it asks first")
 	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask")
 	c.Flags().StringVar(&report, "report", "", "save an archive for a bug report as `FILE`; - is stdout")
 	c.MarkFlagsMutuallyExclusive("fix", "report")
@@ -99,6 +100,9 @@ func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool)
 		a.Note("there is nothing that --fix can do")
 		return showFindings(a, found)
 	}
+	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingRecovery }) {
+		return fixRecovery(ctx, a, yes)
+	}
 	var question strings.Builder
 	for _, f := range can {
 		for _, t := range f.Things {
@@ -109,14 +113,8 @@ func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool)
 	if question.Len() > 0 {
 		ask = "This is removed from the hosts, with all data on it:\n" + question.String() + "Data volumes and homes stay. Remove it?"
 	}
-	switch {
-	case yes:
-	case !a.AtTerminal():
-		return app.Usage("there is nobody to ask", "Look at vcnctl doctor, and repeat with --yes")
-	default:
-		if err := a.Confirm(ctx, ask, "Nothing is removed"); err != nil {
-			return err
-		}
+	if err := confirmFix(ctx, a, yes, ask, "Nothing is removed"); err != nil {
+		return err
 	}
 	done, err := app.Ask(ctx, a, "the removal", func(c *client.Client) ([]api.Finding, error) { return c.Fix(ctx) })
 	if err != nil {
@@ -133,4 +131,14 @@ func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool)
 			fmt.Fprintln(a.Stdout, "Unknown data volumes and homes stay until you adopt or discard them: vcnctl volume list --unknown")
 		}
 	})
+}
+
+func confirmFix(ctx context.Context, a *app.App, yes bool, question, otherwise string) error {
+	switch {
+	case yes:
+		return nil
+	case !a.AtTerminal():
+		return app.Usage("there is nobody to ask", "Look at vcnctl doctor, and repeat with --yes")
+	}
+	return a.Confirm(ctx, question, otherwise)
 }

@@ -47,6 +47,9 @@ func StatusCommand(a *app.App) *cobra.Command {
 					about = append(about, "Warning", text)
 				}
 				a.Pairs(about...)
+				if s.Recovery != nil {
+					fmt.Fprint(a.Stdout, recoveryText(s.Recovery))
+				}
 			})
 		}),
 	}

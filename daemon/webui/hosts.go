@@ -177,7 +177,7 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		out = append(out, trouble{Finding: api.Finding{Problem: fmt.Sprintf("The cluster of hosts is forming: %d of %d voters have joined.", status.Voters, status.Expect)}})
 	}
 	for _, f := range found {
-		if len(f.Things) > thingsShown {
+		if len(f.Things) > thingsShown && f.Kind != api.FindingRecovery { // the operator decides by that list
 			f.Things = append(f.Things[:thingsShown], fmt.Sprintf("and %d more", len(f.Things)-thingsShown))
 		}
 		f.Problem = wording.Sizes(shortHashes(f.Problem))

@@ -67,6 +67,9 @@ func (t *tx) installMerge(m *model.Merge) error {
 		}
 	}
 	t.refundSince(t.state.Gap.To)
+	for i := range m.Clusters {
+		t.continueMetering(&m.Clusters[i].Reservation)
+	}
 	t.clearForMerge(m)
 	t.addMissingRows(m)
 	for i := range m.Clusters {
@@ -86,6 +89,20 @@ func (t *tx) installMerge(m *model.Merge) error {
 		t.eventOf(e.Project, e.Reservation, "", e.Kind, "%s", clip(e.Message))
 	}
 	return nil
+}
+
+// continueMetering lets a newer row go on from the ledger, which has the periods of the restored one and is written up to now.
+func (t *tx) continueMetering(r *model.Reservation) {
+	runs := r.OpenPeriod()
+	restored, _ := get[model.Reservation](t.reader, tabReservations, key(r.ID))
+	r.Periods, r.Metered = slices.Clone(restored.Periods), t.now
+	if p := r.OpenPeriod(); p != nil {
+		p.End = model.Latest(p.Start, model.Earliest(p.Counted, t.state.Gap.From))
+		p.Counted, p.Reason = p.End, "the control state was restored"
+	}
+	if runs != nil {
+		r.Periods = fewPeriods(append(r.Periods, model.Period{Start: t.now, Counted: t.now, Size: runs.Size, PlannedStart: r.Start, PlannedEnd: r.End}))
+	}
 }
 
 // clearForMerge removes the rows that a merge replaces, and closes the reservations that it lacks. Data volumes go first,

@@ -140,7 +140,6 @@ func (m *merger) writeRows() {
 		if c.parked != "" {
 			out.Parked[c.Reservation.ID] = c.parked
 		}
-		m.skipMetering(&c.Reservation)
 		out.Clusters = append(out.Clusters, c.ClusterRecord)
 	}
 	for _, v := range m.volumes {
@@ -153,15 +152,6 @@ func (m *merger) writeRows() {
 		m.addSeries(h.Assignment.Records.Series)
 		m.addImages(h.Assignment.Records.Images)
 		m.addRolls(h)
-	}
-}
-
-// skipMetering lets a record go on from the ledger of the restored state, which is written up to now.
-func (m *merger) skipMetering(r *model.Reservation) {
-	r.Metered = m.now
-	if p := r.OpenPeriod(); p != nil {
-		r.Periods = slices.Clone(r.Periods)
-		r.Periods[len(r.Periods)-1].Counted = model.Latest(p.Counted, model.Earliest(m.now, p.PlannedEnd))
 	}
 }
 

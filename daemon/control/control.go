@@ -1,11 +1,13 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
@@ -90,6 +92,8 @@ type Config struct {
 	Verify func(ctx context.Context) error
 	// Now is the wall clock; default time.Now.
 	Now func() time.Time
+	// LiveHosts says that real hosts report every minute, so that any long gap in the log is an outage.
+	LiveHosts bool
 	// Lead, if not zero, is the lead time of every reservation, whatever was measured. It is for
 	// callers that drive time themselves and start no guests.
 	Lead time.Duration
@@ -105,6 +109,9 @@ type Control struct {
 	cfg     Config
 	planner *plan.Planner
 	clock   *clock
+	started time.Time
+	// termIsNew is set from Begin until the term has looked for an outage.
+	termIsNew atomic.Bool
 	// moveTurn is the place in the waitlist from which on the next pass may move promises. Only
 	// the goroutine that serves the waitlist uses it.
 	moveTurn int
@@ -142,7 +149,7 @@ func New(cfg Config) (*Control, error) {
 	if cfg.Errors.Unknown == nil {
 		cfg.Errors.Unknown = never
 	}
-	c := &Control{cfg: cfg, clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
+	c := &Control{cfg: cfg, started: time.Now(), clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
 	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
 	return c, nil
 }
@@ -156,7 +163,11 @@ func (c *Control) apply(ctx context.Context, cmd fsm.Command) (fsm.Result, error
 
 // applyQuietly does what apply does, for a command that may say nothing new.
 func (c *Control) applyQuietly(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
-	entry, err := fsm.EncodeAs(cmd, c.now(), c.cfg.State.View().Format())
+	now, err := c.stampCommand(ctx)
+	if err != nil {
+		return fsm.Result{}, err
+	}
+	entry, err := fsm.EncodeAs(cmd, now, c.cfg.State.View().Format())
 	switch {
 	case errors.Is(err, fsm.ErrFormat):
 		return fsm.Result{}, c.formatProblem(err)
@@ -166,7 +177,7 @@ func (c *Control) applyQuietly(ctx context.Context, cmd fsm.Command) (fsm.Result
 	return c.applyEntry(ctx, cmd, entry)
 }
 
-// applyEntry commits a command that is encoded already. Each command passes here, and gets the origin
+// applyEntry commits a command that is encoded already. It gets the origin
 // of the request that it is for.
 func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte) (_ fsm.Result, err error) {
 	if trace := caller.TraceOf(ctx); trace != nil {
@@ -175,6 +186,15 @@ func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte)
 		}
 		defer func() { trace.Committed.CompareAndSwap(false, err == nil) }()
 	}
+	res, err := c.commitEntry(ctx, cmd, entry)
+	if errors.Is(res.Err, fsm.ErrRecovery) {
+		return res, problem(res.Err)
+	}
+	return res, cmp.Or(err, res.Err)
+}
+
+// commitEntry commits an entry as it is. A refusal of the FSM is no error here: it is in the result.
+func (c *Control) commitEntry(ctx context.Context, cmd fsm.Command, entry []byte) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, applyTimeMax)
 	defer cancel()
 	answer, index, err := c.cfg.Applier.Apply(ctx, entry)
@@ -185,10 +205,7 @@ func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte)
 	if !ok {
 		return fsm.Result{}, fmt.Errorf("apply %T at %d: answer of type %T", cmd, index, answer)
 	}
-	if errors.Is(res.Err, fsm.ErrRecovery) {
-		return res, problem(res.Err)
-	}
-	return res, res.Err
+	return res, nil
 }
 
 func (c *Control) applyProblem(cmd fsm.Command, err error) error {

@@ -50,7 +50,11 @@ func (c *Control) raiseFormat(ctx context.Context, v *fsm.View) {
 	if next <= v.Format() {
 		return
 	}
-	entry, err := fsm.EncodeAs(fsm.FormatRaise{}, c.now(), next)
+	now, err := c.stampCommand(ctx)
+	if err != nil {
+		return // the next round tries again
+	}
+	entry, err := fsm.EncodeAs(fsm.FormatRaise{}, now, next)
 	if err == nil {
 		_, err = c.applyEntry(ctx, fsm.FormatRaise{}, entry)
 	}

@@ -48,6 +48,16 @@ func (l *leases) begin(now time.Time) {
 // end ends the term.
 func (l *leases) end() { l.begin(time.Time{}) }
 
+// termAge returns for how long this host has led; 0 if it does not lead.
+func (l *leases) termAge() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.since.IsZero() {
+		return 0
+	}
+	return time.Since(l.since)
+}
+
 // grant notes a lease that begins now, and returns when the one before began. ok is false if the host
 // gets none.
 func (l *leases) grant(host string, now time.Time) (before time.Time, ok bool) {

@@ -167,12 +167,21 @@ func (t *Task) try(ctx context.Context) (Next, error) {
 
 // Begin begins a term and returns its tasks, each of which is due for a first round. All entries of
 // earlier terms must be applied. Only a caller that drives time itself uses Begin instead of RunLeader.
+// Such a caller skips idle time, so only the gap before the term can be an outage.
 func (c *Control) Begin(ctx context.Context) []*Task {
+	c.termIsNew.Store(true)
+	return c.beginTerm(ctx)
+}
+
+func (c *Control) beginTerm(ctx context.Context) []*Task {
 	c.planner.Reset()
 	c.heartbeats.reset()
 	c.answers.reset()
 	c.reporters.begin(time.Now())
 	c.leases.begin(time.Now())
+	if _, err := c.stampCommand(ctx); err != nil {
+		c.cfg.Log.Warn("record an outage; the next command tries again", "err", err)
+	}
 	c.registerRolls(ctx)
 	return c.tasks()
 }
@@ -182,7 +191,7 @@ func (c *Control) Begin(ctx context.Context) []*Task {
 func (c *Control) RunLeader(ctx context.Context) {
 	defer c.leases.end()
 	var wg sync.WaitGroup
-	for _, t := range c.Begin(ctx) {
+	for _, t := range c.beginTerm(ctx) {
 		wg.Go(func() { t.run(ctx) })
 	}
 	wg.Wait()

@@ -145,7 +145,9 @@ func (b *budgets) check(before, v *fsm.View) (err error) {
 	if !b.used {
 		return nil
 	}
-	coreTime(b.ran, before, before.Clock(), v.Clock(), true)
+	if !wasOutage(before, v) {
+		coreTime(b.ran, before, before.Clock(), v.Clock(), true)
+	}
 	for _, a := range v.Approvals() {
 		if was, _ := before.Approval(a.ID); a.State == api.ApprovalApproved && was.State == api.ApprovalPending {
 			return nil

@@ -19,7 +19,7 @@ type account struct{ booked, refundMin, refundMax int64 }
 func (b books) check(before, v *fsm.View) error {
 	for r := range before.EachReservation() {
 		if a := b[r.ID]; a != nil {
-			a.pass(r, before.Clock(), v.Clock())
+			a.pass(r, before.Clock(), v.Clock(), wasOutage(before, v))
 		}
 	}
 	now, ledger := v.Clock(), map[string]fsm.Tally{}
@@ -48,8 +48,11 @@ func (b books) check(before, v *fsm.View) error {
 	return nil
 }
 
-// pass adds the time in which a reservation stayed as it is.
-func (a *account) pass(r *model.Reservation, from, until time.Time) {
+// wasOutage reports whether the time between two states is recorded as an outage of the site.
+func wasOutage(before, v *fsm.View) bool { return v.LastOutage().To.After(before.Clock()) }
+
+// pass adds the time in which a reservation stayed as it is. All of an outage is refunded.
+func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool) {
 	begins := max(from.Unix(), r.Start.Unix())
 	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - begins
 	if seconds <= 0 || r.State != api.StateBooked && !r.Running() && r.StopAt.IsZero() {
@@ -61,6 +64,11 @@ func (a *account) pass(r *model.Reservation, from, until time.Time) {
 		}
 		cores := max(min(seconds, endOf(n, fsm.Forever).Unix()-begins), 0) * int64(n.CPUs)
 		a.booked += cores
+		if outage {
+			a.refundMin += cores
+			a.refundMax += cores
+			continue
+		}
 		if r.State == api.StateBooked || n.State == model.NodeLost && !n.Power.Off {
 			a.refundMin += cores
 		}

@@ -32,6 +32,7 @@ type Rig struct {
 	CA       pki.CA
 	tb       testing.TB
 	format   byte
+	config   control.Config
 }
 
 // Options say what New makes. Zero values: three hosts, formed.
@@ -55,6 +56,8 @@ type Options struct {
 	// Backups lists the backups in the repository. By default there is no repository.
 	Backups       func(ctx context.Context, project string) ([]api.Backup, error)
 	ForgetBackups func(ctx context.Context, ids []string) error
+	// LiveHosts makes each long gap in the log an outage.
+	LiveHosts bool
 	// Format is that of the first log entries; default: the newest.
 	Format byte
 	Log    *slog.Logger
@@ -214,10 +217,17 @@ func New(tb testing.TB, o Options) *Rig {
 	} else {
 		r.Gossip.SetVoters(1)
 	}
-	r.Control, err = control.New(control.Config{Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
-		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups, Log: o.Log})
-	r.must(err)
+	r.config = control.Config{LiveHosts: o.LiveHosts, Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
+		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups, Log: o.Log}
+	r.Restart()
 	return r
+}
+
+// Restart replaces Control by one that has just started.
+func (r *Rig) Restart() {
+	var err error
+	r.Control, err = control.New(r.config)
+	r.must(err)
 }
 
 func (r *Rig) addHosts(o Options) {

@@ -37,7 +37,7 @@ func samples() []Command {
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		Opens: "s", ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, Reprieve: model.Reprieve{From: at, Until: at},
+		Opens: "s", ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Reprieve: model.Reprieve{From: at, Until: at},
 		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t", Zone: "UTC"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
 		Plugs:     []model.Plug{{VolumeMount: api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, Stage: model.PlugUnsharing}},

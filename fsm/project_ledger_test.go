@@ -80,6 +80,7 @@ func TestLedgerBooksTheSlotUntilAnEarlyReleaseAndRefundsTheLateStart(t *testing.
 
 func TestLedgerRefundsOnlyFaultsOfVcn(t *testing.T) {
 	lose := func(w *world) { w.must(HostStatusSet{Host: "c", Status: model.HostDead}) }
+	loseFrontend := func(w *world) { w.must(HostStatusSet{Host: "a", Status: model.HostDead}) }
 	boots := func(w *world) {
 		lose(w)
 		w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
@@ -94,10 +95,21 @@ func TestLedgerRefundsOnlyFaultsOfVcn(t *testing.T) {
 		"the node is back":        {func(w *world) { boots(w); w.reports(model.ObjReady) }, 0},
 		"its guest stays unready": {boots, model.BootOwedMax},
 		"its owner restarts it":   {func(w *world) { boots(w); w.must(power(api.PowerRestart, "compute-1")) }, 0},
-		"the host of a disk is lost": {func(w *world) {
+		"the host of a disk is lost, in log format 7": {func(w *world) {
+			w.format = formatFourthRelease // which refunds no worker for its frontend
 			w.must(HostStatusSet{Host: "a", Status: model.HostDead})
 			w.reports(model.ObjPaused)
 		}, 2 * time.Hour},
+		"the frontend is lost": {loseFrontend, 3 * time.Hour},
+		"the frontend is lost, and a worker was stopped": {func(w *world) {
+			w.must(power(api.PowerStop, "compute-1"))
+			loseFrontend(w)
+		}, 2 * time.Hour},
+		"the frontend is back": {func(w *world) {
+			loseFrontend(w)
+			w.must(HostStatusSet{Host: "a", Status: model.HostAlive})
+			w.work(1, abc...)
+		}, 0},
 		"a worker joins":          {func(w *world) { r := w.get("r1"); w.must(joining(unchanged(&r))) }, time.Hour},
 		"stopped":                 {func(w *world) { w.must(power(api.PowerStop, "compute-1")); w.work(1, abc...) }, 0},
 		"stopped, then lost":      {func(w *world) { w.must(power(api.PowerStop, "compute-1")); lose(w) }, 0},

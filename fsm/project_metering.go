@@ -218,7 +218,7 @@ func (r metered) refunds(from, until time.Time, give func(Span)) {
 	default:
 		var all Sum // of the nodes that are owed all the time, as most are
 		for i := range r.Nodes {
-			if owed := r.Nodes[i].Owed; !owed.Before(until) {
+			if owed := r.owedUntil(&r.Nodes[i]); !owed.Before(until) {
 				all = all.Plus(r.rateOf(i), 1)
 			} else if owed.After(from) {
 				give(steady(from, owed, Tally{Refunded: r.rateOf(i)}))
@@ -226,6 +226,14 @@ func (r metered) refunds(from, until time.Time, give func(Span)) {
 		}
 		give(steady(from, until, Tally{Refunded: all}))
 	}
+}
+
+// owedUntil returns until when a node is refunded. No worker is of use without its frontend.
+func (r metered) owedUntil(n *model.Node) time.Time {
+	if n.Power.Off {
+		return n.Owed
+	}
+	return later(n.Owed, r.WorkersOwed)
 }
 
 // beforeLedger gives the periods that an older program has counted. They are all that is known, so they
@@ -262,6 +270,9 @@ func (t *tx) owe(was, r *model.Reservation) {
 		case n.State == model.NodeBooting:
 			n.Owed = model.Earliest(n.Owed, t.now.Add(model.BootOwedMax))
 		}
+	}
+	if len(r.Nodes) > 0 && t.has(workersOwedWithFrontend) {
+		r.WorkersOwed = r.Nodes[0].Owed
 	}
 }
 

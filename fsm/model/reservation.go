@@ -94,6 +94,8 @@ type Reservation struct {
 	ByStaff      bool      `json:",omitzero"`
 	Access       Access    `json:",omitzero"`
 	LingersUntil time.Time `json:",omitzero"`
+	// WorkersOwed is until when the workers are refunded because vcn owes the frontend.
+	WorkersOwed time.Time `json:",omitzero"`
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.
 	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.

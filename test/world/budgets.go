@@ -118,9 +118,12 @@ func (b *budgets) withdrawAll(ctx context.Context) {
 }
 
 // coreTime adds the core time of the project's slots within [from, until) to a count. With ready it takes
-// only the nodes that are ready for their owners.
+// only the nodes that are ready for their owners, and have a frontend.
 func coreTime(count map[spender]time.Duration, v *fsm.View, from, until time.Time, ready bool) map[spender]time.Duration {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: thrift}) {
+		if ready && mayBeOwed(&r.Nodes[0]) {
+			continue
+		}
 		for _, n := range r.Nodes {
 			counts := ready && r.State == api.StateActive && n.State == model.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running())
 			if !counts || n.Extra() && n.LeftIndex != 0 {

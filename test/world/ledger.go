@@ -13,8 +13,12 @@ import (
 // the ledger. It has an account for each reservation that the ledger has begun to meter.
 type books map[string]*account
 
-// account has what was booked, and the bounds of the refund: lost nodes are owed, ready ones are not.
-type account struct{ booked, refundMin, refundMax int64 }
+// account has what was booked, and the bounds of the refund: lost nodes are owed, ready ones are not
+// unless their frontend is.
+type account struct {
+	booked, refundMin, refundMax int64
+	owesWorkers                  bool // it began in a log format that refunds workers with their frontend
+}
 
 func (b books) check(before, v *fsm.View) error {
 	for r := range before.EachReservation() {
@@ -40,7 +44,7 @@ func (b books) check(before, v *fsm.View) error {
 		switch a := b[r.ID]; {
 		case r.Metered.IsZero():
 		case a == nil:
-			b[r.ID] = &account{booked, refunded, refunded}
+			b[r.ID] = &account{booked, refunded, refunded, v.Uses(fsm.OutageNotes)}
 		case booked != a.booked || refunded < a.refundMin || refunded > a.refundMax:
 			return fmt.Errorf("the ledger has %d core seconds booked and %d refunded for %s, want %+v", booked, refunded, r.Name, *a)
 		}
@@ -64,19 +68,27 @@ func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool)
 		}
 		cores := max(min(seconds, endOf(n, fsm.Forever).Unix()-begins), 0) * int64(n.CPUs)
 		a.booked += cores
-		if outage {
+		if outage || r.State == api.StateBooked {
 			a.refundMin += cores
 			a.refundMax += cores
 			continue
 		}
-		if r.State == api.StateBooked || n.State == model.NodeLost && !n.Power.Off {
+		lacksFrontend := a.owesWorkers && !n.Power.Off && mustBeOwed(&r.Nodes[0])
+		if mustBeOwed(&n) || lacksFrontend {
 			a.refundMin += cores
 		}
-		evicted := n.Evict || n.Leaving && n.Power.OffCause() == model.OffEvicted
-		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != model.NodeReady && (!n.Power.Off || evicted) {
+		mayLackFrontend := !n.Power.Off && mayBeOwed(&r.Nodes[0])
+		if r.State == api.StateProvisioning || mayBeOwed(&n) || mayLackFrontend {
 			a.refundMax += cores
 		}
 	}
+}
+
+func mustBeOwed(n *model.Node) bool { return n.State == model.NodeLost && !n.Power.Off }
+
+func mayBeOwed(n *model.Node) bool {
+	evicted := n.Evict || n.Leaving && n.Power.OffCause() == model.OffEvicted
+	return n.State != model.NodeReady && (!n.Power.Off || evicted)
 }
 
 // ranOf sums the periods of a reservation. An open one counts no further than its slot and grace.

@@ -1,5 +1,7 @@
 package api
 
+const cutOff = "jobs that still run at the end are cut off, and "
+
 // Fate says, for people, what becomes of a cluster's files when it is parked or released.
 func (s Spec) Fate(parked bool) string {
 	switch {
@@ -15,5 +17,13 @@ func (s Spec) Fate(parked bool) string {
 
 // Cut says, for people, what the end of the slot does to the work in a cluster.
 func (s Spec) Cut() string {
-	return "jobs that still run at the end are cut off, and " + s.Fate(s.AtEnd != nil && s.AtEnd.Action == EndPark)
+	return cutOff + s.Fate(s.AtEnd != nil && s.AtEnd.Action == EndPark)
+}
+
+// Cut says the same of a reservation, which an outage of the site may park against its specification.
+func (r Reservation) Cut() string {
+	if r.ParksUntil.IsZero() {
+		return r.Spec.Cut()
+	}
+	return cutOff + r.Spec.Fate(true)
 }

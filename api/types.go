@@ -145,6 +145,7 @@ type Reservation struct {
 	Opens       string         `json:"opens,omitempty" doc:"id of the course that it opens outside its dates. It gets no workers"`
 	Apps        []App          `json:"apps,omitempty" doc:"the web applications of its rolls"`
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
+	ParksUntil  time.Time      `json:"parksUntil,omitzero" doc:"only after an outage or a restore of the site: the end of the slot parks the cluster until then, whatever spec.atEnd says"`
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`
 	Rollout     *Rollout       `json:"rollout,omitempty" doc:"while nodes lack its rolls or packages"`

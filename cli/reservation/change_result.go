@@ -58,7 +58,7 @@ func carryOut(ctx context.Context, a *app.App, c *client.Client, f changeFlags, 
 		return err
 	}
 	if progress.Runs(r) && r.End.Before(f.endBefore) {
-		a.Note("%s ends in %s now: %s", r.Name, wording.Elapsed(r.End.Sub(a.Now()).Round(time.Second)), r.Spec.Cut())
+		a.Note("%s ends in %s now: %s", r.Name, wording.Elapsed(r.End.Sub(a.Now()).Round(time.Second)), r.Cut())
 	}
 	if r, err = progress.AwaitChange(ctx, a, c, f.WaitFlags, r, changesAccounts(ch)); err != nil {
 		if givenList(a).codes() > 0 { // they are shown only this once

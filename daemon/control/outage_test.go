@@ -125,20 +125,15 @@ func TestSchedulesPruneNoCopyFromBeforeAnOutageForSevenDays(t *testing.T) {
 			}
 			return slices.Compact(ids)
 		}
-		setClocks := func(ahead time.Duration) {
-			synctest.Wait()
-			for _, h := range s.FSM.View().Hosts() {
-				s.Gossip.SetClock(h.ID, ahead)
-			}
-		}
 		old := copies()
-		setClocks(2 * time.Hour)
-		s.Control.Begin(t.Context())
+		s.Outage(2 * time.Hour)
 		s.pass(90)
 		if got := copies(); len(got) != 4 || !slices.Equal([]string{got[0], got[2]}, old) {
 			t.Errorf("there are the copies %v, want %v and the latest of each kind", got, old)
 		}
-		setClocks(2*time.Hour + week)
+		for _, h := range s.FSM.View().Hosts() {
+			s.Gossip.SetClock(h.ID, 2*time.Hour+week)
+		}
 		s.pass(30)
 		if got := copies(); len(got) != 2 {
 			t.Errorf("after seven days there are the copies %v, want one of each kind", got)

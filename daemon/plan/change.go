@@ -211,7 +211,11 @@ func (w *changePlan) moveTo(start, end time.Time) {
 	w.note("start", w.clock(w.r.Start), w.clock(start), api.HowInPlace, "")
 	cut := ""
 	if w.r.Running() && end.Before(w.r.End) {
-		cut = w.cmd.Spec.Cut()
+		shorter := api.Reservation{Spec: w.cmd.Spec}
+		if until := w.r.Reprieve.Until; until.After(end) {
+			shorter.ParksUntil = until
+		}
+		cut = shorter.Cut()
 	}
 	w.note("end", w.clock(w.r.End), w.clock(end), api.HowInPlace, cut)
 	w.times.start, w.times.end = start, end

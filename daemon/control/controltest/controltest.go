@@ -223,6 +223,17 @@ func New(tb testing.TB, o Options) *Rig {
 	return r
 }
 
+// Outage sets the clocks of all hosts ahead, and has that time recorded as an outage of the site.
+func (r *Rig) Outage(length time.Duration) {
+	entry, err := fsm.Encode(fsm.OutageNote{}, r.Gossip.now().Add(length))
+	r.must(err)
+	_, _, err = r.Applier.Apply(r.tb.Context(), entry)
+	r.must(err)
+	for _, m := range r.Gossip.Members() {
+		r.Gossip.SetClock(m.HostID, length)
+	}
+}
+
 // Restart replaces Control by one that has just started.
 func (r *Rig) Restart() {
 	var err error

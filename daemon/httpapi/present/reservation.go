@@ -117,6 +117,9 @@ func (pr *Presenter) times(out *api.Reservation, r *model.Reservation) {
 		w.Position = pr.waiting[r.ID]
 		out.Wait = w
 	}
+	if r.Reprieved() {
+		out.ParksUntil = r.Reprieve.Until
+	}
 	if r.State != api.StateParked && !r.Kept {
 		out.ParkedUntil = nil
 	}

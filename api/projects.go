@@ -50,6 +50,8 @@ type ProjectDetail struct {
 	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
 	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
+	DeletedVolumes []string `json:"deletedVolumes,omitempty" doc:"names of its deleted volumes and homes that can be taken back; removing the project purges them"`
+
 	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`
 }
 

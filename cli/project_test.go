@@ -126,3 +126,12 @@ func TestProjectIsClosedAndGrantedShares(t *testing.T) {
 		h.says(t, "show mine", 0, `^May reach: +none`, `^Reached from: +198.51.100.0/24`)
 	})
 }
+
+func TestProjectRemoveNamesTheDeletedVolumesThatItPurges(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.KeepDeleted("3d")
+		h.prepare(t, reserveMine+" --wait", "release mine")
+		time.Sleep(5 * stepEvery)
+		h.says(t, "project remove studio", 0, `is removed.* purged.*: mine\.homes`)
+	})
+}

@@ -35,7 +35,7 @@ func (c *Client) ResumeProject(ctx context.Context, name string) (api.ProjectDet
 	return ask[api.ProjectDetail](ctx, c, call{method: http.MethodPost, path: projectPath(name) + "/resume", repeatable: true})
 }
 
-// RemoveProject removes a project that holds nothing, with its members and tokens.
+// RemoveProject removes a project that holds nothing, with its members and tokens. It purges ProjectDetail.DeletedVolumes.
 func (c *Client) RemoveProject(ctx context.Context, name string) error {
 	return c.tell(ctx, call{method: http.MethodDelete, path: projectPath(name)})
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -283,26 +284,34 @@ func projectRemoveCommand(a *app.App) *cobra.Command {
 		Use: "remove NAME", Short: "Remove a project with its members and tokens (operators)",
 		Long: `Removes a project that has no reservations, volumes or rolls. Its members leave, and its
 tokens and requests for approval end. Operators find its usage and its past clusters under
-the project NAME~1. A later project of the same name gets nothing of it. At a terminal it
-asks first.`,
+the project NAME~1. A later project of the same name gets nothing of it. Its deleted volumes
+and homes are purged, and cannot be taken back. At a terminal it names them and asks first.`,
 		Example: app.Examples("The course is over", "vcnctl project remove course"),
 		Args:    app.ExactArgs(1, "the project's name"),
 	}
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		name := args[0]
+		p, err := app.Ask(ctx, a, "the project", func(c *client.Client) (api.ProjectDetail, error) { return c.Project(ctx, name) })
+		if err != nil {
+			return err
+		}
 		if !yes && a.HasTerminal() {
-			if err := a.Confirm(ctx, "Remove project "+name+"? Its members leave, and its tokens end.", name+" was not removed"); err != nil {
+			if err := a.Confirm(ctx, "Remove project "+name+"? Its members leave, and its tokens end."+purgeNote(p), name+" was not removed"); err != nil {
 				return err
 			}
 		}
 		return app.Show(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
-			p, err := c.Project(ctx, name)
-			if err != nil {
-				return p, err
-			}
 			return p, c.RemoveProject(ctx, name)
-		}, func(p api.ProjectDetail) { fmt.Fprintf(a.Stdout, "Project %s is removed.\n", p.Name) })
+		}, func(p api.ProjectDetail) { fmt.Fprintf(a.Stdout, "Project %s is removed.%s\n", p.Name, purgeNote(p)) })
 	})
 	return c
+}
+
+// purgeNote returns a sentence that names the deleted volumes which go with a project, or "".
+func purgeNote(p api.ProjectDetail) string {
+	if len(p.DeletedVolumes) == 0 {
+		return ""
+	}
+	return " These deleted volumes are purged, and cannot be taken back: " + strings.Join(p.DeletedVolumes, ", ") + "."
 }

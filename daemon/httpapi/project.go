@@ -43,7 +43,8 @@ func (s projectRoutes) registerProjects() {
 	addRequest(s, repeats(always, operation("applyProject", http.MethodPut, one, "Create a project, or make it what the specification says",
 		"The same request changes nothing the second time. What the project holds stays, also above new limits.", 200, caller.ManageProjects)), s.applyProject)
 	add(s, repeats(never, operation("removeProject", http.MethodDelete, one, "Remove a project with its members and tokens",
-		"Its pending requests for approval end. Operators find its history under the project NAME~1, NAME~2 and so on. 409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
+		"Its deleted volumes are purged; getProject names them in deletedVolumes. "+
+			"Its pending requests for approval end. Operators find its history under the project NAME~1, NAME~2 and so on. 409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
 		func(ctx context.Context, in *ProjectIn) (*nothing, error) {
 			return nil, s.control.RemoveProject(ctx, callerOf(ctx), in.Name)
 		})

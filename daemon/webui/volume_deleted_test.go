@@ -30,6 +30,7 @@ func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
 	}
 	deleted := "/deleted-volumes/" + list[0].ID
 	v.get(page(lab)).wants(t, "Take them back")
+	s.visitor(s.Operator).get("/projects/studio").wants(t, "are purged, and cannot be taken back: lab.homes")
 	v.get("/volumes").wants(t, deleted+"/undelete", `value="lab-homes"`)
 	s.visitor(s.token("forge")).post(deleted+"/undelete", nil).refused(t, 404)
 	back := v.post(deleted+"/undelete", url.Values{"as": {"thesis"}})

@@ -19,6 +19,9 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	d.Balances, d.Later = v.Balances(p.Name, time.Now()), v.LaterBalances(p.Name, time.Now())
 	d.Created = timeOrNil(p.Created)
 	d.Reach, d.ReachFrom, d.Shares = p.Reach, p.ReachFrom, p.Shares
+	for _, deleted := range v.DeletedVolumes(p.Name) {
+		d.DeletedVolumes = append(d.DeletedVolumes, deleted.Name)
+	}
 	for _, name := range p.Shares {
 		if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return slices.Contains(h.Shares, name) }) {
 			d.Warnings = append(d.Warnings, "no host offers the share "+name+" now")

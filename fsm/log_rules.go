@@ -125,6 +125,7 @@ const (
 
 	defaultLimitsAfterHistory // a name that has only a history gets the default limits with its first token
 	recoveryMode              // hosts keep records, and a restored state is merged with them before it commands anything
+	homesInEndTexts           // texts about an end know that homes can expire, or be taken back
 	workersOwedWithFrontend   // workers are refunded while their frontend is
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.

@@ -161,6 +161,8 @@ func (c ReservationChange) announce(t *tx, r, old *model.Reservation) {
 	}
 	if t.has(warningAfterChange) && overtaken(old, r, t.now) {
 		t.warn(r)
+	} else if wasWarned(r) && old.Spec.KeptHomes() != r.Spec.KeptHomes() && t.has(homesInEndTexts) {
+		t.warn(r) // the last warning is untrue now
 	}
 	if !c.Reinstall {
 		t.reconfigure(changedFor(old, r))

@@ -93,3 +93,57 @@ func TestPeopleAreToldWhenTheirClusterEnds(t *testing.T) {
 		})
 	}
 }
+
+func TestWarningOfTheEndSaysWhatHappensToTheHomes(t *testing.T) {
+	own := func(w *world) {
+		c := w.lab("lab")
+		c.Reservations[0].Nodes[0].HomeBytes = gib
+		w.must(c)
+	}
+	onVolume := func(w *world) {
+		c := w.class("lab", 0, 8*time.Hour)
+		c.Reservations[0].Spec.Volumes[0].Mount = api.HomeMount
+		w.must(c)
+	}
+	withNextDate := func(w *world) {
+		onVolume(w)
+		w.must(w.class("next", day, time.Hour))
+	}
+	for name, c := range map[string]struct {
+		book                    func(*world)
+		volumeLife, keepDeleted time.Duration
+		event, notice           string // their ends
+	}{
+		"they go at once":            {own, 0, 0, "deleted with all homes", "are deleted."},
+		"they can be taken back":     {own, 0, 3 * day, "back for 3d, unless their store needs the room", "are deleted."},
+		"their volume stays":         {onVolume, 0, 3 * day, "stay on their data volume", "are kept."},
+		"their volume expires later": {onVolume, day, 0, "stay on their data volume until 2026-11-21T09:00:00Z", "are kept."},
+		"their volume has expired":   {onVolume, time.Hour, 0, "vcnctl volume keep course --for 30d keeps them", "are deleted."},
+		"the next date keeps it":     {withNextDate, time.Hour, 0, "stay on their data volume", "are kept."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := course(t, c.volumeLife)
+			w.keepDeleted(c.keepDeleted)
+			c.book(w)
+			w.work(4, abc...)
+			w.pass(7 * time.Hour)
+			event, notice := w.told("reservation.ends_soon")[0], w.get("r1").Notices[0].Text
+			if !strings.HasSuffix(event, c.event) || !strings.HasSuffix(notice, c.notice) {
+				t.Errorf("the owner reads %q, and users read %q", event, notice)
+			}
+		})
+	}
+}
+
+func TestWarningIsRepeatedWhenTheHomesGetAnotherFate(t *testing.T) {
+	w := formed(t)
+	book := w.lab("lab")
+	book.Reservations[0].Nodes[0].HomeBytes = gib
+	w.must(book)
+	w.work(4, abc...)
+	w.pass(7 * time.Hour)
+	for _, step := range [][2]string{{"thesis", "the homes stay"}, {"", "deleted with all homes"}} {
+		w.change(func(c *ReservationChange) { c.Spec.AtEnd, c.Nodes[0].HomeBytes = &api.AtEnd{KeepHomes: step[0]}, 0 })
+		w.wantEvent("reservation.ends_soon", step[1])
+	}
+}

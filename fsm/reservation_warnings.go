@@ -57,11 +57,49 @@ func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 	} else if model.Parks(r) {
 		what = "it is parked: its disks are kept"
 	} else if t.has(exactEndTexts) {
-		what = "it is released: " + r.Spec.Fate(false)
+		what = "it is released: " + t.releaseText(r)
 	}
 	when := fmt.Sprintf("in %s, at %s", api.FormatDuration(left), r.End.Format(time.RFC3339))
 	event = r.Name + " ends " + when + ": then " + what
 	return event, t.endNotice(r, when+". Save your work", model.Parks(r) || r.Reprieved(), event)
+}
+
+// releaseText says what the release at the end of a slot does to the disks and the homes.
+func (t *tx) releaseText(r *model.Reservation) string {
+	text := r.Spec.Fate(false)
+	if !t.has(homesInEndTexts) {
+		return text
+	}
+	volume, expires := t.expiringHomes(r)
+	switch {
+	case t.homesExpireWith(r):
+		return fmt.Sprintf("its disks are deleted with all homes, because their data volume has expired by then; vcnctl volume keep %s --for 30d keeps them", volume.Name)
+	case expires:
+		return text + " until " + volume.Expires.Format(time.RFC3339)
+	case r.Spec.HomeVolume() == "" && r.OwnsHomes() && t.keepDeleted() > 0:
+		return fmt.Sprintf("%s; vcnctl volume undelete takes the homes back for %s, unless their store needs the room", text, api.FormatDuration(t.keepDeleted()))
+	}
+	return text
+}
+
+// expiringHomes returns the data volume of a cluster's homes, if it has an expiry and no other reservation keeps it.
+func (t *tx) expiringHomes(r *model.Reservation) (*model.DataVolume, bool) {
+	v, ok := t.dataVolume(r.Project, r.Spec.HomeVolume())
+	if !ok || v.Expires.IsZero() {
+		return nil, false
+	}
+	_, kept := t.otherUser(v, r.ID)
+	return v, !kept
+}
+
+// homesExpireWith reports whether the data volume of the homes has expired when the cluster stops, and so goes with it.
+func (t *tx) homesExpireWith(r *model.Reservation) bool {
+	stops := r.End.Add(r.Grace)
+	if r.State == api.StateEnding && !r.InGrace() {
+		stops = t.now
+	}
+	v, expires := t.expiringHomes(r)
+	return expires && !v.Expires.After(stops)
 }
 
 // endNotice tells people who know nothing of vcn when their cluster ends, and what becomes of their files.
@@ -75,6 +113,7 @@ func (t *tx) endNotice(r *model.Reservation, when string, parks bool, former str
 		files = "Your files are kept until " + r.Reprieve.Until.Format(time.RFC3339) + "."
 	case parks:
 		files = "Your files are kept."
+	case t.homesExpireWith(r) && t.has(homesInEndTexts):
 	case r.Spec.HomeVolume() != "" || r.Spec.KeptHomes() != "":
 		files = "The files in your home are kept."
 	}

@@ -61,6 +61,7 @@ const (
 const (
 	HeaderIndex          = "X-Vcn-Index"       // Raft index an answer reflects
 	HeaderStale          = "X-Vcn-Stale"       // "true": answered without a leader
+	HeaderStateTime      = "X-Vcn-State-Time"  // with HeaderStale: time of the last change in the answering host's state, RFC 3339
 	HeaderForwarded      = "X-Vcn-Forwarded"   // host id; a request is forwarded at most once
 	HeaderRevision       = "X-Vcn-Revision"    // of what can be set of the object that is answered
 	HeaderIfRevision     = "X-Vcn-If-Revision" // the change is made only if the object still has this revision

@@ -44,6 +44,8 @@ type Node struct {
 	sealing  atomic.Bool                // new Raft data is sealed from its beginning
 	follows  atomic.Pointer[Succession] // nil: the first group of all
 
+	startIndex atomic.Uint64 // of the last entry that the log had when this process started
+
 	comparing chan struct{} // full while this host compares the peers' states
 	peerAdded chan struct{} // wakes watchStates
 
@@ -116,6 +118,7 @@ func (n *Node) start() (err error) {
 	if err := n.resume(); err != nil {
 		return err
 	}
+	n.startIndex.Store(n.LastLogIndex())
 	if err := n.gossip.start(); err != nil {
 		return err
 	}

@@ -58,12 +58,13 @@ func (d *Daemon) build() error {
 		return err
 	}
 	view := clusterView{d.node, d.state}
+	shown := &logState{FSM: d.state, node: d.node}
 	d.webCert = webcert.New(webcert.Config{
 		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "webcert"),
 	})
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
 	d.keeper = &snapshots.Keeper{
-		State: d.state.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
+		State: shown.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
 		Woken: make(chan struct{}, 1),
 	}
 	if err := d.openInstaller(); err != nil {
@@ -80,7 +81,7 @@ func (d *Daemon) build() error {
 		Audit: d.trail, Checker: d.checker, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
-		State: d.state, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
+		State: shown, RaftLog: shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },

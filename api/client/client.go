@@ -70,6 +70,8 @@ type Config struct {
 	OnRetry func(host string, err error)
 	// OnWarning, if not nil, is told the [api.HeaderWarning] of a request that has succeeded.
 	OnWarning func(text string)
+	// OnStale, if not nil, is told of each stale answer before its call returns, also of a refusal such as "not found".
+	OnStale func(Stale)
 	// Transport, if not nil, carries the requests instead of connections to the hosts.
 	// Nothing is pinned then, and CA is not read.
 	Transport http.RoundTripper
@@ -85,6 +87,7 @@ type Client struct {
 	project   string
 	retryFor  time.Duration
 	onWarning func(text string)
+	onStale   func(Stale)
 	onRetry   func(string, error)
 	http      *http.Client
 	dial      Dial
@@ -97,7 +100,7 @@ func New(cfg Config) (*Client, error) {
 	if len(cfg.Hosts) == 0 || len(cfg.Hosts) > hostsMax {
 		return nil, fmt.Errorf("make client: %d host addresses: want 1 to %d", len(cfg.Hosts), hostsMax)
 	}
-	c := &Client{token: api.TokenLine(cfg.Token), project: cfg.Project, retryFor: cfg.RetryFor, onRetry: cfg.OnRetry, onWarning: cfg.OnWarning}
+	c := &Client{token: api.TokenLine(cfg.Token), project: cfg.Project, retryFor: cfg.RetryFor, onRetry: cfg.OnRetry, onWarning: cfg.OnWarning, onStale: cfg.OnStale}
 	if c.retryFor == 0 {
 		c.retryFor = RetryForDefault
 	}
@@ -355,11 +358,15 @@ func verifyChain(chain []*x509.Certificate, pool *x509.CertPool) error {
 	return err
 }
 
-// roundTrip sends one request, and passes its warning on.
+// roundTrip sends one request, and passes its warning and its staleness on.
 func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := c.http.Do(req)
-	if err == nil && c.onWarning != nil && resp.StatusCode < http.StatusBadRequest && resp.Header.Get(api.HeaderWarning) != "" {
+	if err != nil {
+		return nil, err
+	}
+	c.reportStale(req, resp.Header)
+	if c.onWarning != nil && resp.StatusCode < http.StatusBadRequest && resp.Header.Get(api.HeaderWarning) != "" {
 		c.onWarning(resp.Header.Get(api.HeaderWarning))
 	}
-	return resp, err
+	return resp, nil
 }

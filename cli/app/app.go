@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -44,6 +45,8 @@ type App struct {
 	running bool     // a command's own code has begun: errors are no longer usage errors
 	printed bool     // the answer was written
 	noted   []string // what NoteOnce has written
+	// staleNoted is the stale state that the last warning was about.
+	staleNoted atomic.Pointer[client.Stale]
 
 	// These are set with the access in use.
 	Operator    bool   // the token is an operator's

@@ -233,7 +233,7 @@ func (a *App) NewClient(hosts []string, ca []byte, token string) (*client.Client
 	}
 	return client.New(client.Config{
 		Hosts: hosts, CA: ca, SystemRoots: a.SystemRoots, Token: token, Project: a.Project,
-		Dial: dial, Transport: a.Transport, OnWarning: a.warnOnce, OnRetry: noteRetry,
+		Dial: dial, Transport: a.Transport, OnWarning: a.warnOnce, OnRetry: noteRetry, OnStale: a.warnOfStale,
 	})
 }
 

@@ -45,9 +45,8 @@ func saveSnapshot(ctx context.Context, a *app.App, path string) error {
 	if _, people := app.Terminal(a.Stdout); path == "-" && people {
 		return app.Usage("a snapshot is no text for a terminal", "Give a FILE, or send stdout elsewhere")
 	}
-	stale := false
 	file, err := app.Ask(ctx, a, "the control state", func(c *client.Client) (file []byte, err error) {
-		file, stale, err = c.Snapshot(ctx)
+		file, _, err = c.Snapshot(ctx) // the client warns of a stale answer
 		return file, err
 	})
 	if err != nil {
@@ -59,9 +58,6 @@ func saveSnapshot(ctx context.Context, a *app.App, path string) error {
 	}
 	if err := state.Close(); err != nil {
 		return fmt.Errorf("save the control state: %w", err)
-	}
-	if stale {
-		a.Note("no host leads: this is the state that one host has, and the last changes may be missing")
 	}
 	if about.SealedTo == "" {
 		a.Note("this snapshot is not sealed, and holds every secret: see vcnctl snapshot seal --help")

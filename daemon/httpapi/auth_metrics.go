@@ -34,7 +34,10 @@ type reader struct {
 
 // readerOf returns who sends a request for metrics, on any host.
 func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
-	if _, here := s.cfg.State.View().Meta(); here {
+	if s.behindWithoutLeader(ctx) {
+		return s.operatorByLog(header)
+	}
+	if s.hasUsableState() {
 		return s.bearerFor(ctx, accessRequest{auth: header})
 	}
 	key := string(api.HashToken(header))

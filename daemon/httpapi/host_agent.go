@@ -31,21 +31,21 @@ type agentControl interface {
 // hand out assignments. An agent of a cut-off peer keeps the last one it got.
 const freshMax = 5 * time.Second
 
-// errStale: this host is outside the Raft group, or cut off from its leader.
+// errStale: this host is outside the Raft group, cut off from its leader, or behind its own log.
 var errStale = errors.New("this host's state is not fresh")
 
 // Fresh tells whether this host's own state is good enough for agents.
 func (s *Server) Fresh() bool {
 	ago, ok := s.cfg.Cluster.LastContact()
-	return ok && ago <= freshMax
+	return ok && ago <= freshMax && !s.behindLog()
 }
 
 // Assignment waits until the version of the host's assignment is above after,
 // or wait has passed, and returns the assignment as it is then.
 //
 // With after 0 the asker knows nothing yet, and would take an old state for the
-// truth and remove what it does not name. A peer that has just started has an
-// old state and does not know it: heartbeats do not say how far the log is. So
+// truth and remove what it does not name. A peer that has just started may have an
+// old state and not know it: heartbeats do not say how far the log is. So
 // only the leader answers that, at once, after a barrier. Later ones may come
 // from any peer, since versions only rise and the agent takes no lower one.
 func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (model.Assignment, error) {
@@ -123,6 +123,11 @@ func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 			continue
 		}
 		s.reply(w, r, a.Archive, nil)
+		return
+	}
+	if s.behindLog() {
+		w.Header().Set(headerNotLeader, "true")
+		writeProblem(w, s.behindProblem())
 		return
 	}
 	writeProblem(w, newProblem(http.StatusNotFound, api.CodeNotFound, "no added roll has this digest", ""))

@@ -25,7 +25,10 @@ type named struct {
 // FrontendAddress finds the public address of a project's cluster or series. known is true also
 // for one that has no address now.
 func (s *Server) FrontendAddress(ctx context.Context, project, name string) (addr netip.Addr, known bool, err error) {
-	if s.cfg.Cluster.IsPeer() {
+	if s.behindWithoutLeader(ctx) {
+		return addr, false, s.behindProblem()
+	}
+	if s.hasUsableState() {
 		n := lookUp(s.cfg.State.View(), project, name)
 		return n.Address, n.Known, nil
 	}
@@ -39,6 +42,10 @@ func (s *Server) FrontendAddress(ctx context.Context, project, name string) (add
 }
 
 func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
+	if s.behindLog() {
+		writeProblem(w, s.behindProblem())
+		return
+	}
 	q := r.URL.Query()
 	s.reply(w, r, lookUp(s.cfg.State.View(), q.Get("project"), q.Get("name")), nil)
 }

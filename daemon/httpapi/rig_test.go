@@ -50,6 +50,7 @@ type host struct {
 	w      *world
 	id     string
 	peer   bool
+	behind bool // its own log
 	server *httpapi.Server
 	broken func(*http.Request) error // of its internal listener, before it has answered
 	lost   func(*http.Request) error // and after it
@@ -101,7 +102,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	h.images = machine.Images()
 	s, err := httpapi.New(rig.Control, httpapi.Config{
 		Images: diskstore.Store{Images: h.images}, Checker: idleChecker{},
-		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h,
+		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h, RaftLog: h,
 		PeerHost: func(r *http.Request) (string, bool) {
 			p, ok := r.Context().Value(peerKey{}).(string)
 			return p, ok
@@ -179,6 +180,8 @@ func (h *host) Barrier(context.Context) error {
 	return nil
 }
 func (h *host) IsLeader() bool { h.w.mu.Lock(); defer h.w.mu.Unlock(); return h.w.leader == h.id }
+func (h *host) Behind() bool   { return h.behind }
+func (h *host) Replay() error  { return nil }
 func (h *host) IsPeer() bool   { return h.peer }
 func (h *host) Leader() (string, string, bool) {
 	h.w.mu.Lock()

@@ -77,6 +77,8 @@ type Config struct {
 
 	State   State
 	Cluster Cluster
+	// RaftLog tells whether State is behind this host's log. Nil: it never is.
+	RaftLog RaftLog
 	// PeerHost is the authenticated host id of who sent an internal request.
 	PeerHost func(*http.Request) (hostID string, ok bool)
 	// Health says why this host cannot serve, beside the want of a leader; nil

@@ -95,8 +95,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		}
 		writeProblem(w, outcomeUnknown(text))
 	case r.Method == http.MethodGet && s.cfg.Cluster.IsPeer():
-		w.Header().Set(api.HeaderStale, "true")
-		s.serveLocal(w, r, body)
+		s.serveStale(w, r, body)
 	default:
 		writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
 	}

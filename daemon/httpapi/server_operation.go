@@ -97,7 +97,7 @@ func operation(id, method, path, summary, text string, status int, action caller
 	}
 	if method == http.MethodGet {
 		op.Responses[strconv.Itoa(status)].Headers = map[string]*huma.Header{api.HeaderStale: {
-			Description: "true: no host leads now, and the answer is of this host's own state, which may be behind",
+			Description: "true: no host leads now, and the answer is of this host's own state, which may be behind. " + api.HeaderStateTime + " then has the time of that state's last change",
 			Schema:      &huma.Schema{Type: huma.TypeString, Enum: []any{"true"}},
 		}}
 	}

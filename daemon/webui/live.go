@@ -70,6 +70,10 @@ func (s *Server) live(page string, data func(*http.Request, *visit) (any, error)
 			if err != nil {
 				return // the browser connects again, and sees what is wrong
 			}
+			if v.stale.answer.Load() != nil {
+				w.Write([]byte("retry: 5000\nevent: stale\ndata:\n\n"))
+				return
+			}
 			text, err := s.part(page, "live", view{Who: v, Zone: v.Zone, Now: v.Now, Body: body})
 			if err != nil {
 				s.cfg.Log.Error("render live part", "page", page, "err", err)

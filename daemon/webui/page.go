@@ -31,8 +31,9 @@ type view struct {
 	Host    string
 	Version string
 	Site    Site
-	Home    string // the first page of a visitor who came by a personal link
-	Body    any    // of the page itself
+	Home    string     // the first page of a visitor who came by a personal link
+	Stale   *staleness // render takes that of Who; it may be nil
+	Body    any        // of the page itself
 }
 
 // pageTemplates has, by name, what reads a page together with the layout and the shared parts. A page is read when
@@ -143,6 +144,9 @@ func (s *Server) show(w http.ResponseWriter, v *visit, name, title, section stri
 // render answers with a page in its layout.
 func (s *Server) render(w http.ResponseWriter, status int, name string, data view) {
 	data.Host, data.Version, data.Site, data.Now = s.cfg.Name, s.cfg.Version, s.cfg.Site, s.cfg.Now()
+	if data.Who != nil {
+		data.Stale = data.Who.stale
+	}
 	s.write(w, status, name, "layout", data)
 }
 

@@ -39,6 +39,7 @@ type visit struct {
 	Now   time.Time
 	// Pending counts the requests for approval that the visitor could decide. It may be nil.
 	Pending func() int
+	stale   *staleness
 }
 
 // Operator tells whether the visitor runs the hosts.
@@ -81,23 +82,24 @@ func setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
 
 // asker returns the API for the bearer of a token.
 func (s *Server) asker(r *http.Request, token string) (*client.Client, error) {
-	return s.askerIn(r, token, "")
+	return s.askerIn(r, token, "", nil)
 }
 
-// askerIn is asker with the project of requests that name none.
-func (s *Server) askerIn(r *http.Request, token, project string) (*client.Client, error) {
+// askerIn is asker with the project of requests that name none. onStale may be nil.
+func (s *Server) askerIn(r *http.Request, token, project string, onStale func(client.Stale)) (*client.Client, error) {
 	return client.New(client.Config{
-		Hosts: []string{"https://vcnd:1"}, Token: token, Project: project, RetryFor: apiRetryMax,
+		Hosts: []string{"https://vcnd:1"}, Token: token, Project: project, RetryFor: apiRetryMax, OnStale: onStale,
 		Transport: inProcess{handler: s.cfg.API, from: r.RemoteAddr},
 	})
 }
 
 func (s *Server) visitWith(r *http.Request, token string) (*visit, error) {
-	asker, err := s.asker(r, token)
+	stale := new(staleness)
+	asker, err := s.askerIn(r, token, "", stale.record)
 	if err != nil {
 		return nil, err
 	}
-	v := &visit{Client: asker, Zone: zoneOf(r), Now: s.cfg.Now()}
+	v := &visit{Client: asker, Zone: zoneOf(r), Now: s.cfg.Now(), stale: stale}
 	if text, _ := api.ParseToken(token); !text.IsSession() { // the API says what is wrong with a text
 		v.Token, err = asker.OwnToken(r.Context())
 		return v, err
@@ -116,7 +118,7 @@ func (s *Server) visitWith(r *http.Request, token string) (*visit, error) {
 		}
 	}
 	v.Token.Project, v.Token.Role = chosen.Project, chosen.Role
-	v.Client, err = s.askerIn(r, token, chosen.Project)
+	v.Client, err = s.askerIn(r, token, chosen.Project, stale.record)
 	return v, err
 }
 

@@ -42,6 +42,8 @@ type stage struct {
 	frontends *frontendtest.Frontends
 	checks    *hostchecktest.Site
 	barriers  atomic.Uint64 // each is an entry of the log that the state does not see
+	// stateTime, if it is set, marks the API's answers to the pages as stale.
+	stateTime atomic.Pointer[time.Time]
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
@@ -70,7 +72,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		},
 	})
 	if err == nil {
-		s.server, err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log, Programs: programs(),
+		s.server, err = webui.New(webui.Config{API: s.markStale(answers.Public()), Name: "h0", Version: "test", Log: log, Programs: programs(),
 			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})
 	}
 	if err != nil {

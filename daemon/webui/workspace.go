@@ -24,6 +24,8 @@ type workspaceVisit struct {
 	Date *api.WorkspaceDate // where the person can work now; nil if nowhere
 	Who  *visit             // nil for the holder of a link
 	Zone *time.Location
+
+	stale *staleness // of the answers to the holder of a link
 }
 
 // tiles is what the template of that name takes.
@@ -61,7 +63,8 @@ func (s *Server) workspaceOf(r *http.Request) (v *workspaceVisit, err error) {
 	v = &workspaceVisit{Zone: zoneOf(r)}
 	if code := r.PathValue("code"); code != "" {
 		v.Token, v.Base = api.LinkToken(code), api.PathPersonal+code
-		if v.API, err = s.asker(r, v.Token); err != nil {
+		v.stale = new(staleness)
+		if v.API, err = s.askerIn(r, v.Token, "", v.stale.record); err != nil {
 			return v, err
 		}
 		own, err := v.API.Workspaces(r.Context())
@@ -122,7 +125,7 @@ func (v *workspaceVisit) running() (api.WorkspaceDate, error) {
 func (s *Server) showIn(w http.ResponseWriter, v *workspaceVisit, status int, name, title string, body any) error {
 	page := view{Title: title, Section: "workspaces", Who: v.Who, Zone: v.Zone, Body: body}
 	if v.Who == nil {
-		page.Home = v.Base
+		page.Home, page.Stale = v.Base, v.stale
 	}
 	s.render(w, status, name, page)
 	return nil

@@ -46,6 +46,7 @@ const trouble = document.getElementById('trouble');
 const expired = document.getElementById('expired');
 document.addEventListener('htmx:sse:error', () => { trouble.hidden = false; });
 document.addEventListener('htmx:sse:before:message', () => { expired.hidden = trouble.hidden = true; });
+document.addEventListener('stale', () => { trouble.hidden = false; });
 document.addEventListener('expired', () => { expired.hidden = false; });
 
 // A private key must not leave the browser.

@@ -38,4 +38,5 @@ type SnapshotCopy struct {
 	Host    string `json:"host"`
 	File    string `json:"file" doc:"on that host"`
 	Current bool   `json:"current,omitempty" doc:"nothing has changed since"`
+	Backup  string `json:"backup,omitempty" doc:"restic's id of the same state in the backup repository, as the leader has last seen it"`
 }

@@ -76,7 +76,7 @@ func (m *machines) config() httpapi.Config {
 			return nil
 		},
 		Snapshots: httpapi.Snapshots{Make: m.snapshot, Wake: func() {}, List: func(context.Context) ([]api.SnapshotCopy, error) {
-			return []api.SnapshotCopy{{Snapshot: api.Snapshot{Time: time.Now(), SizeBytes: 4096}, Host: "h2", File: "/var/lib/vcn/snapshots/a.vcnsnapshot", Current: true}}, nil
+			return []api.SnapshotCopy{{Snapshot: api.Snapshot{Time: time.Now(), SizeBytes: 4096}, Host: "h2", File: "/var/lib/vcn/snapshots/a.vcnsnapshot", Backup: "5eed0123456789", Current: true}}, nil
 		}},
 	}
 }

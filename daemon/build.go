@@ -32,6 +32,8 @@ import (
 // build puts the rooms together; nothing of ours serves yet.
 func (d *Daemon) build() error {
 	d.state = fsm.New(d.log.With("room", "fsm"))
+	// The keeper hears of commands as soon as Raft runs.
+	d.keeper = &snapshots.Keeper{Repository: d.snapshotRepository, Version: Version, Log: d.log.With("room", "snapshots"), Woken: make(chan struct{}, 1)}
 	d.openTrail()
 	if err := d.buildNode(); err != nil {
 		return err
@@ -63,10 +65,8 @@ func (d *Daemon) build() error {
 		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "webcert"),
 	})
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
-	d.keeper = &snapshots.Keeper{
-		State: shown.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
-		Woken: make(chan struct{}, 1),
-	}
+	d.keeper.State = shown.View
+	d.keeper.Hosts = snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}
 	if err := d.openInstaller(); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (d *Daemon) build() error {
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: shown, RaftLog: shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
-		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake}, ReportPart: d.reportPart,
+		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },
 	})
 	if err != nil {

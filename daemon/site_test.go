@@ -23,6 +23,7 @@ import (
 	"vcn/daemon/machine"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/hostops"
 	"vcn/internal/pause"
 	"vcn/rolls"
 )
@@ -37,6 +38,8 @@ type site struct {
 	hosts map[int]*siteHost // those that run
 	// saving, if not nil, is called before a host saves credentials.
 	saving func(host int, c pki.Credentials) error
+	// backups is the repository of the hosts that start from now on; it may be nil.
+	backups hostops.Backups
 }
 
 type siteHost struct {
@@ -119,7 +122,7 @@ func (s *site) identity(n int) identity.Identity {
 func (s *site) start(n int) {
 	s.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	d := &Daemon{cfg: s.config(n), id: s.identity(n), log: slog.New(slog.DiscardHandler), machine: &machine.Machine{}, members: make(chan struct{}, 1)}
+	d := &Daemon{cfg: s.config(n), id: s.identity(n), log: slog.New(slog.DiscardHandler), machine: &machine.Machine{Backups: s.backups}, members: make(chan struct{}, 1)}
 	if os.Getenv("VCN_TEST_LOG") != "" {
 		d.log = slog.Default().With("host", d.cfg.Name)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"vcn/api"
+	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
 	"vcn/fsm/model"
 )
@@ -39,6 +40,14 @@ func (d *Daemon) repository() transfer.Backups {
 		}
 		return ids
 	}}
+}
+
+// snapshotRepository returns the repository for snapshots of the control state, or nil if the site has none.
+func (d *Daemon) snapshotRepository() snapshots.Repository {
+	if d.machine.Backups == nil && !d.ctl.HasRepository() {
+		return nil
+	}
+	return d.repository()
 }
 
 // backupLister returns control's way to list the repository. One restic runs at a time, however many ask.

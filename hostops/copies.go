@@ -67,6 +67,15 @@ type Backup struct {
 	Scheduled             bool
 }
 
+// StateBackup is a snapshot of the control state in a repository.
+type StateBackup struct {
+	ID      string
+	Site    string // the ID of the cluster of hosts
+	Time    time.Time
+	Index   uint64 // of the last change in the state
+	Content string // the state's digest
+}
+
 // Backups is a repository that several hosts use at a time.
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
@@ -77,4 +86,8 @@ type Backups interface {
 	List(ctx context.Context, project string) ([]Backup, error)
 	// Load writes the content of a backup. It fails unless it has written all of it.
 	Load(ctx context.Context, id string, w io.WriterAt) error
+	// SaveState stores the file of a snapshot, and returns its ID. List and Load never see it; Forget removes it.
+	SaveState(ctx context.Context, b StateBackup, file []byte) (id string, err error)
+	// ListStates returns the snapshots of a site, in any order.
+	ListStates(ctx context.Context, site string) ([]StateBackup, error)
 }

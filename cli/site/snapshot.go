@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,17 +125,19 @@ func snapshotListCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the snapshots that hosts have saved",
 		Long: `Lists the snapshots that hosts have saved by themselves: one an hour on three hosts while
-something changes. Hosts keep the newest six, and one for each of 24 hours and seven days.`,
+something changes. Hosts keep the newest six, and one for each of 24 hours and seven days.
+Sealed snapshots also go to the backup repository: BACKUP is their id in restic.`,
 		Example: app.Examples("Where are they, and how old?", "vcnctl snapshot list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) ([]api.SnapshotCopy, error) { return c.Snapshots(ctx) }
-			return app.ShowList(ctx, a, "the snapshots", ask, []string{"HOST", "TIME", "AGE", "HOSTS", "RESERVATIONS", "SIZE", "FILE"}, func(s api.SnapshotCopy) []string {
+			return app.ShowList(ctx, a, "the snapshots", ask, []string{"HOST", "TIME", "AGE", "HOSTS", "RESERVATIONS", "SIZE", "FILE", "BACKUP"}, func(s api.SnapshotCopy) []string {
 				age := wording.Elapsed(time.Since(s.Time).Truncate(time.Minute))
 				if s.Current {
 					age = "nothing changed since"
 				}
-				return []string{app.Printable(s.Host), a.ClockTime(s.Time), age, strconv.Itoa(s.Hosts), strconv.Itoa(s.Reservations), api.Quantity(s.SizeBytes).Short(), app.Printable(s.File)}
+				backup := fmt.Sprintf("%.8s", app.Printable(cmp.Or(s.Backup, "-")))
+				return []string{app.Printable(s.Host), a.ClockTime(s.Time), age, strconv.Itoa(s.Hosts), strconv.Itoa(s.Reservations), api.Quantity(s.SizeBytes).Short(), app.Printable(s.File), backup}
 			})
 		}),
 	}

@@ -74,7 +74,7 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
 	}
-	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v))
+	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), s.cfg.Snapshots.backupFindings())
 	for i := range out {
 		out[i].Manual = "docs/howto/doctor.md#" + out[i].Kind
 	}

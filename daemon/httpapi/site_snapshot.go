@@ -26,6 +26,8 @@ type Snapshots struct {
 	List func(ctx context.Context) ([]api.SnapshotCopy, error)
 	// Wake has the hosts' copies brought up to date, if this host leads.
 	Wake func()
+	// BackupFailure returns why the snapshots in the backup repository are not up to date, or nil. The field may be nil.
+	BackupFailure func() error
 }
 
 const snapshotType = "application/octet-stream"
@@ -63,6 +65,19 @@ func (s snapshotRoutes) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.Sna
 	}
 	s.cfg.Snapshots.Wake()
 	return answerOf(s, api.SnapshotKey{PublicKey: k.PublicKey}, nil)
+}
+
+// backupFindings says why the snapshots in the backup repository are not up to date.
+func (s Snapshots) backupFindings() []api.Finding {
+	if s.BackupFailure == nil {
+		return nil
+	}
+	err := s.BackupFailure()
+	if err == nil {
+		return nil
+	}
+	return []api.Finding{{Kind: api.FindingSnapshot, Problem: "the backup of the control state fails: " + err.Error(),
+		Remedy: "check the repository with restic snapshots on a storage host, which needs vcn 0.5 or later; the leader tries again every minute"}}
 }
 
 // sealFindings says which copies of the control state can be read without a key.

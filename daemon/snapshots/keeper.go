@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
@@ -21,7 +23,7 @@ const (
 	every      = time.Hour
 	firstAfter = time.Minute // of a term; a new cluster of hosts has more than one by then
 	lookEvery  = 2 * time.Second
-	gapMin     = time.Minute // between rounds for moved disks, and after one that has failed
+	gapMin     = time.Minute // between rounds for moved disks or revoked access, and after one that has failed
 	copies     = 3
 	sendMax    = time.Minute
 )
@@ -50,6 +52,21 @@ type Keeper struct {
 	Version string
 	Log     *slog.Logger
 	Woken   chan struct{} // for Wake, with room for one
+	// Repository returns the site's backup repository, or nil while it has none. The field may be nil, too.
+	Repository func() Repository
+
+	revokedAt atomic.Uint64 // index of the last command that took access away
+	backups   atomic.Pointer[backupStatus]
+}
+
+// NoteRevocation has a snapshot saved soon that includes the command at index. It never blocks.
+// Every peer calls it, because any of them may lead before that snapshot exists.
+func (k *Keeper) NoteRevocation(index uint64) { k.revokedAt.Store(index) }
+
+// lacksRevocation reports whether a snapshot at index is older than a revocation in v. Digests do not
+// show that, because they leave out sessions.
+func (k *Keeper) lacksRevocation(index uint64, v *fsm.View) bool {
+	return index < min(k.revokedAt.Load(), v.Index())
 }
 
 // Wake has Run begin its next round now.
@@ -59,9 +76,20 @@ func (k *Keeper) Wake() {
 
 // Run does the leader's part until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
+	// The repository has a goroutine of its own, so that a slow one does not delay the hosts' copies.
+	toBackUp := make(chan *fsm.View, 1)
+	var backups sync.WaitGroup
+	defer backups.Wait()
+	backups.Go(func() { k.runBackups(ctx, toBackUp) })
 	for wait, saved := firstAfter, markOf(k.State()); k.await(ctx, wait, saved); {
-		wait, saved = every, markOf(k.State())
-		err := k.Round(ctx)
+		v := k.State()
+		wait, saved = every, markOf(v)
+		select {
+		case <-toBackUp: // v replaces a state that still waits
+		default:
+		}
+		toBackUp <- v
+		err := k.Round(ctx, v)
 		if err != nil {
 			wait = gapMin
 		}
@@ -77,9 +105,11 @@ type mark struct{ index, keys uint64 }
 // markOf does not count the first keys of a new site as a rotation.
 func markOf(v *fsm.View) mark { return mark{v.Index(), max(v.Keyring().Serial, 1)} }
 
-// await returns true when the next round is due, and false when ctx ends. Two things shorten the wait. Hosts refuse a
-// state from before a rotation, and a state from before a move has a disk in the wrong place.
+// await returns true when the next round is due, and false when ctx ends. Three things shorten the wait. Hosts refuse a
+// state from before a rotation, one from before a move has a disk in the wrong place, and one from before a
+// revocation gives access back.
 func (k *Keeper) await(ctx context.Context, wait time.Duration, seen mark) bool {
+	savedIndex := seen.index
 	for began := time.Now(); time.Since(began) < wait; {
 		select {
 		case <-ctx.Done():
@@ -93,6 +123,9 @@ func (k *Keeper) await(ctx context.Context, wait time.Duration, seen mark) bool 
 			return true
 		}
 		if slices.ContainsFunc(v.Events(seen.index, math.MaxInt, ""), func(e model.Event) bool { return e.Kind == "volume.moved" }) {
+			wait = gapMin
+		}
+		if k.lacksRevocation(savedIndex, v) {
 			wait = gapMin
 		}
 		seen = markOf(v)
@@ -116,9 +149,11 @@ func (k *Keeper) SealCopies(ctx context.Context) (failed error) {
 	return failed
 }
 
-// Make writes a snapshot of the state as it is now. It is sealed if the operator has set a key.
-func (k *Keeper) Make() ([]byte, error) {
-	v := k.State()
+// Make writes a snapshot of the state as it is now.
+func (k *Keeper) Make() ([]byte, error) { return Encode(k.State(), k.Version) }
+
+// Encode returns the file of a snapshot. It is sealed if the operator has set a key. version is that of vcnd.
+func Encode(v *fsm.View, version string) ([]byte, error) {
 	m, made := v.Meta()
 	if !made {
 		return nil, errors.New("write snapshot: this host has no control state")
@@ -128,7 +163,7 @@ func (k *Keeper) Make() ([]byte, error) {
 		return nil, err
 	}
 	file, err := snapshot.Pack(api.Snapshot{
-		Cluster: m.Name, ClusterID: m.ClusterID, Time: v.Clock(), Index: v.Index(), Version: k.Version, Content: digest,
+		Cluster: m.Name, ClusterID: m.ClusterID, Time: v.Clock(), Index: v.Index(), Version: version, Content: digest,
 		Hosts: len(v.Machines()), Reservations: v.ReservationCount(),
 	}, v.WriteSnapshot)
 	if err != nil || m.SnapshotKey == "" {
@@ -137,10 +172,10 @@ func (k *Keeper) Make() ([]byte, error) {
 	return snapshot.Seal(file, m.SnapshotKey)
 }
 
-// Round sees to it that enough hosts have a copy of what the state is now. A host that has
+// Round sees to it that enough hosts have a copy of a state. A host that has
 // one gets nothing.
-func (k *Keeper) Round(ctx context.Context) error {
-	digest, err := k.State().Digest()
+func (k *Keeper) Round(ctx context.Context, v *fsm.View) error {
+	digest, err := v.Digest()
 	if err != nil {
 		return err
 	}
@@ -153,9 +188,10 @@ func (k *Keeper) Round(ctx context.Context) error {
 		}
 		hctx, cancel := context.WithTimeout(ctx, sendMax)
 		list, err := k.Hosts.List(hctx, host)
-		if err == nil && (len(list) == 0 || list[0].Content != digest) {
+		current := len(list) > 0 && list[0].Content == digest && !k.lacksRevocation(list[0].Index, v)
+		if err == nil && !current {
 			if file == nil {
-				if file, err = k.Make(); err != nil {
+				if file, err = Encode(v, k.Version); err != nil {
 					cancel()
 					return err
 				}

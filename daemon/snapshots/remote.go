@@ -144,6 +144,7 @@ func (k *Keeper) List(ctx context.Context) ([]api.SnapshotCopy, error) {
 			}
 			for _, c := range list {
 				c.Host, c.Current = cmp.Or(h.Name, p.HostID), c.Content == digest
+				c.Backup = k.backupOf(c.Snapshot)
 				out = append(out, c)
 			}
 		})

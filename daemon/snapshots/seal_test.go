@@ -61,7 +61,7 @@ func TestKeyOfTheOperatorSealsNewAndEarlierCopies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = errors.Join(k.Round(t.Context()), rig.Control.SetSnapshotKey(t.Context(), op, api.SnapshotKey{PublicKey: key.Public()}), k.Round(t.Context()), k.SealCopies(t.Context()))
+	err = errors.Join(k.Round(t.Context(), k.State()), rig.Control.SetSnapshotKey(t.Context(), op, api.SnapshotKey{PublicKey: key.Public()}), k.Round(t.Context(), k.State()), k.SealCopies(t.Context()))
 	list, _ := f.stores["a"].List()
 	if err != nil || len(list) != 2 {
 		t.Fatalf("%d copies: %v", len(list), err)

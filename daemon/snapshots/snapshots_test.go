@@ -51,18 +51,18 @@ func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
 	}
 	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
 	for range 2 { // the second time nothing has changed
-		if err := k.Round(t.Context()); err != nil || f.sent != 3 {
+		if err := k.Round(t.Context(), k.State()); err != nil || f.sent != 3 {
 			t.Fatalf("sent %d: %v", f.sent, err)
 		}
 	}
 	rig.Settle() // hosts report, and time passes
-	if err := k.Round(t.Context()); err != nil || f.sent != 3 {
+	if err := k.Round(t.Context(), k.State()); err != nil || f.sent != 3 {
 		t.Errorf("sent %d, and nothing happened: %v", f.sent, err)
 	}
 	if _, err := rig.Control.Reserve(t.Context(), caller.Caller{Name: "op"}, controltest.Spec("lab", 1)); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Round(t.Context()); err != nil || f.sent != 6 {
+	if err := k.Round(t.Context(), k.State()); err != nil || f.sent != 6 {
 		t.Errorf("sent %d after a reservation: %v", f.sent, err)
 	}
 	list, err := f.stores["e"].List()
@@ -135,7 +135,7 @@ func TestALongDrainPushesOutOnlyItsOwnHours(t *testing.T) {
 	var kept []api.SnapshotCopy
 	save := func(after time.Duration) {
 		kept = slices.Insert(kept, 0, api.SnapshotCopy{Snapshot: api.Snapshot{Time: drain.Add(after)}})
-		gone := surplus(kept)
+		gone := surplus(kept, timeOfCopy)
 		kept = slices.DeleteFunc(kept, func(c api.SnapshotCopy) bool { return slices.Contains(gone, c) })
 	}
 	for h := -15; h < 0; h++ {
@@ -144,7 +144,18 @@ func TestALongDrainPushesOutOnlyItsOwnHours(t *testing.T) {
 	for m := range 500 {
 		save(time.Duration(m) * time.Minute)
 	}
-	if during := slices.IndexFunc(kept, func(c api.SnapshotCopy) bool { return c.Time.Before(drain) }); during != keepNewest+8 || len(kept)-during != 15 {
+	if during := slices.IndexFunc(kept, func(c api.SnapshotCopy) bool { return c.Time.Before(drain) }); during != keepNewest+9 || len(kept)-during != 15 {
 		t.Errorf("%d are kept, %d of them from the drain", len(kept), during)
+	}
+}
+
+func TestABurstKeepsTheSnapshotFromEarlierInItsHour(t *testing.T) {
+	before := time.Date(2026, 12, 2, 10, 5, 0, 0, time.UTC)
+	all := []time.Time{before}
+	for m := range 30 {
+		all = slices.Insert(all, 0, before.Add(time.Duration(10+m)*time.Minute))
+	}
+	if gone := surplus(all, time.Time.UTC); slices.Contains(gone, before) || len(gone) != 30-keepNewest {
+		t.Errorf("these go: %v", gone)
 	}
 }

@@ -16,12 +16,8 @@ import (
 	"vcn/internal/durable"
 )
 
-const (
-	keepNewest = 6  // however close they are
-	keepHourly = 24 // the last of each hour that has one, because a drain makes many
-	keepDaily  = 7  // and the last of each day before
-	suffix     = ".vcnsnapshot"
-)
+// Suffix ends the name of a snapshot's file.
+const Suffix = ".vcnsnapshot"
 
 // Store is a host's directory of snapshots.
 type Store struct {
@@ -52,7 +48,7 @@ func (s *Store) Save(file []byte) error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("keep snapshot: %w", err)
 	}
-	name := fmt.Sprintf("%s-%d%s", about.Time.UTC().Format("20060102T150405Z"), about.Index, suffix)
+	name := fmt.Sprintf("%s-%d%s", about.Time.UTC().Format("20060102T150405Z"), about.Index, Suffix)
 	if err := durable.WriteFile(filepath.Join(s.dir, name), file, 0o600); err != nil {
 		return fmt.Errorf("keep snapshot: %w", err)
 	}
@@ -94,7 +90,7 @@ func (s *Store) List() ([]api.SnapshotCopy, error) {
 	var out []api.SnapshotCopy
 	for _, n := range names {
 		path := filepath.Join(s.dir, n.Name())
-		if !strings.HasSuffix(path, suffix) {
+		if !strings.HasSuffix(path, Suffix) {
 			continue
 		}
 		f, err := os.Open(path)
@@ -117,25 +113,10 @@ func (s *Store) prune() error {
 	if err != nil {
 		return err
 	}
-	for _, c := range surplus(all) {
+	for _, c := range surplus(all, timeOfCopy) {
 		err = errors.Join(err, os.Remove(c.File))
 	}
 	return err
 }
 
-// surplus returns what need not be kept of a list whose newest comes first.
-func surplus(all []api.SnapshotCopy) (out []api.SnapshotCopy) {
-	hours, days := map[string]bool{}, map[string]bool{}
-	for i, c := range all {
-		hour, day := c.Time.UTC().Format("2006-01-02T15"), c.Time.UTC().Format(time.DateOnly)
-		switch {
-		case !hours[hour] && len(hours) < keepHourly:
-			hours[hour] = true
-		case !hours[hour] && !days[day] && len(days) < keepDaily:
-			days[day] = true
-		case i >= keepNewest:
-			out = append(out, c)
-		}
-	}
-	return out
-}
+func timeOfCopy(c api.SnapshotCopy) time.Time { return c.Time }

@@ -28,6 +28,8 @@ var errRepository = errors.New("the repository fails")
 type Backups interface {
 	List(ctx context.Context, project string) ([]hostops.Backup, error)
 	Forget(ctx context.Context, ids []string) error
+	SaveState(ctx context.Context, b hostops.StateBackup, file []byte) (id string, err error)
+	ListStates(ctx context.Context, site string) ([]hostops.StateBackup, error)
 }
 
 // RemoteBackups is Backups by way of the first host that can reach the repository.
@@ -38,7 +40,7 @@ type RemoteBackups struct {
 
 // List is hostops.Backups.
 func (b RemoteBackups) List(ctx context.Context, project string) (out []hostops.Backup, err error) {
-	answer, err := b.askAny(ctx, http.MethodGet, "?project="+url.QueryEscape(project), nil)
+	answer, err := b.askAny(ctx, http.MethodGet, pathBackups+"?project="+url.QueryEscape(project), nil)
 	if err == nil {
 		err = json.Unmarshal(answer, &out)
 	}
@@ -49,16 +51,16 @@ func (b RemoteBackups) List(ctx context.Context, project string) (out []hostops.
 func (b RemoteBackups) Forget(ctx context.Context, ids []string) error {
 	body, err := json.Marshal(ids)
 	if err == nil {
-		_, err = b.askAny(ctx, http.MethodPost, "", body)
+		_, err = b.askAny(ctx, http.MethodPost, pathBackups, body)
 	}
 	return err
 }
 
 // askAny passes over hosts that do not answer, or whose release lacks the route. It prefers the repository's own error.
-func (b RemoteBackups) askAny(ctx context.Context, method, query string, body []byte) ([]byte, error) {
+func (b RemoteBackups) askAny(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	failed, tries := errors.New("no living host has the section backup in its vcnd.yaml"), 0
 	for _, host := range b.Hosts() {
-		answer, err := b.ask(ctx, method, host, query, body)
+		answer, err := b.ask(ctx, method, host, path, body)
 		if err == nil {
 			return answer, nil
 		}
@@ -75,8 +77,8 @@ func (b RemoteBackups) askAny(ctx context.Context, method, query string, body []
 	return nil, failed
 }
 
-func (b RemoteBackups) ask(ctx context.Context, method, host, query string, body []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+pathBackups+query, bytes.NewReader(body))
+func (b RemoteBackups) ask(ctx context.Context, method, host, path string, body []byte) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -95,15 +97,24 @@ func (b RemoteBackups) ask(ctx context.Context, method, host, query string, body
 	return nil, fmt.Errorf("it answers: %s", bytes.TrimSpace(why))
 }
 
-// serveBackups answers only the leader. No other host needs the list, because all forward the API's requests.
+// guardRepository lets only the leader use the repository. No other host needs it, because all forward the API's requests.
+func (s Server) guardRepository(serve http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case !s.FromLeader(r):
+			http.Error(w, "only the leader uses the repository of backups", http.StatusForbidden)
+		case s.Backups == nil:
+			http.Error(w, "its vcnd.yaml names no repository of backups", http.StatusConflict)
+		default:
+			serve(w, r)
+		}
+	}
+}
+
 func (s Server) serveBackups(w http.ResponseWriter, r *http.Request) {
 	var ids []string
 	var err error
 	switch {
-	case !s.FromLeader(r):
-		http.Error(w, "only the leader lists and forgets backups", http.StatusForbidden)
-	case s.Backups == nil:
-		http.Error(w, "its vcnd.yaml names no repository of backups", http.StatusConflict)
 	case r.Method != http.MethodPost:
 		var all []hostops.Backup
 		if all, err = s.Backups.List(r.Context(), r.URL.Query().Get("project")); err == nil {

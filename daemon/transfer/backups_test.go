@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"vcn/hostops"
+	"vcn/hostops/fake"
 )
 
 // shelf has one backup of each project.
 type shelf struct {
+	fake.Repository
 	fails     error
 	lists     int
 	forgotten []string
@@ -69,5 +71,23 @@ func TestOnlyTheLeaderListsAndForgetsBackups(t *testing.T) {
 	b := stores{"store": {Backups: s, FromLeader: func(*http.Request) bool { return false }}}.remote("store")
 	if _, err := b.List(t.Context(), ""); err == nil || b.Forget(t.Context(), []string{"b1"}) == nil || s.lists+len(s.forgotten) > 0 {
 		t.Errorf("another host has reached %+v", s)
+	}
+}
+
+func TestOnlyTheLeaderStoresStatesThroughAnotherHost(t *testing.T) {
+	leads := true
+	b := stores{"store": {Backups: &shelf{}, FromLeader: func(*http.Request) bool { return leads }}}.remote("old store")
+	want := hostops.StateBackup{Site: "here", Index: 7, Content: "c0ffee"}
+	id, err := b.SaveState(t.Context(), want, []byte("sealed"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want.ID = id
+	if all, err := b.ListStates(t.Context(), "here"); err != nil || !slices.Equal(all, []hostops.StateBackup{want}) {
+		t.Errorf("ListStates: %+v, %v", all, err)
+	}
+	leads = false
+	if _, err := b.SaveState(t.Context(), want, nil); err == nil {
+		t.Error("a host that does not lead has stored a state")
 	}
 }

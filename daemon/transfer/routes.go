@@ -9,6 +9,8 @@ func (s Server) Register(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
 	for _, method := range []string{"GET ", "POST "} {
 		mux.HandleFunc(method+pathDisk+"{keeper}/{volume}/{try}", s.serveDisk)
-		mux.HandleFunc(method+pathBackups, s.serveBackups)
+		mux.HandleFunc(method+pathBackups, s.guardRepository(s.serveBackups))
 	}
+	mux.HandleFunc("GET "+pathStateBackups, s.guardRepository(s.serveListStates))
+	mux.HandleFunc("POST "+pathStateBackups, s.guardRepository(s.serveSaveState))
 }

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"vcn/hostops"
 )
@@ -89,9 +90,11 @@ func (h *Host) survives(e hostops.Export, s hostops.Session) bool {
 
 // Repository is hostops.Backups in memory.
 type Repository struct {
-	mu      sync.Mutex
-	backups []hostops.Backup
-	content map[string]first
+	mu          sync.Mutex
+	backups     []hostops.Backup
+	content     map[string]first
+	states      []hostops.StateBackup
+	statesSaved int
 }
 
 // Save is hostops.Backups.
@@ -115,6 +118,7 @@ func (r *Repository) Forget(_ context.Context, ids []string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.backups = slices.DeleteFunc(r.backups, func(b hostops.Backup) bool { return slices.Contains(ids, b.ID) })
+	r.states = slices.DeleteFunc(r.states, func(b hostops.StateBackup) bool { return slices.Contains(ids, b.ID) })
 	return nil
 }
 
@@ -135,4 +139,21 @@ func (r *Repository) Load(_ context.Context, id string, w io.WriterAt) error {
 	}
 	_, err := w.WriteAt(data[:], 0)
 	return err
+}
+
+// SaveState is hostops.Backups. It drops the file, which only an operator reads back.
+func (r *Repository) SaveState(_ context.Context, b hostops.StateBackup, _ []byte) (string, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.statesSaved++
+	b.ID, b.Time = fmt.Sprintf("e%07x%056d", r.statesSaved, 0), b.Time.Truncate(time.Second)
+	r.states = append(r.states, b)
+	return b.ID, nil
+}
+
+// ListStates is hostops.Backups.
+func (r *Repository) ListStates(_ context.Context, site string) ([]hostops.StateBackup, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.states), func(b hostops.StateBackup) bool { return b.Site != site }), nil
 }

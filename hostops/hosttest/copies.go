@@ -125,4 +125,38 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 	if err := r.Load(ctx, ids[1], nil); !errors.Is(err, hostops.ErrNotFound) {
 		t.Errorf("Load of what is forgotten: %v", err)
 	}
+	checkStateBackups(t, r, all)
+}
+
+// checkStateBackups checks that snapshots of the control state stay apart from the backups of volumes.
+func checkStateBackups(t *testing.T, r hostops.Backups, volumes []hostops.Backup) {
+	ctx := t.Context()
+	want := hostops.StateBackup{Site: volumes[0].Site, Time: volumes[0].Time, Index: 1<<40 + 7, Content: "c0ffee"}
+	id, err := r.SaveState(ctx, want, []byte("sealed"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	states, err := r.ListStates(ctx, want.Site)
+	if err != nil || len(states) != 1 {
+		t.Fatalf("the site has the states %+v: %v", states, err)
+	}
+	want.ID = states[0].ID
+	if states[0] != want || !strings.HasPrefix(want.ID, id) {
+		t.Errorf("state %s is %+v, want %+v", id, states[0], want)
+	}
+	if others, err := r.ListStates(ctx, "elsewhere"); err != nil || len(others) != 0 {
+		t.Errorf("another site has the states %+v: %v", others, err)
+	}
+	if all, err := r.List(ctx, ""); err != nil || len(all) != len(volumes) {
+		t.Errorf("beside a state, the backups of volumes are %+v: %v", all, err)
+	}
+	if err := r.Load(ctx, id, nil); !errors.Is(err, hostops.ErrNotFound) {
+		t.Errorf("Load of a state: %v", err)
+	}
+	if err := r.Forget(ctx, []string{id}); err != nil {
+		t.Fatal(err)
+	}
+	if states, err := r.ListStates(ctx, want.Site); err != nil || len(states) != 0 {
+		t.Errorf("after Forget, the site has the states %+v: %v", states, err)
+	}
 }

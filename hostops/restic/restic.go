@@ -122,11 +122,16 @@ func (r Repository) unlock(ctx context.Context) {
 
 // Save is hostops.Backups.
 func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
+	return r.saveFile(ctx, fileName, b.Time, tagsOf(b), func(w io.Writer) error { return extents.Flatten(ctx, w, content, b.SizeBytes) })
+}
+
+// saveFile stores a snapshot with one file, unless write fails.
+func (r Repository) saveFile(ctx context.Context, name string, at time.Time, tags string, write func(io.Writer) error) (id string, addedBytes int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r.unlock(ctx)
-	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", fileName, "--host", tagOurs,
-		"--time", b.Time.UTC().Format(time.DateTime), "--tag", tagsOf(b))
+	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", name, "--host", tagOurs,
+		"--time", at.UTC().Format(time.DateTime), "--tag", tags)
 	if err != nil {
 		return "", 0, err
 	}
@@ -139,7 +144,7 @@ func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 	if err != nil {
 		return "", 0, err
 	}
-	read := extents.Flatten(ctx, image, content, b.SizeBytes)
+	read := write(image)
 	if read != nil {
 		cancel() // with its input open, so that it stores no snapshot
 	} else {
@@ -191,25 +196,41 @@ func (r Repository) List(ctx context.Context, project string) ([]hostops.Backup,
 	return r.list(ctx, "--tag", tagOurs+",project="+project)
 }
 
-func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.Backup, err error) {
+// snapshot is an entry of restic's list.
+type snapshot struct {
+	ID   string    `json:"id"`
+	Time time.Time `json:"time"`
+	Tags []string  `json:"tags"`
+}
+
+// tagValues returns the tags NAME=VALUE by name.
+func (s snapshot) tagValues() map[string]string {
+	tags := map[string]string{}
+	for _, tag := range s.Tags {
+		name, value, _ := strings.Cut(tag, "=")
+		tags[name] = value
+	}
+	return tags
+}
+
+func (r Repository) snapshots(ctx context.Context, filter ...string) (out []snapshot, err error) {
 	text, err := r.run(ctx, append([]string{"snapshots", "--json", "--no-lock"}, filter...)...)
 	if err != nil {
 		return nil, err
 	}
-	var snapshots []struct {
-		ID   string    `json:"id"`
-		Time time.Time `json:"time"`
-		Tags []string  `json:"tags"`
-	}
-	if err := json.Unmarshal(text, &snapshots); err != nil {
+	if err := json.Unmarshal(text, &out); err != nil {
 		return nil, fmt.Errorf("read restic's snapshots: %w", err)
 	}
+	return out, nil
+}
+
+func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.Backup, err error) {
+	snapshots, err := r.snapshots(ctx, filter...)
+	if err != nil {
+		return nil, err
+	}
 	for _, s := range snapshots {
-		tags := map[string]string{}
-		for _, tag := range s.Tags {
-			name, value, _ := strings.Cut(tag, "=")
-			tags[name] = value
-		}
+		tags := s.tagValues()
 		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
 			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], VolumeID: tags["id"], SizeBytes: size,
 				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled)})

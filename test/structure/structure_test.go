@@ -108,7 +108,7 @@ var ours = map[string][]string{
 	"daemon/process":     {},
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity"},
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
-	"daemon/snapshots":   {"api", "fsm", "internal"},
+	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},
 	"daemon/webcert":     {"daemon/config", "internal"},

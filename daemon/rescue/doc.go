@@ -3,7 +3,8 @@
 //	vcnd recover: this host's Raft data ─┐
 //	vcnd restore: a snapshot file ───────┴─▶ ask the other hosts ──▶ Plan ──▶ Describe ──▶ Do
 //
-// Making a Plan changes nothing. It fails with ErrNotLost while the old group still works.
+// Making a Plan changes nothing. It fails with ErrNotLost while the old group still works without this host.
+// Describe names each newer copy of the state that the plan has found.
 //
 // Resync is for a group that works: it drops the state of one stopped host that has diverged from the others.
 //

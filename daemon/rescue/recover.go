@@ -20,7 +20,7 @@ type RecoverOptions struct {
 }
 
 // PlanRecovery reads what this host has of the state, and asks the other hosts where they
-// stand. vcnd must be stopped here. It is ErrNotLost while a majority of voters is there.
+// stand. vcnd must be stopped here. It is ErrNotLost while the other voters have a majority.
 func PlanRecovery(ctx context.Context, c config.Config, o RecoverOptions) (*Plan, error) {
 	r, id, err := openPlan(c)
 	if err != nil {
@@ -46,7 +46,11 @@ func PlanRecovery(ctx context.Context, c config.Config, o RecoverOptions) (*Plan
 	if err := r.checkKeys(id, answers); err != nil {
 		return nil, err
 	}
-	return r, r.judge(id, left, answers, o)
+	if err := r.judge(id, left, answers, o); err != nil {
+		return nil, err
+	}
+	r.warnOfNewerFile(r.findSnapshots(ctx, answers))
+	return r, nil
 }
 
 func openPlan(c config.Config) (*Plan, identity.Identity, error) {
@@ -63,9 +67,9 @@ func openPlan(c config.Config) (*Plan, identity.Identity, error) {
 func (r *Plan) judge(id identity.Identity, left cluster.Remains, answers []cluster.Answer, o RecoverOptions) error {
 	r.era = left.Era + 1
 	here := slices.ContainsFunc(left.Servers, func(s cluster.Server) bool { return s.HostID == id.HostID && s.Voter })
-	voters, there := 0, 0
+	voters, othersThere := 0, 0
 	if here {
-		voters, there = 1, 1
+		voters = 1
 	}
 	newer := ""
 	for _, a := range answers {
@@ -95,14 +99,23 @@ func (r *Plan) judge(id identity.Identity, left cluster.Remains, answers []clust
 		r.voters = append(r.voters, name+" "+says)
 		voters++
 		if same {
-			there++
+			othersThere++
 		}
 	}
+	hasMajority := here && othersThere+1 > voters/2
 	switch {
-	case there > voters/2:
-		return fmt.Errorf("%d of %d voters are there, with this host, and that is a majority: start vcnd here: %w", there, voters, ErrNotLost)
+	case othersThere > voters/2:
+		return fmt.Errorf("%d of %d voters are there without this host, and that is a majority: start vcnd here: %w", othersThere, voters, ErrNotLost)
+	case newer != "" && !o.Older && hasMajority:
+		return fmt.Errorf("host %s has a newer state, and with this host a majority of voters is there: start vcnd here, or else run this on %s: %w", newer, newer, ErrNotLost)
 	case newer != "" && !o.Older:
 		return fmt.Errorf("host %s has a newer state: run this there (--older goes on here all the same, and loses what only %s knows)", newer, newer)
+	case newer != "":
+		r.addWarning("host %s has a newer state, which is given up. %s", newer, staysAside)
+	}
+	if hasMajority {
+		r.addWarning("with this host, %d of %d voters are there, and that is a majority.\n"+
+			"It should be enough to start vcnd here: that loses nothing, and needs no recovery mode.", othersThere+1, voters)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/identity"
 	"vcn/fsm"
+	"vcn/internal/durable"
 )
 
 // Plan is a new Raft group that this stopped host could found, after the old one was
@@ -26,8 +27,14 @@ type Plan struct {
 	conf    cluster.Config
 	state   *fsm.FSM
 	era     uint64
-	voters  []string // what the command says of each
-	others  []string // likewise, of hosts that do not vote
+	newer   *fsm.View // this host's own state, if a restore gives that up
+	voters  []string  // what the command says of each
+	others  []string  // likewise, of hosts that do not vote
+	// warnings name the newer copies of the state, and what the operator could do instead.
+	warnings []string
+	// ownCopy is a snapshot of this host's newer state, which Do writes to ownCopyPath; nil if there is none.
+	ownCopy     []byte
+	ownCopyPath string
 }
 
 // ErrNotLost: there is nothing to rescue.
@@ -52,6 +59,9 @@ func (r *Plan) hostsToAsk(servers []cluster.Server) []cluster.Server {
 
 func (r *Plan) hostName(id string) string {
 	h, _ := r.state.View().Host(id)
+	if h.Name == "" && r.newer != nil {
+		h, _ = r.newer.Host(id)
+	}
 	return cmp.Or(h.Name, id)
 }
 
@@ -61,22 +71,39 @@ func (r *Plan) Describe(w io.Writer) {
 	m, _ := v.Meta()
 	clock := v.Clock()
 	fmt.Fprintf(w, "Cluster %s: %s the control state of %s, %s ago, with %d hosts and %d reservations.\n",
-		m.Name, r.from, clock.Local().Format("2006-01-02 15:04:05"), time.Since(clock).Round(time.Second), len(v.Machines()), v.ReservationCount())
+		m.Name, r.from, localTime(clock), time.Since(clock).Round(time.Second), len(v.Machines()), v.ReservationCount())
 	if len(r.voters) > 0 {
 		fmt.Fprintf(w, "Other voters: %s.\n", strings.Join(r.voters, "; "))
 	}
 	if len(r.others) > 0 {
 		fmt.Fprintf(w, "Other hosts: %s.\n", strings.Join(r.others, "; "))
 	}
-	fmt.Fprint(w, `
-A new group begins here with this state. Changes that were made later, if any, are lost.
-All other hosts follow it as soon as they reach this one, also those that come back later.
-Clusters go on. No host removes anything that it has now before you allow it.
-`)
+	fmt.Fprint(w, "\n"+Consequences+"\n")
+	for _, text := range r.warnings {
+		fmt.Fprintf(w, "\nWarning: %s\n", text)
+	}
 }
+
+// Consequences says what follows a recovery or a restore.
+const Consequences = `A new Raft group begins on this host, in recovery mode. The other hosts follow as soon as they reach it.
+They keep what they have, start and remove nothing, and report to the leader. Nothing can be booked meanwhile.
+The mode ends by itself if all hosts answer and nothing differs. Otherwise "vcnctl doctor" lists what differs,
+and "vcnctl doctor --fix" takes over the hosts' newer records of clusters and data volumes.
+Other later changes are lost, such as bookings that have not begun, and transfers under way.`
+
+func (r *Plan) addWarning(format string, args ...any) {
+	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
+}
+
+func localTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 
 // Do founds the group. vcnd leads it once it is started here.
 func (r *Plan) Do() error {
+	if r.ownCopy != nil {
+		if err := durable.WriteFile(r.ownCopyPath, r.ownCopy, 0o600); err != nil {
+			return fmt.Errorf("save this host's newer state: %w; nothing has changed", err)
+		}
+	}
 	if r.newHost != nil {
 		if err := identity.SaveNew(r.conf.DataDir, *r.newHost); err != nil {
 			return err

@@ -17,6 +17,7 @@ func voter(id string) cluster.Server { return cluster.Server{HostID: id, Voter: 
 func TestRecoveryGoesOnOnlyFromTheNewestStateOfALostGroup(t *testing.T) {
 	left := cluster.Remains{Group: "g", Era: 1, Term: 2, Index: 10, Servers: []cluster.Server{voter("a"), voter("b"), voter("c")}}
 	silent := func(id string) cluster.Answer { return cluster.Answer{Server: voter(id), Err: errSilent} }
+	there := func(id string) cluster.Answer { return cluster.Answer{Server: voter(id), Group: "g", Era: 1} }
 	spare := cluster.Answer{Server: cluster.Server{HostID: "d"}, Group: "g", Era: 1, Term: 2, Index: 11}
 	for _, tc := range []struct {
 		name    string
@@ -26,7 +27,9 @@ func TestRecoveryGoesOnOnlyFromTheNewestStateOfALostGroup(t *testing.T) {
 	}{
 		{"both other voters are lost", []cluster.Answer{silent("b"), silent("c")}, false, ""},
 		{"a voter has lost its state", []cluster.Answer{{Server: voter("b")}, silent("c")}, false, ""},
-		{"a majority is there", []cluster.Answer{{Server: voter("b"), Group: "g", Era: 1}, silent("c")}, false, "2 of 3 voters are there"},
+		{"the others have a majority", []cluster.Answer{there("b"), there("c")}, false, "2 of 3 voters are there"},
+		{"this host completes a majority", []cluster.Answer{there("b"), silent("c")}, false, ""},
+		{"a host of that majority knows more", []cluster.Answer{there("b"), silent("c"), spare}, false, "start vcnd here, or else run this on d"},
 		{"a host leads", []cluster.Answer{{Server: voter("b"), Group: "g", Era: 1, Leads: true}}, false, "host b leads"},
 		{"a newer group exists", []cluster.Answer{{Server: voter("b"), Group: "h", Era: 2}}, true, "host b follows a newer group"},
 		{"a spare knows more", []cluster.Answer{silent("b"), silent("c"), spare}, false, "host d has a newer state"},

@@ -24,6 +24,8 @@ type RestoreOptions struct {
 	Replace bool
 	// KeyFile has the key of a sealed snapshot.
 	KeyFile string
+	// Version is that of vcnd, for the snapshot of this host's newer state.
+	Version string
 }
 
 // PlanRestore reads a snapshot, and asks the hosts in it where they stand. vcnd must be
@@ -67,7 +69,10 @@ func PlanRestore(ctx context.Context, c config.Config, path string, o RestoreOpt
 	if err := r.checkKeys(id, answers); err != nil {
 		return nil, err
 	}
-	return r, r.weigh(answers, o)
+	if err := r.weigh(answers, o); err != nil {
+		return nil, err
+	}
+	return r, r.findNewerCopies(ctx, path, answers, o)
 }
 
 // weigh says what becomes of the hosts that answer.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"vcn/daemon"
 	"vcn/daemon/config"
 	"vcn/daemon/rescue"
 )
@@ -21,10 +22,12 @@ func recoverCommand(conf *string) *cobra.Command {
 		Use:   "recover",
 		Short: "go on from this host's copy of the control state when most voters are lost for good",
 		Long: `Makes a new Raft group from the copy of the control state on this host, after a majority of the voters
-was lost for good. Stop vcnd here first, and start it afterwards. The other hosts follow by themselves.
+was lost for good. Stop vcnd here first, and start it afterwards.
 
-It says what it will do, and asks. It refuses while a majority of voters is there, and while a host
-that answers has a newer copy. Guests, their networks and their disks go on meanwhile.`,
+` + rescue.Consequences + `
+
+It says what it will do, and asks. It refuses while the other voters have a majority, and while a host
+that answers has a newer copy. It warns if starting vcnd here would be enough.`,
 		Example: `  systemctl stop vcnd && vcnd recover && systemctl start vcnd`,
 		Args:    cobra.NoArgs,
 		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
@@ -41,16 +44,18 @@ that answers has a newer copy. Guests, their networks and their disks go on mean
 }
 
 func restoreCommand(conf *string) *cobra.Command {
-	var o rescue.RestoreOptions
+	o := rescue.RestoreOptions{Version: daemon.Version}
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "go on from a snapshot of the control state",
 		Long: `Makes a new Raft group from a snapshot, after the control state was lost or spoiled. Stop vcnd here first, and
-start it afterwards. The other hosts follow by themselves. Tokens and certificates are those of the snapshot.
+start it afterwards. If a host still has a good copy of the state, "vcnd recover" loses less.
 
-It says what it will do, and asks. Clusters that run go on. Hosts keep everything that they have until you
-allow them to remove what the snapshot does not know.`,
+` + rescue.Consequences + `
+
+It says what it will do, and asks. It warns of each newer copy that it finds: in this host's log, on a host
+that answers, or in another snapshot. It saves this host's newer state as a snapshot in the data directory.`,
 		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd
   vcnd restore lab.vcnsnapshot --key lab.key   # a sealed one`,
 		Args: cobra.ExactArgs(1),

@@ -106,7 +106,7 @@ var ours = map[string][]string{
 	"daemon/identity":    {"cluster", "fsm", "daemon/config", "internal"},
 	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
 	"daemon/process":     {},
-	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity"},
+	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity", "daemon/snapshots", "internal"},
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},

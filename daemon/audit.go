@@ -7,6 +7,7 @@ import (
 
 	"vcn/cluster"
 	"vcn/daemon/audit"
+	"vcn/fsm"
 )
 
 // openTrail makes the audit trail the state's witness. It comes before Raft, which replays its log at once.
@@ -15,7 +16,15 @@ func (d *Daemon) openTrail() {
 		Path: filepath.Join(d.cfg.DataDir, "audit.db"), State: d.state.View, Peers: auditPeers{d},
 		Keep: d.cfg.Audit.KeepFor(), BytesMax: int64(d.cfg.Audit.Size), Log: d.log.With("room", "audit"),
 	})
-	d.state.SetWitness(d.trail.Witness)
+	d.state.SetWitness(d.witnessCommand)
+}
+
+// witnessCommand passes an applied command to the audit trail, and a revocation also to the keeper of snapshots.
+func (d *Daemon) witnessCommand(a fsm.Applied) {
+	d.trail.Witness(a)
+	if a.RevokesAccess() {
+		d.keeper.NoteRevocation(a.Index)
+	}
 }
 
 func (d *Daemon) closeTrail() {

@@ -32,6 +32,7 @@ import (
 // build puts the rooms together; nothing of ours serves yet.
 func (d *Daemon) build() error {
 	d.state = fsm.New(d.log.With("room", "fsm"))
+	d.shown = &logState{FSM: d.state}
 	// The keeper hears of commands as soon as Raft runs.
 	d.keeper = &snapshots.Keeper{Repository: d.snapshotRepository, Version: Version, Log: d.log.With("room", "snapshots"), Woken: make(chan struct{}, 1)}
 	d.openTrail()
@@ -60,12 +61,11 @@ func (d *Daemon) build() error {
 		return err
 	}
 	view := clusterView{d.node, d.state}
-	shown := &logState{FSM: d.state, node: d.node}
 	d.webCert = webcert.New(webcert.Config{
 		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "webcert"),
 	})
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
-	d.keeper.State = shown.View
+	d.keeper.State = d.shown.View
 	d.keeper.Hosts = snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}
 	if err := d.openInstaller(); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (d *Daemon) build() error {
 		Audit: d.trail, Checker: d.checker, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
-		State: shown, RaftLog: shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
+		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },
@@ -145,12 +145,12 @@ func (d *Daemon) buildNode() error {
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", err)
 	}
-	d.node = node
+	d.node, d.shown.node = node, node
 	return nil
 }
 
 func (d *Daemon) knownHosts() []cluster.KnownHost {
-	v := d.state.View()
+	v := d.shown.View()
 	if k := d.known.Load(); k != nil && k.era == v.Era() && k.index == v.HostsIndex() {
 		return k.hosts
 	}

@@ -47,6 +47,7 @@ type Daemon struct {
 	machine  *machine.Machine
 	catalog  *rolls.Catalog
 	state    *fsm.FSM
+	shown    *logState
 	node     *cluster.Node
 	ctl      *control.Control
 	web      *httpapi.Server

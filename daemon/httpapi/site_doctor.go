@@ -172,7 +172,7 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 		return []api.Finding{{Kind: api.FindingSnapshot, Problem: fmt.Sprintf(format, a...), Remedy: remedy}}
 	}
 	m, _ := v.Meta()
-	if v.Clock().Sub(m.Created) < snapshotAgeMax {
+	if v.InRecovery() || v.Clock().Sub(m.Created) < snapshotAgeMax {
 		return nil
 	}
 	list, err := s.cfg.Snapshots.List(ctx)

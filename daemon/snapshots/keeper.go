@@ -84,6 +84,10 @@ func (k *Keeper) Run(ctx context.Context) {
 	for wait, saved := firstAfter, markOf(k.State()); k.await(ctx, wait, saved); {
 		v := k.State()
 		wait, saved = every, markOf(v)
+		if v.InRecovery() { // the state is not merged yet, and must not pass for the newest
+			wait = lookEvery
+			continue
+		}
 		select {
 		case <-toBackUp: // v replaces a state that still waits
 		default:

@@ -65,3 +65,18 @@ func otherHost(rig *controltest.Rig, volume string) string {
 	}
 	return v.Hosts()[0].Name
 }
+
+func TestNoSnapshotIsSavedInRecoveryAndOneRightAfterIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newKeeperRig(t)
+		held := r.Holdings()
+		r.Restore(r.FSM.View())
+		r.setKey()
+		r.keeper.NoteRevocation(r.FSM.View().Index())
+		passTime(2 * every)
+		r.wantSaved("in recovery", 1, 0)
+		r.Merge(held)
+		passTime(lookEvery)
+		r.wantSaved("after it", 2, 1)
+	})
+}

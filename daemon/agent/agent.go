@@ -284,7 +284,7 @@ func (a *Agent) Run(ctx context.Context) error {
 			timer.Stop()
 			loops.Wait()
 			a.wg.Wait()
-			a.leaveLeases(context.WithoutCancel(ctx))
+			a.LeaveLeases(context.WithoutCancel(ctx))
 			return nil
 		case <-a.wake:
 		case _, ok := <-events:

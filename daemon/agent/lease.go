@@ -245,8 +245,8 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 	return true
 }
 
-// leaveLeases is called when the agent ends. Nodes go on without it for some minutes.
-func (a *Agent) leaveLeases(ctx context.Context) {
+// LeaveLeases is called when the agent ends, by Run or by whoever calls Look. Nodes go on without it for some minutes.
+func (a *Agent) LeaveLeases(ctx context.Context) {
 	if a.cfg.Leases == nil {
 		return
 	}

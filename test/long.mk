@@ -6,7 +6,7 @@ LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
 fresh-worlds: ## simulated clusters that nobody has played (WORLDS=10000); needs no root
-	$(TEST) -count=1 -timeout $(TIMEOUT) -v $(call only,./test/world) -fresh -worlds $(WORLDS)
+	$(TEST) -count=1 -timeout $(TIMEOUT) -v $(call only,./test/world) -fresh -worlds $(WORLDS) $(WORLD_FLAGS)
 
 fresh-seeds: test-deps ## the random unit tests with new seeds
 	RAPID_SEED=0 $(TEST) $(TAGGED)programs $(call only,$(call packages-of,$(call files-with,"vcn/test/seed"$$)))

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,13 +15,15 @@ import (
 // custody checks that data goes only because its owner asked, its time ended, or its last host was lost. It judges
 // by what people asked for and by what the stores hold. It reads none of the causes that vcn gives.
 type custody struct {
-	w        *World
-	keep     time.Duration         // for which the operator wants deleted data to stay
-	replaces map[string]string     // by the disk that a restore in place fills
-	data     map[string]*datum     // homes, data volumes and snapshots, by id
-	consents map[string][]*consent // by the id of a datum or a reservation
-	keeps    map[series]int        // the least that an owner has asked a schedule to keep
-	spoiled  map[string]time.Time  // by volume: when somebody last asked for what ends a copy of it
+	w         *World
+	keep      time.Duration         // for which the operator wants deleted data to stay
+	replaces  map[string]string     // by the disk that a restore in place fills
+	data      map[string]*datum     // homes, data volumes and snapshots, by id
+	consents  map[string][]*consent // by the id of a datum or a reservation
+	keeps     map[series]int        // the least that an owner has asked a schedule to keep
+	spoiled   map[string]time.Time  // by volume: when somebody last asked for what ends a copy of it
+	keptUntil map[string]time.Time  // by reservation: until when its owner was told that it has its homes
+	opened    map[string]bool       // the reservations that were ready once
 }
 
 // datum is a volume that was whole once.
@@ -29,9 +32,9 @@ type datum struct {
 	cluster  string // whose homes it has
 	origin   string // whose schedule has made it
 	created  time.Time
+	deleted  time.Time // since when it can be taken back
 	restored bool      // its owner has asked for a restore in place
 	expires  time.Time // as its owner was told
-	lapsed   time.Time // the expiry that had passed when it was adopted or taken back
 	backedUp bool      // its owner was told that it has a schedule of backups
 }
 
@@ -104,6 +107,10 @@ func (c *custody) check(before, v *fsm.View) error {
 		if r.Modified != v.Index() {
 			continue
 		}
+		if _, told := c.keptUntil[r.ID]; !told { // the answer to its booking says so
+			c.keptUntil[r.ID] = homesKeptUntil(r)
+		}
+		c.opened[r.ID] = c.opened[r.ID] || !r.ReadyAt.IsZero()
 		if d, ok := v.HomeDisk(r); ok {
 			c.learn(v, &d, r.ID)
 			c.specified(d.ID, &r.Spec)
@@ -114,13 +121,21 @@ func (c *custody) check(before, v *fsm.View) error {
 	}
 	for _, d := range v.DataVolumes("") {
 		c.learn(v, &d, "")
-		if old, had := before.DataVolume(d.ID); d.Named() && (!had || old.Deleted != nil) { // it is adopted or taken back
+		old, had := before.DataVolume(d.ID)
+		c.noteExpiry(&old, &d)
+		if d.Named() && (!had || old.Deleted != nil) { // it is adopted or taken back
 			c.consents[d.ID] = slices.DeleteFunc(slices.Clone(c.consents[d.ID]), func(o *consent) bool { return !o.open })
 		} else if d.Named() && old.Replaces != "" {
 			c.replaced(old.Replaces, d.ID)
 		}
 	}
 	for _, d := range v.DeletedVolumes("") {
+		if old, _ := before.DataVolume(d.ID); old.Deleted == nil && c.matters(d.ID) {
+			c.data[d.ID].deleted = time.Now()
+			if err := c.wanted(d.ID); err != nil {
+				return fmt.Errorf("%s (%s) is deleted: %w", c.data[d.ID].name, d.ID, err)
+			}
+		}
 		if c.wanted(d.ID) == nil && !c.purges(d.ID) && c.w.host(d.Location().Server()).squeezed(v) {
 			c.allow(d.ID, true)
 		}
@@ -154,14 +169,34 @@ func dropsDisks(r *model.Reservation) bool {
 
 func (c *custody) learn(v *fsm.View, d *model.DataVolume, cluster string) {
 	if c.data[d.ID] == nil && (d.Made && d.GoneIndex == 0 || cluster != "") {
-		c.data[d.ID] = &datum{name: v.DataName(d), cluster: cluster, origin: c.first(d.Origin), created: d.Created}
+		c.data[d.ID] = &datum{name: v.DataName(d), cluster: cluster, origin: c.first(d.Origin), created: d.Created, expires: d.Expires}
 	}
-	if known := c.data[d.ID]; known != nil && d.Named() {
-		if expired(known.expires) && !expired(d.Expires) {
-			known.lapsed = known.expires
-		}
+}
+
+// noteExpiry notes an expiry of which the owner is told: when a volume gets its name, and when the schedule that
+// has made it ends. No other change of the state moves it.
+func (c *custody) noteExpiry(old, d *model.DataVolume) {
+	named := d.Named() && !old.Named()
+	orphaned := d.Origin != "" && old.Expires.IsZero()
+	if known := c.data[d.ID]; known != nil && (named || orphaned) {
 		known.expires = d.Expires
 	}
+}
+
+// homesKeptUntil reads from an answer until when a cluster has its homes.
+func homesKeptUntil(r *model.Reservation) time.Time {
+	switch {
+	case r.State == api.StateParked:
+		return r.ParkedUntil
+	case r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark:
+		return r.End.Add(r.Spec.ParkFor())
+	}
+	return r.End
+}
+
+// shortenHomes notes that a cluster's homes need not stay for longer than d from now.
+func (c *custody) shortenHomes(cluster string, d time.Duration) {
+	c.keptUntil[cluster] = model.Earliest(c.keptUntil[cluster], time.Now().Add(d))
 }
 
 // ended lets the homes of a reservation go, if its owner has released it or its time is over.
@@ -170,16 +205,13 @@ func (c *custody) ended(before *fsm.View, old, r *model.Reservation) {
 	if !ok || r.Spec.KeptHomes() != "" {
 		return
 	}
-	end := old.End
-	if old.State == api.StateParked {
-		end = old.ParkedUntil
-	} else if old.Spec.AtEnd != nil && old.Spec.AtEnd.Action == api.EndPark {
-		end = end.Add(old.Spec.ParkFor())
-	}
-	if old.ReadyAt.IsZero() && old.ParkedAt.IsZero() { // nobody could log in yet
+	switch {
+	case !c.opened[r.ID]: // nobody could log in yet
 		c.allow(d.ID, true)
-	} else if len(c.consents[r.ID]) > 0 || time.Now().Add(early).After(end) {
+	case len(c.consents[r.ID]) > 0:
 		c.allow(d.ID, false)
+	case c.data[d.ID] != nil:
+		c.data[d.ID].expires = c.keptUntil[r.ID]
 	}
 }
 
@@ -196,11 +228,11 @@ func (h *host) hasLast(id string) bool {
 // checkRemoval returns an error unless the last copy of a volume may go.
 func (c *custody) checkRemoval(h *host, id string) error {
 	d, w := c.data[id], c.w
-	if d == nil || w.disks.lost[id] || d.cluster != "" && !w.disks.used[id] {
+	if !c.matters(id) {
 		return nil
 	}
 	err := c.wanted(id)
-	over := func(t time.Time) bool { return !t.IsZero() && time.Since(t)+early >= c.keep }
+	over := func(t time.Time) bool { return !t.IsZero() && w.expired(cmp.Or(d.deleted, t), t.Add(c.keep)) }
 	switch {
 	case err != nil:
 	case c.purges(id) || c.purges(d.cluster) || c.surplus(id):
@@ -216,15 +248,27 @@ func (c *custody) checkRemoval(h *host, id string) error {
 	return fmt.Errorf("%s removes the last copy of %s (%s, by the state on %q): %w", h.id, d.name, id, known.Location().Server(), err)
 }
 
+// matters reports whether a volume has data that somebody could miss.
+func (c *custody) matters(id string) bool {
+	d := c.data[id]
+	if d == nil || c.w.disks.lost[id] {
+		return false
+	}
+	return d.cluster == "" || c.w.disks.used[id]
+}
+
 // wanted returns an error unless a datum may be deleted.
 func (c *custody) wanted(id string) error {
-	if d := c.data[id]; d == nil || len(c.consents[id]) > 0 || c.surplus(id) || expired(d.expires) {
+	if d := c.data[id]; d == nil || len(c.consents[id]) > 0 || c.surplus(id) || c.timeIsOver(id) {
 		return nil
 	}
 	return errors.New("nobody has asked for that, and its time has not ended")
 }
 
-func expired(t time.Time) bool { return !t.IsZero() && time.Until(t) < early }
+func (c *custody) timeIsOver(id string) bool {
+	d := c.data[id]
+	return d != nil && c.w.expired(d.created, d.expires)
+}
 
 // surplus reports whether the schedule that has made a snapshot has made enough newer ones.
 func (c *custody) surplus(id string) bool {
@@ -251,7 +295,7 @@ func (c *custody) checkCopies(before, v *fsm.View) error {
 		}
 		since := x.Began.Add(-early)
 		into, _ := before.DataVolume(x.Into)
-		if len(c.consents[x.Into]) == 0 && !expired(into.Expires) && x.Replaces == "" && !w.host(x.To).lacksRoom(x.Try.Disks[0].SizeBytes) && c.spoiled[x.Volume].Before(since) && !w.disks.lost[x.Volume] && w.calmSince(since) {
+		if len(c.consents[x.Into]) == 0 && !w.expired(into.Created, into.Expires) && x.Replaces == "" && !w.host(x.To).lacksRoom(x.Try.Disks[0].SizeBytes) && c.spoiled[x.Volume].Before(since) && !w.disks.lost[x.Volume] && w.calmSince(since) {
 			return fmt.Errorf("the %s of %s is destroyed while it is under way: %s", x.Kind, x.Volume, now.Failed)
 		}
 	}

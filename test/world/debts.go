@@ -26,8 +26,8 @@ func (w *World) debts() []debt {
 	if v.Clock().After(now) {
 		now = v.Clock()
 	}
-	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
-		w.queues.debts(v, now), w.idling.debts(v, now), openingDebts(v, w.people.clicks))
+	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), w.roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
+		w.queues.debts(v, now), w.idling.debts(v, now), openingDebts(v, w.people.clicks), w.guestDebts())
 }
 
 // planDebts lists the asks of the leader's tasks that a planner could grant now.

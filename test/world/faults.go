@@ -27,7 +27,9 @@ func (f fault) String() string {
 	return fmt.Sprintf("%s of host-%d at step %d for %s", f.kind, f.host, f.step, f.lasts.Round(time.Second))
 }
 
-var kinds = []string{"crash", "crash", "crash", "power", "power", "wipe", "old", "cut", "deaf", "mute", "storage", "slow", "full",
+func (f fault) restores() bool { return f.kind == "restore" || f.kind == "late restore" }
+
+var kinds = []string{"crash", "crash", "stop", "power", "power", "wipe", "old", "cut", "deaf", "mute", "storage", "slow", "full",
 	"trouble", "clock", "term", "term", "guest", "stray", "gone", "link", "brittle", "copy", "address"}
 
 // planFaults says what goes wrong in a world. It has chance of its own, so that the rest stays as alike
@@ -57,8 +59,35 @@ func planFaults(seed uint64, only ...string) []fault {
 			out = append(out, fault{kind: []string{"restore", "restore", "fill"}[rng.IntN(3)], host: rng.IntN(4), step: rng.IntN(2 * stepsPlanned), lasts: time.Duration(rng.Int64N(int64(longest)))})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b fault) int { return a.step - b.step })
+	if rng.IntN(6) == 0 && len(only) == 0 {
+		longest := []time.Duration{time.Minute, time.Hour, oneDay, 60 * oneDay}[rng.IntN(4)]
+		out = append(out, fault{kind: "blackout", step: rng.IntN(2 * stepsPlanned), lasts: time.Duration(rng.Int64N(int64(longest)))})
+	}
+	if risky(seed) && rng.IntN(8) == 0 {
+		out = append(out, planRestore(rng, "late restore", 7*oneDay))
+	}
+	slices.SortStableFunc(out, compareSteps)
 	return out
+}
+
+func compareSteps(a, b fault) int { return a.step - b.step }
+
+// planRestore plans a snapshot, and its restore within a time.
+func planRestore(rng *rand.Rand, kind string, within time.Duration) fault {
+	return fault{kind: kind, host: rng.IntN(4), step: rng.IntN(stepsPlanned), lasts: time.Duration(rng.Int64N(int64(within)))}
+}
+
+// withRestore adds a restore to faults that have none.
+func withRestore(seed uint64, faults []fault) []fault {
+	if slices.ContainsFunc(faults, fault.restores) {
+		return faults
+	}
+	rng := rand.New(rand.NewPCG(seed, 3))
+	f := planRestore(rng, "restore", []time.Duration{time.Minute, 20 * time.Minute, 3 * time.Hour}[rng.IntN(3)])
+	if rng.IntN(8) == 0 {
+		f = planRestore(rng, "late restore", 7*oneDay)
+	}
+	return slices.SortedStableFunc(slices.Values(append(faults, f)), compareSteps)
 }
 
 // stepsPlanned is how many steps most worlds have before their faults are over.
@@ -90,6 +119,10 @@ func (h *host) suffer(f fault) (end func()) {
 	case "crash":
 		h.crash()
 		return h.start
+	case "stop":
+		return h.stopCleanly()
+	case "blackout":
+		w.cutPower(f.lasts)
 	case "power", "wipe":
 		h.powerOff()
 		return func() { h.powerOn(f.kind == "wipe") }
@@ -128,23 +161,13 @@ func (h *host) suffer(f fault) (end func()) {
 		return h.fill()
 	case "restore":
 		return h.saveState(f)
+	case "late restore":
+		w.gaps.lateRestore, w.gaps.lateBy = h.saveState(f), f.lasts
 	case "trouble":
 		h.troubled = true
 		return func() { h.troubled = false }
 	case "clock":
-		if w.leader != nil && f.step%2 == 0 {
-			h = w.leader
-		}
-		// Two clocks that are wrong alike can be a majority, which vcn has to believe.
-		if f.size > early && slices.ContainsFunc(w.hosts, func(o *host) bool { return o != h && (o.skew-f.size).Abs() <= time.Minute }) {
-			return nil
-		}
-		h.skew = f.size
-		w.duties.wake(time.Minute) // as their real loops do
-		return func() {
-			h.skew = 0
-			w.duties.wake(time.Minute)
-		}
+		return h.skewClock(f)
 	case "term":
 		w.loseLeader()
 	case "guest":
@@ -154,6 +177,24 @@ func (h *host) suffer(f fault) (end func()) {
 		return func() { w.stray = 0 }
 	}
 	return nil
+}
+
+// skewClock sets the clock of the host, or of the leader, wrong.
+func (h *host) skewClock(f fault) (end func()) {
+	w := h.w
+	if w.leader != nil && f.step%2 == 0 {
+		h = w.leader
+	}
+	// Two clocks that are wrong alike can be a majority, which vcn has to believe.
+	if f.size > early && slices.ContainsFunc(w.hosts, func(o *host) bool { return o != h && (o.skew-f.size).Abs() <= time.Minute }) {
+		return nil
+	}
+	h.skew = f.size
+	w.duties.wake(time.Minute) // as their real loops do
+	return func() {
+		h.skew = 0
+		w.duties.wake(time.Minute)
+	}
 }
 
 func (h *host) powerOff() {
@@ -261,6 +302,7 @@ func (h *host) guestFails() {
 	case 0:
 		h.machine.Crash(d.Reservation, d.Node)
 	case 1:
+		h.w.guests = slices.DeleteFunc(h.w.guests, func(g guest) bool { return g.Reservation == d.Reservation })
 		h.machine.PowerOff(d.Reservation, d.Node)
 	case 2:
 		h.machine.Silence(d.Reservation, d.Node, true)

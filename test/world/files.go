@@ -17,10 +17,13 @@ type tree struct {
 	data map[string][]byte
 	dirs []string // sorted
 	// copies is how often it was copied, by a backup or into a clone of its host.
-	copies int
+	copies     int
+	assignment *storedAssignment // that the agent has learned last
 }
 
-func (t *tree) clone() *tree { return &tree{maps.Clone(t.data), slices.Clone(t.dirs), t.copies + 1} }
+func (t *tree) clone() *tree {
+	return &tree{maps.Clone(t.data), slices.Clone(t.dirs), t.copies + 1, t.assignment}
+}
 
 func parent(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 

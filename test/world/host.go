@@ -75,6 +75,7 @@ type process struct {
 	queues  *task // and at the queues of its frontends
 	leased  bool  // the leader granted the last lease that was asked for
 	dying   bool
+	leaving *life // of a clean stop
 	polling bool
 	latest  model.HostReport
 	sent    model.HostReport // the last report that arrived
@@ -173,6 +174,9 @@ func (h *host) wall() time.Time { return time.Now().Add(h.skew) }
 func (h *host) crash() {
 	if p := h.proc; p != nil {
 		h.proc = nil
+		if p.leaving != nil {
+			p.leaving.end()
+		}
 		if p.end(); h != h.w.store {
 			h.heard()
 		}
@@ -309,6 +313,7 @@ func (p *process) poll() {
 	} else if err == nil {
 		p.fresh, p.version = true, as.Version
 		p.era, p.nodes = as.Era, as.Nodes
+		p.h.files.assignment = &storedAssignment{as, v}
 		w.noteIPs(&as)
 		for _, x := range as.Transfers {
 			for _, c := range x.Copies {
@@ -340,7 +345,8 @@ func (h *host) describe() model.Host {
 	}
 	return model.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
-		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
+		EnforcesReach: h.reads >= formatAllFeatures,
+		Incarnation:   h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.

@@ -85,6 +85,7 @@ func (i *idling) check(before, v *fsm.View, e *entry) error {
 		case r.Outcome != api.StateParked || r.End.Add(r.Spec.ParkFor()+time.Second).Before(old.End):
 			return fmt.Errorf("%s had its disks until %s, and is %s for %s", r.Name, old.End, r.Outcome, r.Spec.ParkFor())
 		}
+		i.w.custody.keptUntil[r.ID] = homesKeptUntil(&r) // as its owner is told
 		if told := i.w.people.told[r.ID]; told != nil {
 			told.given = true
 		}

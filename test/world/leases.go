@@ -68,6 +68,9 @@ func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 		p.h.slow > 0 || p.h.troubled || time.Since(w.stirred) < calmAfter || k.awaited() {
 		return next
 	}
+	if known, _ := p.h.w.log.view.Host(p.h.id); !known.Away.IsZero() { // only real renewals end a long lease
+		return next
+	}
 	k.kept = k.set(keptFor) == nil
 	return 0
 }
@@ -103,7 +106,7 @@ func (w *World) stir() {
 			continue
 		}
 		k.kept = false
-		if h.reaches() {
+		if known, _ := w.log.view.Host(h.id); h.reaches() && known.Away.IsZero() { // or the leader waits for a commit
 			_, _, _ = w.leader.proc.control.Lease(context.Background(), h.id, false)
 		}
 		_ = k.set(leaseLasts)

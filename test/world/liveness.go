@@ -55,7 +55,7 @@ func (w *World) behind(r *model.Reservation) string {
 	}
 	bad, now := "", time.Now()
 	switch {
-	case r.State == api.StateBooked && r.Provision.Before(now) && !w.crowdedOut(r):
+	case r.State == api.StateBooked && r.Provision.Before(now) && !w.excuseIf(w.crowdedOut(r), lostRoom):
 		bad = "its provisioning is due"
 	case r.State == api.StateProvisioning && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return w.homeless(r, &n) }):
 		bad = "it is not ready"
@@ -176,6 +176,17 @@ func (w *World) left() error {
 	return nil
 }
 
+// watchFor lets events happen for d, and examines the world every few minutes.
+func (w *World) watchFor(d time.Duration) {
+	for range d / examineEvery {
+		w.run(examineEvery)
+		w.examine()
+		w.attend()
+		w.dun()
+		w.checkPace()
+	}
+}
+
 // busyFor is how long people and operators ask for things.
 const busyFor = 5 * time.Hour
 
@@ -203,15 +214,18 @@ func (w *World) live() {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busyFor) })
 	}
 	w.quotas.begin()
+	w.access.begin()
 	if w.maintains {
 		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })
 	}
-	for range (busyFor + time.Hour) / examineEvery {
-		w.run(examineEvery)
-		w.examine()
-		w.attend()
-		w.dun()
-		w.checkPace()
+	w.watchFor(busyFor + time.Hour)
+	if w.gaps.lateRestore != nil {
+		w.passDays(w.gaps.lateBy)
+		w.gaps.lateRestore()
+		w.watchFor(time.Hour)
+	}
+	if len(w.downtimes) > 0 && w.rng.IntN(4) == 0 {
+		w.passDays(graceLasts + oneDay)
 	}
 	w.heal()
 	w.sched.begin(w.people.life.ctx, w.people.life, "open all hosts", w.openAll)

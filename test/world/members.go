@@ -25,17 +25,19 @@ func (w *World) introduceBen(at time.Time) {
 }
 
 // moveBen makes ben a member. If he is one, he leaves or becomes a viewer.
-func (p *people) moveBen(ctx context.Context, c *control.Control) {
-	var err error
-	switch {
-	case !benIsMember(p.w.log.view):
-		_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleMember})
-	case p.w.rng.IntN(2) == 0:
-		_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleViewer})
-	default:
-		_, err = c.RemoveMember(ctx, somebody(), "studio", benID, "")
-	}
-	p.hears("move ben", nil, err)
+func (a *access) moveBen(ctx context.Context, c *control.Control) error {
+	leaves := benIsMember(a.w.log.view)
+	return a.setDenial(denial{removedMember, "studio"}, leaves, func() (err error) {
+		switch {
+		case !leaves:
+			_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleMember})
+		case a.w.rng.IntN(2) == 0:
+			_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleViewer})
+		default:
+			_, err = c.RemoveMember(ctx, somebody(), "studio", benID, "")
+		}
+		return err
+	})
 }
 
 func benIsMember(v *fsm.View) bool { return v.RoleIn("studio", benID) == api.RoleMember }
@@ -56,7 +58,8 @@ func checkAccounts(before, v *fsm.View) error {
 	for old := range before.EachReservation() {
 		r, ok := v.Reservation(old.ID)
 		for _, u := range old.Spec.Users {
-			if ok && !r.HasAccount(u.Name) && (u.Member == "" || benIsMember(v)) {
+			stays := u.Name != mallory.Name && (u.Member == "" || benIsMember(v))
+			if ok && stays && !r.HasAccount(u.Name) {
 				return fmt.Errorf("%s has lost the account of %s, who has not left", r.Name, u.Name)
 			}
 		}

@@ -38,6 +38,7 @@ var habits = [][]act{
 	{(*people).snapshot, (*people).purge},
 	{(*people).backUp, (*people).snapshot, (*people).restore},
 	{(*people).snapshot, (*people).turnToSnapshot, (*people).mount},
+	{(*people).snapshot, (*people).turnToSnapshot, (*people).prolong},
 	{(*people).hoard, (*people).end, (*people).hoard, (*people).end},
 }
 
@@ -112,6 +113,20 @@ func (p *people) schedule(ctx context.Context, c *control.Control, d *model.Data
 	p.hears("schedule a "+kind+" of "+d.Name, nil, err)
 	if known := p.w.custody.data[d.ID]; known != nil && err == nil && change.Backups != nil && p.w.log.format >= formatKeepsData {
 		known.backedUp = true
+	}
+}
+
+// prolong keeps a volume that has an expiry for longer.
+func (p *people) prolong(ctx context.Context, c *control.Control, d *model.DataVolume) {
+	known := p.w.custody.data[d.ID]
+	if known == nil || known.expires.IsZero() {
+		return
+	}
+	expires := known.expires.Add(10 * oneDay).Truncate(time.Minute)
+	err := c.ChangeVolume(ctx, somebody(), d.ID, api.VolumeChange{Expires: new(expires.Format(time.RFC3339))})
+	p.hears("keep "+d.Name, nil, err)
+	if err == nil {
+		known.expires = expires
 	}
 }
 

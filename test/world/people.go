@@ -33,11 +33,10 @@ type people struct {
 
 // promise is what an owner was told of a reservation.
 type promise struct {
-	name   string
-	end    time.Time
-	index  uint64 // of the state that said so
-	given  bool   // it was given up, perhaps without an answer
-	silent bool   // a change is under way, or nobody knows what became of it
+	name  string
+	end   time.Time
+	index uint64 // of the state that said so
+	given bool   // it was given up, perhaps without an answer
 }
 
 // begin has somebody ask for something now and then, for a while.
@@ -75,7 +74,7 @@ func (p *people) ask(ctx context.Context) {
 		return
 	}
 	if w.staffed && w.rng.IntN(4) == 0 {
-		p.moveBen(ctx, c)
+		p.hears("move ben", nil, w.access.moveBen(ctx, c))
 		return
 	}
 	if w.staffed && w.rng.IntN(6) == 0 {
@@ -126,6 +125,12 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if spec.AllMembers = w.staffed; w.staffed {
 		spec.Users = append(spec.Users, lina)
 	}
+	if w.access.used {
+		spec.Users = append(spec.Users, mallory)
+	}
+	if p.made%5 == 3 && w.log.view.Format() >= formatAllFeatures {
+		spec.Reach, spec.ReachFrom = []string{api.ReachNone}, []string{api.ReachNone}
+	}
 	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() >= formatAllFeatures
 	if p.made%4 == 1 && w.log.view.Format() >= formatAllFeatures {
 		spec.Workers[0].Disks = api.DisksLocal
@@ -151,6 +156,9 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		r, err = c.Reserve(ctx, who, spec)
 	}
 	p.hears("reserve "+spec.Name, r, err)
+	if err == nil && r != nil && spec.Reach != nil {
+		w.access.denials[denial{closedCluster, r.ID}] = r.Modified
+	}
 	if err == nil && r != nil && r.State == api.StateWaitlisted {
 		w.sched.spawn(p.life.ctx, p.life, w.some(time.Hour), "make room", p.makeRoom)
 	}
@@ -202,9 +210,12 @@ func (p *people) hears(what string, r *model.Reservation, err error) {
 		return
 	}
 	w.note(what + ": done")
-	if r != nil {
-		old := p.told[r.ID]
+	if r == nil {
+		return
+	}
+	if old := p.told[r.ID]; old == nil || old.index <= r.Modified { // answers may overtake each other
 		p.told[r.ID] = &promise{name: r.Name, end: r.End, index: r.Modified, given: old != nil && old.given}
+		w.custody.keptUntil[r.ID] = homesKeptUntil(r)
 	}
 }
 
@@ -215,7 +226,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 		old = &promise{name: r.Name}
 		p.told[r.ID] = old
 	}
-	old.silent = true // until the answer is here
+	w.forgetGuests(r.ID)
 	var got *model.Reservation
 	var err error
 	what := ""
@@ -229,6 +240,9 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	case pick == 1:
 		what, old.given = "park", true
 		got, err = c.Park(ctx, who, r.ID, api.ParkRequest{For: "1d"})
+		if !refused(err) {
+			w.custody.shortenHomes(r.ID, oneDay)
+		}
 	case pick == 4 && r.OwnsHomes() && r.Modified%2 == 0:
 		what = "change the homes of"
 		homes, _ := w.log.view.HomeDisk(&r)
@@ -244,6 +258,9 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	case pick == 2 || r.State == api.StateParked:
 		what = "resume"
 		got, err = c.Resume(ctx, who, r.ID, api.Slot{Start: api.StartAsap, For: p.length()})
+		if err != nil && !refused(err) { // the new slot may hold
+			w.custody.shortenHomes(r.ID, oneDay)
+		}
 	case pick < 5:
 		what = "extend"
 		got, err = c.Change(ctx, who, r.ID, api.Change{Extend: new(p.length()), Packages: p.otherPackages(&r)}, "")
@@ -276,7 +293,8 @@ func (p *people) volume(ctx context.Context, c *control.Control, who caller.Call
 		return
 	}
 	p.made++
-	d, err := c.CreateVolume(ctx, who, api.VolumeRequest{Name: fmt.Sprintf("d%d", p.made), Project: "studio", Size: 1 << 30})
+	d, err := c.CreateVolume(ctx, who, api.VolumeRequest{Name: fmt.Sprintf("d%d", p.made), Project: "studio", Size: 1 << 30,
+		For: pick(w, []string{"", "", "8h", "3d"})})
 	p.hears("create volume", nil, err)
 	if err == nil {
 		p.disks = append(p.disks, d.ID)
@@ -292,18 +310,20 @@ const early = 30 * time.Minute
 // until its end.
 func (p *people) check(v *fsm.View) {
 	for _, id := range p.disks {
-		if d, ok := v.DataVolume(id); (!ok || d.GoneIndex != 0) && p.kept[id] && !p.w.disks.lost[id] {
+		d, ok := v.DataVolume(id)
+		owed := p.kept[id] && !p.w.disks.lost[id] && !p.w.custody.timeIsOver(id)
+		if owed && (!ok || d.GoneIndex != 0) {
 			p.w.fail("data volume %s was acknowledged, and is gone", id)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.told)) {
 		t := p.told[id]
-		if t.given || t.silent {
+		if t.given {
 			continue
 		}
 		r, ok := v.Reservation(id)
 		switch {
-		case !ok && v.Index() >= t.index:
+		case !ok && t.index > 0 && v.Index() >= t.index:
 			p.w.fail("%s was acknowledged, and is forgotten", t.name)
 		case ok && r.Modified < t.index:
 			p.w.fail("a change of %s was acknowledged, and is forgotten", t.name)

@@ -25,6 +25,11 @@ func (p *people) plug(ctx context.Context, c *control.Control, who caller.Caller
 		p.hears("grow volume", nil, c.ChangeVolume(ctx, who, d.ID, api.VolumeChange{Size: new(api.Quantity(d.SizeBytes) + api.GiB)}))
 		return
 	}
+	if !d.Expires.IsZero() && w.rng.IntN(2) == 0 {
+		p.prolong(ctx, c, &d)
+		return
+	}
+	w.forgetGuests(r.ID)
 	what, ch := "add volume to ", api.Change{AddVolumes: []api.VolumeMount{{Name: d.Name, Mount: "/" + d.Name}}}
 	if slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool { return m.Name == d.Name }) {
 		what, ch = "remove volume from ", api.Change{RemoveVolumes: []string{d.Name}}
@@ -53,7 +58,9 @@ func (w *World) checkPlugged() (err error) {
 					slices.ContainsFunc(spec.Data, func(o hostops.DataDisk) bool { return o.Serial == id && !o.ReadOnly }) {
 					err = least(err, fmt.Errorf("%s mounts %s read-only, and can write to it", r.Name, data.Name))
 				}
-				if ok && r.Running() && r.Nodes[0].Generation == d.Generation && data.Reservation != r.ID && !w.gaps.plugged[[2]string{r.ID, id}] && !w.disks.lost[id] {
+				current := ok && r.Running() && r.Nodes[0].Generation == d.Generation
+				givenBack := current && data.Reservation != r.ID && !w.disks.lost[id]
+				if givenBack && !w.excuseIf(w.gaps.plugged[[2]string{r.ID, id}], lostVolume) {
 					err = least(err, fmt.Errorf("%s has given back %s, and its frontend on %s still has the disk", r.Name, data.Name, h.id))
 				}
 			}

@@ -194,7 +194,6 @@ func (q *queues) checkWorker(r *model.Reservation, was model.Node, now time.Time
 	switch {
 	case n.Until.Before(was.Until):
 		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)
-	case was.Power.Off && !was.Since.After(q.w.log.view.Gap().From): // a restored state shuts down what it had found idle
 	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != model.NodeStopped:
 		return fmt.Errorf("leaves %s before its end, and has a job", was.Until.Sub(now))
 	}
@@ -234,10 +233,11 @@ func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 			}
 		}
 		for _, n := range r.Nodes {
-			if o, _ := v.Object(n.Host, model.KindNode, r.ID+"/"+n.Name); o.State == model.ObjKept {
-				continue // after a restore, it waits for the operator
-			}
-			if h := q.w.host(n.Host); n.Extra() && n.Until.Before(now) && h.inOrder() && h.runs(r.ID, n.Name) {
+			h := q.w.host(n.Host)
+			o, _ := v.Object(n.Host, model.KindNode, r.ID+"/"+n.Name)
+			over := n.Extra() && n.Until.Before(now)
+			outlasts := over && h.inOrder() && h.runs(r.ID, n.Name)
+			if outlasts && !q.w.excuseIf(o.State == model.ObjKept, keptWorker) {
 				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), model.Turnaround})
 			}
 		}

@@ -23,6 +23,8 @@ type quotas struct {
 // holding is cores, bytes of memory, bytes of storage and clusters.
 type holding [4]int64
 
+const holdingStorage = 2
+
 var holdingNames = [4]string{"cores", "bytes of memory", "bytes of storage", "clusters"}
 
 // allowed is a quota with one period, in which other numbers of cores are allowed.
@@ -108,6 +110,9 @@ func stays(v *fsm.View) (out []stay) {
 		if !r.ParkedAt.IsZero() && r.ReadyAt.IsZero() { // it is on its way back
 			kept.from, kept.until = r.ParkedAt, slices.MaxFunc([]time.Time{kept.until, r.ParkedUntil}, time.Time.Compare)
 		}
+		if r.Reprieved() && r.Reprieve.Until.After(kept.until) {
+			kept.until = r.Reprieve.Until
+		}
 		out = append(out, kept)
 	}
 	for _, d := range v.DataVolumes("studio") {
@@ -173,7 +178,9 @@ func (q *quotas) check(before, v *fsm.View) error {
 	}
 	p, _ := v.Project("studio")
 	a, limited := q.meant[p.Description]
-	had, has := append(stays(before), missedGrowth(before, v)...), stays(v)
+	grown := missedGrowth(before, v)
+	q.w.excuseIf(len(grown) > 0, earlierGrowth)
+	had, has := append(stays(before), grown...), stays(v)
 	if !limited || slices.Equal(had, has) {
 		return nil
 	}
@@ -187,7 +194,9 @@ func (q *quotas) check(before, v *fsm.View) error {
 			most[0] = a.cores
 		}
 		for i, name := range holdingNames {
-			if n := heldAt(has, at, i); !at.Before(v.Clock()) && n > most[i] && n > heldAt(had, at, i) {
+			n := heldAt(has, at, i)
+			exceeded := !at.Before(v.Clock()) && n > most[i] && n > heldAt(had, at, i)
+			if exceeded && !q.w.excuseIf(i == holdingStorage && wasOutage(before, v), postponedExpiry) {
 				return fmt.Errorf("the quota is exceeded at %s: %d %s of %d", at.Sub(q.w.began), n, name, most[i])
 			}
 		}

@@ -21,6 +21,7 @@ func (p *process) answerRecovery() {
 				held.Objects = slices.DeleteFunc(slices.Clone(held.Objects), func(o model.Object) bool { return o.Kind == model.KindImage })
 			}
 			if p.h.tells(w.leader) {
+				w.noteAnswer(p.h, held.Era)
 				_ = w.leader.proc.control.TakeHoldings(ctx, held) // it is repeated anyway
 			}
 			actorOf(ctx).wait(10*time.Second, "repeat the holdings")

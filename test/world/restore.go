@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"maps"
 	"slices"
 	"time"
 
@@ -20,11 +19,9 @@ type gaps struct {
 	last []*fsm.View // of each earlier era
 	// orphans are the clusters that hosts may run with a VLAN and addresses of which the state does not know.
 	orphans map[string]bool
-	founded uint64 // index of the last restore, until its census is over
-	// absent has the stores that were away during a census, by the volumes of which they had the last copy.
-	absent map[string]*host
-	// forked has those of these volumes with whose older copy, or with a blank one, a guest has gone on.
-	forked map[string]bool
+	// lateRestore restores a snapshot when the site has run for lateBy after its busy hours. It may be nil.
+	lateRestore func()
+	lateBy      time.Duration
 	// unmade has the disks that were made in a gap.
 	unmade map[string]bool
 	// plugged has the reservations and data volumes that came together in a gap.
@@ -34,40 +31,51 @@ type gaps struct {
 // saveState takes a snapshot of the control state, and returns a function that restores it on this host.
 func (h *host) saveState(f fault) (restore func()) {
 	w := h.w
-	saved, consents := w.log.view, maps.Clone(w.custody.consents)
-	w.sched.spawn(w.people.life.ctx, w.people.life, w.some(f.lasts/2+time.Second), "a hasty owner", func(ctx context.Context) {
-		w.people.hurry(ctx, pick(w, [][]act{{(*people).move}, pick(w, habits)}))
+	saved, within := w.log.view, min(f.lasts/2+time.Second, time.Hour)
+	if w.copying {
+		w.sched.spawn(w.people.life.ctx, w.people.life, w.some(within), "a hasty owner", func(ctx context.Context) {
+			w.people.hurry(ctx, pick(w, [][]act{{(*people).move}, pick(w, habits)}))
+		})
+	}
+	w.sched.after(w.some(within), "a manager", w.access.sendManager)
+	w.sched.after(w.some(within), "somebody", func() {
+		if !w.healed {
+			w.people.come()
+		}
 	})
 	return func() {
-		if w.healed || h.dark || w.log.format < fsm.FormatReads {
-			return
+		if !w.healed && !h.dark && w.log.format == fsm.FormatReads {
+			h.restoreState(saved)
+			w.sched.after(w.some(time.Minute), "the operator asks the doctor", w.attend)
 		}
-		h.crash()
-		w.loseLeader()
-		w.forgetSince(saved)
-		for id, then := range consents { // the operator takes back what owners have asked for since
-			w.custody.consents[id] = slices.Concat(w.custody.consents[id], then)
-		}
-		w.gaps.last = append(w.gaps.last, w.log.view)
-		w.log.restore(saved)
-		w.gaps.era++
-		w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
-		w.gaps.founded = w.log.index
-		for _, o := range w.hosts {
-			if p := o.proc; p != nil {
-				p.sent = model.HostReport{}
-				w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+o.id, p.register)
-			}
-		}
-		h.start()
-		w.forgetGone()
-		w.sched.after(w.some(time.Minute), "the operator asks the doctor", w.attend)
 	}
+}
+
+// restoreState founds the group anew on this host, from a snapshot.
+func (h *host) restoreState(saved *fsm.View) {
+	w := h.w
+	w.stir()
+	h.crash()
+	w.loseLeader()
+	w.beginRecovery(saved)
+	w.gaps.last = append(w.gaps.last, w.log.view)
+	w.log.restore(saved)
+	w.gaps.era++
+	w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
+	for _, o := range w.hosts {
+		if p := o.proc; p != nil {
+			p.sent = model.HostReport{}
+			w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+o.id, p.register)
+		}
+	}
+	h.start()
+	w.forgetGone()
 }
 
 // orderedBy returns the latest state of the group that has ordered a step. A restore calls back no step.
 func (w *World) orderedBy(step context.Context) *fsm.View {
-	if era, ok := step.Value(eraKey{}).(uint64); ok && era < w.gaps.era && step.Value(aloneKey{}) == nil {
+	era, ok := step.Value(eraKey{}).(uint64)
+	if ok && w.excuseIf(era < w.gaps.era && step.Value(aloneKey{}) == nil, earlierStep) {
 		return w.gaps.last[era]
 	}
 	return w.log.view
@@ -79,47 +87,6 @@ func (l *log) restore(saved *fsm.View) {
 	l.w.must("a snapshot of the state", saved.WriteSnapshot(&file))
 	l.w.must("a restore of the state", l.state.Restore(io.NopCloser(&file)))
 	l.view, l.views = l.state.View(), nil
-}
-
-// forgetSince has the checks of the state expect no more than a snapshot of it knows.
-func (w *World) forgetSince(saved *fsm.View) {
-	for r := range w.log.view.EachReservation() {
-		old, ok := saved.Reservation(r.ID)
-		revived := !old.Live() && r.Live() || old.State == api.StateEnding && saved.Era() != w.log.view.Era() // by an earlier restore
-		if !ok || revived || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
-			w.gaps.orphans[r.ID] = true
-		}
-	}
-	for id, t := range w.people.told {
-		old, ok := saved.Reservation(id)
-		t.silent = t.silent || !ok || old.Modified < t.index
-	}
-	maps.DeleteFunc(w.people.kept, func(id string, _ bool) bool { return diskOf(saved, id).ID == "" })
-	for _, d := range w.log.view.DataVolumes("") {
-		if old, _ := saved.DataVolume(d.ID); old.Reservation != d.Reservation {
-			w.gaps.plugged[[2]string{d.Reservation, d.ID}] = true
-		}
-	}
-	for id, d := range w.custody.data {
-		old, _ := saved.DataVolume(id)
-		now, _ := w.log.view.DataVolume(id)
-		takenBack := old.Deleted != nil && now.Named() // the saved state knows of no writes since
-		d.backedUp = d.backedUp && old.Backups.Every > 0 && !takenBack
-		if old.Deleted != nil && expired(d.lapsed) { // expiries are those of the saved state
-			d.expires = d.lapsed
-		}
-	}
-	for id := range w.disks.used {
-		w.gaps.unmade[id] = !diskOf(saved, id).Made
-	}
-	for _, h := range w.keepers() { // a node may yet start by its old assignment
-		for _, id := range h.machine.Inventory().Volumes {
-			w.gaps.unmade[id] = !diskOf(saved, id).Made
-		}
-	}
-	w.mail.owed = nil
-	clear(w.books)
-	clear(w.budgets.ran)
 }
 
 // attend has the operator do what the manual says after a restore. Sometimes the operator takes a while.
@@ -148,32 +115,4 @@ func (w *World) attend() {
 func (w *World) crowdedOut(r *model.Reservation) bool {
 	v := w.log.view
 	return w.gaps.era > 0 && slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Short != "" && v.ShortFor(r.ID, h) })
-}
-
-// noteAbsent notes what the stores have that a census has not reached.
-func (w *World) noteAbsent(v *fsm.View) {
-	if w.gaps.founded == 0 || v.InCensus() {
-		return
-	}
-	for _, h := range w.hosts {
-		known, _ := v.Host(h.id)
-		away := known.Status != model.HostAlive || v.Clock().Sub(v.Gap().To) >= 5*time.Minute
-		if said, _ := v.HostStatus(h.id); away && said.Applied < w.gaps.founded {
-			for _, id := range h.machine.Inventory().Volumes {
-				if known := diskOf(v, id); h.hasLast(id) && !known.Location().On(h.id) {
-					w.gaps.absent[id] = h
-				}
-			}
-		}
-	}
-	w.gaps.founded = 0
-}
-
-// fork reports whether the state could not know of the newest copy of a volume. From then on that copy is a datum by itself.
-func (g *gaps) fork(id string) bool {
-	if h := g.absent[id]; h != nil && h.holds(id) {
-		g.forked[id] = true
-		return true
-	}
-	return false
 }

@@ -74,10 +74,11 @@ func (h *host) squeezed(v *fsm.View) bool {
 }
 
 // roomDebts lists the deleted volumes that are in the way of a promise.
-func roomDebts(v *fsm.View) (out []debt) {
+func (w *World) roomDebts(v *fsm.View) (out []debt) {
 	for _, d := range v.DeletedVolumes("") {
 		h, _ := v.Host(d.Location().Server())
-		if h.Status == model.HostAlive && !v.KeepsBack() && !v.BeingRead(&d) && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes {
+		inTheWay := h.Status == model.HostAlive && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes
+		if inTheWay && !v.BeingRead(&d) && !w.excuseIf(v.KeepsBack(), keptDeleted) {
 			out = append(out, debt{"the deleted volume " + d.ID + " has room that is promised", examineEvery})
 		}
 	}

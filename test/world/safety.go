@@ -28,17 +28,15 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 			return
 		}
 	}
-	if d.w.gaps.unmade[s.ID] && d.lost[s.ID] { // its whole life was in a gap, and begins again
-		return
-	}
-	if d.used[s.ID] && !slices.Contains(h.incoming, s.ID) && !d.w.gaps.fork(s.ID) {
+	anew := d.used[s.ID] && !slices.Contains(h.incoming, s.ID)
+	if anew && !d.w.excuseIf(d.w.gaps.unmade[s.ID] && d.lost[s.ID], remadeDisk) {
 		d.w.fail("%s makes volume %s anew, which a node has written to", h.id, s.ID)
 	}
 }
 
 // remove is told before a volume is removed, with the state that has ordered it.
 func (d *disks) remove(h *host, id string, v *fsm.View) {
-	if h.hasLast(id) || d.w.gaps.forked[id] && d.w.gaps.absent[id] == h {
+	if h.hasLast(id) {
 		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
 	}
 	if disk := diskOf(v, id); h.hasLast(id) && (disk.ID == "" || disk.Made || d.used[id]) {
@@ -140,8 +138,7 @@ func (w *World) checkAddresses() (err error) {
 		for j := range all {
 			switch a, b := &all[i], &all[j]; {
 			case i == j || a.value != b.value:
-			case a.node.Reservation != b.node.Reservation && (w.gaps.orphans[a.node.Reservation] || w.gaps.orphans[b.node.Reservation]):
-			case a.node.Reservation != b.node.Reservation:
+			case a.node.Reservation != b.node.Reservation && !w.excuseIf(w.gaps.orphans[a.node.Reservation] || w.gaps.orphans[b.node.Reservation], lostNetwork):
 				err = least(err, fmt.Errorf("%s is the address of a node of %s and, on %s, of %s", a.value, a.node.Reservation, b.on.id, b.node.Reservation))
 			case a.heard() && b.heard():
 				err = least(err, fmt.Errorf("%s is the address of two nodes: one on %s, one on %s", a.value, a.on.id, b.on.id))
@@ -155,12 +152,27 @@ func (w *World) checkAddresses() (err error) {
 func (w *World) checkVLANs() (err error) {
 	for _, h := range w.hosts {
 		for vlan, id := range h.machine.Carried {
-			if w.vlans[vlan] != id && h.alone[vlan] != id && !w.gaps.orphans[id] {
+			if w.vlans[vlan] == id || h.alone[vlan] == id {
+				continue
+			}
+			if !w.excuseIf(w.gaps.orphans[id] && !(w.hearsCluster(id) && w.hearsCluster(w.vlans[vlan])), lostNetwork) {
 				err = least(err, fmt.Errorf("%s carries VLAN %d for %s, which has given it back", h.id, vlan, id))
 			}
 		}
 	}
 	return err
+}
+
+// hearsCluster reports whether a node of a cluster can use its networks.
+func (w *World) hearsCluster(id string) bool {
+	for _, h := range w.hosts {
+		for d := range h.machine.Active {
+			if d.Reservation == id && h.machine.Speaks(leasedNode(d)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checkState checks the replicated state after a commit.
@@ -189,9 +201,6 @@ func (w *World) checkState() {
 // checkEntry checks what the entry e has made of the state before it.
 func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
-	if v.InRecovery() { // its rows jump from one history to another
-		return
-	}
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
 	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v)))
 	if w.staffed {

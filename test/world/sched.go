@@ -93,6 +93,15 @@ func (s *sched) next(until time.Time) bool {
 	return true
 }
 
+// skipTime lets time pass in which nothing happens. All that was to come comes so much later.
+func (s *sched) skipTime(d time.Duration) {
+	for _, e := range s.queue {
+		e.at = e.at.Add(d)
+	}
+	time.Sleep(d)
+	synctest.Wait()
+}
+
 // life is what actors belong to, such as a process. Its end is theirs.
 type life struct {
 	over   bool

@@ -21,6 +21,7 @@ func (p *people) otherPackages(r *model.Reservation) *[]string {
 	}
 	w.sched.spawn(p.life.ctx, p.life, w.some(20*time.Minute), "renew a frontend", func(ctx context.Context) {
 		if w.leader != nil && !w.healed {
+			w.forgetGuests(r.ID)
 			_, err := w.leader.proc.control.Reinstall(ctx, somebody(), r.ID, api.ReinstallRequest{Nodes: []string{api.FrontendName}})
 			p.hears("renew the frontend of "+r.Name, nil, err)
 		}

@@ -142,7 +142,7 @@ func (w *World) write(all []fake.Writer) (err error) {
 		}
 		id := writer.Volume
 		wrote, known := w.disks.records[id]
-		if found := w.fabric.Write(writer); (known && found != wrote || found < 0) && !w.disks.lost[id] && !w.gaps.fork(id) {
+		if found := w.fabric.Write(writer); (known && found != wrote || found < 0) && !w.disks.lost[id] {
 			err = least(err, fmt.Errorf("%s of %s finds %d records on volume %s, and %d were acknowledged", writer.Node, writer.Reservation, found, id, wrote))
 		} else {
 			w.disks.records[id] = found + 1
@@ -168,7 +168,7 @@ func (w *World) checkContents(before, v *fsm.View) (err error) {
 			// A host that has lost its disks, or has gone back in time, may have said that it has the copy.
 			if to := w.host(x.To); to.gone || w.disks.lost[d.ID] || w.disks.lost[id] {
 				w.disks.lost[id] = true
-			} else if has, wrote := to.machine.Records(id), w.disks.records[d.ID]; has < 0 || x.Kind == model.TransferMove && has < wrote && !w.gaps.fork(id) {
+			} else if has, wrote := to.machine.Records(id), w.disks.records[d.ID]; has < 0 || x.Kind == model.TransferMove && has < wrote {
 				err = least(err, fmt.Errorf("the %s of %s is done with %d of %d records", x.Kind, d.ID, has, wrote))
 			}
 			w.copied[x.Kind+" by "+x.Try.Way]++

@@ -90,6 +90,7 @@ func (w *World) elect() {
 	}
 	w.leader = can[w.rng.IntN(len(can))]
 	w.term++
+	w.noteOutage()
 	term := newLife()
 	w.termLife = term
 	p := w.leader.proc
@@ -111,7 +112,7 @@ func (w *World) loseLeader() {
 	if w.store != nil {
 		w.store.crash()
 	}
-	w.leader, w.duties = nil, nil
+	w.leader, w.duties, w.ledUntil = nil, nil, time.Now()
 	w.term++
 	w.termLife.end()
 	w.log.change()

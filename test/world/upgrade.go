@@ -23,6 +23,9 @@ const (
 // formatAllFeatures is the first log format that has all that people in a world may ask for.
 const formatAllFeatures = 7
 
+// formatRecovers is the first log format in which outages and restores do not count against data.
+const formatRecovers = 8
+
 // olderFormats leaves out this program's own format, from which there is nothing to upgrade.
 var olderFormats = slices.DeleteFunc(slices.Clone(releasedFormats), func(f byte) bool { return f == fsm.FormatReads })
 
@@ -56,9 +59,9 @@ func (h *host) upgrade() {
 	}
 	h.w.note("upgrade " + h.id)
 	h.w.stir()
-	h.crash()
+	restart := h.stopCleanly()
 	h.reads = fsm.FormatReads
-	h.w.sched.after(h.w.some(5*time.Second), "start "+h.id, h.start)
+	h.w.sched.after(h.w.some(5*time.Second), "start "+h.id, restart)
 }
 
 // outdated reports whether the log has entries that the host cannot read.

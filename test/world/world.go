@@ -41,6 +41,11 @@ type World struct {
 	disks      disks
 	custody    custody
 	gaps       gaps
+	recovery   *recovery // nil unless a restore is under way
+	guests     []guest   // that ran before the last restore, and were not heard since
+	downtimes  []downtime
+	excused    map[excuse]bool
+	access     access
 	people     people
 	quotas     quotas
 	budgets    budgets
@@ -54,6 +59,7 @@ type World struct {
 
 	leader    *host // nil while there is none
 	term      int
+	ledUntil  time.Time // when the last term ended
 	termLife  *life
 	duties    *duties
 	attaches  bool          // hosts use the kernel's initiator
@@ -175,10 +181,13 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
+	w.ledUntil, w.excused = w.began, map[excuse]bool{}
+	w.access = access{w: w, denials: map[denial]uint64{}}
 	w.quotas.w, w.queues.w, w.idling.w = w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
-	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{}}
-	w.gaps = gaps{absent: map[string]*host{}, forked: map[string]bool{}, unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
+	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
+		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
+	w.gaps = gaps{unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
@@ -304,10 +313,14 @@ func (w *World) committed(e *entry, before *fsm.View) {
 			fmt.Fprintf(w.story, "%12s  event %s: %s\n", time.Since(w.began).Round(time.Millisecond), event.Kind, event.Message)
 		}
 	}
-	w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
-	w.noteAbsent(w.log.view)
-	w.checkState()
-	w.checkEntry(e, before)
+	if w.recovery == nil { // else rows jump from one history to another
+		w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
+		w.checkState()
+		w.checkEntry(e, before)
+	} else if !w.log.view.InRecovery() {
+		w.endRecovery()
+		w.checkState()
+	}
 	for _, h := range w.keepers() {
 		if p := h.proc; p != nil {
 			p.news()

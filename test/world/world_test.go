@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,6 +31,8 @@ var (
 	stepFlag     = flag.Uint64("every", 1, "play every so-manieth seed")
 	seedFlag     = flag.Uint64("seed", 0, "play this world alone, and tell its story")
 	failuresFlag = flag.Int("failures", 3, "stop after so many worlds have failed")
+	listFlag     = flag.Bool("list", false, "play all worlds, and print one line for each that fails")
+	restoresFlag = flag.Bool("restores", false, "give each world a restore, and count only those in which it happens")
 	withoutFlag  = flag.String("without", "", "leave out these faults of the world, such as 0,3")
 )
 
@@ -71,6 +74,8 @@ type outcome struct {
 	steps, entries, faults int
 	passed                 time.Duration
 	worked, copied         map[string]int
+	excused                map[excuse]bool
+	restored               bool
 }
 
 // tempDir is read before any world changes it.
@@ -89,7 +94,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad
 		w.live()
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied}
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied, w.excused, w.gaps.era > 0}
 		w.close()
 	})
 	return out
@@ -134,7 +139,8 @@ func playBesideEachOther(t *testing.T, first uint64) {
 	for i := range n {
 		var b strings.Builder
 		c := exec.Command(os.Args[0], "-test.run=^TestWorld$", "-test.v", "-test.timeout=60m", fmt.Sprintf("-worlds=%d", (*worldsFlag+n-1-i)/n),
-			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n))
+			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n),
+			fmt.Sprintf("-failures=%d", *failuresFlag), fmt.Sprintf("-list=%t", *listFlag), fmt.Sprintf("-restores=%t", *restoresFlag))
 		c.Stdout, c.Stderr = &b, &b
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
@@ -150,16 +156,37 @@ func playBesideEachOther(t *testing.T, first uint64) {
 	}
 }
 
+// faultsOf returns the faults that the flags give a world.
+func faultsOf(seed uint64) []fault {
+	if *restoresFlag {
+		return withRestore(seed, planFaults(seed))
+	}
+	return planFaults(seed)
+}
+
 func playMany(t *testing.T, first uint64) {
 	c := oneRoll(t)
 	var passed time.Duration
 	steps, entries, faults, failed, began := 0, 0, 0, 0, time.Now()
-	for i := range uint64(*worldsFlag) {
-		seed := first + i**stepFlag
-		out := play(t, c, seed, planFaults(seed), tamper{}, nil)
+	played, restored, excused := 0, 0, map[excuse]int{}
+	for seed := first; played < *worldsFlag; seed += *stepFlag {
+		out := play(t, c, seed, faultsOf(seed), tamper{}, nil)
+		if out.restored {
+			restored++
+		}
+		if out.restored || !*restoresFlag {
+			played++
+		}
+		for e := range out.excused {
+			excused[e]++
+		}
 		passed += out.passed
 		steps, entries, faults = steps+out.steps, entries+out.entries, faults+out.faults
 		if out.failure == "" {
+			continue
+		}
+		if *listFlag {
+			t.Errorf("seed %d, restored=%t: %.300s", seed, out.restored, strings.ReplaceAll(out.failure, "\n", " "))
 			continue
 		}
 		tellOf(t, c, seed, out)
@@ -168,13 +195,17 @@ func playMany(t *testing.T, first uint64) {
 		}
 	}
 	t.Logf("%d worlds from seed %d on: %.0f days with %d steps, %d log entries and %d faults in %s", *worldsFlag, first, passed.Hours()/24, steps, entries, faults, time.Since(began).Round(time.Second))
+	t.Logf("%d worlds had a restore; so many needed each excuse:", restored)
+	for _, e := range slices.Sorted(maps.Keys(excuseReasons)) {
+		t.Logf("%5d  %s: %s", excused[e], e, excuseReasons[e])
+	}
 }
 
 // tellOf reports a world that failed, with as few of its faults as it takes.
 func tellOf(t *testing.T, c *rolls.Catalog, seed uint64, out outcome) {
 	t.Helper()
 	var without []string
-	all := planFaults(seed)
+	all := faultsOf(seed)
 	for i := range all {
 		try := append(slices.Clone(without), strconv.Itoa(i))
 		if less := play(t, c, seed, leave(all, try), tamper{}, nil); less.failure != "" {
@@ -182,6 +213,9 @@ func tellOf(t *testing.T, c *rolls.Catalog, seed uint64, out outcome) {
 		}
 	}
 	again := fmt.Sprintf("go test ./test/world -run TestWorld -seed %d", seed)
+	if *restoresFlag {
+		again += " -restores"
+	}
 	if len(without) > 0 {
 		again += " -without " + strings.Join(without, ",")
 	}
@@ -206,7 +240,7 @@ func playAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer story.Close()
-	faults := leave(planFaults(*seedFlag), strings.Split(*withoutFlag, ","))
+	faults := leave(faultsOf(*seedFlag), strings.Split(*withoutFlag, ","))
 	out := play(t, oneRoll(t), *seedFlag, faults, tamper{}, story)
 	for _, f := range faults {
 		t.Log(f)

@@ -1,0 +1,47 @@
+package world
+
+// excuse is a case in which a check accepts what it would otherwise call a failure. A run prints how many worlds
+// needed each. docs/design/testing.md lists the same ones.
+type excuse string
+
+const (
+	lostCluster     excuse = "lost cluster"
+	lostChange      excuse = "lost change of a cluster"
+	lostVolume      excuse = "lost change of a volume"
+	lostNetwork     excuse = "network of a lost cluster"
+	lostRoom        excuse = "booking without room"
+	lostMail        excuse = "lost message"
+	lostUsage       excuse = "lost usage"
+	remadeDisk      excuse = "disk made again"
+	earlierGrowth   excuse = "growth beyond the quota"
+	postponedExpiry excuse = "expiry beyond the quota"
+	earlierStep     excuse = "removal under way"
+	keptWorker      excuse = "kept worker"
+	keptDeleted     excuse = "late purge"
+)
+
+var excuseReasons = map[excuse]string{
+	lostCluster:     "it was booked after the snapshot, and no host that answered had stored it",
+	lostChange:      "no host that answered had stored it",
+	lostVolume:      "its store had not stored it, or did not answer",
+	lostNetwork:     "a host keeps it until doctor --fix, and no other cluster can be heard on it",
+	lostRoom:        "what the hosts brought back has its room",
+	lostMail:        "its event was after the snapshot, and it was not delivered before the restore",
+	lostUsage:       "the ledger goes on from the snapshot",
+	remadeDisk:      "it was made after the snapshot, and was rightly removed or lost with its host",
+	earlierGrowth:   "the project had that storage before the restore",
+	postponedExpiry: "an outage postpones it, whatever the quota is",
+	earlierStep:     "a restore calls back no step that a host has begun",
+	keptWorker:      "hosts remove nothing before doctor --fix, so it outlasts its end",
+	keptDeleted:     "nothing is purged before doctor --fix",
+}
+
+// excuseIf notes that the world needs an excuse if it applies, and reports whether it does. A check asks last, when it
+// would fail otherwise.
+func (w *World) excuseIf(applies bool, e excuse) bool {
+	if applies && !w.excused[e] {
+		w.excused[e] = true
+		w.note("excused: " + string(e) + ": " + excuseReasons[e])
+	}
+	return applies
+}

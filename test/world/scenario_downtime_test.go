@@ -1,0 +1,121 @@
+package world
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// These scripts rely on the checks of all worlds, and so show that those notice each harm.
+
+// tellOwner makes a request for the cluster, whose answer the checks then go by.
+func (s *scenario) tellOwner(what string, do func(context.Context, *control.Control) (*model.Reservation, error)) {
+	s.do(what, func(ctx context.Context, c *control.Control) error {
+		r, err := do(ctx, c)
+		if err == nil {
+			s.id = r.ID
+			s.people.hears(what, r, nil)
+		}
+		return err
+	})
+	s.run(time.Minute)
+}
+
+func (s *scenario) bookLab(start, length string, end *api.AtEnd) {
+	s.tellOwner("reserve", func(ctx context.Context, c *control.Control) (*model.Reservation, error) {
+		spec := labWith()
+		spec.Slot, spec.AtEnd = api.Slot{Start: start, For: length}, end
+		spec.Users = append(spec.Users, mallory)
+		return c.Reserve(ctx, somebody(), spec)
+	})
+}
+
+func (s *scenario) wantState(want api.State) {
+	if r := s.cluster(); r.State != want {
+		s.fail("the cluster is %q (%s), want %s", r.State, r.Message, want)
+	}
+}
+
+// restoreAndFix restores a state under the running cluster, and has the operator follow the doctor. Nothing may be lost.
+func (s *scenario) restoreAndFix(saved *fsm.View) {
+	s.wantState(api.StateActive)
+	s.hosts[0].restoreState(saved)
+	if len(s.guests) == 0 {
+		s.fail("no guest ran before the restore")
+	}
+	s.watchFor(time.Hour)
+	s.wantState(api.StateActive)
+	delete(s.excused, lostUsage)
+	if s.recovery != nil || len(s.guests)+len(s.excused) > 0 {
+		s.fail("recovery under way: %t; guests not heard: %v; excuses: %v", s.recovery != nil, s.guests, s.excused)
+	}
+}
+
+func TestClusterExtendedAfterTheSnapshotRunsOn(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.bookLab(api.StartAsap, "2h", nil)
+		s.run(90 * time.Minute)
+		saved := s.log.view
+		s.tellOwner("extend", func(ctx context.Context, c *control.Control) (*model.Reservation, error) {
+			return c.Change(ctx, somebody(), s.id, api.Change{Extend: new("7d")}, "")
+		})
+		s.run(90 * time.Minute)
+		s.restoreAndFix(saved)
+	})
+}
+
+func TestClusterReservedAfterTheSnapshotRunsOn(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		saved := s.log.view
+		s.bookLab(api.StartAsap, "10d", nil)
+		s.passDays(3 * oneDay)
+		s.restoreAndFix(saved)
+	})
+}
+
+func TestClusterStartedAfterTheSnapshotKeepsItsDisks(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.bookLab(time.Now().Add(2*time.Hour).UTC().Format(time.RFC3339), "8h", nil)
+		s.wantState(api.StateBooked)
+		saved := s.log.view
+		s.run(3 * time.Hour)
+		s.restoreAndFix(saved)
+	})
+}
+
+func TestDataOutlastsAnOutageBySevenDays(t *testing.T) {
+	for name, end := range map[string]*api.AtEnd{"released at its end": nil, "parked at its end": {Action: api.EndPark, ParkFor: "30d"}} {
+		t.Run(name, func(t *testing.T) {
+			playScenario(t, func(s *scenario) {
+				s.bookLab(api.StartAsap, "10d", end)
+				s.createVolume(api.VolumeRequest{Name: "results", Project: "studio", Size: api.GiB, For: "30d"})
+				s.run(time.Hour)
+				s.cutPower(60 * oneDay)
+				s.passDays(graceLasts - time.Hour)
+				s.wantState(api.StateParked)
+				s.passDays(31 * oneDay)
+				for _, h := range s.stores {
+					left := h.machine.Inventory().Volumes
+					s.require(len(left) == 0, "%v never expire", left)
+				}
+			})
+		})
+	}
+}
+
+func TestNodesAreHeardForMinutesAfterACleanStop(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		stopped := s.gateway()
+		s.inflict("stop", stopped)
+		s.run(9 * time.Minute)
+		s.require(s.gateway() == stopped && s.countHeardGuests(api.FrontendName) == 1, "the frontend has not stayed")
+		s.awaitFailover(stopped)
+		s.wantClusterRunning()
+	})
+}

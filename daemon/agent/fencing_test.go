@@ -130,6 +130,7 @@ func TestDiskIsNotReadyWhileAnotherNodeMayUseIt(t *testing.T) {
 		clients   []model.ClientWork
 		barredAt  time.Time
 		claims    []claim
+		guest     hostops.Domain // on the store
 		wantsStep bool
 	}{
 		"the old generation has it":             {servedTo: 1, wantsStep: true},
@@ -138,7 +139,8 @@ func TestDiskIsNotReadyWhileAnotherNodeMayUseIt(t *testing.T) {
 		"a lost host is not barred yet":         {servedTo: 1, clients: lostClient},
 		"its host was just barred":              {servedTo: 1, barredAt: now},
 		"no export, and a host was just barred": {barredAt: now},
-		"its old node is still on the store":    {claims: []claim{{}}},
+		"its old node still runs on the store":  {guest: hostops.Domain{Reservation: "r", Node: "n", State: hostops.DomainRunning}},
+		"its old node still has a device":       {claims: []claim{{}}},
 	} {
 		disk := servedDisk()
 		if c.ownNode {
@@ -146,6 +148,7 @@ func TestDiskIsNotReadyWhileAnotherNodeMayUseIt(t *testing.T) {
 		}
 		in := diffInput{live: true, now: now, assign: model.Assignment{Clients: c.clients}, bars: bars{at: c.barredAt}}
 		in.seen.volumes = map[string]hostops.Volume{disk.ID: {}}
+		in.seen.domains = map[string]hostops.Domain{nodeKey(c.guest.Reservation, c.guest.Node): c.guest}
 		in.seen.stock.claims = map[string][]claim{nodeKey(disk.Reservation, disk.Node): c.claims}
 		if c.servedTo != 0 {
 			in.seen.exports = map[string]hostops.ExportStatus{disk.ID: {Generation: c.servedTo}}

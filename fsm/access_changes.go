@@ -20,6 +20,12 @@ func (a Applied) RevokesAccess() bool {
 	return slices.ContainsFunc(a.AccessChanges(), func(c model.AccessChange) bool { return c.Narrows })
 }
 
+// RepeatsLostChanges reports whether the command only brings back what was decided before a restore. It is then no
+// newer word on any grant.
+func (a Applied) RepeatsLostChanges() bool {
+	return a.Type == TypeAccessRevoke || a.Type == TypeRecoveryMerge
+}
+
 // AccessChanges returns the grants that the command has given, changed or taken away.
 func (a Applied) AccessChanges() (changes []model.AccessChange) {
 	for _, row := range a.Rows() {

@@ -89,10 +89,28 @@ func (t *tx) refreshRecords(cmd Command) {
 					t.touch(host)
 				}
 			}
+		case *model.Project:
+			if len((RowChange{w.old, w.row}).accessChanges(t.now)) > 0 {
+				t.touchKeepersOf(row.Name)
+			}
 		case *model.DataVolume:
 			if decided {
 				t.touchDisk(row.Location())
 			}
 		}
+	}
+}
+
+// touchKeepersOf touches the hosts that keep the row of a project.
+func (t *tx) touchKeepersOf(project string) {
+	for r := range scan(t.reader, tabReservations, "name", key(project)) {
+		if r.Placed() {
+			for host := range r.Nodes[0].Seat().Hosts() {
+				t.touch(host)
+			}
+		}
+	}
+	for v := range scan(t.reader, tabDataVolumes, "name", key(project)) {
+		t.touchDisk(v.Location())
 	}
 }

@@ -20,7 +20,7 @@ func (c HostPinSet) apply(t *tx) error {
 	if !validID(c.Host) || !validID(c.Key) {
 		return invalid("key %q of host %q", c.Key, c.Host)
 	}
-	if t.forgotten(c.Host) {
+	if t.expelled(c.Host) {
 		return fmt.Errorf("host %s: %w", c.Host, ErrForgotten)
 	}
 	p := model.HostPin{Host: c.Host, Key: c.Key, Since: t.now, Has: c.Has}

@@ -24,7 +24,7 @@ func (c HostRegister) apply(t *tx) error {
 	if err := checkHost(&h); err != nil {
 		return err
 	}
-	if t.forgotten(h.ID) {
+	if t.expelled(h.ID) {
 		return fmt.Errorf("host %s named %q: %w", h.ID, h.Name, ErrForgotten)
 	}
 	if o, ok := first[model.Host](t.reader, tabHosts, "name", key(h.Name)); ok && o.ID != h.ID {

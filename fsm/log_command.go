@@ -111,6 +111,7 @@ const (
 	TypeRecoveryMerge      Type = 88
 	TypeRecoveryEnd        Type = 89
 	TypeOutageNote         Type = 91
+	TypeAccessRevoke       Type = 93
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

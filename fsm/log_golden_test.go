@@ -171,6 +171,12 @@ func samples() []Command {
 		OutageNote{},
 		PriceSet{Change: api.PriceList{From: at, Currency: "EUR", Rates: map[string]string{"cores": "0.02"}}, By: "op"},
 		ProjectRemove{Name: "studio", By: "op"},
+		AccessRevoke{Checked: true, Revocations: []model.Revocation{{Time: at, Change: model.AccessChange{
+			Grant:   model.Grant{Kind: model.GrantKey, Project: "studio", Object: "r", Account: "anna", Item: "00"},
+			Left:    model.Extent{Role: api.RoleViewer, Rules: []string{"none"}, Opening: model.Access{Weekly: time.Hour, After: time.Hour}},
+			Host:    &model.Forgotten{ID: "h", Name: "host1", Time: at, Reason: "stolen", By: "op", Notice: "n"},
+			Narrows: true, Suspended: "abuse", Removed: true, SnapshotKey: "00",
+		}}}},
 		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
 	}
 }

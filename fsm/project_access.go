@@ -85,7 +85,7 @@ func (t *tx) conform(r *model.Reservation) (changed bool, err error) {
 	if errs := t.AccessFaults(r.Project, &r.Spec); len(errs) > 0 {
 		return false, &AccessError{fmt.Sprintf("cluster %s does not fit the rules of its project: %s", r.Name, errs[0]), "change or release that cluster first"}
 	}
-	closed, shares := t.Perimeter(r.Project, &r.Spec) != nil, model.SharesOf(&r.Spec)
+	closed := t.Perimeter(r.Project, &r.Spec) != nil
 	closes := closed && len(r.Nodes) > 0 && !r.Nodes[0].Closed
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
@@ -94,23 +94,36 @@ func (t *tx) conform(r *model.Reservation) (changed bool, err error) {
 				return false, &AccessError{"cluster " + r.Name + " cannot be closed: " + why, "the operator can upgrade or drain that host; or park or release the cluster first"}
 			}
 		}
+	}
+	return t.markNeeds(r), nil
+}
+
+// markNeeds is conform without its checks.
+func (t *tx) markNeeds(r *model.Reservation) (changed bool) {
+	closed, shares := t.Perimeter(r.Project, &r.Spec) != nil, model.SharesOf(&r.Spec)
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
 		if guarded := closed && i == 0; n.Closed != guarded || n.Shares != shares {
 			n.Closed, n.Shares, changed = guarded, shares, true
 		}
 	}
-	return changed, nil
+	return changed
 }
 
 // reconform is conform for a reservation that has its bookings. It needs no room, so nothing is asked for.
 func (t *tx) reconform(r *model.Reservation) error {
 	changed, err := t.conform(r)
 	if changed {
-		t.unbookAll(r.ID)
-		for _, b := range bookingsOf(r) {
-			t.book(b)
-		}
+		t.replaceBookings(r)
 	}
 	return err
+}
+
+func (t *tx) replaceBookings(r *model.Reservation) {
+	t.unbookAll(r.ID)
+	for _, b := range bookingsOf(r) {
+		t.book(b)
+	}
 }
 
 // applyAccess brings the reservations of a project up to its new rules and grants.

@@ -233,7 +233,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"move": h.move, "move too": h.move,
 		"codes": h.codes, "roll": h.roll, "imported": h.imported, "volume": h.volume, "volume too": h.volume,
 		"login": h.login, "found": h.found, "pools": h.pools, "quota": h.limit,
-		"rotate": h.rotate, "links": h.links, "links too": h.links,
+		"revoke again": h.revokeAgain, "rotate": h.rotate, "links": h.links, "links too": h.links,
 	}
 }
 

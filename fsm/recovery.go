@@ -28,7 +28,7 @@ var allowedInRecovery = []Type{
 	TypeGroupFounded, TypeRecoveryNote, TypeRecoveryAllow, TypeRecoveryMerge, TypeRecoveryEnd,
 	TypeHostRegister, TypeHostStatusSet, TypeHostReport, TypeHostCopyRefused, TypeHostPinSet, TypeFormed, TypeRollsRegister,
 	TypeTokenCreate, TypeTokenRevoke, TypeSessionBegin, TypeSessionEnd, TypeMemberSet, TypeProjectSet,
-	TypeSnapshotKeySet, TypeRotationStep,
+	TypeSnapshotKeySet, TypeRotationStep, TypeAccessRevoke,
 }
 
 // recoveryState is the part of stateRow that exists only in recovery. It is replaced, and never changed.
@@ -76,6 +76,7 @@ func (t *tx) beginRecovery(earlier model.Gap) {
 	} else { // it knew no more than the one that was restored before it
 		t.state.Gap.From = earlier.From
 	}
+	t.noteLostLog(t.state.Restored)
 	var note RecoveryNote
 	for h := range scan[model.Host](t.reader, tabHosts, "name", "") {
 		note.Awaited = append(note.Awaited, h.Name)
@@ -150,6 +151,7 @@ func (RecoveryEnd) apply(t *tx) error {
 	t.postponeExpiries()
 	t.restartIdleTimes()
 	t.state.Recovery = nil
+	t.endAccessCheck()
 	t.event("", "", "recovery.ended", "the restored state is merged with what the hosts knew, and takes changes again")
 	t.touchHosts()
 	t.settleAll()

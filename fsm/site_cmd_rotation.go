@@ -112,7 +112,7 @@ func (t *tx) pinHosts() error {
 		return fmt.Errorf("the keys of these hosts are not known: %s; %w", strings.Join(unknown, ", "), ErrUnpinned)
 	}
 	for _, p := range all(scan[model.HostPin](t.reader, tabHostPins, "id", "")) {
-		if _, err := t.host(p.Host); t.forgotten(p.Host) || err != nil && t.now.Sub(p.Since) > joinTimeMax {
+		if _, err := t.host(p.Host); t.expelled(p.Host) || err != nil && t.now.Sub(p.Since) > joinTimeMax {
 			t.del(tabHostPins, p)
 		}
 	}

@@ -53,6 +53,8 @@ type stateRow struct {
 	Era     uint64    // see GroupFounded
 	Gap     model.Gap // the last one; zero if there was none
 	Allowed uint64    // Raft index of the last RemovalsAllow of this era
+	// LostAccess is nil until the first restore in log format 8.
+	LostAccess *lostAccess `json:",omitempty"`
 	// Founded is the Raft index of the last GroupFounded. Census says that hosts have yet to report to it.
 	Founded uint64 `json:",omitempty"`
 	Census  bool   `json:",omitempty"`

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// PathAudit is the audit trail: GET AuditList (?from= &until= &project= &who= &refused=true &limit= &before=).
+// PathAudit is the audit trail: GET AuditList (?from= &until= &project= &who= &refused=true &lost=true &limit= &before=).
 const PathAudit = "/v1/audit"
 
 // Bounds of the entries in one AuditList.
@@ -24,6 +24,7 @@ type AuditQuery struct {
 	Refused     bool   // only refusals
 	Limit       int
 	Before      string // Next of an earlier answer
+	Lost        bool   // only the requested changes that the snapshot of a recent restore did not have
 }
 
 // AuditList is a part of the audit trail, the latest entry first.

@@ -11,7 +11,7 @@ import (
 // Audit returns entries of the audit trail, the latest first. It asks as often as it takes to find
 // q.Limit of them, which may be more than api.AuditLimitMax.
 func (c *Client) Audit(ctx context.Context, q api.AuditQuery) (api.AuditList, error) {
-	query := params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "who": q.Who, "refused": flag(q.Refused)}
+	query := params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "who": q.Who, "refused": flag(q.Refused), "lost": flag(q.Lost)}
 	all, limit := api.AuditList{Items: []api.AuditEntry{}, Next: q.Before}, cmp.Or(q.Limit, api.AuditLimitDefault)
 	for {
 		query["before"] = all.Next

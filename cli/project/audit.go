@@ -29,6 +29,7 @@ all entries, and managers those of their projects. With -o json the latest entry
 		Example: app.Examples("What happened lately", "vcnctl audit",
 			"What Ana did in a project in March, with before and after", "vcnctl audit --project physics --who ana --from 2030-03-01 --until 2030-04-01 --details",
 			"Who was refused", "vcnctl audit --refused",
+			"What a restored snapshot did not have", "vcnctl audit --lost --details",
 			"For an archive", "vcnctl audit --from 2030-03-01 --until 2030-03-02 --last 100000 -o json"),
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
@@ -51,6 +52,7 @@ all entries, and managers those of their projects. With -o json the latest entry
 	f.StringVar(&q.Project, "project", "", "only entries of this project")
 	f.StringVar(&q.Who, "who", "", "only those of one caller: a part of a name, the id of a person or token, or an address")
 	f.BoolVar(&q.Refused, "refused", false, "only refusals")
+	f.BoolVar(&q.Lost, "lost", false, "only the changes that were made between a restored snapshot and its restore")
 	f.IntVar(&q.Limit, "last", api.AuditLimitDefault, "so many of the latest")
 	f.StringVar(&q.Before, "before", "", "only entries before the one with this id")
 	f.BoolVar(&details, "details", false, "show each entry whole, with the fields before and after")

@@ -45,18 +45,7 @@ type Peers interface {
 // host could read the trail, or add to it.
 func (t *Trail) Register(mux *http.ServeMux) {
 	route := func(pattern string, serve func(*http.Request) (any, error)) {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if !t.cfg.Peers.Sent(r) {
-				http.Error(w, "only Raft peers keep the audit trail", http.StatusForbidden)
-				return
-			}
-			answer, err := serve(r)
-			if err != nil {
-				http.Error(w, err.Error(), http.StatusInternalServerError)
-			} else if err := json.NewEncoder(w).Encode(answer); err != nil {
-				t.cfg.Log.Debug("answer a peer", "err", err)
-			}
-		})
+		t.route(mux, pattern, t.cfg.Peers.Sent, serve)
 	}
 	route("GET "+pathHours, func(*http.Request) (any, error) {
 		hours, _, err := t.store.hours()
@@ -79,6 +68,24 @@ func (t *Trail) Register(mux *http.ServeMux) {
 	})
 }
 
+// route adds a route that answers with JSON.
+func (t *Trail) route(mux *http.ServeMux, pattern string, allowed func(*http.Request) bool, serve func(*http.Request) (any, error)) {
+	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		if !allowed(r) {
+			http.Error(w, "only Raft peers keep the audit trail", http.StatusForbidden)
+			return
+		}
+		answer, err := serve(r)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		} else if err := json.NewEncoder(w).Encode(answer); err != nil {
+			t.cfg.Log.Debug("answer a peer", "err", err)
+		}
+	})
+}
+
+var errNoRoute = errors.New("the host lacks this route")
+
 // call sends a request to a peer, and reads its answer into out.
 func (t *Trail) call(ctx context.Context, host, method, path string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeMax)
@@ -92,6 +99,9 @@ func (t *Trail) call(ctx context.Context, host, method, path string, body []byte
 		return err
 	}
 	defer res.Body.Close()
+	if res.StatusCode == http.StatusNotFound {
+		return errNoRoute
+	}
 	if res.StatusCode != http.StatusOK {
 		return fmt.Errorf("host %s answers %s", host, res.Status)
 	}

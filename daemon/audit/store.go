@@ -18,6 +18,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // The buckets of the file.
@@ -46,7 +47,7 @@ func keyAt(t time.Time) []byte {
 }
 
 // newRecord returns the record of an entry. salt tells apart entries of one time.
-func newRecord(e api.AuditEntry, salt uint32) record {
+func newRecord(e storedEntry, salt uint32) record {
 	key := keyAt(e.Time)
 	binary.BigEndian.PutUint32(key[8:], salt)
 	e.ID = hex.EncodeToString(key)
@@ -195,6 +196,25 @@ func (s *store) records(h hour, after []byte, bytesMax int) (out []record, err e
 	return out, err
 }
 
+// eachCommand calls visit with the commands that follow a key, until it returns false. The record is valid only
+// during the call.
+func (s *store) eachCommand(after []byte, visit func(record, *storedEntry) bool) error {
+	return s.view(func(entries, _ *bbolt.Bucket) error {
+		c := entries.Cursor()
+		for k, v := c.Seek([]byte(string(after) + "\x00")); k != nil; k, v = c.Next() {
+			r := record{k, v}
+			e, err := r.entry()
+			if err != nil {
+				return err
+			}
+			if e.Index != 0 && !visit(r, &e) {
+				break
+			}
+		}
+		return nil
+	})
+}
+
 // drop removes the oldest hour, and refuses its entries from then on.
 func (s *store) drop(h hour) error {
 	return s.update(func(entries, hours *bbolt.Bucket) error {
@@ -213,8 +233,14 @@ func (s *store) drop(h hour) error {
 }
 
 // read returns the entries that a query selects among those of the projects that are reached.
-func (s *store) read(q api.AuditQuery, reaches func(project string, at time.Time) bool) (api.AuditList, error) {
+func (s *store) read(q api.AuditQuery, lost model.LostLog, reaches func(project string, at time.Time) bool) (api.AuditList, error) {
 	out := api.AuditList{Items: []api.AuditEntry{}}
+	if q.Lost && len(lost) == 0 {
+		return out, nil
+	}
+	if q.Lost && q.From.Before(lost.From()) {
+		q.From = lost.From()
+	}
 	first, end := keyAt(q.From), keyAt(time.Unix(0, math.MaxInt64))
 	if !q.Until.IsZero() {
 		end = keyAt(q.Until)
@@ -250,6 +276,9 @@ func (s *store) read(q api.AuditQuery, reaches func(project string, at time.Time
 			var e api.AuditEntry
 			if err := json.Unmarshal(text, &e); err != nil {
 				return fmt.Errorf("read entry %x: %w", k, err)
+			}
+			if q.Lost && (!lost.Has(e.Index) || e.Who == whoItself) {
+				continue
 			}
 			if (e.Refusal != nil || !q.Refused) && madeBy(e, q.Who) {
 				out.Items = append(out.Items, e)

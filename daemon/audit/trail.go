@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/pause"
 	"vcn/internal/plaintext"
@@ -49,10 +50,16 @@ type Trail struct {
 	writing          sync.Mutex // held while pending entries are on their way to the store
 
 	mu       sync.Mutex
-	commands []fsm.Applied // pending, as are records
+	commands []pendingCommand // pending, as are records
 	records  []record
 	unsent   []record // notes that the peers have not got
 	failure  error    // of the last write
+}
+
+// pendingCommand has the keys of its time, because a host that leaves the Raft group drops its state.
+type pendingCommand struct {
+	fsm.Applied
+	keys model.SiteKeys
 }
 
 // New returns a trail. It starts nothing and opens nothing; see Run and Close.
@@ -65,9 +72,10 @@ func New(cfg Config) *Trail {
 
 // Witness takes a command that the state has accepted. It is for fsm.SetWitness.
 func (t *Trail) Witness(a fsm.Applied) {
+	keys := t.cfg.State().Keyring().Used
 	t.mu.Lock()
 	if len(t.commands) < pendingMax {
-		t.commands = append(t.commands, a)
+		t.commands = append(t.commands, pendingCommand{a, keys})
 	}
 	t.mu.Unlock()
 	pause.Wake(t.wake)
@@ -107,7 +115,7 @@ func (t *Trail) stamped(e api.AuditEntry) api.AuditEntry {
 // queue adds the entry of a request to those that are pending.
 func (t *Trail) queue(e api.AuditEntry, unsent bool) record {
 	e.Who = cmp.Or(e.Who, whoUnknown)
-	r := newRecord(e, rand.Uint32()|1)
+	r := newRecord(storedEntry{AuditEntry: e}, rand.Uint32()|1)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.records) < pendingMax {
@@ -129,9 +137,9 @@ func (t *Trail) flush() error {
 	t.mu.Unlock()
 	v := t.cfg.State()
 	for _, a := range commands {
-		if e, ok := entryOf(a, v); ok {
-			e.Who = cmp.Or(e.Who, whoUnknown)
-			records = append(records, newRecord(e, 0))
+		if c, ok := CommandOf(a.Applied, v); ok {
+			c.Entry.Who = cmp.Or(c.Entry.Who, whoUnknown)
+			records = append(records, newRecord(storedCommand(c, a.keys), 0))
 		}
 	}
 	err := t.store.add(records)
@@ -175,7 +183,7 @@ func (t *Trail) Read(q api.AuditQuery, reaches func(project string) bool) (api.A
 		}
 		return !at.Before(since[project])
 	}
-	list, err := t.store.read(q, reads)
+	list, err := t.store.read(q, v.LostLog(), reads)
 	for i := range list.Items {
 		e := &list.Items[i]
 		e.Changes = slices.DeleteFunc(e.Changes, func(c api.AuditChange) bool { return !reads(c.Project, e.Time) })

@@ -30,6 +30,7 @@ type auditIn struct {
 	Project string `query:"project" maxLength:"100"`
 	Who     string `query:"who" maxLength:"200" doc:"the id of a person or token, an address, or a part of a name"`
 	Refused bool   `query:"refused" doc:"only refusals"`
+	Lost    bool   `query:"lost" doc:"only the requested changes that the snapshot of a recent restore did not have"`
 	Limit   int    `query:"limit" minimum:"1" maximum:"1000" doc:"default 100"`
 	Before  string `query:"before" maxLength:"60" doc:"next of an earlier answer"`
 }
@@ -47,7 +48,7 @@ func (s *Server) listAudit(ctx context.Context, in *auditIn) (*oneOf[api.AuditLi
 	if s.cfg.Audit == nil {
 		return &oneOf[api.AuditList]{at(index), api.AuditList{Items: []api.AuditEntry{}}}, nil
 	}
-	list, err := s.cfg.Audit.Read(api.AuditQuery{From: from, Until: until, Project: in.Project, Who: in.Who, Refused: in.Refused, Limit: in.Limit, Before: in.Before}, who.Reaches)
+	list, err := s.cfg.Audit.Read(api.AuditQuery{From: from, Until: until, Project: in.Project, Who: in.Who, Refused: in.Refused, Lost: in.Lost, Limit: in.Limit, Before: in.Before}, who.Reaches)
 	return &oneOf[api.AuditList]{at(index), list}, err
 }
 

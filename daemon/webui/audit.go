@@ -35,6 +35,7 @@ func (s *Server) audit(w http.ResponseWriter, r *http.Request, v *visit) error {
 		return err
 	}
 	q := api.AuditQuery{From: from, Until: until, Project: form.Get("project"), Who: form.Get("who"), Refused: form.Get("refused") != "", Before: form.Get("before")}
+	q.Lost = form.Get("lost") != ""
 	list, err := v.Audit(r.Context(), q)
 	if err != nil {
 		return err
@@ -47,6 +48,9 @@ func (s *Server) audit(w http.ResponseWriter, r *http.Request, v *visit) error {
 	}
 	if q.Refused {
 		words = append(words, "--refused")
+	}
+	if q.Lost {
+		words = append(words, "--lost")
 	}
 	b := auditBody{Entries: list.Items, Form: form, Command: command(words...)}
 	if list.Next != "" {

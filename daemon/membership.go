@@ -49,7 +49,7 @@ func (d *Daemon) shutOut(ctx context.Context) error {
 	for told := uint64(0); ctx.Err() == nil; {
 		v := d.state.View()
 		if at := v.HostsIndex(); at != told {
-			for _, f := range v.Forgotten() {
+			for _, f := range v.ExpelledHosts() {
 				d.node.Expel(f.Notice)
 			}
 			told = at

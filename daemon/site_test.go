@@ -163,6 +163,7 @@ func (s *site) start(n int) {
 		parts.Wait()
 		d.node.Shutdown(context.Background())
 		d.tell.Close()
+		d.closeTrail()
 	}}
 }
 

@@ -73,6 +73,8 @@ type Config struct {
 	Members Members
 	Catalog *rolls.Catalog // the rolls that come with vcn
 	Errors  Errors         // nil functions never match
+	// Trail tells what a restore has lost. Without it only the hosts' assignments do.
+	Trail Trail
 	// Notifier tells owners what happens. Without it nobody is told.
 	Notifier Notifier
 	// Site is the address of the pages, such as https://vcn.example.org. Without it, or without
@@ -120,6 +122,7 @@ type Control struct {
 	keys, asked  claims.Set
 	revoking     claims.Set // claimed while an operator's token is revoked
 	courses      claims.Set // claimed while a course is opened, or its access is set
+	trails       fetchedTrails
 	uses         openingUses
 	heartbeats   heartbeats
 	reporters    reporters

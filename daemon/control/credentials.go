@@ -59,7 +59,7 @@ func trustOf(v *fsm.View) pki.Trust {
 	}
 	if len(t.Handovers) > 0 {
 		t.Era = v.Era()
-		for _, f := range v.Forgotten() {
+		for _, f := range v.ExpelledHosts() {
 			t.Forgotten = append(t.Forgotten, f.ID)
 		}
 	}

@@ -52,3 +52,6 @@ const (
 
 // NeedsNewPlan decides whether a request is planned again.
 var NeedsNewPlan = needsNewPlan
+
+// RepeatRevocations is the part of a recovery that takes access away.
+var RepeatRevocations = (*Control).repeatRevocations

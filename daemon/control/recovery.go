@@ -88,8 +88,11 @@ func (c *Control) TakeHoldings(_ context.Context, h model.Holdings) error {
 	return nil
 }
 
-// onRecovery wakes a task when a recovery has begun.
+// onRecovery wakes a task when a recovery has begun, and afterwards when a host may have returned with its audit trail.
 func onRecovery(v *fsm.View, last lastRound) time.Duration {
+	if !v.InRecovery() && len(v.LostLog()) > 0 {
+		return onHosts(v, last)
+	}
 	return nowIf(v.InRecovery() && !last.polls)
 }
 
@@ -97,23 +100,30 @@ func onRecovery(v *fsm.View, last lastRound) time.Duration {
 func (c *Control) advanceRecovery(ctx context.Context, v *fsm.View) (Next, error) {
 	if !v.InRecovery() {
 		c.answers.reset()
+		if err := c.repeatLateRevocations(ctx, v); err != nil {
+			return Next{Poll: 10 * recoveryEvery}, err
+		}
 		return Next{}, nil
 	}
 	next, held := Next{Poll: recoveryEvery}, c.answers.list(v)
 	noted, allowed, merged := v.RecoveryProgress()
 	if merged {
-		return next, c.endRecovery(ctx)
+		return next, c.endRecovery(ctx, held)
 	}
+	access, accessErr := c.repeatRevocations(ctx, held)
+	v = c.cfg.State.View()
 	result := recovery.Merge(v, held, c.now())
 	awaited, absent := c.unanswered(v, result)
 	if len(awaited)+len(absent) == 0 {
 		c.answers.confirm(result.Confirmed)
 	}
-	note := fsm.RecoveryNote{Awaited: hostNames(v, awaited), Absent: hostNames(v, absent), Differences: result.Differences}
-	if len(awaited) == 0 && mayMerge(v, allowed, absent, note.Differences) {
+	note := fsm.RecoveryNote{Awaited: hostNames(v, awaited), Absent: hostNames(v, absent), Differences: slices.Concat(result.Differences, access)}
+	if accessErr != nil {
+		note.Problem = "revocations may still be missing: " + accessErr.Error()
+	} else if len(awaited) == 0 && mayMerge(v, allowed, absent, note.Differences) {
 		err := c.commitMerge(ctx, &result.Merge)
 		if err == nil {
-			return next, c.endRecovery(ctx)
+			return next, c.endRecovery(ctx, held)
 		}
 		note.Problem, next.Rest = "the merge has failed, and is tried again: "+err.Error(), 10*recoveryEvery
 	}
@@ -183,7 +193,11 @@ func (c *Control) commitMerge(ctx context.Context, m *model.Merge) error {
 	return err
 }
 
-func (c *Control) endRecovery(ctx context.Context) error {
+// endRecovery narrows the merged rows before any host gets them. A new leader first waits for the hosts' answers.
+func (c *Control) endRecovery(ctx context.Context, held []model.Holdings) error {
+	if _, err := c.repeatRevocations(ctx, held); err != nil || !allHaveAnswered(c.cfg.State.View(), held) {
+		return err
+	}
 	if _, err := c.apply(ctx, fsm.RecoveryEnd{}); err != nil {
 		return fmt.Errorf("end the recovery: %w", err)
 	}

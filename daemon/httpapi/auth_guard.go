@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -84,7 +83,7 @@ func wrongKind(b bearer, next string) *api.Problem {
 
 // admitHeader admits the token in a header Authorization, by this host's state.
 func (s *Server) admitHeader(header string, action caller.Action) (caller.Caller, *api.Problem) {
-	b, p := authenticate(s.cfg.State.View(), header, time.Now())
+	b, p := s.authenticate(header)
 	if p != nil {
 		return caller.Caller{}, p
 	}
@@ -98,7 +97,7 @@ func (s *Server) admitToFeed(header, key string) (caller.Caller, *api.Problem) {
 	if key != "" {
 		header = "Bearer " + key
 	}
-	b, p := authenticate(s.cfg.State.View(), header, time.Now())
+	b, p := s.authenticate(header)
 	switch {
 	case p != nil && key != "":
 		p.Advise(wording.Do(makeOne))
@@ -137,6 +136,12 @@ func callerOf(ctx context.Context) caller.Caller { return admissionOf(ctx).who }
 func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
 	var a admission
 	header, action := ctx.Header("Authorization"), actionOf(ctx.Operation())
+	if action == caller.LogIn && ctx.Method() != http.MethodGet {
+		if p := s.checkRestored(s.cfg.State.View()); p != nil { // an invitation may be revoked, too
+			s.refuse(ctx, p)
+			return
+		}
+	}
 	if action == caller.ReadFeed {
 		a.who, a.refusal = s.admitToFeed(header, ctx.Query("feed"))
 	} else if action != caller.LogIn && !servedHere(ctx.Operation()) {

@@ -85,7 +85,7 @@ func (s *Server) askWho(ctx context.Context, header string) (who bearer, err err
 
 // bearerFor returns whose a token is, by this host's state.
 func (s *Server) bearerFor(_ context.Context, q accessRequest) (bearer, error) {
-	who, p := authenticate(s.cfg.State.View(), q.auth, time.Now())
+	who, p := s.authenticate(q.auth)
 	if p != nil {
 		return bearer{}, p
 	}

@@ -131,6 +131,8 @@ type Config struct {
 	Images ImageStore
 	// Audit keeps the audit trail. Nil: nothing is recorded.
 	Audit Audit
+	// Era returns the era of the Raft group that this host follows. Nil: that of the state.
+	Era func() uint64
 	// Rate bounds the requests that pass Limited.
 	Rate Rate
 	// Proxies are those whose word on a client's address Limited believes.

@@ -55,7 +55,7 @@ func (s *Server) operatorByLog(header string) (bearer, error) {
 		s.cfg.Log.Error("replay the raft log", "err", err)
 		return bearer{}, noLeader("no host leads, and host " + s.cfg.HostName + " cannot read its Raft log; journalctl -u vcnd there says why")
 	}
-	b, refusal := authenticate(s.cfg.State.View(), header, time.Now())
+	b, refusal := s.authenticate(header)
 	if refusal != nil || b.Kind != api.TokenOperator {
 		return bearer{}, s.behindProblem()
 	}

@@ -176,6 +176,7 @@ func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 func TestHostsPageShowsARecoveryAndAllowsItsMerge(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})
+	s.Apply(fsm.AccessRevoke{Checked: true})
 	s.Apply(fsm.RecoveryNote{Absent: []string{"h2"}, Differences: []api.Difference{{Kind: "cluster", Project: "studio", Name: "lab", Found: "it is parked", Action: "the state takes that over"}}})
 	v := s.visitor(s.Operator)
 	v.get("/hosts").wants(t, "cluster studio/lab: it is parked", "Switch off h2 first", "Merge and end the recovery")

@@ -76,7 +76,7 @@ var ours = map[string][]string{
 	"cli/simulate/swf":           {},
 	"cli/vcnctl":                 {"cli"},
 	"daemon/agent":               {"api", "fsm/model", "hostops", "rolls", "internal"},
-	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "daemon/recovery", "internal"},
+	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "daemon/recovery", "daemon/revocation", "internal"},
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "daemon/recovery", "internal"},
 	"daemon/recovery":            {"api", "fsm", "rolls"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
@@ -97,6 +97,7 @@ var ours = map[string][]string{
 	"daemon/advert":      {"cluster"},
 	"daemon/appproxy":    {"api"},
 	"daemon/audit":       {"api", "fsm", "internal"},
+	"daemon/revocation":  {"api", "fsm"},
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
 	"daemon/bugreport":   {"api"},
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
@@ -115,7 +116,7 @@ var ours = map[string][]string{
 	"daemon/vcnd":        {"api", "daemon", "internal"},
 
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.
-	"test/world": {"api", "daemon/agent", "daemon/control", "daemon/doctor", "daemon/plan", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
+	"test/world": {"api", "daemon/agent", "daemon/audit", "daemon/control", "daemon/doctor", "daemon/plan", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
 }
 
 // inTests may also be imported by a room's tests.

@@ -9,6 +9,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/fsm/fsmtest"
+	"vcn/fsm/model"
 )
 
 var (
@@ -39,6 +40,8 @@ type log struct {
 	format  byte // the newest of any entry
 	// views are the latest states: what a peer that lags behind may answer from.
 	views []*fsm.View
+	// audited outlives restores.
+	audited []model.AuditedCommand
 }
 
 const viewsKept = 8

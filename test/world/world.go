@@ -180,6 +180,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 		packed: map[packing]bool{}, vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
+	w.log.state.SetWitness(w.log.auditCommand)
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.ledUntil, w.excused = w.began, map[excuse]bool{}
 	w.access = access{w: w, denials: map[denial]uint64{}}

@@ -47,6 +47,7 @@ type Options struct {
 	// Now is the true time; default time.Now. For tests that drive time themselves.
 	Now      func() time.Time
 	Notifier control.Notifier
+	Trail    control.Trail
 	MailLink control.LinkMailer
 	Packages plan.Packages // default: none, so that packages are not checked
 	// Sizes tells what the packages of recipes take. By default nobody knows.
@@ -217,7 +218,7 @@ func New(tb testing.TB, o Options) *Rig {
 	} else {
 		r.Gossip.SetVoters(1)
 	}
-	r.config = control.Config{LiveHosts: o.LiveHosts, Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
+	r.config = control.Config{LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups, Log: o.Log}
 	r.Restart()
 	return r

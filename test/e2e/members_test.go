@@ -16,26 +16,7 @@ import (
 
 // memberLeaves gives a member an account by her profile, and removes her while she is logged in.
 func (l *life) memberLeaves(t *testing.T) {
-	mia := newLogin(t)
-	ctl(t, "project", "change", "e2e", "--description", "tests") // only a project with a record invites
-	invited := must[api.Invitation](t, "member", "invite", "mia", "--project", "e2e")
-	_, code, _ := strings.Cut(invited.Path, "code=")
-	ca, _ := saved(t)
-	as := func(token string) *client.Client {
-		c, err := client.New(client.Config{Hosts: []string{"https://" + bed.Hosts[0].API()}, CA: ca, Token: token})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
-		return c
-	}
-	session, err := as("").AcceptInvitation(bounded(t, askMax), code)
-	if err == nil {
-		_, err = as(session.Secret).SetProfile(bounded(t, askMax), api.Profile{Account: "mia", Keys: []string{mia.pub}})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	mia, _ := inviteMia(t)
 	ctl(t, "user", "add", "alpha", "--members", "mia")
 	asMia := func(ctx context.Context, line string) error {
 		_, err := bed.Vcnctl(ctx, "ssh", "alpha", "--user", "mia", "-i", mia.key, "--", line)
@@ -60,4 +41,29 @@ func (l *life) memberLeaves(t *testing.T) {
 		r, err := query[api.Reservation](ctx, "show", "alpha")
 		return err == nil && !slices.ContainsFunc(r.Nodes, api.Node.Behind), fmt.Sprint(err, r.Nodes)
 	})
+}
+
+// inviteMia makes a member of the project e2e, and returns her key and her session.
+func inviteMia(t *testing.T) (login, *client.Client) {
+	mia := newLogin(t)
+	ctl(t, "project", "change", "e2e", "--description", "tests") // only a project with a record invites
+	invited := must[api.Invitation](t, "member", "invite", "mia", "--project", "e2e")
+	_, code, _ := strings.Cut(invited.Path, "code=")
+	ca, _ := saved(t)
+	as := func(token string) *client.Client {
+		c, err := client.New(client.Config{Hosts: []string{"https://" + bed.Hosts[0].API()}, CA: ca, Token: token})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		return c
+	}
+	session, err := as("").AcceptInvitation(bounded(t, askMax), code)
+	if err == nil {
+		_, err = as(session.Secret).SetProfile(bounded(t, askMax), api.Profile{Account: "mia", Keys: []string{mia.pub}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return mia, as(session.Secret)
 }

@@ -53,6 +53,7 @@ func controlStateIsLost(t *testing.T) {
 		}
 	}
 	rescue(t, "restore", file, "--key", key)
+	endRecovery(t)
 	if !knows(before) || knows(after) {
 		t.Errorf("the token of before: %v, that of after: %v", knows(before), knows(after))
 	}
@@ -68,7 +69,17 @@ func controlStateIsLost(t *testing.T) {
 	if !knows(before) || !knows(last) {
 		t.Errorf("the survivor knows the token of before: %v, the last: %v", knows(before), knows(last))
 	}
-	must[api.List[api.Finding]](t, "doctor", "--fix", "--yes")
+	endRecovery(t)
+}
+
+// endRecovery runs doctor --fix, unless the recovery ends by itself.
+func endRecovery(t *testing.T) {
+	t.Helper()
+	out, err := bed.Vcnctl(bounded(t, convergeMax), "doctor", "--fix", "--yes")
+	if st := must[api.Status](t, "status"); st.Recovery != nil {
+		t.Fatalf("the recovery goes on: %+v\n%s%v", st.Recovery, out, err)
+	}
+	t.Log(out)
 }
 
 // killAll kills the vcnd of each host.

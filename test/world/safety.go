@@ -151,10 +151,13 @@ func (w *World) checkAddresses() (err error) {
 // checkVLANs returns an error if a host carries a VLAN for another cluster than the one that has it.
 func (w *World) checkVLANs() (err error) {
 	for _, h := range w.hosts {
-		for vlan, id := range h.machine.Carried {
-			if w.vlans[vlan] == id || h.alone[vlan] == id {
-				continue
+		stale := map[int]string{}
+		for vlan, id := range h.machine.Carried { // the host is locked meanwhile
+			if w.vlans[vlan] != id && h.alone[vlan] != id {
+				stale[vlan] = id
 			}
+		}
+		for vlan, id := range stale {
 			if !w.excuseIf(w.gaps.orphans[id] && !(w.hearsCluster(id) && w.hearsCluster(w.vlans[vlan])), lostNetwork) {
 				err = least(err, fmt.Errorf("%s carries VLAN %d for %s, which has given it back", h.id, vlan, id))
 			}
@@ -163,16 +166,9 @@ func (w *World) checkVLANs() (err error) {
 	return err
 }
 
-// hearsCluster reports whether a node of a cluster can use its networks.
+// hearsCluster reports whether a node of a cluster can use its networks. It goes by the last checkAddresses.
 func (w *World) hearsCluster(id string) bool {
-	for _, h := range w.hosts {
-		for d := range h.machine.Active {
-			if d.Reservation == id && h.machine.Speaks(leasedNode(d)) {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.addresses, func(a address) bool { return a.node.Reservation == id && a.heard() })
 }
 
 // checkState checks the replicated state after a commit.

@@ -35,7 +35,9 @@ func WithHomes(nodes []model.Node, spec api.Spec) []model.Node {
 	return nodes
 }
 
-// homeDiskID returns the id of the disk of a reservation's homes.
+// HomeDiskID returns the id of the disk of a reservation's homes.
+func HomeDiskID(reservation string) string { return homeDiskID(reservation) }
+
 func homeDiskID(reservation string) string {
 	sum := sha256.Sum256([]byte(reservation))
 	return ("h-" + hex.EncodeToString(sum[:]))[:dataVolumeIDMax]

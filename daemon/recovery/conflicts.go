@@ -72,6 +72,7 @@ func (m *merger) resolveConflicts() {
 		}
 		if c.ended == "" {
 			byID[c.Reservation.ID] = c
+			m.detachFromLostCourse(c)
 		}
 	}
 	for _, v := range m.volumes {
@@ -81,6 +82,14 @@ func (m *merger) resolveConflicts() {
 		if user := byID[v.Reservation]; user == nil || !user.mayUse(v) {
 			v.Reservation, v.Node, v.User, v.Secret = "", 0, "", ""
 		}
+	}
+}
+
+// detachFromLostCourse makes an ordinary cluster of an opening whose course the restored state lacks.
+func (m *merger) detachFromLostCourse(c *cluster) {
+	if r := &c.Reservation; r.Opens != "" && len(m.state.Course(r.Opens).Dates) == 0 {
+		r.Opens, r.ByStaff = "", false
+		c.notes = append(c.notes, "it goes on by itself, because the course that it opens is lost")
 	}
 }
 

@@ -1,10 +1,12 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -24,6 +26,8 @@ func (m *merger) locateDisks() {
 	for _, c := range m.clusters {
 		if c.Reservation.Placed() {
 			m.locateNodeDisks(c)
+		} else {
+			m.followKeptHomes(c)
 		}
 		m.matchHomes(c)
 	}
@@ -188,9 +192,27 @@ func (m *merger) matchHomes(c *cluster) {
 	case homes != nil && front.HomeBytes > 0:
 		front.HomeBytes = homes.SizeBytes
 	}
-	// The state deletes kept homes at once if it believes that their cluster has never had them.
-	kept := m.volume(func(v *volume) bool { return v.Named() && v.Project == r.Project && v.Name == r.HomeVolume })
-	if kept != nil && kept.Last == "" && m.mayBeAhead(kept) {
-		kept.Last = r.ID
+}
+
+// followKeptHomes brings a booking up to the data volume that atEnd.keepHomes has made for it.
+func (m *merger) followKeptHomes(c *cluster) {
+	r := &c.Reservation
+	id := fsm.HomeDiskID(r.ID)
+	kept := m.volume(func(v *volume) bool { return v.ID == id })
+	if kept == nil {
+		return
+	}
+	restored, _ := m.state.DataVolume(id)
+	if hasRun := kept.Last == r.ID && restored.Last != r.ID; hasRun || !kept.Named() && r.HomeVolume == "" {
+		c.ended = endedSince
+		return
+	}
+	if kept.Named() && kept.Name != r.HomeVolume {
+		end := *cmp.Or(r.Spec.AtEnd, &api.AtEnd{})
+		end.KeepHomes = kept.Name
+		r.Spec.AtEnd, r.HomeVolume, r.Nodes[0].HomeBytes = &end, kept.Name, 0
+	}
+	if kept.Last == "" && m.mayBeAhead(kept) {
+		kept.Last = r.ID // the state deletes homes at once that it believes no cluster has had
 	}
 }

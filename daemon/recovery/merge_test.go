@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -190,5 +191,38 @@ func TestMovedVolumeIsFoundByWhateverItsStoreHasLeft(t *testing.T) {
 		if got, _ := s.FSM.View().DataVolume("dv-1"); !got.Location().On(to.ID) {
 			t.Errorf("by %s it is %+v", name, got.Disk)
 		}
+	}
+}
+
+func TestBookingGetsItsKeptHomesBackAndItsOwnerIsAskedToCheckIt(t *testing.T) {
+	s := newSite(t)
+	spec := controltest.Spec("lab", 1)
+	spec.Slot.Start = time.Now().Add(24 * time.Hour).Format(time.RFC3339)
+	lab := s.done(s.Control.Reserve(t.Context(), owner, spec))
+	saved := s.FSM.View()
+	s.change(lab.ID, api.Change{AtEnd: &api.AtEnd{KeepHomes: "kept"}})
+	s.restore(saved, s.Holdings())
+	if got := s.cluster(lab.ID); got.HomeVolume != "kept" || got.Spec.KeptHomes() != "kept" {
+		t.Errorf("its homes are %q", got.HomeVolume)
+	}
+	events := s.FSM.View().Events(saved.Index(), 100, lab.ID)
+	if !slices.ContainsFunc(events, func(e model.Event) bool { return e.Kind == "reservation.recovered" }) {
+		t.Errorf("its owner is told %+v", events)
+	}
+}
+
+func TestOpeningOfALostCourseGoesOnByItself(t *testing.T) {
+	s := newSite(t)
+	saved := s.FSM.View()
+	lab := s.reserve("lab")
+	held := s.Holdings()
+	for _, h := range held {
+		for i := range h.Assignment.Records.Clusters {
+			h.Assignment.Records.Clusters[i].Reservation.Opens = "lost"
+		}
+	}
+	s.restore(saved, held)
+	if got := s.cluster(lab.ID); got.Opens != "" || !got.Running() {
+		t.Errorf("it is %s, and opens %q", got.State, got.Opens)
 	}
 }

@@ -67,6 +67,9 @@ func lacksAddress(v *fsm.View, p *plan.Proposal, now time.Time) bool {
 func (w *World) dun() {
 	was := w.owing
 	w.owing = map[string]time.Time{}
+	if w.recovery != nil { // the leader's tasks rest
+		return
+	}
 	if w.duties == nil || w.leader.skew != 0 || w.leader.proc.control.Health() != nil {
 		return
 	}

@@ -13,27 +13,21 @@ const (
 	lostMail        excuse = "lost message"
 	lostUsage       excuse = "lost usage"
 	remadeDisk      excuse = "disk made again"
-	earlierGrowth   excuse = "growth beyond the quota"
 	postponedExpiry excuse = "expiry beyond the quota"
 	earlierStep     excuse = "removal under way"
-	keptWorker      excuse = "kept worker"
-	keptDeleted     excuse = "late purge"
 )
 
 var excuseReasons = map[excuse]string{
 	lostCluster:     "it was booked after the snapshot, and no host that answered had stored it",
 	lostChange:      "no host that answered had stored it",
 	lostVolume:      "its store had not stored it, or did not answer",
-	lostNetwork:     "a host keeps it until doctor --fix, and no other cluster can be heard on it",
+	lostNetwork:     "a host keeps it until it gets its next assignment, and no other cluster can be heard on it",
 	lostRoom:        "what the hosts brought back has its room",
 	lostMail:        "its event was after the snapshot, and it was not delivered before the restore",
 	lostUsage:       "the ledger goes on from the snapshot",
 	remadeDisk:      "it was made after the snapshot, and was rightly removed or lost with its host",
-	earlierGrowth:   "the project had that storage before the restore",
 	postponedExpiry: "an outage postpones it, whatever the quota is",
 	earlierStep:     "a restore calls back no step that a host has begun",
-	keptWorker:      "hosts remove nothing before doctor --fix, so it outlasts its end",
-	keptDeleted:     "nothing is purged before doctor --fix",
 }
 
 // excuseIf notes that the world needs an excuse if it applies, and reports whether it does. A check asks last, when it

@@ -2,6 +2,7 @@ package world
 
 import (
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -140,6 +141,9 @@ func (w *World) noteLostCluster(was *model.Reservation, survivor *fsm.View) {
 	}
 	if known && w.excuseIf(homesKeptUntil(&r).Before(w.custody.keptUntil[r.ID]), lostChange) {
 		w.custody.shortenHomes(r.ID, graceLasts)
+		if !r.Placed() && w.toldOfRestore(&r) { // it has no homes yet
+			w.custody.keptUntil[r.ID] = homesKeptUntil(&r)
+		}
 	}
 }
 
@@ -159,4 +163,13 @@ func (w *World) noteLostVolume(id string, last, survivor *fsm.View) {
 	if d.backedUp && w.excuseIf(left.Backups.Every == 0, lostVolume) {
 		d.backedUp = false
 	}
+}
+
+// toldOfRestore reports whether the owner of a booking was asked to check it since the last restore.
+func (w *World) toldOfRestore(r *model.Reservation) bool {
+	v := w.log.view
+	return slices.ContainsFunc(v.Events(v.RestoredIndex(), math.MaxInt, ""), func(e model.Event) bool {
+		about, _ := v.Reservation(e.Reservation)
+		return e.Kind == "reservation.recovered" && about.Course() == r.Course()
+	})
 }

@@ -234,10 +234,9 @@ func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 		}
 		for _, n := range r.Nodes {
 			h := q.w.host(n.Host)
-			o, _ := v.Object(n.Host, model.KindNode, r.ID+"/"+n.Name)
 			over := n.Extra() && n.Until.Before(now)
 			outlasts := over && h.inOrder() && h.runs(r.ID, n.Name)
-			if outlasts && !q.w.excuseIf(o.State == model.ObjKept, keptWorker) {
+			if outlasts {
 				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), model.Turnaround})
 			}
 		}

@@ -132,19 +132,6 @@ func stays(v *fsm.View) (out []stay) {
 	return out
 }
 
-// missedGrowth returns the storage of which a restored state has just learned from a store. The project had it already.
-func missedGrowth(before, v *fsm.View) (out []stay) {
-	if v.Era() == 0 {
-		return nil
-	}
-	for _, d := range v.DataVolumes("studio") {
-		if was, ok := before.DataVolume(d.ID); ok && d.ServedBytes > was.SizeBytes {
-			out = append(out, stay{from: d.Created, until: cmp.Or(d.Expires, fsm.Forever), holding: holding{2: d.ServedBytes - was.SizeBytes}})
-		}
-	}
-	return out
-}
-
 func sizes(nodes []model.Node) (running, disks holding) {
 	running[3] = 1
 	for _, n := range nodes {
@@ -178,9 +165,7 @@ func (q *quotas) check(before, v *fsm.View) error {
 	}
 	p, _ := v.Project("studio")
 	a, limited := q.meant[p.Description]
-	grown := missedGrowth(before, v)
-	q.w.excuseIf(len(grown) > 0, earlierGrowth)
-	had, has := append(stays(before), grown...), stays(v)
+	had, has := stays(before), stays(v)
 	if !limited || slices.Equal(had, has) {
 		return nil
 	}

@@ -78,7 +78,7 @@ func (w *World) roomDebts(v *fsm.View) (out []debt) {
 	for _, d := range v.DeletedVolumes("") {
 		h, _ := v.Host(d.Location().Server())
 		inTheWay := h.Status == model.HostAlive && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes
-		if inTheWay && !v.BeingRead(&d) && !w.excuseIf(v.KeepsBack(), keptDeleted) {
+		if inTheWay && !v.BeingRead(&d) {
 			out = append(out, debt{"the deleted volume " + d.ID + " has room that is promised", examineEvery})
 		}
 	}

@@ -27,7 +27,7 @@ func (c HostRegister) apply(t *tx) error {
 	if t.expelled(h.ID) {
 		return fmt.Errorf("host %s named %q: %w", h.ID, h.Name, ErrForgotten)
 	}
-	if o, ok := first[model.Host](t.reader, tabHosts, "name", key(h.Name)); ok && o.ID != h.ID {
+	if o, ok := first[model.Host](t.reader, tabHosts, "name", key(h.Name)); ok && o.ID != h.ID && !t.renameReplacedHost(*o) {
 		return fmt.Errorf("host name %q is that of host %s: %w", h.Name, o.ID, ErrNameTaken)
 	}
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""

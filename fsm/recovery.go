@@ -163,3 +163,16 @@ func (t *tx) settleAll() {
 		t.settle(r.ID)
 	}
 }
+
+// renameReplacedHost frees the name of a dead host during a recovery, and reports whether it did. The host that asks for
+// the name has replaced it since, and must register before it can answer.
+func (t *tx) renameReplacedHost(h model.Host) bool {
+	name := fmt.Sprintf("%.50s-old%d", h.Name, t.state.Era)
+	if _, taken := first(t.reader, tabHosts, "name", key(name)); taken || !t.inRecovery() || h.Status == model.HostAlive {
+		return false
+	}
+	t.event("", h.ID, "host.renamed", "host %s is named %s now, because a later host has its name; forget it after the recovery", h.Name, name)
+	h.Name = name
+	t.put(tabHosts, &h)
+	return true
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -138,5 +139,17 @@ func TestCensusOfAnOlderReleaseGoesOnAfterTheUpgrade(t *testing.T) {
 	}
 	if w.must(RemovalsAllow{}); len(w.f.View().AssignmentFor("a").Discard) != 1 {
 		t.Error("the disk stays")
+	}
+}
+
+func TestHostThatHasReplacedAnotherSinceCanRegisterInARecovery(t *testing.T) {
+	w := inRecovery(t)
+	later := testHost("c", api.ClassCompute)
+	later.ID = "later"
+	w.refusedWith(ErrNameTaken, HostRegister{later})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	w.must(HostRegister{later})
+	if old, _ := w.f.View().Host("c"); old.Name != later.Name+"-old1" {
+		t.Errorf("the earlier host is named %s", old.Name)
 	}
 }

@@ -21,12 +21,14 @@ func (c RemovalsAllow) apply(t *tx) error {
 		if o.Missing() && t.keepsBack() {
 			t.tellGone(o.Host, o.ID)
 		}
-		nodeDisk := objectIfKeptVolume(o) != "" && !model.IsDataID(o.ID)
-		if nodeDisk && (t.disk(o.ID).ID == "" || o.Disputed) && !t.infers() {
+	}
+	t.state.Allowed = t.index
+	for _, o := range all(scan[objectRow](t.reader, tabObjects, "kept", "")) {
+		unwanted := t.disk(o.ID).ID == "" || o.Disputed
+		if unwanted && !model.IsDataID(o.ID) && !t.infers() {
 			t.discard(o, api.CauseAsked)
 		}
 	}
-	t.state.Allowed = t.index
 	t.touchHosts()
 	t.event("", "", "removals.allowed", "hosts may remove what no reservation names, said %s", c.By)
 	return nil

@@ -89,6 +89,7 @@ const Consequences = `A new Raft group begins on this host, in recovery mode. Th
 They keep what they have, start and remove nothing, and report to the leader. Nothing can be booked meanwhile.
 The mode ends by itself if all hosts answer and nothing differs. Otherwise "vcnctl doctor" lists what differs,
 and "vcnctl doctor --fix" takes over the hosts' newer records of clusters and data volumes.
+Revocations that hosts know of are repeated, and no data expires for seven days.
 Other later changes are lost, such as bookings that have not begun, and transfers under way.`
 
 func (r *Plan) addWarning(format string, args ...any) {

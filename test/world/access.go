@@ -159,3 +159,67 @@ func (a *access) someCluster() string {
 	}
 	return pick(a.w, all).ID
 }
+
+// checkState returns an error if a state grants what was taken away.
+func (a *access) checkState(v *fsm.View) (err error) {
+	for d := range a.denials {
+		if d.brokenIn(v) {
+			err = least(err, fmt.Errorf("the state gives access back: %s %s", d.kind, d.id))
+		}
+	}
+	return err
+}
+
+func (d denial) brokenIn(v *fsm.View) bool {
+	r, known := v.Reservation(d.id)
+	live := known && r.Live()
+	p, _ := v.Project(d.id)
+	switch d.kind {
+	case closedProject:
+		return isOpen(p.Perimeter())
+	case closedCluster:
+		return live && isOpen(v.Perimeter(r.Project, &r.Spec))
+	case suspendedProject:
+		return v.HasProject(d.id) && p.Suspended == ""
+	case removedMember:
+		return benIsMember(v)
+	case removedAccount:
+		return live && r.HasAccount(mallory.Name)
+	default:
+		_, valid := v.TokenByID(d.id)
+		return valid
+	}
+}
+
+func isOpen(p *api.Perimeter) bool { return p == nil || len(p.Reach)+len(p.From) > 0 }
+
+// checkAssignment returns an error if a host is told to grant what was taken away before. old is its last assignment.
+func (a *access) checkAssignment(old, as *model.Assignment) (err error) {
+	for _, n := range as.Nodes {
+		for d, index := range a.denials {
+			c := as.Clusters[n.Reservation]
+			if as.Index < index || d.id != c.ID && d.id != c.Project {
+				continue
+			}
+			broken := false
+			switch d.kind {
+			case closedProject, closedCluster:
+				broken = n.Frontend && isOpen(c.Closed)
+			case removedAccount:
+				broken = hasUser(c, mallory.Name)
+			case removedMember: // his account goes a moment later; see accountDebts
+				was, had := old.Clusters[c.ID]
+				removed := had && old.Index >= index && !hasUser(was, "ben")
+				broken = removed && hasUser(c, "ben")
+			}
+			if broken {
+				err = least(err, fmt.Errorf("%s gives access to %s back: %s %s", as.Host, c.Name, d.kind, d.id))
+			}
+		}
+	}
+	return err
+}
+
+func hasUser(c model.ClusterWork, name string) bool {
+	return slices.ContainsFunc(c.Users, func(u model.User) bool { return u.Name == name && !u.Gone })
+}

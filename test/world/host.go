@@ -313,6 +313,9 @@ func (p *process) poll() {
 	} else if err == nil {
 		p.fresh, p.version = true, as.Version
 		p.era, p.nodes = as.Era, as.Nodes
+		if old := p.h.files.assignment; old != nil {
+			w.must("an assignment", w.access.checkAssignment(&old.Assignment, &as))
+		}
 		p.h.files.assignment = &storedAssignment{as, v}
 		w.noteIPs(&as)
 		for _, x := range as.Transfers {

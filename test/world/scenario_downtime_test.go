@@ -88,6 +88,34 @@ func TestClusterStartedAfterTheSnapshotKeepsItsDisks(t *testing.T) {
 	})
 }
 
+func TestRestoreGivesNoAccessBack(t *testing.T) {
+	for kind, deny := range map[denialKind]func(*access, context.Context, *control.Control) error{
+		closedProject:    (*access).toggleProject,
+		closedCluster:    (*access).toggleCluster,
+		removedAccount:   (*access).removeAccount,
+		suspendedProject: (*access).toggleSuspension,
+		revokedToken:     (*access).replaceToken,
+		removedMember:    (*access).moveBen,
+	} {
+		t.Run(string(kind), func(t *testing.T) {
+			playScenario(t, func(s *scenario) {
+				s.introduceBen(time.Now())
+				s.bookLab(api.StartAsap, "8h", nil)
+				s.do("add ben", s.access.moveBen)
+				s.do("create a token", s.access.createToken)
+				s.run(time.Hour)
+				saved := s.log.view
+				s.do("take access away", func(ctx context.Context, c *control.Control) error { return deny(&s.access, ctx, c) })
+				if s.access.checkState(saved) == nil {
+					s.fail("the check finds no access in the snapshot")
+				}
+				s.run(time.Minute)
+				s.restoreAndFix(saved)
+			})
+		})
+	}
+}
+
 func TestDataOutlastsAnOutageBySevenDays(t *testing.T) {
 	for name, end := range map[string]*api.AtEnd{"released at its end": nil, "parked at its end": {Action: api.EndPark, ParkFor: "30d"}} {
 		t.Run(name, func(t *testing.T) {

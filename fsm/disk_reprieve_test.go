@@ -176,3 +176,13 @@ func TestReprieveOverbooksAStoreAndSaysSo(t *testing.T) {
 	w.wantEvent("host.short", "host-b")
 	w.wantEvent("reservation.missing_resources", "next")
 }
+
+func TestQuotaCountsTheAddedDaysBeforeTheClusterIsParked(t *testing.T) {
+	w := formed(t)
+	w.quota(api.Quota{Storage: gibs(12)})
+	w.must(w.trio("first", 0, day))
+	w.work(3, abc...)
+	w.outage(2 * time.Hour)
+	w.beyondQuota(w.trio("early", 2*day, time.Hour), "12GiB of storage")
+	w.must(w.trio("later", model.ReprieveLength, time.Hour))
+}

@@ -160,6 +160,9 @@ func (r *Reservation) Demand() Demand {
 	if Parks(r) {
 		d.DisksUntil = r.End.Add(r.Grace + r.Spec.ParkFor())
 	}
+	if r.Reprieved() {
+		d.DisksUntil = r.Reprieve.Until
+	}
 	if r.Kept || Resumed(r) {
 		d.DisksFrom = r.ParkedAt
 		if r.ParkedUntil.After(d.DisksUntil) {

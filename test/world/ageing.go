@@ -34,8 +34,13 @@ func (w *World) planner() *plan.Planner {
 	return plan.New(plan.Config{State: w.log.state, Catalog: w.catalog, Log: w.talk("")})
 }
 
-// unusedImageLife is how long an image stays that no reservation names.
-const unusedImageLife = 30 * oneDay
+// unusedImageLife returns how long an image stays that no reservation names.
+func unusedImageLife(img *model.Image) time.Duration {
+	if img.Trial {
+		return 7 * oneDay
+	}
+	return 30 * oneDay
+}
 
 // checkImages returns an error if the entry e of the ageing task has retired an image that is needed, or
 // has a young image built anew. before is the state that e was applied to.
@@ -46,7 +51,7 @@ func checkImages(before, v *fsm.View, e *entry) error {
 	m, _ := v.Meta()
 	for _, img := range v.Images() {
 		latest := img.Imported == nil && v.LatestImage(img.Recipe) == img.Recipe
-		wanted := latest && (named(v, img.Recipe) || v.Clock().Sub(img.Wanted) < unusedImageLife)
+		wanted := latest && (named(v, img.Recipe) || v.Clock().Sub(img.Wanted) < unusedImageLife(&img))
 		if img.Retired && (len(v.ImageUsers(img.Recipe)) > 0 || wanted) {
 			return fmt.Errorf("the image of %s is retired, and has disks or no later edition", img.Appliance)
 		}

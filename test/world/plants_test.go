@@ -238,6 +238,21 @@ var plants = map[string]tamper{
 			a.Clusters[id] = c
 		}
 	}),
+	"a gateway gets no rules": assigns(func(_ *host, a *model.Assignment) {
+		for id, c := range a.Clusters {
+			c.Closed = nil
+			a.Clusters[id] = c
+		}
+	}),
+	"a removed account stays on the nodes": assigns(func(_ *host, a *model.Assignment) {
+		for id, c := range a.Clusters {
+			c.Users = slices.Clone(c.Users)
+			for i := range c.Users {
+				c.Users[i].Gone = false
+			}
+			a.Clusters[id] = c
+		}
+	}),
 	"an old assignment is taken for a new one": assigns(func(h *host, a *model.Assignment) {
 		old := h.w.log.views[0].AssignmentFor(h.id)
 		old.Version = a.Version

@@ -147,3 +147,15 @@ func TestNodesAreHeardForMinutesAfterACleanStop(t *testing.T) {
 		s.wantClusterRunning()
 	})
 }
+
+func TestGuestThatIsSilentAfterARestoreIsNoticed(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.bookLab(api.StartAsap, "8h", nil)
+		s.run(time.Hour)
+		s.hosts[0].restoreState(s.log.view)
+		s.run(examineEvery)
+		s.must("the end of the gateway's leases", s.gateway().kernel.set(0))
+		debts := s.guestDebts()
+		s.require(len(debts) == 2, "want a debt for each of the frontend's two disks, got %v", debts)
+	})
+}

@@ -119,7 +119,7 @@ test-race: unit-deps ## the unit tests under the race detector, but those named 
 # test-unit plays the first 20 seeds, and runs the tests that do not depend on the number of worlds.
 WORLDS ?= 1000
 test-world: ## more simulated clusters with faults, from fixed seeds (WORLDS=1000); needs no root
-	$(TEST) -count=1 -timeout $(TIMEOUT) -v -run '^TestA?World' $(call only,./test/world) -first 21 -worlds $(WORLDS) $(WORLD_FLAGS)
+	$(TEST) -count=1 -timeout $(TIMEOUT) -v -run '^TestA?World' $(call only,./test/world) -first 21 -worlds $(WORLDS) $(if $(filter 1000,$(WORLDS)),-commands) $(WORLD_FLAGS)
 
 test-rooted: test-first ## the stories, and the next three
 	@$(PARTS) -j 3 $(STORIES) test-hosts test-drivers test-builder

@@ -83,6 +83,7 @@ type World struct {
 	owing        map[string]time.Time  // by debt: since when
 	workedBefore map[string]int        // at the last examination
 	worked       map[string]int        // by task of the leader: its commands that the state took
+	commands     map[fsm.Type]bool     // that the state has taken
 
 	tamper  tamper
 	failure string
@@ -189,6 +190,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
 	w.gaps = gaps{unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
+	w.commands = map[fsm.Type]bool{}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
@@ -306,8 +308,11 @@ var ids = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 func (w *World) committed(e *entry, before *fsm.View) {
 	if err := e.result.(fsm.Result).Err; err != nil {
 		w.note(ids.ReplaceAllString(err.Error(), "ID"))
-	} else if _, task := w.worked[e.by]; task {
-		w.worked[e.by]++
+	} else {
+		w.commands[typeOf(e.cmd)] = true
+		if _, task := w.worked[e.by]; task {
+			w.worked[e.by]++
+		}
 	}
 	if w.story != nil {
 		for _, event := range w.log.view.Events(before.Index(), math.MaxInt, "") {

@@ -21,6 +21,7 @@ import (
 	"time"
 	_ "unsafe" // for lastIDTime
 
+	"vcn/fsm"
 	"vcn/rolls"
 )
 
@@ -74,6 +75,7 @@ type outcome struct {
 	steps, entries, faults int
 	passed                 time.Duration
 	worked, copied         map[string]int
+	commands               map[fsm.Type]bool
 	excused                map[excuse]bool
 	restored               bool
 }
@@ -94,7 +96,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad
 		w.live()
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied, w.excused, w.gaps.era > 0}
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied, w.commands, w.excused, w.gaps.era > 0}
 		w.close()
 	})
 	return out
@@ -120,18 +122,26 @@ func simulate(t *testing.T, seed uint64, f func(dir string)) {
 
 // TestWorld plays the same worlds each time, or new ones with -fresh. With -seed it plays one of them again.
 func TestWorld(t *testing.T) {
+	counts := commandCounts{}
 	switch {
 	case *seedFlag != 0:
 		playAgain(t)
 	case *worldsFlag >= 1000 && *stepFlag == 1 && runtime.NumCPU() > 1:
-		playBesideEachOther(t, *firstFlag)
+		playBesideEachOther(t, *firstFlag, counts)
 	default:
-		playMany(t, *firstFlag)
+		playMany(t, *firstFlag, counts)
+	}
+	switch {
+	case !*commandsFlag:
+	case *stepFlag > 1:
+		counts.print()
+	case !t.Failed() || *listFlag: // else some worlds may not have been played
+		counts.checkList(t)
 	}
 }
 
 // playBesideEachOther shares the worlds between processes, one for each processor.
-func playBesideEachOther(t *testing.T, first uint64) {
+func playBesideEachOther(t *testing.T, first uint64, counts commandCounts) {
 	n := runtime.NumCPU()
 	t.Logf("%d worlds from seed %d on, in %d processes", *worldsFlag, first, n)
 	var parts []*exec.Cmd
@@ -139,7 +149,7 @@ func playBesideEachOther(t *testing.T, first uint64) {
 	for i := range n {
 		var b strings.Builder
 		c := exec.Command(os.Args[0], "-test.run=^TestWorld$", "-test.v", "-test.timeout=60m", fmt.Sprintf("-worlds=%d", (*worldsFlag+n-1-i)/n),
-			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n),
+			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n), fmt.Sprintf("-commands=%t", *commandsFlag),
 			fmt.Sprintf("-failures=%d", *failuresFlag), fmt.Sprintf("-list=%t", *listFlag), fmt.Sprintf("-restores=%t", *restoresFlag))
 		c.Stdout, c.Stderr = &b, &b
 		if err := c.Start(); err != nil {
@@ -152,7 +162,8 @@ func playBesideEachOther(t *testing.T, first uint64) {
 		if c.Wait() != nil {
 			tell = t.Errorf
 		}
-		tell("process %d: %s\n%s", i, c.ProcessState, strings.TrimSpace(strings.TrimPrefix(said[i].String(), "=== RUN   TestWorld")))
+		output := counts.addPrinted(said[i].String())
+		tell("process %d: %s\n%s", i, c.ProcessState, strings.TrimSpace(strings.TrimPrefix(output, "=== RUN   TestWorld")))
 	}
 }
 
@@ -164,7 +175,7 @@ func faultsOf(seed uint64) []fault {
 	return planFaults(seed)
 }
 
-func playMany(t *testing.T, first uint64) {
+func playMany(t *testing.T, first uint64, counts commandCounts) {
 	c := oneRoll(t)
 	var passed time.Duration
 	steps, entries, faults, failed, began := 0, 0, 0, 0, time.Now()
@@ -179,6 +190,9 @@ func playMany(t *testing.T, first uint64) {
 		}
 		for e := range out.excused {
 			excused[e]++
+		}
+		for command := range out.commands {
+			counts[command]++
 		}
 		passed += out.passed
 		steps, entries, faults = steps+out.steps, entries+out.entries, faults+out.faults

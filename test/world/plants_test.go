@@ -38,7 +38,13 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 				if seed++; !suits(seed) {
 					continue
 				}
-				out = play(t, c, seed, planFaults(seed, plantedAmong[name]...), plants[name], nil)
+				faults := planFaults(seed, plantedAmong[name]...)
+				out = play(t, c, seed, faults, plants[name], nil)
+				otherFaults := plantedAmong[name] != nil // TestWorld plays the usual ones
+				if out.failure != "" && otherFaults && play(t, c, seed, faults, tamper{}, nil).failure != "" {
+					t.Logf("world %d does not count, because it fails without the mistake, too: %.200s", seed, out.failure)
+					out = outcome{}
+				}
 			}
 			if out.failure == "" {
 				t.Fatalf("nobody notices in %d worlds", plantedWithin)
@@ -303,21 +309,10 @@ var plants = map[string]tamper{
 	}),
 }
 
-// dataPlants are mistakes that show only in the worlds that put data at risk. The first four were released once.
+// dataPlants are mistakes that show only in the worlds that put data at risk.
 var dataPlants = map[string]tamper{
-	"a host takes what a restored state does not know for rubbish": assigns(func(_ *host, a *model.Assignment) { a.Discards = false }),
-	"a disk that has moved is not looked for after a restore": {
-		report: reports(func(h *host, o *model.Object) bool {
-			return o.Kind != model.KindPlace && (o.State != model.ObjKept || diskOf(h.w.log.view, o.ID).ID == "")
-		}).report,
-		assignment: func(h *host, a *model.Assignment) {
-			for _, id := range h.machine.Inventory().Volumes {
-				if a.Allowed > 0 && diskOf(h.w.log.view, id).ID != "" {
-					a.Discard = append(a.Discard, id)
-				}
-			}
-		},
-	},
+	"hosts get no records of clusters": assigns(func(_ *host, a *model.Assignment) { a.Records.Clusters = nil }),
+	"stores get no records of volumes": assigns(func(_ *host, a *model.Assignment) { a.Records.DataVolumes = nil }),
 	"backups are counted by the name of their volume": {backups: func(all []api.Backup) {
 		for i := range all {
 			for _, later := range all[i:] {

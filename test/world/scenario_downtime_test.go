@@ -116,6 +116,23 @@ func TestRestoreGivesNoAccessBack(t *testing.T) {
 	}
 }
 
+func TestVolumeThatOnlyAnAbsentStoreKnewIsKept(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		restore := s.saveState()
+		volume := s.createVolume(thesis)
+		s.startCluster(labWith(thesis.Name))
+		s.releaseCluster()
+		switchOn := s.inflict("power", s.storeOf(volume))
+		restore()
+		s.fixSite()
+		s.waitFor("the end of the recovery", func() bool { return s.recovery == nil })
+		switchOn()
+		s.fixSite()
+		s.passDays(graceLasts)
+		s.wantFilesKept(volume)
+	})
+}
+
 func TestDataOutlastsAnOutageBySevenDays(t *testing.T) {
 	for name, end := range map[string]*api.AtEnd{"released at its end": nil, "parked at its end": {Action: api.EndPark, ParkFor: "30d"}} {
 		t.Run(name, func(t *testing.T) {

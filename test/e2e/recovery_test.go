@@ -52,7 +52,7 @@ func TestRestoreKeepsLaterChanges(t *testing.T) {
 	killAll(t)
 	rescue(t, "restore", state, "--replace")
 	refusesMia := func(when string) {
-		if _, err := miasSession.Reservation(bounded(t, askMax), lab.ID); err == nil {
+		if _, _, err := miasSession.Reservation(bounded(t, askMax), lab.ID, 0, 0); err == nil {
 			t.Errorf("%s mia's session reads the cluster", when)
 		}
 		if _, err := ssh(bounded(t, askMax), "mia", mia, "true"); err == nil {

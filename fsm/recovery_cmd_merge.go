@@ -93,15 +93,15 @@ func (t *tx) installMerge(m *model.Merge) error {
 
 // continueMetering lets a newer row go on from the ledger, which has the periods of the restored one and is written up to now.
 func (t *tx) continueMetering(r *model.Reservation) {
-	runs := r.OpenPeriod()
+	runs := r.State == api.StateActive || r.OpenPeriod() != nil
 	restored, _ := get[model.Reservation](t.reader, tabReservations, key(r.ID))
 	r.Periods, r.Metered = slices.Clone(restored.Periods), t.now
 	if p := r.OpenPeriod(); p != nil {
 		p.End = model.Latest(p.Start, model.Earliest(p.Counted, t.state.Gap.From))
 		p.Counted, p.Reason = p.End, "the control state was restored"
 	}
-	if runs != nil {
-		r.Periods = fewPeriods(append(r.Periods, model.Period{Start: t.now, Counted: t.now, Size: runs.Size, PlannedStart: r.Start, PlannedEnd: r.End}))
+	if runs {
+		r.Periods = fewPeriods(append(r.Periods, model.Period{Start: t.now, Counted: t.now, Size: sizeOf(r), PlannedStart: r.Start, PlannedEnd: r.End}))
 	}
 }
 

@@ -153,3 +153,15 @@ func TestHostThatHasReplacedAnotherSinceCanRegisterInARecovery(t *testing.T) {
 		t.Errorf("the earlier host is named %s", old.Name)
 	}
 }
+
+func TestActiveClusterWhoseRecordHasNoPeriodsGetsOneAfterThoseOfTheLedger(t *testing.T) {
+	w, id := drainable(t)
+	w.pass(10 * time.Minute)
+	w.must(GroupFounded{Era: 1, From: w.now})
+	m := w.unchanged()
+	m.Clusters[0].Reservation.Periods = nil // as release 0.1 has written it
+	w.endRecovery(m)
+	if got := w.get(id).Periods; len(got) != 2 || got[1].Start.Before(w.now) {
+		t.Errorf("its periods are %+v", got)
+	}
+}

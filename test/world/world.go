@@ -326,6 +326,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 	} else if !w.log.view.InRecovery() {
 		w.endRecovery()
 		w.checkState()
+		w.must("a recovery", w.custody.check(before, w.log.view))
 	}
 	for _, h := range w.keepers() {
 		if p := h.proc; p != nil {

@@ -33,7 +33,7 @@ type Difference struct {
 func (r Recovery) Lines() (lines []string) {
 	for _, d := range r.Differences {
 		name := d.Name
-		if d.Project != "" {
+		if d.Project != "" && d.Kind != "project" {
 			name = d.Project + "/" + name
 		}
 		lines = append(lines, fmt.Sprintf("%s %s: %s → %s", d.Kind, name, d.Found, d.Action))

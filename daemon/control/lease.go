@@ -109,7 +109,7 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 		return 0, 0, refuse(api.CodeConflict, fmt.Sprintf("host %s is not known as alive", host), "it is as soon as the others have seen it for a moment")
 	}
 	if v.InCensus() || v.InRecovery() && !c.answers.isConfirmed(host) { // a node of this host may have been started elsewhere in the time that the state has missed
-		return 0, 0, refuse(api.CodeConflict, "the control state was restored, and some hosts have yet to report their nodes", "ask again in a moment")
+		return 0, 0, refuse(api.CodeConflict, "the control state was restored, and it is not known yet whether nodes of this host run elsewhere", "ask again in a moment")
 	}
 	set := fsm.HostStatusSet{Host: host, Status: model.HostAlive}
 	switch {

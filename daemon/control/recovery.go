@@ -112,7 +112,9 @@ func (c *Control) advanceRecovery(ctx context.Context, v *fsm.View) (Next, error
 	}
 	access, accessErr := c.repeatRevocations(ctx, held)
 	v = c.cfg.State.View()
+	began := time.Now()
 	result := recovery.Merge(v, held, c.now())
+	next.Rest = 4 * time.Since(began) // a large site may wait for its operator for hours
 	awaited, absent := c.unanswered(v, result)
 	if len(awaited)+len(absent) == 0 {
 		c.answers.confirm(result.Confirmed)

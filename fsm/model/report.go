@@ -2,7 +2,7 @@ package model
 
 import "time"
 
-// KindPlace is the kind of an object that says where the group before had a disk that has moved. Digest is the store, and
+// KindPlace is the kind of an object by which a host of release 0.4 says where the group before had a disk that has moved. Digest is the store, and
 // the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
 const KindPlace = "place"
 
@@ -53,7 +53,7 @@ type Object struct {
 	Quiet bool `json:",omitempty"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
-	// Label is set for a volume in the state ObjKept, which also has SizeBytes, and if the label contradicts a restored state.
+	// Label is set for a volume in the state ObjKept, which also has SizeBytes. Release 0.4 also sets it if it contradicts a restored state.
 	Label DiskLabel `json:",omitzero"`
 	// Blocked says that a node is ObjPaused because a store does not take its writes. BlockedBy is the ID of the
 	// disk, if the hypervisor names it.
@@ -78,7 +78,7 @@ const (
 	ObjOff      = "off"      // node: not running
 	ObjStopping = "stopping" // node: asked to power off
 	ObjArrived  = "arrived"  // node: its whole memory is here, and both copies are paused
-	ObjKept     = "kept"     // not assigned, and not removed before RemovalsAllow
+	ObjKept     = "kept"     // not assigned, and not removed before the state discards it
 	ObjFailed   = "failed"   // Message says why; it is tried again
 )
 

@@ -296,3 +296,22 @@ func TestCaseRaiseAfterARemovalAndALogin(t *testing.T) {
 	w.format = 0
 	w.must(FormatRaise{})
 }
+
+func TestCaseHomesExpireBeforeTheWarningOfTheEnd(t *testing.T) {
+	w := course(t, time.Hour)
+	c := w.class("lab", 0, 8*time.Hour)
+	c.Reservations[0].Spec.Volumes[0].Mount = api.HomeMount
+	w.must(c)
+	w.work(4, abc...)
+	w.pass(7 * time.Hour)
+}
+
+func TestCaseHomesAreKeptAfterTheWarningOfTheEnd(t *testing.T) {
+	w := formed(t)
+	book := w.lab("lab")
+	book.Reservations[0].Nodes[0].HomeBytes = gib
+	w.must(book)
+	w.work(4, abc...)
+	w.pass(7 * time.Hour)
+	w.change(func(c *ReservationChange) { c.Spec.AtEnd, c.Nodes[0].HomeBytes = &api.AtEnd{KeepHomes: "thesis"}, 0 })
+}

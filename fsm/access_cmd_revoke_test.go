@@ -51,3 +51,12 @@ func TestARepeatedCutOfCourseAccessRaisesNeitherTime(t *testing.T) {
 		t.Errorf("the access is %+v", r.Access)
 	}
 }
+
+func TestProjectThatBeganAfterTheSnapshotStaysSuspended(t *testing.T) {
+	w := recovered(t)
+	suspension := model.AccessChange{Grant: model.Grant{Kind: model.GrantProject, Project: "later"}, Suspended: "abuse"}
+	w.must(AccessRevoke{Revocations: revocationsOf([]model.AccessChange{suspension})})
+	if p, _ := w.f.View().Project("later"); p.Suspended != "abuse" {
+		t.Errorf("it is %+v", p)
+	}
+}

@@ -78,8 +78,16 @@ func (t *tx) narrowProject(c model.AccessChange) (found string) {
 	name := c.Grant.Project
 	p, hasRow := get(t.reader, tabProjects, key(name))
 	found = narrowProjectRow(&p, c)
-	if found == "" || !t.HasProject(name) {
+	if found == "" {
 		return ""
+	}
+	if !t.HasProject(name) { // it began after the snapshot, and its next token must not bring it back unrestricted
+		if t.inRecovery() && !t.state.Recovery.Merged {
+			return "" // the merge may bring its own row
+		}
+		if m, _ := t.meta(); m.NewProjects != nil {
+			p.Quota, p.Budgets = m.NewProjects.Quota, m.NewProjects.Budgets
+		}
 	}
 	if !hasRow {
 		t.beginProjectRow(name)

@@ -230,7 +230,7 @@ func (t *tx) installDataVolumes(volumes []model.DataVolume) {
 	}
 	for _, v := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
 		if v.Filling && v.GoneIndex == 0 {
-			t.failCopy(v, "the control state was restored before the copy was whole")
+			t.failCopy(v, "the control state was restored before any host knew the copy to be whole")
 		}
 	}
 }

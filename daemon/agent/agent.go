@@ -347,7 +347,7 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	}
 	kept := a.keptNow(as, seen)
 	acts := diff(diffInput{
-		assign: as, live: live, seen: seen, now: now,
+		assign: as, live: live || holds, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,

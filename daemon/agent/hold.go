@@ -92,10 +92,10 @@ func (a *Agent) sendHoldings(ctx context.Context) {
 	}
 }
 
-// suspendSteps takes the steps on nodes and disks out of the actions.
+// suspendSteps takes all removals, and the steps on nodes and disks, out of the actions.
 func suspendSteps(acts []action) {
 	for i := range acts {
-		if kind := acts[i].object.Kind; kind != model.KindNetwork && kind != model.KindImage {
+		if kind := acts[i].object.Kind; acts[i].removes || kind != model.KindNetwork && kind != model.KindImage {
 			acts[i].run = nil
 		}
 	}

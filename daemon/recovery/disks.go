@@ -111,7 +111,18 @@ func (m *merger) isWhole(v *volume) bool {
 		return true
 	}
 	x := store.receiving(v.ID)
-	return x != nil && x.Way != model.WayMirror && store.reports(model.KindIncoming, v.ID, model.ObjReady)
+	switch {
+	case x == nil:
+		return false
+	case x.Way != model.WayMirror:
+		return store.reports(model.KindIncoming, v.ID, model.ObjReady)
+	}
+	writer := m.byID[x.User.Host]
+	if writer == nil {
+		return false
+	}
+	mirror := writer.objects[objectID{model.KindMirror, x.User.Reservation + "/" + x.User.Node}]
+	return mirror != nil && mirror.Migration == x.Try && mirror.State == model.ObjReady
 }
 
 // volume returns the newest data volume that matches and is not gone, or nil.

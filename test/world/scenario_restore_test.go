@@ -292,3 +292,13 @@ func TestOneOfTwoOperatorsAdoptsAVolumeThatTwoStoresHave(t *testing.T) {
 		s.require(adopted == 1, "%d adoptions are granted, want 1", adopted)
 	})
 }
+
+func TestCopyThatWasCalledReadyKeepsItsNameAfterARestore(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		draft, restore := s.copyWithoutLabel()
+		restore()
+		s.fixSite()
+		named, _ := s.log.view.DataVolumeByName("studio", "draft")
+		s.require(named.ID == draft, "the project has lost the volume draft")
+	})
+}

@@ -114,6 +114,8 @@ func diffMirrors(in diffInput) (acts []action) {
 		act := action{key: model.KindMirror + "/" + key, overtakes: true, object: transferObject(model.KindMirror, key, x)}
 		switch {
 		case !in.live: // the copy of the assignment on disk may be of a time before the switch
+		case m != nil && m.Try != x.Try && in.moveAwaitsLease(n, m):
+			act.object.Migration, act.object.Message = m.Try, in.leaseWaits(n)
 		case m != nil && m.Try != x.Try:
 			act.object.Migration, act.object.Message = m.Try, "going on"
 			act.what, act.run, act.pool = "end copy of disk", endMirror(n, in.seen), holdSteps
@@ -126,6 +128,13 @@ func diffMirrors(in diffInput) (acts []action) {
 		acts = append(acts, act)
 	}
 	return acts
+}
+
+// moveAwaitsLease reports whether a node that is paused for a move must not go on yet. If its last disk has left this
+// host, it can fail over from now on, and the kernel must limit it first.
+func (in diffInput) moveAwaitsLease(n model.NodeWork, m *mirrorState) bool {
+	paused := m.Done && len(m.Serials) > 0 && m.Generation == n.Generation
+	return paused && in.leaseWaits(n) != ""
 }
 
 // mirrorOf returns the try for which a node must now be frozen or mirrored.

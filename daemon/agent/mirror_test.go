@@ -87,3 +87,15 @@ func TestOnlyTheTimerOfTheLatestFreezeThaws(t *testing.T) {
 		t.Error("nothing thaws a file system that was still frozen at the next freeze")
 	}
 }
+
+func TestNodeWhoseDiskHasLeftItsHostGoesOnOnlyUnderALease(t *testing.T) {
+	n := model.NodeWork{Reservation: "r", Node: "frontend", Generation: 1, DiskWork: model.DiskWork{Volume: "v", Portal: "192.0.2.2:3260", Storage: "h2"}}
+	in := diffInput{live: true, assign: model.Assignment{Host: "h1", Nodes: []model.NodeWork{n}}}
+	in.seen.mirrors = map[string]*mirrorState{nodeKey("r", "frontend"): {Try: 5, Generation: 1, To: "h2", Serials: []string{""}, Done: true}}
+	for _, leased := range []bool{false, true} {
+		in.leased = map[hostops.LeasedNode]bool{leasedNode(n): leased}
+		if resumes := diffMirrors(in)[0].run != nil; resumes != leased {
+			t.Errorf("it has a lease: %t; it goes on: %t", leased, resumes)
+		}
+	}
+}

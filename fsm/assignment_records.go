@@ -31,6 +31,23 @@ func (w *work) records(placed []*model.Reservation) {
 		}
 	}
 	w.a.Records = w.recordsOf(clusters, volumes)
+	for v := range scan(w.reader, tabVolumes, "movedFrom", key(w.self)) {
+		w.recordMove(&v.Disk)
+	}
+	for v := range scan(w.reader, tabDataVolumes, "movedFrom", key(w.self)) {
+		w.recordMove(&v.Disk)
+	}
+}
+
+func (w *work) recordMove(d *model.Disk) {
+	w.a.Records.Moved = append(w.a.Records.Moved, model.MovedDisk{ID: d.ID, To: d.Location().Server(), Moves: d.Moves})
+}
+
+func diskByFormerStore(d *model.Disk) string {
+	if d.MovedFrom == "" {
+		return ""
+	}
+	return key(d.MovedFrom, d.ID)
 }
 
 // Records returns the rows of all live reservations and of all data volumes.

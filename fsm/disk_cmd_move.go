@@ -86,6 +86,9 @@ func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
 			if t.has(diskLabels) {
 				d.Moves++
 			}
+			if t.has(recoveryMode) {
+				d.MovedFrom = x.From
+			}
 		})
 	}
 	if data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Volume)); ok {

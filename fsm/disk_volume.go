@@ -32,6 +32,7 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 	indexes: []index[model.DataVolume]{
 		{"name", dataVolumeByName},
 		{"host", func(v *model.DataVolume) string { return diskByHost(&v.Disk) }},
+		{"movedFrom", func(v *model.DataVolume) string { return diskByFormerStore(&v.Disk) }},
 		{"reservation", dataVolumeByReservation},
 		{"due", dataVolumeByDue},
 		{"scheduled", dataVolumeScheduled},

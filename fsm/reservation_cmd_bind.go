@@ -170,6 +170,9 @@ func (t *tx) giveVolumes(r *model.Reservation, vols []model.Volume) error {
 			// generation on, the same content.
 			n.Fence(0)
 			row.Made, row.ImageDigest, row.Recipe = old.Made, old.ImageDigest, old.Recipe
+			if old.MovedFrom != "" { // older log formats forget the moves here
+				row.Moves, row.MovedFrom = old.Moves, old.MovedFrom
+			}
 		case row.Recipe == "":
 			return invalid("volume %s: appliance %s has no recipe", v.ID, n.Appliance)
 		}

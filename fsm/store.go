@@ -181,6 +181,7 @@ var _ = registerTable(tabVolumes, schema[model.Volume]{
 	id: func(v *model.Volume) string { return key(v.ID) },
 	indexes: []index[model.Volume]{
 		{"host", func(v *model.Volume) string { return diskByHost(&v.Disk) }},
+		{"movedFrom", func(v *model.Volume) string { return diskByFormerStore(&v.Disk) }},
 		{"recipe", func(v *model.Volume) string { return key(v.Recipe, v.Reservation, v.ID) }},
 		{"reservation", func(v *model.Volume) string { return key(v.Reservation, v.ID) }},
 	},

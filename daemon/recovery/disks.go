@@ -36,6 +36,7 @@ func (m *merger) locateDisks() {
 // locateDisk follows the moves of a disk since the index of its record. It returns false if the disk was removed since.
 func (m *merger) locateDisk(d *model.Disk, index uint64) bool {
 	moveTo := func(p place) {
+		d.MovedFrom = d.Location().Server()
 		d.Locate(model.LocationOn(p.store))
 		d.Moves, d.Made = p.moves, true
 	}

@@ -15,7 +15,7 @@ type host struct {
 	stored  map[string]model.StoredDisk  // without those that wait for an operator
 	nodes   map[nodeID]*model.NodeWork
 	objects map[objectID]*model.Object
-	// places says where its assignment has each disk that it serves or opens.
+	// places says where its assignment has each disk that it serves, opens or has handed on.
 	places map[string]place
 }
 
@@ -41,6 +41,9 @@ func newHost(held *model.Holdings) *host {
 		if !h.reports(model.KindVolume, d.ID, model.ObjKept) {
 			h.stored[d.ID] = d
 		}
+	}
+	for _, d := range as.Records.Moved {
+		h.places[d.ID] = place{d.To, d.Moves}
 	}
 	for i, v := range as.Volumes {
 		h.serves[v.ID], h.places[v.ID] = &as.Volumes[i], place{h.Host, v.Label.Moves}

@@ -169,8 +169,9 @@ func TestAssignmentsOfAnOlderReleaseGiveTheEndAndKeepUnknownHomes(t *testing.T) 
 
 func TestMovedVolumeIsFoundByWhateverItsStoreHasLeft(t *testing.T) {
 	for name, left := range map[string]func([]model.Holdings) []model.Holdings{
-		"its record":     slices.Clone[[]model.Holdings],
-		"its assignment": withoutRecords,
+		"its record":                slices.Clone[[]model.Holdings],
+		"its assignment":            withoutRecords,
+		"nothing, since it is down": func(held []model.Holdings) []model.Holdings { return held[:2] },
 		"its label": func(held []model.Holdings) []model.Holdings {
 			for i := range held {
 				held[i].Assignment, held[i].Unverified = model.Assignment{}, true

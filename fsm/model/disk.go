@@ -25,6 +25,8 @@ type Disk struct {
 	Made bool
 	// Moves counts how often it has changed its store.
 	Moves int `json:",omitempty"`
+	// MovedFrom is the store before its last move; see Records.Moved.
+	MovedFrom string `json:",omitempty"`
 }
 
 func (d *Disk) Served() *Disk { return d }

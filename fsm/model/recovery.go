@@ -5,10 +5,18 @@ package model
 type Records struct {
 	Clusters    []ClusterRecord `json:",omitempty"`
 	DataVolumes []DataVolume    `json:",omitempty"`
+	// Moved says where the disks are that have left this store. Without it they would look deleted while their new store is down.
+	Moved []MovedDisk `json:",omitempty"`
 	// Series, Images and Projects are those that the rows above name.
 	Series   []Series  `json:",omitempty"`
 	Images   []Image   `json:",omitempty"`
 	Projects []Project `json:",omitempty"`
+}
+
+// MovedDisk is the store of a disk after a number of moves.
+type MovedDisk struct {
+	ID, To string
+	Moves  int
 }
 
 // ClusterRecord is a reservation with the disks of its nodes.

@@ -19,6 +19,7 @@ type access struct {
 	used    bool
 	busy    bool              // the manager waits for each answer
 	denials map[denial]uint64 // with the index at which each was acknowledged
+	idle    []denial          // asked for after a restore, when they held already
 }
 
 // denial is access that was taken away. id is that of a cluster or token, or the name of a project.
@@ -81,10 +82,14 @@ func (a *access) setDenial(d denial, denied bool, request func() error) error {
 		delete(a.denials, d)
 	}
 	a.busy = true
+	held := !d.brokenIn(a.w.log.view)
 	err := request()
 	a.busy = false
 	if denied && err == nil {
 		a.denials[d] = a.w.log.index
+		if held && a.w.gaps.era > 0 {
+			a.idle = append(a.idle, d)
+		}
 	}
 	return err
 }
@@ -163,7 +168,12 @@ func (a *access) someCluster() string {
 // checkState returns an error if a state grants what was taken away.
 func (a *access) checkState(v *fsm.View) (err error) {
 	for d := range a.denials {
-		if d.brokenIn(v) {
+		if !d.brokenIn(v) {
+			continue
+		}
+		if a.w.excuseIf(a.w.gaps.era > 1 && slices.Contains(a.idle, d), idleDenial) {
+			delete(a.denials, d)
+		} else {
 			err = least(err, fmt.Errorf("the state gives access back: %s %s", d.kind, d.id))
 		}
 	}

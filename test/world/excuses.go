@@ -14,6 +14,7 @@ const (
 	lostUsage       excuse = "lost usage"
 	remadeDisk      excuse = "disk made again"
 	postponedExpiry excuse = "expiry beyond the quota"
+	idleDenial      excuse = "revocation without effect"
 	earlierStep     excuse = "removal under way"
 )
 
@@ -27,6 +28,7 @@ var excuseReasons = map[excuse]string{
 	lostUsage:       "the ledger goes on from the snapshot",
 	remadeDisk:      "it was made after the snapshot, and was rightly removed or lost with its host",
 	postponedExpiry: "an outage postpones it, whatever the quota is",
+	idleDenial:      "it changed nothing after one restore, so no trail has it for the next",
 	earlierStep:     "a restore calls back no step that a host has begun",
 }
 

@@ -3,7 +3,9 @@ package world
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/fsm"
@@ -79,6 +81,16 @@ func (w *World) owesGuest(g guest) bool {
 		return false
 	}
 	r, _ := w.log.view.Reservation(g.Reservation)
-	replaced := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Name == g.Node && n.LocalDisk && n.Host != g.Host })
+	replaced := slices.ContainsFunc(r.Nodes, func(n model.Node) bool {
+		return n.Name == g.Node && n.LocalDisk && (n.Host != g.Host || w.leftItsHost(&r, n.Name))
+	})
 	return r.ID == "" || !replaced && !w.hurt(w.log.view, &r)
+}
+
+// leftItsHost reports whether the owner was told since the restore that a worker has lost its local disk by a move.
+func (w *World) leftItsHost(r *model.Reservation, node string) bool {
+	v := w.log.view
+	return slices.ContainsFunc(v.Events(v.RestoredIndex(), math.MaxInt, r.ID), func(e model.Event) bool {
+		return e.Kind == "node.reinstalling" && strings.HasPrefix(e.Message, node+" ")
+	})
 }

@@ -135,7 +135,7 @@ func (w *World) lowerPromise(id string, survivor *fsm.View) {
 func (w *World) noteLostCluster(was *model.Reservation, survivor *fsm.View) {
 	r, known := survivor.Reservation(was.ID)
 	sameNetwork := known && r.VLAN == was.VLAN && r.ParkedAt.Equal(was.ParkedAt)
-	givesItBack := !r.Live() || r.State == api.StateEnding
+	givesItBack := !r.Live() || r.State == api.StateEnding || was.State == api.StateEnding
 	if was.VLAN != 0 && (!sameNetwork || givesItBack) {
 		w.gaps.orphans[was.ID] = true
 	}

@@ -45,10 +45,21 @@ func (h *host) saveState(f fault) (restore func()) {
 	})
 	return func() {
 		if !w.healed && !h.dark && w.log.format == fsm.FormatReads {
+			if w.rng.IntN(4) == 0 {
+				h.loseNeighbour()
+			}
 			h.restoreState(saved)
 			w.sched.after(w.some(time.Minute), "the operator asks the doctor", w.attend)
 		}
 	}
+}
+
+// loseNeighbour switches another host off, mostly for so long that it misses a recovery that begins now.
+func (h *host) loseNeighbour() {
+	w := h.w
+	other := (h.n + 1 + w.rng.IntN(len(w.hosts)-1)) % len(w.hosts)
+	w.faults = slices.Concat([]fault{{kind: "power", host: other, lasts: 10*time.Minute + w.some(time.Hour)}}, w.faults)
+	w.befall()
 }
 
 // restoreState founds the group anew on this host, from a snapshot.

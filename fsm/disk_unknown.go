@@ -28,7 +28,25 @@ func (t *tx) reconcileKept() {
 		default:
 			t.judgeRival(o, &d)
 		}
+		t.passGeneration(o)
 	}
+}
+
+// passGeneration gives a data volume a later generation than that of the kept volume which it has become. A store
+// serves no earlier one.
+func (t *tx) passGeneration(o *objectRow) {
+	d := t.disk(o.ID)
+	if model.IsDataID(o.ID) && d.Location().On(o.Host) && d.Generation < o.Generation {
+		t.editDisk(o.ID, func(d *model.Disk) { d.Generation = o.Generation + 1 })
+		t.touch(o.Host)
+		t.touchUserOf(o.ID)
+	}
+}
+
+func (t *tx) touchUserOf(disk string) {
+	own, _ := get[model.Volume](t.reader, tabVolumes, key(disk))
+	data, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(disk))
+	t.touchAll(own.Reservation + data.Reservation)
 }
 
 // judgeOwn judges a kept volume that the state has on this very host, and that is in no assignment.

@@ -271,7 +271,7 @@ func (s *survey) changed(old, now *objectRow) {
 func (s *survey) rest() {
 	for b := range scan[Booking](s.t.reader, tabBookings, "host", key(s.host)) {
 		r, err := s.t.reservation(b.Owner)
-		if err != nil || !r.Placed() {
+		if err != nil || !r.Placed() && len(r.Vacated) == 0 {
 			continue
 		}
 		waits := r.State == api.StateEnding || r.State == api.StateProvisioning && s.images ||

@@ -83,13 +83,13 @@ func (t *tx) projectChanges() (out []*projectChange) {
 		}
 		return out[i]
 	}
-	seen := map[rowKey]int{} // index in rows
+	seen := map[rowKey]int{} // index in rows; a merge may give a row to another project
 	for _, w := range t.writes {
 		switch row := cmp.Or(w.row, w.old).(type) {
 		case *model.Project:
 			of(row.Name).redraw = true
 		case sharer:
-			c, id := of(row.ProjectName()), rowKey{w.table.name, w.table.indexes[0].key(row)}
+			c, id := of(row.ProjectName()), rowKey{w.table.name, key(row.ProjectName()) + w.table.indexes[0].key(row)}
 			if i, again := seen[id]; again {
 				c.rows[i].row = w.row
 			} else {

@@ -357,12 +357,6 @@ func (s *survey) unscheduled(o *objectRow) {
 	}
 }
 
-func (t *tx) touchUserOf(disk string) {
-	own, _ := get[model.Volume](t.reader, tabVolumes, key(disk))
-	data, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(disk))
-	t.touchAll(own.Reservation + data.Reservation)
-}
-
 // moved finds the nodes that this host keeps although they run elsewhere.
 func (w *work) moved() {
 	if w.st.Era == 0 || !w.infers() {

@@ -71,6 +71,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 		t.continueMetering(&m.Clusters[i].Reservation)
 	}
 	t.clearForMerge(m)
+	t.noteAbsentHosts(m)
 	t.addMissingRows(m)
 	for i := range m.Clusters {
 		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])
@@ -137,13 +138,22 @@ func (t *tx) closeEnded(r *model.Reservation, why string) {
 	t.close(r)
 }
 
+// noteAbsentHosts lets no node leave an absent host while that may have a lease.
+func (t *tx) noteAbsentHosts(m *model.Merge) {
+	for _, id := range m.Absent {
+		h, known := get(t.reader, tabHosts, key(id))
+		if !known { // it has joined since, and describes itself when it is back
+			h = model.Host{ID: id, Name: id, Status: model.HostDead, StatusSince: t.now, Registered: t.now}
+		}
+		if m.LeasesEnd.After(t.now) && !h.Shared {
+			h.Away = m.LeasesEnd
+		}
+		t.put(tabHosts, &h)
+	}
+}
+
 // addMissingRows adds what the merged rows name, and the restored state lacks.
 func (t *tx) addMissingRows(m *model.Merge) {
-	for _, id := range m.Absent {
-		if _, err := t.host(id); err != nil { // it has joined since, and describes itself when it is back
-			t.put(tabHosts, &model.Host{ID: id, Name: id, Status: model.HostDead, StatusSince: t.now, Registered: t.now})
-		}
-	}
 	for i := range m.Projects {
 		if _, known := t.project(m.Projects[i].Name); !known {
 			t.beginProjectRow(m.Projects[i].Name)

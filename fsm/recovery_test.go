@@ -165,3 +165,14 @@ func TestActiveClusterWhoseRecordHasNoPeriodsGetsOneAfterThoseOfTheLedger(t *tes
 		t.Errorf("its periods are %+v", got)
 	}
 }
+
+func TestMergeCanGiveAVolumeToAnotherProject(t *testing.T) {
+	w := inRecovery(t)
+	w.must(ProjectSet{Project: model.Project{Name: "found"}})
+	m := w.unchanged()
+	m.DataVolumes[0].Project = "found" // it was adopted after an earlier restore
+	w.endRecovery(m)
+	if _, ok := w.f.View().DataVolumeByName("found", "course"); !ok {
+		t.Error("the project lacks it")
+	}
+}

@@ -89,6 +89,9 @@ func (t *tx) bind(id string, b Binding) error {
 	if old.State != api.StateBooked || old.Provision.After(t.now) {
 		return fmt.Errorf("reservation %q is %s, to be provisioned at %s: %w", id, old.State, old.Provision, ErrState)
 	}
+	if len(old.Vacated) > 0 {
+		return fmt.Errorf("host %s may have the homes of %s, and has not reported: %w", t.hostName(old.Vacated[0].Host), old.Name, ErrState)
+	}
 	r := clone(old)
 	if err := t.checkNodes(r.Nodes); err != nil { // a host may have died since it was booked
 		return err

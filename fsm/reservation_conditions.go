@@ -85,6 +85,7 @@ func (t *tx) storageDead(n *model.Node) string {
 // settleBooked settles a reservation that is booked: it sets the condition "missing_resources" if a
 // host of it cannot be used now.
 func (e *edit) settleBooked() {
+	e.releaseVacatedHosts()
 	var bad []string
 	for _, id := range e.t.involved(e.r.ID) {
 		h, err := e.t.host(id)

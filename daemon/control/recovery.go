@@ -186,13 +186,37 @@ func (c *Control) commitMerge(ctx context.Context, m *model.Merge) error {
 	if _, err := c.clock.now(); err != nil { // the time in which nothing expires counts from the merge
 		return err
 	}
+	v := c.cfg.State.View()
+	m.LeasesEnd = v.Gap().To.Add(awayLasts + awayMargin)
 	commands, err := fsm.MergeCommands(m)
+	if err != nil {
+		return err
+	}
+	if err := tryMerge(v.DryRun(), commands, c.now()); err != nil {
+		return err
+	}
 	for _, cmd := range commands {
-		if _, err = c.apply(ctx, cmd); err != nil {
-			break
+		if _, err := c.apply(ctx, cmd); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// tryMerge applies a merge to a copy of the state. Its rows come from the hosts' files, and an entry that Apply
+// cannot take would stop every peer for good.
+func tryMerge(trial fsm.DryRun, commands []fsm.RecoveryMerge, now time.Time) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("the hosts' records do not make a valid state: %v", p)
+		}
+	}()
+	for _, cmd := range commands {
+		if err := trial.Apply(cmd, now); err != nil {
+			return err
+		}
+	}
+	return trial.Apply(fsm.RecoveryEnd{}, now)
 }
 
 // endRecovery narrows the merged rows before any host gets them. A new leader first waits for the hosts' answers.

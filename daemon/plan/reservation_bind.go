@@ -20,6 +20,9 @@ func (a *Bind) propose(r *round) (*Proposal, error) {
 	if !ok || b.State != api.StateBooked || b.Provision.After(r.now) {
 		return nil, ErrNothingToDo
 	}
+	if len(b.Vacated) > 0 {
+		return nil, fmt.Errorf("%s waits for a store that may have its homes: %w", b.Name, fsm.ErrState)
+	}
 	cmd := fsm.ReservationBind{ID: b.ID, Modified: b.Modified}
 	var err error
 	if cmd.Binding, err = r.binding(&b, b.Nodes); err != nil {

@@ -37,25 +37,6 @@ func (m *merger) compare() {
 	m.out.Differences = slices.Compact(m.out.Differences)
 }
 
-// warnOfLostChanges asks the owners of bookings to check them, once for each series. No host knows of a booking before it
-// begins, and a lost extension would cost its owner the homes.
-func (m *merger) warnOfLostChanges() {
-	warned := map[string]bool{}
-	for i := range m.out.Clusters {
-		r := &m.out.Clusters[i].Reservation
-		if r.Placed() || warned[r.Course()] {
-			continue
-		}
-		warned[r.Course()] = true
-		what := "this booking"
-		if r.Series != "" {
-			what = "the dates of its series that have not begun"
-		}
-		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", Message: fmt.Sprintf(
-			"%s: the control state was restored. If you have changed or cancelled %s since %s, do that again", r.Name, what, utc(m.state.Gap().From))})
-	}
-}
-
 func (m *merger) addDifference(kind, project, name, found, action string) {
 	m.out.Differences = append(m.out.Differences, api.Difference{Kind: kind, Project: project, Name: name, Found: found, Action: action})
 }

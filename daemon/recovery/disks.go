@@ -1,12 +1,10 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -28,6 +26,7 @@ func (m *merger) locateDisks() {
 			m.locateNodeDisks(c)
 		} else {
 			m.followKeptHomes(c)
+			m.awaitAbsentStores(c)
 		}
 		m.matchHomes(c)
 	}
@@ -203,28 +202,5 @@ func (m *merger) matchHomes(c *cluster) {
 		c.ended = endedSince
 	case homes != nil && front.HomeBytes > 0:
 		front.HomeBytes = homes.SizeBytes
-	}
-}
-
-// followKeptHomes brings a booking up to the data volume that atEnd.keepHomes has made for it.
-func (m *merger) followKeptHomes(c *cluster) {
-	r := &c.Reservation
-	id := fsm.HomeDiskID(r.ID)
-	kept := m.volume(func(v *volume) bool { return v.ID == id })
-	if kept == nil {
-		return
-	}
-	restored, _ := m.state.DataVolume(id)
-	if hasRun := kept.Last == r.ID && restored.Last != r.ID; hasRun || !kept.Named() && r.HomeVolume == "" {
-		c.ended = endedSince
-		return
-	}
-	if kept.Named() && kept.Name != r.HomeVolume {
-		end := *cmp.Or(r.Spec.AtEnd, &api.AtEnd{})
-		end.KeepHomes = kept.Name
-		r.Spec.AtEnd, r.HomeVolume, r.Nodes[0].HomeBytes = &end, kept.Name, 0
-	}
-	if kept.Last == "" && m.mayBeAhead(kept) {
-		kept.Last = r.ID // the state deletes homes at once that it believes no cluster has had
 	}
 }

@@ -4,6 +4,7 @@
 //	restored state ─┐    merge.go     the newest record of each cluster and data volume
 //	                ├──▶ disks.go     where each disk is, and which are gone
 //	Holdings ───────┘    conflicts.go of two rows that claim one name or address, the older yields
+//	                     bookings.go  what had not begun in the restored state
 //	                     nodes.go     a node restarts if a host may know a later generation
 //	                     compare.go   what operators and owners are told
 //

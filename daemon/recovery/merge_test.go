@@ -227,3 +227,27 @@ func TestOpeningOfALostCourseGoesOnByItself(t *testing.T) {
 		t.Errorf("it is %s, and opens %q", got.State, got.Opens)
 	}
 }
+
+func TestBookingThatMayHaveBegunOnAnAbsentStoreWaitsForItsHomes(t *testing.T) {
+	now := time.Now()
+	s := site{controltest.New(t, controltest.Options{Now: func() time.Time { return now }}), t}
+	spec := controltest.Spec("lab", 1)
+	spec.Slot.Start = now.Add(time.Hour).Format(time.RFC3339)
+	lab := s.done(s.Control.Reserve(t.Context(), owner, spec))
+	now = now.Add(time.Hour)
+	s.restore(s.FSM.View(), s.Holdings()[:2])
+	step := func(want api.State) {
+		t.Helper()
+		if _, err := s.Control.Step(t.Context()); err != nil || s.cluster(lab.ID).State != want {
+			t.Fatalf("it is %s, want %s: %v", s.cluster(lab.ID).State, want, err)
+		}
+	}
+	step(api.StateBooked)
+	store, homes := controltest.HostID(2), fsm.HomeDiskID(lab.ID)
+	s.Apply(fsm.HostReport{Host: store, Applied: s.FSM.Index(), Objects: []model.Object{
+		{Kind: model.KindVolume, ID: homes, State: model.ObjKept, Generation: 9, Label: model.DiskLabel{Project: "studio", Name: "lab.homes"}}}})
+	step(api.StateProvisioning)
+	if got, _ := s.FSM.View().DataVolume(homes); !got.Location().On(store) || got.Generation <= 9 {
+		t.Errorf("its homes are %+v", got.Disk)
+	}
+}

@@ -1,5 +1,9 @@
 package model
 
+import (
+	"time"
+)
+
 // Records are copies of rows of the state. An assignment has those of the clusters and data volumes that its host
 // keeps. The host only stores them, and hands them back after a restore.
 type Records struct {
@@ -64,5 +68,7 @@ type Merge struct {
 	Discard map[string][]string
 	// Absent are the other hosts. Barred are those that the shared store must shut out.
 	Absent, Barred []string
-	Events         []Event
+	// LeasesEnd is when the longest lease runs out that an absent host can have got before the restore.
+	LeasesEnd time.Time
+	Events    []Event
 }

@@ -61,7 +61,7 @@ type Reservation struct {
 	Freed []string
 	// Plugs are the data volumes that come or go while it runs; see fsm/disk_hotplug.go.
 	Plugs []Plug `json:",omitempty"`
-	// Vacated are hosts that nodes have left while nobody knew what they do.
+	// Vacated are hosts that nodes have left while nobody knew what they do. A booking with any does not begin.
 	Vacated []Vacated `json:",omitempty"`
 	// EndIndex is the Raft index at which the present stage of ending began. A host counts as clean
 	// only after a report that had seen it.

@@ -302,3 +302,17 @@ func TestCopyThatWasCalledReadyKeepsItsNameAfterARestore(t *testing.T) {
 		s.require(named.ID == draft, "the project has lost the volume draft")
 	})
 }
+
+func TestRestoreRespectsTheLongLeaseOfAStoppedHost(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		restore, old := s.saveState(), s.gateway()
+		s.inflict("stop", old)
+		s.run(10 * time.Second)
+		restore()
+		s.fixSite()
+		s.run(10 * time.Minute)
+		s.awaitFailover(old)
+		s.wantClusterRunning()
+	})
+}

@@ -117,7 +117,8 @@ func stays(v *fsm.View) (out []stay) {
 	}
 	for _, d := range v.DataVolumes("studio") {
 		if d.GoneIndex == 0 {
-			out = append(out, stay{from: d.Created, until: cmp.Or(d.Expires, fsm.Forever), holding: holding{2: d.SizeBytes}})
+			until := model.Latest(cmp.Or(d.Expires, fsm.Forever), d.Until.Add(-model.Turnaround)) // it stays while a cluster names it
+			out = append(out, stay{from: d.Created, until: until, holding: holding{2: d.SizeBytes}})
 		}
 	}
 	for _, h := range slices.DeleteFunc(v.Holds(), func(h model.Hold) bool { return h.Project != "studio" }) {

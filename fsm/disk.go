@@ -32,6 +32,8 @@ func (r reader) diskReport(d *model.Disk) (*objectRow, bool) {
 func (r reader) unserved(d *model.Disk, generation uint64) string {
 	var why string
 	switch o, ok := r.diskReport(d); {
+	case d.Awaits != "":
+		why = "waits for host " + r.hostName(d.Awaits) + ", which may have a newer copy"
 	case !ok:
 		why = "has not been reported yet"
 	case o.Generation != generation || d.Generation != generation:

@@ -42,6 +42,7 @@ func (t *tx) postponeExpiries() {
 // losesDisksBefore reports whether time alone may delete the disks of a cluster before until.
 func losesDisksBefore(r *model.Reservation, until, now time.Time) bool {
 	switch {
+	case r.State == api.StateBooked && len(r.Vacated) > 0: // an absent store may have its homes
 	case !r.KeepsDisks() && !r.InGrace():
 		return false
 	case r.State == api.StateParked:

@@ -30,6 +30,22 @@ func (t *tx) reconcileKept() {
 		}
 		t.passGeneration(o)
 	}
+	t.releaseContested()
+}
+
+// releaseContested lets nodes use the disks whose other store has reported, or is forgotten.
+func (t *tx) releaseContested() {
+	var left []string
+	for _, id := range t.state.Contested {
+		store := t.disk(id).Awaits
+		if store != "" && !t.counted(store) && !t.forgotten(store) {
+			left = append(left, id)
+			continue
+		}
+		t.editDisk(id, func(d *model.Disk) { d.Awaits = "" })
+		t.touchUserOf(id)
+	}
+	t.state.Contested = left
 }
 
 // passGeneration gives a data volume a later generation than that of the kept volume which it has become. A store
@@ -80,7 +96,7 @@ func (t *tx) judgeRival(o *objectRow, d *model.Disk) {
 	served := reported && there.State == model.ObjReady
 	whole, older := o.Label != model.DiskLabel{}, o.Label.Moves < d.Moves
 	switch {
-	case missing && !older, whole && !d.Made:
+	case missing && !older, whole && !d.Made, d.Awaits == o.Host && o.Label.Moves > d.Moves:
 		t.foundDisk(o)
 	case !served || o.Disputed:
 	case older && (whole || !model.IsDataID(o.ID)):
@@ -210,4 +226,12 @@ func (w *work) discards() {
 			w.a.Discard = append(w.a.Discard, o.ID)
 		}
 	}
+}
+
+// counted reports whether a host has reported to the restored state.
+func (t *tx) counted(host string) bool { return t.reportedSince(host, t.state.Founded) }
+
+func (r reader) reportedSince(host string, index uint64) bool {
+	rep, ok := first[reportRow](r, tabReports, "id", key(host))
+	return ok && rep.Applied >= index
 }

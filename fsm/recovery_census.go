@@ -61,14 +61,6 @@ func (t *tx) countLate(host string) {
 // censusMax bounds the wait for a host that lives and does not report.
 const censusMax = 5 * time.Minute
 
-// counted reports whether a host has reported to the restored state.
-func (t *tx) counted(host string) bool { return t.reportedSince(host, t.state.Founded) }
-
-func (r reader) reportedSince(host string, index uint64) bool {
-	rep, ok := first[reportRow](r, tabReports, "id", key(host))
-	return ok && rep.Applied >= index
-}
-
 func (t *tx) allCounted() bool {
 	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
 		if h.Status != model.HostForgotten && !t.counted(h.ID) {

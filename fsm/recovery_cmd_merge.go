@@ -72,6 +72,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 	}
 	t.clearForMerge(m)
 	t.noteAbsentHosts(m)
+	t.state.Contested = m.Contested
 	t.addMissingRows(m)
 	for i := range m.Clusters {
 		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])

@@ -58,6 +58,8 @@ type stateRow struct {
 	// Founded is the Raft index of the last GroupFounded. Census says that hosts have yet to report to it.
 	Founded uint64 `json:",omitempty"`
 	Census  bool   `json:",omitempty"`
+	// Contested has the ids of the disks with Disk.Awaits.
+	Contested []string `json:",omitempty"`
 	// Restored is the last index of the state that was last restored. Recovery is set until that has caught up.
 	Restored uint64         `json:",omitempty"`
 	Recovery *recoveryState `json:",omitempty"`

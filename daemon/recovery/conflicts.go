@@ -112,7 +112,7 @@ func (m *merger) dropLostMounts(c *cluster) {
 		}
 		switch {
 		case v != nil || r.State == api.StateEnding && !r.KeepsDisks():
-		case !r.Placed() || mount.Mount == api.HomeMount:
+		case mount.Mount == api.HomeMount:
 			c.ended = "its data volume " + mount.Name + " was deleted in the time that the restored control state has missed"
 		default:
 			r.Spec.Volumes = model.MountsWithout(r.Spec.Volumes, []api.VolumeMount{mount})
@@ -128,9 +128,6 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 	if name := granted.grantName("cluster "+r.Project, r.Name, r.ID); name != r.Name {
 		c.notes = append(c.notes, "it is renamed, because a newer cluster has the name "+r.Name)
 		r.Name, r.Spec.Name = name, name
-		if !r.KeepsDisks() {
-			taken = "name"
-		}
 	}
 	if a := c.Address; a.Promised() && granted.grant(forever("address "+a.Value, a.ID)) != "" {
 		c.Address, r.Spec.KeepAddress, taken = model.Address{}, false, "address "+a.Value

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"vcn/fsm/model"
@@ -110,6 +111,25 @@ func (m *merger) writeHosts() {
 		m.writeReport(h, disks)
 	}
 	m.writeBars()
+	for _, id := range slices.Sorted(maps.Keys(disks)) {
+		m.contestDisk(disks[id])
+	}
+}
+
+// contestDisk holds a disk back that was moving to an absent store, if no host that has answered would know of the switch.
+func (m *merger) contestDisk(d *model.Disk) {
+	if source := m.byID[d.Location().Server()]; source != nil {
+		for _, x := range source.Assignment.Transfers {
+			moves := x.Kind == model.TransferMove && slices.ContainsFunc(x.Copies, func(c model.CopyWork) bool { return c.Source == d.ID })
+			if moves && slices.Contains(m.out.Absent, x.To) && m.byID[x.User.Host] == nil {
+				d.Awaits = x.To
+			}
+		}
+	}
+	if d.Awaits != "" {
+		m.out.Contested = append(m.out.Contested, d.ID)
+		m.addDifference("disk", "", d.ID, "it may have moved to "+m.hostName(d.Awaits), "no node starts with it until that host is back or is forgotten")
+	}
 }
 
 // writeReport adds a host's report. Each disk that the merged state does not have there is kept, or discarded.

@@ -27,6 +27,8 @@ type Disk struct {
 	Moves int `json:",omitempty"`
 	// MovedFrom is the store before its last move; see Records.Moved.
 	MovedFrom string `json:",omitempty"`
+	// Awaits is an absent store to which it may have moved. No node starts with it until that has reported, or is forgotten.
+	Awaits string `json:",omitempty"`
 }
 
 func (d *Disk) Served() *Disk { return d }

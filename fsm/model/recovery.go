@@ -68,6 +68,7 @@ type Merge struct {
 	Discard map[string][]string
 	// Absent are the other hosts. Barred are those that the shared store must shut out.
 	Absent, Barred []string
+	Contested      []string // the disks with Disk.Awaits
 	// LeasesEnd is when the longest lease runs out that an absent host can have got before the restore.
 	LeasesEnd time.Time
 	Events    []Event

@@ -32,7 +32,7 @@ func (r *Reservation) AskedUntil() time.Time { return r.End.Add(r.Grace + r.Spec
 // Reprieved reports whether a reprieve keeps the disks for longer than the owner has asked. The end of the slot then
 // parks the cluster. A release still deletes it.
 func (r *Reservation) Reprieved() bool {
-	if r.Reprieve.Until.IsZero() || !r.KeepsDisks() {
+	if r.Reprieve.Until.IsZero() || !r.KeepsDisks() && r.State != api.StateBooked {
 		return false
 	}
 	return r.State != api.StateParked && r.Reprieve.Until.After(r.AskedUntil())

@@ -127,7 +127,9 @@ func (w *World) lowerPromise(id string, survivor *fsm.View) {
 	case w.excuseIf(!known, lostCluster):
 		t.given = true
 	case w.excuseIf(r.Modified < t.index, lostChange):
+		now, _ := w.log.view.Reservation(id)
 		t.end, t.index = r.End, r.Modified
+		t.given = now.State == api.StateCancelled // its earlier time or volume has gone to another cluster
 	}
 }
 

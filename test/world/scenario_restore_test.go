@@ -316,3 +316,25 @@ func TestRestoreRespectsTheLongLeaseOfAStoppedHost(t *testing.T) {
 		s.wantClusterRunning()
 	})
 }
+
+func TestDiskThatMayHaveMovedWaitsForItsAbsentStore(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		restore, from := s.saveState(), s.storeOf(s.homes())
+		to := s.beginMove(s.homes())
+		s.waitFor("the switch", func() bool { return s.storeOf(s.homes()) == to })
+		restartSource := s.inflict("crash", from)
+		s.run(10 * time.Second)
+		s.writeFiles()
+		restartTarget := s.inflict("power", to)
+		restartGateway := s.inflict("power", s.gateway())
+		restore()
+		restartSource()
+		s.fixSite()
+		s.require(!s.log.view.InRecovery(), "the recovery goes on")
+		restartGateway()
+		s.run(5 * time.Minute)
+		restartTarget()
+		s.wantClusterRunning()
+	})
+}

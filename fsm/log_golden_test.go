@@ -33,7 +33,7 @@ func samples() []Command {
 		Renewal: &model.Volume{Disk: model.Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [model.RehostedMax]time.Time{at, at, at}, Stays: "s",
 		Migration: &model.Migration{From: "a", To: "b", Index: 9, Generation: 2, User: "u", Secret: "0123456789ab", Switched: true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &model.Queued{ID: "x", User: "u", Secret: "0123456789ab", AtOnce: 1, Patience: time.Hour}}
 	vol := model.Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
-		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1}}
+		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1, MovedFrom: "a", Awaits: "c"}}
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,

@@ -92,11 +92,9 @@ func (a *Agent) sendHoldings(ctx context.Context) {
 	}
 }
 
-// suspendSteps takes all removals, and the steps on nodes and disks, out of the actions.
+// suspendSteps leaves of the actions only what they report.
 func suspendSteps(acts []action) {
 	for i := range acts {
-		if kind := acts[i].object.Kind; acts[i].removes || kind != model.KindNetwork && kind != model.KindImage {
-			acts[i].run = nil
-		}
+		acts[i].run = nil
 	}
 }

@@ -57,3 +57,17 @@ func TestHostInARecoveryKeepsItsAssignmentAndChangesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestHostInARecoveryMakesNoNetwork(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.host.Fail("Networks.Ensure", 1000, hostops.ErrBusy)
+		r.follow(model.Assignment{Version: 5, Networks: []model.NetworkWork{{Reservation: "res-1", VLAN: 100}}})
+		r.peer.set(model.Assignment{Version: 100, Era: 1, Hold: "h1"})
+		synctest.Wait()
+		r.host.Heal("Networks.Ensure")
+		time.Sleep(time.Minute)
+		if has := r.host.Inventory(); !has.Empty() {
+			t.Errorf("it has %+v", has)
+		}
+	})
+}

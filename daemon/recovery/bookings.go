@@ -21,7 +21,9 @@ func (m *merger) followKeptHomes(c *cluster) {
 		return
 	}
 	restored, _ := m.state.DataVolume(id)
-	if hasRun := kept.Last == r.ID && restored.Last != r.ID; hasRun || !kept.Named() && r.HomeVolume == "" {
+	hasRun := kept.Last == r.ID && restored.Last != r.ID
+	cameAndWent := !kept.Named() && r.HomeVolume == ""
+	if hasRun || cameAndWent {
 		c.ended = endedSince
 		return
 	}

@@ -99,7 +99,8 @@ func (c *cluster) hasNodes() bool {
 }
 
 func (c *cluster) mayUse(v *volume) bool {
-	return c.hasNodes() && (v.Of == c.Reservation.ID || v.Named() && c.Reservation.Names(&v.DataVolume))
+	mounts := v.Named() && c.Reservation.Names(&v.DataVolume)
+	return c.hasNodes() && (v.Of == c.Reservation.ID || mounts)
 }
 
 // dropLostMounts takes the data volumes from a cluster that it must have given back.

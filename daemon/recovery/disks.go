@@ -197,8 +197,10 @@ func (m *merger) matchHomes(c *cluster) {
 	front := &r.Nodes[0]
 	homes := m.volume(func(v *volume) bool { return v.Of == r.ID })
 	deleted := m.volume(func(v *volume) bool { return v.Deleted != nil && v.Deleted.Of == r.ID })
+	deletedSince := deleted != nil && r.State != api.StateEnding
+	removedSince := homes == nil && front.HomeBytes > 0 && r.KeepsDisks()
 	switch {
-	case deleted != nil && r.State != api.StateEnding, homes == nil && front.HomeBytes > 0 && r.KeepsDisks():
+	case deletedSince || removedSince:
 		c.ended = endedSince
 	case homes != nil && front.HomeBytes > 0:
 		front.HomeBytes = homes.SizeBytes

@@ -160,7 +160,8 @@ func (m *merger) isWaste(h *host, id string, known *model.Disk) bool {
 		return h.reports(model.KindVolume, id, model.ObjStopping) // it was removing the disk already
 	case x.Kind == model.TransferMove:
 		// Only the host of a node can have written to the copy before the stores have heard of the switch.
-		return known != nil && m.hasDisk(known) && (x.User.Host == "" || m.byID[x.User.Host] != nil)
+		writerAbsent := x.User.Host != "" && m.byID[x.User.Host] == nil
+		return known != nil && m.hasDisk(known) && !writerAbsent
 	default:
 		return x.Kind == model.TransferBackup
 	}

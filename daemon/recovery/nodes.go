@@ -48,7 +48,8 @@ func (m *merger) servedOtherwise(d *model.Disk, index uint64) bool {
 		return !forgotten
 	}
 	work := store.serves[d.ID]
-	return store.stored[d.ID].Generation > d.Generation || store.index > index && work != nil && work.Generation != d.Generation
+	reassigned := store.index > index && work != nil && work.Generation != d.Generation
+	return reassigned || store.stored[d.ID].Generation > d.Generation
 }
 
 // runsOtherwise reports whether a node is in the middle of a move, or a newer assignment contradicts its record.

@@ -125,6 +125,9 @@ func (c *custody) check(before, v *fsm.View) error {
 		c.noteExpiry(&old, &d)
 		if d.Named() && (!had || old.Deleted != nil) { // it is adopted or taken back
 			c.consents[d.ID] = slices.DeleteFunc(slices.Clone(c.consents[d.ID]), func(o *consent) bool { return !o.open })
+			if known := c.data[d.ID]; known != nil {
+				known.deleted = time.Time{}
+			}
 		} else if d.Named() && old.Replaces != "" {
 			c.replaced(old.Replaces, d.ID)
 		}

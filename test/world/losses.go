@@ -162,7 +162,8 @@ func (w *World) noteLostVolume(id string, last, survivor *fsm.View) {
 	if w.excuseIf(takenBack || prolonged, lostVolume) {
 		d.expires = time.Now().Add(graceLasts)
 	}
-	if d.backedUp && w.excuseIf(left.Backups.Every == 0, lostVolume) {
+	scheduled := d.backedUp && slices.ContainsFunc(w.keepers(), func(h *host) bool { return h.holds(id) })
+	if scheduled && w.excuseIf(left.Backups.Every == 0, lostVolume) {
 		d.backedUp = false
 	}
 }

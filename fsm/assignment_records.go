@@ -101,7 +101,8 @@ func (t *tx) refreshRecords(cmd Command) {
 		switch row := w.row.(type) {
 		case *model.Reservation:
 			old, had := w.old.(*model.Reservation)
-			if newState := had && old.State != row.State; row.Placed() && (decided || newState) {
+			newState := had && old.State != row.State
+			if row.Placed() && (decided || newState) {
 				for host := range row.Nodes[0].Seat().Hosts() {
 					t.touch(host)
 				}

@@ -36,6 +36,7 @@ func (t *tx) postponeExpiries() {
 			t.noteShort(h.ID)
 		}
 	}
+	t.notePoolShortage()
 	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
 }
 
@@ -84,16 +85,9 @@ func (t *tx) reprieveCluster(r *model.Reservation, until time.Time) {
 	t.rehold(r)
 	t.save(r)
 	t.touchAll(r.ID)
-	t.reprieveAddress(r)
-}
-
-// reprieveAddress books a promised address for as long as the disks. If the pool has no room for that, the cluster
-// holds the address past its booking, as one does that is late in ending.
-func (t *tx) reprieveAddress(r *model.Reservation) {
 	keeper, _ := t.keeper(r)
-	mark := len(t.writes)
-	if t.keepAddress(keeper, true) != nil {
-		t.undoTo(mark)
+	if a, ok := get(t.reader, tabAddresses, key(keeper)); ok && a.Promised() {
+		t.holdAddress(a)
 	}
 }
 

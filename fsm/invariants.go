@@ -59,11 +59,7 @@ func (v *View) checkBookings() error {
 		delete(byHost, h.ID)
 	}
 	if m, ok := v.Meta(); ok {
-		pool := model.Host{ID: Identifiers, Name: "the pool of identifiers"}
-		if v.st.Restored > 0 {
-			pool.Short = "a merge books what runs, beside bookings whose cancellation is lost"
-		}
-		check(pool, m.Pools.Capacity())
+		check(model.Host{ID: Identifiers, Name: "the pool of identifiers", Short: v.PoolShortage()}, m.Pools.Capacity())
 	}
 	for _, h := range v.Hosts() {
 		check(h, h.Capacity())

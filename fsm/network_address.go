@@ -97,12 +97,18 @@ func (t *tx) reconcileAddresses() error {
 			keepers = append(keepers, id)
 		}
 		old, _ := w.old.(*model.Reservation)
+		if err := t.checkAddedTime(r, old); err != nil {
+			return err
+		}
 		longer[id] = longer[id] || t.asks && addressUntil(r).After(addressUntil(old))
 	}
 	for _, id := range keepers {
 		if err := t.keepAddress(id, longer[id]); err != nil {
 			return err
 		}
+	}
+	if t.state.PoolShortage != "" {
+		t.notePoolShortage()
 	}
 	return nil
 }
@@ -153,6 +159,16 @@ func (t *tx) keepAddress(keeper string, longer bool) error {
 	t.book(b)
 	t.put(tabAddresses, &a)
 	return nil
+}
+
+// holdAddress books a promised address for as long as its keeper may need it, and asks for no room.
+func (t *tx) holdAddress(a model.Address) {
+	for _, r := range t.usersOfAddress(a.ID) {
+		a.Until = model.Latest(a.Until, addressUntil(r))
+	}
+	t.unbookAll(a.Owner())
+	t.put(tabAddresses, &a)
+	t.book(addressBookings(&a)[0])
 }
 
 // overlap returns an error if two reservations would need their common address at once.

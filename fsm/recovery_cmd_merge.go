@@ -85,6 +85,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 	for _, h := range all(scan[model.Host](t.reader, tabHosts, "id", "")) {
 		t.noteShort(h.ID)
 	}
+	t.notePoolShortage()
 	t.keepImports()
 	t.settleAll()
 	for _, e := range m.Events {
@@ -216,16 +217,9 @@ func (t *tx) installAddresses(m *model.Merge) {
 		}
 	}
 	for i := range m.Clusters {
-		a := m.Clusters[i].Address
-		if !a.Promised() {
-			continue
+		if a := m.Clusters[i].Address; a.Promised() {
+			t.holdAddress(a)
 		}
-		for _, r := range t.usersOfAddress(a.ID) {
-			a.Until = model.Latest(a.Until, addressUntil(r))
-		}
-		t.unbookAll(a.Owner())
-		t.put(tabAddresses, &a)
-		t.book(addressBookings(&a)[0])
 	}
 }
 

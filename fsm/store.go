@@ -48,6 +48,8 @@ type stateRow struct {
 	Outage model.Gap `json:",omitzero"`
 	// Reprieve is the last one of the whole site; see disk_reprieve.go.
 	Reprieve model.Reprieve `json:",omitzero"`
+	// PoolShortage is set while the pools are overbooked; see network_overbooked.go.
+	PoolShortage string `json:",omitempty"`
 	// Format is the newest format of any entry of the log; 0 is FormatUnsaid or older.
 	Format  byte
 	Era     uint64    // see GroupFounded

@@ -58,6 +58,9 @@ func (pr *Presenter) Status(members []Member) api.Status {
 	if lost := pr.v.LostTogether(); len(lost) > 0 {
 		out.Warnings = append(out.Warnings, fsm.ManyLost(lost))
 	}
+	if shortage := pr.v.PoolShortage(); shortage != "" {
+		out.Warnings = append(out.Warnings, shortage)
+	}
 	for _, p := range pr.v.PoolUses() {
 		if scarce(int64(p.Size), int64(p.Free)) {
 			out.Warnings = append(out.Warnings, fmt.Sprintf("%d of %d %s are free, and each cluster needs one until it ends; vcnctl pool add gives more", p.Free, p.Size, fsm.PoolNames[p.Kind]))

@@ -316,6 +316,8 @@ func (v *View) checkStates() error {
 		switch {
 		case r.Running() && !r.Bound || r.State == api.StateBooked && r.Bound || r.State == api.StateParked && (r.Bound || !r.Kept):
 			bad = fmt.Sprintf("bound is %v, kept %v", r.Bound, r.Kept)
+		case !r.Idle.Since.IsZero() && !r.Running():
+			bad = "it is idle, and does not run"
 		case r.Lingers() && (r.Live() || v.Course(r.Course()).Last().ID != r.ID):
 			bad = "it lingers, and is not the last date of a course that is over"
 		case (r.State == api.StateWaitlisted) != (r.Wait != nil):

@@ -134,8 +134,7 @@ func (t *tx) clearForMerge(m *model.Merge) {
 func (t *tx) closeEnded(r *model.Reservation, why string) {
 	r.Outcome, r.Message = api.StateCancelled, clip(why)
 	if r.Placed() {
-		t.setState(r, api.StateEnding)
-		r.Outcome = api.StateEnded
+		t.markEnding(r, api.StateEnded, r.Message)
 	}
 	t.close(r)
 }
@@ -202,8 +201,7 @@ func (t *tx) parkDisplaced(r *model.Reservation, why string) {
 		return
 	}
 	parkAt(r, t.now, max(r.Spec.ParkFor(), model.ReprieveLength))
-	t.setState(r, api.StateEnding)
-	r.Outcome, r.Message = api.StateParked, why
+	t.markEnding(r, api.StateParked, why)
 	(&edit{t: t, r: r}).dropLeaving()
 	t.parked(r)
 }

@@ -176,3 +176,28 @@ func TestMergeCanGiveAVolumeToAnotherProject(t *testing.T) {
 		t.Error("the project lacks it")
 	}
 }
+
+func TestClusterThatAMergeEndsOrParksIsNotIdle(t *testing.T) {
+	for _, state := range []api.State{api.StateEnded, api.StateParked} {
+		t.Run(string(state), func(t *testing.T) {
+			w := formed(t)
+			w.must(w.lab("lab"))
+			w.work(3, abc...)
+			w.reportQuiet()
+			if w.get("r1").Idle.Since.IsZero() {
+				t.Fatal("the cluster is not idle before the restore")
+			}
+			w.must(GroupFounded{Era: 1, From: w.now})
+			m, why := w.unchanged(), map[string]string{"r1": "the hosts know better"}
+			if state == api.StateEnded {
+				m.Clusters, m.Ended = nil, why
+			} else {
+				m.Parked = why
+			}
+			w.endRecovery(m)
+			if r := w.state("r1", state); !r.Idle.Since.IsZero() {
+				t.Errorf("it is idle since %s", r.Idle.Since)
+			}
+		})
+	}
+}

@@ -36,8 +36,7 @@ func (t *tx) end(r *model.Reservation, outcome api.State, why string) {
 
 // endBy begins ending, with a grace until stop if that is still to come.
 func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop time.Time) {
-	t.setState(r, api.StateEnding)
-	r.Outcome, r.Message = outcome, why
+	t.markEnding(r, outcome, why)
 	r.EndIndex, r.NodesGone, r.HomesStay = t.index, false, t.homesStay(r)
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
 	if stop.After(t.now) {
@@ -46,10 +45,6 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	} else {
 		t.farewell(r, why)
 	}
-	for i := range r.Nodes {
-		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = model.Lag{}, "", false
-	}
-	r.Idle = api.Idle{}
 	t.dismissExtras(r)
 	t.touchAll(r.ID)
 	if !r.Bound { // nothing of it runs: only volumes are there
@@ -64,6 +59,16 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	e := &edit{t: t, r: r}
 	e.settleEnding()
 	t.save(r)
+}
+
+// markEnding gives a reservation the state ending, and drops what is known only of a cluster that runs.
+func (t *tx) markEnding(r *model.Reservation, outcome api.State, why string) {
+	t.setState(r, api.StateEnding)
+	r.Outcome, r.Message = outcome, why
+	for i := range r.Nodes {
+		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = model.Lag{}, "", false
+	}
+	r.Idle = api.Idle{}
 }
 
 // noticeGrace tells the users of a cluster in its grace when the nodes stop.

@@ -38,11 +38,8 @@ func TestOutageOfAnHourPostponesNothing(t *testing.T) {
 	w.state("r1", api.StateEnded)
 }
 
-func TestOutageIsNoIdleTime(t *testing.T) {
-	w := runningFor(t, 10*day)
-	policy := DefaultPolicy
-	policy.IdleAfter = time.Hour
-	w.must(PolicySet{Policy: policy})
+// reportQuiet has all hosts say that nobody uses their nodes.
+func (w *world) reportQuiet() {
 	for _, host := range abc {
 		report := w.obedient(host)
 		for i := range report.Objects {
@@ -50,6 +47,14 @@ func TestOutageIsNoIdleTime(t *testing.T) {
 		}
 		w.must(report)
 	}
+}
+
+func TestOutageIsNoIdleTime(t *testing.T) {
+	w := runningFor(t, 10*day)
+	policy := DefaultPolicy
+	policy.IdleAfter = time.Hour
+	w.must(PolicySet{Policy: policy})
+	w.reportQuiet()
 	w.pass(time.Hour)
 	w.must(IdleStep{ID: "r1"})
 	w.outage(day)

@@ -65,6 +65,7 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the u
 	done
 	install -Dm 644 -t "$(DESTDIR)$(UNITDIR)/libvirtd.service.d" deploy/libvirtd.service.d/vcn.conf
 	install -Dm 644 -t "$(DESTDIR)/etc/apparmor.d/abstractions/libvirt-qemu.d" deploy/apparmor/vcn
+	install -Dm 644 -t "$(DESTDIR)/etc/needrestart/conf.d" deploy/needrestart/vcn.conf
 	@if [ -z "$(DESTDIR)" ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
 clients: build-deps ## vcnctl for macOS, Windows and Linux, in build/clients; hosts offer these for download

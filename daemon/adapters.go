@@ -138,7 +138,7 @@ func (v controlMembers) Members() []control.Member {
 		if m.Status == cluster.StatusAlive && e.Blind {
 			status = "blind" // control counts a status that it does not know as dead
 		}
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies})
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown})
 	}
 	return out
 }

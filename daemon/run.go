@@ -92,7 +92,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, d.node.Shutdown(context.WithoutCancel(ctx)))
 	}
-	run, stop := context.WithCancelCause(ctx)
+	run, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // a shutdown of the host needs all parts
 	defer stop(nil)
 	d.restart = stop
 	api := &http.Server{
@@ -146,7 +146,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("agent", d.agent.Run)
 	d.log.Info("vcnd runs", "id", d.id.HostID, "cluster", d.id.ClusterID, "api", d.cfg.API.Listen, "version", Version)
 
-	<-run.Done()
+	stop(d.awaitStop(ctx, run))
 	failed := context.Cause(run)
 	if ctx.Err() != nil {
 		failed = nil

@@ -112,6 +112,7 @@ const (
 	TypeRecoveryEnd        Type = 89
 	TypeOutageNote         Type = 91
 	TypeAccessRevoke       Type = 93
+	TypeHostShutdownNote   Type = 104
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -149,6 +149,7 @@ func samples() []Command {
 		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
+		HostShutdownNote{Host: "a"},
 		HostCheckNote{Host: "a", Check: *host.Check},
 		NetworkFaultNote{Reservation: "r", Host: "a", Fault: "f"},
 		CourseAccessSet{Course: "s", Access: res.Access, By: "op"},

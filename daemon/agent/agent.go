@@ -167,6 +167,7 @@ type Agent struct {
 	transfers  transfers
 	lostShares []vitals.Share
 	bars       bars
+	shutdown   shutdown
 
 	beginning sync.Mutex // see beginCopy
 	binding   sync.Mutex // see bindCards
@@ -312,6 +313,14 @@ func (a *Agent) poke() {
 // which has no host while there is nothing to say, and after how long the next look is due at the
 // latest. Run does it again and again. Whoever calls it instead of Run drives time: see Config.Go.
 func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
+	if a.isShuttingDown() {
+		return model.HostReport{}, a.advanceShutdown(ctx)
+	}
+	return a.reconcileHost(ctx)
+}
+
+// reconcileHost is Look at all times but a shutdown.
+func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Duration) {
 	a.mu.Lock()
 	as, live, sums, holds := a.assign, a.live, a.sums, a.hold.active()
 	// Read before the host is: a step that ends between the two is then seen

@@ -13,7 +13,7 @@
 //   - Nothing is removed before a Raft peer has answered since the start.
 //   - Each object has at most one step at a time, and every step can be repeated.
 //   - An object is reported as held as long as a step for it runs.
-//   - Ending the agent leaves guests, links and disks as they are.
+//   - Ending the agent leaves guests, links and disks as they are. Only BeginShutdown powers them off.
 //
 // Decisions: docs/design/agent.md.
 package agent

@@ -28,15 +28,20 @@ func afterFarewell(in diffInput, d hostops.Domain, stop runFunc) runFunc {
 	}
 	n := model.NodeWork{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
-		telling, cancel := context.WithTimeout(ctx, farewellMax)
-		defer cancel()
-		// The second call takes the notices away. Else a parked cluster would show them when it is back.
-		for _, lines := range [][]byte{noticeLines(in.assign.Farewells[i].Notices), nil} {
-			if _, err := a.inGuest(telling, n, lines, noticesProgram, "sync"); err != nil {
-				a.log.Info("its users may not know that it stops", "object", nodeKey(n.Reservation, n.Node), "err", err)
-				break
-			}
-		}
+		a.showLastNotices(ctx, n, in.assign.Farewells[i].Notices, nil)
 		return stop(ctx, a, progress)
+	}
+}
+
+// showLastNotices shows notices in a node that is about to stop, and then replaces them by those that remain.
+// Else the node would show them when it is back.
+func (a *Agent) showLastNotices(ctx context.Context, n model.NodeWork, last, remaining []model.NoticeWork) {
+	ctx, cancel := context.WithTimeout(ctx, farewellMax)
+	defer cancel()
+	for _, notices := range [][]model.NoticeWork{last, remaining} {
+		if _, err := a.inGuest(ctx, n, noticeLines(notices), noticesProgram, "sync"); err != nil {
+			a.log.Info("its users may not know that it stops", "object", nodeKey(n.Reservation, n.Node), "err", err)
+			return
+		}
 	}
 }

@@ -139,7 +139,11 @@ func (a *Agent) LookAtLeases(ctx context.Context) time.Duration {
 	a.mu.Lock()
 	need, silent := a.limited()
 	limits, ask, seen := a.lease.limits, a.lease.ask, a.lease.seen
+	stopped := a.shutdown.stopped
 	a.mu.Unlock()
+	if stopped { // each further lease or vouch would delay the failover
+		return 0
+	}
 	// The kernel lets all nodes speak that are not named. Before the first look at the host nobody knows which
 	// nodes run here and are to be silent, because they run elsewhere by now.
 	if !seen || len(need)+len(silent) == 0 && !limits {
@@ -245,9 +249,10 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 	return true
 }
 
-// LeaveLeases is called when the agent ends, by Run or by whoever calls Look. Nodes go on without it for some minutes.
+// LeaveLeases is called when the agent ends, by Run or by whoever calls Look. Nodes go on without it for some minutes,
+// unless the host shuts down.
 func (a *Agent) LeaveLeases(ctx context.Context) {
-	if a.cfg.Leases == nil {
+	if a.cfg.Leases == nil || a.isShuttingDown() {
 		return
 	}
 	a.mu.Lock()

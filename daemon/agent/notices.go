@@ -25,11 +25,16 @@ const (
 
 var reNoticeID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
+// showsNotices reports whether people log in to a node.
+func showsNotices(n model.NodeWork) bool {
+	return n.Frontend || n.Appliance == rolls.ApplianceLogin
+}
+
 // diffNotices has the frontends and login nodes here show their cluster's notices.
 func diffNotices(in diffInput) []action {
 	var acts []action
 	for _, n := range in.assign.Nodes {
-		if !n.Frontend && n.Appliance != rolls.ApplianceLogin || !in.answers(n) {
+		if !showsNotices(n) || !in.answers(n) {
 			continue
 		}
 		notices := in.assign.Clusters[n.Reservation].Notices

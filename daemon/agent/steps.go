@@ -26,6 +26,7 @@ const (
 	holdSteps               // mirror or freeze the disk of a node; the leader bounds them, and a paused guest must not wait
 	backupSteps             // save a backup
 	labelSteps              // label a volume; a full store may let that hang
+	haltSteps               // warn or stop a node at the host's shutdown; none waits for another
 	poolsEnd
 )
 
@@ -47,6 +48,7 @@ var poolLimits = [poolsEnd]struct {
 	holdSteps:   {256, copyTimeMax},
 	backupSteps: {2, copyTimeMax},
 	labelSteps:  {4, time.Minute},
+	haltSteps:   {1024, 5 * time.Minute},
 }
 
 // copyTimeMax is enough for the largest volume at 10 MiB a second.

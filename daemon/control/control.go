@@ -51,6 +51,8 @@ type Member struct {
 	Reads byte
 	// Copies are the copies of data directories that told the host of their refusal.
 	Copies []vitals.Copy
+	// Shutdown is what the host last said of its reboot or power-off. It may be of the boot before.
+	Shutdown vitals.Shutdown
 }
 
 // Errors tells the errors of an Applier apart. They belong to the cluster engine, so this package

@@ -19,6 +19,9 @@ const (
 	bootWaitMax = 5 * time.Minute
 	// unseen is gossip's status of a host that it has not seen since this vcnd started.
 	unseen = "unknown"
+	// poweredDown replaces gossip's status of a host that has stopped its nodes for a reboot or power-off.
+	// Such a host is dead as soon as its lease is over.
+	poweredDown = "powered down"
 	// aliveAfter is how long a dead host must be alive again before the state says so.
 	aliveAfter = time.Second
 	// hostWatchEvery is how often the leader looks while a host's status is in doubt, or gossip
@@ -35,9 +38,10 @@ type hostSight struct {
 // hostWatch decides which statuses of hosts the state should have. Its memory begins with the
 // term, so a new leader waits the full time before it calls a host dead.
 type hostWatch struct {
-	c      *Control
-	seen   map[string]hostSight
-	copies []vitals.Copy // that have their event
+	c         *Control
+	seen      map[string]hostSight
+	copies    []vitals.Copy   // that have their event
+	shutdowns map[string]bool // hosts whose shutdown has its events
 
 	awaited int       // unseen hosts that the state has as alive
 	arrival time.Time // when they last became fewer, or the wait began
@@ -64,6 +68,9 @@ func (w *hostWatch) look(hosts []model.Host, members []Member, now time.Time) []
 	gossip := map[string]string{}
 	for _, m := range members {
 		gossip[m.HostID] = m.Status
+		if m.Shutdown == vitals.NodesStopped {
+			gossip[m.HostID] = poweredDown
+		}
 	}
 	known, booting := map[string]bool{}, w.booting(hosts, gossip, now)
 	var out []fsm.HostStatusSet
@@ -81,7 +88,7 @@ func (w *hostWatch) look(hosts []model.Host, members []Member, now time.Time) []
 		switch {
 		case s == h.Status && s == model.HostAlive:
 			w.c.leases.allow(h.ID)
-		case s == h.Status || now.Sub(old.since) < patience(s):
+		case s == h.Status || now.Sub(old.since) < patience(gossip[h.ID]):
 		case booting && gossip[h.ID] == unseen:
 		case s == model.HostAlive || w.c.leases.bar(h.ID, time.Now()):
 			out = append(out, fsm.HostStatusSet{Host: h.ID, Status: s, Away: h.Away})
@@ -107,7 +114,7 @@ func normal(gossip string) string {
 
 func patience(status string) time.Duration {
 	switch status {
-	case model.HostLeft:
+	case model.HostLeft, poweredDown:
 		return 0
 	case model.HostAlive:
 		return aliveAfter
@@ -127,6 +134,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	c := w.c
 	// Patience is a length of time, so a wall clock that jumps must not change it.
 	members := c.cfg.Members.Members()
+	w.announceShutdowns(ctx, v, members)
 	for _, cmd := range w.look(v.Machines(), members, time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)

@@ -72,7 +72,9 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 func (c *Control) moreMayBeLost(v *fsm.View) bool {
 	gossip := map[string]string{}
 	for _, m := range c.cfg.Members.Members() {
-		gossip[m.HostID] = m.Status
+		if m.Shutdown == "" { // a host that shuts down is about to be lost
+			gossip[m.HostID] = m.Status
+		}
 	}
 	doubt, last := false, time.Time{}
 	for _, h := range v.Machines() {

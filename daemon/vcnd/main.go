@@ -165,8 +165,10 @@ A member that was off for so long that its certificate has ended gets a new one 
 
 func runCommand(conf *string) *cobra.Command {
 	return &cobra.Command{
-		Use:     "run",
-		Short:   "run the daemon; SIGTERM ends it and leaves guests, links and disks",
+		Use:   "run",
+		Short: "run the daemon; SIGTERM ends it and leaves guests, links and disks",
+		Long: `Runs the daemon. SIGTERM ends it and leaves guests, links and disks as they are.
+Only while systemd reboots or powers off the machine, vcnd first powers off the workers and then the frontends.`,
 		Example: `  vcnd run --config /etc/vcn/vcnd.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -18,6 +18,8 @@ type Vitals struct {
 	Lagging []string `json:"lagging,omitempty"`
 	// Divergence is set at the leader while the states of Raft peers differ.
 	Divergence *Divergence `json:"divergence,omitempty"`
+	// Shutdown is set from the beginning of a reboot or power-off.
+	Shutdown Shutdown `json:"shutdown,omitempty"`
 	// Copies lists the copies of data directories that lately told this host of their refusal.
 	Copies []Copy `json:"copies,omitempty"`
 	// Shares lists what is wrong with the host's shares.

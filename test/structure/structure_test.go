@@ -110,7 +110,7 @@ var ours = map[string][]string{
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity", "daemon/snapshots", "internal"},
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
-	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
+	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process", "internal"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},
 	"daemon/webcert":     {"daemon/config", "internal"},
 	"daemon/vcnd":        {"api", "daemon", "internal"},

@@ -66,6 +66,9 @@ func planFaults(seed uint64, only ...string) []fault {
 	if risky(seed) && rng.IntN(8) == 0 {
 		out = append(out, planRestore(rng, "late restore", 7*oneDay))
 	}
+	if len(only) == 0 {
+		out = append(out, planShutdowns(seed)...)
+	}
 	slices.SortStableFunc(out, compareSteps)
 	return out
 }
@@ -121,6 +124,8 @@ func (h *host) suffer(f fault) (end func()) {
 		return h.start
 	case "stop":
 		return h.stopCleanly()
+	case "shutdown":
+		return h.shutDown()
 	case "blackout":
 		w.cutPower(f.lasts)
 	case "power", "wipe":
@@ -315,6 +320,7 @@ func (h *host) guestFails() {
 func (h *host) heard() {
 	w := h.w
 	w.sched.after(w.some(10*time.Second), "gossip about "+h.id, func() {
+		h.forgetShutdown()
 		status := model.HostAlive
 		if h.proc == nil || h.deaf || h.mute {
 			status = model.HostDead
@@ -343,6 +349,7 @@ func (w *World) heal() {
 	for _, h := range w.hosts {
 		h.deaf, h.mute, h.slow, h.full, h.troubled, h.skew = false, false, 0, false, false, 0
 		h.unheardBy, h.brittle = nil, false
+		h.proc.finishShutdown()
 		h.upgrade()
 		h.machine.CutStorage(false)
 		h.powerOn(false)

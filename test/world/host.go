@@ -43,6 +43,7 @@ type host struct {
 	mute      bool             // nothing it says reaches others
 	unheardBy *host            // its messages do not reach this one
 	gossip    string
+	shutdown  vitals.Shutdown // as gossip has it
 	reads     byte            // the newest log format that its program reads
 	brittle   bool            // vcnd dies at one of its next changes of a file
 	skew      time.Duration   // of its clock
@@ -87,6 +88,8 @@ type process struct {
 	era     uint64           // of that assignment
 	nodes   []model.NodeWork // of that assignment
 	refused []vitals.Copy    // copies that told it of themselves
+
+	shutsDown bool // with its host
 }
 
 // aloneKey marks the context of a step that an agent chose before any peer had answered. The answer may
@@ -427,7 +430,7 @@ func (m members) Members() []control.Member {
 		if m.w.tamper.forward {
 			reads = m.reads
 		}
-		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: reads})
+		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: reads, Shutdown: h.shutdown})
 		if h.proc != nil {
 			out[len(out)-1].Copies = h.proc.refused
 		}

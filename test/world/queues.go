@@ -255,5 +255,8 @@ func (h *host) runs(cluster, node string) bool {
 
 // inOrder reports whether a host can do in time what it is told.
 func (h *host) inOrder() bool {
-	return h.proc != nil && h.reaches() && !h.troubled && !h.full && !h.brittle && h.slow <= 1
+	if h.proc == nil || h.proc.shutsDown {
+		return false
+	}
+	return h.reaches() && !h.troubled && !h.full && !h.brittle && h.slow <= 1
 }

@@ -18,6 +18,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/fsmtest"
 	"vcn/fsm/model"
+	"vcn/internal/vitals"
 	"vcn/rolls"
 )
 
@@ -124,6 +125,18 @@ func (g *Gossip) SetReads(host string, format byte) {
 	for i := range g.members {
 		if g.members[i].HostID == host {
 			g.members[i].Reads = format
+		}
+	}
+	g.mu.Unlock()
+	g.tell()
+}
+
+// SetShutdown says how far a host is with its reboot or power-off.
+func (g *Gossip) SetShutdown(host string, phase vitals.Shutdown) {
+	g.mu.Lock()
+	for i := range g.members {
+		if g.members[i].HostID == host {
+			g.members[i].Shutdown = phase
 		}
 	}
 	g.mu.Unlock()

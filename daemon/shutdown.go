@@ -1,0 +1,80 @@
+package daemon
+
+import (
+	"context"
+	"time"
+
+	"vcn/cluster"
+	"vcn/daemon/process"
+	"vcn/daemon/target"
+	"vcn/internal/pause"
+	"vcn/internal/vitals"
+)
+
+const (
+	// shutdownTimeMax is enough for workers and frontends that all use up their time. TimeoutStopSec in
+	// deploy/vcnd.service must be longer.
+	shutdownTimeMax = 3 * time.Minute
+	// longLeaseEndsIn is how long a vcnd must run until the leader has ended the long lease of the one before.
+	// That lease would delay the failover by ten minutes.
+	longLeaseEndsIn = 30 * time.Second
+	// gossipSpreadsIn is how long this host stays, so that others hear its last advert.
+	gossipSpreadsIn = 2 * time.Second
+)
+
+// awaitStop returns why the daemon's parts are to stop: one of them has ended run, or a signal has ended ctx.
+func (d *Daemon) awaitStop(ctx, run context.Context) error {
+	select {
+	case <-run.Done():
+		return context.Cause(run)
+	case <-ctx.Done():
+		d.shutDownWithHost(run)
+		return context.Cause(ctx)
+	}
+}
+
+// shutDownWithHost powers the nodes off if vcnd is being stopped because its machine is. All parts of the daemon still
+// run meanwhile. systemd stops the target process afterwards.
+func (d *Daemon) shutDownWithHost(ctx context.Context) {
+	if !process.SystemIsStopping(ctx) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeMax)
+	defer cancel()
+	d.log.Info("the host shuts down: powering off its workers, then its frontends")
+	d.gossipShutdown(vitals.StoppingNodes)
+	pause.For(ctx, longLeaseEndsIn-time.Since(d.started))
+	select {
+	case <-d.agent.BeginShutdown():
+	case <-ctx.Done():
+		d.log.Error("not all nodes are off: libvirt gets the rest", "err", context.Cause(ctx))
+		return
+	}
+	d.log.Info("all nodes are off")
+	d.gossipShutdown(vitals.NodesStopped)
+	if err := d.agent.DetachDisks(ctx); err != nil {
+		d.log.Warn("detach the disks of other hosts", "err", err)
+	}
+	if d.machine.Targets != nil {
+		d.log.Info("waiting for other hosts to close their disks")
+		if err := target.AwaitSessions(ctx, d.machine.Targets, d.hostsShuttingDown); err != nil {
+			d.log.Warn("nodes of other hosts have to wait until this host is back", "err", err)
+		}
+	}
+	pause.For(ctx, gossipSpreadsIn)
+}
+
+func (d *Daemon) gossipShutdown(phase vitals.Shutdown) {
+	d.node.SetVitals(func(v *vitals.Vitals) { v.Shutdown = phase })
+}
+
+// hostsShuttingDown returns the ids of the hosts whose shutdown is under way.
+func (d *Daemon) hostsShuttingDown() []string {
+	var ids []string
+	for _, m := range d.node.Members() {
+		if m.Status != cluster.StatusDead && m.Vitals.Shutdown != "" {
+			ids = append(ids, m.HostID)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,51 @@
+package fsm
+
+import (
+	"slices"
+
+	"vcn/fsm/model"
+)
+
+// HostShutdownNote records that a host has begun to reboot or to power off. It changes nothing but the events:
+// the host gets one, and so does each running cluster with a node or a disk there.
+type HostShutdownNote struct {
+	Host string
+}
+
+var _ = register[HostShutdownNote](TypeHostShutdownNote)
+
+func (c HostShutdownNote) apply(t *tx) error {
+	h, err := t.host(c.Host)
+	if err != nil {
+		return err
+	}
+	t.event("", h.ID, "host.shutting_down", "host %s shuts down", h.Name)
+	var ids []string
+	for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
+		ids = append(ids, t.concerned(b.Owner)...)
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if r, err := t.reservation(id); err == nil && r.Running() && t.hasNodeOrDiskOn(r, h.ID) {
+			t.event(r.ID, h.ID, "reservation.host_shutting_down",
+				"%s: host %s shuts down. Nodes there are powered off, and start on other hosts if they can. Nodes with a disk there wait for the host",
+				r.Name, h.Name)
+		}
+	}
+	return nil
+}
+
+// hasNodeOrDiskOn reports whether a host has a node of a reservation, or one of the disks that its nodes use.
+func (t *tx) hasNodeOrDiskOn(r *model.Reservation, host string) bool {
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Host == host || n.Location().On(host) {
+			return true
+		}
+	}
+	for _, m := range r.Mounts() {
+		if d, ok := t.dataVolume(r.Project, m.Name); ok && d.Location().On(host) {
+			return true
+		}
+	}
+	return false
+}

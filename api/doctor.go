@@ -29,6 +29,7 @@ const (
 	FindingBackup   = "backup"   // a schedule is not kept, or backups are missing
 	FindingUnknown  = "unknown"  // a store has data volumes that the control state does not know
 	FindingBooking  = "booking"  // a booking cannot be kept
+	FindingReboot   = "reboot"   // a host needs a reboot, or its reboot has failed
 	FindingCheck    = "check"    // the last check of a host has failed
 	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
 	FindingDiverged = "diverged" // Raft peers have different control states

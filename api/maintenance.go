@@ -10,6 +10,7 @@ type Maintenance struct {
 	End    time.Time `json:"end"`
 	Reason string    `json:"reason"`
 	By     string    `json:"by,omitempty" doc:"who planned it"`
+	Reboot bool      `json:"reboot,omitempty" doc:"it belongs to the plan of reboots, which may move it"`
 }
 
 // MaintenanceRequest plans a maintenance of a host.

@@ -307,7 +307,9 @@ type Host struct {
 	Version          string   `json:"version"`
 	Warnings         []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
 
-	System string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
+	System        string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
+	Kernel        string `json:"kernel,omitempty" doc:"the release that runs"`
+	PendingKernel string `json:"pendingKernel,omitempty" doc:"a newer kernel that is installed, and needs a reboot"`
 
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
 

@@ -9,6 +9,7 @@ import (
 	"vcn/cluster"
 	"vcn/daemon/advert"
 	"vcn/daemon/control"
+	"vcn/daemon/doctor"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/snapshots"
@@ -138,9 +139,23 @@ func (v controlMembers) Members() []control.Member {
 		if m.Status == cluster.StatusAlive && e.Blind {
 			status = "blind" // control counts a status that it does not know as dead
 		}
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown})
+		votes := m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown})
 	}
 	return out
+}
+
+// hostFault says what keeps a host from its work, by the vitals that it and the leader gossip.
+func (v controlMembers) hostFault(id string) string {
+	members := map[string]doctor.Member{}
+	for _, m := range v.Node.Members() {
+		members[m.HostID] = doctor.Member{Vitals: m.Vitals}
+	}
+	leader, _, _ := v.Leader()
+	if faults, _ := doctor.Health(id, leader, members); len(faults) > 0 {
+		return faults[0]
+	}
+	return ""
 }
 
 // Voters counts who votes, as the Raft configuration says.

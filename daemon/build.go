@@ -47,7 +47,7 @@ func (d *Daemon) build() error {
 		Trail: d.trail, Notifier: notifier{d.tell}, Site: d.cfg.PagesURL(), MailLink: linkMailer(d.cfg.Notify, d.tell),
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
 		Verify: d.node.VerifyLeader, Backups: d.backupLister(), ForgetBackups: d.repository().Forget, Issuer: d.cfg.Login.Provider.Issuer,
-		LiveHosts: true,
+		LiveHosts: true, HostFault: controlMembers{d.node}.hostFault,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -118,6 +118,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
 		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery,
+		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot,
 	}
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets

@@ -27,6 +27,9 @@ func (v *View) AssignmentFor(host string) model.Assignment {
 	if v.forgotten(host) {
 		return a
 	}
+	if h, err := v.host(host); err == nil {
+		a.Reboot = h.RebootOrder()
+	}
 	w := &work{View: v, a: &a, self: host, images: map[string]*model.ImageWork{}}
 	placed := w.placed()
 	for _, r := range placed {

@@ -39,6 +39,9 @@ func (c HostCordon) apply(t *tx) error {
 	h := *old
 	kind, text := "host.cordoned", by("is cordoned", c.By)
 	if c.Off {
+		if err := checkNotRebooting(old); err != nil {
+			return err
+		}
 		if old.Cordoned == "" {
 			return nil
 		}

@@ -46,6 +46,9 @@ func (c HostDrain) apply(t *tx) error {
 	}
 	h := *old
 	if c.Off {
+		if err := checkNotRebooting(old); err != nil {
+			return err
+		}
 		if old.Drained.IsZero() {
 			return nil
 		}

@@ -49,6 +49,7 @@ func (c HostForget) apply(t *tx) error {
 	case c.Notice == "" || len(c.Notice) > model.NoticeBytesMax:
 		return invalid("notice of %d bytes: want 1-%d", len(c.Notice), model.NoticeBytesMax)
 	}
+	old = t.dropReboot(old)
 	h := *old
 	for _, m := range old.Maintenance {
 		t.unbookAll(m.Owner())

@@ -46,7 +46,7 @@ func (c MaintenanceSet) apply(t *tx) error {
 		if o.ID == m.ID {
 			return nil // repeated
 		}
-		if m.Start.Before(o.End) && o.Start.Before(m.End) {
+		if !o.Reboot && m.Start.Before(o.End) && o.Start.Before(m.End) { // a reboot gives way
 			return fmt.Errorf("host %s is under maintenance from %s to %s already: %w", old.Name, o.Start.Format(time.RFC3339), o.End.Format(time.RFC3339), ErrState)
 		}
 	}
@@ -70,6 +70,9 @@ func (c MaintenanceEnd) apply(t *tx) error {
 		return nil
 	}
 	m, h := old.Maintenance[i], *old
+	if m.Reboot {
+		return t.cancelReboot(h, c.By)
+	}
 	h.Maintenance = slices.Delete(slices.Clone(old.Maintenance), i, i+1)
 	t.put(tabHosts, &h)
 	t.unbookAll(m.Owner())
@@ -101,7 +104,7 @@ func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, format string)
 // pastMaintenance removes what is over from a copy of a host.
 func (t *tx) pastMaintenance(h *model.Host) {
 	h.Maintenance = slices.DeleteFunc(slices.Clone(h.Maintenance), func(m model.Maintenance) bool {
-		over := !m.End.After(t.now)
+		over := !m.End.After(t.now) && !m.Reboot
 		if over {
 			t.unbookAll(m.Owner())
 		}

@@ -33,6 +33,7 @@ func (c HostRegister) apply(t *tx) error {
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
 	h.Away, h.DrainRate, h.CordonCause, h.Check = time.Time{}, 0, model.CordonCause{}, nil
+	h.Reboot = nil
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.has(hostRelocation) {
@@ -47,7 +48,7 @@ func (c HostRegister) apply(t *tx) error {
 		if h.Maintenance = old.Maintenance; len(h.Maintenance) > 0 {
 			t.pastMaintenance(&h)
 		}
-		h.Away, h.Check = old.Away, old.Check
+		h.Away, h.Check, h.Reboot = old.Away, old.Check, old.Reboot
 		if old.Status == model.HostLeft { // the host has come back by itself
 			h.Status, h.StatusSince = model.HostAlive, t.now
 		}

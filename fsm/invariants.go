@@ -387,7 +387,8 @@ func (v *View) checkPromises() error {
 		bad := ""
 		for i := range r.Nodes {
 			for id := range r.Nodes[i].Seat().Hosts() {
-				if h, ok := v.Host(id); !ok || h.Status != model.HostAlive || h.Cordoned != "" {
+				h, _ := v.Host(id)
+				if away := h.Status != model.HostAlive || h.Cordoned != ""; away && !h.BackInTimeFor(&r) {
 					bad = id
 				}
 			}

@@ -112,6 +112,10 @@ const (
 	TypeRecoveryEnd        Type = 89
 	TypeOutageNote         Type = 91
 	TypeAccessRevoke       Type = 93
+	TypeRebootsPlan        Type = 94
+	TypeRebootStep         Type = 95
+	TypeRebootStopNodes    Type = 96
+	TypeRebootsCancel      Type = 97
 	TypeHostShutdownNote   Type = 104
 )
 

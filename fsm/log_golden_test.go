@@ -65,8 +65,12 @@ func samples() []Command {
 	host.Check = &api.HostCheck{ID: "k", Host: "a", Time: at, State: api.CheckFailed, Problems: []api.Finding{{Kind: api.FindingCheck, Problem: "p", Remedy: "r"}},
 		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
-	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
+	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1, Reboot: true}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
+	turn := model.RebootTurn{Start: at, End: at.Add(time.Hour), Reserved: true, Restarts: true}
+	host.Boot = model.Boot{ID: "b2", Kernel: "6.1", PendingKernel: "6.2", CanReboot: true}
+	host.Reboot = &model.Reboot{ID: "m", By: "op", Deadline: at, Disks: api.RebootDisksPause, Turn: turn, State: api.RebootFailed, Message: "why",
+		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	init := sampleInit()
 	init.Meta.Policy = Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
@@ -137,6 +141,10 @@ func samples() []Command {
 		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
 		MaintenanceSet{Host: "a", Maintenance: upkeep},
 		MaintenanceEnd{Host: "a", ID: "m", By: "op"},
+		RebootsPlan{Hosts: []PlannedReboot{{Host: "a", ID: "m", Turn: turn}}, Deadline: at, Disks: api.RebootDisksPause, By: "op"},
+		RebootStep{Host: "a", Index: 1, To: api.RebootFailed, Turn: turn, Message: "why"},
+		RebootStopNodes{Host: "a", Index: 1},
+		RebootsCancel{By: "op"},
 		HostForget{Host: "a", Reason: "why", By: "op", Notice: "n"},
 		GroupFounded{Era: 1, From: at},
 		RemovalsAllow{By: "op"},

@@ -130,7 +130,8 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
-	OutageNotes // a leader records an outage of the site
+	OutageNotes    // a leader records an outage of the site
+	RollingReboots // hosts follow an order to reboot
 )
 
 // in reports whether a log format has the rule.

@@ -116,11 +116,20 @@ func (e *edit) advanceEvictions() {
 		why := ""
 		if i > 0 {
 			why = e.drained(n)
-		} else if !slices.ContainsFunc(e.r.Nodes[1:], func(o model.Node) bool { return o.Evict }) {
+		} else if !slices.ContainsFunc(e.r.Nodes[1:], e.t.holdsUpFrontend) {
 			why = "no worker waits for it"
 		}
 		if why != "" {
 			e.shutDown(i, model.OffEvicted, fmt.Sprintf("%s: %s is stopped to start on another host: %s", e.r.Name, n.Name, why))
 		}
 	}
+}
+
+// holdsUpFrontend reports whether a worker has yet to leave its host, or to stop for that host's reboot.
+func (t *tx) holdsUpFrontend(worker model.Node) bool {
+	if !worker.Evict {
+		return false
+	}
+	h, err := t.host(worker.Host)
+	return err != nil || !h.KeepsOff(&worker) || worker.State != model.NodeStopped
 }

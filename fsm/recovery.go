@@ -153,6 +153,7 @@ func (RecoveryEnd) apply(t *tx) error {
 	t.state.Recovery = nil
 	t.endAccessCheck()
 	t.event("", "", "recovery.ended", "the restored state is merged with what the hosts knew, and takes changes again")
+	t.cancelRestoredReboots()
 	t.touchHosts()
 	t.settleAll()
 	return nil

@@ -92,6 +92,7 @@ func (e *edit) settleBooked() {
 		switch {
 		case err != nil:
 			bad = append(bad, err.Error())
+		case h.BackInTimeFor(e.r) && h.Short == "":
 		case h.Status != model.HostAlive:
 			bad = append(bad, "host "+h.Name+" is "+h.Status)
 		case h.Cordoned != "":

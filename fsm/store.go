@@ -133,7 +133,8 @@ var _ = registerTable(tabHosts, schema[model.Host]{
 		{"name", hostByName},
 		{"shared", hostIfShared},
 	},
-	books: maintenanceBookings,
+	books:  maintenanceBookings,
+	checks: []func(*View) error{(*View).checkReboots},
 })
 
 var _ = registerTable(tabReports, schema[reportRow]{

@@ -97,6 +97,9 @@ type Config struct {
 	Serials hostops.Serials
 	// Meters tells what nodes use; without it nobody is told.
 	Meters hostops.Meters
+	// BootID names the present boot of the host, and Reboot ends it. Without a BootID no order to reboot is followed.
+	BootID string
+	Reboot func(context.Context) error
 	// SpaceEvery is how often Run asks a frontend how full its disks are; 0 asks no node.
 	SpaceEvery time.Duration
 	// InUseEvery is how often Run asks a node without load whether it is in use; 0 asks no node.
@@ -168,6 +171,8 @@ type Agent struct {
 	lostShares []vitals.Share
 	bars       bars
 	shutdown   shutdown
+
+	rebootBegun string // id of the order for which Config.Reboot has succeeded
 
 	beginning sync.Mutex // see beginCopy
 	binding   sync.Mutex // see bindCards
@@ -362,7 +367,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
-		transfers: a.transfers, bars: a.bars, kept: kept,
+		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
 	})
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {

@@ -60,6 +60,8 @@ type diffInput struct {
 	transfers   transfers // diff removes from it
 	bars        bars
 	kept        keptBack
+	bootID      string
+	rebootBegun string
 }
 
 // diff compares what is assigned with what is seen and returns one action for
@@ -69,7 +71,7 @@ func diff(in diffInput) []action {
 	if in.storage {
 		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
 	}
-	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in))
+	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffReboot(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts
 }

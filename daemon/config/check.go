@@ -232,6 +232,9 @@ func (c *Config) checkPaths(bad func(field string, value any, want string)) {
 			bad(f.name, f.value, "an absolute path, such as "+f.example)
 		}
 	}
+	if command := c.RebootCommand; len(command) > 0 && len(strings.Fields(command[0])) != 1 {
+		bad("rebootCommand", command[0], "a program, and each argument as an item of its own, such as [systemctl, kexec]")
+	}
 	for _, dir := range []string{"raft", "raft.old", "snapshots"} {
 		if dir = filepath.Join(c.DataDir, dir); strings.HasPrefix(filepath.Clean(c.Raft.KeyFile), dir+"/") {
 			bad("raft.keyFile", c.Raft.KeyFile, "a file outside "+dir+", such as /etc/vcn/seal.key")

@@ -75,6 +75,9 @@ type Config struct {
 	// WorkerDelay is how long a worker's first start waits for its frontend;
 	// default: 0s.
 	WorkerDelay string `json:"workerDelay,omitempty"`
+	// RebootCommand is the program, with its arguments, that [reboots this host](../howto/patch-day.md). No shell reads it;
+	// default: systemctl reboot if vcnd runs as the systemd unit vcnd.service, else none.
+	RebootCommand []string `json:"rebootCommand,omitempty"`
 	// LogLevel is debug, info, warn or error; default info.
 	LogLevel string `json:"logLevel,omitempty"`
 }

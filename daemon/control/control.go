@@ -44,6 +44,7 @@ type Member struct {
 	HostID string
 	Status string // alive, suspect, dead, left, or unknown if not seen since this vcnd started
 	Gossip string // ip:port
+	Votes  bool   // in the Raft group
 	// Wall is what the host's wall clock shows now, judged by what the host last said and when.
 	// It is zero if unknown.
 	Wall time.Time
@@ -94,6 +95,8 @@ type Config struct {
 	// Verify returns nil if a majority of the voters confirms that this host leads. Without it that is
 	// taken for granted.
 	Verify func(ctx context.Context) error
+	// HostFault says what keeps a living host from its work, or returns "". Without it no host has a fault.
+	HostFault func(id string) string
 	// Now is the wall clock; default time.Now.
 	Now func() time.Time
 	// LiveHosts says that real hosts report every minute, so that any long gap in the log is an outage.

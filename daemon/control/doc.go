@@ -17,6 +17,7 @@
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
 //	   rehost       nodes of lost hosts               ──▶ NodesMove
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
+//	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove
 //	   disks        disks on hosts that are drained   ──▶ DiskMove
 //	   schedules    snapshots and backups are due     ──▶ VolumeCreate, VolumeBackup, VolumeDelete

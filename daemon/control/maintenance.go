@@ -99,6 +99,9 @@ func drainTime(v *fsm.View, h *model.Host, m *model.Maintenance, now time.Time) 
 func maintenanceNow(v *fsm.View, h *model.Host, now time.Time) (first *model.Maintenance) {
 	for i := range h.Maintenance {
 		m := &h.Maintenance[i]
+		if m.Reboot { // see rebootTask
+			continue
+		}
 		if now.Before(m.End) && (first == nil || m.Start.Before(first.Start)) && !now.Before(drainTime(v, h, m, now)) {
 			first = m
 		}
@@ -148,6 +151,9 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 // keepMaintenance returns the commands that a host needs now for its maintenances. Each names what it was
 // decided on, so that the state refuses it if an operator was quicker.
 func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) []fsm.Command {
+	if h.RebootState().UnderWay() {
+		return nil
+	}
 	m := maintenanceNow(v, h, now)
 	id, leaders := h.MaintenanceCordon()
 	if m == nil {

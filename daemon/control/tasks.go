@@ -21,6 +21,7 @@ func (c *Control) tasks() []*Task {
 	waitlist := &waitlistTask{c: c}
 	hosts := &hostWatch{c: c, seen: map[string]hostSight{}}
 	maintenance := &maintenanceTask{c: c}
+	reboots := &rebootTask{c: c}
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
@@ -42,6 +43,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "recovery", wakes: onRecovery, round: c.advanceRecovery, inRecovery: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
+		{Name: "reboots", wakes: reboots.wakes, round: reboots.round},
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
 		{Name: "disks", wakes: onHostsOrWork, round: c.moveDisks},
 		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},

@@ -91,6 +91,8 @@ func Examine(s Sight) Report {
 	e.reservations()
 	e.bookings()
 	e.behind()
+	e.findFailedReboot()
+	e.findPendingKernels()
 	return e.Report
 }
 

@@ -34,6 +34,9 @@ func (e *exam) host(h *model.Host) {
 	case m.Blind && !m.Away:
 		e.alarm(about("it cannot see its nodes and disks", "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
 		return
+	case h.Status != model.HostAlive && h.RebootState() == api.RebootRebooting:
+		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: vcnctl host reboot --wait"))
+		return
 	case h.Status != model.HostAlive:
 		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
 		return

@@ -31,6 +31,7 @@ type Control interface {
 	calendarControl
 	nodeControl
 	hostControl
+	rebootControl
 	agentControl
 	volumeControl
 	deletionControl
@@ -81,6 +82,7 @@ func (s *Server) registerOperations(c Control) {
 	deletionRoutes{s, c}.registerDeletion()
 	hostRoutes{s, c}.registerHosts()
 	hostRoutes{s, c}.registerDrain()
+	rebootRoutes{s, c}.registerReboots()
 	s.registerGuests()
 	s.registerChecks()
 	poolRoutes{s, c}.registerPools()

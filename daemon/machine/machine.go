@@ -48,6 +48,8 @@ type Machine struct {
 	storageMax int64      // capacity.storage; 0 for no limit
 	room       storeRoom
 	devices    atomic.Pointer[[]model.Device]
+
+	rebootCommand []string // empty if the host cannot reboot itself
 }
 
 // Open reads what the machine is and opens a driver for each thing.
@@ -89,6 +91,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	}
 	m.describe(c, id, driver, version)
 	m.openShares(c)
+	m.rebootCommand = rebootCommand(c.RebootCommand, os.DirFS("/"), os.Getppid())
 	m.record.EnforcesReach = m.Networks.CanClose()
 	if err := errors.Join(m.openServices(c), m.openHardware(ctx, c, log)); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
@@ -182,6 +185,7 @@ func (m *Machine) Sized(ctx context.Context) model.Host {
 func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)
 	h.Shares, _ = m.ShareHealth()
+	h.Boot = m.Boot()
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
 	if h.Devices = m.listDevices(ctx); m.Targets == nil {
 		return h

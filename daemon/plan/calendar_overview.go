@@ -47,7 +47,7 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	for _, h := range hosts {
 		for _, m := range h.Maintenance {
 			if m.Start.Before(until) && from.Before(m.End) {
-				out.Maintenance = append(out.Maintenance, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})
+				out.Maintenance = append(out.Maintenance, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By, Reboot: m.Reboot})
 			}
 		}
 	}

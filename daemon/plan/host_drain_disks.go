@@ -19,13 +19,14 @@ const movesMax = 2
 
 // diskToMove is a data volume, or the own disk of a node, on a host that is drained or may be.
 type diskToMove struct {
-	owner string
-	move  fsm.DiskMove
-	stays string         // why it cannot move, even if another store has room
-	last  model.Transfer // its latest transfer; without an ID if it has none
+	owner     string
+	move      fsm.DiskMove
+	sizeBytes int64
+	stays     string         // why it cannot move, even if another store has room
+	last      model.Transfer // its latest transfer; without an ID if it has none
 }
 
-// disksToMove returns the disks on a host that are not about to be deleted.
+// disksToMove returns the disks on a host that are not about to be deleted. A reboot moves only some of them.
 func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 	for _, owner := range v.OwnersOn(h.ID) {
 		l := diskToMove{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
@@ -33,7 +34,7 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 			l.stays = "disks move once all hosts run this version"
 		}
 		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
-			l.move.Volume = d.ID
+			l.move.Volume, l.sizeBytes = d.ID, d.SizeBytes
 			if l.last, _ = v.TransferOf(&d); !d.Filling || l.last.Active() { // a copy that has failed has nothing to move
 				out = append(out, l)
 			}
@@ -41,12 +42,16 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 			for _, n := range r.DisksOn(h.ID) {
 				l := l
 				l.move.Reservation, l.move.Node = r.ID, n.Name
+				l.sizeBytes = n.DiskBytes + n.HomeBytes
 				if l.last, _ = v.TransferOfNode(&r, n); n.LocalDisk {
 					l.stays = "local disks do not move"
 				}
 				out = append(out, l)
 			}
 		}
+	}
+	if h.RebootState().UnderWay() && !h.Reboot.KeepsDrain {
+		return disksForReboot(v, h, out)
 	}
 	return out
 }

@@ -186,7 +186,9 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 		n := &m.r.Nodes[i]
 		if why, stays := m.stays[n.Name]; stays {
 			// The state keeps no reason for a node on a living host. There it only ends an eviction.
-			if h, _ := m.v.Host(n.Host); why != n.Stays && (n.Evict || h.Status != model.HostAlive) {
+			h, _ := m.v.Host(n.Host)
+			isNews := why != n.Stays && (n.Evict || h.Status != model.HostAlive)
+			if isNews && !h.KeepsOff(n) {
 				cmd.Stays = append(cmd.Stays, fsm.NodeStay{Node: n.Name, Why: why})
 			}
 			continue

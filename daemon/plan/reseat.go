@@ -80,7 +80,7 @@ func endangered(v *fsm.View, r *model.Reservation, bad map[string]model.Host, no
 			if !ok || r.Kept && id != r.Nodes[i].Host { // a disk that exists cannot move
 				continue
 			}
-			if unusable(h) == "" { // it has become smaller, or is to be maintained
+			if unusable(h) == "" || h.BackInTimeFor(r) { // it has become smaller, or is to be maintained
 				if h.Meeting(r) != nil || h.Short != "" && v.ShortFor(r.ID, h) {
 					return true
 				}

@@ -98,6 +98,7 @@ func (s *Server) hostRoutes(mux *http.ServeMux) {
 		return hostAddress(r) + "#check", v.StopHostCheck(r.Context(), r.PathValue("check"))
 	})
 	s.hostServiceRoutes(mux)
+	s.rebootRoutes(mux)
 }
 
 func hostAddress(r *http.Request) string { return "/hosts/" + url.PathEscape(r.PathValue("id")) }

@@ -39,6 +39,7 @@ func TestListsSuitEverybody(t *testing.T) {
 	for _, page := range [][2]string{{"volumes", "/volumes"}, {"volume", "/volumes/" + volume.ID}, {"volume-restore", "/volumes/" + volume.ID + "/restore"},
 		{"offers", "/offers"}, {"rolls", "/rolls"}, {"roll", "/rolls/slurm"},
 		{"packages", "/packages?search=fortran"}, {"images", "/images"}, {"hosts-trouble", "/hosts"}, {"host", host}, {"host-drain", "/hosts/h1/drain"},
+		{"reboots", "/reboots"},
 		{"host-maintenance", host + "/maintenance?reason=new+memory&start=" + day + "T08:00&end=" + day + "T12:00"}} {
 		b.Go(page[1])
 		b.EveryLook(page[0])

@@ -41,6 +41,7 @@ type Assignment struct {
 	Farewells []FarewellWork `json:",omitempty"`
 	Transfers []TransferWork `json:",omitempty"`
 	Clients   []ClientWork   `json:",omitempty"` // of a shared store
+	Reboot    RebootOrder    `json:",omitzero"`
 	// Records are as of Index. Unlike the other fields, they may differ between two assignments of one version.
 	Records Records `json:",omitzero"`
 }

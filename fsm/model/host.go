@@ -85,6 +85,9 @@ type Host struct {
 	Short string
 	// Check is the result of its last check.
 	Check *api.HostCheck `json:",omitempty"`
+	// Boot is zero if its vcnd does not say. Reboot is its part in the latest plan of reboots, if it has one.
+	Boot   Boot    `json:",omitzero"`
+	Reboot *Reboot `json:",omitempty"`
 }
 
 // Meeting returns the maintenance of a host that a reservation meets first, or nil.
@@ -180,6 +183,8 @@ type Maintenance struct {
 	Reason, By  string
 	CPUs        int
 	MemoryBytes int64
+	// Reboot says that it belongs to Host.Reboot, which alone moves and ends it.
+	Reboot bool `json:",omitempty"`
 }
 
 // Span is the time of a maintenance, for messages.
@@ -193,9 +198,13 @@ func (m *Maintenance) Booking(host string) *calendar.Booking {
 	return &calendar.Booking{Host: host, Owner: m.Owner(), From: m.Start, Until: m.End, Amounts: m.needs()}
 }
 
+// Tentative reports whether the maintenance is the estimated time of a reboot, and holds nothing. Nodes must be able
+// to migrate to a host whose own reboot is still to come.
+func (m *Maintenance) Tentative() bool { return m.Reboot && m.needs().IsZero() }
+
 // Meets reports whether a reservation uses its hosts at some time of a maintenance.
 func (m *Maintenance) Meets(r *Reservation) bool {
-	return r.Provision.Before(m.End) && m.Start.Before(r.End.Add(r.Grace))
+	return !m.Tentative() && r.Provision.Before(m.End) && m.Start.Before(r.End.Add(r.Grace))
 }
 
 // MaintenanceOwner begins the owner of each booking for a maintenance.

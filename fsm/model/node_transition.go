@@ -152,6 +152,12 @@ func (n *Node) EndNewDisk() { n.Renewed = false }
 // BeginEviction marks a node that is to leave its host.
 func (n *Node) BeginEviction(index uint64) { n.Evict, n.LeaveIndex = true, index }
 
+// BeginColdEviction marks a node that is to shut down, although it may find no other host.
+func (n *Node) BeginColdEviction(index uint64) {
+	n.BeginEviction(index)
+	n.Cold = true
+}
+
 // CancelEviction lets the node stay on its host. It starts again, with that text, if it was off for the move.
 func (n *Node) CancelEviction(text string, index uint64) {
 	if n.endEviction() {

@@ -267,8 +267,9 @@ func (r *Rig) addHosts(o Options) {
 		r.Apply(fsm.HostRegister{Host: model.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
 			Internal: fmt.Sprintf("127.9.%d.%d:7443", i/250, i%250+1), API: fmt.Sprintf("127.9.%d.%d:8443", i/250, i%250+1),
 			Storage: fmt.Sprintf("127.9.%d.%d:3260", i/250, i%250+1), Underlay: fmt.Sprintf("127.9.%d.%d", i/250, i%250+1),
-			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test", EnforcesReach: true}})
-		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Gossip: fmt.Sprintf("127.9.%d.%d:7946", i/250, i%250+1)})
+			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test", EnforcesReach: true,
+			Boot: model.Boot{ID: "first", Kernel: "6.12.43+deb13-amd64", CanReboot: true}}})
+		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Votes: i < 3, Gossip: fmt.Sprintf("127.9.%d.%d:7946", i/250, i%250+1)})
 	}
 }
 

@@ -72,6 +72,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			ReservedMemoryBytes: h.ReserveBytes,
 			Accel:               accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
+			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel,
 		})
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)
@@ -112,7 +113,7 @@ func Cordon(h model.Host) *api.Cordon {
 func maintenanceOf(h model.Host) []api.Maintenance {
 	var out []api.Maintenance
 	for _, m := range h.Maintenance {
-		out = append(out, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})
+		out = append(out, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By, Reboot: m.Reboot})
 	}
 	return out
 }

@@ -39,7 +39,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 			out.OutOfService = append(out.OutOfService, h.Name+" is "+h.Cordon.String())
 		}
 		for _, m := range h.Maintenance {
-			if now := pr.v.Clock(); !m.Start.After(now) && m.End.After(now) {
+			if now := pr.v.Clock(); !m.Start.After(now) && m.End.After(now) && !m.Reboot {
 				out.OutOfService = append(out.OutOfService, fmt.Sprintf("%s is under maintenance until %s: %s", h.Name, m.End.Format(time.RFC3339), m.Reason))
 			}
 		}

@@ -1,0 +1,228 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// PlanReboots has hosts rebooted one at a time, or with dryRun only says what that would do.
+func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.RebootRequest, dryRun bool) (api.RebootPlan, error) {
+	v, now := c.cfg.State.View(), c.now()
+	if err := c.checkRebootRequest(v, req, now); err != nil {
+		return api.RebootPlan{}, err
+	}
+	hosts, warnings, err := hostsToReboot(v, req)
+	if err != nil {
+		return api.RebootPlan{}, err
+	}
+	cmd := fsm.RebootsPlan{Deadline: req.DeadlineTime(), Disks: cmp.Or(req.Disks, api.RebootDisksMove), By: who.Name}
+	for i := range hosts {
+		hosts[i].Reboot = &model.Reboot{Deadline: cmd.Deadline, Disks: cmd.Disks, State: api.RebootWaiting}
+	}
+	c.sortForReboot(hosts, now)
+	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Warnings: append(warnings, c.majorityWarnings(hosts)...)}
+	for i, outlook := range c.scheduleReboots(hosts, now) {
+		h := &hosts[i]
+		if err := c.checkRebootPossible(v, h, outlook); err != nil {
+			return api.RebootPlan{}, err
+		}
+		id, err := uuid.NewV7()
+		if err != nil {
+			return api.RebootPlan{}, fmt.Errorf("make id: %w", err)
+		}
+		cmd.Hosts = append(cmd.Hosts, fsm.PlannedReboot{Host: h.ID, ID: id.String(), Turn: outlook.Turn})
+		out.Hosts = append(out.Hosts, showOutlook(h, outlook))
+	}
+	sortByStart(out.Hosts)
+	if !dryRun {
+		_, err = c.apply(ctx, cmd)
+	}
+	return out, problem(err)
+}
+
+// CancelReboots cancels the reboots that have not been ordered, and dismisses a failure.
+func (c *Control) CancelReboots(ctx context.Context, who caller.Caller) error {
+	_, err := c.apply(ctx, fsm.RebootsCancel{By: who.Name})
+	return problem(err)
+}
+
+// Reboots returns the latest plan, with new estimates for the hosts that wait.
+func (c *Control) Reboots() api.RebootPlan {
+	v, now := c.cfg.State.View(), c.now()
+	out := api.RebootPlan{Hosts: []api.HostReboot{}}
+	var waiting []model.Host
+	var cancelled []api.HostReboot
+	from, underWay := now, false
+	for _, h := range v.RebootHosts() {
+		r := h.Reboot
+		out.Deadline, out.Disks, out.By = r.Deadline, r.Disks, r.By
+		row := api.HostReboot{Host: h.Name, State: r.State, Start: r.Turn.Start, End: r.Turn.End, Message: r.Message}
+		switch {
+		case r.State == api.RebootWaiting:
+			waiting = append(waiting, h)
+		case r.State == api.RebootCancelled:
+			cancelled = append(cancelled, row)
+		case r.State.UnderWay():
+			row.End, row.Message = laterOf(row.End, now), c.rebootWaitsFor(v, &h)
+			from, underWay = row.End, true
+			out.Hosts = append(out.Hosts, row)
+		default:
+			out.Hosts = append(out.Hosts, row)
+		}
+	}
+	for i, outlook := range c.scheduleReboots(waiting, from) {
+		row := showOutlook(&waiting[i], outlook)
+		if !underWay {
+			row.Message = cmp.Or(c.whyUnsafe(v, &waiting[i]), row.Message)
+		}
+		out.Hosts = append(out.Hosts, row)
+	}
+	sortByStart(out.Hosts)
+	out.Hosts = append(out.Hosts, cancelled...)
+	return out
+}
+
+func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now time.Time) error {
+	errs := req.Validate()
+	if deadline := req.DeadlineTime(); !deadline.IsZero() && !deadline.After(now) {
+		errs = append(errs, api.FieldError{Field: "deadline", Value: req.Deadline, Want: "a time in the future"})
+	}
+	if len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	if !v.Uses(fsm.RollingReboots) {
+		return c.formatProblem(fmt.Errorf("reboots of hosts: %w", fsm.ErrFormat))
+	}
+	for _, h := range v.RebootHosts() {
+		if h.Reboot.State.Pending() {
+			return refuse(api.CodeConflict, fmt.Sprintf("an earlier plan of reboots is not over: %s is %s", h.Name, h.Reboot.State),
+				"vcnctl host reboot shows it, and vcnctl host reboot --cancel ends it")
+		}
+	}
+	return nil
+}
+
+// hostsToReboot returns the hosts of a request, and a warning for each that "all" leaves out.
+func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warnings []string, err error) {
+	known := map[string]bool{}
+	for _, h := range v.Machines() {
+		if h.Status == model.HostForgotten {
+			continue
+		}
+		known[h.ID], known[h.Name] = true, true
+		switch {
+		case req.All && h.Status != model.HostAlive:
+			warnings = append(warnings, h.Name+" is "+h.Status+", and is left out")
+		case req.All, slices.Contains(req.Hosts, h.ID), slices.Contains(req.Hosts, h.Name):
+			hosts = append(hosts, h)
+		}
+	}
+	for _, name := range req.Hosts {
+		if !known[name] {
+			return nil, nil, noHost(fmt.Sprintf("%.100s", name))
+		}
+	}
+	return hosts, warnings, nil
+}
+
+// sortForReboot puts storage hosts first, because a node that migrates to the host of its disk cannot leave without that
+// disk. Hosts that wait for the end of jobs come last, so that they hold up no other.
+func (c *Control) sortForReboot(hosts []model.Host, now time.Time) {
+	const storage, other, waitsForJobs = 0, 1, 2
+	rank := map[string]int{}
+	for _, h := range hosts {
+		switch {
+		case c.planner.RebootOutlook(h, now, nil, now).Turn.Restarts:
+			rank[h.ID] = waitsForJobs
+		case slices.Contains(h.Classes, api.ClassStorage):
+			rank[h.ID] = storage
+		default:
+			rank[h.ID] = other
+		}
+	}
+	slices.SortFunc(hosts, func(a, b model.Host) int {
+		return cmp.Or(cmp.Compare(rank[a.ID], rank[b.ID]), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// scheduleReboots returns the outlook of each waiting host, if they take their turns in this order from a time on.
+func (c *Control) scheduleReboots(hosts []model.Host, from time.Time) (outlooks []plan.RebootOutlook) {
+	var reserved []model.RebootTurn
+	for _, h := range hosts {
+		outlook := c.planner.RebootOutlook(h, from, reserved, c.now())
+		if outlook.Turn.Reserved {
+			reserved = append(reserved, outlook.Turn)
+		} else {
+			from = outlook.Turn.End
+		}
+		outlooks = append(outlooks, outlook)
+	}
+	return outlooks
+}
+
+// checkRebootPossible refuses a plan that would fail at a host.
+func (c *Control) checkRebootPossible(v *fsm.View, h *model.Host, outlook plan.RebootOutlook) error {
+	if !h.Boot.CanReboot {
+		return refuse(api.CodeConflict, "host "+h.Name+" has no command to reboot itself",
+			"set rebootCommand in its vcnd.yaml, and restart vcnd there. Only the systemd unit vcnd.service has a default")
+	}
+	if why := c.whyUnsafe(v, h); why != "" {
+		return refuse(api.CodeConflict, "host "+h.Name+" cannot reboot now: "+why, "bring back the hosts that are away; vcnctl doctor names them")
+	}
+	if !missesDeadline(h, outlook.Turn) {
+		return nil
+	}
+	detail := fmt.Sprintf("host %s would not be done before %s", h.Name, outlook.Turn.End.Format(time.RFC3339))
+	if outlook.StuckDisks {
+		return refuse(api.CodeNoFit, detail+": disks that are in use cannot move to another store",
+			"let their nodes pause (--disks pause), or choose a later deadline")
+	}
+	return refuse(api.CodeNoFit, detail, "choose a later deadline, or fewer hosts")
+}
+
+func missesDeadline(h *model.Host, turn model.RebootTurn) bool {
+	return !h.Reboot.Deadline.IsZero() && turn.End.After(h.Reboot.Deadline)
+}
+
+// majorityWarnings names the hosts without which a small site has no leader.
+func (c *Control) majorityWarnings(hosts []model.Host) (warnings []string) {
+	voters, members := c.cfg.Members.Voters(), c.membersByID()
+	for _, h := range hosts {
+		if voters < votersToSpareOne && members[h.ID].Votes {
+			warnings = append(warnings, fmt.Sprintf("the site has only %s: nothing can be booked or changed while %s reboots", wording.Count(voters, "voter"), h.Name))
+		}
+	}
+	return warnings
+}
+
+func showOutlook(h *model.Host, o plan.RebootOutlook) api.HostReboot {
+	row := api.HostReboot{Host: h.Name, State: api.RebootWaiting, Start: o.Turn.Start, End: o.Turn.End, Message: o.Unsettled,
+		Migrates: o.Migrates, Pauses: o.Pauses, Restarts: o.Restarts}
+	if o.Turn.Reserved {
+		row.Message = "between two slots: " + o.Waits
+	}
+	return row
+}
+
+func sortByStart(rows []api.HostReboot) {
+	slices.SortStableFunc(rows, func(a, b api.HostReboot) int { return a.Start.Compare(b.Start) })
+}
+
+func laterOf(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

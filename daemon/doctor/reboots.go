@@ -1,0 +1,56 @@
+package doctor
+
+import (
+	"strings"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/fsm/model"
+)
+
+// findFailedReboot finds the reboot that has stopped the latest plan.
+func (e *exam) findFailedReboot() {
+	hosts := e.View.RebootHosts()
+	var left []string
+	for _, h := range hosts {
+		hasRebooted := h.Reboot.BootID != "" && h.Reboot.BootID != h.Boot.ID
+		if !hasRebooted {
+			left = append(left, h.Name)
+		}
+	}
+	for _, h := range hosts {
+		if h.Reboot.State != api.RebootFailed {
+			continue
+		}
+		remedy := "mend the cause"
+		if h.Cordoned != "" {
+			remedy += ", and run vcnctl host uncordon " + h.Name
+		}
+		if len(left) > 0 {
+			remedy += ". To go on: vcnctl host reboot " + strings.Join(left, " ")
+		}
+		e.find(api.Finding{Kind: api.FindingReboot, Host: h.Name, Problem: "its reboot has failed: " + h.Reboot.Message,
+			Remedy: remedy + ". To dismiss this: vcnctl host reboot --cancel"})
+		e.summarize("the reboot of " + h.Name + " has failed")
+	}
+}
+
+// findPendingKernels finds the hosts that need a reboot, unless one is planned.
+func (e *exam) findPendingKernels() {
+	var names, things []string
+	for _, h := range e.hosts {
+		if h.Boot.PendingKernel != "" && h.Status == model.HostAlive && !h.RebootState().Pending() {
+			names = append(names, h.Name)
+			things = append(things, h.Name+" runs "+h.Boot.Kernel+", and has "+h.Boot.PendingKernel)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	which := strings.Join(names, " ")
+	if len(names) == len(e.hosts) {
+		which = "--all"
+	}
+	e.find(api.Finding{Kind: api.FindingReboot, Things: things, Remedy: "vcnctl host reboot " + which,
+		Problem: "the installed kernel is not the running one on " + wording.Count(len(names), "host")})
+}

@@ -1,0 +1,258 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/calendar"
+)
+
+const (
+	// RebootExpected is how long a server is expected to take from its order until it is checked.
+	RebootExpected = 10 * time.Minute
+	// rebootSlack is kept free beside that in a gap between two slots.
+	rebootSlack = 20 * time.Minute
+	// settleMax is how long a reboot waits for a node that boots or changes. Then the node counts as one that cannot migrate.
+	settleMax = 15 * time.Minute
+)
+
+// RebootOutlook says when a host can reboot, and who notices. Clusters are named as PROJECT/NAME.
+type RebootOutlook struct {
+	Turn                       model.RebootTurn
+	Migrates, Pauses, Restarts []string
+	// Waits says why the turn is a gap between two slots.
+	Waits string
+	// Unsettled names something that will soon be over, and that the drain should wait for.
+	Unsettled string
+	// StuckDisks says that the host waits for disks that cannot move.
+	StuckDisks bool
+}
+
+// hostUse is what a reboot does to one node that uses the host.
+type hostUse struct {
+	cluster string
+	effect  rebootEffect
+	why     string
+	until   time.Time // when the node is gone
+}
+
+type rebootEffect int
+
+const (
+	effectMigrates rebootEffect = iota
+	effectPauses
+	effectUnsettled
+	effectRestarts
+	effectStuckDisk
+)
+
+// RebootOutlook finds the first turn of a host from a time on. h.Reboot has the operator's choices, and reserved are
+// the gaps that other hosts have. The turn may miss the deadline.
+func (p *Planner) RebootOutlook(h model.Host, from time.Time, reserved []model.RebootTurn, now time.Time) RebootOutlook {
+	v, _ := p.snapshot()
+	h = drainingForReboot(h)
+	uses := p.usesOf(h, now)
+	length := (RebootExpected + rebootCopyTime(v, &h)).Round(time.Minute)
+	soon := model.RebootTurn{Start: from, End: from.Add(length)}
+
+	var out RebootOutlook
+	free := from
+	for _, use := range uses {
+		if use.effect >= effectRestarts && use.until.After(from) {
+			out.StuckDisks = out.StuckDisks || use.effect == effectStuckDisk
+			if use.until.After(free) {
+				free, out.Waits = use.until, use.why
+			}
+		}
+	}
+	maintenances := otherMaintenances(&h)
+	startsSoon := p.whyNotNow(h, soon, maintenances, now)
+	out.Turn = soon
+	if out.Waits = cmp.Or(out.Waits, startsSoon); out.Waits != "" {
+		out.Turn = firstGap(free, length+rebootSlack, slices.Concat(reserved, maintenances, bookedSlots(v, h.ID)))
+	}
+	tooLate := !h.Reboot.Deadline.IsZero() && out.Turn.End.After(h.Reboot.Deadline)
+	if tooLate && out.Turn.Reserved && !out.StuckDisks {
+		out.Turn, out.Waits, out.Unsettled = soon, "", startsSoon
+		out.Turn.Restarts = true
+	}
+	out.addUses(uses)
+	return out
+}
+
+// whyNotNow names a maintenance in a turn, or a booking that begins in it and has no room on other hosts.
+func (p *Planner) whyNotNow(h model.Host, turn model.RebootTurn, maintenances []model.RebootTurn, now time.Time) string {
+	if slices.ContainsFunc(maintenances, turn.Overlaps) {
+		return "the host has another maintenance"
+	}
+	if _, stays, _ := p.Maintenance(h, turn.Start, turn.End, now); len(stays) > 0 {
+		return stays[0] + " is about to begin there"
+	}
+	return ""
+}
+
+// addUses names the clusters that still use the host at its turn.
+func (o *RebootOutlook) addUses(uses []hostUse) {
+	for _, use := range uses {
+		if !use.until.After(o.Turn.Start) {
+			continue
+		}
+		clusters := &o.Migrates
+		switch use.effect {
+		case effectPauses:
+			clusters = &o.Pauses
+		case effectRestarts:
+			clusters = &o.Restarts
+		case effectUnsettled:
+			o.Unsettled = use.why
+		}
+		if !slices.Contains(*clusters, use.cluster) {
+			*clusters = append(*clusters, use.cluster)
+		}
+	}
+}
+
+// drainingForReboot returns a host as it is just before the drain for its reboot.
+func drainingForReboot(h model.Host) model.Host {
+	h.Reboot = new(*h.Reboot)
+	h.Reboot.State, h.Reboot.KeepsDrain = api.RebootDraining, false
+	h.Drained = time.Time{}
+	return h
+}
+
+// usesOf returns what the reboot of a host would do now to each node that uses it.
+func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
+	v, inv := p.snapshot()
+	_, stuck := disksOn(v, inv, &h, now)
+	fates := map[nodeRef]api.DrainNode{}
+	for _, n := range p.DrainOf(h, now).Nodes {
+		fates[nodeRef{n.Cluster, n.Node}] = n
+	}
+	for r, n := range v.NodesUsing(h.ID) {
+		use := hostUse{cluster: refOf(r), until: latest(cmp.Or(n.Until, r.End.Add(r.Grace)), now).Add(model.Turnaround)}
+		node, fate := n.Name+" of "+use.cluster, fates[nodeRef{use.cluster, n.Name}]
+		elsewhere := n.Host != h.ID
+		switch {
+		case !r.Running():
+			use.effect, use.why = effectUnsettled, use.cluster+" is ending"
+		case elsewhere && h.Reboot.Disks == api.RebootDisksPause:
+			use.effect = effectPauses
+		case elsewhere && !disksLeave(v, stuck, r, n):
+			use.effect, use.why = effectStuckDisk, "a disk of "+node+" cannot move to another store"
+		case elsewhere, fate.Moves && fate.Live:
+			use.effect = effectMigrates
+		case migratesOnceSettled(v, n, now):
+			use.effect, use.why = effectUnsettled, node+" is "+n.State
+		default:
+			use.effect, use.why = effectRestarts, node+" cannot migrate"
+			if why := cmp.Or(v.WhyNotLive(n), fate.Why); why != "" {
+				use.why = fmt.Sprintf("%s (%s)", use.why, why)
+			}
+		}
+		uses = append(uses, use)
+	}
+	return uses
+}
+
+// migratesOnceSettled reports whether a node has lately begun to boot or stop, and could migrate if it were ready.
+func migratesOnceSettled(v *fsm.View, n *model.Node, now time.Time) bool {
+	if n.State == model.NodeReady || now.Sub(n.Since) > settleMax {
+		return false
+	}
+	ready := *n
+	ready.SetState(model.NodeReady, "", now)
+	return v.MovesLive(&ready)
+}
+
+// rebootCopyTime estimates how long the nodes and disks take that leave a host for its reboot.
+func rebootCopyTime(v *fsm.View, h *model.Host) time.Duration {
+	var bytes int64
+	for _, n := range nodesOn(v, h.ID) {
+		if v.MovesLive(n) {
+			bytes += copiesExpected * n.Guest()[calendar.Memory]
+		}
+	}
+	for _, disk := range disksToMove(v, h) {
+		bytes += disk.sizeBytes
+	}
+	return time.Duration(bytes/copyBytesPerSecond) * time.Second
+}
+
+// disksForReboot returns those of a host's disks that have to leave for its reboot. A disk that no node uses stays. A
+// node cannot migrate away from its disk, so the disks of the host's own nodes move even if the others stay.
+func disksForReboot(v *fsm.View, h *model.Host, disks []diskToMove) []diskToMove {
+	if h.Reboot.State != api.RebootDraining {
+		return nil
+	}
+	leave := map[nodeRef]bool{}
+	for r, n := range v.NodesUsing(h.ID) {
+		if n.Host == h.ID {
+			leave[nodeRef{r.ID, n.Name}] = !n.Evict && !n.LocalDisk && v.EvictRefusedAfterDisks(n) == ""
+		} else {
+			leave[nodeRef{r.ID, n.Name}] = h.Reboot.Disks == api.RebootDisksMove
+		}
+	}
+	return slices.DeleteFunc(disks, func(disk diskToMove) bool {
+		if volume, ok := v.DataVolume(disk.move.Volume); ok {
+			return !leave[nodeRef{volume.Reservation, api.FrontendName}]
+		}
+		return !leave[nodeRef{disk.move.Reservation, disk.move.Node}]
+	})
+}
+
+// OnlyStopsAreLeft reports whether a draining host has nodes that RebootStopNodes would stop, and all else has moved.
+// A frontend that stopped earlier could not say when its other workers are idle.
+func (p *Planner) OnlyStopsAreLeft(h model.Host, now time.Time) bool {
+	v, inv := p.snapshot()
+	stops := false
+	for r, n := range v.NodesUsing(h.ID) {
+		switch {
+		case n.Host != h.ID && h.Reboot.Disks == api.RebootDisksMove:
+			return false
+		case n.Host != h.ID:
+		case r.Running() && fsm.MayStopForReboot(n):
+			stops = true
+		case !n.Evict || v.MovesLive(n):
+			return false
+		}
+	}
+	disks, _ := disksOn(v, inv, &h, now)
+	return stops && !slices.ContainsFunc(disks, func(d api.DrainDisks) bool { return d.Moves })
+}
+
+// otherMaintenances returns the times of a host's maintenances, without that of its reboot.
+func otherMaintenances(h *model.Host) (times []model.RebootTurn) {
+	for _, m := range h.Maintenance {
+		if !m.Reboot {
+			times = append(times, model.RebootTurn{Start: m.Start, End: m.End})
+		}
+	}
+	return times
+}
+
+// bookedSlots returns the times for which a host is promised to clusters that have not begun.
+func bookedSlots(v *fsm.View, host string) (times []model.RebootTurn) {
+	for _, id := range v.OwnersOn(host) {
+		if r, ok := v.Reservation(id); ok && r.State == api.StateBooked {
+			times = append(times, model.RebootTurn{Start: r.Provision, End: r.End.Add(r.Grace + model.Turnaround)})
+		}
+	}
+	return times
+}
+
+// firstGap returns the first time of a length that overlaps none of the taken ones. It sorts these.
+func firstGap(from time.Time, length time.Duration, taken []model.RebootTurn) model.RebootTurn {
+	slices.SortFunc(taken, func(a, b model.RebootTurn) int { return a.Start.Compare(b.Start) })
+	gap := model.RebootTurn{Start: from, End: from.Add(length), Reserved: true}
+	for _, other := range taken {
+		if gap.Overlaps(other) {
+			gap.Start, gap.End = other.End, other.End.Add(length)
+		}
+	}
+	return gap
+}

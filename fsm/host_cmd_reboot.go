@@ -1,0 +1,254 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+	"vcn/internal/hostlist"
+)
+
+// RebootsPlan begins a plan of reboots, in place of one that is over.
+type RebootsPlan struct {
+	Hosts    []PlannedReboot
+	Deadline time.Time
+	Disks    api.RebootDisks
+	By       string
+}
+
+// PlannedReboot is one host of a RebootsPlan.
+type PlannedReboot struct {
+	Host, ID string
+	Turn     model.RebootTurn
+}
+
+// RebootStep takes the reboot of a host to another state, or lets it wait for another turn.
+type RebootStep struct {
+	Host    string
+	Index   uint64 // Reboot.Index that the step was decided on
+	To      api.RebootState
+	Turn    model.RebootTurn // for waiting and draining
+	Message string           // for done and failed
+}
+
+// RebootStopNodes evicts the nodes that cannot leave a draining host. They shut down as for a restart elsewhere, and
+// start again when the drain ends.
+type RebootStopNodes struct {
+	Host  string
+	Index uint64 // see RebootStep
+}
+
+// RebootsCancel cancels the reboots that have not been ordered, and dismisses a failure.
+type RebootsCancel struct{ By string }
+
+var (
+	_ = register[RebootsPlan](TypeRebootsPlan)
+	_ = register[RebootStep](TypeRebootStep)
+	_ = register[RebootStopNodes](TypeRebootStopNodes)
+	_ = register[RebootsCancel](TypeRebootsCancel)
+)
+
+// rebootSteps lists the states that may follow each one.
+var rebootSteps = map[api.RebootState][]api.RebootState{
+	api.RebootWaiting:   {api.RebootDraining, api.RebootWaiting, api.RebootFailed},
+	api.RebootDraining:  {api.RebootRebooting, api.RebootWaiting, api.RebootFailed},
+	api.RebootRebooting: {api.RebootChecking, api.RebootFailed},
+	api.RebootChecking:  {api.RebootDone, api.RebootFailed},
+}
+
+func (c RebootsPlan) apply(t *tx) error {
+	if len(c.Hosts) == 0 || c.Disks != api.RebootDisksMove && c.Disks != api.RebootDisksPause {
+		return invalid("reboots of %d hosts with disks %q: want a host, and move or pause", len(c.Hosts), c.Disks)
+	}
+	for _, h := range t.RebootHosts() {
+		if h.Reboot.State.Pending() {
+			return fmt.Errorf("host %s is %s in an earlier plan of reboots: %w", h.Name, h.Reboot.State, ErrState)
+		}
+		h.Reboot = nil
+		t.put(tabHosts, &h)
+	}
+	var names []string
+	for _, planned := range c.Hosts {
+		h, err := t.member(planned.Host)
+		if err != nil {
+			return err
+		}
+		if h.Shared || h.Reboot != nil || !validID(planned.ID) {
+			return invalid("reboot %q of host %s: want an id, and each machine once", planned.ID, h.Name)
+		}
+		if err := t.checkRebootTurn(planned.Turn); err != nil {
+			return err
+		}
+		names = append(names, h.Name)
+		t.storeReboot(new(*h), model.Reboot{ID: planned.ID, By: clip(c.By), Deadline: c.Deadline.UTC(), Disks: c.Disks, Turn: planned.Turn, State: api.RebootWaiting})
+	}
+	t.event("", "", "host.reboot.planned", "the reboot of %s is %s", clip(hostlist.Fold(names)), by("planned", c.By))
+	return nil
+}
+
+func (t *tx) checkRebootTurn(turn model.RebootTurn) error {
+	if !turn.End.After(later(turn.Start, t.now)) || turn.End.After(t.now.Add(model.HorizonMax)) {
+		return invalid("reboot from %s to %s: want times ahead in order", turn.Start, turn.End)
+	}
+	return nil
+}
+
+// rebootingHost returns a copy of a host whose reboot has made no step since an index.
+func (t *tx) rebootingHost(id string, index uint64) (*model.Host, error) {
+	h, err := t.member(id)
+	if err != nil {
+		return nil, err
+	}
+	if h.Reboot == nil || h.Reboot.Index != index {
+		return nil, fmt.Errorf("the reboot of host %s: %w", h.Name, ErrChanged)
+	}
+	return new(*h), nil
+}
+
+func (c RebootStep) apply(t *tx) error {
+	h, err := t.rebootingHost(c.Host, c.Index)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(rebootSteps[h.Reboot.State], c.To) {
+		return fmt.Errorf("the reboot of host %s is %s, and cannot become %q: %w", h.Name, h.Reboot.State, c.To, ErrState)
+	}
+	switch c.To {
+	case api.RebootWaiting:
+		return t.postponeReboot(h, c.Turn)
+	case api.RebootDraining:
+		return t.drainForReboot(h, c.Turn)
+	case api.RebootRebooting:
+		return t.orderReboot(h)
+	case api.RebootChecking:
+		return t.beginRebootCheck(h)
+	case api.RebootDone:
+		t.event("", h.ID, "host.reboot.done", "host %s has rebooted: %s", h.Name, c.Message)
+		t.endReboot(*h, api.RebootDone, c.Message)
+	default:
+		t.failReboot(*h, c.Message)
+	}
+	return nil
+}
+
+func (t *tx) postponeReboot(h *model.Host, turn model.RebootTurn) error {
+	if err := t.checkRebootTurn(turn); err != nil {
+		return err
+	}
+	reboot := *h.Reboot
+	reboot.State, reboot.Turn = api.RebootWaiting, turn
+	t.event("", h.ID, "host.reboot.postponed", "the reboot of host %s is postponed until %s", h.Name, turn.Start.UTC().Format(time.RFC3339))
+	t.returnToService(h, reboot)
+	return nil
+}
+
+func (t *tx) drainForReboot(h *model.Host, turn model.RebootTurn) error {
+	if err := t.checkRebootTurn(turn); err != nil {
+		return err
+	}
+	for _, other := range t.RebootHosts() {
+		if other.Reboot.State.UnderWay() {
+			return fmt.Errorf("host %s is %s: %w", other.Name, other.Reboot.State, ErrChanged)
+		}
+	}
+	reboot := *h.Reboot
+	reboot.State, reboot.Turn, reboot.KeepsDrain = api.RebootDraining, turn, !h.Drained.IsZero()
+	t.storeReboot(h, reboot)
+	if err := (HostDrain{Host: h.ID, Reason: rebootReason, By: reboot.By, Maintenance: reboot.ID, Rate: h.DrainRate}).apply(t); err != nil {
+		return err
+	}
+	if reboot.Disks == api.RebootDisksPause {
+		t.announcePause(h)
+	}
+	return nil
+}
+
+// announcePause tells the clusters whose nodes on other hosts use disks of a host.
+func (t *tx) announcePause(h *model.Host) {
+	var clusters []*model.Reservation
+	for r, n := range t.NodesUsing(h.ID) {
+		if n.Host != h.ID && r.Running() {
+			clusters = append(clusters, r)
+		}
+	}
+	for _, r := range slices.Compact(clusters) {
+		t.announceReboot(clone(r), h, "nodes will stand still for some minutes and then go on, because the host of their disks reboots")
+	}
+}
+
+// announceReboot tells the owner and the users of a cluster, and saves it.
+func (t *tx) announceReboot(r *model.Reservation, h *model.Host, text string) {
+	text = r.Name + ": " + text
+	t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
+	t.notice(r, text)
+	t.save(r)
+}
+
+func (t *tx) orderReboot(h *model.Host) error {
+	if why := t.WhyNotEmpty(h); why != "" {
+		return fmt.Errorf("host %s is not empty: %s: %w", h.Name, why, ErrChanged)
+	}
+	if h.Drained.IsZero() || h.Status != model.HostAlive || h.Boot.ID == "" {
+		return fmt.Errorf("host %s is not drained, or cannot take an order: %w", h.Name, ErrChanged)
+	}
+	reboot := *h.Reboot
+	reboot.State = api.RebootRebooting
+	reboot.BootID, reboot.Accel, reboot.Devices = h.Boot.ID, h.Accel, h.Pools()
+	t.event("", h.ID, "host.reboot.ordered", "host %s is empty, and is told to reboot", h.Name)
+	t.storeReboot(h, reboot)
+	return nil
+}
+
+func (t *tx) beginRebootCheck(h *model.Host) error {
+	reboot := *h.Reboot
+	if h.Boot.ID == reboot.BootID {
+		return fmt.Errorf("host %s has not rebooted: %w", h.Name, ErrChanged)
+	}
+	reboot.State = api.RebootChecking
+	t.storeReboot(h, reboot)
+	return nil
+}
+
+func (c RebootStopNodes) apply(t *tx) error {
+	h, err := t.rebootingHost(c.Host, c.Index)
+	if err != nil {
+		return err
+	}
+	if h.Reboot.State != api.RebootDraining || !h.Reboot.Turn.Restarts || h.Drained.IsZero() {
+		return fmt.Errorf("the reboot of host %s may stop no node: %w", h.Name, ErrChanged)
+	}
+	for _, id := range t.ownersOn(h.ID) {
+		if r, err := t.reservation(id); err == nil && r.Running() {
+			t.stopForReboot(clone(r), h)
+		}
+	}
+	return nil
+}
+
+func (t *tx) stopForReboot(r *model.Reservation, h *model.Host) {
+	var names []string
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Host == h.ID && MayStopForReboot(n) {
+			n.BeginColdEviction(t.index)
+			names = append(names, n.Name)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	t.touchAll(r.ID)
+	t.announceReboot(r, h, "these nodes are off while their host reboots, workers when no job runs on them: "+t.nodeList(names))
+	t.settle(r.ID)
+}
+
+// MayStopForReboot reports whether RebootStopNodes would evict a node of its host.
+func MayStopForReboot(n *model.Node) bool {
+	return !n.Evict && n.Migration == nil && n.Admits(model.OpEvict)
+}
+
+func (c RebootsCancel) apply(t *tx) error {
+	t.cancelReboots(by("called off", c.By), api.RebootWaiting, api.RebootDraining, api.RebootFailed)
+	return nil
+}

@@ -1,0 +1,241 @@
+package fsm
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+	"vcn/internal/hostlist"
+)
+
+// The site has one plan of reboots. Each of its hosts has a model.Reboot, and a maintenance until that is over:
+//
+//	waiting     for its turn
+//	draining    its nodes leave, and the disks that they use
+//	rebooting   its assignment has an order that names its boot id
+//	checking    it has registered with another boot id
+//	done        it is in service again
+//
+// The leader decides on each step. The state sees to it that only one host is under way, that only an empty host
+// gets an order, and that a failure cancels the rest. docs/design/reboots.md has the reasons.
+
+const (
+	rebootReason       = "the host reboots"
+	rebootFailedReason = "its reboot has failed"
+)
+
+// RebootHosts returns the hosts of the latest plan of reboots, ordered by the start of their turns.
+func (r reader) RebootHosts() (hosts []model.Host) {
+	for h := range scan(r, tabHosts, "id", "") {
+		if h.Reboot != nil && h.Status != model.HostForgotten {
+			hosts = append(hosts, *h)
+		}
+	}
+	slices.SortStableFunc(hosts, func(a, b model.Host) int { return a.Reboot.Turn.Start.Compare(b.Reboot.Turn.Start) })
+	return hosts
+}
+
+// NodesUsing yields the nodes that run on a host, or use a disk there. Nodes that are stopped do neither.
+func (r reader) NodesUsing(host string) iter.Seq2[*model.Reservation, *model.Node] {
+	return func(yield func(*model.Reservation, *model.Node) bool) {
+		for _, res := range r.clustersUsing(host) {
+			for i := range res.Nodes {
+				n := &res.Nodes[i]
+				if n.State == model.NodeGone || n.State == model.NodeStopped && n.Power.Off {
+					continue
+				}
+				uses := n.Host == host || n.Destination() == host || r.usesStore(res, n, host)
+				if uses && !yield(res, n) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// clustersUsing returns the clusters that have nodes, and have booked a host or use a data volume there.
+func (r reader) clustersUsing(host string) (clusters []*model.Reservation) {
+	var ids []string
+	for b := range scan[Booking](r, tabBookings, "host", key(host)) {
+		if volume, ok := first(r, tabDataVolumes, "id", key(b.Owner)); ok {
+			ids = append(ids, volume.Reservation)
+		} else {
+			ids = append(ids, b.Owner)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		res, err := r.reservation(id)
+		if err != nil {
+			continue
+		}
+		stopping := res.State == api.StateEnding && res.Bound && !res.NodesGone
+		if res.Running() || stopping {
+			clusters = append(clusters, res)
+		}
+	}
+	return clusters
+}
+
+// usesStore reports whether a node's own disk is on a host, or a data volume that it mounts.
+func (r reader) usesStore(res *model.Reservation, n *model.Node, host string) bool {
+	there := *n
+	there.Host = host
+	return r.diskHere(res, &there) != ""
+}
+
+// WhyNotEmpty names something that keeps a host from the order to reboot. It returns "" if nothing does.
+func (r reader) WhyNotEmpty(h *model.Host) string {
+	for res, n := range r.NodesUsing(h.ID) {
+		node := fmt.Sprintf("%s of %s/%s", n.Name, res.Project, res.Name)
+		switch {
+		case n.Host == h.ID && n.Message != "":
+			return node + " is still on it: " + n.Message
+		case n.Host == h.ID || n.Destination() == h.ID:
+			return node + " is still on it"
+		case h.Reboot.Disks == api.RebootDisksMove:
+			return node + " still has a disk on it"
+		case n.Migration != nil: // it cannot resume without its store
+			return node + " still migrates"
+		}
+	}
+	for x := range scan(r, tabTransfers, "id", "") {
+		copies := x.Active() && x.Stage != model.StageWaiting
+		if copies && (x.From == h.ID || x.To == h.ID) {
+			return "a disk is being copied from it or to it"
+		}
+	}
+	return ""
+}
+
+// storeReboot saves a host with a changed reboot, and makes its maintenance agree.
+func (t *tx) storeReboot(h *model.Host, reboot model.Reboot) {
+	reboot.Since, reboot.Index, reboot.Message = t.now, t.index, clip(reboot.Message)
+	reboot.Turn.Start, reboot.Turn.End = reboot.Turn.Start.UTC(), reboot.Turn.End.UTC()
+	h.Reboot = &reboot
+	m := model.Maintenance{ID: reboot.ID, Start: reboot.Turn.Start, End: reboot.Turn.End, Reason: rebootReason, By: reboot.By, Reboot: true}
+	t.unbookAll(m.Owner())
+	var maintenances []model.Maintenance
+	for _, other := range h.Maintenance {
+		if !other.Reboot {
+			maintenances = append(maintenances, other)
+		}
+	}
+	if reboot.State.Pending() {
+		if reboot.Turn.Reserved {
+			m.Cover(h)
+		}
+		maintenances = append(maintenances, m)
+		t.book(m.Booking(h.ID))
+	}
+	h.Maintenance = maintenances
+	t.put(tabHosts, new(*h))
+	t.touch(h.ID)
+	t.hostMoved(h.ID)
+}
+
+// returnToService stores a reboot that is not under way any more. It ends the drain and the cordon that were for it.
+func (t *tx) returnToService(h *model.Host, reboot model.Reboot) {
+	endsDrain := h.RebootState().UnderWay() && !h.Reboot.KeepsDrain
+	if h.CordonedForReboot() {
+		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = "", "", time.Time{}, model.CordonCause{}
+	}
+	if endsDrain {
+		h.Drained, h.DrainRate = time.Time{}, 0
+		t.put(tabHosts, new(*h)) // first, so that no node is evicted again
+		t.endDrain(h)
+	}
+	t.storeReboot(h, reboot)
+}
+
+// endReboot gives the reboot of a host a final state.
+func (t *tx) endReboot(h model.Host, state api.RebootState, message string) {
+	reboot := *h.Reboot
+	if reboot.State.UnderWay() {
+		reboot.Turn.End = t.now
+	}
+	reboot.State, reboot.Message = state, message
+	t.returnToService(&h, reboot)
+}
+
+// failReboot ends the plan. A host that has had its order stays cordoned, until an operator has looked at it.
+func (t *tx) failReboot(h model.Host, why string) {
+	if h.CordonedForReboot() && h.Reboot.State != api.RebootDraining {
+		h.Cordoned, h.CordonCause = rebootFailedReason, model.CordonCause{Operator: true}
+	}
+	t.event("", h.ID, "host.reboot.failed", "the reboot of host %s has failed: %s", h.Name, why)
+	t.endReboot(h, api.RebootFailed, why)
+	t.cancelReboots("the reboot of "+h.Name+" has failed", api.RebootWaiting)
+}
+
+// cancelReboots cancels the reboots that are in one of some states.
+func (t *tx) cancelReboots(why string, states ...api.RebootState) {
+	var names []string
+	for _, listed := range t.RebootHosts() {
+		if h, err := t.host(listed.ID); err == nil && slices.Contains(states, h.Reboot.State) {
+			names = append(names, h.Name)
+			t.endReboot(*h, api.RebootCancelled, why)
+		}
+	}
+	if len(names) > 0 {
+		t.event("", "", "host.reboot.cancelled", "the reboot of %s is cancelled: %s", clip(hostlist.Fold(names)), why)
+	}
+}
+
+// cancelReboot takes one host out of the plan, unless it has had its order.
+func (t *tx) cancelReboot(h model.Host, who string) error {
+	if h.Reboot.BootID != "" {
+		return fmt.Errorf("host %s was told to reboot, and its maintenance ends when it is checked: %w", h.Name, ErrState)
+	}
+	why := by("called off", who)
+	t.event("", h.ID, "host.reboot.cancelled", "the reboot of %s is cancelled: %s", h.Name, why)
+	t.endReboot(h, api.RebootCancelled, why)
+	return nil
+}
+
+// cancelRestoredReboots ends the plan of a restored state, which cannot know which hosts have rebooted since.
+func (t *tx) cancelRestoredReboots() {
+	t.cancelReboots("the control state was restored", api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
+}
+
+// dropReboot takes a host that is about to be forgotten out of the plan. It returns the host as it is then.
+func (t *tx) dropReboot(h *model.Host) *model.Host {
+	const why = "the host was forgotten"
+	switch state := h.RebootState(); {
+	case state.UnderWay():
+		t.failReboot(*h, why)
+	case state.Pending():
+		t.endReboot(*h, api.RebootCancelled, why)
+	}
+	now, _ := t.host(h.ID)
+	return now
+}
+
+// checkNotRebooting refuses to let nodes onto a host that may go down at any moment.
+func checkNotRebooting(h *model.Host) error {
+	if h.RebootState() == api.RebootRebooting {
+		return fmt.Errorf("host %s was told to reboot, and stays out of service until it is back: %w", h.Name, ErrState)
+	}
+	return nil
+}
+
+// checkReboots checks that at most one host is under way, and that exactly the pending reboots have a maintenance.
+func (v *View) checkReboots() error {
+	underWay := 0
+	for _, h := range v.RebootHosts() {
+		booked := slices.ContainsFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == h.Reboot.ID })
+		if booked != h.Reboot.State.Pending() {
+			return fmt.Errorf("the reboot of %s is %s, and its maintenances are %+v", h.Name, h.Reboot.State, h.Maintenance)
+		}
+		if h.Reboot.State.UnderWay() {
+			underWay++
+		}
+	}
+	if underWay > 1 {
+		return fmt.Errorf("%d reboots are under way", underWay)
+	}
+	return nil
+}

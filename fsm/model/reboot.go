@@ -1,0 +1,92 @@
+package model
+
+import (
+	"time"
+
+	"vcn/api"
+)
+
+// KindReboot is the kind of the object by which a host reports on a RebootOrder.
+const KindReboot = "reboot"
+
+// Boot is what a host says about its present boot.
+type Boot struct {
+	ID     string // the kernel draws a new one at each boot
+	Kernel string // the release that runs
+	// PendingKernel is the newest installed kernel, if that does not run.
+	PendingKernel string `json:",omitempty"`
+	// CanReboot says that the host has a command to reboot itself.
+	CanReboot bool `json:",omitempty"`
+}
+
+// RebootOrder tells a host to end one boot. It means nothing to any later boot.
+type RebootOrder struct{ ID, BootID string }
+
+// RebootTurn says when a host is to reboot.
+type RebootTurn struct {
+	Start, End time.Time
+	// Reserved says that this is a gap between two slots, which the calendar keeps free. Other times are estimates.
+	Reserved bool `json:",omitempty"`
+	// Restarts says that nodes which cannot migrate are restarted, because the deadline leaves no gap.
+	Restarts bool `json:",omitempty"`
+}
+
+// Overlaps reports whether two turns share an instant.
+func (t RebootTurn) Overlaps(other RebootTurn) bool {
+	return t.Start.Before(other.End) && other.Start.Before(t.End)
+}
+
+// Reboot is the part of a host in the latest plan of reboots; see fsm/host_reboot.go.
+type Reboot struct {
+	ID       string // also that of its maintenance
+	By       string
+	Deadline time.Time `json:",omitzero"`
+	Disks    api.RebootDisks
+	Turn     RebootTurn
+
+	State   api.RebootState
+	Message string    `json:",omitempty"`
+	Since   time.Time // of its last step
+	Index   uint64    // Raft index of that step
+	// KeepsDrain says that an operator had drained the host before.
+	KeepsDrain bool `json:",omitempty"`
+	// BootID, Accel and Devices are what the host had when it got its order.
+	BootID  string      `json:",omitempty"`
+	Accel   string      `json:",omitempty"`
+	Devices api.Devices `json:",omitempty"`
+}
+
+// RebootState returns the state of the host's reboot, or "" if the latest plan does not have the host.
+func (h *Host) RebootState() api.RebootState {
+	if h.Reboot == nil {
+		return ""
+	}
+	return h.Reboot.State
+}
+
+// RebootOrder returns the order that the host has to follow; zero if there is none.
+func (h *Host) RebootOrder() RebootOrder {
+	if h.RebootState() != api.RebootRebooting {
+		return RebootOrder{}
+	}
+	return RebootOrder{ID: h.Reboot.ID, BootID: h.Reboot.BootID}
+}
+
+// CordonedForReboot reports whether the host's cordon ends with its reboot.
+func (h *Host) CordonedForReboot() bool {
+	return h.RebootState().UnderWay() && h.CordonCause.Maintenance == h.Reboot.ID
+}
+
+// BackInTimeFor reports whether the host is out of service only for a reboot that ends before a booking begins.
+func (h *Host) BackInTimeFor(r *Reservation) bool {
+	if !h.CordonedForReboot() || h.Meeting(r) != nil {
+		return false
+	}
+	return !r.Provision.Before(h.Reboot.Turn.End)
+}
+
+// KeepsOff reports whether a node that is off to leave this host stays off if it cannot, until the host has rebooted.
+func (h *Host) KeepsOff(n *Node) bool {
+	restarts := h.RebootState().UnderWay() && h.Reboot.Turn.Restarts
+	return restarts && n.Evict && n.Power.Off
+}

@@ -32,6 +32,8 @@ type Config struct {
 	Bin    string // directory of vcnd, vcnctl and vcn-init
 	// StandIn says that this vcnd was built with the tag standin. Hosts get no libvirtd then.
 	StandIn bool
+	// Reboots gives hosts a rebootCommand, for ServeReboots. Without it they refuse to reboot.
+	Reboots bool
 	// Pace, if set, is called when a number of hosts have been started. The next waits for it.
 	Pace func(started int)
 	// ImageCache is shared by the hosts' image builders (packages, base trees).
@@ -166,7 +168,7 @@ func (t *Testbed) Up(ctx context.Context) (token string, err error) {
 		return "", err
 	}
 	for i, h := range t.Hosts {
-		if err := t.writeConfig(i); err != nil {
+		if err := errors.Join(t.writeConfig(i), h.beginBoot()); err != nil {
 			return "", fmt.Errorf("configure %s: %w", h.Name, err)
 		}
 	}
@@ -203,6 +205,9 @@ func (t *Testbed) writeConfig(i int) error {
 	}
 	if h.Gateway {
 		c.Network.PublicBridge = "br-pub"
+	}
+	if t.cfg.Reboots {
+		c.RebootCommand = []string{"touch", h.rebootRequest()}
 	}
 	if t.cfg.Configure != nil {
 		t.cfg.Configure(&c)
@@ -385,6 +390,7 @@ func (h *Host) Start(ctx context.Context) error {
 	defer log.Close()
 	cmd := exec.Command("ip", "netns", "exec", h.NS, filepath.Join(h.bin, "vcnd"), "run", "--config", h.conf)
 	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Env = append(cmd.Environ(), "VCN_BOOT_ROOT="+h.bootRoot())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)

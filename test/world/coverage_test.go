@@ -20,6 +20,20 @@ func TestEveryPairOfOperationsComesToRest(t *testing.T) {
 	}
 }
 
+func TestEveryPairWithARebootComesToRest(t *testing.T) {
+	c := oneRoll(t)
+	for _, p := range pairsWithReboot() {
+		name := p.String()
+		if p.back {
+			name += " and back"
+		}
+		t.Run(name, func(t *testing.T) { p.play(t, c, p.planRebootAtStage) })
+	}
+	for _, p := range pairsInReboot() {
+		t.Run(p.String(), func(t *testing.T) { p.play(t, c, p.meetReboot) })
+	}
+}
+
 // workWithin is how many worlds it may take until each task has had work.
 const workWithin = 300
 

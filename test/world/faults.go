@@ -208,6 +208,7 @@ func (h *host) powerOff() {
 		return
 	}
 	h.dark, h.served = true, h.machine.Inventory().Exports
+	h.boot.count++
 	h.machine.Reboot()
 	h.w.pokeAll()
 }
@@ -253,7 +254,7 @@ func (h *host) powerOn(wiped bool) {
 	if !h.dark || h.gone {
 		return
 	}
-	h.dark = false
+	h.dark, h.boot.down = false, false
 	ctx := context.Background()
 	if wiped {
 		if h.w.rng.IntN(2) == 0 { // the files of the agent were on that disk, too

@@ -53,6 +53,7 @@ type host struct {
 	room      model.StoreRoom // as it has measured last
 	troubled  bool            // its drivers fail now and then
 	kernel    kernel
+	boot      bootState
 
 	// alone has the networks that it made while nobody answered, by what it knew. They may be of
 	// clusters that are over.
@@ -110,6 +111,7 @@ func (h *host) start() {
 		HostID: h.id, DataDir: h.dir, Files: files{h.files, p}, PublicBridge: fake.PublicLink, Catalog: w.catalog, Source: peer{p},
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
 		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second, BootsMax: 2,
+		BootID: h.bootID(), Reboot: p.reboot,
 		Go: func(ctx context.Context, step func(context.Context)) {
 			if ctx = context.WithValue(ctx, eraKey{}, p.era); !p.fresh {
 				ctx = context.WithValue(ctx, aloneKey{}, true)
@@ -316,6 +318,9 @@ func (p *process) poll() {
 	} else if err == nil {
 		p.fresh, p.version = true, as.Version
 		p.era, p.nodes = as.Era, as.Nodes
+		if as.Reboot.ID != "" {
+			p.h.boot.order = as.Reboot.ID
+		}
 		if old := p.h.files.assignment; old != nil {
 			w.must("an assignment", w.access.checkAssignment(&old.Assignment, &as))
 		}
@@ -351,8 +356,8 @@ func (h *host) describe() model.Host {
 	}
 	return model.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
-		EnforcesReach: h.reads >= formatAllFeatures,
-		Incarnation:   h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
+		EnforcesReach: h.reads >= formatAllFeatures, Boot: model.Boot{ID: h.bootID(), Kernel: "6.12", CanReboot: true},
+		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.
@@ -430,7 +435,7 @@ func (m members) Members() []control.Member {
 		if m.w.tamper.forward {
 			reads = m.reads
 		}
-		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: reads, Shutdown: h.shutdown})
+		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Votes: h.votes(), Gossip: h.id + ":7946", Wall: wall, Reads: reads, Shutdown: h.shutdown})
 		if h.proc != nil {
 			out[len(out)-1].Copies = h.proc.refused
 		}

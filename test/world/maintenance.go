@@ -92,7 +92,7 @@ func (w *World) follow(h *host, m api.Maintenance) {
 func (w *World) endMaintenances(ctx context.Context) {
 	for _, h := range w.log.view.Hosts() {
 		for _, m := range h.Maintenance {
-			if w.leader != nil {
+			if w.leader != nil && !m.Reboot { // reboots have to end by themselves
 				_ = w.leader.proc.control.EndMaintenance(ctx, operator(), h.ID, m.ID)
 			}
 		}
@@ -158,7 +158,7 @@ func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 	for _, h := range v.Hosts() {
 		named := false
 		for _, m := range h.Maintenance {
-			if !now.Before(m.End) {
+			if !now.Before(m.End) || m.Reboot { // see rebootsLeft
 				continue
 			}
 			named = named || strings.HasPrefix(h.Cordoned, underMaintenance+m.End.Format(time.RFC3339))

@@ -26,6 +26,7 @@ type script struct {
 	extra    bool   // the node is an extra worker
 	hangs    bool   // its guest does not get ready
 	wish     wishes
+	spared   []*host // are cordoned until the reboots are over
 }
 
 // wishes are what people were granted, and have not taken back.

@@ -150,7 +150,8 @@ func (p pair) play(t *testing.T, c *rolls.Catalog, then func(*script)) {
 	var s *script
 	simulate(t, scriptSeed, func(dir string) {
 		migrates := p.first.name == failedMigration || p.first.kind == model.OpMigrate || p.second.kind == model.OpMigrate && p.first.kind != model.OpEvict
-		s = newScript(p.role, migrates, dir, c, story)
+		rebootsLive := p.first.name == liveReboot || p.second.name == liveReboot && p.first.kind != model.OpEvict
+		s = newScript(p.role, migrates || rebootsLive, dir, c, story)
 		defer s.close()
 		if p.prepare(s); s.failure != "" || !p.first.begin(s) {
 			s.fail("the first operation is refused")

@@ -203,6 +203,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}
 	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e)))
+	w.must("a commit", w.checkReboots(before, v))
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}

@@ -66,7 +66,8 @@ func Admit(ctx context.Context, c config.Config, id *identity.Identity, log *slo
 		return Refuse(ctx, c, *id, r, log)
 	}
 	if id.Name != c.Name {
-		return fmt.Errorf("name: %q: want %q, which this host had when it joined. If %s was copied from that host, empty it and join anew", c.Name, id.Name, c.DataDir)
+		return fmt.Errorf("name: %q: want %q, which this host had when it joined: set that name, or remove the setting. "+
+			"Only if this machine is a clone of that host, empty %s and join anew", c.Name, id.Name, c.DataDir)
 	}
 	if reflect.DeepEqual(was, now) {
 		return nil

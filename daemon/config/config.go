@@ -22,13 +22,16 @@ const (
 	PortDNS      = 53
 )
 
+// DataDirDefault is the data directory of a configuration that names none.
+const DataDirDefault = "/var/lib/vcn"
+
 const configBytesMax = 64 << 10
 
 // Config is vcnd's configuration file. Only address is needed. docs/reference/vcnd.yaml.md is made of
 // the fields' comments in this package: each ends with the field's default.
 type Config struct {
-	// Name is the host's name for people, unique among hosts; default: the
-	// machine's host name.
+	// Name is the host's name for people, unique among hosts; it cannot change; default: the
+	// name that the host joined with, which was the machine's host name.
 	Name string `json:"name,omitempty"`
 	// DataDir is the directory of the host's identity, Raft data and nodes' files. This and every
 	// other path is absolute; default /var/lib/vcn.
@@ -245,7 +248,7 @@ func (c *Config) Complete() error {
 			*s = v
 		}
 	}
-	def(&c.DataDir, "/var/lib/vcn")
+	def(&c.DataDir, DataDirDefault)
 	if len(c.Classes) == 0 {
 		c.Classes = []api.Class{api.ClassCompute}
 	}

@@ -18,6 +18,7 @@ import (
 	"vcn/daemon"
 	"vcn/daemon/bootstrap"
 	"vcn/daemon/config"
+	"vcn/daemon/identity"
 	"vcn/daemon/process"
 	"vcn/daemon/target"
 	"vcn/internal/decimal"
@@ -66,7 +67,7 @@ func flagError(err error) error {
 // withConfig returns a command's RunE, which loads the configuration and then calls run.
 func withConfig(conf *string, run func(*cobra.Command, []string, config.Config) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		c, err := config.Load(*conf)
+		c, err := identity.LoadConfig(*conf)
 		if err != nil {
 			return err
 		}
@@ -216,7 +217,7 @@ func webhookKeyCommand(conf *string) *cobra.Command {
 }
 
 func prepare(conf string) (config.Config, *slog.Logger, error) {
-	c, err := config.Load(conf)
+	c, err := identity.LoadConfig(conf)
 	if err != nil {
 		return c, nil, err
 	}

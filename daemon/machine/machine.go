@@ -135,7 +135,7 @@ func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.
 	switch volumes, err := openStore(ctx, c, id, m.Targets, log.With("room", "volume")); {
 	case err == nil:
 		m.Volumes = volumes
-	case m.Targets != nil:
+	case m.Targets != nil, errors.Is(err, errDisksLeft):
 		return fmt.Errorf("open volumes: %w", err)
 	default:
 		log.Warn("this host takes no workers with local disks", "err", err)

@@ -29,6 +29,8 @@ import (
 type storeRecord struct {
 	Owner string   `json:"owner"`
 	Dirs  []string `json:"dirs"` // every place that was its store: a directory, or lvm:GROUP/POOL
+	// Current is the place that was opened last. Releases up to 0.4 did not note it.
+	Current string `json:"current,omitempty"`
 }
 
 func storePath(dataDir string) string { return filepath.Join(dataDir, "store.json") }
@@ -39,31 +41,48 @@ func storeOwner(id identity.Identity) string {
 }
 
 // openStore opens the volume store and remembers that there is one. A place
-// that has been this host's store is never begun anew. target is nil on a host that serves no disks.
+// that has been this host's store is never begun anew, and no disks are left behind in another place.
+// target is nil on a host that serves no disks.
 func openStore(ctx context.Context, c config.Config, id identity.Identity, target *targetd.Client, log *slog.Logger) (hostops.Volumes, error) {
 	rec, err := loadStore(c.DataDir, storeOwner(id))
 	if err != nil {
 		return nil, err
 	}
 	place := storePlace(c)
-	known := slices.Contains(rec.Dirs, place)
-	vols, err := openVolumes(ctx, c, rec.Owner, known, target, log)
-	if err != nil {
+	if err := rec.checkChange(ctx, place); err != nil {
 		return nil, err
 	}
-	if known {
-		return vols, nil
+	known := slices.Contains(rec.Dirs, place)
+	vols, err := openVolumes(ctx, c, rec.Owner, known, target, log)
+	if errors.Is(err, volume.ErrGone) {
+		return nil, fmt.Errorf("%w If its disk is dead and you have put an empty one in its place, run \"vcnd replace-store\"", err)
+	}
+	if err != nil || rec.Current == place {
+		return vols, err
 	}
 	// Should we die before this is written, the mark in the store still is ours.
-	rec.Dirs = append(rec.Dirs, place)
+	err = rec.savePlace(c.DataDir, place)
+	if err != nil && len(rec.placesLeft(place)) == 0 && known { // a full disk must not stop an upgraded host
+		log.Warn("the place of the store is not remembered", "err", err)
+		return vols, nil
+	}
+	return vols, err
+}
+
+// savePlace writes the record, with place as the current store.
+func (rec storeRecord) savePlace(dataDir, place string) error {
+	rec.Current = place
+	if !slices.Contains(rec.Dirs, place) {
+		rec.Dirs = append(rec.Dirs, place)
+	}
 	b, err := json.MarshalIndent(rec, "", " ")
 	if err != nil {
-		return nil, fmt.Errorf("encode %s: %w", storePath(c.DataDir), err)
+		return fmt.Errorf("encode %s: %w", storePath(dataDir), err)
 	}
-	if err := durable.WriteFile(storePath(c.DataDir), append(b, '\n'), 0o600); err != nil {
-		return nil, fmt.Errorf("remember volume store: %w", err)
+	if err := durable.WriteFile(storePath(dataDir), append(b, '\n'), 0o600); err != nil {
+		return fmt.Errorf("remember volume store: %w", err)
 	}
-	return vols, nil
+	return nil
 }
 
 // openServices makes the clients of Ceph and of the repository of backups. It contacts neither.
@@ -141,10 +160,13 @@ func (r *storeRoom) health() error {
 	return r.err
 }
 
+// lvmPrefix begins the place of a thin pool.
+const lvmPrefix = "lvm:"
+
 // storePlace names where the volumes are.
 func storePlace(c config.Config) string {
 	if c.VolumeDriver() == "lvm" {
-		return "lvm:" + c.Storage.VolumeGroup + "/" + c.Storage.ThinPool
+		return lvmPrefix + c.Storage.VolumeGroup + "/" + c.Storage.ThinPool
 	}
 	return filepath.Clean(c.Storage.Dir)
 }

@@ -47,11 +47,8 @@ func TestAStoreThatIsNotMountedIsMissed(t *testing.T) {
 	}
 	other := c
 	other.Storage.Dir = filepath.Join(t.TempDir(), "new")
-	if _, err := openStore(t.Context(), other, id, nil, log); err != nil {
-		t.Errorf("another directory: %v", err)
-	}
-	if _, err := openStore(t.Context(), c, id, nil, log); !errors.Is(err, volume.ErrGone) {
-		t.Errorf("the first was forgotten for the second: %v", err)
+	if _, err := openStore(t.Context(), other, id, nil, log); !errors.Is(err, volume.ErrGone) {
+		t.Errorf("another directory, while the first may have disks: %v", err)
 	}
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)

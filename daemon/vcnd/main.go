@@ -50,7 +50,7 @@ func root() *cobra.Command {
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	cmd.AddCommand(initCommand(&conf), joinCommand(&conf), runCommand(&conf), targetCommand(&conf), webhookKeyCommand(&conf), devCommand(&conf))
 	cmd.AddCommand(recoverCommand(&conf), restoreCommand(&conf), tokenCommand(&conf), adoptCommand(&conf), devicesCommand(&conf))
-	cmd.AddCommand(resyncCommand(&conf))
+	cmd.AddCommand(resyncCommand(&conf), replaceStoreCommand(&conf))
 	return cmd
 }
 

@@ -310,8 +310,8 @@ func (l *LVM) List(ctx context.Context) ([]hostops.Volume, error) {
 	}
 	var out []hostops.Volume
 	for _, v := range st.lvs {
-		id, ok := v.tagged(tagVolume)
-		if !ok || !l.ours(v) || v.has(tagMaking) {
+		id, ok := l.finishedVolume(v)
+		if !ok {
 			continue
 		}
 		if !v.active {

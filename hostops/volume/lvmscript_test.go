@@ -291,3 +291,22 @@ func TestLVMAlarmIsLoggedOnce(t *testing.T) {
 		t.Errorf("%s", log)
 	}
 }
+
+func TestInspectingAPoolListsWholeVolumesAndChangesNothing(t *testing.T) {
+	s := newScript(t, volumeLV("whole"), volumeLV("half", tagMaking))
+	inspect := func() ([]string, error) { return inspectLVM(t.Context(), lvmConfig(t), s.run) }
+	if ids, err := inspect(); err != nil || !slices.Equal(ids, []string{"whole"}) {
+		t.Errorf("volumes %q, error %v", ids, err)
+	}
+	s.missing = 1
+	if _, err := inspect(); !errors.Is(err, ErrPool) {
+		t.Errorf("with a dead disk: %v", err)
+	}
+	s.lvs = nil
+	if _, err := inspect(); !errors.Is(err, ErrGone) {
+		t.Errorf("without a pool: %v", err)
+	}
+	if len(s.changes) > 0 {
+		t.Errorf("it has run %q", s.changes)
+	}
+}

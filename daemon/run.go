@@ -18,6 +18,7 @@ import (
 	"vcn/daemon/machine"
 	"vcn/daemon/names"
 	"vcn/daemon/process"
+	"vcn/daemon/rescue"
 	"vcn/daemon/target"
 	"vcn/daemon/webui"
 	"vcn/internal/place"
@@ -74,6 +75,12 @@ func Run(ctx context.Context, c config.Config, confPath string, log *slog.Logger
 
 // admit opens this host's credentials, brings them up to date, and checks that this machine is the host.
 func (d *Daemon) admit(ctx context.Context) (err error) {
+	switch renewed, err := rescue.RenewCertificate(d.cfg, &d.id); {
+	case err != nil:
+		d.log.Warn("this host cannot renew its own certificate", "err", err)
+	case renewed:
+		d.log.Warn("this host's certificate was not valid by its clock; the host has signed a new one")
+	}
 	if _, err := certificate.Open(d.id, d.log); err != nil { // it says best what to do if the certificate has ended
 		return err
 	}

@@ -7,6 +7,7 @@
 // Describe names each newer copy of the state that the plan has found.
 //
 // Resync is for a group that works: it drops the state of one stopped host that has diverged from the others.
+// RenewCertificate is for a host that was off for longer than its certificate lived.
 //
 // Decisions: docs/design/cluster.md.
 package rescue

@@ -301,7 +301,7 @@ type Policy struct {
 	SeriesMax   int      `json:"seriesMax" doc:"dates of one series, 1-400; default 100"`
 	WaitMax     int      `json:"waitMax" doc:"waitlisted reservations of one project, 0-1000; default 20"`
 	DataBytes   Quantity `json:"dataBytes" required:"false" doc:"data volumes of one project; 0: unlimited"`
-	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s: never, the default"`
+	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s or left out: never; a new site has 30d"`
 	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-13, or debian-12 on sites that an earlier release has made"`
 
 	Limits NodeLimits `json:"limits,omitzero" doc:"rates of each new node that names none"`

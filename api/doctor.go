@@ -16,7 +16,7 @@ const (
 	FindingHost     = "host"     // a host that is away, silent, full or old, or whose clock is wrong
 	FindingMTU      = "mtu"      // the network loses packets of full size
 	FindingCopy     = "copy"     // another machine has a copy of a host's data directory
-	FindingImage    = "image"    // an image could not be built
+	FindingImage    = "image"    // an image could not be built, or gets no updates
 	FindingStill    = "still"    // a reservation does not go on
 	FindingLate     = "late"     // a cluster is not ready at its start, or a node does not boot
 	FindingBehind   = "behind"   // nodes have long lacked the latest change of their cluster

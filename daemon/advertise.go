@@ -28,6 +28,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		if !slices.Equal(trouble, d.node.LocalAdvert().Vitals.Shares) {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.Shares = trouble })
 		}
+		if faults := d.machine.Images.SourceFaults(); !slices.Equal(faults, d.node.LocalAdvert().Vitals.Sources) {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.Sources = faults })
+		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
 			d.log.Warn("advertise", "err", err)
 		}

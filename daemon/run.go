@@ -139,6 +139,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 		part("install machines", d.installs.Serve)
 	}
 	part("watch shares", func(ctx context.Context) error { return d.machine.WatchShares(ctx, d.log) })
+	part("watch package sources", d.machine.Images.WatchSources)
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.Run)

@@ -29,11 +29,15 @@ var DefaultPolicy = Policy{
 	HoldMax: time.Hour, HoldsMax: 10, ParkMax: 90 * 24 * time.Hour, SeriesMax: 100, WaitMax: 20,
 }
 
-// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system, and keeps no deleted volumes.
+// freshImagesDefault is the age at which a new site builds its images anew.
+const freshImagesDefault = 30 * 24 * time.Hour
+
+// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system and its images, and keeps no deleted volumes.
 func NewSitePolicy() Policy {
 	p := DefaultPolicy
 	if defaultOS.in(FormatReads) { // see formatLimit
 		p.OS = api.OSDebian13
+		p.FreshImages = freshImagesDefault
 	}
 	if deferredDeletion.in(FormatReads) {
 		p.KeepDeleted = api.KeepDeletedDefault

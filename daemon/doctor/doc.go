@@ -7,6 +7,7 @@
 //	the leader ───────┘                 ├─ paths.go    packets of full size that are lost
 //	                                    ├─ checks.go   what checks of hosts have found
 //	                                    ├─ divergence.go  Raft peers whose states differ
+//	                                    ├─ ageing.go   old images, package sources that are gone
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

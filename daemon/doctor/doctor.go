@@ -86,6 +86,8 @@ func Examine(s Sight) Report {
 	}
 	e.backups()
 	e.images()
+	e.findSourceFaults()
+	e.findOldImages()
 	e.objects()
 	e.unknownVolumes()
 	e.reservations()

@@ -24,7 +24,7 @@ type pool struct {
 	dir   string // such as CacheDir/apt
 	conf  string
 	netns string // Config.FetchNetns
-	stale bool   // the sources could not be read, and the lists are those of last time
+	stale error  // why the sources could not be read; if not nil, the lists are those of last time
 }
 
 func (p *pool) archives() string { return filepath.Join(p.dir, "archives") }
@@ -104,7 +104,7 @@ func (p *pool) update(ctx context.Context, progress func(string)) error {
 		return err
 	}
 	if lists, _ := filepath.Glob(filepath.Join(p.dir, "lists", "*_Packages*")); len(lists) > 0 {
-		p.stale = true
+		p.stale = err
 		progress("package sources cannot be read; going on with what is known of them")
 		return nil
 	}

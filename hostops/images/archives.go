@@ -83,7 +83,7 @@ func (a *Archive) fetch(ctx context.Context) error {
 	if err != nil && missing != nil {
 		return fmt.Errorf("it cannot fetch the lists of packages of %s: %w", a.origin.system, err)
 	}
-	if err == nil && !p.stale { // lists that have not changed are fresh, too
+	if err == nil && p.stale == nil { // lists that have not changed are fresh, too
 		return os.Chtimes(filepath.Join(p.dir, "lists"), a.tried, a.tried)
 	}
 	return nil

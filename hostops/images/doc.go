@@ -15,6 +15,7 @@
 //
 //	Dir/<digest>/{manifest.json lock.json contents.json root.img kernel initrd}
 //	Dir/.build-*, Dir/.import-*    not finished; never listed
+//	Dir/.sources-<release>.json    why the last build could not read its package sources
 //	CacheDir/{lock apt*/ names*/ base-<digest>/ work-*/}
 //
 // An image is listed only when it is whole. Once the packages are in the pool, a build

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/rolls"
 )
 
 // resolve fixes the exact packages, brings them into the pool, and makes the
@@ -49,13 +51,19 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		return fmt.Errorf("read init program: %w", err)
 	}
 	b.lock = Lock{Builder: builderVersion, Release: b.release(), Recipe: b.recipe.Digest(), Init: init, Packages: ps}
+	if b.pool.stale != nil { // what is removed now could not be fetched again
+		return nil
+	}
+	if err := b.store.pruneDownloads(ctx, time.Now()); err != nil {
+		b.store.log.Warn("remove unused packages", "err", err)
+	}
 	return nil
 }
 
 // resolveAll returns what a pool would install for all the recipe's packages.
 func (b *builder) resolveAll(ctx context.Context, p *pool, names []string) ([]Package, error) {
 	full, err := p.resolve(ctx, names)
-	if refusesPackages(err) && !b.pool.stale { // the sources are in order: they have the base
+	if refusesPackages(err) && b.pool.stale == nil { // the sources are in order: they have the base
 		return nil, lastingError{err}
 	}
 	return full, err
@@ -83,11 +91,20 @@ func (b *builder) fromPool(ctx context.Context, names []string) ([]Package, erro
 
 // openPool makes the private apt of the recipe's system, and reads its sources.
 func (b *builder) openPool(ctx context.Context) (err error) {
-	o := b.store.cfg.origin(b.recipe.System)
-	if b.pool, err = o.pool(ctx, o.dirIn(b.store.cfg.CacheDir, "apt")); err != nil {
+	if b.pool, err = b.store.updatePool(ctx, b.recipe.System, func(l string) { b.say("%s", l) }); err != nil {
 		return err
 	}
-	return b.pool.update(ctx, func(l string) { b.say("%s", l) })
+	return b.store.noteSources(b.recipe.System, b.pool.stale)
+}
+
+// updatePool returns the private apt of a system with new lists, if it can get them. The caller has locked the cache.
+func (s *Store) updatePool(ctx context.Context, system rolls.System, progress func(string)) (*pool, error) {
+	o := s.cfg.origin(system)
+	p, err := o.pool(ctx, o.dirIn(s.cfg.CacheDir, "apt"))
+	if err != nil {
+		return nil, err
+	}
+	return p, p.update(ctx, progress)
 }
 
 // release returns Debian's name of the image's system.

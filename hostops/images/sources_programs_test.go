@@ -4,8 +4,10 @@ package images
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"vcn/rolls"
@@ -80,5 +82,29 @@ func TestAPackageIsFetchedWithoutWhatItDependsOn(t *testing.T) {
 	}
 	if q, err := p.fetchAlone(t.Context(), "lab"); err != nil || q.SHA256 != digest {
 		t.Errorf("%+v, %v", q, err)
+	}
+}
+
+func TestADeadMirrorIsAFaultUntilItAnswersAgain(t *testing.T) {
+	index := filepath.Join(t.TempDir(), "Packages")
+	writeFile(t, index, packagesFile)
+	s := openStore(t)
+	s.cfg.Sources = []string{"deb [trusted=yes] copy:" + filepath.Dir(index) + " ./"}
+	b := &builder{store: s, recipe: recipeOf(nil).On(rolls.Debian13), progress: func(string) {}}
+	if err := b.openPool(t.Context()); err != nil || len(s.SourceFaults()) > 0 {
+		t.Fatalf("with a mirror: %v, %v", s.SourceFaults(), err)
+	}
+	if err := errors.Join(os.Remove(index), b.openPool(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if s.retrySources(t.Context(), rolls.Debian13) == nil {
+		t.Error("the dead mirror is read")
+	}
+	if faults := s.SourceFaults(); len(faults) != 1 || !strings.Contains(faults[0].Reason, filepath.Dir(index)) {
+		t.Errorf("faults %+v, want one that names the mirror", faults)
+	}
+	writeFile(t, index, packagesFile)
+	if err := s.retrySources(t.Context(), rolls.Debian13); err != nil || len(s.SourceFaults()) > 0 {
+		t.Errorf("the mirror is back: %v, %v", s.SourceFaults(), err)
 	}
 }

@@ -20,6 +20,8 @@ type Vitals struct {
 	Divergence *Divergence `json:"divergence,omitempty"`
 	// Shutdown is set from the beginning of a reboot or power-off.
 	Shutdown Shutdown `json:"shutdown,omitempty"`
+	// Sources lists the systems whose package sources the host cannot read.
+	Sources []SourceFault `json:"sources,omitempty"`
 	// Copies lists the copies of data directories that lately told this host of their refusal.
 	Copies []Copy `json:"copies,omitempty"`
 	// Shares lists what is wrong with the host's shares.
@@ -32,6 +34,12 @@ type Share struct {
 	Fault       string `json:"fault,omitempty"`
 	Reservation string `json:"reservation,omitempty"` // id
 	Node        string `json:"node,omitempty"`
+}
+
+// SourceFault says why images of a system are built from old lists of packages.
+type SourceFault struct {
+	System string `json:"system"`
+	Reason string `json:"reason"`
 }
 
 // Room is the space of a file system.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -20,11 +21,12 @@ import (
 // keepSeed returns the path of a node's seed ISO, and makes it if it is not there.
 // A seed is made once for each generation: one that another version of vcnd
 // renders differently would undo what the node's owner has changed since. Only the seed of a node
-// that has migrated here is made again, because its first boot here would apply it.
+// that has migrated here is made again, because its first boot here would apply it. So is that of a frontend with a new gateway.
 func (a *Agent) keepSeed(ctx context.Context, dir string, n model.NodeWork, c model.ClusterWork, s seen) (string, error) {
 	key, image := nodeKey(n.Reservation, n.Node), s.images[n.ImageDigest]
 	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
-	outdated := s.lives[key] != nil && s.lives[key].Arrived && s.domains[key].State != hostops.DomainPaused
+	arrived := s.lives[key] != nil && s.lives[key].Arrived
+	outdated := s.domains[key].State != hostops.DomainPaused && (arrived || a.seedHasOldGateway(path, n, c))
 	if err := a.cfg.Files.Find(path); !outdated && !errors.Is(err, fs.ErrNotExist) {
 		return path, err
 	}
@@ -44,6 +46,20 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n model.NodeWork, c mo
 		return "", err
 	}
 	return path, a.cfg.Files.Write(path, iso)
+}
+
+// seedHasOldGateway reports whether a frontend's seed names another gateway than its assignment. It looks for the
+// line of /etc/vcn/net, which the seeds of all releases have uncompressed.
+func (a *Agent) seedHasOldGateway(path string, n model.NodeWork, c model.ClusterWork) bool {
+	if !n.Frontend || c.PublicGateway == "" {
+		return false
+	}
+	iso, err := a.cfg.Files.Read(path)
+	if err != nil {
+		return false
+	}
+	nic := fmt.Sprintf("%s %s/%d", c.Nodes[0].PublicMAC, c.Nodes[0].PublicIP, c.PublicBits)
+	return bytes.Contains(iso, []byte(nic)) && !bytes.Contains(iso, []byte(nic+" "+c.PublicGateway+"\n"))
 }
 
 // rendered is a node's configuration.

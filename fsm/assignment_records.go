@@ -61,6 +61,10 @@ func (v *View) recordsOf(clusters []*model.Reservation, volumes []model.DataVolu
 	for _, r := range clusters {
 		record := model.ClusterRecord{Reservation: *r, Volumes: v.Volumes(r.ID)}
 		record.Address, _ = v.PromisedAddress(r)
+		if address := record.PublicAddress(); address != "" {
+			m, _ := v.Meta()
+			record.PublicBits, record.PublicGateway = m.Pools.publicNetwork(address)
+		}
 		out.Clusters = append(out.Clusters, record)
 
 		projects, series = append(projects, r.Project), append(series, r.Series)

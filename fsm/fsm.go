@@ -124,6 +124,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.reconcileTransfers()
 		t.reconcileDeleted()
 		err = t.reconcileAddresses()
+		t.reconcileRetiring()
 	}
 	if err == nil {
 		err = cmp.Or(t.illegal, t.enforce())

@@ -117,6 +117,8 @@ const (
 	TypeRebootStopNodes    Type = 96
 	TypeRebootsCancel      Type = 97
 	TypeHostShutdownNote   Type = 104
+	TypePoolsRetire        Type = 108
+	TypePoolGatewaySet     Type = 109
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -75,6 +75,7 @@ func samples() []Command {
 	init := sampleInit()
 	init.Meta.Policy = Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
+	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
 	init.Token = token
@@ -154,6 +155,8 @@ func samples() []Command {
 		RecoveryEnd{},
 		SnapshotKeySet{PublicKey: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08", Replace: true, By: "op"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
+		PoolsRetire{Ranges: init.Meta.Pools.Retiring, By: "op"},
+		PoolGatewaySet{Gateway: "192.0.2.254", By: "op"},
 		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},

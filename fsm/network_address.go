@@ -409,12 +409,13 @@ func (v *View) checkAddresses() error {
 	promised := map[string]string{} // keepers by address
 	for a := range scan[model.Address](v.reader, tabAddresses, "id", "") {
 		users := v.usersOfAddress(a.ID)
+		_, known := m.Pools.publicPart(a.Value)
 		switch {
 		case len(users) == 0 || users[0].Spec.KeepAddress != a.Promised():
 			return fmt.Errorf("address %+v is of nobody who wants it", a)
 		case !a.Promised():
 			continue
-		case promised[a.Value] != "" || !m.Pools.joined(LeasePublic).has(a.Value):
+		case promised[a.Value] != "" || !known:
 			return fmt.Errorf("address %s is promised twice, or is not in the pool", a.Value)
 		}
 		if err := overlap(users); err != nil {

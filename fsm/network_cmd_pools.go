@@ -36,16 +36,23 @@ func (c PoolsChange) apply(t *tx) error {
 		if m.Pools.Added, err = change(m.Pools, r); err != nil {
 			return err
 		}
+		if len(m.Pools.Added) > had {
+			m.Pools.stopRetiring(m.Pools.Added[had])
+		}
 		if len(m.Pools.Added) != had {
 			t.event("", "", "pool."+did, "%s", by(fmt.Sprintf("%s %s are %s", PoolNames[r.Kind], r.Text, did), c.By))
 		}
 	}
 	if booked := t.clustersBooked(t.now); c.Remove && booked > m.Pools.Clusters() {
-		return fmt.Errorf("%d clusters are booked for one time, and %d %s would be left: %w", booked, m.Pools.Clusters(), m.Pools.Scarcest(), ErrState)
+		return tooFewLeft(booked, m.Pools.Clusters(), m.Pools.Scarcest())
 	}
 	t.put(tabMeta, &m)
 	t.state.HostsIndex = t.index // the pools are a host to the waitlist
 	return nil
+}
+
+func tooFewLeft(booked, left int, what string) error {
+	return fmt.Errorf("%d clusters are booked for one time, and %d %s would be left: %w", booked, left, what, ErrState)
 }
 
 // readRange returns a range in its usual spelling.
@@ -71,14 +78,24 @@ func (t *tx) addRange(p Pools, r PoolRange) ([]PoolRange, error) {
 		return nil, err
 	}
 	others := slices.Concat(p.parts(LeaseVLAN), p.parts(LeaseSubnet), p.parts(LeasePublic))
-	if i := slices.IndexFunc(others, func(o part) bool { return o.Kind == x.Kind && o.network == x.network }); i >= 0 && x.Gateway == "" {
-		x.Gateway = others[i].Gateway
+	retiring := slices.Concat(p.retiringParts(LeaseSubnet), p.retiringParts(LeasePublic))
+	known := slices.Concat(others, retiring)
+	if i := slices.IndexFunc(known, func(o part) bool { return o.Kind == x.Kind && o.network == x.network }); i >= 0 && x.Gateway == "" {
+		x.Gateway = known[i].Gateway
 	}
 	if slices.ContainsFunc(others, func(o part) bool { return o.PoolRange == x.PoolRange }) {
 		return p.Added, nil
 	}
 	for _, o := range others {
 		if err := x.clash(o); err != nil {
+			return nil, err
+		}
+	}
+	for _, o := range retiring { // they may come back, in the networks that their holders know
+		if x.Kind == LeaseSubnet && o.Kind == LeaseSubnet {
+			continue
+		}
+		if err := x.networkClash(o); err != nil {
 			return nil, err
 		}
 	}
@@ -104,10 +121,20 @@ func (x part) wrong(format string, args ...any) error {
 
 // clash returns an error if a new range cannot be beside another one.
 func (x part) clash(o part) error {
+	if x.overlaps(o) {
+		return x.wrong("a range that does not overlap %s, which is in the pool", o.Text)
+	}
+	return x.networkClash(o)
+}
+
+func (x part) overlaps(o part) bool {
+	return x.Kind == o.Kind && (x.has(o.name(0)) || o.has(x.name(0)))
+}
+
+// networkClash returns an error if the network of a new range cannot be beside that of another one.
+func (x part) networkClash(o part) error {
 	public := x.Kind == LeasePublic && o.Kind == LeasePublic
 	switch {
-	case x.Kind == o.Kind && (x.has(o.name(0)) || o.has(x.name(0))):
-		return x.wrong("a range that does not overlap %s, which is in the pool", o.Text)
 	case !x.network.Overlaps(o.network):
 	case !public:
 		// A frontend is in a private and a public network, and must tell them apart.
@@ -130,10 +157,8 @@ func (t *tx) removeRange(p Pools, r PoolRange) ([]PoolRange, error) {
 	}
 	i := slices.IndexFunc(p.Added, func(o PoolRange) bool { return o.Kind == x.Kind && o.Text == x.Text })
 	if i < 0 {
-		for _, o := range p.parts(x.Kind) {
-			if x.has(o.name(0)) || o.has(x.name(0)) {
-				return nil, x.wrong("a whole range that was added; that of vcnd init stays")
-			}
+		if slices.ContainsFunc(p.knownParts(x.Kind), x.overlaps) {
+			return nil, x.wrong("a whole range that was added; any other goes by vcnctl pool retire, as soon as it is free")
 		}
 		return p.Added, nil
 	}

@@ -124,20 +124,40 @@ func (p Pools) firstPart(kind string) (out part, err error) {
 	return out, err
 }
 
-// parts returns the ranges of one pool: that of "vcnd init", and then the added ones.
+// parts returns the ranges of one pool: the first, and then the added ones.
 func (p Pools) parts(kind string) []part {
 	one, err := p.firstPart(kind)
 	if err != nil {
 		return nil // there are no pools before the first command
 	}
-	out := []part{one}
-	for _, r := range p.Added {
+	return p.appendParts([]part{one}, kind, p.Added)
+}
+
+// retiringParts returns the retiring ranges of one pool.
+func (p Pools) retiringParts(kind string) []part { return p.appendParts(nil, kind, p.Retiring) }
+
+// knownParts returns the ranges of one pool, and then its retiring ones.
+func (p Pools) knownParts(kind string) []part { return p.appendParts(p.parts(kind), kind, p.Retiring) }
+
+// publicPart returns the range that has a public address. It may be a retiring one.
+func (p Pools) publicPart(address string) (part, bool) {
+	for _, x := range p.knownParts(LeasePublic) {
+		if x.has(address) {
+			return x, true
+		}
+	}
+	return part{}, false
+}
+
+// appendParts reads the ranges of one kind.
+func (p Pools) appendParts(out []part, kind string, ranges []PoolRange) []part {
+	for _, r := range ranges {
 		if r.Kind != kind {
 			continue
 		}
-		// PoolsChange has checked the range.
+		// A command has checked the range.
 		alone, _ := p.With(r)
-		one, _ = alone.firstPart(kind)
+		one, _ := alone.firstPart(kind)
 		out = append(out, one)
 	}
 	return out
@@ -179,11 +199,9 @@ func (p Pools) all() (poolSet, error) {
 
 // publicNetwork returns the prefix length and the gateway that go with a public address.
 func (p Pools) publicNetwork(address string) (bits int, gateway string) {
-	if len(p.Added) > 0 {
-		for _, x := range p.parts(LeasePublic) {
-			if x.has(address) {
-				return x.network.Bits(), x.Gateway
-			}
+	if len(p.Added)+len(p.Retiring) > 0 {
+		if x, ok := p.publicPart(address); ok {
+			return x.network.Bits(), x.Gateway
 		}
 	}
 	return p.PublicBits, p.PublicGateway
@@ -191,7 +209,7 @@ func (p Pools) publicNetwork(address string) (bits int, gateway string) {
 
 // Networks returns the networks that private subnets are cut from, and the public ones.
 func (p Pools) Networks() (out []netip.Prefix) {
-	for _, x := range slices.Concat(p.parts(LeaseSubnet), p.parts(LeasePublic)) {
+	for _, x := range slices.Concat(p.knownParts(LeaseSubnet), p.knownParts(LeasePublic)) {
 		out = append(out, x.network)
 	}
 	return out
@@ -227,6 +245,13 @@ type PoolUse struct {
 	Kind       string // one of PoolKinds
 	Size, Free int
 	Ranges     []PoolRange
+	Retiring   []RetiringRange
+}
+
+// RetiringRange is a retired range that is not free yet.
+type RetiringRange struct {
+	PoolRange
+	Holders []string // PROJECT/NAME, one for each identifier
 }
 
 // PoolUses returns how full the pools are of which each cluster needs one identifier.
@@ -241,6 +266,11 @@ func (v *View) PoolUses() (out []PoolUse) {
 	}
 	for _, kind := range PoolKinds {
 		use := PoolUse{Kind: kind, Size: m.Pools.size(kind)}
+		for _, x := range m.Pools.retiringParts(kind) {
+			holders := v.holdersOf(x)
+			use.Retiring = append(use.Retiring, RetiringRange{x.PoolRange, holders})
+			held[kind] -= len(holders)
+		}
 		use.Free = max(use.Size-held[kind], 0)
 		for _, x := range m.Pools.parts(kind) {
 			use.Ranges = append(use.Ranges, x.PoolRange)

@@ -232,7 +232,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "drain": h.drain, "drain too": h.drain,
 		"move": h.move, "move too": h.move,
 		"codes": h.codes, "roll": h.roll, "imported": h.imported, "volume": h.volume, "volume too": h.volume,
-		"login": h.login, "found": h.found, "pools": h.pools, "quota": h.limit,
+		"login": h.login, "found": h.found, "pools": h.pools, "renumber": h.renumber, "quota": h.limit,
 		"revoke again": h.revokeAgain, "rotate": h.rotate, "links": h.links, "links too": h.links,
 	}
 }

@@ -78,6 +78,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])
 	}
 	t.installAddresses(m)
+	t.installPublicNetworks(m)
 	t.installDataVolumes(m.DataVolumes)
 	if err := t.installReports(m); err != nil {
 		return err

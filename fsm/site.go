@@ -48,6 +48,7 @@ type Policy struct {
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
+// When the first range of a kind is retired, the next one takes its fields.
 type Pools struct {
 	VLANFirst, VLANLast int    // 1-4094, inclusive
 	Subnets             string // CIDR that subnets are cut from
@@ -58,6 +59,8 @@ type Pools struct {
 	PublicGateway       string      // may be empty
 	MACPrefix           string      // first three octets, locally administered
 	Added               []PoolRange `json:",omitempty"`
+	// Retiring ranges are no part of the pools any more, but clusters still have identifiers of them.
+	Retiring []PoolRange `json:",omitempty"`
 }
 
 // Identifiers is the pseudo host on which every cluster books one set of identifiers. The pools of

@@ -3,6 +3,7 @@ package site
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,6 +24,9 @@ func poolRow(p api.Pool) []string {
 	for _, r := range p.Ranges {
 		ranges = append(ranges, r.String())
 	}
+	for _, r := range p.Retiring {
+		ranges = append(ranges, r.String())
+	}
 	return []string{p.Name, strconv.Itoa(p.Size), strconv.Itoa(p.Free), strconv.Itoa(p.Booked), strings.Join(ranges, ", ")}
 }
 
@@ -39,15 +43,63 @@ network is on the public bridge of all gateways.`,
 	remove := poolChangeCommand(a, (*client.Client).RemoveFromPools, &cobra.Command{
 		Use: "remove", Short: "Take added ranges back (operators)",
 		Long: `Takes ranges back that vcnctl pool add has added. It refuses while a cluster has an
-identifier of one, or if more clusters are booked than the rest would allow.`,
+identifier of one, or if more clusters are booked than the rest would allow. For other
+ranges, and for those in use, see vcnctl pool retire.`,
 		Example: app.Examples("They were not ours", "vcnctl pool remove --vlans 2000-2999"),
 	})
-	return app.Group("pool", "Look at the pools of addresses and VLANs, and enlarge them",
+	return app.Group("pool", "Look at the pools of addresses and VLANs, and change them",
 		"Each cluster needs a VLAN, a private subnet and a public address. As many clusters can overlap as the smallest pool has.",
 		app.Examples("Which pool is short?", "vcnctl pool list"),
 		app.ListOf(a, "List the pools (operators)", "Lists the pools. MOST BOOKED is the most clusters that are booked for one instant, from now on.", "vcnctl pool list",
 			func(ctx context.Context, c *client.Client) ([]api.Pool, error) { return c.ListPools(ctx) }, poolHeader, poolRow),
-		add, remove)
+		add, remove, poolRetireCommand(a), poolSetCommand(a))
+}
+
+func poolRetireCommand(a *app.App) *cobra.Command {
+	retire := func(c *client.Client, ctx context.Context, req api.PoolRequest) ([]api.Pool, error) {
+		before, err := c.ListPools(ctx)
+		if err != nil {
+			return nil, err
+		}
+		after, err := c.RetireFromPools(ctx, req)
+		if err == nil && slices.EqualFunc(before, after, func(p, q api.Pool) bool { return p.Size == q.Size }) {
+			a.Note("nothing has changed: the pools give out none of these")
+		}
+		return after, err
+	}
+	return poolChangeCommand(a, retire, &cobra.Command{
+		Use: "retire", Short: "Take ranges, or parts of them, out of use (operators)",
+		Long: `Retires any part of the pools, also of the ranges of vcnd init. It gives out nothing new, and
+goes when it is free. Clusters keep what they have, and addresses that were promised to them.
+It refuses if more clusters are booked than the rest would allow. vcnctl pool add undoes it.
+
+A flag may also name one VLAN, one address, or a network.`,
+		Example: app.Examples("All addresses of a network", "vcnctl pool retire --public-pool 192.0.2.0/24",
+			"One VLAN", "vcnctl pool retire --vlans 105"),
+	})
+}
+
+func poolSetCommand(a *app.App) *cobra.Command {
+	var req api.PoolGatewayRequest
+	cmd := &cobra.Command{
+		Use: "set", Short: "Change the router of a public network (operators)",
+		Long: `Sets the gateway of the public network that the address is in. A frontend that runs keeps
+the old one until vcnctl node restart, so let both work until then.`,
+		Example: app.Examples("The router has a new address", "vcnctl pool set --public-gateway 192.0.2.254"),
+		Args:    app.ExactArgs(0, "no arguments"),
+	}
+	cmd.Flags().StringVar(&req.PublicGateway, "public-gateway", "", "address of the new router")
+	cmd.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		if req.PublicGateway == "" {
+			return app.Usage("no router is named", "Give --public-gateway.")
+		}
+		err := changePools(ctx, a, func(c *client.Client) ([]api.Pool, error) { return c.SetPoolGateway(ctx, req) })
+		if err == nil {
+			a.Note("frontends that run keep their gateway until vcnctl node restart; vcnctl events names them")
+		}
+		return err
+	})
+	return cmd
 }
 
 func poolChangeCommand(a *app.App, change func(*client.Client, context.Context, api.PoolRequest) ([]api.Pool, error), c *cobra.Command) *cobra.Command {
@@ -63,18 +115,23 @@ func poolChangeCommand(a *app.App, change func(*client.Client, context.Context, 
 		if req == (api.PoolRequest{}) {
 			return app.Usage("no range is named", "Give --public-pool, --vlans or --subnets.")
 		}
-		pools, err := app.Ask(ctx, a, "the pools", func(c *client.Client) ([]api.Pool, error) { return change(c, ctx, req) })
-		if p, ok := errors.AsType[*api.Problem](err); ok {
-			for i := range p.Errors {
-				p.Errors[i].Field = "--" + poolFlags.Replace(p.Errors[i].Field)
-			}
-		}
-		if err != nil {
-			return err
-		}
-		return app.PrintList(a, pools, poolHeader, poolRow)
+		return changePools(ctx, a, func(c *client.Client) ([]api.Pool, error) { return change(c, ctx, req) })
 	})
 	return c
+}
+
+// changePools makes a change, and prints the pools.
+func changePools(ctx context.Context, a *app.App, change func(*client.Client) ([]api.Pool, error)) error {
+	pools, err := app.Ask(ctx, a, "the pools", change)
+	if p, ok := errors.AsType[*api.Problem](err); ok {
+		for i := range p.Errors {
+			p.Errors[i].Field = "--" + poolFlags.Replace(p.Errors[i].Field)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return app.PrintList(a, pools, poolHeader, poolRow)
 }
 
 func LeaseCommand(a *app.App) *cobra.Command {

@@ -271,3 +271,25 @@ func TestKeptAddressWithoutAFreeVLANDoesNotFit(t *testing.T) {
 	spec.KeepAddress = true
 	problem(t, tryReserve(t, r, spec), api.CodeNoFit)
 }
+
+func TestARetiredAddressStaysOnlyWithAClusterThatWasPromisedIt(t *testing.T) {
+	withThreeAddresses(t, func(t *testing.T, s addressed) {
+		keeper, promised := s.run(keeping(controltest.Spec("keeper", 1)))
+		other, preferred := s.run(controltest.Spec("other", 1))
+		s.park(keeper)
+		s.park(other)
+		s.Apply(fsm.PoolsChange{Ranges: []fsm.PoolRange{{Kind: fsm.LeasePublic, Text: "192.0.2.20-192.0.2.21/24"}}})
+		s.Apply(fsm.PoolsRetire{Ranges: []fsm.PoolRange{{Kind: fsm.LeasePublic, Text: "192.0.2.0/28"}}})
+		if r := s.resume(other); r.Nodes[0].PublicIP != "192.0.2.20" || r.FormerAddress != preferred {
+			t.Errorf("without a promise it has %s after %q", r.Nodes[0].PublicIP, r.FormerAddress)
+		}
+		if r := s.resume(keeper); r.Nodes[0].PublicIP != promised {
+			t.Errorf("it has %s, and was promised %s", r.Nodes[0].PublicIP, promised)
+		}
+		s.park(keeper)
+		s.release(keeper)
+		if m, _ := s.FSM.View().Meta(); len(m.Pools.Retiring) > 0 {
+			t.Errorf("%v outlives the promise", m.Pools.Retiring)
+		}
+	})
+}

@@ -42,6 +42,8 @@ var withoutPage = map[string]string{
 	"PUT /v1/policy":                "the policy is set once, with vcnctl; a refusal names the limit that it meets",
 	"POST /v1/roll-checks":          "the page of rolls adds a roll, which checks the same",
 	"POST /v1/pools":                "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
+	"POST /v1/pools/retire":         "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
+	"POST /v1/pools/gateway":        "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
 	"POST /v1/pools/remove":         "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
 	"GET /v1/reservations/{id}/accounts/{account}/files/content": "the page of files passes its stream on, without api/client",
 	"PUT /v1/reservations/{id}/accounts/{account}/files/content": "the page of files passes its stream on, without api/client",

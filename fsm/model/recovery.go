@@ -28,8 +28,19 @@ type ClusterRecord struct {
 	Reservation Reservation
 	Volumes     []Volume `json:",omitempty"`
 	Address     Address  `json:",omitzero"` // if one is promised to it
+	// PublicBits and PublicGateway describe the network of its PublicAddress.
+	PublicBits    int    `json:",omitzero"`
+	PublicGateway string `json:",omitempty"`
 	// Same is set only in the result of Assignment.Since. Reservation has nothing but its ID then.
 	Same bool `json:",omitzero"`
+}
+
+// PublicAddress returns the address that is promised to the cluster, or else that of its frontend. It may be empty.
+func (c *ClusterRecord) PublicAddress() string {
+	if c.Address.Value != "" || len(c.Reservation.Nodes) == 0 {
+		return c.Address.Value
+	}
+	return c.Reservation.Nodes[0].PublicIP
 }
 
 // Holdings is a host's answer to a restored state.

@@ -24,7 +24,6 @@ var neverCommitted = map[string]string{
 	"InvitationSet":     "managers add members directly",
 	"LinkUsed":          "links are opened through the pages, which worlds lack",
 	"NetworkFaultNote":  "simulated hosts do not probe their networks",
-	"PoolsChange":       "operators keep the pools with which a world begins",
 	"PriceSet":          "operators set no prices",
 	"ProjectDefaultSet": "operators set the limits of each project by itself",
 	"ProjectRemove":     "projects last as long as their world",

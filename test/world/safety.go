@@ -204,6 +204,9 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	}
 	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e)))
 	w.must("a commit", w.checkReboots(before, v))
+	if w.renumbers() {
+		w.must("a commit", checkPools(before, v))
+	}
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}

@@ -137,6 +137,9 @@ func Pools(v *fsm.View) []api.Pool {
 		for _, r := range use.Ranges {
 			p.Ranges = append(p.Ranges, api.PoolRange{Range: r.Text, Gateway: r.Gateway})
 		}
+		for _, r := range use.Retiring {
+			p.Retiring = append(p.Retiring, api.RetiringRange{PoolRange: api.PoolRange{Range: r.Text, Gateway: r.Gateway}, Holders: r.Holders})
+		}
 		out = append(out, p)
 	}
 	return out

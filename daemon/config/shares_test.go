@@ -7,7 +7,7 @@ import (
 
 func TestBadSharesAreRefusedByField(t *testing.T) {
 	c := Config{DataDir: "/var/lib/vcn", Libvirt: Libvirt{Virtiofsd: "virtiofsd"}, Shares: []Share{
-		{"good", "/var/lib/vcn-data", "reader"}, {"good", "relative", ""}, {"Bad", "/var/", "root"},
+		{Name: "good", Path: "/var/lib/vcn-data", User: "reader"}, {Name: "good", Path: "relative", User: ""}, {Name: "Bad", Path: "/var/", User: "root"},
 	}}
 	var got []string
 	c.checkShares(func(field string, _ any, _ string) { got = append(got, field) })

@@ -15,7 +15,8 @@ import (
 func (m *Machine) openShares(c config.Config) {
 	all := map[string]virtiofs.Directory{}
 	for _, s := range c.Shares {
-		all[s.Name], m.record.Shares = virtiofs.Directory{Path: s.Path, User: s.User}, append(m.record.Shares, s.Name)
+		all[s.Name] = virtiofs.Directory{Path: s.Path, User: s.User, NoCache: s.NoCache}
+		m.record.Shares = append(m.record.Shares, s.Name)
 	}
 	slices.Sort(m.record.Shares)
 	m.Shares = virtiofs.New(virtiofs.Config{Dir: filepath.Join(c.DataDir, "shares"), Program: c.Libvirt.Virtiofsd, Shares: all})

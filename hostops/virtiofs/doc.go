@@ -1,5 +1,6 @@
 // Package virtiofs is hostops.Shares with virtiofsd. Each node has one process for each share. It runs as the
 // share's account, with the share as its root directory and without a network, and it refuses all writes.
+// Under systemd it has a scope in machine.slice.
 //
 //	Watch ─▶ probe, as the account ─▶ Fault
 //	Serve ─▶ probe ─▶ virtiofsd ◀─ socket ─ QEMU

@@ -27,8 +27,6 @@ const (
 	recordName = "%s %s %d %s pid"
 	// listening is what virtiofsd logs once it has opened the share. A QEMU that connects earlier would hang with it.
 	listening = "Waiting for vhost-user socket connection"
-	// toNobody hides the site's ids, which mean other people in a cluster.
-	toNobody = "squash-host:0:65534:4294967295"
 )
 
 // Config says what a host shares.
@@ -39,7 +37,13 @@ type Config struct {
 }
 
 // Directory is a path, and the account that reads it for nodes.
-type Directory struct{ Path, User string }
+type Directory struct {
+	Path, User string
+	// NoCache makes a node forget each file that it has closed. virtiofsd tells files apart by their inode numbers, which
+	// an NFS server uses again while virtiofsd still holds the deleted file for a node's cache. File handles would
+	// avoid that, but they need CAP_DAC_READ_SEARCH, with which the server could read files outside the share.
+	NoCache bool
+}
 
 // Driver is safe for concurrent use, if the calls for one node follow each other.
 type Driver struct {
@@ -112,9 +116,7 @@ func (d *Driver) start(ctx context.Context, s hostops.ShareServer) error {
 		return err
 	}
 	defer listener.Close()
-	// With a pool of threads, a request that waits for the file server holds up neither other requests nor QEMU.
-	cmd := command(context.WithoutCancel(ctx), who, d.cfg.Program, "--readonly", "--sandbox=namespace", "--shared-dir="+d.cfg.Shares[s.Share].Path, "--fd=3",
-		"--translate-uid="+toNobody, "--translate-gid="+toNobody, "--thread-pool-size=16", fmt.Sprint("--rlimit-nofile=", files.Max))
+	cmd := scopedCommand(context.WithoutCancel(ctx), who, d.cfg.Program, serverArgs(d.cfg.Shares[s.Share], files.Max)...)
 	cmd.ExtraFiles = []*os.File{listener, lock}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return err
@@ -135,7 +137,7 @@ func (d *Driver) start(ctx context.Context, s hostops.ShareServer) error {
 	last := ""
 	for lines := bufio.NewScanner(log); lines.Scan(); {
 		if last = lines.Text(); strings.Contains(last, listening) {
-			return nil
+			return syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, 0) // it has inherited vcnd's priority over guests
 		}
 	}
 	return fmt.Errorf("virtiofsd does not start: %s", strings.TrimSpace(last[strings.Index(last, "]")+1:])) // without the time, which would be news each time

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -16,7 +17,8 @@ import (
 
 	"vcn/hostops"
 	"vcn/hostops/hosttest"
-	"vcn/test/virtiofsd"
+	"vcn/rolls"
+	"vcn/test/debian"
 )
 
 var node = hostops.LeasedNode{Reservation: "r", Node: "frontend", Generation: 1}
@@ -52,7 +54,7 @@ func mounted(t *testing.T, kind, options string) string {
 func site(t *testing.T) Config {
 	dir := mounted(t, "tmpfs", "mode=755")
 	succeeds(t, os.WriteFile(filepath.Join(dir, "yeast"), nil, 0o644))
-	c := Config{Dir: mounted(t, "tmpfs", ""), Program: virtiofsd.Program(t), Shares: map[string]Directory{"genomes": {dir, "daemon"}}}
+	c := Config{Dir: mounted(t, "tmpfs", ""), Program: debian.Program(t, rolls.Debian13, "/usr/libexec/virtiofsd"), Shares: map[string]Directory{"genomes": {Path: dir, User: "daemon"}}}
 	t.Cleanup(func() {
 		all, _ := New(c).List(t.Context())
 		for name := range c.Shares {
@@ -105,6 +107,34 @@ func TestServerIsConfinedUntilItIsWithdrawn(t *testing.T) {
 	await(t, "all its processes to end", func() bool { return !runs(filepath.Join(d.cfg.Dir, "kept")) })
 }
 
+func TestServerDoesNotInheritThePriorityOfVcnd(t *testing.T) {
+	c := site(t)
+	favoured := filepath.Join(c.Shares["genomes"].Path, "favoured")
+	// Only root may raise a priority, so the server waits until the test has done that.
+	script := "#!/bin/sh\nuntil [ $(nice) = -10 ]; do sleep 0.1; done\nexec " + c.Program + ` "$@"`
+	succeeds(t, os.WriteFile(favoured, []byte(script), 0o755))
+	c.Program = favoured
+	d := New(c)
+	served := make(chan error, 1)
+	go func() {
+		_, err := d.Serve(t.Context(), node, "genomes")
+		served <- err
+	}()
+	record, _ := d.files(hostops.ShareServer{Node: node, Share: "genomes"})
+	var pid int
+	await(t, "its start", func() bool {
+		text, _ := os.ReadFile(record)
+		_, err := fmt.Sscan(string(text), &pid)
+		return err == nil
+	})
+	succeeds(t, syscall.Setpriority(syscall.PRIO_PROCESS, pid, -10))
+	succeeds(t, <-served)
+	out, err := exec.CommandContext(t.Context(), "ps", "-L", "-o", "nice=", "--sid", fmt.Sprint(pid)).Output()
+	if err != nil || strings.Trim(string(out), "0 \n") != "" {
+		t.Errorf("its threads have the niceness %q: %v", out, err)
+	}
+}
+
 func TestFaultSaysWhatIsWrong(t *testing.T) {
 	good := site(t).Shares["genomes"]
 	failing := filepath.Join(good.Path, "failing")
@@ -113,12 +143,12 @@ func TestFaultSaysWhatIsWrong(t *testing.T) {
 		dir     Directory
 		program string
 	}{
-		"/etc is not mounted":           {dir: Directory{"/etc", "daemon"}},
-		"is empty":                      {dir: Directory{mounted(t, "tmpfs", ""), "daemon"}},
-		"Permission denied":             {dir: Directory{mounted(t, "tmpfs", "mode=700"), "daemon"}},
-		"No such file":                  {dir: Directory{good.Path + "/gone", "daemon"}},
-		"knows no user vcn-none":        {dir: Directory{good.Path, "vcn-none"}},
-		"rights of root":                {dir: Directory{good.Path, "0"}},
+		"/etc is not mounted":           {dir: Directory{Path: "/etc", User: "daemon"}},
+		"is empty":                      {dir: Directory{Path: mounted(t, "tmpfs", ""), User: "daemon"}},
+		"Permission denied":             {dir: Directory{Path: mounted(t, "tmpfs", "mode=700"), User: "daemon"}},
+		"No such file":                  {dir: Directory{Path: good.Path + "/gone", User: "daemon"}},
+		"knows no user vcn-none":        {dir: Directory{Path: good.Path, User: "vcn-none"}},
+		"rights of root":                {dir: Directory{Path: good.Path, User: "0"}},
 		"cannot enforce read-only":      {good, "/bin/true"},
 		"does not start: no namespaces": {good, failing},
 	} {
@@ -138,7 +168,7 @@ func TestShareThatHangsHoldsUpNoOtherAndComesBack(t *testing.T) {
 	succeeds(t, err)
 	defer fuse.Close()
 	c, hung := site(t), mounted(t, "fuse", fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other", fuse.Fd()))
-	c.Shares["hung"] = Directory{hung, "daemon"}
+	c.Shares["hung"] = Directory{Path: hung, User: "daemon"}
 	d := New(c)
 	d.patience = 2 * time.Second
 	if _, err := watch(t, d).Serve(t.Context(), node, "hung"); err == nil {

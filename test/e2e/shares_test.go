@@ -17,8 +17,9 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/config"
+	"vcn/rolls"
+	"vcn/test/debian"
 	"vcn/test/testbed"
-	"vcn/test/virtiofsd"
 )
 
 // startSharingHosts starts hosts whose shares genomes and software are in the returned directory, and grants them
@@ -36,7 +37,7 @@ func startSharingHosts(tb testing.TB) string {
 	atTheSite(tb, dir, `chmod 755 .; mkdir genomes software unmounted; echo ACGT | tee genomes/yeast software/README outside
 ln -s ../outside genomes/up; ln -s "$PWD/outside" genomes/across; chown -hR daemon genomes
 install -m 600 outside genomes/private; mount --bind "$PWD" "$PWD"`)
-	program := virtiofsd.Program(tb)
+	program := debian.Program(tb, rolls.Debian13, "/usr/libexec/virtiofsd")
 	startHosts(tb, func(c *testbed.Config) {
 		c.Configure = func(c *config.Config) {
 			c.Libvirt.Virtiofsd = program

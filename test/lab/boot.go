@@ -165,6 +165,7 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	if accel == facts.TCG {
 		args = append(args, "-accel", "tcg,thread=multi,tb-size=256")
 	}
+	kernel = strings.Join(append([]string{kernel}, m.cfg.KernelArgs...), " ")
 	system := []string{"-kernel", m.root.Kernel, "-initrd", filepath.Join(m.dir, bootInitrd), "-append", kernel}
 	if m.cfg.Xen {
 		system = m.xenArguments(kernel)

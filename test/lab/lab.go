@@ -95,6 +95,8 @@ type Config struct {
 	Packages []string
 	// Hardware are further arguments of QEMU.
 	Hardware []string
+	// KernelArgs are further words for the kernel's command line.
+	KernelArgs []string
 	// Xen makes the machine the first domain of Debian's Xen, which is always emulated. That domain has 1 GiB of MemoryBytes.
 	Xen bool
 	// Dir keeps disks and logs; a new one below StateDir if it is empty. Close removes it.

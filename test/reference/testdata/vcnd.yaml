@@ -22,7 +22,7 @@ initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB, iops: 200000, diskRate: 2GiB, netRate: 3GiB}
 labels: [ib]
 shares:
-  - {name: genomes, path: /mnt/genomes, user: vcn-share}
+  - {name: genomes, path: /mnt/genomes, user: vcn-share, noCache: true}
 devices:
   - {name: a100, match: "10de:20b5", addresses: ["0000:3b:00.0"], check: [/bin/sh, /etc/vcn/check-gpu], allowNoReset: true, allowNVSwitch: true}
 raft: {voters: 5, neverPeer: true, deadAfter: 40s, keyFile: /etc/vcn/seal.key}

@@ -79,9 +79,12 @@ type StateBackup struct {
 // Backups is a repository that several hosts use at a time.
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
+	// It waits for a Prune, and may then call content again.
 	Save(ctx context.Context, b Backup, content Content) (id string, addedBytes int64, err error)
 	// Forget removes backups. An absent one is success. It may fail while a backup is being saved.
 	Forget(ctx context.Context, ids []string) error
+	// Prune frees room that only forgotten backups take. A Load may fail meanwhile. It is safe to interrupt.
+	Prune(ctx context.Context) error
 	// List returns the backups of a project, or all, the oldest first.
 	List(ctx context.Context, project string) ([]Backup, error)
 	// Load writes the content of a backup. It fails unless it has written all of it.

@@ -32,6 +32,8 @@ type Backup struct {
 	PasswordFile string `json:"passwordFile,omitempty"` // the file with the repository's password
 	// EnvironmentFile has lines NAME=VALUE for restic, such as AWS_ACCESS_KEY_ID; default: none.
 	EnvironmentFile string `json:"environmentFile,omitempty"`
+	// NoPrune leaves it to the operator to [free the room of forgotten backups](../howto/backups.md#freeing-room).
+	NoPrune bool `json:"noPrune,omitempty"`
 }
 
 var cephNamePattern = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_-]{0,39}$`)

@@ -20,12 +20,14 @@ const (
 	repositoryTimeMax = 10 * time.Minute
 )
 
-// backupTask forgets the backups that schedules keep no more, and notices those that the repository has lost.
+// backupTask forgets the backups that schedules keep no more, frees their room, and notices those that the repository has lost.
 type backupTask struct {
 	c       *Control
 	audited time.Time
 	thinned map[string]thinning // by volume
 	told    map[string]bool     // surplus backups that have their event, and are not forgotten yet
+	forgot  bool                // since the last prune
+	pruned  time.Time
 }
 
 // thinning is what decides which backups of a volume are surplus.
@@ -43,7 +45,10 @@ func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 		now[d.ID] = thinning{d.SavedAs, d.Backups.Keep}
 	}
 	// restic forgets only while nobody else has the repository locked. A restore needs its backup until it is done.
-	busy := slices.ContainsFunc(v.Transfers(), func(x model.Transfer) bool { return x.Stage == model.StageSaving || x.Backup != "" && x.Active() })
+	busy := slices.ContainsFunc(v.Transfers(), func(x model.Transfer) bool { return x.Stage == model.StageSaving || isRestore(x) })
+	if !busy && t.owesPrune() {
+		return next, t.prune(ctx)
+	}
 	audits := t.c.now().Sub(t.audited) >= auditEvery
 	if !audits && (busy || maps.Equal(now, t.thinned)) {
 		return next, nil
@@ -88,6 +93,7 @@ func (t *backupTask) forget(ctx context.Context, ids []string) error {
 		return fmt.Errorf("forget backups: %w", err)
 	}
 	clear(t.told)
+	t.forgot = true
 	return nil
 }
 

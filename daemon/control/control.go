@@ -108,7 +108,9 @@ type Config struct {
 	Backups func(ctx context.Context, project string) ([]api.Backup, error)
 	// ForgetBackups removes backups from the repository. It is set with Backups.
 	ForgetBackups func(ctx context.Context, ids []string) error
-	Log           *slog.Logger
+	// PruneBackups frees the room of forgotten backups. It may be nil.
+	PruneBackups func(ctx context.Context) error
+	Log          *slog.Logger
 }
 
 // Control does what only the leader may do. Many goroutines may use it.
@@ -134,6 +136,8 @@ type Control struct {
 	leases       leases
 	answers      answers
 	deviceLogins deviceLogins
+
+	pruneFailure atomic.Pointer[error]
 }
 
 // applyTimeMax bounds one command from here to its answer.

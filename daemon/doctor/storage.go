@@ -114,6 +114,15 @@ func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
 	return out
 }
 
+// Prune returns the finding for the error of the last prune, if it had one.
+func Prune(err error) []api.Finding {
+	if err == nil {
+		return nil
+	}
+	return []api.Finding{{Kind: api.FindingBackup, Problem: "the repository of backups cannot be pruned: " + err.Error(),
+		Remedy: "run restic prune on a storage host; vcn tries again within six hours"}}
+}
+
 func (e *exam) age(d *model.DataVolume) string {
 	if d.Saved.IsZero() {
 		return "it has none"

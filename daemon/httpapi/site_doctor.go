@@ -23,6 +23,7 @@ type doctorControl interface {
 	AllowRemovals(ctx context.Context, who caller.Caller) error
 	CA() api.CA
 	MissingBackups(ctx context.Context) (volumes []string, err error)
+	PruneFailure() error
 	// Health says why what it does cannot go well on this host; nil for nothing.
 	Health() error
 }
@@ -85,7 +86,7 @@ func (s doctorRoutes) repositoryFindings(ctx context.Context, v *fsm.View) []api
 	ctx, cancel := context.WithTimeout(ctx, commitTimeMax)
 	defer cancel()
 	missing, err := s.control.MissingBackups(ctx)
-	return doctor.Repository(v, missing, err)
+	return append(doctor.Repository(v, missing, err), doctor.Prune(s.control.PruneFailure())...)
 }
 
 // stalled reports whether this host leads and cannot commit an empty entry in time. An idle log does not show

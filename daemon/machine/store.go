@@ -97,7 +97,8 @@ func (m *Machine) openServices(c config.Config) error {
 		if err := needs("restic", "restic", "backup"); err != nil {
 			return err
 		}
-		m.Backups = restic.Repository{Location: b.Repository, PasswordFile: b.PasswordFile, EnvironmentFile: b.EnvironmentFile, CacheDir: filepath.Join(c.DataDir, "restic")}
+		m.Backups = restic.Repository{Location: b.Repository, PasswordFile: b.PasswordFile, EnvironmentFile: b.EnvironmentFile,
+			CacheDir: filepath.Join(c.DataDir, "restic"), NoPrune: b.NoPrune}
 	}
 	if len(c.Ceph.Monitors) == 0 {
 		return nil

@@ -17,6 +17,7 @@ const (
 	// pathBackups is where a leader without the password of the backups lists them (GET, ?project=), and has some
 	// forgotten (POST with their IDs).
 	pathBackups     = "/internal/backups"
+	pathPrune       = pathBackups + "/prune" // POST
 	backupsBytesMax = 256 << 20
 	// repositoryTries is at how many hosts the repository may fail. One of them may merely lack a mount.
 	repositoryTries = 3
@@ -28,6 +29,7 @@ var errRepository = errors.New("the repository fails")
 type Backups interface {
 	List(ctx context.Context, project string) ([]hostops.Backup, error)
 	Forget(ctx context.Context, ids []string) error
+	Prune(ctx context.Context) error
 	SaveState(ctx context.Context, b hostops.StateBackup, file []byte) (id string, err error)
 	ListStates(ctx context.Context, site string) ([]hostops.StateBackup, error)
 }
@@ -53,6 +55,12 @@ func (b RemoteBackups) Forget(ctx context.Context, ids []string) error {
 	if err == nil {
 		_, err = b.askAny(ctx, http.MethodPost, pathBackups, body)
 	}
+	return err
+}
+
+// Prune is hostops.Backups.
+func (b RemoteBackups) Prune(ctx context.Context) error {
+	_, err := b.askAny(ctx, http.MethodPost, pathPrune, nil)
 	return err
 }
 
@@ -126,6 +134,12 @@ func (s Server) serveBackups(w http.ResponseWriter, r *http.Request) {
 		err = s.Backups.Forget(r.Context(), ids)
 	}
 	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadGateway)
+	}
+}
+
+func (s Server) servePrune(w http.ResponseWriter, r *http.Request) {
+	if err := s.Backups.Prune(r.Context()); err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 	}
 }

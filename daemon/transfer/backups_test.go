@@ -31,6 +31,8 @@ func (s *shelf) Forget(_ context.Context, ids []string) error {
 	return s.fails
 }
 
+func (s *shelf) Prune(context.Context) error { return s.fails }
+
 // stores are hosts in memory. Any other host is of a release without the route.
 type stores map[string]Server
 
@@ -57,6 +59,9 @@ func TestLeaderReachesBackupsThroughTheFirstHostThatCan(t *testing.T) {
 	if _, err := site.remote("").List(t.Context(), ""); err == nil {
 		t.Error("without a host the repository passes for empty")
 	}
+	if err := site.remote("old broken").Prune(t.Context()); !errors.Is(err, errRepository) {
+		t.Errorf("Prune: %v", err)
+	}
 	b := site.remote("old old without broken good")
 	if all, err := b.List(t.Context(), "studio"); err != nil || !slices.Equal(all, []hostops.Backup{{ID: "b1", Project: "studio", VolumeID: "dv-1"}}) {
 		t.Errorf("List: %+v, %v", all, err)
@@ -71,6 +76,9 @@ func TestOnlyTheLeaderListsAndForgetsBackups(t *testing.T) {
 	b := stores{"store": {Backups: s, FromLeader: func(*http.Request) bool { return false }}}.remote("store")
 	if _, err := b.List(t.Context(), ""); err == nil || b.Forget(t.Context(), []string{"b1"}) == nil || s.lists+len(s.forgotten) > 0 {
 		t.Errorf("another host has reached %+v", s)
+	}
+	if b.Prune(t.Context()) == nil {
+		t.Error("another host may prune")
 	}
 }
 

@@ -11,6 +11,7 @@ func (s Server) Register(mux *http.ServeMux) {
 		mux.HandleFunc(method+pathDisk+"{keeper}/{volume}/{try}", s.serveDisk)
 		mux.HandleFunc(method+pathBackups, s.guardRepository(s.serveBackups))
 	}
+	mux.HandleFunc("POST "+pathPrune, s.guardRepository(s.servePrune))
 	mux.HandleFunc("GET "+pathStateBackups, s.guardRepository(s.serveListStates))
 	mux.HandleFunc("POST "+pathStateBackups, s.guardRepository(s.serveSaveState))
 }

@@ -5,5 +5,5 @@
 //
 // A snapshot of the control state has the tag vcn-state and one file, state.vcnsnapshot.
 //
-// The operator makes the repository, and prunes it. Decisions: docs/design/transfers.md.
+// The operator makes the repository. Decisions: docs/design/transfers.md and docs/design/data.md.
 package restic

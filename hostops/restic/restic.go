@@ -28,6 +28,8 @@ const (
 	idsPerCommand = 1000 // a command line is bounded
 	// unlockTime is how long restic may take to remove its lock when it is interrupted.
 	unlockTime = 10 * time.Second
+	// repackMax bounds what one prune rewrites, and so how long it locks the repository. Packs that are wholly unused all go.
+	repackMax = "20G"
 )
 
 // Repository is hostops.Backups.
@@ -37,6 +39,7 @@ type Repository struct {
 	// EnvironmentFile has lines NAME=VALUE, such as the keys of S3. It may be empty.
 	EnvironmentFile string
 	CacheDir        string
+	NoPrune         bool // Prune does nothing
 }
 
 var _ hostops.Backups = Repository{}
@@ -76,6 +79,12 @@ func start(cmd *exec.Cmd) error {
 // stackFrame matches the two lines of one call in a stack trace, which restic appends to errors that it does not expect.
 var stackFrame = regexp.MustCompile(`(?m)^\S.*\n\t\S+\.(go|s):\d+.*$`)
 
+// interruption matches what restic says when it is told to end, which explains nothing.
+var interruption = regexp.MustCompile(`(?m)^.*(signal interrupt received|context canceled).*$`)
+
+// retryNotice matches what restic puts before the cause of each failed request.
+var retryNotice = regexp.MustCompile(`(?m)^\S+ returned error, retrying after \S+ `)
+
 // explain adds what restic has said to its failure.
 func explain(cmd *exec.Cmd, err error) error {
 	if err == nil {
@@ -90,17 +99,38 @@ func explain(cmd *exec.Cmd, err error) error {
 		_ = json.Unmarshal([]byte(line), &report) // any other line is passed on
 		text.WriteString(strings.TrimSuffix(cmp.Or(report.Message, report.Error.Message, line), "\n") + "\n")
 	}
-	said := strings.Fields(stackFrame.ReplaceAllString(text.String(), ""))
+	causes := text.String()
+	for _, noise := range []*regexp.Regexp{stackFrame, interruption, retryNotice} {
+		causes = noise.ReplaceAllString(causes, "")
+	}
+	lines := slices.Compact(strings.Split(causes, "\n"))
+	said := strings.Fields(strings.Join(lines, " "))
+	if len(said) == 0 {
+		return fmt.Errorf("restic %s: %w", cmd.Args[1], err)
+	}
 	return fmt.Errorf("restic %s: %w: %s", cmd.Args[1], err, strings.Join(said[:min(len(said), 40)], " "))
 }
 
-func (r Repository) run(ctx context.Context, args ...string) ([]byte, error) {
+// output is run without probes.
+func (r Repository) output(ctx context.Context, args ...string) ([]byte, error) {
 	cmd, err := r.command(ctx, args...)
 	if err != nil {
 		return nil, err
 	}
-	out, err := cmd.Output()
-	return out, explain(cmd, err)
+	var out bytes.Buffer
+	cmd.Stdout = &out
+	if args[0] == "prune" {
+		err = start(cmd)
+	} else {
+		err = cmd.Start() // it is short, and somebody waits for it
+	}
+	if err == nil {
+		err = cmd.Wait()
+	}
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = errNoAnswer
+	}
+	return out.Bytes(), explain(cmd, err)
 }
 
 func tagsOf(b hostops.Backup) string {
@@ -114,22 +144,23 @@ func tagsOf(b hostops.Backup) string {
 	return tags
 }
 
-// unlock removes the locks of processes that are gone. restic itself respects them for ever. It knows at once that a
-// process of this host is gone, and after 30 minutes that one of another host is.
-func (r Repository) unlock(ctx context.Context) {
-	_, _ = r.run(ctx, "unlock") // two hosts may remove one lock; the next command names any other cause
-}
-
 // Save is hostops.Backups.
 func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
 	return r.saveFile(ctx, fileName, b.Time, tagsOf(b), func(w io.Writer) error { return extents.Flatten(ctx, w, content, b.SizeBytes) })
 }
 
-// saveFile stores a snapshot with one file, unless write fails.
+// saveFile stores a snapshot with one file, unless write fails. It waits for a prune.
 func (r Repository) saveFile(ctx context.Context, name string, at time.Time, tags string, write func(io.Writer) error) (id string, addedBytes int64, err error) {
+	err = r.retryWhileLocked(ctx, func() error {
+		id, addedBytes, err = r.trySaveFile(ctx, name, at, tags, write)
+		return err
+	})
+	return id, addedBytes, err
+}
+
+func (r Repository) trySaveFile(ctx context.Context, name string, at time.Time, tags string, write func(io.Writer) error) (id string, addedBytes int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	r.unlock(ctx)
 	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", name, "--host", tagOurs,
 		"--time", at.UTC().Format(time.DateTime), "--tag", tags)
 	if err != nil {
@@ -180,12 +211,39 @@ func (r Repository) Forget(ctx context.Context, ids []string) error {
 		}
 	}
 	for some := range slices.Chunk(ids, idsPerCommand) {
-		r.unlock(ctx)
+		if err := r.unlock(ctx); err != nil {
+			return err
+		}
 		if _, err := r.run(ctx, append([]string{"forget", "--quiet"}, some...)...); err != nil {
 			return err
 		}
 	}
-	return nil
+	return r.checkForgotten(ctx, ids)
+}
+
+// checkForgotten is needed because restic 0.17 and 0.18.0 end with status 0 if they may not delete.
+func (r Repository) checkForgotten(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	left, err := r.snapshots(ctx)
+	for _, s := range left {
+		if slices.ContainsFunc(ids, func(id string) bool { return strings.HasPrefix(s.ID, id) }) {
+			return fmt.Errorf("restic forget has left backup %.8s in the repository: check that its key may delete", s.ID)
+		}
+	}
+	return err
+}
+
+// Prune is hostops.Backups.
+func (r Repository) Prune(ctx context.Context) error {
+	if r.NoPrune {
+		return nil
+	}
+	return r.retryWhileLocked(ctx, func() error {
+		_, err := r.run(ctx, "prune", "--quiet", "--max-repack-size", repackMax)
+		return err
+	})
 }
 
 // List is hostops.Backups.

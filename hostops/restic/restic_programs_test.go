@@ -31,7 +31,7 @@ func made(t testing.TB, location string) Repository {
 	}
 	err := errors.Join(os.WriteFile(r.PasswordFile, []byte("secret"), 0o600),
 		os.WriteFile(r.EnvironmentFile, []byte("# of the bucket\r\nexport AWS_ACCESS_KEY_ID=\"key\"\r\nAWS_SECRET_ACCESS_KEY=secret\r\n"), 0o600))
-	if _, failed := r.run(t.Context(), "init"); errors.Join(err, failed) != nil {
+	if _, failed := r.output(t.Context(), "init"); errors.Join(err, failed) != nil {
 		t.Fatal(err, failed)
 	}
 	return r

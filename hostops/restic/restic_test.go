@@ -42,3 +42,14 @@ func TestBackupsAreForgottenOnlyByID(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInterruptedResticGivesTheCauseOfItsRetriesOnce(t *testing.T) {
+	const said = `Stat(<config/>) returned error, retrying after 662.930557ms: Stat: connection refused
+Stat(<config/>) returned error, retrying after 1.856458727s: Stat: connection refused
+signal interrupt received, cleaning up
+Fatal: unable to open config file: context canceled`
+	cmd := &exec.Cmd{Args: []string{"restic", "cat"}, Stderr: bytes.NewBufferString(said)}
+	if got := explain(cmd, errNoAnswer).Error(); got != "restic cat: no answer in time: Stat: connection refused" {
+		t.Errorf("it is explained as %q", got)
+	}
+}

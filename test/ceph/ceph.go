@@ -34,6 +34,7 @@ mon cluster log to file = false
 admin socket =
 osd crush chooseleaf type = 0
 osd pool default pg autoscale mode = off
+osd pool default pg num = 4
 paxos propose interval = 0.02
 paxos min wait = 0.01
 mgr stats period = 1
@@ -67,7 +68,7 @@ type Cluster struct {
 	Keyring string // of User
 
 	dir     string
-	daemons []*exec.Cmd // the monitor, the OSDs, and then the manager
+	daemons []*exec.Cmd // the monitor, the OSDs, and then the manager or the gateway
 }
 
 // Start starts a Ceph at an address of this machine, with its files in dir.
@@ -150,8 +151,8 @@ func (c *Cluster) Run(ctx context.Context, program string, args ...string) ([]by
 	return out, nil
 }
 
-func (c *Cluster) daemon(program, id string) error {
-	cmd := exec.Command(program, "-f", "-i", id, "-c", c.path("ceph.conf"))
+func (c *Cluster) daemon(program, id string, options ...string) error {
+	cmd := exec.Command(program, append([]string{"-f", "-i", id, "-c", c.path("ceph.conf")}, options...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		return err

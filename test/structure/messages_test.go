@@ -30,6 +30,7 @@ var messageReaders = map[string]string{
 	"hostops/images/apt.go":             "it reads what apt prints",
 	"hostops/images/disk.go":            "it reads what the tools of a build print",
 	"hostops/images/failure.go":         "it reads what the tools of a build print",
+	"hostops/restic/locks.go":           "it reads what restic prints",
 	"hostops/libvirt/driver.go":         "it reads libvirt's messages",
 	"hostops/libvirt/guests.go":         "it reads the guest agent's messages",
 }

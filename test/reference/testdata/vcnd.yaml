@@ -8,7 +8,7 @@ internal: {listen: "10.0.0.1:7444"}
 gossip: {listen: "10.0.0.1:7445"}
 storage: {class: fast, driver: lvm, volumeGroup: vcn, thinPool: vcn, engine: embedded, writeThrough: true, portal: "10.0.0.1:3260", reserve: 2GiB}
 ceph: {monitors: [10.0.0.9, "10.0.0.10:3300"], pool: vcn, user: vcn, keyring: /etc/ceph/ceph.client.vcn.keyring, class: ceph, keyType: aes}
-backup: {repository: "s3:https://s3.example.org/vcn", passwordFile: /etc/vcn/backup.password, environmentFile: /etc/vcn/backup.env}
+backup: {repository: "s3:https://s3.example.org/vcn", passwordFile: /etc/vcn/backup.password, environmentFile: /etc/vcn/backup.env, noPrune: true}
 network: {driver: vlan, underlay: eth1, publicBridge: br-pub, mtu: 1400}
 nodes:
   resolvers: [192.0.2.53]

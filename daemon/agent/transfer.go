@@ -181,6 +181,8 @@ func makeCopy(x model.TransferWork, c model.CopyWork) runFunc {
 				if a.cfg.Backups == nil {
 					return errNoRepository
 				}
+				progress, stop := noteStalls(progress, "restoring")
+				defer stop()
 				return a.cfg.Backups.Load(ctx, x.Backup, paced(ctx, w, 0, spec.SizeBytes, "restoring", progress))
 			}
 		}
@@ -314,6 +316,8 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 		}
 		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, VolumeID: c.Source,
 			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0}
+		progress, stop := noteStalls(progress, "saving")
+		defer stop()
 		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {
 			return a.cfg.Volumes.Read(ctx, v.ID, paced(ctx, w, 0, v.SizeBytes, "saving", progress))
 		})

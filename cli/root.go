@@ -64,6 +64,7 @@ func rootWith(a *app.App, tasks []task) *cobra.Command {
 	f.StringVar(&a.Flags.Config, "config", "", "file of contexts (default $XDG_CONFIG_HOME/vcn/config.yaml)")
 	f.StringSliceVar(&a.Flags.Hosts, "host", nil, "API address of a host, as https://ADDRESS:PORT; may be repeated")
 	f.StringVar(&a.Flags.Token, "token", "", "bearer token (seen by others in the list of processes; rather use VCN_TOKEN)")
+	f.BoolVar(&a.Flags.SystemRoots, "system-roots", false, "also send the token to a --host whose certificate this machine trusts, such as a reverse proxy (or VCN_SYSTEM_ROOTS=1)")
 	f.StringVar(&a.Flags.Project, "project", "", "project to work in, if you are in several (default: that of the context)")
 	f.StringVarP(&a.Flags.Output, "output", "o", app.OutputTable, "output form: table, json or yaml")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return app.FlagError(cmd.CommandPath(), err) })

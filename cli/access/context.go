@@ -41,10 +41,14 @@ func contextAddCommand(a *app.App) *cobra.Command {
 if it has the fingerprint that the token carries; a host of another cluster is
 refused before the token is sent. The addresses of the other hosts are
 remembered too, so that vcnctl goes on when one of them is lost. The first
-context added becomes the current one.`,
+context added becomes the current one.
+
+A reverse proxy has no certificate of that CA. With --system-roots the context
+trusts it by its name, as a browser does.`,
 		Example: app.Examples(
 			"Add a cluster", "vcnctl context add lab --host https://192.0.2.10:7443 --token vcn.project.…",
 			"The token from a file, not seen in the list of processes", "vcnctl context add lab --host https://192.0.2.10:7443 --token - < token",
+			"Through the site's reverse proxy", "vcnctl context add lab --host https://vcn.example.org:443 --system-roots --token - < token",
 			"A new token for it", "vcnctl context add lab --replace --host https://192.0.2.10:7443 --token vcn.project.…"),
 		Args: app.ExactArgs(1, "a NAME"),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return contextAdd(ctx, a, args[0], replace, use) }),
@@ -81,8 +85,9 @@ func contextAdd(ctx context.Context, a *app.App, name string, replace, use bool)
 			return err
 		}
 	}
+	a.SystemRoots = a.WantsSystemRoots()
 	done := a.Patience("the host's certificate")
-	ca, err := a.FetchAnyCA(ctx, hosts, token.CAFingerprint)
+	ca, err := a.FetchTokenCA(ctx, hosts, token)
 	done()
 	if err != nil {
 		return err
@@ -93,7 +98,7 @@ func contextAdd(ctx context.Context, a *app.App, name string, replace, use bool)
 		return err
 	}
 	cfg.Contexts = slices.DeleteFunc(cfg.Contexts, func(s app.SavedContext) bool { return s.Name == name })
-	cfg.Contexts = append(cfg.Contexts, app.SavedContext{Name: name, Hosts: hosts, CA: string(ca), Token: text, Project: a.Flags.Project})
+	cfg.Contexts = append(cfg.Contexts, app.SavedContext{Name: name, Hosts: hosts, CA: string(ca), Token: text, Project: a.Flags.Project, SystemRoots: a.SystemRoots})
 	if cfg.Current == "" || use {
 		cfg.Current = name
 	}

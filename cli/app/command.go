@@ -28,6 +28,7 @@ type GlobalFlags struct {
 	Project string
 	Output  string
 
+	SystemRoots  bool
 	ProjectGiven bool // also if it is empty
 }
 

@@ -39,7 +39,7 @@ type SavedContext struct {
 	Token string   `json:"token"`
 	// Project counts where a command names none.
 	Project string `json:"project,omitempty"`
-	// SystemRoots says that the site was trusted by its name at the login, and not by the CA.
+	// SystemRoots says that the site is trusted by its name, and not only by the CA.
 	SystemRoots bool `json:"systemRoots,omitempty"`
 }
 
@@ -200,7 +200,8 @@ func (a *App) Access(ctx context.Context) (x Access, err error) {
 	if err != nil {
 		return x, Usage("the token is not one of vcn: it reads vcn.KIND.….…", "Ask the operator for one, and copy the whole line")
 	}
-	a.Operator, a.Session, a.SystemRoots = token.Kind == api.TokenOperator, token.IsSession(), saved.SystemRoots && !givenHosts
+	a.Operator, a.Session = token.Kind == api.TokenOperator, token.IsSession()
+	a.SystemRoots = a.WantsSystemRoots() || saved.SystemRoots && !givenHosts
 	ca := []byte(saved.CA)
 	if !isCAOf(ca, token) {
 		// The saved CA, if any, is not this token's.
@@ -208,7 +209,7 @@ func (a *App) Access(ctx context.Context) (x Access, err error) {
 			return x, &api.Problem{Status: 421, Code: api.CodeWrongCluster,
 				Detail: fmt.Sprintf("the token is of another cluster of hosts than the context %q", saved.Name)}
 		}
-		if ca, err = a.FetchAnyCA(ctx, hosts, token.CAFingerprint); err != nil {
+		if ca, err = a.FetchTokenCA(ctx, hosts, token); err != nil {
 			return x, err
 		}
 	}

@@ -49,6 +49,9 @@ func relayFor(ctx context.Context, a *app.App, r api.Reservation, via string, lo
 		path, err = filepath.Abs(path)
 		args = append(args, "--config", path, "--context", saved.Name)
 	}
+	if a.WantsSystemRoots() {
+		args = append(args, "--system-roots")
+	}
 	return proxyCommand(runtime.GOOS, args) + direct, err
 }
 

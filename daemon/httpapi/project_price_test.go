@@ -1,6 +1,8 @@
 package httpapi_test
 
 import (
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +30,8 @@ func TestEachHourKeepsItsPriceInReportsAndFiles(t *testing.T) {
 		`{"from":"2040-04-01T05:00Z","currency":"CHF","rates":{"cores":"1","clusters":"2"}}`} {
 		decode[api.Prices](t, w.op("POST", api.PathPrices, body), 200)
 	}
-	if head("csv") != plain+",cost_EUR,cost_CHF" || !strings.HasSuffix(head("focus"), "ConsumedUnit,x_BookedQuantity,x_RefundedQuantity,x_OwnerId,x_OwnerName") {
+	if head("csv") != plain+",cost_EUR,cost_CHF" || !strings.HasSuffix(head("focus"), "ConsumedUnit,x_BookedQuantity,x_RefundedQuantity,x_OwnerId,x_OwnerName,"+
+		"ListUnitPrice,ContractedUnitPrice,PricingCategory,SkuId,SkuMeter,SkuPriceId,SkuPriceDetails") {
 		t.Errorf("with prices the columns are\n%s\n%s", head("csv"), head("focus"))
 	}
 	const query = "?from=2040-03&until=2040-04&project=studio"
@@ -44,5 +47,25 @@ func TestEachHourKeepsItsPriceInReportsAndFiles(t *testing.T) {
 				t.Errorf("on %s FOCUS lacks %s: %q", now, want, got)
 			}
 		}
+	}
+}
+
+func TestInFOCUSPriceTimesQuantityGivesTheCost(t *testing.T) {
+	w, _, until := usedWorld(t, "Anna")
+	decode[api.Prices](t, w.op("POST", api.PathPrices, `{"currency":"EUR","rates":{"cores":"120","memory":"0.003","clusters":"7"}}`), 200)
+	until("2040-04-01T03:07:01Z")
+	priced := map[string]float64{}
+	for _, line := range w.export("?from=2040-03&until=2040-04&project=studio&format=focus", "ListUnitPrice", "PricingQuantity", "ListCost", "SkuPriceId") {
+		var price, quantity, cost float64
+		var id string
+		if _, err := fmt.Sscanf(line, "%f|%f|%f|%s", &price, &quantity, &cost, &id); err != nil || math.Abs(price*quantity-cost) > 1e-6 {
+			t.Errorf("price, quantity, cost and id are %s: %v", line, err)
+		}
+		if cost > 0 {
+			priced[id] = price
+		}
+	}
+	if got := fmt.Sprint(priced); got != "map[clusters:7 cores:120 memory:0.003]" {
+		t.Errorf("the prices are %s", got)
 	}
 }

@@ -71,6 +71,18 @@ var focusColumns = []string{
 	"x_BookedQuantity", "x_RefundedQuantity",
 }
 
+// focusPriceColumns follow all others on a site with prices, so that no released column changes its place.
+var focusPriceColumns = []string{"ListUnitPrice", "ContractedUnitPrice", "PricingCategory", "SkuId", "SkuMeter", "SkuPriceId", "SkuPriceDetails"}
+
+// focusPrice returns the cells of focusPriceColumns. A resource has one price at a time, so both have one id.
+func focusPrice(s focusService, l api.PriceList) []string {
+	rate := l.Rate(s.resource)
+	return []string{rate, rate, "Standard", s.resource, s.unit, s.resource, ""}
+}
+
+// pricedHoursCell has enough places that the unit price times the cell gives the six places of the cost.
+func pricedHoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 10, 64) }
+
 // focusService is a resource as FOCUS names it.
 type focusService struct {
 	resource, category, name, description, unit string
@@ -101,6 +113,7 @@ func focusServices(row api.LedgerRow, l api.PriceList) []focusService {
 // costs are 0 in XXX, which is the code of ISO 4217 for no currency, and the columns keep their released order.
 func LedgerFOCUS(r api.LedgerReport, site string, prices fsm.Prices) [][]string {
 	lines := [][]string{focusColumns}
+	priceCells := [][]string{focusPriceColumns}
 	site = plaintext.Cell(cmp.Or(site, "vcn"))
 	for _, row := range r.Rows {
 		first, last := daysOfRow(r, row)
@@ -118,18 +131,20 @@ func LedgerFOCUS(r api.LedgerReport, site string, prices fsm.Prices) [][]string 
 			"Usage", "", "Usage-Based", cmp.Or(l.Currency, "XXX")}
 		for _, s := range focusServices(row, l) {
 			cell := func(sum api.LedgerSum) string { return hoursCell(float64(s.seconds(sum)) / s.hour) }
-			cost := "0"
+			cost, charged := "0", cell(row.Charged)
 			if l.Rate(s.resource) != "0" {
 				cost = api.FormatAmount(l.Amount(s.resource, s.seconds(row.Charged)))
+				charged = pricedHoursCell(float64(s.seconds(row.Charged)) / s.hour)
 			}
+			priceCells = append(priceCells, focusPrice(s, l))
 			lines = append(lines, slices.Concat(whose, []string{cost, cost, cost, cost, s.category, s.name, s.description,
-				cell(row.Charged), s.unit, cell(row.Ran), s.unit, cell(row.Booked), cell(row.Refunded)}))
+				charged, s.unit, cell(row.Ran), s.unit, cell(row.Booked), cell(row.Refunded)}))
 		}
 	}
 	if len(prices) > 0 { // FOCUS advises custom columns last
 		owner := slices.Index(focusColumns, "x_OwnerId")
 		for i, line := range lines {
-			lines[i] = slices.Concat(line[:owner], line[owner+2:], line[owner:owner+2])
+			lines[i] = slices.Concat(line[:owner], line[owner+2:], line[owner:owner+2], priceCells[i])
 		}
 	}
 	return lines

@@ -27,7 +27,8 @@ type HostPart struct {
 func OwnPart[C any](version string, config C, log *Log, lines int) (HostPart, error) {
 	conf, err := allowed(config, configTexts)
 	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease") // the report is of use without it
-	return HostPart{Versions: fmt.Sprintf("vcnd %s\n%s %s\nLinux %s", version, runtime.Version(), runtime.GOARCH, kernel), Config: string(conf), Log: log.tail(lines)}, err
+	versions := fmt.Sprintf("vcnd %s\n%s %s\nLinux %s%s", version, runtime.Version(), runtime.GOARCH, kernel, packageVersions(reportedPackages))
+	return HostPart{Versions: versions, Config: string(conf), Log: log.tail(lines)}, err
 }
 
 // Report is what an archive is made from.
@@ -65,9 +66,7 @@ func (r Report) Zip() ([]byte, error) {
 func (r Report) files() (map[string][]byte, error) {
 	findings := slices.Clone(r.Findings)
 	for i, f := range findings {
-		if !slices.Contains(kindsOfHosts, f.Kind) {
-			findings[i].Problem = leftOut
-		}
+		findings[i].Problem = publicProblem(f)
 	}
 	files := map[string][]byte{}
 	var errs [5]error

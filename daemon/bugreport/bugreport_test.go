@@ -3,7 +3,9 @@ package bugreport
 import (
 	"fmt"
 	"log/slog"
+	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -80,5 +82,37 @@ func TestLogKeepsItsLastLinesWithTheCausesOfErrors(t *testing.T) {
 	}
 	if strings.Contains(got, "mara") || strings.Count(got, "\n") != LinesMax || !strings.Contains(whole.String(), "the home of mara") {
 		t.Errorf("the log has %d lines, and ends with %s", strings.Count(got, "\n"), kept.tail(2))
+	}
+}
+
+func TestAFindingKeepsItsSubjectAndCauseWithoutNames(t *testing.T) {
+	for _, c := range []struct{ kind, problem, want string }{
+		{api.FindingBackup, "the backups of mara/thesis are behind: dial s3.test: connection refused", "the backups of … are behind … connection refused"},
+		{api.FindingFailed, "mara's own words", "…"},
+		{api.FindingHost, "compute-0 of mara/thesis has lost the share genomes", "compute-0 of … has lost the share genomes"},
+		{api.FindingHost, "write /var/lib/vcn: input/output error", "write /var/lib/vcn: input/output error"},
+	} {
+		if got := publicProblem(api.Finding{Kind: c.kind, Problem: c.problem}); got != strings.ReplaceAll(c.want, "…", leftOut) {
+			t.Errorf("%q becomes %q", c.problem, got)
+		}
+	}
+}
+
+func TestThePhrasesOfFindingsAreThoseOfTheManual(t *testing.T) {
+	text, err := os.ReadFile("../../docs/howto/doctor.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	manual := strings.Join(strings.Fields(string(text)), " ")
+	for _, phrase := range findingPhrases {
+		if !strings.Contains(manual, phrase) {
+			t.Errorf("the manual lacks %q", phrase)
+		}
+	}
+}
+
+func TestVersionsAreThoseOfInstalledPackages(t *testing.T) {
+	if got := packageVersions([]string{"vcn-none", "dpkg"}); !regexp.MustCompile(`^dpkg \d\S+\n$`).MatchString(got) {
+		t.Errorf("the versions are %q", got)
 	}
 }

@@ -28,7 +28,7 @@ var (
 	eventTexts   = strings.Fields(`time kind host reservation`)
 	findingTexts = strings.Fields(`kind host problem manual`)
 	checkTexts   = strings.Fields(`id host time state passed slow figures.kind figures.peer problems.kind problems.host problems.remedy`)
-	// Findings of these kinds speak of hosts alone, so their problem is allowed.
+	// Findings of these kinds speak of hosts, so their problem is allowed but for the names of clusters.
 	kindsOfHosts = []string{
 		api.FindingLeader, api.FindingHost, api.FindingMTU, api.FindingCopy, api.FindingSnapshot, api.FindingStore,
 		api.FindingDiverged,

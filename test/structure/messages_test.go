@@ -31,6 +31,7 @@ var messageReaders = map[string]string{
 	"hostops/images/disk.go":            "it reads what the tools of a build print",
 	"hostops/images/failure.go":         "it reads what the tools of a build print",
 	"hostops/restic/locks.go":           "it reads what restic prints",
+	"daemon/bugreport/findings.go":      "it redacts messages, and decides nothing else",
 	"hostops/libvirt/driver.go":         "it reads libvirt's messages",
 	"hostops/libvirt/guests.go":         "it reads the guest agent's messages",
 }

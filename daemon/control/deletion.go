@@ -56,7 +56,11 @@ func (c *Control) UndeleteVolume(ctx context.Context, who caller.Caller, id stri
 		case ok && d.Named():
 			return fsm.Result{}, refuse(api.CodeConflict, "the volume is not deleted; its name is "+d.Name, "")
 		}
-		return c.carryOut(ctx, &plan.Undelete{ID: id, Name: name, By: who.Name})
+		res, err := c.carryOut(ctx, &plan.Undelete{ID: id, Name: name, By: who.Name})
+		if limit, ok := errors.AsType[*fsm.LimitError](err); ok {
+			return res, plan.UndeleteRefusal(limit)
+		}
+		return res, err
 	})
 	return err
 }

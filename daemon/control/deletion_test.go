@@ -133,6 +133,18 @@ func TestHomesOfAReleasedClusterComeBackUnlessTheyArePurged(t *testing.T) {
 	})
 }
 
+func TestUndeleteBeyondTheQuotaSaysWhatHelps(t *testing.T) {
+	withData(t, "3d", func(t *testing.T, s *dataSite) {
+		id, homes := s.lab(leftOut)
+		s.release(id)
+		setStudio(t, s.Rig, api.ProjectSpec{Quota: &api.Quota{Storage: new(api.Quantity(0))}})
+		p := problem(t, s.Control.UndeleteVolume(t.Context(), op, homes, api.VolumeUndelete{}), api.CodeNoFit)
+		if !strings.Contains(p.Next, "a higher quota") || strings.Contains(p.Next, "another time") {
+			t.Errorf("the advice is %q", p.Next)
+		}
+	})
+}
+
 func TestEndWaitsForTheCopyUnderWayAndForTheLastOnes(t *testing.T) {
 	withData(t, "0s", func(t *testing.T, s *dataSite) {
 		daily := &api.Schedule{Every: "1d"}

@@ -172,6 +172,7 @@ func TestEachNodeIsOnAHostWithItsShares(t *testing.T) {
 		refusedAs(t, tryReserve(t, r, spec), api.CodeInvalid, "granted to project studio: there is none")
 		setStudio(t, r, api.ProjectSpec{Shares: genomes})
 		refusedFor(t, tryReserve(t, r, spec), "share genomes")
+		refusedAs(t, tryReserve(t, r, spec), api.CodeNoFit, "no host offers that now")
 		equip(r, 3, withGenomes)
 		w := &watched{Rig: r, t: t, id: reserve(t, r, spec).ID}
 		w.pass(10 * time.Second)

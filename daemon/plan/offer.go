@@ -154,7 +154,7 @@ func (a *offerSearch) answer(r *round) (api.OfferList, error) {
 func (a *offerSearch) help(r *round, list *api.OfferList) {
 	if !slices.ContainsFunc(a.out, func(f candidate) bool { return f.offer.Kind != api.OfferShape }) { // else it is not too large
 		if why := tooLarge(a.v, nodeRequests(a.d.nodes, false)); why != nil {
-			list.Causes, list.Next = why, smaller
+			list.Causes, list.Next = why.causes, why.next
 			return
 		}
 	}

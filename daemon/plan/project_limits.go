@@ -23,6 +23,14 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 			wording.Run("see the limits, and give back what is not needed", "project show "+e.Project), approval}}
 }
 
+// UndeleteRefusal is LimitRefusal for a deleted volume, whose size and time are not the asker's choice.
+func UndeleteRefusal(e *fsm.LimitError) *Refusal {
+	r := LimitRefusal(e)
+	r.Next = advice{wording.Run("give back what is not needed, or ask an operator for a higher "+e.Limit, "project show "+e.Project),
+		wording.Run("try again before the volume is purged", "volume list --deleted")}
+	return r
+}
+
 // withFewer returns the refusal of a limit with the number of workers that would fit after its reason.
 func (r Refusal) withFewer() *Refusal {
 	if i := slices.IndexFunc(r.Nearest, func(o api.Offer) bool { return o.Kind == api.OfferFewer }); i >= 0 && r.Limit != "" {

@@ -18,11 +18,17 @@ import (
 // This file explains refusals that another start or fewer workers would not help: nodes
 // that are too large, and offers that the project itself holds.
 
+// misfit says why a node fits no host, even an empty one.
+type misfit struct {
+	causes       []api.Cause
+	detail, next string
+}
+
 // tooLarge names a node that is larger than any host of its class, and the largest such host. It
-// is empty if each node fits into an empty host. A request that is too large would wait in vain.
-func tooLarge(v *fsm.View, nodes []placement.NodeRequest) []api.Cause {
-	cause := func(class api.Class, text string) []api.Cause {
-		return []api.Cause{{Kind: api.CauseTooLarge, Class: string(class), Text: text}}
+// is nil if each node fits into an empty host. A request that is too large would wait in vain.
+func tooLarge(v *fsm.View, nodes []placement.NodeRequest) *misfit {
+	cause := func(class api.Class, text string) *misfit {
+		return &misfit{[]api.Cause{{Kind: api.CauseTooLarge, Class: string(class), Text: text}}, "no host is that large", smaller}
 	}
 	hosts := v.Hosts()
 	type shape struct {
@@ -46,7 +52,11 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) []api.Cause {
 		if len(n.Kinds) > 0 {
 			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h model.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
 			if len(able) == 0 {
-				return cause(class, fmt.Sprintf("%s wants %s, and no host has that in service", n.Name, s.kinds))
+				why := cause(class, fmt.Sprintf("%s wants %s, and no host has that in service", n.Name, s.kinds))
+				if !anyOffersSome(hosts, n.Kinds) {
+					why.detail, why.next = "no host offers that now", "ask the operator when a host will offer it, and try again then"
+				}
+				return why
 			}
 		}
 		if why := largestOf(able, class, n.Needs); why != "" {
@@ -66,6 +76,15 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) []api.Cause {
 		}
 	}
 	return nil
+}
+
+// anyOffersSome reports whether a host has at least one of each kind. Only then would a smaller node help.
+func anyOffersSome(hosts []model.Host, kinds []calendar.Count) bool {
+	kinds = slices.Clone(kinds)
+	for i := range kinds {
+		kinds[i].N = 1
+	}
+	return slices.ContainsFunc(hosts, func(h model.Host) bool { return h.Offers(kinds) })
 }
 
 // largestOf describes the hosts of a class that have most of each resource that is needed. It is empty
@@ -128,9 +147,9 @@ func sizeText(a, overhead, need calendar.Amounts) string {
 const smaller = "ask for smaller nodes, and for more of them; to wait is of no use"
 
 // outsized returns the refusal of a node that is larger than any host.
-func outsized(no *Refusal, why []api.Cause) error {
+func outsized(no *Refusal, why *misfit) error {
 	p := *no
-	p.Kind, p.Detail, p.Causes, p.Next = api.CauseTooLarge, "no host is that large", why, advice{wording.Do(smaller)}
+	p.Kind, p.Detail, p.Causes, p.Next = api.CauseTooLarge, why.detail, why.causes, advice{wording.Do(why.next)}
 	return &p
 }
 

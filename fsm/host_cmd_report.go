@@ -82,6 +82,7 @@ func (s *survey) merge(objects []model.Object) {
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
+		o.ShareTrouble = clip(o.ShareTrouble)
 		o.Output = clipOutput(o.Output)
 		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""

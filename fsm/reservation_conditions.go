@@ -65,7 +65,25 @@ func (e *edit) updateDegraded() {
 			}
 		}
 	}
-	e.setCondition(model.CondDegraded, fewOf(append(bad, e.t.dataDead(e.r)...)))
+	bad = append(bad, e.t.dataDead(e.r)...)
+	e.setCondition(model.CondDegraded, fewOf(append(bad, e.t.shareTroubles(e.r)...)))
+}
+
+// shareTroubles returns a text for each ready node that cannot read one of its shares.
+func (t *tx) shareTroubles(r *model.Reservation) (texts []string) {
+	if len(r.Spec.Shares) == 0 {
+		return nil
+	}
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		if n.State != model.NodeReady || n.Leaving {
+			continue
+		}
+		if o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok && o.ShareTrouble != "" {
+			texts = append(texts, n.Name+": "+o.ShareTrouble)
+		}
+	}
+	return texts
 }
 
 func (t *tx) storageDead(n *model.Node) string {

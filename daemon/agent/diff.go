@@ -191,7 +191,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 			act.object.State, act.object.Message = model.ObjBooting, in.boots.message(n, in.seen.waits[key])
 			if d.Ready {
 				act.object.State = model.ObjReady
-				act.object.Message = in.withShareTrouble(n, in.rivalMessage(n))
+				act.object.Message, act.object.ShareTrouble = in.rivalMessage(n), in.shareTrouble(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
 			} else {

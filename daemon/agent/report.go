@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,6 +45,9 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 					o.State = model.ObjFailed
 				}
 			}
+		}
+		if o.ShareTrouble != "" { // last, so that no step hides it
+			o.Message = strings.TrimSuffix(o.ShareTrouble+"; "+o.Message, "; ")
 		}
 		add(o)
 	}

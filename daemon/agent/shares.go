@@ -66,9 +66,9 @@ func (a *Agent) serveShares(ctx context.Context, n model.NodeWork, c model.Clust
 	return all, nil
 }
 
-// withShareTrouble adds what ails its shares to the message of a ready node. The agent does not restart the
+// shareTrouble returns what ails the shares of a ready node. The agent does not restart the
 // node, because its jobs may not need the share.
-func (in diffInput) withShareTrouble(n model.NodeWork, message string) string {
+func (in diffInput) shareTrouble(n model.NodeWork) (message string) {
 	for _, m := range in.assign.Clusters[n.Reservation].Shares {
 		if !slices.Contains(in.seen.shares.servers, hostops.ShareServer{Node: leasedNode(n), Share: m.Name}) {
 			message += "; it has lost the share " + m.Name + ": restart it"

@@ -65,3 +65,12 @@ func TestRunningNodeTellsOfAFailedShareAndGoesOn(t *testing.T) {
 		r.await("a restart to mend it", func() bool { return r.nodeIsReady() && r.peer.last(model.KindNode).Message == "" })
 	})
 }
+
+func TestAnUpdateDoesNotHideALostShare(t *testing.T) {
+	act := action{key: "node", object: model.Object{Kind: model.KindNode, Config: api.ConfigUpdating, Message: "updating", ShareTrouble: "lost"}}
+	for want, s := range map[string]*step{"lost; updating": {}, "lost; no answer": {failed: "no answer"}} {
+		if got := describe([]action{act}, map[string]*step{"node": s}, nil)[0].Message; got != want {
+			t.Errorf("the node says %q, want %q", got, want)
+		}
+	}
+}

@@ -199,6 +199,23 @@ func TestEachNodeIsOnAHostWithItsShares(t *testing.T) {
 	})
 }
 
+func TestAClusterIsDegradedWhileANodeCannotReadItsShare(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	equip(r, 0, withGenomes)
+	setStudio(t, r, api.ProjectSpec{Shares: genomes})
+	id := reserve(t, r, readsGenomes(controltest.Spec("lab", 1))).ID
+	r.Settle()
+	r.ReportNodes(func(o *model.Object) { o.ShareTrouble = "it has lost the share" })
+	if got := fmt.Sprint(get(t, r, id).Conditions); !strings.Contains(got, "compute-0: it has lost the share") {
+		t.Errorf("the conditions are %s", got)
+	}
+	r.ReportNodes(func(*model.Object) {})
+	events := r.FSM.View().LastEvents(100, func(e *model.Event) bool { return strings.HasPrefix(e.Kind, "reservation.degraded") })
+	if left := get(t, r, id).Conditions; len(left) > 0 || len(events) != 2 {
+		t.Errorf("afterwards the conditions are %v, and the events %v", left, events)
+	}
+}
+
 func TestARevokedShareGoesOrIsRefused(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	equip(r, 0, withGenomes)

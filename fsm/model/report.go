@@ -47,6 +47,8 @@ type Object struct {
 	NoDisk bool `json:",omitempty"`
 	// Lacks says that a node does not run, and that the host has too few working devices to start it.
 	Lacks bool `json:",omitempty"`
+	// ShareTrouble says which shares a ready node cannot read.
+	ShareTrouble string `json:",omitempty"`
 	// Outdated says that the host still has a machine of an older generation of the node.
 	Outdated bool `json:",omitempty"`
 	// Quiet says that a node has had no load, login or job for QuietAfter.

@@ -17,6 +17,9 @@ const Usual = "usual"
 type Limits struct {
 	Quota   Quota    `json:"quota,omitzero"`
 	Budgets []Budget `json:"budgets,omitempty"`
+	// Only the default for new projects has rules.
+	Reach     []string `json:"reach,omitzero" doc:"what the clusters of a new project may connect to, written as in a project. Left out: the rules stay"`
+	ReachFrom []string `json:"reachFrom,omitzero" doc:"who may connect to their frontends. Left out: the rules stay"`
 }
 
 // Validate checks the limits.
@@ -24,6 +27,8 @@ func (l Limits) Validate() []FieldError {
 	var c checker
 	l.Quota.validate(&c, "quota")
 	c.budgets("budgets", l.Budgets)
+	c.projectReach("reach", l.Reach)
+	c.projectReach("reachFrom", l.ReachFrom)
 	return c.errs
 }
 

@@ -62,7 +62,8 @@ var editors = []struct {
 }{
 	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares)`, "", append([]edit{{"--description D", "description", "--description="},
 		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"}}, limitEdits...)},
-	{"project default", "", "project default", "", "", limitEdits},
+	{"project default", "", "project default", "", "", append([]edit{
+		{"--reach none", "reach", "--reach all"}, {"--reach-from none", "reachFrom", "--reach-from all"}}, limitEdits...)},
 	{"policy set", "", "policy show", "", "", []edit{
 		{"--hold-max 0", "holdMax", "--hold-max 1h"}, {"--holds-max 0", "holdsMax", "--holds-max 10"}, {"--park-max 2weeks", "parkMax", "--park-max 90d"},
 		{"--park-bytes 1TB", "parkBytes", "--park-bytes 0"}, {"--series-max 5", "seriesMax", "--series-max 100"}, {"--wait-max 0", "waitMax", "--wait-max 20"},

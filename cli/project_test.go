@@ -82,6 +82,17 @@ func TestAProjectIsCreatedAfterItsTrialCluster(t *testing.T) {
 	})
 }
 
+func TestNewProjectsAreClosedIfTheDefaultIs(t *testing.T) {
+	h := newRealHost(t)
+	h.says(t, "project default --reach nowhere", 2)
+	h.says(t, "project default --reach none --reach-from 198.51.100.0/24", 0, `^May reach: +none`)
+	h.says(t, "project default --cores 16", 0, `^May reach: +none`)
+	h.says(t, "token create --kind project --project named", 0)
+	h.says(t, "project create made --reach all", 0, `^May reach: +all`, `^Reached from: +198.51.100.0/24`)
+	h.says(t, "project default --reach all", 0, `^May reach: +all`)
+	h.says(t, "project show named", 0, `^May reach: +none`, `^Reached from: +198.51.100.0/24`)
+}
+
 func TestOnlyNewProjectsGetTheDefault(t *testing.T) {
 	h := newRealHost(t)
 	h.says(t, "token create --kind project --project old", 0)

@@ -87,6 +87,12 @@ func (t *tx) narrowProject(c model.AccessChange) (found string) {
 		}
 		if m, _ := t.meta(); m.NewProjects != nil {
 			p.Quota, p.Budgets = m.NewProjects.Quota, m.NewProjects.Budgets
+			if p.Reach == nil {
+				p.Reach = m.NewProjects.Reach
+			}
+			if p.ReachFrom == nil {
+				p.ReachFrom = m.NewProjects.ReachFrom
+			}
 		}
 	}
 	if !hasRow {

@@ -189,7 +189,8 @@ func samples() []Command {
 			Host:    &model.Forgotten{ID: "h", Name: "host1", Time: at, Reason: "stolen", By: "op", Notice: "n"},
 			Narrows: true, Suspended: "abuse", Removed: true, SnapshotKey: "00",
 		}}}},
-		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
+		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}},
+			Reach: []string{"none"}, ReachFrom: []string{"192.0.2.0/24"}}, By: "op"},
 	}
 }
 

@@ -40,5 +40,7 @@ func (t *tx) limitIfNew(name, who string) error {
 	if !t.has(defaultLimitsAfterHistory) && t.HasProject(name) {
 		return nil
 	}
-	return ProjectSet{Project: model.Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)
+	limits := m.NewProjects
+	p := model.Project{Name: name, Quota: limits.Quota, Budgets: limits.Budgets, Reach: limits.Reach, ReachFrom: limits.ReachFrom}
+	return ProjectSet{Project: p, By: who}.apply(t)
 }

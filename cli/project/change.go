@@ -150,20 +150,25 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 
 func projectDefaultCommand(a *app.App) *cobra.Command {
 	var text api.LimitsText
+	var reach, reachFrom []string
 	c := &cobra.Command{
 		Use: "default", Short: "Show or change the limits that new projects get (operators)",
 		Long: `Shows the limits that new projects get, or changes them. A project is also new when a
 token names it for the first time. Projects that exist keep their limits.
+--reach and --reach-from close the clusters of new projects.
 
 ` + limitsLong,
-		Example: app.Examples("Show them", "vcnctl project default", "Small, until the operator gives more", "vcnctl project default --cores 16 --clusters 2 --longest 7d"),
-		Args:    app.ExactArgs(0, "no arguments"),
+		Example: app.Examples("Show them", "vcnctl project default", "Small, until the operator gives more", "vcnctl project default --cores 16 --clusters 2 --longest 7d",
+			"Closed, until the operator opens them", "vcnctl project default --reach none --reach-from 198.51.100.0/24"),
+		Args: app.ExactArgs(0, "no arguments"),
 	}
 	limitFlags(a, c, &text)
+	app.ReachFlags(c.Flags(), &reach, &reachFrom, "their clusters", "")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		onlyShows := reflect.ValueOf(text).IsZero() && reach == nil && reachFrom == nil
 		return app.Show(ctx, a, "the limits", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Limits, error) {
 			limits, err := c.ProjectDefault(ctx)
-			if err != nil || reflect.ValueOf(text).IsZero() {
+			if err != nil || onlyShows {
 				return limits, err
 			}
 			next, err := withFlags(limits, text)
@@ -171,8 +176,11 @@ token names it for the first time. Projects that exist keep their limits.
 				return limits, err
 			}
 			noteReplaced(a, limits, next)
+			next.Reach, next.ReachFrom = reach, reachFrom
 			return c.SetProjectDefault(ctx, next)
-		}), func(limits api.Limits) { a.Pairs(limitPairs(limits)...) })
+		}), func(limits api.Limits) {
+			a.Pairs(append(limitPairs(limits), reachPairs(limits.Reach, limits.ReachFrom)...)...)
+		})
 	})
 	return c
 }

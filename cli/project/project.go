@@ -81,9 +81,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	}
 	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
-	if len(p.Reach)+len(p.ReachFrom) > 0 {
-		pairs = append(pairs, "May reach", cmp.Or(strings.Join(p.Reach, ", "), api.ReachAll), "Reached from", cmp.Or(strings.Join(p.ReachFrom, ", "), api.ReachAll))
-	}
+	pairs = append(pairs, reachPairs(p.Reach, p.ReachFrom)...)
 	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "))
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
@@ -127,4 +125,12 @@ func showBalances(a *app.App, head string, list []api.Balance) {
 		rows = append(rows, []string{b.String(), cmp.Or(app.OneLine(b.Name), "the project"), hours(b.Used), hours(b.Booked), hours(b.Left), b.Unit(), b.Until.UTC().Format(time.DateOnly)})
 	}
 	fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{head, "OF", "USED", "BOOKED", "LEFT", "UNIT", "RENEWED (UTC)"}, rows))
+}
+
+// reachPairs returns the lines for the rules of a closed project, and none for an open one.
+func reachPairs(reach, from []string) []string {
+	if len(reach)+len(from) == 0 {
+		return nil
+	}
+	return []string{"May reach", cmp.Or(strings.Join(reach, ", "), api.ReachAll), "Reached from", cmp.Or(strings.Join(from, ", "), api.ReachAll)}
 }

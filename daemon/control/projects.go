@@ -28,6 +28,7 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		case !known:
 			limits := c.ProjectDefault()
 			p.Quota, p.Budgets = limits.Quota, limits.Budgets
+			p.Reach, p.ReachFrom = limits.Reach, limits.ReachFrom
 		}
 		p.Description = spec.Description
 		if spec.Quota != nil {
@@ -117,11 +118,14 @@ func (c *Control) ProjectDefault() api.Limits {
 	return api.Limits{}
 }
 
-// SetProjectDefault replaces the limits that new projects get.
+// SetProjectDefault replaces the limits that new projects get. Rules that are left out stay, so an older client opens nothing.
 func (c *Control) SetProjectDefault(ctx context.Context, who caller.Caller, limits api.Limits) error {
 	if errs := limits.Validate(); len(errs) > 0 {
 		return api.Invalid("the limits are not right", errs)
 	}
+	old := c.ProjectDefault()
+	reach, from := (*api.Perimeter)(nil).Narrow(replaced(old.Reach, limits.Reach), replaced(old.ReachFrom, limits.ReachFrom)).Texts()
+	limits.Reach, limits.ReachFrom = unlessAll(reach), unlessAll(from)
 	_, err := c.apply(ctx, fsm.ProjectDefaultSet{Limits: limits, By: who.Name})
 	return c.problem(err)
 }

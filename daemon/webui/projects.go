@@ -17,6 +17,7 @@ type projectsBody struct {
 	Name     string // of a new project, as typed
 	Default  api.LimitsText
 	Shown    url.Values // see keepUntouched
+	Access   url.Values // the form of the default's rules
 	Problem  *api.Problem
 }
 
@@ -42,23 +43,8 @@ func (s *Server) projectRoutes(mux *http.ServeMux) {
 		http.Redirect(w, r, "/projects/"+p.Name, http.StatusSeeOther)
 		return nil
 	}))
-	mux.HandleFunc("POST /project-default", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
-		err := client.Update(r.Context(), func(ctx context.Context) error {
-			limits, err := v.ProjectDefault(ctx)
-			if err == nil {
-				limits, err = limitsWithForm(limits, "", r)
-			}
-			if err == nil {
-				_, err = v.SetProjectDefault(ctx, limits)
-			}
-			return err
-		})
-		if err != nil {
-			return s.showProjects(w, r, v, problemOf(err))
-		}
-		http.Redirect(w, r, "/projects", http.StatusSeeOther)
-		return nil
-	}))
+	mux.HandleFunc("POST /project-default", s.defaultForm(func(l api.Limits, r *http.Request) (api.Limits, error) { return limitsWithForm(l, "", r) }))
+	mux.HandleFunc("POST /project-default/access", s.defaultForm(rulesWithForm))
 	mux.HandleFunc("GET /projects/{name}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showProject(w, r, v, nil) }))
 	mux.HandleFunc("POST /projects/{name}/limits", s.projectForm(changeLimits))
 	mux.HandleFunc("POST /projects/{name}/access", s.projectForm(changeAccess))
@@ -83,6 +69,27 @@ func (s *Server) projectRoutes(mux *http.ServeMux) {
 	}))
 }
 
+// defaultForm handles a form that edits the default for new projects.
+func (s *Server) defaultForm(edit func(api.Limits, *http.Request) (api.Limits, error)) http.HandlerFunc {
+	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		err := client.Update(r.Context(), func(ctx context.Context) error {
+			limits, err := v.ProjectDefault(ctx)
+			if err == nil {
+				limits, err = edit(limits, r)
+			}
+			if err == nil {
+				_, err = v.SetProjectDefault(ctx, limits)
+			}
+			return err
+		})
+		if err != nil {
+			return s.showProjects(w, r, v, problemOf(err))
+		}
+		http.Redirect(w, r, "/projects", http.StatusSeeOther)
+		return nil
+	})
+}
+
 func typedIn(r *http.Request, field string) string { return strings.TrimSpace(r.PostFormValue(field)) }
 
 // statusOf returns the status of a page that may show a refusal.
@@ -104,6 +111,7 @@ func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, 
 			return err
 		}
 		body.Default, body.Shown = limits.Text(), limitFields(limits, "")
+		body.Access = accessForm(defaultAccess(limits), r)
 	}
 	if r.PostForm.Has("cores") {
 		body.Default = typedLimits(r)

@@ -32,15 +32,34 @@ func changeAccess(r *http.Request, v *visit, name string) error {
 	if err := r.ParseForm(); err != nil {
 		return api.Invalid("the form cannot be read: "+err.Error(), nil)
 	}
-	words := func(field string) []string { return strings.Fields(strings.ReplaceAll(typedIn(r, field), ",", " ")) }
 	return client.Update(r.Context(), func(ctx context.Context) error {
 		p, err := v.Project(ctx, name)
 		if err == nil {
 			err = keepUntouched(r.PostForm, accessFields(p))
 		}
 		if err == nil {
-			_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description, Reach: words("reach"), ReachFrom: words("reachfrom"), Shares: words("shares")})
+			_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description,
+				Reach: typedWords(r, "reach"), ReachFrom: typedWords(r, "reachfrom"), Shares: typedWords(r, "shares")})
 		}
 		return err
 	})
+}
+
+func typedWords(r *http.Request, field string) []string {
+	return strings.Fields(strings.ReplaceAll(typedIn(r, field), ",", " "))
+}
+
+// defaultAccess returns a project with the rules that new projects get.
+func defaultAccess(l api.Limits) api.ProjectDetail {
+	return api.ProjectDetail{Reach: l.Reach, ReachFrom: l.ReachFrom}
+}
+
+// rulesWithForm returns the default for new projects with the rules of the form.
+func rulesWithForm(l api.Limits, r *http.Request) (api.Limits, error) {
+	if err := r.ParseForm(); err != nil {
+		return l, api.Invalid("the form cannot be read: "+err.Error(), nil)
+	}
+	err := keepUntouched(r.PostForm, accessFields(defaultAccess(l)))
+	l.Reach, l.ReachFrom = typedWords(r, "reach"), typedWords(r, "reachfrom")
+	return l, err
 }

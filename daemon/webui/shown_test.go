@@ -35,6 +35,7 @@ func TestAnOpenFormDoesNotUndoTheChangesOfOthers(t *testing.T) {
 	for _, c := range []struct{ page, action, theirs, typed, stays, own, value, other string }{
 		{"/projects/studio", "/projects/studio/limits", "memory", "80 GB", "80GiB", "longest", "2 days", "90GiB"},
 		{"/projects", "/project-default", "cores", "11", "11", "clusters", "3", "12"},
+		{"/projects", "/project-default/access", "reach", "none", "none", "reachfrom", "192.0.2.0/24", "192.0.2.7"},
 		{cluster, cluster + "/homes", "homeQuota", "1 GB", "1GiB", "home", "9 GB", "2GiB"},
 		{cluster, cluster + "/workers", "upto-compute", "5", "5", "count-compute", "3", "6"},
 		{volume, volume + "/schedule", "snapshots", "1 day", "1d", "snapshots-keep", "9", "2d"},

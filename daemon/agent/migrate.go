@@ -104,6 +104,8 @@ func diffSource(in diffInput, n model.NodeWork, d hostops.Domain, act *action) {
 	if in.guests && in.behind(n) { // else a migration that is given up would look like the end of a change
 		act.object.Config = api.ConfigUpdating
 	}
+	// An update may wait for a busy guest for longer than the new host waits for the memory. That host repeats the update.
+	act.overtakes = d.Ready
 	switch {
 	case in.offers[ticket(n.Migration)] != nil:
 	case d.Ready && disksDiffer(n, in.seen):

@@ -60,6 +60,26 @@ func TestSentNodeGoesOnOnlyWhenItsMigrationIsGivenUp(t *testing.T) {
 	})
 }
 
+func TestMigrationInterruptsASlowUpdate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := readyRig(t)
+		defer r.end()
+		pass(time.Minute)
+		r.host.Delay("Guests.Run", 1, 2*offerPatience)
+		r.peer.set(r.grown(2, 1, 1))
+		r.await("the update to begin", func() bool { return r.node().Message == "updating its configuration" })
+		moving := r.grown(3, 1, 1)
+		migrates(outward)(&moving.Nodes[0])
+		r.peer.set(moving)
+		pass(time.Second)
+		if err := r.send(outward); err != nil {
+			t.Fatal(err)
+		}
+		r.peer.set(r.grown(4, 1, 1))
+		r.await("the update after a migration that was given up", func() bool { return r.hosts() == "frontend compute-0" })
+	})
+}
+
 func TestNodeIsNotStartedAnewWhileItsCopyMayGoOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)

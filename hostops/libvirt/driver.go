@@ -53,6 +53,8 @@ type Driver struct {
 
 	consoles consoles // under Xen
 
+	sysctl string // where /proc/sys is
+
 	sys      string       // where sysfs is
 	pins     sync.RWMutex // see arrange
 	allFloat atomic.Bool  // no machine is dedicated or confined, for sure
@@ -81,7 +83,7 @@ func New(c Config) (*Driver, error) {
 	}
 	d := &Driver{
 		socket: c.Socket, uri: cmp.Or(c.URI, string(golibvirt.QEMUSystem)), consoles: consoles{byID: map[int32]*console{}}, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
-		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext,
+		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext, sysctl: "/proc/sys",
 	}
 	if accel == facts.TCG {
 		d.tscKHz = facts.TSCKHz()
@@ -177,6 +179,7 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, slow bool, launch func(dom
 	if d.xen() {
 		return d.startXen(c, in, launch)
 	}
+	d.reserveAIO(s.Disks()...)
 	done, err := d.arrange(c, &in)
 	if err != nil {
 		return err

@@ -88,6 +88,7 @@ func (d *Driver) Plug(ctx context.Context, reservation, node string, generation 
 				continue
 			}
 			if throttle(&disk, have.seen.Limits); have.ioThread {
+				d.reserveAIO(data.Disk)
 				speedUp(&disk, uint(min(have.cpus, queuesMax)))
 			}
 			text, err := disk.Marshal()

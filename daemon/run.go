@@ -140,6 +140,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	}
 	part("watch shares", func(ctx context.Context) error { return d.machine.WatchShares(ctx, d.log) })
 	part("watch package sources", d.machine.Images.WatchSources)
+	part("watch hypervisor", func(ctx context.Context) error { return d.machine.WatchHypervisor(ctx, d.log) })
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.Run)

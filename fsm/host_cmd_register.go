@@ -49,6 +49,9 @@ func (c HostRegister) apply(t *tx) error {
 			t.pastMaintenance(&h)
 		}
 		h.Away, h.Check, h.Reboot = old.Away, old.Check, old.Reboot
+		if !h.GuestCPU.Known() && h.Accel == old.Accel { // a vcnd that has just started still waits for libvirt's answer
+			h.GuestCPU = old.GuestCPU
+		}
 		if old.Status == model.HostLeft { // the host has come back by itself
 			h.Status, h.StatusSince = model.HostAlive, t.now
 		}

@@ -16,6 +16,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/kept"
+	"vcn/internal/vcpu"
 )
 
 var update = flag.Bool("update", false, "write golden files anew")
@@ -58,6 +59,7 @@ func samples() []Command {
 	host.EnforcesReach, host.Shares = true, []string{"genomes"}
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
+	host.GuestCPU, host.NoKVM = vcpu.Offer{Processor: "EPYC", Flags: "avx", QEMU: "7.2.22"}, "no svm"
 	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.CordonCause = model.CordonCause{Operator: true, Maintenance: "m"}
@@ -86,7 +88,7 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", ShareTrouble: "s", Outdated: true, Quiet: true, Queue: "q"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
@@ -135,7 +137,7 @@ func samples() []Command {
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
 		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1, Firmware: api.FirmwareBoth},
 		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
-		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Why: "w"},
+		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HostCordon{Maintenance: "m", Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},

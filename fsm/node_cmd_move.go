@@ -21,6 +21,8 @@ type NodesMove struct {
 	// Stays says of nodes on lost hosts why they cannot move now.
 	Stays []NodeStay
 	Why   string // in the event of the move
+	// Restarts says of nodes that await a destination why they are drained and restarted instead.
+	Restarts []NodeStay `json:",omitempty"`
 }
 
 // NodeMove is the new host of a node, with the credentials that it gets for the node's disk. Storage and
@@ -56,7 +58,7 @@ func (c NodesMove) apply(t *tx) error {
 		delete(have, name)
 		return n, nil
 	}
-	if len(c.Moves)+len(c.Stays) == 0 {
+	if len(c.Moves)+len(c.Stays)+len(c.Restarts) == 0 {
 		return invalid("no node of reservation %s is named", r.ID)
 	}
 	t.touchAll(r.ID) // also the hosts that lose a node
@@ -81,6 +83,15 @@ func (c NodesMove) apply(t *tx) error {
 		}
 		if n.SetStays(clip(s.Why)); s.Why != "" {
 			t.remain(n, s.Why)
+		}
+	}
+	for _, s := range c.Restarts {
+		n, err := named(s.Node)
+		if err != nil {
+			return err
+		}
+		if err := t.forgoMigration(r, n, s.Why); err != nil {
+			return err
 		}
 	}
 	if len(c.Moves) > 0 {
@@ -110,6 +121,9 @@ func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why strin
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
 	if t.AwaitsDestination(n) {
+		if no := t.MigrationRefused(n, m.Host); no != "" {
+			return fmt.Errorf("node %s cannot migrate: %s: %w", n.Name, no, ErrState)
+		}
 		n.BeginMigration(m.Host, m.User, m.Secret, t.index)
 		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
 		return nil

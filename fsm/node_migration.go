@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -17,12 +18,20 @@ import (
 //	resumed   the storage hosts have cut off the old host, as before any start elsewhere
 //
 // Until the switch a migration can be given up, and the old copy goes on. Only this state decides which
-// copy runs. A node is drained and started anew instead if the hosts differ, if it is not ready, or if
+// copy runs. A node is drained and started anew instead if no host fits it, if it is not ready, or if
 // a migration has failed (Cold).
 
 // MovesLive reports whether a node migrates if its host is drained now.
 func (r reader) MovesLive(n *model.Node) bool {
-	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && n.Shares == "" && !n.Dedicated && n.State == model.NodeReady && r.alike(n)
+	usesHardware := n.Devices != "" || n.Dedicated
+	usesFiles := n.LocalDisk || n.Shares != ""
+	switch {
+	case n.Migration != nil:
+		return true
+	case n.Cold || usesHardware || usesFiles:
+		return false
+	}
+	return n.State == model.NodeReady && r.hasFittingHost(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
@@ -30,31 +39,7 @@ func (r reader) AwaitsDestination(n *model.Node) bool {
 	return n.Evict && n.Migration == nil && n.Admits(model.OpMigrate) && r.MovesLive(n)
 }
 
-// alike reports whether all hosts that a node may move to can go on from its memory. Paravirtual ones count only where
-// there is no other.
-func (r reader) alike(n *model.Node) bool {
-	here, err := r.host(n.Host)
-	if err != nil || here.Platform == "" {
-		return false
-	}
-	full, paravirtual := false, false
-	for h := range r.others(n) {
-		if h.Paravirtual() {
-			paravirtual = true
-		} else if full = true; h.Platform != here.Platform || otherRevision(h, here) {
-			return false
-		}
-	}
-	return full || !paravirtual
-}
-
-// otherRevision reports whether two hosts are known to differ below their nodes.
-func otherRevision(a, b *model.Host) bool {
-	return a.Revision != "" && b.Revision != "" && a.Revision != b.Revision
-}
-
-// WhyNotLive names the node's hardware, or a host whose system, microcode, kernel or QEMU differs, if that keeps
-// the node from migrating.
+// WhyNotLive names the node's hardware, or a host that does not fit it, if that keeps the node from migrating.
 func (v *View) WhyNotLive(n *model.Node) string {
 	here, err := v.host(n.Host)
 	switch {
@@ -68,13 +53,12 @@ func (v *View) WhyNotLive(n *model.Node) string {
 		return "a paravirtual machine cannot migrate"
 	case n.Dedicated:
 		return "a node with dedicated cores cannot migrate"
+	case v.hasFittingHost(n):
+		return ""
 	}
 	for h := range v.others(n) {
-		if h.Platform != here.Platform && h.System != here.System && h.System != "" && here.System != "" {
-			return fmt.Sprintf("host %s runs %s, and %s runs %s", here.Name, here.System, h.Name, h.System)
-		}
-		if otherRevision(h, here) {
-			return fmt.Sprintf("host %s has %s, and %s has %s", here.Name, here.Revision, h.Name, h.Revision)
+		if why := cmp.Or(v.MigrationRefused(n, h.ID), otherSoftware(here, h)); why != "" {
+			return why
 		}
 	}
 	return ""
@@ -92,7 +76,11 @@ func (r reader) elsewhere(n *model.Node) bool {
 func (r reader) others(n *model.Node) iter.Seq[*model.Host] {
 	return func(yield func(*model.Host) bool) {
 		for h := range scan[model.Host](r, tabHosts, "id", "") {
-			if h.ID != n.Host && h.Status == model.HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.Class()) && h.Offers(n.Kinds()) && !yield(h) {
+			inService := h.Status == model.HostAlive && h.Cordoned == "" && !r.LacksKVM(h)
+			if h.ID == n.Host || !inService {
+				continue
+			}
+			if slices.Contains(h.Classes, n.Class()) && h.Offers(n.Kinds()) && !yield(h) {
 				return
 			}
 		}
@@ -145,7 +133,7 @@ func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) string
 	case err != nil:
 		return err.Error()
 	}
-	return t.disksAway(r, n)
+	return cmp.Or(t.disksAway(r, n), t.MigrationRefused(n, m.To))
 }
 
 // DisksAway says which disk of a node is on a lost host. Nobody could hand that disk to a new host.
@@ -190,6 +178,19 @@ func (e *edit) abortMigration(n *model.Node, failed bool, why string) {
 	r.Vacate(to, t.index)
 	t.touchAll(r.ID)
 	t.rehold(r)
+}
+
+// forgoMigration has a node that awaits a destination restart on another host instead.
+func (t *tx) forgoMigration(r *model.Reservation, n *model.Node, why string) error {
+	if !t.AwaitsDestination(n) {
+		return fmt.Errorf("node %s awaits no migration: %w", n.Name, ErrState)
+	}
+	n.EndMigration(true)
+	n.DrainFrom(t.index)
+	text := fmt.Sprintf("%s: %s restarts on another host, because %s", r.Name, n.Name, clip(why))
+	t.event(r.ID, n.Host, "reservation.maintenance", "%s", text)
+	t.notice(r, text)
+	return nil
 }
 
 // switchOver gives a node to the host that has its memory.

@@ -162,3 +162,20 @@ func TestNodeRestartsBetweenHostsOfTwoSystemsAndSaysSo(t *testing.T) {
 		t.Errorf("it moves live: %v (%s)", v.MovesLive(n), why)
 	}
 }
+
+func TestMigrationNeitherBeginsNorGoesOnToAHostThatDoesNotFit(t *testing.T) {
+	w, id := alike(t)
+	offer := func(name, processor string) {
+		h := testHost(name, api.ClassGateway, api.ClassCompute, api.ClassStorage)
+		h.Platform, h.GuestCPU.Processor = processor, processor
+		w.must(HostRegister{h})
+	}
+	offer("c", "epyc")
+	w.migrate(id)
+	offer("a", "xeon")
+	if n := w.get(id).Nodes[1]; !w.f.View().AwaitsDestination(&n) {
+		t.Fatalf("after its new host has changed it is %+v", n)
+	}
+	move := NodeMove{Node: "compute-0", Host: "a", User: "u", Secret: "0123456789abcdef"}
+	w.refusedWith(ErrState, NodesMove{Reservation: id, Modified: w.get(id).Modified, Moves: []NodeMove{move}})
+}

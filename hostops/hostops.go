@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"vcn/internal/vcpu"
 	"vcn/rolls"
 )
 
@@ -132,6 +133,7 @@ type Domain struct {
 	Held    bool       // it is paused because of Mirrors.Hold, or by an operator
 	Data    []string   // serial numbers of the volumes that its process has beside its own disk
 	Limits  DiskLimits // of its process
+	CPU     vcpu.Guest // of its process
 	// Starting says that it is paused while its process is set up.
 	Starting bool
 	// Blocked says that it is paused by an I/O error. FailedDisks has the serial numbers of the disks that had one,
@@ -317,8 +319,9 @@ type Facts struct {
 	AccelWhy    string
 	Kernel      string
 	QEMU        string
-	// Platform names the processor and the hypervisor: a machine migrates only between hosts with
-	// the same.
+	Processor   string // model of the CPU
+	// Platform names the processor and the hypervisor. A machine without a CPU model migrates only between hosts
+	// with the same.
 	Platform string
 	// Revision names microcode, kernel and QEMU, which must be equal too where machines run on the host's own
 	// processor. It is empty without KVM.

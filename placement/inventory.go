@@ -10,9 +10,10 @@ import (
 )
 
 // Inventory is a list of hosts with what is booked on them. Many goroutines may ask it at once, but
-// none while another calls Add, Remove, SetHosts or SetSteps. A Clone is another inventory.
+// none while another calls Add, Remove, SetHosts, SetPolicy or SetSteps. A Clone is another inventory.
 type Inventory struct {
 	*fleet
+	policy Policy                  // of requests that name none
 	lines  []calendar.Line         // by host
 	shared atomic.Bool             // another inventory has the same slice of lines
 	last   atomic.Pointer[lodging] // free amounts of the slots that were planned last
@@ -162,7 +163,7 @@ func (inv *Inventory) SetSteps(host string, steps []Step) {
 // other. Both share everything until one is changed, which then copies 40 bytes a host.
 func (inv *Inventory) Clone() *Inventory {
 	inv.shared.Store(true)
-	c := &Inventory{fleet: inv.fleet, lines: inv.lines}
+	c := &Inventory{fleet: inv.fleet, policy: inv.policy, lines: inv.lines}
 	c.shared.Store(true)
 	c.last.Store(inv.last.Load())
 	return c
@@ -177,6 +178,25 @@ func (inv *Inventory) WithReserves() *Inventory {
 	}
 	return c
 }
+
+// Without returns a Clone in which nothing new may go to some hosts.
+func (inv *Inventory) Without(ids []string) *Inventory {
+	c := inv.Clone()
+	if len(ids) == 0 {
+		return c
+	}
+	hosts := slices.Clone(inv.hosts)
+	for _, id := range ids {
+		if i, ok := inv.index[id]; ok {
+			hosts[i].Unusable = cmp.Or(hosts[i].Unusable, "excluded")
+		}
+	}
+	c.SetHosts(hosts)
+	return c
+}
+
+// SetPolicy sets the policy of requests that name none. It is Spread at first.
+func (inv *Inventory) SetPolicy(p Policy) { inv.policy = p }
 
 // own makes sure that no other inventory has the slice of lines. It is called before one of them is
 // replaced.

@@ -174,6 +174,8 @@ func diffNode(in diffInput, n model.NodeWork) action {
 	act := action{key: model.KindNode + "/" + key, object: nodeObject(n.Reservation, n.Node, n.Generation, model.ObjWaiting, "")}
 	if d := in.seen.domains[key]; up(d) && d.Generation < n.Generation {
 		act.object.Outdated = true
+	} else if up(d) {
+		act.object.CPU = d.CPU
 	}
 	if diffHeld(in, n, &act) || diffMigration(in, n, &act) {
 		return act

@@ -204,6 +204,16 @@ func TestHealthOfOneHost(t *testing.T) {
 	}
 }
 
+func TestDoctorNamesAHostThatEmulatesBesideOneWithKVM(t *testing.T) {
+	rig := controltest.New(t, controltest.Options{Hosts: 3})
+	fast, _ := rig.FSM.View().Host(id(0))
+	slow, _ := rig.FSM.View().Host(id(2))
+	fast.Accel, slow.NoKVM = "kvm", "no svm"
+	rig.Apply(fsm.HostRegister{Host: fast})
+	rig.Apply(fsm.HostRegister{Host: slow})
+	wants(t, doctor.Examine(well(rig)), "h2: it takes no new nodes or disks, because it has no KVM: no svm")
+}
+
 func TestOnlyTheDoctorTellsOfAnUntestedSystemAndOfAHostThatCannotBuild(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{Hosts: 3})
 	for i, system := range []string{"debian-12", "debian-13", "rocky-9.5"} {

@@ -63,6 +63,10 @@ func (e *exam) host(h *model.Host) {
 	if h.System != "" && !slices.Contains(api.Systems(), h.System) {
 		e.find(about("its system is "+h.System+": vcn is not tested with that system's kernel, QEMU, libvirt and LVM", "install Debian 13 or 12 there"))
 	}
+	if e.View.LacksKVM(h) {
+		e.find(about("it takes no new nodes or disks, because it has no KVM: "+h.NoKVM,
+			"turn virtualisation on in its firmware, or set libvirt.accel to tcg there to accept slow nodes"))
+	}
 	if h.NoBuilds != "" {
 		e.find(about("it builds no images: "+h.NoBuilds, "mend that and restart vcnd there. Until then other hosts build them, if one can"))
 	}

@@ -47,6 +47,7 @@ type Machine struct {
 	record     model.Host // the part of the host's record that does not change
 	storageMax int64      // capacity.storage; 0 for no limit
 	room       storeRoom
+	hypervisor atomic.Pointer[hypervisor]
 	devices    atomic.Pointer[[]model.Device]
 
 	rebootCommand []string // empty if the host cannot reboot itself
@@ -151,6 +152,9 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 		CPUs: m.facts.CPUs, MemoryBytes: m.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(m.facts.MemoryBytes),
 		Accel: m.facts.Accel, Platform: m.facts.Platform, Revision: m.facts.Revision, Network: network, Initiator: c.Initiator, Version: version,
 	}
+	if m.facts.Accel == facts.TCG && c.Libvirt.Accel != facts.TCG {
+		m.record.NoKVM = m.facts.AccelWhy
+	}
 	if c.Capacity.CPUs > 0 {
 		m.record.CPUs = c.Capacity.CPUs
 	}
@@ -184,6 +188,7 @@ func (m *Machine) Sized(ctx context.Context) model.Host {
 // Record returns the record that this host registers: Sized, which keys it lacks, its devices and shares, and the engine of the target process.
 func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)
+	m.addHypervisor(&h)
 	h.Shares, _ = m.ShareHealth()
 	h.Boot = m.Boot()
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()

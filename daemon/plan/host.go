@@ -24,7 +24,7 @@ func placeHosts(v *fsm.View) []placement.Host {
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
 			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
-			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h)), NoDisks: storeFull(h),
+			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h), withoutKVM(v, &h)), NoDisks: storeFull(h),
 		})
 	}
 	return out
@@ -56,7 +56,7 @@ func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.In
 func commonNetwork(v *fsm.View) string {
 	count := map[string]int{}
 	for _, h := range v.Hosts() {
-		if h.Status == model.HostAlive && carriesNodes(h) {
+		if h.Status == model.HostAlive && h.CarriesNodes() {
 			count[h.Network]++
 		}
 	}
@@ -69,8 +69,12 @@ func commonNetwork(v *fsm.View) string {
 	return best
 }
 
-func carriesNodes(h model.Host) bool {
-	return slices.Contains(h.Classes, api.ClassGateway) || slices.Contains(h.Classes, api.ClassCompute)
+// withoutKVM returns why a host may carry no nodes, or "".
+func withoutKVM(v *fsm.View, h *model.Host) string {
+	if !v.LacksKVM(h) {
+		return ""
+	}
+	return "it has no KVM, and other hosts have: turn virtualisation on, or set libvirt.accel to tcg"
 }
 
 // unusable returns why nothing new may go to a host, or "".
@@ -95,7 +99,7 @@ func storeFull(h model.Host) string {
 // oddNetwork returns why a host may carry no nodes, or "". With a network driver of its own it
 // would be alone on their clusters' networks.
 func oddNetwork(h model.Host, common string) string {
-	if h.Network == common || !carriesNodes(h) {
+	if h.Network == common || !h.CarriesNodes() {
 		return ""
 	}
 	return fmt.Sprintf("its network driver is %s and that of most hosts is %s: set network.driver", h.Network, common)

@@ -26,8 +26,9 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	disks, stuck := disksOn(v, inv, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
 	var stays map[nodeRef]string
+	var restarts map[nodeRef]bool
 	if h.Drained.IsZero() {
-		stays = p.withoutRoom(h.ID, stuck, now)
+		stays, restarts = p.withoutRoom(h.ID, stuck, now)
 	}
 	switch {
 	case h.Drained.IsZero():
@@ -53,6 +54,9 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 			}
 		} else if d.Why == "" {
 			d.Why = "no other host had room for it, or it came later"
+		}
+		if restarts[nodeRef{r.ID, n.Name}] {
+			d.Live, d.Seconds, d.Why = false, bootSeconds(r), fittingHostsFull
 		}
 		switch {
 		case !d.Moves:
@@ -85,8 +89,9 @@ func disksLeave(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *mode
 // nodeRef names a node of a reservation.
 type nodeRef struct{ reservation, node string }
 
-// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns why each node that finds no room stays.
-func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) map[nodeRef]string {
+// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns why each node that finds no room stays,
+// and the nodes that find room only by a restart.
+func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) (stays map[nodeRef]string, restarts map[nodeRef]bool) {
 	v, inv := p.snapshot()
 	meta, _ := v.Meta()
 	hosts := append(placeHosts(v), poolHost(meta.Pools))
@@ -99,13 +104,13 @@ func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) 
 	var moves []*moving
 	for r, n := range nodesOn(v, host) {
 		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
-			moves = append(moves, &moving{r: r, now: now, stays: map[string]string{}})
+			moves = append(moves, &moving{r: r, now: now, dryRun: true, stays: map[string]string{}})
 		}
 		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || leavesAfterDisks(v, stuck, r, n) {
 			m.nodes = append(m.nodes, n.Name)
 		}
 	}
-	stays := map[nodeRef]string{}
+	stays, restarts = map[nodeRef]string{}, map[nodeRef]bool{}
 	for _, m := range moves {
 		held := v.BookingsOf(m.r.ID)
 		inv.Remove(held...)
@@ -117,8 +122,11 @@ func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) 
 		for node, why := range m.stays {
 			stays[nodeRef{m.r.ID, node}] = why
 		}
+		for _, node := range m.restarts {
+			restarts[nodeRef{m.r.ID, node}] = true
+		}
 	}
-	return stays
+	return stays, restarts
 }
 
 // bootSeconds returns how long the nodes of a cluster took from their start until all were ready; 0 if

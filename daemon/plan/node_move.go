@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -81,7 +80,10 @@ type moving struct {
 	nodes    []string        // that can move
 	disks    map[string]bool // those of them that get new disks, because their old ones are lost or local
 	to       map[string]placement.Assigned
-	stays    map[string]string // why a node cannot move
+	stays    map[string]string  // why a node cannot move
+	restarts []string           // nodes that have room only on hosts to which they cannot migrate
+	booked   []calendar.Booking // by the reservation after the moves
+	dryRun   bool               // their host is not drained yet
 }
 
 // choose notes whether a node can move at all.
@@ -105,35 +107,9 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	}
 }
 
-// place finds hosts for as many nodes as possible. It returns all bookings of the reservation then.
-func (m *moving) place() ([]calendar.Booking, error) {
-	plan, q, err := m.try(m.nodes)
-	if err == nil {
-		m.take(plan)
-		return plan.Bookings(q), nil
-	}
-	var fit []string
-	var booked []calendar.Booking
-	for _, name := range m.nodes {
-		more := append(slices.Clone(fit), name)
-		plan, q, err := m.try(more)
-		var full *placement.NoFit
-		switch {
-		case errors.As(err, &full):
-			m.stays[name] = "no other host has room for it"
-		case err != nil:
-			return nil, err
-		default:
-			m.take(plan)
-			fit, booked = more, plan.Bookings(q)
-		}
-	}
-	m.nodes = fit
-	return booked, nil
-}
-
-// try places the reservation with new hosts for some nodes. All other nodes, and all disks, stay.
-func (m *moving) try(names []string) (placement.Plan, placement.Request, error) {
+// try places the reservation with new hosts for some nodes. Those in m.nodes keep the hosts that were found for
+// them. All other nodes, and all disks, stay.
+func (m *moving) try(inv *placement.Inventory, names []string) (placement.Plan, placement.Request, error) {
 	times := timesOf(m.r)
 	times.provision = m.now
 	q := placeRequest(nodeRequests(m.r.Nodes, true), times)
@@ -144,10 +120,11 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 	last := m.now.Add(model.Turnaround) // until when the nodes that move need their new hosts
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
-		if !slices.Contains(names, n.Name) {
+		placed := slices.Contains(m.nodes, n.Name)
+		if !placed && !slices.Contains(names, n.Name) {
 			continue
 		}
-		n.Full = needsFullMachine(&m.r.Nodes[i]) || m.v.AwaitsDestination(&m.r.Nodes[i]) // only a full machine can go on from its memory
+		n.Full = needsFullMachine(&m.r.Nodes[i]) || m.migrates(&m.r.Nodes[i]) // only a full machine can go on from its memory
 		if extra := &m.r.Nodes[i]; extra.Extra() {
 			whole := nodeRequest(extra)
 			if n.Needs, n.Kinds, n.DiskClass = whole.Needs, whole.Kinds, whole.DiskClass; m.disks[n.Name] {
@@ -156,6 +133,10 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 			last = latest(last, extra.Until.Add(model.Turnaround))
 		} else {
 			last = q.Until
+		}
+		if placed {
+			n.Host, n.Storage = m.to[n.Name].Host, m.to[n.Name].Storage
+			continue
 		}
 		if m.disks[n.Name] {
 			n.Storage = ""
@@ -168,7 +149,7 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 	if last.Before(q.Until) {
 		q.Until, q.KeepStorage = last, 0
 	}
-	plan, err := m.inv.Plan(q)
+	plan, err := inv.Plan(q)
 	return plan, q, err
 }
 
@@ -193,6 +174,10 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 			}
 			continue
 		}
+		if slices.Contains(m.restarts, n.Name) {
+			cmd.Restarts = append(cmd.Restarts, fsm.NodeStay{Node: n.Name, Why: fittingHostsFull})
+			continue
+		}
 		to := m.to[n.Name]
 		if !slices.Contains(m.nodes, n.Name) || to.Host == n.Host && !m.disks[n.Name] {
 			continue
@@ -211,7 +196,7 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 		}
 		cmd.Moves = append(cmd.Moves, move)
 	}
-	if len(cmd.Moves)+len(cmd.Stays) == 0 {
+	if len(cmd.Moves)+len(cmd.Stays)+len(cmd.Restarts) == 0 {
 		return cmd, ErrNothingToDo
 	}
 	return cmd, nil

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/calendar"
+	"vcn/internal/vcpu"
 )
 
 // Host is a registered physical machine.
@@ -45,6 +46,10 @@ type Host struct {
 	// Revision names the microcode, kernel and QEMU below a node that runs on the host's own processor. They
 	// must be equal for that, too. Empty: the host emulates, or its vcnd does not say.
 	Revision string `json:",omitempty"`
+	// GuestCPU is what it gives to a node that starts now; see fsm/node_migration_fit.go.
+	GuestCPU vcpu.Offer `json:",omitzero"`
+	// NoKVM says why it emulates, unless its configuration asks for that.
+	NoKVM string `json:",omitempty"`
 	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.
 	System string `json:",omitempty"`
 	// UEFI says that it can boot nodes by UEFI.
@@ -155,6 +160,11 @@ func (h *Host) Offers(kinds []calendar.Count) bool {
 
 // Paravirtual reports whether the host has no full machines, only such without firmware and emulated devices.
 func (h *Host) Paravirtual() bool { return h.Accel == "xen" }
+
+// CarriesNodes reports whether the host is of a class that runs nodes.
+func (h *Host) CarriesNodes() bool {
+	return slices.Contains(h.Classes, api.ClassGateway) || slices.Contains(h.Classes, api.ClassCompute)
+}
 
 // DiskCopies returns how many copies the disks of a storage host have.
 func (h *Host) DiskCopies() int { return max(h.Copies, 1) }

@@ -1,6 +1,10 @@
 package model
 
-import "time"
+import (
+	"time"
+
+	"vcn/internal/vcpu"
+)
 
 // KindPlace is the kind of an object by which a host of release 0.4 says where the group before had a disk that has moved. Digest is the store, and
 // the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
@@ -51,6 +55,8 @@ type Object struct {
 	ShareTrouble string `json:",omitempty"`
 	// Outdated says that the host still has a machine of an older generation of the node.
 	Outdated bool `json:",omitempty"`
+	// CPU is that of a node that runs.
+	CPU vcpu.Guest `json:",omitzero"`
 	// Quiet says that a node has had no load, login or job for QuietAfter.
 	Quiet bool `json:",omitempty"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.

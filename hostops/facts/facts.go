@@ -80,7 +80,12 @@ func Read(ctx context.Context, c Config) (hostops.Facts, error) {
 	if err != nil {
 		return hostops.Facts{}, err
 	}
+	processor, err := processorModel(c.Proc + "/cpuinfo")
+	if err != nil {
+		return hostops.Facts{}, err
+	}
 	f := hostops.Facts{
+		Processor:   processor,
 		Platform:    platform,
 		CPUs:        runtime.NumCPU(),
 		MemoryBytes: memory,
@@ -176,6 +181,21 @@ func platform(path, accel, qemu string) (name, microcode string, err error) {
 		}
 	}
 	return hex.EncodeToString(sum.Sum(nil)[:8]), microcode, nil
+}
+
+// processorModel returns the name of the first processor. No update of the kernel or the microcode changes it.
+func processorModel(path string) (string, error) {
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return "", fmt.Errorf("read the processor's model: %w", err)
+	}
+	first, _, _ := strings.Cut(string(b), "\n\n")
+	values := map[string]string{}
+	for line := range strings.Lines(first) {
+		key, value, _ := strings.Cut(line, ":")
+		values[strings.TrimSpace(key)] = strings.TrimSpace(value)
+	}
+	return fmt.Sprintf("%s (family %s, model %s)", values["model name"], values["cpu family"], values["model"]), nil
 }
 
 func memoryBytes(path string) (int64, error) {

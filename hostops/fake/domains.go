@@ -22,6 +22,7 @@ type domain struct {
 	ready   *time.Timer
 	devices []int // which attachment each disk was when it started; 0: none
 	used    hostops.Meter
+	cpu     CPU // that it has booted with, and the QEMU that it runs in
 	mirrors []*mirror
 	// life ends when the guest goes off: its programs end with it.
 	life context.Context
@@ -136,6 +137,7 @@ func (h *Host) define(s hostops.DomainSpec) *domain {
 		Reservation: s.Reservation, Node: s.Node, Generation: s.Generation,
 		State: hostops.DomainRunning, Started: time.Now(), Data: dataOf(s), Limits: s.Limits,
 	}, devices: h.devicesOf(s)}
+	d.setCPU(h.cpu)
 	d.life, d.end = context.WithCancel(context.Background())
 	h.domains[key(s.Reservation, s.Node)] = d
 	return d

@@ -71,6 +71,7 @@ type Host struct {
 	shares      map[string]string // their faults
 	servers     []hostops.ShareServer
 	misuses     []string
+	cpu         CPU
 	rates       map[hostops.LeasedNode]int64
 	watchers    map[chan struct{}]struct{}
 	closed      bool

@@ -15,6 +15,7 @@ type memory struct {
 	Node  string // reservation/node
 	Run   int    // which run of the node it is of, among all hosts
 	Ready bool
+	CPU   CPU
 	Data  []string // serial numbers of its data disks, sorted
 }
 
@@ -30,7 +31,7 @@ func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer
 		h.mu.Unlock()
 		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
 	}
-	m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready, Data: slices.Sorted(slices.Values(d.seen.Data))}
+	m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready, CPU: d.cpu, Data: slices.Sorted(slices.Values(d.seen.Data))}
 	d.off(hostops.DomainPaused, "paused for a migration")
 	d.frozen, d.seen.Sent = m, true
 	h.changed()
@@ -63,7 +64,12 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	if d := h.domains[k]; d != nil && d.up() {
 		return fmt.Errorf("receive domain %s: %w", k, hostops.ErrBusy)
 	}
+	if !h.cpu.canContinue(m.CPU) {
+		return fmt.Errorf("receive domain %s: %w: it has %+v, and the host %+v", k, ErrOtherCPU, m.CPU, h.cpu)
+	}
 	d := h.define(s)
+	m.CPU.QEMU = h.cpu.QEMU
+	d.setCPU(m.CPU)
 	d.off(hostops.DomainPaused, "paused after a migration")
 	d.frozen = &m
 	h.changed()

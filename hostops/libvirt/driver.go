@@ -20,6 +20,7 @@ import (
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/internal/claims"
+	"vcn/internal/vcpu"
 )
 
 const (
@@ -53,7 +54,8 @@ type Driver struct {
 
 	consoles consoles // under Xen
 
-	sysctl string // where /proc/sys is
+	offer  atomic.Pointer[vcpu.Offer] // as last read
+	sysctl string                     // where /proc/sys is
 
 	sys      string       // where sysfs is
 	pins     sync.RWMutex // see arrange
@@ -179,6 +181,7 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, slow bool, launch func(dom
 	if d.xen() {
 		return d.startXen(c, in, launch)
 	}
+	d.chooseCPU(c, &in)
 	d.reserveAIO(s.Disks()...)
 	done, err := d.arrange(c, &in)
 	if err != nil {

@@ -63,6 +63,8 @@ type meta struct {
 	Digest      string   `xml:"digest,attr"`
 	Started     string   `xml:"started,attr,omitempty"` // RFC 3339 with nanoseconds
 	Console     string   `xml:"console,attr,omitempty"` // path of the log, where the driver writes it
+	CPUModel    string   `xml:"cpu,attr,omitempty"`     // vcpu.Guest.Model
+	QEMU        string   `xml:"qemu,attr,omitempty"`
 }
 
 func (m meta) element() (string, error) {
@@ -77,9 +79,9 @@ func (m meta) element() (string, error) {
 	fmt.Fprintf(&out, `<vcn:node xmlns:vcn="%s"`, metaNamespace)
 	for _, kv := range [][2]string{
 		{"cluster", m.Cluster}, {"reservation", m.Reservation}, {"node", m.Node}, {"generation", fmt.Sprint(m.Generation)},
-		{"digest", m.Digest}, {"started", m.Started}, {"console", m.Console},
+		{"digest", m.Digest}, {"started", m.Started}, {"console", m.Console}, {"cpu", m.CPUModel}, {"qemu", m.QEMU},
 	} {
-		if kv == [2]string{"console", ""} {
+		if kv[1] == "" && slices.Contains([]string{"console", "cpu", "qemu"}, kv[0]) {
 			continue
 		}
 		v, err := attr(kv[1])

@@ -60,6 +60,9 @@ func (d *Driver) Send(ctx context.Context, reservation, node string, memory io.W
 		if err != nil {
 			return fmt.Errorf("begin: %w", err)
 		}
+		if definition, err = withActualCPU(definition, have.cpu); err != nil {
+			return err
+		}
 		out := gob.NewEncoder(memory)
 		if err := out.Encode(frame{Definition: definition}); err != nil {
 			return err
@@ -227,7 +230,11 @@ func transplant(running, own string) (string, error) {
 		len(m.Devices.Disks) != len(here.Devices.Disks) || len(m.Devices.Interfaces) != len(here.Devices.Interfaces) {
 		return "", fmt.Errorf("%w: the machine that is sent is %q, or has other disks or cards", hostops.ErrInvalid, m.Name)
 	}
-	m.Metadata, m.SecLabel = here.Metadata, nil
+	metadata, err := keepCPUModel(m.Metadata, here.Metadata)
+	if err != nil {
+		return "", err
+	}
+	m.Metadata, m.SecLabel = metadata, nil
 	m.VCPU, m.CPUTune = here.VCPU, nil // other cores are dedicated here
 	m.OS.Kernel, m.OS.Initrd, m.OS.Cmdline = here.OS.Kernel, here.OS.Initrd, here.OS.Cmdline
 	m.Devices.Emulator, m.Devices.Consoles = "", nil

@@ -22,6 +22,7 @@ type found struct {
 	serial  string // path of the serial port's pseudo-terminal, while active
 	// disks are those of the process, while active.
 	disks    []libvirtxml.DomainDisk
+	cpu      *libvirtxml.DomainCPU
 	cpus     int
 	ioThread bool
 	confined bool  // it was told which threads to use
@@ -96,6 +97,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		open, agent := channelOpen(&x)
 		f.seen.Ready, f.noAgent = f.seen.State == hostops.DomainRunning && open, !agent
 		f.seen.Started = m.started()
+		f.cpu, f.seen.CPU = x.CPU, guestCPU(&x, m)
 		f.serial = serialOf(&x)
 		if x.Devices != nil {
 			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)

@@ -6,13 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"vcn/hostops"
@@ -205,6 +203,7 @@ func (h *host) queues(t *testing.T) {
 		h.prints(t, d, s, "dd if=/dev/vdb count=1 iflag=direct status=none | strings; echo "+next+" | dd of=/dev/vdb conv=sync,fsync status=none", was)
 	}
 
+	h.sh(t, "echo 1 >/proc/sys/fs/aio-max-nr") // of the lab machine: as if other nodes had used it up
 	succeeds(t, d.Plug(ctx, s.Reservation, s.Node, 1, hostops.DataDisk{Serial: "data", Disk: logical("data", "")}))
 	h.prints(t, d, s, "until [ -e /sys/block/vdb/mq/0 ]; do sleep 1; done; cd /sys; ls block/vda/mq; ls block/vdb/mq; ls class/net/eth0/queues", "0 1 0 1 rx-0 rx-1 tx-0 tx-1")
 	swap("", "added")
@@ -254,15 +253,7 @@ func (h *host) neighbour(t *testing.T) *Driver {
 
 func migrateTo(t *testing.T, from, to *Driver, s *hostops.DomainSpec) {
 	t.Helper()
-	s.Generation++
-	memory, out := io.Pipe()
-	back, answers := io.Pipe()
-	var sent error
-	var wg sync.WaitGroup
-	wg.Go(func() { sent = errors.Join(from.Send(t.Context(), s.Reservation, s.Node, out, back), out.Close()) })
-	received := errors.Join(to.Receive(t.Context(), *s, memory, answers), memory.Close(), back.Close())
-	wg.Wait()
-	succeeds(t, sent, received)
+	succeeds(t, sendMachine(t, from, to, s))
 	succeeds(t, from.Remove(t.Context(), s.Reservation, s.Node), to.Resume(t.Context(), s.Reservation, s.Node))
 }
 

@@ -36,7 +36,7 @@ type input struct {
 
 // parts build a domain, each one aspect of it.
 var parts = []func(*libvirtxml.Domain, input) error{
-	withIdentity, withMetadata, withSize, withCPU, withBoot, withFirmware, withLifecycle,
+	withIdentity, withMetadata, withSize, withCPU, withBoot, withCounters, withFirmware, withLifecycle,
 	withDisk, withSeed, withNICs, withConsole, withAgent, withSmallDevices,
 	withDevices, withQueues, withLimits, withPinning, withShares,
 }
@@ -84,22 +84,6 @@ func withMetadata(d *libvirtxml.Domain, in input) error {
 func withSize(d *libvirtxml.Domain, in input) error {
 	d.Memory = &libvirtxml.DomainMemory{Value: uint(in.MemoryBytes), Unit: "b"}
 	d.VCPU = &libvirtxml.DomainVCPU{Value: uint(in.CPUs)}
-	return nil
-}
-
-func withCPU(d *libvirtxml.Domain, in input) error {
-	d.CPU = &libvirtxml.DomainCPU{
-		Check:    "none",
-		Topology: &libvirtxml.DomainCPUTopology{Sockets: 1, Cores: in.CPUs, Threads: 1},
-	}
-	// A guest that runs guests of its own cannot be migrated safely.
-	off := []string{"vmx", "svm"}
-	if d.CPU.Mode = "host-passthrough"; in.accel != facts.KVM {
-		d.CPU.Mode, off = "maximum", append(off, facts.SlowFeatures...)
-	}
-	for _, name := range off {
-		d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: "disable", Name: name})
-	}
 	return nil
 }
 

@@ -94,7 +94,7 @@ var (
 	installs = flag.Bool("installs", false, "buy the second host empty, and have it install itself")
 	// A host that installs itself gets the system of the first, whatever systemB says.
 	systemA  = flag.String("a", api.OSDebian13, "system of the first host")
-	systemB  = flag.String("b", api.OSDebian12, "system of the second host; nodes migrate live only if it is that of the first")
+	systemB  = flag.String("b", api.OSDebian12, "system of the second host")
 	firmware = flag.String("firmware", lab.BIOS, "firmware of that host: "+lab.BIOS+" or "+lab.UEFI)
 )
 

@@ -12,15 +12,18 @@ import (
 	"vcn/api"
 )
 
-// migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so between
-// alike hosts the frontend's memory is copied while it runs. Between two systems the frontend restarts. It also
-// restarts if the second host has installed itself: that has Debian's standard kernel, and a lab machine the cloud kernel.
+// migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so the frontend's
+// memory is copied while it runs. The second host may have another kernel, or an older system. Then Debian's packages decide
+// whether the first offers all its CPU flags. If it does not, the dry run must name them, and the frontend restarts.
 func (b *bed) migrate(t *testing.T, l *login, sum string) {
 	t.Helper()
 	b.sh(t, b.a, `sed -i 's/^classes: \[/&gateway, /; s/^network: {/&publicBridge: br-pub, /' /etc/vcn/vcnd.yaml && systemctl restart vcnd`)
-	live, why := !*installs && *systemA == *systemB, "kernel"
-	if *systemA != *systemB {
-		why = "host host-b runs " + *systemB + ", and host-a runs " + *systemA
+	live, excuse := false, ""
+	switch {
+	case *systemA == api.OSDebian12 && *systemB == api.OSDebian13:
+		excuse = "host host-a has QEMU 7.2"
+	case *systemA != *systemB || *installs:
+		excuse = "host host-a lacks CPU flags"
 	}
 	b.await(t, askMax, "the frontend to be able to move", func(ctx context.Context) (bool, string) {
 		d, err := query[api.Drain](ctx, b, "host", "drain", "host-b", "--dry-run")
@@ -28,7 +31,9 @@ func (b *bed) migrate(t *testing.T, l *login, sum string) {
 			return false, fmt.Sprintf("%v %+v", err, d)
 		}
 		n := d.Nodes[0]
-		return n.Moves && n.Live == live && (live || strings.Contains(n.Why, why)), fmt.Sprintf("%+v", n)
+		live = n.Live
+		excused := excuse != "" && strings.Contains(n.Why, excuse)
+		return n.Moves && (live || excused), fmt.Sprintf("%+v", n)
 	})
 	const readBoot = "cat /proc/sys/kernel/random/boot_id\n"
 	boot := b.run(t, l, shellMax, api.FrontendName, readBoot)
@@ -36,7 +41,7 @@ func (b *bed) migrate(t *testing.T, l *login, sum string) {
 	if out, err := b.vcnctl(bounded(t, activeMax), "host", "drain", "host-b", "--reason", "a fan is loud", "--wait"); err != nil || strings.Contains(out, "stays") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	b.say("the frontend has left host-b after %.0f s", time.Since(began).Seconds())
+	b.say("the frontend has left host-b after %.0f s; live: %v", time.Since(began).Seconds(), live)
 	if events := b.ctl(t, "events", cluster); strings.Contains(events, "node.migration.aborted") {
 		t.Fatal(events)
 	}

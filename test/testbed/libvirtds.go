@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"vcn/hostops/hosttest/libvirtd"
+	"vcn/hostops/libvirt"
 	"vcn/internal/qemupath"
 )
 
@@ -29,8 +30,22 @@ func (t *Testbed) startLibvirtds(ctx context.Context) error {
 		h.socket = inst.Socket()
 		if first == "" {
 			first = dir
+			if err := probeQEMU(ctx, h.socket); err != nil {
+				return fmt.Errorf("start libvirtd of %s: %w", h.Name, err)
+			}
 		}
 	}
 	t.say("%d libvirtds run", len(t.Hosts))
 	return nil
+}
+
+// probeQEMU has a libvirtd find out what QEMU can do.
+func probeQEMU(ctx context.Context, socket string) error {
+	driver, err := libvirt.New(libvirt.Config{Socket: socket})
+	if err != nil {
+		return err
+	}
+	defer driver.Close()
+	_, err = driver.CPUOffer(ctx)
+	return err
 }

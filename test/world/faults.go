@@ -255,6 +255,7 @@ func (h *host) powerOn(wiped bool) {
 		return
 	}
 	h.dark, h.boot.down = false, false
+	h.applyUpdates()
 	ctx := context.Background()
 	if wiped {
 		if h.w.rng.IntN(2) == 0 { // the files of the agent were on that disk, too

@@ -10,6 +10,7 @@ import (
 
 	"vcn/daemon/agent"
 	"vcn/hostops"
+	"vcn/hostops/fake"
 	"vcn/internal/caller"
 )
 
@@ -48,7 +49,13 @@ func (d domains) Send(ctx context.Context, reservation, node string, memory io.W
 }
 
 func (d domains) Receive(ctx context.Context, s hostops.DomainSpec, memory io.Reader, answers io.WriteCloser) error {
-	return d.p.do(ctx, "receive domain", func() error { return d.Domains.Receive(ctx, s, memory, answers) })
+	return d.p.do(ctx, "receive domain", func() error {
+		err := d.Domains.Receive(ctx, s, memory, answers)
+		if errors.Is(err, fake.ErrOtherCPU) {
+			d.p.h.checkMisfit(s, err)
+		}
+		return err
+	})
 }
 
 func (d domains) Resume(ctx context.Context, reservation, node string) error {

@@ -16,6 +16,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/fsmtest"
 	"vcn/fsm/model"
+	"vcn/internal/vcpu"
 )
 
 // plantedWithin is how many worlds it may take to notice a mistake.
@@ -97,6 +98,11 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
+	"each node seems to have the oldest CPU model": {report: func(_ *host, r *model.HostReport) {
+		for i := range r.Objects {
+			r.Objects[i].CPU = vcpu.Guest{Model: vcpu.Offer{Flags: "avx rtm"}.Model()}
+		}
+	}},
 	"a guest is not held for the switch of its disk":   skip("hold"),
 	"a guest goes on with the disk that has moved":     skip("pivot"),
 	"disks stay on a host that is drained":             {asleep: "disks"},

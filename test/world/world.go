@@ -69,6 +69,7 @@ type World struct {
 	calm      bool          // a script plays it: everything takes its usual time, and the first host leads
 	healed    bool          // faults are over
 	platform  string        // of all hosts; empty: nodes do not migrate
+	varied    bool          // hosts differ in their revisions
 	idleMax   time.Duration // between two looks that find nothing new
 	stirred   time.Time     // when something last went wrong
 	stray     int           // one report in so many comes again, or late
@@ -209,6 +210,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	}[:3+w.rng.IntN(2)] {
 		w.addHost(dir, 2*time.Second, classes...)
 	}
+	w.varyHosts()
 	w.equip()
 	w.furnish(dir)
 	w.form()
@@ -221,6 +223,8 @@ func (w *World) addHost(dir string, bootTime time.Duration, classes ...api.Class
 	h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 	h.kernel = kernel{w: w, h: h}
 	h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30, SharesBlocks: i == 1})
+	h.revision = 1
+	h.machine.SetCPU(h.cpu())
 	h.settleAt(1 + i)
 	w.hosts = append(w.hosts, h)
 }

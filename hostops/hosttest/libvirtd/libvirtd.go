@@ -129,6 +129,7 @@ func command(c Config) *exec.Cmd {
 		fmt.Fprintf(&script, "mkdir -p %s\nmount --bind \"$1/%s\" %s\n", b[1], b[0], b[1])
 	}
 	script.WriteString(kvmScript)
+	script.WriteString("PATH=\"$1/bin:$PATH\"\n") // see HideCPUFlags
 	script.WriteString("exec libvirtd --config \"$1/etc/libvirtd.conf\" --pid-file /run/libvirt/libvirtd.pid\n")
 	args := []string{"unshare", "--mount", "--propagation", "private", "sh", "-c", script.String(), "libvirtd", c.Dir}
 	if c.Netns != "" {

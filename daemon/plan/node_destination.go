@@ -1,0 +1,133 @@
+package plan
+
+import (
+	"errors"
+	"slices"
+
+	"vcn/fsm/model"
+	"vcn/internal/calendar"
+	"vcn/placement"
+)
+
+// fittingHostsFull is why a node restarts although a host fits it.
+const fittingHostsFull = "the hosts to which it could migrate have no room for it"
+
+// moveGroup is nodes that can go to the same hosts.
+type moveGroup struct {
+	nodes []string
+	unfit []string // IDs of the hosts to which they cannot migrate
+}
+
+// place finds hosts for as many nodes as possible. It returns all bookings of the reservation then.
+func (m *moving) place() ([]calendar.Booking, error) {
+	groups := m.groupByFit()
+	m.nodes = nil
+	var crowdedOut []string
+	for _, g := range groups {
+		left, err := m.placeGroup(g)
+		if err != nil {
+			return nil, err
+		}
+		if len(g.unfit) > 0 {
+			crowdedOut = append(crowdedOut, left...)
+		} else {
+			m.noteNoRoom(left)
+		}
+	}
+	m.restarts = crowdedOut
+	left, err := m.placeGroup(moveGroup{nodes: crowdedOut})
+	m.noteNoRoom(left)
+	m.restarts = slices.DeleteFunc(m.restarts, func(name string) bool { return slices.Contains(left, name) })
+	return m.booked, err
+}
+
+func (m *moving) noteNoRoom(names []string) {
+	for _, name := range names {
+		m.stays[name] = "no other host has room for it"
+	}
+}
+
+// migrates reports whether a node is to go on from its memory.
+func (m *moving) migrates(n *model.Node) bool {
+	if m.disks[n.Name] || slices.Contains(m.restarts, n.Name) {
+		return false
+	}
+	return m.v.AwaitsDestination(n) || m.dryRun && m.v.MovesLive(n)
+}
+
+// groupByFit sorts the nodes that move into groups. The groups with the fewest hosts come first.
+func (m *moving) groupByFit() (groups []moveGroup) {
+	hosts := m.v.Hosts()
+	for _, name := range m.nodes {
+		n := &m.r.Nodes[slices.IndexFunc(m.r.Nodes, func(n model.Node) bool { return n.Name == name })]
+		var unfit []string
+		if m.migrates(n) {
+			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" })
+		}
+		i := slices.IndexFunc(groups, func(g moveGroup) bool { return slices.Equal(g.unfit, unfit) })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, moveGroup{unfit: unfit})
+		}
+		groups[i].nodes = append(groups[i].nodes, name)
+	}
+	slices.SortStableFunc(groups, func(a, b moveGroup) int { return len(b.unfit) - len(a.unfit) })
+	return groups
+}
+
+// hostIDs returns the IDs of the hosts for nodes that meet a condition.
+func hostIDs(hosts []model.Host, meets func(*model.Host) bool) (ids []string) {
+	for i := range hosts {
+		if h := &hosts[i]; h.CarriesNodes() && meets(h) {
+			ids = append(ids, h.ID)
+		}
+	}
+	return ids
+}
+
+// drainAhead reports whether a node would soon have to leave a host again.
+func (m *moving) drainAhead(h *model.Host) bool {
+	return slices.ContainsFunc(h.Maintenance, func(planned model.Maintenance) bool { return planned.End.After(m.now) })
+}
+
+// placeGroup finds hosts for a group, if possible such that are not drained next. It returns the nodes without room.
+func (m *moving) placeGroup(g moveGroup) (left []string, err error) {
+	if len(g.nodes) == 0 {
+		return nil, nil
+	}
+	fitting := m.inv.Without(g.unfit)
+	if avoided := hostIDs(m.v.Hosts(), m.drainAhead); len(avoided) > 0 && m.addNodes(fitting.Without(avoided), g.nodes...) == nil {
+		return nil, nil
+	}
+	if m.addNodes(fitting, g.nodes...) == nil {
+		return nil, nil
+	}
+	earlier := m.nodes
+	var fit []string
+	for _, name := range g.nodes {
+		m.nodes = earlier // the nodes of this group may change places
+		var full *placement.NoFit
+		switch err := m.addNodes(fitting, append(slices.Clone(fit), name)...); {
+		case errors.As(err, &full):
+			left = append(left, name)
+		case err != nil:
+			return nil, err
+		default:
+			fit = append(fit, name)
+		}
+	}
+	m.nodes = slices.Concat(earlier, fit)
+	return left, nil
+}
+
+// addNodes finds hosts for all of some more nodes, or changes nothing.
+func (m *moving) addNodes(inv *placement.Inventory, names ...string) error {
+	plan, q, err := m.try(inv, names)
+	if err != nil {
+		return err
+	}
+	m.take(plan)
+	m.nodes = slices.Concat(m.nodes, names)
+	m.booked = plan.Bookings(q)
+	return nil
+}

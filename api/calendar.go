@@ -309,4 +309,6 @@ type Policy struct {
 	IdleAfter string `json:"idleAfter,omitempty" doc:"a cluster without a login, a job or load for so long is warned, 5m-1y. It is parked as long again after that, at most an hour; 0s: never, the default"`
 
 	KeepDeleted string `json:"keepDeleted,omitempty" doc:"how long deleted data volumes, and the homes of clusters that have ended, can be taken back, 0s-90d; 3d, or 0s on sites that an earlier release has made; left out: it stays"`
+
+	Placement string `json:"placement,omitempty" doc:"spread: new nodes and their disks go to the emptiest hosts, the default. pack: they go to the fullest hosts that have room, so that others stay free; left out: it stays"`
 }

@@ -223,6 +223,9 @@ func (p Policy) Validate() []FieldError {
 	c.system("os", p.OS)
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)
+	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {
+		c.bad("placement", p.Placement, PlacementSpread+" or "+PlacementPack)
+	}
 	if p.KeepDeleted != "" {
 		c.length("keepDeleted", p.KeepDeleted, 0, KeepDeletedMax, "0s to 90d, such as 3d")
 	}

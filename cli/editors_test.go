@@ -69,7 +69,8 @@ var editors = []struct {
 		{"--park-bytes 1TB", "parkBytes", "--park-bytes 0"}, {"--series-max 5", "seriesMax", "--series-max 100"}, {"--wait-max 0", "waitMax", "--wait-max 20"},
 		{"--data-bytes 1TB", "dataBytes", "--data-bytes 0"}, {"--fresh-images 1week", "freshImages", "--fresh-images 0"}, {"--os debian-13", "os", "--os debian-12"},
 		{"--limits iops=500", "iops", "--limits="}, {"--limits diskRate=1GB", "diskRate", "--limits diskRate=0"},
-		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"}}},
+		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},
+		{"--placement pack", "placement", "--placement spread"}}},
 	{"change", "mine", "show mine", specFields, "--zone --deadline --remove --dry-run --allow-data-loss --wait --no-wait --wait-timeout", append([]edit{
 		{"--start 2026-12-01T10:00", "start|end", "--start 2026-12-01T09:00"}, {"--for 9h", "end", "--end 2026-12-01T18:00"}}, dateEdits...)},
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--keep-homes-as kept", "keepHomes", "--keep-homes-as="}}},

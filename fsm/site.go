@@ -45,6 +45,8 @@ type Policy struct {
 	IdleAfter time.Duration `json:",omitzero"`
 	// KeepDeleted is how long deleted data volumes and homes can be taken back.
 	KeepDeleted time.Duration `json:",omitzero"`
+	// Pack puts new nodes and disks on the fullest hosts that have room.
+	Pack bool `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

@@ -48,6 +48,14 @@ func NewSitePolicy() Policy {
 // OrDefault is the policy, or the default one where none was set.
 func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
 
+// Placement returns Pack as the API names it.
+func (p Policy) Placement() string {
+	if p.Pack {
+		return api.PlacementPack
+	}
+	return api.PlacementSpread
+}
+
 func (c PolicySet) apply(t *tx) error {
 	p := c.Policy
 	switch {
@@ -113,6 +121,7 @@ func (p Policy) changes(now Policy) string {
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
 	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
+	note("placement", p.Placement(), now.Placement())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
 	return strings.Join(out, ", ")

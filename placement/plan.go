@@ -25,7 +25,7 @@ func (e *NoFit) Error() string { return "no fit: " + strings.Join(e.Reasons, "; 
 
 // Plan places all nodes of r or none. If it places none, the error is a *NoFit or wraps ErrInvalid.
 // Equal inventories and requests give equal plans, whatever the order of hosts and bookings. An
-// empty policy means Spread.
+// empty policy means that of the inventory.
 func (inv *Inventory) Plan(r Request) (Plan, error) {
 	if err := r.check(); err != nil {
 		return Plan{}, fmt.Errorf("plan: %w", err)
@@ -69,7 +69,7 @@ func (inv *Inventory) place(r *Request, brief bool) *attempt {
 }
 
 func (inv *Inventory) placeIn(r *Request, rooms []room, brief bool) *attempt {
-	a := inv.attempt(r, rooms, r.Policy, -1, brief)
+	a := inv.attempt(r, rooms, cmp.Or(r.Policy, inv.policy), -1, brief)
 	defer a.release()
 	if !a.complete() {
 		if b := a.retry(rooms); b != nil {

@@ -26,7 +26,7 @@ func (inv *Inventory) Why(r Request, p Plan, node int) (why string, passed []str
 		return "there is no such node in the plan", nil
 	}
 	rooms := slices.Clone(inv.rooms(&r))
-	a := &attempt{inv: inv, r: &r, policy: r.Policy, domains: make([]int, inv.domains), rooms: rooms, only: -1, scratch: &scratch{}}
+	a := &attempt{inv: inv, r: &r, policy: cmp.Or(r.Policy, inv.policy), domains: make([]int, inv.domains), rooms: rooms, only: -1, scratch: &scratch{}}
 	for _, t := range r.tasks() {
 		if r.Policy == Together && t.class == compute {
 			a.rankDomains(&t)

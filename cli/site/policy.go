@@ -54,11 +54,11 @@ func showPolicy(a *app.App, p api.Policy) {
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
-		"Deleted volumes are kept", deleted)
+		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -68,6 +68,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
 			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
 			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
+			"Fill few hosts, so that others are free for a reboot", "vcnctl policy set --placement pack",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: app.ExactArgs(0, "no arguments"),
 	}
@@ -84,6 +85,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.Var(&app.LimitsValue{To: &given.Limits}, "limits", "rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; iops=0 removes one, and '' all")
 	app.LengthVar(fl, &given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
 	app.LengthVar(fl, &given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
+	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	return c
 }
@@ -96,7 +98,7 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted")
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
@@ -127,6 +129,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"fresh-images": func() { p.FreshImages = given.FreshImages },
 		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
 		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
+		"placement":    func() { p.Placement = given.Placement },
 		"os":           func() { p.OS = given.OS },
 		"limits":       func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {

@@ -67,6 +67,7 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 	// have it any more.
 	i.inv.Remove(i.overrun...)
 	i.overrun = nil
+	i.inv.SetPolicy(sitePolicy(v))
 	changed := i.setHosts(v)
 	if !fresh {
 		for _, host := range hosts {
@@ -79,6 +80,14 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 	i.inv.Add(i.overrun...)
 	i.index = v.Index()
 	return i.inv
+}
+
+// sitePolicy returns how the nodes of clusters are placed whose owners have not asked for packing.
+func sitePolicy(v *fsm.View) placement.Policy {
+	if m, _ := v.Meta(); m.Policy.Pack {
+		return placement.Pack
+	}
+	return placement.Spread
 }
 
 // overruns returns one booking for each host with all that it holds past its time. That is

@@ -38,6 +38,7 @@ type hostsBody struct {
 	Running  int  // clusters
 	Older    bool // the host that leads cannot tell all of this
 	Pools    []api.Pool
+	Policy   api.Policy
 	Failures []api.Event
 	Installs []api.Install // machines that become hosts
 }
@@ -65,9 +66,23 @@ func (s *Server) hostsRoutes(mux *http.ServeMux) {
 	p.serve("/hosts")
 	mux.HandleFunc("GET /report.zip", s.page(downloadReport))
 	mux.HandleFunc("GET /live/hosts", s.live(p.name, p.liveData, followSlowly))
+	p.form("/hosts/placement", setPlacement)
 	p.form("/hosts/fix", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		_, err := v.Fix(r.Context())
 		return "/hosts", err
+	})
+}
+
+// setPlacement changes where the site puts new nodes.
+func setPlacement(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	return "/hosts", client.Update(r.Context(), func(ctx context.Context) error {
+		policy, err := v.Policy(ctx)
+		if err != nil {
+			return err
+		}
+		policy.Placement = r.PostFormValue("placement")
+		_, err = v.SetPolicy(ctx, policy)
+		return err
 	})
 }
 
@@ -79,6 +94,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	var examined bool
 	ask, ctx := errgroup.WithContext(r.Context())
 	ask.Go(func() (err error) { b.Status, err = v.Status(ctx); return err })
+	ask.Go(func() (err error) { b.Policy, err = v.Policy(ctx); return err })
 	ask.Go(func() (err error) { b.Hosts, err = v.ListHosts(ctx); return err })
 	ask.Go(func() (err error) {
 		b.Installs, err = v.ListInstalls(ctx)

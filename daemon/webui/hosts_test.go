@@ -192,3 +192,17 @@ func TestHostsPageOffersABugReport(t *testing.T) {
 		t.Errorf("the download is %d %v", file.status, file.header)
 	}
 }
+
+func TestHostsPageSetsThePlacementAndKeepsTheRestOfThePolicy(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.KeepDeleted("2d")
+	want := s.Control.Policy()
+	want.Placement = api.PlacementPack
+	v := s.visitor(s.Operator)
+	v.get("/hosts").wants(t, "Pack new nodes")
+	v.post("/hosts/placement", url.Values{"placement": {"pack"}})
+	v.get("/hosts").wants(t, "Spread new nodes")
+	if got := s.Control.Policy(); got != want {
+		t.Errorf("the policy is %+v, want %+v", got, want)
+	}
+}

@@ -179,12 +179,11 @@ func TestNodeRestartsIfTheHostsThatFitAreFull(t *testing.T) {
 
 func TestNodesAvoidHostsThatAreDrainedNext(t *testing.T) {
 	withMigrationSite(t, func(t *testing.T, s *migrationSite) {
-		for _, host := range []int{1, 2} {
-			request := api.MaintenanceRequest{Slot: at(72*time.Hour, "1h"), Reason: "x"}
-			if _, err := s.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, controltest.HostID(host), request, false); err != nil {
-				t.Fatal(err)
-			}
+		request := api.MaintenanceRequest{Slot: at(72*time.Hour, "1h"), Reason: "x"}
+		if _, err := s.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, controltest.HostID(1), request, false); err != nil {
+			t.Fatal(err)
 		}
+		equip(s.Rig, 2, func(h *model.Host) { h.Boot.PendingKernel = "6.12.48" })
 		if _, hosts := s.drain(0); hosts != "33" {
 			t.Errorf("the nodes are on the hosts %s", hosts)
 		}

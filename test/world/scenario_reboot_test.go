@@ -31,6 +31,7 @@ func (s *scenario) makeHostsAlike() {
 	s.platform = "alike"
 	for _, h := range s.hosts {
 		h.classes = []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
+		h.machine.SetCPU(h.cpu())
 		s.inflict("crash", h)()
 	}
 	s.run(time.Minute)

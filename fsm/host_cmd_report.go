@@ -83,6 +83,7 @@ func (s *survey) merge(objects []model.Object) {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
 		o.ShareTrouble = clip(o.ShareTrouble)
+		o.Repair = clip(o.Repair)
 		o.Output = clipOutput(o.Output)
 		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""
@@ -237,6 +238,8 @@ func (s *survey) changed(old, now *objectRow) {
 				}
 			}
 		}
+	case model.KindNode:
+		t.tellRepair(old, now)
 	case model.KindImage:
 		s.images = true
 		learned := t.learnImage(s.host, o.ID)

@@ -58,6 +58,16 @@ func (e *edit) writeStepEvent(s nodeStep) {
 	e.t.event(e.r.ID, s.host, "node."+s.to, "%s", text.String())
 }
 
+// tellRepair writes an event if a host reports a new repair of a node. Either report may be nil.
+func (t *tx) tellRepair(old, now *objectRow) {
+	if now == nil || now.Repair == "" {
+		return
+	}
+	if old == nil || old.Repair != now.Repair {
+		t.event(now.Reservation, now.Host, "node.repaired", "%s on %s: %s", now.Node, t.hostName(now.Host), now.Repair)
+	}
+}
+
 // nodeList names nodes in a text.
 func (t *tx) nodeList(names []string) string {
 	if !t.has(groupedNodeEvents) || len(names) <= 4 {

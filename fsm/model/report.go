@@ -67,6 +67,8 @@ type Object struct {
 	// disk, if the hypervisor names it.
 	Blocked   bool   `json:",omitempty"`
 	BlockedBy string `json:",omitempty"`
+	// Repair says what the host last repaired of a running node, and when. Each new text is an event.
+	Repair string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it

@@ -30,12 +30,14 @@ const (
 // lost, until ctx ends. A running one, whoever started it, is left alone, also
 // at our end: restarting vcnd never stops a disk. Where systemd keeps one too
 // (vcnd-target.service), whichever comes second waits for the first to end.
-func Keep(ctx context.Context, c config.Config, confPath string, t hostops.Targets, log *slog.Logger) error {
+// Only a process that listens at another portal than the configured one is restarted.
+func Keep(ctx context.Context, c config.Config, confPath string, t *targetd.Client, log *slog.Logger) error {
 	if answers(ctx, t) {
 		log.Info("target process answers")
 	} else if err := start(ctx, c, confPath, t, log); err != nil && ctx.Err() == nil {
 		return err
 	}
+	followPortal(ctx, c, confPath, t, log)
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	asked := time.Now()
@@ -55,6 +57,7 @@ func Keep(ctx context.Context, c config.Config, confPath string, t hostops.Targe
 				log.Error("restart target process", "err", err)
 			}
 		}
+		followPortal(ctx, c, confPath, t, log) // a process that has waited to take over has the settings of its start
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"syscall"
 	"time"
@@ -90,6 +91,13 @@ func (c *Client) Engine(ctx context.Context) (name, why string, err error) {
 		return "", "", err
 	}
 	return i.Name, i.Why, nil
+}
+
+// Portals returns the portals that the process was started with. Those of release 0.4 and older name none.
+func (c *Client) Portals(ctx context.Context) ([]netip.AddrPort, error) {
+	var i engineInfo
+	err := c.call(ctx, http.MethodGet, "/v1/engine", nil, &i)
+	return i.Portals, err
 }
 
 // ServesOverlays reports whether the process is known to serve overlays.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/netip"
 
 	"vcn/hostops"
 )
@@ -22,6 +23,8 @@ type engineInfo struct {
 	Why  string `json:"why"`
 	// Overlays is not said by processes of earlier releases, which would serve an overlay as a raw disk.
 	Overlays bool `json:"overlays"`
+	// Portals is not said by processes of release 0.4 and older.
+	Portals []netip.AddrPort `json:"portals"`
 }
 
 // codes are the errors that keep their identity across the socket.
@@ -41,7 +44,7 @@ func (s *Server) routes() http.Handler {
 	m := http.NewServeMux()
 	m.HandleFunc("GET /v1/engine", func(w http.ResponseWriter, r *http.Request) {
 		name, why, err := s.Engine(r.Context())
-		answer(w, engineInfo{Name: name, Why: why, Overlays: name == EngineEmbedded}, err)
+		answer(w, engineInfo{Name: name, Why: why, Overlays: name == EngineEmbedded, Portals: s.cfg.Listen}, err)
 	})
 	m.HandleFunc("GET /v1/exports", func(w http.ResponseWriter, r *http.Request) {
 		l, err := s.List(r.Context())

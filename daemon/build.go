@@ -117,7 +117,8 @@ func (d *Daemon) buildAgent() (err error) {
 		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient, HostOf: d.hostOfDisks}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Clocks: d.machine.Domains, Mirrors: d.machine.Domains, Backups: d.machine.Backups,
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
-		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
+		Connections: d.machine.Networks,
+		Volumes:     d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
 		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery,
 		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot,
 	}

@@ -1,7 +1,7 @@
 // Package hostops says what vcn does to a physical host, as narrow interfaces: domains
 // (virtual machines), guests (commands inside them), serials (their consoles), networks,
 // volumes, targets (iSCSI exports), initiators (exports of other hosts attached here),
-// images, devices, shares, neighbours and facts. Real drivers are in the sub-packages, hostops/fake is a stateful fake host, and
+// images, devices, shares, neighbours, connections and facts. Real drivers are in the sub-packages, hostops/fake is a stateful fake host, and
 // hostops/hosttest is the conformance suite that both must pass.
 //
 //	agent ──▶ Images ──▶ Volumes ──▶ Targets ─ ─iSCSI─ ─▶ Domains ◀── Networks

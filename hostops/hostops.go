@@ -140,8 +140,10 @@ type Domain struct {
 	// as far as the hypervisor tells. The empty one is that of the machine's own disk.
 	Blocked     bool
 	FailedDisks []string
-	// Targets has the IQNs of the disks that its process reaches with its own initiator.
-	Targets []string
+	// Targets has the portal of each disk that its process reaches with its own initiator, by IQN.
+	Targets map[string]netip.AddrPort
+	// Taps names the host's link of each NIC of its process, in the order of DomainSpec.NICs.
+	Taps []string
 }
 
 // Domains runs virtual machines.

@@ -80,6 +80,8 @@ type Config struct {
 	Leases hostops.Leases
 	// Guards binds frontends to their public addresses; without it they may use any.
 	Guards hostops.Guards
+	// Connections checks the taps and portals of running nodes; without it they are neither checked nor repaired.
+	Connections hostops.Connections
 	// Clocks sets the clocks of closed frontends; without it they drift.
 	Clocks hostops.Clocks
 	// Throttles bounds the network rates of nodes; without it they have none.
@@ -170,6 +172,7 @@ type Agent struct {
 	transfers  transfers
 	lostShares []vitals.Share
 	bars       bars
+	drift      drift
 	shutdown   shutdown
 
 	rebootBegun string // id of the order for which Config.Reboot has succeeded
@@ -335,10 +338,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	octx, cancel := context.WithTimeout(ctx, observeTimeMax)
 	a.bindCards(octx)
 	a.throttle(octx, as)
-	seen, err := observe(octx, a.cfg, a.nodesDir())
-	if err == nil {
-		seen.shares, err = readSharing(octx, a.cfg.Shares, as)
-	}
+	seen, err := a.readHost(octx, as)
 	cancel()
 	if err != nil {
 		if ctx.Err() == nil {
@@ -359,6 +359,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		a.mu.Unlock()
 		return model.HostReport{}, resyncEvery
 	}
+	a.updateDrift(as, seen, now)
 	kept := a.keptNow(as, seen)
 	acts := diff(diffInput{
 		assign: as, live: live || holds, seen: seen, now: now,
@@ -368,6 +369,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
+		drifts: a.drift.nodes,
 	})
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {
@@ -386,6 +388,9 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	objects := describe(acts, a.steps, ranBefore)
 	if a.hold.active() && as.Version == a.assign.Version {
 		a.answerHold(as, seen, objects)
+	}
+	if !holds && !as.Census { // a recovery asks which nodes run
+		a.drift.amendReport(objects, now)
 	}
 	a.mu.Unlock()
 	if !live {

@@ -88,6 +88,7 @@ func (r *rig) start() {
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
 		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InUseEvery: r.inUseEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(),
 		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Shares: r.host.Shares(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
+		Connections: r.host.Connections(),
 	})
 	if err != nil {
 		r.t.Fatal(err)

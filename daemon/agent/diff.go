@@ -60,6 +60,7 @@ type diffInput struct {
 	transfers   transfers // diff removes from it
 	bars        bars
 	kept        keptBack
+	drifts      map[hostops.LeasedNode]nodeDrift
 	bootID      string
 	rebootBegun string
 }
@@ -71,7 +72,7 @@ func diff(in diffInput) []action {
 	if in.storage {
 		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
 	}
-	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffReboot(in))
+	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffDrift(in), diffReboot(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts
 }
@@ -123,7 +124,7 @@ func diffNodes(in diffInput) []action {
 	in.boots.count(in)
 	for _, n := range in.assign.Nodes {
 		want[nodeKey(n.Reservation, n.Node)] = true
-		acts = append(acts, diffBlocked(in, n, diffNode(in, n)))
+		acts = append(acts, diffPortals(in, n, diffBlocked(in, n, diffNode(in, n))))
 	}
 	for key, d := range in.seen.domains {
 		if want[key] {

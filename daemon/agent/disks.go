@@ -106,7 +106,7 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpe
 		}
 	}
 	remote = slices.DeleteFunc(remote, func(d *hostops.Disk) bool { // the hypervisor has its own session with a disk that has moved
-		return d.ISCSI == nil || dom.Generation == spec.Generation && slices.Contains(dom.Targets, d.ISCSI.IQN)
+		return d.ISCSI == nil || dom.Generation == spec.Generation && dom.Targets[d.ISCSI.IQN].IsValid()
 	})
 	if len(remote) == 0 {
 		return nil

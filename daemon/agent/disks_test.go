@@ -263,8 +263,8 @@ func TestLostTargetPausesNothing(t *testing.T) {
 		before := r.calls("Domains.Ensure")
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
-		if !r.ready() || r.calls("Domains.Ensure") != before {
-			t.Errorf("the node is %s: want it left alone", r.peer.stateOf(model.KindNode))
+		if r.ready() || !r.running(1)() || r.calls("Domains.Ensure") != before {
+			t.Errorf("the node is %s: want it not ready, and its machine left alone", r.peer.stateOf(model.KindNode))
 		}
 		// And it can be removed meanwhile.
 		r.peer.set(model.Assignment{Version: 2, Host: "h1"})

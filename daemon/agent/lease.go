@@ -41,6 +41,7 @@ type lease struct {
 	limits    bool                        // the kernel may limit nodes
 	vouched   map[hostops.LeasedNode]bool // nodes for which the hosts of their disks answer, until the time below
 	vouchedTo time.Time
+	renewed   bool   // this process has replaced the leases of earlier ones
 	told      bool   // that the last lease has run out
 	failed    string // what the kernel last said
 }
@@ -209,6 +210,7 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 	current := live && max(a.assign.Version, a.hold.version) >= a.lease.version
 	vouched, others := a.lease.vouchedFor(need, now)
 	vouchedTo := a.lease.vouchedTo
+	ranOut := a.lease.renewed && !now.Before(a.lease.heldTo) // say so again: the kernel's rules may have been flushed
 	a.mu.Unlock()
 	switch granted := now.Before(until); {
 	case len(need) == 0:
@@ -218,7 +220,7 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 		// The assignment is older than the grant, and may name nodes that run elsewhere by now. The next
 		// one is on its way. Meanwhile the kernel's leases go on as they are, and run out.
 		return true
-	case !granted && !patient:
+	case !granted && !patient && !ranOut:
 		return true // an earlier process may have got leases
 	case !granted || !current:
 		until = time.Time{}
@@ -238,6 +240,7 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 		return false
 	}
 	a.lease.failed = ""
+	a.lease.renewed = true
 	held := map[hostops.LeasedNode]bool{}
 	for _, n := range need {
 		held[n] = true

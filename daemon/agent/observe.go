@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -27,8 +28,22 @@ type seen struct {
 	arrivals map[string]string             // by nodeKey: arrivalFile
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
 	mirrors  map[string]*mirrorState       // by nodeKey: mirrorFile
+	taps     map[hostops.LeasedNode][]brokenTap
 	stock    stock
 	shares   sharing
+}
+
+// readHost is observe, with the parts that depend on the assignment.
+func (a *Agent) readHost(ctx context.Context, as model.Assignment) (seen, error) {
+	s, err := observe(ctx, a.cfg, a.nodesDir())
+	if err != nil {
+		return s, err
+	}
+	if s.shares, err = readSharing(ctx, a.cfg.Shares, as); err != nil {
+		return s, err
+	}
+	s.taps, err = a.readTaps(ctx, as, s)
+	return s, err
 }
 
 // observe reads the host. Any part that cannot be read whole makes the round

@@ -28,6 +28,9 @@ func (a *Agent) runProbes(ctx context.Context) {
 	if a.cfg.Clocks != nil && a.cfg.PublicBridge != "" {
 		probe(clocksEvery, func() time.Duration { return a.setClocks(ctx) })
 	}
+	if a.cfg.Connections != nil {
+		probe(portalsEvery, func() time.Duration { return a.probePortals(ctx) })
+	}
 	if a.cfg.Meters != nil {
 		var last map[hostops.LeasedNode]hostops.Meter
 		probe(untilLoadStep(), func() time.Duration {

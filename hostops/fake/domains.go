@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,8 @@ type domain struct {
 	used    hostops.Meter
 	cpu     CPU // that it has booted with, and the QEMU that it runs in
 	mirrors []*mirror
+	taps    []string
+	bridges []string // that each tap is on; empty for none
 	// life ends when the guest goes off: its programs end with it.
 	life context.Context
 	end  context.CancelFunc
@@ -70,9 +73,14 @@ func (h *Host) unblock(k string, d *domain) {
 // listed returns what List says of a guest.
 func (d *domain) listed() hostops.Domain {
 	seen := d.seen
+	if !d.up() {
+		return seen
+	}
+	seen.Taps = slices.Clone(d.taps)
+	seen.Targets = map[string]netip.AddrPort{}
 	for _, disk := range d.spec.Disks() {
-		if disk.ISCSI != nil && d.up() {
-			seen.Targets = append(seen.Targets, disk.ISCSI.IQN)
+		if disk.ISCSI != nil {
+			seen.Targets[disk.ISCSI.IQN] = disk.ISCSI.Portal
 		}
 	}
 	return seen
@@ -138,6 +146,10 @@ func (h *Host) define(s hostops.DomainSpec) *domain {
 		State: hostops.DomainRunning, Started: time.Now(), Data: dataOf(s), Limits: s.Limits,
 	}, devices: h.devicesOf(s)}
 	d.setCPU(h.cpu)
+	for i, nic := range s.NICs {
+		d.taps = append(d.taps, hostops.TapName(s.Reservation, s.Node, s.Generation, i, 0))
+		d.bridges = append(d.bridges, nic.Bridge)
+	}
 	d.life, d.end = context.WithCancel(context.Background())
 	h.domains[key(s.Reservation, s.Node)] = d
 	return d

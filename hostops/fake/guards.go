@@ -43,6 +43,9 @@ func (g guards) Dropped(_ context.Context, n hostops.LeasedNode) (int64, error) 
 func (h *Host) MaySend(c hostops.PublicCard) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.isLoose(c.Node, hostops.PublicNIC) {
+		return false
+	}
 	bound := h.cards[c.Node]
 	if !bound.Closed.Reaches("udp", netip.MustParseAddrPort("192.0.2.254:53")) {
 		h.dropped[c.Node]++

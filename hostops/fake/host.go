@@ -75,6 +75,8 @@ type Host struct {
 	rates       map[hostops.LeasedNode]int64
 	watchers    map[chan struct{}]struct{}
 	closed      bool
+	// noBridge is the bridge that DeleteBridge has deleted.
+	noBridge string
 	// storageCut: no target can be reached from here.
 	storageCut bool
 	done       chan struct{} // closed with the host

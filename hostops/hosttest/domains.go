@@ -106,6 +106,13 @@ func domainEnsure(t *testing.T, ctx context.Context, e DomainsEnv) {
 	if first.Started.IsZero() || time.Since(first.Started) > time.Minute {
 		t.Errorf("Started is %v", first.Started)
 	}
+	var taps []string
+	for nic := range s.NICs {
+		taps = append(taps, hostops.TapName(s.Reservation, s.Node, s.Generation, nic, 0))
+	}
+	if !slices.Equal(first.Taps, taps) {
+		t.Errorf("its taps are %q, want %q", first.Taps, taps)
+	}
 	s.MemoryBytes *= 2 // a running domain is left alone, whatever differs
 	second := ensureDomain(t, ctx, e, s)
 	if !second.Started.Equal(first.Started) {

@@ -3,6 +3,8 @@ package libvirt
 import (
 	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -27,10 +29,9 @@ type found struct {
 	ioThread bool
 	confined bool  // it was told which threads to use
 	pinned   []int // the host's threads that it has to itself while it runs
-	// Only under Xen: the path of its console's log, its bytes of memory, and the names of its cards on the host.
+	// Only under Xen: the path of its console's log, and its bytes of memory.
 	log    string
 	memory int64
-	taps   []string
 }
 
 // find looks for a node's domain: nil if there is none, ErrForeign if its name
@@ -102,6 +103,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		if x.Devices != nil {
 			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)
 			f.seen.Targets = targetsOf(f.disks)
+			f.seen.Taps = tapsOf(x.Devices.Interfaces)
 		}
 		if c.xen {
 			if err := observeXen(f, &x, m); err != nil {
@@ -221,14 +223,27 @@ func (d *Driver) failedDisks(ctx context.Context, f *found) (serials []string) {
 }
 
 // targetsOf returns hostops.Domain.Targets.
-func targetsOf(disks []libvirtxml.DomainDisk) (iqns []string) {
+func targetsOf(disks []libvirtxml.DomainDisk) map[string]netip.AddrPort {
+	targets := map[string]netip.AddrPort{}
 	for _, d := range disks {
 		if d.Source != nil && d.Source.Network != nil && d.Source.Network.Protocol == "iscsi" {
 			iqn, _, _ := strings.Cut(d.Source.Network.Name, "/")
-			iqns = append(iqns, iqn)
+			for _, host := range d.Source.Network.Hosts {
+				targets[iqn], _ = netip.ParseAddrPort(net.JoinHostPort(host.Name, host.Port)) // vcn writes only addresses
+			}
 		}
 	}
-	return iqns
+	return targets
+}
+
+// tapsOf returns hostops.Domain.Taps.
+func tapsOf(cards []libvirtxml.DomainInterface) (taps []string) {
+	for _, card := range cards {
+		if card.Target != nil {
+			taps = append(taps, card.Target.Dev)
+		}
+	}
+	return taps
 }
 
 // all reads the domains of ours that some flags choose.

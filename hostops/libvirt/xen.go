@@ -204,7 +204,7 @@ func (d *Driver) xenMeters(c *conn) (out []hostops.Meter, err error) {
 				m.Disk = hostops.DiskMeter{ReadBytes: m.Disk.ReadBytes + read, WrittenBytes: m.Disk.WrittenBytes + written, Reads: m.Disk.Reads + reads, Writes: m.Disk.Writes + writes}
 			}
 		}
-		for _, tap := range f.taps {
+		for _, tap := range f.seen.Taps {
 			if got, gotPackets, _, _, sent, sentPackets, _, _, err := c.DomainInterfaceStats(f.dom, tap); err == nil {
 				n := m.Network
 				m.Network = hostops.NetMeter{ReceivedBytes: n.ReceivedBytes + got, SentBytes: n.SentBytes + sent, ReceivedPackets: n.ReceivedPackets + gotPackets, SentPackets: n.SentPackets + sentPackets}
@@ -226,11 +226,6 @@ func observeXen(f *found, x *libvirtxml.Domain, m meta) error {
 	for _, c := range x.Devices.Consoles {
 		if c.Source != nil && c.Source.Pty != nil {
 			f.serial = c.Source.Pty.Path
-		}
-	}
-	for _, card := range x.Devices.Interfaces {
-		if card.Target != nil {
-			f.taps = append(f.taps, card.Target.Dev)
 		}
 	}
 	return nil

@@ -26,8 +26,9 @@ type Driver struct {
 	log    *slog.Logger
 	mu     sync.Mutex
 
-	firewall firewall
-	public   publicTaps
+	firewall   firewall
+	public     publicTaps
+	doubleTags string // see checkUnderlayTag
 }
 
 var _ hostops.Networks = (*Driver)(nil)
@@ -59,6 +60,9 @@ func New(c Config) (*Driver, error) {
 			return err
 		}
 		if err := d.choose(h, u); err != nil {
+			return err
+		}
+		if err := d.checkUnderlayTag(h, u); err != nil {
 			return err
 		}
 		d.askFirewall(h, true)

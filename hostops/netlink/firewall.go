@@ -35,9 +35,9 @@ var crossWord = []byte("vcn asks: does this pass?")
 var bridged = []struct {
 	name, key string // key: below /proc/sys/net/bridge
 	frame     []byte
-	accept    string // a rule that lets pass what is on bridges of ours
+	program   string // adds a rule that lets it pass
 }{
-	{"IPv4", "bridge-nf-call-iptables", crossFrame(unix.ETH_P_IP, udpPacket()), "iptables -I FORWARD -i " + hostops.Mark + "b+ -j ACCEPT"},
+	{"IPv4", "bridge-nf-call-iptables", crossFrame(unix.ETH_P_IP, udpPacket()), "iptables"},
 	{"ARP", "bridge-nf-call-arptables", crossFrame(unix.ETH_P_ARP, arpRequest()), ""},
 }
 
@@ -48,6 +48,7 @@ type firewall struct {
 	switches string // what br_netfilter handed to it then
 	asked    time.Time
 	hinders  string // empty if nothing is known to
+	public   string // the same for the public bridge
 }
 
 // Hinders says how this host's own firewall keeps nodes from each other and
@@ -64,18 +65,13 @@ func (d *Driver) askFirewall(h *nl.Handle, again bool) string {
 	f := &d.firewall
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var on []int
-	for i, p := range bridged {
-		v, err := os.ReadFile("/proc/sys/net/bridge/" + p.key)
-		if err == nil && strings.TrimSpace(string(v)) != "0" { // no such file: no br_netfilter
-			on = append(on, i)
-		}
-	}
+	on := filteredProtocols()
 	switches := fmt.Sprint(on)
 	if switches == f.switches && time.Since(f.asked) < firewallEvery && !(again && f.hinders != "") {
 		return f.hinders
 	}
 	f.switches, f.asked = switches, time.Now()
+	d.tryPublicBridge(h, on)
 	var dropped []int
 	if len(on) > 0 {
 		var err error
@@ -85,7 +81,7 @@ func (d *Driver) askFirewall(h *nl.Handle, again bool) string {
 		}
 	}
 	was := f.hinders
-	f.hinders = hindrance(dropped)
+	f.hinders = hindrance(dropped, "between nodes", "-i "+hostops.Mark+"b+")
 	switch {
 	case f.hinders != "" && f.hinders != was:
 		d.log.Error("nodes on this host cannot reach others", "why", f.hinders)
@@ -95,8 +91,20 @@ func (d *Driver) askFirewall(h *nl.Handle, again bool) string {
 	return f.hinders
 }
 
-// hindrance says in a sentence what is wrong, and names each remedy.
-func hindrance(dropped []int) string {
+// filteredProtocols returns those of bridged that br_netfilter hands to the firewall.
+func filteredProtocols() []int {
+	var on []int
+	for i, p := range bridged {
+		v, err := os.ReadFile("/proc/sys/net/bridge/" + p.key)
+		if err == nil && strings.TrimSpace(string(v)) != "0" { // no such file: no br_netfilter
+			on = append(on, i)
+		}
+	}
+	return on
+}
+
+// hindrance says in a sentence what is wrong, and names each remedy. match selects the bridges in a rule.
+func hindrance(dropped []int, where, match string) string {
 	if len(dropped) == 0 {
 		return ""
 	}
@@ -105,11 +113,11 @@ func hindrance(dropped []int) string {
 		p := bridged[i]
 		names = append(names, p.name)
 		switches = append(switches, "net.bridge."+p.key+"=0")
-		if p.accept != "" {
-			rules = append(rules, p.accept)
+		if p.program != "" {
+			rules = append(rules, p.program+" -I FORWARD "+match+" -j ACCEPT")
 		}
 	}
-	text := "this host's firewall drops " + strings.Join(names, " and ") + " between nodes: "
+	text := "this host's firewall drops " + strings.Join(names, " and ") + " " + where + ": "
 	if len(rules) == len(dropped) {
 		text += fmt.Sprintf("let it pass (%s), or ", strings.Join(rules, "; "))
 	}
@@ -148,9 +156,15 @@ func tryFirewall(h *nl.Handle, can kernelCan, protocols []int) (dropped []int, e
 	if err := h.LinkSetUp(bridge); err != nil {
 		return nil, fmt.Errorf("bring up %s: %w", name, err)
 	}
+	return crossBridge(h, bridge, protocols)
+}
+
+// crossBridge sends frames between two taps of its own on a bridge, and returns which of the protocols do not arrive.
+// No other port gets these frames.
+func crossBridge(h *nl.Handle, bridge nl.Link, protocols []int) (dropped []int, err error) {
 	var taps []*os.File
-	for i := range 2 {
-		tap, err := plugTap(h, fmt.Sprintf("%s%d", probeName, i), bridge)
+	for i, station := range [][]byte{crossFrom, crossTo} {
+		tap, err := plugTap(h, fmt.Sprintf("%s%d", probeName, i), bridge, station)
 		if err != nil {
 			return nil, err
 		}
@@ -159,7 +173,7 @@ func tryFirewall(h *nl.Handle, can kernelCan, protocols []int) (dropped []int, e
 	}
 	// What no firewall looks at has to arrive, or nothing can be said.
 	if ok, err := crosses(taps[0], taps[1], crossFrame(etherTest, nil)); err != nil || !ok {
-		return nil, errors.Join(err, fmt.Errorf("no frame crosses the bridge %s", name))
+		return nil, errors.Join(err, fmt.Errorf("no frame crosses the bridge %s", bridge.Attrs().Name))
 	}
 	for _, i := range protocols {
 		ok, err := crosses(taps[0], taps[1], bridged[i].frame)
@@ -173,8 +187,8 @@ func tryFirewall(h *nl.Handle, can kernelCan, protocols []int) (dropped []int, e
 	return dropped, nil
 }
 
-// plugTap makes a tap that lives as long as its file, on a bridge.
-func plugTap(h *nl.Handle, name string, bridge nl.Link) (*os.File, error) {
+// plugTap makes a tap that lives as long as its file, on a bridge. It gets the frames for a station's MAC.
+func plugTap(h *nl.Handle, name string, bridge nl.Link, station []byte) (*os.File, error) {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("make tap: %w", err)
@@ -195,8 +209,14 @@ func plugTap(h *nl.Handle, name string, bridge nl.Link) (*os.File, error) {
 	if err == nil {
 		err = sysctl("ipv6/conf/"+name+"/disable_ipv6", "1")
 	}
+	if err == nil { // a bridge takes the lowest MAC and the lowest MTU of its ports
+		err = errors.Join(h.LinkSetHardwareAddr(l, highestMAC), h.LinkSetMTU(l, bridge.Attrs().MTU))
+	}
 	if err == nil {
 		err = errors.Join(h.LinkSetMaster(l, bridge), h.LinkSetUp(l))
+	}
+	if err == nil {
+		err = h.NeighSet(&nl.Neigh{LinkIndex: l.Attrs().Index, Family: unix.AF_BRIDGE, Flags: nl.NTF_MASTER, State: nl.NUD_NOARP, HardwareAddr: station})
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("plug in tap %s: %w", name, err), f.Close())
@@ -232,8 +252,10 @@ func crosses(from, to *os.File, frame []byte) (bool, error) {
 }
 
 var (
-	crossFrom = []byte{0x02, 0x76, 0x63, 0, 0, 2}
-	crossTo   = []byte{0x02, 0x76, 0x63, 0, 0, 3}
+	highestMAC = []byte{0xfe, 0xff, 0xff, 0xff, 0xff, 0xff}
+	// No node has these MACs.
+	crossFrom = []byte{0x06, 0x76, 0x63, 0, 0, 2}
+	crossTo   = []byte{0x06, 0x76, 0x63, 0, 0, 3}
 	// Addresses as clusters have them by default.
 	crossFromIP = []byte{10, 64, 0, 2}
 	crossToIP   = []byte{10, 64, 0, 3}

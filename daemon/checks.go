@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ func (d *Daemon) checkServer(fromLeader func(*http.Request) bool) hostcheck.Serv
 	return hostcheck.Server{
 		Probes: d.machine.Networks, Neighbours: d.machine.Networks, PublicBridge: d.cfg.Network.PublicBridge, Address: d.cfg.Address,
 		Program: filepath.Join(filepath.Dir(vcnd), "vcn-measure"), InFrontend: d.agent.InFrontend, FromLeader: fromLeader,
+		Warnings: d.machine.Networks.RenewWarnings, Dial: new(net.Dialer).DialContext,
 		Store: func(id string) hostcheck.Store {
 			if id == d.id.HostID {
 				return d.agent

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"regexp"
 	"slices"
@@ -130,7 +131,10 @@ func TestEachHostGetsAWorkerWithItsDevicesAndNothingIsLeft(t *testing.T) {
 func TestTheProgramIsSentUntilAJobHasRun(t *testing.T) {
 	inVirtualTime(t, controltest.Options{}, func(t *testing.T, s *site) {
 		var sent []bool
-		s.Hosts["h0"].InFrontend = func(_ context.Context, _ string, stdin []byte, _ ...string) (string, error) {
+		s.Hosts["h0"].InFrontend = func(_ context.Context, _ string, stdin []byte, args ...string) (string, error) {
+			if slices.Contains(args, "ping") {
+				return "", nil
+			}
 			if sent = append(sent, len(stdin) > 0); len(sent) == 1 {
 				return "", errors.New("no answer")
 			}
@@ -163,6 +167,13 @@ func TestEachFaultIsSaidOnce(t *testing.T) {
 			[]string{"h1 failed: VXLAN 137 does not pass between h1 and h0: let UDP 4789", "h1 failed: the worker: networks and stores must pass first"}},
 		"another driver": {func(s *site) { s.edit(1, func(h *model.Host) { h.Network = "vlan" }) }, quick, []string{"h1 failed: its network driver is vlan"}},
 		"no router":      {func(s *site) { s.Hosts["h0"].PublicBridge = "br-x" }, quick, []string{"h0 failed: the public router 192.0.2.1 is not found"}},
+		"no ping":        {fault: job("ping", "", errors.New("no answer")), want: []string{"h0 failed: a frontend on h0 cannot ping the public router 192.0.2.1: no answer"}},
+		"a firewall": {func(s *site) {
+			s.Hosts["h0"].Warnings = func() ([]string, error) { return []string{"it drops IPv4"}, nil }
+		}, quick, []string{"h0 failed: it drops IPv4"}},
+		"a portal": {func(s *site) {
+			s.Hosts["h0"].Dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no route") }
+		}, api.HostCheckRequest{Quick: true, Hosts: []string{controltest.HostID(1)}}, []string{"h1 failed: the store of h1 cannot be reached from h0: no route"}},
 		"a dead host": {func(s *site) { s.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead}) }, quick,
 			[]string{"h2 failed: the leader cannot ask it: its status is dead"}},
 		"another leader": {func(s *site) { s.Hosts["h2"].FromLeader = func(*http.Request) bool { return false } }, quick,

@@ -3,6 +3,8 @@
 //	leader: Checker ── internal HTTP (remote.go) ──▶ each host: Server
 //	  network.go   frames over each VLAN, routers       hostops.Probes, hostops.Neighbours
 //	  stores.go    a write to each store                a scratch volume of the agent
+//	  portals.go   a connection to each store
+//	  public.go    firewalls, a ping of the router      vcn-measure in the frontend
 //	  cluster.go   a worker on each host
 //	  figures.go   a job, and the same on the host      vcn-measure
 //	  leadtime.go  the VLAN of a cluster that begins

@@ -42,6 +42,9 @@ func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []mod
 			}
 		}
 	}
+	if installed && ctx.Err() == nil {
+		r.checkPublicPath(ctx, res, gateway)
+	}
 }
 
 func stateOf(n model.Node) string { return strings.TrimSuffix(n.State+", "+n.Message, ", ") }

@@ -38,15 +38,17 @@ func (r *run) check(ctx context.Context) {
 		}
 	}
 	networks := r.checkNetworks(ctx, able)
+	r.checkSetup(ctx, able)
 	r.checkRouters(ctx, able)
 	stores := r.checkStores(ctx, able)
+	portals := r.checkPortals(ctx, able)
 	var compute []model.Host
 	for _, h := range r.checked(able) {
 		switch {
 		case !slices.Contains(h.Classes, api.ClassCompute):
 		case r.req.Quick:
 			r.note(h, "a quick check starts no worker")
-		case !networks || !stores: // the cluster would hang, and blame other hosts
+		case !networks || !stores || !portals: // the cluster would hang, and blame other hosts
 			r.skip(h, "the worker: networks and stores must pass first")
 		default:
 			compute = append(compute, h)

@@ -28,6 +28,9 @@ var (
 	callProbe   = call[hostops.Probe, hostops.ProbeResult]{"probe", callTimeMax}
 	callRouter  = call[netip.Addr, none]{"router", callTimeMax}
 	callStore   = call[string, none]{"store", callTimeMax}
+	callSetup   = call[none, []string]{"setup", callTimeMax}
+	callPortal  = call[portal, none]{"portal", callTimeMax}
+	callPing    = call[ping, none]{"ping", callTimeMax}
 	callJob     = call[job, speeds]{"job", jobTimeMax}
 	callSink    = call[none, string]{"sink", callTimeMax}
 	callMeasure = call[measurement, speeds]{"measure", callTimeMax}
@@ -58,6 +61,9 @@ type Server struct {
 	Store      func(id string) Store
 	InFrontend func(ctx context.Context, reservation string, stdin []byte, args ...string) (string, error)
 	FromLeader func(*http.Request) bool
+	// Warnings tries this host's firewall and links, and returns what is wrong with them.
+	Warnings func() ([]string, error)
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Register adds the internal routes.
@@ -67,6 +73,9 @@ func (s Server) Register(mux *http.ServeMux) {
 	callProbe.serve(mux, s, s.Probes.Probe)
 	callRouter.serve(mux, s, s.askRouter)
 	callStore.serve(mux, s, s.writeStore)
+	callSetup.serve(mux, s, func(context.Context, none) ([]string, error) { return s.Warnings() })
+	callPortal.serve(mux, s, s.dialPortal)
+	callPing.serve(mux, s, s.pingRouter)
 	callJob.serve(mux, s, s.runJob)
 	callSink.serve(mux, s, s.sink)
 	callMeasure.serve(mux, s, s.measure)

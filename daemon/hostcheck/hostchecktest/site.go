@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -54,12 +55,19 @@ func New(t testing.TB, state *fsm.FSM, control hostcheck.Control) *Site {
 		h.Server = hostcheck.Server{Probes: h, Neighbours: h, PublicBridge: "br-pub", Address: "127.0.0.1", Program: program,
 			Store:      func(string) hostcheck.Store { return h },
 			InFrontend: func(context.Context, string, []byte, ...string) (string, error) { return NodeSpeeds, nil },
+			Warnings:   func() ([]string, error) { return nil, nil },
+			Dial:       dialAnything,
 			FromLeader: func(*http.Request) bool { return true }}
 		s.Hosts[row.Name], byID[row.ID] = h, h
 	}
 	s.Checker = &hostcheck.Checker{HostID: state.View().Machines()[0].ID, State: state, Control: control, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		HTTPClient: func(id string) *http.Client { return &http.Client{Transport: byID[id]} }}
 	return s
+}
+
+func dialAnything(context.Context, string, string) (net.Conn, error) {
+	near, far := net.Pipe()
+	return near, far.Close()
 }
 
 // Lead begins a term, which lasts until end or the end of the test. The checker takes requests a moment later.

@@ -30,6 +30,8 @@ func main() {
 	case len(args) == 2 && args[0] == "sink":
 		time.AfterFunc(sinkLife, func() { os.Exit(0) })
 		sink(must(net.Listen("tcp", args[1])))
+	case len(args) == 2 && args[0] == "ping":
+		must(0, ping(args[1]))
 	case len(args) == 5:
 		threads := max(must(strconv.Atoi(args[0])), 1)
 		if size := must(strconv.Atoi(args[1])); size > 0 {

@@ -3,6 +3,7 @@ package control
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -127,6 +128,22 @@ func (c *Control) now() time.Time {
 		return at
 	}
 	return now
+}
+
+// medianClocks returns the lower and the upper median of the living hosts' clocks. They differ only among an even number
+// of hosts. Without any clock, both are the time of commands.
+func (c *Control) medianClocks() (lower, upper time.Time) {
+	var walls []time.Time
+	for _, m := range c.cfg.Members.Members() {
+		if m.Status == model.HostAlive && !m.Wall.IsZero() {
+			walls = append(walls, m.Wall)
+		}
+	}
+	if len(walls) == 0 {
+		walls = append(walls, c.now())
+	}
+	slices.SortFunc(walls, time.Time.Compare)
+	return walls[(len(walls)-1)/2], walls[len(walls)/2]
 }
 
 // Health returns what is wrong with the clock of this host, or nil. The clock may be behind the

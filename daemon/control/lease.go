@@ -118,10 +118,11 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 		// time than a short one lasts.
 	case away:
 		set.Away = c.now().Add(awayLasts + awayMargin)
+		lasts = c.longLeaseUntil(set.Away)
 		if _, err := c.apply(ctx, set); err != nil {
 			return 0, 0, problem(err)
 		}
-		return awayLasts, v.AssignmentVersion(host), nil
+		return lasts, v.AssignmentVersion(host), nil
 	case !h.Away.IsZero() && time.Since(before) < leaseLasts && c.now().Sub(h.Away) > awayAnswered-awayLasts-awayMargin:
 		// It is back, and has replaced its long lease by the one before this.
 		if _, err := c.apply(ctx, set); err != nil {
@@ -129,4 +130,22 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 		}
 	}
 	return leaseLasts, v.AssignmentVersion(host), nil
+}
+
+// longLeaseUntil returns the length of a lease that is over at a time, also if the leader's clock is behind and is then
+// set right.
+func (c *Control) longLeaseUntil(end time.Time) time.Duration {
+	_, now := c.medianClocks()
+	return min(max(end.Sub(now)-awayMargin/2, leaseLasts), awayLasts)
+}
+
+// longLeaseInDoubt reports whether the long lease of a host is over by the leader's clock, and not by those of the other
+// hosts. The leader's clock gets ahead by at most clockJumpMax without their consent, which bounds the doubt.
+func (c *Control) longLeaseInDoubt(h model.Host) bool {
+	overFor := c.now().Sub(h.Away)
+	if overFor < 0 || overFor > clockJumpMax {
+		return false
+	}
+	now, _ := c.medianClocks()
+	return h.Away.Sub(now) > awayMargin/2
 }

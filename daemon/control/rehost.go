@@ -51,7 +51,9 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 		if free <= 0 || ctx.Err() != nil {
 			return true
 		}
-		r, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is lost", Unasked: true, Most: free})
+		nodes := c.withoutDoubtfulLeases(v, l)
+		again = again || len(nodes) < len(l.Nodes)
+		r, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: nodes, Why: "its host is lost", Unasked: true, Most: free})
 		switch {
 		case err == nil:
 			for _, n := range r.Nodes {
@@ -65,6 +67,17 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 		}
 	}
 	return again
+}
+
+// withoutDoubtfulLeases returns the lost nodes of a cluster, except those whose long lease may still last.
+func (c *Control) withoutDoubtfulLeases(v *fsm.View, l plan.Lost) []string {
+	r, _ := v.Reservation(l.ID)
+	inDoubt := map[string]bool{}
+	for i := range r.Nodes {
+		h, _ := v.Host(r.Nodes[i].Host)
+		inDoubt[r.Nodes[i].Name] = !h.Away.IsZero() && c.longLeaseInDoubt(h)
+	}
+	return slices.DeleteFunc(slices.Clone(l.Nodes), func(name string) bool { return inDoubt[name] })
 }
 
 // moreMayBeLost reports whether gossip doubts hosts that the state calls alive. Until that is clear it

@@ -318,3 +318,38 @@ func TestNobodyBooksADataVolumeWhoseHostWasForgotten(t *testing.T) {
 		problem(t, second(r.Control.Reserve(t.Context(), op, spec)), api.CodeConflict)
 	})
 }
+
+func TestLongLeaseOutlastsAStepOfTheLeadersClock(t *testing.T) {
+	for name, skew := range map[string]struct{ atGrant, afterwards time.Duration }{
+		"it was behind": {atGrant: -4 * time.Minute},
+		"it gets ahead": {afterwards: 4 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
+				id := reserve(t, r, controltest.Spec("lab", 4)).ID
+				settle(r, 5)
+				was := loser(t, get(t, r, id))
+				hasMovedAfter := func(d time.Duration) bool {
+					time.Sleep(d)
+					synctest.Wait()
+					return nodeOf(get(t, r, id), was.Name).Host != was.Host
+				}
+				r.Gossip.SetClock(controltest.HostID(0), skew.atGrant)
+				time.Sleep(skew.atGrant.Abs())
+				lasts, _, err := r.Control.Lease(t.Context(), was.Host, true)
+				if err != nil {
+					t.Fatal(err)
+				}
+				r.Gossip.Set(was.Host, "dead")
+				r.Gossip.SetClock(controltest.HostID(0), skew.afterwards)
+				if hasMovedAfter(lasts) {
+					t.Errorf("%s has moved during its lease of %s", was.Name, lasts)
+				}
+				r.Gossip.SetClock(controltest.HostID(0), 0)
+				if !hasMovedAfter(3 * time.Minute) {
+					t.Errorf("%s has not moved after its lease", was.Name)
+				}
+			})
+		})
+	}
+}

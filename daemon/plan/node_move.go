@@ -95,6 +95,7 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 		m.nodes = append(m.nodes, n.Name)
 	case refused != "":
 		m.stays[n.Name] = refused + ": it waits for that host"
+	case away != "" && n.Evict && hostIsOffForReboot(m.v): // to stay would end its eviction, and the store is soon back
 	case away != "":
 		m.stays[n.Name] = away
 	case slices.ContainsFunc(m.together, func(h model.Host) bool { return h.ID == n.Host }):
@@ -105,6 +106,13 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 		m.disks[n.Name] = n.LocalDisk
 		m.nodes = append(m.nodes, n.Name)
 	}
+}
+
+// hostIsOffForReboot reports whether a host is away because vcn reboots it.
+func hostIsOffForReboot(v *fsm.View) bool {
+	return slices.ContainsFunc(v.RebootHosts(), func(h model.Host) bool {
+		return h.RebootState().UnderWay() && h.Status != model.HostAlive
+	})
 }
 
 // try places the reservation with new hosts for some nodes. Those in m.nodes keep the hosts that were found for

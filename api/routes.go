@@ -40,6 +40,7 @@ const (
 	PathEvents     = "/v1/events"      // GET EventList (?after=N&wait=30s)
 	PathHosts      = "/v1/hosts"       // GET List[Host]; POST /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
 	PathInstalls   = "/v1/installs"    // GET List[Install]; POST InstallRequest 202 Install; POST /{mac}/erase EraseRequest 200 Install; DELETE /{mac} 204
+	PathShutdowns  = "/v1/shutdowns"   // GET List[Shutdown]; POST ShutdownRequest: Shutdown (?dryRun=true); DELETE /{id} 204
 	PathLeases     = "/v1/leases"      // GET List[Lease]
 	PathImages     = "/v1/images"      // GET List[Image]; POST ImageRequest 202 List[Image]
 	PathRolls      = "/v1/rolls"       // GET List[Roll]; GET /{name or name@version} Roll; POST the roll's files (a tar, compressed with gzip) 201 Roll; DELETE /{name@version} 204

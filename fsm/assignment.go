@@ -196,7 +196,7 @@ func (w *work) nodes(r *model.Reservation) {
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "", UEFI: n.UEFI,
-			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
+			Off: n.Power.Off || mustHalt(r, n), Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
 			Devices: n.Devices, Limits: n.Limits,
 		}
 		vol, ok := first[model.Volume](w.reader, tabVolumes, "id", key(n.Volume))
@@ -221,6 +221,7 @@ func (w *work) nodes(r *model.Reservation) {
 		if n.Destination() == w.self {
 			w.incoming(r, n, &work)
 		}
+		work.StopsNext = r.Halted() && !work.Off
 		if r.State == api.StateEnding && r.StopAt.IsZero() {
 			work.Stop = i > 0 || r.FrontendStops
 			work.StopsNext = !work.Stop && w.Uses(stopOrder)

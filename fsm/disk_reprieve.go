@@ -8,14 +8,14 @@ import (
 	"vcn/fsm/model"
 )
 
-// After a long outage or a restore, owners get time to act: the reprieve. It moves the expiries in the rows, so that
+// After a long outage, a shutdown of the site or a restore, owners get time to act: the reprieve. It moves the expiries in the rows, so that
 // whatever shows, books or warns of an expiry needs no rule of its own. It asks neither for room nor for quota.
 
 const reprieveCause = "the site was out of service"
 
 // postponeExpiries lets nothing that exists now expire for model.ReprieveLength.
 func (t *tx) postponeExpiries() {
-	until := t.now.Add(model.ReprieveLength)
+	until := t.reprieveEnd()
 	t.state.Reprieve = model.Reprieve{From: t.now, Until: until}
 	for _, r := range all(scan(t.reader, tabReservations, "name", "")) {
 		if losesDisksBefore(r, until, t.now) {
@@ -38,6 +38,16 @@ func (t *tx) postponeExpiries() {
 	}
 	t.notePoolShortage()
 	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
+}
+
+// reprieveEnd returns the end of a reprieve that begins now. The days count from the end of a shutdown, and no reprieve
+// shortens an earlier one.
+func (t *tx) reprieveEnd() time.Time {
+	from := t.now
+	if t.inShutdown() {
+		from = later(from, t.state.Shutdown.End)
+	}
+	return later(from.Add(model.ReprieveLength), t.state.Reprieve.Until)
 }
 
 // losesDisksBefore reports whether time alone may delete the disks of a cluster before until.

@@ -219,7 +219,8 @@ func (r reader) stillThere(u model.DiskUser) bool {
 
 // awaitBackup notes a backup in its data volume once the repository has it.
 func (t *tx) awaitBackup(x *model.Transfer) bool {
-	if !t.alive(x.To) {
+	mayReturn := t.inShutdown() && !t.forgotten(x.To)
+	if !t.alive(x.To) && !mayReturn {
 		t.failTransfer(x, "host "+t.hostName(x.To)+" is lost")
 	}
 	if x.Failed != "" || !t.stepDone(x) {

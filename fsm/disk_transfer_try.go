@@ -17,6 +17,8 @@ func (t *tx) tryFor(x *model.Transfer) (try model.Try, waits, fails string) {
 		return try, "", "the copy was deleted"
 	case x.Replaces != "" && t.irreplaceable(x.Replaces, into.SizeBytes) != "":
 		return try, "", t.irreplaceable(x.Replaces, into.SizeBytes)
+	case t.inShutdown() && !t.forgotten(x.To) && !t.forgotten(x.From):
+		return try, haltMessage, ""
 	case !t.alive(x.To):
 		return try, "", "host " + t.hostName(x.To) + " is lost"
 	case x.Kind == model.TransferRestore:

@@ -167,6 +167,9 @@ func (t *tx) check(cmd Command) error {
 	if t.inRecovery() && !slices.Contains(allowedInRecovery, typeOf(cmd)) {
 		return ErrRecovery
 	}
+	if t.inShutdown() && refusedInShutdown(cmd) {
+		return ErrShutdown
+	}
 	_, err := t.meta()
 	return err
 }

@@ -57,6 +57,9 @@ func (c HostDrain) apply(t *tx) error {
 		t.event("", h.ID, "host.drain.cancelled", "host %s: %s", h.Name, by("its drain is cancelled", c.By))
 		return nil
 	}
+	if t.inShutdown() {
+		return fmt.Errorf("drain host %s: %w", h.Name, ErrShutdown)
+	}
 	if c.Rate < 0 {
 		return invalid("a rate of %d bytes a second", c.Rate)
 	}

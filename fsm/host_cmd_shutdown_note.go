@@ -20,6 +20,9 @@ func (c HostShutdownNote) apply(t *tx) error {
 		return err
 	}
 	t.event("", h.ID, "host.shutting_down", "host %s shuts down", h.Name)
+	if t.inShutdown() { // owners know that, and no node will move
+		return nil
+	}
 	var ids []string
 	for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
 		ids = append(ids, t.concerned(b.Owner)...)

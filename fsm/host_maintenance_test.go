@@ -45,3 +45,19 @@ func TestMaintenanceKeepsWhatIsNewAwayForItsTime(t *testing.T) {
 		t.Errorf("what is over is still there: %+v", h.Maintenance)
 	}
 }
+
+func TestMaintenanceUnderWayTakesNoHostFromLaterDates(t *testing.T) {
+	w := formed(t)
+	later := w.booked(want{name: "later", front: "a", workers: []string{"c"}, disks: []string{"b"}, in: 240 * time.Hour, so: time.Hour})
+	m := model.Maintenance{ID: "m1", Start: w.now.Add(time.Minute), End: w.now.Add(time.Hour), Reason: "new memory", SparesLater: true}
+	w.must(MaintenanceSet{Host: "c", Maintenance: m})
+	w.must(HostDrain{Host: "c", Reason: m.CordonReason(), Maintenance: m.ID})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	if r := w.state(later, api.StateBooked); r.Lacks() != "" {
+		t.Errorf("during the maintenance: %s", r.Lacks())
+	}
+	w.must(HostCordon{Host: "c", Off: true})
+	if r := w.state(later, api.StateBooked); !strings.Contains(r.Lacks(), "is dead") {
+		t.Errorf("the host is not back after its maintenance, and the booking lacks %q", r.Lacks())
+	}
+}

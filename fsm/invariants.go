@@ -384,6 +384,9 @@ func (v *View) checkPromises() error {
 		if r.State != api.StateBooked {
 			continue
 		}
+		if s := v.Shutdown(); s != nil && !s.Meets(&r) { // its hosts are expected back in time
+			continue
+		}
 		bad := ""
 		for i := range r.Nodes {
 			for id := range r.Nodes[i].Seat().Hosts() {

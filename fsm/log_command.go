@@ -116,6 +116,8 @@ const (
 	TypeRebootStep         Type = 95
 	TypeRebootStopNodes    Type = 96
 	TypeRebootsCancel      Type = 97
+	TypeShutdownSet        Type = 100
+	TypeShutdownEnd        Type = 101
 	TypeHostShutdownNote   Type = 104
 	TypePoolsRetire        Type = 108
 	TypePoolGatewaySet     Type = 109

@@ -64,6 +64,7 @@ var dispensable = []string{
 	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
 	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
+	"fsm.Maintenance.SparesLater",                      // later bookings get a needless warning
 	"fsm.HostCordon.Maintenance",                       // the reason says it
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone

@@ -96,6 +96,8 @@ func PowerRefused(r *model.Reservation, n *model.Node, action string) string {
 	switch by := n.RefusedBy(next); {
 	case !r.Running():
 		return fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State)
+	case r.Halted() && next != model.OpStop:
+		return haltMessage + ": the nodes of " + r.Name + " cannot start before that is over"
 	case by == model.OpLeave:
 		return busyWith(r, n, by)
 	case next == model.OpStop && r.State == api.StateProvisioning:

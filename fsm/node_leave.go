@@ -78,6 +78,8 @@ func (e *edit) drained(n *model.Node) string {
 		return "its promised end has come"
 	case n.State == model.NodeStopped && e.r.Nodes[0].State == model.NodeStopped && e.t.has(stoppedWorkersLeave):
 		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
+	case e.r.Halted():
+		return ""
 	case busy && n.LeaveDue:
 		return "its deadline is over; " + why
 	case n.LeaveDue:

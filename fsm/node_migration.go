@@ -126,6 +126,8 @@ func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) string
 	switch err := t.checkHost(m.To, n.Class()); {
 	case !r.Running():
 		return "its cluster ends"
+	case r.Halted():
+		return haltMessage
 	case !n.Evict || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
 		return "it need not move any more"
 	case state != model.NodeReady:

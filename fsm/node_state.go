@@ -29,6 +29,9 @@ func (e *edit) updateNodeState(i int, find func(*model.Reservation, *model.Node)
 
 // nodeState returns the state of a node that is to run, by what its hosts have reported.
 func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message string) {
+	if mustHalt(r, n) {
+		return t.haltState(r, n)
+	}
 	if why := t.lost(n); why != "" {
 		return model.NodeLost, why
 	}

@@ -260,6 +260,8 @@ func (t *tx) owe(was, r *model.Reservation) {
 	rebootBy := t.state.Outage.To.Add(model.BootOwedMax) // a power cut shows only as nodes that are off
 	for i := range r.Nodes {
 		switch n := &r.Nodes[i]; {
+		case r.Halted() && (r.Running() || r.InGrace()):
+			n.Owed = Forever
 		case !r.Running() && !r.InGrace(), n.Power.Off && n.Power.OffCause() != model.OffEvicted, n.State == model.NodeReady, n.State == model.NodeDraining:
 			n.Owed = time.Time{}
 		case n.Owed.Equal(Forever) && n.State != model.NodeBooting: // it stays so, and atFault is dear for a thousand nodes

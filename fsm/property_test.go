@@ -172,6 +172,9 @@ func (h *history) drain(*rapid.T) {
 		host.Platform = platform
 		h.do(HostRegister{host})
 	}
+	if h.f.View().Shutdown() != nil { // it refuses drains
+		return
+	}
 	h.must(HostDrain{Host: h.host(), Off: rapid.Bool().Draw(h.rt, "cancelled"), Reason: "why", By: "op"})
 }
 
@@ -186,6 +189,16 @@ func (h *history) maintain(*rapid.T) {
 	h.serial++
 	h.do(MaintenanceSet{Host: host.ID, Maintenance: model.Maintenance{ID: fmt.Sprint("m", h.serial), Reason: "why", By: "op",
 		Start: start, End: start.Add(time.Duration(rapid.IntRange(1, 200).Draw(h.rt, "lasts")) * time.Minute)}})
+}
+
+// shutDown plans a shutdown of the site now and then, or ends one.
+func (h *history) shutDown(*rapid.T) {
+	if list := h.f.View().Shutdowns(); len(list) > 0 {
+		h.must(ShutdownEnd{ID: list[0].ID})
+	} else if rapid.IntRange(0, 3).Draw(h.rt, "shut down") == 3 {
+		start := h.now.Add(time.Duration(rapid.IntRange(-10, 10).Draw(h.rt, "starts")) * time.Minute)
+		h.do(ShutdownSet{Maintenance: model.Maintenance{ID: "s", Reason: "why", Start: start, End: start.Add(time.Hour)}, Within: time.Minute})
+	}
 }
 
 // forget loses a host now and then. The first one is the only gateway.
@@ -229,7 +242,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"all obey": h.allObey, "all obey too": h.allObey, "resume too": h.resume, "park too": h.park,
 		"change": h.change, "change too": h.change, "change again": h.change, "park": h.park, "resume": h.resume,
 		"reseat": h.reseat, "hold": h.hold, "take": h.take, "enlist": h.enlist, "claim": h.claim, "series": h.series, "policy": h.policy,
-		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "drain": h.drain, "drain too": h.drain,
+		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "shut down": h.shutDown, "drain": h.drain, "drain too": h.drain,
 		"move": h.move, "move too": h.move,
 		"codes": h.codes, "roll": h.roll, "imported": h.imported, "volume": h.volume, "volume too": h.volume,
 		"login": h.login, "found": h.found, "pools": h.pools, "renumber": h.renumber, "quota": h.limit,
@@ -251,6 +264,11 @@ func TestInvariantsHoldThroughAnyHistory_NoRace(t *testing.T) {
 
 // recover turns the faults off and demands an end.
 func (h *history) recover() {
+	for _, s := range h.f.View().Shutdowns() {
+		h.must(ShutdownEnd{ID: s.ID})
+		h.now = later(h.now, h.f.View().Clock()).Add(model.HostsReturnMax)
+		h.must(ClockAdvance{})
+	}
 	for _, host := range h.hosts {
 		h.must(HostStatusSet{Host: host, Status: model.HostAlive})
 		h.must(HostCordon{Host: host, Off: true})

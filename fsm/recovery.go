@@ -148,6 +148,7 @@ func (RecoveryEnd) apply(t *tx) error {
 	if !t.inRecovery() || !t.state.Recovery.Merged {
 		return fmt.Errorf("no restored state was merged: %w", ErrState)
 	}
+	t.dropBegunShutdowns()
 	t.postponeExpiries()
 	t.restartIdleTimes()
 	t.state.Recovery = nil

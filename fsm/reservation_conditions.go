@@ -104,6 +104,12 @@ func (t *tx) storageDead(n *model.Node) string {
 // host of it cannot be used now.
 func (e *edit) settleBooked() {
 	e.releaseVacatedHosts()
+	if s := e.t.state.Shutdown; s != nil { // hosts that are off now are expected back
+		if s.Meets(e.r) {
+			e.setCondition(model.CondMissing, s.Text())
+		}
+		return
+	}
 	var bad []string
 	for _, id := range e.t.involved(e.r.ID) {
 		h, err := e.t.host(id)
@@ -126,6 +132,9 @@ func (e *edit) settleBooked() {
 
 // settleParked settles a reservation that is parked: it is degraded if the host of a volume is dead.
 func (e *edit) settleParked() {
+	if e.t.inShutdown() {
+		return
+	}
 	var bad []string
 	for i := range e.r.Nodes {
 		if why := e.t.storageDead(&e.r.Nodes[i]); why != "" {

@@ -21,12 +21,13 @@ func (e *edit) trackIdleTime() {
 	if !t.has(idleTracking) {
 		return
 	}
-	idle := r.State == api.StateActive
+	idle := r.State == api.StateActive && !r.Halted()
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !e.unaffected(i) {
 			o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
-			if quiet := n.State == model.NodeStopped || n.State == model.NodeReady && ok && o.Quiet; quiet != n.Quiet {
+			stopped := n.State == model.NodeStopped && !r.Halted()
+			if quiet := stopped || n.State == model.NodeReady && ok && o.Quiet; quiet != n.Quiet {
 				n.Quiet, e.dirty = quiet, true
 				countPeriod(r, t.now)
 			}
@@ -49,6 +50,11 @@ func (t *tx) unwarn(r *model.Reservation, why string) {
 	}
 	r.Idle.ParkAt = time.Time{}
 	t.event(r.ID, "", "reservation.idle.cleared", "%s is not parked: %s", r.Name, why)
+	t.withdrawNotice(r)
+}
+
+// withdrawNotice takes back the text that is shown in a cluster.
+func (t *tx) withdrawNotice(r *model.Reservation) {
 	if wasWarned(r) { // the warning of its end comes back
 		_, text := t.endTexts(r)
 		t.notice(r, text)

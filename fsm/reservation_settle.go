@@ -21,10 +21,13 @@ func (t *tx) settleAfter(id, reporter string) {
 		return
 	}
 	e := &edit{t: t, r: clone(old), reporter: reporter}
+	e.updateHalt()
 	switch {
 	case t.inRecovery() && old.State != api.StateBooked: // hosts may know better
 	case old.State == api.StateEnding:
 		e.settleEnding()
+	case old.Running() && e.r.Halted():
+		e.settleHalted()
 	case old.Running():
 		e.settleRunning()
 	case old.State == api.StateParked:
@@ -60,6 +63,9 @@ func (t *tx) save(r *model.Reservation) {
 	endCodes(r)
 	if !r.Running() {
 		r.ForgetBoot()
+	}
+	if !r.MayHaveGuests() {
+		r.Halt = model.Halt{}
 	}
 	r.Modified = t.index
 	t.put(tabReservations, r)
@@ -147,7 +153,7 @@ func (e *edit) needsStateUpdate(i int) bool {
 
 // stillDraining reports whether a node is in the state "draining", and has a reason to stay in it.
 func (e *edit) stillDraining(n *model.Node) bool {
-	if n.State != model.NodeDraining || n.Power.Off {
+	if n.State != model.NodeDraining || n.Power.Off || e.r.Halted() {
 		return false
 	}
 	if n.Leaving {

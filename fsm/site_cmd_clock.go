@@ -13,6 +13,7 @@ type ClockAdvance struct{}
 var _ = register[ClockAdvance](TypeClockAdvance)
 
 func (ClockAdvance) apply(t *tx) error {
+	t.advanceShutdowns()
 	// Several things may be due for one reservation, one after another: each
 	// step moves its deadline on, so that this ends.
 	for again := true; again; {

@@ -29,6 +29,7 @@ func (OutageNote) apply(t *tx) error {
 	if length > model.LongOutage {
 		t.postponeExpiries()
 	}
+	t.awaitHostsAnew()
 	return nil
 }
 

@@ -46,6 +46,9 @@ type stateRow struct {
 	LastMAC    string
 	// Outage is the last time in which the site was out of service; see OutageNote.
 	Outage model.Gap `json:",omitzero"`
+	// Shutdown is under way, and PlannedShutdowns are sorted by start. Both are replaced, and never changed.
+	Shutdown         *model.Shutdown  `json:",omitempty"`
+	PlannedShutdowns []model.Shutdown `json:",omitempty"`
 	// Reprieve is the last one of the whole site; see disk_reprieve.go.
 	Reprieve model.Reprieve `json:",omitzero"`
 	// PoolShortage is set while the pools are overbooked; see network_overbooked.go.

@@ -457,6 +457,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 		break
 	}
 	v.holdDeadlines(sooner)
+	v.shutdownDeadlines(sooner)
 	v.transferDeadlines(sooner)
 	v.censusDeadline(sooner)
 	v.groupsDeadline(sooner)

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -18,22 +19,38 @@ type maintenanceFlags struct {
 	slot           reservation.SlotFlags
 	req            api.MaintenanceRequest
 	cancel, dryRun bool
+	all, now, wait bool
+	within         string
+}
+
+// plans reports whether the flags describe a new maintenance.
+func (f *maintenanceFlags) plans() bool {
+	return cmp.Or(f.slot.Start, f.slot.End, f.slot.Length, f.req.Reason, f.within) != "" || f.dryRun || f.req.Anyway
 }
 
 func maintenanceCommand(a *app.App) *cobra.Command {
 	var f maintenanceFlags
 	c := &cobra.Command{
-		Use: "maintenance [HOST]", Short: "Plan when a host is not to be used",
+		Use: "maintenance [HOST]", Short: "Plan when a host, or the whole site, is not to be used",
 		Long: `Plans a maintenance of a host: a time for which nothing new is booked there. Reservations
 that are booked then move to other hosts. If some have no room there, the command names
 them and changes nothing; --anyway plans it all the same. The owners of clusters that run
 on the host now, and will then, are told. The host is drained half an hour before, or
 earlier if its nodes need longer to migrate. Afterwards it takes new clusters again.
 
-Without a time it lists what is planned, of one host or of all.`,
+Without a time it lists what is planned, of one host or of each.
+
+--all plans a shutdown of the whole site instead, or shows how far it is. No new slot may
+meet its time, and owners are told. At its start workers stop, and then frontends. --wait
+returns when the power may go. After its end the clusters go on, once the hosts are back.
+
+--all --now is for a UPS. It stops the clusters at once for 15 minutes, and returns when the
+power may go, or fails after 3 minutes. Several hosts may run it at the same time.`,
 		Example: app.Examples("New memory on Sunday", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory'",
 			"What would that do?", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory' --dry-run",
-			"What is planned?", "vcnctl host maintenance", "It is not needed, or it is over early", "vcnctl host maintenance h3 --cancel"),
+			"What is planned?", "vcnctl host maintenance", "It is not needed, or it is over early", "vcnctl host maintenance h3 --cancel",
+			"The building has no power on Sunday", "vcnctl host maintenance --all --start 2030-12-01T08:00 --for 6h --reason 'work on the mains'",
+			"May the power go?", "vcnctl host maintenance --all --wait", "The battery is low", "vcnctl host maintenance --all --now"),
 		Args: app.MaxArgs(1, "at most a HOST"), ValidArgsFunction: completeHost(a),
 	}
 	fl := c.Flags()
@@ -41,12 +58,25 @@ Without a time it lists what is planned, of one host or of all.`,
 	fl.StringVar(&f.slot.Zone, "zone", "", "IANA time zone of times without an offset, such as Europe/Berlin (default: TZ, or this machine's)")
 	f.slot.RegisterEnd(fl)
 	fl.StringVar(&f.req.Reason, "reason", "", "why, for everybody whom it concerns")
-	fl.BoolVar(&f.req.Anyway, "anyway", false, "plan it although booked reservations have no room on other hosts")
+	fl.BoolVar(&f.req.Anyway, "anyway", false, "plan it although booked reservations have no room on other hosts, or with --all begin late")
 	fl.BoolVar(&f.cancel, "cancel", false, "take it back, or end it early")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "show what would happen, and change nothing")
+	fl.BoolVar(&f.all, "all", false, "shut the whole site down")
+	fl.BoolVar(&f.now, "now", false, "with --all: begin at once whatever is booked, and wait until the power may go")
+	fl.BoolVar(&f.wait, "wait", false, "with --all: wait until the power may go; with --cancel, until the clusters go on")
+	app.LengthVar(fl, &f.within, "within", "", "with --all: the time for stopping, of which workers get half (default: 10m, with --now 3m)")
+	c.MarkFlagsMutuallyExclusive("now", "start")
+	c.MarkFlagsMutuallyExclusive("now", "cancel")
+	c.MarkFlagsMutuallyExclusive("wait", "dry-run")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		plans := f.slot.Start != "" || f.slot.End != "" || f.slot.Length != "" || f.req.Reason != "" || f.dryRun || f.req.Anyway
+		plans := f.plans()
 		switch {
+		case f.all && len(args) > 0:
+			return app.Usage("--all is for the whole site, and takes no HOST", "Leave out one of them.")
+		case f.all:
+			return runShutdown(ctx, a, &f)
+		case f.now || f.wait || f.within != "":
+			return app.Usage("--now, --wait and --within need --all", "Try: vcnctl host maintenance --help")
 		case len(args) == 0 && (f.cancel || plans):
 			return app.Usage("which host?", "Try: vcnctl host maintenance --help")
 		case f.cancel:
@@ -64,13 +94,7 @@ func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanc
 	if err := f.slot.Apply(a, &f.req.Slot); err != nil {
 		return err
 	}
-	wrong := f.req.Validate()
-	for i := range wrong {
-		if flag := reservation.FlagOfField(wrong[i].Field); flag != "" {
-			wrong[i].Field = strings.TrimPrefix(flag, "--")
-		}
-	}
-	if err := app.FlagErrors(wrong); err != nil {
+	if err := slotFlagErrors(f.req.Validate()); err != nil {
 		return err
 	}
 	ask := func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) }
@@ -82,6 +106,16 @@ func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanc
 		fmt.Fprintf(a.Stdout, "Host %s %s under maintenance from %s to %s.\n", app.Printable(p.Maintenance.Host), verb, a.ClockTime(p.Maintenance.Start), a.ClockTime(p.Maintenance.End))
 		a.Pairs("Move to other hosts", strings.Join(p.Moves, ", "), "Have no room elsewhere", strings.Join(p.Stays, ", "), "Run there then", strings.Join(p.Runs, ", "))
 	})
+}
+
+// slotFlagErrors reports the wrong fields of a request with a slot by their flags.
+func slotFlagErrors(wrong []api.FieldError) error {
+	for i := range wrong {
+		if flag := reservation.FlagOfField(wrong[i].Field); flag != "" {
+			wrong[i].Field = strings.TrimPrefix(flag, "--")
+		}
+	}
+	return app.FlagErrors(wrong)
 }
 
 func listMaintenance(ctx context.Context, a *app.App, of []string) error {

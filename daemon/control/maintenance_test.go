@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -107,11 +108,25 @@ func TestClusterThatBeginsAtOnceGetsNoDiskOnAHostUnderMaintenance(t *testing.T) 
 	if res := reserve(t, r, controltest.Spec("lab", 4)); on(res, maintained) {
 		t.Errorf("its nodes and disks: %+v", res.Nodes)
 	}
-	req := api.MaintenanceRequest{Slot: at(2*time.Hour, "1h"), Reason: "new disks"}
-	if _, err := r.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, controltest.HostID(2), req, false); err != nil {
-		t.Fatal(err)
+}
+
+func TestNothingFitsWhileAllStoresAreUnderMaintenance(t *testing.T) {
+	r, op := controltest.New(t, controltest.Options{}), caller.Caller{Name: "op", Project: "studio"}
+	spec := controltest.Spec("booked", 1)
+	spec.Slot = at(2*time.Hour, "1h")
+	announce(t, r, 2*time.Hour, "new memory")
+	reserve(t, r, spec)
+	req := api.MaintenanceRequest{Slot: spec.Slot, Reason: "new disks", Anyway: true}
+	if p, err := r.Control.Maintain(t.Context(), op, controltest.HostID(2), req, false); err != nil || len(p.Stays) != 1 {
+		t.Errorf("the maintenance of the last store: %+v, %v; want that the booking has no room", p, err)
 	}
-	reserve(t, r, controltest.Spec("stands-still", 1)) // no storage host is left, and that refuses nobody
+	spec.Name = "new"
+	_, err := r.Control.Reserve(t.Context(), op, spec)
+	if p, ok := errors.AsType[*api.Problem](err); !ok || !strings.Contains(strings.Join(p.Reasons, " "), "all stores are under maintenance") {
+		t.Errorf("a booking for that time: %#v", err)
+	}
+	spec.Slot = at(4*time.Hour, "1h")
+	reserve(t, r, spec)
 }
 
 func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {

@@ -32,15 +32,15 @@ func (c *Control) tasks() []*Task {
 	idle := &idleTask{c: c}
 	openings := &openingTask{c: c}
 	all := []*Task{
-		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
+		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
 		{Name: "binder", wakes: binder.wakes, round: binder.round, perStep: stepRoundsMax},
 		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
 		{Name: "autoscale", wakes: autoscale.wakes, round: autoscale.round, perStep: 1},
 		{Name: "idle", wakes: idle.wakes, round: idle.round},
 		{Name: "openings", wakes: openings.wakes, round: openings.round},
-		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true, inRecovery: true},
-		{Name: "recovery", wakes: onRecovery, round: c.advanceRecovery, inRecovery: true},
+		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true, inRecovery: true, inShutdown: true},
+		{Name: "recovery", wakes: onRecovery, round: c.advanceRecovery, inRecovery: true, inShutdown: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
 		{Name: "reboots", wakes: reboots.wakes, round: reboots.round},
@@ -51,9 +51,9 @@ func (c *Control) tasks() []*Task {
 		{Name: "purges", wakes: purges.wakes, round: purges.round},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
-		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax},
-		{Name: "tell", wakes: tell.wakes, round: tell.round},
-		{Name: "linkmail", wakes: links.wakes, round: links.round},
+		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},
+		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},
+		{Name: "linkmail", wakes: links.wakes, round: links.round, inShutdown: true},
 	}
 	for _, t := range all {
 		if t.c = c; t.Gossip {
@@ -87,6 +87,8 @@ type Task struct {
 	perStep int
 	// inRecovery says that the task also works during a recovery. All others rest, and are due at its end.
 	inRecovery bool
+	// inShutdown says the same of a shutdown of the site, in which hosts come and go.
+	inShutdown bool
 
 	c       *Control
 	changed <-chan struct{} // Config.Changed for a task that listens to gossip, until it is closed
@@ -106,7 +108,7 @@ type lastRound struct {
 	index, hosts, members uint64 // of the state that it began with
 	ended                 time.Time
 	polls                 bool // it left work in hand
-	rested                bool // it was skipped for a recovery
+	rested                bool // it was skipped for a recovery or a shutdown
 }
 
 // onAnyChange wakes a task after each commit.
@@ -144,7 +146,12 @@ func (t *Task) Due(v *fsm.View) time.Duration {
 	return max(t.wakes(v, t.last), 0)
 }
 
-func (t *Task) rests(v *fsm.View) bool { return v.InRecovery() && !t.inRecovery }
+func (t *Task) rests(v *fsm.View) bool {
+	if v.InRecovery() {
+		return !t.inRecovery
+	}
+	return v.Shutdown() != nil && !t.inShutdown
+}
 
 // Round does one round on the latest state, and logs its failure.
 func (t *Task) Round(ctx context.Context) Next {

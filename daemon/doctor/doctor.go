@@ -73,6 +73,10 @@ func Examine(s Sight) Report {
 	if inRecovery {
 		e.recovery(recovery)
 	}
+	shutdown := s.View.Shutdown()
+	if shutdown != nil {
+		e.findShutdown(shutdown)
+	}
 	e.findDivergence()
 	e.paths()
 	e.checks()
@@ -82,6 +86,9 @@ func Examine(s Sight) Report {
 	e.copies()
 	e.stores()
 	if inRecovery { // what the state says of the hosts' work is out of date
+		return e.Report
+	}
+	if shutdown != nil { // no work is to go on
 		return e.Report
 	}
 	e.backups()

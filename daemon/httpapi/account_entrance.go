@@ -99,6 +99,8 @@ func (s *Server) checkFrontend(r *model.Reservation) error {
 		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" is parked", "its owner can resume it")
 	case !r.Running() || !r.Bound:
 		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" has not started yet", "")
+	case r.Halted():
+		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" is off, because the site is shut down", "it goes on afterwards")
 	case r.Nodes[0].Power.Off:
 		return newProblem(http.StatusConflict, api.CodeConflict, "the frontend of "+r.Name+" is stopped", "its owner can start it")
 	}

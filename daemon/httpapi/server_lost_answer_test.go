@@ -102,6 +102,8 @@ var sentAgain = map[string]string{
 	"POST /v1/hosts/{id}/forget":                      "always",
 	"POST /v1/reboots":                                "never",
 	"DELETE /v1/reboots":                              "always",
+	"POST /v1/shutdowns":                              "always",
+	"DELETE /v1/shutdowns/{id}":                       "always",
 	"POST /v1/hosts/{id}/maintenance":                 "never",
 	"DELETE /v1/hosts/{id}/maintenance/{maintenance}": "always",
 	"GET /v1/hosts/{id}/drain":                        "always",

@@ -32,6 +32,7 @@ type Control interface {
 	nodeControl
 	hostControl
 	rebootControl
+	shutdownControl
 	agentControl
 	volumeControl
 	deletionControl
@@ -81,6 +82,7 @@ func (s *Server) registerOperations(c Control) {
 	volumeRoutes{s, c}.registerStorage()
 	deletionRoutes{s, c}.registerDeletion()
 	hostRoutes{s, c}.registerHosts()
+	shutdownRoutes{s, c}.registerShutdowns()
 	hostRoutes{s, c}.registerDrain()
 	rebootRoutes{s, c}.registerReboots()
 	s.registerGuests()

@@ -30,6 +30,7 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 		Slots: calendarSlots(v, from, until, project, sees)}
 	k := &calendarOwners{v: v, sees: sees, known: map[string]api.CalendarSpan{}}
 	common := commonNetwork(v)
+	closed := closuresWithin(closures(v), from, until)
 	for _, h := range v.Hosts() {
 		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}, Devices: h.Pools()}
 		fillHost(&row, h.Offered())
@@ -46,6 +47,11 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 			}
 			s.From, s.Until, s.Devices = b.From, b.Until, devicesOfSpan(v, &h, &b)
 			fillSpan(&s, b.Amounts)
+			row.Spans = append(row.Spans, s)
+		}
+		for _, m := range closed {
+			s := api.CalendarSpan{Kind: "hold", Maintenance: true, Name: m.Reason, From: m.Start, Until: m.End}
+			fillSpan(&s, h.Offered().Only(calendar.ByNode))
 			row.Spans = append(row.Spans, s)
 		}
 		slices.SortFunc(row.Spans, func(a, b api.CalendarSpan) int {

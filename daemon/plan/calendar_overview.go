@@ -51,6 +51,9 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 			}
 		}
 	}
+	for _, m := range closuresWithin(closures(v), from, until) {
+		out.Maintenance = append(out.Maintenance, api.Maintenance{ID: m.ID, Host: "all hosts", Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})
+	}
 	slices.SortFunc(out.Maintenance, func(a, b api.Maintenance) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Host, b.Host)) })
 	slots := slotsWithin(v, from, until, q.Project, sees)
 	kept := longest(slots, from, until, q.Slots)

@@ -45,7 +45,9 @@ func holders(hosts []placement.Host) []string {
 // forOwner returns the inventory in which an owner's nodes are placed. A reservation that is older than
 // the hosts' reserves may use them, so that all which was possible for it stays so.
 func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.Inventory {
-	if r, ok := v.Reservation(owner); ok && r.MayUseReserve() {
+	r, _ := v.Reservation(owner)
+	inv = withoutClosures(v, inv, &r)
+	if r.MayUseReserve() {
 		return inv.WithReserves()
 	}
 	return inv

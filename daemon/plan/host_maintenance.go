@@ -36,7 +36,11 @@ func (p *Planner) Maintenance(host model.Host, start, end, now time.Time) (moves
 		inv.Remove(held...)
 		q := placeRequest(nodeRequests(r.Nodes, true), timesOf(r))
 		q.From = latest(q.From, now)
-		plan, err := inv.Plan(unpinned(q, r.Kept))
+		open := withoutClosures(v, inv, r).Clone()
+		if !r.Kept {
+			open.Add(closedFor(v, r)...)
+		}
+		plan, err := open.Plan(unpinned(q, r.Kept))
 		if err != nil {
 			inv.Add(held...)
 			stays = append(stays, refOf(r))

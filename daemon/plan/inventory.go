@@ -20,6 +20,7 @@ type inventory struct {
 	pools   int
 	known   map[string]bool    // hosts
 	overrun []calendar.Booking // laid over now
+	closed  []calendar.Booking // of closures, laid over now
 	pending map[*pending]bool  // laid over now
 }
 
@@ -68,6 +69,11 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 	i.inv.Remove(i.overrun...)
 	i.overrun = nil
 	i.inv.SetPolicy(sitePolicy(v))
+	newClosures := fresh || v.HostsIndex() != i.hosts
+	if newClosures {
+		i.inv.Remove(i.closed...)
+		i.closed = closureBookings(v, closures(v))
+	}
 	changed := i.setHosts(v)
 	if !fresh {
 		for _, host := range hosts {
@@ -76,6 +82,11 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 		}
 	}
 	i.layPending(v, func(host string) bool { return fresh || changed[host] })
+	for _, b := range i.closed {
+		if newClosures || changed[b.Host] {
+			i.inv.Add(b)
+		}
+	}
 	i.overrun = overruns(v)
 	i.inv.Add(i.overrun...)
 	i.index = v.Index()

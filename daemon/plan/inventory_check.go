@@ -32,6 +32,10 @@ func (p *Planner) Check() error {
 		want.Add(calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(model.Turnaround), Amounts: b.Amounts})
 	}
 	instants = append(instants, v.Clock().Add(model.Turnaround).UnixNano())
+	for _, b := range closureBookings(v, closures(v)) {
+		want.Add(b)
+		instants = append(instants, b.From.UnixNano(), b.Until.UnixNano())
+	}
 	for f := range p.inv.pending {
 		want.Add(f.bookings...)
 		for _, b := range f.bookings {

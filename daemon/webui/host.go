@@ -99,6 +99,7 @@ func (s *Server) hostRoutes(mux *http.ServeMux) {
 	})
 	s.hostServiceRoutes(mux)
 	s.rebootRoutes(mux)
+	s.shutdownRoutes(mux)
 }
 
 func hostAddress(r *http.Request) string { return "/hosts/" + url.PathEscape(r.PathValue("id")) }

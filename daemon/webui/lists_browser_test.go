@@ -40,6 +40,7 @@ func TestListsSuitEverybody(t *testing.T) {
 		{"offers", "/offers"}, {"rolls", "/rolls"}, {"roll", "/rolls/slurm"},
 		{"packages", "/packages?search=fortran"}, {"images", "/images"}, {"hosts-trouble", "/hosts"}, {"host", host}, {"host-drain", "/hosts/h1/drain"},
 		{"reboots", "/reboots"},
+		{"shutdown", "/shutdown?reason=mains&start=" + day + "T08:00&end=" + day + "T12:00"},
 		{"host-maintenance", host + "/maintenance?reason=new+memory&start=" + day + "T08:00&end=" + day + "T12:00"}} {
 		b.Go(page[1])
 		b.EveryLook(page[0])

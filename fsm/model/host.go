@@ -191,6 +191,7 @@ type Maintenance struct {
 	ID          string
 	Start, End  time.Time
 	Reason, By  string
+	SparesLater bool `json:",omitzero"` // later bookings do not lack the host meanwhile; set since log format 8
 	CPUs        int
 	MemoryBytes int64
 	// Reboot says that it belongs to Host.Reboot, which alone moves and ends it.

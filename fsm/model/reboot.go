@@ -77,12 +77,15 @@ func (h *Host) CordonedForReboot() bool {
 	return h.RebootState().UnderWay() && h.CordonCause.Maintenance == h.Reboot.ID
 }
 
-// BackInTimeFor reports whether the host is out of service only for a reboot that ends before a booking begins.
+// BackInTimeFor reports whether the host is cordoned only for a maintenance or a reboot that ends before a booking needs it.
 func (h *Host) BackInTimeFor(r *Reservation) bool {
-	if !h.CordonedForReboot() || h.Meeting(r) != nil {
-		return false
+	id, _ := h.MaintenanceCordon()
+	for _, m := range h.Maintenance {
+		if m.ID == id && (m.Reboot || m.SparesLater) {
+			return h.Meeting(r) == nil && !r.Provision.Before(m.End)
+		}
 	}
-	return !r.Provision.Before(h.Reboot.Turn.End)
+	return false
 }
 
 // KeepsOff reports whether a node that is off to leave this host stays off if it cannot, until the host has rebooted.

@@ -47,6 +47,8 @@ type Reservation struct {
 	// FrontendStops says that the frontend of a cluster that is being parked may stop, because no
 	// worker runs any more. Workers write to the frontend's home until they stop.
 	FrontendStops bool `json:",omitempty"`
+	// Halt is set during a shutdown of the site; see fsm/reservation_halt.go.
+	Halt Halt `json:",omitzero"`
 	// HomesStay says that the homes are read after the end, so that the nodes stop cleanly. Purge says that the owner
 	// wants them gone at once.
 	HomesStay, Purge bool `json:",omitempty"`

@@ -18,6 +18,9 @@ func TestEveryPairOfOperationsComesToRest(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) { p.play(t, c, p.meet) })
 	}
+	for _, p := range pairsInShutdown() {
+		t.Run(p.String(), func(t *testing.T) { p.play(t, c, p.meetShutdown) })
+	}
 }
 
 func TestEveryPairWithARebootComesToRest(t *testing.T) {

@@ -26,7 +26,10 @@ func (w *World) debts() []debt {
 	if v.Clock().After(now) {
 		now = v.Clock()
 	}
-	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), w.roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
+	if v.Shutdown() != nil { // the other tasks rest
+		return slices.Concat(shutdownDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts())
+	}
+	return slices.Concat(shutdownDebts(v, now), maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), w.roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
 		w.queues.debts(v, now), w.idling.debts(v, now), openingDebts(v, w.people.clicks), w.guestDebts())
 }
 

@@ -23,7 +23,7 @@ type account struct {
 func (b books) check(before, v *fsm.View) error {
 	for r := range before.EachReservation() {
 		if a := b[r.ID]; a != nil {
-			a.pass(r, before.Clock(), v.Clock(), wasOutage(before, v))
+			a.pass(r, before.Clock(), v.Clock(), wasOutage(before, v) || before.Shutdown() != nil)
 		}
 	}
 	now, ledger := v.Clock(), map[string]fsm.Tally{}
@@ -55,7 +55,7 @@ func (b books) check(before, v *fsm.View) error {
 // wasOutage reports whether the time between two states is recorded as an outage of the site.
 func wasOutage(before, v *fsm.View) bool { return v.LastOutage().To.After(before.Clock()) }
 
-// pass adds the time in which a reservation stayed as it is. All of an outage is refunded.
+// pass adds the time in which a reservation stayed as it is. All of an outage or a shutdown is refunded.
 func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool) {
 	begins := max(from.Unix(), r.Start.Unix())
 	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - begins

@@ -219,6 +219,9 @@ func (w *World) live() {
 	if w.maintains {
 		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })
 	}
+	if shutsDown(w.seed) {
+		w.planSiteShutdowns()
+	}
 	w.watchFor(busyFor + time.Hour)
 	if w.gaps.lateRestore != nil {
 		w.passDays(w.gaps.lateBy)

@@ -90,6 +90,7 @@ func (w *World) follow(h *host, m api.Maintenance) {
 
 // endMaintenances cancels every maintenance, and leaves their cordons to the leader.
 func (w *World) endMaintenances(ctx context.Context) {
+	w.endShutdowns(ctx)
 	for _, h := range w.log.view.Hosts() {
 		for _, m := range h.Maintenance {
 			if w.leader != nil && !m.Reboot { // reboots have to end by themselves

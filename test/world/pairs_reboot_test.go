@@ -44,7 +44,7 @@ func pairsWithReboot() (out []pair) {
 
 // pairsInReboot has owners ask for each operation while the node's host drains, and while it has its order.
 func pairsInReboot() (out []pair) {
-	asked := []string{"leave", "handover", "reinstall", "rollout", "stop", "restart", "park", "release"}
+	asked := []string{"leave", "handover", "reinstall", "rollout", "stop", "restart", "park", "release", siteShutdown}
 	for _, role := range []api.Role{api.RoleWorker, api.RoleFrontend} {
 		for _, first := range rebootWays {
 			for _, second := range ways {

@@ -18,7 +18,7 @@ import (
 
 var storyFlag = flag.Bool("story", false, "tell the story of each pair of operations, and of each scenario")
 
-// way is one way to begin an operation. Those that end the whole cluster have the kind OpNone.
+// way is one way to begin an operation. Those that end or halt the whole cluster have the kind OpNone.
 type way struct {
 	name      string
 	kind      model.OpKind
@@ -54,6 +54,7 @@ var ways = []way{
 	{name: "park", kind: model.OpNone, begin: (*script).park},
 	{name: "release", kind: model.OpNone, begin: (*script).release},
 	{name: slotEnd, kind: model.OpNone, begin: (*script).endSlot},
+	{name: siteShutdown, kind: model.OpNone, begin: (*script).shutDown, back: (*script).endShutdown},
 }
 
 // exceptions has the pairs in which the role or the stage decides, which the table does not know. Keys are patterns.
@@ -159,6 +160,7 @@ func (p pair) play(t *testing.T, c *rolls.Catalog, then func(*script)) {
 		}
 		then(s)
 		s.goOn()
+		s.completeShutdown()
 		if s.wish.gone || s.wish.ended || s.wish.parked { // a lost host must say that it has the node no more
 			s.run(10 * time.Second)
 			s.heal()
@@ -235,6 +237,8 @@ func (p pair) meet(s *script) {
 	if p.second.kind == model.OpNone {
 		if !granted {
 			s.fail("the cluster does not end")
+		} else if p.back {
+			p.second.back(s)
 		}
 		return
 	}

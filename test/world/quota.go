@@ -182,7 +182,8 @@ func (q *quotas) check(before, v *fsm.View) error {
 		for i, name := range holdingNames {
 			n := heldAt(has, at, i)
 			exceeded := !at.Before(v.Clock()) && n > most[i] && n > heldAt(had, at, i)
-			if exceeded && !q.w.excuseIf(i == holdingStorage && wasOutage(before, v), postponedExpiry) {
+			reprieved := wasOutage(before, v) || shutdownGrew(before, v)
+			if exceeded && !q.w.excuseIf(i == holdingStorage && reprieved, postponedExpiry) {
 				return fmt.Errorf("the quota is exceeded at %s: %d %s of %d", at.Sub(q.w.began), n, name, most[i])
 			}
 		}

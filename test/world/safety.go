@@ -197,6 +197,7 @@ func (w *World) checkState() {
 // checkEntry checks what the entry e has made of the state before it.
 func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
+	w.followShutdown(before, v)
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
 	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v)))
 	if w.staffed {

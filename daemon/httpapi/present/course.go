@@ -171,7 +171,7 @@ func Usable(r *model.Reservation) bool {
 	case api.StateReady, api.StateActive:
 		return r.Nodes[0].State == model.NodeReady
 	case api.StateEnding:
-		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off
+		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off && !r.Halted()
 	}
 	return false
 }

@@ -42,6 +42,9 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		if n.Role == api.RoleFrontend && n.Renewal != nil && state == model.NodeReady {
 			message = "it packs the state of its services"
 		}
+		if n.State == model.NodeStarting || n.State == model.NodeBooting { // its host knows only the hypervisor's error
+			message = cmp.Or(pr.v.DisksAway(&r, &n), message)
+		}
 		config, why := pr.v.Config(&r, &n)
 		out.Nodes = append(out.Nodes, api.Node{
 			Name: n.Name, Role: n.Role, Host: pr.HostName(n.Host), Storage: pr.HostName(n.Location().Server()),

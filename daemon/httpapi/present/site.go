@@ -55,7 +55,10 @@ func (pr *Presenter) Status(members []Member) api.Status {
 			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, api.Quantity(free).Short(), h.Storage.Short(), what))
 		}
 	}
-	if lost := pr.v.LostTogether(); len(lost) > 0 {
+	for _, s := range pr.v.Shutdowns() {
+		out.OutOfService = append(out.OutOfService, s.Text())
+	}
+	if lost := pr.v.LostTogether(); len(lost) > 0 && pr.v.Shutdown() == nil {
 		out.Warnings = append(out.Warnings, fsm.ManyLost(lost))
 	}
 	if shortage := pr.v.PoolShortage(); shortage != "" {

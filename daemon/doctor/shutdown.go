@@ -1,0 +1,15 @@
+package doctor
+
+import (
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// findShutdown names the shutdown of the site that is under way, and what it waits for.
+func (e *exam) findShutdown(s *model.Shutdown) {
+	e.find(api.Finding{Kind: api.FindingShutdown, Things: slices.Collect(e.View.ShutdownWaits(s)),
+		Problem: "the site is shut down until " + utc(s.End) + ": " + s.Reason,
+		Remedy:  "vcnctl host maintenance --all shows how far that is, and --cancel ends it early"})
+}

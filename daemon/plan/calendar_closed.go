@@ -1,0 +1,97 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/calendar"
+	"vcn/placement"
+)
+
+// closures returns the times in which no cluster can run: the shutdowns of the site, and those in which all stores are
+// under maintenance. The inventory has each as a maintenance of every host. The state does not book them, because a
+// cluster that runs across one must still be able to grow and to fail over.
+func closures(v *fsm.View) []model.Maintenance {
+	out := timesWithoutStore(v)
+	for _, s := range v.Shutdowns() {
+		m := model.Maintenance{ID: s.ID, Start: s.Start, End: s.End, By: s.By, Reason: "the site is shut down: " + s.Reason}
+		if s.Stage == api.ShutdownStarting {
+			m.End = s.WaitUntil
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// timesWithoutStore returns the times in which all stores are under maintenance. A reboot only pauses their nodes.
+func timesWithoutStore(v *fsm.View) (out []model.Maintenance) {
+	for i, h := range stores(v) {
+		if i == 0 {
+			out = h.Maintenance
+		}
+		var common []model.Maintenance
+		for _, a := range out {
+			for _, b := range h.Maintenance {
+				start, end := latest(a.Start, b.Start), model.Earliest(a.End, b.End)
+				if start.Before(end) && !b.Reboot {
+					common = append(common, model.Maintenance{ID: b.ID, Start: start, End: end, Reason: "all stores are under maintenance"})
+				}
+			}
+		}
+		out = common
+	}
+	return out
+}
+
+// closuresWithin returns those of a list that meet [from, until).
+func closuresWithin(list []model.Maintenance, from, until time.Time) []model.Maintenance {
+	return slices.DeleteFunc(slices.Clone(list), func(m model.Maintenance) bool { return !m.Start.Before(until) || !from.Before(m.End) })
+}
+
+// closureBookings returns what some closures hold of the hosts.
+func closureBookings(v *fsm.View, list []model.Maintenance) (out []calendar.Booking) {
+	for _, m := range list {
+		for _, h := range v.Machines() {
+			m.Cover(&h)
+			out = append(out, *m.Booking(h.ID))
+		}
+	}
+	return out
+}
+
+// liftedClosures returns the bookings of the closures that do not bind a reservation: all for a cluster that runs, and
+// for a promise those that it meets already.
+func liftedClosures(v *fsm.View, r *model.Reservation) []calendar.Booking {
+	switch {
+	case r.Running():
+		return closureBookings(v, closures(v))
+	case r.State == api.StateBooked:
+		return closureBookings(v, closuresWithin(closures(v), r.Provision, model.HeldUntil(r)))
+	}
+	return nil
+}
+
+// withoutClosures returns the inventory without the closures that do not bind a reservation. It does not change inv.
+func withoutClosures(v *fsm.View, inv *placement.Inventory, r *model.Reservation) *placement.Inventory {
+	if lifted := liftedClosures(v, r); len(lifted) > 0 {
+		inv = inv.Clone()
+		inv.Remove(lifted...)
+	}
+	return inv
+}
+
+// closureCauses names the closures at whose time hosts are short.
+func closureCauses(v *fsm.View, no *placement.NoFit) (out []api.Cause) {
+	if no == nil {
+		return nil
+	}
+	for _, m := range closures(v) {
+		if slices.ContainsFunc(no.Shortages, func(s placement.Shortage) bool { return !s.At.Before(m.Start) && s.At.Before(m.End) }) {
+			out = append(out, api.Cause{Text: m.Span() + " " + m.Reason})
+		}
+	}
+	return out
+}

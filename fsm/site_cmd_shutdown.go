@@ -1,0 +1,131 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// ShutdownSet plans a shutdown of the site. If its start has come, it begins at once, or joins the one under way.
+type ShutdownSet struct {
+	Maintenance model.Maintenance // without what is booked
+	Within      time.Duration
+}
+
+// ShutdownEnd takes a shutdown of the site back, or ends it early.
+type ShutdownEnd struct{ ID, By string }
+
+var (
+	_ = register[ShutdownSet](TypeShutdownSet)
+	_ = register[ShutdownEnd](TypeShutdownEnd)
+)
+
+func (c ShutdownSet) apply(t *tx) error {
+	s := model.Shutdown{Maintenance: c.Maintenance, Within: c.Within, Stage: api.ShutdownPlanned}
+	s.Start, s.End, s.By = s.Start.UTC(), s.End.UTC(), clip(s.By)
+	if err := checkReason(s.Reason, false); err != nil {
+		return err
+	}
+	endsAhead := s.End.After(later(s.Start, t.now)) && !s.End.After(t.now.Add(model.HorizonMax))
+	if !validID(s.ID) || !endsAhead || s.Within <= 0 {
+		return invalid("shutdown %q %s within %s: want an id, times ahead in order, and a length", s.ID, s.Span(), s.Within)
+	}
+	if !s.Start.After(t.now) {
+		t.beginShutdown(s)
+		return nil
+	}
+	for _, o := range t.state.PlannedShutdowns {
+		if o.Start.Equal(s.Start) && o.End.Equal(s.End) {
+			return nil // repeated
+		}
+		if s.Start.Before(o.End) && o.Start.Before(s.End) {
+			return fmt.Errorf("a shutdown of the site is planned %s already: %w", o.Span(), ErrState)
+		}
+	}
+	if n := len(t.state.PlannedShutdowns); n >= model.MaintenancesMax {
+		return invalid("%d shutdowns are planned: want at most %d", n, model.MaintenancesMax)
+	}
+	s.Reminded = s.Start.Sub(t.now) <= model.ShutdownReminder
+	t.planShutdown(s)
+	t.event("", "", "site.shutdown.planned", "%s: %s", by("a shutdown of the site "+s.Span()+" is planned", s.By), s.Reason)
+	t.warnOfShutdown(&s)
+	return nil
+}
+
+func (c ShutdownEnd) apply(t *tx) error {
+	if s := t.state.Shutdown; s != nil && s.ID == c.ID && s.Stage != api.ShutdownStarting {
+		t.awaitHosts(*s, by("ended early", c.By))
+	}
+	for _, s := range t.state.PlannedShutdowns {
+		if s.ID == c.ID {
+			t.cancelShutdown(&s, by("cancelled", c.By))
+		}
+	}
+	return nil
+}
+
+// planShutdown adds a planned shutdown, or replaces it.
+func (t *tx) planShutdown(s model.Shutdown) {
+	t.unplanShutdown(s.ID)
+	t.state.PlannedShutdowns = append(t.state.PlannedShutdowns, s)
+	slices.SortFunc(t.state.PlannedShutdowns, func(a, b model.Shutdown) int { return a.Start.Compare(b.Start) })
+}
+
+// unplanShutdown replaces the list of planned shutdowns by a copy without one.
+func (t *tx) unplanShutdown(id string) {
+	var others []model.Shutdown
+	for _, s := range t.state.PlannedShutdowns {
+		if s.ID != id {
+			others = append(others, s)
+		}
+	}
+	t.state.PlannedShutdowns = others
+	t.state.HostsIndex = t.index
+}
+
+// cancelShutdown removes a shutdown that has not begun, and tells those who were warned.
+func (t *tx) cancelShutdown(s *model.Shutdown, how string) {
+	t.unplanShutdown(s.ID)
+	text := "the shutdown of the site " + s.Span() + " is " + how
+	t.event("", "", "site.shutdown.cancelled", "%s", text)
+	for _, r := range t.MetByShutdown(s) {
+		t.tellOfShutdown(r, text)
+	}
+}
+
+// MetByShutdown returns the clusters and bookings that need hosts during a shutdown. Callers must not change them.
+func (r reader) MetByShutdown(s *model.Shutdown) (out []*model.Reservation) {
+	for res := range scan(r, tabReservations, "name", "") {
+		needsHosts := res.Running() || res.InGrace() || res.State == api.StateBooked
+		if needsHosts && s.Meets(res) {
+			out = append(out, res)
+		}
+	}
+	return out
+}
+
+// warnOfShutdown tells owners and users what a shutdown does to their clusters.
+func (t *tx) warnOfShutdown(s *model.Shutdown) {
+	for _, r := range t.MetByShutdown(s) {
+		fate := "Its nodes are off for that time, which is not charged. Save your work"
+		if s.Delays(r) && r.End.After(s.End) {
+			fate = "It begins afterwards"
+		} else if s.Delays(r) {
+			fate = "It loses its whole slot, so book another one"
+		}
+		t.tellOfShutdown(r, s.Text()+". "+fate)
+	}
+}
+
+func (t *tx) tellOfShutdown(old *model.Reservation, text string) {
+	text = old.Name + ": " + text
+	t.event(old.ID, "", "reservation.maintenance", "%s", text)
+	if old.MayHaveGuests() {
+		r := clone(old)
+		t.notice(r, text)
+		t.save(r)
+	}
+}

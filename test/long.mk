@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-server lab-xen upgrade-first upgrade-second upgrade-third test-clients
+	lab-guest lab-live lab-install lab-devices lab-server lab-reboot lab-xen upgrade-first upgrade-second upgrade-third test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -36,6 +36,10 @@ lab-devices: build build/vcn-lab ## two projects get the same devices through VF
 lab-server: TIMEOUT = 2h
 lab-server: build build/vcn-lab ## each kind of domain starts on Debian 12 and 13 with AppArmor and two NUMA nodes
 	$(TEST) $(TAGGED)labguest,labserver -run TestLabServer $(LAB_GUESTS)
+
+lab-reboot: TIMEOUT = 2h
+lab-reboot: build build/vcn-lab ## an installed host reboots under a cluster: by systemctl, and by vcnctl under jobs
+	$(TEST) $(TAGGED)labguest,labreboot -run TestLabReboot $(LAB_GUESTS)
 
 lab-xen: TIMEOUT = 2h
 lab-xen: build build/vcn-lab ## the drivers' suites under Xen, and clusters on a host with QEMU and one with Xen

@@ -160,8 +160,13 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	if m.cfg.NVMe > 0 {
 		machine, kernel = strings.Replace(machine, "pc", "q35,kernel-irqchip=split", 1), kernel+" intel_iommu=on"
 	}
-	args = []string{"-name", m.st.Name, "-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
+	args = []string{"-name", m.st.Name, "-nodefaults", "-no-user-config", "-display", "none",
 		"-machine", machine, "-cpu", cpu, "-m", strconv.FormatInt(m.cfg.MemoryBytes>>20, 10), "-smp", strconv.Itoa(m.cfg.CPUs)}
+	if m.cfg.Reboots { // the changes of the root last as long as QEMU
+		kernel += " panic=0"
+	} else {
+		args = append(args, "-no-reboot")
+	}
 	if accel == facts.TCG {
 		args = append(args, "-accel", "tcg,thread=multi,tb-size=256")
 	}

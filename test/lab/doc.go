@@ -22,8 +22,8 @@
 //
 // With Config.Server a machine is a server with Debian alone, on which a test installs something.
 //
-// The root file system is fresh at every boot; only spare disks remember. Machines and
-// cables end with the process.
+// The root file system is fresh at every Boot; only spare disks remember. With Config.Reboots it outlasts
+// the machine's own reboots. Machines and cables end with the process.
 //
 // Bounds: 16 processors, 16 disks, 8 cards, at least 256 MiB of memory; 10 minutes to boot;
 // a request of 4 MiB.

@@ -93,6 +93,9 @@ type Config struct {
 	Server bool
 	// Packages are installed on that server when its root is built, which is much quicker than in the machine.
 	Packages []string
+	// Reboots lets the machine reboot itself, and keep its root meanwhile. Without it a reboot ends the machine.
+	// A kernel panic then stops the machine, so that nobody takes it for a reboot.
+	Reboots bool
 	// Hardware are further arguments of QEMU.
 	Hardware []string
 	// KernelArgs are further words for the kernel's command line.

@@ -7,7 +7,8 @@
 // lab-install" with that option, and "make lab-live" with Debian 13 on both. "make lab-devices" has one
 // host instead, which passes emulated devices through to its workers. In "make lab-xen" the second host
 // runs under Xen, and the first is a host of test/testbed. "make lab-server" has no cluster: it runs
-// TestServer of hostops/libvirt on a server with Debian's defaults.
+// TestServer of hostops/libvirt on a server with Debian's defaults. In "make lab-reboot" such a server
+// reboots beside two hosts of test/testbed.
 //
 //	this machine ── vcnctl, ssh ──┬── trunk ──────────────┬───── public LAN
 //	  images, built before        │ eth0                  │ eth0       │ eth1 in br-pub

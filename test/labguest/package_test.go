@@ -5,6 +5,7 @@ package labguest
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -19,7 +20,7 @@ func (b *bed) purge(t *testing.T) {
 	b.sh(t, b.b, "test -e /var/lib/vcn/identity.json && rm /var/lib/vcn/volumes/somebodys")
 	for _, m := range []*host{b.a, b.b} {
 		b.sh(t, m, "systemctl stop vcnd-target || true; dpkg --purge vcn") // on one host the package is removed already
-		if left := b.sh(t, m, `ls -d /etc/vcn /var/lib/vcn /usr/share/vcn /usr/bin/vcn* /lib/systemd/system/vcn* /lib/systemd/system/*/vcn* /etc/systemd/system/*/vcn* 2>/dev/null || true
+		if left := b.sh(t, m, `ls -d /etc/vcn /etc/needrestart/conf.d/vcn.conf /var/lib/vcn /usr/share/vcn /usr/bin/vcn* /lib/systemd/system/vcn* /lib/systemd/system/*/vcn* /etc/systemd/system/*/vcn* 2>/dev/null || true
 			ip -o link | grep 'alias vcn:' || true`); left != "" {
 			t.Errorf("a purge leaves on %s: %s", m.Name(), left)
 		}
@@ -52,4 +53,14 @@ apt-cache "$@" policy vcn
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "stable/main") {
 		t.Errorf("apt does not take the package from its repository: %v: %s", err, out)
 	}
+}
+
+// hostPackages returns what the package depends on.
+func hostPackages(t *testing.T) []string {
+	t.Helper()
+	depends, err := exec.CommandContext(t.Context(), filepath.Join(root(), "deploy", "install-deps"), "list", "host").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Fields(string(depends))
 }

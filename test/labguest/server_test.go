@@ -4,8 +4,6 @@ package labguest
 
 import (
 	"flag"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -29,11 +27,7 @@ const serverHardware = `-smp 2,sockets=2
 func TestLabServer(t *testing.T) {
 	b := &bed{dir: t.TempDir(), began: time.Now()}
 	deb := b.uncompressed(t, b.makePackage(t))
-	depends, err := exec.CommandContext(t.Context(), filepath.Join(root(), "deploy", "install-deps"), "list", "host").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	packages := append(strings.Fields(string(depends)), "busybox-static", "grub-efi-amd64-bin", "mtools") // these make the guests
+	packages := append(hostPackages(t), "busybox-static", "grub-efi-amd64-bin", "mtools") // these make the guests
 	for _, system := range []string{api.OSDebian12, api.OSDebian13} {
 		t.Run(system, func(t *testing.T) {
 			if system == api.OSDebian13 { // Debian 12 has it in a package of QEMU

@@ -4,10 +4,7 @@ package labguest
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,16 +12,9 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/config"
-	"vcn/internal/qemupath"
 	"vcn/rolls"
 	"vcn/test/lab"
 	"vcn/test/testbed"
-)
-
-const (
-	xenSubnet  = 37
-	xenAddress = "198.18.37.2"
 )
 
 const confXen = `classes: [%s]
@@ -154,12 +144,10 @@ func (b *bed) startXen(t *testing.T, system rolls.System, cards []lab.NIC) *lab.
 func newXenBed(t *testing.T, s xenSite) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
-	deb, store := b.uncompressed(t, b.makePackage(t)), cacheDir("labguest", "xen-"+s.nodes.String())
-	b.buildImages(t, store, s.nodes, "slurm")
-	site := b.startTestbed(t, store, s.qemuClasses)
-	b.trunk, b.public = cableAt(t, site.MachineLink(), site.MachineAddress()), cableAt(t, site.PublicLink(), site.PublicAddress())
+	deb := b.uncompressed(t, b.makePackage(t))
+	site := b.startTestbed(t, s.nodes, testbed.HostConfig{Classes: s.qemuClasses, CPUs: 2, Memory: 4 * api.GiB})
 	b.unpack(t, b.startXen(t, s.host, []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}), deb)
-	b.joinSecond(t, site.Hosts[0].Address, xenAddress, fmt.Sprintf(confXen, s.xenClasses))
+	b.joinSecond(t, site.Hosts[0].Address, besideTestbed, fmt.Sprintf(confXen, s.xenClasses))
 	b.await(t, bedMax, "the host under Xen to join", func(ctx context.Context) (bool, string) {
 		hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
 		return slices.ContainsFunc(hosts.Items, func(h api.Host) bool { return h.Hypervisor == "xen" }), fmt.Sprintf("%v %+v", err, hosts)
@@ -175,49 +163,4 @@ func (b *bed) reserveOn(t *testing.T, s xenSite, name string, flags ...string) *
 		"--user", "alice", "--key", l.key + ".pub"}, flags...)...)
 	l.at(t, b.awaitActive(t, name))
 	return l
-}
-
-// startTestbed runs the host with QEMU in a namespace of this machine. docs/design/lab.md says why.
-func (b *bed) startTestbed(t *testing.T, store string, classes []api.Class) *testbed.Testbed {
-	t.Helper()
-	dir := cacheDir("labxen")
-	site, err := testbed.New(testbed.Config{
-		Name: "vcnx", Dir: dir, Subnet: xenSubnet, Bin: b.bin, Golden: store, Images: filepath.Join(dir, "images"), ImageCache: cacheDir("cache"),
-		Hosts:     []testbed.HostConfig{{Classes: classes, CPUs: 2, Memory: 4 * api.GiB}},
-		Configure: func(c *config.Config) { c.Network.Driver = "vxlan" },
-	})
-	if err = errors.Join(err, qemupath.Mkdir(cacheDir())); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			log, err := os.ReadFile(filepath.Join(site.Hosts[0].Dir, "vcnd.log"))
-			kept := filepath.Join(lab.LogsDir(), t.Name(), "host1.log")
-			if err := errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o755), os.WriteFile(kept, log, 0o644)); err != nil {
-				t.Logf("keep the log of host1: %v", err)
-			}
-		}
-		if err := errors.Join(site.Down(context.WithoutCancel(t.Context())), os.RemoveAll(dir)); err != nil {
-			t.Error(err)
-		}
-	})
-	_, err = site.Up(bounded(t, bedMax))
-	if err = errors.Join(err, os.Symlink(site.ContextFile(), filepath.Join(b.dir, "vcnctl.yaml"))); err != nil {
-		t.Fatal(err)
-	}
-	return site
-}
-
-// cableAt returns a cable that takes this machine's place on a network of the testbed.
-func cableAt(t *testing.T, name, address string) *lab.Cable {
-	t.Helper()
-	link, err := net.InterfaceByName(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, c := bounded(t, askMax), lab.CableFor(t, link.MTU)
-	if err := errors.Join(c.Take(ctx, name), c.Address(ctx, address+"/24")); err != nil {
-		t.Fatal(err)
-	}
-	return c
 }

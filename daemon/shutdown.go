@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// shutdownTimeMax is enough for workers and frontends that all use up their time. TimeoutStopSec in
-	// deploy/vcnd.service must be longer.
-	shutdownTimeMax = 3 * time.Minute
+	// shutdownTimeMax is enough for workers and frontends that all use up their time, and are slow to kill.
+	// TimeoutStopSec in deploy/vcnd.service must be longer.
+	shutdownTimeMax = 4 * time.Minute
 	// longLeaseEndsIn is how long a vcnd must run until the leader has ended the long lease of the one before.
 	// That lease would delay the failover by ten minutes.
 	longLeaseEndsIn = 30 * time.Second

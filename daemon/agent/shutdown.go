@@ -16,7 +16,10 @@ import (
 // serve the workers' homes. It reports nothing, and needs no leader. Leases and vouches go on, because nodes need
 // their networks to stop cleanly. docs/design/agent.md has the reasons.
 
-const shutdownNotice = "The host of this node shuts down. This node is about to be powered off, and will be started again."
+const (
+	shutdownNoticeID = "host-shutdown"
+	shutdownNotice   = "The host of this node shuts down. This node is about to be powered off, and will be started again."
+)
 
 // shutdown is the progress of the host's shutdown.
 type shutdown struct {
@@ -98,7 +101,12 @@ func (a *Agent) diffShutdown(domains []hostops.Domain) []action {
 // warnOfShutdown returns a step that tells those who are logged in, and leaves the node with its other notices.
 func warnOfShutdown(n model.NodeWork, others []model.NoticeWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
-		warning := []model.NoticeWork{{ID: "host-shutdown", Text: shutdownNotice}}
+		// A slow node may keep the warning. With this word it gets its notices anew when it is back.
+		dir, _ := a.nodeFiles(n.Reservation, n.Node)
+		if err := writeWord(a.cfg.Files, dir, noticesFile, shutdownNoticeID); err != nil {
+			a.log.Warn("note the warning of the shutdown", "object", nodeKey(n.Reservation, n.Node), "err", err)
+		}
+		warning := []model.NoticeWork{{ID: shutdownNoticeID, Text: shutdownNotice}}
 		a.showLastNotices(ctx, n, append(warning, others...), others)
 		a.mu.Lock()
 		defer a.mu.Unlock()

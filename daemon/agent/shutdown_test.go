@@ -136,3 +136,20 @@ func TestShutdownCancelsAStartAndLeavesNoSession(t *testing.T) {
 		}
 	})
 }
+
+func TestWarningThatASlowNodeHasKeptGoesAfterTheShutdown(t *testing.T) {
+	withNodesToShutDown(t, 0, func(t *testing.T, r *rig) {
+		shown := func() int {
+			now, _ := r.host.Notices(res, "frontend")
+			return len(now)
+		}
+		r.host.Delay("Guests.Run", 2, farewellMax-time.Second)
+		r.shutDown()
+		if shown() != 2 {
+			t.Fatal("the node has not kept the warning")
+		}
+		r.end()
+		r.start()
+		r.await("the warning to go", func() bool { return shown() == 1 })
+	})
+}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-const systemdAnswerMax = 20 * time.Second
+const systemdAnswerMax = 40 * time.Second
 
 // SystemIsStopping reports whether systemd is rebooting, halting or powering off this machine. It is false on a
 // machine without systemd, and if systemd does not answer.

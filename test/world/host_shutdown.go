@@ -8,7 +8,7 @@ import (
 )
 
 // shutdownMax is how long vcnd may take at its host's shutdown.
-const shutdownMax = 3 * time.Minute
+const shutdownMax = 4 * time.Minute
 
 // planShutdowns plans plain reboots of hosts for some worlds. It has chance of its own, and so changes no other fault.
 func planShutdowns(seed uint64) (out []fault) {

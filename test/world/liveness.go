@@ -216,6 +216,7 @@ func (w *World) live() {
 	}
 	w.quotas.begin()
 	w.access.begin()
+	w.beginPatchDays()
 	if w.maintains {
 		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })
 	}
@@ -237,5 +238,7 @@ func (w *World) live() {
 	if w.failure == "" {
 		w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)
 	}
-	w.settle("something is left over", time.Hour, func() error { return cmp.Or(w.left(), w.imagesLeft(), w.owed(), w.untold(), w.alarmed()) })
+	w.settle("something is left over", time.Hour, func() error {
+		return cmp.Or(w.rebootsLeft(), w.left(), w.imagesLeft(), w.owed(), w.untold(), w.alarmed())
+	})
 }

@@ -3,6 +3,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -112,6 +113,7 @@ var plants = map[string]tamper{
 	"a command is acknowledged before it is committed": {hasty: true},
 	"the log is raised before all hosts read it":       {forward: true},
 	"no host is drained for its maintenance":           {asleep: "maintenance"},
+	"no host is rebooted":                              {asleep: "reboots"},
 	"nodes never leave a host that is drained":         {asleep: "drain"},
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
 	"the waitlist is not served":                       {asleep: "waitlist"},
@@ -146,6 +148,14 @@ var plants = map[string]tamper{
 			if len(h.Maintenance) > 0 && h.Cordoned == "" {
 				_ = c.Drain(ctx, operator(), h.ID, api.DrainRequest{Reason: "soon"})
 			}
+		}
+	}),
+	"an order to reboot outlasts its boot": assigns(func(h *host, a *model.Assignment) {
+		a.Reboot = model.RebootOrder{ID: cmp.Or(a.Reboot.ID, h.boot.order), BootID: h.bootID()}
+	}),
+	"all hosts of a plan reboot at once": assigns(func(h *host, a *model.Assignment) {
+		if known, _ := h.w.log.view.Host(h.id); known.RebootState() == api.RebootWaiting && h.boot.followed != known.Reboot.ID {
+			a.Reboot = model.RebootOrder{ID: known.Reboot.ID, BootID: h.bootID()}
 		}
 	}),
 	"every cordon ends with a maintenance": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {

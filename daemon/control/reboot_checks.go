@@ -77,7 +77,7 @@ func (c *Control) whyNotBack(v *fsm.View, h *model.Host) string {
 	case c.membersByID()[h.ID].Shutdown != "":
 		return "it shuts down"
 	}
-	return cmp.Or(rebootReport(v, h).Message, "it has not gone down yet")
+	return cmp.Or(rebootReport(v, h).Message, "it has reported no new boot yet")
 }
 
 // rebootReport returns what a host has last reported of its order; zero if nothing.

@@ -240,7 +240,7 @@ func transplant(running, own string) (string, error) {
 	m.Devices.Emulator, m.Devices.Consoles = "", nil
 	m.Devices.Serials, m.Devices.Channels = here.Devices.Serials, here.Devices.Channels
 	// Data disks go by their serial numbers: those that were plugged in have other places than after a start.
-	sources := map[[2]string]*libvirtxml.DomainDiskSource{}
+	ownDisks := map[[2]string]*libvirtxml.DomainDisk{}
 	name := func(disk *libvirtxml.DomainDisk) [2]string {
 		if disk.Serial != "" {
 			return [2]string{"serial", disk.Serial}
@@ -248,15 +248,18 @@ func transplant(running, own string) (string, error) {
 		return [2]string{"target", disk.Target.Dev}
 	}
 	for _, disk := range here.Devices.Disks {
-		sources[name(&disk)] = disk.Source
+		ownDisks[name(&disk)] = &disk
 	}
 	for i := range m.Devices.Disks {
 		disk := &m.Devices.Disks[i]
-		if disk.Target == nil || sources[name(disk)] == nil {
+		if disk.Target == nil || disk.Driver == nil || ownDisks[name(disk)] == nil {
 			return "", fmt.Errorf("%w: disk %d of the machine that is sent is not known here", hostops.ErrInvalid, i)
 		}
-		disk.Source, disk.Auth, disk.BackingStore = sources[name(disk)], nil, nil
-		if disk.Driver != nil && disk.Source.Block == nil {
+		// A disk that is raw over iSCSI may be an overlay on the host that stores it.
+		ownDisk := ownDisks[name(disk)]
+		disk.Source, disk.Auth = ownDisk.Source, nil
+		disk.Driver.Type, disk.BackingStore = ownDisk.Driver.Type, ownDisk.BackingStore
+		if disk.Source.Block == nil {
 			disk.Driver.IO = ""
 		}
 	}

@@ -23,6 +23,11 @@ func (t *Testbed) startLibvirtds(ctx context.Context) error {
 			continue
 		}
 		dir := filepath.Join(h.Dir, "libvirt")
+		if len(t.cfg.HiddenCPUFlags) > 0 {
+			if err := libvirtd.HideCPUFlags(dir, t.cfg.HiddenCPUFlags...); err != nil {
+				return fmt.Errorf("hide CPU flags of %s: %w", h.Name, err)
+			}
+		}
 		inst, err := libvirtd.Start(ctx, libvirtd.Config{Netns: "/run/netns/" + h.NS, Dir: dir, CapsCacheFrom: first})
 		if err != nil {
 			return fmt.Errorf("start libvirtd of %s: %w", h.Name, err)
@@ -38,6 +43,9 @@ func (t *Testbed) startLibvirtds(ctx context.Context) error {
 	t.say("%d libvirtds run", len(t.Hosts))
 	return nil
 }
+
+// RevealCPUFlags gives the host Config.HiddenCPUFlags, as new microcode would.
+func (h *Host) RevealCPUFlags() error { return libvirtd.HideCPUFlags(filepath.Join(h.Dir, "libvirt")) }
 
 // probeQEMU has a libvirtd find out what QEMU can do.
 func probeQEMU(ctx context.Context, socket string) error {

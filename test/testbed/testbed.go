@@ -34,6 +34,8 @@ type Config struct {
 	StandIn bool
 	// Reboots gives hosts a rebootCommand, for ServeReboots. Without it they refuse to reboot.
 	Reboots bool
+	// HiddenCPUFlags are missing from each host's CPU until Host.RevealCPUFlags.
+	HiddenCPUFlags []string
 	// Pace, if set, is called when a number of hosts have been started. The next waits for it.
 	Pace func(started int)
 	// ImageCache is shared by the hosts' image builders (packages, base trees).

@@ -67,6 +67,13 @@ func (e *exam) waitingFor(recipe string) (out []string) {
 	return out
 }
 
+func remedyOfFailure(o *model.Object) string {
+	if o.Missing() {
+		return "bring the host's store back if it still exists; otherwise the owner restores a backup, or deletes what was on it"
+	}
+	return "the host tries again by itself once the cause is gone"
+}
+
 // objects finds what hosts cannot do, and what they keep since a restore.
 func (e *exam) objects() {
 	v := e.View
@@ -89,7 +96,7 @@ func (e *exam) objects() {
 		if o.State == model.ObjKept {
 			kept[o.Host] = append(kept[o.Host], what)
 		} else if img, ok := v.Image(o.ID); o.Kind != model.KindImage || !ok || img.Builder != o.Host { // images tells of builds
-			out = append(out, api.Finding{Kind: api.FindingFailed, Host: e.name(o.Host), Problem: what + ": " + o.Message, Remedy: "the host tries again by itself once the cause is gone"})
+			out = append(out, api.Finding{Kind: api.FindingFailed, Host: e.name(o.Host), Problem: what + ": " + o.Message, Remedy: remedyOfFailure(&o.Object)})
 		}
 	}
 	if len(out) > 0 {

@@ -1,7 +1,6 @@
 package control_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -110,7 +109,7 @@ func TestClusterThatBeginsAtOnceGetsNoDiskOnAHostUnderMaintenance(t *testing.T) 
 	}
 }
 
-func TestNothingFitsWhileAllStoresAreUnderMaintenance(t *testing.T) {
+func TestDryRunWarnsWhileAllStoresAreUnderMaintenance(t *testing.T) {
 	r, op := controltest.New(t, controltest.Options{}), caller.Caller{Name: "op", Project: "studio"}
 	spec := controltest.Spec("booked", 1)
 	spec.Slot = at(2*time.Hour, "1h")
@@ -121,12 +120,14 @@ func TestNothingFitsWhileAllStoresAreUnderMaintenance(t *testing.T) {
 		t.Errorf("the maintenance of the last store: %+v, %v; want that the booking has no room", p, err)
 	}
 	spec.Name = "new"
-	_, err := r.Control.Reserve(t.Context(), op, spec)
-	if p, ok := errors.AsType[*api.Problem](err); !ok || !strings.Contains(strings.Join(p.Reasons, " "), "all stores are under maintenance") {
-		t.Errorf("a booking for that time: %#v", err)
+	if p, err := r.Control.DryRun(t.Context(), op, spec); err != nil || !strings.Contains(p.Warning, "stands still") {
+		t.Errorf("a dry run for that time warns %q: %v", p.Warning, err)
 	}
-	spec.Slot = at(4*time.Hour, "1h")
-	reserve(t, r, spec)
+	reserve(t, r, spec) // a long slot must be able to span the maintenance of a site's only store
+	spec.Name, spec.Slot = "later", at(4*time.Hour, "1h")
+	if p, err := r.Control.DryRun(t.Context(), op, spec); err != nil || p.Warning != "" {
+		t.Errorf("a dry run for a later time warns %q: %v", p.Warning, err)
+	}
 }
 
 func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {

@@ -11,37 +11,15 @@ import (
 	"vcn/placement"
 )
 
-// closures returns the times in which no cluster can run: the shutdowns of the site, and those in which all stores are
-// under maintenance. The inventory has each as a maintenance of every host. The state does not book them, because a
-// cluster that runs across one must still be able to grow and to fail over.
-func closures(v *fsm.View) []model.Maintenance {
-	out := timesWithoutStore(v)
+// closures returns the shutdowns of the site. The inventory has each as a maintenance of every host. The state does not
+// book them, because a cluster that runs across one must still be able to grow and to fail over.
+func closures(v *fsm.View) (out []model.Maintenance) {
 	for _, s := range v.Shutdowns() {
 		m := model.Maintenance{ID: s.ID, Start: s.Start, End: s.End, By: s.By, Reason: "the site is shut down: " + s.Reason}
 		if s.Stage == api.ShutdownStarting {
 			m.End = s.WaitUntil
 		}
 		out = append(out, m)
-	}
-	return out
-}
-
-// timesWithoutStore returns the times in which all stores are under maintenance. A reboot only pauses their nodes.
-func timesWithoutStore(v *fsm.View) (out []model.Maintenance) {
-	for i, h := range stores(v) {
-		if i == 0 {
-			out = h.Maintenance
-		}
-		var common []model.Maintenance
-		for _, a := range out {
-			for _, b := range h.Maintenance {
-				start, end := latest(a.Start, b.Start), model.Earliest(a.End, b.End)
-				if start.Before(end) && !b.Reboot {
-					common = append(common, model.Maintenance{ID: b.ID, Start: start, End: end, Reason: "all stores are under maintenance"})
-				}
-			}
-		}
-		out = common
 	}
 	return out
 }

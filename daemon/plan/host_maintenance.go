@@ -105,3 +105,15 @@ func avoidMaintenance(v *fsm.View, inv *placement.Inventory, d *draft, s slotTim
 	}
 	return found
 }
+
+// storeWarnings names the stores of a planned reservation that are under maintenance in its slot.
+func storeWarnings(v *fsm.View, r *model.Reservation) (out []string) {
+	for _, h := range stores(v) {
+		m := h.Meeting(r)
+		if m != nil && slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Location().On(h.ID) }) {
+			out = append(out, "its disks are on host "+h.Name+", which is under maintenance "+m.Span()+
+				": unless they can move by then, the cluster stands still while that host is off")
+		}
+	}
+	return out
+}

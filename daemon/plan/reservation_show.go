@@ -44,7 +44,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
-		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(r.Spec)}
+		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r)}
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
 	}
@@ -65,10 +65,11 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	return out
 }
 
-// warningOf says what may not be meant in a specification.
-func warningOf(spec api.Spec) string {
-	_, all := spec.CheckUserData()
-	if small := spec.FrontendWarning(); small != "" {
+// warningOf says what may not be meant in a reservation.
+func warningOf(v *fsm.View, r *model.Reservation) string {
+	_, all := r.Spec.CheckUserData()
+	all = append(all, storeWarnings(v, r)...)
+	if small := r.Spec.FrontendWarning(); small != "" {
 		all = append(all, small)
 	}
 	return strings.Join(all, "; ")

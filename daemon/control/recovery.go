@@ -88,12 +88,15 @@ func (c *Control) TakeHoldings(_ context.Context, h model.Holdings) error {
 	return nil
 }
 
-// onRecovery wakes a task when a recovery has begun, and afterwards when a host may have returned with its audit trail.
+// onRecovery wakes a task during a recovery, and afterwards when a host may have returned with its audit trail.
 func onRecovery(v *fsm.View, last lastRound) time.Duration {
 	if !v.InRecovery() && len(v.LostLog()) > 0 {
 		return onHosts(v, last)
 	}
-	return nowIf(v.InRecovery() && !last.polls)
+	if v.InRecovery() && last.polls {
+		return onAnyChange(v, last) // an operator may have allowed the merge
+	}
+	return nowIf(v.InRecovery())
 }
 
 // advanceRecovery compares the restored state with the hosts' answers, and merges them once it may.

@@ -1,10 +1,6 @@
 package fsm
 
-import (
-	"slices"
-
-	"vcn/fsm/model"
-)
+import "vcn/fsm/model"
 
 // HostShutdownNote records that a host has begun to reboot or to power off. It changes nothing but the events:
 // the host gets one, and so does each running cluster with a node or a disk there.
@@ -23,13 +19,8 @@ func (c HostShutdownNote) apply(t *tx) error {
 	if t.inShutdown() { // owners know that, and no node will move
 		return nil
 	}
-	var ids []string
-	for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
-		ids = append(ids, t.concerned(b.Owner)...)
-	}
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
-		if r, err := t.reservation(id); err == nil && r.Running() && t.hasNodeOrDiskOn(r, h.ID) {
+	for _, r := range t.clustersUsing(h.ID) {
+		if r.Running() && t.hasNodeOrDiskOn(r, h.ID) {
 			t.event(r.ID, h.ID, "reservation.host_shutting_down",
 				"%s: host %s shuts down. Nodes there are powered off, and start on other hosts if they can. Nodes with a disk there wait for the host",
 				r.Name, h.Name)

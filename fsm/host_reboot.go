@@ -68,12 +68,7 @@ func (r reader) clustersUsing(host string) (clusters []*model.Reservation) {
 	}
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		res, err := r.reservation(id)
-		if err != nil {
-			continue
-		}
-		stopping := res.State == api.StateEnding && res.Bound && !res.NodesGone
-		if res.Running() || stopping {
+		if res, err := r.reservation(id); err == nil && res.MayHaveGuests() {
 			clusters = append(clusters, res)
 		}
 	}

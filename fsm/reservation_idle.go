@@ -27,7 +27,8 @@ func (e *edit) trackIdleTime() {
 		if !e.unaffected(i) {
 			o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
 			stopped := n.State == model.NodeStopped && !r.Halted()
-			if quiet := stopped || n.State == model.NodeReady && ok && o.Quiet; quiet != n.Quiet {
+			unused := n.State == model.NodeReady && ok && o.Quiet
+			if quiet := stopped || unused; quiet != n.Quiet {
 				n.Quiet, e.dirty = quiet, true
 				countPeriod(r, t.now)
 			}

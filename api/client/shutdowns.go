@@ -10,8 +10,7 @@ import (
 
 // ListShutdowns returns the shutdown of the site that is under way, and then the planned ones by start.
 func (c *Client) ListShutdowns(ctx context.Context) ([]api.Shutdown, error) {
-	list, err := ask[api.List[api.Shutdown]](ctx, c, call{method: http.MethodGet, path: api.PathShutdowns, repeatable: true})
-	return list.Items, err
+	return askList[api.Shutdown](ctx, c, call{method: http.MethodGet, path: api.PathShutdowns, repeatable: true})
 }
 
 // PlanShutdown plans or begins a shutdown of the site. With dryRun it only says what that would do.

@@ -75,7 +75,7 @@ func (c *Control) Reboots() api.RebootPlan {
 		case r.State == api.RebootCancelled:
 			cancelled = append(cancelled, row)
 		case r.State.UnderWay():
-			row.End, row.Message = laterOf(row.End, now), c.rebootWaitsFor(v, &h)
+			row.End, row.Message = model.Latest(row.End, now), c.rebootWaitsFor(v, &h)
 			from, underWay = row.End, true
 			out.Hosts = append(out.Hosts, row)
 		default:
@@ -218,11 +218,4 @@ func showOutlook(h *model.Host, o plan.RebootOutlook) api.HostReboot {
 
 func sortByStart(rows []api.HostReboot) {
 	slices.SortStableFunc(rows, func(a, b api.HostReboot) int { return a.Start.Compare(b.Start) })
-}
-
-func laterOf(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

@@ -20,9 +20,7 @@ const (
 	switchAgeing     = 5 * time.Minute
 )
 
-func carriesNodes(h model.Host) bool {
-	return slices.Contains(h.Classes, api.ClassCompute) || slices.Contains(h.Classes, api.ClassGateway)
-}
+func carriesNodes(h model.Host) bool { return h.CarriesNodes() }
 
 // checkNetworks probes each free VLAN, and reports whether it has found no fault.
 func (r *run) checkNetworks(ctx context.Context, able []model.Host) bool {

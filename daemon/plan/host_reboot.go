@@ -239,7 +239,7 @@ func otherMaintenances(h *model.Host) (times []model.RebootTurn) {
 func bookedSlots(v *fsm.View, host string) (times []model.RebootTurn) {
 	for _, id := range v.OwnersOn(host) {
 		if r, ok := v.Reservation(id); ok && r.State == api.StateBooked {
-			times = append(times, model.RebootTurn{Start: r.Provision, End: r.End.Add(r.Grace + model.Turnaround)})
+			times = append(times, model.RebootTurn{Start: r.Provision, End: model.HeldUntil(&r)})
 		}
 	}
 	return times

@@ -30,7 +30,8 @@ func (s *Shutdown) Text() string { return "the site is shut down " + s.Span() + 
 
 // Delays reports whether a booking was to begin during the shutdown.
 func (s *Shutdown) Delays(r *Reservation) bool {
-	return r.State == api.StateBooked && s.Meets(r) && (s.Stage != api.ShutdownPlanned || !r.Start.Before(s.Start))
+	beginsEarlier := s.Stage == api.ShutdownPlanned && r.Start.Before(s.Start)
+	return r.State == api.StateBooked && s.Meets(r) && !beginsEarlier
 }
 
 // Halt has the Raft indexes from which on the nodes of a cluster are to be off for a shutdown of the site. 0: not yet.
@@ -49,5 +50,6 @@ func (r *Reservation) HaltIndex(n *Node) uint64 {
 
 // MayHaveGuests reports whether hosts may run nodes of the cluster.
 func (r *Reservation) MayHaveGuests() bool {
-	return r.Running() || r.State == api.StateEnding && r.Bound && !r.NodesGone
+	stopping := r.State == api.StateEnding && r.Bound && !r.NodesGone
+	return r.Running() || stopping
 }

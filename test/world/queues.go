@@ -258,5 +258,6 @@ func (h *host) inOrder() bool {
 	if h.proc == nil || h.proc.shutsDown {
 		return false
 	}
-	return h.reaches() && !h.troubled && !h.full && !h.brittle && h.slow <= 1
+	failing := h.troubled || h.full || h.brittle
+	return h.reaches() && !failing && h.slow <= 1
 }

@@ -146,6 +146,22 @@ func TestTheProgramIsSentUntilAJobHasRun(t *testing.T) {
 	})
 }
 
+func TestRouterThatIgnoresPingsIsOnlyNoted(t *testing.T) {
+	inVirtualTime(t, controltest.Options{}, func(t *testing.T, s *site) {
+		s.Hosts["h0"].InFrontend = func(_ context.Context, _ string, _ []byte, args ...string) (string, error) {
+			if slices.Contains(args, "ping") {
+				return "", errors.New("no answer")
+			}
+			return hostchecktest.NodeSpeeds, nil
+		}
+		checks := s.check(api.HostCheckRequest{})
+		wantSaid(t, checks)
+		if notes := strings.Join(checks[0].Notes, "\n"); !strings.Contains(notes, "cannot ping the public router 192.0.2.1: no answer") {
+			t.Errorf("the gateway's notes are %q", notes)
+		}
+	})
+}
+
 func TestEachFaultIsSaidOnce(t *testing.T) {
 	quick := api.HostCheckRequest{Quick: true}
 	job := func(worker, out string, err error) func(*site) {
@@ -167,7 +183,6 @@ func TestEachFaultIsSaidOnce(t *testing.T) {
 			[]string{"h1 failed: VXLAN 137 does not pass between h1 and h0: let UDP 4789", "h1 failed: the worker: networks and stores must pass first"}},
 		"another driver": {func(s *site) { s.edit(1, func(h *model.Host) { h.Network = "vlan" }) }, quick, []string{"h1 failed: its network driver is vlan"}},
 		"no router":      {func(s *site) { s.Hosts["h0"].PublicBridge = "br-x" }, quick, []string{"h0 failed: the public router 192.0.2.1 is not found"}},
-		"no ping":        {fault: job("ping", "", errors.New("no answer")), want: []string{"h0 failed: a frontend on h0 cannot ping the public router 192.0.2.1: no answer"}},
 		"a firewall": {func(s *site) {
 			s.Hosts["h0"].Warnings = func() ([]string, error) { return []string{"it drops IPv4"}, nil }
 		}, quick, []string{"h0 failed: it drops IPv4"}},

@@ -3,7 +3,6 @@ package hostcheck
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"vcn/fsm/model"
 )
@@ -37,18 +36,19 @@ func (s Server) pingRouter(ctx context.Context, p ping) (none, error) {
 }
 
 // checkPublicPath has a frontend exchange an IP packet with its router. ARP passes firewalls that drop IP.
+// Some routers ignore pings, so silence does not fail the check.
 func (r *run) checkPublicPath(ctx context.Context, res model.Reservation, gateway model.Host) {
 	cluster := r.State.View().AssignmentFor(gateway.ID).Clusters[res.ID]
 	router := cluster.PublicGateway
-	if router == "" || cluster.Closed != nil {
+	if router == "" || cluster.Closed != nil || !r.covers(gateway) {
 		return
 	}
 	switch err := callPing.try(ctx, r.Checker, gateway.ID, ping{res.ID, router}); {
 	case errors.Is(err, errOlder):
 	case err != nil:
-		r.fail(gateway, fmt.Sprintf("a frontend on %s cannot ping the public router %s: %v", gateway.Name, router, err),
-			"let the firewall of "+gateway.Name+" forward on its public bridge, and let the router answer pings from the public pool")
-	case r.covers(gateway):
+		r.note(gateway, "a frontend cannot ping the public router %s: %v. If the router answers other pings, let the firewall of %s forward on its public bridge",
+			router, err, gateway.Name)
+	default:
 		r.pass(gateway, "a frontend reaches the public router %s", router)
 	}
 }

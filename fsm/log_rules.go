@@ -130,8 +130,9 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
-	OutageNotes    // a leader records an outage of the site
-	RollingReboots // hosts follow an order to reboot
+	OutageNotes      // a leader records an outage of the site
+	OverlayMigration // a node can migrate to the host that stores its overlay
+	RollingReboots   // hosts follow an order to reboot
 )
 
 // in reports whether a log format has the rule.

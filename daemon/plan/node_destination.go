@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
@@ -11,6 +12,12 @@ import (
 
 // fittingHostsFull is why a node restarts although a host fits it.
 const fittingHostsFull = "the hosts to which it could migrate have no room for it"
+
+// Why a node stays on its host.
+const (
+	noRoomElsewhere = "no other host has room for it"
+	upgradeFirst    = "it cannot migrate to the store of its disk until all hosts run 0.5, and " + noRoomElsewhere
+)
 
 // moveGroup is nodes that can go to the same hosts.
 type moveGroup struct {
@@ -28,22 +35,25 @@ func (m *moving) place() ([]calendar.Booking, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(g.unfit) > 0 {
+		switch {
+		case len(g.unfit) == 0:
+			m.noteStays(left, noRoomElsewhere)
+		case !m.v.Uses(fsm.OverlayMigration):
+			m.noteStays(left, upgradeFirst)
+		default:
 			crowdedOut = append(crowdedOut, left...)
-		} else {
-			m.noteNoRoom(left)
 		}
 	}
 	m.restarts = crowdedOut
 	left, err := m.placeGroup(moveGroup{nodes: crowdedOut})
-	m.noteNoRoom(left)
+	m.noteStays(left, noRoomElsewhere)
 	m.restarts = slices.DeleteFunc(m.restarts, func(name string) bool { return slices.Contains(left, name) })
 	return m.booked, err
 }
 
-func (m *moving) noteNoRoom(names []string) {
+func (m *moving) noteStays(names []string, why string) {
 	for _, name := range names {
-		m.stays[name] = "no other host has room for it"
+		m.stays[name] = why
 	}
 }
 
@@ -62,7 +72,7 @@ func (m *moving) groupByFit() (groups []moveGroup) {
 		n := &m.r.Nodes[slices.IndexFunc(m.r.Nodes, func(n model.Node) bool { return n.Name == name })]
 		var unfit []string
 		if m.migrates(n) {
-			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" })
+			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" || m.mayDamageDisk(h, n) })
 		}
 		i := slices.IndexFunc(groups, func(g moveGroup) bool { return slices.Equal(g.unfit, unfit) })
 		if i < 0 {
@@ -73,6 +83,13 @@ func (m *moving) groupByFit() (groups []moveGroup) {
 	}
 	slices.SortStableFunc(groups, func(a, b moveGroup) int { return len(b.unfit) - len(a.unfit) })
 	return groups
+}
+
+// mayDamageDisk reports whether a node's migration to a host may destroy its disk. Releases 0.3 and 0.4 open an overlay
+// in their own store as a raw disk then. The state does not say which disks are overlays, only which stores make them.
+func (m *moving) mayDamageDisk(h *model.Host, n *model.Node) bool {
+	makesOverlays := h.VolumeDriver == "file" && !h.SharesBlocks
+	return n.Location().On(h.ID) && makesOverlays && !m.v.Uses(fsm.OverlayMigration)
 }
 
 // hostIDs returns the IDs of the hosts for nodes that meet a condition.

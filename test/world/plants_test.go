@@ -35,8 +35,9 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 	for _, name := range slices.Sorted(maps.Keys(plants)) {
 		t.Run(name, func(t *testing.T) {
 			var out outcome
-			seed := uint64(0)
-			for out.failure == "" && seed < plantedWithin {
+			skipped := cmp.Or(plantedFrom[name], 1) - 1
+			seed := skipped
+			for out.failure == "" && seed < skipped+plantedWithin {
 				if seed++; !suits(seed) {
 					continue
 				}
@@ -54,6 +55,16 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 			t.Logf("noticed in world %d: %.200s", seed, out.failure)
 		})
 	}
+}
+
+// plantedFrom has the seed at which the search for a mistake begins, if few worlds show it. That only saves time. When seeds
+// have drifted, the search takes minutes again, and -v prints the new numbers.
+var plantedFrom = map[string]uint64{
+	"a host that does not answer counts as clean":     210,
+	"backups are counted by the name of their volume": 949,
+	"deleted volumes give way to no promise":          693,
+	"leases last longer than granted":                 603,
+	"workers do not follow the queue":                 115,
 }
 
 // plantedAmong has the faults that a mistake needs to show itself soon. Others show themselves with any.

@@ -182,7 +182,7 @@ func (q *quotas) check(before, v *fsm.View) error {
 		for i, name := range holdingNames {
 			n := heldAt(has, at, i)
 			exceeded := !at.Before(v.Clock()) && n > most[i] && n > heldAt(had, at, i)
-			reprieved := wasOutage(before, v) || shutdownGrew(before, v)
+			reprieved := wasOutage(before, v) || shutdownGrew(before, v) || shutdownPassed(before, v)
 			if exceeded && !q.w.excuseIf(i == holdingStorage && reprieved, postponedExpiry) {
 				return fmt.Errorf("the quota is exceeded at %s: %d %s of %d", at.Sub(q.w.began), n, name, most[i])
 			}

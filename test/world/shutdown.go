@@ -148,3 +148,11 @@ func shutdownDebts(v *fsm.View, now time.Time) (out []debt) {
 	}
 	return out
 }
+
+// shutdownPassed reports whether the whole time of a planned shutdown is between two states, because nobody led.
+func shutdownPassed(before, v *fsm.View) bool {
+	return slices.ContainsFunc(before.Shutdowns(), func(s model.Shutdown) bool {
+		isGone := !slices.ContainsFunc(v.Shutdowns(), func(left model.Shutdown) bool { return left.ID == s.ID })
+		return s.Stage == api.ShutdownPlanned && isGone && !s.End.After(v.Clock())
+	})
+}

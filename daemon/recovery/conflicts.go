@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -12,7 +13,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// Records of different ages can claim one name, address or data volume. The state has never allowed that, so the
+// Records of different ages can claim one name, address, host key or data volume. The state has never allowed that, so the
 // older record is outdated. It yields as little as it can, and keeps its disks.
 
 // claim is something that only one holder can have, for a time.
@@ -133,6 +134,9 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 	if a := c.Address; a.Promised() && granted.grant(forever("address "+a.Value, a.ID)) != "" {
 		c.Address, r.Spec.KeepAddress, taken = model.Address{}, false, "address "+a.Value
 	}
+	if !c.claimHostKey(granted) {
+		taken = cmp.Or(taken, "SSH host key")
+	}
 	if taken == "" {
 		taken = granted.grant(c.claims()...)
 	}
@@ -145,6 +149,22 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 	default:
 		c.parked = why
 	}
+}
+
+// claimHostKey reports whether the cluster keeps the host key of its frontend. It loses one that a newer cluster has
+// inherited, and gets another when it resumes. The dates of a course share theirs.
+func (c *cluster) claimHostKey(granted claims) bool {
+	const private = model.HostKeys + api.FrontendName
+	const public = private + ".pub"
+	r := &c.Reservation
+	key, has := r.Secrets[public]
+	if !has || granted.grant(forever("host key "+string(key), r.Course())) == "" {
+		return true
+	}
+	r.Secrets = maps.Clone(r.Secrets)
+	delete(r.Secrets, private)
+	delete(r.Secrets, public)
+	return false
 }
 
 // claims returns the identifiers and data volumes that a cluster has, or is promised.

@@ -142,6 +142,32 @@ func TestOlderRecordYieldsItsVLANAndKeepsItsDisks(t *testing.T) {
 	}
 }
 
+func TestOlderRecordYieldsAnInheritedHostKeyAndResumesWithAnother(t *testing.T) {
+	const hostKey = model.HostKeys + api.FrontendName
+	s := newSite(t)
+	old := s.reserve("old")
+	saved := s.FSM.View()
+	lab := s.reserve("lab")
+	held := s.Holdings()
+	for i := range held {
+		records := &held[i].Assignment.Records
+		records.Clusters = slices.DeleteFunc(records.Clusters, func(c model.ClusterRecord) bool { return c.Reservation.ID == old.ID })
+		for j := range records.Clusters {
+			records.Clusters[j].Reservation.Secrets = old.Secrets
+		}
+	}
+	if told := s.restore(saved, held); !strings.Contains(told, "SSH host key") || s.cluster(old.ID).State != api.StateParked {
+		t.Fatalf("it is %s, and the operator is told: %s", s.cluster(old.ID).State, told)
+	}
+	if got := s.cluster(lab.ID); got.State != api.StateActive || !slices.Equal(got.Secrets[hostKey], old.Secrets[hostKey]) {
+		t.Errorf("the newer one is %s, or has lost its key", got.State)
+	}
+	resumed := s.done(s.Control.Resume(t.Context(), owner, old.ID, old.Spec.Slot))
+	if key := resumed.Secrets[hostKey]; len(key) == 0 || slices.Equal(key, old.Secrets[hostKey]) {
+		t.Errorf("it is %s without a new key", resumed.State)
+	}
+}
+
 func TestNodeWhoseStoreIsAbsentGoesBeyondAllGenerations(t *testing.T) {
 	s := newSite(t)
 	lab := s.reserve("lab")

@@ -152,12 +152,12 @@ func (w *World) noteLostCluster(was *model.Reservation, survivor *fsm.View) {
 // noteLostVolume compares what a datum was with what has survived of it.
 func (w *World) noteLostVolume(id string, last, survivor *fsm.View) {
 	d := w.custody.data[id]
-	if r, _ := survivor.Reservation(d.cluster); r.State == api.StateWaitlisted && !w.disks.used[id] {
+	was, _ := last.DataVolume(id)
+	left, _ := survivor.DataVolume(id)
+	if r, _ := survivor.Reservation(d.cluster); r.State == api.StateWaitlisted && !left.Named() && !w.disks.used[id] {
 		delete(w.custody.data, id) // nobody has written to these homes, and the cluster gets new ones under their id
 		return
 	}
-	was, _ := last.DataVolume(id)
-	left, _ := survivor.DataVolume(id)
 	if left.Reservation != was.Reservation {
 		w.gaps.plugged[[2]string{was.Reservation, id}] = true
 	}

@@ -12,8 +12,15 @@ import (
 )
 
 // fillDisk leaves the frontend no block, also none of those that are kept for root. Blocks that are only
-// allocated cost the host nothing.
-const fillDisk = `sudo sh -c 'mkdir /full; for size in 100G 1M 4K; do sync; fallocate -l $size /full/$size; done; cat /dev/zero >/full/rest' 2>/dev/null
+// allocated cost the host nothing. Other programs may have temporary files at that moment, so it goes on
+// until a round finds no more room.
+const fillDisk = `sudo sh -c 'mkdir /full; touch /full/rest
+for size in 100G 1M 4K; do sync; fallocate -l $size /full/$size; done
+until [ "$(stat -c %s /full/rest)" = "$filled" ]; do
+	filled=$(stat -c %s /full/rest)
+	sleep 2; sync
+	dd if=/dev/zero bs=4K >>/full/rest
+done' 2>/dev/null
 df --output=avail / | tail -n 1 | tr -d ' '
 `
 

@@ -148,7 +148,7 @@ func (t *tx) noteAbsentHosts(m *model.Merge) {
 			h = model.Host{ID: id, Name: id, Status: model.HostDead, StatusSince: t.now, Registered: t.now}
 		}
 		if m.LeasesEnd.After(t.now) && !h.Shared {
-			h.Away = m.LeasesEnd
+			h.Away = model.Latest(h.Away, m.LeasesEnd) // it may have got one during the recovery
 		}
 		t.put(tabHosts, &h)
 	}

@@ -52,6 +52,18 @@ func recovered(t *testing.T) *world {
 	return w
 }
 
+func TestMergeShortensNoLeaseThatWasGrantedDuringTheRecovery(t *testing.T) {
+	w := inRecovery(t)
+	granted := w.now.Add(11 * time.Minute)
+	w.must(HostStatusSet{Host: "b", Status: model.HostAlive, Away: granted})
+	m := w.unchanged()
+	m.Absent, m.LeasesEnd = []string{"b"}, w.now.Add(5*time.Minute)
+	w.endRecovery(m)
+	if h, _ := w.f.View().Host("b"); !h.Away.Equal(granted) {
+		t.Errorf("the lease ends at %s, want %s", h.Away, granted)
+	}
+}
+
 func TestStateInRecoveryCommandsNothing(t *testing.T) {
 	w := inRecovery(t)
 	w.now = w.now.Add(30 * day)

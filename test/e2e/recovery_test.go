@@ -22,7 +22,7 @@ func TestRestoreKeepsLaterChanges(t *testing.T) {
 	alice := newLogin(t)
 	startHosts(t)
 	ctl(t, alice.reserve("lab", "e2e", 1)...)
-	address := awaitState(t, "lab", api.StateActive, provisionMax).Frontend.Address
+	booked := awaitState(t, "lab", api.StateActive, provisionMax)
 	mia, miasSession := inviteMia(t)
 	ctl(t, "user", "add", "lab", "--members", "mia", "--admin")
 	ssh := func(ctx context.Context, user string, l login, line string) (string, error) {
@@ -33,7 +33,8 @@ func TestRestoreKeepsLaterChanges(t *testing.T) {
 		return err == nil, fmt.Sprint(err)
 	})
 	token := must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e", "--for", "1h")
-	oldEnd := time.Now().Add(time.Minute).UTC()
+	time.Sleep(time.Until(booked.Start)) // a cluster can be active earlier, and a slot has at least a minute
+	oldEnd := time.Now().Add(time.Minute + time.Second).UTC()
 	ctl(t, "change", "lab", "--end", oldEnd.Format(time.RFC3339), "--no-wait")
 	state := filepath.Join(t.TempDir(), "state")
 	ctl(t, "snapshot", "save", state)
@@ -47,7 +48,7 @@ func TestRestoreKeepsLaterChanges(t *testing.T) {
 	awaitState(t, "later", api.StateActive, provisionMax)
 	lab, guests := must[api.Reservation](t, "show", "lab"), allGuests(t)
 	time.Sleep(time.Until(oldEnd)) // by the snapshot its slot is over
-	staysClosed(t, address)
+	staysClosed(t, booked.Frontend.Address)
 
 	killAll(t)
 	rescue(t, "restore", state, "--replace")

@@ -68,7 +68,10 @@ func (v *View) recordsOf(clusters []*model.Reservation, volumes []model.DataVolu
 		out.Clusters = append(out.Clusters, record)
 
 		projects, series = append(projects, r.Project), append(series, r.Series)
-		recipes = slices.AppendSeq(recipes, maps.Values(r.Recipes))
+		for _, appliance := range slices.Sorted(maps.Keys(r.Recipes)) {
+			named := r.Recipes[appliance] // it may be retired in favour of its latest edition
+			recipes = append(recipes, named, v.LatestImage(named))
+		}
 		for i := range record.Volumes {
 			recipes = append(recipes, record.Volumes[i].Recipe)
 		}

@@ -75,6 +75,16 @@ func TestHostsRemoveAnImageOnceNoDiskNeedsItAndThereIsALaterOne(t *testing.T) {
 	}
 }
 
+func TestRecordsHaveTheEditionFromWhichNewDisksAreCloned(t *testing.T) {
+	w, _ := running(t)
+	latest := w.edition("2026-12-02")
+	w.work(2, abc...)
+	images := w.f.View().Records().Images
+	if !slices.ContainsFunc(images, func(img model.Image) bool { return img.Recipe == latest }) {
+		t.Errorf("%s is not among %+v", latest, images)
+	}
+}
+
 // withRetiredImage returns a world in which the workers' first image is retired, and no host has the later edition.
 func withRetiredImage(t *testing.T) *world {
 	w, _ := running(t)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"vcn/daemon/config"
+	"vcn/hostops/facts"
 	"vcn/internal/qemupath"
 	"vcn/rolls"
 	"vcn/test/lab"
@@ -32,8 +33,11 @@ func (b *bed) startTestbed(t *testing.T, nodes rolls.System, hosts ...testbed.Ho
 	dir := cacheDir("labbed")
 	site, err := testbed.New(testbed.Config{
 		Name: "vcnx", Dir: dir, Subnet: testbedSubnet, Bin: b.bin, Golden: store, Images: filepath.Join(dir, "images"), ImageCache: cacheDir("cache"),
-		Hosts:     hosts,
-		Configure: func(c *config.Config) { c.Network.Driver = "vxlan" },
+		Hosts: hosts,
+		Configure: func(c *config.Config) {
+			c.Network.Driver = "vxlan"
+			c.Libvirt.Accel = facts.TCG // beside a lab machine with KVM, a host that emulates unasked takes no nodes
+		},
 	})
 	if err = errors.Join(err, qemupath.Mkdir(cacheDir())); err != nil {
 		t.Fatal(err)

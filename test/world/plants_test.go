@@ -35,9 +35,8 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 	for _, name := range slices.Sorted(maps.Keys(plants)) {
 		t.Run(name, func(t *testing.T) {
 			var out outcome
-			skipped := cmp.Or(plantedFrom[name], 1) - 1
-			seed := skipped
-			for out.failure == "" && seed < skipped+plantedWithin {
+			seed := cmp.Or(plantedFrom[name], 1) - 1
+			for out.failure == "" && seed < plantedWithin {
 				if seed++; !suits(seed) {
 					continue
 				}

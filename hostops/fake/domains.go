@@ -109,6 +109,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 		return err
 	}
 	s = f.h.plainSpec(s)
+	f.h.destroyOutdated(k, s.Generation)
 	if err := f.login(s); err != nil {
 		return fmt.Errorf("ensure domain %s: %w", k, err)
 	}
@@ -384,4 +385,18 @@ func (h *Host) Reboot() {
 	h.changed()
 	h.mu.Unlock()
 	h.cfg.Fabric.settle()
+}
+
+// destroyOutdated ends an earlier generation of a node. As with libvirt, that happens also if the new one cannot start.
+func (h *Host) destroyOutdated(k string, generation uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	d := h.domains[k]
+	if d == nil || d.foreign {
+		return
+	}
+	if d.up() && d.spec.Generation < generation {
+		d.off(hostops.DomainOff, "replaced")
+		h.changed()
+	}
 }

@@ -130,7 +130,7 @@ type Control struct {
 	revoking     claims.Set // claimed while an operator's token is revoked
 	courses      claims.Set // claimed while a course is opened, or its access is set
 	trails       fetchedTrails
-	uses         openingUses
+	uses         notedUses
 	heartbeats   heartbeats
 	reporters    reporters
 	leases       leases

@@ -29,7 +29,11 @@ func (t *idleTask) wakes(v *fsm.View, _ lastRound) time.Duration {
 	return wait
 }
 
-func (t *idleTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+func (t *idleTask) round(ctx context.Context, _ *fsm.View) (next Next, err error) {
+	v, err := t.c.recordUses(ctx)
+	if err != nil {
+		return Next{Rest: idleRetry}, err
+	}
 	m, _ := v.Meta()
 	longer := min(idleParking, m.Policy.OrDefault().ParkMax)
 	for id, at := range v.IdleClusters() {

@@ -72,8 +72,9 @@ func TestAnIdleClusterIsParkedAlsoIfItsProjectMayParkNoMore(t *testing.T) {
 
 func TestAWarnedClusterStays(t *testing.T) {
 	for name, act := range map[string]func(*watched){
-		"when it is used":        func(w *watched) { w.quiet = false },
-		"when the policy is off": func(w *watched) { w.idleAfter("0s") },
+		"when it is used":           func(w *watched) { w.quiet = false },
+		"when the policy is off":    func(w *watched) { w.idleAfter("0s") },
+		"when a notebook is opened": func(w *watched) { w.Control.NoteUse(new(w.now())) },
 		"when it is kept": func(w *watched) {
 			if _, err := w.Control.Keep(w.t.Context(), caller.Caller{Name: "alice"}, w.id); err != nil {
 				w.t.Fatal(err)
@@ -91,6 +92,27 @@ func TestAWarnedClusterStays(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnOpenNotebookKeepsAClusterWhoseNodesSeeNoUse(t *testing.T) {
+	watch(t, controltest.Options{}, controltest.Spec("lab", 1), func(t *testing.T, w *watched) {
+		w.idleAfter("10m")
+		w.quiet = true
+		recorded := map[time.Time]bool{}
+		for range 3 * 40 {
+			w.Control.NoteUse(new(w.now()))
+			if w.pass(20 * time.Second); !w.now().Idle.ParkAt.IsZero() {
+				t.Fatalf("it is warned: %+v", w.now().Idle)
+			}
+			recorded[w.now().Idle.Since] = true
+		}
+		if len(recorded) > 41 {
+			t.Errorf("40 minutes of use took %d log entries", len(recorded))
+		}
+		if w.pass(25 * time.Minute); w.now().State != api.StateParked {
+			t.Errorf("after the notebook was closed it is %s", w.now().State)
+		}
+	})
 }
 
 func TestOneNodeInUseKeepsItsCluster(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"vcn/api"
@@ -74,48 +73,22 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner(), Asked: q.Requested})
 }
 
-// openingUses says when openings were entered, since the last round of openingTask.
-type openingUses struct {
-	mu  sync.Mutex
-	ids map[string]time.Time
-}
-
-// NoteUse notes that somebody works in a cluster through vcn. The frontend cannot tell that of a notebook,
-// whose requests need no session.
-func (c *Control) NoteUse(r *model.Reservation) {
-	if r.Opens == "" {
-		return
-	}
-	c.uses.mu.Lock()
-	defer c.uses.mu.Unlock()
-	if c.uses.ids == nil {
-		c.uses.ids = map[string]time.Time{}
-	}
-	c.uses.ids[r.ID] = c.now()
-}
-
-func (u *openingUses) take() (ids map[string]time.Time) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	ids, u.ids = u.ids, nil
-	return ids
-}
-
 // openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses.
 type openingTask struct {
 	c    *Control
 	seen map[string]openingSeen
 }
 
-// openingSeen says when an opening was last entered, and when it was last to be prolonged.
-type openingSeen struct{ used, tried time.Time }
+// openingSeen says when this leader first saw an opening, and when it was last to be prolonged.
+type openingSeen struct{ first, tried time.Time }
 
 // untilIdle returns in how long an opening ends for lack of use.
 func (s openingSeen) untilIdle(r *model.Reservation, now time.Time) time.Duration {
 	if r.Idle.Since.IsZero() {
 		return Never
 	}
-	return OpeningIdle - min(now.Sub(r.Idle.Since), now.Sub(s.used))
+	// Nobody has noted uses while no host led.
+	return OpeningIdle - min(now.Sub(r.Idle.Since), now.Sub(s.first))
 }
 
 // untilRenewal returns in how long an opening is to be prolonged.
@@ -135,14 +108,16 @@ func (t *openingTask) wakes(v *fsm.View, last lastRound) time.Duration {
 	return wait
 }
 
-func (t *openingTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
-	seen, used, now := map[string]openingSeen{}, t.c.uses.take(), t.c.now()
+func (t *openingTask) round(ctx context.Context, _ *fsm.View) (next Next, err error) {
+	v, err := t.c.recordUses(ctx)
+	if err != nil {
+		return Next{Rest: time.Second, Poll: time.Minute}, err
+	}
+	seen, now := map[string]openingSeen{}, t.c.now()
 	for r := range v.Openings() {
 		s, known := t.seen[r.ID]
-		if !known { // a new leader does not know who was there
-			s.used = now
-		} else if at, entered := used[r.ID]; entered {
-			s.used = at
+		if !known {
+			s.first = now
 		}
 		var failed error
 		switch _, behind := v.AccountsBehind(r); {

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,17 +8,12 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"vcn/rolls/guest/edits"
 )
 
-const (
-	// writtenDir holds, for each file of a seed below its own path, the digest of
-	// what vcn last wrote there. /usr/lib/vcn/live keeps the same record.
-	writtenDir = "var/lib/vcn/written"
-	savedEnd   = ".vcn-saved"
-	savedMax   = 99 // copies of one file
-	// Content of a seed's file is held in memory while it is compared.
-	seedFileBytesMax = 16 << 20
-)
+// seedFileBytesMax bounds a seed's file, which is held in memory while it is compared.
+const seedFileBytesMax = 16 << 20
 
 // account of what applying a seed did to files that somebody had changed.
 type tally struct {
@@ -40,35 +33,28 @@ type unpacker struct {
 	tally
 }
 
-// file writes one file of the seed, unless its owner has changed it since and the
-// seed says nothing new. What is replaced although it was changed is kept beside
-// it.
-//
-//	content is       last written   the seed's file is new
-//	as last written  = the seed's   nothing to do
-//	as last written  ≠ the seed's   written
-//	changed          = the seed's   left alone; what vcn alone decides is written, the copy kept
-//	changed          ≠ the seed's   written, the copy kept
+// file writes one file of the seed, by the rule of package edits.
 func (u *unpacker) file(name string, b []byte, mode fs.FileMode, uid, gid int, mtime time.Time) error {
 	u.seen[name] = true
 	u.files++
-	want := sumOf(b)
+	want := edits.Digest(b)
 	if u.again {
 		last := u.written(name)
 		have, err := u.content(name)
 		if err != nil {
 			return err
 		}
-		switch {
-		case have == want:
+		digests := edits.File{Current: have, Written: last, New: want, Enforced: ours(name)}
+		switch digests.Decide() {
+		case edits.UpToDate:
 			if last == want {
 				return nil
 			}
 			return u.record(name, want)
-		case last == want && !ours(name):
+		case edits.KeepEdit:
 			u.kept = append(u.kept, name)
 			return nil
-		case have != "" && have != last:
+		case edits.SaveAndReplace:
 			if err := u.save(name); err != nil {
 				return fmt.Errorf("keep a copy: %w", err)
 			}
@@ -83,11 +69,6 @@ func (u *unpacker) file(name string, b []byte, mode fs.FileMode, uid, gid int, m
 // ours tells whether a file is vcn's own word on what the node is.
 func ours(name string) bool { return strings.HasPrefix(name, "etc/vcn/") }
 
-func sumOf(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
-}
-
 // content is the digest of what is at name now, empty if no file is there.
 func (u *unpacker) content(name string) (string, error) {
 	fi, err := u.root.Stat(name)
@@ -101,17 +82,13 @@ func (u *unpacker) content(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return sumOf(b), nil
+	return edits.Digest(b), nil
 }
 
 // save moves what is at name aside, and never over an earlier copy. Should the
 // machine stop now, the next boot finds no file there and writes the seed's.
 func (u *unpacker) save(name string) error {
-	for n := 1; n <= savedMax; n++ {
-		to := name + savedEnd
-		if n > 1 {
-			to += fmt.Sprintf("-%d", n)
-		}
+	for to := range edits.CopyNames(name) {
 		if _, err := u.root.Lstat(to); err == nil {
 			continue
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -120,11 +97,11 @@ func (u *unpacker) save(name string) error {
 		u.saved = append(u.saved, to)
 		return u.root.Rename(name, to)
 	}
-	return fmt.Errorf("there are %d copies of %s: remove some", savedMax, name)
+	return edits.ErrTooManyCopies
 }
 
 func (u *unpacker) written(name string) string {
-	b, err := u.root.ReadFile(writtenDir + "/" + name)
+	b, err := u.root.ReadFile(edits.RecordDir + "/" + name)
 	if err != nil {
 		return ""
 	}
@@ -134,7 +111,7 @@ func (u *unpacker) written(name string) string {
 // record says what was written, after it was: should the machine stop between the
 // two, the file is found to be as the seed wants it.
 func (u *unpacker) record(name, sum string) error {
-	at := writtenDir + "/" + name
+	at := edits.RecordDir + "/" + name
 	if err := u.mkdir(path.Dir(at), 0o700); err != nil {
 		return err
 	}
@@ -145,11 +122,11 @@ func (u *unpacker) record(name, sum string) error {
 // the keys of a user who is gone: below etc, and only what nobody has changed.
 func (u *unpacker) forget() error {
 	var gone []string
-	err := fs.WalkDir(u.root.FS(), writtenDir, func(p string, e fs.DirEntry, err error) error {
+	err := fs.WalkDir(u.root.FS(), edits.RecordDir, func(p string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if name := strings.TrimPrefix(p, writtenDir+"/"); err == nil && !e.IsDir() && !u.seen[name] {
+		if name := strings.TrimPrefix(p, edits.RecordDir+"/"); err == nil && !e.IsDir() && !u.seen[name] {
 			gone = append(gone, name)
 		}
 		return err
@@ -170,7 +147,7 @@ func (u *unpacker) forget() error {
 			u.kept = append(u.kept, name)
 		}
 		if err == nil {
-			err = u.root.Remove(writtenDir + "/" + name)
+			err = u.root.Remove(edits.RecordDir + "/" + name)
 		}
 		if err != nil {
 			return fmt.Errorf("forget %s: %w", name, err)

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/rolls/guest/edits"
 )
 
 // disk is a node's root in a directory.
@@ -157,7 +159,7 @@ func TestFileThatWasDeletedStaysDeleted(t *testing.T) {
 func TestDiskWithoutRecordLosesNothing(t *testing.T) {
 	d := newDisk(t)
 	d.boot(file("etc/hosts", "one\n", 0o644))
-	if err := os.RemoveAll(filepath.Join(d.dir, writtenDir)); err != nil {
+	if err := os.RemoveAll(filepath.Join(d.dir, edits.RecordDir)); err != nil {
 		t.Fatal(err)
 	}
 	d.boot(file("etc/hosts", "two\n", 0o644))

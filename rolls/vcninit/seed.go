@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"vcn/rolls/guest/edits"
 )
 
 const (
@@ -28,7 +30,7 @@ var errEscape = errors.New("path leaves the root")
 // stamp is written last, and durably, so that an interrupted boot applies
 // again.
 func applySeed(root *os.Root, tarball []byte) (changed bool, did tally, err error) {
-	digest := sumOf(tarball) + "\n"
+	digest := edits.Digest(tarball) + "\n"
 	old, err := root.ReadFile(stampPath)
 	if err == nil && string(old) == digest {
 		return false, did, nil

@@ -210,6 +210,26 @@ func TestSumMustMatch(t *testing.T) {
 	}
 }
 
+// tables are the four files of accounts, as lines.
+type tables struct{ passwd, group, shadow, gshadow []string }
+
+// merge gives the tables to a node with a seed's accounts, and reads them back.
+func (tb *tables) merge(t *testing.T, accounts, admins string) error {
+	dir, r := openRoot(t)
+	files := map[string]*[]string{"passwd": &tb.passwd, "group": &tb.group, "shadow": &tb.shadow, "gshadow": &tb.gshadow,
+		"vcn/accounts": {accounts}, "vcn/admins": {admins}}
+	for name, lines := range files {
+		if err := errors.Join(r.MkdirAll("etc/vcn", 0o755), r.WriteFile("etc/"+name, []byte(strings.Join(*lines, "\n")+"\n"), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	err := mergeAccounts(r)
+	for name, lines := range files {
+		*lines = strings.Split(strings.TrimSuffix(read(t, dir, "etc", name), "\n"), "\n")
+	}
+	return err
+}
+
 func imageTables() tables {
 	return tables{
 		passwd:  []string{"root:x:0:0:root:/root:/bin/bash", "munge:x:101:101::/nonexistent:/usr/sbin/nologin"},
@@ -220,13 +240,10 @@ func imageTables() tables {
 }
 
 func TestMergeAddsAccountsAndKeepsTheImagesOwn(t *testing.T) {
-	as, err := parseAccounts("alice:x:2001:2001:Alice:/home/alice:/bin/bash\n\nbob:x:2002:2002::/home/bob:/bin/sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+	const as = "alice:x:2001:2001:Alice:/home/alice:/bin/bash\n\nbob:x:2002:2002::/home/bob:/bin/sh"
 	got := imageTables()
 	for range 2 { // twice is as good as once
-		if err := got.merge(as, []string{"alice"}); err != nil {
+		if err := got.merge(t, as, "alice"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -241,18 +258,28 @@ func TestMergeAddsAccountsAndKeepsTheImagesOwn(t *testing.T) {
 }
 
 func TestMergeKeepsAPasswordTheOwnerSet(t *testing.T) {
-	as, _ := parseAccounts("alice:x:2001:2001::/home/alice:/bin/bash")
+	const as = "alice:x:2001:2001::/home/alice:/bin/bash"
 	tb := imageTables()
 	tb.passwd = append(tb.passwd, "alice:x:2001:2001::/home/alice:/bin/zsh")
 	tb.shadow = append(tb.shadow, "alice:$y$hash:20000:0:99999:7:::")
-	if err := tb.merge(as, nil); err != nil {
+	if err := tb.merge(t, as, ""); err != nil {
 		t.Fatal(err)
 	}
-	if got := tb.passwd[index(tb.passwd)["alice"]]; !strings.HasSuffix(got, "/bin/zsh") {
+	if got := tb.passwd[len(tb.passwd)-1]; !strings.HasSuffix(got, "/bin/zsh") {
 		t.Errorf("the shell alice chose is gone: %q", got)
 	}
-	if got := tb.shadow[index(tb.shadow)["alice"]]; got != "alice:$y$hash:20000:0:99999:7:::" {
+	if got := tb.shadow[len(tb.shadow)-1]; got != "alice:$y$hash:20000:0:99999:7:::" {
 		t.Errorf("shadow %q", got)
+	}
+}
+
+func TestAnAccountNeverGetsTheNumberOfTheOwnersGroup(t *testing.T) {
+	tb := imageTables()
+	tb.group = append(tb.group, "lab:x:2002:")
+	for range 2 { // the next seed finds the account with another GID than its own
+		if err := tb.merge(t, "bob:x:2002:2002:::", ""); err != nil || tb.passwd[2] != "bob:x:2002:1999:::" || tb.group[4] != "bob:x:1999:" {
+			t.Fatalf("%v: %q", err, tb)
+		}
 	}
 }
 
@@ -265,17 +292,13 @@ func TestMergeRefuses(t *testing.T) {
 		"no number":               {"eve:x:many:2001::/home/e:/bin/sh", ""},
 	} {
 		tb := imageTables()
-		as, err := parseAccounts(c.accounts)
-		if err == nil {
-			err = tb.merge(as, strings.Fields(c.admins))
-		}
-		if err == nil {
+		if tb.merge(t, c.accounts, c.admins) == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
 	tb := imageTables()
 	tb.group = tb.group[:2]
-	if err := tb.merge(nil, []string{"alice"}); err == nil {
+	if err := tb.merge(t, "alice:x:2001:2001:::", "alice"); err == nil {
 		t.Error("admins without their group: accepted")
 	}
 }

@@ -58,6 +58,9 @@ var ours = map[string][]string{
 	"fsm":                        {"api", "fsm/model", "internal"},
 	"fsm/model":                  {"api", "internal"},
 	"rolls":                      {"rolls", "internal"},
+	"rolls/guest":                {"rolls/guest", "rolls/guestapi"}, // each change of what it imports changes all images
+	"rolls/guestapi":             {},
+	"rolls/vcnguest":             {"rolls/guest"},
 	"hostops":                    {"hostops", "rolls", "internal"},
 	"cli":                        {"api", "cli", "internal"},
 	"cli/access":                 {"api", "cli/app", "internal"},

@@ -1,0 +1,164 @@
+package guest
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"vcn/rolls/guest/accounts"
+	"vcn/rolls/guest/activity"
+	"vcn/rolls/guest/appguard"
+	"vcn/rolls/guest/limits"
+	"vcn/rolls/guest/live"
+	"vcn/rolls/guest/node"
+	"vcn/rolls/guestapi"
+)
+
+// command is one form of an ability's command line.
+type command struct {
+	ability guestapi.Ability
+	args    string // a word in capitals stands for any argument
+	help    string
+	run     func(n node.Node, args []string) error
+}
+
+var commands = []command{
+	{guestapi.Accounts, "", "give this node the accounts of /etc/vcn/users",
+		func(n node.Node, _ []string) error { return accounts.Sync(n) }},
+	{guestapi.Accounts, "boot", "the same, but succeed while a change is unfinished",
+		func(n node.Node, _ []string) error { return accounts.SyncAtBoot(n) }},
+	{guestapi.AppGuard, "", "tell web applications which account connects",
+		func(n node.Node, _ []string) error { return appguard.Serve(n) }},
+	{guestapi.Broadcast, "TEXT", "write to all terminals", broadcast},
+	{guestapi.Homes, "", "give each account a home",
+		func(n node.Node, _ []string) error { return accounts.MakeHomes(n) }},
+	{guestapi.Homes, "first", "the same, and complete the homes that other rolls have begun",
+		func(n node.Node, _ []string) error { return accounts.MakeFirstHomes(n) }},
+	{guestapi.InUse, "SECONDS", "print what uses this node; a login counts for SECONDS", printUse},
+	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
+		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
+	{guestapi.QueueWait, "SECONDS MARK", "wait for a change of a queue, and print the next MARK", awaitQueue},
+	{guestapi.Slices, "watch", "end programs of accounts that exceed their limits",
+		func(n node.Node, _ []string) error { return limits.Open(n).Watch() }},
+	{guestapi.Slices, "once", "do one round of that", enforceLimits},
+	{guestapi.Slices, "usage", "print what each account uses", printAccountUsage},
+	{guestapi.Slices, "end NAME", "end all programs of an account",
+		func(n node.Node, args []string) error { return limits.Open(n).EndPrograms(args[1]) }},
+	{guestapi.Space, "", "print how full the file systems of this node are", printSpace},
+}
+
+// Main runs a command line and returns its exit code. The command is the program's name or its first argument.
+// After a failure, the last line on standard error is what the cluster's owner reads.
+func Main(n node.Node, argv []string) int {
+	name, args := path.Base(argv[0]), argv[1:]
+	if slices.Equal(args, []string{"--help"}) {
+		printHelp(os.Stdout)
+		return 0
+	}
+	if name == guestapi.ProgramName && len(args) > 0 {
+		name, args = args[0], args[1:]
+	}
+	i := slices.IndexFunc(commands, func(c command) bool { return c.matches(name, args) })
+	if i < 0 {
+		printHelp(os.Stderr)
+		fmt.Fprintf(os.Stderr, "\nunknown command line %q\n", strings.Join(argv, " "))
+		return guestapi.ExitUsage
+	}
+	syscall.Umask(0o022)
+	err := commands[i].run(n, args)
+	if err == nil {
+		return 0
+	}
+	fmt.Fprintln(os.Stderr, err)
+	switch {
+	case errors.Is(err, node.ErrBusy):
+		return guestapi.ExitBusy
+	case errors.Is(err, live.ErrBadInput):
+		return guestapi.ExitBadInput
+	}
+	return 1
+}
+
+func (c command) matches(name string, args []string) bool {
+	fits := func(word, arg string) bool { return word == arg || word == strings.ToUpper(word) }
+	return name == string(c.ability) && slices.EqualFunc(strings.Fields(c.args), args, fits)
+}
+
+func printHelp(w io.Writer) {
+	fmt.Fprint(w, "vcn-guest does vcn's work in a node. Hosts and rolls run it as root.\n\n")
+	for _, c := range commands {
+		fmt.Fprintf(w, "  %-25s%s\n", string(c.ability)+" "+c.args, c.help)
+	}
+	fmt.Fprint(w, "\nExample: sudo /usr/lib/vcn/vcn-guest slices usage\n")
+}
+
+func parseSeconds(arg string) (time.Duration, error) {
+	seconds, err := strconv.ParseInt(arg, 10, 32)
+	if err != nil || seconds < 1 {
+		return 0, fmt.Errorf("SECONDS: %q: want a whole number of at least 1", arg)
+	}
+	return time.Duration(seconds) * time.Second, nil
+}
+
+func broadcast(n node.Node, args []string) error {
+	n.WriteToTerminals(node.Everybody, "Message from vcn:\n"+args[0])
+	return nil
+}
+
+func printUse(n node.Node, args []string) error {
+	window, err := parseSeconds(args[0])
+	if err != nil {
+		return err
+	}
+	use, err := activity.FindUse(n, window)
+	if err == nil {
+		fmt.Println(use)
+	}
+	return err
+}
+
+func awaitQueue(n node.Node, args []string) error {
+	timeout, err := parseSeconds(args[0])
+	if err != nil {
+		return err
+	}
+	mark, err := activity.AwaitQueue(n, timeout, args[1])
+	if mark != "" {
+		fmt.Println(mark)
+	}
+	return err
+}
+
+func enforceLimits(n node.Node, _ []string) error {
+	limits.Open(n).Enforce()
+	return nil
+}
+
+func printAccountUsage(n node.Node, _ []string) error {
+	var out strings.Builder
+	for _, usage := range limits.Open(n).Usage() {
+		fmt.Fprintln(&out, usage)
+	}
+	_, err := os.Stdout.WriteString(out.String())
+	return err
+}
+
+func printSpace(n node.Node, _ []string) error {
+	// Hosts ask again and again, so a run that hangs must not stay.
+	time.AfterFunc(10*time.Second, func() {
+		fmt.Fprintln(os.Stderr, "a file system does not answer")
+		os.Exit(1)
+	})
+	all, err := n.FileSystems()
+	for _, fileSystem := range all {
+		fmt.Println(fileSystem)
+	}
+	return err
+}

@@ -1,0 +1,18 @@
+// Package guest has the command line of vcn-guest, which runs as root in nodes.
+//
+//	host's agent ─ guest agent ─▶ live                 package live
+//	                              in-use, queue-wait   package activity
+//	                              slices usage, end    package limits
+//	                              space                package node
+//	hooks of rolls ─────────────▶ accounts, homes      package accounts
+//	                              broadcast            package node
+//	systemd ────────────────────▶ slices watch         package limits
+//	                              app-guard            package appguard
+//
+// vcn-init shares the packages edits and passwd, and hosts share guestapi. The program imports nothing
+// else of vcn, so that other changes leave the digests of images alone.
+//
+// Package rolls tests the commands, together with the scripts that call them.
+//
+// Decisions: docs/design/guest.md.
+package guest

@@ -6,7 +6,7 @@ SHELL := /bin/bash
 GOFLAGS := -buildvcs=false -trimpath -tags=hashicorpmetrics -gcflags=all=-dwarf=false
 export GOFLAGS
 # The compiler and the checks take a sixth less time when they collect garbage less often.
-build build/vcn-init build/vcn-golden build/vcn-lab lint check test test-system: export GOGC = 400
+build guest-programs build/vcn-golden build/vcn-lab lint check test test-system: export GOGC = 400
 WORK := $(shell deploy/work-dir)
 # Packages, base trees and images that tests share between runs.
 export VCN_CACHE ?= $(WORK)/.cache
@@ -41,23 +41,26 @@ test-deps: unit-deps
 build-deps:
 	@deploy/install-deps build
 
-build: build/vcn-init ## build vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the demo into build/
+build: guest-programs ## build vcnd, vcnctl, vcn-init, vcn-guest, vcn-installer, vcn-measure and the demo into build/
 	$(GO) build -ldflags "$(LDFLAGS)" -o build/ ./daemon/vcnd ./cli/vcnctl
 	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-installer ./daemon/netboot/installer
 	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-measure ./daemon/hostcheck/measure
 	$(GO) build -o build/vcn-demo ./test/demo
 
-build/vcn-init: build-deps
+# Their digests are part of each image's, so they have neither a version nor a build ID.
+guest-programs: build-deps
 	@mkdir -p build
-	$(GO) build -ldflags "-s -w -buildid=" -o $@ ./rolls/vcninit
+	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-init ./rolls/vcninit
+	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-guest ./rolls/vcnguest
 
-build/vcn-golden: build/vcn-init
+build/vcn-golden: guest-programs
 	$(GO) build -o $@ ./test/golden
 
-install: ## install vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the units (DESTDIR, PREFIX=/usr/local)
-	@if [ ! -x build/vcnd ] || [ ! -x build/vcnctl ] || [ ! -x build/vcn-init ] || [ ! -x build/vcn-installer ] || [ ! -x build/vcn-measure ]; then $(MAKE) build; fi
+INSTALLED = $(addprefix build/,vcnd vcnctl vcn-init vcn-guest vcn-installer vcn-measure)
+install: ## install vcnd, vcnctl, vcn-init, vcn-guest, vcn-installer, vcn-measure and the units (DESTDIR, PREFIX=/usr/local)
+	@for program in $(INSTALLED); do [ -x $$program ] || exec $(MAKE) build; done
 	install -d "$(DESTDIR)$(BINDIR)" "$(DESTDIR)$(UNITDIR)"
-	install -m 755 build/vcnd build/vcnctl build/vcn-init build/vcn-installer build/vcn-measure "$(DESTDIR)$(BINDIR)/"
+	install -m 755 $(INSTALLED) "$(DESTDIR)$(BINDIR)/"
 	@if [ -d build/clients ]; then install -Dm 644 -t "$(DESTDIR)$(PREFIX)/share/vcn/clients" build/clients/*.gz; fi
 	@for u in vcnd.service vcnd-target.service; do \
 		echo "$(DESTDIR)$(UNITDIR)/$$u"; \
@@ -91,7 +94,7 @@ demo: ## three hosts, one reserved cluster, one job; leaves it running
 # Images need a part of the code only, so that part comes first. Two go commands at a time would both
 # compile what they share.
 programs: build/vcn-golden
-	@$(MAKE) --no-print-directory -o build/vcn-init build
+	@$(MAKE) --no-print-directory -o guest-programs build
 
 demo-images: deps build/vcn-golden
 	@build/vcn-golden -cache $(DEMO_DIR) slurm

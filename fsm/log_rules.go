@@ -130,6 +130,7 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
+	GuestProgram     // hosts have vcn-guest, and the rolls of release 0.5
 	OutageNotes      // a leader records an outage of the site
 	OverlayMigration // a node can migrate to the host that stores its overlay
 	RollingReboots   // hosts follow an order to reboot

@@ -6,9 +6,10 @@ import (
 	"archive/tar"
 	"bytes"
 	"io"
-	"os"
 	"os/exec"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 func TestNoAccountPosesAsAnotherToAnApplication(t *testing.T) {
@@ -33,8 +34,8 @@ func TestNoAccountPosesAsAnotherToAnApplication(t *testing.T) {
 		}
 	}
 	s.write("etc/vcn/users", "alice 2000 admin\nbob 2001 user\n")
-	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--mount-proc", "--kill-child", "python3", "testdata/app_guard.py", "builtin/users/app-guard")
-	cmd.Env = append(os.Environ(), "VCN_ROOT="+s.root)
+	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--pid", "--mount-proc", "--kill-child", "python3", "testdata/app_guard.py", s.ability(guestapi.AppGuard))
+	cmd.Env = s.env
 	if out, err := cmd.CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -50,6 +50,7 @@ func canonical(r *Roll) *Roll {
 	for k, a := range r.Apply {
 		a.Packages, a.Enable, a.Disable = sorted(a.Packages), sorted(a.Enable), sorted(a.Disable)
 		a.Keep = sorted(a.Keep)
+		a.Abilities = slices.Sorted(slices.Values(a.Abilities))
 		a.PackagesOn = maps.Clone(a.PackagesOn)
 		for system, list := range a.PackagesOn {
 			a.PackagesOn[system] = sorted(list)

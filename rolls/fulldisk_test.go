@@ -8,23 +8,25 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 const noRoom = `echo "${0##*/}: No space left on device" >&2; exit 1`
 
-// fill has the programs fail that need room on the disk, until the test writes the file "room".
+// fill has the programs fail that need room on the disk, until makeRoom.
 func (s *shell) fill() {
 	s.t.Helper()
-	s.write("Full.pm", `*CORE::GLOBAL::sysopen = sub (*$$;$) {
-	if ($_[1] =~ /\.vcn-new$/ && !-e "$ENV{VCN_ROOT}/room") { $! = 28; return }
-	CORE::sysopen $_[0], $_[1], $_[2], $_[3];
-};`)
-	s.env = append(s.env, "PERL5LIB="+s.root, "PERL5OPT=-MFull")
-	full := `[ -e $VCN_ROOT/room ] || { ` + noRoom + "; }\n"
-	s.stub("useradd", full+`for name; do :; done; echo "$name:x:2002::" >>$VCN_ROOT/etc/passwd`)
-	s.stub("userdel", full+`for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd $VCN_ROOT/etc/shadow`)
-	s.stub("usermod", full+`echo "$*" >>$VCN_ROOT/modified`)
-	s.stub("gpasswd", noRoom)
+	s.write("full", "")
+	s.stub("userdel", `[ ! -e $VCN_ROOT/full ] || { `+noRoom+`; }
+for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd $VCN_ROOT/etc/shadow`)
+}
+
+func (s *shell) makeRoom() {
+	s.t.Helper()
+	if err := os.Remove(filepath.Join(s.root, "full")); err != nil {
+		s.t.Fatal(err)
+	}
 }
 
 // push pushes a live part, and returns the last line of what went wrong: the node's owner reads it.
@@ -32,7 +34,7 @@ func (s *shell) push(pairs ...string) (why string) {
 	s.t.Helper()
 	b := liveTar(s.t, pairs...)
 	sum := sha256.Sum256(b)
-	cmd := s.command("builtin/base/live", hex.EncodeToString(sum[:]))
+	cmd := s.command(s.ability(guestapi.Live), hex.EncodeToString(sum[:]))
 	cmd.Stdin = bytes.NewReader(b)
 	out, err := cmd.CombinedOutput()
 	if err == nil {
@@ -67,11 +69,7 @@ func fullNode(t *testing.T) (*shell, string) {
 	s.given("etc/vcn/users", "alice 2000 admin\ncarol 2001 admin\n")
 	s.given("etc/ssh/authorized_keys.d/alice", "her stolen key\n")
 	s.given("etc/ssh/authorized_keys.d/carol", "hers\n")
-	accounts, err := filepath.Abs("builtin/users/accounts")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s, "# file: /etc/vcn/users\nsh " + accounts + "\n"
+	return s, "# file: /etc/vcn/users\n" + s.ability(guestapi.Accounts) + "\n"
 }
 
 func TestAccessIsTakenAwayAlsoOnAFullDisk_Slow(t *testing.T) {
@@ -90,16 +88,16 @@ func TestAccessIsTakenAwayAlsoOnAFullDisk_Slow(t *testing.T) {
 			s.want("killed", "-TERM -U carol\n-KILL -U carol\n")
 			s.want("etc/group", "sudo:x:27:carol\n")
 			s.want("etc/gshadow", "sudo:*::carol\n")
-			if _, code := s.run(nil, "builtin/users/accounts", "boot"); code != 0 && padding == "" {
+			if _, code := s.run(nil, s.ability(guestapi.Accounts), "boot"); code != 0 && padding == "" {
 				t.Error("after a boot the node would not become ready")
 			}
 
-			s.write("room", "")
+			s.makeRoom()
 			change[len(change)-3] = "true"
 			if why := s.push(change...); why != "" {
 				t.Errorf("with room it says %q", why)
 			}
-			s.want("etc/passwd", "alice:x:2000::\ndave:x:2002::\n")
+			s.want("etc/passwd", "alice:x:2000::\ndave:x:2002:2002:dave:/home/dave:/bin/bash\n")
 			s.want("etc/ssh/authorized_keys.d/alice.vcn-saved", "")
 		})
 	}
@@ -111,11 +109,11 @@ func TestAccountThatWasShutOutAndComesBackIsLetIn(t *testing.T) {
 	if want := "roll users: carol is shut out, but the account cannot be deleted: userdel: No space left on device (removed accounts cannot log in)"; why != want {
 		t.Errorf("it says %q", why)
 	}
-	s.write("room", "")
+	s.makeRoom()
 	if why := s.push("etc/vcn/users", "alice 2000 admin\ncarol 2001 admin\n", "etc/vcn/reload.d/01-users", accounts); why != "" {
 		t.Error(why)
 	}
-	s.want("modified", "--password * --expiredate  carol\n")
+	s.want("etc/shadow", shadowBefore)
 }
 
 func TestReloadThatFailsNeitherHoldsUpNorRepeatsOthers(t *testing.T) {

@@ -3,10 +3,11 @@ package rolls
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 // withAccounts gives a frontend the accounts u0, u1 and so on, as its seed does.
@@ -27,20 +28,13 @@ func (s *shell) withAccounts(n int) {
 func TestHomesAreMadeWithoutAProgramForEach(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(20)
-	only := t.TempDir()
-	for _, name := range []string{"awk", "flock", "perl", "mkdir"} {
-		path, err := exec.LookPath(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.stub(name, "echo "+name+" >>$VCN_ROOT/started; exec "+path+` "$@"`)
-	}
-	s.env = append(s.env, "PATH="+s.bin+":"+only)
+	s.env = append(s.env, "PATH="+t.TempDir())
+	s.write("etc/skel/.ssh/config", "for all")
 	s.write("var/lib/vcn/admitted/nobody", "")
-	if out, code := s.run(nil, "builtin/users/accounts", "boot"); code != 0 {
+	if out, code := s.run(nil, s.ability(guestapi.Accounts), "boot"); code != 0 {
 		t.Fatal(out)
 	}
-	s.want("started", "flock\nawk\nperl\n")
+	s.want("home/u19/.ssh/config", "for all")
 	s.want("home/u19/.ssh/id_ed25519", "key\n19\n")
 	for path, want := range map[string]os.FileMode{"home/u0": 0o700, "home/u0/.ssh": 0o700, "home/u0/.ssh/id_ed25519": 0o600} {
 		if fi, err := os.Stat(filepath.Join(s.root, path)); err != nil || fi.Mode().Perm() != want {
@@ -53,8 +47,7 @@ func TestHomeThatAnotherRollHasBegunIsCompleted(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(1)
 	s.write("home/u0/.ssh/config", "of a roll")
-	cmd := exec.Command("perl", "builtin/users/homes", "first")
-	cmd.Env = s.env
+	cmd := s.command(s.ability(guestapi.Homes), "first")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v", out, err)
 	}
@@ -66,12 +59,12 @@ func TestHomeThatFailsHoldsUpNoOther(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(2)
 	s.write("etc/vcn/account-keys", "account u1\npublic\nkey 1")
-	if _, code := s.run(nil, "builtin/users/accounts"); code == 0 {
+	if _, code := s.run(nil, s.ability(guestapi.Accounts)); code == 0 {
 		t.Error("it succeeded")
 	}
 	s.want("home/u1/.ssh/id_ed25519", "key 1")
 	s.write("etc/vcn/account-keys", "account u0\npublic\nlate")
-	if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+	if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
 		t.Fatal(out)
 	}
 	s.want("home/u0/.ssh/id_ed25519", "late")
@@ -117,7 +110,7 @@ func TestANewHomeHasALinkToTheMaterial(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(1)
 	s.write("home/Material/sheet", "exercise 1")
-	if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+	if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
 		t.Fatal(out)
 	}
 	s.want("home/u0/Material/sheet", "exercise 1")

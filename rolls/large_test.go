@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 func TestReadyStartsFailedUnitsAgainAndAsksLessAndLessOften_Slow(t *testing.T) {
@@ -56,7 +58,7 @@ func TestLongFileThatGrowsIsSentAsItsNewEnd(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, code = s.run(news, "builtin/base/live", fmt.Sprintf("%x", sha256.Sum256(news)))
+		_, code = s.run(news, s.ability(guestapi.Live), fmt.Sprintf("%x", sha256.Sum256(news)))
 		return len(news), code
 	}
 	if sent, code := push(true, "new\n"); sent > 4096 || code != 0 {

@@ -11,20 +11,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"vcn/rolls/guestapi"
 )
 
 // LiveFiles has the digest and the length of each file of a live part, by its path. The reload scripts are
 // not among them.
 type LiveFiles map[string]string
 
-const (
-	// tailSuffix ends the name of what is added to a file. See /usr/lib/vcn/live, which in base 1.3 looks for it
-	// at most one directory below /etc.
-	tailSuffix = ".vcn-tail"
-	// tailAfterBytes is the length from which a file that only grows is not sent again.
-	tailAfterBytes = 4 << 10
-)
+// tailAfterBytes is the length from which a file that only grows is not sent again.
+const tailAfterBytes = 4 << 10
 
+// basesWithTails take the end of a file, and are older than abilities.
+var basesWithTails = []string{"base@1.3", "base@1.4"}
+
+// tailPath matches the files whose end may be sent. base@1.3 looks for ends at most one directory below /etc.
 var tailPath = regexp.MustCompile(`^etc/([^/.][^/]*/)?[^/.][^/]*$`)
 
 func liveSum(data []byte) string {
@@ -36,7 +37,7 @@ func liveSum(data []byte) string {
 func ListLive(live []byte) (LiveFiles, error) {
 	files := LiveFiles{}
 	return files, eachEntry(live, func(h *tar.Header, data []byte) error {
-		if !strings.HasPrefix(h.Name, "etc/vcn/reload.d/") {
+		if !strings.HasPrefix(h.Name, guestapi.ReloadDir) {
 			files[h.Name] = liveSum(data)
 		}
 		return nil
@@ -45,9 +46,8 @@ func ListLive(live []byte) (LiveFiles, error) {
 
 // TakesTails reports whether nodes of a recipe can add to a live file.
 func (r Recipe) TakesTails() bool {
-	return slices.ContainsFunc(r.Files(), func(f File) bool {
-		return f.Path == "/usr/lib/vcn/live" && bytes.Contains(f.Content(), []byte(tailSuffix))
-	})
+	takesTails := func(roll *Roll) bool { return roll.builtin && slices.Contains(basesWithTails, roll.ID()) }
+	return slices.Contains(r.Abilities(), guestapi.Live) || slices.ContainsFunc(r.Rolls, takesTails)
 }
 
 // LiveNews returns a live part without the files that a node has: it leaves those alone. With tails, a long
@@ -62,8 +62,8 @@ func LiveNews(live []byte, has LiveFiles, tails bool) ([]byte, error) {
 				return nil
 			}
 			if tails && n >= tailAfterBytes && tailPath.MatchString(h.Name) {
-				data = fmt.Appendf(nil, "%x\n%s", sha256.Sum256(data), data[n:])
-				h.Name, h.Size = h.Name+tailSuffix, int64(len(data))
+				data = guestapi.EncodeTail(data, n)
+				h.Name, h.Size = h.Name+guestapi.TailSuffix, int64(len(data))
 			}
 		}
 		if err := w.WriteHeader(h); err != nil {

@@ -3,21 +3,15 @@ package rolls
 import (
 	"slices"
 	"strings"
-)
 
-// Schedulers tell vcn of their queues by programs in QueueHooks. QueueProgram runs them all. QueueWaitProgram
-// returns when they may have news.
-const (
-	QueueHooks       = "/usr/lib/vcn/queue.d/"
-	QueueProgram     = "/usr/lib/vcn/queue"
-	QueueWaitProgram = "/usr/lib/vcn/queue-wait"
+	"vcn/rolls/guestapi"
 )
 
 // TellsQueue reports whether workers can follow the queue of a frontend of this recipe.
 func (r Recipe) TellsQueue() bool {
 	files := r.Files()
-	return slices.ContainsFunc(files, func(f File) bool { return strings.HasPrefix(f.Path, QueueHooks) }) &&
-		slices.ContainsFunc(files, func(f File) bool { return f.Path == QueueProgram })
+	return slices.ContainsFunc(files, func(f File) bool { return strings.HasPrefix(f.Path, guestapi.QueueHooks) }) &&
+		slices.ContainsFunc(files, func(f File) bool { return f.Path == guestapi.QueueProgram })
 }
 
 // withoutExtras returns the data of the cluster without its extra workers. They come and go, so no ready command may

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/rolls/guestapi"
 )
 
 // The lines are as squeue of Slurm 22.05 prints them.
@@ -107,6 +109,8 @@ func TestANodeSaysWhatUsesIt(t *testing.T) {
 	for _, c := range []struct{ node, processes, journal, queue, want string }{
 		{"frontend", "0 sshd: /usr/sbin/sshd -D [listener]\n2001 tmux\n", "Connection closed by x", "busy w-0", "unused"},
 		{"frontend", "2001 sshd: alice@pts/0\n", "", "", "a session"},
+		{"frontend", "2001 sshd-session: alice\n", "", "", "a session"}, // it only forwards, as for a notebook
+		{"frontend", "0 sshd: [accepted]\n0 sshd: root [priv]\n101 sshd: root [net]\n", "", "", "unused"},
 		{"login", "2001 sshd-session: alice@notty\n", "", "", "a session"},
 		{"frontend", "", "Accepted publickey for alice", "", "a login"},
 		{"frontend", "", "", "jobs 1 1 1 0 0 60", "a waiting job"},
@@ -114,7 +118,11 @@ func TestANodeSaysWhatUsesIt(t *testing.T) {
 		{"worker", "0 slurmd\n64030 munged\n65534 gmond\n", "", "", "unused"},
 	} {
 		s := newShell(t)
-		s.stub("ps", "printf '"+c.processes+"'")
+		for i, process := range strings.Split(c.processes, "\n") {
+			uid, title, _ := strings.Cut(process, " ")
+			s.write(fmt.Sprintf("proc/%d/cmdline", i+1), title+"\x00")
+			s.write(fmt.Sprintf("proc/%d/status", i+1), "Name:\tx\nUid:\t"+uid+"\t"+uid+"\n")
+		}
 		s.stub("journalctl", "echo '"+c.journal+"'")
 		if c.node != "worker" {
 			s.write("usr/lib/vcn/notices", "")
@@ -122,7 +130,7 @@ func TestANodeSaysWhatUsesIt(t *testing.T) {
 		if c.node == "frontend" {
 			s.hook("usr/lib/vcn/queue", "echo "+c.queue)
 		}
-		if out, _ := s.run(nil, "builtin/base/in-use", "300"); out != c.want+"\n" {
+		if out, _ := s.run(nil, s.ability(guestapi.InUse), "300"); out != c.want+"\n" {
 			t.Errorf("%+v: %q", c, out)
 		}
 	}
@@ -140,7 +148,7 @@ func (s *shell) aged(name string) {
 func TestTheWaitForAQueueEndsWithAChangeOrItsTime(t *testing.T) {
 	s := newShell(t)
 	wait := func(seconds, mark string) string {
-		out, _ := s.run(nil, "builtin/base/queue-wait", seconds, mark)
+		out, _ := s.run(nil, s.ability(guestapi.QueueWait), seconds, mark)
 		return strings.TrimSpace(out)
 	}
 	s.hook("usr/lib/vcn/queue.d/a", "")
@@ -174,13 +182,12 @@ func TestAnUnusedFrontendLooksAgainOnlyAfterAChange(t *testing.T) {
 		s.aged("state/jobs")
 		s.hook("usr/lib/vcn/queue.d/a", "")
 		s.hook("usr/lib/vcn/queue", "")
-		s.stub("ps", "")
 		s.stub("journalctl", "")
-		s.run(nil, "builtin/base/in-use", "300")
+		s.run(nil, s.ability(guestapi.InUse), "300")
 		s.stub("journalctl", "echo Accepted publickey")
 		s.write(file, text)
 		for range 2 {
-			if out, _ := s.run(nil, "builtin/base/in-use", "300"); (out == "a login\n") == (file == "other") || out == "" {
+			if out, _ := s.run(nil, s.ability(guestapi.InUse), "300"); (out == "a login\n") == (file == "other") || out == "" {
 				t.Errorf("after a change of %s: %q", file, out)
 			}
 		}

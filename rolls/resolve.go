@@ -287,7 +287,7 @@ func (r Recipe) clashes() error {
 	if err := cmp.Or(r.appClashes(), r.kernelClashes()); err != nil {
 		return err
 	}
-	for _, list := range [][]File{r.Files(), r.Seed()} {
+	for _, list := range [][]File{append(r.abilityLinks(), r.Files()...), r.Seed()} {
 		owner := map[string]*Roll{}
 		for _, f := range list {
 			if o := owner[f.Path]; o != nil {

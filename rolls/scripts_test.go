@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 // shell runs scripts of the built-in rolls in a directory of their own, with
@@ -27,8 +29,11 @@ type shell struct {
 func newShell(t *testing.T) *shell {
 	t.Helper()
 	s := &shell{t: t, root: t.TempDir(), bin: t.TempDir()}
+	if err := os.Chmod(filepath.Dir(s.root), 0o755); err != nil { // homes are entered with their owners' rights
+		t.Fatal(err)
+	}
 	// An ordinary user's PATH lacks /sbin, where blkid and mkfs are.
-	s.env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH")+":/sbin", "VCN_ROOT="+s.root, "STUB="+s.bin)
+	s.env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH")+":/sbin", "VCN_ROOT="+s.root, "STUB="+s.bin, "GORACE=atexit_sleep_ms=0 halt_on_error=1")
 	return s
 }
 
@@ -41,13 +46,12 @@ func (s *shell) stub(name, script string) {
 	}
 }
 
-// command runs a script by the interpreter that it names.
+// command runs a script, or what ability has returned.
 func (s *shell) command(script string, args ...string) *exec.Cmd {
-	interpreter := "sh"
-	if text, _ := os.ReadFile(script); bytes.HasPrefix(text, []byte("#!/usr/bin/perl")) {
-		interpreter = "perl"
+	cmd := exec.CommandContext(s.t.Context(), "sh", append([]string{script}, args...)...)
+	if strings.HasPrefix(script, s.root+guestapi.Dir) {
+		cmd = exec.CommandContext(s.t.Context(), script, args...)
 	}
-	cmd := exec.CommandContext(s.t.Context(), interpreter, append([]string{script}, args...)...)
 	cmd.Env = s.env
 	return cmd
 }
@@ -114,7 +118,7 @@ func (s *shell) live(pairs ...string) (string, int) {
 	s.t.Helper()
 	b := liveTar(s.t, pairs...)
 	sum := sha256.Sum256(b)
-	return s.run(b, "builtin/base/live", hex.EncodeToString(sum[:]))
+	return s.run(b, s.ability(guestapi.Live), hex.EncodeToString(sum[:]))
 }
 
 const reload = "etc/vcn/reload.d/03-slurm"
@@ -202,7 +206,7 @@ func TestLiveFailsWholeAndIsDoneBySecondTry(t *testing.T) {
 	s.want("reloads", "reloaded\n") // though no file changed any more
 	// What arrives broken changes nothing.
 	b := liveTar(t, "etc/hosts", "two\n")
-	if _, code := s.run(b[:600], "builtin/base/live", strings.TrimSpace(hexOf(string(b)))); code == 0 {
+	if _, code := s.run(b[:600], s.ability(guestapi.Live), strings.TrimSpace(hexOf(string(b)))); code == 0 {
 		t.Error("half a tar was taken")
 	}
 	s.want("etc/hosts", "one\n")
@@ -219,6 +223,7 @@ func TestLiveFailsWholeAndIsDoneBySecondTry(t *testing.T) {
 
 func TestNoticesAreToldOnceAndTakenAway(t *testing.T) {
 	s := newShell(t)
+	s.ability(guestapi.Broadcast)
 	terminal := filepath.Join(s.root, "dev/pts/3")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(terminal), 0o755), os.WriteFile(terminal, nil, 0o620)); err != nil {
 		t.Fatal(err)
@@ -306,7 +311,7 @@ func TestJobsOfAnAccountThatIsGoneAreCancelledOnceTheSchedulerAnswers(t *testing
 	s.stub("scancel", `echo "$*" >>$VCN_ROOT/asked; exit 1`)
 	run := func() {
 		t.Helper()
-		if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+		if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
 			t.Fatal(out)
 		}
 	}
@@ -328,7 +333,6 @@ func TestAnAccountThatComesBackHasItsKeysAndItsHome(t *testing.T) {
 	s.write("etc/passwd", "root:x:0:0::/root:/bin/sh\n")
 	s.write("etc/group", "sudo:x:27:\n")
 	s.write("home/README", "")
-	s.stub("useradd", `for name; do :; done; echo "$name:x:2001::" >>$VCN_ROOT/etc/passwd`)
 	s.stub("userdel", `for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd`)
 	for _, name := range []string{"pkill", "scancel"} {
 		s.stub(name, "exit 0")
@@ -341,7 +345,7 @@ func TestAnAccountThatComesBackHasItsKeysAndItsHome(t *testing.T) {
 		if out, code := s.live(files...); code != 0 {
 			t.Fatal(out)
 		}
-		if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+		if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
 			t.Fatal(out)
 		}
 	}
@@ -368,5 +372,5 @@ func TestLiveTakesLongNamesAndEmptyFiles(t *testing.T) {
 	s.want(long, strings.Repeat("2", 512))
 	s.want("etc/zero", "0")
 	s.want("var/lib/vcn/written/etc/empty", hexOf(""))
-	s.want("run/vcn-live/new/tar", "")
+	s.want("run/vcn-live/new", "")
 }

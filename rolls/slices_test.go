@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 const accountsCgroup = "sys/fs/cgroup/accounts/"
@@ -61,7 +63,7 @@ func busyNode(t *testing.T, freeMiB int, programs []program) (*shell, func() []s
 }
 
 func (s *shell) slices(command string) (string, int) {
-	return s.run(nil, "-c", "perl builtin/users/slices "+command)
+	return s.run(nil, s.ability(guestapi.Slices), strings.Fields(command)...)
 }
 
 func TestWhoeverExceedsTheirShareLosesTheirOwnProgram(t *testing.T) {

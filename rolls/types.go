@@ -1,6 +1,10 @@
 package rolls
 
-import "time"
+import (
+	"time"
+
+	"vcn/rolls/guestapi"
+)
 
 // Roll is a versioned bundle of software and configuration. It is a directory
 // with a roll.yaml, which reads into this, and the files it names.
@@ -39,6 +43,8 @@ type Apply struct {
 	// Kernel is a package that takes the place of CloudKernel.
 	Kernel string     `json:"kernel,omitempty"`
 	Files  []FileSpec `json:"files,omitempty"` // copied at image time
+	// Abilities are the commands of vcn-guest that the node has.
+	Abilities []guestapi.Ability `json:"abilities,omitempty"`
 	// Seed files are rendered for each node, as text/template, into its seed.
 	Seed     []FileSpec `json:"seed,omitempty"`
 	Enable   []string   `json:"enable,omitempty"`   // systemd units

@@ -169,6 +169,7 @@ func (c *checker) apply(field string, a Apply) {
 	c.scripts(field+".firstRun", a.FirstRun)
 	c.commands(field+".ready", a.Ready)
 	c.commands(field+".reload", a.Reload)
+	c.abilities(field+".abilities", a.Abilities)
 	c.keep(field+".keep", a.Keep)
 	for i, u := range a.Enable {
 		if slices.Contains(a.Disable, u) {

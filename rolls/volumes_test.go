@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"vcn/rolls/guestapi"
 )
 
 func TestDataVolumesReachTheirNodes(t *testing.T) {
@@ -129,7 +131,7 @@ func TestKeyOfAHomeOnAVolumeIsLetIn(t *testing.T) {
 	const keys = "home/carol/.ssh/authorized_keys"
 	accounts := func(want string) {
 		t.Helper()
-		if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+		if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
 			t.Fatal(out)
 		}
 		s.want(keys, want)

@@ -35,7 +35,7 @@ QUIET_FOR ?= 10m
 bench-size: TIMEOUT = 3h
 bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an image for many hosts (SPREAD=HOSTS,…), and many hosts that start and rest (QUIET=HOSTS,… QUIET_FOR=10m); as root
 	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd
-	cp build/vcnctl build/vcn-init build/standin/
+	cp build/vcnctl build/vcn-init build/vcn-guest build/standin/
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)' -quiet-for $(QUIET_FOR)
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; a part of "make test-system"

@@ -15,6 +15,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 // rig is a simulated installation: a state machine, a control that leads, and hosts that carry
@@ -51,7 +52,7 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 	log := slog.New(slog.DiscardHandler)
 	r := &rig{now: start, fsm: fsm.New(log)}
 	catalog, err := rolls.NewCatalog(&rolls.Roll{Name: scheduler, Version: "1", Apply: map[string]rolls.Apply{api.FrontendName: {
-		Files: []rolls.FileSpec{{Path: rolls.QueueProgram}, {Path: rolls.QueueHooks + scheduler}}}}})
+		Files: []rolls.FileSpec{{Path: guestapi.QueueProgram}, {Path: guestapi.QueueHooks + scheduler}}}}})
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/rolls/guestapi"
 )
 
 // reported returns the objects of a kind that the host has reported, from an assignment on.
@@ -34,7 +35,7 @@ func TestNodeIsBehindInEachReportUntilItHasTheChange(t *testing.T) {
 		want []string
 	}{
 		"a program that fails": {1, []string{api.ConfigUpdating, api.ConfigUpdating, api.ConfigFailed, ""}},
-		"a node that is busy":  {exitBusy, []string{api.ConfigUpdating, api.ConfigUpdating, ""}},
+		"a node that is busy":  {guestapi.ExitBusy, []string{api.ConfigUpdating, api.ConfigUpdating, ""}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

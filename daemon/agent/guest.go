@@ -13,21 +13,19 @@ import (
 
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/rolls/guestapi"
 )
 
 // The programs of roll base that are run in nodes. docs/reference/roll-hooks.md says what each
 // does and prints.
 const (
-	liveProgram    = "/usr/lib/vcn/live"
-	drainProgram   = "/usr/lib/vcn/drain"
-	noticesProgram = "/usr/lib/vcn/notices"
+	liveProgram    = guestapi.Dir + string(guestapi.Live)
+	drainProgram   = guestapi.Dir + "drain"
+	noticesProgram = guestapi.NoticesProgram
 )
 
 // timeoutProgram runs another program in a node, and ends it if it hangs.
 const timeoutProgram = "/usr/bin/timeout"
-
-// exitBusy is the exit code of a program of roll base that waited in vain for its earlier run.
-const exitBusy = 75
 
 // wordsMax bounds, in characters, what is passed on of a guest's words.
 const wordsMax = 200
@@ -60,7 +58,7 @@ func (e *runError) Unwrap() error { return e.err }
 func unanswered(err error) bool {
 	var run *runError
 	var exit *exitError
-	return errors.As(err, &run) || errors.As(err, &exit) && exit.code == exitBusy
+	return errors.As(err, &run) || errors.As(err, &exit) && exit.code == guestapi.ExitBusy
 }
 
 // absent tells whether the guest has no such program.

@@ -18,6 +18,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 // liveFile, among a node's files, says which configuration the node was last
@@ -199,14 +200,14 @@ func pushLive(n model.NodeWork, c model.ClusterWork, image hostops.Image, have l
 	}
 }
 
-// addSaved reads "saved FILE COPY" lines. They are the guest's word.
+// addSaved adds the copies that the output of liveProgram names. They are the guest's word.
 func addSaved(have []string, out string) []string {
 	for line := range strings.Lines(out) {
-		f := strings.Fields(line)
-		if len(f) != 3 || f[0] != "saved" || !strings.HasPrefix(f[2], "/") {
+		saved, ok := guestapi.ParseSavedFile(line)
+		if !ok {
 			continue
 		}
-		if name := words(f[2]); len(have) < savedMax && !slices.Contains(have, name) {
+		if name := words(saved.Copy); len(have) < savedMax && !slices.Contains(have, name) {
 			have = append(have, name)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/jobqueue"
-	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 // The agent asks the frontends of clusters with upTo for their queues. Like the question for free space, this runs
@@ -39,7 +39,7 @@ type queueState struct {
 	ready    bool // the frontend has booted
 	asking   bool
 	polled   bool                 // it cannot wait for a change
-	mark     string               // what rolls.QueueWaitProgram printed before the last answer
+	mark     string               // what guestapi.QueueWait printed before the last answer
 	calm     bool                 // it has neither waiting jobs nor extra workers
 	next     time.Time            // when to ask again
 	answered time.Time            // when text was the answer
@@ -111,7 +111,7 @@ func (a *Agent) awaitQueue(ctx context.Context, n model.NodeWork) (mark string, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait+queueGrace)
 	defer cancel()
-	out, err := a.inGuest(ctx, n, nil, rolls.QueueWaitProgram, fmt.Sprint(wait.Seconds()), cmp.Or(q.mark, "none"))
+	out, err := a.inGuest(ctx, n, nil, guestapi.QueueWait.Path(), fmt.Sprint(wait.Seconds()), cmp.Or(q.mark, "none"))
 	return words(out), absent(err) || err == nil && out == ""
 }
 
@@ -120,7 +120,7 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 	ctx, cancel := context.WithTimeout(ctx, queueHooksMax+queueGrace)
 	defer cancel()
 	began := time.Now()
-	out, err := a.inGuest(ctx, n, nil, timeoutProgram, "--signal=KILL", fmt.Sprint(queueHooksMax.Seconds()), rolls.QueueProgram)
+	out, err := a.inGuest(ctx, n, nil, timeoutProgram, "--signal=KILL", fmt.Sprint(queueHooksMax.Seconds()), guestapi.QueueProgram)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	was, c := a.queues[leasedNode(n)], a.assign.Clusters[n.Reservation]

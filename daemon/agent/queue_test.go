@@ -13,7 +13,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
-	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 // saying makes a program of the guests print what the test stores. It fails while that is "fail".
@@ -21,7 +21,7 @@ func saying(r *rig, program, text string) (says *atomic.Pointer[string], calls *
 	says, calls = new(atomic.Pointer[string]), new(atomic.Int64)
 	says.Store(&text)
 	r.host.Handle(program, func(_ context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
-		if program == timeoutProgram && !slices.Contains(c.Args, rolls.QueueProgram) {
+		if program == timeoutProgram && !slices.Contains(c.Args, guestapi.QueueProgram) {
 			return hostops.GuestResult{Exit: 1}
 		}
 		if calls.Add(1); *says.Load() == "fail" {
@@ -126,7 +126,7 @@ func TestAFrontendThatCanWaitIsAskedWhenItsQueueChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, changed := newRig(t, fake.Config{}), make(chan struct{})
 		says, calls := saying(r, timeoutProgram, "")
-		r.host.Handle(rolls.QueueWaitProgram, func(ctx context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
+		r.host.Handle(guestapi.QueueWait.Path(), func(ctx context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
 			if wait, _ := time.ParseDuration(c.Args[1] + "s"); c.Args[2] == "17" {
 				select {
 				case <-changed:

@@ -4,19 +4,19 @@ import (
 	"context"
 	"maps"
 	"strconv"
-	"strings"
 	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/rolls/guestapi"
 )
 
 // A node is quiet when the host's meters have shown no load for model.QuietAfter, and the node itself says that it has
 // no login and no job. A node that cannot say so is never quiet. Only ready nodes without load are asked.
 
 const (
-	inUseProgram = "/usr/lib/vcn/in-use"
+	inUseProgram = guestapi.Dir + string(guestapi.InUse)
 	// InUseEvery is the usual Config.InUseEvery.
 	InUseEvery   = time.Minute
 	inUseTimeMax = 20 * time.Second
@@ -75,8 +75,8 @@ func (a *Agent) askUnloaded(ctx context.Context, sampled map[hostops.LeasedNode]
 
 // unused reads the answer of inUseProgram, which names a waiting job last. In an opening such a job waits in vain.
 func unused(answer string, c model.ClusterWork) bool {
-	answer = strings.TrimSpace(answer)
-	return answer == "unused" || c.Opening && answer == "a waiting job"
+	use := guestapi.ParseUse(answer)
+	return use == guestapi.Unused || c.Opening && use == guestapi.UseWaitingJob
 }
 
 // nextUnloaded returns the node to ask next.

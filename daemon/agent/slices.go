@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,10 +10,11 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/fsm/model"
+	"vcn/rolls/guestapi"
 )
 
 // slicesProgram is of the roll users. The guest agent runs it, so it needs no login, and works while accounts are at their limits.
-const slicesProgram = "/usr/lib/vcn/slices"
+const slicesProgram = guestapi.Dir + string(guestapi.Slices)
 
 // AccountUsage asks a frontend of this host what its accounts use. Errors are *api.Problem.
 func (a *Agent) AccountUsage(ctx context.Context, reservation string) ([]api.AccountUsage, error) {
@@ -25,19 +25,21 @@ func (a *Agent) AccountUsage(ctx context.Context, reservation string) ([]api.Acc
 	}
 	var all []api.AccountUsage
 	for line := range strings.Lines(out) {
-		if u, ok := parseAccountUsage(line); ok && wanted[u.Account] {
-			all, wanted[u.Account] = append(all, u), false
+		if u, ok := guestapi.ParseAccountUsage(line); ok && wanted[u.Account] {
+			all, wanted[u.Account] = append(all, presentAccountUsage(u)), false
 		}
 	}
 	return all, err
 }
 
-func parseAccountUsage(line string) (u api.AccountUsage, ok bool) {
-	var cause api.AccountLimit
-	var secondsAgo int32
-	_, err := fmt.Sscan(line, &u.Account, &u.MemoryBytes, &u.MemoryShareBytes, &u.Tasks, &u.TasksMax, &u.CPUPercent, &u.HomeBytes, &u.HomeQuotaBytes, &cause, &secondsAgo)
-	if cause == api.AccountMemory || cause == api.AccountTasks {
-		u.Exceeded, u.ExceededAt = cause, time.Now().Add(-time.Duration(secondsAgo)*time.Second).Truncate(time.Second)
+// exceededLimits has the causes of a kill that are limits.
+var exceededLimits = map[guestapi.KillCause]api.AccountLimit{guestapi.KilledForMemory: api.AccountMemory, guestapi.KilledForTasks: api.AccountTasks}
+
+func presentAccountUsage(said guestapi.AccountUsage) api.AccountUsage {
+	u := api.AccountUsage{Account: said.Account, MemoryBytes: said.MemoryBytes, MemoryShareBytes: said.MemoryShareBytes,
+		Tasks: said.Tasks, TasksMax: said.TasksMax, CPUPercent: said.CPUPercent, HomeBytes: said.HomeBytes, HomeQuotaBytes: said.HomeQuotaBytes}
+	if limit, ok := exceededLimits[said.Killed]; ok {
+		u.Exceeded, u.ExceededAt = limit, time.Now().Add(-time.Duration(said.KilledSecondsAgo)*time.Second).Truncate(time.Second)
 	}
 	near := func(limit api.AccountLimit, used, most int64) {
 		if most > 0 && used >= most-most/10 {
@@ -47,7 +49,7 @@ func parseAccountUsage(line string) (u api.AccountUsage, ok bool) {
 	near(api.AccountMemory, u.MemoryBytes, u.MemoryShareBytes)
 	near(api.AccountTasks, u.Tasks, u.TasksMax)
 	near(api.AccountHome, u.HomeBytes, u.HomeQuotaBytes)
-	return u, err == nil && min(u.MemoryBytes, u.MemoryShareBytes, u.Tasks, u.TasksMax, u.CPUPercent, u.HomeBytes, u.HomeQuotaBytes) >= 0
+	return u
 }
 
 // EndPrograms ends all programs of an account on a frontend of this host. Errors are *api.Problem.

@@ -2,13 +2,13 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"vcn/rolls/guestapi"
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
@@ -140,10 +140,9 @@ func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWo
 		return
 	}
 	began, now := time.Now(), was
-	// Only the node's own file systems: one that is served by another node may hang.
-	systems, err := a.df(ctx, n, "--type=ext4", "--type=xfs", "--type=btrfs")
+	systems, err := a.listFileSystems(ctx, n, a.spaceCommand(ctx, n, c))
 	if err == nil && scratch {
-		shared, err := a.df(ctx, n, scratchPath)
+		shared, err := a.listFileSystems(ctx, n, dfCommand(scratchPath))
 		if err != nil {
 			shared = was.systems
 		}
@@ -167,23 +166,35 @@ func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWo
 	}
 }
 
-// df returns the file systems that a node's df lists with these arguments, sorted by path.
-func (a *Agent) df(ctx context.Context, n model.NodeWork, which ...string) ([]api.FileSystem, error) {
-	args := []string{timeoutProgram, "--signal=KILL", "10", "df", "--block-size=1", "--output=used,avail,iused,iavail,target"}
-	out, err := a.inGuest(ctx, n, nil, append(args, which...)...)
+// spaceCommand returns the command that lists a node's own file systems.
+func (a *Agent) spaceCommand(ctx context.Context, n model.NodeWork, c model.ClusterWork) []string {
+	names, packages := n.Software(c)
+	if recipe, err := a.resolve(ctx, names, packages, n.Appliance); err == nil && slices.Contains(recipe.Abilities(), guestapi.Space) {
+		return []string{guestapi.Space.Path()}
+	}
+	command := dfCommand()
+	for _, fsType := range guestapi.LocalFileSystems {
+		command = append(command, "--type="+fsType)
+	}
+	return command
+}
+
+func dfCommand(paths ...string) []string {
+	return append([]string{timeoutProgram, "--signal=KILL", "10", "df", "--block-size=1", "--output=used,avail,iused,iavail,target"}, paths...)
+}
+
+// listFileSystems returns the file systems that a command in a node lists, sorted by path.
+func (a *Agent) listFileSystems(ctx context.Context, n model.NodeWork, command []string) ([]api.FileSystem, error) {
+	out, err := a.inGuest(ctx, n, nil, command...)
 	if err != nil {
 		return nil, err
 	}
 	var all []api.FileSystem
 	for line := range strings.Lines(out) {
-		f := api.FileSystem{Node: n.Node}
-		_, err := fmt.Sscan(line, &f.UsedBytes, &f.FreeBytes, &f.Files, &f.FreeFiles)
-		_, path, mounted := strings.Cut(line, " /")
-		if err != nil || !mounted || min(f.UsedBytes, f.FreeBytes, f.Files, f.FreeFiles) < 0 || len(all) == fileSystemsMax {
-			continue
+		if f, ok := guestapi.ParseFileSystem(line); ok && len(all) < fileSystemsMax {
+			all = append(all, api.FileSystem{Node: n.Node, Path: words(f.Path[:min(len(f.Path), 1+pathMax)]),
+				UsedBytes: f.UsedBytes, FreeBytes: f.FreeBytes, Files: f.Files, FreeFiles: f.FreeFiles})
 		}
-		f.Path = "/" + words(path[:min(len(path), pathMax)])
-		all = append(all, f)
 	}
 	slices.SortFunc(all, func(a, b api.FileSystem) int { return strings.Compare(a.Path, b.Path) })
 	return all, nil

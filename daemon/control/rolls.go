@@ -77,6 +77,9 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 		for _, f := range slices.Concat(apply.Files, apply.Seed) {
 			part.Files = append(part.Files, f.Path)
 		}
+		for _, ability := range apply.Abilities {
+			part.Files = append(part.Files, ability.Path())
+		}
 		slices.Sort(part.Files)
 		part.Files = slices.Compact(part.Files)
 		out.Brings = append(out.Brings, part)
@@ -130,6 +133,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	}
 	if r.NamesSourcesOrKernel() && !c.cfg.State.View().Uses(fsm.ExtendedRolls) {
 		return api.Roll{}, c.formatProblem(fmt.Errorf("sources or a kernel in a roll: %w", fsm.ErrFormat))
+	}
+	if r.NamesAbilities() && !c.cfg.State.View().Uses(fsm.GuestProgram) {
+		return api.Roll{}, c.formatProblem(fmt.Errorf("abilities in a roll: %w", fsm.ErrFormat))
 	}
 	owner, shared := rollOwner(who)
 	if !shared {

@@ -13,6 +13,7 @@ import (
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/internal/qemupath"
+	"vcn/rolls/guestapi"
 )
 
 const sysClassNet = "/sys/class/net" // what sysfs says of links
@@ -87,6 +88,17 @@ func checkInit(path string) error {
 		return fmt.Errorf("images.init: %q: want a program that can be executed", path)
 	}
 	return nil
+}
+
+// findGuestProgram returns the path of vcn-guest: beside vcn-init, or else beside vcnd.
+func findGuestProgram(initPath string) string {
+	path := filepath.Join(filepath.Dir(initPath), guestapi.ProgramName)
+	if _, err := os.Stat(path); err != nil {
+		if vcnd, err := os.Executable(); err == nil {
+			return filepath.Join(filepath.Dir(vcnd), guestapi.ProgramName)
+		}
+	}
+	return path
 }
 
 // checkBridge looks for the public network's bridge, which vcnd does not make.

@@ -80,7 +80,8 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, fmt.Errorf("open libvirt: %w", err)
 	}
 	store := images.Config{
-		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns,
+		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, GuestPath: findGuestProgram(c.Images.Init),
+		Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns,
 		Accel: m.facts.Accel, Log: log.With("room", "images"),
 	}
 	if m.Images, err = images.New(store); err != nil {

@@ -6,12 +6,16 @@ import (
 	"strings"
 	"sync"
 
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
 // recipesCachedMax bounds the cache of resolved recipes.
 const recipesCachedMax = 1024
+
+// rollsOfFifthRelease are held back until all hosts have them. An older host could not start a node with one.
+var rollsOfFifthRelease = []string{"base@1.5", "users@1.4"}
 
 // recipes resolves rolls for appliances: those that come with vcn, and those that operators and projects added.
 // Digests cover whole rolls, so resolved recipes are kept until a roll is added or removed.
@@ -20,12 +24,13 @@ type recipes struct {
 	state   State
 	log     *slog.Logger
 
-	mu      sync.Mutex // of the fields below
-	mark    any        // fsm.View.RollsMark of the catalog
-	catalog *rolls.Catalog
-	own     map[string]*rolls.Catalog // of projects that have rolls of their own
-	added   map[string]*rolls.Roll    // by digest
-	cache   map[string]resolved
+	mu       sync.Mutex // of the fields below
+	mark     any        // fsm.View.RollsMark of the catalog
+	heldBack bool       // the catalog lacks rollsOfFifthRelease
+	catalog  *rolls.Catalog
+	own      map[string]*rolls.Catalog // of projects that have rolls of their own
+	added    map[string]*rolls.Roll    // by digest
+	cache    map[string]resolved
 }
 
 // resolved is a recipe with its digest and names, which are needed again and again.
@@ -44,8 +49,8 @@ func newRecipes(c *rolls.Catalog, state State, log *slog.Logger) *recipes {
 // now returns the catalog of all rolls that a project may use now. The lock is held.
 func (r *recipes) now(project string) *rolls.Catalog {
 	v := r.state.View()
-	if mark := v.RollsMark(); mark != r.mark {
-		r.mark = mark
+	if mark, heldBack := v.RollsMark(), !v.Uses(fsm.GuestProgram); mark != r.mark || heldBack != r.heldBack {
+		r.mark, r.heldBack = mark, heldBack
 		r.sync(v.AddedRolls())
 	}
 	if own := r.own[project]; own != nil {
@@ -71,7 +76,11 @@ func (r *recipes) sync(rows []model.AddedRoll) {
 		added[row.Digest] = roll
 		lists[row.Project] = append(lists[row.Project], roll)
 	}
-	r.added, r.catalog, r.cache = added, r.builtin.With(lists[""]...), map[string]resolved{}
+	builtin := r.builtin
+	if r.heldBack {
+		builtin = builtin.Without(rollsOfFifthRelease)
+	}
+	r.added, r.catalog, r.cache = added, builtin.With(lists[""]...), map[string]resolved{}
 	r.own = map[string]*rolls.Catalog{}
 	for project, list := range lists {
 		if project != "" {

@@ -99,7 +99,7 @@ func (s *Store) clean() error {
 }
 
 // present returns the newest whole image that was made of the recipe with this
-// init program, if there is one.
+// vcn-init and vcn-guest, if there is one.
 func (s *Store) present(ctx context.Context, r rolls.Recipe) (im hostops.Image, ok bool, err error) {
 	ims, err := s.List(ctx)
 	if err != nil {
@@ -108,6 +108,10 @@ func (s *Store) present(ctx context.Context, r rolls.Recipe) (im hostops.Image, 
 	initDigest, err := fileDigest(s.cfg.InitPath)
 	if err != nil {
 		return im, false, fmt.Errorf("read init program: %w", err)
+	}
+	_, guestDigest, err := s.readGuestProgram(r)
+	if err != nil {
+		return im, false, err
 	}
 	var newest time.Time
 	for _, i := range ims {
@@ -118,7 +122,7 @@ func (s *Store) present(ctx context.Context, r rolls.Recipe) (im hostops.Image, 
 		if err := readJSON(filepath.Join(i.Dir, lockName), &l); err != nil {
 			return im, false, err
 		}
-		if l.Init != initDigest || l.Builder != builderVersion {
+		if l.Init != initDigest || l.Guest != guestDigest || l.Builder != builderVersion {
 			continue
 		}
 		fi, err := os.Stat(i.Root)
@@ -178,6 +182,7 @@ type builder struct {
 	basePackages []Package
 	baseNames    []string
 	baseRepo     string // the repository that the base tree is made from
+	guestProgram []byte // the vcn-guest of the lock
 	man          rolls.Manifest
 }
 
@@ -202,7 +207,7 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		return im, err
 	}
 	defer os.RemoveAll(b.out) // nothing there after publish
-	for _, f := range []func(context.Context) error{b.install, b.writeSources, b.rolls, b.strip, b.describe, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
+	for _, f := range []func(context.Context) error{b.install, b.writeSources, b.installGuestProgram, b.rolls, b.strip, b.describe, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
 		if err := f(ctx); err != nil {
 			return im, err
 		}

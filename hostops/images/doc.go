@@ -5,7 +5,7 @@
 //
 //	Recipe ─▶ resolve with its system's sources ─▶ pool of .deb files ─▶ Lock
 //	Lock ─▶ flat repository ─▶ base tree (mmdebstrap, kept by digest)
-//	     ─▶ overlay: packages ─▶ roll files, units, scripts ─▶ strip secrets
+//	     ─▶ overlay: packages ─▶ vcn-guest, roll files, units, scripts ─▶ strip secrets
 //	     ─▶ mke2fs -d (sparse) + kernel + initrd (cpio) + manifest
 //	     ─▶ Dir/<digest>/   by one rename
 //	Export: Dir/<digest> ─▶ one zstd stream, data only ─▶ Import elsewhere

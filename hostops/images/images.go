@@ -17,6 +17,7 @@ import (
 	"vcn/hostops"
 	"vcn/internal/durable"
 	"vcn/internal/qemupath"
+	"vcn/rolls/guestapi"
 )
 
 // Names of an image's files.
@@ -53,6 +54,8 @@ type Config struct {
 	CacheDir string
 	// InitPath is the static vcn-init program that becomes the initrd's init.
 	InitPath string
+	// GuestPath is the static vcn-guest program; empty means the one beside InitPath.
+	GuestPath string
 	// Sources are lines of sources.list(5); see rolls.SourcesFor. Without them packages come from the
 	// host's own sources.
 	Sources []string
@@ -109,6 +112,9 @@ func New(cfg Config) (*Store, error) {
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	if cfg.GuestPath == "" {
+		cfg.GuestPath = filepath.Join(filepath.Dir(cfg.InitPath), guestapi.ProgramName)
 	}
 	if cfg.DiskBytes == 0 {
 		cfg.DiskBytes = diskBytesDefault

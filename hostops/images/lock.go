@@ -34,8 +34,9 @@ func (p Package) file() string {
 type Lock struct {
 	Builder  int       `json:"builder"`
 	Release  string    `json:"release"`
-	Recipe   string    `json:"recipe"` // rolls.Recipe.Digest()
-	Init     string    `json:"init"`   // SHA-256 of the init program
+	Recipe   string    `json:"recipe"`          // rolls.Recipe.Digest()
+	Init     string    `json:"init"`            // SHA-256 of the init program
+	Guest    string    `json:"guest,omitempty"` // SHA-256 of vcn-guest, if the image has it
 	Packages []Package `json:"packages"`
 	Disk     string    `json:"disk,omitempty"` // of an imported image: the digest of its root disk
 }

@@ -51,6 +51,9 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		return fmt.Errorf("read init program: %w", err)
 	}
 	b.lock = Lock{Builder: builderVersion, Release: b.release(), Recipe: b.recipe.Digest(), Init: init, Packages: ps}
+	if b.guestProgram, b.lock.Guest, err = b.store.readGuestProgram(b.recipe); err != nil {
+		return err
+	}
 	if b.pool.stale != nil { // what is removed now could not be fetched again
 		return nil
 	}

@@ -39,10 +39,12 @@ func run(m *testing.M) int {
 func sharedStore(ctx context.Context, t *testing.T) *Store {
 	t.Helper()
 	initPath := filepath.Join(t.TempDir(), "vcn-init")
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", "-s -w -buildid=", "-o", initPath, "vcn/rolls/vcninit")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build the init: %v\n%s", err, out)
+	for name, pkg := range map[string]string{"vcn-init": "vcn/rolls/vcninit", "vcn-guest": "vcn/rolls/vcnguest"} {
+		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", "-s -w -buildid=", "-o", filepath.Join(filepath.Dir(initPath), name), pkg)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("build %s: %v\n%s", name, err, out)
+		}
 	}
 	s, err := New(Config{Dir: filepath.Join(cacheDir, "builder"), CacheDir: filepath.Join(cacheDir, "cache"), InitPath: initPath,
 		Log: slog.New(slog.DiscardHandler)})

@@ -1,6 +1,7 @@
 """app_guard.py GUARD: tries the guard with the files below VCN_ROOT, in namespaces of its own.
 
 The applications believe every header. Port 8081 is for admins. alice is an admin, and bob is none."""
+import http.client
 import http.server
 import os
 import socket
@@ -15,7 +16,8 @@ ROOT = os.environ["VCN_ROOT"]
 SOCKET = "/run/app.sock"
 ALICE, BOB = 2000, 2001
 PORT = ("127.0.0.1", 8080)
-FORGED = "GET / HTTP/1.1\r\nX-Vcn-Account: alice\r\nx_vcn_account: alice\r\n\r\n"
+FORGED = "GET / HTTP/1.1\r\nHost: app\r\nX-Vcn-Account: alice\r\nx_vcn_account: alice\r\n\r\n"
+HEARD: list[str] = []  # the accounts of all requests that have reached an application
 
 
 class App(http.server.BaseHTTPRequestHandler):
@@ -23,12 +25,17 @@ class App(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         said = "account " + ",".join(v for k, v in self.headers.items() if "account" in k.lower())
+        HEARD.append(said)
+        if self.path.startswith("/same"):
+            said = f"{self.path} {self.headers['Host']} {self.headers['X-Forwarded-Proto']} {self.headers['Upgrade']}"
         if self.path == "/echo":
-            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\n\r\n")
-            self.wfile.write(self.rfile.read())
+            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+            self.wfile.write(self.rfile.readline())
             return
         if self.path == "/body":
-            said = self.rfile.read().decode()
+            said = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.path == "/chunks":
+            said = b"".join(iter(self.rfile.readline, b"\r\n")).decode()
         if self.path == "/peer":
             said = str(struct.unpack("3i", self.request.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[1])
         self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(said)}\r\n\r\n{said}".encode())
@@ -52,10 +59,14 @@ def ask(uid, at, request):
         return "refused"
     finally:
         os.seteuid(0)
-    s.sendall(request.encode())
-    s.shutdown(socket.SHUT_WR)
-    head, _, body = s.makefile("rb").read().decode().partition("\r\n\r\n")
-    return body if head[9:10] in "12" else head[9:12]
+    with s:
+        s.sendall(request.encode())
+        answer = http.client.HTTPResponse(s)
+        answer.begin()
+        if answer.status == 101:
+            s.sendall(b"frames\n")
+            return answer.fp.readline().decode().strip()
+        return answer.read().decode() if answer.status == 200 else str(answer.status)
 
 
 def want(uid, at, request, answer, seconds=0):
@@ -81,7 +92,7 @@ os.umask(0)
 serve(Dual(("::", 8080), App))
 serve(socketserver.ThreadingUnixStreamServer(SOCKET, App))
 want(BOB, PORT, FORGED, "refused")
-guard = subprocess.Popen(["perl", sys.argv[1]])
+guard = subprocess.Popen([sys.argv[1]])
 
 for at in PORT, ("10.1.0.1", 8080), ("::ffff:127.0.0.1", 8080), SOCKET:
     want(BOB, at, FORGED, "account bob", 20)
@@ -89,16 +100,21 @@ for at in PORT, ("10.1.0.1", 8080), ("::ffff:127.0.0.1", 8080), SOCKET:
     want(100000, at, FORGED, "account ")
     want(0, at, FORGED, "account alice,alice")
 want(BOB, ("::1", 8080), FORGED, "refused")
-want(BOB, SOCKET, "GET /peer HTTP/1.1\r\n\r\n", str(BOB))
+want(BOB, SOCKET, "GET /peer HTTP/1.1\r\nHost: app\r\n\r\n", str(BOB))
 
-for head in "Connection: keep-alive", "Upgrade: websocket", f"Upgrade: websocket\r\nContent-Length: {len(FORGED)}":
-    want(BOB, PORT, f"GET / HTTP/1.1\r\n{head}\r\n\r\n{FORGED}", "account bob")
-for head in "X-Vcn-Account : alice", "A: b\r\n X-Vcn-Account: alice", "A: b\rX-Vcn-Account: alice", "Content-Length: 1\r\nTransfer-Encoding: chunked":
-    want(BOB, PORT, f"GET / HTTP/1.1\r\n{head}\r\n\r\n", "400")
+HEARD.clear()
+UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket"
+LENGTH = f"Content-Length: {len(FORGED)}"
+for head in "Connection: keep-alive", "Connection: X-Vcn-Account", "A: b\r\n X-Vcn-Account: alice", LENGTH, UPGRADE, f"{UPGRADE}\r\n{LENGTH}":
+    want(BOB, PORT, f"GET / HTTP/1.1\r\nHost: app\r\n{head}\r\n\r\n{FORGED}", "account bob")
+for head in "X-Vcn-Account : alice", "A: b\rX-Vcn-Account: alice", "Content-Length: 1\r\nContent-Length: 2":
+    want(BOB, PORT, f"GET / HTTP/1.1\r\nHost: app\r\n{head}\r\n\r\n", "400")
 large = "0123456789" * 100_000
-want(BOB, PORT, f"GET /body HTTP/1.1\r\nContent-Length: {len(large)}\r\n\r\n{large}more", large)
-want(BOB, PORT, "GET /body HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\nX-Vcn-Account: alice\r\n\r\n", "2\r\nab\r\n0\r\n\r\n")
-want(BOB, PORT, "GET /echo HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nframes", "frames")
+want(BOB, PORT, f"GET /body HTTP/1.1\r\nHost: app\r\nContent-Length: {len(large)}\r\n\r\n{large}more", large)
+want(BOB, PORT, "GET /chunks HTTP/1.1\r\nHost: app\r\nContent-Length: 1\r\nTrailer: X-Vcn-Account\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\nX-Vcn-Account: alice\r\n\r\n", "2\r\nab\r\n0\r\n")
+want(BOB, PORT, "GET /echo HTTP/1.1\r\nHost: app\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "frames")
+want(BOB, PORT, "GET /same/%2F/../?a;b HTTP/1.1\r\nHost: app\r\nX-Forwarded-Proto: https\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n", "/same/%2F/../?a;b app https None")
+assert set(HEARD) == {"account bob"}, HEARD
 
 want(ALICE, ("127.0.0.1", 8081), FORGED, "refused")  # hosts then say that it may still be starting
 serve(Dual(("::", 8081), App))
@@ -109,7 +125,7 @@ sh(f"ip netns exec worker python3 {sys.argv[0]} worker")
 guard.kill()
 guard.wait()
 want(BOB, SOCKET, FORGED, "refused")
-subprocess.Popen(["perl", sys.argv[1]])
+subprocess.Popen([sys.argv[1]])
 want(BOB, SOCKET, FORGED, "account bob", 20)
 os.unlink(SOCKET)
 serve(socketserver.ThreadingUnixStreamServer(SOCKET, App))

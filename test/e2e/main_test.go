@@ -152,7 +152,7 @@ func find() error {
 	places.root = filepath.Join(places.cache, "e2e")
 	places.slot = filepath.Join(places.root, strconv.Itoa(slot))
 	places.run = filepath.Join(places.slot, "run")
-	for _, p := range []string{"vcnd", "vcnctl", "vcn-init"} {
+	for _, p := range []string{"vcnd", "vcnctl", "vcn-init", "vcn-guest"} {
 		if info, err := os.Stat(filepath.Join(places.bin, p)); err != nil || info.Mode()&0o111 == 0 {
 			return fmt.Errorf("there is no program %s in %s: run \"make build\" first, or name the directory in VCN_BIN", p, places.bin)
 		}

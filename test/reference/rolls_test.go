@@ -65,6 +65,11 @@ func describeRoll(b *strings.Builder, r *rolls.Roll) {
 		row("services", a.Enable)
 		row("masked services", a.Disable)
 		row("files of the image", pathsOf(a.Files, false))
+		var abilities []string
+		for _, ability := range a.Abilities {
+			abilities = append(abilities, string(ability))
+		}
+		row("abilities", abilities)
 		row("files of the seed", pathsOf(a.Seed, false))
 		row("live files", pathsOf(a.Seed, true))
 		row("scripts of the image", a.Scripts)

@@ -43,7 +43,7 @@ func (w *walk) cluster(ctx context.Context) *running {
 		w.t.Fatalf("make a key: %v: %s", err, out)
 	}
 	rolls := w.from.rolls
-	if *from == lastRelease { // as in the stories, whose images it shares
+	if *from == lastRelease { // as in the stories
 		rolls += ",no-aslr"
 		if _, err := w.bed.Vcnctl(ctx, "roll", "add", filepath.Join("..", "e2e", "testdata", "no-aslr")); err != nil {
 			w.t.Fatal(err)

@@ -40,6 +40,7 @@ var from = flag.String("from", lastRelease, "the release that hosts are upgraded
 func (w *walk) installRelease(ctx context.Context) string {
 	w.t.Helper()
 	w.install("vcn-init")
+	w.install("vcn-guest")
 	kept := filepath.Join(w.cache, "upgrade", *from)
 	what := "release " + *from
 	if _, err := os.Stat(filepath.Join(kept, "vcnctl")); err != nil {

@@ -1,5 +1,5 @@
 name: base
-version: "1.4"
+version: "1.5"
 description: kernel, init, ssh, firewall and names; what every node has
 secrets:
   - {name: hostkey, kind: ssh-ed25519, per: node}
@@ -33,6 +33,7 @@ apply:
       - xauth
       - xenstore-utils
     packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
+    abilities: [live, in-use, space]
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}
@@ -48,8 +49,6 @@ apply:
       - {path: /usr/lib/vcn/ready, source: ready, mode: "0755"}
       - {path: /usr/lib/vcn/paravirtual, source: paravirtual, mode: "0755"}
       - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
-      - {path: /usr/lib/vcn/live, source: live, mode: "0755"}
-      - {path: /usr/lib/vcn/in-use, source: in-use, mode: "0755"}
       - {path: /usr/lib/vcn/shares, source: shares, mode: "0755"}
       - {path: /etc/systemd/system/vcn-shares.service, source: vcn-shares.service}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}
@@ -76,10 +75,11 @@ apply:
     enable: [vcn-firstrun.service, vcn-shares.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
-    scripts: [trim.sh, locale.sh, proxy.sh, reserve.sh, debian13.sh, modules.sh]
+    scripts: [trim.sh, locale.sh, proxy.sh, reserve.sh, debian13.sh, modules.sh, unpack-modules.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
     ready: ["{{if .Shares}}systemctl start vcn-shares.service || exit; {{end}}grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:
+    abilities: [queue-wait, broadcast]
     files:
       - {path: /etc/dnsmasq.d/vcn.conf, source: dnsmasq.conf}
       - {path: /etc/systemd/system/dnsmasq.service, source: dnsmasq.service}
@@ -90,7 +90,6 @@ apply:
       - {path: /etc/nftables.d/README, source: nft.README}
       - {path: /usr/lib/vcn/drain, source: drain, mode: "0755"}
       - {path: /usr/lib/vcn/queue, source: queue, mode: "0755"}
-      - {path: /usr/lib/vcn/queue-wait, source: queue-wait, mode: "0755"}
       - {path: /usr/lib/vcn/handover, source: handover, mode: "0755"}
       - {path: /etc/systemd/system/vcn-handover.service, source: vcn-handover.service}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
@@ -109,6 +108,7 @@ apply:
       # service waits until there are no jobs, and so for itself.
       - systemctl kill --kill-whom=main --signal=HUP dnsmasq.service || systemctl --no-block start dnsmasq.service
   login:
+    abilities: [broadcast]
     files:
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
   data: {}

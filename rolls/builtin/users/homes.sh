@@ -1,3 +1,3 @@
 #!/bin/sh
 # The first-boot scripts of other rolls find the homes made.
-exec perl /usr/lib/vcn/homes first
+exec /usr/lib/vcn/homes first

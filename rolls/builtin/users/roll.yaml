@@ -1,15 +1,15 @@
 name: users
-version: "1.3"
+version: "1.4"
 description: accounts, login keys, and passwordless ssh between the nodes
 requires: [base]
 secrets:
   - {name: key, kind: ssh-ed25519, per: user}
 apply:
   "*":
+    abilities: [accounts]
     files:
       - {path: /etc/sudoers.d/vcn, source: sudoers, mode: "0440"}
       - {path: /etc/ssh/authorized_keys.d, dir: true}
-      - {path: /usr/lib/vcn/accounts, source: accounts, mode: "0755"}
     seed:
       - {path: "/etc/ssh/authorized_keys.d/{{.User.Name}}", source: authorized_keys, forEach: user, live: true}
       - {path: /etc/vcn/users, source: users, live: true}
@@ -17,11 +17,9 @@ apply:
     ready: [/usr/lib/vcn/accounts boot]
     reload: [/usr/lib/vcn/accounts]
   frontend:
+    abilities: [homes, app-guard, slices]
     files:
-      - {path: /usr/lib/vcn/homes, source: homes, mode: "0755"}
-      - {path: /usr/lib/vcn/app-guard, source: app-guard, mode: "0755"}
       - {path: /etc/systemd/system/vcn-app-guard.service, source: vcn-app-guard.service}
-      - {path: /usr/lib/vcn/slices, source: slices, mode: "0755"}
       - {path: /usr/lib/vcn/slice-join, source: slice-join, mode: "0755"}
       - {path: /usr/share/pam-configs/vcn-slices, source: slices.pam}
       - {path: /etc/profile.d/vcn-slice-note.sh, source: slice-note.sh}
@@ -35,8 +33,8 @@ apply:
     enable: [vcn-app-guard.service, vcn-slices.service]
     firstRun: [homes.sh]
   login:
+    abilities: [slices]
     files:
-      - {path: /usr/lib/vcn/slices, source: slices, mode: "0755"}
       - {path: /usr/lib/vcn/slice-join, source: slice-join, mode: "0755"}
       - {path: /usr/share/pam-configs/vcn-slices, source: slices.pam}
       - {path: /etc/profile.d/vcn-slice-note.sh, source: slice-note.sh}

@@ -1,0 +1,3 @@
+#!/bin/sh
+# The first-boot scripts of other rolls find the homes made.
+exec perl /usr/lib/vcn/homes first

@@ -3,10 +3,11 @@ package api
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Limits of what happens at the end of a slot, and of who is told.
@@ -152,7 +153,7 @@ func (c *checker) atEnd(field string, a *AtEnd) {
 // mailShape is the plain part of RFC 5321's addresses: no quotes, no comments,
 // no addresses of machines. It does not begin with '-', so that no mail command
 // takes it for an option.
-var mailShape = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+/=?^_`{|}~][A-Za-z0-9!#$%&'*+/=?^_`{|}~-]*" +
+var mailShape = lazyregexp.New("^[A-Za-z0-9!#$%&'*+/=?^_`{|}~][A-Za-z0-9!#$%&'*+/=?^_`{|}~-]*" +
 	"([.][A-Za-z0-9!#$%&'*+/=?^_`{|}~-]+)*" +
 	"@[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?([.][A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$")
 

@@ -3,11 +3,12 @@ package api
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // DeadlineMax bounds how long workers that leave may take.
@@ -20,7 +21,7 @@ const (
 	wantShapes   = "the new shape by worker group, such as {compute: {memory: 8GiB}}"
 )
 
-var nodeShape = regexp.MustCompile(`^[a-z]([a-z0-9-]{0,28}[a-z0-9])?-(0|[1-9][0-9]{0,5})$`)
+var nodeShape = lazyregexp.New(`^[a-z]([a-z0-9-]{0,28}[a-z0-9])?-(0|[1-9][0-9]{0,5})$`)
 
 // Defaults fills in the defaults of what happens at the end, if that is to be
 // changed. It shares nothing that it changes.

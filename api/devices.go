@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Limits of the devices and labels that a worker asks for.
@@ -19,7 +20,7 @@ const (
 	PoolsMax = 32
 )
 
-var poolShape = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,29}$`)
+var poolShape = lazyregexp.New(`^[a-z][a-z0-9_-]{0,29}$`)
 
 // WantPoolName says how pools of devices and labels of hosts are named.
 const WantPoolName = "1-30 of a-z, 0-9, '_' and '-', starting with a letter"

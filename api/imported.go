@@ -2,13 +2,13 @@ package api
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
 	"vcn/internal/cloudconfig"
+	"vcn/internal/lazyregexp"
 )
 
 // PathImported is where images are imported: PUT {name} ImageImport, with the file as the body, 201 Image;
@@ -78,8 +78,8 @@ func (f Firmware) Text() string {
 }
 
 var (
-	imageShape = regexp.MustCompile(`^[a-z]([a-z0-9.-]{0,38}[a-z0-9])?$`)
-	yamlLine   = regexp.MustCompile(`line \d+`)
+	imageShape = lazyregexp.New(`^[a-z]([a-z0-9.-]{0,38}[a-z0-9])?$`)
+	yamlLine   = lazyregexp.New(`line \d+`)
 )
 
 const (

@@ -5,10 +5,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // States of an installation.
@@ -66,8 +67,8 @@ type Install struct {
 
 // kernelWord is what a boot loader passes on as it is.
 var (
-	kernelWord      = regexp.MustCompile(`^[a-zA-Z0-9_.,:=/@%+-]+$`)
-	installHostName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,39}$`)
+	kernelWord      = lazyregexp.New(`^[a-zA-Z0-9_.,:=/@%+-]+$`)
+	installHostName = lazyregexp.New(`^[a-z][a-z0-9-]{0,39}$`)
 )
 
 const (

@@ -2,10 +2,11 @@ package api
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // keyFlags are the options of sshd(8), AUTHORIZED_KEYS FILE FORMAT, that have no
@@ -26,7 +27,7 @@ var keyValues = map[string]struct {
 	"principals":   {once: true},
 	"from":         {once: true},
 	"expiry-time":  {check: isExpiry, want: "a time such as 20301201 or 203012010900Z"},
-	"environment":  {check: regexp.MustCompile(`^[A-Za-z0-9_]+=`).MatchString, want: "NAME=value"},
+	"environment":  {check: lazyregexp.New(`^[A-Za-z0-9_]+=`).MatchString, want: "NAME=value"},
 	"permitopen":   {check: isHostPort, want: "host:port"},
 	"permitlisten": {check: isListen, want: "host:port, or a port"},
 	"tunnel":       {check: isTunnel, want: "a number or any"},
@@ -150,7 +151,7 @@ func parseExpiry(s string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-var expiryOption = regexp.MustCompile(`(?i)(?:^|,)expiry-time="([^"]*)"`)
+var expiryOption = lazyregexp.New(`(?i)(?:^|,)expiry-time="([^"]*)"`)
 
 // ExpiredKeys names the keys that sshd takes no more when the slot begins, or now
 // for one that begins as soon as possible.
@@ -177,7 +178,7 @@ func (c *checker) expired(field string, users []User, now time.Time) {
 	}
 }
 
-var hostPort = regexp.MustCompile(`^(\[[^]]*\]|[^][:/]*)[:/](\*|[0-9]+|[A-Za-z][A-Za-z0-9-]*)$`)
+var hostPort = lazyregexp.New(`^(\[[^]]*\]|[^][:/]*)[:/](\*|[0-9]+|[A-Za-z][A-Za-z0-9-]*)$`)
 
 // isHostPort is true of host:port and [address]:port. The port is a number, a
 // service's name or *.

@@ -5,9 +5,10 @@ import (
 	"encoding/base32"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // The routes of people. Those below PathLogin take no token.
@@ -158,8 +159,8 @@ func ParseDeviceCode(text string) (string, error) {
 }
 
 var (
-	inviteeShape      = regexp.MustCompile(`^[a-z0-9][a-z0-9._@+-]{0,63}$`)
-	deviceSecretShape = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	inviteeShape      = lazyregexp.New(`^[a-z0-9][a-z0-9._@+-]{0,63}$`)
+	deviceSecretShape = lazyregexp.New(`^[0-9a-f]{64}$`)
 )
 
 // Validate checks a step of a login at the provider.

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // PriceRatesMax bounds the resources of one PriceRequest.
@@ -35,10 +36,10 @@ type PriceRequest struct {
 }
 
 var (
-	rateSeparator  = regexp.MustCompile(`,\s*([a-z])`) // a comma before a digit is a decimal one
-	currencyShape  = regexp.MustCompile(`^[A-Z]{3}$`)
-	priceShape     = regexp.MustCompile(`^(\d{1,9}|\d{0,9}[.,]\d{1,9})$`)
-	thousandsShape = regexp.MustCompile(`^[1-9]\d{0,2},\d{3}$`)
+	rateSeparator  = lazyregexp.New(`,\s*([a-z])`) // a comma before a digit is a decimal one
+	currencyShape  = lazyregexp.New(`^[A-Z]{3}$`)
+	priceShape     = lazyregexp.New(`^(\d{1,9}|\d{0,9}[.,]\d{1,9})$`)
+	thousandsShape = lazyregexp.New(`^[1-9]\d{0,2},\d{3}$`)
 )
 
 // ParsePriceTime reads the beginning of a price list. A day begins in UTC, as those of the ledger do.

@@ -2,13 +2,14 @@ package api
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/teambition/rrule-go"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Limits of a series.
@@ -29,23 +30,23 @@ const (
 
 var (
 	repeatFreqs = []string{"YEARLY", "MONTHLY", "WEEKLY", "DAILY", "HOURLY"}
-	repeatInts  = regexp.MustCompile(`^[+-]?\d{1,3}(,[+-]?\d{1,3})*$`)
-	repeatDays  = regexp.MustCompile(`^(MO|TU|WE|TH|FR|SA|SU)(,(MO|TU|WE|TH|FR|SA|SU))*$`)
-	repeatNths  = regexp.MustCompile(`^([+-]?[1-9]\d?)?(MO|TU|WE|TH|FR|SA|SU)(,([+-]?[1-9]\d?)?(MO|TU|WE|TH|FR|SA|SU))*$`)
-	repeatUntil = regexp.MustCompile(`^\d{8}(T\d{6}Z?)?$`)
-	repeatCount = regexp.MustCompile(`^[1-9]\d{0,5}$`)
+	repeatInts  = lazyregexp.New(`^[+-]?\d{1,3}(,[+-]?\d{1,3})*$`)
+	repeatDays  = lazyregexp.New(`^(MO|TU|WE|TH|FR|SA|SU)(,(MO|TU|WE|TH|FR|SA|SU))*$`)
+	repeatNths  = lazyregexp.New(`^([+-]?[1-9]\d?)?(MO|TU|WE|TH|FR|SA|SU)(,([+-]?[1-9]\d?)?(MO|TU|WE|TH|FR|SA|SU))*$`)
+	repeatUntil = lazyregexp.New(`^\d{8}(T\d{6}Z?)?$`)
+	repeatCount = lazyregexp.New(`^[1-9]\d{0,5}$`)
 )
 
 // repeatParts is what may follow each key of a rule, and what is right.
 var repeatParts = map[string]struct {
-	shape *regexp.Regexp
+	shape *lazyregexp.Regexp
 	want  string
 }{
-	"FREQ":       {regexp.MustCompile("^(" + strings.Join(repeatFreqs, "|") + ")$"), "one of " + strings.Join(repeatFreqs, ", ")},
+	"FREQ":       {lazyregexp.New("^(" + strings.Join(repeatFreqs, "|") + ")$"), "one of " + strings.Join(repeatFreqs, ", ")},
 	"INTERVAL":   {repeatCount, "a whole number from 1"},
 	"COUNT":      {repeatCount, "a whole number from 1"},
 	"UNTIL":      {repeatUntil, "a date or time such as 20301224 or 20301224T090000Z"},
-	"WKST":       {regexp.MustCompile("^(MO|TU|WE|TH|FR|SA|SU)$"), "a day such as MO"},
+	"WKST":       {lazyregexp.New("^(MO|TU|WE|TH|FR|SA|SU)$"), "a day such as MO"},
 	"BYDAY":      {repeatNths, "days such as MO,WE, or in months and years 1MO or -1FR"},
 	"BYMONTH":    {repeatInts, "months, 1 to 12"},
 	"BYMONTHDAY": {repeatInts, "days of the month, such as 1 or -1"},

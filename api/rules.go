@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"vcn/internal/lazyregexp"
 	"vcn/internal/yamltree"
 )
 
@@ -16,13 +16,13 @@ import (
 // message already says what is right in the end: whoever is told to put a
 // number in quotes does not want to be told next that it is wrong all the same.
 type fieldRule struct {
-	want    string         // of text: what is right
-	shape   *regexp.Regexp // of text: what would pass if it were put in quotes; nil: nothing
-	numbers bool           // of text: a number is taken as it is written
-	length  bool           // of text: it is a length of time
-	rate    bool           // of sizes: they are bytes a second
-	single  bool           // of lists: one text may stand for the list, as in "reach: none"
-	notZero string         // of sizes: what is right, where writing 0 would silently mean the default
+	want    string             // of text: what is right
+	shape   *lazyregexp.Regexp // of text: what would pass if it were put in quotes; nil: nothing
+	numbers bool               // of text: a number is taken as it is written
+	length  bool               // of text: it is a length of time
+	rate    bool               // of sizes: they are bytes a second
+	single  bool               // of lists: one text may stand for the list, as in "reach: none"
+	notZero string             // of sizes: what is right, where writing 0 would silently mean the default
 
 	show func(string) string                       // what may be repeated of a wrong value; nil: Hide
 	read func(string) (normal string, want string) // of text: what is kept of it, or what is right; nil: all of it

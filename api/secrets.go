@@ -1,8 +1,9 @@
 package api
 
 import (
-	"regexp"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // What answers repeat of a request must not hold secrets: answers end up in
@@ -19,13 +20,13 @@ const (
 var privateMarks = []string{"PRIVATE KEY", "PuTTY-User-Key-File", "Private-Lines:", "Private-MAC:", "b3BlbnNzaC1rZXktdjEA"}
 
 var (
-	urlUser   = regexp.MustCompile(`(?s)[A-Za-z][A-Za-z0-9+.-]*://.*@`)
-	anyUser   = regexp.MustCompile(`\S*:\S*@`)
-	urlQuery  = regexp.MustCompile(`(://[^\s?"']*\?)[^\s"']+`)
-	tokenText = regexp.MustCompile(`vcn\.(operator|project|join|feed|key|link)\.[0-9A-Za-z.…_-]+`)
-	linkPath  = regexp.MustCompile(`/p/[a-z2-7]{8,}`)
-	base64Run = regexp.MustCompile(`[A-Za-z0-9+/]{24,}=*`)
-	publicKey = regexp.MustCompile(`^(ssh|ecdsa|sk)-[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]+`)
+	urlUser   = lazyregexp.New(`(?s)[A-Za-z][A-Za-z0-9+.-]*://.*@`)
+	anyUser   = lazyregexp.New(`\S*:\S*@`)
+	urlQuery  = lazyregexp.New(`(://[^\s?"']*\?)[^\s"']+`)
+	tokenText = lazyregexp.New(`vcn\.(operator|project|join|feed|key|link)\.[0-9A-Za-z.…_-]+`)
+	linkPath  = lazyregexp.New(`/p/[a-z2-7]{8,}`)
+	base64Run = lazyregexp.New(`[A-Za-z0-9+/]{24,}=*`)
+	publicKey = lazyregexp.New(`^(ssh|ecdsa|sk)-[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]+`)
 )
 
 // Hide returns a value without what may be a secret: private keys, tokens, personal links,

@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"regexp"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Routes of storage.
@@ -241,4 +242,4 @@ func (c *checker) source(from, backup string) {
 	}
 }
 
-var backupShape = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+var backupShape = lazyregexp.New(`^[0-9a-f]{8,64}$`)

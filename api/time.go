@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // StartAsap is the text of a slot's start that means as soon as possible.
@@ -94,10 +95,10 @@ func FormatDuration(d time.Duration) string {
 var (
 	// timeShape is RFC 3339, and what other programs write: spaces between the parts,
 	// offsets without a colon or minutes, and no seconds.
-	timeShape  = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?: ?([Zz])| ?([+-]\d\d):?(\d\d)?)?$`)
-	timeNoZone = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?$`)
-	timeSpaced = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d`)
-	timeDate   = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+	timeShape  = lazyregexp.New(`^(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?: ?([Zz])| ?([+-]\d\d):?(\d\d)?)?$`)
+	timeNoZone = lazyregexp.New(`^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?$`)
+	timeSpaced = lazyregexp.New(`^\d{4}-\d\d-\d\d \d\d:\d\d`)
+	timeDate   = lazyregexp.New(`^\d{4}-\d\d-\d\d$`)
 )
 
 // ParseTime is ParseTimeIn without a zone: the time must carry one.
@@ -189,7 +190,7 @@ func WallTime(wall time.Time, zone *time.Location) (time.Time, bool) {
 }
 
 // timesInText matches the times in texts of the hosts. They are in UTC or in the slot's zone.
-var timesInText = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)`)
+var timesInText = lazyregexp.New(`\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)`)
 
 // ReplaceTimes writes each time in a text of the hosts as the reader wants it. write also
 // gets the layout that the text has it in.

@@ -2,10 +2,11 @@ package api
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // People type lengths and sizes in many ways. Flags, files and forms take these ways, and send the one spelling
@@ -16,10 +17,10 @@ const typedNumber = `(\d{1,9}(?:\.\d{1,9}|,\d{1,2})?)`
 
 var (
 	// thousands matches 5.000, which is five in English and five thousand in German.
-	thousands   = regexp.MustCompile(`(?:^|[^\d.])([1-9]\d{0,2}\.\d{3})(?:$|\D)`)
-	typedClock  = regexp.MustCompile(`^(\d{1,4}):([0-5]\d)(?: ?h)?$`)
-	typedLength = regexp.MustCompile(`^` + typedNumber + ` ?([A-Za-z]+)(?:,? and |,? )?`)
-	typedSize   = regexp.MustCompile(`^` + typedNumber + ` ?([kmgt])(?:i?b?)$`)
+	thousands   = lazyregexp.New(`(?:^|[^\d.])([1-9]\d{0,2}\.\d{3})(?:$|\D)`)
+	typedClock  = lazyregexp.New(`^(\d{1,4}):([0-5]\d)(?: ?h)?$`)
+	typedLength = lazyregexp.New(`^` + typedNumber + ` ?([A-Za-z]+)(?:,? and |,? )?`)
+	typedSize   = lazyregexp.New(`^` + typedNumber + ` ?([kmgt])(?:i?b?)$`)
 )
 
 // lengthWords are the units of lengths, without the s of their plurals.
@@ -110,7 +111,7 @@ func ParseRate(text string) (Quantity, error) {
 	return q, nil
 }
 
-var rateInBits = regexp.MustCompile(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?(?-i:b)?)\b`)
+var rateInBits = lazyregexp.New(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?(?-i:b)?)\b`)
 
 // CheckRateUnits finds a rate such as netRate=10G or rate=100Mb in a text. It may mean bits, by which links are named.
 // The error is a FieldError without a field.

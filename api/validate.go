@@ -2,12 +2,13 @@ package api
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Limits of a specification.
@@ -91,12 +92,12 @@ func (s Spec) NodeNames() []string {
 }
 
 var (
-	nameShape    = regexp.MustCompile(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$`)
-	groupShape   = regexp.MustCompile(`^[a-z]([a-z0-9-]{0,28}[a-z0-9])?$`)
-	rollShape    = regexp.MustCompile(`^[a-z][a-z0-9-]{0,39}$`)
-	versionShape = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.+~-]{0,39}$`)
-	packageShape = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
-	userShape    = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,30}$`)
+	nameShape    = lazyregexp.New(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$`)
+	groupShape   = lazyregexp.New(`^[a-z]([a-z0-9-]{0,28}[a-z0-9])?$`)
+	rollShape    = lazyregexp.New(`^[a-z][a-z0-9-]{0,39}$`)
+	versionShape = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+~-]{0,39}$`)
+	packageShape = lazyregexp.New(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
+	userShape    = lazyregexp.New(`^[a-z][a-z0-9_-]{0,30}$`)
 )
 
 const (

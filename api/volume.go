@@ -3,10 +3,11 @@ package api
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Limits of data volumes.
@@ -206,7 +207,7 @@ var systemDirs = []string{"apps", "bin", "boot", "dev", "etc", "export", "home",
 // mountParents are those of systemDirs in which data volumes may be mounted.
 var mountParents = []string{"mnt", "srv", "opt"}
 
-var mountShape = regexp.MustCompile(`^(/[A-Za-z0-9][A-Za-z0-9._-]{0,39}){1,2}$`)
+var mountShape = lazyregexp.New(`^(/[A-Za-z0-9][A-Za-z0-9._-]{0,39}){1,2}$`)
 
 const wantMount = "/home, or a new directory of one or two levels, such as /data or /mnt/results"
 

@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
 	"sync"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // zoneData is the IANA time zone database as the Go distribution carries it
@@ -27,7 +28,7 @@ const (
 	wantZone    = "an IANA time zone, such as Europe/Berlin or UTC"
 )
 
-var zoneShape = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_+-]{0,31}(/[A-Za-z0-9_+-]{1,31}){0,2}$`)
+var zoneShape = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_+-]{0,31}(/[A-Za-z0-9_+-]{1,31}){0,2}$`)
 
 // zoneFiles is the database's files by zone name.
 var zoneFiles = sync.OnceValues(func() (map[string]*zip.File, error) {

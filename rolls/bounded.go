@@ -3,9 +3,10 @@ package rolls
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"text/template/parse"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Hosts render templates. Those of a project's roll may not keep a host busy, whoever wrote them:
@@ -25,7 +26,7 @@ var (
 	listCalls    = []string{"join", "names", "hostlist"}
 
 	// subTemplate finds templates within templates, which could call each other for ever.
-	subTemplate = regexp.MustCompile(`\{\{-?\s*(define|block|template)\b`)
+	subTemplate = lazyregexp.New(`\{\{-?\s*(define|block|template)\b`)
 )
 
 // Bounded checks that the templates of a roll have bounded work. The errors are *FieldError.

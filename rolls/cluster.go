@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Numbers a user may have: below are the image's own (Debian Policy 9.2), above
@@ -15,7 +16,7 @@ const (
 	UIDMax = 59999
 )
 
-var reNode = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`) // RFC 1123 label, letter first
+var reNode = lazyregexp.New(`^[a-z][a-z0-9-]{0,62}$`) // RFC 1123 label, letter first
 
 // check refuses a cluster whose values would end up in files as something else
 // than they are: every value here is written into configuration of the guest.
@@ -69,7 +70,7 @@ func (c *Cluster) check(m Manifest) error {
 }
 
 // reProxy matches what shells, PAM and apt all read as one plain word.
-var reProxy = regexp.MustCompile(`^[a-zA-Z0-9.:/,-]*$`)
+var reProxy = lazyregexp.New(`^[a-zA-Z0-9.:/,-]*$`)
 
 func (s *Site) check() error {
 	if all := s.Proxy + "," + strings.Join(s.NoProxy, ","); !reProxy.MatchString(all) {

@@ -2,15 +2,16 @@ package rolls
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
+
+	"vcn/internal/lazyregexp"
 )
 
 // exposedFile is where the roll base opens ports to the public.
 const exposedFile = "/etc/nftables.d/exposed.nft"
 
 // rePorts is a port or a range that means itself in nft(8).
-var rePorts = regexp.MustCompile(`^[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?$`)
+var rePorts = lazyregexp.New(`^[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?$`)
 
 // ExposesPorts says whether a frontend made of this recipe opens ports to the public when the
 // cluster's specification says so. Earlier versions of the roll base cannot.

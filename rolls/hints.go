@@ -5,10 +5,11 @@ import (
 	"maps"
 	"path"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // wantFile says which file of the roll may be meant by a name that it does not have.
@@ -64,30 +65,30 @@ func (r *Roll) Notes() (notes []string) {
 }
 
 // templateMessage splits an error of text/template into line, expression and problem.
-var templateMessage = regexp.MustCompile(`(?s)^template: .*?:(\d+)(?::\d+)?: (?:executing ".*?" at <(.*?)>: )?(.*)$`)
+var templateMessage = lazyregexp.New(`(?s)^template: .*?:(\d+)(?::\d+)?: (?:executing ".*?" at <(.*?)>: )?(.*)$`)
 
 // templateRemedies translate the problems of text/template.
 var templateRemedies = []struct {
-	problem *regexp.Regexp
+	problem *lazyregexp.Regexp
 	want    string
 }{
-	{regexp.MustCompile(`^function "(.*)" not defined`), "a function of docs/reference/rolls.md instead of $1; data begins with a dot, as in {{.Node.Name}}"},
-	{regexp.MustCompile(`^undefined variable "(.*)"`), "a variable that is set before it is used, instead of $1"},
-	{regexp.MustCompile(`^unexpected EOF`), "an {{end}} for each if, range and with"},
-	{regexp.MustCompile(`^unexpected \{\{(end|else)`), "an if, range or with before this {{$1}}"},
-	{regexp.MustCompile(`^unclosed|^unterminated|^bad character U\+007D|^unexpected "\}"`), "a }} for each {{, and an end for each quote and parenthesis"},
-	{regexp.MustCompile(`^missing value`), "a value between {{ and }}, as in {{if .Node.Public}}"},
-	{regexp.MustCompile(`^nil pointer evaluating \*rolls.User`), "forEach: user on a file that uses .User"},
-	{regexp.MustCompile(`^nil pointer`), "{{with …}} around a value that some nodes lack, such as .Node.Public"},
-	{regexp.MustCompile(`^range can't iterate`), "a list after range, such as .Workers"},
-	{regexp.MustCompile(`^wrong number of args for (\w+): want (\d+)`), "the right number of arguments for $1: $2"},
-	{regexp.MustCompile(`index out of range`), "an index that the list has, counted from 0; guard it with {{with}} or {{range}}"},
-	{regexp.MustCompile(`^error calling (ip|prefix|network)`), "an address with its prefix after $1, such as .Node.Private.Address"},
-	{regexp.MustCompile(`^error calling (secret\w*|seq|div|hostlist): (.*)`), "other arguments for $1: $2"},
-	{regexp.MustCompile(`^wrong type|^expected |^error calling|incompatible types|invalid type`), "arguments of the kinds that docs/reference/rolls.md names: text, numbers or lists"},
+	{lazyregexp.New(`^function "(.*)" not defined`), "a function of docs/reference/rolls.md instead of $1; data begins with a dot, as in {{.Node.Name}}"},
+	{lazyregexp.New(`^undefined variable "(.*)"`), "a variable that is set before it is used, instead of $1"},
+	{lazyregexp.New(`^unexpected EOF`), "an {{end}} for each if, range and with"},
+	{lazyregexp.New(`^unexpected \{\{(end|else)`), "an if, range or with before this {{$1}}"},
+	{lazyregexp.New(`^unclosed|^unterminated|^bad character U\+007D|^unexpected "\}"`), "a }} for each {{, and an end for each quote and parenthesis"},
+	{lazyregexp.New(`^missing value`), "a value between {{ and }}, as in {{if .Node.Public}}"},
+	{lazyregexp.New(`^nil pointer evaluating \*rolls.User`), "forEach: user on a file that uses .User"},
+	{lazyregexp.New(`^nil pointer`), "{{with …}} around a value that some nodes lack, such as .Node.Public"},
+	{lazyregexp.New(`^range can't iterate`), "a list after range, such as .Workers"},
+	{lazyregexp.New(`^wrong number of args for (\w+): want (\d+)`), "the right number of arguments for $1: $2"},
+	{lazyregexp.New(`index out of range`), "an index that the list has, counted from 0; guard it with {{with}} or {{range}}"},
+	{lazyregexp.New(`^error calling (ip|prefix|network)`), "an address with its prefix after $1, such as .Node.Private.Address"},
+	{lazyregexp.New(`^error calling (secret\w*|seq|div|hostlist): (.*)`), "other arguments for $1: $2"},
+	{lazyregexp.New(`^wrong type|^expected |^error calling|incompatible types|invalid type`), "arguments of the kinds that docs/reference/rolls.md names: text, numbers or lists"},
 }
 
-var unknownField = regexp.MustCompile(`^can't evaluate field (\w+) in type \*?(.*)`)
+var unknownField = lazyregexp.New(`^can't evaluate field (\w+) in type \*?(.*)`)
 
 // templateFault explains an error of text/template: the line, the wrong expression if the error
 // names one, and what would be right.

@@ -3,16 +3,17 @@ package rolls
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // handoverProgram packs what rolls keep on a frontend that gets a new disk, and unpacks it on the new one.
 const handoverProgram = "/usr/lib/vcn/handover"
 
 // reKept is a path below a top directory that means itself in a shell.
-var reKept = regexp.MustCompile(`^(/[A-Za-z0-9._][A-Za-z0-9._@+-]*){2,}$`)
+var reKept = lazyregexp.New(`^(/[A-Za-z0-9._][A-Za-z0-9._@+-]*){2,}$`)
 
 // neverKept are the directories that are not on the frontend's own disk, or that belong to its image and seed.
 var neverKept = []string{"/boot", "/dev", "/home", "/proc", "/run", "/sys", "/tmp", "/usr", "/var/lib/dpkg", "/var/lib/vcn/written"}

@@ -7,11 +7,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"vcn/internal/lazyregexp"
 	"vcn/rolls/guestapi"
 )
 
@@ -26,7 +26,7 @@ const tailAfterBytes = 4 << 10
 var basesWithTails = []string{"base@1.3", "base@1.4"}
 
 // tailPath matches the files whose end may be sent. base@1.3 looks for ends at most one directory below /etc.
-var tailPath = regexp.MustCompile(`^etc/([^/.][^/]*/)?[^/.][^/]*$`)
+var tailPath = lazyregexp.New(`^etc/([^/.][^/]*/)?[^/.][^/]*$`)
 
 func liveSum(data []byte) string {
 	sum := sha256.Sum256(data)

@@ -3,9 +3,10 @@ package rolls
 import (
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // mountsFile is what the roll home reads to mount data volumes.
@@ -15,7 +16,7 @@ const mountsFile = "/etc/vcn/volumes"
 const pathMax = 200
 
 // rePath is a path that means itself in exports(5), in a unit and in a shell.
-var rePath = regexp.MustCompile(`^(/[A-Za-z0-9][A-Za-z0-9._-]*)+$`)
+var rePath = lazyregexp.New(`^(/[A-Za-z0-9][A-Za-z0-9._-]*)+$`)
 
 // systemPaths are the directories that a node cannot boot or work without.
 var systemPaths = []string{"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "lost+found", "proc", "root", "run", "sbin", "sys", "tmp", "usr", "var"}

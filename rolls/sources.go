@@ -5,9 +5,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // SourcesMax bounds the sources of one roll.
@@ -77,8 +78,8 @@ func (r *Roll) NamesSourcesOrKernel() bool {
 
 // None of these can leave its place in a line of sources.list(5).
 var (
-	reSourceURL = regexp.MustCompile(`^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?(/[A-Za-z0-9._~:%+/-]{0,500})?$`)
-	reSuite     = regexp.MustCompile(`^[A-Za-z0-9._+/-]{1,100}$`)
+	reSourceURL = lazyregexp.New(`^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?(/[A-Za-z0-9._~:%+/-]{0,500})?$`)
+	reSuite     = lazyregexp.New(`^[A-Za-z0-9._+/-]{1,100}$`)
 )
 
 func (c *checker) sources() {

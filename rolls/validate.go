@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // The appliances that come with vcn, and the key that means all. On login nodes people
@@ -28,12 +29,12 @@ const userVar = "{{.User.Name}}"
 // Debian Policy 5.6.1 for packages; systemd.unit(5) for units; useradd's
 // NAME_REGEX for owners.
 var (
-	reName    = regexp.MustCompile(`^[a-z][a-z0-9-]{0,39}$`)
-	reVersion = regexp.MustCompile(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
-	rePackage = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
-	reUnit    = regexp.MustCompile(`^[A-Za-z0-9:_.\\@-]{1,200}\.(service|socket|timer|target|mount|automount|path|swap|slice)$`)
-	reAccount = regexp.MustCompile(`^[a-z_][a-z0-9_-]{0,31}$`)
-	reMode    = regexp.MustCompile(`^[01][0-7]{3}$`)
+	reName    = lazyregexp.New(`^[a-z][a-z0-9-]{0,39}$`)
+	reVersion = lazyregexp.New(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
+	rePackage = lazyregexp.New(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
+	reUnit    = lazyregexp.New(`^[A-Za-z0-9:_.\\@-]{1,200}\.(service|socket|timer|target|mount|automount|path|swap|slice)$`)
+	reAccount = lazyregexp.New(`^[a-z_][a-z0-9_-]{0,31}$`)
+	reMode    = lazyregexp.New(`^[01][0-7]{3}$`)
 )
 
 const (

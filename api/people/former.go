@@ -134,7 +134,7 @@ func formerRows(text string) map[int]Person {
 func formerRoles(titles []string) (roles []role, known int, names bool) {
 	for _, title := range titles {
 		title, _, _ = strings.Cut(title, "(")
-		r := lookUp(roleOfTitle, fold(title))
+		r := lookUp(roleOfTitle(), fold(title))
 		if roles = append(roles, r); r != unused {
 			known, names = known+1, names || r != key
 		}

@@ -1,10 +1,11 @@
 package people
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"vcn/internal/lazyregexp"
 )
 
 // sampleRowsMax bounds the rows from which the meaning of a column is guessed.
@@ -26,7 +27,7 @@ func (t table) mostly(i int, test func(row) bool) bool {
 }
 
 // thirdParty matches folded titles that speak of somebody beside the person of a row.
-var thirdParty = regexp.MustCompile(`\b(?:pi\b|supervis|advis[oe]r|tutor|mentor|teacher|instructor|lecturer|profess?[oe]u?r|manager|sponsor|parent|guardian|mother|father|emergency` +
+var thirdParty = lazyregexp.New(`\b(?:pi\b|supervis|advis[oe]r|tutor|mentor|teacher|instructor|lecturer|profess?[oe]u?r|manager|sponsor|parent|guardian|mother|father|emergency` +
 	`|betreu|lehrer|lehrkraft|dozent|prufer|ausbilder|eltern|erziehungsber|mutter|vater|notfall|vorgesetzt|encadrant|tuteur|enseignant|direct[oe]u?r|responsa[bv]` +
 	`|padre|madre|docent|relatore|genitor|orientador|begeleider|ouder|handledare|ve[ij]leder|ohjaaja|promotor|opiekun|rodzic|vedouci|danisman|rukovoditel|roditel` +
 	`|dao shi|zhi dao jiao|bao hu zhe|jia chang|jidogyosu)`)
@@ -88,7 +89,7 @@ func (t *table) guessKeys() {
 	}
 }
 
-var nameShape = regexp.MustCompile(`^[\pL\pM .'’-]*(?:\p{Lu}[\pL\pM'’]|\p{Lo})[\pL\pM .'’-]*$`)
+var nameShape = lazyregexp.New(`^[\pL\pM .'’-]*(?:\p{Lu}[\pL\pM'’]|\p{Lo})[\pL\pM .'’-]*$`)
 
 // guessSplitNames finds the two parts of names below one title, as a merged cell leaves them.
 func (t table) guessSplitNames() {

@@ -2,12 +2,14 @@ package people
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/gosimple/unidecode"
+
+	"vcn/internal/lazyregexp"
 )
 
 // role is what a column holds.
@@ -95,7 +97,7 @@ var (
 func wordSet(words string) map[string]bool {
 	set := map[string]bool{}
 	for word := range strings.SplitSeq(words, "|") {
-		set[fold(word)] = true
+		set[strings.TrimSpace(word)] = true
 	}
 	return set
 }
@@ -104,13 +106,17 @@ func byTitle(all map[role]string) map[string]role {
 	m := map[string]role{}
 	for r, titles := range all {
 		for title := range wordSet(titles) {
-			m[title] = r
+			m[fold(title)] = r
 		}
 	}
 	return m
 }
 
-var roleOfTitle, roleOfMoreTitle = byTitle(headers), byTitle(moreHeaders)
+// Titles in other scripts load the tables of unidecode, which takes longer than most commands of vcnctl.
+var (
+	roleOfTitle     = sync.OnceValue(func() map[string]role { return byTitle(headers) })
+	roleOfMoreTitle = sync.OnceValue(func() map[string]role { return byTitle(moreHeaders) })
+)
 
 // fold makes titles and names comparable: small letters and digits of ASCII, with single spaces.
 func fold(s string) string {
@@ -133,8 +139,8 @@ type column struct {
 }
 
 var (
-	hump      = regexp.MustCompile(`([a-z])([A-Z])`)
-	asksOfKey = regexp.MustCompile(`\b(?:ssh|public) ?keys?\b|\bssh schlussel\b|\bcle (?:ssh|publique)\b|\bclave (?:ssh|publica)\b`)
+	hump      = lazyregexp.New(`([a-z])([A-Z])`)
+	asksOfKey = lazyregexp.New(`\b(?:ssh|public) ?keys?\b|\bssh schlussel\b|\bcle (?:ssh|publique)\b|\bclave (?:ssh|publica)\b`)
 )
 
 // titled reads a column's title. What stands in brackets after it does not count.
@@ -174,10 +180,10 @@ func titled(title string) column {
 
 // knownTitle returns the column of a folded title that is in one of the tables.
 func knownTitle(folded string) column {
-	r := lookUp(roleOfTitle, folded)
+	r := lookUp(roleOfTitle(), folded)
 	switch {
 	case r == unused:
-		return column{lookUp(roleOfMoreTitle, folded), rankMore}
+		return column{lookUp(roleOfMoreTitle(), folded), rankMore}
 	case chosenLogins[folded]:
 		return column{r, rankChosen}
 	case vagueLogins[folded]:

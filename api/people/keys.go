@@ -6,11 +6,11 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 const wantKey = "an ssh public key, such as \"ssh-ed25519 AAAA… anna@laptop\", or the name of a .pub file beside the list"
@@ -18,12 +18,12 @@ const wantKey = "an ssh public key, such as \"ssh-ed25519 AAAA… anna@laptop\",
 const ssh2Begin, ssh2End = "---- BEGIN SSH2 PUBLIC KEY ----", "---- END SSH2 PUBLIC KEY ----"
 
 var (
-	keyStart = regexp.MustCompile(`\b(?:ssh-[a-z0-9]+|ecdsa-sha2-nistp[0-9]+|sk-[a-z0-9-]+@openssh\.com)(?:-cert-v01@openssh\.com)? +AAAA`)
+	keyStart = lazyregexp.New(`\b(?:ssh-[a-z0-9]+|ecdsa-sha2-nistp[0-9]+|sk-[a-z0-9-]+@openssh\.com)(?:-cert-v01@openssh\.com)? +AAAA`)
 	// bareKey is a key without its type.
-	bareKey   = regexp.MustCompile(`AAAA[BCEGI][0-9A-Za-z+/]{20}`)
-	keyOption = regexp.MustCompile(`(?:^|[,;|])(?:restrict|no-[a-zA-Z0-9-]+|cert-authority|verify-required)(?:,|$)`)
-	pubFile   = regexp.MustCompile(`(?i)[^\s;,|"'<>]+\.pub\b`)
-	pathEnd   = regexp.MustCompile(`\s*[,;|\n]\s*`)
+	bareKey   = lazyregexp.New(`AAAA[BCEGI][0-9A-Za-z+/]{20}`)
+	keyOption = lazyregexp.New(`(?:^|[,;|])(?:restrict|no-[a-zA-Z0-9-]+|cert-authority|verify-required)(?:,|$)`)
+	pubFile   = lazyregexp.New(`(?i)[^\s;,|"'<>]+\.pub\b`)
+	pathEnd   = lazyregexp.New(`\s*[,;|\n]\s*`)
 )
 
 // isKeyText is true of a text that holds a key itself.

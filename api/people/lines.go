@@ -1,26 +1,27 @@
 package people
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // addressPattern is an address. An apostrophe may stand inside its first part.
 const addressPattern = `[^\s<>()\[\]"',;:|@][^\s<>()\[\]",;:|@]*@[^\s<>()\[\]"',;:|@]+`
 
 var (
-	address = regexp.MustCompile(`^` + addressPattern + `$`)
+	address = lazyregexp.New(`^` + addressPattern + `$`)
 	// mailbox is an address with its brackets, as mail programs write it.
-	mailbox = regexp.MustCompile(`[<(\[]?(?:mailto:)?(` + addressPattern + `)[>)\]]?`)
+	mailbox = lazyregexp.New(`[<(\[]?(?:mailto:)?(` + addressPattern + `)[>)\]]?`)
 	// bullet is what stands before the items of a list, or before the recipients of a mail.
-	bullet = regexp.MustCompile(`^(?:[-*•·–]\s+|[0-9]{1,4}[.)]\s+|(?i:to|cc|bcc|an|à|para|aan):\s*)`)
+	bullet = lazyregexp.New(`^(?:[-*•·–]\s+|[0-9]{1,4}[.)]\s+|(?i:to|cc|bcc|an|à|para|aan):\s*)`)
 	// border is what separates parts of a line.
-	border    = regexp.MustCompile(`[;\t|]`)
-	brackets  = regexp.MustCompile(`\s*\([^()]*\)`)
-	shortened = regexp.MustCompile(`^[0-9][.,][0-9]+[Ee]\+[0-9]+$`)
+	border    = lazyregexp.New(`[;\t|]`)
+	brackets  = lazyregexp.New(`\s*\([^()]*\)`)
+	shortened = lazyregexp.New(`^[0-9][.,][0-9]+[Ee]\+[0-9]+$`)
 	// rule is a line that is only drawn, or a fence of Markdown.
-	rule = regexp.MustCompile("^(?:[-=_*~+|:;,.\\s]+|```[a-z]*\\s*)$")
+	rule = lazyregexp.New("^(?:[-=_*~+|:;,.\\s]+|```[a-z]*\\s*)$")
 )
 
 const wantColumns = `a first line that names the columns, such as "first name;last name;mail;key"; or one name on each line, such as "Muster, Anna"`
@@ -71,7 +72,7 @@ func titleOfAddresses(text string) int {
 	return 1 + strings.Count(text[:len(text)-len(rest)], "\n")
 }
 
-var speaksOfMail = regexp.MustCompile(`\b(?:e?mail|add?ress|contact|kontakt|recipient|correo|courriel)`)
+var speaksOfMail = lazyregexp.New(`\b(?:e?mail|add?ress|contact|kontakt|recipient|correo|courriel)`)
 
 // readLine reads a person, several people as a mail program lists them, or a key.
 func (r *reader) readLine(n int, line string) {

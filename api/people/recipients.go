@@ -1,9 +1,10 @@
 package people
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // recipient is somebody on a line. Either part may be empty.
@@ -11,9 +12,9 @@ type recipient struct{ name, mail string }
 
 var (
 	// link is what a mail program writes after an address that can be clicked.
-	link = regexp.MustCompile(`(@[^\s<>]+) ?<mailto:[^<>]*>`)
+	link = lazyregexp.New(`(@[^\s<>]+) ?<mailto:[^<>]*>`)
 	// lastFirst is a name as address books have it.
-	lastFirst = regexp.MustCompile(`^[^,\t|]+, [^,\t|]+$`)
+	lastFirst = lazyregexp.New(`^[^,\t|]+, [^,\t|]+$`)
 )
 
 // recipients cuts a line into people. A line of one person may have the address anywhere. On a line

@@ -3,10 +3,11 @@ package people
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"vcn/internal/lazyregexp"
 )
 
 // values are the cells of a row by their roles. Each role has the cells of its best rank.
@@ -24,9 +25,9 @@ func (v *values) first(r role) string {
 
 var (
 	// asText is how exports keep a spreadsheet from dropping zeros.
-	asText = regexp.MustCompile(`^="([^"]*)"$`)
+	asText = lazyregexp.New(`^="([^"]*)"$`)
 	// cellError is what a spreadsheet shows for a formula that fails.
-	cellError = regexp.MustCompile(`^#(?:N/A|NV|[A-Z/0]+[!?])$`)
+	cellError = lazyregexp.New(`^#(?:N/A|NV|[A-Z/0]+[!?])$`)
 )
 
 // valuesOf returns the cells that say who somebody is.

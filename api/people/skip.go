@@ -2,12 +2,12 @@ package people
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 // SkippedRow is a row of a list that gives nobody an account.
@@ -59,21 +59,21 @@ func shorten(text string) string {
 
 // These patterns match texts that are folded by [fold].
 var (
-	total = regexp.MustCompile(`^(?:[0-9 ]*(?:(?:grand|sub|class|group|overall) ?)?(?:totals?|totale|totaal|totalt|sum|summe|somme|suma|gesamt|insgesamt|gesamtsumme|anzahl|count|` +
+	total = lazyregexp.New(`^(?:[0-9 ]*(?:(?:grand|sub|class|group|overall) ?)?(?:totals?|totale|totaal|totalt|sum|summe|somme|suma|gesamt|insgesamt|gesamtsumme|anzahl|count|` +
 		`average|averages|mean|median|durchschnitt|mittelwert|moyenne|promedio|points possible|mogliche punkte|points possibles|puntos posibles|manual posting|muted|read only)` +
 		`(?: (?:of|number|students?|participants?|people|teilnehmer|teilnehmende|schuler|studierende|points|score|group(?: [a-z])?|[0-9]+))*` +
 		`|(?:number of )?[0-9 ]*(?:students|participants|people|persons|members|records|rows|teilnehmende|studierende|personen|eleves|etudiants|alumnos)[0-9 ]*|[0-9]+ (?:teilnehmer|schuler))$`)
-	heading = regexp.MustCompile(`^(?:(?:lab |project |tutorial )?(?:group|team|section|class|course|cohort|gruppe|klasse|kurs|groupe|equipe|classe|grupo|equipo|gruppo|groep)(?: .+)` +
+	heading = lazyregexp.New(`^(?:(?:lab |project |tutorial )?(?:group|team|section|class|course|cohort|gruppe|klasse|kurs|groupe|equipe|classe|grupo|equipo|gruppo|groep)(?: .+)` +
 		`|(?:klass?|grupp|grupa|gruppa|grup|ryhma|skupina|turma|table|tabelle|tableau|tabla|tabella|tabela|tabell?|taulukko|tablitsa|sheet|blatt|blad|feuille|feuil|hoja|foglio|planilha|arkusz)` +
 		`(?: [a-z]|(?: [a-z]*)?[0-9].*)` + // some of these words are also names
 		`|.*\b(?:class ?list|roster|list of|student list|participant list|teilnehmerliste|klassenliste|kursliste|liste des|lista de)\b.*` +
 		`|.*\b(?:semester|wintersemester|sommersemester|term|spring|summer|autumn|fall|winter|exported|generated|printed|stand)\b.*\b20[0-9][0-9]\b.*` +
 		`|tutors|teachers|instructors|staff|waitlist|waiting list|no group|ungrouped|unassigned|page [0-9]+(?: of [0-9]+)?)$`)
-	testStudent = regexp.MustCompile(`^(?:test student|student test|teststudent(?: in)?|demo student|zzdemo zzstudent|.*previewuser)$`)
+	testStudent = lazyregexp.New(`^(?:test student|student test|teststudent(?: in)?|demo student|zzdemo zzstudent|.*previewuser)$`)
 )
 
 // fullName has the shape of most names: several words, each with a capital and further letters.
-var fullName = regexp.MustCompile(`^\p{Lu}[\pL'’-]+(?: \p{Lu}\p{Ll}[\pL'’-]*)+$`)
+var fullName = lazyregexp.New(`^\p{Lu}[\pL'’-]+(?: \p{Lu}\p{Ll}[\pL'’-]*)+$`)
 
 // noteTitle doubts the first person of a list without a header, if only the others look like people.
 func (r *reader) noteTitle() {

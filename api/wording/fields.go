@@ -3,11 +3,11 @@ package wording
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 // fieldWords names the fields of requests, by their paths without indexes.
@@ -40,9 +40,9 @@ var fieldWords = map[string]string{
 }
 
 var (
-	pathShape = regexp.MustCompile(`^[a-z][A-Za-z]*(\[\d+\])?(\.[a-zA-Z]+(\[\d+\])?)*$`)
-	pathIndex = regexp.MustCompile(`\[\d+\]`)
-	wordStart = regexp.MustCompile(`\.|\B[A-Z]`)
+	pathShape = lazyregexp.New(`^[a-z][A-Za-z]*(\[\d+\])?(\.[a-zA-Z]+(\[\d+\])?)*$`)
+	pathIndex = lazyregexp.New(`\[\d+\]`)
+	wordStart = lazyregexp.New(`\.|\B[A-Z]`)
 )
 
 // KnownField returns the words for a path, or "".

@@ -3,12 +3,12 @@ package wording
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 // Do returns a remedy that needs no command.
@@ -124,7 +124,7 @@ func causeLine(c api.Cause, when string) string {
 	}
 }
 
-var dateOfName = regexp.MustCompile(`-\d{8}(-\d{4})?$`)
+var dateOfName = lazyregexp.New(`-\d{8}(-\d{4})?$`)
 
 // WithoutDate returns the name of a cluster without the date that a series has added.
 func WithoutDate(name string) string { return dateOfName.ReplaceAllString(name, "") }

@@ -2,19 +2,19 @@ package wording
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 // These find notations in any text, whatever its words are.
 var (
-	commandAside = regexp.MustCompile(` \((?:[^()]*[ ?])?(?:vcnctl |--[a-z]|\?[a-z])[^()]*\)`)
-	sizeInText   = regexp.MustCompile(`\b\d+(\.\d)?[KMGT]iB\b`)
-	pathInText   = regexp.MustCompile(`\b(slot|atEnd|notify|frontend|scratch|[a-z]+\[\d+\])\.[a-zA-Z]+\b`)
+	commandAside = lazyregexp.New(` \((?:[^()]*[ ?])?(?:vcnctl |--[a-z]|\?[a-z])[^()]*\)`)
+	sizeInText   = lazyregexp.New(`\b\d+(\.\d)?[KMGT]iB\b`)
+	pathInText   = lazyregexp.New(`\b(slot|atEnd|notify|frontend|scratch|[a-z]+\[\d+\])\.[a-zA-Z]+\b`)
 )
 
 // Sentence makes a sentence of a text of the hosts: with a capital letter and a full stop, with sizes as

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 )
 
 const contextLong = `A context remembers a cluster of hosts: the addresses of its hosts, the
@@ -30,7 +30,7 @@ func ContextCommand(a *app.App) *cobra.Command {
 // contextHostsMax bounds the addresses that a context remembers.
 const contextHostsMax = 16
 
-var contextName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var contextName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 func contextAddCommand(a *app.App) *cobra.Command {
 	var replace, use bool

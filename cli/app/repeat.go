@@ -2,13 +2,13 @@ package app
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"vcn/api"
+	"vcn/internal/lazyregexp"
 )
 
 // Repeatable marks a flag that keeps every value which it is given.
@@ -87,7 +87,7 @@ func takesAmount(v pflag.Value) bool {
 }
 
 // groupPrefix matches what stands before the pairs in big:count=2,cpus=4.
-var groupPrefix = regexp.MustCompile(`^[^=:,]*:`)
+var groupPrefix = lazyregexp.New(`^[^=:,]*:`)
 
 // KeyTwice returns a key that a text such as cpus=2,memory=4GiB has twice. It is empty if there is none.
 func KeyTwice(text string) string {

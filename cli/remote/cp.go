@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 )
 
 // What scp takes, by its manual, but -i, -o and -S; -r is always on.
@@ -57,7 +57,7 @@ type side struct {
 
 // clusterPath is [USER@]CLUSTER[/NODE]:PATH. Other texts with a slash before the colon
 // are paths here, as scp has it.
-var clusterPath = regexp.MustCompile(`(?s)^((?:[^@/:]+@)?[A-Za-z0-9][A-Za-z0-9-]*(?:/(?:` + api.FrontendName + `|[a-z][a-z0-9-]*-[0-9]+))?):(.*)$`)
+var clusterPath = lazyregexp.New(`(?s)^((?:[^@/:]+@)?[A-Za-z0-9][A-Za-z0-9-]*(?:/(?:` + api.FrontendName + `|[a-z][a-z0-9-]*-[0-9]+))?):(.*)$`)
 
 func parseSide(text string) side {
 	m := clusterPath.FindStringSubmatch(text)

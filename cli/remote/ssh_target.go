@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 )
 
 // target names a node of a cluster as people do: [USER@]CLUSTER[/NODE].
@@ -177,7 +177,7 @@ func sshQuote(path string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace(path) + `"`
 }
 
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./=:@,+-]+$`)
+var plainWord = lazyregexp.New(`^[A-Za-z0-9_./=:@,+-]+$`)
 
 // shellWord makes one word of a text for a shell, with quotes only if it needs them.
 func shellWord(text string) string {

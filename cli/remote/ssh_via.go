@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 )
 
 func viaFlag(c *cobra.Command, via *string) {
@@ -66,8 +66,8 @@ func noteUnsavedToken(a *app.App, relay string) {
 
 // These match lines of ssh -G.
 var (
-	someWay = regexp.MustCompile(`(?m)^(proxyjump|proxycommand|bindaddress|bindinterface) `)
-	ourWay  = regexp.MustCompile(`(?m)^proxycommand .* relay \S+ --(host|config) `)
+	someWay = lazyregexp.New(`(?m)^(proxyjump|proxycommand|bindaddress|bindinterface) `)
+	ourWay  = lazyregexp.New(`(?m)^proxycommand .* relay \S+ --(host|config) `)
 )
 
 // hasOwnWay reports whether the user's options or settings say how to connect, as a jump host does. So does
@@ -82,7 +82,7 @@ func hasOwnWay(ctx context.Context, a *app.App, login []string) bool {
 }
 
 // beforeQuote matches the backslashes that Windows would take for escapes.
-var beforeQuote = regexp.MustCompile(`(\\+)("|$)`)
+var beforeQuote = lazyregexp.New(`(\\+)("|$)`)
 
 // proxyCommand makes a ProxyCommand of words. Windows' ssh runs it without a shell, and knows only double quotes.
 func proxyCommand(system string, words []string) string {

@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"vcn/api/people"
 	"vcn/cli/access"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 )
 
 const usersFlagText = "list of people who get accounts: a table (.xlsx, CSV) or lines, with names or logins and ssh keys; - for stdin"
@@ -394,7 +394,7 @@ func (w withPeople) MarshalJSON() ([]byte, error) {
 	return fmt.Appendf(nil, "%s%s%s", answer[:len(answer)-1], comma, list[1:]), nil
 }
 
-var fieldOfUser = regexp.MustCompile(`^(users|each)\[(\d+)\]`)
+var fieldOfUser = lazyregexp.New(`^(users|each)\[(\d+)\]`)
 
 // ofList names the lines of a list that wrong fields of users came from.
 func ofList(a *app.App, errs []api.FieldError, spec api.Spec) []api.FieldError {

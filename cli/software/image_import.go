@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/lazyregexp"
 	"vcn/internal/pause"
 	"vcn/internal/plaintext"
 )
@@ -46,7 +46,7 @@ of data together. Ctrl-C leaves nothing behind. Clusters of such an image have n
 	return c
 }
 
-var notOfImageName = regexp.MustCompile(`[^a-z0-9.]+`)
+var notOfImageName = lazyregexp.New(`[^a-z0-9.]+`)
 
 func imageImport(ctx context.Context, a *app.App, path string, req api.ImageImport) error {
 	if req.Name == "" {

@@ -14,10 +14,11 @@ import (
 	"math/big"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 const (
@@ -40,7 +41,7 @@ const (
 // ErrIdentity: a certificate carries no, or not exactly one, host identity.
 var ErrIdentity = errors.New("pki: certificate carries no host identity")
 
-var idPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+var idPattern = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 // CA is the cluster's certificate authority. KeyPEM is a secret.
 type CA struct {
@@ -331,7 +332,7 @@ func checkCSR(csrPEM []byte) (*ecdsa.PublicKey, error) {
 	return pub, nil
 }
 
-var dnsPattern = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
+var dnsPattern = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
 
 func isDNSName(s string) bool {
 	return len(s) <= 253 && dnsPattern.MatchString(s) && net.ParseIP(s) == nil

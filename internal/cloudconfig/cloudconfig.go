@@ -3,13 +3,14 @@ package cloudconfig
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"vcn/internal/lazyregexp"
 )
 
 // Findings is what is wrong with a cloud-config.
@@ -88,11 +89,11 @@ func resolved(n *yaml.Node) *yaml.Node {
 }
 
 var (
-	knownTag = regexp.MustCompile(`^!!(?:str|int|float|bool|null|binary|timestamp|seq|map|set|omap|pairs|merge|python/unicode)$`)
-	date     = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+	knownTag = lazyregexp.New(`^!!(?:str|int|float|bool|null|binary|timestamp|seq|map|set|omap|pairs|merge|python/unicode)$`)
+	date     = lazyregexp.New(`^\d{4}-\d\d-\d\d$`)
 	// oldScalar matches the truth values and numbers that only YAML 1.1 has.
-	oldScalar   = regexp.MustCompile(`^(?:[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF|[1-9]\d*(?::[0-5]?\d)+)$`)
-	decimalMode = regexp.MustCompile(`^[4-7][0-7][0-7]$`)
+	oldScalar   = lazyregexp.New(`^(?:[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF|[1-9]\d*(?::[0-5]?\d)+)$`)
+	decimalMode = lazyregexp.New(`^[4-7][0-7][0-7]$`)
 )
 
 // checkYAML finds what PyYAML refuses, and keys that replace earlier ones.

@@ -1,15 +1,15 @@
 package decimal
 
 import (
-	"regexp"
-
 	"github.com/spf13/pflag"
+
+	"vcn/internal/lazyregexp"
 )
 
 // value is a flag of a whole number.
 type value struct{ pflag.Value }
 
-var zerosFirst = regexp.MustCompile(`^([-+]?)0+([0-9]+)$`)
+var zerosFirst = lazyregexp.New(`^([-+]?)0+([0-9]+)$`)
 
 // Set reads the number.
 func (v value) Set(s string) error { return v.Value.Set(zerosFirst.ReplaceAllString(s, "$1$2")) }

@@ -3,13 +3,14 @@ package hostlist
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
-var reNumbered = regexp.MustCompile(`^(.*?)(0|[1-9][0-9]{0,8})$`)
+var reNumbered = lazyregexp.New(`^(.*?)(0|[1-9][0-9]{0,8})$`)
 
 // Fold folds names into Slurm's form (slurm.conf(5), NodeName):
 // compute-0, compute-1, compute-3 → compute-[0-1,3]. Numbers with leading zeros
@@ -62,7 +63,7 @@ func ranges(ns []int) string {
 	return "[" + strings.Join(parts, ",") + "]"
 }
 
-var reRange = regexp.MustCompile(`^([^\[\],]+)(?:\[([^\[\]]+)\])?(?:,|$)`)
+var reRange = lazyregexp.New(`^([^\[\],]+)(?:\[([^\[\]]+)\])?(?:,|$)`)
 
 // Expand undoes Fold, for at most so many names. Its error says what would be right.
 func Expand(text string, most int) ([]string, error) {

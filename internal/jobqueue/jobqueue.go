@@ -2,13 +2,13 @@ package jobqueue
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"vcn/internal/hostlist"
+	"vcn/internal/lazyregexp"
 )
 
 const (
@@ -42,7 +42,7 @@ type Queue struct {
 	Idle []string // extra workers that have been without a job for IdleAfter
 }
 
-var rePool = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,39}$`)
+var rePool = lazyregexp.New(`^[a-z][a-z0-9_-]{0,39}$`)
 
 // Parse reads a queue. Jobs with the same need are counted together.
 func Parse(text string) (q Queue) {

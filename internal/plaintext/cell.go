@@ -1,14 +1,15 @@
 package plaintext
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"vcn/internal/lazyregexp"
 )
 
 // formula finds where a spreadsheet would begin a formula. It splits cells at the separator of its
 // own country, whichever the file has.
-var formula = regexp.MustCompile(`(^|[;,])([\pZ"]*[-=+@－＝＋＠])`)
+var formula = lazyregexp.New(`(^|[;,])([\pZ"]*[-=+@－＝＋＠])`)
 
 // Cell returns a text so that a spreadsheet shows it, and runs nothing of it.
 func Cell(text string) string {

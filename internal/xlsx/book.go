@@ -10,9 +10,10 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"vcn/internal/lazyregexp"
 )
 
 // UnpackedBytesMax bounds what is unpacked of one workbook. 10 000 rows of 20 cells take half of it.
@@ -218,7 +219,7 @@ func (c *content) take(t xml.Token) {
 }
 
 // escaped is how a workbook writes characters that XML does not have.
-var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+var escaped = lazyregexp.New(`_x[0-9A-Fa-f]{4}_`)
 
 func (c *content) String() string {
 	text := cmp.Or(c.text.String(), c.value.String())

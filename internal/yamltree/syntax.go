@@ -3,12 +3,13 @@ package yamltree
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"sort"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"vcn/internal/lazyregexp"
 )
 
 // searchedBytesMax bounds the texts in which the faulty line is searched by reading them again.
@@ -52,9 +53,9 @@ var remedies = []struct{ problem, want string }{
 }
 
 var (
-	parserMessage       = regexp.MustCompile(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)$`)
-	gluedToColon        = regexp.MustCompile(`^ *[A-Za-z]+:[^\s/]`)
-	goesOnAfterBrackets = regexp.MustCompile(`^ *(?:-|\w+:) +(?:\[[^]]*\]|\{\{[^}]*\}\}) *[^\s#,\]]`)
+	parserMessage       = lazyregexp.New(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)$`)
+	gluedToColon        = lazyregexp.New(`^ *[A-Za-z]+:[^\s/]`)
+	goesOnAfterBrackets = lazyregexp.New(`^ *(?:-|\w+:) +(?:\[[^]]*\]|\{\{[^}]*\}\}) *[^\s#,\]]`)
 )
 
 // syntaxError explains the parser's error about a text.

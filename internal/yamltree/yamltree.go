@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"vcn/internal/lazyregexp"
 )
 
 // aliasedMax is how many values may be reached through aliases.
@@ -37,7 +38,7 @@ var oldWords = map[string]bool{
 	"n": false, "N": false, "no": false, "No": false, "NO": false, "off": false, "Off": false, "OFF": false,
 }
 
-var decimal = regexp.MustCompile(`^[-+]?[0-9]+$`)
+var decimal = lazyregexp.New(`^[-+]?[0-9]+$`)
 
 // Read reads the first document of a text. It is nil if there is nothing in it. Each error is an *Error.
 func Read(text []byte) (any, error) {

@@ -52,7 +52,7 @@ var thirdPartyWalls = []struct {
 // that are not named may import anything of ours.
 var ours = map[string][]string{
 	"api":                        {"api", "internal"},
-	"internal":                   {},
+	"internal":                   {"internal/lazyregexp"},
 	"placement":                  {"internal"},
 	"cluster":                    {"cluster", "internal"},
 	"fsm":                        {"api", "fsm/model", "internal"},
@@ -76,7 +76,7 @@ var ours = map[string][]string{
 	"cli/volume":                 {"api", "cli/app", "cli/progress", "internal"},
 	"cli/rolldir":                {"api", "rolls", "internal"},                                       // it checks what hosts will read
 	"cli/simulate":               {"api", "fsm", "placement", "rolls", "daemon/control", "internal"}, // it plays what decides on the hosts
-	"cli/simulate/swf":           {},
+	"cli/simulate/swf":           {"internal/lazyregexp"},
 	"cli/vcnctl":                 {"cli"},
 	"daemon/agent":               {"api", "fsm/model", "hostops", "rolls", "internal"},
 	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "daemon/recovery", "daemon/revocation", "internal"},

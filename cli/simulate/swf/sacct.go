@@ -3,11 +3,12 @@ package swf
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/lazyregexp"
 )
 
 // SacctCommand prints the jobs of Slurm as a trace.
@@ -19,7 +20,7 @@ type sacct struct {
 	accounts map[string]int64 // their numbers as groups
 }
 
-var sacctSpan = regexp.MustCompile(`^(?:(\d{1,6})-)?(?:(\d\d):)?(\d\d):(\d\d)$`)
+var sacctSpan = lazyregexp.New(`^(?:(\d{1,6})-)?(?:(\d\d):)?(\d\d):(\d\d)$`)
 
 // sacctSeconds reads [DAYS-][HH:]MM:SS. Anything else, such as UNLIMITED, is Unknown.
 func sacctSeconds(text string) (sum float64) {

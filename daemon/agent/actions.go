@@ -230,6 +230,9 @@ func startNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 		if err != nil {
 			return err
 		}
+		if err := a.checkStoredAddress(ctx, n, c); err != nil {
+			return err
+		}
 		if spec.Shares, err = a.serveShares(ctx, n, c, s); err != nil {
 			return err
 		}

@@ -92,6 +92,8 @@ type Config struct {
 	Shares hostops.Shares
 	// Neighbours asks the public network who has an address; nil does not ask.
 	Neighbours hostops.Neighbours
+	// RivalsEvery is how often it is asked about a frontend that runs; 0: never.
+	RivalsEvery time.Duration
 	// Guests runs commands in nodes; without it running nodes are never changed,
 	// and no worker is ever known to be drained.
 	Guests hostops.Guests
@@ -367,7 +369,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
-		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
+		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
 		drifts: a.drift.nodes,
 	})

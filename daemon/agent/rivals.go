@@ -11,8 +11,8 @@ import (
 	"vcn/fsm/model"
 )
 
-// rivalsEvery is the time between two questions to the public network.
-const rivalsEvery = time.Minute
+// RivalsEvery is the usual Config.RivalsEvery.
+const RivalsEvery = time.Minute
 
 // rivalState holds the machines that answer for the public address of a frontend of
 // this host.
@@ -51,19 +51,10 @@ func diffRivals(in diffInput) []action {
 
 func askRivals(n model.NodeWork, c model.ClusterWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
-		i := slices.IndexFunc(c.Nodes, func(m model.Node) bool { return m.Name == n.Node })
-		if i < 0 {
-			return fmt.Errorf("find address of %s: its cluster does not name it", n.Node)
-		}
-		addr, err := netip.ParseAddr(c.Nodes[i].PublicIP)
+		addr, macs, err := a.findAddressConflicts(ctx, n, c)
 		if err != nil {
-			return fmt.Errorf("read address of %s: %w", n.Node, err)
+			return err
 		}
-		macs, err := a.cfg.Neighbours.WhoHas(ctx, a.cfg.PublicBridge, addr)
-		if err != nil {
-			return fmt.Errorf("look for rivals of %s: %w", n.Node, err)
-		}
-		macs = slices.DeleteFunc(macs, func(mac string) bool { return mac == n.PublicMAC })
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		switch was := a.rivals[n.Reservation].macs; {
@@ -73,9 +64,40 @@ func askRivals(n model.NodeWork, c model.ClusterWork) runFunc {
 		default:
 			a.log.Info("no other machine answers for a frontend's public address any more", "object", nodeKey(n.Reservation, n.Node), "address", addr)
 		}
-		a.rivals[n.Reservation] = rivalState{next: time.Now().Add(rivalsEvery), macs: macs}
+		a.rivals[n.Reservation] = rivalState{next: time.Now().Add(a.cfg.RivalsEvery), macs: macs}
 		return nil
 	}
+}
+
+// findAddressConflicts returns a frontend's public address, and the other machines that answer for it.
+func (a *Agent) findAddressConflicts(ctx context.Context, n model.NodeWork, c model.ClusterWork) (addr netip.Addr, macs []string, err error) {
+	i := slices.IndexFunc(c.Nodes, func(m model.Node) bool { return m.Name == n.Node })
+	if i < 0 {
+		return addr, nil, fmt.Errorf("find address of %s: its cluster does not name it", n.Node)
+	}
+	if addr, err = netip.ParseAddr(c.Nodes[i].PublicIP); err != nil {
+		return addr, nil, fmt.Errorf("read address of %s: %w", n.Node, err)
+	}
+	if macs, err = a.cfg.Neighbours.WhoHas(ctx, a.cfg.PublicBridge, addr); err != nil {
+		return addr, nil, fmt.Errorf("look for rivals of %s: %w", n.Node, err)
+	}
+	return addr, slices.DeleteFunc(macs, func(mac string) bool { return mac == n.PublicMAC }), nil
+}
+
+// checkStoredAddress returns an error if a frontend is to start by the stored assignment alone, and another machine
+// has its address. A state that was restored while this host was off may have given it away.
+func (a *Agent) checkStoredAddress(ctx context.Context, n model.NodeWork, c model.ClusterWork) error {
+	a.mu.Lock()
+	confirmed := a.live
+	a.mu.Unlock()
+	if confirmed || !n.Frontend || a.cfg.Neighbours == nil {
+		return nil
+	}
+	// A probe that fails must not keep a site without a leader down.
+	if addr, macs, _ := a.findAddressConflicts(ctx, n, c); len(macs) > 0 {
+		return fmt.Errorf("start node %s: %s has its address %s, and no peer has confirmed that it shall run", n.Node, macs[0], addr)
+	}
+	return nil
 }
 
 // rivalMessage says who else answers for a frontend's address, or nothing.

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"vcn/rolls/guestapi"
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/rolls/guestapi"
 )
 
 // The agent asks its nodes how full their file systems are. The loop hears only of warnings that come or go.

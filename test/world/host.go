@@ -114,8 +114,8 @@ func (h *host) start() {
 		HostID: h.id, DataDir: h.dir, Files: files{h.files, p}, PublicBridge: fake.PublicLink, Catalog: w.catalog, Source: peer{p},
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
 		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second, BootsMax: 2,
-		Connections: h.machine.Connections(),
-		BootID:      h.bootID(), Reboot: p.reboot,
+		Connections: h.machine.Connections(), Neighbours: publicNetwork{w},
+		BootID: h.bootID(), Reboot: p.reboot,
 		Go: func(ctx context.Context, step func(context.Context)) {
 			if ctx = context.WithValue(ctx, eraKey{}, p.era); !p.fresh {
 				ctx = context.WithValue(ctx, aloneKey{}, true)

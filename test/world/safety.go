@@ -2,7 +2,9 @@ package world
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"vcn/api"
@@ -118,6 +120,26 @@ type address struct {
 }
 
 func (a *address) heard() bool { return a.on.machine.Speaks(a.node) }
+
+// publicNetwork is hostops.Neighbours: each frontend that can be heard answers for its address.
+type publicNetwork struct{ w *World }
+
+func (n publicNetwork) WhoHas(_ context.Context, _ string, addr netip.Addr) (macs []string, err error) {
+	for _, h := range n.w.hosts {
+		var candidates []address
+		for d, spec := range h.machine.Active {
+			if slices.Contains(n.w.ips[leasedNode(d)], addr.String()) {
+				candidates = append(candidates, address{spec.NICs[len(spec.NICs)-1].MAC, leasedNode(d), h})
+			}
+		}
+		for _, c := range candidates {
+			if c.heard() {
+				macs = append(macs, c.value)
+			}
+		}
+	}
+	return macs, nil
+}
 
 // checkAddresses returns an error if nodes of two clusters have one address, or if two nodes with one
 // address can be heard.

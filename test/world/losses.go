@@ -103,7 +103,7 @@ func (w *World) endRecovery() {
 		w.noteLostVolume(id, r.last, r.survivor(id))
 	}
 	for _, id := range w.people.disks {
-		if w.people.kept[id] && w.excuseIf(diskOf(r.survivor(id), id).ID == "", lostVolume) {
+		if w.people.kept[id] && w.excuseIf(diskOf(r.survivor(id), id).ID == "" || w.movedToAbsentStore(r, id), lostVolume) {
 			delete(w.people.kept, id)
 		}
 	}
@@ -116,6 +116,17 @@ func (w *World) endRecovery() {
 	w.excuseIf(len(w.books) > 0, lostUsage)
 	clear(w.books)
 	clear(w.budgets.ran)
+}
+
+// movedToAbsentStore reports whether the state lacks a volume that has moved to a store which did not answer. The
+// other hosts cannot tell that from a deletion. The store must still keep the data for an operator.
+func (w *World) movedToAbsentStore(r *recovery, id string) bool {
+	last, known := diskOf(r.last, id), diskOf(r.survivor(id), id)
+	if last.Moves <= known.Moves || diskOf(w.log.view, id).ID != "" {
+		return false
+	}
+	_, answered := r.answers[w.host(last.Location().Server())]
+	return !answered
 }
 
 // lowerPromise has an owner go by what has survived of a reservation.

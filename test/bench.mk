@@ -15,7 +15,7 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	$(BENCHMARK) -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
 	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
-	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^BenchmarkNodes$$' -benchtime 1x ./test/bench
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch)$$' -benchtime 1x ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Move|ClosedFrontend' -benchtime 1x ./test/e2e
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench Share -benchtime 3x ./test/e2e
 

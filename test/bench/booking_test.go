@@ -56,11 +56,12 @@ func BenchmarkBookingBesideSlurm(b *testing.B) {
 	if ours.command > 0 && theirs.command > 0 {
 		note("A booking by a command takes the leader %.1f ms of processor time: %.2f times slurmctld's %.1f ms. From one client it takes %.1f ms: %.2f times %.1f ms.",
 			ours.command, ours.command/theirs.command, theirs.command, ours.oneClient, ours.oneClient/theirs.oneClient, theirs.oneClient)
+		note("The command vcnctl reserve takes %.1f ms of processor time, and scontrol %.1f ms.", ours.client, theirs.client)
 	}
 }
 
-// bookingCost has a server's milliseconds for one booking.
-type bookingCost struct{ command, oneClient float64 }
+// bookingCost has a server's milliseconds for one booking, and those of the command itself.
+type bookingCost struct{ command, oneClient, client float64 }
 
 func (k booker) measure(b *testing.B) (cost bookingCost) {
 	used := func() time.Duration {
@@ -84,7 +85,8 @@ func (k booker) measure(b *testing.B) (cost bookingCost) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(cost.command, "server-cpu-ms/command")
 	b.ReportMetric(cost.oneClient, "server-cpu-ms/one-client")
-	b.ReportMetric(ms(commands.ProcessState.UserTime()+commands.ProcessState.SystemTime())/bookingsMeasured, "client-cpu-ms/command")
+	cost.client = ms(commands.ProcessState.UserTime()+commands.ProcessState.SystemTime()) / bookingsMeasured
+	b.ReportMetric(cost.client, "client-cpu-ms/command")
 	return cost
 }
 

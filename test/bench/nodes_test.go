@@ -24,26 +24,23 @@ var idleFor = flag.Duration("idle-for", 10*time.Minute, "how long BenchmarkNodes
 
 const (
 	afterFirstJob = 75 * time.Second
-	// releasedRolls are those of release 0.3.
-	releasedRolls = "base@1.3,users@1.2,home@1.2,slurm@1.3"
+	// releasedRolls are those of release 0.4.
+	releasedRolls = "base@1.4,users@1.3,home@1.3,slurm@1.4"
 )
 
 // BenchmarkNodes measures the processor time of emulated nodes: at their boot, after it, at rest, and for a change.
 func BenchmarkNodes(b *testing.B) {
-	var debian12, debian13 time.Duration
-	b.Run("debian-12-released", func(b *testing.B) {
-		debian12 = bootMetered(b, api.OSDebian12, releasedRolls, 2, 0, 1).firstJob()
-	})
-	b.Run("debian-13-released", func(b *testing.B) { bootMetered(b, api.OSDebian13, releasedRolls, 2, 3, 1).life(time.Minute) })
-	b.Run("default", func(b *testing.B) { debian13 = bootMetered(b, api.OSDebian13, "slurm", 2, 3, 1).life(*idleFor) })
-	if debian12 > 0 && debian13 > 0 {
-		note("Until a first job, today's Debian 13 with upTo takes %.2f times the processor time of the released Debian 12.", debian13.Seconds()/debian12.Seconds())
+	var released, today time.Duration
+	b.Run("released", func(b *testing.B) { released = bootMetered(b, releasedRolls, 2, 3, 1).life(*idleFor) })
+	b.Run("default", func(b *testing.B) { today = bootMetered(b, "slurm", 2, 3, 1).life(*idleFor) })
+	if released > 0 && today > 0 {
+		note("Until a first job, today's rolls take %.2f times the processor time of the released ones.", today.Seconds()/released.Seconds())
 	}
 	b.Run("people", func(b *testing.B) {
 		var all, frontend [2]time.Duration
 		for i, people := range []int{1, 1000} {
 			b.Run(fmt.Sprint(people), func(b *testing.B) {
-				all[i], frontend[i] = bootMetered(b, api.OSDebian13, "slurm", 1, 0, people).lap()
+				all[i], frontend[i] = bootMetered(b, "slurm", 1, 0, people).lap()
 				b.ReportMetric(all[i].Seconds(), "boot-cpu-s")
 				b.ReportMetric(frontend[i].Seconds(), "frontend-cpu-s")
 			})
@@ -57,28 +54,58 @@ func BenchmarkNodes(b *testing.B) {
 
 // metered is the only cluster of the testbed.
 type metered struct {
-	b             *testing.B
-	t             *testbed.Testbed
-	key           string
-	all, frontend time.Duration // of processor, at the last lap
+	b              *testing.B
+	t              *testbed.Testbed
+	key, publicKey string        // the file of the first, the text of the second
+	all, frontend  time.Duration // of processor, at the last lap
+}
+
+func newMetered(b *testing.B) *metered {
+	m := &metered{b: b, t: bed.get(b), key: filepath.Join(b.TempDir(), "key")}
+	check(b, exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", m.key).Run())
+	public, err := os.ReadFile(m.key + ".pub")
+	check(b, err)
+	m.publicKey = strings.TrimSpace(string(public))
+	return m
 }
 
 // bootMetered returns a cluster that has just become ready.
-func bootMetered(b *testing.B, system, rolls string, workers, upTo, people int) *metered {
-	m := &metered{b: b, t: bed.get(b), key: filepath.Join(b.TempDir(), "key")}
-	check(b, exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", m.key).Run())
-	pub, err := os.ReadFile(m.key + ".pub")
-	check(b, err)
-	key := strings.TrimSpace(string(pub))
-	spec := strings.NewReplacer("[slurm]", "["+rolls+"]\nos: "+system, "count:", fmt.Sprintf("upTo: %d, count:", upTo)).Replace(fmt.Sprintf(specText, workers, key))
+func bootMetered(b *testing.B, rolls string, workers, upTo, people int) *metered {
+	m := newMetered(b)
+	spec := m.spec(rolls, workers, upTo)
 	for i := 1; i < people; i++ {
-		spec += fmt.Sprintf("  - {name: person%d, keys: [%q]}\n", i, key)
+		spec += fmt.Sprintf("  - {name: person%d, keys: [%q]}\n", i, m.publicKey)
 	}
-	check(b, os.WriteFile(m.key+".yaml", []byte(spec), 0o600))
-	m.ctl("image", "build", "--os", system, "--rolls", rolls)
-	b.Cleanup(func() { release(b, m.t, map[string]time.Duration{}) })
-	m.ctl("reserve", "-f", m.key+".yaml", "--wait")
+	m.ctl("image", "build", "--rolls", rolls)
+	m.reserve(m.writeSpec(spec))
 	return m
+}
+
+func (m *metered) spec(rolls string, workers, upTo int) string {
+	return strings.NewReplacer("[slurm]", "["+rolls+"]", "count:", fmt.Sprintf("upTo: %d, count:", upTo)).Replace(fmt.Sprintf(specText, workers, m.publicKey))
+}
+
+func (m *metered) writeSpec(spec string) (file string) {
+	check(m.b, os.WriteFile(m.key+".yaml", []byte(spec), 0o600))
+	return m.key + ".yaml"
+}
+
+func (m *metered) reserve(file string) {
+	m.b.Cleanup(func() { release(m.b, m.t, map[string]time.Duration{}) })
+	m.ctl("reserve", "-f", file, "--wait")
+}
+
+func (m *metered) ssh(command string) string {
+	return m.ctl("ssh", slurmCluster, "-i", m.key, "--", command)
+}
+
+// memory returns what vcn's own programs on the frontend hold (their PSS), and what is still available there.
+func (m *metered) memory() (ownMiB, availableMiB float64) {
+	out := m.ssh(`sudo awk '/^Pss:/ {own += $2} /^MemAvailable:/ {print own / 1024, $2 / 1024}' ` +
+		`$(pgrep -f '/usr/lib/[v]cn/' | sed 's|.*|/proc/&/smaps_rollup|') /proc/meminfo`)
+	_, err := fmt.Sscan(out, &ownMiB, &availableMiB)
+	check(m.b, err)
+	return ownMiB, availableMiB
 }
 
 func (m *metered) ctl(args ...string) string {
@@ -119,7 +146,7 @@ func (m *metered) report(metric string) time.Duration {
 }
 
 func (m *metered) firstJob() time.Duration {
-	if out := m.ctl("ssh", slurmCluster, "-i", m.key, "--", "srun", "-N2", "hostname"); strings.Count(out, "compute-") != 2 {
+	if out := m.ssh("srun -N2 hostname"); strings.Count(out, "compute-") != 2 {
 		m.b.Fatalf("the job printed %q", out)
 	}
 	return m.report("first-job-cpu-s")
@@ -130,7 +157,7 @@ func (m *metered) life(rest time.Duration) time.Duration {
 	boot := m.firstJob()
 	time.Sleep(afterFirstJob)
 	after := m.report("next-75s-cpu-s")
-	m.ctl("ssh", slurmCluster, "-i", m.key, "--", "sudo", "systemctl", "start", "vcn-late.service") // it may still run
+	m.ssh("sudo systemctl start vcn-late.service") // it may still run
 	m.lap()
 	time.Sleep(rest)
 	_, frontend := m.lap()
@@ -138,11 +165,13 @@ func (m *metered) life(rest time.Duration) time.Duration {
 	m.b.ReportMetric(idle, "idle-frontend-%")
 	m.ctl("user", "add", slurmCluster, "bob", "--key", m.key+".pub")
 	user := m.report("one-user-cpu-s")
+	own, available := m.memory()
+	m.b.ReportMetric(own, "own-MiB")
 	seen := m.untilBooked()
 	m.b.ReportMetric(seen.Seconds(), "job-seen-s")
 	note("%s: 1 + 2 nodes take %.1f s of processor until a first job, %.1f s in the next 75 s, and %.1f s for one more user. "+
-		"The idle frontend takes %.1f %% of a core. A job's worker is booked after %.1f s.",
-		m.b.Name(), boot.Seconds(), after.Seconds(), user.Seconds(), idle, seen.Seconds())
+		"The idle frontend takes %.1f %% of a core. vcn's programs hold %.1f MiB of it, and %.0f MiB are available. A job's worker is booked after %.1f s.",
+		m.b.Name(), boot.Seconds(), after.Seconds(), user.Seconds(), idle, own, available, seen.Seconds())
 	return boot
 }
 

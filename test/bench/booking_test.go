@@ -43,6 +43,7 @@ type booker struct {
 	pid       int
 	commands  func(from, n int) *exec.Cmd // starts a command for each booking
 	oneClient func(from, n int) *exec.Cmd // makes all bookings itself
+	released  func(from, n int) *exec.Cmd // as commands, with the last release's; may be nil
 	count     func() int
 }
 
@@ -85,9 +86,19 @@ func (k booker) measure(b *testing.B) (cost bookingCost) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(cost.command, "server-cpu-ms/command")
 	b.ReportMetric(cost.oneClient, "server-cpu-ms/one-client")
-	cost.client = ms(commands.ProcessState.UserTime()+commands.ProcessState.SystemTime()) / bookingsMeasured
+	cost.client = clientCost(commands)
 	b.ReportMetric(cost.client, "client-cpu-ms/command")
+	if k.released != nil {
+		released := k.released(bookingsBefore+2*bookingsMeasured, bookingsMeasured)
+		outputOf(b, released)
+		note("vcnctl reserve takes %.2f times the %.1f ms of release 0.4.", cost.client/clientCost(released), clientCost(released))
+	}
 	return cost
+}
+
+// clientCost returns the milliseconds of processor time that a finished client has taken for each booking.
+func clientCost(client *exec.Cmd) float64 {
+	return ms(client.ProcessState.UserTime()+client.ProcessState.SystemTime()) / bookingsMeasured
 }
 
 func outputOf(b *testing.B, cmd *exec.Cmd) string {
@@ -130,21 +141,29 @@ func startLeader(b *testing.B) booker {
 	url, dir := s.serve(), b.TempDir()
 	ca := filepath.Join(dir, "ca.pem")
 	s.must(os.WriteFile(ca, s.ca.CertPEM, 0o600))
-	vcnctl := "../../build/vcnctl --config " + filepath.Join(dir, "config.yaml")
-	outputOf(b, exec.Command("sh", "-c", fmt.Sprintf("%s context add bench --host %s --token %s", vcnctl, url, s.operator)))
+	const vcnctl = "../../build/vcnctl"
+	config := filepath.Join(dir, "config.yaml")
+	outputOf(b, exec.Command("sh", "-c", fmt.Sprintf("%s --config %s context add bench --host %s --token %s", vcnctl, config, url, s.operator)))
 	body := func(i int) []byte {
 		text, err := json.Marshal(bookingSpec(i))
 		s.must(err)
 		return text
 	}
-	return booker{
-		pid:   os.Getpid(),
-		count: func() int { return s.states[0].View().ReservationCount() - others },
-		commands: func(from, n int) *exec.Cmd {
+	commandsOf := func(program string) func(from, n int) *exec.Cmd {
+		if _, err := os.Stat(program); err != nil {
+			return nil
+		}
+		return func(from, n int) *exec.Cmd {
 			return fed(exec.Command("sh", "-e"), from, n, func(i int) string {
-				return fmt.Sprintf("echo '%s' | %s --host %s reserve -f - >/dev/null", body(i), vcnctl, url)
+				return fmt.Sprintf("echo '%s' | %s --config %s --host %s reserve -f - >/dev/null", body(i), program, config, url)
 			})
-		},
+		}
+	}
+	return booker{
+		pid:      os.Getpid(),
+		count:    func() int { return s.states[0].View().ReservationCount() - others },
+		commands: commandsOf(vcnctl),
+		released: commandsOf(filepath.Join(os.Getenv("VCN_CACHE"), "upgrade", "0.4", "vcnctl")), // "make test-hosts" leaves it there
 		oneClient: func(from, n int) *exec.Cmd {
 			return fed(exec.Command("curl", "-sS", "--fail-early", "-K", "-"), from, n, func(i int) string {
 				request := fmt.Sprintf("url %s\nnoproxy *\ncacert %s\noauth2-bearer %s\nheader Idempotency-Key:booking-%d\njson %q\nfail\noutput /dev/null",

@@ -231,7 +231,8 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if err != nil && len(need)+len(silent) > 0 {
+	// A node that needs no lease any more stays silent until the kernel has forgotten its last one.
+	if err != nil && len(need)+len(silent)+len(a.lease.running) > 0 {
 		a.lease.limits, a.lease.heldTo = true, time.Time{} // the kernel may hold anything now
 		if ctx.Err() == nil && a.lease.failed != err.Error() {
 			a.lease.failed = err.Error()

@@ -172,6 +172,21 @@ func TestNodeWaitsForALeaseBeforeItStarts(t *testing.T) {
 	})
 }
 
+func TestALeaseThatIsNotNeededAnyMoreIsLiftedAlsoAfterAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.start()
+		defer r.end()
+		r.peer.set(r.elsewhere(1, 1))
+		r.ready()
+		r.host.Fail("Leases.Renew", -1, errors.New("no buffer space"))
+		r.peer.set(r.cluster(2, 1)) // its disk has moved to its host
+		time.Sleep(time.Minute)
+		r.host.Heal("Leases.Renew")
+		r.await("it to speak", func() bool { return r.speaks(1) })
+	})
+}
+
 func TestRestartedAgentLeavesLeasesAsTheyAre(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})

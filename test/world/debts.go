@@ -47,7 +47,11 @@ func (w *World) planDebts(v *fsm.View, now time.Time) (out []debt) {
 	for _, l := range plan.Evicted(v) {
 		if possible(&plan.Elsewhere{ID: l.ID, Nodes: l.Nodes}) {
 			r, _ := v.Reservation(l.ID)
-			out = append(out, debt{fmt.Sprintf("%v of %s wait to leave a host that is drained", l.Nodes, r.Name), examineEvery})
+			within := examineEvery
+			if _, err := w.planner().Preview(context.Background(), &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes}, v.Clock()); err != nil {
+				within = pollsWithin // time alone has made room, and a world stretches the task's polls
+			}
+			out = append(out, debt{fmt.Sprintf("%v of %s wait to leave a host that is drained", l.Nodes, r.Name), within})
 		}
 	}
 	for _, r := range v.Waitlist() {

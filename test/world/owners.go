@@ -123,6 +123,9 @@ func (p *people) prolong(ctx context.Context, c *control.Control, d *model.DataV
 		return
 	}
 	expires := known.expires.Add(10 * oneDay).Truncate(time.Minute)
+	if expires.Before(d.Expires) { // outages have postponed it further, and the owner wants no less
+		return
+	}
 	err := c.ChangeVolume(ctx, somebody(), d.ID, api.VolumeChange{Expires: new(expires.Format(time.RFC3339))})
 	p.hears("keep "+d.Name, nil, err)
 	if err == nil {

@@ -46,10 +46,11 @@ var notes []string
 func note(format string, a ...any) { notes = append(notes, fmt.Sprintf(format, a...)) }
 
 // bed is the testbed of this run, made when the first benchmark asks.
-var bed shared
+var bed = shared{hosts: testbed.Default()}
 
 type shared struct {
 	*testbed.Testbed
+	hosts            []testbed.HostConfig
 	once, imagesOnce sync.Once
 	err, imagesErr   error
 	root             string // under the cache: images, and the hosts while they run
@@ -81,6 +82,19 @@ func (s *shared) withImages(tb testing.TB) *testbed.Testbed {
 	return t
 }
 
+// useHosts gives the testbed other hosts until a benchmark ends.
+func (s *shared) useHosts(tb testing.TB, hosts []testbed.HostConfig) {
+	replace := func(hosts []testbed.HostConfig) {
+		if err := s.down(); err != nil {
+			tb.Fatal(err)
+		}
+		*s = shared{hosts: hosts}
+	}
+	before := s.hosts
+	replace(hosts)
+	tb.Cleanup(func() { replace(before) })
+}
+
 func (s *shared) up() error {
 	cache := os.Getenv("VCN_CACHE")
 	if cache == "" {
@@ -96,7 +110,7 @@ func (s *shared) up() error {
 		return fmt.Errorf("make cache: %w", err)
 	}
 	t, err := testbed.New(testbed.Config{
-		Name: bedName, Dir: filepath.Join(s.root, "run"), Subnet: bedSubnet, Hosts: testbed.Default(), Bin: bin,
+		Name: bedName, Dir: filepath.Join(s.root, "run"), Subnet: bedSubnet, Hosts: s.hosts, Bin: bin,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(s.root, "images"), Golden: filepath.Join(cache, "images"),
 	})
 	if err != nil {

@@ -7,17 +7,21 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/test/testbed"
 )
 
 const (
 	// scratchRateKiB limits each data node's disk. It is so low that emulated processors keep up with four.
-	scratchRateKiB = 512
+	scratchRateKiB = 256
 	// The files are written at once. Each lies on one data node.
 	scratchFiles, scratchFileMiB = 16, 2
 )
 
 // BenchmarkScratch measures how the throughput of /scratch grows with its data nodes, when their disks are the limit.
 func BenchmarkScratch(b *testing.B) {
+	hosts := testbed.Default()
+	bed.useHosts(b, append(hosts, hosts[1], hosts[1])) // each data node needs a storage host of its own
 	rates := map[int]float64{}
 	for _, nodes := range []int{1, 4} {
 		b.Run(fmt.Sprint("data-nodes=", nodes), func(b *testing.B) {

@@ -92,7 +92,10 @@ func anyProcess(n node.Node, file string, matches func(content string) bool) boo
 // "sshd: alice" if it only forwards ports, as for a notebook. The server's other processes have a word in brackets.
 func isSSHConnection(cmdline string) bool {
 	program, title, _ := strings.Cut(cmdline, ": ")
-	return (program == "sshd" || program == "sshd-session") && title != "" && !strings.Contains(title, "[")
+	if program != "sshd" && program != "sshd-session" {
+		return false
+	}
+	return title != "" && !strings.Contains(title, "[")
 }
 
 func belongsToAccount(status string) bool {

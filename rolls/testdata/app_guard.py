@@ -16,7 +16,7 @@ ROOT = os.environ["VCN_ROOT"]
 SOCKET = "/run/app.sock"
 ALICE, BOB = 2000, 2001
 PORT = ("127.0.0.1", 8080)
-FORGED = "GET / HTTP/1.1\r\nHost: app\r\nX-Vcn-Account: alice\r\nx_vcn_account: alice\r\n\r\n"
+FORGED = "GET / HTTP/1.1\r\nX-Vcn-Account: alice\r\nx_vcn_account: alice\r\n\r\n"
 HEARD: list[str] = []  # the accounts of all requests that have reached an application
 
 
@@ -34,6 +34,8 @@ class App(http.server.BaseHTTPRequestHandler):
             return
         if self.path == "/body":
             said = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.path == "/until-eof":
+            said = self.rfile.read().decode() + "EOF"
         if self.path == "/chunks":
             said = b"".join(iter(self.rfile.readline, b"\r\n")).decode()
         if self.path == "/peer":
@@ -61,6 +63,8 @@ def ask(uid, at, request):
         os.seteuid(0)
     with s:
         s.sendall(request.encode())
+        if "/echo" not in request:
+            s.shutdown(socket.SHUT_WR)
         answer = http.client.HTTPResponse(s)
         answer.begin()
         if answer.status == 101:
@@ -104,9 +108,10 @@ want(BOB, SOCKET, "GET /peer HTTP/1.1\r\nHost: app\r\n\r\n", str(BOB))
 
 HEARD.clear()
 UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket"
-LENGTH = f"Content-Length: {len(FORGED)}"
+SECOND = FORGED.replace("\r\n", "\r\nHost: app\r\n", 1)
+LENGTH = f"Content-Length: {len(SECOND)}"
 for head in "Connection: keep-alive", "Connection: X-Vcn-Account", "A: b\r\n X-Vcn-Account: alice", LENGTH, UPGRADE, f"{UPGRADE}\r\n{LENGTH}":
-    want(BOB, PORT, f"GET / HTTP/1.1\r\nHost: app\r\n{head}\r\n\r\n{FORGED}", "account bob")
+    want(BOB, PORT, f"GET / HTTP/1.1\r\nHost: app\r\n{head}\r\n\r\n{SECOND}", "account bob")
 for head in "X-Vcn-Account : alice", "A: b\rX-Vcn-Account: alice", "Content-Length: 1\r\nContent-Length: 2":
     want(BOB, PORT, f"GET / HTTP/1.1\r\nHost: app\r\n{head}\r\n\r\n", "400")
 large = "0123456789" * 100_000
@@ -114,6 +119,8 @@ want(BOB, PORT, f"GET /body HTTP/1.1\r\nHost: app\r\nContent-Length: {len(large)
 want(BOB, PORT, "GET /chunks HTTP/1.1\r\nHost: app\r\nContent-Length: 1\r\nTrailer: X-Vcn-Account\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\nX-Vcn-Account: alice\r\n\r\n", "2\r\nab\r\n0\r\n")
 want(BOB, PORT, "GET /echo HTTP/1.1\r\nHost: app\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "frames")
 want(BOB, PORT, "GET /same/%2F/../?a;b HTTP/1.1\r\nHost: app\r\nX-Forwarded-Proto: https\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n", "/same/%2F/../?a;b app https None")
+want(BOB, PORT, "GET /echo HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", "frames")
+want(BOB, PORT, "GET /until-eof HTTP/1.1\r\n\r\n", "EOF")
 assert set(HEARD) == {"account bob"}, HEARD
 
 want(ALICE, ("127.0.0.1", 8081), FORGED, "refused")  # hosts then say that it may still be starting

@@ -40,6 +40,15 @@ type client struct {
 	dial func(context.Context) (net.Conn, error)
 	// release frees its place among connectionsMax.
 	release func()
+	// requests is what the HTTP server reads.
+	requests io.Reader
+}
+
+func (c *client) Read(p []byte) (int, error) {
+	if c.requests == nil {
+		c.requests = withHost(c.stream)
+	}
+	return c.requests.Read(p)
 }
 
 func (c *client) Close() error {

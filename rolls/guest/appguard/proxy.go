@@ -25,15 +25,8 @@ func clientOf(ctx context.Context) *client { return ctx.Value(clientKey{}).(*cli
 
 // serveHTTP serves the requests of accounts until the listener is closed.
 func (g *guard) serveHTTP(l *listener) error {
-	transport := &http.Transport{
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return clientOf(ctx).dial(ctx) },
-		// A connection to an application carries one request. So none can hide in a body that the application
-		// does not read, and none travels on another account's connection.
-		DisableKeepAlives:  true,
-		DisableCompression: true,
-	}
 	server := &http.Server{
-		Handler:           http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { g.forward(w, r, transport) }),
+		Handler:           http.HandlerFunc(g.forward),
 		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, clientKey{}, c) },
 		ReadHeaderTimeout: idleTimeout,
 		IdleTimeout:       idleTimeout,
@@ -41,7 +34,7 @@ func (g *guard) serveHTTP(l *listener) error {
 	return server.Serve(l)
 }
 
-func (g *guard) forward(w http.ResponseWriter, r *http.Request, transport http.RoundTripper) {
+func (g *guard) forward(w http.ResponseWriter, r *http.Request) {
 	c := clientOf(r.Context())
 	account := g.accountOf(c.uid)
 	if !account.Admin && !g.openToAll[c.app] {
@@ -51,6 +44,13 @@ func (g *guard) forward(w http.ResponseWriter, r *http.Request, transport http.R
 	// An application may answer while it still reads, and may leave the type of its answer open.
 	_ = http.NewResponseController(w).EnableFullDuplex()
 	w.Header()["Content-Type"] = nil
+	transport := &http.Transport{
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dialPassingEOF(ctx, r.Context()) },
+		// A connection to an application carries one request. So none can hide in a body that the application
+		// does not read, and none travels on another account's connection.
+		DisableKeepAlives:  true,
+		DisableCompression: true,
+	}
 	proxy := httputil.ReverseProxy{
 		Transport:     transport,
 		FlushInterval: -1,
@@ -59,7 +59,10 @@ func (g *guard) forward(w http.ResponseWriter, r *http.Request, transport http.R
 			http.Error(w, "The application does not answer. It may still be starting.", http.StatusServiceUnavailable)
 		},
 	}
-	proxy.ServeHTTP(w, r)
+	// The server cancels the request at the client's EOF. With a context that cannot end, the proxy would do so itself.
+	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+	defer cancel()
+	proxy.ServeHTTP(w, r.WithContext(ctx))
 }
 
 // accountOf returns the cluster's account of a UID, or the zero value.

@@ -36,9 +36,8 @@ type Source interface {
 	// Roll returns the packed files of an added roll.
 	Roll(ctx context.Context, digest string) ([]byte, error)
 	// Lease asks the leader how long, from now on, this host counts as alive whatever happens. What the
-	// answer allows is true of assignments of that version and later. away says that vcnd is being
-	// stopped, and that the host goes on.
-	Lease(ctx context.Context, away bool) (lasts time.Duration, version uint64, err error)
+	// answer allows is true of assignments of that version and later.
+	Lease(ctx context.Context, req model.LeaseRequest) (lasts time.Duration, version uint64, err error)
 	// Vouch asks a storage host which of its disks this one still has, each named with its user, and for
 	// how long from now on nobody else gets them.
 	Vouch(ctx context.Context, storage string, disks map[string]string) (lasts time.Duration, kept []string, err error)

@@ -21,7 +21,7 @@ type slowSource struct {
 	leads bool
 }
 
-func (s slowSource) Lease(context.Context, bool) (time.Duration, uint64, error) {
+func (s slowSource) Lease(context.Context, model.LeaseRequest) (time.Duration, uint64, error) {
 	if !s.leads {
 		return 0, 0, errors.New("nobody leads")
 	}
@@ -78,6 +78,32 @@ func TestLeaseThatReachesTheKernelAfterItsEndIsTakenBack(t *testing.T) {
 		a.LookAtLeases(t.Context())
 		if host.Speaks(leasedNode(node)) {
 			t.Error("the node speaks")
+		}
+	})
+}
+
+// recordingSource keeps the last request for a lease.
+type recordingSource struct {
+	slowSource
+	last model.LeaseRequest
+}
+
+func (s *recordingSource) Lease(ctx context.Context, req model.LeaseRequest) (time.Duration, uint64, error) {
+	s.last = req
+	return s.slowSource.Lease(ctx, req)
+}
+
+func TestHostSaysWhetherItHasReplacedAnEarlierLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &recordingSource{}
+		a, _ := leasingAgent(t, source, model.NodeWork{LocalDisk: true})
+		a.began, a.lease.renewed = time.Now(), false // vcnd has just started
+		for i, step := range []struct{ answered, inherited bool }{{false, true}, {false, true}, {true, true}, {true, false}} {
+			source.leads = step.answered
+			time.Sleep(a.LookAtLeases(t.Context()))
+			if source.last.Inherited != step.inherited {
+				t.Errorf("request %d is %+v", i+1, source.last)
+			}
 		}
 	})
 }

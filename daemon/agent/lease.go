@@ -180,10 +180,13 @@ func (a *Agent) LeasesWait() bool {
 
 // askLease asks the leader for a lease. away says that this process ends.
 func (a *Agent) askLease(ctx context.Context, away bool) bool {
+	a.mu.Lock()
+	req := model.LeaseRequest{Away: away, Inherited: !a.lease.renewed}
+	a.mu.Unlock()
 	asked := time.Now()
 	actx, cancel := context.WithTimeout(ctx, leaseAnswerMax)
 	defer cancel()
-	lasts, version, err := a.cfg.Source.Lease(actx, away)
+	lasts, version, err := a.cfg.Source.Lease(actx, req)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err == nil {

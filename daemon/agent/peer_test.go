@@ -71,11 +71,11 @@ func (p *peer) Report(_ context.Context, r model.HostReport) error {
 	return nil
 }
 
-func (p *peer) Lease(_ context.Context, away bool) (time.Duration, uint64, error) {
+func (p *peer) Lease(_ context.Context, req model.LeaseRequest) (time.Duration, uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.asked++
-	if away && p.down == nil {
+	if req.Away && p.down == nil {
 		return 10 * time.Minute, max(p.assign.Version, p.ahead), nil
 	}
 	return 10 * time.Second, max(p.assign.Version, p.ahead), p.down

@@ -32,8 +32,8 @@ func (s stateSource) Report(ctx context.Context, r model.HostReport) error {
 	return s.Control.Report(ctx, r)
 }
 
-func (s stateSource) Lease(ctx context.Context, away bool) (time.Duration, uint64, error) {
-	return s.Control.Lease(ctx, controltest.HostID(0), away)
+func (s stateSource) Lease(ctx context.Context, req model.LeaseRequest) (time.Duration, uint64, error) {
+	return s.Control.Lease(ctx, controltest.HostID(0), req)
 }
 
 func (s stateSource) Vouch(context.Context, string, map[string]string) (time.Duration, []string, error) {

@@ -53,7 +53,7 @@ func TestNewFormatWaitsForLivingHosts(t *testing.T) {
 // TestHostIsRestartedWhileOthersRunTheFirstRelease stops the vcnd of an upgraded host.
 func TestHostIsRestartedWhileOthersRunTheFirstRelease(t *testing.T) {
 	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
-		lasts, _, err := r.Control.Lease(t.Context(), controltest.HostID(1), true)
+		lasts, _, err := r.Control.Lease(t.Context(), controltest.HostID(1), model.LeaseRequest{Away: true})
 		if err != nil || lasts < 5*time.Second || lasts > time.Minute {
 			t.Errorf("its nodes may use their networks for %v, %v; want some seconds", lasts, err)
 		}

@@ -16,7 +16,7 @@ func TestNodesOfAHostThatShutsDownMoveWhenItsLeaseIsOver(t *testing.T) {
 		was := loser(t, get(t, r, id))
 		r.Gossip.SetShutdown(was.Host, vitals.StoppingNodes)
 		time.Sleep(time.Minute)
-		if _, _, err := r.Control.Lease(t.Context(), was.Host, false); err != nil {
+		if _, _, err := r.Control.Lease(t.Context(), was.Host, model.LeaseRequest{}); err != nil {
 			t.Fatalf("a host that is stopping its nodes gets no lease: %v", err)
 		}
 		r.Gossip.SetShutdown(was.Host, vitals.NodesStopped)

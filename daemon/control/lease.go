@@ -93,7 +93,7 @@ func (l *leases) allow(host string) {
 // Lease grants a host that its nodes may use their networks: for how long from when it asked, and by
 // assignments of which version at least. A host that says that its vcnd is being stopped gets a lease
 // for some minutes: its nodes go on, and are not started elsewhere.
-func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error) {
+func (c *Control) Lease(ctx context.Context, host string, req model.LeaseRequest) (lasts time.Duration, version uint64, err error) {
 	before, ok := c.leases.grant(host, time.Now())
 	if !ok {
 		return 0, 0, refuse(api.CodeConflict, "this host does not lead, or is about to call the asking one dead", "ask again in a moment")
@@ -113,16 +113,18 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 	}
 	set := fsm.HostStatusSet{Host: host, Status: model.HostAlive}
 	switch {
-	case away && !v.Uses(fsm.HostAbsence):
+	case req.Away && !v.Uses(fsm.HostAbsence):
 		// The state cannot keep a long lease while hosts run release 0.1. A restart takes less
 		// time than a short one lasts.
-	case away:
+	case req.Away:
 		set.Away = c.now().Add(awayLasts + awayMargin)
 		lasts = c.longLeaseUntil(set.Away)
 		if _, err := c.apply(ctx, set); err != nil {
 			return 0, 0, problem(err)
 		}
 		return lasts, v.AssignmentVersion(host), nil
+	case req.Inherited:
+		// A host that hears no answers asks again and again, and keeps its long lease.
 	case !h.Away.IsZero() && time.Since(before) < leaseLasts && c.now().Sub(h.Away) > awayAnswered-awayLasts-awayMargin:
 		// It is back, and has replaced its long lease by the one before this.
 		if _, err := c.apply(ctx, set); err != nil {

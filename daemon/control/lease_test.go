@@ -17,7 +17,7 @@ import (
 var leaseHolder = controltest.HostID(1)
 
 func askLease(t *testing.T, c *control.Control) error {
-	_, _, err := c.Lease(t.Context(), leaseHolder, false)
+	_, _, err := c.Lease(t.Context(), leaseHolder, model.LeaseRequest{})
 	return err
 }
 
@@ -55,7 +55,7 @@ func TestLeaseNamesThePresentAssignment(t *testing.T) {
 	reserve(t, r, controltest.Spec("lab", 3))
 	want := r.FSM.View().AssignmentVersion(leaseHolder)
 	for _, away := range []bool{false, true} {
-		if _, got, err := r.Control.Lease(t.Context(), leaseHolder, away); err != nil || got != want {
+		if _, got, err := r.Control.Lease(t.Context(), leaseHolder, model.LeaseRequest{Away: away}); err != nil || got != want {
 			t.Errorf("away %t: the lease names version %d, %v; want %d", away, got, err, want)
 		}
 	}
@@ -64,7 +64,7 @@ func TestLeaseNamesThePresentAssignment(t *testing.T) {
 func TestLongLeaseOutlastsLateRequestsOfTheStoppedDaemon(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		registration, _ := r.FSM.View().Host(leaseHolder)
-		if _, _, err := r.Control.Lease(t.Context(), leaseHolder, true); err != nil {
+		if _, _, err := r.Control.Lease(t.Context(), leaseHolder, model.LeaseRequest{Away: true}); err != nil {
 			t.Fatal(err)
 		}
 		if err := askLease(t, r.Control); err != nil {
@@ -86,6 +86,28 @@ func TestJumpOfTheLeadersClockCallsNoHostDead(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		if got := status(r, leaseHolder); got != model.HostAlive {
 			t.Errorf("after seven seconds the host is %s", got)
+		}
+	})
+}
+
+func TestLongLeaseStaysWhileTheHostHasNotReplacedIt(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		isAwayAfter := func(req model.LeaseRequest) bool {
+			time.Sleep(3 * time.Second)
+			if _, _, err := r.Control.Lease(t.Context(), leaseHolder, req); err != nil {
+				t.Fatal(err)
+			}
+			h, _ := r.FSM.View().Host(leaseHolder)
+			return !h.Away.IsZero()
+		}
+		isAwayAfter(model.LeaseRequest{Away: true})
+		for i := range 20 {
+			if !isAwayAfter(model.LeaseRequest{Inherited: true}) {
+				t.Fatalf("request %d has ended the long lease", i+1)
+			}
+		}
+		if isAwayAfter(model.LeaseRequest{}) {
+			t.Error("the long lease is replaced, and still counts")
 		}
 	})
 }

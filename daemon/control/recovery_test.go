@@ -42,7 +42,7 @@ func TestRecoveryEndsByItselfOnceAllHostsAgree(t *testing.T) {
 	if got, lasts := answerRecovery(t, r, held[:2]); !lasts || len(got.Awaited) != 1 {
 		t.Errorf("with one answer missing it is %+v", got)
 	}
-	if _, _, err := r.Control.Lease(t.Context(), held[0].Host, false); err == nil {
+	if _, _, err := r.Control.Lease(t.Context(), held[0].Host, model.LeaseRequest{}); err == nil {
 		t.Error("a host gets a lease, though its nodes may run on the one that has not answered")
 	}
 	_, err := r.Control.Reserve(t.Context(), op, controltest.Spec("next", 1))
@@ -73,7 +73,7 @@ func TestDifferenceWaitsForAnOperatorWhileHostsGetLeases(t *testing.T) {
 	if got, lasts := answerRecovery(t, r, held); !lasts || !slices.Contains(got.Lines(), "cluster studio/lab: it has begun since, and is active → the state takes that over") {
 		t.Fatalf("it is %+v", got)
 	}
-	if _, _, err := r.Control.Lease(t.Context(), lab.Nodes[1].Host, false); err != nil {
+	if _, _, err := r.Control.Lease(t.Context(), lab.Nodes[1].Host, model.LeaseRequest{}); err != nil {
 		t.Error(err)
 	}
 	allowMerge(t, r)

@@ -198,7 +198,7 @@ func TestNothingIsRestartedWhenManyHostsVanishTogether(t *testing.T) {
 func TestHostIsNotCalledDeadBeforeItsLeaseIsOver(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		host := controltest.HostID(1)
-		ask := func() error { _, _, err := r.Control.Lease(t.Context(), host, false); return err }
+		ask := func() error { _, _, err := r.Control.Lease(t.Context(), host, model.LeaseRequest{}); return err }
 		if err := ask(); err != nil {
 			t.Fatalf("a living host gets no lease: %v", err)
 		}
@@ -231,7 +231,7 @@ func TestHostIsNotCalledDeadBeforeItsLeaseIsOver(t *testing.T) {
 
 func TestOnlyTheLeaderGivesLeases(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	if _, _, err := r.Control.Lease(t.Context(), controltest.HostID(1), false); err == nil {
+	if _, _, err := r.Control.Lease(t.Context(), controltest.HostID(1), model.LeaseRequest{}); err == nil {
 		t.Error("a host that does not lead gives leases")
 	}
 }
@@ -244,7 +244,7 @@ func TestNodesOfAHostWhoseDaemonWasStoppedGoOn(t *testing.T) {
 		away := func() bool { h, _ := r.FSM.View().Host(was.Host); return !h.Away.IsZero() }
 		stop := func() {
 			t.Helper()
-			if lasts, _, err := r.Control.Lease(t.Context(), was.Host, true); err != nil || lasts != 10*time.Minute {
+			if lasts, _, err := r.Control.Lease(t.Context(), was.Host, model.LeaseRequest{Away: true}); err != nil || lasts != 10*time.Minute {
 				t.Fatalf("a host whose vcnd is being stopped gets %v, %v", lasts, err)
 			}
 			r.Gossip.Set(was.Host, "dead")
@@ -262,7 +262,7 @@ func TestNodesOfAHostWhoseDaemonWasStoppedGoOn(t *testing.T) {
 			if !away() != (i == 2) {
 				t.Errorf("before its lease %d the host is away: %v", i+1, away())
 			}
-			if _, _, err := r.Control.Lease(t.Context(), was.Host, false); err != nil {
+			if _, _, err := r.Control.Lease(t.Context(), was.Host, model.LeaseRequest{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -336,7 +336,7 @@ func TestLongLeaseOutlastsAStepOfTheLeadersClock(t *testing.T) {
 				}
 				r.Gossip.SetClock(controltest.HostID(0), skew.atGrant)
 				time.Sleep(skew.atGrant.Abs())
-				lasts, _, err := r.Control.Lease(t.Context(), was.Host, true)
+				lasts, _, err := r.Control.Lease(t.Context(), was.Host, model.LeaseRequest{Away: true})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -22,7 +22,7 @@ type agentRoutes group[agentControl]
 type agentControl interface {
 	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
 	RegisterHost(ctx context.Context, h model.Host) error
-	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
+	Lease(ctx context.Context, host string, req model.LeaseRequest) (lasts time.Duration, version uint64, err error)
 	Report(ctx context.Context, r model.HostReport) error
 	TakeHoldings(ctx context.Context, h model.Holdings) error
 }
@@ -175,9 +175,9 @@ func (s agentRoutes) serveRenew(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s agentRoutes) serveLease(w http.ResponseWriter, r *http.Request) {
-	var in agentclient.LeaseRequest
+	var in model.LeaseRequest
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
-		lasts, version, err := s.control.Lease(ctx, sender, in.Away)
+		lasts, version, err := s.control.Lease(ctx, sender, in)
 		return agentclient.Lease{Milliseconds: lasts.Milliseconds(), Version: version}, err
 	})
 }

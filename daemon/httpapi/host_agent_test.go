@@ -260,7 +260,7 @@ func TestLeasesComeFromTheLeader(t *testing.T) {
 		ask := func(i int) (time.Duration, uint64, error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			return w.agent(controltest.HostID(i)).Lease(ctx, false)
+			return w.agent(controltest.HostID(i)).Lease(ctx, model.LeaseRequest{})
 		}
 		if _, _, err := ask(1); err == nil {
 			t.Error("before the leader's term has begun there are leases")

@@ -380,7 +380,7 @@ func (s peer) Holdings(context.Context, model.Holdings) error {
 }
 
 // Lease asks the leader.
-func (s peer) Lease(ctx context.Context, away bool) (time.Duration, uint64, error) {
+func (s peer) Lease(ctx context.Context, req model.LeaseRequest) (time.Duration, uint64, error) {
 	w, a := s.p.h.w, actorOf(ctx)
 	a.wait(w.some(20*time.Millisecond), "ask for a lease")
 	s.p.leased = false
@@ -388,7 +388,7 @@ func (s peer) Lease(ctx context.Context, away bool) (time.Duration, uint64, erro
 	if !s.p.h.tells(leader) {
 		return 0, 0, errors.New("no leader answers")
 	}
-	lasts, version, err := w.leader.proc.control.Lease(ctx, s.p.h.id, away)
+	lasts, version, err := w.leader.proc.control.Lease(ctx, s.p.h.id, req)
 	a.wait(w.some(20*time.Millisecond), "get a lease")
 	if !leader.tells(s.p.h) {
 		return 0, 0, errors.New("the answer is lost")

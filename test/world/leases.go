@@ -107,7 +107,7 @@ func (w *World) stir() {
 		}
 		k.kept = false
 		if known, _ := w.log.view.Host(h.id); h.reaches() && known.Away.IsZero() { // or the leader waits for a commit
-			_, _, _ = w.leader.proc.control.Lease(context.Background(), h.id, false)
+			_, _, _ = w.leader.proc.control.Lease(context.Background(), h.id, model.LeaseRequest{})
 		}
 		_ = k.set(leaseLasts)
 		h.proc.leases.soon(w.some(3 * time.Second))

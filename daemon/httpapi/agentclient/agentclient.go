@@ -28,7 +28,7 @@ const (
 	PathHoldings   = "/internal/holdings"   // POST model.Holdings: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
-	PathLease      = "/internal/lease"      // POST LeaseRequest: Lease
+	PathLease      = "/internal/lease"      // POST model.LeaseRequest: Lease
 	PathVouch      = "/internal/vouch"      // POST VouchRequest, to a storage host: Vouched
 	PathRolls      = "/internal/rolls"      // GET /{digest}: the packed files of an added roll, as a JSON text in base64
 )
@@ -37,11 +37,6 @@ const (
 type Renewal struct {
 	CSR []byte // PEM
 	Old []byte // PEM: the certificate that the host has
-}
-
-// LeaseRequest asks for a Lease.
-type LeaseRequest struct {
-	Away bool // vcnd is being stopped, and the host stays
 }
 
 // Lease is the leader's word on how long the asking host counts as alive.
@@ -191,11 +186,10 @@ func (c *Client) Renew(ctx context.Context, csr, old []byte) (cert []byte, err e
 }
 
 // Lease asks how long, from the call on, this host counts as alive whatever happens. A leader of an
-// earlier version knows no leases, and starts no node elsewhere: it stands for a lease, too. away says
-// that vcnd is being stopped.
-func (c *Client) Lease(ctx context.Context, away bool) (lasts time.Duration, version uint64, err error) {
+// earlier version knows no leases, and starts no node elsewhere: it stands for a lease, too.
+func (c *Client) Lease(ctx context.Context, req model.LeaseRequest) (lasts time.Duration, version uint64, err error) {
 	var out Lease
-	err = c.post(ctx, "get lease", PathLease, LeaseRequest{away}, &out)
+	err = c.post(ctx, "get lease", PathLease, req, &out)
 	if errors.Is(err, errNoRoute) {
 		return unawareLease, 0, nil
 	}

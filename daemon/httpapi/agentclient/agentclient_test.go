@@ -90,11 +90,11 @@ func TestAssignmentOfAnotherHostIsRefused(t *testing.T) {
 
 func TestLeaderWithoutLeasesStandsForOne(t *testing.T) {
 	p := &peers{leader: "b", answer: func(string, *http.Request) (int, string) { return 404, "404 page not found\n" }}
-	if lasts, version, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), false); err != nil || lasts != unawareLease || version != 0 {
+	if lasts, version, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); err != nil || lasts != unawareLease || version != 0 {
 		t.Errorf("%v, version %d, %v", lasts, version, err)
 	}
 	p.answer = func(string, *http.Request) (int, string) { return 409, `{"detail":"host me is not known as alive"}` }
-	if lasts, _, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), false); !errors.Is(err, ErrRefused) || lasts != 0 {
+	if lasts, _, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); !errors.Is(err, ErrRefused) || lasts != 0 {
 		t.Errorf("%v, %v: want it refused", lasts, err)
 	}
 }

@@ -34,7 +34,8 @@ func (n *Node) newWeb() *web {
 	})
 	h2 := &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
 	// The server waits longer, so the client's ping serves both ends. The leader has a connection from every host.
-	served := &http.HTTP2Config{SendPingTimeout: h2.SendPingTimeout + time.Second, PingTimeout: h2.PingTimeout}
+	// Its ping may queue behind megabytes of an image or of a node's memory, and a migration that breaks restarts the node.
+	served := &http.HTTP2Config{SendPingTimeout: h2.SendPingTimeout + time.Second, PingTimeout: 45 * time.Second}
 	w.server = &http.Server{
 		Handler:           n.requirePeer(mux),
 		ReadHeaderTimeout: 10 * time.Second,

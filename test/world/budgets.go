@@ -148,7 +148,7 @@ func (b *budgets) check(before, v *fsm.View) (err error) {
 	if !b.used {
 		return nil
 	}
-	if !wasOutage(before, v) {
+	if !wasOutOfService(before, v) {
 		coreTime(b.ran, before, before.Clock(), v.Clock(), true)
 	}
 	for _, a := range v.Approvals() {

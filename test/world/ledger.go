@@ -23,7 +23,7 @@ type account struct {
 func (b books) check(before, v *fsm.View) error {
 	for r := range before.EachReservation() {
 		if a := b[r.ID]; a != nil {
-			a.pass(r, before.Clock(), v.Clock(), wasOutage(before, v) || before.Shutdown() != nil)
+			a.pass(r, before.Clock(), v.Clock(), wasOutOfService(before, v))
 		}
 	}
 	now, ledger := v.Clock(), map[string]fsm.Tally{}
@@ -102,4 +102,9 @@ func ranOf(r *model.Reservation, now time.Time) (sum model.Ran) {
 			CPUSeconds: sum.CPUSeconds + p.CPUSeconds, MemoryMiBSeconds: sum.MemoryMiBSeconds + p.MemoryMiBSeconds}
 	}
 	return sum
+}
+
+// wasOutOfService reports whether owners were told that the time between two states is not charged.
+func wasOutOfService(before, v *fsm.View) bool {
+	return wasOutage(before, v) || before.Shutdown() != nil
 }

@@ -12,6 +12,10 @@ import (
 
 // No host has a record of a reservation before it begins. So a booking is as the restored state has it.
 
+// unknownCluster is the last user of homes that a cluster may have had. With the booking's own ID, the next recovery
+// would take this guess for proof that the booking has run.
+const unknownCluster = "unknown"
+
 // followKeptHomes brings a booking up to the data volume that atEnd.keepHomes has made for it.
 func (m *merger) followKeptHomes(c *cluster) {
 	r := &c.Reservation
@@ -33,7 +37,7 @@ func (m *merger) followKeptHomes(c *cluster) {
 		r.Spec.AtEnd, r.HomeVolume, r.Nodes[0].HomeBytes = &end, kept.Name, 0
 	}
 	if kept.Last == "" && m.mayBeAhead(kept) {
-		kept.Last = r.ID // the state deletes homes at once that it believes no cluster has had
+		kept.Last = unknownCluster // the state deletes homes at once that it believes no cluster has had
 	}
 }
 

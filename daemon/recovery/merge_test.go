@@ -238,6 +238,20 @@ func TestBookingGetsItsKeptHomesBackAndItsOwnerIsAskedToCheckIt(t *testing.T) {
 	}
 }
 
+func TestBookingWithKeptHomesOutlastsTwoRestores(t *testing.T) {
+	s := newSite(t)
+	spec := controltest.Spec("lab", 1)
+	spec.Slot.Start = time.Now().Add(24 * time.Hour).Format(time.RFC3339)
+	spec.AtEnd = &api.AtEnd{KeepHomes: "kept"}
+	lab := s.done(s.Control.Reserve(t.Context(), owner, spec))
+	saved := s.FSM.View()
+	s.restore(saved, nil) // no store says whether the homes were used
+	s.restore(saved, s.Holdings())
+	if got := s.cluster(lab.ID); got.State != api.StateBooked {
+		t.Errorf("it is %s: %s", got.State, got.Message)
+	}
+}
+
 func TestOpeningOfALostCourseGoesOnByItself(t *testing.T) {
 	s := newSite(t)
 	saved := s.FSM.View()

@@ -88,4 +88,14 @@ func (w *World) checkFormat(format byte) {
 			w.fail("the leader writes log format %d, and %s is alive and reads %d", format, h.id, h.reads)
 		}
 	}
+	w.registerAgain()
+}
+
+// registerAgain stands for vcnd's registration of each minute. An older log format has left out parts of the hosts' records.
+func (w *World) registerAgain() {
+	for _, h := range w.hosts {
+		if p := h.proc; p != nil {
+			w.sched.spawn(p.ctx, p.life, time.Minute, "register "+h.id, p.register)
+		}
+	}
 }

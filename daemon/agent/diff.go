@@ -235,8 +235,9 @@ func diffNode(in diffInput, n model.NodeWork) action {
 func diffStart(in diffInput, n model.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	d, have := in.seen.domains[key]
-	if up(d) && n.Devices != "" {
-		// An older generation still has the devices, and must end before this one can get them.
+	if up(d) && (n.Devices != "" || nodeWaits(in, n) != "") {
+		// An older generation may hold what this one waits for: its devices, or the shared store, which bars
+		// this host while it runs one.
 		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
 		return act
 	}

@@ -209,3 +209,12 @@ func TestStoredAssignmentLiftsNoBar(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderGenerationEndsWhileItsSuccessorWaits(t *testing.T) {
+	worker := model.NodeWork{Reservation: "r", Node: "n", Generation: 2, Wait: "the frontend starts first"}
+	in := diffInput{live: true}
+	in.seen.domains = map[string]hostops.Domain{nodeKey("r", "n"): {Reservation: "r", Node: "n", Generation: 1, State: hostops.DomainRunning}}
+	if act := diffNode(in, worker); act.what != "end older generation" {
+		t.Errorf("the step is %q, so the host stays barred, and a frontend on it never starts", act.what)
+	}
+}

@@ -48,6 +48,7 @@ func FromEnvironment(getenv func(string) string) (client.Dial, error) {
 	if !strings.Contains(text, "://") {
 		text = "http://" + text
 	}
+	text = escapeCredentials(text)
 	proxy, err := url.Parse(text)
 	if err != nil || proxy.Hostname() == "" || defaultPorts[proxy.Scheme] == "" {
 		return nil, api.FieldError{Field: "HTTPS_PROXY", Value: text[strings.LastIndexByte(text, '@')+1:],
@@ -67,6 +68,23 @@ func FromEnvironment(getenv func(string) string) (client.Dial, error) {
 		}
 		return conn, nil
 	}, nil
+}
+
+// escapeCredentials returns a URL whose user name and password are escaped. People type # or / there as it is.
+func escapeCredentials(text string) string {
+	scheme, rest, _ := strings.Cut(text, "://")
+	at := strings.LastIndexByte(rest, '@')
+	if at < 0 {
+		return text
+	}
+	unescape := func(part string) string {
+		if plain, err := url.PathUnescape(part); err == nil {
+			return plain
+		}
+		return part
+	}
+	user, password, _ := strings.Cut(rest[:at], ":")
+	return scheme + "://" + url.UserPassword(unescape(user), unescape(password)).String() + rest[at:]
 }
 
 // onThisMachine reports whether an address is one of this machine's own. Like loopback, it needs no proxy.

@@ -83,6 +83,9 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	} else {
 		d.Owes = lastCopies(v, d.Cause)
 	}
+	if t.has(expiryOutlastsDeletion) && v.Expires.After(t.now) {
+		d.Expires = v.Expires
+	}
 	row.Name, row.Of, row.Deleted = t.DataName(v), "", &d
 	row.Expires, row.Warned, row.Overdue = t.now.Add(keep), len(expiryWarnings), keep == 0
 	t.expireSnapshotsOf(v)

@@ -124,12 +124,14 @@ const (
 	_ Rule = formatFifthRelease
 
 	defaultLimitsAfterHistory // a name that has only a history gets the default limits with its first token
+	expiryOutlastsDeletion    // a deleted volume remembers its expiry
 	recoveryMode              // hosts keep records, and a restored state is merged with them before it commands anything
 	homesInEndTexts           // texts about an end know that homes can expire, or be taken back
 	workersOwedWithFrontend   // workers are refunded while their frontend is
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
+	DeepMounts       // volumes and shares can be mounted below the second level
 	GuestProgram     // hosts have vcn-guest, and the rolls of release 0.5
 	OutageNotes      // a leader records an outage of the site
 	OverlayMigration // a node can migrate to the host that stores its overlay

@@ -133,6 +133,21 @@ func TestHomesOfAReleasedClusterComeBackUnlessTheyArePurged(t *testing.T) {
 	})
 }
 
+func TestVolumeThatIsTakenBackKeepsItsExpiry(t *testing.T) {
+	withData(t, "3d", func(t *testing.T, s *dataSite) {
+		expires := time.Now().Add(30 * 24 * time.Hour).Truncate(time.Minute)
+		_, err := s.Control.CreateVolume(t.Context(), studio, api.VolumeRequest{Name: "mine", Size: api.GiB, Expires: expires.Format(time.RFC3339)})
+		s.must(err)
+		s.pass(5)
+		id := s.named("mine").ID
+		s.Apply(fsm.VolumeDelete{ID: id})
+		s.must(s.Control.UndeleteVolume(t.Context(), op, id, api.VolumeUndelete{}))
+		if got := s.named("mine").Expires; !got.Equal(expires) {
+			t.Errorf("it expires at %s, want %s", got, expires)
+		}
+	})
+}
+
 func TestUndeleteBeyondTheQuotaSaysWhatHelps(t *testing.T) {
 	withData(t, "3d", func(t *testing.T, s *dataSite) {
 		id, homes := s.lab(leftOut)

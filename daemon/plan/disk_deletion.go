@@ -73,6 +73,9 @@ func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNo
 	return note
 }
 
+// expiryKeptMin keeps a volume that is taken back from expiring before its owner can use it.
+const expiryKeptMin = 24 * time.Hour
+
 // Undelete asks that a deleted volume is taken back.
 type Undelete struct{ ID, Name, By string }
 
@@ -89,7 +92,11 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 	}
 	// Its store may be promised to others later. Then it comes back for as long as there is room, so that it can be copied.
 	cmd, inv := fsm.VolumeUndelete{ID: d.ID, Name: a.Name, By: a.By}, r.inv.sync(v)
-	for life := api.VolumeLifeMax / 2; ; life /= 2 {
+	life := api.VolumeLifeMax
+	if left := d.Deleted.Expires.Sub(r.now); left > expiryKeptMin {
+		cmd.Expires, life = d.Deleted.Expires, left
+	}
+	for life /= 2; ; life /= 2 {
 		if free, _ := inv.Free(d.Location().Server(), r.now, heldUntil(cmd.Expires)); free[calendar.Storage] >= d.SizeBytes {
 			break
 		} else if life < api.VolumeLifeMin {

@@ -209,6 +209,8 @@ type Deletion struct {
 	At    time.Time
 	Index uint64
 	Of    string `json:",omitempty"` // the reservation whose own homes it had
+	// Expires is the expiry that the volume had. It has it again if it is taken back.
+	Expires time.Time `json:",omitzero"`
 	// Owes has the kinds of which a schedule has yet to make the last copy.
 	Owes []string `json:",omitempty"`
 }

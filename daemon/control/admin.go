@@ -176,11 +176,11 @@ func (c *Control) RegisterHost(ctx context.Context, h model.Host) error {
 	err := c.applyHeartbeat(ctx, h.ID, fsm.HostRegister{Host: h}, true)
 	switch {
 	case errors.Is(err, fsm.ErrState):
-		return refuse(api.CodeConflict, err.Error(), "stop vcnd on this machine, empty its data directory, and join anew")
+		return refuse(api.CodeConflict, reasonOf(err), "stop vcnd on this machine, empty its data directory, and join anew")
 	case errors.Is(err, fsm.ErrNameTaken):
 		return nameTaken(c.cfg.State.View(), h.Name)
 	case errors.Is(err, fsm.ErrInvalid):
-		return api.Invalid(err.Error(), nil)
+		return api.Invalid(reasonOf(err), nil)
 	}
 	return err
 }
@@ -194,7 +194,7 @@ func (c *Control) Report(ctx context.Context, r model.HostReport) error {
 	case errors.Is(err, fsm.ErrUnknownHost):
 		return refuse(api.CodeNotFound, "this host is not registered", "it registers by itself when it joins")
 	case errors.Is(err, fsm.ErrInvalid):
-		return api.Invalid(err.Error(), nil)
+		return api.Invalid(reasonOf(err), nil)
 	}
 	return err
 }

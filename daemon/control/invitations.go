@@ -48,7 +48,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	case errors.Is(err, fsm.ErrElsewhere):
 		return api.Invitation{}, refuse(api.CodeConflict, req.Name+" has a role in another project, which a link would open as well", "ask an operator for the link")
 	case errors.Is(err, fsm.ErrTooLarge):
-		return api.Invitation{}, advise(api.CodeConflict, err.Error(), wording.Run("end some", "member invite --revoke NAME"))
+		return api.Invitation{}, advise(api.CodeConflict, reasonOf(err), wording.Run("end some", "member invite --revoke NAME"))
 	case err != nil:
 		return api.Invitation{}, problem(err)
 	}

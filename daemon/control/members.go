@@ -215,9 +215,9 @@ func ownBudget() error {
 func memberProblem(err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrElsewhere):
-		return refuse(api.CodeConflict, err.Error(), "invite the person to this project")
+		return refuse(api.CodeConflict, reasonOf(err), "invite the person to this project")
 	case errors.Is(err, fsm.ErrInvalid):
-		return api.Invalid(err.Error(), nil)
+		return api.Invalid(reasonOf(err), nil)
 	}
 	return problem(err)
 }

@@ -32,7 +32,7 @@ func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req ap
 		p.Reasons = []string{err.Error()}
 		return nil, p
 	case errors.Is(err, fsm.ErrInvalid):
-		return nil, api.Invalid(err.Error(), []api.FieldError{{Field: "for", Value: req.For, Want: "1h to what the operator allows (vcnctl policy show)"}})
+		return nil, api.Invalid(reasonOf(err), []api.FieldError{{Field: "for", Value: req.For, Want: "1h to what the operator allows (vcnctl policy show)"}})
 	}
 	return c.answer(id, res, err)
 }

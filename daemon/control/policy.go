@@ -38,7 +38,7 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack,
 		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS, Limits: p.Limits, IdleAfter: idle, KeepDeleted: keep}, By: who.Name})
 	if errors.Is(err, fsm.ErrInvalid) {
-		return api.Invalid(err.Error(), nil)
+		return api.Invalid(reasonOf(err), nil)
 	}
 	return err
 }

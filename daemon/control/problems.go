@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -81,27 +82,35 @@ func problem(err error) error {
 	case errors.Is(err, fsm.ErrKeyReused):
 		return refuse(api.CodeConflict, "this Idempotency-Key was used before, for another request", "use a new key for a new reservation")
 	case errors.Is(err, fsm.ErrQuota):
-		p := refuse(api.CodeConflict, err.Error(), "give back what is not needed, or ask the operator (vcnctl policy show)")
+		p := refuse(api.CodeConflict, reasonOf(err), "give back what is not needed, or ask the operator (vcnctl policy show)")
 		if errors.Is(err, fsm.ErrWaitlistFull) {
 			p.Kind = api.CauseWaitlistFull
 		}
 		return p
 	case errors.Is(err, fsm.ErrRole):
-		return refuse(api.CodeConflict, err.Error(), "ask a manager of the project for that role")
+		return refuse(api.CodeConflict, reasonOf(err), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrBuilds):
-		return refuse(api.CodeConflict, err.Error(), "wait until some are built (vcnctl image list), release reservations that wait for them, or use rolls and packages that have an image")
+		return refuse(api.CodeConflict, reasonOf(err), "wait until some are built (vcnctl image list), release reservations that wait for them, or use rolls and packages that have an image")
 	case errors.Is(err, fsm.ErrApprovals):
-		return refuse(api.CodeConflict, err.Error(), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
+		return refuse(api.CodeConflict, reasonOf(err), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
 	case errors.Is(err, fsm.ErrState):
-		return advise(api.CodeConflict, err.Error(), wording.See("show", "tells its state"))
+		return advise(api.CodeConflict, reasonOf(err), wording.See("show", "tells its state"))
 	case errors.Is(err, fsm.ErrNameTaken):
-		return refuse(api.CodeConflict, err.Error(), "choose another name")
+		return refuse(api.CodeConflict, reasonOf(err), "choose another name")
 	case errors.Is(err, fsm.ErrNotFound):
-		return advise(api.CodeNotFound, err.Error(), wording.Listed("list --all"))
+		return advise(api.CodeNotFound, reasonOf(err), wording.Listed("list --all"))
 	case errors.Is(err, fsm.ErrTooLarge):
 		p := api.Invalid("this is too much for one request", nil)
 		p.Next = "ask for fewer dates, workers, users or keys at a time"
 		return p
 	}
 	return err
+}
+
+// reasonOf returns the text of an error without the name of the refused command, which means nothing to people.
+func reasonOf(err error) string {
+	if refusal, ok := errors.AsType[*fsm.RefusalError](err); ok {
+		return strings.Replace(err.Error(), refusal.Error(), refusal.Reason.Error(), 1)
+	}
+	return err.Error()
 }

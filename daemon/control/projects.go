@@ -95,7 +95,7 @@ func (c *Control) RemoveProject(ctx context.Context, who caller.Caller, name str
 	case errors.Is(err, fsm.ErrNotFound):
 		return noProject(name)
 	case errors.Is(err, fsm.ErrProjectUsed):
-		return refuse(api.CodeConflict, strings.TrimPrefix(err.Error(), fsm.ErrProjectUsed.Error()+": "),
+		return refuse(api.CodeConflict, strings.TrimPrefix(reasonOf(err), fsm.ErrProjectUsed.Error()+": "),
 			"release its reservations, and remove its volumes and rolls first; or keep them, and suspend the project")
 	}
 	for _, a := range c.cfg.State.View().Approvals() { // only a removal in an older log format leaves any

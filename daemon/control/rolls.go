@@ -60,7 +60,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	case errors.Is(err, rolls.ErrInvalid):
 		return api.Roll{}, api.Invalid("this names no roll", []api.FieldError{{Field: "name", Value: ref, Want: "NAME or NAME@VERSION, such as slurm@1.1"}})
 	case errors.Is(err, rolls.ErrMissing):
-		return api.Roll{}, advise(api.CodeNotFound, err.Error(), wording.Run("list the rolls there are", "roll list"))
+		return api.Roll{}, advise(api.CodeNotFound, reasonOf(err), wording.Run("list the rolls there are", "roll list"))
 	case err != nil:
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}

@@ -81,7 +81,7 @@ func (d *Daemon) extra(ctx context.Context) advert.Extra {
 
 // warnings returns the problems of this host that do not keep it from serving.
 func (d *Daemon) warnings() []string {
-	out := d.machine.Networks.Warnings()
+	out := append(d.cfg.Warnings(), d.machine.Networks.Warnings()...)
 	for _, text := range []string{d.cert.Warning(), d.webCert.Warning(), d.sealing.warning(), d.trail.Warning(), d.pool.Warning()} {
 		if text != "" {
 			out = append(out, text)

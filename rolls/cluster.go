@@ -73,6 +73,9 @@ func (c *Cluster) check(m Manifest) error {
 var reProxy = lazyregexp.New(`^[a-zA-Z0-9.:/,-]*$`)
 
 func (s *Site) check() error {
+	if err := s.Conda.check(); err != nil {
+		return err
+	}
 	if all := s.Proxy + "," + strings.Join(s.NoProxy, ","); !reProxy.MatchString(all) {
 		return fmt.Errorf("%w: site.proxy, site.noProxy: %q: want a URL, and names or networks", ErrCluster, all)
 	}

@@ -56,9 +56,10 @@ func TestNoLatestRollRunsPerl(t *testing.T) {
 func TestEachAbilityIsInTheHelpAndRefusesOtherArguments(t *testing.T) {
 	s := newShell(t)
 	for _, a := range guestapi.Abilities() {
-		if help, code := s.run(nil, s.ability(a), "--help"); code != 0 || !strings.Contains(help, "\n  "+string(a)+" ") {
+		if help, code := s.run(nil, s.ability(guestapi.Live), "--help"); code != 0 || !strings.Contains(help, "\n  "+string(a)+" ") {
 			t.Errorf("%s --help: %d, %s", a, code, help)
 		}
+		s.says(0, "Example", s.ability(a), "--help")
 		if _, code := s.run(nil, s.ability(a), "a", "b", "c"); code != guestapi.ExitUsage {
 			t.Errorf("%s a b c: %d", a, code)
 		}

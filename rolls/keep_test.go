@@ -37,7 +37,7 @@ func TestKeptNamesTheUnitsThatOthersStart(t *testing.T) {
 	}
 	kept := r.Kept()
 	last := kept[len(kept)-1]
-	if !r.HandsOver() || last.Roll != "accounting" || !slices.Equal(last.Units, []string{"slurmdbd.service", "vcn-slurm-db.service"}) {
+	if !r.HandsOver() || last.Roll != "accounting" || !slices.Equal(last.Units, []string{"slurmdbd.service", "vcn-slurm-db.service", "vcn-slurm-users.service"}) {
 		t.Errorf("hands over: %v, keeps %+v", r.HandsOver(), kept)
 	}
 	if r, err = c.Resolve([]string{"base@1.2"}, ApplianceFrontend); err != nil || r.HandsOver() {

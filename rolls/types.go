@@ -183,6 +183,7 @@ type Site struct {
 	// Hosts compare digests of a Site, which must not change with an upgrade.
 	Proxy   string   `json:",omitempty"` // URL
 	NoProxy []string `json:",omitempty"` // names and networks
+	Conda   Conda    `json:",omitzero"`
 }
 
 // Node is one node of it. The frontend is first.

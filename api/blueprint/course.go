@@ -20,7 +20,7 @@ const NotebookRoll = "jupyter"
 
 // What a course needs. docs/howto/run-programs.md has the figures of notebooks, and docs/howto/course.md all rules.
 const (
-	systemMemory   = 350 * api.MiB
+	systemMemory   = 430 * api.MiB // with the database of accounting
 	shellMemory    = 10 * api.MiB
 	hubMemory      = 130 * api.MiB
 	notebookMemory = 210 * api.MiB // a person's server and one notebook, with the reserve of their slice
@@ -62,7 +62,7 @@ func (c Course) Frontend() api.NodeShape {
 
 // Spec returns the nodes and the software of the course. The caller adds name, slot and users.
 func (c Course) Spec() api.Spec {
-	s := api.Spec{Workers: []api.WorkerGroup{{Name: api.DefaultGroup}}, Rolls: []string{"slurm", "python", "devel"}}
+	s := api.Spec{Workers: []api.WorkerGroup{{Name: api.DefaultGroup}}, Rolls: []string{"slurm", "accounting", "python", "devel"}}
 	if c.Notebooks {
 		s.Rolls = append(s.Rolls, NotebookRoll)
 	}

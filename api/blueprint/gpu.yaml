@@ -4,7 +4,7 @@ slot: {start: asap, for: 4h}
 frontend: {cpus: 1, memory: 2GiB, disk: 20GiB}    # the shared /home is as large as its disk
 workers:    # in devices, replace "gpu" by a pool that vcnctl calendar shows
   - {name: compute, count: 1, cpus: 2, memory: 4GiB, disk: 16GiB, devices: {gpu: 1}}
-rolls: [slurm, python, devel, nvidia]
+rolls: [slurm, accounting, python, devel, nvidia]
 
 # To have one of these, remove its "#":
 #packages: [nvtop]    # more of Debian's software, on every node

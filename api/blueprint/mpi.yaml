@@ -5,7 +5,7 @@ frontend: {cpus: 1, memory: 2GiB, disk: 10GiB}    # the shared /home is as large
 workers:
   - {name: compute, count: 2, cpus: 2, memory: 4GiB, disk: 8GiB}
 placement: pack
-rolls: [slurm, openmpi, devel, modules]
+rolls: [slurm, accounting, openmpi, devel, modules]
 
 # To have one of these, remove its "#":
 #packages: [libfftw3-mpi-dev]    # more of Debian's software, on every node

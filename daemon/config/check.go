@@ -128,6 +128,7 @@ func (n Nodes) checkProxy(bad func(field string, value any, want string)) {
 
 func (c *Config) checkNodes(bad func(field string, value any, want string)) {
 	c.Nodes.checkProxy(bad)
+	c.Nodes.Conda.check(bad)
 	for i, r := range c.Nodes.Resolvers {
 		if a, err := netip.ParseAddr(r); err != nil || a.IsLoopback() || a.IsUnspecified() {
 			bad(fmt.Sprintf("nodes.resolvers[%d]", i), r, "the address of a name server that frontends can reach, such as 192.0.2.53")

@@ -141,6 +141,7 @@ type Nodes struct {
 	PackageSources []string `json:"packageSources,omitempty"` // lines of sources.list(5), without passwords; default: this host's
 	Proxy          string   `json:"proxy,omitempty"`          // URL of the HTTP proxy for apt, logins and jobs, without a password; default: none
 	NoProxy        []string `json:"noProxy,omitempty"`        // names, domains and networks that nodes reach without it, beside their own cluster
+	Conda          Conda    `json:"conda,omitzero"`           // for clusters with the roll conda
 }
 
 // Images is where images are kept and built.

@@ -24,6 +24,10 @@ const sourcesTimeMax = 10 * time.Second
 // configured ones, or else those that this host itself uses.
 func ReadSite(ctx context.Context, c config.Nodes, log *slog.Logger) rolls.Site {
 	s := rolls.Site{Resolvers: c.Resolvers, TimeServers: c.TimeServers, PackageSources: c.PackageSources, Proxy: c.Proxy, NoProxy: c.NoProxy}
+	s.Conda = rolls.Conda{Micromamba: c.Conda.Micromamba, SHA256: c.Conda.SHA256}
+	for _, url := range c.Conda.Channels {
+		s.Conda.Channels = append(s.Conda.Channels, rolls.CondaChannel(strings.TrimSuffix(url, "/")))
+	}
 	if len(s.Resolvers) == 0 {
 		s.Resolvers = hostResolvers(resolvConfs)
 	}

@@ -71,6 +71,9 @@ func withConfig(conf *string, run func(*cobra.Command, []string, config.Config) 
 		if err != nil {
 			return err
 		}
+		for _, warning := range c.Warnings() {
+			cmd.PrintErrln("vcnd: warning:", warning)
+		}
 		return run(cmd, args, c)
 	}
 }

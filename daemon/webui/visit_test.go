@@ -86,7 +86,7 @@ func TestATeachersSevenEntriesLeadToEveryPage(t *testing.T) {
 }
 
 func TestEachShortFormHasAtMostSixFieldsAndBooksAsItIs(t *testing.T) {
-	for kind, flags := range map[string]string{"notebook": "--rolls slurm,python,devel,jupyter", "gpu": "--device a100=1", "mpi": "--placement pack", "autoscaling": "--workers 0 --up-to 8"} {
+	for kind, flags := range map[string]string{"notebook": "--rolls slurm,accounting,python,devel,jupyter", "gpu": "--device a100=1", "mpi": "--placement pack", "autoscaling": "--workers 0 --up-to 8"} {
 		s := newStage(t, controltest.Options{})
 		s.changeHost(1, twoGPUs)
 		for own, v := range map[string]*visitor{"-rita-lind": s.newcomer(t, api.RoleMember), "": s.visitor(s.Operator)} {

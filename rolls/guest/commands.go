@@ -15,9 +15,11 @@ import (
 	"vcn/rolls/guest/accounts"
 	"vcn/rolls/guest/activity"
 	"vcn/rolls/guest/appguard"
+	"vcn/rolls/guest/envs"
 	"vcn/rolls/guest/limits"
 	"vcn/rolls/guest/live"
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/seff"
 	"vcn/rolls/guestapi"
 )
 
@@ -29,6 +31,9 @@ type command struct {
 	run     func(n node.Node, args []string) error
 }
 
+// ownArgs are those of a command for people. It reads them itself, and has its own help.
+const ownArgs = "..."
+
 var commands = []command{
 	{guestapi.Accounts, "", "give this node the accounts of /etc/vcn/users",
 		func(n node.Node, _ []string) error { return accounts.Sync(n) }},
@@ -37,6 +42,7 @@ var commands = []command{
 	{guestapi.AppGuard, "", "tell web applications which account connects",
 		func(n node.Node, _ []string) error { return appguard.Serve(n) }},
 	{guestapi.Broadcast, "TEXT", "write to all terminals", broadcast},
+	{guestapi.Envs, ownArgs, "share conda environments; people call it vcn-env", envs.Main},
 	{guestapi.Homes, "", "give each account a home",
 		func(n node.Node, _ []string) error { return accounts.MakeHomes(n) }},
 	{guestapi.Homes, "first", "the same, and complete the homes that other rolls have begun",
@@ -45,6 +51,7 @@ var commands = []command{
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.QueueWait, "SECONDS MARK", "wait for a change of a queue, and print the next MARK", awaitQueue},
+	{guestapi.Seff, ownArgs, "tell how much of its cores and memory a job has used", seff.Main},
 	{guestapi.Slices, "watch", "end programs of accounts that exceed their limits",
 		func(n node.Node, _ []string) error { return limits.Open(n).Watch() }},
 	{guestapi.Slices, "once", "do one round of that", enforceLimits},
@@ -58,14 +65,15 @@ var commands = []command{
 // After a failure, the last line on standard error is what the cluster's owner reads.
 func Main(n node.Node, argv []string) int {
 	name, args := path.Base(argv[0]), argv[1:]
-	if slices.Equal(args, []string{"--help"}) {
-		printHelp(os.Stdout)
-		return 0
-	}
 	if name == guestapi.ProgramName && len(args) > 0 {
 		name, args = args[0], args[1:]
 	}
 	i := slices.IndexFunc(commands, func(c command) bool { return c.matches(name, args) })
+	hasOwnHelp := i >= 0 && commands[i].args == ownArgs
+	if slices.Equal(argv[1:], []string{"--help"}) && !hasOwnHelp {
+		printHelp(os.Stdout)
+		return 0
+	}
 	if i < 0 {
 		printHelp(os.Stderr)
 		fmt.Fprintf(os.Stderr, "\nunknown command line %q\n", strings.Join(argv, " "))
@@ -78,6 +86,8 @@ func Main(n node.Node, argv []string) int {
 	}
 	fmt.Fprintln(os.Stderr, err)
 	switch {
+	case errors.Is(err, node.ErrUsage):
+		return guestapi.ExitUsage
 	case errors.Is(err, node.ErrBusy):
 		return guestapi.ExitBusy
 	case errors.Is(err, live.ErrBadInput):
@@ -88,7 +98,7 @@ func Main(n node.Node, argv []string) int {
 
 func (c command) matches(name string, args []string) bool {
 	fits := func(word, arg string) bool { return word == arg || word == strings.ToUpper(word) }
-	return name == string(c.ability) && slices.EqualFunc(strings.Fields(c.args), args, fits)
+	return name == string(c.ability) && (c.args == ownArgs || slices.EqualFunc(strings.Fields(c.args), args, fits))
 }
 
 func printHelp(w io.Writer) {

@@ -14,17 +14,19 @@ const (
 	Accounts  Ability = "accounts"
 	AppGuard  Ability = "app-guard"
 	Broadcast Ability = "broadcast"
+	Envs      Ability = "envs"
 	Homes     Ability = "homes"
 	InUse     Ability = "in-use"
 	Live      Ability = "live"
 	QueueWait Ability = "queue-wait"
+	Seff      Ability = "seff"
 	Slices    Ability = "slices"
 	Space     Ability = "space"
 )
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Homes, InUse, Live, QueueWait, Slices, Space}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, QueueWait, Seff, Slices, Space}
 }
 
 // Path returns where a node has the command.

@@ -43,9 +43,9 @@ const onTerm = `sudo systemd-run --quiet --uid=alice -p After=vcn-home.service -
 // takes it away again: not before that job has ended.
 func (l *life) growAndShrink(t *testing.T) {
 	pids, boots := guestsOf(t, l.alpha), l.bootIDs(t, l.alpha)
-	long := l.job(t, "srun -N2 "+waits("/tmp/long")+"; echo srun $?\n")
+	long := l.job(t, "srun -N2 "+waits("/run/lock/long")+"; echo srun $?\n")
 	workers := []string{"compute-0", "compute-1"}
-	l.each(t, convergeMax, "alpha", workers, "until test -p /tmp/long; do sleep 0.5; done")
+	l.each(t, convergeMax, "alpha", workers, "until test -p /run/lock/long; do sleep 0.5; done")
 	l.run(t, askMax, "alpha", api.FrontendName, "echo '# mine' | sudo tee -a /etc/slurm/slurm.conf >/dev/null\n")
 	began := time.Now()
 	plan := must[api.ChangePlan](t, "change", "alpha", "--workers", "3", "--dry-run")
@@ -69,8 +69,8 @@ func (l *life) growAndShrink(t *testing.T) {
 	if strings.TrimSpace(on) != "extra-0" {
 		t.Errorf("with the others busy a job ran on %q", on)
 	}
-	busy := l.job(t, "srun -w extra-0 "+waits("/tmp/busy")+"; echo srun $?\n")
-	l.run(t, convergeMax, "alpha", "extra-0", "until test -p /tmp/busy; do sleep 0.5; done\n")
+	busy := l.job(t, "srun -w extra-0 "+waits("/run/lock/busy")+"; echo srun $?\n")
+	l.run(t, convergeMax, "alpha", "extra-0", "until test -p /run/lock/busy; do sleep 0.5; done\n")
 	l.run(t, askMax, "alpha", "extra-0", onTerm)
 	ctl(t, "shrink", "alpha", "--remove", "extra-0")
 	until(t, changeMax, "extra-0 to be drained", func(ctx context.Context) (bool, string) {
@@ -81,7 +81,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -n extra-0 -o '%T %E'\n"); !strings.Contains(s, "drain") || !strings.Contains(s, "vcn: ") {
 		t.Errorf("the scheduler says of extra-0: %s", s)
 	}
-	l.run(t, askMax, "alpha", "extra-0", "echo >/tmp/busy\n")
+	l.run(t, askMax, "alpha", "extra-0", "echo >/run/lock/busy\n")
 	busy.good(t)
 	l.alpha = settled(t, "alpha")
 	if len(l.alpha.Nodes) != 3 {
@@ -90,7 +90,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	if s := l.run(t, askMax, "alpha", api.FrontendName, "cat ~/signal\n"); s != "TERM\n" {
 		t.Errorf("a program on the worker that has left got %q", s)
 	}
-	l.each(t, askMax, "alpha", workers, "echo >/tmp/long")
+	l.each(t, askMax, "alpha", workers, "echo >/run/lock/long")
 	long.good(t) // it has run through all of it
 	l.sameGuests(t, l.alpha, pids, boots)
 	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -o %N\n"); s != "compute-0\ncompute-1\n" {

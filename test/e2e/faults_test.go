@@ -204,7 +204,7 @@ func (l *life) everyDaemon(t *testing.T) {
 		targets[h.Name] = targetPID(t, h)
 	}
 	job := l.shell(bounded(t, 20*time.Minute), "alpha", api.FrontendName,
-		"srun -N2 "+waits("/tmp/runs")+"; echo srun $?\n")
+		"srun -N2 "+waits("/run/lock/runs")+"; echo srun $?\n")
 	var out bytes.Buffer
 	job.Stdout, job.Stderr = &out, &out
 	if err := job.Start(); err != nil {
@@ -213,7 +213,7 @@ func (l *life) everyDaemon(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- job.Wait() }()
 	workers := []string{"compute-0", "compute-1"}
-	l.each(t, convergeMax, "alpha", workers, "until test -p /tmp/runs; do sleep 0.5; done")
+	l.each(t, convergeMax, "alpha", workers, "until test -p /run/lock/runs; do sleep 0.5; done")
 	for _, h := range bed.Hosts {
 		began := time.Now()
 		if err := h.Kill(); err != nil {
@@ -230,7 +230,7 @@ func (l *life) everyDaemon(t *testing.T) {
 		t.Fatalf("the job ended before it was told to: %v\n%s", err, out.String())
 	default:
 	}
-	l.each(t, askMax, "alpha", workers, "echo >/tmp/runs")
+	l.each(t, askMax, "alpha", workers, "echo >/run/lock/runs")
 	if err := <-done; err != nil {
 		t.Fatalf("the job's login: %v\n%s", err, out.String())
 	}

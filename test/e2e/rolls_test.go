@@ -23,7 +23,8 @@ const bothWorkers = "compute-0\ncompute-1\n"
 var rollUses = map[string]rollUse{
 	"accounting": {`sbatch -W -Q -J counted -o /dev/null --wrap true
 until sacct -X -n -P --name counted -o state | grep COMPLETED; do sleep 1; done`, "COMPLETED\n"},
-	"base": {"ssh -n compute-0 getent hosts compute-1.cluster.internal | awk '{ print $2 }'", "compute-1\n"},
+	"base":  {"ssh -n compute-0 getent hosts compute-1.cluster.internal | awk '{ print $2 }'", "compute-1\n"},
+	"conda": {"vcn-env list -o json\nssh -n compute-0 micromamba 2>&1 | grep -o nodes.conda", "{\"items\":[]}\nnodes.conda\n"}, // see TestResearchersPrograms
 	"containers": {`tar -ch -C / bin/echo lib64/ld-linux-x86-64.so.2 lib/x86_64-linux-gnu/libc.so.6 >echo.tar
 ssh -n compute-0 'podman import -q echo.tar localhost/echo >/dev/null && podman run --rm localhost/echo /bin/echo contained'`, "contained\n"},
 	"devel": {`echo 'print "(i0)", 6 * 7; end' >answer.f90

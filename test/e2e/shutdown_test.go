@@ -20,10 +20,11 @@ import (
 const submitWriter = `cat >writer <<'END'
 #!/bin/sh -e
 touch records
+sudo chown "$(id -u)" /var/local # /var/tmp goes with the job
 found=$(wc -l <records)
 last=1000000
 if [ "${SLURM_RESTART_COUNT:-0}" -gt 0 ]; then
-	flushed=$(tail -n 1 /var/tmp/flushed)
+	flushed=$(tail -n 1 /var/local/flushed)
 	last=$((found + 10))
 fi
 i=$found
@@ -31,7 +32,7 @@ while [ $i -lt $last ]; do
 	i=$((i + 1))
 	echo $i >>records
 	sync records
-	echo $i >>/var/tmp/flushed
+	echo $i >>/var/local/flushed
 	sleep 0.2
 done
 echo "$flushed $found" >result

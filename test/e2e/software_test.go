@@ -16,8 +16,8 @@ import (
 func (l *life) newSoftware(t *testing.T) {
 	worker := l.alpha.Nodes[1].Name
 	before := l.alpha.Frontend
-	l.run(t, askMax, "alpha", api.FrontendName, "echo mine >~/mine\nsbatch -o runs-on --wrap \""+waits("/tmp/on")+"\"\n")
-	l.run(t, convergeMax, "alpha", worker, "until test -p /tmp/on; do sleep 0.5; done\n")
+	l.run(t, askMax, "alpha", api.FrontendName, "echo mine >~/mine\nsbatch -o runs-on --wrap \""+waits("/run/lock/on")+"\"\n")
+	l.run(t, convergeMax, "alpha", worker, "until test -p /run/lock/on; do sleep 0.5; done\n")
 	began := time.Now()
 	ctl(t, "change", "alpha", "--packages", "hello")
 	until(t, provisionMax, worker+" to be drained", func(ctx context.Context) (bool, string) {
@@ -36,7 +36,7 @@ func (l *life) newSoftware(t *testing.T) {
 		t.Errorf("the new frontend says %q", s)
 	}
 
-	l.run(t, convergeMax, "alpha", worker, "echo >/tmp/on\n")
+	l.run(t, convergeMax, "alpha", worker, "echo >/run/lock/on\n")
 	until(t, provisionMax, worker+" to be renewed", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, "show", "alpha")
 		if err == nil {

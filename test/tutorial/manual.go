@@ -3,11 +3,12 @@ package tutorial
 // Programs has the programs that the manual runs inside a cluster, by the roll that brings them. Every cluster
 // has those of base and home. One test compares the pages with this table, and others look for the programs on nodes.
 var Programs = map[string]string{
-	"base":       "apt apt-get bash cat cd chmod cp df du echo exit grep hostname ip journalctl man mkdir printenv printf rsync sort ssh systemctl tee uptime vi xauth",
+	"base":       "apt apt-get bash cat cd chmod cp curl df du echo exit grep hostname ip journalctl man mkdir printenv printf rsync sort ssh systemctl tee unzip uptime vi wget xauth",
 	"home":       "quota repquota",
-	"accounting": "sacct sreport",
+	"accounting": "sacct sacctmgr seff sreport sshare",
+	"conda":      "micromamba vcn-env",
 	"containers": "podman",
-	"devel":      "curl gcc git make nano tmux",
+	"devel":      "gcc git make nano tmux",
 	"files":      "vcn-files",
 	"gridengine": "qhost qstat qsub",
 	"htcondor":   "condor_drain condor_history condor_q condor_reconfig condor_rm condor_status condor_submit condor_wait",

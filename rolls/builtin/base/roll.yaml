@@ -9,6 +9,7 @@ apply:
     packages:
       - ca-certificates
       - chrony
+      - curl
       - dbus
       - dnsmasq-base
       - e2fsprogs
@@ -29,7 +30,9 @@ apply:
       - systemd-sysv
       - tiny-initramfs
       - udev
+      - unzip
       - vim-tiny
+      - wget
       - xauth
       - xenstore-utils
     packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
@@ -49,6 +52,7 @@ apply:
       - {path: /usr/lib/vcn/ready, source: ready, mode: "0755"}
       - {path: /usr/lib/vcn/paravirtual, source: paravirtual, mode: "0755"}
       - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
+      - {path: /usr/lib/vcn/apt-proxy, source: apt-proxy, mode: "0755"}
       - {path: /usr/lib/vcn/shares, source: shares, mode: "0755"}
       - {path: /etc/systemd/system/vcn-shares.service, source: vcn-shares.service}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}

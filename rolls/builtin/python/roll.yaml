@@ -1,5 +1,5 @@
 name: python
-version: "1.1"
+version: "1.2"
 description: Python with venv, pip, NumPy, SciPy, pandas and Matplotlib on every node
 requires: [base, home]
 apply:
@@ -12,7 +12,9 @@ apply:
       - python3-pip
       - python3-scipy
       - python3-venv
-    scripts: [trim.sh]
+    files:
+      - {path: /etc/ipython/startup/vcn-user-site.py, source: user-site.py}
+    scripts: [trim.sh, pip.sh]
   # All nodes have the same packages, so one node tries them, at its first boot.
   frontend:
     ready: ['[ -e /var/lib/vcn/python-ready ] || { python3 -c "import numpy; assert numpy.ones(3) @ numpy.ones(3) == 3" && : >/var/lib/vcn/python-ready; }']

@@ -1,4 +1,4 @@
--- Says at once what would silently do nothing, or wait; and marks the jobs that go on until the
+-- Says at once why a job would wait or be refused; and marks the jobs that go on until the
 -- cluster's slot ends, for slurm-slot.
 local function sends_mail()
 	for line in io.lines("/etc/slurm/accounting.conf") do
@@ -134,6 +134,24 @@ local function size(job, partition)
 	end
 end
 
+-- note_missing_mail prints nothing: some programs take a word of what sbatch says for the job's number.
+local function note_missing_mail(job)
+	if number(job.mail_type, 0) == 0 or job.comment or sends_mail() then return end
+	job.comment = "no mail is sent without the roll accounting"
+end
+
+-- provide_modules gives the command "module" to a script of sh or bash that uses it. Its lines keep their numbers.
+local function provide_modules(job)
+	local shell, rest = (job.script or ""):match("^#!([^\n]*)(\n.*)$")
+	if not shell or not (rest:find("%f[%w]module%s") or rest:find("%f[%w]ml%s")) then return end
+	local program = shell:gsub("%s+%-%a+%s*$", ""):match("[/ ](%a+)%s*$")
+	if program ~= "sh" and program ~= "dash" and program ~= "bash" then return end
+	local init = not shell:find("with-modules", 1, true) and io.open("/usr/lib/vcn/module.sh")
+	if not init then return end
+	init:close()
+	job.script = "#!/usr/lib/vcn/with-modules " .. shell .. rest
+end
+
 -- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
 local function announce()
 	local file = io.open("/var/lib/slurm/slurmctld/vcn-submitted", "w")
@@ -144,9 +162,8 @@ function slurm_job_submit(job, partitions, uid)
 	if not array_fits(job) then return slurm.ERROR end
 	foreign(job, partitions)
 	disk(job)
-	if job.mail_type and job.mail_type ~= 0 and not sends_mail() then
-		slurm.log_user("this cluster sends no mail: --mail-type has no effect")
-	end
+	note_missing_mail(job)
+	provide_modules(job)
 	local partition = partition_of(job, partitions)
 	if partition then
 		time_limit(job, partition)

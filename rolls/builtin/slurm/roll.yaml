@@ -1,5 +1,5 @@
 name: slurm
-version: "1.4"
+version: "1.5"
 description: the Slurm workload manager, controller on the frontend
 requires: [base, users, home]
 secrets:
@@ -8,7 +8,9 @@ apply:
   "*":
     packages: [munge, slurm-client, slurm-wlm-basic-plugins]
     packagesOn: {debian-12: [libpmix2], debian-13: [libpmix2t64]}
+    abilities: [seff]
     files:
+      - {path: /usr/lib/vcn/needs-accounting, source: needs-accounting, mode: "0755"}
       - {path: /etc/slurm, dir: true}
       - {path: /etc/slurm/accounting.conf, source: accounting.conf}
       - {path: /etc/slurm/slot.conf, source: slot.conf}
@@ -18,7 +20,7 @@ apply:
     seed:
       - {path: /etc/munge/munge.key, secret: munge, mode: "0400", owner: "munge:munge"}
       - {path: /etc/slurm/slurm.conf, source: slurm.conf, live: true}
-    scripts: [pmix.sh]
+    scripts: [pmix.sh, commands.sh, temporary.sh]
     enable: [munge.service]
   frontend:
     packages: [slurmctld]
@@ -43,8 +45,9 @@ apply:
     reload: [/usr/lib/vcn/slurm-reload]
     ready: ['/usr/lib/vcn/slurm-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{else}}nobody{{end}}']
   worker:
-    packages: [slurmd]
+    packages: [libpam-slurm-adopt, slurmd]
     files:
+      - {path: /usr/lib/vcn/with-modules, source: with-modules, mode: "0755"}
       - {path: /var/spool/slurmd, dir: true}
       - {path: /usr/lib/vcn/slurm-gres, source: slurm-gres, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-await-end, source: slurm-await-end, mode: "0755"}
@@ -57,6 +60,8 @@ apply:
     seed:
       - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
       - {path: /etc/slurm/extra, source: extra}
+      - {path: /etc/slurm/submit-hosts, source: submit-hosts, live: true}
+    scripts: [adopt.sh]
     enable: [slurmd.service, vcn-slurm-leave.service, vcn-slurm-clock.timer]
     reload: [systemctl restart slurmd.service]
     ready: ["/usr/lib/vcn/slurm-ready"]

@@ -16,6 +16,10 @@ nodes:
   packageSources: ["deb http://deb.debian.org/debian bookworm main"]
   proxy: http://192.0.2.8:3128
   noProxy: [.example.org]
+  conda:
+    micromamba: https://mirror.example.org/micromamba
+    sha256: abababababababababababababababababababababababababababababababab
+    channels: [https://mirror.example.org/conda-forge]
 images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink}
 libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, virtiofsd: /usr/libexec/virtiofsd}
 initiator: qemu

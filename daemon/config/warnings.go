@@ -1,0 +1,42 @@
+package config
+
+import (
+	"fmt"
+	"net/netip"
+	"net/url"
+	"strings"
+)
+
+// Warnings names settings that are taken, but cannot do what is probably meant.
+func (c Config) Warnings() (all []string) {
+	n := c.Nodes
+	for _, setting := range []struct {
+		field  string
+		values []string
+	}{
+		{"nodes.proxy", []string{n.Proxy}},
+		{"nodes.timeServers", n.TimeServers},
+		{"nodes.packageSources", n.PackageSources},
+		{"nodes.conda.micromamba", []string{n.Conda.Micromamba}},
+		{"nodes.conda.channels", n.Conda.Channels},
+	} {
+		for word := range strings.FieldsSeq(strings.Join(setting.values, " ")) {
+			if isLoopback(word) {
+				all = append(all, fmt.Sprintf("%s: %q is each node itself, not this host; name an address that frontends can reach", setting.field, word))
+			}
+		}
+	}
+	return all
+}
+
+// isLoopback reports whether a name, an address or a URL means the machine that uses it.
+func isLoopback(host string) bool {
+	if u, err := url.Parse(host); err == nil && u.Host != "" {
+		host = u.Hostname()
+	}
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return addr.IsLoopback() || addr.IsUnspecified()
+	}
+	name := "." + strings.ToLower(strings.TrimSuffix(host, "."))
+	return strings.HasSuffix(name, ".localhost") || name == ".localhost.localdomain"
+}

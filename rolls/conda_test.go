@@ -1,0 +1,96 @@
+package rolls
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"vcn/rolls/guestapi"
+)
+
+// says runs a script, and checks its exit code and a part of its output.
+func (s *shell) says(code int, text, script string, args ...string) {
+	s.t.Helper()
+	cmd := s.command(script, args...)
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), text) {
+		s.t.Errorf("%s %q: %v, want %d and %q:\n%s", filepath.Base(script), args, cmd.ProcessState, code, text, out)
+	}
+}
+
+// envsShell returns a frontend with stand-ins for the programs that vcn-env runs. TestResearchersPrograms has the real ones.
+func envsShell(t *testing.T) (s *shell, vcnEnv, file string) {
+	s = newShell(t)
+	s.stub("unshare", `shift 5; exec "$@"`)
+	s.stub("squeue", `cat "$VCN_ROOT/jobs"`)
+	s.stub("mksquashfs", `echo packed >"$2"`)
+	s.stub("micromamba", `for prefix; do :; done
+tree=$VCN_ROOT/var/cache/vcn-env/${prefix##*/}
+case $1 in
+create) mkdir -p $tree/conda-meta $tree/share/jupyter/kernels/ir && touch $tree/conda-meta/r.json
+	echo '{"argv": ["'$prefix'/bin/R"], "language": "R"}' >$tree/share/jupyter/kernels/ir/kernel.json ;;
+list) echo 'http://mirror/r.conda#12' ;;
+shell) echo "export PATH=$prefix/bin:\$PATH R_HOME=$prefix/lib" ;;
+esac`)
+	s.write("environment.yml", "dependencies: [r-irkernel]")
+	return s, s.ability(guestapi.Envs), filepath.Join(s.root, "environment.yml")
+}
+
+func TestEnvironmentsGetVersionsThatAreNeverGivenTwice(t *testing.T) {
+	s, vcnEnv, file := envsShell(t)
+	s.says(0, "Added lab/1", vcnEnv, "add", "lab", file)
+	s.want("apps/modules/lab/1.lua", `whatis("a conda environment; its packages are in /apps/envs/lab-1.lock.txt")
+prepend_path("PATH", "/usr/local/envs/lab-1/bin")
+pushenv("R_HOME", "/usr/local/envs/lab-1/lib")
+`)
+	s.says(0, "Added lab/2", vcnEnv, "add", "lab", file)
+	s.write("jobs", "7\n")
+	s.says(1, "add --force", vcnEnv, "remove", "lab/2")
+	s.says(0, "Removed lab/2", vcnEnv, "remove", "lab/2", "--force")
+	s.says(0, `"module":"lab/1"`, vcnEnv, "list", "-o", "json")
+	kernel := filepath.Join(s.root, "apps/kernels/lab.ir/kernel.json")
+	if text, err := os.ReadFile(kernel); !strings.Contains(string(text), `"ir","R"]`) {
+		t.Errorf("the kernel is %s, %v", text, err)
+	}
+	s.says(0, "Removed lab/1", vcnEnv, "remove", "--force", "lab")
+	if _, err := os.Stat(kernel); err == nil {
+		t.Error("the kernel outlasts the last version")
+	}
+	s.says(0, "Added lab/3", vcnEnv, "add", "lab", file)
+}
+
+func TestEnvironmentThatIsNotBuiltLeavesNothing(t *testing.T) {
+	s, vcnEnv, file := envsShell(t)
+	s.says(guestapi.ExitUsage, `NAME: "../x"`, vcnEnv, "add", "../x", file)
+	s.says(1, "No such file", vcnEnv, "add", "lab", "missing.yml")
+	s.write("apps/modules/gcc/14.lua", "")
+	s.says(1, "another module gcc", vcnEnv, "add", "gcc", file)
+	for said, end := range map[string]string{"lab/1 was not added: pack it": "exit 1", "interrupted": "kill -INT $PPID; sleep 600"} {
+		s.stub("mksquashfs", `echo half >"$2"; `+end)
+		s.says(1, said, vcnEnv, "add", "lab", file)
+		for _, dir := range []string{"apps/envs", "apps/modules/lab", "var/cache/vcn-env"} {
+			if left, _ := os.ReadDir(filepath.Join(s.root, dir)); len(left) > 0 {
+				t.Errorf("%s: %s has %v", said, dir, left)
+			}
+		}
+	}
+}
+
+func TestMicromambaIsFetchedOnceAndOnlyWithItsDigest(t *testing.T) {
+	const fetch, program = "builtin/conda/fetch-micromamba", "\x7fELF"
+	s := newShell(t)
+	s.write("etc/vcn/micromamba", "")
+	s.says(78, "nodes.conda", fetch)
+	s.write("etc/vcn/micromamba", fmt.Sprintf("%x http://mirror/micromamba\n", sha256.Sum256([]byte(program))))
+	s.stub("curl", "echo refused >&2; exit 7")
+	s.says(1, "tries again each minute: refused", fetch)
+	s.stub("curl", `printf '\177ELF, changed' >download`)
+	s.says(78, "does not have the SHA-256", fetch)
+	s.stub("curl", `printf '\177ELF' >download`)
+	s.says(0, "", fetch)
+	s.stub("curl", "exit 7")
+	s.says(0, "", fetch)
+	s.want("home/.apps/micromamba/micromamba", program)
+}

@@ -18,4 +18,6 @@ type Plan struct {
 	Unchecked string    `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed"`
 	Warning   string    `json:"warning,omitempty" doc:"a warning about the plan, such as that the frontend is too small"`
 	Cost      *Cost     `json:"cost,omitempty"`
+	Reach     []string  `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to"`
+	ReachFrom []string  `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
 }

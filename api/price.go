@@ -86,7 +86,7 @@ func (q PriceRequest) Resolve() (PriceList, []FieldError) {
 		case !slices.Contains(budgetResources, resource) && !ValidPoolName(Budget{Resource: resource}.Pool()):
 			c.bad("rates", resource, wantResource)
 		case !priceShape.MatchString(text):
-			c.bad("rates."+resource, text, "the price of one hour, such as 0.02 or 0, without sign or currency, and with at most 9 digits on each side of the point")
+			c.bad("rates."+resource, text, advisePrice(resource, text))
 		case thousandsShape.MatchString(text):
 			c.bad("rates."+resource, text, dotted+" or "+strings.Replace(text, ",", "", 1)+": the comma could mean either")
 		default:

@@ -34,6 +34,11 @@ func ParseRule(s string) (r Rule, err error) {
 		return Everywhere, nil
 	}
 	network, ports, hasPorts := strings.Cut(s, ":")
+	if hasPorts && slices.Contains([]string{ReachAll, "any", "*", ""}, network) {
+		if r, err := ParseRule(Everywhere.Net.String() + ":" + ports); err == nil {
+			return Rule{}, FieldError{Value: s, Want: r.String()}
+		}
+	}
 	if !strings.Contains(network, "/") {
 		network += "/32"
 	}

@@ -126,7 +126,7 @@ var (
 func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 	if v == nil {
 		if w.warnOfNull {
-			w.warn(path, "it has no value, and is read as "+meaningOfNull(t))
+			w.warn(path, "it has no value, and is read as "+meaningOfNull(t, rule))
 		}
 		return nil
 	}
@@ -189,9 +189,12 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 }
 
 // meaningOfNull says how a field of a type is read if it has no value.
-func meaningOfNull(t reflect.Type) string {
+func meaningOfNull(t reflect.Type, rule fieldRule) string {
 	switch t.Kind() {
 	case reflect.Slice:
+		if rule.want == wantReach {
+			return "left out, so the rules stay; write none to allow nothing, or all"
+		}
 		return "left out; write [] for none"
 	case reflect.String:
 		return "empty"
@@ -268,7 +271,9 @@ func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 	known := fieldTypes(t)
 	switch t {
 	case specType:
-		w.homeVolume(strings.TrimPrefix(path+".", "."), m)
+		prefix := strings.TrimPrefix(path+".", ".")
+		w.homeVolume(prefix, m)
+		w.closeEmptyRules(prefix, m)
 	case reflect.TypeFor[Quota](), reflect.TypeFor[QuotaPeriod](), reflect.TypeFor[NodeLimits](), reflect.TypeFor[ProjectSpec]():
 		readUnlimited(m, t)
 	case reflect.TypeFor[Budget]():

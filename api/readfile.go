@@ -29,6 +29,7 @@ func DecodeSpecFile(r io.Reader) (f SpecFile, err error) {
 	}
 	var w walker
 	err = decodeTree(tree, &f.Spec, &w)
+	w.warnOfRules(f.Spec.Reach, f.Spec.ReachFrom)
 	f.Warnings = w.warnings
 	return f, err
 }

@@ -13,12 +13,12 @@ const (
 	GrantsMax = 100
 )
 
-const wantShareMount = "a new directory of one or two levels, such as /data or /mnt/genomes, or /apps"
+const wantShareMount = "a new directory, such as /data or /mnt/genomes, or /apps"
 
 // ShareMount is a directory of the site that each node of a cluster can read.
 type ShareMount struct {
 	Name  string `json:"name" doc:"of a share that the operator has granted to the project (vcnctl project show)"`
-	Mount string `json:"mount" doc:"where the nodes have it: a new directory of one or two levels, such as /data, or /apps"`
+	Mount string `json:"mount" doc:"where the nodes have it: a new directory, such as /data, or /apps"`
 }
 
 // ParseShareMount reads NAME:/MOUNT. It also takes NAME:/MOUNT:ro, as of data volumes.

@@ -83,7 +83,7 @@ const (
 // VolumeMount says where the nodes of a cluster find a data volume.
 type VolumeMount struct {
 	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
-	Mount string `json:"mount" doc:"/home, or a new directory of one or two levels, such as /data or /mnt/results"`
+	Mount string `json:"mount" doc:"/home, or a new directory, such as /data or /mnt/results"`
 
 	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot that is mounted for writing is no snapshot any more; default false"`
 }
@@ -207,9 +207,12 @@ var systemDirs = []string{"apps", "bin", "boot", "dev", "etc", "export", "home",
 // mountParents are those of systemDirs in which data volumes may be mounted.
 var mountParents = []string{"mnt", "srv", "opt"}
 
-var mountShape = lazyregexp.New(`^(/[A-Za-z0-9][A-Za-z0-9._-]{0,39}){1,2}$`)
+var mountShape = lazyregexp.New(`^(/[A-Za-z0-9][A-Za-z0-9._-]{0,39})+$`)
 
-const wantMount = "/home, or a new directory of one or two levels, such as /data or /mnt/results"
+// mountBytesMax is what nodes take.
+const mountBytesMax = 200
+
+const wantMount = "/home, or a new directory, such as /data or /mnt/results"
 
 // checkMount returns what would be right if a data volume cannot be mounted there, else "".
 func checkMount(mount string) string {
@@ -220,6 +223,8 @@ func checkMount(mount string) string {
 	switch {
 	case strings.HasPrefix(mount, "/") && path.Clean(mount) != mount && checkMount(path.Clean(mount)) == "":
 		return path.Clean(mount)
+	case len(mount) > mountBytesMax:
+		return fmt.Sprintf("a path of at most %d characters", mountBytesMax)
 	case !mountShape.MatchString(mount):
 		return wantMount
 	case slices.Contains(systemDirs, top) && !(deep && slices.Contains(mountParents, top)):

@@ -30,7 +30,7 @@ func TestMountsOfDataVolumes(t *testing.T) {
 	for mount, want := range map[string]string{
 		"/home": "", "/data": "", "/results": "", "/mnt/a": "", "/srv/a.b": "", "/data/x": "", "/opt/tool-1": "", "/gpfs/data": "",
 		"": "such as", "data": "such as", "/": "such as", "/home/alice": "system's", "/etc": "system's", "/usr/local": "system's", "/opt": "system's", "/apps": "system's", "/mnt": "system's",
-		"/data/a/b": "such as", "/data/": "/data", "/data/../etc": "such as", "/my data": "such as", "/.ssh": "such as",
+		"/data/a/b": "", "/data/": "/data", "/data/../etc": "such as", "/my data": "such as", "/.ssh": "such as",
 	} {
 		spec := api.Spec{Volumes: []api.VolumeMount{{Name: "v", Mount: mount}}}
 		got := ""

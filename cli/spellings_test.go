@@ -11,6 +11,12 @@ import (
 // docs/howto/upgrade.md tells users of each.
 var spellingExceptions = []spellings.Exception{
 	{
+		Releases:   "0.4",
+		Case:       `^reserve .*"reach(From)?": \[\]`,
+		Difference: `^new body\.reach(From)?\.0="none"$`,
+		Reason:     "an empty list of rules left the cluster open",
+	},
+	{
 		Releases:   "0.3",
 		Case:       `change mine --(frontend-)?limits=(\w+=0)?$`,
 		Difference: `^new body\.removeLimits|^lost body={}`,

@@ -151,3 +151,9 @@ func (d *Daemon) restartPart(ctx context.Context, target bool) error {
 func (d *Daemon) reportPart(lines int) (bugreport.HostPart, error) {
 	return bugreport.OwnPart(Version, d.cfg, &d.logTail, lines)
 }
+
+func (d *Daemon) imagePackages(ctx context.Context, digest string) (api.ImagePackages, error) {
+	image, err := d.machine.Images.Get(ctx, digest)
+	m := image.Manifest
+	return api.ImagePackages{Digest: m.Digest, Appliance: m.Appliance, OS: m.System.String(), Rolls: m.Rolls, Packages: m.Packages}, err
+}

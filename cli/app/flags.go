@@ -201,8 +201,11 @@ func (l *ListValue) Set(s string) error {
 	return nil
 }
 
+// rulesValue is a flag of firewall rules.
+type rulesValue struct{ *ListValue }
+
 // ReachFlags makes the flags --reach and --reach-from.
 func ReachFlags(fl *pflag.FlagSet, reach, from *[]string, of, note string) {
-	fl.Var((*ListValue)(reach), "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp"+note)
-	fl.Var((*ListValue)(from), "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22"+note)
+	fl.Var(rulesValue{(*ListValue)(reach)}, "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp"+note)
+	fl.Var(rulesValue{(*ListValue)(from)}, "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22"+note)
 }

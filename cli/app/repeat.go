@@ -54,6 +54,13 @@ func FlagNotes(f *pflag.Flag) (notes []string) {
 		} else if v.empty {
 			notes = append(notes, flag+" is empty, and is read as "+api.Unlimited)
 		}
+	case rulesValue:
+		if len(*v.ListValue) == 0 {
+			notes = append(notes, flag+" is empty, which leaves a cluster as open as its project; to close it write "+flag+" none")
+		}
+		for _, warning := range api.RuleWarnings(*v.ListValue) {
+			notes = append(notes, flag+": "+warning)
+		}
 	case *DeviceLimitsValue:
 		if v.replaced {
 			notes = append(notes, flag+" has values that do not go together, and only the last one counts")

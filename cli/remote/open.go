@@ -23,15 +23,15 @@ your token may. Without APP, it lists the applications that the cluster's rolls 
 		Args:              cobra.MatchAll(app.MinArgs(1, "a CLUSTER"), app.MaxArgs(2, "a CLUSTER and an APP")),
 		ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			r, err := a.Reservation(ctx, args[0])
+			r, err := findCluster(ctx, a, args[0])
 			if err != nil {
 				return err
 			}
 			if len(args) == 1 {
-				return listApps(a, r)
+				return listApps(a, r.Reservation)
 			}
 			if user == "" {
-				user = a.AccountIn(ctx, r)
+				user = a.AccountIn(ctx, r.Reservation)
 			}
 			ask := func(c *client.Client) (api.AppAddress, error) { return c.OpenApp(ctx, r.ID, user, args[1], "") }
 			return app.Show(ctx, a, "the address", ask, func(at api.AppAddress) { fmt.Fprintln(a.Stdout, app.Printable(at.URL)) })

@@ -54,7 +54,7 @@ func dialFrontend(ctx context.Context, a *app.App, ref, direct string) (net.Conn
 	relaying, stopRelaying := context.WithCancel(ctx)
 	defer stopRelaying()
 	relay := func() (net.Conn, error) {
-		return app.Ask(relaying, a, "the frontend", func(c *client.Client) (net.Conn, error) { return c.DialSSH(relaying, ref) })
+		return app.Ask(relaying, a, "the frontend", func(c *client.Client) (net.Conn, error) { return dialThroughHost(relaying, a, c, ref) })
 	}
 	if direct == "" {
 		return relay()
@@ -91,6 +91,22 @@ func dialFrontend(ctx context.Context, a *app.App, ref, direct string) (net.Conn
 		return nil, refusal
 	}
 	return own, nil
+}
+
+// dialThroughHost connects to the frontend of a reservation, or to the present one of a series.
+func dialThroughHost(ctx context.Context, a *app.App, c *client.Client, ref string) (net.Conn, error) {
+	conn, refusal := c.DialSSH(ctx, ref)
+	if !app.IsNotFound(refusal) {
+		return conn, refusal
+	}
+	found, err := resolveCluster(ctx, c, ref)
+	if err != nil {
+		return nil, refusal
+	}
+	if err := closed(a, found.Reservation); err != nil {
+		return nil, err
+	}
+	return c.DialSSH(ctx, found.ID)
 }
 
 // carry copies between ssh and a connection until one of them closes.

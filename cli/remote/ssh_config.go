@@ -32,6 +32,9 @@ keys to a file, since ssh reads them from nowhere else.
 cluster was resumed or has other workers. --remove takes the files away, also those
 of clusters that are gone.
 
+The settings of a series lead to the frontend of whichever date or opening runs.
+Write them while one does.
+
 Each cluster has a long name too, CLUSTER.PROJECT.CONTEXT. A short name that is in
 use already, by another cluster or a host of your own, stays with that.`,
 		Example: app.Examples("From now on: ssh mine", "vcnctl ssh-config mine --write", "And then", "rsync -a project/ mine:project/",
@@ -118,30 +121,34 @@ func sshConfig(ctx context.Context, a *app.App, files sshFiles, f sshConfigFlags
 		return err
 	}
 	defer c.Close()
-	var clusters []api.Reservation
+	var clusters []cluster
 	for _, ref := range refs {
 		done := a.Patience("the reservation")
-		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		r, err := resolveCluster(ctx, c, ref)
 		done()
 		if err != nil {
 			return err
 		}
 		if r.Frontend == nil || r.Frontend.Address == "" || r.Frontend.HostKey == "" {
-			return closed(a, r)
+			return closed(a, r.Reservation)
 		}
 		clusters = append(clusters, r)
 	}
 	var entries []sshEntry
-	for _, r := range clusters {
+	for _, found := range clusters {
+		r := found.lasting()
 		own := f
 		if own.user == "" {
 			own.user = a.AccountIn(ctx, r)
 		}
-		relay, err := relayFor(ctx, a, r, f.via, "--", r.Name)
+		relay, err := relayFor(ctx, a, found, f.via, "--", r.Name)
 		if err != nil {
 			return err
 		}
 		noteUnsavedToken(a, relay)
+		if relay == "" && found.mayMove() {
+			a.Note("the next date of %s may have another address; settings that last need --via host", r.Name)
+		}
 		e, err := files.entry(r, x.Place(), relay, own)
 		if err == nil && f.write {
 			e.File = files.config(e.Names[0])
@@ -160,7 +167,7 @@ func sshConfig(ctx context.Context, a *app.App, files sshFiles, f sshConfigFlags
 	return a.Print(api.List[sshEntry]{Items: entries}, func() { showEntries(a, entries, clusters) })
 }
 
-func showEntries(a *app.App, entries []sshEntry, clusters []api.Reservation) {
+func showEntries(a *app.App, entries []sshEntry, clusters []cluster) {
 	for i, e := range entries {
 		if len(e.Names) == 1 {
 			a.Note("%s is the name of something else in ~/.ssh; this cluster is %s", e.Cluster, e.Names[0])
@@ -171,7 +178,7 @@ func showEntries(a *app.App, entries []sshEntry, clusters []api.Reservation) {
 		}
 		name := e.Names[len(e.Names)-1]
 		fmt.Fprintf(a.Stdout, "Log in: ssh %s\n", name)
-		if n := clusters[i].Nodes; len(n) > 1 {
+		if n := clusters[i].lasting().Nodes; len(n) > 1 {
 			fmt.Fprintf(a.Stdout, "A worker: ssh %s.%s\n", n[1].Name, name)
 		}
 	}

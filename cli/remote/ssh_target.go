@@ -42,10 +42,11 @@ func doorOf(ctx context.Context, a *app.App, t target, user, identity string, ow
 	if t.user != "" && user != "" && t.user != user {
 		return nil, app.Usage("the account is given twice", "", api.FieldError{Field: "--user", Value: user, Want: "nothing, or " + app.OneLine(t.user) + " as before the @"})
 	}
-	r, err := a.Reservation(ctx, t.cluster)
+	found, err := findCluster(ctx, a, t.cluster)
 	if err != nil {
 		return nil, err
 	}
+	r := found.Reservation
 	if err := closed(a, r); err != nil {
 		return nil, err
 	}
@@ -57,7 +58,7 @@ func doorOf(ctx context.Context, a *app.App, t target, user, identity string, ow
 	if toFrontend {
 		login = own.args
 	}
-	if d.relay, err = relayFor(ctx, a, r, own.via, slices.Concat(login, d.account("-l", ""), []string{"--", r.Frontend.Address})...); err != nil || toFrontend {
+	if d.relay, err = relayFor(ctx, a, cluster{Reservation: r}, own.via, slices.Concat(login, d.account("-l", ""), []string{"--", r.Frontend.Address})...); err != nil || toFrontend {
 		return d, err
 	}
 	i := slices.IndexFunc(r.Nodes, func(n api.Node) bool { return n.Name == t.node })

@@ -23,11 +23,12 @@ func viaFlag(c *cobra.Command, via *string) {
 
 // relayFor returns ssh's ProxyCommand for a frontend, or "" if ssh connects by itself. login has ssh's
 // arguments for that frontend.
-func relayFor(ctx context.Context, a *app.App, r api.Reservation, via string, login ...string) (string, error) {
+func relayFor(ctx context.Context, a *app.App, c cluster, via string, login ...string) (string, error) {
 	var direct string
 	switch via = cmp.Or(via, a.Getenv("VCN_SSH_VIA"), "auto"); {
 	case via == "direct", via == "auto" && hasOwnWay(ctx, a, login):
 		return "", nil
+	case via == "auto" && c.mayMove():
 	case via == "auto":
 		direct = " --direct %h:%p"
 	case via != "host":
@@ -37,7 +38,7 @@ func relayFor(ctx context.Context, a *app.App, r api.Reservation, via string, lo
 	if err != nil {
 		return "", fmt.Errorf("find vcnctl itself: %w", err)
 	}
-	args := []string{program, "relay", r.ID}
+	args := []string{program, "relay", c.lasting().ID}
 	hosts := cmp.Or(strings.Join(a.Flags.Hosts, ","), strings.Join(app.SplitList(a.Getenv("VCN_HOST")), ","))
 	if hosts != "" {
 		args = append(args, "--host", hosts)

@@ -68,6 +68,7 @@ func carryOut(ctx context.Context, a *app.App, c *client.Client, f changeFlags, 
 	}
 	return a.Print(r, func() {
 		showChanged(a, r)
+		showRules(a, r, ch.Reach != nil || ch.ReachFrom != nil)
 		showAccounts(a, r, ch.Users)
 	})
 }

@@ -337,6 +337,7 @@ func waitReady(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	}
 	return a.Print(r, func() {
 		showLogin(a, r)
+		showRules(a, r, false)
 		fmt.Fprintf(a.Stdout, "Total time: %s\n", wording.Elapsed(a.Now().Sub(began)))
 	})
 }
@@ -345,6 +346,9 @@ func waitReady(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 func bookedLine(a *app.App, r api.Reservation) string {
 	if r.State == api.StateWaitlisted {
 		return fmt.Sprintf("%s (%s) is on the waitlist%s.", r.Name, r.ID, progress.WaitText(a, r.Wait))
+	}
+	if r.State == api.StateActive { // no new booking is, but "series open" answers with what runs
+		return fmt.Sprintf("%s (%s) runs already, until %s.", r.Name, r.ID, a.ClockTime(r.End))
 	}
 	return fmt.Sprintf("Reserved %s (%s): %s to %s, %s. %s", r.Name, r.ID, a.ClockTime(r.Start), a.ClockTime(r.End), r.State, usableText(a, r))
 }
@@ -356,7 +360,10 @@ func showBooked(a *app.App, r api.Reservation) {
 		return
 	}
 	showAddress(a, r)
-	fmt.Fprintf(a.Stdout, "Watch it come up: vcnctl watch %s\n", r.Name)
+	showRules(a, r, false)
+	if r.State != api.StateActive {
+		fmt.Fprintf(a.Stdout, "Watch it come up: vcnctl watch %s\n", r.Name)
+	}
 }
 
 // usableText says how long it will take, if it starts at once, and when

@@ -173,7 +173,8 @@ func volumeUndeleteCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "undelete NAME [NEW-NAME]", Short: "Take a deleted data volume, or the homes of a cluster, back",
 		Long: `Takes back one of vcnctl volume list --deleted, by name or id. A name means the one that was
-deleted last, but a blank one only if there is no other. It counts against the quota again.
+deleted last, but a blank one only if there is no other. It counts against the quota again,
+and keeps an expiry that is more than a day ahead.
 CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.`,
 		Example: app.Examples("After a release by mistake", "vcnctl volume undelete mine.homes\n  vcnctl reserve mine --for 8h --volume mine-homes:/home",
 			"Its name is taken by now", "vcnctl volume undelete course course-old"),

@@ -131,6 +131,8 @@ var calls = map[string][]call{
 	"DELETE /v1/reservations/{id}":                 {{by: owners, path: "/v1/reservations/{lab}", status: 202, foreign: 404}},
 	"GET /v1/reservations/{id}/events":             {{by: owners, path: "/v1/reservations/{lab}/events", status: 200, foreign: 404, shows: "{lab}"}},
 	"GET /v1/reservations/{id}/explain":            {{by: owners, path: "/v1/reservations/{lab}/explain", status: 200, foreign: 404}},
+	"GET /v1/reservations/{id}/packages":           {{by: owners, path: "/v1/reservations/{lab}/packages", status: 200, foreign: 404}},
+	"GET /v1/reservations/{id}/sbom":               {{by: owners, path: "/v1/reservations/{lab}/sbom", status: 200, foreign: 404}},
 	"GET /v1/reservations/{id}/usage":              {{by: owners, path: "/v1/reservations/{lab}/usage", status: 200, foreign: 404, shows: "{lab}"}},
 	"POST /v1/reservations/{id}/park":              {{by: owners, path: "/v1/reservations/{lab}/park", body: `{}`, status: 202, foreign: 404}},
 	"POST /v1/reservations/{id}/keep":              {{by: owners, path: "/v1/reservations/{lab}/keep", status: 200, foreign: 404}},

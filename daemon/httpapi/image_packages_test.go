@@ -1,34 +1,40 @@
 package httpapi_test
 
 import (
+	"context"
+	"errors"
 	"testing"
 
 	"vcn/api"
+	"vcn/api/sbom"
 	"vcn/daemon/control/controltest"
 )
 
-func TestOwnersSearchPackages(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1)
-	owner, h := w.token(api.TokenProject, "studio").Secret, controltest.HostID(0)
-	found := decode[api.List[api.Package]](t, w.ask(h, owner, "GET", api.PathPackages+"?search=%20fortran%20%20compiler", nil), 200).Items
-	if len(found) != 1 || found[0].Name != "fortran compiler" || found[0].Description != "50" {
-		t.Errorf("found %+v", found)
+func (h *host) imagePackages(_ context.Context, digest string) (api.ImagePackages, error) {
+	if h.lacksImages {
+		return api.ImagePackages{}, errors.New("no such image")
 	}
-	for query, want := range map[string]int{"": 422, "?search=x": 422, "?search=no+lists": 503, "?serch=gfortran": 422} {
-		if p := w.ask(h, owner, "GET", api.PathPackages+query, nil).problem(t); p.Status != want || p.Next == "" && want == 503 {
-			t.Errorf("%q: %+v, want status %d", query, p, want)
-		}
-	}
+	return api.ImagePackages{Digest: digest, OS: api.OSDebian13, Rolls: []string{}, Packages: map[string]string{"bash": "5.2"}}, nil
 }
 
-func TestReservationsSayThatPackagesWereNotChecked(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1) // nothing here looks for packages
-	spec := controltest.Spec("lab", 1)
-	spec.Packages = []string{"gfortran"}
-	if r := decode[api.Reservation](t, w.op("POST", api.PathReservations, spec), 201); r.Unchecked == "" {
-		t.Errorf("the answer does not say so: %+v", r)
+func TestPackagesOfAClusterComeFromAHostThatHasItsImage(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	r, one := lab(w)
+	w.hosts[controltest.HostID(0)].lacksImages = true
+	nodes := 0
+	for _, image := range decode[api.List[api.ImagePackages]](t, w.op("GET", one+"/packages", nil), 200).Items {
+		if image.Packages["bash"] == "5.2" {
+			nodes += len(image.Nodes)
+		}
 	}
-	if r := decode[api.Reservation](t, w.op("POST", api.PathReservations, controltest.Spec("plain", 1)), 201); r.Unchecked != "" {
-		t.Errorf("without packages: %q", r.Unchecked)
+	if nodes != len(r.Nodes) {
+		t.Errorf("%d of %d nodes have their packages listed", nodes, len(r.Nodes))
 	}
+	if bom := decode[sbom.CycloneDX](t, w.op("GET", one+"/sbom", nil), 200); bom.Metadata.Component.Name != r.Name {
+		t.Errorf("the bill is of %+v", bom.Metadata)
+	}
+	for _, h := range w.hosts {
+		h.lacksImages = true
+	}
+	decode[api.Problem](t, w.op("GET", one+"/packages", nil), 503)
 }

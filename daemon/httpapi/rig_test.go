@@ -58,8 +58,9 @@ type host struct {
 	// console is what nodes of its have written; nil: it keeps no consoles.
 	console func(ctx context.Context, reservation, node string, q httpapi.ConsoleQuery) (api.Console, error)
 	// meters is what nodes of its have used; nil: it cannot tell.
-	meters func(ctx context.Context) ([]httpapi.Metered, error)
-	load   map[string]api.LoadHistory // by reservation
+	meters      func(ctx context.Context) ([]httpapi.Metered, error)
+	lacksImages bool
+	load        map[string]api.LoadHistory // by reservation
 	// terminal gives seats at nodes of its; nil: it has none.
 	terminal func(ctx context.Context, reservation, node, name string) (httpapi.Terminal, error)
 	// frontend connects to a frontend of its; nil: to those of the world.
@@ -135,11 +136,12 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 			}
 			return w.frontends.Dial(ctx, reservation)
 		},
-		Restart:      func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
-		TerminalLook: look,
-		Installer:    installer{h},
-		Slices:       sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
-		LoadHistory:  func(reservation string) api.LoadHistory { return h.load[reservation] },
+		Restart:       func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
+		TerminalLook:  look,
+		Installer:     installer{h},
+		Slices:        sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
+		LoadHistory:   func(reservation string) api.LoadHistory { return h.load[reservation] },
+		ImagePackages: h.imagePackages,
 		Meters: func(ctx context.Context) ([]httpapi.Metered, error) {
 			if h.meters == nil {
 				return nil, errors.New("the hypervisor does not answer")

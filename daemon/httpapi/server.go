@@ -102,6 +102,8 @@ type Config struct {
 	Meters func(ctx context.Context) ([]Metered, error)
 	// Slices returns the way to the accounts on this host's frontends. Nil: there is none.
 	Slices func() Slices
+	// ImagePackages lists the packages of an image that this host has. Nil: it has none.
+	ImagePackages func(ctx context.Context, digest string) (api.ImagePackages, error)
 	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
 	LoadHistory func(reservation string) api.LoadHistory
 	// Packages finds the Debian packages whose name or description has all the words, best

@@ -80,6 +80,8 @@ var sentAgain = map[string]string{
 	"GET /v1/reservations/{id}/explain":               "always",
 	"GET /v1/reservations/{id}/nodes/{node}/console":  "always",
 	"GET /v1/reservations/{id}/nodes/{node}/terminal": "always",
+	"GET /v1/reservations/{id}/packages":              "always",
+	"GET /v1/reservations/{id}/sbom":                  "always",
 	"GET /v1/reservations/{id}/usage":                 "always",
 	"GET /v1/packages":                                "always",
 	"GET /v1/rolls":                                   "always",

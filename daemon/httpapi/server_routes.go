@@ -64,6 +64,7 @@ func (s *Server) registerOperations(c Control) {
 	entranceRoutes{s, c}.registerSSH()
 	entranceRoutes{s, c}.registerFiles()
 	s.registerUsage()
+	s.registerClusterPackages()
 	s.registerAccountUsage()
 	wasteRoutes{s, c}.registerLedger()
 	bookingRoutes{s, c}.registerOffers()
@@ -141,6 +142,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
 		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
 		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},
+		{"GET " + pathImagePackages + "{digest}", caller.Cooperate, s.serveImagePackages},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
 		{"POST " + pathSlices, caller.Cooperate, s.serveSlices},
 		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},

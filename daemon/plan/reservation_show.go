@@ -45,6 +45,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
 		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r)}
+	out.Reach, out.ReachFrom = v.Perimeter(r.Project, &r.Spec).Texts()
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
 	}
@@ -68,7 +69,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 // warningOf says what may not be meant in a reservation.
 func warningOf(v *fsm.View, r *model.Reservation) string {
 	_, all := r.Spec.CheckUserData()
-	all = append(all, storeWarnings(v, r)...)
+	all = slices.Concat(all, storeWarnings(v, r), api.RuleWarnings(r.Spec.Reach), api.RuleWarnings(r.Spec.ReachFrom))
 	if small := r.Spec.FrontendWarning(); small != "" {
 		all = append(all, small)
 	}

@@ -72,6 +72,7 @@ func (r refusal) Value(form, field, usual string) string {
 
 func (s *Server) clusterRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}", s.page(s.cluster))
+	mux.HandleFunc("GET /clusters/{id}/sbom", s.page(downloadSBOM))
 	mux.HandleFunc("GET /live/clusters/{id}", func(w http.ResponseWriter, r *http.Request) {
 		m := &meter{of: s.clusterData}
 		s.live("cluster", m.data, m.follow)(w, r)

@@ -53,6 +53,9 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	s.checks = hostchecktest.New(t, s.FSM, s.Control)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(s.Control, httpapi.Config{
+		ImagePackages: func(_ context.Context, digest string) (api.ImagePackages, error) {
+			return api.ImagePackages{Digest: digest}, nil
+		},
 		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	iso4217 "golang.org/x/text/currency"
+
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/calendar"
@@ -176,6 +178,13 @@ func Prices(v *fsm.View) api.Prices {
 		}
 	}
 	out := api.Prices{Items: OrEmpty([]api.PriceList(prices))}
+	for i, list := range prices {
+		replaced := i+1 < len(prices) && prices[i+1].From.Before(time.Now())
+		if _, err := iso4217.ParseISO(list.Currency); err != nil && !replaced {
+			out.Warnings = append(out.Warnings, "vcn knows no currency "+list.Currency+" in ISO 4217; correct a mistake soon, because past usage keeps its currency")
+		}
+	}
+	out.Warnings = slices.Compact(out.Warnings)
 	for _, pool := range withoutHosts(v, pools) {
 		out.Warnings = append(out.Warnings, "no host has a pool of devices "+pool+", so its price has no effect")
 	}

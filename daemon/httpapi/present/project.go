@@ -22,6 +22,7 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	for _, deleted := range v.DeletedVolumes(p.Name) {
 		d.DeletedVolumes = append(d.DeletedVolumes, deleted.Name)
 	}
+	d.Warnings = append(api.RuleWarnings(p.Reach), api.RuleWarnings(p.ReachFrom)...)
 	for _, name := range p.Shares {
 		if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return slices.Contains(h.Shares, name) }) {
 			d.Warnings = append(d.Warnings, "no host offers the share "+name+" now")

@@ -19,7 +19,7 @@ else
 	@$(PARTS) $(call tests-of,$(SCENARIO_FILES))
 endif
 
-TestRolls TestDebian12: TIMEOUT = 3h
+TestRolls TestDebian12 TestResearchersPrograms: TIMEOUT = 3h
 
 lab-guest: build build/vcn-lab ## a cluster on two lab machines, of Debian 13 and 12, installed as by an operator
 	$(TEST) $(TAGGED)labguest $(LAB_GUESTS)

@@ -1,0 +1,48 @@
+//go:build rooted && scenarios
+
+package e2e
+
+import (
+	"regexp"
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"vcn/api"
+)
+
+// researchMax bounds one script of testdata/research. An emulated frontend needs most of it for the environments.
+const researchMax = time.Hour
+
+// TestResearchersPrograms runs workflow programs from Debian and conda-forge on a cluster that starts without workers.
+func TestResearchersPrograms(t *testing.T) {
+	stopChannel := startHostsWithChannel(t)
+	alice := newLogin(t)
+	reserveBlueprint(t, alice, "lab", "autoscaling", "--up-to", "1", "--memory", "1GiB",
+		"--rolls", "slurm,accounting,python,devel,conda", "--packages", "snakemake,ipython3")
+	awaitState(t, "lab", api.StateActive, imagesMax+provisionMax)
+	ctl(t, "user", "add", "lab", "bob", "--key", newLogin(t).key+".pub")
+	if packages := ctl(t, "image", "packages", "lab"); !regexp.MustCompile(`(?m)^snakemake +\d\S+ +frontend,worker$`).MatchString(packages) {
+		t.Errorf("the packages are:\n%s", packages)
+	}
+	ctl(t, "cp", "-i", alice.key, "testdata/research", "lab:")
+	run := func(script string) bool {
+		return step(t, script, func(t *testing.T) {
+			t.Log(tail(alice.run(t, researchMax, "lab", api.FrontendName, "cd research && bash -eux "+script+".sh </dev/null\n"), 8))
+		})
+	}
+	if !run("environments") {
+		return
+	}
+	if err := stopChannel(); err != nil {
+		t.Fatal(err)
+	}
+	until(t, askMax, "the cluster to be without workers", func(ctx context.Context) (bool, string) {
+		r, err := query[api.Reservation](ctx, "show", "lab")
+		return err == nil && len(r.Nodes) == 1, fmt.Sprint(err, nodeStates(r))
+	})
+	for _, script := range []string{"submitit", "snakemake", "dask", "parsl", "apptainer", "jobs", "fairshare", "pip", "import-time"} {
+		run(script)
+	}
+}

@@ -3,9 +3,9 @@
 export SLURM_TIMELIMIT=10 SBATCH_TIMELIMIT=10
 
 # Temporary files and programs behind ssh go with their job. A person's login is no part of one.
-srun sh -ec 'touch /tmp/left /var/tmp/left /dev/shm/left; ssh compute-0 "cat /tmp/left && grep slurm /proc/self/cgroup && { sleep 4242 >/dev/null 2>&1 & }"'
+srun sh -ec 'touch /tmp/left /var/tmp/left /dev/shm/left; ssh $SLURMD_NODENAME "cat /tmp/left && grep slurm /proc/self/cgroup && { sleep 4242 >/dev/null 2>&1 & }"'
 srun sh -c '! { find /tmp /var/tmp /dev/shm -name left; pgrep -fx "sleep 4242"; } | grep .'
-srun sh -c 'ssh frontend ssh compute-0 cat /proc/self/cgroup' | grep -v slurm
+srun sh -c 'ssh frontend ssh $SLURMD_NODENAME cat /proc/self/cgroup' | grep -v slurm
 [ "$(ulimit -Su 500 && srun bash -c 'ulimit -u')" -gt 500 ]
 srun which curl wget unzip
 

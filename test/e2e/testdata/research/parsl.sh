@@ -18,7 +18,7 @@ def fail():
 if __name__ == "__main__":
     provider = SlurmProvider(walltime="00:20:00", worker_init="module load lab", cmd_timeout=120)
     with parsl.load(parsl.Config(executors=[HighThroughputExecutor(provider=provider, address="frontend")])):
-        assert where().result() == "compute-0"
+        assert where().result().startswith("compute-")
         assert isinstance(fail().exception(), BashExitFailure)
 END
 python with_parsl.py

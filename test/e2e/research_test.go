@@ -12,7 +12,7 @@ import (
 	"vcn/api"
 )
 
-// researchMax bounds one script of testdata/research. An emulated frontend needs most of it for the environments.
+// researchMax bounds one script in the directory research. An emulated frontend needs most of it for the environments.
 const researchMax = time.Hour
 
 // TestResearchersPrograms runs workflow programs from Debian and conda-forge on a cluster that starts without workers.
@@ -26,7 +26,7 @@ func TestResearchersPrograms(t *testing.T) {
 	if packages := ctl(t, "image", "packages", "lab"); !regexp.MustCompile(`(?m)^snakemake +\d\S+ +frontend,worker$`).MatchString(packages) {
 		t.Errorf("the packages are:\n%s", packages)
 	}
-	ctl(t, "cp", "-i", alice.key, "testdata/research", "lab:")
+	ctl(t, "cp", "-i", alice.key, "research", "lab:")
 	run := func(script string) bool {
 		return step(t, script, func(t *testing.T) {
 			t.Log(tail(alice.run(t, researchMax, "lab", api.FrontendName, "cd research && bash -eux "+script+".sh </dev/null\n"), 8))

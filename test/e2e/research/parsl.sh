@@ -1,6 +1,7 @@
 #!/bin/bash
 module load lab
 cat >with_parsl.py <<'END'
+import socket
 import parsl
 from parsl.app.errors import BashExitFailure
 from parsl.executors import HighThroughputExecutor
@@ -17,7 +18,7 @@ def fail():
 
 if __name__ == "__main__":
     provider = SlurmProvider(walltime="00:20:00", worker_init="module load lab", cmd_timeout=120)
-    with parsl.load(parsl.Config(executors=[HighThroughputExecutor(provider=provider, address="frontend")])):
+    with parsl.load(parsl.Config(executors=[HighThroughputExecutor(provider=provider, address=socket.gethostbyname("frontend"))])):
         assert where().result().startswith("compute-")
         assert isinstance(fail().exception(), BashExitFailure)
 END

@@ -3,9 +3,9 @@
 package e2e
 
 import (
-	"regexp"
 	"context"
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 

@@ -1,13 +1,12 @@
 package cluster
 
 import (
+	"context"
 	"io"
 	"net"
 	"net/http"
 	"testing"
 	"time"
-
-	"golang.org/x/net/http2"
 )
 
 // laggingConn hands on late what it reads, as a connection does whose buffers are full.
@@ -42,11 +41,12 @@ func TestAnswerOutlastsAReceiverThatLagsBehind(t *testing.T) {
 		}
 		defer time.Sleep(2 * lag) // for the last read
 		defer conn.Close()
-		transport, err := new(http2.Transport).NewClientConn(laggingConn{conn, lag})
-		if err != nil {
-			t.Fatal(err)
+		transport := &http.Transport{
+			Protocols:   new(http.Protocols),
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return laggingConn{conn, lag}, nil },
 		}
-		res, err := (&http.Client{Transport: transport}).Get("https://sender/memory")
+		transport.Protocols.SetUnencryptedHTTP2(true) // conn has TLS already
+		res, err := (&http.Client{Transport: transport}).Get("http://sender/memory")
 		if err != nil {
 			t.Fatal(err)
 		}

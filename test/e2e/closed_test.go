@@ -35,10 +35,9 @@ func onPublic(last, port int) string {
 
 // listenOutside listens in a new namespace on the public network.
 func listenOutside(tb testing.TB, servers ...string) (all []net.Listener) {
-	ns := bedName + "-site"
-	remove := func() { _ = exec.Command("ip", "netns", "del", ns).Run() }
-	remove() // that of a run that was interrupted
-	tb.Cleanup(remove)
+	ns := outsideNamespace()
+	removeOutsideNamespace() // that of a run that was killed
+	tb.Cleanup(removeOutsideNamespace)
 	script := fmt.Sprintf(`ip netns add %[1]s; ip -n %[2]s link add site type veth peer name eth0 netns %[1]s
 ip -n %[2]s link set site master pub up; ip -n %[1]s link set eth0 up
 for server; do ip -n %[1]s addr replace ${server%%:*}/24 dev eth0; done`, ns, bedName+"-sw")

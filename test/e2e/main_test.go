@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"strconv"
@@ -206,10 +207,18 @@ func down() error {
 	ctx, cancel := context.WithTimeout(context.Background(), bedMax)
 	defer cancel()
 	defer unmountStores()
+	removeOutsideNamespace() // a run that was interrupted or killed has not removed it
 	if err := errors.Join(connections.Close(), bed.Down(ctx)); err != nil {
 		return err
 	}
 	return leftovers()
+}
+
+// outsideNamespace names the network namespace in which tests play the site's other servers.
+func outsideNamespace() string { return bedName + "-site" }
+
+func removeOutsideNamespace() {
+	_ = exec.Command("ip", "netns", "del", outsideNamespace()).Run() // most tests have none
 }
 
 // unmountStores unmounts the file systems that a test has given its stores.

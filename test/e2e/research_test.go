@@ -32,7 +32,7 @@ func TestResearchersPrograms(t *testing.T) {
 			t.Log(tail(alice.run(t, researchMax, "lab", api.FrontendName, "cd research && bash -eux "+script+".sh </dev/null\n"), 8))
 		})
 	}
-	if !run("environments") {
+	if !run("environments") || !run("own-environment") {
 		return
 	}
 	if err := stopChannel(); err != nil {
@@ -42,7 +42,7 @@ func TestResearchersPrograms(t *testing.T) {
 		r, err := query[api.Reservation](ctx, "show", "lab")
 		return err == nil && len(r.Nodes) == 1, fmt.Sprint(err, nodeStates(r))
 	})
-	for _, script := range []string{"submitit", "snakemake", "dask", "parsl", "apptainer", "jobs", "fairshare", "pip", "import-time"} {
+	for _, script := range []string{"submitit", "import-time", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
 		run(script)
 	}
 }

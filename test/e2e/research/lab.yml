@@ -5,5 +5,3 @@ dependencies:
   - python=3.13
   - numpy
   - submitit
-  - dask-jobqueue
-  - parsl

@@ -10,6 +10,15 @@ import (
 	"vcn/internal/lazyregexp"
 )
 
+// AtEnd says what happens at the end of a slot.
+type AtEnd struct {
+	Action    string   `json:"action,omitempty" enum:"release,park" doc:"release deletes the disks of the nodes; park keeps them and holds nothing else; data volumes stay; default release"`
+	Grace     string   `json:"grace,omitempty" doc:"time after the end, 0s-1h, in which users can still save their work; booked with the slot; default 0s"`
+	ParkFor   string   `json:"parkFor,omitempty" doc:"how long parked volumes are kept; 1h-1y; default 30d"`
+	Warn      []string `json:"warn,omitempty" doc:"how long before the end to warn, at most 5; 0s alone: never; default 1d, 1h, 10m"`
+	KeepHomes string   `json:"keepHomes,omitempty" doc:"name of a new data volume of the project as which the homes stay after the end. It is booked from now on; not for a series, nor with each; default: the homes are deleted at the end"`
+}
+
 // Limits of what happens at the end of a slot, and of who is told.
 const (
 	GraceMax       = time.Hour

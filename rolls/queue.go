@@ -14,6 +14,19 @@ func (r Recipe) TellsQueue() bool {
 		slices.ContainsFunc(files, func(f File) bool { return f.Path == guestapi.QueueProgram })
 }
 
+// SchedulerWithoutJobsHook returns a roll with a scheduler that cannot tell a run of its jobs, or nil.
+func (r Recipe) SchedulerWithoutJobsHook() *Roll {
+	files := r.Files()
+	for _, f := range files {
+		name, drains := strings.CutPrefix(f.Path, guestapi.Dir+"scheduler.d/")
+		isScheduler := drains && !strings.HasSuffix(name, ".storage") // those drain data nodes
+		if isScheduler && !slices.ContainsFunc(files, func(f File) bool { return f.Path == guestapi.JobsHooks+name }) {
+			return f.Roll
+		}
+	}
+	return nil
+}
+
 // withoutExtras returns the data of the cluster without its extra workers. They come and go, so no ready command may
 // wait for them.
 func (d Data) withoutExtras() Data {

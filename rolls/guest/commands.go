@@ -51,6 +51,9 @@ var commands = []command{
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.QueueWait, "SECONDS MARK", "wait for a change of a queue, and print the next MARK", awaitQueue},
+	{guestapi.Run, "order SECONDS", "take the run on standard input, wait for news, and print its status", orderRun},
+	{guestapi.Run, "supervise", "start its command once, and wait for its jobs", superviseRun},
+	{guestapi.Run, "attach ID USER UPLOAD OFFSET", "send its log and its status to vcnctl", attachToRun},
 	{guestapi.Seff, ownArgs, "tell how much of its cores and memory a job has used", seff.Main},
 	{guestapi.Slices, "watch", "end programs of accounts that exceed their limits",
 		func(n node.Node, _ []string) error { return limits.Open(n).Watch() }},
@@ -104,7 +107,7 @@ func (c command) matches(name string, args []string) bool {
 func printHelp(w io.Writer) {
 	fmt.Fprint(w, "vcn-guest does vcn's work in a node. Hosts and rolls run it as root.\n\n")
 	for _, c := range commands {
-		fmt.Fprintf(w, "  %-25s%s\n", string(c.ability)+" "+c.args, c.help)
+		fmt.Fprintf(w, "  %-34s%s\n", string(c.ability)+" "+c.args, c.help)
 	}
 	fmt.Fprint(w, "\nExample: sudo /usr/lib/vcn/vcn-guest slices usage\n")
 }

@@ -4,10 +4,12 @@
 //	                              in-use, queue-wait   package activity
 //	                              slices usage, end    package limits
 //	                              space                package node
+//	                              run order            package run
 //	hooks of rolls ─────────────▶ accounts, homes      package accounts
 //	                              broadcast            package node
 //	systemd ────────────────────▶ slices watch         package limits
 //	                              app-guard            package appguard
+//	                              run supervise        package run
 //
 // vcn-init shares the packages edits and passwd, and hosts share guestapi. The program imports nothing
 // else of vcn, so that other changes leave the digests of images alone.

@@ -19,6 +19,7 @@ const (
 	InUse     Ability = "in-use"
 	Live      Ability = "live"
 	QueueWait Ability = "queue-wait"
+	Run       Ability = "run"
 	Seff      Ability = "seff"
 	Slices    Ability = "slices"
 	Space     Ability = "space"
@@ -26,7 +27,7 @@ const (
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, QueueWait, Seff, Slices, Space}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, QueueWait, Run, Seff, Slices, Space}
 }
 
 // Path returns where a node has the command.

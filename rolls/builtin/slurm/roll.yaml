@@ -34,6 +34,7 @@ apply:
       - {path: /etc/systemd/system/vcn-slurm-slot.service, source: vcn-slurm-slot.service}
       - {path: /etc/systemd/system/vcn-slurm-slot.timer, source: vcn-slurm-slot.timer}
       - {path: /usr/lib/vcn/scheduler.d/slurm, source: scheduler, mode: "0755"}
+      - {path: /usr/lib/vcn/jobs.d/slurm, source: jobs, mode: "0755"}
       - {path: /usr/lib/vcn/queue.d/slurm, source: queue, mode: "0755"}
       - {path: /usr/lib/vcn/queue.d/slurm.watch, source: queue.watch}
       - {path: /usr/lib/vcn/slurm-ends, source: slurm-ends, mode: "0755"}

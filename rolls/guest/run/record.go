@@ -1,0 +1,117 @@
+package run
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"vcn/rolls/guest/node"
+	"vcn/rolls/guestapi"
+)
+
+const (
+	homesDir   = "/home/"
+	recordsDir = homesDir + ".vcn-runs/"
+	// liveDir has the order, and the record as of this boot.
+	liveDir   = "/run/vcn-run/"
+	orderFile = liveDir + "order"
+	// A record has one block from its start, so the outcome can be written to a full disk.
+	recordBytes = 4096
+)
+
+// record is all that a frontend must remember of a run.
+type record struct {
+	guestapi.RunStatus
+	CommandEnded bool
+	CommandExit  int
+	Interrupted  bool // nobody has seen the command's end
+	Restarted    bool
+	Failures     []string // the first jobs that have failed
+	FailureCount int
+}
+
+func logFile(id string) string    { return recordsDir + id + ".log" }
+func recordFile(id string) string { return recordsDir + id + ".json" }
+
+func readRecord(n node.Node, file string) (r record, found bool) {
+	if json.Unmarshal([]byte(n.Text(file)), &r) != nil {
+		return record{RunStatus: guestapi.RunStatus{State: guestapi.RunWaiting}}, false
+	}
+	return r, true
+}
+
+// currentStatus also finds the status of a run whose cluster has ended.
+func currentStatus(n node.Node, id string) guestapi.RunStatus {
+	r, found := readRecord(n, liveDir+id)
+	if !found {
+		r, _ = readRecord(n, recordFile(id))
+	}
+	return r.RunStatus
+}
+
+func (r record) encode() []byte {
+	text, _ := json.Marshal(r) // it has only texts and numbers
+	return text
+}
+
+// publish shows the record to the host and to clients.
+func (r record) publish(n node.Node, id string) error {
+	return n.Replace(liveDir+id, node.File{Content: r.encode(), Mode: 0o644, UID: os.Getuid(), GID: os.Getgid()})
+}
+
+// persist writes the record to the disk of the homes.
+func (r record) persist(n node.Node, id string) error {
+	text := string(r.encode())
+	return n.Write(recordFile(id), text+strings.Repeat(" ", max(recordBytes-len(text), 0)), os.O_SYNC)
+}
+
+// flushHomes writes all that is cached of the homes to their disk.
+func flushHomes(n node.Node) error {
+	homes, err := os.Open(n.Path(homesDir))
+	if err != nil {
+		return err
+	}
+	return cmp.Or(unix.Syncfs(int(homes.Fd())), homes.Close())
+}
+
+func readOrder(n node.Node) (order guestapi.RunOrder, err error) {
+	if err := json.Unmarshal([]byte(n.Text(orderFile)), &order); err != nil {
+		return order, fmt.Errorf("read %s: %w", orderFile, err)
+	}
+	return order, nil
+}
+
+// lockHome takes the flock(2) of a home. Attached clients share it. Of all files, only the home is sure to exist
+// before a run, and cannot be replaced by its account.
+func lockHome(n node.Node, user string, how int) (*os.File, error) {
+	home, err := os.Open(n.Path(homesDir + user))
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(home.Fd()), how); err != nil {
+		home.Close()
+		return nil, err
+	}
+	return home, nil
+}
+
+func isAttached(n node.Node, user string) bool {
+	home, err := lockHome(n, user, unix.LOCK_EX|unix.LOCK_NB)
+	if err == nil {
+		home.Close()
+	}
+	return errors.Is(err, unix.EWOULDBLOCK)
+}
+
+func uploadMark(user, upload string) string {
+	return homesDir + user + "/" + guestapi.UploadsDir + upload
+}
+
+func isUploaded(n node.Node, user, upload string) bool {
+	return upload == "" || n.Exists(uploadMark(user, upload))
+}

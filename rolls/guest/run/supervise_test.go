@@ -1,0 +1,159 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"vcn/rolls/guest/node"
+	"vcn/rolls/guestapi"
+)
+
+// frontend has the account alice, and a scheduler whose jobs are the lines of her file "queue".
+type frontend struct {
+	node.Node
+	t     *testing.T
+	order guestapi.RunOrder
+}
+
+func newFrontend(t *testing.T, script string, args ...string) *frontend {
+	f := &frontend{node.At(t.TempDir()), t, guestapi.RunOrder{ID: "r", User: "alice", Command: append([]string{"sh", "-c", script, "sh"}, args...)}}
+	f.write(node.AccountList, fmt.Sprintf("alice %d admin\n", os.Getuid()))
+	f.write("/home/alice/queue", "")
+	f.write(guestapi.JobsHooks+"test", "#!/bin/sh\nif [ $1 = cancel ]; then : >~/queue; else cat ~/queue; fi")
+	f.write(guestapi.Dir+"slice-join", "#!/bin/sh")
+	f.write("/bin/runuser", "#!/bin/sh\nshift 4; exec bash --noprofile \"$@\"")
+	t.Setenv("PATH", f.Path("/bin")+":"+os.Getenv("PATH"))
+	t.Setenv("HOME", f.Path("/home/alice"))
+	return f
+}
+
+func (f *frontend) write(name, text string) {
+	if err := f.Replace(name, node.File{Content: []byte(text), Mode: 0o755, UID: os.Getuid(), GID: os.Getgid()}); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// boot supervises the order, until the result shuts the frontend down.
+func (f *frontend) boot() (shutDown func()) {
+	order, err := json.Marshal(f.order)
+	if err := errors.Join(err, os.RemoveAll(f.Path(liveDir))); err != nil {
+		f.t.Fatal(err)
+	}
+	f.write(orderFile, string(order))
+	ctx, cancel := context.WithCancel(f.t.Context())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := Supervise(ctx, f.Node, Timeouts{Upload: time.Millisecond, Stalled: time.Millisecond, Fetch: time.Hour}); err != nil {
+			f.t.Error(err)
+		}
+	}()
+	shutDown = func() { cancel(); <-ended }
+	f.t.Cleanup(shutDown)
+	return shutDown
+}
+
+// await waits until the state, the exit code, the message and the log are these.
+func (f *frontend) await(want string) {
+	f.t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+		r, published := readRecord(f.Node, liveDir+"r")
+		got := fmt.Sprintf("%s %d|%s|%s", r.State, r.ExitCode, r.Message, strings.TrimSpace(endOfLog(f.Node, "r")))
+		if r.Attached {
+			got += "|attached"
+		}
+		if published && got == want {
+			return
+		} else if time.Now().After(deadline) {
+			f.t.Fatalf("the run is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOutcomeSaysWhatHasFailed(t *testing.T) {
+	for script, want := range map[string]string{
+		`printf '[%s]' "$@"`:              `succeeded 0||[a b][it's "$x" *][]`,
+		"echo no >&2; exit 7":             "failed 7|the command exited with status 7|no",
+		"echo failed 4 broke >queue":      "failed 1|job 4 broke|",
+		"seq -f 'failed %g x' 5 >queue":   "failed 1|5 jobs failed; job 1 x; job 2 x; job 3 x|",
+		"echo blocked 4 waits: No >queue": "failed 1|job 4 waits: No, so it could never start|",
+		"echo active 4 runs >queue":       "running 0|job 4 runs|",
+		"rm queue":                        "running 0|test does not answer|",
+	} {
+		f := newFrontend(t, script, "a b", `it's "$x" *`, "")
+		shutDown := f.boot()
+		f.await(want)
+		shutDown()
+	}
+}
+
+func TestRestartNeverRepeatsTheCommand(t *testing.T) {
+	const interrupted = "interrupted 1|the frontend restarted while the command ran, and it was not started again|"
+	f := newFrontend(t, "echo once; exec sleep 600")
+	for _, want := range []string{"running 0||once", interrupted + "once", interrupted + "once"} {
+		shutDown := f.boot()
+		f.await(want)
+		shutDown()
+	}
+	f = newFrontend(t, "echo twice") // with blank homes
+	f.order.Started = true
+	f.boot()
+	f.await(interrupted)
+}
+
+func TestJobsOutlastARestart(t *testing.T) {
+	f := newFrontend(t, "echo twice")
+	if err := (record{RunStatus: guestapi.RunStatus{Started: true}, CommandEnded: true}).persist(f.Node, "r"); err != nil {
+		t.Fatal(err)
+	}
+	f.write("/home/alice/queue", "active 4 runs")
+	f.boot()
+	f.await("running 0|job 4 runs|")
+	f.write("/home/alice/queue", "")
+	f.await("succeeded 0|the frontend restarted after the command's end|")
+}
+
+func TestUploadThatBrokeOffNeverRuns(t *testing.T) {
+	f := newFrontend(t, "echo ran")
+	f.order.Upload, f.order.Dir = "u", "d"
+	f.boot()
+	f.await("failed 1|the command was not started: the upload of d is not complete|")
+}
+
+func TestAttachedClientKeepsTheClusterForItsFiles(t *testing.T) {
+	f := newFrontend(t, "echo ran")
+	f.order.Upload = "u"
+	client, err := lockHome(f.Node, "alice", unix.LOCK_SH)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.boot()
+	f.await("waiting 0|its files have not all arrived|")
+	f.write(uploadMark("alice", "u"), "")
+	f.await("succeeded 0||ran|attached")
+	client.Close()
+	f.await("succeeded 0||ran")
+}
+
+func TestQueueIsStalledOnlyIfNothingCanStartAJob(t *testing.T) {
+	for _, c := range []struct {
+		beside                     jobState
+		mayGrow, commandRuns, want bool
+	}{
+		{"active", false, false, false}, {jobBlocked, true, true, true},
+		{jobHeld, false, true, false}, {jobHeld, true, false, true},
+		{jobLacksWorkers, true, false, false}, {jobLacksWorkers, false, true, true},
+	} {
+		if isStalled([]job{{state: jobBlocked}, {state: c.beside}}, c.mayGrow, c.commandRuns) != c.want {
+			t.Errorf("%+v does not hold", c)
+		}
+	}
+}

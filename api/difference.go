@@ -75,6 +75,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 	if spec.UserData != now.UserData {
 		k.bad("userData", showUserData(spec.UserData), "the one that it was booked with: cloud-init applies it once")
 	}
+	if !sameRun(now.Run, spec.Run) {
+		k.bad("run", spec.Run.Line(), "the one that it was booked with: for another run reserve a new cluster")
+	}
 	if spec.MinWorkers != now.MinWorkers {
 		k.bad("minWorkers", fmt.Sprint(spec.MinWorkers), fmt.Sprint(now.MinWorkers)+", as when it was booked")
 	}

@@ -67,6 +67,13 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"reach":     {want: wantReach, single: true},
 		"reachFrom": {want: wantReach, single: true},
 	},
+	reflect.TypeFor[Run](): {
+		"command": {want: wantRunCommand, numbers: true},
+		"user":    {want: "one of the cluster's accounts"},
+		"dir":     {want: wantRunPath, numbers: true},
+		"fetch":   {want: wantRunFetch, numbers: true, single: true},
+		"upload":  {want: wantName, shape: nameShape},
+	},
 	reflect.TypeFor[VolumeMount](): {
 		"name":  {want: wantName, shape: nameShape},
 		"mount": {want: wantMount},

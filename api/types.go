@@ -72,6 +72,8 @@ type Spec struct {
 	Reach     []string     `json:"reach,omitempty" change:"in place" doc:"what the cluster may connect to: none, all, or at most 64 IPv4 addresses and networks with optional ports, such as 192.0.2.7:27000 or 192.0.2.0/24:53/udp. It can only narrow the project's rules; default: the project's"`
 	ReachFrom []string     `json:"reachFrom,omitempty" change:"in place" doc:"who may connect to the frontend, written as reach, with the frontend's ports. vcnctl and the pages work with none; default: the project's"`
 	Shares    []ShareMount `json:"shares,omitempty" change:"never" doc:"directories of the site that each node has read-only, at most 8; default: none"`
+
+	Run *Run `json:"run,omitempty" change:"never" doc:"a command that starts once, when the cluster is active; in a series on each date. When it has ended and the queue is empty, the cluster ends; default: none"`
 }
 
 // Slot says when. Start is "asap" or a time; give End or For. With asap the slot counts from when
@@ -157,6 +159,8 @@ type Reservation struct {
 
 	Waiting *Waiting `json:"waiting,omitempty" doc:"why a job does not get the extra workers that it needs; see spec.workers[].upTo"`
 	Idle    *Idle    `json:"idle,omitempty" doc:"while it has no login, no job and no load"`
+
+	Run *RunStatus `json:"run,omitempty" doc:"what has become of spec.run"`
 
 	Reach     []string `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to, by the rules of both its project and its specification"`
 	ReachFrom []string `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`

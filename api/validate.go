@@ -190,6 +190,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 		c.users("users", s.Users, true)
 	}
 	c.each(s)
+	c.run(s)
 	c.atEnd("atEnd", s.AtEnd)
 	c.notify("notify", s.Notify)
 	return c.errs

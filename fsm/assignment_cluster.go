@@ -42,6 +42,7 @@ func (w *work) cluster(r *model.Reservation) {
 	}
 	if r.Nodes[0].Host == w.self {
 		c.End = r.End
+		w.run(r)
 		for i := range r.Nodes {
 			switch n := &r.Nodes[i]; {
 			case n.Leaving && r.Relieved(n):

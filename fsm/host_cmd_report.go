@@ -85,6 +85,7 @@ func (s *survey) merge(objects []model.Object) {
 		o.ShareTrouble = clip(o.ShareTrouble)
 		o.Repair = clip(o.Repair)
 		o.Output = clipOutput(o.Output)
+		o.Run.Message, o.Run.Log = clip(o.Run.Message), clipOutput(o.Run.Log)
 		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""
 		}

@@ -121,6 +121,7 @@ const (
 	TypeHostShutdownNote   Type = 104
 	TypePoolsRetire        Type = 108
 	TypePoolGatewaySet     Type = 109
+	TypeRunEnd             Type = 110
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

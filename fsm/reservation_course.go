@@ -183,11 +183,13 @@ func (t *tx) rewrite(r *model.Reservation) {
 	t.put(tabReservations, r)
 }
 
-// keepHomesAfter moves the expiry of a date's homes behind the time in which its course can be opened.
+// keepHomesAfter moves the expiry of a date's homes behind the time in which its course can be opened, or its results
+// can be fetched.
 func (t *tx) keepHomesAfter(r *model.Reservation) error {
 	v, ok := t.dataVolume(r.Project, r.Spec.HomeVolume())
-	until := r.Over().Add(r.Access.After)
-	if r.Access.After == 0 || !ok || v.Expires.IsZero() || !until.After(later(v.Expires, t.now)) {
+	after := max(r.Access.After, timeToFetch(r))
+	until := r.Over().Add(after)
+	if after == 0 || !ok || v.Expires.IsZero() || !until.After(later(v.Expires, t.now)) {
 		return nil
 	}
 	t.dataEvent(v, "kept", "it has the homes of %s: kept %s", r.Name, keptText(until))

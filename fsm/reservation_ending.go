@@ -69,6 +69,7 @@ func (t *tx) markEnding(r *model.Reservation, outcome api.State, why string) {
 		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = model.Lag{}, "", false
 	}
 	r.Idle = api.Idle{}
+	t.closeRun(r)
 }
 
 // noticeGrace tells the users of a cluster in its grace when the nodes stop.
@@ -315,6 +316,7 @@ func (t *tx) close(r *model.Reservation) {
 	}
 	t.unbookAll(r.ID)
 	t.setState(r, r.Outcome)
+	t.closeRun(r)
 	r.Closed, r.Conditions, r.Rollout = t.now, nil, nil
 	r.Secrets = hostKey(r.Secrets)
 	if !t.has(keptHostKeys) {

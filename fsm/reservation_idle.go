@@ -21,7 +21,7 @@ func (e *edit) trackIdleTime() {
 	if !t.has(idleTracking) {
 		return
 	}
-	idle := r.State == api.StateActive && !r.Halted()
+	idle := r.State == api.StateActive && !r.Halted() && !r.HasOpenRun()
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !e.unaffected(i) {

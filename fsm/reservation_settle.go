@@ -117,6 +117,7 @@ func (e *edit) settleRunning() {
 	e.advanceOperations()
 	e.advanceProvisioning()
 	e.confirmHostWork()
+	e.trackRun()
 	e.summarizeHealth()
 }
 

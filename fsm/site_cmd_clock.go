@@ -38,6 +38,9 @@ func (ClockAdvance) apply(t *tx) error {
 // elapse does what is due for r.
 func (t *tx) elapse(r *model.Reservation) {
 	over := !r.End.After(t.now)
+	if over && r.State == api.StateActive {
+		t.timeOutRun(r)
+	}
 	switch {
 	case r.Lingers():
 		r.LingersUntil = time.Time{}

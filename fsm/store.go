@@ -179,6 +179,7 @@ var _ = registerTable(tabReservations, schema[model.Reservation]{
 		{"idle", reservationByIdle},
 		{"opens", reservationByOpens},
 		{"open", reservationIfOpen},
+		{"runFinished", reservationIfRunFinished},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

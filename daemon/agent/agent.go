@@ -137,10 +137,11 @@ const (
 
 // Agent runs the reconcile loop. Make one with New, run it with Run.
 type Agent struct {
-	cfg      Config
-	log      *slog.Logger
-	wake     chan struct{}
-	answered chan struct{} // see sendHoldings
+	cfg         Config
+	log         *slog.Logger
+	wake        chan struct{}
+	answered    chan struct{} // see sendHoldings
+	runsChanged chan struct{} // see followRuns
 
 	mu     sync.Mutex
 	assign model.Assignment
@@ -168,6 +169,7 @@ type Agent struct {
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
 	queues  map[hostops.LeasedNode]queueState
+	runs    map[hostops.LeasedNode]runState
 	uses    map[hostops.LeasedNode]use
 
 	transfers  transfers
@@ -224,6 +226,7 @@ func New(cfg Config) (*Agent, error) {
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
+		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1),
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
 	}
@@ -367,7 +370,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
-		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
+		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, runs: a.runs, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
 		drifts: a.drift.nodes,

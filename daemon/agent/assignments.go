@@ -75,6 +75,7 @@ func (a *Agent) take(as model.Assignment) error {
 	a.withdrawOffers()
 	a.mu.Unlock()
 	a.forgetRolls(as)
+	pause.Wake(a.runsChanged)
 	pause.Wake(a.lease.wake)
 	a.poke()
 	return nil

@@ -56,6 +56,7 @@ type diffInput struct {
 	offers      map[string]*offer           // by ticket
 	spaces      map[hostops.LeasedNode]space
 	queues      map[hostops.LeasedNode]queueState
+	runs        map[hostops.LeasedNode]runState
 	uses        map[hostops.LeasedNode]use
 	transfers   transfers // diff removes from it
 	bars        bars
@@ -197,6 +198,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 				act.object.Message, act.object.ShareTrouble = in.rivalMessage(n), in.shareTrouble(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
+				act.object.Run = in.runs[leasedNode(n)].report
 			} else {
 				in.uses[leasedNode(n)] = use{last: in.now} // it cannot be asked
 			}

@@ -40,5 +40,6 @@ func (a *Agent) runProbes(ctx context.Context) {
 	}
 	if a.cfg.Guests != nil {
 		probe(queueEvery, func() time.Duration { return a.probeQueues(ctx, running.Go) })
+		running.Go(func() { a.followRuns(ctx, running.Go) })
 	}
 }

@@ -22,6 +22,7 @@ type watched struct {
 	id    string
 	queue string
 	quiet bool
+	run   model.RunReport
 }
 
 // elastic runs a test on three hosts of four cores. The cluster has a frontend and a worker of one core each.
@@ -54,7 +55,7 @@ func (w *watched) pass(d time.Duration) {
 		synctest.Wait()
 		w.ReportNodes(func(o *model.Object) {
 			if o.Quiet = w.quiet; o.Reservation == w.id && o.Node == api.FrontendName {
-				o.Queue = w.queue
+				o.Queue, o.Run = w.queue, w.run
 			}
 		})
 	}

@@ -101,6 +101,7 @@ var specFields = map[string][]setter{
 	"reach":            optional(func(s *api.Spec) *[]string { return &s.Reach }, []string{"none"}, []string{"192.0.2.7:27000", "198.51.100.0/24"}),
 	"reachFrom":        optional(func(s *api.Spec) *[]string { return &s.ReachFrom }, []string{"none"}, []string{"all"}),
 	"shares":           optional(func(s *api.Spec) *[]api.ShareMount { return &s.Shares }, []api.ShareMount{{Name: "genomes", Mount: "/genomes"}}),
+	"run":              optional(func(s *api.Spec) **api.Run { return &s.Run }, &api.Run{Command: []string{"make"}}, &api.Run{Command: []string{"make"}, Dir: "a"}),
 	"keepAddress":      values(func(s *api.Spec) *bool { return &s.KeepAddress }, false, true),
 
 	"users.name":   {leftOut, func(s *api.Spec) { s.Users = append(s.Users, bob) }, func(s *api.Spec) { s.Users = append([]api.User{bob}, s.Users...) }},

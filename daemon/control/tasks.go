@@ -38,6 +38,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
 		{Name: "autoscale", wakes: autoscale.wakes, round: autoscale.round, perStep: 1},
 		{Name: "idle", wakes: idle.wakes, round: idle.round},
+		{Name: "runs", wakes: onFinishedRuns, round: c.endFinishedRuns},
 		{Name: "openings", wakes: openings.wakes, round: openings.round},
 		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true, inRecovery: true, inShutdown: true},
 		{Name: "recovery", wakes: onRecovery, round: c.advanceRecovery, inRecovery: true, inShutdown: true},

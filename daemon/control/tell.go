@@ -61,8 +61,8 @@ var told = map[string]bool{
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
 	diskLost: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
-	"reservation.recovered": true,
-	"volume.backup_failed":  true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
+	"reservation.recovered": true, "run.finished": true,
+	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
 }
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves

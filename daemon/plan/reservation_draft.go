@@ -90,6 +90,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
+	if spec.Run, err = withRunUser(spec, owner); err != nil {
+		return nil, err
+	}
 	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
 		return nil, err
 	}
@@ -191,7 +194,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		return invalid("its rolls cannot open ports to the public", []api.FieldError{{
 			Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "a version of the roll base that opens ports: leave its version out"}})
 	}
-	return cmp.Or(d.checkShareRolls(), d.checkMounts())
+	return cmp.Or(d.checkShareRolls(), d.checkMounts(), d.checkRunRolls())
 }
 
 // noAppliance refuses an appliance that the rolls do not know, and names those that they know

@@ -140,8 +140,11 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 		spec.Users = users
 	}
 	spec.Reach, spec.ReachFrom = r.state.View().Perimeter(date.Project, &date.Spec).Texts() // the project may be narrower by now
+	run := spec.Run
+	spec.Run = nil
 	d, err := r.newDraft(spec, owner)
 	if err == nil {
+		d.spec.Run = run
 		d.spec.Users, d.spec.Notify = users, date.Spec.Notify
 		d.spec.Reach, d.spec.ReachFrom = date.Spec.Reach, date.Spec.ReachFrom
 		d.users = fsm.AccountsLike(date, d.spec)

@@ -35,6 +35,7 @@ type Assignment struct {
 	Nodes    []NodeWork
 	Images   []ImageWork
 	Clusters map[string]ClusterWork // by reservation, for the nodes above
+	Runs     map[string]RunWork     `json:",omitempty"` // by reservation
 	Rolls    []RollWork             `json:",omitempty"` // the added ones that the clusters and builds name
 	// Retired are recipes whose images are to be removed wherever they are.
 	Retired   []string       `json:",omitempty"`

@@ -61,6 +61,8 @@ type Object struct {
 	Quiet bool `json:",omitempty"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
+	// Run is set for a frontend that has answered for its run.
+	Run RunReport `json:",omitzero"`
 	// Label is set for a volume in the state ObjKept, which also has SizeBytes. Release 0.4 also sets it if it contradicts a restored state.
 	Label DiskLabel `json:",omitzero"`
 	// Blocked says that a node is ObjPaused because a store does not take its writes. BlockedBy is the ID of the

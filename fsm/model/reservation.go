@@ -90,6 +90,7 @@ type Reservation struct {
 	// Waiting says why a job gets no extra workers; see fsm/node_autoscaling.go. Idle is set while nobody uses the cluster; see fsm/reservation_idle.go.
 	Waiting api.Waiting `json:",omitzero"`
 	Idle    api.Idle    `json:",omitzero"`
+	Run     Run         `json:",omitzero"`
 	// Opens is the course of an opening, and ByStaff says that a teacher has asked for it. Access and LingersUntil
 	// are of dates. See fsm/reservation_course.go.
 	Opens        string    `json:",omitempty"`

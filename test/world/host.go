@@ -78,7 +78,8 @@ type process struct {
 	looks   *task // of the agent at its host
 	leases  *task // likewise, at those of its nodes
 	queues  *task // and at the queues of its frontends
-	leased  bool  // the leader granted the last lease that was asked for
+	runs    *task
+	leased  bool // the leader granted the last lease that was asked for
 	dying   bool
 	leaving *life // of a clean stop
 	polling bool
@@ -157,6 +158,7 @@ func (h *host) start() {
 	p.looks = &task{w: w, life: p.life, name: "look at " + h.id, look: p.look}
 	p.leases = &task{w: w, life: p.life, name: "look at leases of " + h.id, look: p.lookAtLeases}
 	p.queues = &task{w: w, life: p.life, name: "look at queues of " + h.id, look: p.lookAtQueues}
+	p.runs = &task{w: w, life: p.life, name: "look at runs of " + h.id, look: p.lookAtRuns}
 	h.poke(0)
 	if w.term > 0 && h != w.store {
 		h.heard()
@@ -339,6 +341,9 @@ func (p *process) poll() {
 		}
 		if p.h != w.store {
 			p.leases.soon(0)
+		}
+		if len(as.Runs) > 0 {
+			p.runs.soon(w.some(20 * time.Second))
 		}
 		if w.queues.used {
 			p.queues.soon(w.some(20 * time.Second))

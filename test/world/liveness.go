@@ -202,6 +202,7 @@ func (w *World) live() {
 	}
 	w.queues.begin()
 	w.idling.begin()
+	w.runs.begin()
 	w.planRenumbering()
 	w.people.beginCourse()
 	w.people.begin(busyFor, 90*time.Minute)

@@ -129,6 +129,7 @@ var plants = map[string]tamper{
 	"the waitlist is not served":                       {asleep: "waitlist"},
 	"workers do not follow the queue":                  {asleep: "autoscale"},
 	"idle clusters are not parked":                     {asleep: "idle"},
+	"clusters go on after their runs":                  {asleep: "runs"},
 	"idle openings go on":                              {asleep: "openings"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
@@ -307,6 +308,12 @@ var plants = map[string]tamper{
 	"a worker with a job is taken for idle": reports(func(_ *host, o *model.Object) bool {
 		if o.Queue = strings.ReplaceAll(o.Queue, "busy", "idle"); o.Kind == model.KindDrain {
 			o.State = model.ObjReady
+		}
+		return true
+	}),
+	"a run that has started is taken for finished": reports(func(_ *host, o *model.Object) bool {
+		if o.Run.Started {
+			o.Run.State = api.RunSucceeded
 		}
 		return true
 	}),

@@ -51,6 +51,7 @@ type World struct {
 	budgets    budgets
 	queues     queues
 	idling     idling
+	runs       runs
 	mail       mail
 	books      books
 	packed     map[packing]bool
@@ -186,7 +187,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.ledUntil, w.excused = w.began, map[excuse]bool{}
 	w.access = access{w: w, denials: map[denial]uint64{}}
-	w.quotas.w, w.queues.w, w.idling.w = w, w, w
+	w.quotas.w, w.queues.w, w.idling.w, w.runs.w = w, w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
@@ -324,7 +325,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 		}
 	}
 	if w.recovery == nil { // else rows jump from one history to another
-		w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
+		w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.runs.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
 		w.checkState()
 		w.checkEntry(e, before)
 	} else if !w.log.view.InRecovery() {

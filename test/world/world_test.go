@@ -23,6 +23,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 var (
@@ -61,7 +62,8 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 		t.Fatal(err)
 	}
 	home := &rolls.Roll{Name: "home", Version: "2", Description: "gives the homes a disk", Apply: map[string]rolls.Apply{"*": {}}}
-	c, err := rolls.NewCatalog(r, home)
+	runner := &rolls.Roll{Name: runnerRoll, Version: "1", Description: "starts runs", Apply: map[string]rolls.Apply{"frontend": {Abilities: []guestapi.Ability{guestapi.Run}}}}
+	c, err := rolls.NewCatalog(r, home, runner)
 	if err != nil {
 		t.Fatal(err)
 	}

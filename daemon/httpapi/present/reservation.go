@@ -85,8 +85,21 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	}
 	pr.imageNews(&out, &r)
 	pr.times(&out, &r)
-	out.Change, out.Apps = pending(pr.v, &r), appsFor(pr.source.Apps(r), true)
+	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)
 	return out
+}
+
+// run returns the status of a reservation's run, or nil if it has none.
+func (pr *Presenter) run(r *model.Reservation) *api.RunStatus {
+	if r.Spec.Run == nil {
+		return nil
+	}
+	status := r.Run.Status
+	status.State = cmp.Or(status.State, api.RunWaiting)
+	if pr.Brief || pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+		status.Log = ""
+	}
+	return &status
 }
 
 // periods returns the times in which a reservation ran. The last one may still be open.

@@ -21,7 +21,7 @@ const (
 // ErrCutOff means that the node's command ended early. Its standard error and exit code say why.
 var ErrCutOff = errors.New("the node ended the copy early")
 
-// Copy is an Upload or a Download.
+// Copy is an Upload, a Download, a Send or a Fetch.
 type Copy interface {
 	// Command returns the command line for the node's login shell.
 	Command() string

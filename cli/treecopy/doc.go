@@ -4,6 +4,8 @@
 //	Upload:   paths here ──tar──▶ the node's tar
 //	Download: the node's tar ──▶ checked here, entry by entry ──▶ paths here
 //
+// Send and Fetch do the same for the directory of a run, which is a Project.
+//
 // What callers may rely on:
 //
 //   - A link inside a directory is copied as a link. A link that is named as a source is followed.

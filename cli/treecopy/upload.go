@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 )
 
 // Upload copies paths of this machine to a path on a node.
@@ -88,6 +87,7 @@ type packer struct {
 	Report
 	out          *tar.Writer
 	source, name string // the source being packed, and its name in the archive
+	only         stamps // nil: all entries
 }
 
 // pack writes the entry rel of the source, and all below it. An error ends the copy.
@@ -133,7 +133,10 @@ func (p *packer) dir(here, rel string, h *tar.Header) error {
 		}
 	}
 	for _, e := range entries {
-		if err := p.pack(filepath.Join(rel, e.Name())); err != nil {
+		if _, listed := p.only[path.Join(rel, e.Name())]; p.only != nil && !listed {
+			continue
+		}
+		if err := p.pack(path.Join(rel, e.Name())); err != nil {
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ Times are shown and read in your time zone: that of TZ, or this machine's.
 
 Exit codes: 0 done; 1 error; 2 wrong usage or input; 3 no capacity (no fit);
 4 not found; 5 no host can serve now; 130 interrupted. vcnctl ssh exits with
-ssh's code.`
+ssh's code, and vcnctl run with its command's.`
 
 // rootCommand builds the whole command tree.
 func rootCommand(a *app.App) *cobra.Command { return rootWith(a, allTasks) }
@@ -91,7 +91,7 @@ const setUp = "Log in and set up vcnctl"
 // allTasks has the everyday commands first, and the operator's last.
 var allTasks = []task{
 	{"Reserve and use a cluster", []commandMaker{
-		reservation.ReserveCommand, reservation.ListCommand, reservation.ShowCommand, remote.SSHCommand, remote.CopyCommand,
+		reservation.ReserveCommand, reservation.RunCommand, reservation.ListCommand, reservation.ShowCommand, remote.SSHCommand, remote.CopyCommand,
 		remote.FilesCommand, remote.OpenCommand, reservation.ReleaseCommand,
 	}},
 	{setUp, []commandMaker{

@@ -31,6 +31,9 @@ worker; both take USER@ before them. A PATH without a leading slash is below the
 account's home, which all nodes share. A file here that has a colon in its name is
 written ./NAME.
 
+Before and after the slot, homes that are a data volume can be copied too. A frontend
+alone starts for that, as CLUSTER-open, and ends when it is idle.
+
 Links inside a directory are copied as links. A link that is named as SRC is followed.
 A copy to this machine writes through no link below DST. Whatever cannot be copied is
 named, and the exit code is 1 then; it is 255 if ssh fails.
@@ -84,13 +87,20 @@ func cp(ctx context.Context, a *app.App, args []string, user, identity string, o
 	if err != nil {
 		return err
 	}
-	d, err := doorOf(ctx, a, t, user, identity, o.ssh)
+	if t, err = t.withUser(user); err != nil {
+		return err
+	}
+	r, err := findForCopy(ctx, a, t, sides)
 	if err != nil {
 		return err
 	}
-	ssh, err := findProgram(a, "VCN_SSH", "ssh")
+	d, err := doorTo(ctx, a, r, t, identity, o.ssh)
 	if err != nil {
-		return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "there is no ssh on this machine: " + err.Error(), Next: "Install it: apt install openssh-client"}
+		return err
+	}
+	ssh, err := findSSH(a)
+	if err != nil {
+		return err
 	}
 	dir, err := d.pin()
 	if err != nil {
@@ -110,6 +120,14 @@ func cp(ctx context.Context, a *app.App, args []string, user, identity string, o
 		run = append(run, s.forSCP(d.address()))
 	}
 	return runSSH(ctx, a, program, run)
+}
+
+func findSSH(a *app.App) (string, error) {
+	ssh, err := findProgram(a, "VCN_SSH", "ssh")
+	if err != nil {
+		return "", &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "there is no ssh on this machine: " + err.Error(), Next: "Install it: apt install openssh-client"}
+	}
+	return ssh, nil
 }
 
 // forSCP is the side as scp wants it.

@@ -20,6 +20,7 @@ type copyOptions struct {
 	ssh             passedOn
 	preserve, quiet bool
 	bytesPerSecond  float64 // 0: no limit
+	totalBytes      int64   // 0: not known
 }
 
 func readCopyOptions(own passedOn) (copyOptions, error) {
@@ -55,7 +56,7 @@ func readCopyOptions(own passedOn) (copyOptions, error) {
 }
 
 // copyTrees copies through one login to the node.
-func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []side, o copyOptions) (err error) {
+func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []side, o copyOptions) error {
 	var sources []string
 	to := sides[len(sides)-1]
 	for _, s := range sides[:len(sides)-1] {
@@ -65,14 +66,22 @@ func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []sid
 	if to.at != nil {
 		job = treecopy.Upload{Sources: sources, Destination: to.path, Preserve: o.preserve}
 	}
+	return runCopy(ctx, a, ssh, d, job, o)
+}
+
+// process prepares an ssh whose command talks to vcnctl.
+func (d *door) process(ctx context.Context, a *app.App, ssh string, own passedOn, command string) *exec.Cmd {
 	// The user's settings for logins must not get between the two ends.
 	args := asOptions([]string{"RequestTTY=no", "RemoteCommand=none", "ClearAllForwardings=yes", "ForwardX11=no", "PermitLocalCommand=no"})
-	args = append(append(args, d.options(ssh, o.ssh)...), d.account("-l", "")...)
+	args = append(append(args, d.options(ssh, own)...), d.account("-l", "")...)
+	return sshProcess(ctx, a, ssh, append(args, "--", d.address(), command))
+}
 
+func runCopy(ctx context.Context, a *app.App, ssh string, d *door, job treecopy.Copy, o copyOptions) (err error) {
 	login, hangUp := context.WithCancel(ctx)
 	defer hangUp()
-	cmd := sshProcess(login, a, ssh, append(args, "--", d.address(), job.Command()))
-	m := &copyMeter{ctx: login, bytesPerSecond: o.bytesPerSecond}
+	cmd := d.process(login, a, ssh, o.ssh, job.Command())
+	m := &copyMeter{ctx: login, bytesPerSecond: o.bytesPerSecond, totalBytes: o.totalBytes}
 	if !o.quiet && a.AtTerminal() {
 		m.progress = a.Stderr
 	}
@@ -98,6 +107,9 @@ func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []sid
 	return copyEnded(a, report, err, ended)
 }
 
+// sshFailed is the exit code of ssh's own failures.
+const sshFailed = 255
+
 // copyEnded tells what a copy left out. err is the copy's own error, and ended that of ssh.
 func copyEnded(a *app.App, r treecopy.Report, err, ended error) error {
 	for _, fault := range r.Faults {
@@ -108,9 +120,9 @@ func copyEnded(a *app.App, r treecopy.Report, err, ended error) error {
 	}
 	var exit *exec.ExitError
 	switch {
-	case errors.As(ended, &exit) && exit.ExitCode() == 255 && (err == nil || errors.Is(err, treecopy.ErrCutOff)):
+	case errors.As(ended, &exit) && exit.ExitCode() == sshFailed && (err == nil || errors.Is(err, treecopy.ErrCutOff)):
 		a.Note("the copy is not complete: ssh failed")
-		return &app.SilentExit{Code: 255}
+		return &app.SilentExit{Code: sshFailed}
 	case err != nil:
 		a.Note("the copy is not complete: %s", app.Printable(err.Error()))
 	case r.Skipped > 0:
@@ -130,6 +142,7 @@ type copyMeter struct {
 	to             io.WriteCloser
 	bytesPerSecond float64
 	progress       io.Writer // nil: none
+	totalBytes     int64
 
 	bytes        int64
 	began, shown time.Time
@@ -151,6 +164,9 @@ func (m *copyMeter) count(n int, err error) (int, error) {
 	}
 	if took := time.Since(m.began); m.progress != nil && took > time.Second && time.Since(m.shown) > time.Second/2 {
 		m.shown = time.Now()
+		if m.totalBytes > 0 {
+			fmt.Fprintf(m.progress, "%d %%, ", min(100*m.bytes/m.totalBytes, 100))
+		}
 		fmt.Fprintf(m.progress, "%.1f MiB copied, %.1f MiB/s\x1b[K\r", float64(m.bytes)/(1<<20), float64(m.bytes)/(1<<20)/took.Seconds())
 	}
 	return n, err

@@ -37,20 +37,34 @@ type door struct {
 	known          string // the known_hosts file, once there is one
 }
 
+// withUser adds the account of --user.
+func (t target) withUser(user string) (target, error) {
+	if t.user != "" && user != "" && t.user != user {
+		return t, app.Usage("the account is given twice", "", api.FieldError{Field: "--user", Value: user, Want: "nothing, or " + app.OneLine(t.user) + " as before the @"})
+	}
+	t.user = cmp.Or(t.user, user)
+	return t, nil
+}
+
 // doorOf looks for the way in. It is an error if there is none now.
 func doorOf(ctx context.Context, a *app.App, t target, user, identity string, own passedOn) (*door, error) {
-	if t.user != "" && user != "" && t.user != user {
-		return nil, app.Usage("the account is given twice", "", api.FieldError{Field: "--user", Value: user, Want: "nothing, or " + app.OneLine(t.user) + " as before the @"})
+	t, err := t.withUser(user)
+	if err != nil {
+		return nil, err
 	}
 	found, err := findCluster(ctx, a, t.cluster)
 	if err != nil {
 		return nil, err
 	}
-	r := found.Reservation
+	return doorTo(ctx, a, found.Reservation, t, identity, own)
+}
+
+// doorTo is doorOf for a cluster that is found.
+func doorTo(ctx context.Context, a *app.App, r api.Reservation, t target, identity string, own passedOn) (_ *door, err error) {
 	if err := closed(a, r); err != nil {
 		return nil, err
 	}
-	d := &door{r: r, user: cmp.Or(t.user, user), identity: identity}
+	d := &door{r: r, user: t.user, identity: identity}
 	if d.user == "" {
 		d.user = a.AccountIn(ctx, r)
 	}

@@ -96,19 +96,25 @@ func ReserveCommand(a *app.App) *cobra.Command {
 		return inFlags(a, f.specFlags, reserve(ctx, a, f, args, c.Flags()))
 	})
 	fl := c.Flags()
+	f.registerBooking(c)
+	eachFlags(fl, &f)
+	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
+	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
+	waitFlags(fl, &f.wait, &f.waitMax)
+	return c
+}
+
+// registerBooking makes the flags that reserve and run share.
+func (f *reserveFlags) registerBooking(c *cobra.Command) {
+	fl := c.Flags()
 	f.register(c)
 	f.slot.RegisterEnd(fl)
 	f.slot.registerRepeat(fl)
 	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000; with --up-to also 0")
 	fl.BoolVar(&f.partial, "partial", false, "of a series: book those dates that fit, and say which do not")
-	eachFlags(fl, &f)
 	fl.Var((*app.QuantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")
-	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
 	app.LengthVar(fl, &f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")
-	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be booked, and book nothing")
-	waitFlags(fl, &f.wait, &f.waitMax)
-	return c
 }
 
 func waitFlags(fl *pflag.FlagSet, wait *bool, waitMax *app.SpanValue) {

@@ -140,6 +140,9 @@ func showReservation(a *app.App, r api.Reservation) {
 		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
 		"Open ports", openPorts(r.Spec), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	a.Pairs(queuePairs(a, r)...)
+	if r.Run != nil {
+		a.Pairs("Command", r.Spec.Run.Line(), "Run", r.Run.Text())
+	}
 	for _, c := range r.Conditions {
 		a.Pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.ClockTime(c.Since), c.Message))
 	}
@@ -154,6 +157,9 @@ func showReservation(a *app.App, r api.Reservation) {
 	}
 	if len(r.Periods) > 0 {
 		fmt.Fprint(a.Stdout, "\n"+periodTable(a, r.Periods))
+	}
+	if r.Run != nil && r.Run.Log != "" {
+		fmt.Fprintf(a.Stdout, "\nThe end of the command's output:\n%s\n", app.Printable(strings.TrimRight(r.Run.Log, "\n")))
 	}
 	if r.State == api.StateReady || r.State == api.StateActive {
 		fmt.Fprintln(a.Stdout)

@@ -111,6 +111,9 @@ func noteOf(a *app.App, r api.Reservation) string {
 	if early := progress.EarlyText(r); early != "" && (r.State == api.StateReady || r.State == api.StateActive) {
 		parts = append(parts, early)
 	}
+	if r.Run != nil {
+		parts = append(parts, "run "+string(r.Run.State))
+	}
 	if r.Change != nil {
 		parts = append(parts, "changing: "+progress.ChangeText(a, r.Change))
 	}

@@ -21,6 +21,7 @@
   id: groups
   name: groups
   spec: {name: groups, workers: [{name: compute, count: 3}, {name: other, count: 1}]}
+/v1/reservations/batch: {<<: *mine, id: batch, name: batch, run: {state: waiting}, spec: {name: batch, run: {command: [make]}}}
 /v1/series/mine: {id: mine, name: mine, project: studio, zone: Europe/Berlin, reservations: [*mine]}
 /v1/courses/mine: {id: mine, name: mine, project: studio}
 /v1/courses/mine/links: {items: [{account: bob, path: /link}]}

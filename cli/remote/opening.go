@@ -1,0 +1,118 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/progress"
+)
+
+// openingLead is how far ahead a cluster must be for an opening, with its start and its cleaning, to fit before it.
+const openingLead = api.OpeningMin + 15*time.Minute
+
+// homes is a running cluster that has the homes of a reservation: itself, another date of its series, or an opening.
+type homes struct {
+	api.Reservation
+	opened bool // this command has booked the opening
+}
+
+func isUsable(r api.Reservation) bool { return r.State == api.StateReady || r.State == api.StateActive }
+
+// canOpen reports whether a reservation has no cluster now, and homes that do without one.
+func canOpen(r api.Reservation) bool {
+	return r.Spec.HomeVolume() != "" && r.Opens == "" && !isUsable(r) && r.State != api.StateProvisioning
+}
+
+// reachHomes waits until somebody can log in to the homes of a reservation. Outside its slot it books an opening.
+func reachHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reservation) (h homes, err error) {
+	h.Reservation = r
+	if canOpen(r) {
+		h, err = openHomes(ctx, a, c, r)
+		_, refused := errors.AsType[*api.Problem](err)
+		beginsSoon := r.State == api.StateBooked && r.Provision.Sub(a.Now()) < openingLead
+		if refused && beginsSoon {
+			a.Note("no frontend fits before the slot, so the files wait for %s itself, at %s", r.Name, a.ClockTime(r.Start))
+			h = homes{Reservation: r}
+		} else if err != nil {
+			return h, err
+		}
+	}
+	if isUsable(h.Reservation) {
+		return h, nil
+	}
+	ready, err := progress.WaitUntil(ctx, a, c, h.Reservation, 0, progress.Settled, "ready")
+	if err == nil {
+		err = progress.Outcome(ready, true)
+	}
+	if err != nil {
+		h.release(ctx, a, c)
+		return h, cmp.Or(context.Cause(ctx), err)
+	}
+	h.Reservation = ready
+	return h, nil
+}
+
+func openHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reservation) (homes, error) {
+	course, err := c.Course(ctx, r.ID)
+	if err != nil {
+		return homes{}, err
+	}
+	running, err := c.OpenCourse(ctx, r.ID)
+	if p, refused := errors.AsType[*api.Problem](err); refused && !app.IsUnavailable(err) {
+		told := *p // its words are for the students of a course
+		told.Detail = r.Name + " is " + string(r.State) + ", and its homes cannot be opened now: " + p.Detail
+		told.Next = "An opening needs room for a frontend, and the data volume. See: vcnctl volume show " + r.Spec.HomeVolume()
+		return homes{}, &told
+	} else if err != nil {
+		return homes{}, err
+	}
+	h := homes{running, running.Opens != "" && course.Opening == nil}
+	if h.opened {
+		a.Note("%s is %s, so a frontend alone starts with its homes, as %s", r.Name, r.State, running.Name)
+	}
+	return h, nil
+}
+
+// release ends an opening that this command has booked, also after Ctrl-C.
+func (h homes) release(ctx context.Context, a *app.App, c *client.Client) {
+	if !h.opened {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	if _, err := c.Release(ctx, h.ID); err != nil {
+		a.Note("%s was not released, and ends when it is idle: %v", h.Name, err)
+	}
+}
+
+// findForCopy is findCluster, but outside a slot it opens homes that are a data volume. The opening stays for the next copy.
+func findForCopy(ctx context.Context, a *app.App, t target, sides []side) (api.Reservation, error) {
+	found, err := findCluster(ctx, a, t.cluster)
+	r := found.Reservation
+	inGrace := r.State == api.StateEnding && len(r.Nodes) > 0 && r.Nodes[0].State == "ready"
+	toFrontend := t.node == "" || t.node == api.FrontendName
+	if err != nil || !canOpen(r) || inGrace || !toFrontend {
+		return r, err
+	}
+	for _, s := range sides {
+		outsideHomes := path.IsAbs(s.path) && !strings.HasPrefix(path.Clean(s.path)+"/", api.HomeMount+"/")
+		if s.at != nil && outsideHomes {
+			return r, app.Conflict(r.Name+" is "+string(r.State)+": outside its slot it has only its homes, and not "+app.OneLine(s.path), "Name a path below /home")
+		}
+	}
+	err = a.WithClient(ctx, func(c *client.Client) error {
+		h, err := reachHomes(ctx, a, c, r)
+		if r = h.Reservation; err == nil && h.opened {
+			a.Note("%[1]s ends when it is idle, or with: vcnctl release %[1]s", r.Name)
+		}
+		return err
+	})
+	return r, err
+}

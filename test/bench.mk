@@ -17,7 +17,7 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch)$$' -benchtime 1x ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Move|ClosedFrontend' -benchtime 1x ./test/e2e
-	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench Share -benchtime 3x ./test/e2e
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Share|Run$$' -benchtime 3x ./test/e2e
 
 # They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root

@@ -59,11 +59,10 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 // plantedFrom has the seed at which the search for a mistake begins, if few worlds show it. That only saves time. When seeds
 // have drifted, the search takes minutes again, and -v prints the new numbers.
 var plantedFrom = map[string]uint64{
-	"a host that does not answer counts as clean":     210,
-	"backups are counted by the name of their volume": 949,
-	"deleted volumes give way to no promise":          693,
-	"leases last longer than granted":                 603,
-	"workers do not follow the queue":                 115,
+	"a host that does not answer counts as clean":     274,
+	"backups are counted by the name of their volume": 1297,
+	"deleted volumes give way to no promise":          897,
+	"workers do not follow the queue":                 199,
 }
 
 // plantedAmong has the faults that a mistake needs to show itself soon. Others show themselves with any.
@@ -76,7 +75,6 @@ var plantedAmong = map[string][]string{
 	"a leader believes its clock":                     {"clock"},
 	"a volume that was made is made anew":             {"wipe", "old"},
 	"whoever had a disk keeps its access":             {"cut", "mute"},
-	"leases last longer than granted":                 {"cut", "mute"},
 }
 
 // skip has a driver's call do nothing and succeed.
@@ -228,7 +226,6 @@ var plants = map[string]tamper{
 	"a disk is never served":                      skip("publish"),
 	"a host that does not answer counts as clean": {buries: true},
 	"a leader believes its clock":                 {gullible: true},
-	"leases last longer than granted":             {lease: 10 * time.Minute},
 	"the disk of a worker that leaves is removed at once": assigns(func(h *host, a *model.Assignment) {
 		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v model.VolumeWork) bool {
 			r, ok := h.w.log.view.Reservation(v.Reservation)

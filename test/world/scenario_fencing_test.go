@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +42,26 @@ func TestLeaderWaitsForTheLeaseThatItGranted(t *testing.T) {
 		s.awaitFailover(old)
 		s.wantClusterRunning()
 	})
+}
+
+// Too few random worlds show this planted mistake.
+func TestLeaseThatLastsLongerThanGrantedIsNoticed(t *testing.T) {
+	var noticed string
+	playScenario(t, func(s *scenario) {
+		defer func() { noticed, s.failure = s.failure, "" }()
+		s.tamper.lease = 10 * time.Minute
+		s.startCluster(labWith())
+		s.stir() // only real renewals have the mistake
+		s.run(calmAfter / 2)
+		old := s.gateway()
+		s.leaveGossip(old)
+		old.crash() // so only the kernel can end the lease
+		s.awaitFailover(old)
+		s.wantClusterRunning()
+	})
+	if !strings.Contains(noticed, "is the address of two nodes") {
+		t.Errorf("the checks say %q", noticed)
+	}
 }
 
 func TestNewLeaderRespectsEarlierLeases(t *testing.T) {

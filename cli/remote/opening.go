@@ -27,7 +27,8 @@ func isUsable(r api.Reservation) bool { return r.State == api.StateReady || r.St
 
 // canOpen reports whether a reservation has no cluster now, and homes that do without one.
 func canOpen(r api.Reservation) bool {
-	return r.Spec.HomeVolume() != "" && r.Opens == "" && !isUsable(r) && r.State != api.StateProvisioning
+	hasCluster := isUsable(r) || r.State == api.StateProvisioning
+	return !hasCluster && r.Spec.HomeVolume() != "" && r.Opens == ""
 }
 
 // reachHomes waits until somebody can log in to the homes of a reservation. Outside its slot it books an opening.
@@ -98,7 +99,8 @@ func findForCopy(ctx context.Context, a *app.App, t target, sides []side) (api.R
 	r := found.Reservation
 	inGrace := r.State == api.StateEnding && len(r.Nodes) > 0 && r.Nodes[0].State == "ready"
 	toFrontend := t.node == "" || t.node == api.FrontendName
-	if err != nil || !canOpen(r) || inGrace || !toFrontend {
+	needsOpening := canOpen(r) && !inGrace && toFrontend
+	if err != nil || !needsOpening {
 		return r, err
 	}
 	for _, s := range sides {

@@ -4,7 +4,8 @@
 # Slurm 22.05 passes no mount and no unmount into it, so a data volume could be taken from under a job. Podman runs all
 # containers of an account in the namespace of its first job. Such nodes keep one /tmp for all jobs.
 set -eu
-: >/etc/slurm/temporary.conf
+# Each command of Slurm complains of an empty file.
+echo '# Jobs share the temporary directories of this node.' >/etc/slurm/temporary.conf
 if [ "$VCN_OS" = debian-12 ] || [ -e /usr/bin/podman ]; then exit 0; fi
 echo JobContainerType=job_container/tmpfs >/etc/slurm/temporary.conf
 [ ! -e /etc/slurm/job_container.conf ] || exit 0

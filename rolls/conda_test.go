@@ -23,13 +23,12 @@ func (s *shell) says(code int, text, script string, args ...string) {
 // envsShell returns a frontend with stand-ins for the programs that vcn-env runs. TestResearchersPrograms has the real ones.
 func envsShell(t *testing.T) (s *shell, vcnEnv, file string) {
 	s = newShell(t)
-	s.stub("unshare", `shift 5; exec "$@"`)
 	s.stub("squeue", `cat "$VCN_ROOT/jobs"`)
-	s.stub("mksquashfs", `echo packed >"$2"`)
+	s.stub("sync", ":")
 	s.stub("micromamba", `for prefix; do :; done
-tree=$VCN_ROOT/var/cache/vcn-env/${prefix##*/}
+tree=$VCN_ROOT$prefix
 case $1 in
-create) mkdir -p $tree/conda-meta $tree/share/jupyter/kernels/ir && touch $tree/conda-meta/r.json
+create) mkdir -p $tree/conda-meta $tree/share/jupyter/kernels/ir && install -m 4770 /dev/null $tree/conda-meta/r.json
 	echo '{"argv": ["'$prefix'/bin/R"], "language": "R"}' >$tree/share/jupyter/kernels/ir/kernel.json ;;
 list) echo 'http://mirror/r.conda#12' ;;
 shell) echo "export PATH=$prefix/bin:\$PATH R_HOME=$prefix/lib" ;;
@@ -42,9 +41,12 @@ func TestEnvironmentsGetVersionsThatAreNeverGivenTwice(t *testing.T) {
 	s, vcnEnv, file := envsShell(t)
 	s.says(0, "Added lab/1", vcnEnv, "add", "lab", file)
 	s.want("apps/modules/lab/1.lua", `whatis("a conda environment; its packages are in /apps/envs/lab-1.lock.txt")
-prepend_path("PATH", "/usr/local/envs/lab-1/bin")
-pushenv("R_HOME", "/usr/local/envs/lab-1/lib")
+prepend_path("PATH", "/home/.apps/envs/lab-1/bin")
+pushenv("R_HOME", "/home/.apps/envs/lab-1/lib")
 `)
+	if info, err := os.Stat(filepath.Join(s.root, "home/.apps/envs/lab-1/conda-meta/r.json")); err != nil || info.Mode() != 0o755 {
+		t.Errorf("a file of mode 4770 has become %v, %v", info, err)
+	}
 	s.says(0, "Added lab/2", vcnEnv, "add", "lab", file)
 	s.write("jobs", "7\n")
 	s.says(1, "add --force", vcnEnv, "remove", "lab/2")
@@ -67,10 +69,12 @@ func TestEnvironmentThatIsNotBuiltLeavesNothing(t *testing.T) {
 	s.says(1, "No such file", vcnEnv, "add", "lab", "missing.yml")
 	s.write("apps/modules/gcc/14.lua", "")
 	s.says(1, "another module gcc", vcnEnv, "add", "gcc", file)
-	for said, end := range map[string]string{"lab/1 was not added: pack it": "exit 1", "interrupted": "kill -INT $PPID; sleep 600"} {
-		s.stub("mksquashfs", `echo half >"$2"; `+end)
+	s.write("home/.apps/envs/.building", "cut-off-1") // as a power cut leaves it
+	s.write("home/.apps/envs/cut-off-1/bin/python", "")
+	for said, end := range map[string]string{"lab/1 was not added: write it": "exit 1", "interrupted": "kill -INT $PPID; sleep 600"} {
+		s.stub("sync", end)
 		s.says(1, said, vcnEnv, "add", "lab", file)
-		for _, dir := range []string{"apps/envs", "apps/modules/lab", "var/cache/vcn-env"} {
+		for _, dir := range []string{"apps/envs", "home/.apps/envs", "apps/modules/lab", "var/cache/vcn-env"} {
 			if left, _ := os.ReadDir(filepath.Join(s.root, dir)); len(left) > 0 {
 				t.Errorf("%s: %s has %v", said, dir, left)
 			}

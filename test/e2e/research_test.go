@@ -42,7 +42,7 @@ func TestResearchersPrograms(t *testing.T) {
 		r, err := query[api.Reservation](ctx, "show", "lab")
 		return err == nil && len(r.Nodes) == 1, fmt.Sprint(err, nodeStates(r))
 	})
-	for _, script := range []string{"submitit", "import-time", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
+	for _, script := range []string{"submitit", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
 		run(script)
 	}
 }

@@ -5,21 +5,16 @@ requires: [base, home, modules, users]
 systems: [debian-13]
 apply:
   "*":
-    packages: [autofs]
     files:
       - {path: /usr/local/bin/micromamba, source: micromamba, mode: "0755"}
       - {path: /etc/profile.d/vcn-conda.sh, source: profile.sh}
-      - {path: /etc/auto.master.d/vcn-envs.autofs, source: envs.autofs}
-      - {path: /etc/vcn/envs.map, source: envs.map}
-      - {path: /etc/systemd/system/autofs.service.d/vcn.conf, source: autofs.conf}
-      - {path: /usr/local/envs, dir: true}
+      - {path: /etc/systemd/system/vcn-fuse.service, source: vcn-fuse.service}
     seed:
       - {path: /etc/conda/condarc, source: condarc, live: true}
     scripts: [kernels.sh]
-    enable: [autofs.service]
-    ready: [systemctl start autofs.service]
+    enable: [vcn-fuse.service]
   frontend:
-    packages: [bzip2, curl, squashfs-tools]
+    packages: [bzip2, curl]
     abilities: [envs]
     files:
       - {path: /usr/local/bin/vcn-env, source: vcn-env, mode: "0755"}

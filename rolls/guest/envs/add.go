@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -15,12 +17,13 @@ import (
 )
 
 const (
-	// workDir is on the frontend's own disk, so that the homes hold only the result.
-	workDir      = "/var/cache/vcn-env/"
-	partialImage = imagesDir + ".partial"
+	// workDir has the downloads. It is on the frontend's own disk, so that the homes hold only the result.
+	workDir = "/var/cache/vcn-env/"
+	// buildMark names the tree that is being built.
+	buildMark = treesDir + ".building"
 )
 
-// builder builds an environment in workDir.
+// builder builds an environment.
 type builder struct {
 	environment
 	node node.Node
@@ -40,7 +43,10 @@ func add(ctx context.Context, n node.Node, name, file, cuda string) error {
 	b := builder{e, n, cuda}
 	b.removeWork() // a power cut may have left it
 	defer b.removeWork()
-	if err := cmp.Or(n.Write(partialImage, "", 0), os.MkdirAll(n.Path(workDir), 0o755)); err != nil {
+	if n.Exists(e.prefix()) {
+		return fmt.Errorf("%s exists, and vcn-env has not made it: choose another name", e.prefix())
+	}
+	if err := cmp.Or(n.Write(buildMark, e.id(), os.O_SYNC), os.MkdirAll(n.Path(workDir), 0o755)); err != nil {
 		return fmt.Errorf("begin %s: %w", e, err)
 	}
 	isLock := strings.Contains(string(spec), explicitMark)
@@ -58,22 +64,25 @@ func add(ctx context.Context, n node.Node, name, file, cuda string) error {
 	return nil
 }
 
+// removeWork removes the downloads, and a tree that has not got its lock file.
 func (b builder) removeWork() {
 	_ = os.RemoveAll(b.node.Path(workDir))
-	_ = os.Remove(b.node.Path(partialImage))
+	if id := b.node.Text(buildMark); slices.Contains(b.node.Names(treesDir), id) && !b.node.Exists(locksDir+id+lockSuffix) {
+		_ = os.RemoveAll(b.node.Path(treesDir + id))
+	}
+	_ = os.Remove(b.node.Path(buildMark))
 }
 
 // find returns the files of the new environment that match a pattern.
 func (b builder) find(pattern string) []string {
-	paths, _ := filepath.Glob(b.node.Path(workDir + b.id() + "/" + pattern))
+	paths, _ := filepath.Glob(b.node.Path(b.prefix() + "/" + pattern))
 	return paths
 }
 
-// command prepares a program that sees workDir in the place of mountsDir. Packages write their final path into files.
+// command prepares a program that keeps its caches in workDir.
 func (b builder) command(ctx context.Context, args ...string) *exec.Cmd {
-	const bind = `mount --bind "$0" ` + mountsDir + ` && exec "$@"`
-	cmd := exec.CommandContext(ctx, "unshare", slices.Concat([]string{"--mount", "sh", "-c", bind, b.node.Path(workDir)}, args)...)
-	cmd.Env = append(os.Environ(), "HOME="+mountsDir, "MAMBA_ROOT_PREFIX="+mountsDir+".mamba")
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+	cmd.Env = append(os.Environ(), "HOME="+workDir, "MAMBA_ROOT_PREFIX="+workDir+"mamba", "MAMBA_ALWAYS_COPY=true")
 	if b.cuda != "" {
 		cmd.Env = append(cmd.Env, "CONDA_OVERRIDE_CUDA="+b.cuda)
 	}
@@ -112,12 +121,12 @@ func (b builder) installPackages(ctx context.Context, file string, isLock bool) 
 			return fmt.Errorf("%w; name a version of ipykernel in %s that fits", err, file)
 		}
 	}
-	// Python cannot save bytecode in a read-only tree. Many packages have some file that does not compile.
+	// Other accounts cannot save bytecode in the tree. Many packages have some file that does not compile.
 	_ = b.runStep(ctx, "compile Python's modules", b.prefix()+"/bin/python", "-m", "compileall", "-qq", "-j0", "-x", "/tests?/", b.prefix()+"/lib")
 	return ctx.Err()
 }
 
-// publish packs the environment, and writes the files by which people find it.
+// publish writes the files by which people find the environment.
 func (b builder) publish(ctx context.Context) error {
 	lock, err := b.lockText(ctx)
 	if err != nil {
@@ -127,25 +136,42 @@ func (b builder) publish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	partial := b.node.Path(partialImage)
-	err = b.runStep(ctx, "pack it into "+imagesDir, "mksquashfs", b.prefix(), partial,
-		"-noappend", "-exit-on-error", "-quiet", "-all-root", "-no-xattrs", "-comp", "lz4", "-mem", "128M", "-action", "chmod(a+rX)@true")
+	size, err := shareTree(b.node.Path(b.prefix()))
 	if err != nil {
+		return fmt.Errorf("make it readable for all: %w", err)
+	}
+	if err := b.writeFile(b.sizeFile(), strconv.FormatInt(size, 10)); err != nil {
 		return err
 	}
-	if err := b.command(ctx, "sync", partial).Run(); err != nil {
-		return fmt.Errorf("write %s: %w", b.image(), err)
+	if err := b.runStep(ctx, "write it to the disk", "sync", "--file-system", b.node.Path(b.prefix())); err != nil {
+		return err
 	}
 	if err := b.writeFile(b.lock(), lock); err != nil {
-		return err
-	}
-	if err := os.Rename(partial, b.node.Path(b.image())); err != nil {
 		return err
 	}
 	if err := b.writeFile(b.module(), module); err != nil {
 		return err
 	}
 	return b.writeKernels()
+}
+
+// shareTree lets everybody read a tree, and only its owner change it. No program stays set-user-ID. It returns the size.
+func shareTree(root string) (size int64, err error) {
+	err = filepath.Walk(root, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || info.Mode().Type() == fs.ModeSymlink {
+			return err
+		}
+		size += info.Size()
+		mode := fs.FileMode(0o644)
+		if info.Mode()&0o100 != 0 {
+			mode = 0o755
+		}
+		if info.Mode()&^fs.ModeType == mode {
+			return nil
+		}
+		return os.Chmod(path, mode)
+	})
+	return size, err
 }
 
 func (b builder) writeFile(name, text string) error {

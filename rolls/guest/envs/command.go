@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strconv"
 	"syscall"
 	"text/tabwriter"
 	"time"
@@ -90,8 +91,9 @@ func printList(n node.Node, output string) error {
 	}
 	items := []item{}
 	for _, e := range everBuilt(n) {
-		if info, err := os.Stat(n.Path(e.image())); err == nil {
-			items = append(items, item{e.String(), e.prefix(), e.lock(), info.Size(), info.ModTime()})
+		if info, err := os.Stat(n.Path(e.sizeFile())); err == nil {
+			size, _ := strconv.ParseInt(n.Text(e.sizeFile()), 10, 64)
+			items = append(items, item{e.String(), e.prefix(), e.lock(), size, info.ModTime()})
 		}
 	}
 	switch output {

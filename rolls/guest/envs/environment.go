@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	imagesDir  = "/apps/envs/"
+	locksDir   = "/apps/envs/"
 	modulesDir = "/apps/modules/"
 	kernelsDir = "/apps/kernels/"
-	mountsDir  = "/usr/local/envs/"
+	// treesDir is locksDir without the symbolic link. micromamba writes the resolved path into files.
+	treesDir   = "/home/.apps/envs/"
 	lockSuffix = ".lock.txt"
 	nameMax    = 40
 )
@@ -28,16 +29,16 @@ type environment struct {
 // String returns the name of its module.
 func (e environment) String() string { return e.name + "/" + strconv.Itoa(e.version) }
 
-func (e environment) id() string     { return e.name + "-" + strconv.Itoa(e.version) }
-func (e environment) prefix() string { return mountsDir + e.id() }
-func (e environment) image() string  { return imagesDir + e.id() + ".squashfs" }
-func (e environment) lock() string   { return imagesDir + e.id() + lockSuffix }
-func (e environment) module() string { return modulesDir + e.String() + ".lua" }
+func (e environment) id() string       { return e.name + "-" + strconv.Itoa(e.version) }
+func (e environment) prefix() string   { return treesDir + e.id() }
+func (e environment) sizeFile() string { return e.prefix() + "/.vcn-size" }
+func (e environment) lock() string     { return locksDir + e.id() + lockSuffix }
+func (e environment) module() string   { return modulesDir + e.String() + ".lua" }
 
 // everBuilt returns the environments that have a lock file, sorted. That file outlasts a removal, so no version is
-// given twice: a worker may still have the old one mounted.
+// given twice: a script that names one gets the same packages, or none.
 func everBuilt(n node.Node) (all []environment) {
-	for _, file := range n.Names(imagesDir) {
+	for _, file := range n.Names(locksDir) {
 		id, isLock := strings.CutSuffix(file, lockSuffix)
 		dash := strings.LastIndexByte(id, '-')
 		if version, err := strconv.Atoi(id[dash+1:]); isLock && dash > 0 && err == nil {

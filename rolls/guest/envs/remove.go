@@ -18,7 +18,6 @@ func remove(ctx context.Context, n node.Node, ref string, force bool) error {
 	if len(found) == 0 {
 		return fmt.Errorf("there is no environment %q; see vcn-env list", ref)
 	}
-	// The frontend keeps a mounted file that is removed. A worker loses it.
 	if jobs, _ := exec.CommandContext(ctx, "squeue", "--noheader", "--all", "--format", "%i").Output(); len(jobs) > 0 && !force {
 		return fmt.Errorf("jobs run or wait, and those that use %s would fail: wait for them, or add --force", ref)
 	}
@@ -38,13 +37,13 @@ func remove(ctx context.Context, n node.Node, ref string, force bool) error {
 func findPresent(n node.Node, ref string) []environment {
 	return slices.DeleteFunc(everBuilt(n), func(e environment) bool {
 		named := ref == e.name || ref == e.String()
-		return !named || !n.Exists(e.image())
+		return !named || !n.Exists(e.prefix())
 	})
 }
 
 // removeFiles removes all of an environment but its lock file. The kernels go with the last version.
 func removeFiles(n node.Node, e environment) error {
-	err := errors.Join(os.RemoveAll(n.Path(e.module())), os.RemoveAll(n.Path(e.image())))
+	err := errors.Join(os.RemoveAll(n.Path(e.module())), os.RemoveAll(n.Path(e.prefix())))
 	if len(findPresent(n, e.name)) > 0 {
 		return err
 	}

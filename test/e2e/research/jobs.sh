@@ -14,6 +14,6 @@ sbatch --wait --account=other --mail-type=FAIL --output=wrapped --wrap 'module l
 [[ $(<said) =~ ^Submitted\ batch\ job\ ([0-9]+)$ ]]
 job=${BASH_REMATCH[1]}
 printf '#!/bin/bash\nset -eu\nmodule load lab\nwhich python\n' | sbatch --wait --export=NONE --output=bare
-grep /usr/local/envs/lab-1/bin/python wrapped
-grep /usr/local/envs/lab-1/bin/python bare
+grep /home/.apps/envs/lab-1/bin/python wrapped
+grep /home/.apps/envs/lab-1/bin/python bare
 seff "$job" | tee /dev/stderr | grep -A9 'State: COMPLETED (exit code 0)' | grep 'Memory Efficiency'

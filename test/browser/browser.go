@@ -30,7 +30,7 @@ var axe string
 
 // Page is the one page of a browser. It fails its test when something cannot be done.
 type Page struct {
-	t      testing.TB
+	Tab
 	origin string
 	ctx    context.Context
 	close  context.CancelFunc
@@ -63,7 +63,8 @@ func Open(t testing.TB, link string) *Page {
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
 	t.Cleanup(cancel)
-	b := &Page{t: t, origin: at.Scheme + "://" + at.Host, ctx: ctx, close: end}
+	b := &Page{origin: at.Scheme + "://" + at.Host, ctx: ctx, close: end}
+	b.Tab = Tab{t, b}
 	messages := chromedp.Console(ctx)
 	go func() {
 		for m, err := range messages {
@@ -194,37 +195,15 @@ func (b *Page) EveryLook(name string) {
 	}
 }
 
-// JS runs a statement on the page.
-func (b *Page) JS(statement string) {
-	b.t.Helper()
-	b.Do(chromedp.Evaluate[chromedp.Void]("{" + statement + "}"))
-}
-
-// Press activates what a selector names, once it is there. A click of the mouse goes to a point, and is
-// lost if the page is not painted yet, or has moved meanwhile.
-func (b *Page) Press(selector string) {
-	b.t.Helper()
-	element := fmt.Sprintf("document.querySelector(%q)", selector)
-	b.Until(element)
-	b.JS(element + ".click()")
-}
-
-// Until waits for a condition on the page. If it does not come, the test shows the page.
-func (b *Page) Until(condition string) {
-	b.t.Helper()
+func (b *Page) evaluate(script string) (string, error) {
 	defer b.watchdog().Stop()
-	ends := time.Now().Add(patience / 2)
-	for {
-		// The question fails if the browser leaves the page meanwhile. The next one goes to the new page.
-		holds, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("(() => { try { return !!("+condition+") } catch { return false } })()"))
-		if holds {
-			return
-		}
-		if time.Now().After(ends) || b.ctx.Err() != nil {
-			b.t.Fatalf("%s does not come (%v):\n%s", condition, err, Value(b, chromedp.Evaluate[string]("document.body.innerHTML")))
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	return chromedp.Run(b.ctx, chromedp.Evaluate[string](script))
+}
+
+// Click clicks with the mouse into the middle of what a selector names.
+func (b *Page) Click(selector string) {
+	b.t.Helper()
+	b.Do(chromedp.Click(chromedp.CSS(selector)))
 }
 
 // Must fails the test unless a condition holds on the page now.

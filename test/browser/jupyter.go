@@ -1,10 +1,6 @@
 package browser
 
-import (
-	"fmt"
-
-	"github.com/chromedp/chromedp"
-)
+import "fmt"
 
 const (
 	lastCell      = `[...document.querySelectorAll('.jp-Notebook .jp-CodeCell')].at(-1)`
@@ -13,7 +9,7 @@ const (
 )
 
 // InJupyter waits until JupyterLab lists these files, as it does after a click on "Open notebook".
-func (b *Page) InJupyter(files ...string) {
+func (b Tab) InJupyter(files ...string) {
 	b.t.Helper()
 	b.Until(`document.querySelector('#jupyter-config-data')`)
 	b.Until(`document.querySelector('.jp-LauncherCard, .jp-Notebook') && !document.querySelector('#jupyterlab-splash')`)
@@ -23,16 +19,32 @@ func (b *Page) InJupyter(files ...string) {
 }
 
 // NewNotebook makes Untitled.ipynb in JupyterLab.
-func (b *Page) NewNotebook() {
+func (b Tab) NewNotebook() {
 	b.t.Helper()
 	b.Press(`.jp-LauncherCard[data-category="Notebook"]`)
+	b.awaitNotebook()
+}
+
+// OpenNotebook opens folders, and then a notebook, in the file browser.
+func (b Tab) OpenNotebook(names ...string) {
+	b.t.Helper()
+	for _, name := range names {
+		entry := fmt.Sprintf(`[...document.querySelectorAll('.jp-DirListing-itemText')].find(e => e.textContent === %q)`, name)
+		b.Until(entry)
+		b.JS(entry + `.dispatchEvent(new MouseEvent('dblclick', {bubbles: true, cancelable: true}))`)
+	}
+	b.awaitNotebook()
+}
+
+func (b Tab) awaitNotebook() {
+	b.t.Helper()
 	b.Until(lastCell + `.querySelector('.cm-content') && !document.querySelector('.jp-NotebookPanel .jp-Spinner')`)
-	b.Do(chromedp.Click(chromedp.CSS(".jp-Notebook .cm-content"))) // the status bar follows the focus
+	b.Click(".jp-Notebook .cm-content") // the status bar follows the focus
 	b.Until(kernelIsIdle)
 }
 
 // RunInNotebook runs code in the last cell of the open notebook, and saves it. It returns the cell's output.
-func (b *Page) RunInNotebook(code string) string {
+func (b Tab) RunInNotebook(code string) string {
 	b.t.Helper()
 	b.JS(`window.cell = ` + lastCell + `; cell.querySelector('.cm-content').focus()`)
 	b.Insert(code)
@@ -42,10 +54,10 @@ func (b *Page) RunInNotebook(code string) string {
 	b.shortcut(`key: 's', keyCode: 83, ctrlKey: true`)
 	// At the first save JupyterLab offers to rename the file.
 	b.Until(`(document.querySelector('.jp-Dialog .jp-mod-accept')?.click(), !document.querySelector('.jp-Dialog') && !` + notebookDirty + `)`)
-	return Value(b, chromedp.Evaluate[string](`cell.querySelector('.jp-OutputArea').innerText`))
+	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
 }
 
-func (b *Page) shortcut(event string) {
+func (b Tab) shortcut(event string) {
 	b.t.Helper()
 	b.JS(`document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {bubbles: true, cancelable: true, ` + event + `}))`)
 }

@@ -45,6 +45,7 @@ type WorkspaceDate struct {
 	DNSName     string    `json:"dnsName,omitempty" doc:"of the frontend, if the site has a zone"`
 	HostKey     string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it is known"`
 	Apps        []App     `json:"apps,omitempty" doc:"the web applications that the account may open"`
+	Jobs        bool      `json:"jobs,omitempty" doc:"the routes of its accounts' jobs work while it runs"`
 	Opening     bool      `json:"opening,omitempty" doc:"it is no date: the frontend runs alone, while somebody works there"`
 	Expected    time.Time `json:"expected,omitzero" doc:"while it is provisioned: when it should be usable"`
 

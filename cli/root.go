@@ -92,7 +92,7 @@ const setUp = "Log in and set up vcnctl"
 var allTasks = []task{
 	{"Reserve and use a cluster", []commandMaker{
 		reservation.ReserveCommand, reservation.RunCommand, reservation.ListCommand, reservation.ShowCommand, remote.SSHCommand, remote.CopyCommand,
-		remote.FilesCommand, remote.OpenCommand, reservation.ReleaseCommand,
+		remote.FilesCommand, remote.JobCommand, remote.OpenCommand, reservation.ReleaseCommand,
 	}},
 	{setUp, []commandMaker{
 		access.LoginCommand, access.LogoutCommand, access.WhoamiCommand, access.ProfileCommand, reservation.KeyCommand, access.ContextCommand,

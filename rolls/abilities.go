@@ -14,6 +14,11 @@ func (r Recipe) Abilities() (all []guestapi.Ability) {
 	return slices.Compact(all)
 }
 
+// HasAbility reports whether rolls that are named as name@version give all nodes an ability.
+func (c *Catalog) HasAbility(ids []string, ability guestapi.Ability) bool {
+	return slices.ContainsFunc(c.rollsByID(ids), func(r *Roll) bool { return slices.Contains(r.Apply[AnyAppliance].Abilities, ability) })
+}
+
 // NamesAbilities reports whether the roll has this field, which releases before 0.5 do not read.
 func (r *Roll) NamesAbilities() bool {
 	return slices.ContainsFunc(r.Appliances(), func(a string) bool { return r.Apply[a].Abilities != nil })

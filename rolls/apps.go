@@ -21,7 +21,7 @@ const (
 	socketBytesMax = 107 // sun_path of unix(7)
 )
 
-// App is a web application that a roll serves on the frontend, at exactly one of Port and Socket.
+// App is a web application of a roll. It has exactly one of Port, Socket and Start.
 type App struct {
 	Name        string `json:"name"`
 	Title       string `json:"title"` // the text of its button
@@ -33,7 +33,12 @@ type App struct {
 	// Login is a shell command that runs as the account. Its last line is an address of the
 	// application that logs the account in. That address takes the place of Path.
 	Login string `json:"login,omitempty"`
+	// Start is a shell command that serves one account on the socket $VCN_SOCKET, in a job of that account.
+	Start string `json:"start,omitempty"`
 }
+
+// RunsAsJob reports whether each account starts the application on a worker. Releases before 0.5 read no such roll.
+func (a App) RunsAsJob() bool { return a.Start != "" }
 
 func (c *checker) apps() {
 	if n := len(c.roll.Apps); n > appsMax {
@@ -63,6 +68,8 @@ func (c *checker) apps() {
 // appPlace checks where an application listens, and where a visit begins.
 func (c *checker) appPlace(at string, a App) {
 	switch {
+	case a.RunsAsJob():
+		c.appStart(at, a)
 	case a.Socket == "" && (a.Port < 1 || a.Port > 65535):
 		c.bad(at+"port", strconv.Itoa(a.Port), "a port of the frontend, 1-65535, or a socket")
 	case a.Socket != "" && a.Port != 0:
@@ -80,6 +87,15 @@ func (c *checker) appPlace(at string, a App) {
 	}
 	if a.Login != "" && (strings.TrimSpace(a.Login) == "" || !oneLine(a.Login, 500)) {
 		c.bad(at+"login", a.Login, "a shell command: one line of at most 500 characters")
+	}
+}
+
+func (c *checker) appStart(at string, a App) {
+	switch {
+	case a.Port != 0, a.Socket != "":
+		c.bad(at+"start", a.Start, "nothing, because it has a port or a socket")
+	case strings.TrimSpace(a.Start) == "", !oneLine(a.Start, 500):
+		c.bad(at+"start", a.Start, "a shell command that listens on $VCN_SOCKET: one line of at most 500 characters")
 	}
 }
 
@@ -108,19 +124,26 @@ func (r Recipe) addedApps() (apps []App) {
 			apps = append(apps, roll.Apps...)
 		}
 	}
-	return apps
+	return slices.DeleteFunc(apps, App.RunsAsJob) // only their own account reaches them
 }
 
 // Apps returns the applications of rolls that are named as name@version. It passes over rolls that
 // the catalog lacks.
 func (c *Catalog) Apps(ids []string) (apps []App) {
+	for _, r := range c.rollsByID(ids) {
+		apps = append(apps, r.Apps...)
+	}
+	return apps
+}
+
+func (c *Catalog) rollsByID(ids []string) (found []*Roll) {
 	for _, id := range ids {
 		name, version, _ := strings.Cut(id, "@")
 		for _, r := range c.rolls[name] {
 			if r.Version == version {
-				apps = append(apps, r.Apps...)
+				found = append(found, r)
 			}
 		}
 	}
-	return apps
+	return found
 }

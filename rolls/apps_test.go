@@ -24,6 +24,8 @@ func TestWrongApplicationIsRefusedWithItsField(t *testing.T) {
 		"{name: a, title: Open, port: 80, path: /a, login: link}":          `apps[0].path: "/a": want nothing, because login prints`,
 		"{name: a, title: Open, port: 80, login: ' '}":                     `apps[0].login: " ": want a shell command`,
 		"{name: a, title: Open, port: 80, who: owner}":                     `apps[0].who: "owner": want everybody or admins (line 1)`,
+		"{name: a, title: Open, port: 80, start: serve}":                   `apps[0].start: "serve": want nothing, because it has a port`,
+		"{name: a, title: Open, start: ' '}":                               `apps[0].start: " ": want a shell command`,
 		"{name: a, title: Open, prot: 80}":                                 `did you mean "port"?`,
 	} {
 		if _, err := Load(dir("apps: ["+entries+"]\n"+minimal, nil), "r"); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
@@ -44,7 +46,7 @@ func TestApplicationsAreThoseOfTheVersionsThatAClusterHas(t *testing.T) {
 		names = append(names, a.Name)
 	}
 	slices.Sort(names)
-	if want := []string{"grades", "jupyter", "prometheus"}; !slices.Equal(names, want) {
+	if want := []string{"grades", "jupyter", "jupyter-job", "prometheus"}; !slices.Equal(names, want) {
 		t.Errorf("got %v, want %v", names, want)
 	}
 	own.Apps[0].Name = "jupyter"

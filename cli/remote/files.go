@@ -82,7 +82,7 @@ func moveCommand(a *app.App, use, verb, example string, do func(c *client.Client
 func handOutCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "hand-out COURSE FILE...", Short: "Put files and folders into a course's material",
-		Long:    "Uploads to /home/Material, which everybody reads and sees in their home. The account must be an admin.\nIt stops at the first file that fails; those before it stay.",
+		Long:    "Uploads to /home/Material, of which each student gets a copy. The account must be an admin.\nIt stops at the first file that fails; those before it stay.",
 		Example: app.Examples("A folder", "vcnctl files hand-out numerik week1", "A corrected sheet", "vcnctl files hand-out numerik sheet.pdf --replace"),
 		Args:    app.MinArgs(2, "a COURSE, and one FILE or more"),
 	}

@@ -84,7 +84,10 @@ func showRoll(a *app.App, r api.Roll) {
 	for _, web := range r.Apps {
 		fmt.Fprintf(a.Stdout, "\nWeb application %s:\n", app.Printable(web.Name))
 		at := cmp.Or(web.Socket, fmt.Sprint("port ", web.Port))
-		for _, row := range [][2]string{{"title", web.Title}, {"who", app.WhoOpens(web.App)}, {"at", at}, {"path", web.Path}, {"login", web.Login}} {
+		if web.Job {
+			at = "a worker, in a job"
+		}
+		for _, row := range [][2]string{{"title", web.Title}, {"who", app.WhoOpens(web.App)}, {"at", at}, {"path", web.Path}, {"login", web.Login}, {"start", web.Start}} {
 			if row[1] != "" {
 				fmt.Fprintf(a.Stdout, "  %-9s %s\n", row[0], app.Printable(row[1]))
 			}

@@ -3,6 +3,7 @@
 //	browser ── https://LABEL.DOMAIN ──▶ Proxy ── any other name ──▶ vcn's pages and API
 //	   /.vcn/enter?ticket=…  Gate.Redeem ──▶ sets the origin's cookie
 //	   /.vcn/start           the roll's login command ──▶ the application's first page
+//	   /.vcn/notices.js      shows the cluster's notices in an application that loads it
 //	   all other paths       cookie ──▶ visit (Gate.Enter, once) ──▶ ssh channel ──▶ application
 //
 // What a cluster serves is a stranger's content:

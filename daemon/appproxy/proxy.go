@@ -20,6 +20,9 @@ const loginTimeMax = 2 * time.Minute
 // ErrNotListening is what Visit.Dial returns while nothing listens in the frontend.
 var ErrNotListening = errors.New("the application does not listen")
 
+// ErrNoJob is what it returns instead for an application that runs as a job.
+var ErrNoJob error = &notice{status: http.StatusServiceUnavailable, Title: "Your job does not run", Text: "It has ended, or has not started yet. " + goBack}
+
 // Gate has the leader's word on who may open what. Errors that people should read are *api.Problem.
 type Gate interface {
 	// Redeem returns the label that a ticket is good for, and the value of that origin's cookie.
@@ -34,6 +37,7 @@ type Visit struct {
 	Label, Account string
 	App            api.RollApp
 	Dial           func(context.Context) (net.Conn, error)
+	Notices        func() Notices
 	// Run runs a command as the account, and returns what it has printed.
 	Run func(ctx context.Context, command string) (string, error)
 }
@@ -118,7 +122,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, label string) error
 	case r.URL.Path == pathStart:
 		return start(ctx, w, v.Visit)
 	case strings.HasPrefix(r.URL.Path, ownPaths):
-		return errNoPage
+		return serveNotices(w, r.URL.Path, v.Visit)
 	}
 	v.proxy.ServeHTTP(finalOnly{w}, r.WithContext(ctx))
 	return nil

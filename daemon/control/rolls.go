@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,23 +96,6 @@ func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []model.AddedRoll) ap
 	return out
 }
 
-// Apps returns the web applications of the rolls that a reservation's frontend has.
-func (c *Control) Apps(r model.Reservation) []api.RollApp {
-	names := r.Rolls
-	if r.Rollout != nil {
-		names, _ = c.cfg.State.View().Software(&r, &r.Nodes[0])
-	}
-	return showApps(c.planner.Catalog(r.Project).Apps(names))
-}
-
-func showApps(apps []rolls.App) (out []api.RollApp) {
-	for _, a := range apps {
-		out = append(out, api.RollApp{App: api.App{Name: a.Name, Title: a.Title, Description: a.Description, Admins: a.Who == rolls.WhoAdmins},
-			Port: a.Port, Socket: a.Socket, Path: cmp.Or(a.Path, "/"), Login: a.Login})
-	}
-	return out
-}
-
 // AddRoll adds a packed roll: for everybody if an operator does it, else for the caller's project. To
 // add the same again changes nothing.
 func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error) {
@@ -136,6 +118,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	}
 	if r.NamesAbilities() && !c.cfg.State.View().Uses(fsm.GuestProgram) {
 		return api.Roll{}, c.formatProblem(fmt.Errorf("abilities in a roll: %w", fsm.ErrFormat))
+	}
+	if slices.ContainsFunc(r.Apps, rolls.App.RunsAsJob) && !c.cfg.State.View().Uses(fsm.GuestProgram) {
+		return api.Roll{}, c.formatProblem(fmt.Errorf("an application that runs as a job: %w", fsm.ErrFormat))
 	}
 	owner, shared := rollOwner(who)
 	if !shared {

@@ -18,6 +18,8 @@ const (
 	pathApp = api.PathReservations + "/{id}/accounts/{account}/apps/{app}"
 	// headerAppsDomain tells the leader the domain of the host that was asked: hosts may differ in it.
 	headerAppsDomain = "X-Vcn-Apps-Domain"
+	// headerPagesHost tells it by which name the browser reaches the pages.
+	headerPagesHost = "X-Vcn-Pages-Host"
 
 	ticketLife = 2 * time.Minute // a browser may ask about the certificate first
 )
@@ -29,6 +31,7 @@ type appIn struct {
 	Host    string `query:"host" maxLength:"300" doc:"NAME[:PORT] by which the browser reaches vcn; default: that of this request. It counts only at a site without a domain for applications"`
 
 	Domain        string `header:"X-Vcn-Apps-Domain" hidden:"true"`
+	PagesHost     string `header:"X-Vcn-Pages-Host" hidden:"true"`
 	Authorization string `header:"Authorization" hidden:"true"`
 }
 
@@ -40,7 +43,9 @@ func (s *Server) registerApps() {
 
 // routeApp is route for openApp.
 func (s *Server) routeApp(w http.ResponseWriter, r *http.Request) {
-	r.Header.Set(headerAppsDomain, appproxy.DomainFor(s.cfg.AppsDomain, cmp.Or(r.URL.Query().Get("host"), r.Host)))
+	host := cmp.Or(r.URL.Query().Get("host"), r.Host)
+	r.Header.Set(headerPagesHost, host)
+	r.Header.Set(headerAppsDomain, appproxy.DomainFor(s.cfg.AppsDomain, host))
 	s.route(w, r)
 }
 
@@ -61,7 +66,8 @@ func (s *Server) openApp(ctx context.Context, in *appIn) (*oneOf[api.AppAddress]
 	if err != nil {
 		return nil, err
 	}
-	ticket := pass{Auth: in.Authorization, Reservation: r.ID, Account: in.Account, App: in.App, Expires: time.Now().Add(ticketLife).UTC().Truncate(time.Second)}
+	ticket := pass{Auth: in.Authorization, Reservation: r.ID, Account: in.Account, App: in.App, PagesHost: in.PagesHost,
+		Expires: time.Now().Add(ticketLife).UTC().Truncate(time.Second)}
 	return &oneOf[api.AppAddress]{at(v.Index()), api.AppAddress{URL: appproxy.Address(keys.label(ticket), in.Domain, keys.seal(ticket)), Expires: ticket.Expires}}, nil
 }
 

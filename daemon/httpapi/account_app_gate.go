@@ -9,13 +9,16 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
 	"vcn/daemon/appproxy"
 	"vcn/daemon/httpapi/sshpool"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
+	"vcn/rolls/guestapi"
 )
 
 const (
@@ -33,6 +36,7 @@ type appGrant struct {
 	App      api.RollApp
 	Label    string
 	Cookie   string // the same as the pass, unless that is a ticket
+	Notices  appproxy.Notices
 }
 
 // WithApps returns a handler that serves the web applications of clusters under their names, and gives
@@ -60,12 +64,27 @@ func (s entranceRoutes) appGrantFor(ctx context.Context, q accessRequest) (g app
 	if refusal != nil {
 		return appGrant{}, refusal
 	}
-	if _, g.App, err = s.appOf(who, q.ref, p.Account, p.App); err != nil {
+	r, app, err := s.appOf(who, q.ref, p.Account, p.App)
+	if err != nil {
 		return appGrant{}, err
 	}
+	if app.Job {
+		app.Socket = guestapi.AppSocket(p.Account, app.Name)
+	}
+	g.App, g.Notices = app, noticesFor(who, &r, p.PagesHost)
 	p.Expires = time.Time{}
 	g.Label, g.Cookie = keys.label(p), keys.seal(p)
 	return g, nil
+}
+
+func noticesFor(who caller.Caller, r *model.Reservation, pagesHost string) (n appproxy.Notices) {
+	for _, notice := range r.Notices {
+		n.Texts = append(n.Texts, notice.Text)
+	}
+	if pagesHost != "" && r.Running() && who.May(caller.Change, r.Project) {
+		n.MoreTime = "https://" + pagesHost + "/clusters/" + r.ID + "#time"
+	}
+	return n
 }
 
 func wrongPass() *api.Problem {
@@ -106,9 +125,14 @@ func (s appGate) Enter(r *http.Request, cookie string, end context.CancelCauseFu
 		return appproxy.Visit{}, err
 	}
 	ctx, from := r.Context(), clientOf(r, s.cfg.Proxies)
+	var notices atomic.Pointer[appproxy.Notices]
+	notices.Store(&g.Notices)
 	go func() {
 		refusal := s.awaitRefusal(ctx, func() error {
 			now, err := s.ask(ctx, cookie, from)
+			if err == nil {
+				notices.Store(&now.Notices)
+			}
 			if err == nil && (now.Entrance.Host != g.Entrance.Host || now.App != g.App) {
 				end(errors.New("the application has moved")) // the next request finds it
 			}
@@ -119,8 +143,9 @@ func (s appGate) Enter(r *http.Request, cookie string, end context.CancelCauseFu
 		}
 	}()
 	return appproxy.Visit{Label: g.Label, Account: g.Entrance.Account, App: g.App,
-		Dial: func(ctx context.Context) (net.Conn, error) { return s.dial(ctx, g) },
-		Run:  func(ctx context.Context, command string) (string, error) { return s.run(ctx, g.Entrance, command) },
+		Notices: func() appproxy.Notices { return *notices.Load() },
+		Dial:    func(ctx context.Context) (net.Conn, error) { return s.dial(ctx, g) },
+		Run:     func(ctx context.Context, command string) (string, error) { return s.run(ctx, g.Entrance, command) },
 	}, nil
 }
 
@@ -131,6 +156,8 @@ func (s appGate) dial(ctx context.Context, g appGrant) (net.Conn, error) {
 	}
 	ch, err := s.frontends.Tunnel(ctx, g.Entrance.Login, network, address)
 	switch {
+	case errors.Is(err, sshpool.ErrRefused) && g.App.Job:
+		return nil, appproxy.ErrNoJob
 	case errors.Is(err, sshpool.ErrRefused):
 		return nil, appproxy.ErrNotListening
 	case err != nil:

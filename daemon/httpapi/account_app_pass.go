@@ -21,6 +21,7 @@ import (
 type pass struct {
 	Auth                      string // the header Authorization
 	Reservation, Account, App string
+	PagesHost                 string    `json:",omitempty"`
 	Expires                   time.Time `json:",omitzero"` // of a ticket; a cookie has none
 }
 

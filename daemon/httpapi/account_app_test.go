@@ -165,3 +165,18 @@ func TestApplicationEndsWithItsTokenAndWithItsCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestAnApplicationShowsTheWarningBeforeTheEnd(t *testing.T) {
+	w := newAppWorld(t)
+	token := w.token(api.TokenProject, "studio").Secret
+	decode[api.Reservation](t, w.op("PATCH", api.PathReservations+"/"+w.cluster.ID, api.Change{For: new("8m")}), 200)
+	w.rig.Settle()
+	at := w.address(token, "bob", "jupyter")
+	_, cookie := w.browse(1, at.Host, at.RequestURI(), "")
+	if page, _ := w.browse(1, at.Host, "/.vcn/notices", cookie); !strings.Contains(page, "Save your work") || !strings.Contains(page, `"/.vcn/more-time"`) {
+		t.Errorf("the notices are %s", page)
+	}
+	if page, _ := w.browse(1, at.Host, "/.vcn/notices", ""); strings.Contains(page, "Save your work") {
+		t.Error("a stranger reads the notices")
+	}
+}

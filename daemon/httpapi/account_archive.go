@@ -28,7 +28,7 @@ const (
 
 type collectionIn struct {
 	AccountIn
-	Path  string `query:"path" maxLength:"4096" doc:"a folder inside each home; default: the whole home, without the names at its top that begin with a dot"`
+	Path  string `query:"path" maxLength:"4096" doc:"a folder or a file inside each home, or else inside its Material; default: the whole home, without the names at its top that begin with a dot"`
 	Homes string `query:"homes" maxLength:"4096" doc:"where a snapshot of the homes is mounted; default: the homes as they are now"`
 }
 
@@ -50,7 +50,7 @@ func (s entranceRoutes) registerArchives() {
 	addForAccount(s, zipped("collectWork", pathCollection, "Collect a folder of each student as one zip file",
 		"The account must be an admin. The archive has a folder for each account that is none (or for all, if all are admins), as it was at one instant. Writes to the homes wait for some seconds."), s.collect)
 	addForAccount(s, accountOperation("makeMaterial", http.MethodPost, pathMaterial, "Make the folder of material",
-		"The account must be an admin. Admins write to /home/"+api.MaterialFolder+", everybody reads it, and each home gets a link to it. Files that are there stay.", http.StatusNoContent),
+		"The account must be an admin. Admins write to /home/"+api.MaterialFolder+", everybody reads it, and each student gets a writable copy. Files that are there stay.", http.StatusNoContent),
 		func(w http.ResponseWriter, r *http.Request, at entrance, _ *AccountIn) error {
 			return answerDone(w, s.runCommand(r.Context(), at, files.MaterialCommand(), "make the folder of material", "see that the homes have room, and that sudo works"))
 		})
@@ -66,9 +66,13 @@ func (s entranceRoutes) collect(w http.ResponseWriter, r *http.Request, at entra
 	case at.Students == nil:
 		return olderHost("the leader")
 	}
-	err := s.sendArchive(w, r, at, files.Archive{Folder: name, Homes: in.Homes, Accounts: at.Students}, at.Cluster)
+	title := at.Cluster
+	if course, isOpening := strings.CutSuffix(title, "-open"); isOpening { // only the names of dates have their day
+		title = course + time.Now().UTC().Format("-20060102")
+	}
+	err := s.sendArchive(w, r, at, files.Archive{Folder: name, Homes: in.Homes, Accounts: at.Students, Removed: at.Removed}, title)
 	if errors.Is(err, fs.ErrNotExist) {
-		return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("no student has the folder %.200q in %.200s", name, cmp.Or(in.Homes, "their home")),
+		return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("no student has the folder or file %.200q in %.200s", name, cmp.Or(in.Homes, "their home")),
 			"check its spelling and its capitals, or collect the whole homes")
 	}
 	return fileProblem(err, at, name)

@@ -39,6 +39,8 @@ type entrance struct {
 	Zone    string // of its slot
 	// Students are the accounts whose work is collected, for a route that uses sudo. An older leader leaves it nil.
 	Students []string
+	Removed  []string   // accounts whose homes are not collected
+	Jobs     *jobsGrant // for the routes of jobs; an older leader leaves it nil
 }
 
 // askEntrance asks the leader whether the bearer of a token may use an account.
@@ -85,8 +87,14 @@ func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ ent
 				at.Students = append(at.Students, u.Name)
 			}
 		}
+		for _, home := range r.Removed() {
+			at.Removed = append(at.Removed, home.Account)
+		}
 	}
-	return at, nil
+	if strings.Contains(q.route, pathJobs) {
+		at.Jobs, err = s.jobsGrantFor(r, user)
+	}
+	return at, err
 }
 
 // checkFrontend refuses a cluster whose frontend does not run.
@@ -140,6 +148,9 @@ func (at entrance) problem(err error) error {
 // because this host may have no state: addForAccount asks the leader instead.
 const metaHere = "here"
 
+// metaPolled marks the operations that pages repeat by themselves. The audit trail has only their refusals.
+const metaPolled = "polled"
+
 func servedHere(op *huma.Operation) bool { return op != nil && op.Metadata[metaHere] != nil }
 
 // AccountIn names an account of a reservation.
@@ -187,7 +198,8 @@ func addForFrontend[I any](s entranceRoutes, op huma.Operation, serve func(http.
 			defer end(nil)
 			q := accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, route: op.Method + " " + op.Path, account: r.PathValue("account"),
 				ref: FindIn{ID: r.PathValue("id"), Project: cmp.Or(r.URL.Query().Get("project"), r.Header.Get(api.HeaderProject))}}
-			q.again = op.DefaultStatus == http.StatusSwitchingProtocols && !upgrades(r) // it only asks
+			onlyAsks := op.DefaultStatus == http.StatusSwitchingProtocols && !upgrades(r)
+			q.again = onlyAsks || op.Metadata[metaPolled] != nil
 			err := serve(w, r.WithContext(ctx), end, q, in)
 			switch p := (*api.Problem)(nil); {
 			case err == nil:

@@ -75,6 +75,7 @@ func (s entranceRoutes) registerFiles() {
 		return s.runCommand(ctx, at, files.CopyCommand(from, to), "make the copy, and has kept nothing of it", "see that there is room for it, and that you may read all of it")
 	})
 	s.registerArchives()
+	s.registerJobs()
 
 	down := accountOperation("downloadFile", http.MethodGet, pathContent, "Download a file from the frontend",
 		"The answer is always an attachment. If the transfer breaks, the answer is shorter than its Content-Length.", http.StatusOK)

@@ -125,7 +125,7 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if err != nil {
 		return false, fmt.Errorf("make request: %w", err)
 	}
-	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderIfRevision, api.HeaderProject, headerSender, headerAppsDomain} {
+	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderIfRevision, api.HeaderProject, headerSender, headerAppsDomain, headerPagesHost} {
 		if v := r.Header.Values(h); len(v) > 0 {
 			out.Header[http.CanonicalHeaderKey(h)] = v
 		}

@@ -191,6 +191,8 @@ var sentAgain = map[string]string{
 	"GET /v1/reservations/{id}/accounts/{account}/files/archive":    notPassedOn,
 	"GET /v1/reservations/{id}/accounts/{account}/files/collection": notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/material":  notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/jobs":            notPassedOn,
+	"DELETE /v1/reservations/{id}/accounts/{account}/jobs/{job}":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
 

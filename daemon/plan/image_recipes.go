@@ -15,7 +15,7 @@ import (
 const recipesCachedMax = 1024
 
 // rollsOfFifthRelease are held back until all hosts have them. An older host could not start a node with one.
-var rollsOfFifthRelease = []string{"accounting@1.3", "base@1.5", "conda@1.0", "modules@1.1", "python@1.2", "slurm@1.5", "users@1.4"}
+var rollsOfFifthRelease = []string{"accounting@1.3", "base@1.5", "conda@1.0", "jupyter@1.3", "modules@1.1", "python@1.2", "slurm@1.5", "users@1.4"}
 
 // recipes resolves rolls for appliances: those that come with vcn, and those that operators and projects added.
 // Digests cover whole rolls, so resolved recipes are kept until a roll is added or removed.

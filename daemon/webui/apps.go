@@ -4,6 +4,10 @@ import "net/http"
 
 func (s *Server) appRoutes(mux *http.ServeMux) {
 	s.workspacePage(mux, "GET /apps/{name}", openApp)
+	s.workspacePage(mux, "GET /apps/{name}/job", func(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+		return s.showAppJob(w, r, v, nil)
+	})
+	s.workspacePage(mux, "POST /apps/{name}/job", s.changeAppJob)
 }
 
 // openApp sends the browser into a web application. It changes nothing, so a link can do it.

@@ -25,7 +25,7 @@ var done = map[string]string{
 	"added": "They are added. Hand out their links; all other links stay as they are.", "known": "Nobody is new. All links stay as they are.",
 	"removed": "The person is removed.", "nobody": "This person is not in the course any more.", "changed": "The change is made.", "cancelled": "It is cancelled.", "date": "The date is booked.",
 	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
-	"programs": "The programs have ended.",
+	"programs": "The programs have ended.", "job": "The job is cancelled.",
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",

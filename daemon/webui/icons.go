@@ -17,6 +17,7 @@ var iconPaths = map[string]string{
 	"files":       "M3 5h6l2 3h10v11H3z",
 	"gpu":         "M6 6h12v12H6zM10 10h4v4h-4zM9 3v3M15 3v3M9 18v3M15 18v3M3 9h3M3 15h3M18 9h3M18 15h3",
 	"hosts":       "M3 4h18v7H3zM3 13h18v7H3zM7 7.5h1M7 16.5h1",
+	"jobs":        "M3 6l2 2 3-4M11 6h10M4 12h3M11 12h10M4 18h3M11 18h10",
 	"mail":        "M3 5h18v14H3zM3 6l9 7 9-7",
 	"mpi":         "M3 3h6v6H3zM15 3h6v6h-6zM3 15h6v6H3zM15 15h6v6h-6zM9 6h6M9 18h6M6 9v6M18 9v6",
 	"notebook":    "M6 3h13v18H6zM4 7h4M4 12h4M4 17h4M11 8l2 2-2 2M13 16h3",

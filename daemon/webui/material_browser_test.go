@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -67,7 +68,7 @@ func TestASheetIsHandedOutEditedBetweenDatesAndCollected(t *testing.T) {
 	click("#course-material")
 	sees("#open-snapshot")
 	b.EveryLook("material")
-	saved := b.Download("#collect", "numerik-open.zip")
+	saved := b.Download("#collect", time.Now().UTC().Format("numerik-20060102.zip"))
 	z, err := zip.NewReader(strings.NewReader(saved), int64(len(saved)))
 	done(z, err)
 	if got, err := fs.ReadFile(z, "mara-lind/sheet.txt"); string(got) != "1+1=2\n" {

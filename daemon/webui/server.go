@@ -98,6 +98,7 @@ func (s *Server) routes() http.Handler {
 	s.usageRoutes(pages)
 	s.consoleRoutes(pages)
 	s.appRoutes(pages)
+	s.jobRoutes(pages)
 	s.accountRoutes(pages)
 	pages.HandleFunc("GET /audit", s.page(s.audit))
 

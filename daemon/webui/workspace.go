@@ -32,6 +32,7 @@ type workspaceVisit struct {
 type tiles struct {
 	Base, Date string // the path of a workspace's page, and the id of a reservation
 	Apps       []api.App
+	Jobs       bool
 }
 
 // errDeadLink stands for every refusal of a link: its holder cannot log in instead.

@@ -96,7 +96,7 @@ func (s *Server) workspaceBody(v *workspaceVisit) workspaceBody {
 	shown := min(len(dates), datesShownMax)
 	b.Soon, b.Later, b.LastDays = dates[:shown], dates[shown:], v.Until.Sub(now) < filesWarning || len(dates) == 0
 	if d := v.Date; d != nil {
-		b.Tiles, b.Left = tiles{Base: v.Base, Date: d.Reservation, Apps: d.Apps}, d.End.Sub(now)
+		b.Tiles, b.Left = tiles{Base: v.Base, Date: d.Reservation, Apps: d.Apps, Jobs: d.Jobs}, d.End.Sub(now)
 		b.Passed = int(100 * min(max(now.Sub(d.Start).Seconds()/d.End.Sub(d.Start).Seconds(), 0), 1))
 		b.Reach = d
 	} else if len(v.Dates) > 0 {

@@ -18,6 +18,7 @@ import (
 	"vcn/rolls/guest/envs"
 	"vcn/rolls/guest/limits"
 	"vcn/rolls/guest/live"
+	"vcn/rolls/guest/material"
 	"vcn/rolls/guest/node"
 	"vcn/rolls/guest/seff"
 	"vcn/rolls/guestapi"
@@ -50,6 +51,8 @@ var commands = []command{
 	{guestapi.InUse, "SECONDS", "print what uses this node; a login counts for SECONDS", printUse},
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
+	{guestapi.Material, "", "keep each student's copy of /home/Material up to date",
+		func(n node.Node, _ []string) error { return material.Watch(n) }},
 	{guestapi.QueueWait, "SECONDS MARK", "wait for a change of a queue, and print the next MARK", awaitQueue},
 	{guestapi.Run, "order SECONDS", "take the run on standard input, wait for news, and print its status", orderRun},
 	{guestapi.Run, "supervise", "start its command once, and wait for its jobs", superviseRun},
@@ -62,6 +65,8 @@ var commands = []command{
 	{guestapi.Slices, "end NAME", "end all programs of an account",
 		func(n node.Node, args []string) error { return limits.Open(n).EndPrograms(args[1]) }},
 	{guestapi.Space, "", "print how full the file systems of this node are", printSpace},
+	{guestapi.UserJobs, "ask", "carry out the request about jobs on standard input; for any account", answerAboutJobs},
+	{guestapi.UserJobs, "serve APP COMMAND", "run a web application in a job", serveApp},
 }
 
 // Main runs a command line and returns its exit code. The command is the program's name or its first argument.

@@ -10,6 +10,8 @@
 //	systemd ────────────────────▶ slices watch         package limits
 //	                              app-guard            package appguard
 //	                              run supervise        package run
+//	                              material             package material
+//	host ─ ssh, as an account ──▶ user-jobs            package jobs
 //
 // vcn-init shares the packages edits and passwd, and hosts share guestapi. The program imports nothing
 // else of vcn, so that other changes leave the digests of images alone.

@@ -18,16 +18,18 @@ const (
 	Homes     Ability = "homes"
 	InUse     Ability = "in-use"
 	Live      Ability = "live"
+	Material  Ability = "material"
 	QueueWait Ability = "queue-wait"
 	Run       Ability = "run"
 	Seff      Ability = "seff"
 	Slices    Ability = "slices"
 	Space     Ability = "space"
+	UserJobs  Ability = "user-jobs"
 )
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, QueueWait, Run, Seff, Slices, Space}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, QueueWait, Run, Seff, Slices, Space, UserJobs}
 }
 
 // Path returns where a node has the command.

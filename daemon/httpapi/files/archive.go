@@ -34,7 +34,8 @@ var allIndexBytes atomic.Int64
 
 // omissions words the records of pack.pl that stand for something missing.
 var omissions = map[string]string{
-	"absent":     "has no such folder",
+	"absent":     "has no such folder or file",
+	"twice":      "is left out: the top of that home has the same name. To get it, put Material/ before the name",
 	"running":    "was not held up for the instant: what has changed since is named here",
 	"link":       "is left out: it is a symbolic link",
 	"special":    "is left out: it is a pipe, a socket, a device or another disk",
@@ -52,6 +53,7 @@ var omissions = map[string]string{
 type Archive struct {
 	Folder   string
 	Accounts []string // of a collection, which takes Folder from each of their homes
+	Removed  []string // accounts that the report names, because they are left out
 	Homes    string   // where these homes are, if in a snapshot
 	Zone     *time.Location
 }
@@ -88,6 +90,9 @@ func (a Archive) Write(command io.ReadWriteCloser, endInput func() error, begin 
 	if err != nil {
 		return err
 	}
+	for _, account := range a.Removed {
+		notes = append(notes, fmt.Sprintf("%q is left out: the account was removed. Its home stays", account))
+	}
 	slices.Sort(notes)
 	if notes = append(a.heading(first.time), notes...); len(notes) > 0 {
 		report, err := a.create(out, api.ArchiveReport, 0o644, first.time)
@@ -109,9 +114,9 @@ func (a Archive) heading(instant time.Time) []string {
 	case len(a.Accounts) == 0:
 		return nil
 	case a.Folder == ".":
-		return []string{"This is each home, as it was " + when + ".", "The material is left out. So are the names at the top of a home that begin with a dot: they hold keys and settings."}
+		return []string{"This is each home, as it was " + when + ".", "The names at the top of a home that begin with a dot are left out: they hold keys and settings."}
 	}
-	return []string{fmt.Sprintf("This is the folder %q of each home, as it was %s.", a.Folder, when)}
+	return []string{fmt.Sprintf("This is %q of each home, as it was %s.", a.Folder, when)}
 }
 
 func (a Archive) create(out *zip.Writer, name string, mode fs.FileMode, modified time.Time) (io.Writer, error) {

@@ -29,10 +29,11 @@ mv -nT -- "$part/copy" "$2"
 }
 
 // MaterialCommand returns the command that makes the folder of material, and links each home to it. The
-// roll users links the homes that come later.
+// roll users links the homes that come later. From its version 1.4 on, a service replaces the links of students by copies.
 func MaterialCommand() string {
 	return "sudo -n " + shell(`cd ..
 mkdir -p -m 755 "$1"
 find "$1" -type d -exec chgrp sudo {} + -exec chmod g+rwxs {} +
-perl -e '$m = shift; -l "$_/$m" or symlink "../$m", "$_/$m" or symlink "../$m", "$_/$m of the course" for grep /^[a-z][\w-]*$/, @ARGV' "$1" *`, api.MaterialFolder)
+perl -e '$m = shift; -l "$_/$m" or -e "$_/$m/.vcn-material" or symlink "../$m", "$_/$m" or symlink "../$m", "$_/$m of the course" for grep /^[a-z][\w-]*$/, @ARGV' "$1" *
+[ ! -e /etc/systemd/system/vcn-material.service ] || systemctl restart --no-block vcn-material.service`, api.MaterialFolder)
 }

@@ -46,9 +46,9 @@ sub enter {
 	return $dir;
 }
 
-# walk lists the working directory as $top. Upper levels come first, so a limit cuts the deepest.
+# walk lists the working directory as $top. Upper levels come first, so a limit cuts the deepest. With $only it lists one file.
 sub walk {
-	my ($top, $limit, $owner) = @_;
+	my ($top, $limit, $owner, $only) = @_;
 	my ($device, $inode, $mtime) = (stat '.')[0, 1, 9];
 	my ($inflation_left, %seen) = @accounts ? 1 << 28 : 1 << 32;    # bytes of holes and of repeated hard links
 	my @queue = ([$top, "$device:$inode"]);
@@ -58,6 +58,7 @@ sub walk {
 		my $is_home = @accounts && $folder eq '.' && $parent eq $top;
 		while (defined(my $name = readdir $dir)) {
 			next if $name eq '.' or $name eq '..' or $is_home and ($name =~ /^\./ or readlink($name) eq '../Material');
+			next if $name eq '.vcn-material' or defined $only and $name ne $only;
 			note('many', $parent), last if $limit-- <= 0;
 			$entries_left--;
 			my $path = "$parent/$name";
@@ -75,19 +76,32 @@ sub walk {
 	}
 }
 
-# walk_home lists the folder of one account. It follows no link on the way there.
+# place_in returns where a home has what is collected: at its top, or else in its copy of the material.
+sub place_in {
+	my ($account) = @_;
+	my $copy = "$account/Material";
+	return $folder if $folder eq '.' or -l $copy or !lstat "$copy/$folder";
+	return "Material/$folder" if !lstat "$account/$folder";
+	note('twice', "$copy/$folder");
+	return $folder;
+}
+
+# walk_home lists the folder or the file of one account. It follows no link on the way there.
 sub walk_home {
-	my ($account, $limit, $owner) = @_;
+	my ($account, $limit, $owner, $file) = @_;
 	chdir $homes or refuse('absent');
-	for my $name ($account, split m{/}, $folder) {
+	my ($at, @names) = ($homes, $account, split m{/}, place_in($account));
+	while (defined(my $name = shift @names)) {
 		my ($dev, $ino, $uid) = (lstat $name)[0, 1, 4];
 		$owner //= $uid;
+		$file = $name, last if -f _ and !@names;
+		$at .= "/$name";
 		next if -d _ and enter($name, "$dev:$ino");
 		push @entries, "folder 0 $instant 0 0 0 $account";
 		return note(-l $name ? 'link' : 'absent', $account);
 	}
-	$found = $source{$account} = "$homes/$account/$folder";
-	walk($account, $limit, $owner);
+	$found = $source{$account} = $at;
+	walk($account, $limit, $owner, $file);
 }
 
 # copy passes a file to $take in parts, at least one. It returns why it could not, or nothing.

@@ -148,7 +148,7 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 		if r.State == api.StateProvisioning {
 			d.Expected = r.Expected(Now(pr.v))
 		}
-		d.Apps = appsFor(source.Apps(*r), u.Admin)
+		d.Apps, d.Jobs = appsFor(source.Apps(*r), u.Admin), source.ShowsJobs(*r)
 		if address := PublicAddress(r); address.IsValid() {
 			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)
 		}

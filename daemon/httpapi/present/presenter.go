@@ -14,6 +14,8 @@ import (
 type Source interface {
 	// Apps returns the web applications of a reservation's rolls.
 	Apps(r model.Reservation) []api.RollApp
+	// ShowsJobs reports whether its frontend answers requests about jobs.
+	ShowsJobs(r model.Reservation) bool
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
 	HostKey(r model.Reservation, node string) string
 }

@@ -86,6 +86,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	pr.imageNews(&out, &r)
 	pr.times(&out, &r)
 	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)
+	out.Jobs = pr.source.ShowsJobs(r)
 	return out
 }
 

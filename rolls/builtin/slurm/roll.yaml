@@ -8,7 +8,7 @@ apply:
   "*":
     packages: [munge, slurm-client, slurm-wlm-basic-plugins]
     packagesOn: {debian-12: [libpmix2], debian-13: [libpmix2t64]}
-    abilities: [seff]
+    abilities: [seff, user-jobs]
     files:
       - {path: /usr/lib/vcn/needs-accounting, source: needs-accounting, mode: "0755"}
       - {path: /etc/slurm, dir: true}
@@ -29,6 +29,7 @@ apply:
       - {path: /usr/lib/vcn/slurm-ready, source: slurm-ready, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-reload, source: slurm-reload, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-slot, source: slurm-slot, mode: "0755"}
+      - {path: /etc/ssh/sshd_config.d/vcn-slurm.conf, source: sshd.conf}
       - {path: /etc/slurm/job_submit.lua, source: job_submit.lua}
       - {path: /etc/systemd/system/slurmctld.service.d/vcn.conf, source: slurmctld.conf}
       - {path: /etc/systemd/system/vcn-slurm-slot.service, source: vcn-slurm-slot.service}

@@ -17,8 +17,9 @@ apply:
     ready: [/usr/lib/vcn/accounts boot]
     reload: [/usr/lib/vcn/accounts]
   frontend:
-    abilities: [homes, app-guard, run, slices]
+    abilities: [homes, app-guard, material, run, slices]
     files:
+      - {path: /etc/systemd/system/vcn-material.service, source: vcn-material.service}
       - {path: /etc/systemd/system/vcn-run.service, source: vcn-run.service}
       - {path: /etc/systemd/system/vcn-app-guard.service, source: vcn-app-guard.service}
       - {path: /usr/lib/vcn/slice-join, source: slice-join, mode: "0755"}

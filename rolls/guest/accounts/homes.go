@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"vcn/rolls/guest/material"
 	"vcn/rolls/guest/node"
 )
 
@@ -56,6 +57,9 @@ func (m *homeMaker) makeAll() (firstFailure error) {
 			fmt.Fprintln(os.Stderr, err)
 			firstFailure = cmp.Or(firstFailure, err)
 		}
+	}
+	if m.node.Exists(material.Dir) { // other clusters do without the service
+		_ = runProgram("systemctl", "start", "--no-block", "vcn-material.service") // it says why, and the homes work
 	}
 	return firstFailure
 }

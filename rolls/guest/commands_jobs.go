@@ -1,0 +1,35 @@
+package guest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"vcn/rolls/guest/jobs"
+	"vcn/rolls/guest/node"
+	"vcn/rolls/guestapi"
+)
+
+// schedulerTimeout is shorter than a host's patience, so that people learn what does not answer.
+const schedulerTimeout = 40 * time.Second
+
+func answerAboutJobs(n node.Node, _ []string) error {
+	var request guestapi.JobsRequest
+	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
+		return fmt.Errorf("%w: want a request as JSON on standard input", node.ErrUsage)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), schedulerTimeout)
+	defer cancel()
+	fmt.Println() // the login may have printed half a line
+	return json.NewEncoder(os.Stdout).Encode(jobs.Answer(ctx, n, os.Getenv("USER"), request))
+}
+
+func serveApp(_ node.Node, args []string) error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	return jobs.Serve(ctx, os.Getenv("USER"), args[1], args[2])
+}

@@ -1,0 +1,10 @@
+// Package jobs shows an account's Slurm jobs to vcn's pages, and runs web applications as jobs. It runs as the account.
+//
+//	          frontend                                worker
+//	host ─ssh─▶ Answer ── sbatch ───────────────────▶ Serve ──▶ the roll's command
+//	host ─ssh─▶ ~/.vcn-apps/APP.sock ◀─── ssh -R ─────┘ └─────▶ $VCN_SOCKET
+//
+// Both sockets are in directories that only the account can enter. No port is open, and there is no password.
+//
+// Decisions: docs/design/apps.md.
+package jobs

@@ -1,0 +1,79 @@
+package jobs
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"vcn/rolls/guestapi"
+)
+
+// waitReasons words the usual reasons of Slurm, by how they begin.
+var waitReasons = []struct {
+	prefix, text string
+	lacksWorkers bool
+}{
+	{"None", "the scheduler has not looked at it yet", true},
+	{"Resources", "no worker has room for it now", true},
+	{"Priority", "other jobs come first", true},
+	{"Nodes required", "it waits for a worker", true},
+	{"ReqNodeNotAvail", "it waits for a worker", true},
+	{"NodeDown", "it waits for a worker", true},
+	{"DependencyNeverSatisfied", "it depends on a job that has failed, so it will never start", false},
+	{"Dependency", "it waits for another job", false},
+	{"BeginTime", "its time to begin has not come", false},
+	{"JobHeld", "it is held until somebody releases it", false},
+	{"JobArrayTaskLimit", "as many tasks run as its array allows", false},
+	{"PartitionTimeLimit", "it asks for more time than the cluster has left", false},
+	{"PartitionNodeLimit", "it asks for more workers than the cluster has", false},
+	{"PartitionConfig", "it asks for more than the cluster has", false},
+}
+
+var failureReasons = map[string]string{
+	"TIMEOUT":       "its time was over",
+	"DEADLINE":      "its deadline has passed",
+	"OUT_OF_MEMORY": "it used more memory than it had asked for",
+	"NODE_FAIL":     "its worker failed",
+	"BOOT_FAIL":     "its worker did not start",
+	"PREEMPTED":     "another job took its place",
+}
+
+// setState translates the state of a job, and says why it waits or has failed.
+func setState(j *guestapi.Job, state, reason, exitCode string) {
+	switch {
+	case state == "COMPLETED":
+		j.State = guestapi.JobSucceeded
+	case strings.HasPrefix(state, "CANCELLED"):
+		j.State = guestapi.JobCancelled
+	case state == "FAILED", failureReasons[state] != "":
+		j.State, j.Reason = guestapi.JobFailed, cmp.Or(failureReasons[state], exitText(exitCode))
+	case state == "RUNNING":
+		j.State = guestapi.JobRunning
+	case state == "PENDING", strings.HasPrefix(state, "REQUEUE"):
+		j.State, j.Reason = guestapi.JobWaiting, reason
+		for _, known := range waitReasons {
+			if strings.HasPrefix(reason, known.prefix) {
+				j.Reason, j.LacksWorkers = known.text, known.lacksWorkers
+				break
+			}
+		}
+	default:
+		j.State, j.Reason = guestapi.JobRunning, "it is "+strings.ToLower(state)
+	}
+}
+
+// exitText words STATUS:SIGNAL, or the number of wait(2), which squeue prints before Slurm 24.11.
+func exitText(code string) string {
+	var status, signal int
+	if count, _ := fmt.Sscanf(code, "%d:%d", &status, &signal); count == 1 {
+		status, signal = status>>8, status&0x7f
+	}
+	const launchFailure = 53 // Slurm's own signal
+	switch signal {
+	case 0:
+		return fmt.Sprint("it exited with status ", status)
+	case launchFailure:
+		return "it could not start: is its home full, or its directory missing?"
+	}
+	return fmt.Sprint("it was killed by signal ", signal)
+}

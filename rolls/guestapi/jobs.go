@@ -1,0 +1,69 @@
+package guestapi
+
+import "time"
+
+// AppsDir, in a home, has the sockets and the logs of the applications that run as jobs.
+const AppsDir = ".vcn-apps"
+
+// AppSocket returns where the frontend has the socket of an account's application.
+func AppSocket(account, app string) string {
+	return "/home/" + account + "/" + AppsDir + "/" + app + ".sock"
+}
+
+// JobsRequest is the input of "user-jobs ask", which runs as an account. An empty request lists jobs.
+type JobsRequest struct {
+	Admin  bool      // the request is about the jobs of all accounts
+	Output string    `json:",omitempty"` // the id of a job
+	Cancel string    `json:",omitempty"` // the id of a job
+	Start  *AppStart `json:",omitempty"`
+}
+
+// AppStart asks for a job that serves a web application.
+type AppStart struct {
+	App, Command string
+	JobSize
+}
+
+// JobSize is what a job has of one worker. In a request, zero is the scheduler's default.
+type JobSize struct{ CPUs, MemoryMiB, GPUs int }
+
+// JobsAnswer is the last line that "user-jobs ask" prints.
+type JobsAnswer struct {
+	Refusal  string `json:",omitempty"`
+	NotFound bool   `json:",omitempty"`
+
+	Jobs    []Job     `json:",omitempty"`
+	More    int       `json:",omitempty"` // jobs that are left out
+	Note    string    `json:",omitempty"` // why jobs that have ended may be missing
+	Workers []JobSize `json:",omitempty"`
+
+	Path, Text   string `json:",omitempty"` // of a job's output
+	SkippedBytes int64  `json:",omitempty"`
+}
+
+// JobState has the values of api.JobState.
+type JobState string
+
+// The states of a job.
+const (
+	JobWaiting   JobState = "waiting"
+	JobRunning   JobState = "running"
+	JobSucceeded JobState = "succeeded"
+	JobFailed    JobState = "failed"
+	JobCancelled JobState = "cancelled"
+)
+
+// Job is a job, or the waiting tasks of an array.
+type Job struct {
+	ID, Name, Account, Nodes  string
+	State                     JobState
+	Reason                    string // for people
+	LacksWorkers              bool   // the hosts may know more than Reason says
+	CPUs                      int
+	Submitted, Started, Ended time.Time
+	App                       string // that it serves
+	Ready                     bool   // that application listens
+}
+
+// IsOpen reports whether the job waits or runs.
+func (j Job) IsOpen() bool { return j.State == JobWaiting || j.State == JobRunning }

@@ -11,6 +11,13 @@ const (
 	LoadKept = 30 * time.Minute
 )
 
+// They also keep one sample of each LoadDayStep, for LoadDayKept. It has the largest size and use of memory, and
+// the average of the rest.
+const (
+	LoadDayStep = 10 * time.Minute
+	LoadDayKept = 24 * time.Hour
+)
+
 // LoadHistory is what a cluster has used lately. A host keeps its part in memory, so that part is
 // missing while the host does not answer, and begins anew when its vcnd starts.
 type LoadHistory struct {
@@ -43,8 +50,11 @@ func (h LoadHistory) Plus(o LoadHistory) LoadHistory {
 }
 
 // Until returns the samples of the LoadKept that ends at a time.
-func (h LoadHistory) Until(t time.Time) LoadHistory {
-	outside := func(s LoadSample) bool { return s.Time.After(t) || t.Sub(s.Time) >= LoadKept }
+func (h LoadHistory) Until(t time.Time) LoadHistory { return h.Within(t, LoadKept) }
+
+// Within returns the samples of a length of time that ends at t.
+func (h LoadHistory) Within(t time.Time, length time.Duration) LoadHistory {
+	outside := func(s LoadSample) bool { return s.Time.After(t) || t.Sub(s.Time) >= length }
 	return LoadHistory{Frontend: slices.DeleteFunc(slices.Clone(h.Frontend), outside), Workers: slices.DeleteFunc(slices.Clone(h.Workers), outside)}
 }
 

@@ -14,6 +14,7 @@ type Usage struct {
 
 	FileSystems []FileSystem `json:"fileSystems,omitempty" doc:"how full the nodes' disks are. A frontend is asked every 15 seconds, a worker every minute"`
 	History     *LoadHistory `json:"history,omitempty" doc:"only with history=true"`
+	Day         *LoadHistory `json:"day,omitempty" doc:"only with day=true: one sample for each ten minutes of the last day"`
 }
 
 // NodeUsage is what one node uses.

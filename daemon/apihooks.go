@@ -126,6 +126,8 @@ func (d *Daemon) loadHistory(reservation string) api.LoadHistory {
 	return d.agent.LoadHistory(reservation)
 }
 
+func (d *Daemon) dayOfLoad(reservation string) api.LoadHistory { return d.agent.DayOfLoad(reservation) }
+
 // answerTime lets the answer reach the caller who asked for a restart.
 const answerTime = 100 * time.Millisecond
 

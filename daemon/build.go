@@ -83,7 +83,7 @@ func (d *Daemon) build() error {
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
-		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory,
+		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad,
 		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },

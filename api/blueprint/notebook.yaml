@@ -3,7 +3,7 @@ name: notebook
 slot: {start: asap, for: 4h}
 frontend: {cpus: 2, memory: 4GiB, disk: 10GiB}    # notebooks run here
 workers:    # one starts only while a job of Slurm waits
-  - {name: compute, count: 0, upTo: 1, cpus: 2, memory: 4GiB, disk: 8GiB}
+  - {name: compute, count: 0, upTo: 1, cpus: 1, memory: 1GiB, disk: 4GiB}
 rolls: [slurm, accounting, python, devel, jupyter]
 
 # To have one of these, remove its "#":

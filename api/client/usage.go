@@ -16,3 +16,8 @@ func (c *Client) Usage(ctx context.Context, ref string) (api.Usage, error) {
 func (c *Client) UsageWithHistory(ctx context.Context, ref string) (api.Usage, error) {
 	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"history": {"true"}})
 }
+
+// UsageWithDay is Usage with the load of the last day. Hosts of earlier releases leave it out.
+func (c *Client) UsageWithDay(ctx context.Context, ref string) (api.Usage, error) {
+	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"day": {"true"}})
+}

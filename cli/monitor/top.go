@@ -17,10 +17,10 @@ import (
 
 // topFlags are those of vcnctl top.
 type topFlags struct {
-	sort    string
-	every   app.SpanValue
-	once    bool
-	history bool
+	sort         string
+	every        app.SpanValue
+	once         bool
+	history, day bool
 }
 
 const (
@@ -54,8 +54,8 @@ together, with a bar for each minute.`,
 			if err := f.check(); err != nil {
 				return err
 			}
-			if f.history {
-				return topHistory(ctx, a, args[0])
+			if f.history || f.day {
+				return topHistory(ctx, a, args[0], f.day)
 			}
 			return top(ctx, a, args[0], f)
 		}),
@@ -65,8 +65,9 @@ together, with a bar for each minute.`,
 	fl.Var(&f.every, "every", "time between two looks, 1s to 1h")
 	fl.BoolVar(&f.once, "once", false, "print once, also on a terminal")
 	fl.BoolVar(&f.history, "history", false, "print the load of the last 30 minutes")
-	c.MarkFlagsMutuallyExclusive("history", "sort")
-	c.MarkFlagsMutuallyExclusive("history", "every")
+	fl.BoolVar(&f.day, "day", false, "print the load of the last day")
+	c.MarkFlagsMutuallyExclusive("history", "day", "sort")
+	c.MarkFlagsMutuallyExclusive("history", "day", "every")
 	_ = c.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(topSorts(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

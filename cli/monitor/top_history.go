@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,27 +14,32 @@ import (
 )
 
 // topHistory prints what a cluster has used lately.
-func topHistory(ctx context.Context, a *app.App, ref string) error {
-	u, err := app.Ask(ctx, a, "the cluster's hosts", func(c *client.Client) (api.Usage, error) { return c.UsageWithHistory(ctx, ref) })
+func topHistory(ctx context.Context, a *app.App, ref string, day bool) error {
+	ask, title, length := (*client.Client).UsageWithHistory, "LAST 30 MINUTES", api.LoadKept
+	if day {
+		ask, title, length = (*client.Client).UsageWithDay, "LAST DAY", api.LoadDayKept
+	}
+	u, err := app.Ask(ctx, a, "the cluster's hosts", func(c *client.Client) (api.Usage, error) { return ask(c, ctx, ref) })
 	if err != nil {
 		return err
 	}
-	if u.History == nil {
+	history := cmp.Or(u.Day, u.History)
+	if history == nil {
 		return &api.Problem{Status: 409, Code: api.CodeConflict, Detail: "the hosts keep no history of the load", Next: "They do after an upgrade. Leave out --history."}
 	}
-	return a.Print(u.History, func() { fmt.Fprintln(a.Stdout, strings.Join(historyLines(*u.History), "\n")) })
+	return a.Print(history, func() { fmt.Fprintln(a.Stdout, strings.Join(historyLines(*history, title, length), "\n")) })
 }
 
 // historyLines is a table with a small chart in each row. All charts end at the latest sample.
-func historyLines(h api.LoadHistory) []string {
+func historyLines(h api.LoadHistory, title string, length time.Duration) []string {
 	all := slices.Concat(h.Frontend, h.Workers)
 	if len(all) == 0 {
-		return []string{"There is no sample yet. The first comes within a minute of a node's start."}
+		return []string{"There is no sample yet. The first comes within a minute of a node's start, and that of a day within ten."}
 	}
 	end := slices.MaxFunc(all, func(a, b api.LoadSample) int { return a.Time.Compare(b.Time) }).Time
 	percent := func(v float64) string { return fmt.Sprintf("%.0f", v) }
 	const row = "%-8s  %-9s  %7s  %7s  %s"
-	lines := []string{fmt.Sprintf(row, "NODES", "USE", "LATEST", "PEAK", fmt.Sprintf("LAST %.0f MINUTES", api.LoadKept.Minutes()))}
+	lines := []string{fmt.Sprintf(row, "NODES", "USE", "LATEST", "PEAK", title)}
 	for _, part := range []struct {
 		name    string
 		samples []api.LoadSample
@@ -55,19 +61,20 @@ func historyLines(h api.LoadHistory) []string {
 			for _, s := range part.samples {
 				latest, peak = m.of(s), max(peak, m.of(s))
 			}
-			chart := sparkline(part.samples, end, func(s api.LoadSample) float64 { return m.of(s) / max(peak, m.full) })
+			chart := sparkline(part.samples, end, length, func(s api.LoadSample) float64 { return m.of(s) / max(peak, m.full) })
 			lines = append(lines, strings.TrimRight(fmt.Sprintf(row, part.name, m.name, m.text(latest), m.text(peak), chart), " "))
 		}
 	}
 	return lines
 }
 
-// sparkline has a bar for each minute before end, as high as the largest share of that minute.
-func sparkline(samples []api.LoadSample, end time.Time, share func(api.LoadSample) float64) string {
+// sparkline has 30 bars for a length of time before end. Each is as high as the largest share in its part.
+func sparkline(samples []api.LoadSample, end time.Time, length time.Duration, share func(api.LoadSample) float64) string {
+	const parts = 30
 	bars := []rune("▁▂▃▄▅▆▇█")
-	out := slices.Repeat([]rune{' '}, int(api.LoadKept/time.Minute))
+	out := slices.Repeat([]rune{' '}, parts)
 	for _, s := range samples {
-		if i := len(out) - 1 - int(end.Sub(s.Time)/time.Minute); i >= 0 {
+		if i := len(out) - 1 - int(end.Sub(s.Time)/(length/parts)); i >= 0 {
 			out[i] = max(out[i], bars[min(max(int(share(s)*float64(len(bars))), 0), len(bars)-1)])
 		}
 	}

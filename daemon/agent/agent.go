@@ -172,6 +172,7 @@ type Agent struct {
 	runs    map[hostops.LeasedNode]runState
 	uses    map[hostops.LeasedNode]use
 
+	loadDays   map[string]api.LoadHistory // by reservation
 	transfers  transfers
 	lostShares []vitals.Share
 	bars       bars

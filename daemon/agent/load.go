@@ -64,6 +64,7 @@ func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNod
 		}
 		fresh[m.Reservation] = fresh[m.Reservation].Plus(one)
 	}
+	a.recordDay(at, fresh)
 	for id, h := range a.loads {
 		if _, here := a.assign.Clusters[id]; here {
 			// If the clock was put back, the new sample replaces those from its time on.

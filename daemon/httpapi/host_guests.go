@@ -37,7 +37,7 @@ func (s *Server) listGuests(ctx context.Context, in *hostRefIn) (*listOf[api.Gue
 	asks.SetLimit(guestAsksMax)
 	for id, nodes := range byCluster {
 		asks.Go(func() error {
-			s.collect(ctx, v, id, false, map[string][]*api.NodeUsage{h.ID: nodes})
+			s.collect(ctx, v, id, noHistory, map[string][]*api.NodeUsage{h.ID: nodes})
 			return nil
 		})
 	}

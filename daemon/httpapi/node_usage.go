@@ -53,7 +53,17 @@ type hostUsage struct {
 type usageQuery struct {
 	FindIn
 	History bool `query:"history" doc:"also the load of the last 30 minutes"`
+	Day     bool `query:"day" doc:"also the load of the last day; all hosts are asked for it"`
 }
+
+// historyKind says which history a host sends with its counters. Hosts before 0.5 know only the first two.
+type historyKind string
+
+const (
+	noHistory     historyKind = "false"
+	recentHistory historyKind = "true"
+	dayHistory    historyKind = "day"
+)
 
 func (s *Server) registerUsage() {
 	add(s, operation("getUsage", http.MethodGet, api.PathReservations+"/{id}/usage", "What the nodes of a running cluster have used",
@@ -81,10 +91,23 @@ func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], 
 		byHost[n.Host] = append(byHost[n.Host], &out.Nodes[i])
 	}
 	var history api.LoadHistory
-	if out.FileSystems, history = s.collect(ctx, v, r.ID, in.History, byHost); in.History {
+	if out.FileSystems, history = s.collect(ctx, v, r.ID, historyKind(strconv.FormatBool(in.History)), byHost); in.History {
 		out.History = new(history.Until(time.Now().Add(-sampleSettles)))
 	}
+	if in.Day {
+		out.Day = s.collectDay(ctx, v, r.ID)
+	}
 	return &oneOf[api.Usage]{at(v.Index()), out}, nil
+}
+
+// collectDay asks all hosts, because nodes may have left them.
+func (s *Server) collectDay(ctx context.Context, v *fsm.View, reservation string) *api.LoadHistory {
+	hosts := map[string][]*api.NodeUsage{}
+	for _, h := range v.Machines() {
+		hosts[h.ID] = nil
+	}
+	_, day := s.collect(ctx, v, reservation, dayHistory, hosts)
+	return new(day.Within(time.Now().Add(-sampleSettles), api.LoadDayKept))
 }
 
 // dropped asks the gateway of a closed cluster how many packets it has dropped. It returns nil without an answer.
@@ -92,7 +115,7 @@ func (s *Server) dropped(ctx context.Context, v *fsm.View, r *model.Reservation)
 	ctx, cancel := context.WithTimeout(ctx, meterDroppedMax)
 	defer cancel()
 	frontend := api.NodeUsage{Name: r.Nodes[0].Name}
-	if s.collect(ctx, v, r.ID, false, map[string][]*api.NodeUsage{r.Nodes[0].Host: {&frontend}}); frontend.Counters == nil {
+	if s.collect(ctx, v, r.ID, noHistory, map[string][]*api.NodeUsage{r.Nodes[0].Host: {&frontend}}); frontend.Counters == nil {
 		return nil
 	}
 	return &frontend.Counters.DroppedPackets
@@ -112,7 +135,7 @@ func notRunning(r *model.Reservation) *api.Problem {
 
 // collect asks the hosts that carry nodes of a cluster, and fills in what they say. It returns
 // the nodes' file systems and their history within meterAllMax, however many hosts are silent.
-func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, withHistory bool, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem, history api.LoadHistory) {
+func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, kind historyKind, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem, history api.LoadHistory) {
 	ctx, cancel := context.WithTimeout(ctx, meterAllMax)
 	defer cancel()
 	slots := make(chan struct{}, meterHostsMax)
@@ -128,7 +151,7 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, w
 			missing = fmt.Sprintf("host %s is %s", h.Name, h.Status)
 		default:
 			wg.Go(func() {
-				used, err := s.metersAt(ctx, slots, host, reservation, withHistory)
+				used, err := s.metersAt(ctx, slots, host, reservation, kind)
 				if err != nil {
 					s.cfg.Log.Debug("read meters", "host", host, "err", err)
 					missing = fmt.Sprintf("host %s does not answer", h.Name)
@@ -163,7 +186,7 @@ func fill(nodes []*api.NodeUsage, used []Metered, missing string) (systems []api
 }
 
 // metersAt reads what a host's nodes of one reservation have used, once a slot is free.
-func (s *Server) metersAt(ctx context.Context, slots chan struct{}, host, reservation string, withHistory bool) (hostUsage, error) {
+func (s *Server) metersAt(ctx context.Context, slots chan struct{}, host, reservation string, kind historyKind) (hostUsage, error) {
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
@@ -173,17 +196,20 @@ func (s *Server) metersAt(ctx context.Context, slots chan struct{}, host, reserv
 	ctx, cancel := context.WithTimeout(ctx, meterHostMax)
 	defer cancel()
 	if host == s.cfg.HostID {
-		return s.ownUsage(ctx, reservation, withHistory)
+		return s.ownUsage(ctx, reservation, kind)
 	}
 	var out hostUsage
-	q := url.Values{"reservation": {reservation}, "history": {strconv.FormatBool(withHistory)}}
+	q := url.Values{"reservation": {reservation}, "history": {string(kind)}}
 	err := s.askHost(ctx, host, pathMeters+"?"+q.Encode(), "", meterAnswerMax, &out)
 	return out, err
 }
 
 // ownUsage returns this host's part of what a cluster has used.
-func (s *Server) ownUsage(ctx context.Context, reservation string, withHistory bool) (out hostUsage, err error) {
-	if withHistory && s.cfg.LoadHistory != nil {
+func (s *Server) ownUsage(ctx context.Context, reservation string, kind historyKind) (out hostUsage, err error) {
+	if kind == dayHistory && s.cfg.DayOfLoad != nil {
+		return hostUsage{History: s.cfg.DayOfLoad(reservation)}, nil
+	}
+	if kind == recentHistory && s.cfg.LoadHistory != nil {
 		out.History = s.cfg.LoadHistory(reservation)
 	}
 	out.Items, err = s.readMeters(ctx, reservation)
@@ -215,7 +241,7 @@ func (s *Server) serveMeters(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, oneWrong("reservation", "", "the id of a reservation"))
 		return
 	}
-	used, err := s.ownUsage(r.Context(), reservation, r.URL.Query().Get("history") == "true")
+	used, err := s.ownUsage(r.Context(), reservation, historyKind(r.URL.Query().Get("history")))
 	if err != nil {
 		s.cfg.Log.Warn("read meters", "err", err)
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, "this host cannot read its meters now", ""))

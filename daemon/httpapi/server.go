@@ -106,6 +106,8 @@ type Config struct {
 	ImagePackages func(ctx context.Context, digest string) (api.ImagePackages, error)
 	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
 	LoadHistory func(reservation string) api.LoadHistory
+	// DayOfLoad is the same for the last day.
+	DayOfLoad func(reservation string) api.LoadHistory
 	// Packages finds the Debian packages whose name or description has all the words, best
 	// first. An error says why this host cannot. Nil: it never can.
 	Packages func(ctx context.Context, os, words string, limit int) ([]api.Package, error)

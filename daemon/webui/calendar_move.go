@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -23,6 +22,7 @@ type moveBody struct {
 	Back             string // the page that shows the result
 	Fits             string // the new time in words, if it is possible
 	Notes            []string
+	Cost             *api.Cost
 	Problem          *api.Problem
 	Command          string
 }
@@ -113,8 +113,8 @@ func askWhichDates(ctx context.Context, v *visit, c api.Reservation, typed url.V
 
 // preview says what a change would do.
 func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
-	plan, err := v.PlanChange(ctx, b.ID, ch)
-	if err != nil && !b.Which.Following { // the dates that follow may be what is in its way
+	plan, err := planDates(ctx, v, b.Reservation, b.Which.Following, ch)
+	if err != nil {
 		return err
 	}
 	words := []string{"vcnctl", "change", b.Name}
@@ -122,22 +122,10 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 		if ch, err = changeOfDates(b.Reservation, ch, v.Zone); err != nil {
 			return err
 		}
-		all, err := v.ChangeSeriesFrom(ctx, b.Series, b.ID, ch, true)
-		if err != nil {
-			return err
-		}
-		if len(all.Missing) > 0 || len(all.Booked) == 0 {
-			var days []string
-			var causes []api.Cause
-			for _, d := range all.Missing {
-				days, causes = append(days, courseDay(d.Start, v.Zone, v.Now)), append(causes, wording.CausesOr(d.Causes, d.Reasons)...)
-			}
-			return &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Causes: causes}
-		}
-		plan.Start, plan.End = all.Booked[0].Start, all.Booked[0].End
-		b.Notes = []string{"The time of day and the length change for " + wording.Count(len(all.Booked), "date") + "."}
+		b.Notes = []string{"The time of day and the length change for " + wording.Count(plan.Dates, "date") + "."}
 		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
 	}
+	b.Cost = plan.Cost
 	b.Fits = slotText(plan.Start, plan.End, v) + " (" + wording.Span(plan.End.Sub(plan.Start)) + ")"
 	for _, f := range plan.Fields {
 		if f.Note != "" {

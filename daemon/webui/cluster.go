@@ -23,6 +23,7 @@ type clusterBody struct {
 	Steps    []step
 	Account  string // with which the visitor works there, if they may
 	Own      bool   // it is the visitor's
+	Joins    bool   // it is not, and the visitor can get one
 	Tiles    *tiles // nil unless they may work there now
 	Which    whichDates
 	Volumes  []api.Volume // of its project, that it could get
@@ -73,6 +74,7 @@ func (r refusal) Value(form, field, usual string) string {
 func (s *Server) clusterRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}", s.page(s.cluster))
 	mux.HandleFunc("GET /clusters/{id}/sbom", s.page(downloadSBOM))
+	mux.HandleFunc("GET /clusters/{id}/day", s.page(s.showDayOfLoad))
 	mux.HandleFunc("GET /live/clusters/{id}", func(w http.ResponseWriter, r *http.Request) {
 		m := &meter{of: s.clusterData}
 		s.live("cluster", m.data, m.follow)(w, r)
@@ -125,6 +127,8 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 			return nil, err
 		}
 		body.Invited = len(codes)
+		isMember := v.person().Profile.Account != "" && !v.Operator()
+		body.Joins = isMember && !body.Own && body.Account != "" && c.Opens == ""
 		if body.Volumes, err = otherVolumes(ctx, v, c); err != nil {
 			return nil, err
 		}
@@ -231,6 +235,14 @@ func took(d time.Duration) string {
 		return fmt.Sprintf("%d s", max(d, 0)/time.Second)
 	}
 	return wording.Span(d)
+}
+
+// OpensSettings reports whether nodes and settings are shown at once. While people can work, they come behind.
+func (b clusterBody) OpensSettings() bool {
+	if b.AllNodes || b.Refused.Problem != nil {
+		return true
+	}
+	return !b.Usable && b.State != api.StateProvisioning
 }
 
 // Cluster is the reservation, for parts that other pages have too.

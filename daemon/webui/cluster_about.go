@@ -41,7 +41,12 @@ func (b clusterBody) WorkerSizes() []string {
 	var out []string
 	for _, g := range b.Spec.Workers {
 		text := fmt.Sprintf("%d × %s", g.Count, shapeWords(g.NodeShape))
-		if g.UpTo > 0 && b.Opens == "" {
+		switch {
+		case b.Opens != "":
+			text = "none between dates"
+		case g.Count == 0:
+			text = fmt.Sprintf("only while jobs wait: up to %d × %s", g.UpTo, shapeWords(g.NodeShape))
+		case g.UpTo > 0:
 			text += fmt.Sprintf("; up to %d while jobs wait", g.UpTo)
 		}
 		if len(b.Spec.Workers) > 1 {

@@ -25,7 +25,7 @@ var done = map[string]string{
 	"added": "They are added. Hand out their links; all other links stay as they are.", "known": "Nobody is new. All links stay as they are.",
 	"removed": "The person is removed.", "nobody": "This person is not in the course any more.", "changed": "The change is made.", "cancelled": "It is cancelled.", "date": "The date is booked.",
 	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
-	"programs": "The programs have ended.", "job": "The job is cancelled.",
+	"programs": "The programs have ended.", "join": "You get an account of your own within some seconds.", "job": "The job is cancelled.",
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",
@@ -45,6 +45,9 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/group", s.clusterForm("group", addGroup))
 	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))
 	mux.HandleFunc("POST /clusters/{id}/resume", s.clusterForm("resume", resumeCluster))
+	mux.HandleFunc("POST /clusters/{id}/join", s.clusterForm("join", joinCluster))
+	mux.HandleFunc("GET /clusters/{id}/settings", s.page(s.clusterSettings))
+	mux.HandleFunc("POST /clusters/{id}/settings", s.page(s.clusterSettings))
 	mux.HandleFunc("GET /clusters/{id}/sure", s.page(s.sure))
 	mux.HandleFunc("POST /clusters/{id}/sure", s.page(s.doSure))
 }
@@ -65,6 +68,8 @@ func (s *Server) clusterForm(name string, do func(context.Context, *visit, api.R
 		})
 		if c.ID == "" {
 			return err
+		} else if s.showPreview(w, r, v, err, "/clusters/"+c.ID) {
+			return nil
 		} else if err != nil {
 			return s.showCluster(w, r, v, refusal{Form: name, Typed: r.PostForm, Problem: problemOf(err)})
 		}
@@ -131,6 +136,19 @@ func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	return changeDates(ctx, v, c, f, ch)
 }
 
+// joinCluster gives the visitor an account, also on the dates that follow.
+func joinCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
+	own := api.User{Name: v.person().Profile.Account}
+	if slices.ContainsFunc(c.Spec.Users, func(u api.User) bool { return u.Name == own.Name }) {
+		return api.Invalid("The cluster has an account "+own.Name+" already.", nil)
+	}
+	which := url.Values{}
+	if course, err := v.Course(ctx, c.ID); err == nil && !course.Each {
+		which.Set(datesField, datesFollowing)
+	}
+	return changeDates(ctx, v, c, which, api.Change{Users: []api.User{own}})
+}
+
 func keepCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
 	_, err := v.Keep(ctx, c.ID)
 	return err
@@ -141,6 +159,14 @@ func resumeCluster(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	slot := api.Slot{Start: api.StartAsap, For: strings.TrimSpace(f.Get("for"))}
 	if start := f.Get("start"); start != "" {
 		slot.Start, slot.Zone = start, v.Zone.String()
+	}
+	if f.Has(previewField) {
+		plan, err := v.PlanResume(ctx, c.ID, slot)
+		if err != nil {
+			return err
+		}
+		runs := api.FieldChange{Field: "slot", To: slotText(plan.Start, plan.End, v)}
+		return &changePreview{ChangePlan: api.ChangePlan{Name: c.Name, Fields: []api.FieldChange{runs}, Cost: plan.Cost}}
 	}
 	_, err := v.Resume(ctx, c.ID, slot, f.Get("key"))
 	return err

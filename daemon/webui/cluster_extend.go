@@ -81,6 +81,5 @@ func (b clusterBody) EndTyped(zone *time.Location) string { return b.End.In(zone
 
 // changeEnd moves the end of a slot: to the one of a button, or to one that was typed.
 func changeEnd(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
-	_, err := v.Change(ctx, c.ID, api.Change{End: absolute(f.Get("end"), v.Zone)}, "")
-	return err
+	return changeDates(ctx, v, c, f, api.Change{End: absolute(f.Get("end"), v.Zone)})
 }

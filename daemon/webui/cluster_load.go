@@ -115,7 +115,7 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	}
 	if m.runs {
 		u := m.usage(r.Context(), v, body.ID)
-		fullest, body.Charts = u.Fullest(), loadCharts(m.history, v.Now)
+		fullest, body.Charts = u.Fullest(), loadCharts(m.history, lastHalfHour, v.Now.In(v.Zone))
 		for _, n := range u.Nodes {
 			if n.Counters != nil {
 				used[n.Name] = *n.Counters

@@ -63,8 +63,7 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 	if len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err = v.Change(ctx, c.ID, ch, "")
-	return err
+	return changeDates(ctx, v, c, f, ch)
 }
 
 // changeVolumes gives a cluster a data volume, or takes one from it.
@@ -84,8 +83,7 @@ func changeVolumes(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	if errs := withoutList(ch.Validate()); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := v.Change(ctx, c.ID, ch, "")
-	return err
+	return changeDates(ctx, v, c, f, ch)
 }
 
 // withoutList names fields as a form does that has one entry of a list.

@@ -36,7 +36,7 @@ func TestClusterSaysWhatItDoesAndHowToLogIn(t *testing.T) {
 	v := s.visitor(s.token("studio"))
 	v.get(page(c)).wants(t, ">starting<", "Build images", "Start nodes", "It is expected to be ready at", "compute-1", "open here while the frontend runs")
 	s.Settle()
-	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm</dd>", "2 × 1 core, 512 MiB memory", "They are deleted at the end.", "Only ssh",
+	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm · ", "2 × 1 core, 512 MiB memory", "They are deleted at the end.", "Only ssh",
 		"/w/"+c.ID+"_alice/terminal?date="+c.ID, "/w/"+c.ID+"_alice/files?date="+c.ID, "/courses/"+c.ID+"/people?date="+c.ID, "<strong>alice</strong>, the first account that may use sudo")
 	if _, err := s.api.CreateCodes(t.Context(), c.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "bo"}, {Name: "cy"}}}); err != nil {
 		t.Fatal(err)
@@ -177,6 +177,32 @@ func busyHalfHour() (h api.LoadHistory) {
 		h.Frontend = append(h.Frontend, api.LoadSample{Time: at, CPUs: 1, BusyCPUs: float64(i%3) / 10, MemoryBytes: 100, MemoryUsedBytes: 39, DiskBytes: 2 << 20, NetworkBytes: 300 << 10})
 	}
 	return h
+}
+
+// busyNight stretches busyHalfHour over eight hours, which have ended two hours ago.
+func busyNight() api.LoadHistory {
+	h, begin := busyHalfHour(), time.Now().Truncate(api.LoadDayStep).Add(-10*time.Hour)
+	for i := range h.Workers {
+		at := begin.Add(time.Duration(i) * api.LoadDayStep)
+		h.Workers[i].Time, h.Frontend[i].Time = at, at
+	}
+	return h
+}
+
+func TestThePlotsReachBackADay(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	s.visitor(s.Operator).get(page(c)+"/day").wants(t, "Peak: Workers 95 %", "x-axis")
+}
+
+func TestAColleagueJoinsWithAnAccountOfTheirOwn(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.newcomer(t, api.RoleMember)
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	v.get(page(c)).wants(t, "The buttons work as <strong>alice")
+	v.post(page(c)+"/join", url.Values{}).wants(t, "<strong>rita-lind</strong>, your own account")
 }
 
 // dailyCourse books four dates from tomorrow on, 10 to 12 in UTC, with the homes on a data volume.

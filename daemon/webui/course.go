@@ -23,6 +23,8 @@ type courseBody struct {
 	Links handout     // zero for a viewer
 	Acts  bool
 	Done  string
+
+	Outgrown *outgrown
 }
 
 // courseRow is one date in the visitor's words.
@@ -54,6 +56,7 @@ func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) er
 		}
 		b.Links = handoutOf(b.Course, links)
 	}
+	b.Outgrown = b.checkSize(r.Context(), v, 0)
 	b.Done = takeDone(w, r)
 	return s.show(w, v, "course", b.Label(), "clusters", b)
 }
@@ -96,6 +99,8 @@ type courseAt struct {
 	Chosen  bool            // the address names the date; else it is the current one
 	Day     string          // of that date
 	Which   whichDates
+	// Outgrown checks the sizes for some more people. Only the pages about people need it.
+	Outgrown func(more int) *outgrown
 }
 
 // coursePage makes a handler of a page below a course that is for members. The parameter "date" of its
@@ -120,6 +125,7 @@ func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, c
 			}
 		}
 		at.Day, at.Which = courseDay(at.Cluster.Start, v.Zone, v.Now), whichDatesOf(c, at.Cluster.ID, v)
+		at.Outgrown = func(more int) *outgrown { return at.checkSize(r.Context(), v, more) }
 		return h(w, r, v, at)
 	})
 }

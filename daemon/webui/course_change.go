@@ -56,6 +56,9 @@ func (s *Server) changeCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 			leadBack(w, r, "changed", "/courses/"+c.ID)
 			return nil
 		}
+		if s.showPreview(w, r, v, err, "/courses/"+c.ID) {
+			return nil
+		}
 		b.Problem = problemOf(err)
 	}
 	return s.showCourseForm(w, v, "course-change", "Change "+c.Label(), b.Problem, b)

@@ -57,10 +57,19 @@ func dateIn(c api.Course, id string) api.CourseDate {
 	return api.CourseDate{}
 }
 
-// changeDates makes a change of one cluster, and of the dates that follow it if the form says so.
+// changeDates makes a change of one cluster, and of the dates that follow it if the form says so. For a
+// form with previewField it returns a *changePreview instead.
 func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Values, ch api.Change) error {
-	if c.Series == "" || form.Get(datesField) != datesFollowing {
-		_, err := v.Change(ctx, c.ID, ch, "")
+	following := c.Series != "" && form.Get(datesField) == datesFollowing
+	if form.Has(previewField) {
+		preview, err := planDates(ctx, v, c, following, ch)
+		if err != nil {
+			return err
+		}
+		return preview
+	}
+	if !following {
+		_, err := v.Change(ctx, c.ID, ch, form.Get(dataLossField))
 		return err
 	}
 	ch, err := changeOfDates(c, ch, v.Zone)

@@ -39,7 +39,7 @@ func formOf(t *testing.T, page shown) url.Values {
 		t.Fatalf("%s has no form:\n%s", page.path, page.text)
 	}
 	for _, m := range hidden.FindAllStringSubmatch(page.text, -1) {
-		f.Add(m[1], m[2])
+		f.Add(m[1], html.UnescapeString(m[2]))
 	}
 	return f
 }

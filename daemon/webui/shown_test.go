@@ -32,6 +32,13 @@ func TestAnOpenFormDoesNotUndoTheChangesOfOthers(t *testing.T) {
 	}
 	s.Settle()
 	v, volume := s.visitor(s.Operator), "/volumes/"+d.ID
+	send := func(action string, form url.Values) shown {
+		got := v.post(action, form)
+		if got.has(`id="make-change"`) {
+			return v.confirm(t, got)
+		}
+		return got
+	}
 	for _, c := range []struct{ page, action, theirs, typed, stays, own, value, other string }{
 		{"/projects/studio", "/projects/studio/limits", "memory", "80 GB", "80GiB", "longest", "2 days", "90GiB"},
 		{"/projects", "/project-default", "cores", "11", "11", "clusters", "3", "12"},
@@ -41,14 +48,14 @@ func TestAnOpenFormDoesNotUndoTheChangesOfOthers(t *testing.T) {
 		{volume, volume + "/schedule", "snapshots", "1 day", "1d", "snapshots-keep", "9", "2d"},
 	} {
 		open := v.get(c.page)
-		v.post(c.action, open.filled(c.action, c.theirs, c.typed))
-		after := v.post(c.action, open.filled(c.action, c.own, c.value))
+		send(c.action, open.filled(c.action, c.theirs, c.typed))
+		after := send(c.action, open.filled(c.action, c.own, c.value))
 		if got := after.filled(c.action, "", "").Get(c.theirs); after.status != 200 || got != c.stays {
 			t.Errorf("%s answers %d, and %s is %q", c.action, after.status, c.theirs, got)
 		}
-		refused := v.post(c.action, open.filled(c.action, c.theirs, c.other))
+		refused := send(c.action, open.filled(c.action, c.theirs, c.other))
 		refused.wants(t, "has changed the same field")
-		if again := v.post(c.action, refused.filled(c.action, c.theirs, c.other)); again.status != 200 {
+		if again := send(c.action, refused.filled(c.action, c.theirs, c.other)); again.status != 200 {
 			t.Errorf("%s answers %d when it is sent again", c.action, again.status)
 		}
 	}

@@ -44,6 +44,8 @@ type stage struct {
 	barriers  atomic.Uint64 // each is an entry of the log that the state does not see
 	// stateTime, if it is set, marks the API's answers to the pages as stale.
 	stateTime atomic.Pointer[time.Time]
+
+	changedFields sync.Map // see recordChanges
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
@@ -61,6 +63,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory: func(string) api.LoadHistory { return s.load },
+		DayOfLoad:   func(string) api.LoadHistory { return busyNight() },
 		Packages: func(_ context.Context, _, words string, _ int) (found []api.Package, _ error) {
 			if strings.Contains("gfortran", words) {
 				found = []api.Package{{Name: "gfortran", Version: "4:14.2.0-1", Size: 1536 * api.KiB, Description: "GNU Fortran 95 compiler"}}
@@ -75,7 +78,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		},
 	})
 	if err == nil {
-		s.server, err = webui.New(webui.Config{API: s.markStale(answers.Public()), Name: "h0", Version: "test", Log: log, Programs: programs(),
+		s.server, err = webui.New(webui.Config{API: s.recordChanges(s.markStale(answers.Public())), Name: "h0", Version: "test", Log: log, Programs: programs(),
 			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})
 	}
 	if err != nil {

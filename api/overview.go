@@ -64,6 +64,7 @@ type OverviewRequest struct {
 	Steps       int       // default 100
 	Skip        int       // hosts, by name
 	Slots       int       // at most so many reservations; default 200
+	Past        bool      // the rows count what has run, instead of what is booked
 }
 
 // Share returns which part of the row is free in a step, 0 to 1: at least and on average, of the

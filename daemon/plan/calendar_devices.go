@@ -8,7 +8,6 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
-	"vcn/placement"
 )
 
 // devicesOfSpan returns the devices that a booking's owner holds of its host beside it.
@@ -38,7 +37,7 @@ func (o overview) poolRows(v *fsm.View, hosts []model.Host) (rows []api.Overview
 				row.Hosts, row.Devices, stocks[calendar.Kind(pool).StockOf(h.ID)] = row.Hosts+1, row.Devices+n, true
 			}
 		}
-		for i, room := range o.inv.RoomOver(o.from, o.until, o.steps, func(h placement.Host) bool { return stocks[h.ID] }) {
+		for i, room := range o.roomOver(row.Name, stocks, calendar.Amounts{calendar.Units: int64(row.Devices)}) {
 			row.Steps[i] = api.OverviewStep{From: o.stepAt(i), Devices: int(room.Least[calendar.Units]), DevicesMean: room.Mean[calendar.Units]}
 		}
 		rows = append(rows, row)

@@ -21,6 +21,9 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	v, inv := p.snapshot()
 	out := api.Overview{From: from.UTC(), Until: until.UTC(), Rows: []api.OverviewRow{}}
 	o := overview{inv: inv, from: from, until: until, steps: q.Steps}
+	if q.Past {
+		o.past = pastOf(v, now)
+	}
 	hosts := v.Hosts()
 	if q.By == api.OverviewByHost {
 		slices.SortFunc(hosts, func(a, b model.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
@@ -65,6 +68,7 @@ type overview struct {
 	inv         *placement.Inventory
 	from, until time.Time
 	steps       int
+	past        *past // nil if the rows count bookings
 }
 
 // row returns what hosts have of what their classes are for.
@@ -87,7 +91,7 @@ func (o overview) row(name string, hosts []model.Host, classes []api.Class) api.
 		}
 	}
 	fillRow(&row, all.Only(use))
-	for i, room := range o.inv.RoomOver(o.from, o.until, o.steps, func(h placement.Host) bool { return ids[h.ID] }) {
+	for i, room := range o.roomOver(name, ids, all) {
 		step := api.OverviewStep{From: o.stepAt(i)}
 		fillStep(&step, room, use)
 		row.Steps[i] = step

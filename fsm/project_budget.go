@@ -196,8 +196,10 @@ func (p *purse) check(d debit) error {
 	if tenths := math.Floor(float64(o.left) / tenth); tenths > 0 {
 		left = number(tenths)
 	}
+	member := ""
 	if p.owner != "" {
-		whose = " to " + p.memberName(p.member)
+		member = p.memberName(p.member)
+		whose = " to " + member
 	}
 	if o.from.After(p.now) {
 		when = "from " + o.from.Format("2 January 2006") + " " + when
@@ -206,7 +208,7 @@ func (p *purse) check(d debit) error {
 	if o.had > 0 {
 		more = " more"
 	}
-	return &LimitError{Project: p.project, Limit: LimitBudget,
+	return &LimitError{Project: p.project, Limit: LimitBudget, Member: member,
 		Reason: fmt.Sprintf("needs %s%s %s, %s are left%s %s", number(math.Ceil(float64(o.need)/tenth)), more, o.budget.Unit(), left, whose, when)}
 }
 

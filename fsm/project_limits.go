@@ -20,6 +20,7 @@ type LimitError struct {
 	Project string
 	Limit   string
 	Reason  string // for people; it begins with a verb, such as "needs"
+	Member  string // whose own budget it is; empty for a limit of the project
 }
 
 func (e *LimitError) Error() string {

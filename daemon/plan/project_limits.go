@@ -16,11 +16,16 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 	reason := "it " + e.Reason
 	approval := wording.Run("an operator can approve a new cluster beyond them", "reserve --ask-approval REASON")
 	approval.Kind = api.RemedyApproval
-	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit,
+	r := &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit,
 		Causes: []api.Cause{{Kind: api.CauseLimit, Text: reason}}, short: &placement.NoFit{Reasons: []string{reason}},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
 		Next: advice{wording.Do("ask for less or for another time"),
 			wording.Run("see the limits, and give back what is not needed", "project show "+e.Project), approval}}
+	if e.Member != "" {
+		r.Detail = fmt.Sprintf("this is beyond the own budget of %s in project %s", e.Member, e.Project)
+		r.Next = advice{r.Next[0], wording.Do("a manager of the project can raise it")}
+	}
+	return r
 }
 
 // UndeleteRefusal is LimitRefusal for a deleted volume, whose size and time are not the asker's choice.

@@ -124,7 +124,7 @@ func (s projectRoutes) setProjectDefault(ctx context.Context, _ *BodyIn, limits 
 // knownProjects returns the projects that have a row or usage and that the caller reaches, and the caller's own.
 func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 	by := map[string]*api.Project{}
-	if who.Reaches(who.Project) && v.HasProject(who.Project) {
+	if who.Project != "" && who.Reaches(who.Project) && v.HasProject(who.Project) {
 		by[who.Project] = &api.Project{Name: who.Project}
 	}
 	for _, name := range v.LedgerProjects() {

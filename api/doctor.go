@@ -45,4 +45,6 @@ type Finding struct {
 	Things  []string `json:"things,omitempty" doc:"of which there are several"`
 	Fixable bool     `json:"fixable,omitempty" doc:"vcnctl doctor --fix does it"`
 	Manual  string   `json:"manual,omitempty" doc:"the section of the manual that says what to do"`
+
+	Reservation string `json:"reservation,omitempty" doc:"id of the cluster that it is about"`
 }

@@ -124,6 +124,7 @@ type Invitation struct {
 	Project  string      `json:"project"`
 	Name     string      `json:"name"`
 	Role     ProjectRole `json:"role,omitempty"`
+	Shown    string      `json:"shown,omitempty" doc:"the name as it was typed"`
 	Again    bool        `json:"again,omitempty"`
 	Provider bool        `json:"provider,omitempty" doc:"the link makes a member of whoever logs in at the provider"`
 	By       string      `json:"by"`

@@ -293,15 +293,18 @@ type Host struct {
 	StorageBytes     int64    `json:"storageBytes"`
 	FreeMemoryBytes  int64    `json:"freeMemoryBytes"`
 	FreeStorageBytes int64    `json:"freeStorageBytes"`
-	Accel            string   `json:"accel" enum:"kvm,tcg" doc:"how QEMU runs there. Beside another hypervisor it only builds images"`
-	Hypervisor       string   `json:"hypervisor,omitempty" doc:"the hypervisor of its nodes, unless that is QEMU: xen"`
-	Network          string   `json:"network" enum:"vlan,vxlan"`
-	VolumeDriver     string   `json:"volumeDriver,omitempty" enum:"file,lvm" doc:"how its volumes are kept; hosts of class storage only"`
-	TargetEngine     string   `json:"targetEngine,omitempty" enum:"embedded,lio" doc:"what serves its volumes over iSCSI; hosts of class storage only"`
-	Initiator        string   `json:"initiator,omitempty" enum:"qemu,kernel" doc:"what its nodes reach volumes of other hosts with"`
-	Images           []string `json:"images,omitempty"`
-	Version          string   `json:"version"`
-	Warnings         []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
+
+	BookedStorageBytes int64 `json:"bookedStorageBytes,omitempty" doc:"of disks and data volumes. Less than the rest is free if other files fill the store"`
+
+	Accel        string   `json:"accel" enum:"kvm,tcg" doc:"how QEMU runs there. Beside another hypervisor it only builds images"`
+	Hypervisor   string   `json:"hypervisor,omitempty" doc:"the hypervisor of its nodes, unless that is QEMU: xen"`
+	Network      string   `json:"network" enum:"vlan,vxlan"`
+	VolumeDriver string   `json:"volumeDriver,omitempty" enum:"file,lvm" doc:"how its volumes are kept; hosts of class storage only"`
+	TargetEngine string   `json:"targetEngine,omitempty" enum:"embedded,lio" doc:"what serves its volumes over iSCSI; hosts of class storage only"`
+	Initiator    string   `json:"initiator,omitempty" enum:"qemu,kernel" doc:"what its nodes reach volumes of other hosts with"`
+	Images       []string `json:"images,omitempty"`
+	Version      string   `json:"version"`
+	Warnings     []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
 
 	System        string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
 	Kernel        string `json:"kernel,omitempty" doc:"the release that runs"`

@@ -30,6 +30,8 @@ type Workspace struct {
 	Opens      bool      `json:"opens,omitempty" doc:"the caller may open the course, in which nothing runs now"`
 	OpenFailed bool      `json:"openFailed,omitempty" doc:"the latest opening has failed, within the last hour"`
 	Until      time.Time `json:"until,omitzero" doc:"with homes: from then on the person cannot reach the files"`
+
+	Cancelled []time.Time `json:"cancelled,omitempty" doc:"the starts of the dates ahead that were cancelled"`
 }
 
 // WorkspaceDate is one reservation of a workspace.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/cluster"
@@ -82,6 +83,9 @@ func (d *Daemon) extra(ctx context.Context) advert.Extra {
 // warnings returns the problems of this host that do not keep it from serving.
 func (d *Daemon) warnings() []string {
 	out := append(d.cfg.Warnings(), d.machine.Networks.Warnings()...)
+	if d.blueprintsErr != nil {
+		out = append(out, strings.Split(d.blueprintsErr.Error(), "\n")...)
+	}
 	for _, text := range []string{d.cert.Warning(), d.webCert.Warning(), d.sealing.warning(), d.trail.Warning(), d.pool.Warning()} {
 		if text != "" {
 			out = append(out, text)

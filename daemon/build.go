@@ -35,6 +35,7 @@ func (d *Daemon) build() error {
 	d.shown = &logState{FSM: d.state}
 	// The keeper hears of commands as soon as Raft runs.
 	d.keeper = &snapshots.Keeper{Repository: d.snapshotRepository, Version: Version, Log: d.log.With("room", "snapshots"), Woken: make(chan struct{}, 1)}
+	d.readCatalogue()
 	d.openTrail()
 	if err := d.buildNode(); err != nil {
 		return err
@@ -48,7 +49,7 @@ func (d *Daemon) build() error {
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
 		Verify: d.node.VerifyLeader, Backups: d.backupLister(), ForgetBackups: d.repository().Forget, Issuer: d.cfg.Login.Provider.Issuer,
 		LiveHosts: true, HostFault: controlMembers{d.node}.hostFault,
-		PruneBackups: d.repository().Prune,
+		PruneBackups: d.repository().Prune, BuildAhead: d.entriesToBuild(),
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -83,7 +84,7 @@ func (d *Daemon) build() error {
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
-		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad,
+		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
 		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"vcn/api"
 	"vcn/cluster"
 	"vcn/daemon/agent"
 	"vcn/daemon/audit"
@@ -69,4 +70,7 @@ type Daemon struct {
 	restart  context.CancelCauseFunc // ends the daemon
 	// abandoned says that this host was forgotten and has removed what ran on it. Only advertise uses it.
 	abandoned bool
+
+	blueprints    []api.CatalogueEntry
+	blueprintsErr error
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"vcn/api"
 	"vcn/daemon/webui"
 )
 
@@ -16,6 +17,20 @@ func (d *Daemon) site() webui.Site {
 		d.log.Warn("the pages show vcn's logo", "err", err)
 	}
 	return webui.Site{Name: c.Name, Contact: c.Contact, Help: c.Help, Logo: logo, LogoType: c.LogoType()}
+}
+
+// readCatalogue reads the site's blueprints. A wrong one keeps no host from starting: it becomes a warning of the host.
+func (d *Daemon) readCatalogue() {
+	if d.blueprints, d.blueprintsErr = d.cfg.Catalogue.Entries(); d.blueprintsErr != nil {
+		d.log.Warn("the catalogue is incomplete", "err", d.blueprintsErr)
+	}
+}
+
+func (d *Daemon) entriesToBuild() []api.CatalogueEntry {
+	if !d.cfg.Catalogue.BuildImages {
+		return nil
+	}
+	return d.blueprints
 }
 
 // clientPrograms returns the directory with vcnctl for other machines: in a build it is beside vcnd, and

@@ -31,11 +31,9 @@ func All() ([]Blueprint, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read blueprint: %w", err)
 		}
-		b := Blueprint{Name: strings.TrimSuffix(e.Name(), ".yaml"), Text: string(text)}
-		first, _, _ := strings.Cut(b.Text, "\n")
-		b.Description = strings.TrimPrefix(first, "# ")
-		if b.Spec, err = api.ReadSpec(strings.NewReader(b.Text)); err != nil {
-			return nil, fmt.Errorf("read blueprint %s: %w", b.Name, err)
+		b, err := Read(strings.TrimSuffix(e.Name(), ".yaml"), string(text))
+		if err != nil {
+			return nil, err
 		}
 		all = append(all, b)
 	}

@@ -21,7 +21,8 @@ import (
 
 func BlueprintCommand(a *app.App) *cobra.Command {
 	return app.Group("blueprint", "Look at ready specifications", `Looks at the blueprints: ready specifications for a first cluster. vcnctl reserve
---blueprint NAME books one as it is, or with what other flags change. No host is asked.`,
+--blueprint NAME books one as it is, or with what other flags change. Only the site's own
+blueprints need a host.`,
 		app.Examples("What is there?", "vcnctl blueprint list", "Book one as it is", "vcnctl reserve --blueprint farm --wait",
 			"Edit one, and book that", "vcnctl blueprint show farm > farm.yaml\n  vcnctl reserve -f farm.yaml --dry-run"),
 		blueprintListCommand(a), blueprintShowCommand(a), blueprintCourseCommand(a))
@@ -34,12 +35,16 @@ type blueprintItem struct {
 }
 
 func blueprintListCommand(a *app.App) *cobra.Command {
-	return &cobra.Command{
+	var ofSite bool
+	c := &cobra.Command{
 		Use: "list", Short: "List the blueprints", Long: "Lists the blueprints that come with vcnctl.",
 		Example: app.Examples("What is there?", "vcnctl blueprint list"),
 		Args:    app.ExactArgs(0, "no arguments"),
-		RunE: a.Run(func(context.Context, []string) error {
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			all, err := blueprint.All()
+			if ofSite {
+				all, err = siteBlueprints(ctx, a)
+			}
 			if err != nil {
 				return err
 			}
@@ -50,6 +55,8 @@ func blueprintListCommand(a *app.App) *cobra.Command {
 			return app.PrintList(a, items, []string{"NAME", "DESCRIPTION"}, func(b blueprintItem) []string { return []string{b.Name, b.Description} })
 		}),
 	}
+	c.Flags().BoolVar(&ofSite, "site", false, "list the site's catalogue instead, with its own blueprints")
+	return c
 }
 
 func blueprintShowCommand(a *app.App) *cobra.Command {
@@ -59,8 +66,8 @@ func blueprintShowCommand(a *app.App) *cobra.Command {
 saved, edited and booked. docs/reference/specification.md has all fields.`,
 		Example: app.Examples("Edit one, and book that", "vcnctl blueprint show farm > farm.yaml\n  vcnctl reserve -f farm.yaml --dry-run"),
 		Args:    app.ExactArgs(1, "the NAME of a blueprint"), ValidArgsFunction: completeBlueprint,
-		RunE: a.Run(func(_ context.Context, args []string) error {
-			b, err := blueprintOf("NAME", args[0])
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			b, err := blueprintOf(ctx, a, "NAME", args[0])
 			if err != nil {
 				return err
 			}
@@ -92,8 +99,24 @@ func usersText(a *app.App, users []api.User) string {
 	return b.String()
 }
 
+// siteBlueprints returns those of the site's catalogue.
+func siteBlueprints(ctx context.Context, a *app.App) (all []blueprint.Blueprint, err error) {
+	entries, err := app.Ask(ctx, a, "the catalogue", func(c *client.Client) ([]api.CatalogueEntry, error) { return c.Catalogue(ctx) })
+	for _, e := range entries {
+		if e.Name == blueprint.CourseEntry {
+			continue
+		}
+		b, err := blueprint.Read(e.Name, e.Text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, b)
+	}
+	return all, err
+}
+
 // blueprintOf returns the blueprint that a flag or an argument names.
-func blueprintOf(field, name string) (blueprint.Blueprint, error) {
+func blueprintOf(ctx context.Context, a *app.App, field, name string) (blueprint.Blueprint, error) {
 	all, err := blueprint.All()
 	if err != nil {
 		return blueprint.Blueprint{}, err
@@ -105,7 +128,20 @@ func blueprintOf(field, name string) (blueprint.Blueprint, error) {
 		}
 		names = append(names, b.Name)
 	}
-	return blueprint.Blueprint{}, app.Usage("there is no such blueprint", "See what there is: vcnctl blueprint list",
+	next := "See what there is: vcnctl blueprint list --site"
+	offered, err := siteBlueprints(ctx, a)
+	if err != nil {
+		next = "The site's own blueprints could not be listed. " + next
+	}
+	for _, b := range offered {
+		if b.Name == name {
+			return b, nil
+		}
+		if !slices.Contains(names, b.Name) {
+			names = append(names, b.Name)
+		}
+	}
+	return blueprint.Blueprint{}, app.Usage("there is no such blueprint", next,
 		api.FieldError{Field: field, Value: name, Want: "one of " + strings.Join(names, ", ")})
 }
 

@@ -140,7 +140,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 		if f.user == "" {
 			f.me = a.LoggedIn(ctx)
 		}
-		spec, err = specOfFlags(a, f, set)
+		spec, err = specOfFlags(ctx, a, f, set)
 	}
 	if err != nil {
 		return spec, err
@@ -260,10 +260,10 @@ func zeroSizes(f specFlags, set *pflag.FlagSet) (errs []api.FieldError) {
 }
 
 // specOfFlags returns what flags say. What they leave out is the blueprint's, if there is one.
-func specOfFlags(a *app.App, f specFlags, set *pflag.FlagSet) (api.Spec, error) {
+func specOfFlags(ctx context.Context, a *app.App, f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 	spec := api.Spec{Slot: api.Slot{Start: api.StartAsap}, Workers: []api.WorkerGroup{{Count: 1}}}
 	if set.Changed("blueprint") {
-		b, err := blueprintOf("--blueprint", f.blueprint)
+		b, err := blueprintOf(ctx, a, "--blueprint", f.blueprint)
 		if err != nil {
 			return spec, err
 		}

@@ -2,6 +2,7 @@
 (() => {
   const everyMilliseconds = 15000;
   const instant = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)/g;
+  const timeLeft = / ends in \w+,/; // it was true when the notice was written
   const localTime = (text) => new Date(text).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
   let shown = "";
 
@@ -17,8 +18,8 @@
     shown = text;
     document.getElementById("vcn-notices")?.remove();
     if (!text) return;
-    const bar = element("div", { id: "vcn-notices", role: "alert", textContent: text.replace(instant, localTime) },
-      `position: fixed; inset: 2.5rem 1rem auto; z-index: 100000; max-width: 44rem; margin: auto; padding: .7rem 1rem; border-radius: .4rem;
+    const bar = element("div", { id: "vcn-notices", role: "alert", textContent: text.replace(timeLeft, " ends").replace(instant, localTime) },
+      `position: fixed; inset: auto 1rem 2.5rem; z-index: 100000; max-width: 44rem; margin: auto; padding: .7rem 1rem; border-radius: .4rem;
       border-left: 4px solid; background: #fdf0d5; color: #7a4b00; font: 15px/1.6 system-ui, sans-serif; box-shadow: 0 6px 24px #0005`);
     const action = "margin-left: 1rem; padding: 0; border: 0; background: none; color: inherit; font: inherit; font-weight: 600; text-decoration: underline; cursor: pointer; white-space: nowrap";
     if (moreTime) bar.append(element("a", { href: moreTime, target: "_blank", rel: "noopener", textContent: "More time" }, action));

@@ -73,6 +73,7 @@ func (c *Config) check() error {
 	c.checkNotify(bad)
 	c.checkPages(bad)
 	c.Pages.Site.check(bad)
+	c.Catalogue.check(bad)
 	c.checkRateAndAudit(bad)
 	c.checkLogin(bad)
 	if !slices.Contains([]string{"qemu", "kernel"}, c.Initiator) {

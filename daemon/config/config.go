@@ -70,8 +70,11 @@ type Config struct {
 	DNS       DNS      `json:"dns,omitempty,omitzero"`      // names of clusters
 	Install   Install  `json:"install,omitempty,omitzero"`  // machines that install themselves from this host
 	Pages     Pages    `json:"pages,omitempty,omitzero"`    // a certificate that browsers trust
-	Rate      Rate     `json:"rate,omitempty,omitzero"`     // how many requests the API and the pages take; the same on every host
-	Audit     Audit    `json:"audit,omitempty,omitzero"`    // the audit trail; the same on every host
+
+	Catalogue Catalogue `json:"catalogue,omitzero"` // the blueprints that the pages offer
+
+	Rate  Rate  `json:"rate,omitempty,omitzero"`  // how many requests the API and the pages take; the same on every host
+	Audit Audit `json:"audit,omitempty,omitzero"` // the audit trail; the same on every host
 	// Proxies are the addresses or networks of proxies before the API. Their header X-Forwarded-For is taken as the
 	// client's address, for the audit trail and for rates; default: none.
 	Proxies []string `json:"proxies,omitempty"`

@@ -16,16 +16,26 @@ import (
 // take a look at all reservations.
 const ageingEvery = time.Hour
 
+// catalogueRetry is how soon the images of the catalogue are asked for again. At first no host may be able to build.
+const catalogueRetry = 5 * time.Minute
+
 // ageImages has hosts remove the images that nobody needs any more, and has stale images built anew.
 // New disks are cloned from the old ones until that is done.
 func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 	now := c.now()
-	c.applyToImages(ctx, retirements(v, now, func(model.Image) bool { return true }))
-	for _, img := range stale(v, now) {
+	kept, err := c.wantCatalogueImages(ctx, v)
+	isKept := func(img model.Image) bool {
+		return slices.Contains(kept, cmp.Or(img.First, img.Recipe)) && v.LatestImage(img.Recipe) == img.Recipe
+	}
+	c.applyToImages(ctx, retirements(v, now, func(img model.Image) bool { return !isKept(img) }))
+	for _, img := range stale(v, now, kept...) {
 		a := &plan.Images{OS: cmp.Or(img.OS, api.OSDebian12), Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
 		if _, err := c.commitAsk(ctx, request{}, a); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("an image is old and cannot be built anew now", "appliance", img.Appliance, "rolls", img.Rolls, "err", err)
 		}
+	}
+	if err != nil {
+		return Next{Poll: catalogueRetry}, err
 	}
 	return Next{Poll: ageingEvery}, nil
 }
@@ -42,8 +52,8 @@ func retirements(v *fsm.View, now time.Time, among func(model.Image) bool) (out 
 }
 
 // stale lists the first editions of images whose latest edition is older than the policy allows,
-// and from which a reservation has or will have disks.
-func stale(v *fsm.View, now time.Time) []model.Image {
+// and from which a reservation has or will have disks, or whose recipes are kept.
+func stale(v *fsm.View, now time.Time, kept ...string) []model.Image {
 	m, _ := v.Meta()
 	age := m.Policy.FreshImages
 	if age == 0 {
@@ -72,5 +82,5 @@ func stale(v *fsm.View, now time.Time) []model.Image {
 			used[recipe] = true
 		}
 	}
-	return slices.DeleteFunc(old, func(img model.Image) bool { return !used[img.Recipe] })
+	return slices.DeleteFunc(old, func(img model.Image) bool { return !used[img.Recipe] && !slices.Contains(kept, img.Recipe) })
 }

@@ -63,7 +63,7 @@ func inviteeName(typed string) string {
 }
 
 func showInvitation(i model.Invitation) api.Invitation {
-	return api.Invitation{Project: i.Project, Name: i.Name, Role: i.Role, Again: i.Again, Provider: i.Provider, By: i.By, Expires: i.Expires}
+	return api.Invitation{Project: i.Project, Name: i.Name, Shown: i.Shown, Role: i.Role, Again: i.Again, Provider: i.Provider, By: i.By, Expires: i.Expires}
 }
 
 // Invitations returns the links to a project that can be used.

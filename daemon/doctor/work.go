@@ -130,7 +130,8 @@ func (e *exam) reservations() {
 			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl events say what it waits for"})
 			still++
 		} else if why := e.late(r); why != "" {
-			e.find(api.Finding{Kind: api.FindingLate, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl node console say what its nodes wait for"})
+			e.find(api.Finding{Kind: api.FindingLate, Problem: r.Project + "/" + r.Name + " " + why, Reservation: r.ID,
+				Remedy: "vcnctl show " + r.Name + " --project " + r.Project + " and vcnctl node console say what its nodes wait for"})
 			late++
 		}
 	}

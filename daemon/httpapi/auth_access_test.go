@@ -74,6 +74,7 @@ var calls = map[string][]call{
 	"DELETE /v1/projects/{name}/invitations/{invitee}": {{by: operators, path: "/v1/projects/{project}/invitations/none", status: 404}},
 
 	"GET /v1/status":      {{by: owners, path: "/v1/status", status: 200}},
+	"GET /v1/catalogue":   {{by: owners, path: "/v1/catalogue", status: 200}},
 	"GET /v1/policy":      {{by: owners, path: "/v1/policy", status: 200}},
 	"GET /v1/packages":    {{by: owners, path: "/v1/packages?search=gfortran", status: 200}},
 	"GET /v1/tokens/self": {{by: owners, path: "/v1/tokens/self", status: 200}},

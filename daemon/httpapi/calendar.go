@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/api/blueprint"
 	"vcn/api/ical"
 	"vcn/internal/caller"
 )
@@ -45,6 +46,7 @@ func (s calendarRoutes) registerCalendar() {
 	add(s, feed, s.feed)
 	addRequest(s, repeats(never, operation("createFeed", http.MethodPost, api.PathFeeds, "Make a feed's address",
 		"It shows one project's times, names and states without a token, and nothing else. It is shown once; revoke it as a token.", 201, caller.CreateFeed)), s.createFeed)
+	add(s, operation("listCatalogue", http.MethodGet, api.PathCatalogue, "The blueprints that the site offers", "", 200, caller.ReadSite), s.listCatalogue)
 	add(s, operation("getPolicy", http.MethodGet, api.PathPolicy, "What the operator allows", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.Policy], error) {
 			return answerOf(s, s.control.Policy(), nil)
@@ -82,12 +84,21 @@ func (s calendarRoutes) calendar(ctx context.Context, in *CalendarIn) (*oneOf[ap
 	return &oneOf[api.Calendar]{at(index), c}, err
 }
 
+func (s calendarRoutes) listCatalogue(context.Context, *nothing) (*listOf[api.CatalogueEntry], error) {
+	entries := s.cfg.Catalogue
+	if entries == nil {
+		entries = blueprint.Catalogue()
+	}
+	return listAt(s.cfg.State.View().Index(), entries), nil
+}
+
 type overviewIn struct {
 	CalendarIn
 	By    string `query:"by" enum:"class,host" default:"class" doc:"what a row is"`
 	Steps int    `query:"steps" minimum:"1" maximum:"400" default:"100" doc:"how many equal steps"`
 	Skip  int    `query:"skip" minimum:"0" doc:"by=host: leave out the first ones; an answer has at most 50"`
 	Slots int    `query:"slots" minimum:"0" maximum:"1000" default:"200" doc:"at most so many reservations, those that take most of the time"`
+	Past  bool   `query:"past" doc:"the rows count what has run in the last 30 days, instead of what is booked. Nodes count as they were last"`
 }
 
 func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
@@ -96,7 +107,7 @@ func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[ap
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
+	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots, Past: in.Past})
 	return &oneOf[api.Overview]{at(index), o}, err
 }
 

@@ -104,6 +104,8 @@ type Config struct {
 	Slices func() Slices
 	// ImagePackages lists the packages of an image that this host has. Nil: it has none.
 	ImagePackages func(ctx context.Context, digest string) (api.ImagePackages, error)
+	// Catalogue has the blueprints that the site offers. Nil: those of vcn.
+	Catalogue []api.CatalogueEntry
 	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
 	LoadHistory func(reservation string) api.LoadHistory
 	// DayOfLoad is the same for the last day.

@@ -199,10 +199,12 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 	return r.book([]*draft{d}, &a.Series, a.Asked)
 }
 
-// courseOf returns the course to which an ask gives a date, or "".
+// courseOf returns the course to which an ask gives a date, or whose homes it takes over, or "".
 func courseOf(v *fsm.View, ask Ask) string {
 	var date model.Reservation
 	switch a := ask.(type) {
+	case *Reserve:
+		return ownOpenedCourse(v, a)
 	case *ExtraDate:
 		return a.Series.ID
 	case *Change:
@@ -211,6 +213,19 @@ func courseOf(v *fsm.View, ask Ask) string {
 		date, _ = v.Reservation(a.ID)
 	}
 	return cmp.Or(date.Series, date.ID)
+}
+
+// ownOpenedCourse returns the single cluster whose homes somebody has opened, and now wants for a new one.
+func ownOpenedCourse(v *fsm.View, a *Reserve) string {
+	for open := range v.Openings() {
+		sameHomes := open.Project == a.Spec.Project && open.Spec.HomeVolume() == a.Spec.HomeVolume()
+		_, ofSeries := v.Series(open.Opens)
+		isOwn := open.ByStaff && open.Owner == a.Owner && !ofSeries
+		if sameHomes && isOwn && a.WaitFor == nil {
+			return open.Opens
+		}
+	}
+	return ""
 }
 
 // beforeOpening plans an ask. If it is for a date that the course's opening is in the way of, the opening

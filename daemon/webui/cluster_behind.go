@@ -55,7 +55,7 @@ func nodeNotices(r api.Reservation) []nodeNotice {
 	add("bad", config(api.ConfigFailed, "the latest change has failed here, and is tried again"))
 	add("warn", func(n api.Node) string { return n.DiskWarning })
 	add("", config(api.ConfigUpdating, "the latest change is still on its way"))
-	add("", config(api.ConfigDeferred, "the latest change comes when the node is ready"))
+	add("", config(api.ConfigDeferred, "it gets the latest change later"))
 	return all
 }
 

@@ -36,7 +36,10 @@ func openCourse(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) er
 }
 
 // HasPeople reports whether the course still has accounts and links.
-func (c courseCard) HasPeople() bool { return c.Left > 0 || c.Access.Lingers }
+func (c courseCard) HasPeople() bool {
+	willLinger := c.Current.State == api.StateEnding && c.Access.AfterSeconds > 0
+	return c.Left > 0 || c.Access.Lingers || willLinger
+}
 
 // AccessFields returns what the form of the access is filled with.
 func (c courseCard) AccessFields() url.Values {

@@ -17,6 +17,7 @@ import (
 
 const (
 	scarceAhead   = 30 * 24 * time.Hour // how far the page looks for moments in which little is free
+	scarceSteps   = 360                 // of two hours
 	scarceShare   = 0.1                 // of what a class has
 	failuresShown = 5
 	thingsShown   = 10  // of one finding
@@ -26,7 +27,7 @@ const (
 	doctorPatience = 15 * time.Second
 )
 
-// hostsBody is the operator's first page.
+// hostsBody is the page of all hosts.
 type hostsBody struct {
 	Status   api.Status
 	Verdict  string
@@ -64,6 +65,7 @@ type scarceMoment struct {
 func (s *Server) hostsRoutes(mux *http.ServeMux) {
 	p := formPage[hostsBody]{s, mux, "hosts", "hosts", titled[hostsBody]("Hosts"), loadHosts}
 	p.serve("/hosts")
+	s.policyRoutes(mux)
 	mux.HandleFunc("GET /report.zip", s.page(downloadReport))
 	mux.HandleFunc("GET /live/hosts", s.live(p.name, p.liveData, followSlowly))
 	p.form("/hosts/placement", setPlacement)
@@ -130,7 +132,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		return err
 	})
 	ask.Go(func() (err error) {
-		ahead, err = v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: v.Now.Add(scarceAhead), Slots: 1})
+		ahead, err = v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: v.Now.Add(scarceAhead), Steps: scarceSteps, Slots: 1})
 		return err
 	})
 	ask.Go(func() (err error) {
@@ -187,6 +189,9 @@ func findingsOfStatus(status api.Status, hosts []api.Host) []api.Finding {
 	return out
 }
 
+// conditionMoved says that vcn has found other hosts for a booking. Nothing is left to do.
+const conditionMoved = "resources_changed"
+
 // troubles lists what is wrong, or soon will be, with its remedy where there is one.
 func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) (out []trouble) {
 	if status.Forming {
@@ -201,6 +206,9 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		if slices.ContainsFunc(out, func(o trouble) bool { return o.Manual == f.Manual }) {
 			t.Manual = ""
 		}
+		if f.Reservation != "" {
+			t.Link, t.LinkText = "/clusters/"+f.Reservation, "Show the cluster"
+		}
 		switch f.Kind {
 		case api.FindingUnknown:
 			t.Link, t.LinkText = "/volumes#unknown", "Show the volumes"
@@ -211,6 +219,9 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 	}
 	for _, r := range urgent {
 		for _, c := range r.Conditions {
+			if c.Type == conditionMoved {
+				continue
+			}
 			out = append(out, trouble{api.Finding{Problem: r.Name + ": " + c.Message}, "/clusters/" + r.ID, "Show the cluster"})
 		}
 	}
@@ -221,14 +232,16 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 func scarceMoments(o api.Overview) []scarceMoment {
 	var out []scarceMoment
 	for _, row := range o.Rows {
-		i := slices.IndexFunc(row.Steps, func(s api.OverviewStep) bool { _, mean := row.Share(s); return mean < scarceShare })
+		i := slices.IndexFunc(row.Steps, func(s api.OverviewStep) bool { least, _ := row.Share(s); return least < scarceShare })
 		if i < 0 || row.Hosts == 0 {
 			continue
 		}
 		free := row.Steps[i]
-		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUsMean, row.CPUs, wording.Size(api.Quantity(free.MemoryBytesMean)), wording.Size(api.Quantity(row.MemoryBytes)))
-		if row.CPUs == 0 {
-			text = fmt.Sprintf("%s of %s disk space", wording.Size(api.Quantity(free.StorageBytesMean)), wording.Size(api.Quantity(row.StorageBytes)))
+		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUs, row.CPUs, wording.Size(api.Quantity(free.MemoryBytes)), wording.Size(api.Quantity(row.MemoryBytes)))
+		if row.Devices > 0 {
+			text = fmt.Sprintf("%d of %d devices", free.Devices, row.Devices)
+		} else if row.CPUs == 0 {
+			text = fmt.Sprintf("%s of %s disk space", wording.Size(api.Quantity(free.StorageBytes)), wording.Size(api.Quantity(row.StorageBytes)))
 		}
 		out = append(out, scarceMoment{row.Name, free.From, text})
 	}

@@ -24,10 +24,12 @@ type overviewBody struct {
 	Running   []courseCard
 	Next      []nextDate
 	Budgets   []budgetLeft // of the project, and the visitor's own
+	LowLater  []budgetLeft // later periods that are nearly booked
 	OverQuota string
 	Pending   int          // requests for approval
 	Failures  []api.Event  // of the last day
 	AtRisk    []api.Volume // lost, or about to expire
+	Home      *api.Volume  // the visitor's own, or nil
 	// Catalogue is a function because the part that follows events does not need it.
 	Catalogue func() []shortForm
 }
@@ -46,22 +48,36 @@ func (b budgetLeft) Low() bool { return b.Left < lowBudgetShare*float64(b.Hours)
 // Whole returns the whole hours that can still be booked.
 func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
 
+func (s *Server) overviewRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET "+firstPage, s.page(s.showOverview))
+	mux.HandleFunc("GET /live"+firstPage, s.live("overview", overviewData, followEvents))
+	mux.HandleFunc("POST /my-files", s.page(openOwnFiles))
+}
+
+func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) error {
+	if v.Operator() {
+		return s.showSite(w, r, v)
+	}
+	body, err := overviewData(r, v)
+	if err != nil {
+		return err
+	}
+	return s.show(w, v, "overview", "Overview", "overview", body)
+}
+
 func overviewData(r *http.Request, v *visit) (any, error) {
 	ctx := r.Context()
 	list, total, err := v.FindCourses(ctx, client.Find{Limit: clustersShown})
 	if err != nil {
 		return nil, err
 	}
-	b := overviewBody{Total: total, Pending: pendingApprovals(r, v), Catalogue: func() []shortForm { return hardwareOf(ctx, v).catalogue() }}
+	b := overviewBody{Total: total, Pending: pendingApprovals(r, v), Catalogue: func() []shortForm { return offeredForms(ctx, v) }}
 	b.addCourses(list, v)
 	failures, err := v.LastEvents(ctx, "", overviewRowsMax, "reservation.failed")
 	if err != nil {
 		return nil, err
 	}
 	b.Failures = slices.DeleteFunc(failures.Items, func(e api.Event) bool { return v.Now.Sub(e.Time) > daily })
-	if v.Operator() { // who has no project
-		return b, nil
-	}
 	p, err := v.Project(ctx, v.Token.Project)
 	if err != nil {
 		return nil, err
@@ -72,7 +88,15 @@ func overviewData(r *http.Request, v *visit) (any, error) {
 			b.Budgets = append(b.Budgets, budgetLeft{left})
 		}
 	}
+	for _, later := range p.Later {
+		if left := (budgetLeft{later}); left.Low() && later.Person == "" {
+			b.LowLater = append(b.LowLater, left)
+		}
+	}
 	volumes, err := v.Volumes(ctx, p.Name)
+	if v.Me != nil && v.Books() {
+		b.Home = v.ownHome(volumes)
+	}
 	for _, d := range volumes {
 		if d.Lost || d.SnapshotOf == nil && len(d.Uses) == 0 && d.Expires != nil && d.Expires.Sub(v.Now) < expiryNotice {
 			b.AtRisk = append(b.AtRisk, d)

@@ -13,7 +13,7 @@ import (
 
 // projectsBody is the list of projects. Operators also create projects there, and set the default.
 type projectsBody struct {
-	Projects []api.Project
+	Projects []projectUse
 	Name     string // of a new project, as typed
 	Default  api.LimitsText
 	Shown    url.Values // see keepUntouched
@@ -102,7 +102,7 @@ func statusOf(refusal *api.Problem) int {
 
 func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, refusal *api.Problem) (err error) {
 	body := projectsBody{Name: typedIn(r, "name"), Problem: refusal}
-	if body.Projects, err = v.ListProjects(r.Context()); err != nil {
+	if body.Projects, err = projectsByUse(r.Context(), v, projectDetailsMax); err != nil {
 		return err
 	}
 	if v.Operator() {

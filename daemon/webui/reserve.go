@@ -11,7 +11,6 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/url"
-	"path"
 
 	"vcn/api"
 	"vcn/api/blueprint"
@@ -25,10 +24,8 @@ func (s *Server) reserveRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /reserve", s.sendReserve)
 	mux.HandleFunc("POST "+coursePath, s.sendReserve)
 	mux.HandleFunc("GET /reserve/full", s.page(s.showReserve))
-	for _, form := range shortForms {
-		mux.HandleFunc("GET /reserve/"+form.Name, s.page(s.showReserve))
-		mux.HandleFunc("POST /reserve/"+form.Name, s.sendReserve)
-	}
+	mux.HandleFunc("GET /reserve/{entry}", s.page(s.showReserve))
+	mux.HandleFunc("POST /reserve/{entry}", s.sendReserve)
 	mux.HandleFunc("POST /reserve/answer", s.answerReserve)
 	mux.HandleFunc("POST /reserve/list", s.page(s.readList))
 }
@@ -38,7 +35,8 @@ type reserveBody struct {
 	Form     reserveForm
 	Problem  *api.Problem // why it was not booked, unless Answer says so
 	Answer   *reserveAnswer
-	Sent     bool // the form was sent and has booked nothing, so the browser goes to the answer
+	Sent     bool      // the form was sent and has booked nothing, so the browser goes to the answer
+	Entry    shortForm // of a short form
 	Hardware hardware
 	Members  []api.ProjectMember
 	Rolls    []api.Roll
@@ -55,13 +53,16 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 	}
 	f, query := firstForm(), r.URL.Query()
 	if r.URL.Path == "/reserve" && len(query) == 0 {
-		return s.show(w, v, "reserve-catalogue", "Reserve", "reserve", hardwareOf(r.Context(), v).catalogue())
+		return s.show(w, v, "reserve-catalogue", "Reserve", "reserve", offeredForms(r.Context(), v))
 	}
 	if r.URL.Path == coursePath {
 		f = firstCourseForm()
-	} else if b, ok := blueprintNamed(path.Base(r.URL.Path)); ok {
-		f.fill(b.Spec)
-		f.Set("kind", b.Name)
+	} else if name := r.PathValue("entry"); name != "" {
+		entry, err := shortFormNamed(r.Context(), v, name)
+		if err != nil {
+			return err
+		}
+		f = entry.newForm()
 	} else if b, ok := blueprintNamed(query.Get("fill")); ok {
 		f.fill(b.Spec)
 	} else if query.Has(againField) {
@@ -102,7 +103,14 @@ func (s *Server) showReserveForm(w http.ResponseWriter, r *http.Request, v *visi
 	}
 	page, title := "reserve", "Reserve"
 	if form := body.Form.Short(); form != nil {
-		if page, title = "reserve-short", form.Title; r.Method != http.MethodPost {
+		body.Entry = *form
+		if entry, err := shortFormNamed(r.Context(), v, form.Name); err == nil {
+			body.Entry = entry
+		} else if r.Method != http.MethodPost {
+			return err
+		}
+		page, title = "reserve-short", body.Entry.Title
+		if r.Method != http.MethodPost {
 			if err := body.suggest(r.Context()); err != nil {
 				return err
 			}
@@ -135,7 +143,7 @@ func (s *Server) sendReserve(w http.ResponseWriter, r *http.Request) {
 func (f reserveForm) loginAddress() string {
 	page, query := "/reserve", url.Values{"resume": {"yes"}}
 	if f.Course() || f.Short() != nil {
-		page += "/" + f.Get("kind")
+		page += "/" + url.PathEscape(f.Get("kind"))
 	}
 	if f.Any(againField) {
 		query.Set(againField, f.text(againField))

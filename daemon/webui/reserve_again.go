@@ -14,6 +14,9 @@ import (
 // else of the specification comes from that cluster.
 const againField = "again"
 
+// blueprintField does the same for an entry of the catalogue.
+const blueprintField = "blueprint"
+
 // again returns the address of the form that reserves the same cluster, to start at once.
 func again(r api.Reservation) string { return "/reserve?" + url.Values{againField: {r.ID}}.Encode() }
 
@@ -33,14 +36,21 @@ func specAgain(r api.Reservation) api.Spec {
 	return s
 }
 
-// formAgain returns the form that reserves a cluster again.
-func formAgain(r api.Reservation) reserveForm {
-	f, s := reserveForm{url.Values{}}, specAgain(r)
+// formOfSpec fills each field that can show a part of a specification.
+func formOfSpec(s api.Spec) reserveForm {
+	f := reserveForm{url.Values{}}
 	for _, field := range formFields {
 		if field.values != nil {
 			f.Values[field.name] = field.values(s)
 		}
 	}
+	return f
+}
+
+// formAgain returns the form that reserves a cluster again.
+func formAgain(r api.Reservation) reserveForm {
+	s := specAgain(r)
+	f := formOfSpec(s)
 	if s.Slot.For == "" {
 		end, err := api.ParseTime(s.Slot.End)
 		if err != nil {
@@ -67,6 +77,26 @@ func (r *formReader) again(ctx context.Context, v *visit, w *wanted) {
 		return
 	}
 	was := specAgain(c)
+	w.addBeyondForm(was)
+	if r.Any("samepeople") {
+		w.Users = slices.Clone(was.Users)
+	}
+}
+
+// addBlueprint adds what the form's entry of the catalogue has beyond its fields.
+func (r *formReader) addBlueprint(ctx context.Context, v *visit, w *wanted) {
+	if !r.Any(blueprintField) {
+		return
+	}
+	entry, err := shortFormNamed(ctx, v, r.text(blueprintField))
+	if err != nil {
+		r.bad(blueprintField, "", fmt.Errorf("another try: the catalogue cannot be read (%s)", problemOf(err).Detail))
+		return
+	}
+	w.addBeyondForm(entry.spec)
+}
+
+func (w *wanted) addBeyondForm(was api.Spec) {
 	first := &w.Workers[0]
 	first.Name, first.Appliance, first.Boot = was.Workers[0].Name, was.Workers[0].Appliance, was.Workers[0].Boot
 	w.Workers, w.Notify = append(w.Workers, was.Workers[1:]...), was.Notify
@@ -74,8 +104,5 @@ func (r *formReader) again(ctx context.Context, v *visit, w *wanted) {
 		if orNew(&w.AtEnd).Warn = was.AtEnd.Warn; w.AtEnd.Action == api.EndPark {
 			w.AtEnd.ParkFor = was.AtEnd.ParkFor
 		}
-	}
-	if r.Any("samepeople") {
-		w.Users = slices.Clone(was.Users)
 	}
 }

@@ -26,6 +26,7 @@ type reserveAnswer struct {
 	Refused  *api.Problem // it does not fit
 	Login    string       // the address that mends an ended login
 	Offers   []offerChoice
+	Smaller  []smallerChoice
 	CanWait  bool         // it may wait for room
 	CanAsk   bool         // it may ask for approval
 	Memory   api.Quantity // what the frontend should have, if it has too little for its people
@@ -132,6 +133,9 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	if p.Code == api.CodeNoFit && !spec.Several() {
 		a.Offers, a.CanAsk = askOffers(ctx, v, spec, p), p.Limit != ""
 		a.CanWait = !p.WaitsInVain && !fitsSoon(a.Offers, spec.Slot, v)
+		if f.Short() != nil {
+			a.Smaller = smallerChoices(ctx, v, f, a.Offers)
+		}
 	}
 	return a
 }

@@ -1,8 +1,8 @@
 package webui
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,49 +16,100 @@ import (
 // shortForm is an entry of the catalogue. It is the full form, filled from a blueprint, with all but six
 // fields hidden. So both are read, answered and booked by the same code.
 type shortForm struct {
-	Name, Title string // the name is also that of its blueprint, and of its icon
-	Asks        string // the field that only this form shows
-	sized       string // prefix of the fields cpus and memory that its size sets
+	api.CatalogueEntry
+	Asks string // the field that only this form shows; empty if people work on the frontend
+	spec api.Spec
 }
 
 const (
-	ofFrontend = "f"
 	// newHomes begins a value of the field "files" that keeps the homes. The rest is a value of "volumes".
 	newHomes = "*"
+	// homeNameField names that new volume, if it is to be the visitor's own home. Otherwise it is named as the cluster.
+	homeNameField = "homename"
 )
 
-var shortForms = []shortForm{
-	{Name: "notebook", Title: "Notebook", sized: ofFrontend},
-	{Name: "gpu", Title: "GPU", Asks: "devices"},
-	{Name: "mpi", Title: "MPI", Asks: "workers"},
-	{Name: "autoscaling", Title: "Autoscaling", Asks: "upto"},
+// shortForms returns the site's catalogue.
+func shortForms(ctx context.Context, v *visit) (all []shortForm, err error) {
+	entries, err := v.Catalogue(ctx)
+	if unknownToLeader(err) {
+		entries, err = blueprint.Catalogue(), nil
+	}
+	for _, entry := range entries {
+		spec, err := blueprint.SpecOf(entry)
+		if err != nil {
+			return nil, err
+		}
+		form := shortForm{CatalogueEntry: entry, spec: specAgain(api.Reservation{Spec: spec.Defaults()})}
+		switch g := form.spec.Workers[0]; {
+		case g.Devices != "":
+			form.Asks = "devices"
+		case g.Count > 0:
+			form.Asks = "workers"
+		case g.UpTo > 1:
+			form.Asks = "upto"
+		}
+		all = append(all, form)
+	}
+	return all, err
 }
 
-// Blueprint returns what the form begins with.
-func (s shortForm) Blueprint() blueprint.Blueprint {
-	b, _ := blueprintNamed(s.Name)
-	return b
+func shortFormNamed(ctx context.Context, v *visit, name string) (shortForm, error) {
+	all, err := shortForms(ctx, v)
+	if i := slices.IndexFunc(all, func(s shortForm) bool { return s.Name == name }); i >= 0 {
+		return all[i], nil
+	}
+	return shortForm{}, cmp.Or[error](err, &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound,
+		Detail: "The catalogue has no such entry.", Next: "Choose something else under Reserve."})
+}
+
+// offeredForms returns those for which the site has the hardware. Without an answer only the full form is on offer.
+func offeredForms(ctx context.Context, v *visit) []shortForm {
+	all, _ := shortForms(ctx, v)
+	hw := hardwareOf(ctx, v)
+	return slices.DeleteFunc(all, func(s shortForm) bool { return !hw.serves(s) })
+}
+
+// Icon returns the name of the entry's drawing.
+func (s shortForm) Icon() string {
+	if s.Name == blueprint.CourseEntry {
+		return "people"
+	}
+	return map[string]string{"": "notebook", "devices": "gpu", "workers": "mpi", "upto": "autoscaling"}[s.Asks]
+}
+
+// nodeShape returns the shape that the form's size stands for.
+func (s shortForm) nodeShape() api.NodeShape {
+	if s.Asks == "" {
+		return s.spec.Frontend
+	}
+	return s.spec.Workers[0].NodeShape
+}
+
+// newForm returns what the form begins with.
+func (s shortForm) newForm() reserveForm {
+	f := formOfSpec(s.spec)
+	f.Del("title") // it is that of the entry
+	f.Set("kind", s.Name)
+	f.Set(blueprintField, s.Name)
+	f.Set("asks", s.Asks)
+	return f
 }
 
 func (hw hardware) serves(s shortForm) bool { return s.Asks != "devices" || len(hw.Devices(false)) > 0 }
 
-func (hw hardware) catalogue() []shortForm {
-	return slices.DeleteFunc(slices.Clone(shortForms), func(s shortForm) bool { return !hw.serves(s) })
-}
-
-// Short returns which short form this is, or nil.
+// Short returns what the fields say of their short form, or nil if they are of none.
 func (f reserveForm) Short() *shortForm {
-	if i := slices.IndexFunc(shortForms, func(s shortForm) bool { return s.Name == f.Get("kind") }); i >= 0 {
-		return &shortForms[i]
+	if !f.Any("kind") || f.Course() {
+		return nil
 	}
-	return nil
+	return &shortForm{CatalogueEntry: api.CatalogueEntry{Name: f.Get("kind"), Title: "Reserve"}, Asks: f.Get("asks")}
 }
 
 // Hidden returns the values that a short form carries without showing them.
 func (f reserveForm) Hidden() url.Values {
-	out := url.Values{}
+	out, shown := url.Values{"asks": {f.Get("asks")}}, []string{"for", "project", "volumes", f.Get("asks")}
 	for _, field := range formFields {
-		if (field.preset || field.name == "name") && field.name != "for" && field.name != f.Short().Asks {
+		if (field.values != nil || field.name == "name") && !slices.Contains(shown, field.name) {
 			out[field.name] = f.chosen(field.name)
 		}
 	}
@@ -67,8 +118,11 @@ func (f reserveForm) Hidden() url.Values {
 
 // nodeSize returns the size that a short form has now.
 func (f reserveForm) nodeSize() choice {
-	r, of := formReader{reserveForm: f}, f.Short().sized
-	return sizeChoice(r.number(of+"cpus"), r.size(of+"memory"))
+	r := formReader{reserveForm: f}
+	if f.Short().Asks == "" {
+		return sizeChoice(r.number("fcpus"), r.size("fmemory"))
+	}
+	return sizeChoice(r.number("cpus"), r.size("memory"))
 }
 
 // expand turns the size and the files of a short form into the fields of the full form.
@@ -79,19 +133,24 @@ func (f reserveForm) expand() {
 	}
 	if f.Any("size") {
 		cores, memory, _ := strings.Cut(f.Get("size"), "/")
-		f.Set(form.sized+"cpus", cores)
-		f.Set(form.sized+"memory", memory)
+		f.Set("cpus", cores)
+		f.Set("memory", memory)
+		if form.Asks == "" { // a job can have as much as the notebook
+			f.Set("fcpus", cores)
+			f.Set("fmemory", memory)
+		}
 	}
 	volumes, keep := strings.CutPrefix(f.Get("files"), newHomes)
-	if f.Set("volumes", volumes); keep {
+	f.Set("volumes", volumes)
+	if keep {
 		f.Set("keephomes", "yes")
-		f.Set("home", f.Get("fdisk")) // the size that homes have without a volume
-	} else {
+		f.Set("home", cmp.Or(f.Get("home"), f.Get("fdisk"))) // the size that homes have without a volume
+	} else if volumes != "" {
 		f.Del("home")
 	}
 }
 
-// suggest fits a new short form to the site and the visitor. Whoever comes again gets the files of last time.
+// suggest fits a new short form to the site and the visitor. It proposes the visitor's own home.
 func (b reserveBody) suggest(ctx context.Context) error {
 	f, v, form := b.Form, b.visit, *b.Form.Short()
 	if !b.Hardware.serves(form) {
@@ -100,29 +159,25 @@ func (b reserveBody) suggest(ctx context.Context) error {
 	if gpus := b.Hardware.Devices(false); form.Asks == "devices" && !hasChoice(gpus, f.Get("devices")) {
 		f.Set("devices", gpus[0].Value)
 	}
-	if sizes := b.Hardware.sizes(form); len(sizes) > 0 && !hasChoice(sizes, f.nodeSize().Value) {
+	if sizes := b.Hardware.sizes(form); len(sizes) > 0 && !b.Hardware.fits(form, b.Entry.nodeShape()) {
 		f.Set("size", sizes[0].Value)
 	}
-	// A name that had to be cut or changed may be a colleague's too, so its volume is not proposed.
-	own := strings.TrimSuffix(form.Name+"-"+v.person().Profile.Account, "-")
-	usual := strings.TrimRight(strings.ReplaceAll(own[:min(len(own), api.NameSizeMax-len("-999"))], "_", "-"), "-")
+	usual := v.nameFor(form.Name + "-")
 	live, _, err := v.FindCourses(ctx, client.Find{Search: usual})
 	taken := map[string]bool{}
 	for _, c := range live {
 		taken[c.Name] = true
 	}
-	f.Set("files", newHomes)
 	for _, d := range b.Volumes {
 		taken[d.Name] = true
-		if homes := d.Name + ":" + api.HomeMount; d.Name == own && len(d.Uses) == 0 && hasChoice(fileChoices(b.Volumes), homes) {
-			f.Set("files", homes)
-		}
 	}
-	name := usual
-	for n := 2; taken[name]; n++ {
-		name = fmt.Sprintf("%s-%d", usual, n)
+	if home := v.ownHome(b.Volumes); home != nil {
+		f.Set("files", home.Name+":"+api.HomeMount)
+	} else {
+		f.Set("files", newHomes)
+		f.Set(homeNameField, numbered(v.nameFor(ownHomePrefix), taken))
 	}
-	f.Set("name", name)
+	f.Set("name", numbered(usual, taken))
 	f.expand()
 	return err
 }

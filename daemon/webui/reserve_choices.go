@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -39,18 +40,21 @@ func (hw hardware) Devices(withNICs bool) (out []choice) {
 	return out
 }
 
+// fits reports whether hosts can give a size to the nodes of a short form.
+func (hw hardware) fits(form shortForm, size api.NodeShape) bool {
+	has := func(class api.Class) bool {
+		return slices.ContainsFunc(hw, func(h api.CalendarHost) bool {
+			isLarge := h.CPUs >= size.CPUs && h.Memory > size.Memory+size.Memory/16 // a node needs some of its host's memory
+			return isLarge && slices.Contains(h.Classes, class) && hardware{h}.serves(form)
+		})
+	}
+	return has(api.ClassCompute) && (form.Asks != "" || has(api.ClassGateway))
+}
+
 // sizes returns the sizes that a host can give to the node of a short form, the smallest first.
 func (hw hardware) sizes(form shortForm) (out []choice) {
-	class := api.ClassCompute
-	if form.sized == ofFrontend {
-		class = api.ClassGateway
-	}
-	hosts := slices.DeleteFunc(slices.Clone(hw), func(h api.CalendarHost) bool {
-		return !slices.Contains(h.Classes, class) || !hardware{h}.serves(form)
-	})
 	add := func(cores int, memory api.Quantity) {
-		// A node needs some of its host's memory beside its own.
-		if slices.ContainsFunc(hosts, func(h api.CalendarHost) bool { return h.CPUs >= cores && h.Memory > memory+memory/16 }) {
+		if hw.fits(form, api.NodeShape{CPUs: cores, Memory: memory}) {
 			out = append(out, sizeChoice(cores, memory))
 		}
 	}
@@ -69,20 +73,29 @@ func sizeChoice(cores int, memory api.Quantity) choice {
 var lengthChoices = []choice{{"1h", "1 hour"}, {"2h", "2 hours"}, {"4h", "4 hours"}, {"8h", "8 hours"}, {"1d", "1 day"}, {"3d", "3 days"}, {"7d", "1 week"}, {"30d", "30 days"}}
 
 // fileChoices returns where the homes can be, and which data can be beside them.
-func fileChoices(volumes []api.Volume) []choice {
-	homes, data := []choice{{newHomes, "Keep them, on a new volume"}, {"", "Delete them at the end"}}, []choice{}
-	for _, d := range volumes {
-		if d.Lost || d.State == api.VolumeDeleting || d.SnapshotOf != nil {
-			continue
+func fileChoices(v *visit, volumes []api.Volume) []choice {
+	own, usual := v.ownHome(volumes), newHomes
+	homes, data := []choice{{usual, "Keep them, in a new home of my own"}}, []choice{}
+	if own != nil {
+		usual = own.Name + ":" + api.HomeMount
+		homes = []choice{{usual, "My home, " + volumeWords(*own)}, {newHomes, "An empty home, kept on a new volume"}}
+	}
+	homes = append(homes, choice{"", "An empty home, deleted at the end"})
+	for i, d := range volumes {
+		ofColleague := strings.HasPrefix(d.Name, ownHomePrefix) && !v.owns(d)
+		if canBeMounted(d) && !ofColleague && own != &volumes[i] {
+			homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + volumeWords(d)})
+			data = append(data, choice{usual + "," + d.Name + ":/data", "My home, and " + volumeWords(d) + " at /data"})
 		}
-		name := d.Name
-		if d.Reservation != "" {
-			name += " (in use now)"
-		}
-		homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + name})
-		data = append(data, choice{newHomes + d.Name + ":/data", "Keep them on a new volume, and add " + name + " at /data"})
 	}
 	return append(homes, data...)
+}
+
+func volumeWords(d api.Volume) string {
+	if d.Reservation != "" {
+		return d.Name + " (in use now)"
+	}
+	return d.Name
 }
 
 // Colleagues returns the other members who can get an account, and those whom the form names in any case.
@@ -123,7 +136,7 @@ func (b reserveBody) Select(name, hint string) formInput {
 	case "devices":
 		in.Label, all = "GPUs", b.Hardware.Devices(false)
 	case "files":
-		in.Label, all = "Your files", fileChoices(b.Volumes)
+		in.Label, all = "Your files", fileChoices(b.visit, b.Volumes)
 	case "size":
 		in.Label, in.Value, all = "Cores and memory", b.Form.nodeSize().Value, b.Hardware.sizes(*form)
 		if !hasChoice(all, in.Value) {

@@ -62,10 +62,13 @@ func (f reserveForm) take(offer string) {
 	if err != nil {
 		return // somebody else's text: the form stays as it is
 	}
-	for _, name := range []string{"start", "for", "workers", "cpus", "memory", "disk", "fmemory"} {
+	for _, name := range []string{"start", "for", "workers", "cpus", "memory", "disk", "fmemory", "size"} {
 		if v := changes.Get(name); v != "" {
 			f.Set(name, v)
 		}
+	}
+	if changes.Has("size") {
+		f.expand()
 	}
 }
 
@@ -145,6 +148,7 @@ func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	}
 	r.name(&w)
 	r.again(ctx, v, &w)
+	r.addBlueprint(ctx, v, &w)
 	r.accounts(v.person(), &w)
 	r.keepHomes(&w)
 	r.people(ctx, v, &w)

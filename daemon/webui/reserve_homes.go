@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,7 +22,7 @@ func (r *formReader) keepHomes(w *wanted) {
 	}
 	how, name, _ := strings.Cut(r.text("homes"), ":")
 	if how != "new" || !strings.HasPrefix(name, w.Name+"-") {
-		name = w.Name
+		name = cmp.Or(r.text(homeNameField), w.Name)
 	}
 	if r.text("homes") != "use:"+w.Name {
 		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project}
@@ -39,6 +40,16 @@ func (w wanted) asked() api.Spec {
 	return s
 }
 
+// forApproval returns a specification whose booking makes the new volume, because the form is gone by then.
+func (w wanted) forApproval() api.Spec {
+	s := w.asked()
+	if w.NewVolume != nil {
+		s.AtEnd = new(*orNew(&s.AtEnd))
+		s.AtEnd.KeepHomes = w.NewVolume.Name
+	}
+	return s
+}
+
 // oldHomes is a data volume that has the name of the cluster.
 type oldHomes struct {
 	api.Volume
@@ -51,7 +62,7 @@ func (h *oldHomes) Open() bool { return h != nil && !h.Use && !h.New }
 
 // oldHomesOf returns the volume that the form has to ask about, or nil.
 func oldHomesOf(ctx context.Context, v *visit, f reserveForm, w wanted) (*oldHomes, error) {
-	if !f.Any("keephomes") || f.Any("keepas") {
+	if !f.Any("keephomes") || f.Any("keepas", homeNameField) {
 		return nil, nil
 	}
 	all, err := v.Volumes(ctx, w.Project)

@@ -48,13 +48,13 @@ type stage struct {
 	changedFields sync.Map // see recordChanges
 }
 
-func newStage(t testing.TB, o controltest.Options) *stage {
+func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config)) *stage {
 	t.Helper()
 	s := &stage{Rig: controltest.New(t, o), t: t}
 	s.frontends = frontendtest.New(t, s.FSM.View)
 	s.checks = hostchecktest.New(t, s.FSM, s.Control)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	answers, err := httpapi.New(s.Control, httpapi.Config{
+	config := httpapi.Config{
 		ImagePackages: func(_ context.Context, digest string) (api.ImagePackages, error) {
 			return api.ImagePackages{Digest: digest}, nil
 		},
@@ -76,7 +76,11 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 			}
 			return s.meters(), nil
 		},
-	})
+	}
+	for _, edit := range edits {
+		edit(&config)
+	}
+	answers, err := httpapi.New(s.Control, config)
 	if err == nil {
 		s.server, err = webui.New(webui.Config{API: s.recordChanges(s.markStale(answers.Public())), Name: "h0", Version: "test", Log: log, Programs: programs(),
 			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})

@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -64,11 +65,44 @@ type usageChart struct {
 	Step      string // day or month
 	Top, Half float64
 	Bars      []usageBar
+	Projects  []string // that have a colour of their own
 }
 
 type usageBar struct {
 	Title                string
 	Booked, Charged, Ran float64
+	Parts                []usagePart
+}
+
+// usagePart is the part of a bar that one of the chart's projects was charged.
+type usagePart struct{ Below, Height float64 }
+
+// usageColours is how many projects have a colour in usage.css.
+const usageColours = 4
+
+// colourProjects marks the parts of the largest projects, if a report by project has several.
+func (c *usageChart) colourProjects(r *http.Request, v *visit, q api.LedgerRequest, rows []api.LedgerRow) error {
+	if q.By != api.LedgerByProject || len(rows) < 2 {
+		return nil
+	}
+	rows = slices.SortedStableFunc(slices.Values(rows), func(a, b api.LedgerRow) int { return cmp.Compare(b.Charged.CPUSeconds, a.Charged.CPUSeconds) })
+	below := make([]float64, len(c.Bars))
+	for _, row := range rows[:min(len(rows), usageColours)] {
+		q.Project = row.Project
+		own, err := drawUsage(r, v, q, v.Now)
+		if err != nil && problemOf(err).Status >= http.StatusInternalServerError {
+			return err
+		}
+		if len(own.Bars) != len(c.Bars) { // it has used nothing, or was removed
+			continue
+		}
+		c.Projects = append(c.Projects, row.Project)
+		for i, bar := range own.Bars {
+			part := usagePart{below[i], bar.Charged * own.Top / c.Top}
+			c.Bars[i].Parts, below[i] = append(c.Bars[i].Parts, part), part.Below+part.Height
+		}
+	}
+	return nil
 }
 
 func (s *Server) usageRoutes(pages *http.ServeMux) {
@@ -105,6 +139,9 @@ func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) err
 		b.Balances = p.AllBalances()
 	}
 	if b.Chart, err = drawUsage(r, v, q, s.cfg.Now()); err != nil {
+		return err
+	}
+	if err := b.Chart.colourProjects(r, v, q, report.Rows); err != nil {
 		return err
 	}
 	download := "/usage/download?" + url.Values{"from": {q.From}, "until": {q.Until}, "by": {q.By}, "project": {q.Project}}.Encode() + "&format="
@@ -148,7 +185,7 @@ func drawUsage(r *http.Request, v *visit, q api.LedgerRequest, now time.Time) (u
 	for at := from; c.Top > 0 && at.Before(until) && len(c.Bars) < 1000; at = at.AddDate(0, months, days) {
 		h := hours[at.Format(layout)]
 		c.Bars = append(c.Bars, usageBar{fmt.Sprintf("%s: %.1f core hours booked, %.1f of them refunded; %.1f ran", at.Format(layout), h.Booked, h.Booked-h.Charged, h.Ran),
-			100 * h.Booked / c.Top, 100 * h.Charged / c.Top, 100 * h.Ran / c.Top})
+			100 * h.Booked / c.Top, 100 * h.Charged / c.Top, 100 * h.Ran / c.Top, nil})
 	}
 	return c, nil
 }

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -51,5 +52,22 @@ func TestFiveClicksLeadFromAnInvitationToANotebook(t *testing.T) {
 	click("#open-jupyter", "#jupyter")
 	if to := <-sent; clicks > 5 || !strings.HasPrefix(to, "https://jupyter-") {
 		t.Errorf("%d clicks lead to %q", clicks, to)
+	}
+}
+
+func TestTheOperatorsOverviewSuitsEverybody(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.invitation(api.RoleManager)
+	s.changeHost(1, twoGPUs)
+	s.busyProject()
+	for day, workers := range []int{12, 30, 45, 20} {
+		spec := controltest.Spec(fmt.Sprint("run-", day), workers)
+		spec.Project, spec.Slot = "physics", api.Slot{Start: time.Now().AddDate(0, 0, day+1).UTC().Format(time.RFC3339), For: "10h"}
+		s.reserve(spec)
+	}
+	b := s.browser(s.Operator)
+	for _, page := range []string{"overview", "policy", "feed"} {
+		b.Go("/" + page)
+		b.EveryLook("operator-" + page)
 	}
 }

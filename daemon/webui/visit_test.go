@@ -158,14 +158,17 @@ func TestAShortFormKeepsItsChoicesAndFindsTheFilesOfLastTime(t *testing.T) {
 	if r, _ := s.FSM.View().ReservationByName("studio", "notebook-rita-lind"); len(r.Spec.Users) != 3 {
 		t.Errorf("the accounts are %v", r.Spec.Users)
 	}
-	s.wantVolumes("notebook-rita-lind 10GiB")
-	v.post("/reserve/answer", shortFormOf(t, v.get("/reserve/notebook"))).wants(t, "It fits", "volume create notebook-rita-lind-2")
+	s.wantVolumes("home-rita-lind 10GiB")
+	form = shortFormOf(t, v.get("/reserve/notebook"))
+	v.post("/reserve/answer", form).wants(t, "home-rita-lind", "What would fit")
+	form.Set("files", "*")
+	v.post("/reserve/answer", form).wants(t, "It fits", "volume create notebook-rita-lind-2")
 	v.post(cluster.path+"/sure", url.Values{"do": {"release"}})
 	s.Settle()
 	form = shortFormOf(t, v.get("/reserve/notebook"))
-	v.post("/reserve/answer", form).wants(t, "It fits", "kept on the data volume notebook-rita-lind")
-	form.Set("files", "*notebook-rita-lind:/data")
-	v.post("/reserve/answer", form).wants(t, "It fits", "--volume notebook-rita-lind:/data", "kept on a new data volume")
+	v.post("/reserve/answer", form).wants(t, "It fits", "kept on the data volume home-rita-lind")
+	form.Set("files", "*home-rita-lind:/data")
+	v.post("/reserve/answer", form).wants(t, "It fits", "--volume home-rita-lind:/data", "kept on a new data volume")
 }
 
 // busyProject gives the project studio a cluster that runs, a course, and a volume that expires.

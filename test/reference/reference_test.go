@@ -111,7 +111,7 @@ func TestSpecificationIsFresh(t *testing.T) {
 }
 
 func TestConfigurationIsFresh(t *testing.T) {
-	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config/conda.go", "../../daemon/config/config.go", "../../daemon/config/devices.go", "../../daemon/config/login.go", "../../daemon/config/notify.go", "../../daemon/config/pages.go", "../../daemon/config/rate.go", "../../daemon/config/shares.go", "../../daemon/config/site.go", "../../daemon/config/storage.go")}
+	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config/conda.go", "../../daemon/config/catalogue.go", "../../daemon/config/config.go", "../../daemon/config/devices.go", "../../daemon/config/login.go", "../../daemon/config/notify.go", "../../daemon/config/pages.go", "../../daemon/config/rate.go", "../../daemon/config/shares.go", "../../daemon/config/site.go", "../../daemon/config/storage.go")}
 	text := r.example(t, "vcnd.yaml")
 	r.example(t, "files.yaml")
 	for _, name := range []string{"vcnd.yaml", "files.yaml"} {

@@ -59,6 +59,8 @@ type Options struct {
 	Backups       func(ctx context.Context, project string) ([]api.Backup, error)
 	ForgetBackups func(ctx context.Context, ids []string) error
 	PruneBackups  func(ctx context.Context) error
+	// BuildAhead are the entries of the catalogue whose images the leader asks for.
+	BuildAhead []api.CatalogueEntry
 	// LiveHosts makes each long gap in the log an outage.
 	LiveHosts bool
 	// Format is that of the first log entries; default: the newest.
@@ -232,7 +234,7 @@ func New(tb testing.TB, o Options) *Rig {
 	} else {
 		r.Gossip.SetVoters(1)
 	}
-	r.config = control.Config{LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
+	r.config = control.Config{BuildAhead: o.BuildAhead, LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups,
 		PruneBackups: o.PruneBackups, Log: o.Log}
 	r.Restart()

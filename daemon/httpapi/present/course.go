@@ -130,7 +130,13 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
 		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.HasProfileKeys(),
 		Homes: next.Spec.HomeVolume() != "", Dates: []api.WorkspaceDate{}}
-	if c := v.Course(out.Course); c.Homes != nil {
+	c := v.Course(out.Course)
+	for _, d := range c.Dates {
+		if d.State == api.StateCancelled && d.End.After(Now(v)) && d.HasAccount(u.Name) {
+			out.Cancelled = append(out.Cancelled, d.Start)
+		}
+	}
+	if c.Homes != nil {
 		may, last := staff || c.Last().Access.Weekly > 0, dates[len(dates)-1]
 		if out.Opens, out.Until = may && c.Running == nil, last.Over(); may && c.Last().HasAccount(u.Name) && c.Until().After(out.Until) {
 			out.Until = c.Until()

@@ -69,8 +69,8 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			FreeMemory:  api.Quantity(freeMemory),
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
-			ReservedMemoryBytes: h.ReserveBytes,
-			Accel:               accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
+			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: pr.v.Used(h.ID)[calendar.Storage],
+			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
 			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel,
 		})

@@ -38,6 +38,7 @@ rebootCommand: [/usr/local/sbin/flash-and-reboot, --quiet]
 logLevel: warn
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}
 dns: {zone: clusters.example.org, listen: "192.0.2.11:53", nameServers: [ns1.example.org, ns2.example.org]}
+catalogue: {add: [/etc/vcn/blueprints/stats.yaml], hide: [mpi], buildImages: true}
 pages:
   site: {name: Example Computing Centre, logoFile: /etc/vcn/logo.svg, contact: hpc@example.org, help: "https://hpc.example.org/help"}
   listen: "0.0.0.0:443"

@@ -1,0 +1,49 @@
+package blueprint
+
+import (
+	"fmt"
+	"strings"
+
+	"vcn/api"
+)
+
+// CourseEntry is the name of the catalogue's entry for courses.
+const CourseEntry = "course"
+
+// Catalogue returns the entries that come with vcn.
+func Catalogue() (all []api.CatalogueEntry) {
+	for _, title := range []string{"Notebook", "GPU", "MPI", "Autoscaling"} {
+		name := strings.ToLower(title)
+		text, _ := files.ReadFile(name + ".yaml") // it is embedded
+		all = append(all, api.CatalogueEntry{Name: name, Title: title, Description: descriptionOf(string(text)), Text: string(text)})
+	}
+	return append(all, api.CatalogueEntry{Name: CourseEntry, Title: "Course",
+		Description: "A cluster every week, with notebooks, a link for each student, and homes that stay"})
+}
+
+// Read reads the text of a blueprint.
+func Read(name, text string) (Blueprint, error) {
+	spec, err := api.ReadSpec(strings.NewReader(text))
+	if err != nil {
+		return Blueprint{}, fmt.Errorf("read blueprint %s: %w", name, err)
+	}
+	return Blueprint{Name: name, Description: descriptionOf(text), Text: text, Spec: spec}, nil
+}
+
+// SpecOf returns what an entry books. For the course that is the smallest one.
+func SpecOf(e api.CatalogueEntry) (api.Spec, error) {
+	if e.Name == CourseEntry {
+		return Course{People: 1, Notebooks: true}.Spec(), nil
+	}
+	b, err := Read(e.Name, e.Text)
+	return b.Spec, err
+}
+
+// descriptionOf returns the comment in the first line, if there is one.
+func descriptionOf(text string) string {
+	first, _, _ := strings.Cut(text, "\n")
+	if comment, found := strings.CutPrefix(first, "#"); found {
+		return strings.TrimSuffix(strings.TrimSpace(comment), ".")
+	}
+	return ""
+}

@@ -1,0 +1,105 @@
+package webui_test
+
+import (
+	"fmt"
+	"html"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+)
+
+// peakInCalendar adds up the calendar's spans: the most that each host of a class holds at one instant of a time.
+func peakInCalendar(c api.Calendar, class api.Class, from, until time.Time) (percent int) {
+	for resource := range 3 {
+		if isStorage := resource == 2; isStorage != (class == api.ClassStorage) {
+			continue
+		}
+		var peaks, capacity int64
+		for _, h := range c.Hosts {
+			if !slices.Contains(h.Classes, class) {
+				continue
+			}
+			var peak int64
+			for at := from; at.Before(until); at = at.Add(time.Minute) {
+				var held int64
+				for _, s := range h.Spans {
+					if !at.Before(s.From) && at.Before(s.Until) {
+						held += []int64{int64(s.CPUs), s.MemoryBytes, s.StorageBytes}[resource]
+					}
+				}
+				peak = max(peak, held)
+			}
+			peaks, capacity = peaks+peak, capacity+[]int64{int64(h.CPUs), h.MemoryBytes, h.StorageBytes}[resource]
+		}
+		percent = max(percent, int(math.Round(100*float64(peaks)/float64(capacity))))
+	}
+	return percent
+}
+
+func TestTheOperatorsFiguresAreThoseOfTheCalendar(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.invitation(api.RoleManager)
+	s.reserve(controltest.Spec("render", 2))
+	now := time.Now()
+	lesson := controltest.Spec("lesson", 45)
+	lesson.Slot = api.Slot{Start: now.Add(50 * time.Hour).UTC().Format(time.RFC3339), For: "30m"}
+	s.reserve(lesson)
+	lesson.Name = "second"
+	if _, err := s.api.ReserveWaiting(t.Context(), lesson, "10m", ""); err != nil {
+		t.Fatal(err)
+	}
+	s.Settle()
+	calendar, err := s.api.Calendar(t.Context(), now, now.AddDate(0, 0, 15), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := s.visitor(s.Operator).get("/overview")
+	for _, class := range []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage} {
+		chart, highest := page.between(`id="peaks-`+string(class), "</figure>"), 0
+		for step := range 56 {
+			from := now.Add(time.Duration(step) * 6 * time.Hour)
+			peak := peakInCalendar(calendar, class, from, from.Add(6*time.Hour))
+			highest = max(highest, peak)
+			if drawn := (shown{text: chart}).between(fmt.Sprintf(`<rect x="%d" y="-`, 56+step), `"`); drawn != strings.TrimPrefix(fmt.Sprint(peak), "0") {
+				t.Errorf("%s, step %d: the bar has %q %%, the calendar %d %%", class, step, drawn, peak)
+			}
+		}
+		shown{text: chart}.wants(t, fmt.Sprintf("ahead %d %%", highest))
+	}
+	studio, err := s.api.Project(t.Context(), "studio")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page.wants(t, "Only 0 of 16 cores", "studio/second", fmt.Sprintf(">%d of 500 core hours a month", int(studio.Balances[0].Left)))
+}
+
+func TestADeletedVolumeMakesNoProjectWithoutAName(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	v.post("/policy", url.Values{"keepDeleted": {"soon"}}).wants(t, `role="alert"`, `value="soon"`)
+	v.post("/policy", url.Values{"keepDeleted": {"5 days"}}).wants(t, `value="5d"`)
+	s.dailyCourse()
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	v.post(page(c)+"/sure", url.Values{"do": {"release"}})
+	s.Settle()
+	if len(s.FSM.View().DeletedVolumes("studio")) == 0 {
+		t.Fatal("the homes are not kept")
+	}
+	if all, err := s.api.ListProjects(t.Context()); err != nil || len(all) != 1 {
+		t.Errorf("the projects are %+v, %v", all, err)
+	}
+}
+
+func TestAMemberMakesACalendarFeed(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.reserve(controltest.Spec("render", 1))
+	made := s.visitor(s.token("studio")).post("/feed", url.Values{})
+	s.visitor("").get(html.UnescapeString(made.between("<code>"+s.http.URL, "<"))).wants(t, "BEGIN:VEVENT", "render")
+}

@@ -1,0 +1,95 @@
+package webui
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"vcn/api"
+	"vcn/api/client"
+)
+
+// policyField is a field of the form that sets the site's policy.
+type policyField struct {
+	Name, Label, Hint, Value string
+	read                     func(*formReader)
+}
+
+type policyBody []policyField
+
+// policyFields returns fields that show p, and write to it.
+func policyFields(p *api.Policy) policyBody {
+	length := func(name, label, hint string, at *string) policyField {
+		return policyField{name, label, hint, *at, func(r *formReader) { *at = cmp.Or(api.NormalLength(r.text(name)), "0s") }}
+	}
+	number := func(name, label string, at *int) policyField {
+		return policyField{name, label, "", strconv.Itoa(*at), func(r *formReader) { *at = r.number(name) }}
+	}
+	size := func(name, label string, at *api.Quantity) policyField {
+		return policyField{name, label, "0: no limit", at.String(), func(r *formReader) { *at = r.size(name) }}
+	}
+	readLimits := func(r *formReader) {
+		var err error
+		if p.Limits, err = parseRates(cmp.Or(r.text("limits"), "none")); err != nil {
+			r.bad("limits", r.text("limits"), err)
+		}
+	}
+	return policyBody{
+		length("idleAfter", "Warn idle clusters after", "they are parked later; 0s: never", &p.IdleAfter),
+		length("keepDeleted", "Keep deleted data for", "up to 90d", &p.KeepDeleted),
+		length("freshImages", "Build images anew after", "0s: never", &p.FreshImages),
+		length("parkMax", "Longest parking", "up to 1y", &p.ParkMax),
+		length("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax),
+		number("holdsMax", "Holds of a project", &p.HoldsMax),
+		number("waitMax", "Waiting clusters of a project", &p.WaitMax),
+		number("seriesMax", "Dates of a series", &p.SeriesMax),
+		size("parkBytes", "Parked disks of a project", &p.ParkBytes),
+		size("dataBytes", "Data volumes of a project", &p.DataBytes),
+		{"os", "System of new clusters", "debian-13 or debian-12", p.OS, func(r *formReader) { p.OS = r.text("os") }},
+		{"limits", "Rates of new nodes", "such as iops=500,netRate=50MiB", p.Limits.String(), readLimits},
+	}
+}
+
+// Shown returns what the form is filled with.
+func (b policyBody) Shown() url.Values {
+	values := url.Values{}
+	for _, field := range b {
+		values.Set(field.Name, field.Value)
+	}
+	return values
+}
+
+func (s *Server) policyRoutes(mux *http.ServeMux) {
+	p := formPage[policyBody]{s, mux, "policy", "hosts", titled[policyBody]("Policy"), func(r *http.Request, v *visit) (policyBody, error) {
+		policy, err := v.Policy(r.Context())
+		return policyFields(&policy), err
+	}}
+	p.serve("/policy")
+	p.form("/policy", setPolicy)
+}
+
+func setPolicy(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	return "/policy?saved=yes", client.Update(r.Context(), func(ctx context.Context) error {
+		policy, err := v.Policy(ctx)
+		fields := policyFields(&policy)
+		if err := cmp.Or(err, r.ParseForm()); err != nil {
+			return err
+		}
+		if err := keepUntouched(r.PostForm, fields.Shown()); err != nil {
+			return err
+		}
+		form := &formReader{reserveForm: reserveForm{r.PostForm}}
+		for _, field := range fields {
+			if r.PostForm.Has(field.Name) && form.text(field.Name) != field.Value {
+				field.read(form)
+			}
+		}
+		if len(form.errs) > 0 {
+			return api.Invalid("", form.errs)
+		}
+		_, err = v.SetPolicyAndLimits(ctx, policy)
+		return err
+	})
+}

@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-server lab-reboot lab-xen upgrade-first upgrade-second upgrade-third test-clients
+	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-xen upgrade-first upgrade-second upgrade-third test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -21,6 +21,10 @@ endif
 
 TestRolls TestDebian12 TestResearchersPrograms: TIMEOUT = 3h
 
+TestFirstVisitInFirefox: firefox-deps
+firefox-deps: test-deps
+	@deploy/install-deps firefox
+
 lab-guest: build build/vcn-lab ## a cluster on two lab machines, of Debian 13 and 12, installed as by an operator
 	$(TEST) $(TAGGED)labguest $(LAB_GUESTS)
 
@@ -32,6 +36,10 @@ lab-install: build build/vcn-lab ## lab-guest with a host that installs itself o
 
 lab-devices: build build/vcn-lab ## two projects get the same devices through VFIO, one after the other
 	$(TEST) $(TAGGED)labguest,labdevices -run TestLabDevices $(LAB_GUESTS)
+
+lab-gpu: TIMEOUT = 3h
+lab-gpu: build build/vcn-lab ## the catalogue's entry for GPUs boots, and its notebook gets a device
+	$(TEST) $(TAGGED)labguest,labdevices -run TestLabGPUBlueprint $(LAB_GUESTS)
 
 lab-server: TIMEOUT = 2h
 lab-server: build build/vcn-lab ## each kind of domain starts on Debian 12 and 13 with AppArmor and two NUMA nodes

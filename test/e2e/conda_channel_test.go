@@ -16,12 +16,9 @@ import (
 	"vcn/test/testbed"
 )
 
-// channelPackages are in the testbed's channel, with all that they need.
-var channelPackages = []string{"apptainer", "dask-jobqueue", "ipykernel", "numpy", "parsl", "python=3.13", "submitit"}
-
 // startHostsWithChannel starts hosts whose site has a server with real packages of conda-forge, and with this
 // machine's micromamba. The result stops that server.
-func startHostsWithChannel(tb testing.TB) (stop func() error) {
+func startHostsWithChannel(tb testing.TB, names ...string) (stop func() error) {
 	micromamba, err := exec.LookPath("micromamba")
 	if err != nil {
 		tb.Fatalf("this scenario needs micromamba 2, and a way to conda-forge: %v", err)
@@ -31,7 +28,7 @@ func startHostsWithChannel(tb testing.TB) (stop func() error) {
 		tb.Fatal(err)
 	}
 	packages := filepath.Join(places.cache, "conda", "pkgs")
-	indexes := fetchPackages(tb, packages)
+	indexes := fetchPackages(tb, packages, names)
 	mux := http.NewServeMux()
 	mux.HandleFunc("/micromamba", func(w http.ResponseWriter, r *http.Request) { http.ServeFile(w, r, micromamba) })
 	mux.HandleFunc("/conda-forge/{subdir}/repodata.json", func(w http.ResponseWriter, r *http.Request) {
@@ -78,10 +75,10 @@ type repodata struct {
 	Packages map[string]condaRecord `json:"packages"`
 }
 
-// fetchPackages downloads channelPackages into a cache. It returns an index of them for each subdirectory of a channel.
-func fetchPackages(tb testing.TB, cache string) map[string]repodata {
+// fetchPackages downloads packages, and all that they need, into a cache. It returns an index of them for each subdirectory of a channel.
+func fetchPackages(tb testing.TB, cache string, names []string) map[string]repodata {
 	args := []string{"create", "--yes", "--quiet", "--json", "--download-only", "--channel", "conda-forge", "--prefix", filepath.Join(tb.TempDir(), "unused")}
-	fetch := exec.CommandContext(tb.Context(), "micromamba", append(args, channelPackages...)...)
+	fetch := exec.CommandContext(tb.Context(), "micromamba", append(args, names...)...)
 	fetch.Env, fetch.Stderr = append(os.Environ(), "CONDA_PKGS_DIRS="+cache), os.Stderr
 	out, err := fetch.Output()
 	var plan struct{ Actions struct{ Link []condaRecord } }

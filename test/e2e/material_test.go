@@ -20,8 +20,8 @@ func handOutAndCollect(t *testing.T, course, student string) {
 mkdir week1
 echo 1+1 >week1/sheet
 vcnctl files hand-out $course week1
-if vcnctl files rename $course Material/week1 Material/mine --user $student; then exit 1; fi
-vcnctl files copy $course Material/week1 week1 --user $student
+if vcnctl files rename $course ../Material/week1 ../Material/mine --user $student; then exit 1; fi
+vcnctl files copy $course ../Material/week1 week1 --user $student
 vcnctl files collect $course week1
 vcnctl files rename $course week1 thawed --user $student
 `)

@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"context"
-	"fmt"
 	"regexp"
 	"testing"
 	"time"
@@ -17,7 +15,7 @@ const researchMax = time.Hour
 
 // TestResearchersPrograms runs workflow programs from Debian and conda-forge on a cluster that starts without workers.
 func TestResearchersPrograms(t *testing.T) {
-	stopChannel := startHostsWithChannel(t)
+	stopChannel := startHostsWithChannel(t, "apptainer", "dask-jobqueue", "ipykernel", "numpy", "parsl", "python=3.13", "submitit")
 	alice := newLogin(t)
 	reserveBlueprint(t, alice, "lab", "autoscaling", "--up-to", "1", "--memory", "1GiB",
 		"--rolls", "slurm,accounting,python,devel,conda", "--packages", "snakemake,ipython3")
@@ -38,10 +36,7 @@ func TestResearchersPrograms(t *testing.T) {
 	if err := stopChannel(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, askMax, "the cluster to be without workers", func(ctx context.Context) (bool, string) {
-		r, err := query[api.Reservation](ctx, "show", "lab")
-		return err == nil && len(r.Nodes) == 1, fmt.Sprint(err, nodeStates(r))
-	})
+	awaitNoWorker(t, askMax)
 	for _, script := range []string{"submitit", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
 		run(script)
 	}

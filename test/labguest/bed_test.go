@@ -44,7 +44,7 @@ const (
 	vlanFirst = 100
 	vlanLast  = 109
 
-	buildMax = 20 * time.Minute
+	buildMax = 60 * time.Minute
 	bedMax   = 20 * time.Minute
 	askMax   = 6 * time.Minute
 	// installMax is for a machine to boot twice and to write its disk meanwhile.
@@ -53,6 +53,8 @@ const (
 
 // bed is both hosts and what joins them.
 type bed struct {
+	sources []string // of the images that are built here; nil: those of this machine
+
 	trunk, public *lab.Cable
 	a, b          *host
 	dir           string // of this run: capture, staging, keys, vcnctl's contexts
@@ -260,7 +262,11 @@ func tellOfEmulation(t *testing.T, im hostops.Image) {
 
 func (b *bed) imageStore(t *testing.T, dir string) *images.Store {
 	t.Helper()
-	store, err := images.New(images.Config{Dir: dir, CacheDir: cacheDir("cache"), InitPath: filepath.Join(b.bin, "vcn-init")})
+	cfg := images.Config{Dir: dir, CacheDir: cacheDir("cache"), InitPath: filepath.Join(b.bin, "vcn-init"), Sources: b.sources}
+	if b.sources != nil {
+		cfg.CacheDir += "-non-free"
+	}
+	store, err := images.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,9 @@ exit 1
 
 // TestLabDevices has two projects reserve the same devices, one after the other. One breaks in between.
 func TestLabDevices(t *testing.T) {
-	b := newDeviceBed(t)
+	b, store := newEmptyBed(t), cacheDir("labguest", "slurm-images")
+	b.buildImages(t, store, rolls.Debian12, "slurm")
+	b.startDeviceHost(t, store, 2*machineMemory)
 	l := b.newLogin(t)
 	flash := b.checkSurvey(t)
 
@@ -87,14 +89,16 @@ func TestLabDevices(t *testing.T) {
 	})
 }
 
-// newDeviceBed makes one host that has all classes, and devices behind an IOMMU.
-func newDeviceBed(t *testing.T) *bed {
+func newEmptyBed(t *testing.T) *bed {
+	return &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
+}
+
+// startDeviceHost makes one host that has all classes, the images of a store, and devices behind an IOMMU.
+func (b *bed) startDeviceHost(t *testing.T, store string, memoryBytes int64) {
 	t.Helper()
-	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
-	deb, store := b.uncompressed(t, b.makePackage(t)), cacheDir("labguest", "slurm-images")
-	b.buildImages(t, store, rolls.Debian12, "slurm")
+	deb := b.uncompressed(t, b.makePackage(t))
 	b.plugCables(t)
-	m := b.start(t, lab.Config{Name: "host-a", System: *systemA, MemoryBytes: 2 * machineMemory, CPUs: machineCPUs, NVMe: 3,
+	m := b.start(t, lab.Config{Name: "host-a", System: *systemA, MemoryBytes: memoryBytes, CPUs: machineCPUs, NVMe: 3,
 		Disks: []lab.Disk{{SizeBytes: 64 << 30, Cache: "unsafe"}}, NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}})
 	b.a = labHost(m)
 	b.giveImages(t, store, m, imagesDir)
@@ -106,7 +110,6 @@ func newDeviceBed(t *testing.T) *bed {
 	// guest: helper_write_crN does not take the big lock. So hostops/images tests the boot with OVMF.
 	b.sh(t, b.a, "cp /usr/share/seabios/bios-256k.bin /usr/share/ovmf/OVMF.fd")
 	b.foundSite(t, confDevices)
-	return b
 }
 
 // checkSurvey returns the addresses of the devices that are in service. The one without a reset is not.

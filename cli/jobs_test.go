@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"sync/atomic"
 	"io"
 	"testing"
 
@@ -9,7 +10,11 @@ import (
 
 func TestAnApplicationIsStartedListedAndCancelled(t *testing.T) {
 	var queue frontendtest.Queue
+var asked atomic.Int64
 	h := classroom(t, func(account, command string, stdio io.ReadWriter) int {
+if asked.Add(1) == 2 { // the scheduler restarts
+return 1
+}
 		queue.StartAll()
 		return queue.Run(account, command, stdio)
 	})

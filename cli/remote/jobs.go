@@ -15,7 +15,11 @@ import (
 	"vcn/internal/pause"
 )
 
-const appPollEvery = 3 * time.Second
+const (
+appPollEvery = 3 * time.Second
+// appFailuresMax is how many questions in a row may fail. The scheduler restarts when a worker joins.
+appFailuresMax = 5
+)
 
 // JobCommand returns vcnctl job.
 func JobCommand(a *app.App) *cobra.Command {
@@ -125,8 +129,13 @@ func startAppCommand(a *app.App) *cobra.Command {
 
 // awaitApp returns the job of an application when it is ready, or has ended.
 func awaitApp(ctx context.Context, a *app.App, f frontendFiles, name string) (api.Job, error) {
-	for note := a.NoteChanges(); ; pause.For(ctx, appPollEvery) {
+	for note, failures := a.NoteChanges(), 0; ; pause.For(ctx, appPollEvery) {
 		list, err := f.Jobs(ctx, f.date.Reservation, f.account)
+if err != nil && ctx.Err() == nil && failures < appFailuresMax {
+failures++
+continue
+}
+failures = 0
 		job, _ := list.OfApp(f.account, name)
 		if err != nil || job.Ready || !job.State.Open() {
 			return job, err

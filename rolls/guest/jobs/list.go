@@ -14,6 +14,9 @@ import (
 // jobsShownMax bounds each of the running, the waiting and the ended jobs.
 const jobsShownMax = 100
 
+// squeueTries outlasts a restart of the controller, which each new worker causes. squeue itself waits for it to listen.
+const squeueTries = 3
+
 // Both commands print the same columns. The name is the last, because it may contain the separator.
 const (
 	squeueColumns = "JobArrayID:|,UserName:|,State:|,Reason:|,exit_code:|,NodeList:|,NumCPUs:|,SubmitTime:|,StartTime:|,EndTime:|,Name:"
@@ -28,6 +31,9 @@ func (q queue) queuedJobs(ctx context.Context) ([]guestapi.Job, error) {
 		command = append(command, "--me")
 	}
 	out, err := runSlurm(ctx, "", command...)
+	for try := 1; err != nil && try < squeueTries; try++ {
+		out, err = runSlurm(ctx, "", command...)
+	}
 	return parseJobs(out), err
 }
 

@@ -41,16 +41,16 @@ func (l *life) keyboard(t *testing.T) {
 	booked := must[api.Reservation](t, "show", "keys")
 
 	b.TabTo(`#cluster form[action$="/end"] button[name=end]`)
-	b.JS("window.before = true") // tells this page from the one that the form loads
+	b.Type("\r")
+	b.Until(`document.readyState === "complete" && document.querySelector("#make-change")`)
+	b.TabTo("#make-change")
 	b.Type("\r")
 	until(t, askMax, "a longer slot", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, "show", "keys")
 		return err == nil && r.End.After(booked.End), r.End.String()
 	})
 
-	b.Until(`!window.before && document.querySelector('#cluster a[href*="do=release"]')`)
-	b.TabTo("#more summary")
-	b.Type("\r")
+	b.Until(`document.querySelector('#cluster a[href*="do=release"]')`)
 	b.TabTo(`a[href*="do=release"]`)
 	b.Type("\r")
 	b.Until(`document.querySelector("button.danger")`)

@@ -245,6 +245,13 @@ func (b clusterBody) OpensSettings() bool {
 	return !b.Usable && b.State != api.StateProvisioning
 }
 
+// LoadsJobs reports whether the page asks for jobs by itself. That is a login, which an operator's look must not be,
+// and which would end the warning of an idle cluster before anybody has decided.
+func (b clusterBody) LoadsJobs(v *visit) bool {
+	isWarned := b.Idle != nil && !b.Idle.ParkAt.IsZero()
+	return !isWarned && (b.Own || !v.Operator())
+}
+
 // Cluster is the reservation, for parts that other pages have too.
 func (b clusterBody) Cluster() api.Reservation { return b.Reservation }
 

@@ -11,6 +11,8 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm/model"
+	"vcn/daemon/httpapi/frontendtest"
+	"vcn/rolls/guestapi"
 )
 
 // TestClusterFollowsWhatHappensAndKeepsWhatIsTyped looks at the page of a cluster while it
@@ -28,6 +30,9 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 			CPUSeconds: now.Sub(c.Created).Seconds() / 2, MemoryUsedBytes: new(int64(200 << 20)), DiskReadBytes: 300 << 20, SentBytes: 100 << 10}}}
 	}
 	s.load = busyHalfHour()
+var queue frontendtest.Queue
+queue.Submit(guestapi.Job{Name: "frames.sh", Account: "alice", State: guestapi.JobWaiting, CPUs: 2})
+s.frontends.Run = queue.Run
 	b := s.browser(s.token("studio"))
 	b.Go(page(c))
 	b.Until("document.querySelector('.steps .running')")
@@ -69,7 +74,7 @@ func TestPagesAboutPeopleSuitEverybody(t *testing.T) {
 	s.Settle()
 	b.Go(page(c) + "/day")
 	b.EveryLook("cluster-day")
-	b.Go(page(c) + "/settings?memory-compute=2GiB&cpus-compute=2&expose=443")
+	b.Go(page(c) + "/settings")
 	b.EveryLook("cluster-settings")
 	b.Go(page(c))
 	b.Press("#time .row button")

@@ -30,12 +30,12 @@ func (b settingsBody) Value(field string) string {
 	return b.Was.Get(field)
 }
 
-// clusterSettings shows the form, whose address may propose values, and takes it.
+// clusterSettings shows the form, and takes it.
 func (s *Server) clusterSettings(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err := r.ParseForm(); err != nil {
 		return api.Invalid("the form cannot be read: "+err.Error(), nil)
 	}
-	b, sent := settingsBody{Typed: r.Form}, r.Method == http.MethodPost
+	b, sent := settingsBody{Typed: url.Values{datesField: r.Form[datesField]}}, r.Method == http.MethodPost
 	if sent {
 		b.Typed = r.PostForm
 	}

@@ -124,7 +124,7 @@ func (p *pilot) askStats(ctx context.Context, servers map[raft.ServerID]*autopil
 		wg.Go(func() {
 			st, err := p.n.fetchStats(ctx, string(s.ID))
 			if err != nil {
-				p.n.log.Debug("peer gave no stats", "host", s.ID, "err", err)
+				p.n.log.Debug("peer gave no stats", "peer", s.ID, "err", err)
 				return
 			}
 			mu.Lock()

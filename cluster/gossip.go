@@ -128,7 +128,7 @@ func (g *gossip) noteAlive(m *memberlist.Node) {
 	g.mu.Lock()
 	if len(g.hosts) >= membersMax && g.hosts[m.Name] == nil || !idPattern.MatchString(m.Name) {
 		g.mu.Unlock()
-		g.n.log.Warn("host ignored: too many, or malformed id", "host", m.Name)
+		g.n.log.Warn("host ignored: too many, or malformed id", "peer", m.Name)
 		return
 	}
 	h := g.host(m.Name)

@@ -111,7 +111,7 @@ func (g *group) beat(leads bool) {
 		c.ElectionTimeout = max(t.Election, c.HeartbeatTimeout) // Raft wants it no shorter
 	}
 	if err := g.raft.ReloadConfig(c); err != nil {
-		g.n.log.Warn("set the pace of heartbeats", "err", err)
+		g.n.log.Warn("cannot set the pace of heartbeats", "err", err)
 	}
 }
 

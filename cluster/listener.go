@@ -125,7 +125,7 @@ func (l *listener) handshake(raw net.Conn) {
 	}
 	if err != nil {
 		peer, _ := peerOf(&cs)
-		l.n.log.Debug("connection closed", "from", raw.RemoteAddr(), "host", peer, "err", err)
+		l.n.log.Debug("connection closed", "from", raw.RemoteAddr(), "peer", peer, "err", err)
 		conn.Close()
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
@@ -29,9 +30,16 @@ func (s hclogSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 		at = slog.LevelWarn
 	}
 	ctx := context.Background()
-	if s.to.Enabled(ctx, at) {
-		s.to.Log(ctx, at, msg, args...)
+	if !s.to.Enabled(ctx, at) {
+		return
 	}
+	args = slices.Clone(args)
+	for i := 0; i < len(args); i += 2 {
+		if args[i] == slog.TimeKey { // raft's name for a duration; each record has this key already
+			args[i] = "duration"
+		}
+	}
+	s.to.Log(ctx, at, msg, args...)
 }
 
 // gossipLogger turns memberlist's lines ("[WARN] memberlist: …") into slog records.

@@ -69,7 +69,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Log.With("host", cfg.HostID), net: cfg.Net, storage: cfg.Storage, timing: cfg.Timing,
+		cfg: cfg, log: cfg.Log, net: cfg.Net, storage: cfg.Storage, timing: cfg.Timing,
 		fsm: newOnceFSM(cfg.FSM), startedAt: time.Now(), inFlight: make(chan struct{}, applyInFlightMax),
 		watchers: map[chan struct{}]struct{}{}, done: make(chan struct{}),
 		comparing: make(chan struct{}, 1), peerAdded: make(chan struct{}, 1),

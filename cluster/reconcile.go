@@ -113,7 +113,7 @@ func (r *reconciler) odd(id string, odd bool) bool {
 func (r *reconciler) resting(id string) bool { return time.Now().Before(r.rest[id]) }
 
 func (r *reconciler) failed(what, id string, err error) {
-	r.n.log.Warn("raft group not changed", "what", what, "host", id, "err", err)
+	r.n.log.Warn("raft group not changed", "what", what, "peer", id, "err", err)
 	r.rest[id] = time.Now().Add(restFor)
 }
 
@@ -203,7 +203,7 @@ func (r *reconciler) add(ctx context.Context, id, addr string) {
 		r.failed("add", id, err)
 		return
 	}
-	r.n.log.Info("host added to the raft group", "host", id)
+	r.n.log.Info("host added to the raft group", "peer", id)
 	pause.Wake(r.n.peerAdded)
 	delete(r.strange, id)
 }
@@ -213,7 +213,7 @@ func (r *reconciler) add(ctx context.Context, id, addr string) {
 // term, so it is removed first and comes back as a new non-voter.
 func (r *reconciler) amnesia(ctx context.Context, c candidate, m Member) {
 	if c.voter {
-		r.n.log.Warn("a voter has lost its data", "host", c.id)
+		r.n.log.Warn("a voter has lost its data", "peer", c.id)
 		r.remove(c.id)
 		return
 	}
@@ -226,7 +226,7 @@ func (r *reconciler) remove(id string) {
 		r.failed("remove", id, err)
 		return
 	}
-	r.n.log.Info("host removed from the raft group", "host", id)
+	r.n.log.Info("host removed from the raft group", "peer", id)
 	delete(r.strange, id)
 }
 

@@ -33,7 +33,7 @@ func (d *Daemon) advertise(ctx context.Context) error {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.Sources = faults })
 		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
-			d.log.Warn("advertise", "err", err)
+			d.log.Warn("cannot advertise", "err", err)
 		}
 	wait:
 		for {

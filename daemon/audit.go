@@ -14,7 +14,7 @@ import (
 func (d *Daemon) openTrail() {
 	d.trail = audit.New(audit.Config{
 		Path: filepath.Join(d.cfg.DataDir, "audit.db"), State: d.state.View, Peers: auditPeers{d},
-		Keep: d.cfg.Audit.KeepFor(), BytesMax: int64(d.cfg.Audit.Size), Log: d.log.With("room", "audit"),
+		Keep: d.cfg.Audit.KeepFor(), BytesMax: int64(d.cfg.Audit.Size), Log: d.log.With("component", "audit"),
 	})
 	d.state.SetWitness(d.witnessCommand)
 }
@@ -29,7 +29,7 @@ func (d *Daemon) witnessCommand(a fsm.Applied) {
 
 func (d *Daemon) closeTrail() {
 	if err := d.trail.Close(); err != nil {
-		d.log.Error("close the audit trail", "err", err)
+		d.log.Error("cannot close the audit trail", "err", err)
 	}
 }
 

@@ -31,17 +31,17 @@ import (
 
 // build puts the rooms together; nothing of ours serves yet.
 func (d *Daemon) build() error {
-	d.state = fsm.New(d.log.With("room", "fsm"))
+	d.state = fsm.New(d.log.With("component", "fsm"))
 	d.shown = &logState{FSM: d.state}
 	// The keeper hears of commands as soon as Raft runs.
-	d.keeper = &snapshots.Keeper{Repository: d.snapshotRepository, Version: Version, Log: d.log.With("room", "snapshots"), Woken: make(chan struct{}, 1)}
+	d.keeper = &snapshots.Keeper{Repository: d.snapshotRepository, Version: Version, Log: d.log.With("component", "snapshots"), Woken: make(chan struct{}, 1)}
 	d.readCatalogue()
 	d.openTrail()
 	if err := d.buildNode(); err != nil {
 		return err
 	}
 	var err error
-	if d.tell, err = openNotifier(d.cfg.Notify, d.state, d.log.With("room", "notify")); err != nil {
+	if d.tell, err = openNotifier(d.cfg.Notify, d.state, d.log.With("component", "notify")); err != nil {
 		return err
 	}
 	d.ctl, err = control.New(control.Config{
@@ -57,14 +57,14 @@ func (d *Daemon) build() error {
 			Unknown: func(err error) bool { return errors.Is(err, cluster.ErrOutcomeUnknown) },
 			Full:    func(err error) bool { return errors.Is(err, cluster.ErrFull) },
 		},
-		Log: d.log.With("room", "control"),
+		Log: d.log.With("component", "control"),
 	})
 	if err != nil {
 		return err
 	}
 	view := clusterView{d.node, d.state}
 	d.webCert = webcert.New(webcert.Config{
-		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "webcert"),
+		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("component", "webcert"),
 	})
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
 	d.keeper.State = d.shown.View
@@ -72,18 +72,18 @@ func (d *Daemon) build() error {
 	if err := d.openInstaller(); err != nil {
 		return err
 	}
-	login, err := openLogin(d.cfg.Login, d.log.With("room", "provider"))
+	login, err := openLogin(d.cfg.Login, d.log.With("component", "provider"))
 	if err != nil {
 		return err
 	}
-	d.checker = &hostcheck.Checker{HostID: d.id.HostID, State: d.state, Control: d.ctl, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "hostcheck")}
+	d.checker = &hostcheck.Checker{HostID: d.id.HostID, State: d.state, Control: d.ctl, HTTPClient: d.node.HTTPClient, Log: d.log.With("component", "hostcheck")}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	d.web, err = httpapi.New(d.ctl, httpapi.Config{
 		Audit: d.trail, Era: d.node.Era, Checker: d.checker, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
-		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
+		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("component", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
 		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
@@ -92,11 +92,11 @@ func (d *Daemon) build() error {
 	if err != nil {
 		return fmt.Errorf("make API: %w", err)
 	}
-	if d.pages, err = webui.New(webui.Config{API: d.web.Public(), Name: d.cfg.Name, Version: Version, Site: d.site(), Programs: clientPrograms(), Log: d.log.With("room", "webui")}); err != nil {
+	if d.pages, err = webui.New(webui.Config{API: d.web.Public(), Name: d.cfg.Name, Version: Version, Site: d.site(), Programs: clientPrograms(), Log: d.log.With("component", "webui")}); err != nil {
 		return fmt.Errorf("make web interface: %w", err)
 	}
 	d.agents = agentclient.New(agentclient.Config{
-		Host: d.id.HostID, Peers: view, RaftPeers: view.raftPeers, Local: d.web, Log: d.log.With("room", "agentclient"),
+		Host: d.id.HostID, Peers: view, RaftPeers: view.raftPeers, Local: d.web, Log: d.log.With("component", "agentclient"),
 	})
 	d.wireCredentials()
 	return d.buildAgent()
@@ -121,7 +121,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Connections: d.machine.Networks,
 		Volumes:     d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
-		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery, RivalsEvery: agent.RivalsEvery,
+		Log: d.log.With("component", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery, RivalsEvery: agent.RivalsEvery,
 		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot,
 	}
 	if d.machine.Targets != nil {
@@ -132,14 +132,14 @@ func (d *Daemon) buildAgent() (err error) {
 	}
 	standIn(&conf)
 	d.pool = &sharedstore.Keeper{Pool: d.machine.Ceph, Class: d.cfg.Ceph.Class, State: d.state, Leader: d.ctl, Leads: clusterView{d.node, d.state}.Barrier,
-		Version: Version, Agent: conf, Log: d.log.With("room", "sharedstore")}
+		Version: Version, Agent: conf, Log: d.log.With("component", "sharedstore")}
 	d.agent, err = agent.New(conf)
 	return err
 }
 
 // buildNode opens gossip and, where there is data, Raft.
 func (d *Daemon) buildNode() error {
-	conf, err := d.id.ClusterConfig(d.cfg, d.state, d.log.With("room", "cluster"))
+	conf, err := d.id.ClusterConfig(d.cfg, d.state, d.log.With("component", "cluster"))
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (d *Daemon) openInstaller() error {
 	like.Network.Driver, _ = d.machine.Networks.Driver() // auto may choose another one there
 	d.installs, err = netboot.New(netboot.Config{
 		Underlay: netboot.Underlay{MTU: d.machine.Networks.UnderlayMTU(), Apart: apart, Addressed: like.Network.Driver == netlink.VXLAN},
-		Dir:      d.cfg.DataDir, Link: d.cfg.Install.Interface, Image: image, Log: d.log.With("room", "netboot"),
+		Dir:      d.cfg.DataDir, Link: d.cfg.Install.Interface, Image: image, Log: d.log.With("component", "netboot"),
 		HostConfig: func(r api.InstallRequest, address string) (string, error) { return newHostConfig(like, r, address) },
 	})
 	if err != nil {

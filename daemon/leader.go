@@ -18,7 +18,7 @@ func (d *Daemon) lead(ctx context.Context) {
 		if err == nil {
 			break
 		}
-		d.log.Error("make first record", "err", err)
+		d.log.Error("cannot make first record", "err", err)
 		pause.For(ctx, time.Second)
 	}
 	for ctx.Err() == nil {
@@ -51,7 +51,7 @@ func (d *Daemon) firstCommand(ctx context.Context) error {
 	d.id.Bootstrap = nil
 	if err := identity.Save(d.cfg.DataDir, d.id); err != nil {
 		// The state has the record; after a restart it is found there.
-		d.log.Warn("forget first record", "err", err)
+		d.log.Warn("cannot forget first record", "err", err)
 	}
 	return nil
 }

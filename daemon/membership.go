@@ -20,7 +20,7 @@ func (d *Daemon) join(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		d.log.Warn("join gossip", "peers", d.id.Peers, "err", err)
+		d.log.Warn("cannot join gossip", "peers", d.id.Peers, "err", err)
 		pause.For(ctx, time.Second)
 	}
 	return nil
@@ -30,7 +30,7 @@ func (d *Daemon) join(ctx context.Context) error {
 func (d *Daemon) register(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := d.agents.Register(ctx, fsm.HostRegister{Host: d.machine.Record(ctx)}); err != nil && ctx.Err() == nil {
-			d.log.Error("register this host", "err", err)
+			d.log.Error("cannot register this host", "err", err)
 			pause.For(ctx, 5*time.Second)
 			continue
 		}
@@ -68,7 +68,7 @@ func (d *Daemon) abandon() {
 		d.abandoned = true
 		d.log.Error(why)
 		if err := d.agent.Abandon(); err != nil {
-			d.log.Error("remove the nodes of this host", "err", err)
+			d.log.Error("cannot remove the nodes of this host", "err", err)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	d.restart = stop
 	api := &http.Server{
 		Handler: d.web.WithApps(d.web.Limited(d.pages, webui.Token)), ReadHeaderTimeout: headerReadTimeMax, IdleTimeout: idleConnTimeMax,
-		ErrorLog: slog.NewLogLogger(d.log.With("room", "httpapi").Handler(), slog.LevelDebug),
+		ErrorLog: slog.NewLogLogger(d.log.With("component", "httpapi").Handler(), slog.LevelDebug),
 	}
 	api.RegisterOnShutdown(d.pages.Stop)
 	api.RegisterOnShutdown(d.web.Stop)
@@ -132,7 +132,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	if d.cfg.DNS.Zone != "" {
 		part("serve DNS", func(ctx context.Context) error {
 			return names.New(names.Config{Zone: d.cfg.DNS.Zone, NameServers: d.cfg.DNS.NameServers, Lookup: d.web.FrontendAddress,
-				Apps: d.cfg.Pages.AppsName(), AppsAddress: d.cfg.PagesAddress().Addr(), Log: d.log.With("room", "names")}).Serve(ctx, d.cfg.DNS.Listen)
+				Apps: d.cfg.Pages.AppsName(), AppsAddress: d.cfg.PagesAddress().Addr(), Log: d.log.With("component", "names")}).Serve(ctx, d.cfg.DNS.Listen)
 		})
 	}
 	if d.installs != nil {

@@ -44,7 +44,7 @@ func (d *Daemon) seal(ctx context.Context) error {
 			break
 		}
 		d.sealing.failed.Store(&err)
-		d.log.Error("seal raft data", "err", err)
+		d.log.Error("cannot seal raft data", "err", err)
 		pause.For(ctx, sealRetryAfter)
 	}
 	return nil

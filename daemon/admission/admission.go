@@ -101,7 +101,7 @@ func Refuse(ctx context.Context, c config.Config, id identity.Identity, r *place
 	if r.Replaced {
 		what = "an outdated data directory"
 		if err := removeNodes(ctx, c, id, log); err != nil {
-			log.Error("remove the nodes of this machine", "err", err)
+			log.Error("cannot remove the nodes of this machine", "err", err)
 		}
 	}
 	return fmt.Errorf("%s is %s of host %s: %w. To make this machine a new host, empty the directory and join anew (vcnd join). "+

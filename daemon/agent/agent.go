@@ -347,7 +347,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	cancel()
 	if err != nil {
 		if ctx.Err() == nil {
-			a.log.Warn("observe host", "err", err)
+			a.log.Warn("cannot observe host", "err", err)
 		}
 		return model.HostReport{}, time.Second
 	}

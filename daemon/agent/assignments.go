@@ -35,7 +35,7 @@ func (a *Agent) pollAssignments(ctx context.Context) {
 			backoff.Reset()
 			continue
 		}
-		a.log.Warn("poll assignment", "err", err)
+		a.log.Warn("cannot poll assignment", "err", err)
 		pause.For(ctx, backoff.Next())
 	}
 }

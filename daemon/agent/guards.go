@@ -75,7 +75,7 @@ func (a *Agent) setClocks(ctx context.Context) time.Duration {
 		if c := as.Clusters[n.Reservation]; n.Frontend && askable(n) && c.Closed != nil && !slices.Contains(c.Closed.Reach, api.Everywhere) {
 			setting.Go(func() {
 				if err := a.cfg.Clocks.SetClock(ctx, leasedNode(n)); err != nil && !errors.Is(err, hostops.ErrNotFound) && !errors.Is(err, hostops.ErrNoAgent) {
-					a.log.Warn("set the clock of a closed cluster", "cluster", c.Name, "err", err)
+					a.log.Warn("cannot set the clock of a closed cluster", "cluster", c.Name, "err", err)
 				}
 			})
 		}

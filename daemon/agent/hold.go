@@ -79,7 +79,7 @@ func (a *Agent) sendHoldings(ctx context.Context) {
 		if answer, ok := a.Holdings(); ok {
 			sending, cancel := context.WithTimeout(ctx, reportTimeout)
 			if err := a.cfg.Source.Holdings(sending, answer); err != nil && ctx.Err() == nil {
-				a.log.Warn("tell the restored state what this host has", "err", err)
+				a.log.Warn("cannot tell the restored state what this host has", "err", err)
 			}
 			cancel()
 			again = time.After(holdingsEvery)

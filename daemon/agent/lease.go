@@ -239,7 +239,7 @@ func (a *Agent) renewLeases(ctx context.Context, patient bool) bool {
 		a.lease.limits, a.lease.heldTo = true, time.Time{} // the kernel may hold anything now
 		if ctx.Err() == nil && a.lease.failed != err.Error() {
 			a.lease.failed = err.Error()
-			a.log.Error("limit the time for which nodes may use their networks; none that needs it is started before", "err", err)
+			a.log.Error("cannot limit the time for which nodes may use their networks; none that needs it is started before", "err", err)
 		}
 		return false
 	}

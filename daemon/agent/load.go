@@ -30,7 +30,7 @@ func (a *Agent) probeLoad(ctx context.Context, last map[hostops.LeasedNode]hosto
 	if !idle {
 		var err error
 		if nodes, err = a.Meters(ctx); err != nil {
-			a.log.Debug("sample the load", "err", err) // the history has a gap
+			a.log.Debug("cannot sample the load", "err", err) // the history has a gap
 		}
 	}
 	last = a.record(at, nodes, last)

@@ -132,7 +132,7 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 		now.calm = now.text == "" && len(now.free) == 0 && !slices.Contains(strings.Split(out, "\n"), "soon")
 	} else if began.Sub(was.answered) > queueLife {
 		now = queueState{}
-		a.log.Debug("ask for the queue", "reservation", n.Reservation, "err", err)
+		a.log.Debug("cannot ask for the queue", "reservation", n.Reservation, "err", err)
 	}
 	took := time.Since(began)
 	now.ready, now.asking, now.polled = was.ready, false, polled

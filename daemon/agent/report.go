@@ -200,7 +200,7 @@ func (r *reporter) run(ctx context.Context) {
 				pause.For(ctx, reportGap(rep, time.Since(began)))
 				continue
 			}
-			r.log.Warn("report", "err", err)
+			r.log.Warn("cannot report", "err", err)
 			pause.For(ctx, backoff.Next())
 		}
 	}

@@ -76,7 +76,7 @@ func (a *Agent) addedRoll(ctx context.Context, w model.RollWork) (*rolls.Roll, e
 func (a *Agent) forgetRolls(as model.Assignment) {
 	kept, err := os.ReadDir(a.rollsDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.log.Warn("list kept rolls", "err", err)
+		a.log.Warn("cannot list kept rolls", "err", err)
 	}
 	for _, f := range kept {
 		if info, err := f.Info(); err != nil || strings.HasPrefix(f.Name(), ".") && time.Since(info.ModTime()) < partLife {
@@ -86,7 +86,7 @@ func (a *Agent) forgetRolls(as model.Assignment) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(a.rollsDir(), f.Name())); err != nil {
-			a.log.Warn("remove kept roll", "err", err)
+			a.log.Warn("cannot remove kept roll", "err", err)
 		}
 	}
 }

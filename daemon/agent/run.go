@@ -92,7 +92,7 @@ func (a *Agent) askRun(ctx context.Context, n model.NodeWork, work model.RunWork
 	case err != nil && !unanswered(err) && !work.Started:
 		now.report = model.RunReport{State: api.RunWaiting, Message: err.Error()}
 	default:
-		a.log.Debug("ask for the run", "reservation", n.Reservation, "err", err)
+		a.log.Debug("cannot ask for the run", "reservation", n.Reservation, "err", err)
 	}
 	a.runs[leasedNode(n)] = now
 	if now.report != was.report {

@@ -55,7 +55,7 @@ func (a *Agent) advanceShutdown(ctx context.Context) time.Duration {
 	defer cancel()
 	domains, err := a.cfg.Domains.List(listing)
 	if err != nil {
-		a.log.Warn("list the nodes to power off", "err", err)
+		a.log.Warn("cannot list the nodes to power off", "err", err)
 		return time.Second
 	}
 	a.mu.Lock()
@@ -104,7 +104,7 @@ func warnOfShutdown(n model.NodeWork, others []model.NoticeWork) runFunc {
 		// A slow node may keep the warning. With this word it gets its notices anew when it is back.
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		if err := writeWord(a.cfg.Files, dir, noticesFile, shutdownNoticeID); err != nil {
-			a.log.Warn("note the warning of the shutdown", "object", nodeKey(n.Reservation, n.Node), "err", err)
+			a.log.Warn("cannot note the warning of the shutdown", "object", nodeKey(n.Reservation, n.Node), "err", err)
 		}
 		warning := []model.NoticeWork{{ID: shutdownNoticeID, Text: shutdownNotice}}
 		a.showLastNotices(ctx, n, append(warning, others...), others)

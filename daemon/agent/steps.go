@@ -3,6 +3,8 @@ package agent
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"vcn/hostops"
@@ -83,7 +85,7 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 		case err != nil:
 			s.fail(err)
 			s.unanswered = unanswered(err)
-			a.log.Warn("failed, will retry", "what", act.what, "object", act.key, "err", err, "try", s.tries)
+			a.log.Warn(stepName(act.what)+": failed, will retry", "step", act.what, "object", act.key, "err", err, "try", s.tries)
 		default:
 			// Should the same step be wanted again at once, it did not help.
 			s.failed = ""
@@ -138,7 +140,20 @@ func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
 	defer done()
 	err := act.run(ctx, a, progress)
 	if err == nil {
-		a.log.Info("did", "what", act.what, "object", act.key, "took", time.Since(began).Round(time.Millisecond).String())
+		a.log.Info(stepName(act.what)+": done", "step", act.what, "object", act.key, "took", time.Since(began).Round(time.Millisecond).String())
 	}
 	return err
+}
+
+// stepName returns the fixed words that begin what a step does. A bug report keeps the messages of the log, so these
+// must have no name or label.
+func stepName(what string) string {
+	what, _, _ = strings.Cut(what, ",")
+	words := strings.Fields(what)
+	for i, word := range words {
+		if slices.Contains([]string{"as", "to", "from", "for"}, word) || strings.ContainsAny(word, "0123456789") {
+			return strings.Join(words[:i], " ")
+		}
+	}
+	return what
 }

@@ -97,7 +97,7 @@ func (p *Proxy) explain(w http.ResponseWriter, r *http.Request, err error) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(n.status)
 	if err := noticePage.Execute(w, n); err != nil {
-		p.cfg.Log.Debug("send notice", "err", err)
+		p.cfg.Log.Debug("cannot send notice", "err", err)
 	}
 }
 

@@ -79,7 +79,7 @@ func (t *Trail) route(mux *http.ServeMux, pattern string, allowed func(*http.Req
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		} else if err := json.NewEncoder(w).Encode(answer); err != nil {
-			t.cfg.Log.Debug("answer a peer", "err", err)
+			t.cfg.Log.Debug("cannot answer a peer", "err", err)
 		}
 	})
 }
@@ -120,7 +120,7 @@ func (t *Trail) send(ctx context.Context, records []record) {
 	for _, host := range t.cfg.Peers.Others() {
 		wg.Go(func() {
 			if err := t.call(ctx, host, http.MethodPost, pathRecords, body, new(struct{})); err != nil {
-				t.cfg.Log.Debug("send entries of the audit trail", "to", host, "err", err)
+				t.cfg.Log.Debug("cannot send entries of the audit trail", "to", host, "err", err)
 			}
 		})
 	}
@@ -139,7 +139,7 @@ func (t *Trail) follow(ctx context.Context) {
 		compared, due = others, time.Now().Add(compareEvery)
 		for _, host := range others {
 			if err := t.fetch(ctx, host); err != nil {
-				t.cfg.Log.Debug("fetch entries of the audit trail", "from", host, "err", err)
+				t.cfg.Log.Debug("cannot fetch entries of the audit trail", "from", host, "err", err)
 				due = time.Now().Add(retryEvery)
 			}
 		}

@@ -148,7 +148,7 @@ func (t *Trail) flush() error {
 	if err != nil {
 		t.records = append(records[:min(len(records), pendingMax)], t.records...)
 		if t.failure == nil {
-			t.cfg.Log.Error("write the audit trail; it is tried again", "err", err)
+			t.cfg.Log.Error("cannot write the audit trail; it is tried again", "err", err)
 		}
 	}
 	t.failure = err
@@ -210,7 +210,7 @@ func (t *Trail) Run(ctx context.Context) error {
 		case <-tick.C:
 			t.sumUp()
 			if err := t.trim(); err != nil {
-				t.cfg.Log.Error("remove old entries of the audit trail", "err", err)
+				t.cfg.Log.Error("cannot remove old entries of the audit trail", "err", err)
 			}
 		}
 		rest := writePause

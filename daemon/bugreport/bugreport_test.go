@@ -68,14 +68,14 @@ func TestOnlyListedTextsAreShownAndEachListedOneExists(t *testing.T) {
 func TestLogKeepsItsLastLinesWithTheCausesOfErrors(t *testing.T) {
 	var kept Log
 	var whole strings.Builder
-	log := kept.Tee(slog.New(slog.NewTextHandler(&whole, nil))).With("room", "agent", "by", "mara")
+	log := kept.Tee(slog.New(slog.NewTextHandler(&whole, nil))).With("component", "agent", "by", "mara")
 	for i := range LinesMax {
 		log.Info("filler", "count", i)
 	}
 	log.Warn("write", "err", fmt.Errorf("the home of mara: %w", syscall.ENOSPC), "people", []string{"mara"})
 	log.Warn("start", "err", fmt.Errorf("the cluster of mara: %w", libvirt.Error{Message: "failed to resize memfd"}))
 	got := kept.tail(2 * LinesMax)
-	for _, want := range []string{"room=agent", "count=2\n", "no space left on device", "failed to resize memfd"} {
+	for _, want := range []string{"component=agent", "count=2\n", "no space left on device", "failed to resize memfd"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the log lacks %q", want)
 		}

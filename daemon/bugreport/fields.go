@@ -17,7 +17,7 @@ const leftOut = "(left out)"
 
 // These are the allowed texts of each part, by their paths in JSON without indexes.
 var (
-	configTexts = strings.Fields(`name address classes initiator workerDelay logLevel api.listen internal.listen gossip.listen
+	configTexts = strings.Fields(`name address classes initiator workerDelay logLevel logFormat api.listen internal.listen gossip.listen
 		devices.name devices.match devices.addresses storage.class storage.driver storage.engine storage.portal storage.reserve
 		ceph.monitors ceph.class ceph.keyType network.driver network.underlay network.publicBridge libvirt.accel
 		capacity.memory capacity.storage capacity.diskRate capacity.netRate raft.deadAfter notify.mailTimeout notify.webhookTimeout

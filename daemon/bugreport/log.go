@@ -25,7 +25,7 @@ const (
 )
 
 // logTexts are the allowed attributes. A message is allowed because it is a constant, or a line of Raft or memberlist.
-var logTexts = strings.Fields(`level msg room host peer reservation node nodes domain object volume store task route operation
+var logTexts = strings.Fields(`level msg component host peer reservation node nodes domain object volume store task route operation
 	kind event driver engine accel device link interface appliance digest system version stack`)
 
 // Log keeps the allowed parts of the last lines of a log. Its zero value is ready.

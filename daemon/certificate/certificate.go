@@ -146,7 +146,7 @@ func (c *Keeper) Run(ctx context.Context) error {
 			continue
 		}
 		wait := backoff.Next()
-		c.log.Warn("renew host certificate; it is tried again", "ends", c.end(), "in", wait.String(), "err", err)
+		c.log.Warn("cannot renew host certificate; it is tried again", "ends", c.end(), "in", wait.String(), "err", err)
 		pause.For(ctx, wait)
 	}
 	return nil

@@ -74,7 +74,7 @@ func (c *Keeper) Follow(ctx context.Context) error {
 		if err == nil {
 			failures = 0
 		} else if failures++; failures%warnEvery == 0 && l.Known {
-			c.log.Warn("get this host's credentials; it is tried again", "err", err)
+			c.log.Warn("cannot get this host's credentials; it is tried again", "err", err)
 		}
 		if !changed {
 			pause.For(ctx, max(askEvery, askEveryPerHost*time.Duration(len(trust.Pins))))

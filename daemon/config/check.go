@@ -93,6 +93,9 @@ func (c *Config) check() error {
 			bad(f.name, f.value, "a duration, such as 30s")
 		}
 	}
+	if !slices.Contains([]string{"", "text", "json"}, c.LogFormat) {
+		bad("logFormat", c.LogFormat, "text or json")
+	}
 	if !slices.Contains([]string{"debug", "info", "warn", "error"}, c.LogLevel) {
 		bad("logLevel", c.LogLevel, "debug, info, warn or error")
 	}

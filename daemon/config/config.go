@@ -86,6 +86,8 @@ type Config struct {
 	RebootCommand []string `json:"rebootCommand,omitempty"`
 	// LogLevel is debug, info, warn or error; default info.
 	LogLevel string `json:"logLevel,omitempty"`
+	// LogFormat is text, or json for one object a line; default text.
+	LogFormat string `json:"logFormat,omitempty"`
 }
 
 // Listener is where something listens.

@@ -240,7 +240,7 @@ func (c *Control) SignJoin(ctx context.Context, req api.JoinRequest, remote stri
 	if err := c.pinKey(ctx, v, req.HostID, cert); err != nil {
 		return api.JoinResponse{}, err
 	}
-	c.cfg.Log.Info("host joins", "host", req.HostID, "name", req.Name, "remote", remote)
+	c.cfg.Log.Info("host joins", "peer", req.HostID, "name", req.Name, "remote", remote)
 	return c.welcome(v, cert), nil
 }
 
@@ -272,7 +272,7 @@ func (c *Control) RenewHost(_ context.Context, host string, csr, old []byte) ([]
 	if err := checkPin(v, h, cert); err != nil {
 		return nil, err
 	}
-	c.cfg.Log.Info("host certificate renewed", "host", h.ID, "name", h.Name)
+	c.cfg.Log.Info("host certificate renewed", "peer", h.ID, "name", h.Name)
 	return cert, nil
 }
 

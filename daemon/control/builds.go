@@ -213,7 +213,7 @@ func (c *Control) applyToImages(ctx context.Context, cmds []fsm.Command) {
 		case err == nil:
 			c.cfg.Log.Info("look after images", "command", fmt.Sprintf("%T %+v", cmd, cmd))
 		case ctx.Err() == nil:
-			c.cfg.Log.Warn("look after images", "command", fmt.Sprintf("%T", cmd), "err", err)
+			c.cfg.Log.Warn("cannot look after images", "command", fmt.Sprintf("%T", cmd), "err", err)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (c *Control) raiseFormat(ctx context.Context, v *fsm.View) {
 		_, err = c.applyEntry(ctx, fsm.FormatRaise{}, entry)
 	}
 	if err != nil {
-		c.cfg.Log.Warn("raise the log's format", "to", next, "err", err)
+		c.cfg.Log.Warn("cannot raise the log's format", "to", next, "err", err)
 		return
 	}
 	c.heartbeats.reset() // hosts may have said what could not be written

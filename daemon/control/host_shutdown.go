@@ -17,7 +17,7 @@ func (w *hostWatch) announceShutdowns(ctx context.Context, v *fsm.View, members 
 		}
 		if h, _ := v.Host(m.HostID); h.Status == model.HostAlive && !w.shutdowns[h.ID] {
 			if _, err := w.c.apply(ctx, fsm.HostShutdownNote{Host: h.ID}); err != nil {
-				w.c.cfg.Log.Debug("announce the shutdown of a host", "host", h.ID, "err", err)
+				w.c.cfg.Log.Debug("cannot announce the shutdown of a host", "peer", h.ID, "err", err)
 				continue // the next look tries again
 			}
 		}

@@ -137,7 +137,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	w.announceShutdowns(ctx, v, members)
 	for _, cmd := range w.look(v.Machines(), members, time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
-			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)
+			c.cfg.Log.Warn("cannot set host status", "peer", cmd.Host, "status", cmd.Status, "err", err)
 		} else if cmd.Status == model.HostAlive {
 			c.leases.allow(cmd.Host)
 		}
@@ -167,7 +167,7 @@ func (c *Control) tellCopies(ctx context.Context, w *hostWatch, members []Member
 			}
 			if _, known := c.cfg.State.View().Host(cp.Host); known && !slices.Contains(w.copies, cp) {
 				if _, err := c.apply(ctx, fsm.HostCopyRefused{Host: cp.Host, Address: cp.Address}); err != nil {
-					c.cfg.Log.Debug("tell of a refused copy", "host", cp.Host, "err", err)
+					c.cfg.Log.Debug("cannot tell of a refused copy", "peer", cp.Host, "err", err)
 					continue // the next look tries again
 				}
 			}

@@ -72,7 +72,7 @@ func (t *linkMailTask) send(ctx context.Context, v *fsm.View, l model.Link) (why
 	if err == nil {
 		return "", false
 	}
-	t.c.cfg.Log.Warn("mail a link", "course", l.Course, "account", l.Account, "err", api.HideIn(err.Error()))
+	t.c.cfg.Log.Warn("cannot mail a link", "course", l.Course, "account", l.Account, "err", api.HideIn(err.Error()))
 	if errors.Is(err, ErrUntellable) {
 		return "the mail system has refused this mail; check the address", false
 	}

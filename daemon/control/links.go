@@ -127,7 +127,7 @@ func (c *Control) NoteLinkUsed(ctx context.Context, course, account string) {
 		return
 	}
 	if _, err := c.apply(ctx, fsm.LinkUsed{Course: course, Account: account, Created: l.Created}); err != nil && !errors.Is(err, fsm.ErrChanged) {
-		c.cfg.Log.Warn("note that a link was used", "course", course, "account", account, "err", err)
+		c.cfg.Log.Warn("cannot note that a link was used", "course", course, "account", account, "err", err)
 	}
 }
 

@@ -62,7 +62,7 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 				}
 			}
 		case !errors.Is(err, plan.ErrNothingToDo) && !errors.Is(err, fsm.ErrFormat) && ctx.Err() == nil:
-			c.cfg.Log.Warn("start nodes of lost hosts elsewhere; it is tried again", "reservation", l.ID, "err", err)
+			c.cfg.Log.Warn("cannot start nodes of lost hosts elsewhere; it is tried again", "reservation", l.ID, "err", err)
 			again = true
 		}
 	}

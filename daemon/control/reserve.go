@@ -36,7 +36,7 @@ func (c *Control) reserve(ctx context.Context, q request, a *plan.Reserve) (*mod
 	if refused, ok := a.Refused(v, err); ok && v.TakesRefusal(refused.Project, refused.Name, c.now()) {
 		// Without the request's trace: the caller has changed nothing.
 		if _, err := c.apply(caller.WithTrace(ctx, nil), fsm.RefusalNote{Request: refused}); err != nil {
-			c.cfg.Log.Warn("note a refused request", "project", refused.Project, "name", refused.Name, "err", err)
+			c.cfg.Log.Warn("cannot record a refused request", "project", refused.Project, "name", refused.Name, "err", err)
 		}
 	}
 	return r, err

@@ -265,6 +265,6 @@ func (c *Control) registerRolls(ctx context.Context) {
 		return
 	}
 	if _, err := c.apply(ctx, cmd); err != nil {
-		c.cfg.Log.Warn("register rolls", "err", err)
+		c.cfg.Log.Warn("cannot register rolls", "err", err)
 	}
 }

@@ -94,7 +94,7 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 	}
 	all, err := c.cfg.Backups(ctx, project)
 	if err != nil {
-		c.cfg.Log.Error("list backups", "err", err)
+		c.cfg.Log.Error("cannot list backups", "err", err)
 		return nil, refuse(api.CodeUnavailable, "the repository of backups cannot be read", "the log of vcnd says why")
 	}
 	v := c.cfg.State.View()

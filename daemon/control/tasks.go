@@ -190,7 +190,7 @@ func (c *Control) beginTerm(ctx context.Context) []*Task {
 	c.reporters.begin(time.Now())
 	c.leases.begin(time.Now())
 	if _, err := c.stampCommand(ctx); err != nil {
-		c.cfg.Log.Warn("record an outage; the next command tries again", "err", err)
+		c.cfg.Log.Warn("cannot record an outage; the next command tries again", "err", err)
 	}
 	c.registerRolls(ctx)
 	return c.tasks()

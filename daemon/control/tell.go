@@ -137,7 +137,7 @@ func (t *tellTask) handOver(p *tellings) bool {
 			if !errors.Is(err, ErrUntellable) && time.Now().Before(p.until) {
 				return false
 			}
-			t.c.cfg.Log.Warn("tell an owner", "reservation", m.Reservation, "event", m.Kind, "err", err)
+			t.c.cfg.Log.Warn("cannot tell an owner", "reservation", m.Reservation, "event", m.Kind, "err", err)
 		}
 		if p.handed++; p.handed == len(p.all) {
 			p.until = time.Now().Add(tellWait)

@@ -190,7 +190,7 @@ func (c *Checker) tidy(ctx context.Context) {
 		err = errors.Join(err, c.Control.RemoveProject(ctx, owner, project))
 	}
 	if err != nil {
-		c.Log.Warn("remove the cluster of a host check; it ends with its slot", "err", err)
+		c.Log.Warn("cannot remove the cluster of a host check; it ends with its slot", "err", err)
 	}
 }
 

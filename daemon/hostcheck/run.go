@@ -140,7 +140,7 @@ func (r *run) save(ctx context.Context) {
 			r.note(h, "%d more problems are not shown", more)
 		}
 		if err := r.Control.NoteCheck(ctx, h.ID, *c); err != nil {
-			r.Log.Warn("keep the result of a host check", "host", h.Name, "err", err)
+			r.Log.Warn("cannot keep the result of a host check", "peer", h.Name, "err", err)
 		}
 	}
 }

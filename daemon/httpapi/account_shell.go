@@ -53,7 +53,7 @@ func (s entranceRoutes) serveShell(w http.ResponseWriter, r *http.Request, at en
 	defer ch.Close()
 	ws, err := websocket.Accept(w, r, nil)
 	if err != nil {
-		s.cfg.Log.Debug("open shell", "err", err)
+		s.cfg.Log.Debug("cannot open shell", "err", err)
 		return nil // Accept has answered
 	}
 	sh := &shell{ch: ch, buffer: make([]byte, shellReadMax)}

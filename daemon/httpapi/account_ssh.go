@@ -90,7 +90,7 @@ func (s *Server) serveSSH(w http.ResponseWriter, r *http.Request, to sshGrant) e
 	defer frontend.Close()
 	ws, err := websocket.Accept(w, r, nil)
 	if err != nil {
-		s.cfg.Log.Debug("relay ssh", "err", err)
+		s.cfg.Log.Debug("cannot relay ssh", "err", err)
 		return nil // Accept has answered
 	}
 	// The end of ctx must not break the websocket before its farewell.

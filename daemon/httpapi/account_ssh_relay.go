@@ -31,7 +31,7 @@ func (s *Server) dialFrontend(ctx context.Context, l sshpool.Login) (net.Conn, e
 	}
 	conn, err := s.cfg.Cluster.DialContext(ctx, l.Host)
 	if err != nil {
-		s.cfg.Log.Debug("reach the host of a frontend", "host", l.Host, "err", err)
+		s.cfg.Log.Debug("cannot reach the host of a frontend", "peer", l.Host, "err", err)
 		return nil, carrierSilent()
 	}
 	inTime := context.AfterFunc(ctx, func() { conn.Close() })
@@ -79,7 +79,7 @@ func (s *Server) serveRelay(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusSwitchingProtocols)
 	host, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
-		s.cfg.Log.Debug("relay to a frontend", "err", err)
+		s.cfg.Log.Debug("cannot relay to a frontend", "err", err)
 		return
 	}
 	defer host.Close()

@@ -83,7 +83,7 @@ func (s *Server) askSlices(ctx context.Context, r *model.Reservation, end string
 		}
 	}
 	if p := (*api.Problem)(nil); err != nil && !errors.As(err, &p) {
-		s.cfg.Log.Debug("ask for slices", "host", host, "err", err)
+		s.cfg.Log.Debug("cannot ask for slices", "peer", host, "err", err)
 		return nil, carrierSilent()
 	}
 	return all, unlessOlder(err, pathSlices, "the host of the frontend")

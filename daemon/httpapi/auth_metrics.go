@@ -58,7 +58,7 @@ func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
 	case err != nil && known:
 		return last.who, nil
 	case err != nil:
-		s.cfg.Log.Debug("ask whose token it is", "err", err)
+		s.cfg.Log.Debug("cannot ask whose token it is", "err", err)
 		return bearer{}, noLeader("no leader can say whose token this is")
 	}
 	if s.readers.known == nil || len(s.readers.known) >= readersMax {

@@ -236,7 +236,7 @@ func TestTheFeedsKeyIsInNoLogAndNoMetric(t *testing.T) {
 		w.mu.Lock()
 		log := w.log.String()
 		w.mu.Unlock()
-		for _, want := range []string{"forward request", "connection reset", "panic in a request", api.PathFeed} {
+		for _, want := range []string{"cannot forward a request", "connection reset", "panic in a request", api.PathFeed} {
 			if !strings.Contains(log, want) {
 				t.Errorf("the log lacks %q: this test does not look at what it should", want)
 			}

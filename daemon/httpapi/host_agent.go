@@ -112,7 +112,7 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set(api.HeaderIndex, strconv.FormatUint(v.Index(), 10))
 	if _, err := w.Write(body); err != nil {
-		s.cfg.Log.Debug("send assignment", "host", host, "err", err)
+		s.cfg.Log.Debug("cannot send assignment", "peer", host, "err", err)
 	}
 }
 
@@ -235,7 +235,7 @@ func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do f
 	if s.cfg.Cluster.IsLeader() {
 		out, err := do(r.Context(), sender)
 		if err != nil && asProblem(err).Code == api.CodeInternal {
-			s.cfg.Log.Error("agent's request failed", "path", r.URL.Path, "host", sender, "err", err)
+			s.cfg.Log.Error("agent's request failed", "path", r.URL.Path, "peer", sender, "err", err)
 		}
 		if err == nil && out == nil {
 			w.WriteHeader(http.StatusNoContent)

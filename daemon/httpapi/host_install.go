@@ -87,7 +87,7 @@ func (s installRoutes) installs(ctx context.Context, v *fsm.View) []api.Install 
 	for _, h := range s.installers(v) {
 		list, err := s.askInstaller(ctx, h, installCall{})
 		if err != nil {
-			s.cfg.Log.Warn("ask for installations", "host", h.Name, "err", err)
+			s.cfg.Log.Warn("cannot ask for installations", "peer", h.Name, "err", err)
 		}
 		for _, i := range list {
 			i.From = h.Name

@@ -47,7 +47,7 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn, req api.RestartReq
 			return nil, err
 		}
 	}
-	s.cfg.Log.Info("restart asked for", "host", h.Name, "target", req.Target, "by", callerOf(ctx).Name)
+	s.cfg.Log.Info("restart asked for", "peer", h.Name, "target", req.Target, "by", callerOf(ctx).Name)
 	if err := s.restartAt(ctx, h, req); err != nil {
 		return nil, err
 	}

@@ -111,7 +111,7 @@ func (s imageRoutes) searchPackages(ctx context.Context, in *packagesIn) (*listO
 	}
 	found, err := s.cfg.Packages(ctx, cmp.Or(in.OS, s.control.Policy().OS), words, packagesFoundMax)
 	if err != nil && ctx.Err() == nil {
-		s.cfg.Log.Warn("search packages", "err", err)
+		s.cfg.Log.Warn("cannot search packages", "err", err)
 		return nil, noPackages(err.Error())
 	}
 	return listAt(index, found), err

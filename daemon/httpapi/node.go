@@ -132,7 +132,7 @@ func (s nodeRoutes) consoleAt(ctx context.Context, host, reservation, node strin
 	err := s.askHost(ctx, host, pathConsole+"?"+query.Encode(), "", consoleAnswerMax, &out)
 	var p *api.Problem
 	if err != nil && !errors.As(err, &p) {
-		s.cfg.Log.Debug("read console", "host", host, "err", err)
+		s.cfg.Log.Debug("cannot read console", "peer", host, "err", err)
 		err = newProblem(http.StatusServiceUnavailable, api.CodeInternal, "the host that carries "+node+" does not answer", "try again in a moment")
 	}
 	return out, err
@@ -157,7 +157,7 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 	q := ConsoleQuery{After: v.Get("after"), Lines: lines, Wait: min(max(wait, 0), waitSecondsMax*time.Second)}
 	out, err := s.readConsole(r.Context(), v.Get("reservation"), v.Get("node"), q)
 	if err != nil && asProblem(err).Code == api.CodeInternal {
-		s.cfg.Log.Error("read console", "node", v.Get("node"), "err", err)
+		s.cfg.Log.Error("cannot read console", "node", v.Get("node"), "err", err)
 	}
 	s.reply(w, r, out, err)
 }

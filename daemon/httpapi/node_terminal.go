@@ -128,7 +128,7 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 	defer seat.Leave()
 	ws, err := websocket.Accept(w, r, nil)
 	if err != nil {
-		s.cfg.Log.Debug("open terminal", "err", err)
+		s.cfg.Log.Debug("cannot open terminal", "err", err)
 		return
 	}
 	s.cfg.Log.Info("terminal opened", "node", at.Node, "reservation", at.Reservation, "by", at.Name, "from", r.RemoteAddr)
@@ -164,7 +164,7 @@ func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 	defer seat.Leave()
 	ws, err := websocket.Accept(w, r, nil)
 	if err != nil {
-		s.cfg.Log.Debug("open terminal for another host", "err", err)
+		s.cfg.Log.Debug("cannot open terminal for another host", "err", err)
 		return
 	}
 	talk(ctx, ws, seat, hearAt(seat))
@@ -185,7 +185,7 @@ func (s *Server) sitHere(ctx context.Context, at place) (Terminal, error) {
 	defer cancel()
 	seat, err := s.cfg.Terminal(ctx, at.Reservation, at.Node, at.Name)
 	if err != nil && asProblem(err).Code == api.CodeInternal {
-		s.cfg.Log.Error("open terminal", "node", at.Node, "err", err)
+		s.cfg.Log.Error("cannot open terminal", "node", at.Node, "err", err)
 	}
 	return seat, err
 }
@@ -206,7 +206,7 @@ func (s *Server) sitThere(ctx context.Context, at place) (Terminal, error) {
 	if p := (&api.Problem{}); res != nil && json.NewDecoder(res.Body).Decode(p) == nil && p.Detail != "" {
 		return nil, p
 	}
-	s.cfg.Log.Debug("open terminal at its host", "host", at.Host, "err", err)
+	s.cfg.Log.Debug("cannot open terminal at its host", "peer", at.Host, "err", err)
 	return nil, newProblem(http.StatusServiceUnavailable, api.CodeInternal, "the host that carries "+at.Node+" does not answer", "try again in a moment")
 }
 

@@ -153,7 +153,7 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, k
 			wg.Go(func() {
 				used, err := s.metersAt(ctx, slots, host, reservation, kind)
 				if err != nil {
-					s.cfg.Log.Debug("read meters", "host", host, "err", err)
+					s.cfg.Log.Debug("cannot read meters", "peer", host, "err", err)
 					missing = fmt.Sprintf("host %s does not answer", h.Name)
 				}
 				mu.Lock()
@@ -243,7 +243,7 @@ func (s *Server) serveMeters(w http.ResponseWriter, r *http.Request) {
 	}
 	used, err := s.ownUsage(r.Context(), reservation, historyKind(r.URL.Query().Get("history")))
 	if err != nil {
-		s.cfg.Log.Warn("read meters", "err", err)
+		s.cfg.Log.Warn("cannot read meters", "err", err)
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, "this host cannot read its meters now", ""))
 		return
 	}

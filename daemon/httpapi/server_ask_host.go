@@ -55,7 +55,7 @@ func askLeader[T any](ctx context.Context, s *Server, path string, q accessReque
 		if err == nil || errors.As(err, &p) && p.Code != api.CodeNoLeader {
 			return granted, unlessOlder(err, path, "the leader")
 		}
-		s.cfg.Log.Debug("ask the leader for a decision", "leader", leader, "path", path, "err", err)
+		s.cfg.Log.Debug("cannot ask the leader for a decision", "leader", leader, "path", path, "err", err)
 		if time.Now().After(deadline) || !pause.For(ctx, forwardRetryEvery) {
 			return granted, noLeader("the leader does not answer")
 		}
@@ -163,6 +163,6 @@ func (s *Server) reply(w http.ResponseWriter, r *http.Request, out any, err erro
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(out); err != nil {
-		s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", s.peer(r), "err", err)
+		s.cfg.Log.Debug("cannot send answer", "path", r.URL.Path, "peer", s.peer(r), "err", err)
 	}
 }

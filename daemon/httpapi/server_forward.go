@@ -78,7 +78,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		if sent { // what the leader took, as in a long poll, is not waiting for one
 			deadline = deadline.Add(time.Since(begin))
 		}
-		s.cfg.Log.Debug("forward request", "leader", leader, "path", r.URL.Path, "err", err)
+		s.cfg.Log.Debug("cannot forward a request", "leader", leader, "path", r.URL.Path, "err", err)
 		if sent && !s.repeatOf(r).repeatable(r) {
 			unknown = true
 			break

@@ -52,7 +52,7 @@ func (s *Server) checkRecoveryRequest(r *http.Request) error {
 // gets 503 and not 401: it may be newer than the log, so the client should keep it and ask another host.
 func (s *Server) operatorByLog(header string) (bearer, error) {
 	if err := s.cfg.RaftLog.Replay(); err != nil {
-		s.cfg.Log.Error("replay the raft log", "err", err)
+		s.cfg.Log.Error("cannot replay the raft log", "err", err)
 		return bearer{}, noLeader("no host leads, and host " + s.cfg.HostName + " cannot read its Raft log; journalctl -u vcnd there says why")
 	}
 	b, refusal := s.authenticate(header)

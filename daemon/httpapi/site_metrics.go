@@ -115,7 +115,7 @@ func (s wasteRoutes) nodeFamilies(ctx context.Context, who caller.Caller) famili
 	var out families
 	nodes, err := s.readMeters(ctx, "")
 	if err != nil {
-		s.cfg.Log.Warn("read meters", "err", err)
+		s.cfg.Log.Warn("cannot read meters", "err", err)
 		out.add(metersUp, 0)
 		return out
 	}

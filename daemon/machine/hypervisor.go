@@ -35,7 +35,7 @@ func (m *Machine) WatchHypervisor(ctx context.Context, log *slog.Logger) error {
 	for ctx.Err() == nil {
 		wait := hypervisorEvery
 		if err := m.readHypervisor(ctx, m.Domains.CPUOffer, readFacts); err != nil && ctx.Err() == nil {
-			log.Warn("find out which nodes can migrate to this host", "err", err)
+			log.Warn("cannot find out which nodes can migrate to this host", "err", err)
 			wait = retry.Next()
 		}
 		pause.For(ctx, wait)

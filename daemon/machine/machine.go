@@ -65,7 +65,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	if m.facts, err = facts.Read(ctx, facts.Config{Accel: c.Libvirt.Accel}); err != nil {
 		return nil, fmt.Errorf("read what this machine is: %w", err)
 	}
-	log.Info("machine", "system", system, "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
+	log.Info("inspected the machine", "system", system, "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
 	if err := checkHypervisor(c, m.facts.Accel); err != nil {
 		return nil, err
 	}
@@ -73,16 +73,16 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, err
 	}
 	driver, why := m.Networks.Driver()
-	log.Info("cluster networks", "driver", driver, "why", why)
+	log.Info("chose the driver of cluster networks", "driver", driver, "why", why)
 	if m.Domains, err = libvirt.New(libvirt.Config{
-		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: m.Networks.GuardTaps, Log: log.With("room", "libvirt"),
+		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: m.Networks.GuardTaps, Log: log.With("component", "libvirt"),
 	}); err != nil {
 		return nil, fmt.Errorf("open libvirt: %w", err)
 	}
 	store := images.Config{
 		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, GuestPath: findGuestProgram(c.Images.Init),
 		Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns,
-		Accel: m.facts.Accel, Log: log.With("room", "images"),
+		Accel: m.facts.Accel, Log: log.With("component", "images"),
 	}
 	if m.Images, err = images.New(store); err != nil {
 		return nil, errors.Join(fmt.Errorf("open images: %w", err), m.Domains.Close())
@@ -111,7 +111,7 @@ func openNetworks(ctx context.Context, c config.Config, id identity.Identity, lo
 	}
 	networks, err := netlink.New(netlink.Config{
 		Driver: c.Network.Driver, Cluster: id.ClusterID, Underlay: c.Network.Underlay, Local: addr, MTU: c.Network.MTU,
-		PublicBridge: c.Network.PublicBridge, Log: log.With("room", "netlink"),
+		PublicBridge: c.Network.PublicBridge, Log: log.With("component", "netlink"),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open networks: %w", err)
@@ -122,7 +122,7 @@ func openNetworks(ctx context.Context, c config.Config, id identity.Identity, lo
 // openStorage opens both ends: the volumes of this host, and those of others.
 func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.Identity, log *slog.Logger) (err error) {
 	if c.Initiator == "kernel" {
-		m.Initiators, err = openiscsi.New(openiscsi.Config{Initiator: hostops.InitiatorIQN(id.HostID), Log: log.With("room", "openiscsi")})
+		m.Initiators, err = openiscsi.New(openiscsi.Config{Initiator: hostops.InitiatorIQN(id.HostID), Log: log.With("component", "openiscsi")})
 		if err != nil {
 			return fmt.Errorf("open initiator: %w", err)
 		}
@@ -134,7 +134,7 @@ func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.
 	} else if !c.Has(api.ClassCompute) {
 		return nil
 	}
-	switch volumes, err := openStore(ctx, c, id, m.Targets, log.With("room", "volume")); {
+	switch volumes, err := openStore(ctx, c, id, m.Targets, log.With("component", "volume")); {
 	case err == nil:
 		m.Volumes = volumes
 	case m.Targets != nil, errors.Is(err, errDisksLeft):

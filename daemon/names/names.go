@@ -113,7 +113,7 @@ func (s *Server) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 		a.Truncate(size)
 	}
 	if err := w.WriteMsg(a); err != nil {
-		s.cfg.Log.Debug("send DNS answer", "err", err)
+		s.cfg.Log.Debug("cannot send DNS answer", "err", err)
 	}
 }
 
@@ -174,7 +174,7 @@ func (s *Server) answerCluster(a *dns.Msg, ask dns.Question, project, cluster st
 	addr, known, err := s.cfg.Lookup(ctx, project, cluster)
 	switch {
 	case err != nil:
-		s.cfg.Log.Debug("look up the address of a cluster", "err", err)
+		s.cfg.Log.Debug("cannot look up the address of a cluster", "err", err)
 		a.Authoritative, a.Rcode = false, dns.RcodeServerFailure
 	case !known:
 		a.Rcode = dns.RcodeNameError

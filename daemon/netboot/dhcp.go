@@ -85,7 +85,7 @@ func (p *proxy) listen(link string, port int) (*server4.Server, error) {
 			p.log.Info("machine asks for a loader", "mac", req.ClientHWAddr, "gets", res.BootFileName)
 		}
 		if err != nil {
-			p.log.Warn("answer a machine that asks for a loader", "mac", req.ClientHWAddr, "err", err)
+			p.log.Warn("cannot answer a machine that asks for a loader", "mac", req.ClientHWAddr, "err", err)
 		}
 	})
 	if err != nil {

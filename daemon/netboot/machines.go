@@ -75,7 +75,7 @@ func (s *Service) machinesHandler() http.Handler {
 		}
 		task, err := s.task(rep)
 		if err != nil {
-			s.log.Warn("refuse a machine", "mac", rep.MAC, "from", r.RemoteAddr, "err", err)
+			s.log.Warn("refused a machine", "mac", rep.MAC, "from", r.RemoteAddr, "err", err)
 			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}

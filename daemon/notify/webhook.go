@@ -124,7 +124,7 @@ func (s *Sender) addresses(ctx context.Context, t target) ([]netip.Addr, error) 
 		if errors.As(err, &dns) { // only the reason: the rest names our resolver
 			why = dns.Err
 		}
-		s.cfg.Log.Debug("webhook look-up failed", "host", t.host, "error", err)
+		s.cfg.Log.Debug("webhook look-up failed", "server", t.host, "error", err)
 		return nil, fmt.Errorf("look up: %s: %w", why, ErrLater)
 	}
 	if len(all) == 0 {
@@ -134,7 +134,7 @@ func (s *Sender) addresses(ctx context.Context, t target) ([]netip.Addr, error) 
 	var refused error
 	for _, a := range all[:min(len(all), addressesMax)] {
 		if err := s.policy.check(t.host, a, t.plain); err != nil {
-			s.cfg.Log.Debug("webhook address refused", "host", t.host, "address", a.String(), "error", err)
+			s.cfg.Log.Debug("webhook address refused", "server", t.host, "address", a.String(), "error", err)
 			refused = err
 			continue
 		}
@@ -195,7 +195,7 @@ func (s *Sender) post(ctx context.Context, m Message) error {
 	defer tr.CloseIdleConnections()
 	resp, err := tr.RoundTrip(req) // not a Client: no redirects, no cookies
 	if err != nil {
-		s.cfg.Log.Debug("webhook failed", "host", t.host, "error", err)
+		s.cfg.Log.Debug("webhook failed", "server", t.host, "error", err)
 		return fmt.Errorf("webhook %s: %s: %w", t.host, reason(err), ErrLater)
 	}
 	defer resp.Body.Close()

@@ -75,6 +75,6 @@ func setNiceness(nice int) error {
 func setTimerSlack(slack time.Duration, log *slog.Logger) {
 	// A program with cgo cannot reach all its threads.
 	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, uintptr(slack), 0); errno != 0 {
-		log.Debug("set the timer slack", "err", errno)
+		log.Debug("cannot set the timer slack", "err", errno)
 	}
 }

@@ -98,7 +98,7 @@ func (k *Keeper) Run(ctx context.Context) {
 			wait = gapMin
 		}
 		if err := errors.Join(err, k.SealCopies(ctx)); err != nil && ctx.Err() == nil {
-			k.Log.Error("save the control state", "err", err)
+			k.Log.Error("cannot save the control state", "err", err)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (s Server) serveCopies(w http.ResponseWriter, _ *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(api.List[api.SnapshotCopy]{Items: list}); err != nil {
-		s.Log.Debug("send list of snapshots", "err", err)
+		s.Log.Debug("cannot send list of snapshots", "err", err)
 	}
 }
 

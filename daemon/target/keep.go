@@ -54,7 +54,7 @@ func Keep(ctx context.Context, c config.Config, confPath string, t *targetd.Clie
 		asked = time.Now()
 		if ctx.Err() == nil && !answers(ctx, t) {
 			if err := start(ctx, c, confPath, t, log); err != nil && ctx.Err() == nil {
-				log.Error("restart target process", "err", err)
+				log.Error("cannot restart target process", "err", err)
 			}
 		}
 		followPortal(ctx, c, confPath, t, log) // a process that has waited to take over has the settings of its start

@@ -28,7 +28,7 @@ func followPortal(ctx context.Context, c config.Config, confPath string, t *targ
 	}
 	log.Warn("restart the target process, because its portal has changed", "portal", portal)
 	if err := t.Restart(ctx); err != nil {
-		log.Error("restart target process", "err", err, "next", "systemctl restart vcnd-target")
+		log.Error("cannot restart target process", "err", err, "next", "systemctl restart vcnd-target")
 	}
 }
 

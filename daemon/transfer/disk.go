@@ -79,7 +79,7 @@ func (s Server) serveDisk(w http.ResponseWriter, r *http.Request) {
 		})
 	}
 	if err != nil && begun { // the other host misses the end of the stream
-		s.Log.Warn("send a disk", "volume", volume, "err", err)
+		s.Log.Warn("cannot send a disk", "volume", volume, "err", err)
 	} else if err != nil {
 		http.Error(w, err.Error(), http.StatusConflict)
 	}

@@ -94,7 +94,7 @@ func (s Server) serveImage(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	if err := s.Images.Export(r.Context(), digest, boot, w); err != nil {
-		s.Log.Warn("send image", "digest", digest, "err", err)
+		s.Log.Warn("cannot send image", "digest", digest, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 }

@@ -50,7 +50,7 @@ func (s Server) serveMemory(w http.ResponseWriter, r *http.Request) {
 	}
 	<-ended
 	if err != nil { // the new host misses the end of the stream
-		s.Log.Warn("send the memory of a node", "err", err)
+		s.Log.Warn("cannot send the memory of a node", "err", err)
 	}
 }
 

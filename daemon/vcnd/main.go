@@ -228,5 +228,9 @@ func prepare(conf string) (config.Config, *slog.Logger, error) {
 	if err := level.UnmarshalText([]byte(c.LogLevel)); err != nil {
 		return c, nil, fmt.Errorf("logLevel: %w", err)
 	}
-	return c, slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})), nil
+	options := &slog.HandlerOptions{Level: level}
+	if c.LogFormat == "json" {
+		return c, slog.New(slog.NewJSONHandler(os.Stderr, options)), nil
+	}
+	return c, slog.New(slog.NewTextHandler(os.Stderr, options)), nil
 }

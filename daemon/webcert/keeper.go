@@ -142,7 +142,7 @@ func (k *Keeper) report(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err != nil && (k.failed == nil || k.failed.Error() != err.Error()) {
-		k.cfg.Log.Warn("get the certificate of the pages", "err", err)
+		k.cfg.Log.Warn("cannot get the certificate of the pages", "err", err)
 	}
 	k.failed = err
 }

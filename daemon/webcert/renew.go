@@ -107,7 +107,7 @@ func (k *Keeper) orderers() []string {
 func (k *Keeper) takeFrom(ctx context.Context, host string) {
 	theirs, err := k.recordOf(ctx, host)
 	if err != nil || theirs.Directory != k.cfg.ACME.Directory {
-		k.cfg.Log.Debug("ask for the certificate of the pages", "peer", host, "err", err)
+		k.cfg.Log.Debug("cannot ask for the certificate of the pages", "peer", host, "err", err)
 		return
 	}
 	cert, _ := parse([]byte(theirs.Chain), []byte(theirs.Key)) // nil if the host has none

@@ -89,7 +89,7 @@ func (s *Server) serveProgram(w http.ResponseWriter, r *http.Request) {
 		_, err = io.Copy(w, content)
 	}
 	if err != nil {
-		s.cfg.Log.Debug("send vcnctl", "file", programs[i].File, "err", err)
+		s.cfg.Log.Debug("cannot send vcnctl", "file", programs[i].File, "err", err)
 		panic(http.ErrAbortHandler) // a part of a program must not look like the whole
 	}
 }

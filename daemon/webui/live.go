@@ -76,7 +76,7 @@ func (s *Server) live(page string, data func(*http.Request, *visit) (any, error)
 			}
 			text, err := s.part(page, "live", view{Who: v, Zone: v.Zone, Now: v.Now, Body: body})
 			if err != nil {
-				s.cfg.Log.Error("render live part", "page", page, "err", err)
+				s.cfg.Log.Error("cannot render live part", "page", page, "err", err)
 				return
 			}
 			message := []byte(":\n\n") // a comment: proxies end a stream that stays silent

@@ -154,7 +154,7 @@ func (s *Server) render(w http.ResponseWriter, status int, name string, data vie
 func (s *Server) write(w http.ResponseWriter, status int, page, part string, data view) {
 	text, err := s.part(page, part, data)
 	if err != nil {
-		s.cfg.Log.Error("render page", "page", page, "part", part, "err", err)
+		s.cfg.Log.Error("cannot render page", "page", page, "part", part, "err", err)
 		http.Error(w, "this page has a fault; the host's log says more", http.StatusInternalServerError)
 		return
 	}

@@ -188,7 +188,7 @@ type builder struct {
 
 func (b *builder) say(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
-	b.store.log.Info("build image", "appliance", b.recipe.Appliance, "step", line, "since_ms", time.Since(b.started).Milliseconds())
+	b.store.log.Info("building an image", "appliance", b.recipe.Appliance, "step", line, "since_ms", time.Since(b.started).Milliseconds())
 	b.progress(line)
 }
 

@@ -58,7 +58,7 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		return nil
 	}
 	if err := b.store.pruneDownloads(ctx, time.Now()); err != nil {
-		b.store.log.Warn("remove unused packages", "err", err)
+		b.store.log.Warn("cannot remove unused packages", "err", err)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (d *Driver) setClock(dom golibvirt.Domain, woken bool) {
 		}
 	})
 	if err != nil && d.life.Err() == nil {
-		d.log.Warn("set the clock of a guest that was paused", "domain", dom.Name, "err", err)
+		d.log.Warn("cannot set the clock of a guest that was paused", "domain", dom.Name, "err", err)
 	}
 }
 

@@ -217,7 +217,7 @@ func (d *Driver) failedDisks(ctx context.Context, f *found) (serials []string) {
 		return err
 	})
 	if err != nil {
-		d.log.Debug("ask which disk has failed", "domain", f.dom.Name, "err", err)
+		d.log.Debug("cannot ask which disk has failed", "domain", f.dom.Name, "err", err)
 	}
 	return serials
 }

@@ -49,7 +49,7 @@ func (d *Driver) console(f *found) (*console, error) {
 	d.consoles.byID[f.dom.ID] = c
 	d.wg.Go(func() {
 		defer context.AfterFunc(d.life, c.end)()
-		c.read(f.log, func(err error) { d.log.Warn("keep the console's log", "domain", f.dom.Name, "err", err) })
+		c.read(f.log, func(err error) { d.log.Warn("cannot keep the console's log", "domain", f.dom.Name, "err", err) })
 		d.consoles.mu.Lock()
 		defer d.consoles.mu.Unlock()
 		delete(d.consoles.byID, f.dom.ID)

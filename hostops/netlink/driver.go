@@ -71,7 +71,7 @@ func New(c Config) (*Driver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("set up networks: %w", err)
 	}
-	c.Log.Info("private networks", "driver", d.driver, "why", d.why, "tags", can.String())
+	c.Log.Info("opened the driver of private networks", "driver", d.driver, "why", d.why, "tags", can.String())
 	if can.guardWhy != "" {
 		c.Log.Warn("guests can send tagged frames to the underlay", "why", can.guardWhy)
 	}

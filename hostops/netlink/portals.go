@@ -50,7 +50,7 @@ func (d *Driver) workingPeers() map[netip.AddrPort]bool {
 		return errors.Join(err4, err6)
 	})
 	if err != nil {
-		d.log.Debug("list TCP connections", "err", err)
+		d.log.Debug("cannot list TCP connections", "err", err)
 	}
 	return peers
 }

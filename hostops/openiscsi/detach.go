@@ -75,7 +75,7 @@ func (d *Driver) flush(ctx context.Context, u unit) {
 	defer cancel()
 	dev := filepath.Join(d.paths.dev, u.block)
 	if err := d.run(ctx, "blockdev", "--flushbufs", dev); err != nil {
-		d.log.Warn("flush a disk before its session ends", "device", dev, "err", err)
+		d.log.Warn("cannot flush a disk before its session ends", "device", dev, "err", err)
 	}
 }
 

@@ -109,7 +109,7 @@ func (d *Driver) keep(ctx context.Context, s session, i hostops.ISCSIDisk) (stri
 		}
 		if err := d.rescan(ctx, s); err != nil {
 			// The session may have been lost this moment: then I/O waits.
-			d.log.Warn("look at a unit's size again", "target", s.target, "err", err)
+			d.log.Warn("cannot look at a unit's size again", "target", s.target, "err", err)
 		}
 	}
 	return d.await(ctx, s.sid, i)
@@ -222,7 +222,7 @@ func (d *Driver) cleanUp(ctx context.Context, iqn string) {
 		err = d.records.remove(iqn)
 	}
 	if err != nil {
-		d.log.Warn("clean up after a failed login", "target", iqn, "err", err)
+		d.log.Warn("cannot clean up after a failed login", "target", iqn, "err", err)
 	}
 }
 

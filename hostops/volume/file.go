@@ -79,7 +79,7 @@ func (f *File) sweep() error {
 		}
 		err = unix.Flock(int(part.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
-			f.log.Info("remove half-made volume", "file", name)
+			f.log.Info("removing a half-made volume", "file", name)
 			err = os.Remove(name)
 		} else if errors.Is(err, unix.EWOULDBLOCK) {
 			err = nil

@@ -108,7 +108,7 @@ func (l *LVM) sweep(ctx context.Context, st *lvmState) error {
 		if !l.ours(v) || !v.has(tagMaking) {
 			continue
 		}
-		l.cfg.Log.Info("remove half-made volume", "volume", l.cfg.VolumeGroup+"/"+v.name)
+		l.cfg.Log.Info("removing a half-made volume", "volume", l.cfg.VolumeGroup+"/"+v.name)
 		if err := l.removeLV(ctx, v, tagMaking); err != nil && !errors.Is(err, hostops.ErrBusy) {
 			return fmt.Errorf("remove half-made volume %s: %w", v.name, err)
 		}
@@ -241,9 +241,9 @@ func (l *LVM) judged(st *lvmState) Health {
 	case h.Level == LevelOK:
 		l.cfg.Log.Info("thin pool is well again", "pool", l.poolPath(), "was", was.String())
 	case h.Level == LevelWarn:
-		l.cfg.Log.Warn("thin pool: "+h.Text, "level", h.Level.String())
+		l.cfg.Log.Warn("thin pool: "+h.Text, "health", h.Level.String())
 	default:
-		l.cfg.Log.Error("thin pool: "+h.Text, "level", h.Level.String())
+		l.cfg.Log.Error("thin pool: "+h.Text, "health", h.Level.String())
 	}
 	return h
 }

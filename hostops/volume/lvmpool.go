@@ -73,7 +73,7 @@ func (l *LVM) makePool(ctx context.Context, g group) error {
 	if err != nil {
 		return err
 	}
-	l.cfg.Log.Info("make thin pool", "pool", l.poolPath(), "bytes", data, "metadata_bytes", metadata, "chunk_bytes", chunk)
+	l.cfg.Log.Info("making the thin pool", "pool", l.poolPath(), "bytes", data, "metadata_bytes", metadata, "chunk_bytes", chunk)
 	return l.change(ctx, "lvcreate", "--yes", "--type", "thin-pool", "--name", l.cfg.Pool,
 		"--size", bytesArg(data), "--poolmetadatasize", bytesArg(metadata), "--poolmetadataspare", "y", "--chunksize", bytesArg(chunk),
 		"--zero", "y", "--discards", "passdown", // errorwhenfull is lvmOptions': lvcreate 2.03.16 refuses the option

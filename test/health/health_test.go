@@ -180,7 +180,7 @@ func (b *bed) wrongMTU() {
 	b.says("status", "some work stands still", "MTU 9000")
 	b.run("ip", "-n", bedName+"-sw", "link", "set", port, "mtu", "9000")
 	b.well()
-	b.reports(map[string]string{"hosts/" + h.Name + "/vcnd.log": "room=cluster", "hosts/" + h.Name + "/config.json": h.Name})
+	b.reports(map[string]string{"hosts/" + h.Name + "/vcnd.log": "component=cluster", "hosts/" + h.Name + "/config.json": h.Name})
 }
 
 // reports fails unless each of these files of a bug report has its text.

@@ -78,8 +78,8 @@ func (b *bed) rebootBySystemctl(t *testing.T, l *login) {
 	b.awaitNextBoot(t, boot)
 	b.checkLastShutdown(t,
 		`the host shuts down`,
-		`msg=did .*"shut down node" .*/`+worker,
-		`msg=did .*"shut down node" .*/`+api.FrontendName,
+		`msg="shut down node: done" .*/`+worker,
+		`msg="shut down node: done" .*/`+api.FrontendName,
 		`all nodes are off`,
 		`Stopped vcnd.service`,
 		`Stopping libvirt-guests.service`,

@@ -96,7 +96,7 @@ func (u *Unit) syncFile() error {
 	}
 	u.failures.Add(1) // before the writes are counted: see settle
 	if u.mark.writes.Load() == u.mark.durable.Load() {
-		u.cfg.Log.Warn("flush of a volume failed, and nothing that was answered is lost", "volume", u.cfg.VolumeID, "err", err)
+		u.cfg.Log.Warn("cannot flush a volume; no acknowledged write is lost", "volume", u.cfg.VolumeID, "err", err)
 		return err
 	}
 	why := err.Error()

@@ -36,6 +36,7 @@ proxies: [192.0.2.8, 10.2.0.0/30]
 workerDelay: 2s
 rebootCommand: [/usr/local/sbin/flash-and-reboot, --quiet]
 logLevel: warn
+logFormat: json
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}
 dns: {zone: clusters.example.org, listen: "192.0.2.11:53", nameServers: [ns1.example.org, ns2.example.org]}
 catalogue: {add: [/etc/vcn/blueprints/stats.yaml], hide: [mpi], buildImages: true}

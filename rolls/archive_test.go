@@ -111,7 +111,7 @@ func TestTryFindsWhatARollAloneDoesNotTell(t *testing.T) {
 		"no user":           {seed(""), "{{.User.Name}}", "want forEach: user"},
 		"a wrong argument":  {seed(""), "{{ip .Node.Private}}", "want arguments of the kinds"},
 		"same file":         {minimal + "    seed: [{path: /etc/hosts, source: x}]\n", "", "base and mini both write /etc/hosts"},
-		"unknown roll":      {"requires: [nosuch]\n" + seed(""), "", "no such roll"},
+		"unknown roll":      {"requires: [nosuch]\n" + seed(""), "", "unknown roll"},
 		"own appliance":     {seed("  gpu:\n    seed: [{path: /etc/y, source: x}]\n"), "{{if eq .Node.Role \"worker\"}}{{.Nothing}}{{end}}", "Nothing"},
 		"secret of other":   {"requires: [slurm]\n" + seed(""), `{{hex (secret "slurm/munge")}}`, ""},
 	} {

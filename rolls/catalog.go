@@ -164,12 +164,12 @@ func (c *Catalog) missing(name, version string) string {
 		for i, r := range vs {
 			have[i] = r.Version
 		}
-		return fmt.Sprintf("%s@%s: there is %s", name, version, strings.Join(have, ", "))
+		return fmt.Sprintf("%q; its versions are %s", name+"@"+version, strings.Join(have, ", "))
 	}
 	if near := near(name, c.Names()); len(near) > 0 {
-		return fmt.Sprintf("%s: did you mean %s?", name, strings.Join(near, " or "))
+		return fmt.Sprintf(`%q; did you mean "%s"?`, name, strings.Join(near, `" or "`))
 	}
-	return fmt.Sprintf("%s: there is %s", name, strings.Join(c.Names(), ", "))
+	return fmt.Sprintf("%q; the rolls are %s", name, strings.Join(c.Names(), ", "))
 }
 
 // near returns up to three names that look like the wanted one.

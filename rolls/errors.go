@@ -9,7 +9,7 @@ import (
 // Sentinels of this package. Every error it returns wraps one of them.
 var (
 	ErrInvalid   = errors.New("invalid roll")             // Load: a field is wrong (see FieldError)
-	ErrMissing   = errors.New("no such roll")             // Resolve: name or version unknown
+	ErrMissing   = errors.New("unknown roll")             // Resolve: name or version unknown
 	ErrCycle     = errors.New("rolls require each other") // Resolve
 	ErrConflict  = errors.New("rolls conflict")           // Resolve: declared with conflicts
 	ErrVersion   = errors.New("roll versions disagree")   // Resolve: two versions of one roll wanted
@@ -56,7 +56,11 @@ type ResolveError struct {
 
 func (e *ResolveError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%v: %s", e.Kind, e.Detail)
+	if e.Kind == ErrMissing { // its detail begins with the name
+		fmt.Fprintf(&b, "%v %s", e.Kind, e.Detail)
+	} else {
+		fmt.Fprintf(&b, "%v: %s", e.Kind, e.Detail)
+	}
 	if len(e.Chain) > 1 {
 		b.WriteString(" (wanted by " + strings.Join(e.Chain, " → ") + ")")
 	}

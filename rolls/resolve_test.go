@@ -73,13 +73,13 @@ func TestResolveRefusesAndSaysWhy(t *testing.T) {
 		want  string
 	}{
 		{"a name nearly right", []*Roll{simple("slurm", "1"), simple("ganglia", "1")}, []string{"slrum"}, ErrMissing,
-			"resolve rolls: no such roll: slrum: did you mean slurm?"},
-		{"a name far from all", []*Roll{simple("slurm", "1")}, []string{"x"}, ErrMissing, "resolve rolls: no such roll: x: there is slurm"},
-		{"a version that is not there", []*Roll{simple("a", "1"), simple("a", "2")}, []string{"a@3"}, ErrMissing, "resolve rolls: no such roll: a@3: there is 1, 2"},
+			`resolve rolls: unknown roll "slrum"; did you mean "slurm"?`},
+		{"a name far from all", []*Roll{simple("slurm", "1")}, []string{"x"}, ErrMissing, `resolve rolls: unknown roll "x"; the rolls are slurm`},
+		{"a version that is not there", []*Roll{simple("a", "1"), simple("a", "2")}, []string{"a@3"}, ErrMissing, `resolve rolls: unknown roll "a@3"; its versions are 1, 2`},
 		{"a requirement that is not there", []*Roll{simple("a", "1", "b"), simple("b", "1", "cc")}, []string{"a"}, ErrMissing,
-			"resolve rolls: no such roll: cc: there is a, b (wanted by a → b → cc)"},
+			`resolve rolls: unknown roll "cc"; the rolls are a, b (wanted by a → b → cc)`},
 		{"a pinned requirement that is not there", []*Roll{simple("a", "1", "b@2"), simple("b", "1")}, []string{"a"}, ErrMissing,
-			"resolve rolls: no such roll: b@2: there is 1 (wanted by a → b@2)"},
+			`resolve rolls: unknown roll "b@2"; its versions are 1 (wanted by a → b@2)`},
 		{"the first of two missing ones by name, however written", []*Roll{simple("x", "1", "nz", "na")}, []string{"x"}, ErrMissing, "(wanted by x → na)"},
 		{"no name", []*Roll{simple("a", "1")}, []string{"A b"}, ErrInvalid, `"A b": want name or name@version`},
 		{"a cycle", []*Roll{simple("a", "1", "b"), simple("b", "1", "c"), simple("c", "1", "b")}, []string{"a"}, ErrCycle,

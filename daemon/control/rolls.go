@@ -59,7 +59,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	case errors.Is(err, rolls.ErrInvalid):
 		return api.Roll{}, api.Invalid("this names no roll", []api.FieldError{{Field: "name", Value: ref, Want: "NAME or NAME@VERSION, such as slurm@1.1"}})
 	case errors.Is(err, rolls.ErrMissing):
-		return api.Roll{}, advise(api.CodeNotFound, reasonOf(err), wording.Run("list the rolls there are", "roll list"))
+		return api.Roll{}, advise(api.CodeNotFound, reasonOf(err), wording.Run("list the rolls", "roll list"))
 	case err != nil:
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}
@@ -137,7 +137,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	}
 	if missing := catalog.Missing(r); len(missing) > 0 {
 		return api.Roll{}, api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: requires", Value: strings.Join(missing, ", "),
-			Want: "rolls that there are: add these first"}})
+			Want: "known rolls: add these first"}})
 	}
 	if err := catalog.Try(r); err != nil {
 		return api.Roll{}, wrongRoll(err)
@@ -223,7 +223,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
 		}
 	}
-	missing := advise(api.CodeNotFound, "there is no roll "+ref, wording.Run("list the rolls there are", "roll list"))
+	missing := advise(api.CodeNotFound, "there is no roll "+ref, wording.Run("list the rolls", "roll list"))
 	// The state accepts a second removal from anybody, and so would tell which rolls others have had.
 	if !shared && !strings.HasPrefix(name, owner+"-") {
 		return missing

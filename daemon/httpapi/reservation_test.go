@@ -136,7 +136,7 @@ func TestBadInputIsRefusedClearlyAndChangesNothing(t *testing.T) {
 		"end before start":      {"POST", api.PathReservations, good(`{"start":"asap","for":"8h"}`, `{"start":"2999-01-02T00:00Z","end":"2999-01-01T00:00Z"}`), 422, api.CodeInvalid, "slot.end", "after the start"},
 		"start without zone":    {"POST", api.PathReservations, good(`"start":"asap"`, `"start":"2999-01-02T00:00"`), 422, api.CodeInvalid, "slot.start", "zone"},
 		"start long ago":        {"POST", api.PathReservations, good(`"start":"asap"`, `"start":"2001-01-02T00:00Z"`), 422, api.CodeInvalid, "slot.start", "a time to come"},
-		"unknown roll":          {"POST", api.PathReservations, good(`["slurm"]`, `["slrum"]`), 422, api.CodeInvalid, "rolls[0]", "slurm"},
+		"unknown roll":          {"POST", api.PathReservations, good(`["slurm"]`, `["slrum"]`), 422, api.CodeInvalid, "rolls[0]", "a known roll"},
 		"unknown appliance":     {"POST", api.PathReservations, good(`"count":2`, `"count":2,"appliance":"toaster"`), 422, api.CodeInvalid, "workers[0].appliance", "login, worker"},
 		"private key":           {"POST", api.PathReservations, good(controltest.Key, "-----BEGIN OPENSSH PRIVATE KEY-----"), 422, api.CodeInvalid, "users[0].keys[0]", "public key"},
 		"not JSON":              {"POST", api.PathReservations, `{"name": `, 422, api.CodeInvalid, "", ""},

@@ -207,11 +207,11 @@ func rollProblem(field string, names []string, err error) error {
 	if !slices.ContainsFunc(known, func(k error) bool { return errors.Is(err, k) }) {
 		return fmt.Errorf("resolve rolls %v: %w", names, err)
 	}
-	p := invalid("the rolls cannot be used together as asked", nil)
-	value, detail := strings.Join(names, ", "), err.Error()
+	p := invalid(err.Error(), nil)
+	value, want := strings.Join(names, ", "), "rolls that work together"
 	var re *rolls.ResolveError
 	if errors.As(err, &re) {
-		detail = re.Error()
+		p.Detail = re.Error()
 		if len(re.Chain) > 0 {
 			for i, n := range names {
 				if n == re.Chain[0] || strings.HasPrefix(n, re.Chain[0]+"@") {
@@ -221,11 +221,11 @@ func rollProblem(field string, names []string, err error) error {
 			}
 		}
 		if re.Kind == rolls.ErrMissing {
-			p.Detail = "there is no such roll"
+			want = "a known roll"
 		}
 	}
-	p.Errors = []api.FieldError{{Field: field, Value: value, Want: "rolls that there are and that go together (" + detail + ")"}}
-	p.Next = advice{wording.Run("list the rolls there are", "roll list")}
+	p.Errors = []api.FieldError{{Field: field, Value: value, Want: want}}
+	p.Next = advice{wording.Run("list the rolls", "roll list")}
 	p.Next[0].Text += ", or GET " + api.PathRolls
 	return p
 }

@@ -144,7 +144,7 @@ func sizeText(a, overhead, need calendar.Amounts) string {
 }
 
 // smaller is the advice for nodes that are too large.
-const smaller = "ask for smaller nodes, and for more of them; to wait is of no use"
+const smaller = "ask for smaller nodes, and for more of them; waiting will not help"
 
 // outsized returns the refusal of a node that is larger than any host.
 func outsized(no *Refusal, why *misfit) error {

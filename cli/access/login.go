@@ -66,7 +66,7 @@ hosts: see vcnctl ca.`,
 		}),
 	}
 	c.Flags().BoolVar(&web, "web", false, "write a link for a browser")
-	c.Flags().StringVar(&fingerprint, "fingerprint", "", "SHA-256 of the hosts' CA, as the page of your profile and vcnctl ca show it")
+	c.Flags().StringVar(&fingerprint, "fingerprint", "", "SHA-256 of the hosts' CA, from the page of your profile or from vcnctl ca")
 	return c
 }
 

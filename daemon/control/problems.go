@@ -94,7 +94,7 @@ func problem(err error) error {
 	case errors.Is(err, fsm.ErrApprovals):
 		return refuse(api.CodeConflict, reasonOf(err), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
 	case errors.Is(err, fsm.ErrState):
-		return advise(api.CodeConflict, reasonOf(err), wording.See("show", "tells its state"))
+		return advise(api.CodeConflict, reasonOf(err), wording.See("show NAME", "tells its state"))
 	case errors.Is(err, fsm.ErrNameTaken):
 		return refuse(api.CodeConflict, reasonOf(err), "choose another name")
 	case errors.Is(err, fsm.ErrNotFound):

@@ -69,7 +69,7 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "").Advise(wording.See("volume list --deleted", "shows those that can be taken back"))
 	}
 	return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk yet", "").
-		Advise(wording.Do("they get one when the cluster starts"), wording.See("change", "sets their schedules now"))
+		Advise(wording.Do("they get one when the cluster starts"), wording.See("change "+r.Name, "sets their schedules now"))
 }
 
 // toVolume does something to a data volume, and answers with it.

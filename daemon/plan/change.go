@@ -120,7 +120,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	}
 	for _, u := range a.Change.Users {
 		if a.NewAccounts && was.HasAccount(u.Name) {
-			return nil, w.conflict("the account "+u.Name+" has a key already", wording.Run("its owner can change the key", "user key"))
+			return nil, w.conflict("the account "+u.Name+" has a key already", wording.Run("its owner can change the key", "user key "+was.Name+" "+u.Name+" --key FILE"))
 		}
 	}
 	w.cmd = fsm.ReservationChange{ID: was.ID, Modified: was.Modified, Name: was.Name, Start: was.Start, End: was.End, Provision: was.Provision,

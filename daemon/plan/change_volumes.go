@@ -58,7 +58,7 @@ func (w *changePlan) checkComing(come []api.VolumeMount) error {
 	}
 	for i := range w.r.Nodes {
 		if n := &w.r.Nodes[i]; slices.ContainsFunc(come, readOnly) && !w.v.MountsReadOnly(n) {
-			return w.conflict(n.Name+" has no version of the roll home that mounts a data volume read-only", wording.Run("mount a copy of the volume", "volume create NAME --from "+come[0].Name))
+			return w.conflict(n.Name+" has no version of the roll home that mounts a data volume read-only", wording.Run("mount a copy of the volume", "volume clone "+come[0].Name+" NAME"))
 		}
 	}
 	return d.resolveRolls(w.recipes)

@@ -48,7 +48,7 @@ func admitHomeBackups(v *fsm.View, spec api.Spec) error {
 func checkHomeRolls(spec api.Spec, rolls []string) error {
 	if slices.ContainsFunc(spec.Volumes, readOnly) && !fsm.MountReadOnly(rolls) {
 		return invalid("its rolls cannot mount a data volume read-only", []api.FieldError{{
-			Field: "rolls", Value: strings.Join(rolls, " "), Want: "the roll home in version 1.3 or later; or mount a copy of the volume (vcnctl volume create --from)"}})
+			Field: "rolls", Value: strings.Join(rolls, " "), Want: "the roll home in version 1.3 or later; or mount a copy of the volume (vcnctl volume clone)"}})
 	}
 	if !needsHomeDisk(spec) || servesHomeDisk(rolls) {
 		return nil

@@ -1,8 +1,8 @@
 package cli
 
 import (
-	"sync/atomic"
 	"io"
+	"sync/atomic"
 	"testing"
 
 	"vcn/daemon/httpapi/frontendtest"
@@ -10,11 +10,11 @@ import (
 
 func TestAnApplicationIsStartedListedAndCancelled(t *testing.T) {
 	var queue frontendtest.Queue
-var asked atomic.Int64
+	var asked atomic.Int64
 	h := classroom(t, func(account, command string, stdio io.ReadWriter) int {
-if asked.Add(1) == 2 { // the scheduler restarts
-return 1
-}
+		if asked.Add(1) == 2 { // the scheduler restarts
+			return 1
+		}
 		queue.StartAll()
 		return queue.Run(account, command, stdio)
 	})

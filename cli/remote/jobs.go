@@ -16,9 +16,9 @@ import (
 )
 
 const (
-appPollEvery = 3 * time.Second
-// appFailuresMax is how many questions in a row may fail. The scheduler restarts when a worker joins.
-appFailuresMax = 5
+	appPollEvery = 3 * time.Second
+	// appFailuresMax is how many questions in a row may fail. The scheduler restarts when a worker joins.
+	appFailuresMax = 5
 )
 
 // JobCommand returns vcnctl job.
@@ -131,11 +131,11 @@ func startAppCommand(a *app.App) *cobra.Command {
 func awaitApp(ctx context.Context, a *app.App, f frontendFiles, name string) (api.Job, error) {
 	for note, failures := a.NoteChanges(), 0; ; pause.For(ctx, appPollEvery) {
 		list, err := f.Jobs(ctx, f.date.Reservation, f.account)
-if err != nil && ctx.Err() == nil && failures < appFailuresMax {
-failures++
-continue
-}
-failures = 0
+		if err != nil && ctx.Err() == nil && failures < appFailuresMax {
+			failures++
+			continue
+		}
+		failures = 0
 		job, _ := list.OfApp(f.account, name)
 		if err != nil || job.Ready || !job.State.Open() {
 			return job, err

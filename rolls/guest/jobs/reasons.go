@@ -45,6 +45,8 @@ func setState(j *guestapi.Job, state, reason, exitCode string) {
 		j.State = guestapi.JobSucceeded
 	case strings.HasPrefix(state, "CANCELLED"):
 		j.State = guestapi.JobCancelled
+	case state == "FAILED" && reason == "BadConstraints": // it never ran, though Slurm records a signal
+		j.State, j.Reason = guestapi.JobFailed, "it asked for more than the cluster has"
 	case state == "FAILED", failureReasons[state] != "":
 		j.State, j.Reason = guestapi.JobFailed, cmp.Or(failureReasons[state], exitText(exitCode))
 	case state == "RUNNING":

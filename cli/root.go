@@ -72,6 +72,7 @@ func rootWith(a *app.App, tasks []task) *cobra.Command {
 
 	addCommands(a, root, tasks)
 	strictFlags(root)
+	completeFlags(a, root)
 	return root
 }
 

@@ -11,7 +11,7 @@ type NodeShape struct {
 	Memory Quantity `json:"memory,omitempty" doc:"256MiB-4TiB; default 512MiB"`
 	Disk   Quantity `json:"disk,omitempty" doc:"4GiB-16TiB; default 4GiB"`
 
-	Limits NodeLimits `json:"limits,omitzero" change:"in place" doc:"rates of disks and network. A limit can be raised and lowered, but not removed"`
+	Limits NodeLimits `json:"limits,omitzero" change:"in place" doc:"rates of disks and network. A limit can be raised, lowered and removed"`
 }
 
 // Size returns the shape without its limits. A node that runs cannot change that part.

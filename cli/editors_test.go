@@ -95,7 +95,7 @@ const (
 // otherCommands have flags, but read, create, remove or do one thing. Some are short forms of change.
 var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval deny, audit, blueprint course, ca, ca retire, ca rotate, ca status, calendar, calendar feed,
 	context add, cp, doctor, events, extend, grow, host check, host cordon, host drain, host forget, host install, host maintenance, host reboot, host uncordon,
-	files collect, files copy, files download, files hand-out, files rename, job cancel, job list, job output, job start,
+	files collect, files copy, files download, files hand-out, files rename, host pprof, job cancel, job list, job output, job start,
 	image build, image import, image packages, image remove, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
 	node console, node reinstall, node restart, node start, node stop, open, package search, park, pool add, pool remove, pool retire, pool set, price set,
 	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series open, shrink, simulate,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 
 	"vcn/api"
 )
@@ -27,4 +28,12 @@ func (c *Client) Fix(ctx context.Context) ([]api.Finding, error) {
 func (c *Client) Report(ctx context.Context) ([]byte, error) {
 	archive, err := get[string](ctx, c, api.PathReport, nil)
 	return []byte(archive), err
+}
+
+// HostPprof returns a profile of a host's vcnd, for go tool pprof. kind is cpu, heap, allocs or goroutine. That of the
+// processor takes some seconds.
+func (c *Client) HostPprof(ctx context.Context, host, kind string, seconds int) ([]byte, error) {
+	profile, err := ask[string](ctx, c, call{method: http.MethodGet, path: api.PathHosts + "/" + url.PathEscape(host) + "/pprof",
+		query: given(params{"kind": kind, "seconds": number(seconds)}), repeatable: true, wait: time.Duration(seconds) * time.Second})
+	return []byte(profile), err
 }

@@ -19,7 +19,7 @@ func HostCommand(a *app.App) *cobra.Command {
 		app.ListOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
 			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM", "DEVICES(FREE/ALL)", "LABELS", "SHARES"}, hostRow),
-		guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a))
+		guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a), pprofCommand(a))
 }
 
 func hostRow(h api.Host) []string {

@@ -283,6 +283,7 @@ var calls = map[string][]call{
 	"POST /v1/pools/retire":                           {{by: operators, path: "/v1/pools/retire", body: `{"vlans":"190-199"}`, status: 200}},
 	"POST /v1/pools/gateway":                          {{by: operators, path: "/v1/pools/gateway", body: `{"publicGateway":"192.0.2.254"}`, status: 200}},
 	"POST /v1/pools/remove":                           {{by: operators, path: "/v1/pools/remove", body: `{"vlans":"300-309"}`, status: 200}},
+	"GET /v1/hosts/{id}/pprof":                        {{by: operators, path: "/v1/hosts/h1/pprof?kind=goroutine", status: 200}},
 	"PUT /v1/policy":                                  {{by: operators, path: "/v1/policy", body: `{"holdsMax":3}`, status: 200}},
 	"POST /v1/images":                                 {{by: owners, path: "/v1/images", body: `{"rolls":["{roll}"]}`, status: 202, foreign: 422}},
 	"GET /v1/tokens":                                  {{by: operators, path: "/v1/tokens", status: 200, shows: "{token}"}},

@@ -171,8 +171,9 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 					if path == api.PathLedgerExport && status == "200" && form == "text/csv" && c.Schema.Type == "string" {
 						continue // a file for spreadsheets
 					}
-					if path == api.PathSnapshot && status == "200" && form == "application/octet-stream" && c.Schema.Type == "string" {
-						continue // a file for vcnd restore
+					isFile := path == api.PathSnapshot || path == api.PathHosts+"/{id}/pprof"
+					if isFile && status == "200" && form == "application/octet-stream" && c.Schema.Type == "string" {
+						continue // a file for vcnd restore, or for go tool pprof
 					}
 					if path == api.PathReport && status == "200" && form == "application/zip" && c.Schema.Type == "string" {
 						continue // a file for a bug report

@@ -95,6 +95,7 @@ func (s *Server) registerOperations(c Control) {
 	tokenRoutes{s, c}.registerTokens()
 	snapshotRoutes{s, c}.registerSnapshots()
 	s.registerRestart()
+	s.registerPprof()
 	installRoutes{s, c}.registerInstalls()
 	doctorRoutes{s, c}.registerDoctor()
 	doctorRoutes{s, c}.registerReport()
@@ -148,6 +149,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},
 		{"GET " + pathName, caller.Cooperate, s.serveName},
 		{"GET " + pathReportPart, caller.Cooperate, s.serveReportPart},
+		{"GET " + pathPprof, caller.Cooperate, s.servePprof},
 		{"POST " + agentclient.PathRenew, caller.Cooperate, agentRoutes{s, c}.serveRenew},
 		{"POST " + agentclient.PathLease, caller.Cooperate, agentRoutes{s, c}.serveLease},
 		{"POST " + agentclient.PathVouch, caller.Cooperate, s.serveVouch},

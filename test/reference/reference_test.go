@@ -210,7 +210,7 @@ func (r *reference) section(path string, t reflect.Type, change string) {
 		if f.nested != nil {
 			example = "[below](#" + strings.ToLower(strings.ReplaceAll(f.path, ".", "")) + ")"
 		} else if v := r.exampleOf(f.path); v != "" {
-			example = "`" + v + "`"
+			example = "`" + strings.ReplaceAll(v, "\n", `\n`) + "`" // a row of a table has one line
 			r.shown[f.of] = true
 		} else if !r.shown[f.of] {
 			r.missing = append(r.missing, f.path+" has no example in testdata")

@@ -62,6 +62,7 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-guest, vcn-installer, vcn-measur
 	install -d "$(DESTDIR)$(BINDIR)" "$(DESTDIR)$(UNITDIR)"
 	install -m 755 $(INSTALLED) "$(DESTDIR)$(BINDIR)/"
 	@if [ -d build/clients ]; then install -Dm 644 -t "$(DESTDIR)$(PREFIX)/share/vcn/clients" build/clients/*.gz; fi
+	@if [ -d build/manual ]; then cd build && find manual -type f -exec install -Dm 644 {} "$(abspath $(DESTDIR)$(PREFIX))/share/vcn/{}" ';'; fi
 	@for u in vcnd.service vcnd-target.service; do \
 		echo "$(DESTDIR)$(UNITDIR)/$$u"; \
 		sed 's|^ExecStart=[^ ]*/vcnd|ExecStart=$(BINDIR)/vcnd|' "deploy/$$u" >"$(DESTDIR)$(UNITDIR)/$$u" && chmod 644 "$(DESTDIR)$(UNITDIR)/$$u" || exit 1; \
@@ -74,7 +75,11 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-guest, vcn-installer, vcn-measur
 clients: build-deps ## vcnctl for macOS, Windows and Linux, in build/clients; hosts offer these for download
 	@deploy/clients "$(LDFLAGS)"
 
-package: build clients ## a Debian package for hosts and for vcnctl, in build/
+docs: build-deps ## the manual as a site with a search, in build/manual; hosts serve it
+	@deploy/install-deps docs
+	@deploy/manual/build
+
+package: build clients docs ## a Debian package for hosts and for vcnctl, in build/
 	@deploy/package
 
 REPOSITORY ?= build/repository

@@ -92,7 +92,7 @@ func (d *Daemon) build() error {
 	if err != nil {
 		return fmt.Errorf("make API: %w", err)
 	}
-	if d.pages, err = webui.New(webui.Config{API: d.web.Public(), Name: d.cfg.Name, Version: Version, Site: d.site(), Programs: clientPrograms(), Log: d.log.With("component", "webui")}); err != nil {
+	if d.pages, err = webui.New(webui.Config{API: d.web.Public(), Name: d.cfg.Name, Version: Version, Site: d.site(), Programs: sharedFiles("clients"), Log: d.log.With("component", "webui")}); err != nil {
 		return fmt.Errorf("make web interface: %w", err)
 	}
 	d.agents = agentclient.New(agentclient.Config{

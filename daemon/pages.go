@@ -16,7 +16,7 @@ func (d *Daemon) site() webui.Site {
 	if err != nil {
 		d.log.Warn("the pages show vcn's logo", "err", err)
 	}
-	return webui.Site{Name: c.Name, Contact: c.Contact, Help: c.Help, Logo: logo, LogoType: c.LogoType()}
+	return webui.Site{Name: c.Name, Contact: c.Contact, Help: c.Help, Logo: logo, LogoType: c.LogoType(), Manual: sharedFiles("manual")}
 }
 
 // readCatalogue reads the site's blueprints. A wrong one keeps no host from starting: it becomes a warning of the host.
@@ -33,16 +33,16 @@ func (d *Daemon) entriesToBuild() []api.CatalogueEntry {
 	return d.blueprints
 }
 
-// clientPrograms returns the directory with vcnctl for other machines: in a build it is beside vcnd, and
+// sharedFiles returns a directory that comes with vcnd: in a build it is beside vcnd, and
 // in an installation under the same prefix.
-func clientPrograms() fs.FS {
+func sharedFiles(name string) fs.FS {
 	self, err := os.Executable()
 	if err != nil {
 		return nil
 	}
-	dir := filepath.Join(filepath.Dir(self), "clients")
+	dir := filepath.Join(filepath.Dir(self), name)
 	if _, err := os.Stat(dir); err != nil {
-		dir = filepath.Join(filepath.Dir(self), "..", "share", "vcn", "clients")
+		dir = filepath.Join(filepath.Dir(self), "..", "share", "vcn", name)
 	}
 	return os.DirFS(dir)
 }

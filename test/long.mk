@@ -25,6 +25,10 @@ TestFirstVisitInFirefox: firefox-deps
 firefox-deps: test-deps
 	@deploy/install-deps firefox
 
+TestMonitoring: monitoring-deps
+monitoring-deps: test-deps docs
+	@deploy/install-deps monitoring
+
 lab-guest: build build/vcn-lab ## a cluster on two lab machines, of Debian 13 and 12, installed as by an operator
 	$(TEST) $(TAGGED)labguest $(LAB_GUESTS)
 

@@ -10,8 +10,8 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
-	"vcn/fsm/model"
 	"vcn/daemon/httpapi/frontendtest"
+	"vcn/fsm/model"
 	"vcn/rolls/guestapi"
 )
 
@@ -30,9 +30,9 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 			CPUSeconds: now.Sub(c.Created).Seconds() / 2, MemoryUsedBytes: new(int64(200 << 20)), DiskReadBytes: 300 << 20, SentBytes: 100 << 10}}}
 	}
 	s.load = busyHalfHour()
-var queue frontendtest.Queue
-queue.Submit(guestapi.Job{Name: "frames.sh", Account: "alice", State: guestapi.JobWaiting, CPUs: 2})
-s.frontends.Run = queue.Run
+	var queue frontendtest.Queue
+	queue.Submit(guestapi.Job{Name: "frames.sh", Account: "alice", State: guestapi.JobWaiting, CPUs: 2})
+	s.frontends.Run = queue.Run
 	b := s.browser(s.token("studio"))
 	b.Go(page(c))
 	b.Until("document.querySelector('.steps .running')")

@@ -143,7 +143,7 @@ func (s *Server) show(w http.ResponseWriter, v *visit, name, title, section stri
 
 // render answers with a page in its layout.
 func (s *Server) render(w http.ResponseWriter, status int, name string, data view) {
-	data.Host, data.Version, data.Site, data.Now = s.cfg.Name, s.cfg.Version, s.cfg.Site, s.cfg.Now()
+	data.Host, data.Version, data.Now = s.cfg.Name, s.cfg.Version, s.cfg.Now()
 	if data.Who != nil {
 		data.Stale = data.Who.stale
 	}
@@ -171,6 +171,7 @@ func (s *Server) part(page, part string, data view) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	data.Site = s.cfg.Site
 	var b bytes.Buffer
 	err = t.ExecuteTemplate(&b, part, data)
 	return fillTimes(b.Bytes(), data.Zone, s.cfg.Now()), err

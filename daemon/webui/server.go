@@ -68,6 +68,7 @@ func (s *Server) routes() http.Handler {
 	pages.HandleFunc("GET /download", s.showDownloads)
 	pages.HandleFunc("GET /download/{file}", s.serveProgram)
 	pages.HandleFunc("GET /logo", s.serveLogo)
+	pages.HandleFunc("GET "+pathManual, s.serveManual)
 	pages.HandleFunc("GET /login", s.showLogin)
 	pages.HandleFunc("POST /login", s.login)
 	pages.HandleFunc("GET /logout", s.page(s.askLogout))

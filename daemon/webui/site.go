@@ -2,6 +2,7 @@ package webui
 
 import (
 	"bytes"
+	"io/fs"
 	"net/http"
 	"net/mail"
 	"strings"
@@ -16,6 +17,8 @@ type Site struct {
 	// Logo is a picture, and LogoType its media type.
 	Logo     []byte
 	LogoType string
+	// Manual has the site that make docs builds. It may be nil or empty.
+	Manual fs.FS
 }
 
 // ContactURL returns where the contact leads, or "" if it is plain text.

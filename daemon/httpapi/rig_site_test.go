@@ -117,7 +117,7 @@ func (s *site) newTenant(project, debian string) tenant {
 	}
 	decode[api.Image](t, s.ask(controltest.HostID(0), token.Secret, "PUT", api.PathImported+"/"+project+"-image", rawDisk), 201)
 	cluster := controltest.Spec(project+"-parked", 1)
-	cluster.Project, cluster.Rolls, cluster.Packages = project, []string{project + "-roll"}, []string{debian}
+	cluster.Project, cluster.Rolls, cluster.Packages = project, []string{project + "-roll", "slurm"}, []string{debian}
 	parked := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)
 	cluster.Name = project + "-lab"
 	lab := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)

@@ -196,6 +196,11 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
 
+	"GET /v1/reservations/{id}/accounts/{account}/jobs":              notPassedOn,
+	"GET /v1/reservations/{id}/accounts/{account}/jobs/{job}/output": notPassedOn,
+
+	"GET /v1/hosts/{id}/pprof":                                 "always",
+	"GET /v1/catalogue":                                        "always",
 	"GET /v1/reservations/{id}/usage/accounts":                 "always",
 	"DELETE /v1/reservations/{id}/accounts/{account}/programs": "never",
 }

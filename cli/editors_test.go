@@ -93,7 +93,8 @@ const (
 )
 
 // otherCommands have flags, but read, create, remove or do one thing. Some are short forms of change.
-var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval deny, audit, blueprint course, ca, ca retire, ca rotate, ca status, calendar, calendar feed,
+var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval deny, audit, blueprint course, blueprint list,
+	ca, ca retire, ca rotate, ca status, calendar, calendar feed,
 	context add, cp, doctor, events, extend, grow, host check, host cordon, host drain, host forget, host install, host maintenance, host reboot, host uncordon,
 	files collect, files copy, files download, files hand-out, files rename, host pprof, job cancel, job list, job output, job start,
 	image build, image import, image packages, image remove, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,

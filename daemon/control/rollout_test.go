@@ -43,7 +43,7 @@ func wantOutdated(t *testing.T, r *controltest.Rig, id string, want ...string) {
 var theFrontend = api.ReinstallRequest{Nodes: []string{api.FrontendName}}
 
 func TestWorkersWaitOnlyForRollsThatServeThemFromTheFrontend(t *testing.T) {
-	for roll, waits := range map[string]bool{"python": false, "jupyter": false, "openmpi": false, "accounting": true, "scratch": true} {
+	for roll, waits := range map[string]bool{"python": false, "jupyter@1.2": false, "jupyter": true, "openmpi": false, "accounting": true, "scratch": true} {
 		t.Run(roll, func(t *testing.T) {
 			r := controltest.New(t, controltest.Options{})
 			id := inState(t, r, "active")

@@ -124,9 +124,10 @@ func (s projectRoutes) setProjectDefault(ctx context.Context, _ *BodyIn, limits 
 // knownProjects returns the projects that have a row or usage and that the caller reaches, and the caller's own.
 func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 	by := map[string]*api.Project{}
-	if who.Project != "" && who.Reaches(who.Project) && v.HasProject(who.Project) {
+	if who.Reaches(who.Project) && v.HasProject(who.Project) {
 		by[who.Project] = &api.Project{Name: who.Project}
 	}
+	delete(by, "") // the caller may have no project of its own
 	for _, name := range v.LedgerProjects() {
 		if who.Reaches(name) {
 			by[name] = &api.Project{Name: name}

@@ -44,7 +44,7 @@ func (u *pastUse) addReservation(r *model.Reservation, runsWorkers bool) {
 		if u.hosts[n.Host] {
 			here = here.Plus(n.Needs())
 		}
-		if u.hosts[n.Storage] {
+		if u.hosts[n.Location().Server()] {
 			here = here.Plus(n.DiskNeeds())
 		}
 		for pool, count := range n.Devices.All() {
@@ -72,7 +72,7 @@ func (o overview) roomOver(row string, hosts map[string]bool, capacity calendar.
 		u.addReservation(&o.past.reservations[i], row == string(api.ClassCompute))
 	}
 	for _, d := range o.past.volumes {
-		if hosts[d.Host] {
+		if hosts[d.Location().Server()] {
 			u.add(d.Created, time.Time{}, model.DiskNeeds(d.SizeBytes))
 		}
 	}

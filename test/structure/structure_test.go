@@ -84,7 +84,7 @@ var ours = map[string][]string{
 	"daemon/recovery":            {"api", "fsm", "rolls"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},
-	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/bugreport", "daemon/doctor", "daemon/httpapi", "internal"},
+	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/bugreport", "daemon/doctor", "daemon/httpapi", "rolls/guestapi", "internal"},
 	"daemon/httpapi/diskstore":   {"api", "fsm", "hostops"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/httpapi/present":     {"api", "fsm", "internal"},

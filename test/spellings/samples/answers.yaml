@@ -40,3 +40,5 @@
 /v1/projects/studio/members: {items: [{id: mine, subject: mine, account: mine, role: member, known: true, keys: 1}]}
 /v1/tokens/self: {kind: project, project: studio}
 /v1/me: {id: alice, profile: {account: alice, keys: [$KEY]}}
+/v1/courses/running: {id: running, name: running, project: studio, account: mine}
+/v1/workspaces/running_mine: {dates: [{reservation: running, name: running, usable: true}]}

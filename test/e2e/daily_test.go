@@ -153,6 +153,9 @@ func TestVSCodeRunsAsAJob(t *testing.T) {
 	reserveBlueprint(t, alice, "lab", "autoscaling", "--up-to", "1", "--memory", "1536MiB", "--rolls", "vscode")
 	awaitState(t, "lab", api.StateActive, imagesMax+provisionMax)
 	alice.run(t, researchMax, "lab", api.FrontendName, "touch thesis.tex && vcn-env add vscode /usr/local/share/vscode.yml </dev/null")
+	// code-server gives its second process ten seconds to start, which an emulated CPU cannot do.
+	alice.run(t, researchMax, "lab", api.FrontendName, `file=$(find /apps/envs/vscode-1/ -path '*/out/node/wrapper.js') &&
+sudo sed -i 's/= 10000;/= 600000;/' $file && grep -q 600000 $file`)
 	typeIn(t, 2*provisionMax, t.TempDir(), "vcnctl job start lab vscode || { vcnctl ssh lab -i "+alice.key+" -- 'cat .vcn-apps/*.log'; false; }")
 	b := browser.Open(t, loginPage())
 	b.JS(fmt.Sprintf("location = %q", strings.TrimSpace(ctl(t, "open", "lab", "vscode"))))

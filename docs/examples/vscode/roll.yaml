@@ -6,9 +6,8 @@ apps:
   - name: vscode
     title: VS Code on a worker
     description: An editor with cores and memory of its own
-    # code-server gives its second process ten seconds to start. Compiling it ahead helps a slow worker.
     start: >-
-      module load vscode && export NODE_COMPILE_CACHE="$HOME/.cache/node" && code-server --version &&
+      module load vscode &&
       exec code-server --socket "$VCN_SOCKET" --auth none
       --disable-telemetry --disable-update-check --idle-timeout-seconds 3600 "$HOME"
 apply:

@@ -189,7 +189,8 @@ func (t *tx) keepHomesAfter(r *model.Reservation) error {
 	v, ok := t.dataVolume(r.Project, r.Spec.HomeVolume())
 	after := max(r.Access.After, timeToFetch(r))
 	until := r.Over().Add(after)
-	if after == 0 || !ok || v.Expires.IsZero() || !until.After(later(v.Expires, t.now)) {
+	expiresTooSoon := ok && !v.Expires.IsZero() && until.After(later(v.Expires, t.now))
+	if after == 0 || !expiresTooSoon {
 		return nil
 	}
 	t.dataEvent(v, "kept", "it has the homes of %s: kept %s", r.Name, keptText(until))

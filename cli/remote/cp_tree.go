@@ -119,8 +119,10 @@ func copyEnded(a *app.App, r treecopy.Report, err, ended error) error {
 		a.Note("links that point outside the copy may not work at their new place: %d, such as %s", r.Outward, app.Printable(r.Example))
 	}
 	var exit *exec.ExitError
+	sshHasFailed := errors.As(ended, &exit) && exit.ExitCode() == sshFailed
+	hasOtherCause := err != nil && !errors.Is(err, treecopy.ErrCutOff)
 	switch {
-	case errors.As(ended, &exit) && exit.ExitCode() == sshFailed && (err == nil || errors.Is(err, treecopy.ErrCutOff)):
+	case sshHasFailed && !hasOtherCause:
 		a.Note("the copy is not complete: ssh failed")
 		return &app.SilentExit{Code: sshFailed}
 	case err != nil:

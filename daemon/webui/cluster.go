@@ -128,7 +128,8 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		}
 		body.Invited = len(codes)
 		isMember := v.person().Profile.Account != "" && !v.Operator()
-		body.Joins = isMember && !body.Own && body.Account != "" && c.Opens == ""
+		usesOthersAccount := !body.Own && body.Account != ""
+		body.Joins = isMember && usesOthersAccount && c.Opens == ""
 		if body.Volumes, err = otherVolumes(ctx, v, c); err != nil {
 			return nil, err
 		}

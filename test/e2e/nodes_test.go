@@ -78,7 +78,7 @@ srun -Q --x11 bash -c 'n=${DISPLAY#*:}; head -n 1 </dev/tcp/127.0.0.1/$((6000 + 
 `
 	habitsSay = `UTF-8
 /usr/bin/rsync /usr/bin/xauth /usr/share/man/man1/sbatch.1.gz
- this job waits until the cluster grows
+ this job cannot start until the cluster grows
  this job cannot start
  this job waits until the slot is extended
 MaxJobCount

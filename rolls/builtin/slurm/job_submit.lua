@@ -126,7 +126,7 @@ local function size(job, partition)
 		if memory > 0 then needs = string.format("%s, memory: %.0f MiB", needs, memory) end
 		slurm.log_user("this job cannot start: it needs more on one worker (%s) than any worker has (%s)", needs, sizes)
 	elseif number(job.min_nodes, 0) > partition.total_nodes then
-		slurm.log_user("this job waits until the cluster grows: it asks for %d nodes, and partition %s has %d",
+		slurm.log_user("this job cannot start until the cluster grows: it asks for %d nodes, and partition %s has %d",
 			job.min_nodes, partition.name, partition.total_nodes)
 	elseif number(job.min_cpus, 0) > partition.total_cpus then
 		slurm.log_user("this job waits until the cluster grows: it asks for %d cores, and partition %s has %d",

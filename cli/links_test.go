@@ -101,6 +101,7 @@ func TestCourseIsOpenedAndGetsADate(t *testing.T) {
 		h.says(t, "series access course --after 2w -o json", 0, `"weeklySeconds": 72000`)
 		h.says(t, "series open course", 0, "course-open")
 		h.says(t, "series add course", app.ExitUsage, "--start")
+		h.says(t, "series add course --start 2026-12-16T09:00 --dry-run", 0, "The date fits. Nothing was booked.")
 		h.says(t, "series add course --start 2026-12-16T09:00", 0, "course-20261216")
 	})
 }

@@ -56,3 +56,9 @@ func (c *Client) SetCourseAccess(ctx context.Context, ref string, ch api.AccessC
 func (c *Client) AddDate(ctx context.Context, series string, r api.DateRequest, key string) (api.Reservation, error) {
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathSeries + "/" + url.PathEscape(series) + "/dates", body: r, key: key, repeatable: key != ""})
 }
+
+// PlanDate answers what AddDate would book and cost, and books nothing.
+func (c *Client) PlanDate(ctx context.Context, series string, r api.DateRequest) (api.Plan, error) {
+	return ask[api.Plan](ctx, c, call{method: http.MethodPost, path: api.PathSeries + "/" + url.PathEscape(series) + "/dates",
+		query: url.Values{"dryRun": {"true"}}, body: r, repeatable: true})
+}

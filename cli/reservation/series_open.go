@@ -12,47 +12,57 @@ import (
 	"vcn/cli/progress"
 )
 
-// booksOne gives a command the flags for waiting, and has it book one reservation of the course that it names.
-func booksOne(a *app.App, cmd *cobra.Command, call func(ctx context.Context, c *client.Client, course, key string) (api.Reservation, error)) *cobra.Command {
-	var f reserveFlags
-	waitFlags(cmd.Flags(), &f.wait, &f.waitMax)
-	cmd.Args, cmd.ValidArgsFunction = app.ExactArgs(1, "a NAME"), completeSeries(a)
-	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
-		if err := progress.CheckWait(cmd.Flags(), f.wait, false); err != nil {
-			return err
-		}
-		return book(ctx, a, f, args[0], func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
-			return call(ctx, c, args[0], key)
-		})
-	})
-	return cmd
-}
-
 func seriesOpenCommand(a *app.App) *cobra.Command {
-	return booksOne(a, &cobra.Command{
+	var f reserveFlags
+	cmd := &cobra.Command{
 		Use: "open NAME", Short: "Open a course outside its dates",
 		Long: `Books the frontend of a course alone, with its homes and accounts, as NAME-open. It is
 prolonged while somebody works there, and ends when it is idle or a date needs the homes.
 If the course runs already, nothing is booked.`,
 		Example: app.Examples("To prepare the next date", "vcnctl series open course --wait", "Close it at once", "vcnctl release course-open"),
-	}, func(ctx context.Context, c *client.Client, course, _ string) (api.Reservation, error) {
-		return c.OpenCourse(ctx, course)
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+	}
+	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if err := progress.CheckWait(cmd.Flags(), f.wait, false); err != nil {
+			return err
+		}
+		return book(ctx, a, f, args[0], func(ctx context.Context, c *client.Client, _ string) (api.Reservation, error) {
+			return c.OpenCourse(ctx, args[0])
+		})
 	})
+	waitFlags(cmd.Flags(), &f.wait, &f.waitMax)
+	return cmd
 }
 
 func seriesAddCommand(a *app.App) *cobra.Command {
+	var f reserveFlags
 	var when api.DateRequest
-	cmd := booksOne(a, &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add a date to a series",
 		Long: `Books one more date like the last one, with the same people, homes and links. Links that
 have ended do not come back; vcnctl series access keeps them after the last date.`,
 		Example: app.Examples("A date for questions", "vcnctl series add course --start 2031-01-14T10:00 --for 90m", "Now", "vcnctl series add course --start asap --wait"),
-	}, func(ctx context.Context, c *client.Client, course, key string) (api.Reservation, error) {
-		r, err := c.AddDate(ctx, course, when, key)
-		return r, inFlags(a, specFlags{}, err)
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+	}
+	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if err := progress.CheckWait(cmd.Flags(), f.wait, f.dryRun); err != nil {
+			return err
+		}
+		if f.dryRun {
+			return app.Show(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) {
+				plan, err := c.PlanDate(ctx, args[0], when)
+				return plan, inFlags(a, specFlags{}, err)
+			}, func(plan api.Plan) { showPlan(a, "The date", plan) })
+		}
+		return book(ctx, a, f, args[0], func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
+			r, err := c.AddDate(ctx, args[0], when, key)
+			return r, inFlags(a, specFlags{}, err)
+		})
 	})
+	waitFlags(cmd.Flags(), &f.wait, &f.waitMax)
 	cmd.Flags().StringVar(&when.Start, "start", "", "asap, or a time, such as 2030-12-01T09:00 in the series' zone")
 	app.LengthVar(cmd.Flags(), &when.For, "for", "", "length of the date, such as 90m (default: that of the last one)")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "say what would be booked and what it costs, and book nothing")
 	return cmd
 }
 

@@ -73,6 +73,11 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner(), Asked: q.Requested})
 }
 
+// PlanDate says what AddDate would book.
+func (c *Control) PlanDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (api.Plan, error) {
+	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner()})
+}
+
 // openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses.
 type openingTask struct {
 	c    *Control

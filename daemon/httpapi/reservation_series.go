@@ -3,6 +3,9 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"reflect"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -15,6 +18,7 @@ type seriesControl interface {
 	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	AddDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (*model.Reservation, error)
+	PlanDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (api.Plan, error)
 	CancelSeries(ctx context.Context, who caller.Caller, id string) error
 }
 
@@ -27,8 +31,13 @@ func (s seriesRoutes) registerSeries() {
 		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
 			"With from, it changes that date and all that follow, also one that runs, and none if one of them refuses; the answer has no series then. "+
 			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, byName...)), s.changeSeries)
-	addRequest(s, repeats(withKey, operation("addDate", http.MethodPost, one+"/dates", "Book one more date",
-		"It is like the last date, and has the same accounts, homes and links.", 201, caller.Book, byName...)), s.addDate)
+	addDate := repeats(withKey, operation("addDate", http.MethodPost, one+"/dates", "Book one more date",
+		"It is like the last date, and has the same accounts, homes and links.", 201, caller.Book, byName...))
+	addDate.Responses = map[string]*huma.Response{
+		"200": jsonAnswer(s, "With dryRun=true: what would be booked", reflect.TypeFor[api.Plan]()),
+		"201": jsonAnswer(s, "Created", reflect.TypeFor[api.Reservation]()),
+	}
+	addRequest(s, addDate, s.addDate)
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
@@ -102,14 +111,28 @@ func (s seriesRoutes) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[ap
 	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).Series(x)}, nil
 }
 
-func (s seriesRoutes) addDate(ctx context.Context, in *findKeyedIn, when api.DateRequest) (*oneOf[api.Reservation], error) {
-	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+type addDateIn struct {
+	FindIn
+	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	DryRun bool   `query:"dryRun" doc:"only say what would be booked"`
+	BodyIn
+}
+
+func (s seriesRoutes) addDate(ctx context.Context, in *addDateIn, when api.DateRequest) (*reserveOut, error) {
+	v := s.cfg.State.View()
+	x, err := ownedSeries.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
+	}
+	if in.DryRun {
+		plan, err := s.control.PlanDate(ctx, callerOf(ctx), x, when)
+		return &reserveOut{Status: http.StatusOK, Indexed: at(v.Index()), Body: plan}, err
 	}
 	r, err := s.control.AddDate(ctx, callerOf(ctx).WithKey(in.Key), x, when)
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, s.presenter(s.cfg.State.View()).Reservation(*r), nil)
+	v = s.cfg.State.View()
+	return &reserveOut{Status: http.StatusCreated, Indexed: at(v.Index()), Location: api.PathReservations + "/" + r.ID,
+		Body: s.presenter(v).Reservation(*r)}, nil
 }

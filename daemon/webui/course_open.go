@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -91,7 +92,15 @@ func (s *Server) addDate(w http.ResponseWriter, r *http.Request, v *visit, c cou
 		if at, err := api.ParseTimeIn(when.Start, v.Zone); err == nil { // else the API says what is wrong
 			when.Start = at.Format(time.RFC3339)
 		}
-		_, err := v.AddDate(r.Context(), c.ID, when, formKey(reserveForm{r.PostForm}, fmt.Append(nil, when)))
+		var err error
+		if r.PostForm.Has(previewField) {
+			err = previewDate(r.Context(), v, c, when)
+		} else {
+			_, err = v.AddDate(r.Context(), c.ID, when, formKey(reserveForm{r.PostForm}, fmt.Append(nil, when)))
+		}
+		if s.showPreview(w, r, v, err, "/courses/"+c.ID) {
+			return nil
+		}
 		if err == nil {
 			leadBack(w, r, "date", "/courses/"+c.ID)
 			return nil
@@ -99,4 +108,14 @@ func (s *Server) addDate(w http.ResponseWriter, r *http.Request, v *visit, c cou
 		b.Typed, b.Problem = r.PostForm, problemOf(err)
 	}
 	return s.showCourseForm(w, v, "course-date", "Add a date to "+c.Label(), b.Problem, b)
+}
+
+// previewDate returns the changePreview of one more date, or the reason why it cannot be booked.
+func previewDate(ctx context.Context, v *visit, c courseAt, when api.DateRequest) error {
+	plan, err := v.PlanDate(ctx, c.ID, when)
+	if err != nil {
+		return err
+	}
+	date := api.FieldChange{Field: "new date", To: plan.Start.Format(time.RFC3339) + " to " + plan.End.Format(time.RFC3339)}
+	return &changePreview{ChangePlan: api.ChangePlan{Name: c.Label(), Fields: []api.FieldChange{date}, Cost: plan.Cost}}
 }

@@ -38,13 +38,15 @@ func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
 6|ada|RUNNING|None|0:0|c0|1|10|20|90|long
 `)
 	s.stub("sacct", `echo '1|ada|COMPLETED|None|0:0|c0|1|1|2|3|vcn-ready
+2|ada|FAILED|BadConstraints|0:1|None assigned|9|10|None|10|wide
 3|ada|CANCELLED by 2001|None|0:0|None assigned|1|10|None|30|old
 4|ada|FAILED|None|3:0|c0|1|10|20|40|a|b'`)
 	var got []string
 	for _, j := range s.askAboutJobs(guestapi.JobsRequest{}).Jobs {
 		got = append(got, fmt.Sprintf("%s %s %s (%s)", j.ID, j.Name, j.State, j.Reason))
 	}
-	want := []string{"6 long running ()", "5_[2-9] sweep waiting (it waits for a worker)", "4 a|b failed (it exited with status 3)", "3 old cancelled ()"}
+	want := []string{"6 long running ()", "5_[2-9] sweep waiting (it waits for a worker)", "4 a|b failed (it exited with status 3)", "3 old cancelled ()",
+		"2 wide failed (it asked for more than the cluster has)"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,7 @@ func TestDailyWorkInABrowser(t *testing.T) {
 	b.Go(workspace + "/apps/jupyter-job/job")
 	b.Press("#stop-app")
 	b.Until(`document.querySelector("#start-app")`)
+	step(t, "idle", func(t *testing.T) { idleNotebookEnds(t, alice) })
 	awaitNoWorker(t, 15*time.Minute)
 	if out := ctl(t, "job", "output", "lab", must[api.JobList](t, "job", "list", "lab", "-l", "bob").Items[0].ID, "-l", "bob"); !strings.Contains(out, "ServerApp") {
 		t.Errorf("the job's output is:\n%s", out)
@@ -116,6 +118,16 @@ func jobsAreListedAndCancelled(t *testing.T, alice login) {
 if vcnctl job cancel lab "$job" -l bob; then exit 1; fi
 vcnctl job cancel lab "$job"
 vcnctl job list lab | grep cancelled`)
+}
+
+func idleNotebookEnds(t *testing.T, alice login) {
+	alice.run(t, askMax, "lab", api.FrontendName, "echo 'export VCN_IDLE_SECONDS=60' >>.profile")
+	typeIn(t, provisionMax, t.TempDir(), "vcnctl job start lab jupyter-job -l alice")
+	until(t, provisionMax, "the notebook to end by itself", func(ctx context.Context) (bool, string) {
+		jobs, err := query[api.JobList](ctx, "job", "list", "lab")
+		ended := slices.ContainsFunc(jobs.Items, func(j api.Job) bool { return j.Account == "alice" && j.State == api.JobSucceeded })
+		return ended, fmt.Sprint(jobs, err)
+	})
 }
 
 // TestFirstVisitInFirefox books the catalogue's notebook, and uses its terminal and JupyterLab.

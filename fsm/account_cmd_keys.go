@@ -46,7 +46,8 @@ func (c AccountKeysSet) apply(t *tx) error {
 		}
 		if !told {
 			told = true
-			t.event(old.ID, "", "accounts.changed", "%s: %s has other keys, %s", old.Name, c.Holder.Account, by("set", c.By))
+			format := t.reworded("%s: %s has other keys, %s", "%s: the keys of %s were %s")
+			t.event(old.ID, "", "accounts.changed", format, old.Name, c.Holder.Account, by("set", c.By))
 		}
 	}
 	if !found {

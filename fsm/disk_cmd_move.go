@@ -52,7 +52,8 @@ func (c DiskMove) apply(t *tx) error {
 	case !x.Until.After(t.now) || c.Drain && from.Drained.IsZero():
 		return fmt.Errorf("it need not leave host %s any more: %w", from.Name, ErrChanged)
 	}
-	t.transferEvent(&x, "moving", "%s from host %s to %s", by("it is moved", c.By), from.Name, t.hostName(c.To))
+	what := t.reworded("it is moved", "it is being moved")
+	t.transferEvent(&x, "moving", "%s from host %s to %s", by(what, c.By), from.Name, t.hostName(c.To))
 	return t.beginTransfer(x)
 }
 

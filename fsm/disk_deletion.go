@@ -101,9 +101,11 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	case !stays:
 		t.dropData(&row, d)
 	case keep > 0:
-		t.dataEvent(&row, "deleting", "it is deleted: %s; %s", d.Why, undeleteAdvice(&row))
+		t.dataEvent(&row, "deleting", t.reworded("it is deleted: %s; %s", "deleted: %s; %s"), d.Why, undeleteAdvice(&row))
 	default:
-		t.dataEvent(&row, "deleting", "it is deleted once its snapshot or backup is whole: %s", d.Why)
+		format := t.reworded("it is deleted once its snapshot or backup is whole: %s",
+			"it will be deleted once its snapshot or backup is complete: %s")
+		t.dataEvent(&row, "deleting", format, d.Why)
 	}
 }
 
@@ -221,7 +223,7 @@ func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
 	if v.Deleted != nil && v.Deleted.Index != t.index {
 		t.dataEvent(&row, "purged", "it cannot be taken back any more: %s", d.Why)
 	} else {
-		t.dataEvent(&row, "deleting", "it is deleted: %s", d.Why)
+		t.dataEvent(&row, "deleting", t.reworded("it is deleted: %s", "deleted: %s"), d.Why)
 	}
 	for host := range v.Location().Hosts() {
 		if t.forgotten(host) { // which reports no more
@@ -238,7 +240,7 @@ func (t *tx) dataGone(host string) {
 	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
 		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
 			t.forgetData(v)
-			t.dataEvent(v, "deleted", "it is gone from host %s", t.hostName(host))
+			t.dataEvent(v, "deleted", t.reworded("it is gone from host %s", "removed from host %s"), t.hostName(host))
 		}
 	}
 }

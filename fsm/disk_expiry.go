@@ -45,6 +45,8 @@ func (t *tx) expireData() {
 // warnOfExpiry tells the owners of a data volume when it is deleted. preface begins the sentence.
 func (t *tx) warnOfExpiry(v model.DataVolume, preface string) {
 	v.Reservation = v.Last // its owner wants to be told, perhaps
-	t.dataEvent(&v, "expires_soon", "%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
+	format := t.reworded("%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
+		"%sit will be deleted in %s, at %s, with all its files; vcnctl volume keep %s --for 30d keeps it")
+	t.dataEvent(&v, "expires_soon", format,
 		preface, api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
 }

@@ -111,7 +111,8 @@ func (t *tx) relocate(old, h *model.Host) error {
 	case h.Internal != old.Internal:
 		t.event("", h.ID, "host.address_changed", "host %s has changed its address from %s to %s", h.Name, old.Internal, h.Internal)
 	case h.Incarnation > old.Incarnation && old.Incarnation > 0:
-		t.event("", h.ID, "host.adopted", "host %s goes on on another machine", h.Name)
+		format := t.reworded("host %s goes on on another machine", "host %s has moved to another machine")
+		t.event("", h.ID, "host.adopted", format, h.Name)
 	}
 	return nil
 }

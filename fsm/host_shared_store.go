@@ -51,7 +51,9 @@ func (t *tx) bar(r *model.Reservation, n *model.Node) {
 			continue
 		}
 		if _, is := first[model.Bar](t.reader, tabBars, "id", key(h.StoreAddr)); !is {
-			t.event("", h.ID, "host.barred", "host %s is barred from %s until it is back and has removed its old nodes", h.Name, t.locationName(d.Location()))
+			format := t.reworded("host %s is barred from %s until it is back and has removed its old nodes",
+				"host %s is fenced off from %s until it is back and has removed its old nodes")
+			t.event("", h.ID, "host.barred", format, h.Name, t.locationName(d.Location()))
 		}
 		t.put(tabBars, &model.Bar{Host: h.ID, Addr: h.StoreAddr, Index: t.index})
 		t.touchDisk(d.Location())

@@ -24,7 +24,7 @@ func (c RollsRegister) apply(t *tx) error {
 		if had {
 			t.event("", "", "roll.changed", "roll %s@%s has new content", r.Name, r.Version)
 		} else {
-			t.event("", "", "roll.registered", "roll %s@%s is known", r.Name, r.Version)
+			t.event("", "", "roll.registered", t.reworded("roll %s@%s is known", "roll %s@%s is available"), r.Name, r.Version)
 		}
 	}
 	return nil

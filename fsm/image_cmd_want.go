@@ -95,7 +95,8 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		t.findImage(have[0], c.Recipe)
 	}
 	if !had {
-		t.event("", c.Builder, "image.wanted", "image of %s (%s) is wanted", c.Appliance, c.Recipe)
+		format := t.reworded("image of %s (%s) is wanted", "image of %s (%s) will be built")
+		t.event("", c.Builder, "image.wanted", format, c.Appliance, c.Recipe)
 	}
 	t.imageChanged(c.Recipe)
 	return nil

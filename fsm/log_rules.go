@@ -128,6 +128,7 @@ const (
 	recoveryMode              // hosts keep records, and a restored state is merged with them before it commands anything
 	homesInEndTexts           // texts about an end know that homes can expire, or be taken back
 	workersOwedWithFrontend   // workers are refunded while their frontend is
+	plainEventTexts           // events say "1 node", use the usual terms, and leave out the VLAN
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -145,7 +145,7 @@ func (e *edit) left(i int) {
 	}
 	t.event(r.ID, n.Host, "node.left", "%s has left %s", n.Name, r.Name)
 	if !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Leaving && !n.Extra() }) {
-		t.event(r.ID, "", "reservation.shrunk", "%s has %d nodes now", r.Name, len(r.Nodes))
+		t.event(r.ID, "", "reservation.shrunk", "%s has %s now", r.Name, t.countText(len(r.Nodes), "node"))
 	}
 }
 

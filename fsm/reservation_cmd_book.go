@@ -136,7 +136,7 @@ func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	if err := t.fitHomes(r, nil); err != nil {
 		return err
 	}
-	t.event(r.ID, "", "reservation.booked", "%s: %d nodes from %s to %s", r.Name, len(r.Nodes),
+	t.event(r.ID, "", "reservation.booked", "%s: %s from %s to %s", r.Name, t.countText(len(r.Nodes), "node"),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	t.save(r)
 	return t.takeVolumes(r)
@@ -188,7 +188,7 @@ func (t *tx) enlist(r *model.Reservation) error {
 		return err
 	}
 	now := r.Wait
-	t.event(r.ID, "", "reservation.waitlisted", "%s waits for %d nodes, to start from %s to %s", r.Name, len(r.Nodes),
+	t.event(r.ID, "", "reservation.waitlisted", "%s waits for %s, to start from %s to %s", r.Name, t.countText(len(r.Nodes), "node"),
 		now.Earliest.Format(time.RFC3339), now.Latest.Format(time.RFC3339))
 	t.save(r)
 	return t.takeVolumes(r)

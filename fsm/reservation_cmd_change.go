@@ -112,7 +112,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
-	t.event(r.ID, "", "reservation.changed", "%s: %s: %d nodes from %s to %s", r.Name, by("changed", c.By), len(r.Nodes),
+	t.event(r.ID, "", "reservation.changed", "%s: %s: %s from %s to %s", r.Name, by("changed", c.By), t.countText(len(r.Nodes), "node"),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	if r.Running() {
 		c.announce(t, r, old)

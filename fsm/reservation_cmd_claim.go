@@ -64,7 +64,9 @@ func (c ReservationClaim) apply(t *tx) error {
 	if err := t.pass(c.Passed, waiting, false, r); err != nil {
 		return err
 	}
-	t.event(r.ID, "", "reservation.booked", "%s has come free after %s: %d nodes from %s to %s", r.Name, waited, len(r.Nodes),
+	format := t.reworded("%s has come free after %s: %s from %s to %s",
+		"%s is booked after %s on the waitlist: %s from %s to %s")
+	t.event(r.ID, "", "reservation.booked", format, r.Name, waited, t.countText(len(r.Nodes), "node"),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	t.save(r)
 	if err := t.takeVolumes(r); err != nil {

@@ -58,7 +58,8 @@ func (c ReservationResume) apply(t *tx) error {
 		return err
 	}
 	t.remember(r.Project, c.Requested, r.ID)
-	t.event(r.ID, "", "reservation.booked", "%s is to come back: %d nodes from %s to %s", r.Name, len(r.Nodes),
+	format := t.reworded("%s is to come back: %s from %s to %s", "%s will resume: %s from %s to %s")
+	t.event(r.ID, "", "reservation.booked", format, r.Name, t.countText(len(r.Nodes), "node"),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	t.save(r)
 	if err := t.takeVolumes(r); err != nil {

@@ -332,7 +332,7 @@ func (t *tx) close(r *model.Reservation) {
 	}
 	closePhases(r, t)
 	text := r.Name + ": " + r.Message
-	if r.VLAN != 0 {
+	if r.VLAN != 0 && !t.has(plainEventTexts) {
 		text += fmt.Sprintf("; VLAN %d is free", r.VLAN)
 	}
 	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)

@@ -3,7 +3,6 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"vcn/api"
@@ -234,11 +233,11 @@ func (e *edit) markReady() {
 	if !r.ParkedAt.IsZero() {
 		t.rehold(r) // from now on a failure does not park it again
 	}
-	nodes := strconv.Itoa(len(r.Nodes))
+	nodes := t.countText(len(r.Nodes), "node")
 	if late := r.LeaveBehind(); late > 0 {
-		nodes = fmt.Sprintf("%d of %d", len(r.Nodes)-late, len(r.Nodes))
+		nodes = fmt.Sprintf("%d of %s", len(r.Nodes)-late, nodes)
 	}
-	t.event(r.ID, "", "reservation.ready", "%s is ready: %s nodes, %s after provisioning began",
+	t.event(r.ID, "", "reservation.ready", "%s is ready: %s, %s after provisioning began",
 		r.Name, nodes, t.now.Sub(r.Phases[0].Start).Round(time.Second))
 	if r.Asap || !r.Start.After(t.now) {
 		t.activate(r)
@@ -255,7 +254,8 @@ func (t *tx) provision(r *model.Reservation) {
 	t.setState(r, api.StateProvisioning)
 	r.Message, r.Conditions = "", nil
 	r.Phases = firstPhases(t.now)
-	t.event(r.ID, "", "reservation.provisioning", "%s: provisioning %d nodes begins", r.Name, len(r.Nodes))
+	format := t.reworded("%s: provisioning %s begins", "%s: provisioning %s")
+	t.event(r.ID, "", "reservation.provisioning", format, r.Name, t.countText(len(r.Nodes), "node"))
 	t.save(r)
 	t.touchAll(r.ID)
 	t.settle(r.ID)

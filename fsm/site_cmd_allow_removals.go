@@ -30,7 +30,9 @@ func (c RemovalsAllow) apply(t *tx) error {
 		}
 	}
 	t.touchHosts()
-	t.event("", "", "removals.allowed", "hosts may remove what no reservation names, said %s", c.By)
+	format := t.reworded("hosts may remove what no reservation names, said %s",
+		"%s allowed the hosts to remove nodes and disks that belong to no reservation")
+	t.event("", "", "removals.allowed", format, c.By)
 	return nil
 }
 

@@ -16,6 +16,7 @@ func (Formed) apply(t *tx) error {
 	c := *m
 	c.Formed = true
 	t.put(tabMeta, &c)
-	t.event("", "", "cluster.formed", "%d voters have joined; reservations are accepted", c.Expect)
+	format := t.reworded("%s have joined; reservations are accepted", "%s joined; reservations are accepted")
+	t.event("", "", "cluster.formed", format, t.countText(c.Expect, "voter"))
 	return nil
 }

@@ -41,7 +41,9 @@ func (c GroupFounded) apply(t *tx) error {
 	if err := t.skipIdentifiers(); err != nil {
 		return err
 	}
-	t.event("", "", "cluster.founded", "the control state goes on from %s; what happened later, until %s, is unknown",
+	format := t.reworded("the control state goes on from %s; what happened later, until %s, is unknown",
+		"the control state was restored as of %s; what happened later, until %s, is unknown")
+	t.event("", "", "cluster.founded", format,
 		c.From.UTC().Format(time.RFC3339), t.now.UTC().Format(time.RFC3339))
 	return nil
 }

@@ -37,6 +37,7 @@ func (c ClusterInit) apply(t *tx) error {
 	if err := t.addToken(c.Token); err != nil {
 		return err
 	}
-	t.event("", "", "cluster.init", "cluster %s made; waiting for %d voters", m.Name, m.Expect)
+	format := t.reworded("cluster %s made; waiting for %s", "site %s created; waiting for %s")
+	t.event("", "", "cluster.init", format, m.Name, t.countText(m.Expect, "voter"))
 	return nil
 }

@@ -60,7 +60,7 @@ trusts it by its name, as a browser does.`,
 
 func contextAdd(ctx context.Context, a *app.App, name string, replace, use bool) error {
 	if !contextName.MatchString(name) {
-		return app.Usage("the name is not right", "", api.FieldError{Field: "NAME", Value: name, Want: "1-63 letters, digits, '.', '_' or '-'"})
+		return app.Usage("invalid name", "", api.FieldError{Field: "NAME", Value: name, Want: "1-63 letters, digits, '.', '_' or '-'"})
 	}
 	cfg, err := a.LoadConfig()
 	if err != nil {

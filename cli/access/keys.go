@@ -101,14 +101,14 @@ func keysOf(a *app.App, text, path string) ([]string, error) {
 		}
 		return nil, app.Usage("a private key was given", "", api.FieldError{Field: "--key", Value: path, Want: f.Want})
 	case errors.As(err, &f):
-		return nil, app.Usage("the ssh public key is not right", "", api.FieldError{Field: "--key", Value: path, Want: forFile(f.Want, path)})
+		return nil, app.Usage("invalid ssh public key", "", api.FieldError{Field: "--key", Value: path, Want: forFile(f.Want, path)})
 	case err != nil:
 		return nil, err
 	case len(keys) == 0 && len(faults) == 0:
 		return nil, app.Usage("there is no key in the file", "", api.FieldError{Field: "--key", Value: path, Want: "a file with an ssh public key"})
 	case len(keys) == 0:
 		// Where all lines are wrong, the first cause is that of the file.
-		return nil, app.Usage("the ssh public key is not right", "", api.FieldError{Field: "--key", Value: path, Want: faults[0].Want})
+		return nil, app.Usage("invalid ssh public key", "", api.FieldError{Field: "--key", Value: path, Want: faults[0].Want})
 	}
 	for _, f := range faults[:min(len(faults), keyNotesMax)] {
 		a.Note("%s of %s is left out, as sshd would not use it: want %s", f.Field, path, f.Want)

@@ -140,7 +140,7 @@ func loginContext(a *app.App, args []string) (app.SavedContext, error) {
 	case cfg.Find(fresh.Name) != nil:
 		return fresh, app.Usage(fmt.Sprintf("there is a context %q already, which is no login at this site", fresh.Name), "Give another name with --context")
 	case fresh.Name != "" && !contextName.MatchString(fresh.Name):
-		return fresh, app.Usage("the name is not right", "", api.FieldError{Field: "--context", Value: fresh.Name, Want: "1-63 letters, digits, '.', '_' or '-'"})
+		return fresh, app.Usage("invalid name", "", api.FieldError{Field: "--context", Value: fresh.Name, Want: "1-63 letters, digits, '.', '_' or '-'"})
 	}
 	return fresh, nil
 }

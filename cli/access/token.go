@@ -44,7 +44,7 @@ A token that a person makes ends when that person is no manager of the project a
 				for i := range errs {
 					errs[i].Field = "--" + errs[i].Field
 				}
-				return app.Usage("the token is not right", "Try: vcnctl token create --help", errs...)
+				return app.Usage("invalid token", "Try: vcnctl token create --help", errs...)
 			}
 			ask := func(c *client.Client) (api.Token, error) { return c.CreateToken(ctx, req) }
 			return app.Show(ctx, a, "the token", ask, func(t api.Token) {

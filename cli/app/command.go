@@ -36,7 +36,7 @@ func (g *GlobalFlags) check() error {
 	if !slices.Contains([]string{OutputTable, OutputJSON, OutputYAML}, g.Output) {
 		value := g.Output
 		g.Output = OutputTable
-		return Usage("a flag's value is not right", "", api.FieldError{Field: "--output", Value: value, Want: "table, json or yaml"})
+		return Usage("invalid flag value", "", api.FieldError{Field: "--output", Value: value, Want: "table, json or yaml"})
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func FlagError(path string, err error) error {
 	case errors.As(cause, &number):
 		want = wantOfType[invalid.GetFlag().Value.Type()]
 	}
-	return Usage("a flag's value is not right", next,
+	return Usage("invalid flag value", next,
 		api.FieldError{Field: "--" + invalid.GetFlag().Name, Value: invalid.GetValue(), Want: want})
 }
 
@@ -78,7 +78,7 @@ func (a *App) ProblemOf(err error) *api.Problem {
 		c := *p
 		p = &c
 	case errors.As(err, &f):
-		p = api.Invalid("a value is not right", []api.FieldError{f})
+		p = api.Invalid("invalid value", []api.FieldError{f})
 	case errors.Is(err, client.ErrWrongCluster):
 		p = &api.Problem{Status: 421, Code: api.CodeWrongCluster, Detail: err.Error()}
 	case errors.Is(err, client.ErrUnavailable):
@@ -202,7 +202,7 @@ func FlagErrors(wrong []api.FieldError) error {
 	for i := range wrong {
 		wrong[i].Field = "--" + wrong[i].Field
 	}
-	return Usage("a flag's value is not right", "", wrong...)
+	return Usage("invalid flag value", "", wrong...)
 }
 
 // Exit tells the error of the command line args, and returns the exit code.

@@ -91,7 +91,7 @@ func (a *App) NamedZone(flag string) (*time.Location, error) {
 	}
 	zone, err := api.LoadZone(flag)
 	if f, ok := err.(api.FieldError); ok {
-		return nil, Usage("a flag's value is not right", "", api.FieldError{Field: "--zone", Value: flag, Want: f.Want})
+		return nil, Usage("invalid flag value", "", api.FieldError{Field: "--zone", Value: flag, Want: f.Want})
 	}
 	return zone, err
 }
@@ -142,7 +142,7 @@ func Absolute(field, text string, zone *time.Location) (string, error) {
 	}
 	t, err := api.ParseTimeIn(text, zone)
 	if f, ok := err.(api.FieldError); ok {
-		return "", Usage("a time is not right", "", api.FieldError{Field: field, Value: text, Want: f.Want})
+		return "", Usage("invalid time", "", api.FieldError{Field: field, Value: text, Want: f.Want})
 	}
 	return t.In(zone).Format(time.RFC3339), err
 }
@@ -161,7 +161,7 @@ func Moment(field, text string, zone *time.Location) (time.Time, error) {
 	}
 	t, err := api.ParseTimeIn(text, zone)
 	if f, ok := err.(api.FieldError); ok {
-		return t, Usage("a time is not right", "", api.FieldError{Field: field, Value: text, Want: f.Want})
+		return t, Usage("invalid time", "", api.FieldError{Field: field, Value: text, Want: f.Want})
 	}
 	return t, err
 }

@@ -138,13 +138,13 @@ func calendarRange(a *app.App, f calendarFlags) (from, until time.Time, err erro
 		return from, until, err
 	}
 	if f.days < 1 || f.days > calendarDaysMax {
-		return from, until, app.Usage("a flag's value is not right", "", api.FieldError{Field: "--days", Value: strconv.Itoa(f.days), Want: fmt.Sprintf("1 to %d", calendarDaysMax)})
+		return from, until, app.Usage("invalid flag value", "", api.FieldError{Field: "--days", Value: strconv.Itoa(f.days), Want: fmt.Sprintf("1 to %d", calendarDaysMax)})
 	}
 	if until.IsZero() {
 		until = from.In(zone).AddDate(0, 0, f.days)
 	}
 	if !until.After(from) {
-		return from, until, app.Usage("a flag's value is not right", "", api.FieldError{Field: "--until", Value: f.until, Want: "a time after " + a.ClockTime(from)})
+		return from, until, app.Usage("invalid flag value", "", api.FieldError{Field: "--until", Value: f.until, Want: "a time after " + a.ClockTime(from)})
 	}
 	return from, until, nil
 }
@@ -205,7 +205,7 @@ certificate of the hosts.`,
 				for i := range errs {
 					errs[i].Field = "--" + errs[i].Field
 				}
-				return app.Usage("the request is not right", "Try: vcnctl calendar feed --help", errs...)
+				return app.Usage("invalid request", "Try: vcnctl calendar feed --help", errs...)
 			}
 			return app.Show(ctx, a, "the feed", func(c *client.Client) (api.Feed, error) {
 				feed, err := c.CreateFeed(ctx, req)

@@ -53,7 +53,7 @@ func EventsCommand(a *app.App) *cobra.Command {
 
 func lastEvents(ctx context.Context, a *app.App, only client.EventFilter, follow bool) error {
 	if only.Last < 1 || only.Last > eventsLastMax {
-		return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--last", Value: strconv.Itoa(only.Last), Want: fmt.Sprintf("a number from 1 to %d", eventsLastMax)})
+		return app.Usage("invalid flag value", "", api.FieldError{Field: "--last", Value: strconv.Itoa(only.Last), Want: fmt.Sprintf("a number from 1 to %d", eventsLastMax)})
 	}
 	if follow && only.Kind != "" {
 		return app.Usage("--follow shows all kinds", "Leave out --kind, or --follow.")

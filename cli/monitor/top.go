@@ -81,7 +81,7 @@ func (f topFlags) check() error {
 		errs = append(errs, api.FieldError{Field: "--every", Value: f.every.String(), Want: "1s to 1h"})
 	}
 	if len(errs) > 0 {
-		return app.Usage("a flag's value is not right", "Try: vcnctl top --help", errs...)
+		return app.Usage("invalid flag value", "Try: vcnctl top --help", errs...)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func ExpandNodes(field string, args []string) (names []string, err error) {
 		}
 		some, err := hostlist.Expand(arg, api.WorkersMax+1)
 		if err != nil {
-			return nil, app.Usage("the nodes are not right", "Nothing was changed.", api.FieldError{Field: field, Value: arg, Want: err.Error()})
+			return nil, app.Usage("invalid nodes", "Nothing was changed.", api.FieldError{Field: field, Value: arg, Want: err.Error()})
 		}
 		names = append(names, some...)
 	}

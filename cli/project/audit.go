@@ -40,7 +40,7 @@ all entries, and managers those of their projects. With -o json the latest entry
 				return err
 			}
 			if q.Limit < 1 || q.Limit > auditLastMax {
-				return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--last", Value: strconv.Itoa(q.Limit), Want: fmt.Sprintf("a number from 1 to %d", auditLastMax)})
+				return app.Usage("invalid flag value", "", api.FieldError{Field: "--last", Value: strconv.Itoa(q.Limit), Want: fmt.Sprintf("a number from 1 to %d", auditLastMax)})
 			}
 			ask := func(c *client.Client) (api.AuditList, error) { return c.Audit(ctx, q) }
 			return app.Show(ctx, a, "the audit trail", ask, func(list api.AuditList) { showAudit(a, list, details) })

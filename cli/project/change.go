@@ -53,7 +53,7 @@ func withFlags(l api.Limits, t api.LimitsText) (api.Limits, error) {
 	for i := range errs {
 		errs[i].Field = "--" + errs[i].Field
 	}
-	return l, app.UsageIf("the limits are not right", errs)
+	return l, app.UsageIf("invalid limits", errs)
 }
 
 // noteReplaced names the limits that go because a flag replaces their whole list.
@@ -245,7 +245,7 @@ func readProjectFile(a *app.App, path string) (f api.ProjectFile, err error) {
 		in = file
 	}
 	if f, err = api.ReadProjectFile(in); err == nil {
-		err = app.UsageIf("the project is not right", f.Spec.Validate())
+		err = app.UsageIf("invalid project", f.Spec.Validate())
 	}
 	a.NoteFileWarnings(path, f.Warnings)
 	if p, ok := errors.AsType[*api.Problem](err); ok {

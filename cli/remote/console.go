@@ -40,7 +40,7 @@ and one of them types.`,
 		Args: app.ExactArgs(2, "a CLUSTER and a NODE"), ValidArgsFunction: a.CompleteNode(1),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			if lines < 1 || lines > api.ConsoleLinesMax {
-				return app.Usage("a flag's value is not right", "Try: vcnctl node console --help",
+				return app.Usage("invalid flag value", "Try: vcnctl node console --help",
 					api.FieldError{Field: "--lines", Value: strconv.Itoa(lines), Want: fmt.Sprintf("1 to %d", api.ConsoleLinesMax)})
 			}
 			if interactive {

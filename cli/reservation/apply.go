@@ -178,7 +178,7 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec 
 		for i, e := range errs {
 			errs[i].Field = changeFlag(e.Field)
 		}
-		return app.UsageIf("the change is not right", errs)
+		return app.UsageIf("invalid change", errs)
 	}
 	plan, err := c.PlanChangeAllowing(ctx, r.ID, ch, how.allow)
 	if err != nil {

@@ -192,9 +192,9 @@ of the title, and a frontend and workers for so many people. Its first lines say
 			spec.Name, spec.Title, spec.Slot = blueprint.Name(args[0]), args[0], api.Slot{Start: api.StartAsap, For: "2h"}
 			switch {
 			case course.People < 1 || course.People > people.PeopleMax:
-				return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--people", Value: strconv.Itoa(course.People), Want: "how many people work there at once, such as 30"})
+				return app.Usage("invalid flag value", "", api.FieldError{Field: "--people", Value: strconv.Itoa(course.People), Want: "how many people work there at once, such as 30"})
 			case spec.Name == "":
-				return app.Usage("the title is not right", "", api.FieldError{Field: "TITLE", Value: args[0], Want: "letters or digits"})
+				return app.Usage("invalid title", "", api.FieldError{Field: "TITLE", Value: args[0], Want: "letters or digits"})
 			}
 			spec.Users = []api.User{{Name: "teacher", Admin: true, Link: true}}
 			return a.Print(spec, func() { fmt.Fprint(a.Stdout, courseText(course, spec)) })

@@ -206,7 +206,7 @@ func (f *changeFlags) check(a *app.App, set *pflag.FlagSet) error {
 			errs = append(errs, api.FieldError{Field: "--" + name, Value: q.String(), Want: fmt.Sprintf("%s to %s", lo, hi)})
 		}
 	}
-	return app.UsageIf("the change is not right", errs)
+	return app.UsageIf("invalid change", errs)
 }
 
 // changeOf makes the change of flags; spec is what is there.
@@ -277,7 +277,7 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	for i, e := range errs {
 		errs[i].Field = changeFlag(e.Field)
 	}
-	return ch, app.UsageIf("the change is not right", errs)
+	return ch, app.UsageIf("invalid change", errs)
 }
 
 // changeFlag is the flag that a wrong field of a change came from.
@@ -336,7 +336,7 @@ func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []str
 		}
 		n, err := strconv.Atoi(number)
 		if err != nil || n < 0 || n > api.WorkersMax || named && group == "" {
-			return nil, app.Usage("the change is not right", "Nothing was changed.",
+			return nil, app.Usage("invalid change", "Nothing was changed.",
 				api.FieldError{Field: flag, Value: text, Want: "a number of workers, or GROUP=N, such as compute=8"})
 		}
 		if group == "" {
@@ -346,7 +346,7 @@ func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []str
 		}
 		i := slices.IndexFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group })
 		if i < 0 && len(spec.Workers) > 0 {
-			return nil, app.Usage("the change is not right", "Nothing was changed.",
+			return nil, app.Usage("invalid change", "Nothing was changed.",
 				api.FieldError{Field: flag, Value: text, Want: "one of its groups: " + groupNames(spec) + "; vcnctl change --add-group adds one"})
 		}
 		if i >= 0 && flag == "--workers" && (f.grow && n <= spec.Workers[i].Count || f.shrinkOnly && n >= spec.Workers[i].Count) {
@@ -354,7 +354,7 @@ func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []str
 			if f.shrinkOnly {
 				way = "less"
 			}
-			return nil, app.Usage("the change is not right", "Nothing was changed.",
+			return nil, app.Usage("invalid change", "Nothing was changed.",
 				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
 		}
 		if had, twice := out[group]; twice && had != n {

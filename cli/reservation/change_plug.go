@@ -31,7 +31,7 @@ func (f *plugFlags) addTo(ch *api.Change) error {
 	for _, text := range f.groups {
 		g, ok := parseGroup(text)
 		if !ok {
-			return app.Usage("the change is not right", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
+			return app.Usage("invalid change", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
 				Want: "a name, then count, upTo, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, such as bigmem:count=2,memory=64GiB"})
 		}
 		ch.AddGroups = append(ch.AddGroups, g)

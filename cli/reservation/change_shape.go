@@ -32,7 +32,7 @@ func (f *changeFlags) addShapes(a *app.App, ch *api.Change, spec api.Spec, set *
 			parts[group] = append(parts[group], rate+"=0")
 		}
 	}
-	wrong := func(e api.FieldError) error { return app.Usage("the change is not right", "Nothing was changed.", e) }
+	wrong := func(e api.FieldError) error { return app.Usage("invalid change", "Nothing was changed.", e) }
 	for _, text := range f.shapes {
 		group, shape, named := strings.Cut(text, ":")
 		if !named {

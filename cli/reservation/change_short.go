@@ -53,7 +53,7 @@ long that is.`,
 			return change(ctx, a, f, args[0], fl)
 		}
 		if d, err := api.ParseDuration(api.NormalLength(args[1])); err != nil || d <= 0 {
-			return app.Usage("the change is not right", "Nothing was changed.",
+			return app.Usage("invalid change", "Nothing was changed.",
 				api.FieldError{Field: "LENGTH", Value: args[1], Want: "a length such as 90m, 8h, 30d or 2w"})
 		}
 		if warning := api.DecimalPointWarning(args[1]); warning != "" {

@@ -122,7 +122,7 @@ func powerCommand(a *app.App, action string, c *cobra.Command) *cobra.Command {
 func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.PowerRequest) error {
 	words := powerText[req.Action]
 	if errs := req.Validate(); len(errs) > 0 {
-		return app.Usage("the request is not right", "Try: vcnctl node "+req.Action+" --help", ofNodes(errs)...)
+		return app.Usage("invalid request", "Try: vcnctl node "+req.Action+" --help", ofNodes(errs)...)
 	}
 	if slices.Contains(req.Nodes, api.FrontendName) && req.Action != api.PowerStart && !f.yes && a.AtTerminal() {
 		if err := a.Confirm(ctx, frontendQuestion(ref, req.Action), "nothing was done"); err != nil {

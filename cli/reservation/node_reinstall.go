@@ -82,7 +82,7 @@ stopped by vcnctl node stop gets its new disk at once.
 
 func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req api.ReinstallRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
-		return app.Usage("the request is not right", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
+		return app.Usage("invalid request", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
 	if !f.yes && a.AtTerminal() {

@@ -100,7 +100,7 @@ func offerRequest(ctx context.Context, a *app.App, f whenFlags, args []string, s
 	}
 	lengthMin, length, err := rangeOf(f.slot.Length)
 	if err != nil {
-		return api.OfferRequest{}, app.Usage("the question is not right", "Try: vcnctl when --help", err.(api.FieldError))
+		return api.OfferRequest{}, app.Usage("invalid request", "Try: vcnctl when --help", err.(api.FieldError))
 	}
 	f.slot.Length, f.workers = length, f.workersRange.hi
 	if len(args) == 0 && f.file == "" && f.blueprint == "" {
@@ -125,7 +125,7 @@ func offerRequest(ctx context.Context, a *app.App, f whenFlags, args []string, s
 			n = spec.Workers[0].NodeShape
 		}
 		if err := parseShape("--shape", text, &n); err != nil {
-			return req, app.Usage("the question is not right", "Try: vcnctl when --help", err.(api.FieldError))
+			return req, app.Usage("invalid request", "Try: vcnctl when --help", err.(api.FieldError))
 		}
 		req.Shapes = append(req.Shapes, n)
 	}
@@ -134,7 +134,7 @@ func offerRequest(ctx context.Context, a *app.App, f whenFlags, args []string, s
 		errs[i].Field = offerFlag(e.Field)
 	}
 	if len(errs) > 0 {
-		return req, app.Usage("the question is not right", "Try: vcnctl when --help", errs...)
+		return req, app.Usage("invalid request", "Try: vcnctl when --help", errs...)
 	}
 	return req, nil
 }

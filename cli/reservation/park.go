@@ -30,7 +30,7 @@ unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			if errs := req.Defaults().Validate(); len(errs) > 0 {
 				errs[0].Field = "--for"
-				return app.Usage("the request is not right", "Try: vcnctl park --help", errs...)
+				return app.Usage("invalid request", "Try: vcnctl park --help", errs...)
 			}
 			r, err := app.Ask(ctx, a, "the parking", func(c *client.Client) (api.Reservation, error) { return c.Park(ctx, args[0], req) })
 			if err != nil {
@@ -94,7 +94,7 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 		}
 	}
 	if len(wrong) > 0 {
-		return app.Usage("the slot is not right", "Try: vcnctl resume --help", wrong...)
+		return app.Usage("invalid slot", "Try: vcnctl resume --help", wrong...)
 	}
 	if f.dryRun {
 		ask := func(c *client.Client) (api.Plan, error) { return c.PlanResume(ctx, ref, slot) }

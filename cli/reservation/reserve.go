@@ -190,7 +190,7 @@ func (f reserveFlags) checkWays(spec api.Spec, set *pflag.FlagSet) error {
 	}
 	if set.Changed("wait-for") {
 		if d, err := api.ParseDuration(f.waitFor); err != nil || d <= 0 {
-			return app.Usage("a flag's value is not right", "Try: vcnctl reserve --help", api.FieldError{Field: "--wait-for", Value: f.waitFor, Want: "a length such as 90m, 8h, 30d or 2w"})
+			return app.Usage("invalid flag value", "Try: vcnctl reserve --help", api.FieldError{Field: "--wait-for", Value: f.waitFor, Want: "a length such as 90m, 8h, 30d or 2w"})
 		}
 	}
 	return nil
@@ -244,7 +244,7 @@ func takeOffer(ctx context.Context, a *app.App, f reserveFlags, args []string, s
 		return app.Usage(fmt.Sprintf("%s and --offer exclude each other", wrong[0]), "The offer says what it is; only NAME may be given. Ask again with: vcnctl when")
 	}
 	if f.offer == "" {
-		return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--offer", Want: "the ID of an offer, as vcnctl when shows it"})
+		return app.Usage("invalid flag value", "", api.FieldError{Field: "--offer", Want: "the ID of an offer, as vcnctl when shows it"})
 	}
 	o, err := app.Ask(ctx, a, "the offer", func(c *client.Client) (api.Offer, error) { return c.Offer(ctx, f.offer) })
 	if err != nil {
@@ -412,7 +412,7 @@ func reserveOrAsk(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec
 	case spec.Several() || f.codes || f.waitFor != "" || f.wait || f.dryRun:
 		return app.Usage("--ask-approval is for one cluster in one slot", "Leave out --repeat, --each, --codes, --wait-for, --wait and --dry-run")
 	case len(errs) > 0:
-		return project.ReasonFlag(app.Usage("a flag's value is not right", "Try: vcnctl reserve --help", errs...), "--ask-approval")
+		return project.ReasonFlag(app.Usage("invalid flag value", "Try: vcnctl reserve --help", errs...), "--ask-approval")
 	}
 	err := book(ctx, a, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
 		r, err := c.Reserve(ctx, spec, key)

@@ -99,7 +99,7 @@ func (f *runFlags) checkDir() error {
 		}
 		f.Fetch[i] = filepath.ToSlash(filepath.Clean(p))
 	}
-	return app.UsageIf("a flag's value is not right", errs)
+	return app.UsageIf("invalid flag value", errs)
 }
 
 func attachRun(ctx context.Context, a *app.App, f runFlags, names, command []string, set *pflag.FlagSet) (err error) {
@@ -126,7 +126,7 @@ func startRun(ctx context.Context, a *app.App, f runFlags, names, command []stri
 	if len(spec.Run.Command) == 0 {
 		return app.Usage("vcnctl run wants a command behind --", "Try: vcnctl run --help")
 	}
-	if err := cmp.Or(app.UsageIf("the run is not right", spec.Validate()), f.checkWays(spec, set)); err != nil {
+	if err := cmp.Or(app.UsageIf("invalid run", spec.Validate()), f.checkWays(spec, set)); err != nil {
 		return err
 	}
 	done := a.Patience("the list of files")

@@ -189,7 +189,7 @@ func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from stri
 		return err
 	}
 	if _, err := time.Parse("15:04", f.timeOfDay); set.Changed("start") && err != nil {
-		return app.Usage("the change is not right", "Nothing was changed.",
+		return app.Usage("invalid change", "Nothing was changed.",
 			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
 	}
 	var warn sync.Once

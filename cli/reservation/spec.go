@@ -135,7 +135,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 		spec, err = app.Interruptible(ctx, func() (api.Spec, error) { return readSpecFile(a, f.file) })
 	} else {
 		if errs := zeroSizes(f, set); len(errs) > 0 {
-			return spec, app.Usage("the reservation is not right", "Try: "+command+" --help", errs...)
+			return spec, app.Usage("invalid reservation", "Try: "+command+" --help", errs...)
 		}
 		if f.user == "" {
 			f.me = a.LoggedIn(ctx)
@@ -176,9 +176,9 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	spec = spec.Defaults()
 	if errs := ofList(a, append(spec.Validate(), spec.ExpiredKeys(a.Now())...), spec); len(errs) > 0 {
 		if f.file == "" {
-			return spec, app.Usage("the reservation is not right", "Try: "+command+" --help", toFlags(errs)...)
+			return spec, app.Usage("invalid reservation", "Try: "+command+" --help", toFlags(errs)...)
 		}
-		p := api.Invalid(fmt.Sprintf("%s: the specification is not right", app.FileName(f.file)), errs)
+		p := api.Invalid(fmt.Sprintf("%s: invalid specification", app.FileName(f.file)), errs)
 		p.Next = "Nothing was changed. Correct it and try again."
 		return spec, p
 	}

@@ -269,7 +269,7 @@ func newcomers(ctx context.Context, a *app.App, f userFlags, args []string, r ap
 	case userNamed(r.Spec.Users, args[1]) >= 0:
 		return nil, accountExists(r.Name, args[1])
 	case api.AccountFault(args[1]) != "":
-		return nil, app.Usage("the account is not right", "", api.FieldError{Field: "NAME", Value: args[1], Want: api.AccountFault(args[1])})
+		return nil, app.Usage("invalid account", "", api.FieldError{Field: "NAME", Value: args[1], Want: api.AccountFault(args[1])})
 	case f.links:
 		p := listed{Person: args[1], Account: args[1], Keys: []string{}, place: people.New, linked: true}
 		if len(f.keys) > 0 {

@@ -59,7 +59,7 @@ in the background: run the command again to see how far they are.`,
 func (f linkFlags) check(accounts []string, output string) error {
 	switch {
 	case f.format != "" && (f.format != "csv" || output != app.OutputTable):
-		return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--format", Value: f.format, Want: "csv, without -o; for JSON use -o json alone"})
+		return app.Usage("invalid flag value", "", api.FieldError{Field: "--format", Value: f.format, Want: "csv, without -o; for JSON use -o json alone"})
 	case f.revoke && (f.make || f.mail || f.replace):
 		return app.Usage("--revoke excludes --make, --mail and --replace", "To end a link and make another one, use --replace")
 	case (f.revoke || f.replace) && len(accounts) == 0:

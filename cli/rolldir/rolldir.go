@@ -56,7 +56,7 @@ func Read(dir string) (Roll, error) {
 
 // problem tells what an error of package rolls says, fault by fault.
 func problem(dir string, err error) error {
-	what := "the roll in " + dir + " is not right"
+	what := "invalid roll in " + dir
 	if errors.Is(err, fs.ErrNotExist) {
 		return api.Invalid(what, []api.FieldError{{Field: "roll.yaml", Want: "this file in the directory"}})
 	}

@@ -59,7 +59,7 @@ func simulateCases(a *app.App, f simulateFlags, set *pflag.FlagSet) (o simulate.
 		errs = append(errs, api.FieldError{Field: "--clusters", Value: string(cases[i].mode), Want: "--trace beside it"})
 	}
 	if len(errs) > 0 {
-		return o, nil, app.Usage("the simulation is not right", "Try: vcnctl simulate --help", errs...)
+		return o, nil, app.Usage("invalid simulation", "Try: vcnctl simulate --help", errs...)
 	}
 	return o, cases, err
 }

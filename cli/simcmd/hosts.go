@@ -124,7 +124,7 @@ func readHosts(a *app.App, path string) ([]simulate.Host, error) {
 		errs = append(errs, api.FieldError{Field: "hosts", Want: "at least one host"})
 	}
 	if len(errs) > 0 {
-		return nil, app.Usage(path+": the hosts are not right", "An example is in: vcnctl simulate --help", errs...)
+		return nil, app.Usage(path+": invalid hosts", "An example is in: vcnctl simulate --help", errs...)
 	}
 	return list.Hosts, nil
 }

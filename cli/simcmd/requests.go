@@ -70,7 +70,7 @@ func simulateProblem(err error) error {
 	case errors.As(err, &line):
 		shown := *line
 		shown.Value = api.Hide(line.Value) // it may be another file by mistake
-		p := api.Invalid("the trace is not right: "+shown.Error(), nil)
+		p := api.Invalid("invalid trace: "+shown.Error(), nil)
 		p.Next = "It has to be in the Standard Workload Format, version 2.2, plain or compressed by gzip, or the output of: " + swf.SacctCommand
 		return p
 	case errors.Is(err, simulate.ErrInvalid):

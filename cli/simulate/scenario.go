@@ -59,7 +59,7 @@ const (
 var ClusterModes = []Clusters{ClustersPerJob, ClustersFixed, ClustersElastic}
 
 // ErrInvalid says that a scenario cannot be run.
-var ErrInvalid = errors.New("the scenario is not right")
+var ErrInvalid = errors.New("invalid scenario")
 
 func invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))

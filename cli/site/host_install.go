@@ -98,7 +98,7 @@ func (f installFlags) request(a *app.App, mac string) (api.InstallRequest, error
 	r = r.Defaults()
 	wrong := r.Validate()
 	if i := slices.IndexFunc(wrong, func(e api.FieldError) bool { return e.Field == "mac" }); i >= 0 {
-		return r, app.Usage("MAC is not right", "", api.FieldError{Field: "MAC", Value: mac, Want: wrong[i].Want})
+		return r, app.Usage("invalid MAC address", "", api.FieldError{Field: "MAC", Value: mac, Want: wrong[i].Want})
 	}
 	return r, app.FlagErrors(wrong)
 }
@@ -224,7 +224,7 @@ func cancelInstall(ctx context.Context, a *app.App, mac string) error {
 	if _, err := api.ParseMAC(mac); err != nil {
 		wrong := err.(api.FieldError)
 		wrong.Field = "MAC"
-		return app.Usage("MAC is not right", "", wrong)
+		return app.Usage("invalid MAC address", "", wrong)
 	}
 	if err := a.WithClient(ctx, func(c *client.Client) error { return c.CancelInstall(ctx, mac) }); err != nil {
 		return err

@@ -155,7 +155,7 @@ func endMaintenance(ctx context.Context, a *app.App, host string, slot reservati
 	if slot.Start != "" {
 		at, err := api.ParseTimeIn(slot.Start, a.Zone)
 		if err != nil {
-			return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--start", Value: slot.Start, Want: "the start of a maintenance, as vcnctl host maintenance shows it"})
+			return app.Usage("invalid flag value", "", api.FieldError{Field: "--start", Value: slot.Start, Want: "the start of a maintenance, as vcnctl host maintenance shows it"})
 		}
 		var meant []api.Maintenance
 		for _, m := range list {

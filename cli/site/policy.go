@@ -149,5 +149,5 @@ func wrongPolicy(p api.Policy) error {
 	if len(errs) == 0 {
 		return nil
 	}
-	return app.Usage("the policy is not right", "Nothing was changed.", errs...)
+	return app.Usage("invalid policy", "Nothing was changed.", errs...)
 }

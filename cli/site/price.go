@@ -28,7 +28,7 @@ func PriceCommand(a *app.App) *cobra.Command {
 		Args:    app.ExactArgs(1, "the day or time of the change"),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			if _, wrong := api.ParsePriceTime(args[0]); len(wrong) > 0 {
-				return app.Usage("the time is not right", "See: vcnctl price list", wrong...)
+				return app.Usage("invalid time", "See: vcnctl price list", wrong...)
 			}
 			return showPrices(ctx, a, func(c *client.Client) (api.Prices, error) { return c.RemovePrices(ctx, args[0]) })
 		}),
@@ -59,7 +59,7 @@ A new currency needs all prices anew.`,
 			_, wrong = api.ParsePriceTime("")
 		}
 		if len(wrong) > 0 {
-			return app.Usage("the prices are not right", "Try: vcnctl price set --help", wrong...)
+			return app.Usage("invalid prices", "Try: vcnctl price set --help", wrong...)
 		}
 		return showPrices(ctx, a, func(c *client.Client) (api.Prices, error) { return c.SetPrices(ctx, q) })
 	})

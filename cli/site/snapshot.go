@@ -71,7 +71,8 @@ func saveSnapshot(ctx context.Context, a *app.App, path string) error {
 		return err
 	}
 	return a.Print(about, func() {
-		fmt.Fprintf(a.Stdout, "Saved %s: cluster %s of %s, %d hosts, %d reservations, %s.\n", path, about.Cluster, a.ClockTime(about.Time), about.Hosts, about.Reservations, api.Quantity(len(file)).Short())
+		fmt.Fprintf(a.Stdout, "Saved %s: cluster %s of %s, %s, %s, %s.\n", path, about.Cluster, a.ClockTime(about.Time),
+			wording.Count(about.Hosts, "host"), wording.Count(about.Reservations, "reservation"), api.Quantity(len(file)).Short())
 	})
 }
 

@@ -68,7 +68,7 @@ daemons are done. Guests with a disk there pause for a moment.`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			if timeout <= 0 {
-				return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--timeout", Value: timeout.String(), Want: "a time above 0, such as 5m"})
+				return app.Usage("invalid flag value", "", api.FieldError{Field: "--timeout", Value: timeout.String(), Want: "a time above 0, such as 5m"})
 			}
 			return a.WithClient(ctx, func(c *client.Client) error { return upgrade(ctx, a, c, targets, dryRun, timeout) })
 		}),

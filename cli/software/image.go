@@ -81,7 +81,7 @@ func imageBuild(ctx context.Context, a *app.App, req api.ImageRequest, noWait bo
 		for i := range errs {
 			errs[i].Field = "--" + errs[i].Field
 		}
-		return app.Usage("the request is not right", "Try: vcnctl image build --help", errs...)
+		return app.Usage("invalid request", "Try: vcnctl image build --help", errs...)
 	}
 	return a.WithClient(ctx, func(c *client.Client) error {
 		began := a.Now()

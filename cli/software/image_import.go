@@ -57,7 +57,7 @@ func imageImport(ctx context.Context, a *app.App, path string, req api.ImageImpo
 		for i := range errs {
 			errs[i].Field = "--" + errs[i].Field
 		}
-		return app.Usage("the request is not right", "Try: vcnctl image import --help", errs...)
+		return app.Usage("invalid request", "Try: vcnctl image import --help", errs...)
 	}
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
@@ -148,7 +148,7 @@ func imageRemoveCommand(a *app.App) *cobra.Command {
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.Name = args[0]
 			if errs := req.Validate(); len(errs) > 0 {
-				return app.Usage("the request is not right", "Try: vcnctl image remove --help", errs...)
+				return app.Usage("invalid request", "Try: vcnctl image remove --help", errs...)
 			}
 			_, err := app.Ask(ctx, a, "the image", func(c *client.Client) (struct{}, error) { return struct{}{}, c.RemoveImage(ctx, req) })
 			if err != nil {

@@ -189,7 +189,7 @@ CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the
 }
 
 func undelete(ctx context.Context, a *app.App, ref, project string, req api.VolumeUndelete) error {
-	if err := app.UsageIf("the new name is not right", volumeFields(req.Validate())); err != nil {
+	if err := app.UsageIf("invalid new name", volumeFields(req.Validate())); err != nil {
 		return err
 	}
 	if cluster, homes := api.HomesOf(ref); homes {

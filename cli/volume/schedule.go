@@ -60,7 +60,7 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	once := c.RunE
 	schedule := a.Run(func(ctx context.Context, args []string) error {
 		if given.Every != api.ScheduleNever && fl.Changed("keep") && !validKeep(given.Keep) {
-			return app.Usage("the change is not right", "", api.FieldError{Field: "--keep", Value: strconv.Itoa(given.Keep), Want: wantKeep})
+			return app.Usage("invalid change", "", api.FieldError{Field: "--keep", Value: strconv.Itoa(given.Keep), Want: wantKeep})
 		}
 		return client.Update(ctx, func(ctx context.Context) error {
 			return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
@@ -90,7 +90,7 @@ func scheduleChange(kind copies.Kind, s *api.Schedule) api.VolumeChange {
 }
 
 func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind copies.Kind, given *api.Schedule, yes bool) error {
-	if err := app.UsageIf("the change is not right", volumeFields(scheduleChange(kind, given).Validate())); err != nil {
+	if err := app.UsageIf("invalid change", volumeFields(scheduleChange(kind, given).Validate())); err != nil {
 		return err
 	}
 	v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, ref, project) })

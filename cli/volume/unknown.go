@@ -66,7 +66,7 @@ ID is its id or that name.`,
 		Args:    cobra.MatchAll(app.MinArgs(1, "an ID"), app.MaxArgs(2, "an ID and at most a NAME")),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.Name = append(args, "")[1]
-			if err := app.UsageIf("the data volume is not right", volumeFields(req.Validate())); err != nil {
+			if err := app.UsageIf("invalid data volume", volumeFields(req.Validate())); err != nil {
 				return err
 			}
 			u, err := unknownVolume(ctx, a, args[0], store)

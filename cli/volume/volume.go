@@ -68,7 +68,7 @@ func checkVolume(a *app.App, req *api.VolumeRequest, command string) error {
 		return err
 	}
 	if errs := req.Validate(); len(errs) > 0 {
-		return app.Usage("the data volume is not right", "Try: vcnctl volume "+command+" --help", volumeFields(errs)...)
+		return app.Usage("invalid data volume", "Try: vcnctl volume "+command+" --help", volumeFields(errs)...)
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func expiryFlags(a *app.App, expires *string) error {
 	}
 	t, err := api.ParseTimeIn(s, a.Zone)
 	if err != nil {
-		return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--expires", Value: s, Want: "a date or time such as 2031-02-28 or 2031-02-28T18:00, or never"})
+		return app.Usage("invalid flag value", "", api.FieldError{Field: "--expires", Value: s, Want: "a date or time such as 2031-02-28 or 2031-02-28T18:00, or never"})
 	}
 	*expires = t.Format(time.RFC3339)
 	return nil
@@ -287,7 +287,7 @@ the new size while it runs, and the command waits for that.`,
 
 func changeVolume(ctx context.Context, a *app.App, c *client.Client, ref, project string, ch api.VolumeChange) (api.Volume, error) {
 	if errs := ch.Validate(); len(errs) > 0 {
-		return api.Volume{}, app.Usage("the change is not right", "Nothing was changed.", volumeFields(errs)...)
+		return api.Volume{}, app.Usage("invalid change", "Nothing was changed.", volumeFields(errs)...)
 	}
 	return c.ChangeVolume(ctx, ref, project, ch)
 }

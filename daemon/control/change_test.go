@@ -211,7 +211,7 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 				_, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")}, "")
 				p := problem(t, err, api.CodeNoFit)
 				text := fmt.Sprint(p.Detail, p.Reasons, p.Next)
-				if p.Until == "" || strings.Contains(text, "secret") || strings.Contains(text, "elsewhere") || !strings.Contains(text, "others") {
+				if p.Until == "" || strings.Contains(text, "secret") || strings.Contains(text, "elsewhere") || !strings.Contains(text, "another project") {
 					t.Fatalf("the problem is %+v: want until when, who blocks it, and no other project's names", p)
 				}
 				_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")}, "")

@@ -159,7 +159,7 @@ func TestRefusedExtensionNamesOnlyWhatCannotMoveAndTheLongestEnd(t *testing.T) {
 			t.Error("a refusal moved somebody")
 		}
 		_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("9h")}, "")
-		if text := problem(t, err, api.CodeNoFit).Error(); strings.Contains(text, "elsewhere") || !strings.Contains(text, "others hold it") {
+		if text := problem(t, err, api.CodeNoFit).Error(); strings.Contains(text, "elsewhere") || !strings.Contains(text, "another project holds it") {
 			t.Errorf("one who may not see it reads %s", text)
 		}
 		x, err := r.Control.Explain(caller.Caller{Grants: operators}, lab.ID)

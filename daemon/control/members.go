@@ -21,7 +21,7 @@ import (
 // writes nothing.
 func (c *Control) SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error) {
 	if errs := req.Validate(); len(errs) > 0 {
-		return api.ProjectMember{}, api.Invalid("the member is not right", errs)
+		return api.ProjectMember{}, api.Invalid("invalid member", errs)
 	}
 	v := c.cfg.State.View()
 	p, err := c.whoIs(v, who, project, req.Who, req.Issuer)
@@ -89,21 +89,21 @@ func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Memb
 	old, _ := v.Project(project)
 	for i, rule := range cmd.Project.Groups {
 		if hasUnseen(rule.Group) && !slices.Contains(old.Groups, rule) {
-			return api.Invalid("the project is not right", []api.FieldError{{Field: fmt.Sprintf("groups[%d].group", i), Value: rule.Group, Want: errUnseen.Error()}})
+			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("groups[%d].group", i), Value: rule.Group, Want: errUnseen.Error()}})
 		}
 	}
 	var members []model.Member
 	for i, m := range list {
 		p, err := c.bySubject(v, m.Issuer, m.Subject)
 		if err != nil {
-			return api.Invalid("the project is not right", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
+			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
 		}
 		members = append(members, model.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
 	}
 	slices.SortFunc(members, func(a, b model.Member) int { return cmp.Compare(a.Person, b.Person) })
 	for i := 1; i < len(members); i++ {
 		if members[i].Person == members[i-1].Person {
-			return api.Invalid("the project is not right", []api.FieldError{{Field: "members", Value: members[i].Subject, Want: "each person once"}})
+			return api.Invalid("invalid project", []api.FieldError{{Field: "members", Value: members[i].Subject, Want: "each person once"}})
 		}
 	}
 	if list != nil && !slices.EqualFunc(members, v.Members(project), sameMember) {

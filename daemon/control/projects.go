@@ -18,7 +18,7 @@ import (
 // exists. If nothing differs, it writes nothing.
 func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.ProjectSpec, onlyNew bool) error {
 	if errs := spec.Validate(); len(errs) > 0 {
-		return api.Invalid("the project is not right", errs)
+		return api.Invalid("invalid project", errs)
 	}
 	return c.setProject(ctx, who, spec.Name, func(v *fsm.View, cmd *fsm.ProjectSet) error {
 		p := &cmd.Project
@@ -121,7 +121,7 @@ func (c *Control) ProjectDefault() api.Limits {
 // SetProjectDefault replaces the limits that new projects get. Rules that are left out stay, so an older client opens nothing.
 func (c *Control) SetProjectDefault(ctx context.Context, who caller.Caller, limits api.Limits) error {
 	if errs := limits.Validate(); len(errs) > 0 {
-		return api.Invalid("the limits are not right", errs)
+		return api.Invalid("invalid limits", errs)
 	}
 	old := c.ProjectDefault()
 	reach, from := (*api.Perimeter)(nil).Narrow(replaced(old.Reach, limits.Reach), replaced(old.ReachFrom, limits.ReachFrom)).Texts()

@@ -198,7 +198,7 @@ func wrongRoll(err error) error {
 	for _, f := range rolls.Faults(err) {
 		errs = append(errs, api.FieldError{Field: f.Place(), Value: f.Value, Want: f.Want})
 	}
-	detail := "the roll is not right"
+	detail := "invalid roll"
 	if len(errs) == 0 {
 		detail += ": " + err.Error()
 	}

@@ -241,8 +241,10 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 			break
 		}
 	}
-	if others > 0 {
-		out = append(out, fmt.Sprintf("%d reservations or offers of others hold it, the last %s", others, w.until(last)))
+	if others == 1 {
+		out = append(out, "a reservation or offer of another project holds it "+w.until(last))
+	} else if others > 1 {
+		out = append(out, fmt.Sprintf("%d reservations or offers of other projects hold it, the last %s", others, w.until(last)))
 	}
 	switch {
 	case len(out) > 0:

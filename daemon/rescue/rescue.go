@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api/wording"
 	"vcn/cluster"
 	"vcn/daemon/control"
 	"vcn/daemon/identity"
@@ -70,8 +71,9 @@ func (r *Plan) Describe(w io.Writer) {
 	v := r.state.View()
 	m, _ := v.Meta()
 	clock := v.Clock()
-	fmt.Fprintf(w, "Cluster %s: %s the control state of %s, %s ago, with %d hosts and %d reservations.\n",
-		m.Name, r.from, localTime(clock), time.Since(clock).Round(time.Second), len(v.Machines()), v.ReservationCount())
+	fmt.Fprintf(w, "Cluster %s: %s the control state of %s, %s ago, with %s and %s.\n",
+		m.Name, r.from, localTime(clock), time.Since(clock).Round(time.Second),
+		wording.Count(len(v.Machines()), "host"), wording.Count(v.ReservationCount(), "reservation"))
 	if len(r.voters) > 0 {
 		fmt.Fprintf(w, "Other voters: %s.\n", strings.Join(r.voters, "; "))
 	}

@@ -50,7 +50,7 @@ func setMember(r *http.Request, v *visit, project string) (api.ProjectMember, er
 	if f.Budget != "" {
 		limits, errs := api.Limits{}.With(api.LimitsText{Budgets: strings.Split(strings.ReplaceAll(f.Budget, ", ", ","), ",")})
 		if len(errs) > 0 {
-			return api.ProjectMember{}, api.Invalid("the member is not right", errs)
+			return api.ProjectMember{}, api.Invalid("invalid member", errs)
 		}
 		req.Budgets = append([]api.Budget{}, limits.Budgets...)
 	}

@@ -49,7 +49,7 @@ it says. An unknown field or a wrong value is refused with the field, the value 
 
 A size is a whole number with KiB, MiB, GiB or TiB. A length is a number with m, h, d, w or y.
 
-The column "while it runs" says what changing a field does to a running cluster ([changing a reservation](../howto/change.md) has the
+The column "while it runs" says what changing a field does to a running cluster ([changing a reservation](changes.md) has the
 other states):
 
 | | |

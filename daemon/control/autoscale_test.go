@@ -22,6 +22,7 @@ type watched struct {
 	id    string
 	queue string
 	quiet bool
+	boots string // the node that is not ready
 	run   model.RunReport
 }
 
@@ -54,6 +55,9 @@ func (w *watched) pass(d time.Duration) {
 		time.Sleep(d / rounds)
 		synctest.Wait()
 		w.ReportNodes(func(o *model.Object) {
+			if o.Node == w.boots {
+				o.State = model.ObjBooting
+			}
 			if o.Quiet = w.quiet; o.Reservation == w.id && o.Node == api.FrontendName {
 				o.Queue, o.Run = w.queue, w.run
 			}
@@ -85,6 +89,17 @@ func (w *watched) wantWaiting(words string) api.Waiting {
 		w.t.Errorf("waiting: %+v, want %q", got, words)
 	}
 	return got
+}
+
+func TestJobWaitsAWhileForAWorkerThatBootsAgain(t *testing.T) {
+	elastic(t, 2, func(t *testing.T, w *watched) {
+		const queue = "jobs 1 1 0 0 0 1800\nbusy compute-0"
+		w.boots = "compute-0"
+		w.wantExtras("", 0)
+		w.wantExtras(queue, 0)
+		w.pass(model.StallAfter)
+		w.wantExtras(queue, 1)
+	})
 }
 
 func TestExtraWorkersComeForAJobAndGoWhenIdle(t *testing.T) {

@@ -72,7 +72,7 @@ func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Prop
 	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
 	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
 	f.boot = f.lead.of(f.v, &draft{recipes: digests(f.r.Recipes), nodes: f.r.Nodes[:1]}, f.now)
-	ro := newRoster(f.r, queue.Busy)
+	ro := newRoster(f.r, queue.Busy, f.now)
 	ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
 	var left []jobqueue.Need
 	for _, jobs := range queue.Jobs {

@@ -71,7 +71,7 @@ func (s *workerSize) give(need jobqueue.Need, jobs int) {
 }
 
 // newRoster returns the workers that a cluster has. One that still boots counts as free.
-func newRoster(r *model.Reservation, busy []string) roster {
+func newRoster(r *model.Reservation, busy []string, now time.Time) roster {
 	ro := roster{r: r}
 	busy = slices.Sorted(slices.Values(busy))
 	for _, n := range r.Nodes[1:] {
@@ -79,11 +79,21 @@ func newRoster(r *model.Reservation, busy []string) roster {
 			continue
 		}
 		_, named := slices.BinarySearch(busy, n.Name)
-		comes := n.Joining && !n.DoesNotBoot() && !n.Power.Off && n.State != model.NodeLost
+		comes := isComing(&n, now)
 		size := sizeOfWorker(&n)
 		ro.workers = append(ro.workers, worker{node: n, until: n.Until, busy: !comes && (named || n.State != model.NodeReady), whole: size, free: size})
 	}
 	return ro
+}
+
+// isComing reports whether a worker will soon take jobs: it is new, or boots again, as after a shutdown of the site.
+// Nothing gives up on the second kind, so jobs wait for it only for a while.
+func isComing(n *model.Node, now time.Time) bool {
+	if n.DoesNotBoot() || n.Power.Off || n.State == model.NodeLost {
+		return false
+	}
+	boots := n.State == model.NodeStarting || n.State == model.NodeBooting
+	return n.Joining || boots && now.Sub(n.Since) < model.StallAfter
 }
 
 func (ro roster) clone() roster { return roster{ro.r, slices.Clone(ro.workers)} }

@@ -43,6 +43,9 @@ func (b *boots) count(in diffInput) {
 		key, node := nodeKey(n.Reservation, n.Node), leasedNode(n)
 		assigned[node] = true
 		d, end := in.seen.domains[key], b.turns[node].Add(bootTurnMax)
+		if d.State != hostops.DomainRunning { // its next boot counts from zero
+			delete(b.busy, node)
+		}
 		switch {
 		case !end.After(in.now):
 		case n.Off || n.Stop || d.Generation == n.Generation && (d.Ready || in.seen.waits[key] != ""):

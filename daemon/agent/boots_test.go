@@ -50,6 +50,12 @@ func TestBusyDisksAreProgressOfABoot(t *testing.T) {
 	if last := b.message(n, "waiting for home"); len(said) != 4 || !strings.HasPrefix(last, "waiting for home; ") {
 		t.Errorf("in three minutes the host says %v", said)
 	}
+	var off diffInput
+	off.assign.Nodes = []model.NodeWork{n}
+	b.count(off)
+	if got := b.message(n, ""); got != "" {
+		t.Errorf("after a restart the host says %q", got)
+	}
 }
 
 func TestMachineThatIsBeingSetUpIsNotCalledPaused(t *testing.T) {

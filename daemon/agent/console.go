@@ -237,6 +237,7 @@ func waitsFor(path string) string {
 	if err != nil {
 		return ""
 	}
+	b = b[max(bytes.LastIndex(b, []byte("] vcn-init: ")), 0):] // an earlier boot waits for nothing
 	for {
 		i := bytes.LastIndex(b, []byte("] vcn: "))
 		if i < 0 {

@@ -174,6 +174,7 @@ func TestNodeSaysWhatItWaitsFor(t *testing.T) {
 		waits + "[    7.0] EXT4-fs: mounted\r\n":                     "waiting for volume homes at /home: there is [1m xfs on /dev/vdb",
 		waits + "[    7.0] vcn: rea":                                 "waiting for volume homes at /home: there is [1m xfs on /dev/vdb",
 		waits + "[    7.0] vcn: phase home\r\n":                      "",
+		waits + "[    1.0] vcn-init: seed unchanged\r\n":             "",
 		waits + strings.Repeat("x", consoleWaitBytes) + "\r\n":       "",
 		"[ 1.0] vcn: waiting for " + strings.Repeat("y", 999) + "\n": "waiting for " + strings.Repeat("y", wordsMax-12),
 	} {

@@ -371,7 +371,7 @@ func (a *Agent) endMove(ctx context.Context, n model.NodeWork, m *mirrorState, s
 	}
 	err := a.cfg.Mirrors.Pivot(ctx, n.Reservation, n.Node, to)
 	if errors.Is(err, hostops.ErrStale) { // it must not write to the original any more
-		a.log.Warn("cannot restart a node that cannot go on with its moved disk", "reservation", n.Reservation, "node", n.Node, "err", err)
+		a.log.Warn("restarting a node that cannot go on with its moved disk", "reservation", n.Reservation, "node", n.Node, "err", err)
 		err = a.cfg.Domains.Stop(ctx, n.Reservation, n.Node, 0)
 	}
 	if err == nil {

@@ -17,7 +17,7 @@ func (c *Client) UsageWithHistory(ctx context.Context, ref string) (api.Usage, e
 	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"history": {"true"}})
 }
 
-// UsageWithDay is Usage with the load of the last day. Hosts of earlier releases leave it out.
+// UsageWithDay is Usage with the load of the last day. A leader of an earlier release refuses it.
 func (c *Client) UsageWithDay(ctx context.Context, ref string) (api.Usage, error) {
 	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"day": {"true"}})
 }

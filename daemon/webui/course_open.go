@@ -95,7 +95,8 @@ func (s *Server) addDate(w http.ResponseWriter, r *http.Request, v *visit, c cou
 		var err error
 		if r.PostForm.Has(previewField) {
 			err = previewDate(r.Context(), v, c, when)
-		} else {
+		}
+		if err == nil || unknownToLeader(err) { // a leader of 0.4 has no preview
 			_, err = v.AddDate(r.Context(), c.ID, when, formKey(reserveForm{r.PostForm}, fmt.Append(nil, when)))
 		}
 		if s.showPreview(w, r, v, err, "/courses/"+c.ID) {

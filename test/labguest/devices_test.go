@@ -44,9 +44,10 @@ exit 1
 
 // TestLabDevices has two projects reserve the same devices, one after the other. One breaks in between.
 func TestLabDevices(t *testing.T) {
-	b, store := newEmptyBed(t), cacheDir("labguest", "slurm-images")
-	b.buildImages(t, store, rolls.Debian12, "slurm")
-	b.startDeviceHost(t, store, 2*machineMemory)
+	b := newEmptyBed(t)
+	b.plugCables(t)
+	b.a = labHost(b.startDeviceMachine(t, "host-a", b.buildSlurmImages(t, rolls.Debian12)))
+	b.foundSite(t, confDevices)
 	l := b.newLogin(t)
 	flash := b.checkSurvey(t)
 
@@ -93,14 +94,12 @@ func newEmptyBed(t *testing.T) *bed {
 	return &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 }
 
-// startDeviceHost makes one host that has all classes, the images of a store, and devices behind an IOMMU.
-func (b *bed) startDeviceHost(t *testing.T, store string, memoryBytes int64) {
+// startDeviceMachine starts a machine that has the package, the images of a store, and devices behind an IOMMU.
+func (b *bed) startDeviceMachine(t *testing.T, name, store string) *lab.Machine {
 	t.Helper()
 	deb := b.uncompressed(t, b.makePackage(t))
-	b.plugCables(t)
-	m := b.start(t, lab.Config{Name: "host-a", System: *systemA, MemoryBytes: memoryBytes, CPUs: machineCPUs, NVMe: 3,
+	m := b.start(t, lab.Config{Name: name, System: *systemA, MemoryBytes: 2 * machineMemory, CPUs: machineCPUs, NVMe: 3,
 		Disks: []lab.Disk{{SizeBytes: 64 << 30, Cache: "unsafe"}}, NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}})
-	b.a = labHost(m)
 	b.giveImages(t, store, m, imagesDir)
 	b.unpack(t, m, deb)
 	if err := m.Put(bounded(t, askMax), strings.NewReader(checkScript), checkPath, 0o755); err != nil {
@@ -108,8 +107,8 @@ func (b *bed) startDeviceHost(t *testing.T, store string, memoryBytes int64) {
 	}
 	// OVMF writes CR8 in its interrupt handler. A QEMU that emulates the host aborts at that write in a nested
 	// guest: helper_write_crN does not take the big lock. So hostops/images tests the boot with OVMF.
-	b.sh(t, b.a, "cp /usr/share/seabios/bios-256k.bin /usr/share/ovmf/OVMF.fd")
-	b.foundSite(t, confDevices)
+	b.sh(t, labHost(m), "cp /usr/share/seabios/bios-256k.bin /usr/share/ovmf/OVMF.fd")
+	return m
 }
 
 // checkSurvey returns the addresses of the devices that are in service. The one without a reset is not.

@@ -49,7 +49,7 @@ func newRebootBed(t *testing.T) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb := b.uncompressed(t, b.makePackage(t))
-	site := b.startTestbed(t, rolls.Debian12,
+	site := b.startTestbed(t, b.buildSlurmImages(t, rolls.Debian12),
 		testbed.HostConfig{Classes: []api.Class{api.ClassStorage}, CPUs: 1, Memory: api.GiB},
 		testbed.HostConfig{Classes: []api.Class{api.ClassGateway, api.ClassCompute}, CPUs: 4, Memory: 6 * api.GiB, NeverPeer: true})
 	m := b.start(t, lab.Config{

@@ -1,4 +1,4 @@
-//go:build labguest && (labxen || labreboot)
+//go:build labguest && (labxen || labreboot || labdevices)
 
 package labguest
 
@@ -24,12 +24,18 @@ const (
 	besideTestbed = "198.18.37.100"
 )
 
-// startTestbed runs hosts in namespaces of this machine, with images for Slurm on a system, and plugs the cables into their
-// networks. docs/design/lab.md says why.
-func (b *bed) startTestbed(t *testing.T, nodes rolls.System, hosts ...testbed.HostConfig) *testbed.Testbed {
+// buildSlurmImages returns a store with the images for Slurm on a system.
+func (b *bed) buildSlurmImages(t *testing.T, nodes rolls.System) string {
 	t.Helper()
 	store := cacheDir("labguest", "slurm-"+nodes.String())
 	b.buildImages(t, store, nodes, "slurm")
+	return store
+}
+
+// startTestbed runs hosts in namespaces of this machine, with the images of a store, and plugs the cables into their
+// networks. docs/design/lab.md says why.
+func (b *bed) startTestbed(t *testing.T, store string, hosts ...testbed.HostConfig) *testbed.Testbed {
+	t.Helper()
 	dir := cacheDir("labbed")
 	site, err := testbed.New(testbed.Config{
 		Name: "vcnx", Dir: dir, Subnet: testbedSubnet, Bin: b.bin, Golden: store, Images: filepath.Join(dir, "images"), ImageCache: cacheDir("cache"),

@@ -145,7 +145,7 @@ func newXenBed(t *testing.T, s xenSite) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb := b.uncompressed(t, b.makePackage(t))
-	site := b.startTestbed(t, s.nodes, testbed.HostConfig{Classes: s.qemuClasses, CPUs: 2, Memory: 4 * api.GiB})
+	site := b.startTestbed(t, b.buildSlurmImages(t, s.nodes), testbed.HostConfig{Classes: s.qemuClasses, CPUs: 2, Memory: 4 * api.GiB})
 	b.unpack(t, b.startXen(t, s.host, []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}), deb)
 	b.joinSecond(t, site.Hosts[0].Address, besideTestbed, fmt.Sprintf(confXen, s.xenClasses))
 	b.await(t, bedMax, "the host under Xen to join", func(ctx context.Context) (bool, string) {

@@ -117,6 +117,6 @@ func previewDate(ctx context.Context, v *visit, c courseAt, when api.DateRequest
 	if err != nil {
 		return err
 	}
-	date := api.FieldChange{Field: "new date", To: plan.Start.Format(time.RFC3339) + " to " + plan.End.Format(time.RFC3339)}
+	date := api.FieldChange{Field: "new date", To: slotText(plan.Start, plan.End, v)}
 	return &changePreview{ChangePlan: api.ChangePlan{Name: c.Label(), Fields: []api.FieldChange{date}, Cost: plan.Cost}}
 }

@@ -88,7 +88,7 @@ func TestAHostGetsThePrivateHostKeysOfItsOwnNodes(t *testing.T) {
 		w.must(book)
 		want := maps.Clone(book.Bind.Secrets)
 		maps.DeleteFunc(want, func(name string, _ []byte) bool {
-			return !c.others && (name == hostKeyOf || name == model.HostKeys+r.Nodes[1].Name)
+			return !c.others && (name == model.FrontendHostKey || name == model.HostKeys+r.Nodes[1].Name)
 		})
 		if got := w.f.View().AssignmentFor(r.Nodes[2].Host).Clusters[r.ID].Secrets; !maps.EqualFunc(got, want, slices.Equal) {
 			t.Errorf("%s: it gets %q, want %q", name, got, want)

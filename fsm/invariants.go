@@ -307,7 +307,7 @@ func (v *View) checkStates() error {
 	hostKeys := map[string]model.Reservation{}
 	for _, r := range v.Reservations(ReservationFilter{Closed: true}) {
 		bad := ""
-		if k := string(r.Secrets[hostKeyOf]); k != "" && r.Live() {
+		if k := string(r.Secrets[model.FrontendHostKey]); k != "" && r.Live() {
 			if o, ok := hostKeys[k]; ok && o.Course() != r.Course() {
 				bad = "it has the host key of " + o.ID
 			}

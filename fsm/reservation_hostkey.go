@@ -3,17 +3,13 @@ package fsm
 import (
 	"cmp"
 
-	"vcn/api"
 	"vcn/fsm/model"
 )
-
-// hostKeyOf begins the names of the frontend's ssh host key among a reservation's secrets.
-const hostKeyOf = model.HostKeys + api.FrontendName
 
 // hostKey returns the frontend's ssh host key from a reservation's secrets; nil if it is not there.
 func hostKey(secrets map[string][]byte) map[string][]byte {
 	var out map[string][]byte
-	for _, name := range []string{hostKeyOf, hostKeyOf + ".pub"} {
+	for _, name := range []string{model.FrontendHostKey, model.FrontendHostKey + ".pub"} {
 		if b, ok := secrets[name]; ok {
 			if out == nil {
 				out = map[string][]byte{}

@@ -11,7 +11,7 @@ import (
 // hostKeyIn returns the host key of a reservation's frontend, as its host is told it.
 func (w *world) hostKeyIn(id string) string {
 	w.t.Helper()
-	return string(w.f.View().AssignmentFor("a").Clusters[id].Secrets[hostKeyOf])
+	return string(w.f.View().AssignmentFor("a").Clusters[id].Secrets[model.FrontendHostKey])
 }
 
 // over ends a reservation and waits until nothing of it is left.

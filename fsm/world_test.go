@@ -221,7 +221,7 @@ func testNode(i int, host, storage string, cpus int) model.Node {
 
 // binding is what a leader makes at random, without chance.
 func binding(r *model.Reservation) Binding {
-	b := Binding{Secrets: map[string][]byte{"munge/key": []byte("s"), hostKeyOf: []byte(r.ID), hostKeyOf + ".pub": []byte(r.ID)}}
+	b := Binding{Secrets: map[string][]byte{"munge/key": []byte("s"), model.FrontendHostKey: []byte(r.ID), model.FrontendHostKey + ".pub": []byte(r.ID)}}
 	for _, n := range r.Nodes {
 		id := n.Volume
 		if id == "" {

@@ -154,7 +154,7 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 // claimHostKey reports whether the cluster keeps the host key of its frontend. It loses one that a newer cluster has
 // inherited, and gets another when it resumes. The dates of a course share theirs.
 func (c *cluster) claimHostKey(granted claims) bool {
-	const private = model.HostKeys + api.FrontendName
+	const private = model.FrontendHostKey
 	const public = private + ".pub"
 	r := &c.Reservation
 	key, has := r.Secrets[public]

@@ -143,7 +143,7 @@ func TestOlderRecordYieldsItsVLANAndKeepsItsDisks(t *testing.T) {
 }
 
 func TestOlderRecordYieldsAnInheritedHostKeyAndResumesWithAnother(t *testing.T) {
-	const hostKey = model.HostKeys + api.FrontendName
+	const hostKey = model.FrontendHostKey
 	s := newSite(t)
 	old := s.reserve("old")
 	saved := s.FSM.View()

@@ -3,10 +3,15 @@ package model
 import (
 	"slices"
 	"strings"
+
+	"vcn/api"
 )
 
 // HostKeys begins the names of the nodes' ssh host keys among the secrets.
 const HostKeys = "base/hostkey/"
+
+// FrontendHostKey names the frontend's private host key among the secrets. The public key has ".pub" appended.
+const FrontendHostKey = HostKeys + api.FrontendName
 
 // basesWithAllKeys are the versions of base whose hosts have recorded digests of all secrets. With fewer secrets their
 // nodes would be configured anew after an upgrade.

@@ -164,7 +164,7 @@ func play(ctx context.Context, a *app.App, cases []simulateCase, requests []simu
 		reports = append(reports, report)
 	}
 	total := len(requests) * len(cases)
-	a.Note("simulated %d requests in %s (%.0f a second)", total, took.Round(time.Millisecond), float64(total)/max(took.Seconds(), 1e-9))
+	a.Note("simulated %s in %s (%.0f a second)", wording.Count(total, "request"), took.Round(time.Millisecond), float64(total)/max(took.Seconds(), 1e-9))
 	return reports, nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"vcn/internal/shellquote"
 )
 
 // Bounds of a [Run].
@@ -118,7 +120,7 @@ func (r *Run) Line() string {
 	words := slices.Clone(r.Command)
 	for i, word := range words {
 		if word == "" || strings.ContainsAny(word, " \t\n\"'\\$`&|;<>()*?[]{}#~!") {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+			words[i] = shellquote.Quote(word)
 		}
 	}
 	return strings.Join(words, " ")

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/shellquote"
 )
 
 func InventoryCommand(a *app.App) *cobra.Command {
@@ -118,7 +119,7 @@ func inventoryOf(d door) (inv inventory, off []string) {
 		}
 		args := append(d.options("ssh", passedOn{}), d.key()...)
 		for i, word := range args {
-			args[i] = shellWord(word)
+			args[i] = shellquote.Word(word)
 		}
 		inv.hosts[n.Name] = ansibleHost{Address: d.address(), User: d.user, SSHArgs: strings.Join(args, " "), Checking: true, PrivateIP: n.PrivateIP,
 			ControlPath: fmt.Sprintf("%%(directory)s/%.5x-%%%%r", sha256.Sum256([]byte(nodeAlias(d.r, n.Name))))}

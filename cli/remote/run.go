@@ -14,6 +14,7 @@ import (
 	"vcn/cli/progress"
 	"vcn/cli/treecopy"
 	"vcn/internal/pause"
+	"vcn/internal/shellquote"
 )
 
 const (
@@ -223,10 +224,10 @@ func (f *follower) situation() string {
 func (f *follower) nextSteps() string {
 	attach := "  attach again: vcnctl run --attach " + f.r.Name
 	if f.Dir != "." {
-		attach += " --dir " + shellWord(f.Dir)
+		attach += " --dir " + shellquote.Word(f.Dir)
 	}
 	if f.Identity != "" {
-		attach += " -i " + shellWord(f.Identity)
+		attach += " -i " + shellquote.Word(f.Identity)
 	}
 	if f.result.State.Finished() {
 		return attach

@@ -16,6 +16,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cli/treecopy"
 	"vcn/internal/pause"
+	"vcn/internal/shellquote"
 	"vcn/rolls/guestapi"
 )
 
@@ -49,7 +50,7 @@ func (f *follower) openSession(ctx context.Context, at api.Reservation) (*runSes
 		return nil, err
 	}
 	ctx, hangUp := context.WithCancel(ctx)
-	command := []string{guestapi.Run.Path(), "attach", shellWord(f.r.ID), shellWord(run.User), shellWord(run.Upload), strconv.FormatInt(f.shown, 10)}
+	command := []string{guestapi.Run.Path(), "attach", shellquote.Word(f.r.ID), shellquote.Word(run.User), shellquote.Word(run.Upload), strconv.FormatInt(f.shown, 10)}
 	cmd := s.door.process(ctx, f.app, s.ssh, s.options, strings.Join(command, " "))
 	input, inputErr := cmd.StdinPipe()
 	output, outputErr := cmd.StdoutPipe()

@@ -13,7 +13,6 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/internal/lazyregexp"
 )
 
 // target names a node of a cluster as people do: [USER@]CLUSTER[/NODE].
@@ -190,14 +189,4 @@ func asOptions(settings []string) (args []string) {
 // sshQuote makes one word of a path in ssh's settings, which also replaces % there.
 func sshQuote(path string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace(path) + `"`
-}
-
-var plainWord = lazyregexp.New(`^[A-Za-z0-9_./=:@,+-]+$`)
-
-// shellWord makes one word of a text for a shell, with quotes only if it needs them.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

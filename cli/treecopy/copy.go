@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"vcn/internal/shellquote"
 )
 
 const (
@@ -66,7 +68,7 @@ var errKind = errors.New("it is not a file, a directory or a link")
 func command(script string, args ...string) string {
 	words := append([]string{strings.Join(strings.Fields(script), " "), "vcnctl"}, args...)
 	for i, w := range words {
-		words[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		words[i] = shellquote.Quote(w)
 	}
 	return "sh -c " + strings.Join(words, " ")
 }

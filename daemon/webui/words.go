@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/internal/shellquote"
 )
 
 // functions are what templates may call.
@@ -81,20 +82,7 @@ func stateWord(s api.State) string {
 }
 
 // command joins words to a command that a shell reads as they are.
-func command(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, w := range words {
-		quoted[i] = w
-		if w == "" || strings.ContainsFunc(w, special) {
-			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
-}
-
-func special(r rune) bool {
-	return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune("-_./:=@,+%", r)
-}
+func command(words ...string) string { return shellquote.Join(words...) }
 
 // use is how much of something is in use.
 type use struct {

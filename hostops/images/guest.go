@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/hostops/facts"
+	"vcn/internal/shellquote"
 	"vcn/internal/tame"
 	"vcn/rolls"
 )
@@ -96,11 +97,11 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 				return err
 			}
 		}
-		fmt.Fprintf(&steps, "apply %d %s %s %s\n", i, quote(r.ID()), quote(b.recipe.Appliance), b.recipe.System)
+		fmt.Fprintf(&steps, "apply %d %s %s %s\n", i, shellquote.Quote(r.ID()), shellquote.Quote(b.recipe.Appliance), b.recipe.System)
 		for _, s := range b.recipe.Scripts() {
 			if s.Roll == r {
-				fmt.Fprintf(&steps, "printf '%%s\\n' %s\n", quote(scriptHeading(s)))
-				fmt.Fprintf(&steps, "./%s </dev/null || { s=$?; echo %s; exit $s; }\n", quote(s.Name), quote("roll "+r.ID()+": script "+s.Name+" failed"))
+				fmt.Fprintf(&steps, "printf '%%s\\n' %s\n", shellquote.Quote(scriptHeading(s)))
+				fmt.Fprintf(&steps, "./%s </dev/null || { s=$?; echo %s; exit $s; }\n", shellquote.Quote(s.Name), shellquote.Quote("roll "+r.ID()+": script "+s.Name+" failed"))
 			}
 		}
 		for _, u := range b.units(r) {
@@ -125,9 +126,6 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 	_, err := b.tree.merged(ctx, step{name: "pack the project's rolls", script: unpack, stdin: &buf})
 	return err
 }
-
-// quote makes one word of the shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // guestScript runs the machine without any network, as a user who owns nothing. It has the files
 // open already. Emulated programs start sooner without random addresses, which protect nobody in

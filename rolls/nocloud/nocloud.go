@@ -11,6 +11,7 @@ import (
 
 	"github.com/kdomanski/iso9660"
 
+	"vcn/internal/shellquote"
 	"vcn/rolls"
 )
 
@@ -173,7 +174,7 @@ func (s Seed) script(n rolls.Node) string {
 		ports += " " + p.Protocol + "/" + p.Range
 	}
 	fmt.Fprintf(&b, "#!/bin/sh\nnode=%s ready_port=%s public_mac=%s ports=%s\nhosts=%s\nknown_hosts=%s\n",
-		quote(n.Name), ReadyPort, quote(publicMAC), quote(ports), quote(hosts.String()), quote(known.String()))
+		shellquote.Quote(n.Name), ReadyPort, shellquote.Quote(publicMAC), shellquote.Quote(ports), shellquote.Quote(hosts.String()), shellquote.Quote(known.String()))
 
 	var accounts, volumes []string
 	for _, u := range c.Users {
@@ -181,14 +182,14 @@ func (s Seed) script(n rolls.Node) string {
 		if u.Admin {
 			role = "admin"
 		}
-		accounts = append(accounts, fmt.Sprintf("account %s %d %s %s %s", quote(u.Name), u.UID, role, quote(strings.Join(keys, "\n")), quote(string(c.Secrets.AccountKey(u.Name)))))
+		accounts = append(accounts, fmt.Sprintf("account %s %d %s %s %s", shellquote.Quote(u.Name), u.UID, role, shellquote.Quote(strings.Join(keys, "\n")), shellquote.Quote(string(c.Secrets.AccountKey(u.Name)))))
 	}
 	for _, name := range c.Gone {
-		accounts = append(accounts, "gone "+quote(name))
+		accounts = append(accounts, "gone "+shellquote.Quote(name))
 	}
 	for _, m := range c.Mounts {
 		if n.Public != nil {
-			volumes = append(volumes, "volume "+quote(m.Volume)+" "+quote(m.Path))
+			volumes = append(volumes, "volume "+shellquote.Quote(m.Volume)+" "+shellquote.Quote(m.Path))
 		}
 	}
 	return b.String() + function("each_account", accounts) + function("volumes", volumes) + bootScript
@@ -203,6 +204,3 @@ func function(name string, commands []string) string {
 	}
 	return b.String() + "\treturn $status\n}\n"
 }
-
-// quote makes one word of the shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

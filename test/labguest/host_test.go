@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/internal/shellquote"
 	"vcn/test/lab"
 )
 
@@ -58,12 +59,9 @@ func (b *bed) sshHost(t *testing.T, name, address, key string) *host {
 		return err == nil, fmt.Sprint(err)
 	})
 	return &host{name, func(ctx context.Context, in io.Reader, out io.Writer, script string) error {
-		argv := args("sh", "-euc", quote(script))
+		argv := args("sh", "-euc", shellquote.Quote(script))
 		c := exec.CommandContext(ctx, argv[0], argv[1:]...)
 		c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = in, out, out, 5*time.Second
 		return c.Run()
 	}}
 }
-
-// quote makes one word of the shell.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -1,16 +1,15 @@
 package files
 
 import (
-	"strings"
-
 	"vcn/api"
+	"vcn/internal/shellquote"
 )
 
 // shell returns a command that runs a script with arguments.
 func shell(script string, args ...string) string {
 	command := "sh -ec"
 	for _, word := range append([]string{script, "sh"}, args...) {
-		command += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		command += " " + shellquote.Quote(word)
 	}
 	return command
 }

@@ -146,11 +146,15 @@ func TestWorld(t *testing.T) {
 func playBesideEachOther(t *testing.T, first uint64, counts commandCounts) {
 	n := runtime.NumCPU()
 	t.Logf("%d worlds from seed %d on, in %d processes", *worldsFlag, first, n)
+	var timeout time.Duration
+	if deadline, ok := t.Deadline(); ok {
+		timeout = time.Until(deadline) * 99 / 100 // they end before this process, which then shows their stacks
+	}
 	var parts []*exec.Cmd
 	var said []*strings.Builder
 	for i := range n {
 		var b strings.Builder
-		c := exec.Command(os.Args[0], "-test.run=^TestWorld$", "-test.v", "-test.timeout=60m", fmt.Sprintf("-worlds=%d", (*worldsFlag+n-1-i)/n),
+		c := exec.Command(os.Args[0], "-test.run=^TestWorld$", "-test.v", "-test.timeout="+timeout.String(), fmt.Sprintf("-worlds=%d", (*worldsFlag+n-1-i)/n),
 			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n), fmt.Sprintf("-commands=%t", *commandsFlag),
 			fmt.Sprintf("-failures=%d", *failuresFlag), fmt.Sprintf("-list=%t", *listFlag), fmt.Sprintf("-restores=%t", *restoresFlag))
 		c.Stdout, c.Stderr = &b, &b

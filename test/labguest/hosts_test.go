@@ -162,16 +162,18 @@ func (b *bed) installSecond(t *testing.T) {
 	})
 }
 
-// await waits for a condition.
+// await waits for a condition. It asks less often as time passes, because each TLS handshake takes CPU time from the nested
+// guests of an emulated host.
 func (b *bed) await(t *testing.T, limit time.Duration, what string, ok func(context.Context) (bool, string)) {
 	t.Helper()
 	ctx := bounded(t, limit+askMax)
-	for deadline := time.Now().Add(limit); ; time.Sleep(500 * time.Millisecond) {
+	const pauseMin, pauseMax = 500 * time.Millisecond, 10 * time.Second
+	for began := time.Now(); ; time.Sleep(min(pauseMin+time.Since(began)/20, pauseMax)) {
 		done, seen := ok(ctx)
 		if done {
 			return
 		}
-		if time.Now().After(deadline) || ctx.Err() != nil {
+		if time.Since(began) > limit || ctx.Err() != nil {
 			t.Fatalf("waited %v in vain for %s: %s", limit, what, seen)
 		}
 	}

@@ -146,6 +146,7 @@ type scratchMaster struct {
 	lost      uint32
 	version4  bool
 	silent    bool // it ends every connection at once
+	noTables  bool // it lists its servers, and ends the connection at the next question
 	forgotten []string
 }
 
@@ -155,10 +156,10 @@ func (m *scratchMaster) set(address, does string, lonely uint32) {
 	m.disks[address], m.lonely = does, lonely
 }
 
-func (m *scratchMaster) isSilent() bool {
+func (m *scratchMaster) hangsUpAt(kind uint32) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.silent
+	return m.silent || m.noTables && kind != 500
 }
 
 func (m *scratchMaster) answer(kind uint32, data []byte) []byte {
@@ -208,7 +209,7 @@ func (m *scratchMaster) serve(c net.Conn) {
 		if _, err := io.ReadFull(c, head); err != nil {
 			return
 		}
-		if m.isSilent() {
+		if m.hangsUpAt(binary.BigEndian.Uint32(head)) {
 			return
 		}
 		kind, data := binary.BigEndian.Uint32(head), make([]byte, binary.BigEndian.Uint32(head[4:]))
@@ -228,6 +229,7 @@ func (m *scratchMaster) serve(c net.Conn) {
 func leavingScratch(t *testing.T) (*shell, *scratchMaster) {
 	t.Helper()
 	s := scratchShell(t, "1000")
+	s.write("run/x", "")
 	s.write("etc/hosts", "127.0.0.1 localhost\n10.1.0.1 frontend\n10.1.0.10 w-0 w-0.cluster.internal\n10.1.0.11 w-1\n10.1.0.12 w-2\n")
 	s.do(os.MkdirAll(filepath.Join(s.root, "scratch/.vcn/leave"), 0o755))
 	m := &scratchMaster{disks: map[string]string{"10.1.0.10": "shares", "10.1.0.11": "shares", "10.1.0.12": "shares"}, lost: 3}
@@ -294,6 +296,7 @@ func workerLeavesScratch(t *testing.T, version4 bool) {
 		t.Errorf("told: %v", got)
 	}
 	m.set("10.1.0.11", "emptied", 0)
+	s.leave("leaves the cluster", "w-1")
 	if got := s.leave("leaves the cluster", "w-1"); got != "w-1 idle\n" {
 		t.Errorf("%q", got)
 	}
@@ -305,6 +308,24 @@ func workerLeavesScratch(t *testing.T, version4 bool) {
 	}
 	if !slices.Equal(m.forgotten, []string{"10.1.0.11"}) {
 		t.Errorf("forgotten: %v", m.forgotten)
+	}
+}
+
+func TestWorkerWaitsWhileItsPartOfScratchMayStillBeSaved(t *testing.T) {
+	for name, change := range map[string]func(*scratchMaster){
+		"the master answers only in part":      func(m *scratchMaster) { m.noTables = true },
+		"the other workers are reconnecting":   func(m *scratchMaster) { m.disks["10.1.0.11"], m.disks["10.1.0.12"] = "away", "away" },
+		"its disk is marked before its pieces": func(m *scratchMaster) { m.disks["10.1.0.10"] = "emptied" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, m := leavingScratch(t)
+			m.mu.Lock()
+			change(m)
+			m.mu.Unlock()
+			if got := s.leave("gets a new disk", "w-0"); !strings.HasPrefix(got, "w-0 busy ") {
+				t.Errorf("got %q, want it to be busy", got)
+			}
+		})
 	}
 }
 

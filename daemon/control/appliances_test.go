@@ -24,7 +24,7 @@ func TestScratchLiesOnAsManyStorageHostsAsThereAre(t *testing.T) {
 	refused(err)
 	spec.Scratch.Over, spec.Frontend.Disk = 2, 512*api.GiB // the other host stays the emptier one
 	res := reserve(t, r, spec)
-	if res.Nodes[2].Storage == res.Nodes[3].Storage || !slices.Contains(res.Rolls, "scratch@1.1") {
+	if res.Nodes[2].Storage == res.Nodes[3].Storage || !slices.Contains(res.Rolls, "scratch@1.2") {
 		t.Errorf("rolls %v, nodes %+v", res.Rolls, res.Nodes)
 	}
 	r.Settle()

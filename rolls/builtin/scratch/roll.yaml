@@ -1,5 +1,5 @@
 name: scratch
-version: "1.1"
+version: "1.2"
 description: /scratch on every node, a fast file system over the disks of the data nodes, or else of all workers
 requires: [base]
 secrets:

@@ -72,6 +72,8 @@ func (e *edit) depart(i int, why string) {
 func (e *edit) drained(n *model.Node) string {
 	idle, busy, why := e.t.jobs(e.r, n)
 	switch {
+	case idle && why != "": // such as data that is lost with the worker
+		return e.t.reworded("no job runs on it", "no job runs on it ("+why+")")
 	case idle:
 		return "no job runs on it"
 	case n.Extra() && !n.Until.After(e.t.now):
@@ -101,7 +103,7 @@ func (t *tx) jobs(r *model.Reservation, n *model.Node) (idle, busy bool, why str
 	o, ok := t.object(front.Host, model.KindDrain, nodeID(r.ID, n.Name))
 	switch {
 	case ok && o.State == model.ObjReady:
-		return true, false, ""
+		return true, false, o.Message
 	case ok && o.State == model.ObjWorking && !t.has(drainSaysInUse):
 		return false, true, "jobs run on it: " + o.Message
 	case ok && o.State == model.ObjWorking:

@@ -65,3 +65,18 @@ func TestOnlyAStoppedWorkerLeavesWhileItsFrontendIsStopped(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnerIsToldWhatIsLostWithADrainedWorker(t *testing.T) {
+	w, c := running(t)
+	c.Leave = []Leave{{Node: "compute-1"}}
+	w.must(c)
+	const loss = "a part of /scratch is lost with it"
+	rep := w.obedient("a")
+	for i := range rep.Objects {
+		if rep.Objects[i].Kind == model.KindDrain {
+			rep.Objects[i].Message = loss
+		}
+	}
+	w.must(rep)
+	w.wantEvent("node.stop", loss)
+}

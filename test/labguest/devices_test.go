@@ -14,13 +14,14 @@ import (
 	"vcn/api"
 	"vcn/rolls"
 	"vcn/test/lab"
+	"vcn/test/testbed"
 )
 
 // NVMe controllers stand in for GPUs: they have a driver, a device file, a reset, and memory that outlives it.
-const confDevices = `address: ` + hostA + `
-classes: [gateway, storage, compute]
+const confDevices = `classes: [compute]
 storage: {dir: ` + imagesDir + `/.volumes}
-network: {driver: vlan, publicBridge: br-pub}
+network: {driver: vxlan}
+raft: {neverPeer: true}
 images: {dir: ` + imagesDir + `}
 capacity: {cpus: 4}
 workerDelay: 0s
@@ -45,11 +46,9 @@ exit 1
 // TestLabDevices has two projects reserve the same devices, one after the other. One breaks in between.
 func TestLabDevices(t *testing.T) {
 	b := newEmptyBed(t)
-	b.plugCables(t)
-	b.a = labHost(b.startDeviceMachine(t, "host-a", b.buildSlurmImages(t, rolls.Debian12)))
-	b.foundSite(t, confDevices)
+	devices := b.startDeviceSite(t, b.buildSlurmImages(t, rolls.Debian12), confDevices)
 	l := b.newLogin(t)
-	flash := b.checkSurvey(t)
+	flash := b.checkSurvey(t, devices)
 
 	b.reserveDevices(t, l, "first")
 	const probe = `for d in /dev/nvme[01]; do sudo -n sh -c ": <$d" 2>/dev/null && echo $d; done; echo $CUDA_VISIBLE_DEVICES`
@@ -68,7 +67,7 @@ func TestLabDevices(t *testing.T) {
 		t.Fatalf("the first worker has %v of %v", got, flash)
 	}
 
-	b.sh(t, b.a, "touch /run/broken-"+flash[0])
+	b.sh(t, b.b, "touch /run/broken-"+flash[0])
 	b.ctl(t, "release", "first")
 	b.reserveDevices(t, l, "second")
 	if got := b.passed(t); !slices.Equal(got, flash[1:]) {
@@ -80,10 +79,10 @@ func TestLabDevices(t *testing.T) {
 	if got := b.ctl(t, "host", "list"); !strings.Contains(got, "flash:0/2") {
 		t.Errorf("the broken device is still in the calendar:\n%s", got)
 	}
-	if got := b.sh(t, b.a, "vcnd devices"); !strings.Contains(got, "uncorrectable errors") {
+	if got := b.sh(t, b.b, "vcnd devices"); !strings.Contains(got, "uncorrectable errors") {
 		t.Errorf("vcnd devices does not say why:\n%s", got)
 	}
-	b.sh(t, b.a, "vcnd devices restore "+flash[0])
+	b.sh(t, b.b, "vcnd devices restore "+flash[0])
 	b.await(t, askMax, "the device to be back", func(ctx context.Context) (bool, string) {
 		got, err := b.vcnctl(ctx, "host", "list")
 		return strings.Contains(got, "flash:1/3"), fmt.Sprint(got, err)
@@ -94,11 +93,31 @@ func newEmptyBed(t *testing.T) *bed {
 	return &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 }
 
+// startDeviceSite starts a host for frontends on this machine, and an emulated one with the configuration conf. It returns the
+// devices of the latter. Only workers run nested, because a nested frontend does not start its services in time.
+func (b *bed) startDeviceSite(t *testing.T, store, conf string) (devices []api.HostDevice) {
+	t.Helper()
+	site := b.startTestbed(t, store, testbed.HostConfig{Classes: []api.Class{api.ClassGateway, api.ClassStorage}, CPUs: 4, Memory: 4 * api.GiB})
+	b.b = labHost(b.startDeviceMachine(t, store))
+	b.sh(t, b.b, "modprobe kvm_amd")
+	b.joinSecond(t, site.Hosts[0].Address, besideTestbed, conf)
+	b.await(t, bedMax, "a host to offer devices", func(ctx context.Context) (bool, string) {
+		hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
+		for _, h := range hosts.Items {
+			if h.Name == b.b.Name() && h.Status == "alive" {
+				devices = h.Devices
+			}
+		}
+		return len(devices) > 0, fmt.Sprint(hosts, err)
+	})
+	return devices
+}
+
 // startDeviceMachine starts a machine that has the package, the images of a store, and devices behind an IOMMU.
-func (b *bed) startDeviceMachine(t *testing.T, name, store string) *lab.Machine {
+func (b *bed) startDeviceMachine(t *testing.T, store string) *lab.Machine {
 	t.Helper()
 	deb := b.uncompressed(t, b.makePackage(t))
-	m := b.start(t, lab.Config{Name: name, System: *systemA, MemoryBytes: 2 * machineMemory, CPUs: machineCPUs, NVMe: 3,
+	m := b.start(t, lab.Config{Name: "host-b", System: *systemA, MemoryBytes: 2 * machineMemory, CPUs: machineCPUs, NVMe: 3,
 		Disks: []lab.Disk{{SizeBytes: 64 << 30, Cache: "unsafe"}}, NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}})
 	b.giveImages(t, store, m, imagesDir)
 	b.unpack(t, m, deb)
@@ -112,24 +131,18 @@ func (b *bed) startDeviceMachine(t *testing.T, name, store string) *lab.Machine 
 }
 
 // checkSurvey returns the addresses of the devices that are in service. The one without a reset is not.
-func (b *bed) checkSurvey(t *testing.T) (flash []string) {
+func (b *bed) checkSurvey(t *testing.T, devices []api.HostDevice) (flash []string) {
 	t.Helper()
-	var hosts api.List[api.Host]
-	b.await(t, askMax, "the host to register", func(ctx context.Context) (ok bool, seen string) {
-		var err error
-		hosts, err = query[api.List[api.Host]](ctx, b, "host", "list")
-		return len(hosts.Items) == 1, fmt.Sprint(err)
-	})
-	b.say("%s", b.sh(t, b.a, "vcnd devices --all"))
-	for _, d := range hosts.Items[0].Devices {
+	b.say("%s", b.sh(t, b.b, "vcnd devices --all"))
+	for _, d := range devices {
 		if d.Fault == "" {
 			flash = append(flash, d.Address)
 		} else if d.Pool != "edu" || !strings.Contains(d.Fault, "cannot be reset") {
 			t.Fatalf("%+v is out of service", d)
 		}
 	}
-	if len(flash) != 3 || len(hosts.Items[0].Devices) != 4 {
-		t.Fatalf("the host has %+v", hosts.Items[0].Devices)
+	if len(flash) != 3 || len(devices) != 4 {
+		t.Fatalf("the host has %+v", devices)
 	}
 	return flash
 }
@@ -149,5 +162,5 @@ func (b *bed) reserveDevices(t *testing.T, l *login, project string) {
 // passed returns the devices that the host's guests have.
 func (b *bed) passed(t *testing.T) []string {
 	t.Helper()
-	return strings.Fields(b.sh(t, b.a, `pgrep -af 'guest=vc[n]-' | grep -o '"host":"0000[^"]*' | cut -d'"' -f4 | sort`))
+	return strings.Fields(b.sh(t, b.b, `pgrep -af 'guest=vc[n]-' | grep -o '"host":"0000[^"]*' | cut -d'"' -f4 | sort`))
 }

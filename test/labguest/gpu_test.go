@@ -5,7 +5,6 @@ package labguest
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +12,6 @@ import (
 	"vcn/hostops/images"
 	"vcn/rolls"
 	"vcn/test/lab"
-	"vcn/test/testbed"
 )
 
 const confGPUHost = `classes: [compute]
@@ -26,7 +24,6 @@ devices: [{name: flash, match: "` + lab.NVMeID + `"}]
 `
 
 // TestLabGPUBlueprint boots the catalogue's entry for GPUs, and starts its notebook in a job that has a device.
-// Only the worker runs nested: JupyterHub does not start in time there.
 func TestLabGPUBlueprint(t *testing.T) {
 	sources, err := images.Sources(t.Context())
 	if err != nil {
@@ -37,14 +34,7 @@ func TestLabGPUBlueprint(t *testing.T) {
 		b.sources = append(b.sources, line+" contrib non-free non-free-firmware")
 	}
 	b.buildImages(t, store, rolls.Debian13, "slurm", "accounting", "python", "devel", "nvidia", "jupyter")
-	site := b.startTestbed(t, store, testbed.HostConfig{Classes: []api.Class{api.ClassGateway, api.ClassStorage}, CPUs: 2, Memory: 4 * api.GiB})
-	b.b = labHost(b.startDeviceMachine(t, "host-b", store))
-	b.sh(t, b.b, "modprobe kvm_amd")
-	b.joinSecond(t, site.Hosts[0].Address, besideTestbed, confGPUHost)
-	b.await(t, bedMax, "a host to offer devices", func(ctx context.Context) (bool, string) {
-		hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
-		return slices.ContainsFunc(hosts.Items, func(h api.Host) bool { return h.Status == "alive" && len(h.Devices) > 0 }), fmt.Sprint(hosts, err)
-	})
+	b.startDeviceSite(t, store, confGPUHost)
 	l := b.newLogin(t)
 	b.ctl(t, "reserve", "--blueprint", "gpu", "--project", "lab", "--device", "flash=1", "--user", "alice", "--key", l.key+".pub",
 		"--frontend-disk", "4GiB", "--home", "256MiB", "--cpus", "1", "--memory", "1GiB", "--disk", "6GiB", "--disks", "local")

@@ -329,6 +329,22 @@ func TestWorkerWaitsWhileItsPartOfScratchMayStillBeSaved(t *testing.T) {
 	}
 }
 
+func TestFrontendThatGotReadyWithoutScratchSetsItUpLater(t *testing.T) {
+	s, _ := leavingScratch(t)
+	s.do(os.RemoveAll(filepath.Join(s.root, "scratch/.vcn")))
+	script, err := os.ReadFile("builtin/scratch/scratch")
+	s.do(err)
+	s.write("usr/lib/vcn/scratch", string(script))
+	s.write("usr/lib/vcn/scratch-master", "")
+	s.write("scratch/.masterinfo", "")
+	s.stub("mfssetgoal", "true")
+	s.stub("mfssettrashtime", "true")
+	s.leave("leaves the cluster", "w-1")
+	if got := s.told(); !slices.Equal(got, []string{"w-1"}) {
+		t.Errorf("told %v, want w-1", got)
+	}
+}
+
 func TestScratchKeepsNoWorkerFromLeaving(t *testing.T) {
 	s, m := leavingScratch(t)
 	if got := s.leave("moves to another host", "w-0"); got != "w-0 idle\n" || len(s.told()) != 0 {

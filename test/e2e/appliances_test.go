@@ -95,9 +95,7 @@ for a in $(mfsfileinfo /scratch/* | awk '/copy/ { sub(/:.*/, "", $3); print $3 }
 
 func (m mixed) restart(t *testing.T) {
 	m.says(t, "render-0", "echo kept | sudo tee /opt/render/mine", "kept\n")
-	if _, err := bed.Vcnctl(bounded(t, provisionMax), "node", "restart", "mixed", "render-0", "--wait"); err != nil {
-		t.Fatal(err)
-	}
+	ctl(t, "node", "restart", "mixed", "render-0", "--wait")
 	m.says(t, "render-0", "cat /opt/render/mine", "kept\n")
 	m.installs(t, 1)
 }

@@ -118,10 +118,7 @@ func inventoryOf(d door) (inv inventory, off []string) {
 			inv.groups[group] = append(inv.groups[group], n.Name)
 		}
 		args := append(d.options("ssh", passedOn{}), d.key()...)
-		for i, word := range args {
-			args[i] = shellquote.Word(word)
-		}
-		inv.hosts[n.Name] = ansibleHost{Address: d.address(), User: d.user, SSHArgs: strings.Join(args, " "), Checking: true, PrivateIP: n.PrivateIP,
+		inv.hosts[n.Name] = ansibleHost{Address: d.address(), User: d.user, SSHArgs: shellquote.Join(args...), Checking: true, PrivateIP: n.PrivateIP,
 			ControlPath: fmt.Sprintf("%%(directory)s/%.5x-%%%%r", sha256.Sum256([]byte(nodeAlias(d.r, n.Name))))}
 	}
 	return inv, off

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"strconv"
-	"strings"
 	"sync"
 
 	"vcn/api"
@@ -50,8 +49,8 @@ func (f *follower) openSession(ctx context.Context, at api.Reservation) (*runSes
 		return nil, err
 	}
 	ctx, hangUp := context.WithCancel(ctx)
-	command := []string{guestapi.Run.Path(), "attach", shellquote.Word(f.r.ID), shellquote.Word(run.User), shellquote.Word(run.Upload), strconv.FormatInt(f.shown, 10)}
-	cmd := s.door.process(ctx, f.app, s.ssh, s.options, strings.Join(command, " "))
+	command := shellquote.Join(guestapi.Run.Path(), "attach", f.r.ID, run.User, run.Upload, strconv.FormatInt(f.shown, 10))
+	cmd := s.door.process(ctx, f.app, s.ssh, s.options, command)
 	input, inputErr := cmd.StdinPipe()
 	output, outputErr := cmd.StdoutPipe()
 	if err := errors.Join(inputErr, outputErr, cmd.Start()); err != nil {

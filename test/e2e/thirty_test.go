@@ -27,6 +27,9 @@ rolls: [slurm]
 users: [{name: alice, admin: true, keys: [%q]}]
 `
 
+// recreateJobScope starts slurmd after its scope for jobs has ended, as it does when a start fails on a busy host.
+const recreateJobScope = `sudo systemctl stop slurmd "$(hostname)_slurmstepd.scope" && sudo systemctl start slurmd`
+
 // TestThirtyWorkers boots real guests, far more than this machine has cores.
 func TestThirtyWorkers(t *testing.T) {
 	startHosts(t)
@@ -43,6 +46,7 @@ func TestThirtyWorkers(t *testing.T) {
 			r := awaitState(t, name, api.StateActive, provisionMax)
 			nodeCost = guestTime(t) / time.Duration(len(r.Nodes))
 			t.Logf("ready after %v; a node has taken %v of a processor\n%s", time.Since(began).Round(time.Second), nodeCost.Round(100*time.Millisecond), ctl(t, "show", name))
+			alice.anew().run(t, convergeMax, name, "compute-0", recreateJobScope)
 			alice.srun(t, r)
 			if list := events(t, name); count(list, "node.restart") > 0 {
 				t.Errorf("nodes were restarted: %+v", list)

@@ -57,6 +57,7 @@ apply:
       - {path: /usr/lib/vcn/slurm-ready, source: slurmd-ready, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-leave, source: slurm-leave, mode: "0755"}
       - {path: /etc/systemd/system/vcn-slurm-leave.service, source: vcn-slurm-leave.service}
+      - {path: /etc/systemd/system/scope.d/vcn-slurm.conf, source: scope.conf}
       - {path: /etc/systemd/system/vcn-slurm-clock.service, source: vcn-slurm-clock.service}
       - {path: /etc/systemd/system/vcn-slurm-clock.timer, source: vcn-slurm-clock.timer}
     seed:

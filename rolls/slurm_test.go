@@ -213,6 +213,25 @@ func TestWorkerThatPowersOffGivesItsJobsBack(t *testing.T) {
 	}
 }
 
+func TestClockJumpRestartsSlurmdUnlessTheWorkerIsHealthy(t *testing.T) {
+	s := newShell(t)
+	s.write("etc/hostname", "w-0\n")
+	s.stub("systemctl", `echo "$*"`)
+	const restart = "try-restart slurmd.service\n"
+	for sinfo, want := range map[string]string{
+		"echo idle":         "",
+		"echo allocated":    "",
+		"echo 'allocated*'": restart, // it does not respond
+		"echo down":         restart,
+		"exit 1":            restart,
+	} {
+		s.stub("sinfo", sinfo)
+		if got, code := s.run(nil, "builtin/slurm/slurm-clock"); got != want || code != 0 {
+			t.Errorf("sinfo does %q: got %q and exit code %d, want %q", sinfo, got, code, want)
+		}
+	}
+}
+
 // jobLine is what squeue says of a job that asked for no limit.
 func jobLine(id, state string, restarts int, limit string, end time.Time) string {
 	return fmt.Sprintf("%-5s%-8d%-16s%-14d%-40s%-20s\n", state, restarts, limit, end.Unix(), "runs until the slot ends", id)

@@ -58,6 +58,7 @@ apply:
       - {path: /usr/lib/vcn/slurm-leave, source: slurm-leave, mode: "0755"}
       - {path: /etc/systemd/system/vcn-slurm-leave.service, source: vcn-slurm-leave.service}
       - {path: /etc/systemd/system/scope.d/vcn-slurm.conf, source: scope.conf}
+      - {path: /usr/lib/vcn/slurm-clock, source: slurm-clock, mode: "0755"}
       - {path: /etc/systemd/system/vcn-slurm-clock.service, source: vcn-slurm-clock.service}
       - {path: /etc/systemd/system/vcn-slurm-clock.timer, source: vcn-slurm-clock.timer}
     seed:

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -43,6 +45,7 @@ func TestThirtyWorkers(t *testing.T) {
 			began := time.Now()
 			ctl(t, "reserve", "-f", spec)
 			releaseLater(t, name)
+			prioritizeFrontend(t, name)
 			r := awaitState(t, name, api.StateActive, provisionMax)
 			nodeCost = guestTime(t) / time.Duration(len(r.Nodes))
 			t.Logf("ready after %v; a node has taken %v of a processor\n%s", time.Since(began).Round(time.Second), nodeCost.Round(100*time.Millisecond), ctl(t, "show", name))
@@ -93,6 +96,31 @@ func TestAWorkerThatHangsComesLater(t *testing.T) {
 	pullCable(restarted)
 	inOrder(t, restarted, await("node.reinstalling"), await("node.joined"))
 	alice.srun(t, must[api.Reservation](t, "show", "hangs"))
+}
+
+// prioritizeFrontend gives a cluster's frontend about the core that it has booked. With a thirtieth of two cores,
+// it answers more slowly than its workers ask again.
+func prioritizeFrontend(t *testing.T, cluster string) {
+	const nice = -15 // the weight of 28 other guests
+	domain := hostops.Mark + "-" + hostops.ShortID(must[api.Reservation](t, "show", cluster).ID) + "-" + api.FrontendName
+	until(t, provisionMax, "the frontend's QEMU", func(context.Context) (bool, string) {
+		for pid, args := range processes() {
+			if !strings.Contains(args[0], "qemu-system") || !strings.Contains(strings.Join(args, " "), "guest="+domain) {
+				continue
+			}
+			group, err := syscall.Getpgid(pid)
+			if err == nil {
+				err = syscall.Setpriority(syscall.PRIO_PGRP, group, nice)
+			}
+			if err != nil {
+				return false, err.Error()
+			}
+			// Each QEMU has its own session. A kernel with autogroups weighs sessions, not threads.
+			err = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(strconv.Itoa(nice)), 0o644)
+			return err == nil || errors.Is(err, os.ErrNotExist), fmt.Sprint(err)
+		}
+		return false, "it has not started"
+	})
 }
 
 // guestTime returns the processor time that the running guests of the testbed have taken.

@@ -186,3 +186,38 @@ func TestQuotaCountsTheAddedDaysBeforeTheClusterIsParked(t *testing.T) {
 	w.beyondQuota(w.trio("early", 2*day, time.Hour), "12GiB of storage")
 	w.must(w.trio("later", model.ReprieveLength, time.Hour))
 }
+
+func TestRunThatEndsDuringAReprieveKeepsOnlyDisksThatExisted(t *testing.T) {
+	for name, c := range map[string]struct {
+		startsIn, slot time.Duration
+		want           api.State
+	}{
+		"active":                   {0, day, api.StateParked},
+		"active beyond seven days": {0, 10 * day, api.StateParked},
+		"only booked":              {3 * time.Hour, day, api.StateEnded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := formed(t)
+			book := w.trio("lab", c.startsIn, c.slot)
+			book.Reservations[0].Spec.Run = &api.Run{Command: []string{"make"}}
+			w.must(book)
+			w.work(3, abc...)
+			until := w.outage(2 * time.Hour)
+			w.pass(time.Hour)
+			w.work(3, abc...)
+
+			report := w.obedient("a")
+			for i, o := range report.Objects {
+				if o.Kind == model.KindNode {
+					report.Objects[i].Run = model.RunReport{State: api.RunSucceeded, Started: true}
+				}
+			}
+			w.must(report)
+			w.must(RunEnd{ID: "r1"})
+			w.work(3, abc...)
+			if r := w.state("r1", c.want); c.want == api.StateParked && !r.ParkedUntil.Equal(until) {
+				t.Errorf("it has its disks until %s, want %s", r.ParkedUntil, until)
+			}
+		})
+	}
+}

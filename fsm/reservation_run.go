@@ -138,9 +138,11 @@ func (c RunEnd) apply(t *tx) error {
 	}
 	const why = "its run has finished"
 	r := clone(old)
-	// A reprieve keeps what existed at its beginning. Homes on a data volume have their own.
+	// A reprieve keeps what existed at its beginning, but an early end keeps no disks for longer than the whole slot
+	// would have: nothing has booked that room. Homes on a data volume have their own reprieve.
 	reprieve := t.state.Reprieve
-	reprieved := reprieve.Until.After(t.now) && !r.Created.After(reprieve.From)
+	disksOutlastReprieve := r.Reprieved() || !r.AskedUntil().Before(reprieve.Until)
+	reprieved := reprieve.Until.After(t.now) && !r.Created.After(reprieve.From) && disksOutlastReprieve
 	savesHomes := reprieved && r.Spec.HomeVolume() == ""
 	if !model.Parks(r) && !savesHomes {
 		t.end(r, api.StateEnded, why)

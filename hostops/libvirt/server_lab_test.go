@@ -203,8 +203,10 @@ func (h *host) queues(t *testing.T) {
 		h.prints(t, d, s, "dd if=/dev/vdb count=1 iflag=direct status=none | strings; echo "+next+" | dd of=/dev/vdb conv=sync,fsync status=none", was)
 	}
 
+	// The volume comes first, because Debian 12's thin_check needs AIO to activate the pool.
+	data := logical("data", "")
 	h.sh(t, "echo 1 >/proc/sys/fs/aio-max-nr") // of the lab machine: as if other nodes had used it up
-	succeeds(t, d.Plug(ctx, s.Reservation, s.Node, 1, hostops.DataDisk{Serial: "data", Disk: logical("data", "")}))
+	succeeds(t, d.Plug(ctx, s.Reservation, s.Node, 1, hostops.DataDisk{Serial: "data", Disk: data}))
 	h.prints(t, d, s, "until [ -e /sys/block/vdb/mq/0 ]; do sleep 1; done; cd /sys; ls block/vda/mq; ls block/vdb/mq; ls class/net/eth0/queues", "0 1 0 1 rx-0 rx-1 tx-0 tx-1")
 	swap("", "added")
 

@@ -32,7 +32,7 @@ gfortran -o answer answer.f90
 ssh -n compute-0 ./answer`, "42\n"},
 	"files": {`echo listed | sudo tee /etc/listed >/dev/null
 sudo vcn-files add /etc/listed >/dev/null
-sudo vcn-files push >/dev/null
+sudo vcn-files push >&2
 ssh -n compute-1 cat /etc/listed`, "listed\n"},
 	"ganglia": {`grep -o 'HOST NAME="compute-.' </dev/tcp/localhost/8651 | cut -d '"' -f 2 | sort`, bothWorkers},
 	"gridengine": {`qsub -N spread -sync y -b y -cwd -pe spread 2 -o spread.out 'cut -d " " -f 1 $PE_HOSTFILE' >/dev/null

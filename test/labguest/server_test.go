@@ -15,7 +15,10 @@ import (
 var domains = flag.String("domains", ".", "pattern of the subtests of TestServer to run")
 
 // serverHardware is two NUMA nodes, an NVMe controller with SR-IOV, and a display with sound that only its bus can reset.
-const serverHardware = `-smp 2,sockets=2
+//
+// The nodes share a socket, because an AMD CPU with one core lacks the flag cmp_legacy. QEMU 10 asks for that flag for
+// each guest with several cores, and libvirt refuses an arriving guest if QEMU misses a flag.
+const serverHardware = `-smp 2,sockets=1,cores=2
 -object memory-backend-ram,id=cell0,size=1536M -numa node,cpus=0,memdev=cell0
 -object memory-backend-ram,id=cell1,size=1536M -numa node,cpus=1,memdev=cell1
 -device pcie-root-port,id=sriov,chassis=11 -device nvme-subsys,id=sriov-disks

@@ -1,5 +1,5 @@
 name: files
-version: "1.1"
+version: "1.2"
 description: files and directories that the frontend keeps the same on all nodes
 requires: [base, users]
 apply:

@@ -83,6 +83,7 @@ hostname frontend
 ulimit -n "$(ulimit -Hn)"
 sed -i 's/^ProctrackType=.*/ProctrackType=proctrack\/linuxproc/; s/^TaskPlugin=.*/TaskPlugin=task\/none/' /etc/slurm/slurm.conf
 sed -i '/^PrologFlags=X11$/d' /etc/slurm/slurm.conf # it needs control groups
+: >/etc/slurm/temporary.conf # a job's own /tmp needs that flag
 sed -i '/^SlurmdPidFile=/d; $a SlurmdPidFile=/var/spool/slurmd/pid' /etc/slurm/slurm.conf # each worker has that directory for itself
 echo CgroupPlugin=cgroup/v1 >/etc/slurm/cgroup.conf
 ip link set lo up

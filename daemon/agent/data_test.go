@@ -125,6 +125,33 @@ func TestDataVolumeIsCopiedWhenNobodyIsServedTheOther(t *testing.T) {
 	})
 }
 
+// A snapshot has the size that its original had when it was asked for.
+func TestDataVolumeGrowsOnlyAfterItIsCopied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.start()
+		defer r.end()
+		as := blank(1, 1<<30)
+		as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
+		r.peer.set(as)
+		r.await("it to be served, which delays a copy", func() bool { return len(r.exports()) == 1 })
+
+		const copyID = "v-copy"
+		as = blank(2, 2<<30)
+		as.Volumes[0].Made = true
+		as.Volumes = append(as.Volumes, model.VolumeWork{ID: copyID, Blank: true, Copy: homesID, SizeBytes: 1 << 30, Generation: 1})
+		r.peer.set(as)
+		r.await("it to grow", func() bool {
+			v, _ := r.volume()
+			return v.SizeBytes == 2<<30
+		})
+		all, err := r.host.Volumes().List(t.Context())
+		if !slices.ContainsFunc(all, func(v hostops.Volume) bool { return v.ID == copyID && v.SizeBytes == 1<<30 }) {
+			t.Errorf("volumes %+v, %v; want a copy of 1 GiB", all, err)
+		}
+	})
+}
+
 // withData gives the rig's node two data volumes: one of its own host, one of the storage host.
 func (r *remoteRig) withData(version, generation uint64) model.Assignment {
 	r.t.Helper()

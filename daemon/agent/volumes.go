@@ -52,6 +52,14 @@ func diffVolumes(in diffInput) []action {
 	return append(acts, diffLabels(in)...)
 }
 
+// copyPending reports whether this host has yet to make a copy of a volume.
+func (in diffInput) copyPending(id string) bool {
+	return slices.ContainsFunc(in.assign.Volumes, func(v model.VolumeWork) bool {
+		_, made := in.seen.volumes[v.ID]
+		return v.Copy == id && !made
+	})
+}
+
 func diffVolume(in diffInput, v model.VolumeWork) action {
 	act := action{key: volumeKey(v.ID), object: model.Object{
 		Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, State: model.ObjReady,
@@ -65,6 +73,9 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 	}
 	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
 		act.object.SizeBytes = v.SizeBytes
+	}
+	if have && got.SizeBytes < v.SizeBytes && in.copyPending(v.ID) {
+		v.SizeBytes = got.SizeBytes // it grows afterwards, or it would not fit into the copy
 	}
 	switch {
 	case len(v.Access) > 0 && have && exp.Generation > v.Generation:

@@ -44,7 +44,11 @@ func (q *quotas) begin() {
 	q.meant = map[string]allowed{}
 	for at := w.some(time.Hour); at < busyFor; at += time.Duration(w.rng.Int64N(int64(2 * time.Hour))) {
 		w.sched.after(at, "an operator", func() { w.operator("set the quota", q.set) })
-		w.sched.after(at+w.some(time.Hour), "somebody", func() { w.operator("ask for offers", q.takeOffer) })
+		w.sched.after(at+w.some(time.Hour), "somebody", func() {
+			if !w.healed {
+				w.operator("ask for offers", q.takeOffer)
+			}
+		})
 	}
 	w.people.begin(busyFor, time.Hour)
 }

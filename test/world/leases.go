@@ -72,6 +72,10 @@ func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 		return next
 	}
 	k.kept = k.set(keptFor) == nil
+	// A node whose disk has a new portal restarts only under a lease, and the agent knows only of real renewals.
+	if slices.ContainsFunc(p.latest.Objects, func(o model.Object) bool { return o.Blocked }) {
+		p.looks.plan(0)
+	}
 	return 0
 }
 

@@ -21,9 +21,6 @@ func TestResearchersPrograms(t *testing.T) {
 		"--rolls", "slurm,accounting,python,devel,conda", "--packages", "snakemake,ipython3")
 	awaitState(t, "lab", api.StateActive, imagesMax+provisionMax)
 	ctl(t, "user", "add", "lab", "bob", "--key", newLogin(t).key+".pub")
-	if packages := ctl(t, "image", "packages", "lab"); !regexp.MustCompile(`(?m)^snakemake +\d\S+ +frontend,worker$`).MatchString(packages) {
-		t.Errorf("the packages are:\n%s", packages)
-	}
 	ctl(t, "cp", "-i", alice.key, "research", "lab:")
 	run := func(script string) bool {
 		return step(t, script, func(t *testing.T) {
@@ -39,5 +36,9 @@ func TestResearchersPrograms(t *testing.T) {
 	awaitNoWorker(t, askMax)
 	for _, script := range []string{"submitit", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
 		run(script)
+	}
+	// A cluster without workers is active before their image is built. By now one has run.
+	if packages := ctl(t, "image", "packages", "lab"); !regexp.MustCompile(`(?m)^snakemake +\d\S+ +frontend,worker$`).MatchString(packages) {
+		t.Errorf("the packages are:\n%s", packages)
 	}
 }

@@ -82,10 +82,10 @@ func (p *proxy) listen(link string, port int) (*server4.Server, error) {
 		res, err := p.answer(req, port)
 		if err == nil && res != nil {
 			_, err = conn.WriteTo(res.ToBytes(), peer)
-			p.log.Info("machine asks for a loader", "mac", req.ClientHWAddr, "gets", res.BootFileName)
+			p.log.Info("machine asks for a loader", "mac", req.ClientHWAddr.String(), "gets", res.BootFileName)
 		}
 		if err != nil {
-			p.log.Warn("cannot answer a machine that asks for a loader", "mac", req.ClientHWAddr, "err", err)
+			p.log.Warn("cannot answer a machine that asks for a loader", "mac", req.ClientHWAddr.String(), "err", err)
 		}
 	})
 	if err != nil {

@@ -312,6 +312,10 @@ const early = 30 * time.Minute
 func (p *people) check(v *fsm.View) {
 	for _, id := range p.disks {
 		d, ok := v.DataVolume(id)
+		deletedUnmade := ok && !d.Made && d.GoneIndex != 0
+		if deletedUnmade && p.w.expired(d.Created, d.Expires) { // custody knows only volumes that were made
+			delete(p.kept, id)
+		}
 		owed := p.kept[id] && !p.w.disks.lost[id] && !p.w.custody.timeIsOver(id)
 		if owed && (!ok || d.GoneIndex != 0) {
 			p.w.fail("data volume %s was acknowledged, and is gone", id)

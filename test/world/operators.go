@@ -67,6 +67,10 @@ func (w *World) upkeep(during time.Duration) {
 
 // openAll puts all hosts back into service.
 func (w *World) openAll(ctx context.Context) {
+	if w.leader == nil { // the power has only just come back
+		w.sched.spawn(w.people.life.ctx, w.people.life, 10*time.Second, "open all hosts", w.openAll)
+		return
+	}
 	w.endMaintenances(ctx)
 	for _, h := range w.log.view.Hosts() {
 		if w.leader != nil && h.Cordoned != "" && !strings.HasPrefix(h.Cordoned, underMaintenance) {

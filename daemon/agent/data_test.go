@@ -43,6 +43,15 @@ func (r *rig) exports() []hostops.ExportStatus {
 	return all
 }
 
+// serveDataVolume has the host make the data volume with 1 GiB, and serve it to another host.
+func (r *rig) serveDataVolume() {
+	r.t.Helper()
+	as := blank(1, 1<<30)
+	as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
+	r.peer.set(as)
+	r.await("it to be served", func() bool { return len(r.exports()) == 1 })
+}
+
 func TestDataVolumeIsMadeServedGrownAndKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})
@@ -101,17 +110,14 @@ func TestDataVolumeIsCopiedWhenNobodyIsServedTheOther(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		defer r.end()
-		as := blank(1, 1<<30)
-		as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
-		r.peer.set(as)
-		r.await("it to be served", func() bool { return len(r.exports()) == 1 })
+		r.serveDataVolume()
 
 		const copyID = "v-copy"
 		made := func() bool {
 			all, err := r.host.Volumes().List(t.Context())
 			return err == nil && slices.ContainsFunc(all, func(v hostops.Volume) bool { return v.ID == copyID })
 		}
-		as = blank(2, 1<<30)
+		as := blank(2, 1<<30)
 		as.Volumes[0].Made = true
 		as.Volumes = append(as.Volumes, model.VolumeWork{ID: copyID, Blank: true, Copy: homesID, SizeBytes: 1 << 30, Generation: 1})
 		r.host.Fail("Targets.Withdraw", 3, hostops.ErrBusy)
@@ -131,13 +137,10 @@ func TestDataVolumeGrowsOnlyAfterItIsCopied(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		defer r.end()
-		as := blank(1, 1<<30)
-		as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
-		r.peer.set(as)
-		r.await("it to be served, which delays a copy", func() bool { return len(r.exports()) == 1 })
+		r.serveDataVolume() // that delays the copy
 
 		const copyID = "v-copy"
-		as = blank(2, 2<<30)
+		as := blank(2, 2<<30)
 		as.Volumes[0].Made = true
 		as.Volumes = append(as.Volumes, model.VolumeWork{ID: copyID, Blank: true, Copy: homesID, SizeBytes: 1 << 30, Generation: 1})
 		r.peer.set(as)

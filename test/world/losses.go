@@ -107,6 +107,10 @@ func (w *World) endRecovery() {
 	for was := range r.last.EachReservation() {
 		w.noteLostCluster(was, r.survivor(was.ID))
 	}
+	// These include the bookings that an earlier restore has lost, and that this one brings back.
+	for _, id := range slices.Sorted(maps.Keys(w.custody.keptUntil)) {
+		w.noteLostExtension(id, r.survivor(id))
+	}
 	for _, id := range slices.Sorted(maps.Keys(w.custody.data)) {
 		w.noteLostVolume(id, r.last, r.survivor(id))
 	}
@@ -160,6 +164,11 @@ func (w *World) noteLostCluster(was *model.Reservation, survivor *fsm.View) {
 	if was.VLAN != 0 && (!sameNetwork || givesItBack) {
 		w.gaps.orphans[was.ID] = true
 	}
+}
+
+// noteLostExtension compares until when an owner was promised the homes with what has survived of the cluster.
+func (w *World) noteLostExtension(id string, survivor *fsm.View) {
+	r, known := survivor.Reservation(id)
 	if known && w.excuseIf(homesKeptUntil(&r).Before(w.custody.keptUntil[r.ID]), lostChange) {
 		w.custody.shortenHomes(r.ID, graceLasts)
 		if !r.Placed() && w.toldOfRestore(&r) { // it has no homes yet

@@ -33,7 +33,7 @@ var (
 	stepFlag     = flag.Uint64("every", 1, "play every so-manieth seed")
 	seedFlag     = flag.Uint64("seed", 0, "play this world alone, and tell its story")
 	failuresFlag = flag.Int("failures", 3, "stop after so many worlds have failed")
-	listFlag     = flag.Bool("list", false, "play all worlds, and print one line for each that fails")
+	allFlag      = flag.Bool("all", false, "play all worlds, and print one line for each that fails")
 	restoresFlag = flag.Bool("restores", false, "give each world a restore, and count only those in which it happens")
 	withoutFlag  = flag.String("without", "", "leave out these faults of the world, such as 0,3")
 )
@@ -137,7 +137,7 @@ func TestWorld(t *testing.T) {
 	case !*commandsFlag:
 	case *stepFlag > 1:
 		counts.print()
-	case !t.Failed() || *listFlag: // else some worlds may not have been played
+	case !t.Failed() || *allFlag: // else some worlds may not have been played
 		counts.checkList(t)
 	}
 }
@@ -156,7 +156,7 @@ func playBesideEachOther(t *testing.T, first uint64, counts commandCounts) {
 		var b strings.Builder
 		c := exec.Command(os.Args[0], "-test.run=^TestWorld$", "-test.v", "-test.timeout="+timeout.String(), fmt.Sprintf("-worlds=%d", (*worldsFlag+n-1-i)/n),
 			fmt.Sprintf("-first=%d", first+uint64(i)), fmt.Sprintf("-every=%d", n), fmt.Sprintf("-commands=%t", *commandsFlag),
-			fmt.Sprintf("-failures=%d", *failuresFlag), fmt.Sprintf("-list=%t", *listFlag), fmt.Sprintf("-restores=%t", *restoresFlag))
+			fmt.Sprintf("-failures=%d", *failuresFlag), fmt.Sprintf("-all=%t", *allFlag), fmt.Sprintf("-restores=%t", *restoresFlag))
 		c.Stdout, c.Stderr = &b, &b
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
@@ -205,7 +205,7 @@ func playMany(t *testing.T, first uint64, counts commandCounts) {
 		if out.failure == "" {
 			continue
 		}
-		if *listFlag {
+		if *allFlag {
 			t.Errorf("seed %d, restored=%t: %.300s", seed, out.restored, strings.ReplaceAll(out.failure, "\n", " "))
 			continue
 		}

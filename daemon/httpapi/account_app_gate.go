@@ -161,7 +161,7 @@ func (s appGate) dial(ctx context.Context, g appGrant) (net.Conn, error) {
 	case errors.Is(err, sshpool.ErrRefused):
 		return nil, appproxy.ErrNotListening
 	case err != nil:
-		return nil, g.Entrance.problem(err)
+		return nil, g.Entrance.appProblem(err)
 	}
 	return ch, nil
 }
@@ -169,7 +169,7 @@ func (s appGate) dial(ctx context.Context, g appGrant) (net.Conn, error) {
 func (s appGate) run(ctx context.Context, at entrance, command string) (string, error) {
 	ch, err := s.frontends.Command(ctx, at.Login, command)
 	if err != nil {
-		return "", at.problem(err)
+		return "", at.appProblem(err)
 	}
 	defer ch.Close()
 	defer context.AfterFunc(ctx, func() { ch.Close() })()
@@ -184,5 +184,19 @@ func (s appGate) run(ctx context.Context, at entrance, command string) (string, 
 		err = newProblem(http.StatusServiceUnavailable, api.CodeInternal,
 			strings.TrimSuffix(fmt.Sprintf("its login has failed: %.300s", said[strings.LastIndexByte(said, '\n')+1:]), ": "), "it may still be starting")
 	}
-	return string(printed), at.problem(err)
+	return string(printed), at.appProblem(err)
+}
+
+// appProblem is problem for the visitor of an application. The proxy takes a conflict for a cluster that does not run,
+// so temporary errors get a status for which its page tries again.
+func (at entrance) appProblem(err error) error {
+	problem := at.problem(err)
+	p, ok := errors.AsType[*api.Problem](problem)
+	switch {
+	case ok && errors.Is(err, sshpool.ErrBusy):
+		p.Status = http.StatusTooManyRequests
+	case ok && errors.Is(err, sshpool.ErrNoAnswer):
+		p.Status = http.StatusServiceUnavailable
+	}
+	return problem
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -137,6 +138,33 @@ func TestApplicationOpensAtEveryHostForOneAccount(t *testing.T) {
 		if p := a.problem(t); !strings.Contains(p.Detail+p.Next, want) {
 			t.Errorf("got %+v, want %q", p, want)
 		}
+	}
+}
+
+func TestApplicationPageRetriesIfTheFrontendDoesNotAnswer(t *testing.T) {
+	w := newAppWorld(t)
+	login, first := w.frontends.Run, make(chan struct{}, 1)
+	first <- struct{}{}
+	w.frontends.Run = func(account, command string, stdio io.ReadWriter) int {
+		select {
+		case <-first:
+			w.frontends.Restart()
+			// It returns when the connection is gone, so no exit status arrives.
+			for err := error(nil); err == nil; time.Sleep(time.Millisecond) {
+				_, err = stdio.Write([]byte("\n"))
+			}
+			return 0
+		default:
+			return login(account, command, stdio)
+		}
+	}
+	at := w.address(w.rig.Operator, "bob", "jupyter")
+	page, cookie := w.browse(2, at.Host, at.RequestURI(), "")
+	if !strings.Contains(page, "frontend of web does not answer") || !strings.Contains(page, "tries again by itself") {
+		t.Errorf("the page is %s", page)
+	}
+	if page, _ := w.browse(2, at.Host, "/.vcn/start", cookie); page != "bob at /usr/local/bin/jupyter-link/bob" {
+		t.Errorf("the next try leads to %q", page)
 	}
 }
 

@@ -187,16 +187,13 @@ func (s appGate) run(ctx context.Context, at entrance, command string) (string, 
 	return string(printed), at.appProblem(err)
 }
 
-// appProblem is problem for the visitor of an application. The proxy takes a conflict for a cluster that does not run,
-// so temporary errors get a status for which its page tries again.
+// appProblem is problem for the visitor of an application. The proxy takes a conflict for a cluster that does not run.
+// This one does, so the visitor gets a status for which the page gives the advice and tries again.
 func (at entrance) appProblem(err error) error {
-	problem := at.problem(err)
-	p, ok := errors.AsType[*api.Problem](problem)
-	switch {
-	case ok && errors.Is(err, sshpool.ErrBusy):
-		p.Status = http.StatusTooManyRequests
-	case ok && errors.Is(err, sshpool.ErrNoAnswer):
-		p.Status = http.StatusServiceUnavailable
+	p := at.poolProblem(err)
+	if p == nil {
+		return err
 	}
-	return problem
+	p.Status = http.StatusServiceUnavailable
+	return p
 }

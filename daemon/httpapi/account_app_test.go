@@ -168,6 +168,25 @@ func TestApplicationPageRetriesIfTheFrontendDoesNotAnswer(t *testing.T) {
 	}
 }
 
+func TestApplicationPageGivesAdviceIfTheLoginAtTheFrontendFails(t *testing.T) {
+	w := newAppWorld(t)
+	other := w.reserve(controltest.Spec("other", 1))
+	w.rig.Settle()
+	for _, h := range w.hosts {
+		h.frontend = func(string) (net.Conn, error) { return w.frontends.Dial(t.Context(), other.ID) }
+	}
+	// The one runs a login command first, and the other only opens a tunnel.
+	for _, app := range []string{"jupyter", "grades"} {
+		at := w.address(w.rig.Operator, "alice", app)
+		page, _ := w.browse(2, at.Host, at.RequestURI(), "")
+		for _, want := range []string{"cannot be reached yet", "another ssh host key", "tell an operator", "tries again by itself"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("the page of %s lacks %q: %s", app, want, page)
+			}
+		}
+	}
+}
+
 func TestApplicationEndsWithItsTokenAndWithItsCluster(t *testing.T) {
 	w := newAppWorld(t)
 	token := w.token(api.TokenProject, "studio")

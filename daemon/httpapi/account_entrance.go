@@ -125,6 +125,14 @@ func carrierSilent() *api.Problem {
 // problem says to people why Server.frontends has opened no channel. No status is one that makes clients
 // ask other hosts: they all reach the same frontend.
 func (at entrance) problem(err error) error {
+	if p := at.poolProblem(err); p != nil {
+		return p
+	}
+	return err
+}
+
+// poolProblem returns nil for an error that is not one of the pool's own.
+func (at entrance) poolProblem(err error) *api.Problem {
 	frontend := "the frontend of " + at.Cluster
 	switch {
 	case errors.Is(err, sshpool.ErrBusy):
@@ -141,7 +149,7 @@ func (at entrance) problem(err error) error {
 	case errors.Is(err, sshpool.ErrNoAnswer):
 		return newProblem(http.StatusConflict, api.CodeConflict, frontend+" does not answer", "it may be starting or overloaded; try again in a moment")
 	}
-	return err
+	return nil
 }
 
 // metaHere marks the operations that the host which was asked serves itself. The guard lets them pass,

@@ -21,6 +21,7 @@ func TestSlurmTellsARunOfItsJobs(t *testing.T) {
 8|PENDING|JobHeldUser|0|N/A|a
 9_[1-5%2]|PENDING|PartitionNodeLimit|0|N/A|a
 10|RUNNING|None|0|1000|a
+11|PENDING|None|0|N/A|a
 END`)
 	s.says(0, `failed 3_1 (a b) exited with status 3
 failed 3_2 (a) exited with status 3
@@ -32,6 +33,7 @@ blocked 7 (a) waits: BeginTime
 held 8 (a) waits: JobHeldUser
 lacks-workers 9 (a) waits: PartitionNodeLimit
 active 10 (a) is running
+active 11 (a) waits for the scheduler
 `, hook, "list")
 	s.stub("sinfo", "echo compute-1")
 	s.says(0, "active 9 ", hook, "list")

@@ -65,13 +65,20 @@ func (w *World) upkeep(during time.Duration) {
 	})
 }
 
-// openAll puts all hosts back into service.
+// openAll puts all hosts back into service. The end of the faults may have restarted the leader, so it tries until
+// one leader has heard all requests.
 func (w *World) openAll(ctx context.Context) {
-	if w.leader == nil { // the power has only just come back
-		w.sched.spawn(w.people.life.ctx, w.people.life, 10*time.Second, "open all hosts", w.openAll)
-		return
+	asked := w.leader
+	if asked != nil {
+		w.endMaintenances(ctx)
+		w.uncordonAll(ctx)
 	}
-	w.endMaintenances(ctx)
+	if asked == nil || w.leader != asked {
+		w.sched.spawn(w.people.life.ctx, w.people.life, 10*time.Second, "open all hosts", w.openAll)
+	}
+}
+
+func (w *World) uncordonAll(ctx context.Context) {
 	for _, h := range w.log.view.Hosts() {
 		if w.leader != nil && h.Cordoned != "" && !strings.HasPrefix(h.Cordoned, underMaintenance) {
 			_ = w.leader.proc.control.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})

@@ -11,6 +11,9 @@ import (
 	"vcn/fsm/model"
 )
 
+// bootTime is how long a sound host stays off at most when it reboots.
+const bootTime = 4 * time.Minute
+
 // bootState is what a machine knows of its boots.
 type bootState struct {
 	count    int
@@ -91,7 +94,10 @@ func (p *process) reboot(ctx context.Context) error {
 	h.boot.down, h.boot.followed = true, h.boot.order
 	takes, count := h.boot.takes, h.boot.count
 	if takes == 0 {
-		takes = w.some(4 * time.Minute)
+		takes = w.some(bootTime)
+		if w.healed { // a longer boot is a fault
+			takes = min(takes, bootTime)
+		}
 	}
 	w.sched.after(w.some(time.Second), "shut down "+h.id, func() {
 		if h.boot.count != count { // a fault was quicker

@@ -87,13 +87,13 @@ func (d *duties) gossip() {
 	}
 }
 
-// wake has all tasks do a round in about that time. d may be nil.
+// wake has all tasks do a round within that time. d may be nil.
 func (d *duties) wake(in time.Duration) {
 	if d == nil {
 		return
 	}
 	for _, u := range d.all {
-		u.soon(d.w.some(in))
+		u.soon(min(d.w.some(in), in))
 	}
 }
 

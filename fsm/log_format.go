@@ -22,6 +22,7 @@ const (
 	formatThirdRelease    = 6
 	formatFourthRelease   = 7
 	formatFifthRelease    = 8
+	formatSixthRelease    = 9
 )
 
 // FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The

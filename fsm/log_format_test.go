@@ -61,6 +61,7 @@ var releasedVocabularies = map[int]string{
 	FormatSecondRelease: "d41ec9716304fdf902bce41f41d71b400f87e490dd1cbda13eff8b674b46eab7",
 	formatThirdRelease:  "1010ec966a5fca0b0f44bb4492773d24a68d3e2108bc0761cc3ff0ec4f0bd503",
 	formatFourthRelease: "550e3fdddde366c77100e4df33074d8117a7546915bcb93240f1272adfd25966",
+	formatFifthRelease:  "1e5e252c24da52b1fcf56614408601e5932c0dcad19519f15713a8715206ac40",
 }
 
 // frozen reports whether a release reads the format.

@@ -3,7 +3,7 @@ package version
 import "strings"
 
 // Number is the release that this source tree is, or will become. deploy/version reads this line.
-const Number = "0.5"
+const Number = "0.6"
 
 // Commits has the commit of each earlier release, by its number.
 var Commits = map[string]string{
@@ -11,6 +11,7 @@ var Commits = map[string]string{
 	"0.2": "8f51829bcba5ab08e1bd5c3a1af026c876b17c37",
 	"0.3": "73f6de8700da8628a51ec1b65793db72feb9dc1e",
 	"0.4": "1f3f0fd6cba197db2f4c3cd603e46f49025650a6",
+	"0.5": "d75cbe930e9749a8bd86f3284ee949f4b432d50f",
 }
 
 // shortCommitMin is the length of the shortest commit that git prints.

@@ -12,6 +12,7 @@ CACHED = -timeout 40m $(TAGS)
 TOOL = GOBIN=$(CURDIR)/build $(GO) install
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OASDIFF = github.com/oasdiff/oasdiff@v1.39.0
+GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # All tests compile together with these.
 ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labxen,clients
@@ -54,6 +55,12 @@ test-system: test-first ## the rest of CI: lint, race detector, more worlds, oth
 
 test-long: test-first ## fresh seeds, scenarios and the labs; hours; as root
 	@$(PARTS) $(LONG_PARTS)
+
+# In no tier: it needs the network, and its result changes without a commit. It judges the go that is first on PATH.
+VULNDB ?= https://vuln.go.dev
+vulncheck: build-deps ## known vulnerabilities that the code reaches, in Go and in modules (VULNDB=https://vuln.go.dev)
+	$(TOOL) -ldflags=-w $(GOVULNCHECK)
+	PATH="$$($(GO) env GOROOT)/bin:$$PATH" build/govulncheck -db $(VULNDB) -show version ./...
 
 Test%: test-deps build test-images ## one story or scenario; "make list-stories" has the names
 	$(if $(STORY_FILE),,$(error there is no story or scenario $@: see "make list-stories"))

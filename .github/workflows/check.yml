@@ -4,6 +4,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  # Advisories come without commits.
+  schedule:
+    - cron: "17 5 * * 1"
 permissions:
   contents: read
 jobs:
@@ -13,12 +16,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [check, lint]
+        target: [check, lint, vulncheck]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-go@v5
+      # It installs the version of the line "toolchain".
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: make ${{ matrix.target }}

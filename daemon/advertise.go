@@ -32,6 +32,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		if faults := d.machine.Images.SourceFaults(); !slices.Equal(faults, d.node.LocalAdvert().Vitals.Sources) {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.Sources = faults })
 		}
+		if faults := d.machine.Images.SandboxFaults(); faults != d.node.LocalAdvert().Vitals.Sandbox {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.Sandbox = faults })
+		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
 			d.log.Warn("cannot advertise", "err", err)
 		}

@@ -139,7 +139,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 		part("install machines", d.installs.Serve)
 	}
 	part("watch shares", func(ctx context.Context) error { return d.machine.WatchShares(ctx, d.log) })
-	part("watch package sources", d.machine.Images.WatchSources)
+	part("watch what builds need", d.machine.Images.Watch)
 	part("watch hypervisor", func(ctx context.Context) error { return d.machine.WatchHypervisor(ctx, d.log) })
 	part("join", d.join)
 	part("register", d.register)

@@ -8,7 +8,7 @@ import (
 )
 
 // reportedPackages have the programs that vcnd drives.
-var reportedPackages = strings.Fields("qemu-system-x86 libvirt-daemon restic virtiofsd ceph-common lvm2 open-iscsi mmdebstrap systemd")
+var reportedPackages = strings.Fields("qemu-system-x86 libvirt-daemon restic virtiofsd ceph-common lvm2 open-iscsi mmdebstrap bubblewrap systemd")
 
 // packageVersions returns a line with the version of each of these packages that is installed.
 func packageVersions(names []string) string {

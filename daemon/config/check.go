@@ -34,6 +34,9 @@ var (
 	packagePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
 )
 
+// buildMemoryMin leaves room for the machine that applies a project's rolls.
+const buildMemoryMin api.Quantity = 1 << 30
+
 // ValidName reports whether name is good for a host, or for a cluster of hosts.
 func ValidName(name string) bool { return hostNamePattern.MatchString(name) }
 
@@ -210,6 +213,9 @@ func (c *Config) checkStorage(bad func(field string, value any, want string)) {
 func (c *Config) checkSizes(bad func(field string, value any, want string)) {
 	if m := c.Network.MTU; m != 0 && (m < hostops.MTUMin || m > hostops.MTUMax) {
 		bad("network.mtu", m, fmt.Sprintf("%d-%d bytes, or nothing for 1500", hostops.MTUMin, hostops.MTUMax))
+	}
+	if m := c.Images.BuildMemory; m != 0 && (m < buildMemoryMin || m > model.BytesMax) {
+		bad("images.buildMemory", m, fmt.Sprintf("%s to %s, or nothing for 4GiB", buildMemoryMin, api.Quantity(model.BytesMax)))
 	}
 	if n := c.Capacity.CPUs; n < 0 || n > model.CPUsMax {
 		bad("capacity.cpus", n, fmt.Sprintf("1-%d, or nothing for what the machine has", model.CPUsMax))

@@ -160,6 +160,8 @@ type Images struct {
 	// FetchNetns is the path of the network namespace from which the package
 	// sources are reached; default: vcnd's own.
 	FetchNetns string `json:"fetchNetns,omitempty"`
+	// BuildMemory is the memory that all processes of one build may use together; default 4GiB.
+	BuildMemory api.Quantity `json:"buildMemory,omitempty"`
 }
 
 // Libvirt is how to reach the hypervisor.

@@ -64,6 +64,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"too much memory", good + "capacity: {memory: 1025TiB}\n", []string{`capacity.memory: "1025TiB": want at most 1024TiB`}},
 		{"too much storage", good + "capacity: {storage: 1025TiB}\n", []string{`capacity.storage: "1025TiB": want at most 1024TiB`}},
 		{"too much in reserve", good + "storage: {reserve: 1025TiB}\n", []string{`storage.reserve: "1025TiB": want at most 1024TiB`}},
+		{"too little for builds", good + "images: {buildMemory: 512MiB}\n", []string{`images.buildMemory: "512MiB": want 1GiB to 1024TiB`}},
 		{"relative data", good + "dataDir: data\n", []string{`dataDir: "data": want an absolute path`}},
 		{"relative volumes", good + "storage: {dir: ./volumes}\n", []string{`storage.dir: "./volumes": want an absolute path`}},
 		{"relative images", good + "images: {dir: a, cache: b, init: c, fetchNetns: d}\n", []string{

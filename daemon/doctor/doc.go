@@ -8,6 +8,7 @@
 //	                                    ├─ checks.go   what checks of hosts have found
 //	                                    ├─ divergence.go  Raft peers whose states differ
 //	                                    ├─ ageing.go   old images, package sources that are gone
+//	                                    ├─ sandbox.go  builds that are not confined
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

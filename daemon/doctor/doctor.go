@@ -94,6 +94,7 @@ func Examine(s Sight) Report {
 	e.backups()
 	e.images()
 	e.findSourceFaults()
+	e.findUnconfinedBuilds()
 	e.findOldImages()
 	e.objects()
 	e.unknownVolumes()

@@ -81,7 +81,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	}
 	store := images.Config{
 		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, GuestPath: findGuestProgram(c.Images.Init),
-		Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns,
+		Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns, BuildMemoryBytes: int64(c.Images.BuildMemory),
 		Accel: m.facts.Accel, Log: log.With("component", "images"),
 	}
 	if m.Images, err = images.New(store); err != nil {

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"vcn/rolls"
 )
@@ -22,6 +23,15 @@ func (s *Store) CheckBuilds(ctx context.Context) (err error) {
 		}
 	}
 	return err
+}
+
+// Watch keeps SourceFaults and SandboxFaults up to date between builds, until ctx ends.
+func (s *Store) Watch(ctx context.Context) error {
+	var watchers sync.WaitGroup
+	watchers.Go(func() { s.watchSources(ctx) })
+	watchers.Go(func() { s.watchSandbox(ctx) })
+	watchers.Wait()
+	return nil
 }
 
 // check returns an error if there is no source, or if the file of a source's key is missing.

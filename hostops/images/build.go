@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	diskBytesDefault = 4 << 30
-	lockPoll         = 200 * time.Millisecond
-	workPrefix       = "work-"
-	basePrefix       = "base-"
-	baseTreesMax     = 4 // kept in the cache
+	diskBytesDefault   = 4 << 30
+	buildMemoryDefault = 4 << 30
+	lockPoll           = 200 * time.Millisecond
+	workPrefix         = "work-"
+	basePrefix         = "base-"
+	baseTreesMax       = 4 // kept in the cache
 	// cmdline is what the image itself wants from its kernel: eth0 and eth1 by
 	// the order of the cards, and a quiet console.
 	cmdline = "quiet net.ifnames=0"
@@ -172,6 +173,7 @@ type builder struct {
 	progress func(string)
 	said     *tailBuffer // what the scripts of added rolls print
 	started  time.Time
+	sandbox  sandbox
 
 	work string // CacheDir/work-*
 	out  string // Dir/.build-*
@@ -196,8 +198,8 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 	if b.work, err = os.MkdirTemp(b.store.cfg.CacheDir, workPrefix); err != nil {
 		return im, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(b.work)) }()
-	for _, f := range []func(context.Context) error{b.resolve, b.baseTree} {
+	defer func() { err = errors.Join(err, b.sandbox.close(), os.RemoveAll(b.work)) }()
+	for _, f := range []func(context.Context) error{b.confine, b.resolve, b.baseTree} {
 		if err := f(ctx); err != nil {
 			return im, blame(err, b.recipe)
 		}

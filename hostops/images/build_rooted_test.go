@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -37,7 +39,7 @@ func withRoll(t *testing.T, a rolls.Apply, files map[string][]byte) rolls.Recipe
 	return r.On(rolls.Debian13)
 }
 
-// leavesNothing fails if a build has left a mount, a process or a directory.
+// leavesNothing fails if a build has left a mount, a process, a cgroup or a directory.
 func leavesNothing(t *testing.T, s *Store) {
 	t.Helper()
 	// Tests of other packages build in the same cache.
@@ -59,6 +61,13 @@ func leavesNothing(t *testing.T, s *Store) {
 		if left, _ := filepath.Glob(filepath.Join(dir, prefix+"*")); len(left) > 0 {
 			t.Errorf("left: %v", left)
 		}
+	}
+	var id syscall.Stat_t
+	if err := syscall.Stat(s.cfg.CacheDir, &id); err != nil {
+		t.Fatal(err)
+	}
+	if left, _ := exec.Command("find", "/sys/fs/cgroup", "-name", fmt.Sprintf("vcn-build-%d-%d", id.Dev, id.Ino)).Output(); len(left) > 0 {
+		t.Errorf("a cgroup is left: %s", left)
 	}
 	out, _ := exec.Command("pgrep", "-fa", s.cfg.CacheDir).Output()
 	if len(out) > 0 {

@@ -1,7 +1,7 @@
 // Package images builds, keeps and moves images: a root disk with software and no
 // identity, the kernel and the tiny initrd that start it, and the manifest that says
 // what is in it. It implements hostops.Images with the host's own tools: apt-get,
-// mmdebstrap and mke2fs.
+// mmdebstrap, bubblewrap and mke2fs.
 //
 //	Recipe ─▶ resolve with its system's sources ─▶ pool of .deb files ─▶ Lock
 //	Lock ─▶ flat repository ─▶ base tree (mmdebstrap, kept by digest)
@@ -19,7 +19,7 @@
 //	CacheDir/{lock apt*/ names*/ base-<digest>/ work-*/}
 //
 // An image is listed only when it is whole. Once the packages are in the pool, a build
-// touches no network. A build that is cancelled leaves no mount and no process behind.
+// touches no network. A build that is cancelled leaves no mount, process or cgroup behind.
 //
-// Decisions: docs/design/images.md.
+// Decisions: docs/design/images.md and docs/design/build-sandbox.md.
 package images

@@ -160,7 +160,7 @@ func (b *builder) guestRolls(ctx context.Context) error {
 		accel = facts.TCG
 	}
 	var console tailBuffer
-	_, err := step{name: what, script: guestScript, echo: &console, env: []string{"OUT=" + b.out, "ACCEL=" + accel, "EMULATED_CPU=" + facts.EmulatedCPU()}}.run(limited)
+	_, err := b.sandbox.run(limited, step{name: what, script: guestScript, echo: &console, env: []string{"OUT=" + b.out, "ACCEL=" + accel, "EMULATED_CPU=" + facts.EmulatedCPU()}})
 	out := strings.ReplaceAll(console.all(), "\r\n", "\n")
 	if _, after, ok := strings.Cut(out, guestBegins+"\n"); ok {
 		out = after

@@ -83,7 +83,10 @@ func (s *Store) BuildHost(ctx context.Context, spec HostSpec, dir string, progre
 	if b.work, err = os.MkdirTemp(s.cfg.CacheDir, workPrefix); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(b.work)) }()
+	defer func() { err = errors.Join(err, b.sandbox.close(), os.RemoveAll(b.work)) }()
+	if err := b.confine(ctx); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

@@ -12,11 +12,13 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"vcn/hostops"
 	"vcn/internal/durable"
 	"vcn/internal/qemupath"
+	"vcn/internal/vitals"
 	"vcn/rolls/guestapi"
 )
 
@@ -62,6 +64,8 @@ type Config struct {
 	// DiskBytes is the size of root disks that are built; 0 means 4 GiB. A tree
 	// that does not fit makes the disk larger.
 	DiskBytes int64
+	// BuildMemoryBytes limits the memory of all processes of a build together; 0 means 4 GiB.
+	BuildMemoryBytes int64
 	// FetchNetns is the path of the network namespace from which the package
 	// sources are reached; empty means the process's own.
 	FetchNetns string
@@ -81,6 +85,8 @@ type Store struct {
 	mu        sync.Mutex // guards renames into and removals from Dir
 	damaged   sync.Map   // digests of damaged images that were logged
 	manifests manifests
+
+	sandboxFaults atomic.Pointer[vitals.Sandbox]
 }
 
 var _ hostops.Images = (*Store)(nil)
@@ -118,6 +124,9 @@ func New(cfg Config) (*Store, error) {
 	}
 	if cfg.DiskBytes == 0 {
 		cfg.DiskBytes = diskBytesDefault
+	}
+	if cfg.BuildMemoryBytes == 0 {
+		cfg.BuildMemoryBytes = buildMemoryDefault
 	}
 	s := &Store{cfg: cfg, log: cfg.Log, building: make(chan struct{}, 1)}
 	return s, removeMatching(cfg.Dir, importPrefix)

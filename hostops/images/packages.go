@@ -237,7 +237,7 @@ func (b *builder) baseTree(ctx context.Context) (err error) {
 	if err := pruneBases(b.store.cfg.CacheDir); err != nil {
 		return err
 	}
-	b.tree, err = newTree(dir, filepath.Join(b.work, "overlay"), b.repo())
+	b.tree, err = newTree(dir, filepath.Join(b.work, "overlay"), b.repo(), b.sandbox)
 	return err
 }
 
@@ -253,9 +253,9 @@ func (b *builder) makeBase(ctx context.Context, dir string) error {
 		return err
 	}
 	tmp := filepath.Join(b.work, "base")
-	_, err := step{name: "make the base tree", script: baseScript, env: []string{
+	_, err := b.sandbox.run(ctx, step{name: "make the base tree", script: baseScript, env: []string{
 		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release(), "TREE=" + tmp, "REPO=" + b.baseRepo, "LEAN=" + pruneHook(names),
-	}}.run(ctx)
+	}})
 	if err != nil {
 		return err
 	}

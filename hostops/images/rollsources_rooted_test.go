@@ -20,6 +20,7 @@ import (
 
 // vendorScript makes the suites signed, unsigned and changed (after it was signed), and the keys of the
 // vendor and of somebody else. The suites have a tool, and a later version of a package of the base tree.
+// Both note the capabilities of their postinst.
 const vendorScript = `export GNUPGHOME=$(mktemp -d)
 trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
 for who in vendor other; do
@@ -31,6 +32,8 @@ for name in probe-tool less; do
 	mkdir -p -m 755 $name/DEBIAN $name/usr/share/$name
 	printf 'Package: %s\nVersion: 9999\nArchitecture: amd64\nMaintainer: vendor\nDescription: for tests\n' $name >$name/DEBIAN/control
 	echo from the vendor >$name/usr/share/$name/word
+	printf '#!/bin/sh\ngrep CapEff /proc/self/status >>/usr/share/%s/word\n' $name >$name/DEBIAN/postinst
+	chmod 755 $name/DEBIAN/postinst
 	dpkg-deb --root-owner-group -b $name pool
 done
 apt-ftparchive packages pool >dists/signed/main/binary-amd64/Packages
@@ -75,7 +78,7 @@ func TestARollsSourceServesItsImageAndNoOther(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = s.Remove(context.WithoutCancel(ctx), im.Digest) }) // no later run has its key
 	source := recipe.Sources()[0]
-	if m := im.Manifest; m.Packages["less"] != "9999" || !strings.HasPrefix(m.Output, "+ probe@1.0: s.sh\nfrom the vendor\n") || !strings.Contains(m.Output, source.URL) {
+	if m := im.Manifest; m.Packages["less"] != "9999" || !strings.HasPrefix(m.Output, "+ probe@1.0: s.sh\nfrom the vendor\n"+sandboxCapabilities) || !strings.Contains(m.Output, source.URL) {
 		t.Errorf("the image has less %s, and its script has printed %q", m.Packages["less"], m.Output)
 	}
 	name, key := source.KeyFile()

@@ -67,8 +67,8 @@ func (s *Store) SourceFaults() (out []vitals.SourceFault) {
 	return out
 }
 
-// WatchSources tries the sources that have a fault until ctx ends. The next build may be weeks away, or on another host.
-func (s *Store) WatchSources(ctx context.Context) error {
+// watchSources tries the sources that have a fault until ctx ends. The next build may be weeks away, or on another host.
+func (s *Store) watchSources(ctx context.Context) {
 	for ctx.Err() == nil {
 		for _, system := range rolls.Systems() {
 			if err := s.retrySources(ctx, system); err != nil {
@@ -77,7 +77,6 @@ func (s *Store) WatchSources(ctx context.Context) error {
 		}
 		pause.For(ctx, sourcesRetryEvery)
 	}
-	return nil
 }
 
 // retrySources ends the fault of a system's sources if they can be read again.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -28,6 +29,7 @@ type step struct {
 	args   []string
 	env    []string
 	stdin  io.Reader
+	files  []*os.File  // its descriptors from 3 on
 	echo   *tailBuffer // also gets all that the script prints, if it is set
 }
 
@@ -38,7 +40,7 @@ func (s step) run(ctx context.Context) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", s.script, "sh"}, s.args...)...)
 	cmd.Env = append([]string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "HOME=/root"}, s.env...)
 	cmd.Dir = "/"
-	cmd.Stdin = s.stdin
+	cmd.Stdin, cmd.ExtraFiles = s.stdin, s.files
 	var out limitedBuffer
 	var tail tailBuffer
 	cmd.Stdout, cmd.Stderr = io.MultiWriter(&out, &tail), &tail

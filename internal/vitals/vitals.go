@@ -22,6 +22,8 @@ type Vitals struct {
 	Shutdown Shutdown `json:"shutdown,omitempty"`
 	// Sources lists the systems whose package sources the host cannot read.
 	Sources []SourceFault `json:"sources,omitempty"`
+	// Sandbox says what the builds of images go without.
+	Sandbox Sandbox `json:"sandbox,omitzero"`
 	// Copies lists the copies of data directories that lately told this host of their refusal.
 	Copies []Copy `json:"copies,omitempty"`
 	// Shares lists what is wrong with the host's shares.

@@ -390,14 +390,14 @@ func (h *Host) Start(ctx context.Context) error {
 		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)
 	}
 	defer log.Close()
-	cmd := exec.Command("ip", "netns", "exec", h.NS, filepath.Join(h.bin, "vcnd"), "run", "--config", h.conf)
+	cmd := commandWithCgroups(h.NS, filepath.Join(h.Dir, "cgroup"), filepath.Join(h.bin, "vcnd"), "run", "--config", h.conf)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(cmd.Environ(), "VCN_BOOT_ROOT="+h.bootRoot())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)
 	}
-	// "ip netns exec" replaces itself by vcnd, so this is its pid.
+	// The command replaces itself by vcnd, so this is its pid.
 	if err := os.WriteFile(h.pidFile(), fmt.Appendf(nil, "%d\n", cmd.Process.Pid), 0o600); err != nil {
 		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)
 	}

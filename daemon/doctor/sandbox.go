@@ -1,0 +1,24 @@
+package doctor
+
+import "vcn/api"
+
+// findUnconfinedBuilds finds hosts that build images without the sandbox, or without its limit on memory.
+func (e *exam) findUnconfinedBuilds() {
+	for i := range e.hosts {
+		h := &e.hosts[i]
+		if h.NoBuilds != "" {
+			continue
+		}
+		faults := e.vitals(h.ID).Sandbox
+		if faults.NoBubblewrap != "" {
+			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,
+				Problem: "it builds images without a sandbox, so the scripts of packages run there with all of root's rights: " + faults.NoBubblewrap,
+				Remedy:  "run apt install bubblewrap there. In a container, also let vcnd mount /proc and use seccomp. vcnd tries again each minute"})
+		}
+		if faults.NoMemoryLimit != "" {
+			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,
+				Problem: "it builds images without a limit on memory: " + faults.NoMemoryLimit,
+				Remedy:  "boot it without cgroup_disable=memory, and let vcnd write to /sys/fs/cgroup. vcnd tries again each minute"})
+		}
+	}
+}

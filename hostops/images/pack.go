@@ -97,7 +97,7 @@ func (b *builder) bootFiles(ctx context.Context) error {
 	env := []string{"KERNEL=" + b.man.Kernel, "OUT=" + b.out, "MODS=" + mods}
 	const lists = `cp "$ROOT/boot/vmlinuz-$KERNEL" "$OUT/kernel"
 cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
-	if _, err := b.tree.merged(ctx, step{name: "take out the kernel", script: lists, env: env}); err != nil {
+	if err := b.takeOut(ctx, step{name: "take out the kernel", script: lists, env: env}, mods); err != nil {
 		return err
 	}
 	dep, err := os.ReadFile(filepath.Join(mods, "modules.dep"))
@@ -113,7 +113,7 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 		return b.ofKernel(fmt.Errorf("%w: %v", ErrBuild, err), 1)
 	}
 	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"` + "\n" + copyModules
-	if _, err := b.tree.merged(ctx, step{name: "take out modules", script: copyMods, args: files, env: env}); err != nil {
+	if err := b.takeOut(ctx, step{name: "take out modules", script: copyMods, args: files, env: env}, mods); err != nil {
 		return err
 	}
 	initrd, err := packInitrd(b.store.cfg.InitPath, mods, files)
@@ -121,6 +121,31 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 		return fmt.Errorf("pack initrd: %w", err)
 	}
 	return durable.WriteFile(filepath.Join(b.out, initrdName), initrd, 0o644)
+}
+
+// takenBytesMax bounds the modules and their lists together. vcnd reads them, outside the build's limit on memory.
+const takenBytesMax = 256 << 20
+
+// takeOut runs a step that copies files from the tree into dir, and fails if they are too large to read.
+func (b *builder) takeOut(ctx context.Context, s step, dir string) error {
+	if _, err := b.tree.merged(ctx, s); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	var size int64
+	for _, e := range entries {
+		info, err := e.Info()
+		if err != nil {
+			return err
+		}
+		if size += info.Size(); size > takenBytesMax {
+			return lastingError{fmt.Errorf("%w: %s: with %s, the files for the initrd have more than %d MiB", ErrBuild, s.name, e.Name(), takenBytesMax>>20)}
+		}
+	}
+	return nil
 }
 
 // mkfsScript makes the root disk. mke2fs reads the tree itself: no loop device,

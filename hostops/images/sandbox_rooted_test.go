@@ -166,6 +166,19 @@ func TestSandbox(t *testing.T) {
 		}
 	})
 
+	t.Run("vcnd reads no huge file of the tree", func(t *testing.T) {
+		b := sandboxedBuilder(t, s, 0)
+		const huge = `mkdir -p /usr/lib/modules/probe; cd /usr/lib/modules/probe
+touch /boot/vmlinuz-probe modules.builtin; truncate -s 300M modules.dep`
+		if _, err := installPackage(ctx, t, b, huge); err != nil {
+			t.Fatal(err)
+		}
+		b.man.Kernel = "probe"
+		if err := b.bootFiles(ctx); err == nil || !strings.Contains(err.Error(), "more than 256 MiB") {
+			t.Errorf("error %v", err)
+		}
+	})
+
 	t.Run("without bubblewrap a package installs as well", func(t *testing.T) {
 		path := os.Getenv("PATH")
 		t.Setenv("PATH", t.TempDir())

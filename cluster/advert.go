@@ -24,6 +24,9 @@ const (
 	RoleOutside RaftRole = "outside"
 )
 
+// isPeer reports whether a host with this role is in the Raft group.
+func (r RaftRole) isPeer() bool { return r == RoleLeader || r == RoleVoter || r == RoleNonvoter }
+
 // Advert is what a host tells all others about itself. The caller of SetAdvert
 // fills the first group; the package fills the second. At most AdvertBytesMax
 // when encoded. Every change is work for every host, so it has nothing that changes with reservations.
@@ -51,6 +54,8 @@ type Advert struct {
 	RaftGroup     string   `json:"raftGroup,omitempty"`  // hex of the group id, peers only
 	LeaderHint    string   `json:"leaderHint,omitempty"` // host id of who leads, peers only
 	Term          uint64   `json:"term,omitempty"`       // Raft term of the hint
+	// Proof is nil unless the host has had the state.
+	Proof *PeerProof `json:"proof,omitempty"`
 	// Incarnation is Config.Incarnation. An advert of an earlier one is never news.
 	Incarnation uint64        `json:"incarnation,omitempty"`
 	Vitals      vitals.Vitals `json:"vitals,omitzero"`

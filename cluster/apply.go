@@ -205,7 +205,7 @@ func (n *Node) leaderByHint() (hostID, internalAddr string, ok bool) {
 		if !h.inGossip || id == n.cfg.HostID || a.LeaderHint == "" || n.outdated(a.RaftGroup) {
 			continue
 		}
-		if a.RaftRole != RoleLeader && a.RaftRole != RoleVoter && a.RaftRole != RoleNonvoter {
+		if !a.RaftRole.isPeer() || !n.believesRole(id) || !n.believesRole(a.LeaderHint) {
 			continue
 		}
 		// Of two hints of one term the leader's own counts.

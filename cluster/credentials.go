@@ -27,6 +27,7 @@ func (n *Node) SetCredentials(c pki.Credentials) error {
 	n.id.now.Store(b)
 	n.out.believed.Store(&b.Credentials)
 	n.id.closeDoubted()
+	n.recheckProofs()
 	return n.gossip.update(true, func(a *Advert) { a.Credentials = c.Trust.Serial })
 }
 

@@ -212,6 +212,9 @@ func (g *gossip) merge(packed []byte, spread bool) {
 	if a.HostID != g.n.cfg.HostID && g.n.out.has(a.HostID) {
 		return
 	}
+	if a.HostID != g.n.cfg.HostID {
+		g.n.takeProof(a.HostID, a.Proof)
+	}
 	g.mu.Lock()
 	if a.HostID == g.own.HostID {
 		if known := a.claim(); g.own.claim().Outdated(known) {

@@ -10,19 +10,23 @@ import (
 	"net/url"
 	"sync/atomic"
 	"time"
+
+	"vcn/internal/hostroute"
 )
 
 // web is the internal HTTP: server side on our listener, client side by host id.
 type web struct {
 	server    *http.Server
 	transport *http.Transport
+	own       *hostroute.Mux // the routes under /_cluster/
 	handler   atomic.Pointer[http.Handler]
 }
 
 func (n *Node) newWeb() *web {
-	w := &web{}
+	w := &web{own: hostroute.NewMux(n.Identify)}
+	n.routes(w.own)
 	mux := http.NewServeMux()
-	n.routes(mux)
+	mux.Handle("/_cluster/", w.own)
 	mux.HandleFunc("/", func(rw http.ResponseWriter, r *http.Request) {
 		h := w.handler.Load()
 		if h == nil {
@@ -79,6 +83,23 @@ func (n *Node) requirePeer(h http.Handler) http.Handler {
 
 // PeerHost is the authenticated id of the host that sent an internal request.
 func PeerHost(r *http.Request) (hostID string, ok bool) { return peerOf(r.TLS) }
+
+// Identify is the hostroute.Identify of the internal listener.
+func (n *Node) Identify(r *http.Request) (hostroute.Sender, bool) {
+	id, ok := PeerHost(r)
+	if !ok {
+		return hostroute.Sender{}, false
+	}
+	from := hostroute.Sender{Host: id, Peer: n.trustsAsPeer(id)}
+	if from.Peer {
+		leader, _, _ := n.Leader()
+		from.Leads = leader == id
+	}
+	return from, true
+}
+
+// Routes lists the routes under /_cluster/.
+func (n *Node) Routes() []hostroute.Route { return n.web.own.Routes() }
 
 // ServeHTTP sets the handler of internal requests; before that they get 503.
 // Paths under /_cluster/ belong to this package.

@@ -117,7 +117,8 @@ func (l *listener) handshake(raw net.Conn) {
 	case protoRenew:
 		err = l.n.serveRenewal(ctx, conn)
 	case protoRaft:
-		err = l.n.acceptRaft(ctx, conn)
+		peer, _ := peerOf(&cs) // the handshake has checked it
+		err = l.n.acceptRaft(ctx, peer, conn)
 	case protoHTTP1, protoHTTP2:
 		err = l.http.put(ctx, conn)
 	default:

@@ -77,6 +77,9 @@ func (n *Node) members(onlyPeers bool) []Member {
 		if m.Configured = roles[id]; n.outdated(m.RaftGroup) {
 			m.RaftRole = RoleOutside // it has not heard yet that its group was given up
 		}
+		if m.RaftRole.isPeer() && m.Configured == RoleNone && !n.believesRole(id) {
+			m.RaftRole = RoleOutside
+		}
 	}
 	return out
 }
@@ -98,6 +101,7 @@ func (n *Node) SetAdvert(a Advert) error {
 		own.Name, own.FailureDomain, own.NeverPeer = kept.Name, kept.FailureDomain, kept.NeverPeer
 		own.Internal, own.Gossip = kept.Internal, kept.Gossip
 		own.RaftRole, own.RaftGroup, own.LeaderHint, own.Term = kept.RaftRole, kept.RaftGroup, kept.LeaderHint, kept.Term
+		own.Proof = kept.Proof
 		own.Follows, own.Incarnation, own.Vitals, own.Credentials = kept.Follows, kept.Incarnation, kept.Vitals, kept.Credentials
 		own.Classes = slices.Clone(a.Classes)
 	})

@@ -26,6 +26,7 @@ type Node struct {
 	gossip    *gossip
 	saved     *peersFile
 	out       *expelled
+	proofs    *peerProofs
 	listener  *listener
 	web       *web
 	raftAddr  pinned // ourselves
@@ -94,6 +95,9 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n.follows.Store(known)
+	if n.proofs, err = openPeerProofs(cfg.DataDir); err != nil {
+		return nil, err
+	}
 	n.saved = openPeersFile(cfg.DataDir, n.log)
 	n.gossip = newGossip(n)
 	if err := n.start(); err != nil {

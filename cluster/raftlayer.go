@@ -150,11 +150,15 @@ func (c *raftConn) Close() error {
 	return c.Conn.Close()
 }
 
-// acceptRaft takes a connection that asked for Raft, after it named our group.
-func (n *Node) acceptRaft(ctx context.Context, conn net.Conn) error {
+// acceptRaft takes a connection that asked for Raft, after it named our group. Raft follows whoever
+// names a higher term, and the group's id is gossiped. So the host must be a peer.
+func (n *Node) acceptRaft(ctx context.Context, hostID string, conn net.Conn) error {
 	g := n.group.Load()
 	if g == nil {
 		return ErrNotPeer
+	}
+	if !n.trustsAsPeer(hostID) {
+		return fmt.Errorf("host %s is no raft peer: %w", hostID, ErrRefused)
 	}
 	var id groupID
 	if err := conn.SetReadDeadline(time.Now().Add(handshakeTimeMax)); err != nil {

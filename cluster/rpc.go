@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"vcn/internal/hostroute"
 )
 
 // The package's own requests between hosts, JSON under /_cluster/. Every one is
@@ -46,24 +48,23 @@ type statsReply struct {
 
 type empty struct{}
 
-func (n *Node) routes(mux *http.ServeMux) {
-	mux.HandleFunc("POST /_cluster/raft/start", handle(n.onStart))
-	mux.HandleFunc("POST /_cluster/raft/stop", handle(n.onStop))
-	mux.HandleFunc("GET /_cluster/raft/member", handle(n.onMember))
-	mux.HandleFunc("GET /_cluster/raft/stats", handle(n.onStats))
-	mux.HandleFunc("GET /_cluster/raft/standing", handle(n.onStanding))
-	mux.HandleFunc("POST /_cluster/state/record", handle(n.onRecord))
-	mux.HandleFunc("POST /_cluster/state/digest", handle(n.onDigest))
-	mux.HandleFunc("GET /_cluster/state/verify", handle(n.onVerify))
-	mux.HandleFunc("POST /_cluster/claim", handle(n.onClaim))
-	mux.HandleFunc("POST /_cluster/copy", handle(n.onConfession))
-	mux.HandleFunc("/_cluster/", http.NotFound)
+func (n *Node) routes(mux *hostroute.Mux) {
+	mux.Handle("POST /_cluster/raft/start", hostroute.Peers, handle(n.onStart))
+	mux.Handle("POST /_cluster/raft/stop", hostroute.Peers, handle(n.onStop))
+	mux.Handle("GET /_cluster/raft/member", hostroute.Self, handle(n.onMember))
+	mux.Handle("GET /_cluster/raft/stats", hostroute.AnyHost, handle(n.onStats))
+	mux.Handle("GET /_cluster/raft/standing", hostroute.AnyHost, handle(n.onStanding))
+	mux.Handle("POST /_cluster/state/record", hostroute.Peers, handle(n.onRecord))
+	mux.Handle("POST /_cluster/state/digest", hostroute.Peers, handle(n.onDigest))
+	mux.Handle("GET /_cluster/state/verify", hostroute.AnyHost, handle(n.onVerify))
+	mux.Handle("POST /_cluster/claim", hostroute.Self, handle(n.onClaim))
+	mux.Handle("POST /_cluster/copy", hostroute.Self, handle(n.onConfession))
+	mux.Handle("/_cluster/", hostroute.AnyHost, http.NotFound)
 }
 
 // handle decodes, calls and encodes.
 func handle[In, Out any](f func(ctx context.Context, peer string, in In) (Out, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		peer, _ := PeerHost(r) // requirePeer has seen to it
 		var in In
 		if r.Method == http.MethodPost {
 			if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, internalBodyMax)).Decode(&in); err != nil {
@@ -71,7 +72,7 @@ func handle[In, Out any](f func(ctx context.Context, peer string, in In) (Out, e
 				return
 			}
 		}
-		out, err := f(r.Context(), peer, in)
+		out, err := f(r.Context(), hostroute.SenderOf(r.Context()).Host, in)
 		switch {
 		case errors.Is(err, ErrNotLeader), errors.Is(err, ErrNoLeader), errors.Is(err, ErrShutdown), errors.Is(err, ErrOutcomeUnknown):
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)

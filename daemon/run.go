@@ -109,10 +109,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	api.RegisterOnShutdown(d.pages.Stop)
 	api.RegisterOnShutdown(d.web.Stop)
 	d.node.ServeHTTP(d.internalHandler())
-	d.node.RunAsLeader("control", d.lead)
-	d.node.RunAsLeader("shared store", d.pool.Run)
-	d.node.RunAsLeader("snapshots", d.keeper.Run)
-	d.node.RunAsLeader("host checks", d.checker.Run)
+	d.addLeaderDuties()
 	var wg sync.WaitGroup
 	part := func(name string, f func(context.Context) error) {
 		wg.Go(func() {
@@ -148,6 +145,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("seal", d.seal)
 	part("follow credentials", d.cert.Follow)
 	part("watch credentials", d.watchCredentials)
+	part("prove peer", d.provePeer)
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
@@ -168,6 +166,14 @@ func (d *Daemon) serve(ctx context.Context) error {
 	}
 	wg.Wait()
 	return errors.Join(failed, d.node.Shutdown(end))
+}
+
+// addLeaderDuties names what runs while this host leads.
+func (d *Daemon) addLeaderDuties() {
+	d.node.RunAsLeader("control", d.lead)
+	d.node.RunAsLeader("shared store", d.pool.Run)
+	d.node.RunAsLeader("snapshots", d.keeper.Run)
+	d.node.RunAsLeader("host checks", d.checker.Run)
 }
 
 // listenAPI opens the public API, and the second address of the pages if there is one.

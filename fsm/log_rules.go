@@ -139,6 +139,15 @@ const (
 	RollingReboots   // hosts follow an order to reboot
 )
 
+// The rules of format 9 (release 0.6).
+const (
+	_ Rule = formatSixthRelease
+
+	// These decide what a leader writes or a host is told. Apply does not ask for them.
+
+	PeerProofs // hosts believe only those Raft peers that prove it
+)
+
 // in reports whether a log format has the rule.
 func (r Rule) in(format byte) bool { return format >= byte(r) }
 

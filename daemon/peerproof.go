@@ -1,0 +1,33 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+
+	"vcn/daemon/control"
+	"vcn/fsm"
+)
+
+// provePeer has this host gossip its proof as soon as its state has the CA's key, and a new one after a rotation.
+// A host without the state gossips none.
+func (d *Daemon) provePeer(ctx context.Context) error {
+	var signer []byte // the certificate of the CA that has signed the last proof
+	var required bool
+	for ctx.Err() == nil {
+		v := d.state.View()
+		ca, upgraded := control.HostsCA(v), v.Uses(fsm.PeerProofs)
+		if len(ca.KeyPEM) > 0 && (!bytes.Equal(ca.CertPEM, signer) || upgraded != required) {
+			signer, required = ca.CertPEM, upgraded
+			if err := d.node.ProvePeer(ca, required); err != nil {
+				d.log.Error("other hosts will not follow this one if it leads", "err", err)
+			}
+		}
+		d.state.WatchIndex(ctx, v.Index())
+	}
+	return nil
+}
+
+// SignByCA signs with the CA of this host's state.
+func (v clusterView) SignByCA(statement []byte) ([]byte, error) {
+	return control.HostsCA(v.state.View()).Sign(statement)
+}

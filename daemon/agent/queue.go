@@ -129,7 +129,7 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 	if err == nil {
 		now = was.with(jobqueue.Parse(out), c, began)
 		now.mark = mark
-		now.calm = now.text == "" && len(now.free) == 0 && !slices.Contains(strings.Split(out, "\n"), "soon")
+		now.calm = now.text == "" && len(now.free) == 0 && !strings.Contains("\n"+out+"\n", "\nsoon\n")
 	} else if began.Sub(was.answered) > queueLife {
 		now = queueState{}
 		a.log.Debug("cannot ask for the queue", "reservation", n.Reservation, "err", err)

@@ -186,8 +186,9 @@ func (s entranceRoutes) askAboutJobs(ctx context.Context, at entrance, request g
 	_ = json.NewEncoder(ch).Encode(request) // after any failure there is no answer
 	printed, _ := io.ReadAll(io.LimitReader(ch, jobsAnswerBytesMax))
 	printed = bytes.TrimSpace(printed)
+	answer, err = decodeJobsAnswer(printed[bytes.LastIndexByte(printed, '\n')+1:])
 	switch {
-	case json.Unmarshal(printed[bytes.LastIndexByte(printed, '\n')+1:], &answer) != nil:
+	case err != nil:
 		return answer, at.noJobsAnswer()
 	case answer.NotFound:
 		return answer, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%.600s", answer.Refusal), "")

@@ -63,6 +63,9 @@ func ranges(ns []int) string {
 	return "[" + strings.Join(parts, ",") + "]"
 }
 
+// nameBytesMax is the longest name in DNS.
+const nameBytesMax = 253
+
 var reRange = lazyregexp.New(`^([^\[\],]+)(?:\[([^\[\]]+)\])?(?:,|$)`)
 
 // Expand undoes Fold, for at most so many names. Its error says what would be right.
@@ -71,8 +74,11 @@ func Expand(text string, most int) ([]string, error) {
 	var names []string
 	for rest := text; rest != "" || names == nil; {
 		m := reRange.FindStringSubmatch(rest)
-		if m == nil {
+		if m == nil || len(m[1]) > nameBytesMax { // a range repeats its name
 			return wrong("a name or a range, such as compute-3 or compute-[0-7,12]")
+		}
+		if len(names) >= most {
+			return wrong(fmt.Sprintf("at most %d nodes", most))
 		}
 		if rest = rest[len(m[0]):]; m[2] == "" {
 			names = append(names, m[1])

@@ -15,9 +15,10 @@ const (
 	// KindsMax bounds the kinds of jobs in a queue. Later ones are seen when earlier ones have started.
 	KindsMax = 8
 	// IdleAfter is how long an extra worker waits for another job before it counts as idle.
-	IdleAfter = time.Minute
-	numberMax = 1 << 30
-	namesMax  = 2000
+	IdleAfter    = time.Minute
+	numberMax    = 1 << 30
+	namesMax     = 2000
+	lineBytesMax = 128 * namesMax
 )
 
 // Need is what one job needs.
@@ -47,6 +48,9 @@ var rePool = lazyregexp.New(`^[a-z][a-z0-9_-]{0,39}$`)
 // Parse reads a queue. Jobs with the same need are counted together.
 func Parse(text string) (q Queue) {
 	for line := range strings.Lines(text) {
+		if len(line) > lineBytesMax {
+			continue
+		}
 		switch f := strings.Fields(line); {
 		case len(f) == 2 && f[0] == "busy":
 			q.Busy = addNames(q.Busy, f[1])
@@ -62,6 +66,9 @@ func Parse(text string) (q Queue) {
 }
 
 func addNames(names []string, list string) []string {
+	if len(names) == namesMax {
+		return names
+	}
 	more, _ := hostlist.Expand(list, namesMax) // a list that is not understood names nobody
 	return append(names, more[:min(len(more), namesMax-len(names))]...)
 }

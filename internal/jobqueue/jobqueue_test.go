@@ -17,7 +17,8 @@ func TestJobsWithTheSameNeedAreCountedTogetherInTheOrderOfTheQueue(t *testing.T)
 
 func TestLinesThatMakeNoSenseAreLeftOut(t *testing.T) {
 	for _, line := range []string{"jobs", "jobs 1 1 1 1 1", "jobs 0 1 1 1 1 1", "jobs 1 0 1 1 1 1", "jobs 1 1 -1 1 1 1", "jobs 1 1 1 1.5 1 1", "jobs 1 1 1 1 1 1 $(id)",
-		"jobs 1 1 1 1 1 1 a b", "busy", "busy a b", "busy a[1-", "busy a[0-999999999]", "hello"} {
+		"jobs 1 1 1 1 1 1 a b", "busy", "busy a b", "busy a[1-", "busy a[0-999999999]", "hello",
+		"busy " + strings.Repeat("a", 1000) + "[0-1999]", "busy a" + strings.Repeat(",a", 2000)} {
 		if q := Parse(line); q.String() != "" {
 			t.Errorf("%q is read as %q", line, q)
 		}

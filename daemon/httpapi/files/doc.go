@@ -1,7 +1,7 @@
 // Package files lists, reads, writes and deletes an account's files on a frontend, by SFTP.
 //
 // The server is a stranger. So a session has one request under way at a time, ends when the server
-// is silent for a minute, and reads a bounded number of bytes for each folder. Errors never carry the
+// is silent for a minute, and reads a bounded number of bytes and entries for each folder. Errors never carry the
 // server's text.
 //
 // An upload goes to a hidden file beside its target, and is renamed when it is whole.

@@ -15,13 +15,16 @@ import (
 const (
 	listBytesMax   = 8 << 20 // an entry takes some 100 bytes, and its name twice
 	deleteBytesMax = 32 << 20
-	linksMax       = 200 // that a list follows: each costs a request
-	depthMax       = 100
+	// Beside a folder's own entries come its path, "." and "..".
+	listEntriesMax   = api.FolderItemsMax + 3
+	deleteEntriesMax = deleteBytesMax / 96 // OpenSSH's are no smaller
+	linksMax         = 200                 // that a list follows: each costs a request
+	depthMax         = 100
 )
 
 // List returns the entries of a folder.
 func (s *Session) List(name string) (api.Folder, error) {
-	s.line.allowance.Store(listBytesMax)
+	s.line.allow(listBytesMax, listEntriesMax)
 	info, err := s.client.Stat(name)
 	if err != nil {
 		return api.Folder{}, plain(err)
@@ -34,7 +37,7 @@ func (s *Session) List(name string) (api.Folder, error) {
 		return api.Folder{}, plain(err)
 	}
 	infos, err := s.client.ReadDir(name)
-	if folder.More = s.line.allowance.Load() < 0 || len(infos) > api.FolderItemsMax; err != nil && !folder.More {
+	if folder.More = s.line.isSpent() || len(infos) > api.FolderItemsMax; err != nil && !folder.More {
 		return api.Folder{}, plain(err)
 	}
 	links := 0
@@ -79,7 +82,7 @@ func (s *Session) MakeFolder(name string) error {
 
 // Delete deletes a file, a link or a folder. A folder has to be empty, unless recursive is set.
 func (s *Session) Delete(name string, recursive bool) error {
-	s.line.allowance.Store(deleteBytesMax)
+	s.line.allow(deleteBytesMax, deleteEntriesMax)
 	info, err := s.client.Lstat(name)
 	if err != nil {
 		return plain(err)

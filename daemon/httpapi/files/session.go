@@ -48,7 +48,7 @@ func Open(ctx context.Context, open func() (io.ReadWriteCloser, error)) (*Sessio
 		return nil, err
 	}
 	l := &line{ReadWriteCloser: channel}
-	l.allowance.Store(math.MaxInt64)
+	l.allow(math.MaxInt64, math.MaxInt64)
 	l.silence = time.AfterFunc(silenceTimeMax, func() { l.Close() })
 	s := &Session{ctx: ctx, open: open, line: l, unhook: context.AfterFunc(ctx, func() { l.Close() })}
 	if s.client, err = sftp.NewClientPipe(l, l, sftp.MaxPacketUnchecked(PartBytes), sftp.UseConcurrentReads(false)); err != nil {
@@ -70,11 +70,21 @@ type line struct {
 	io.ReadWriteCloser
 	silence   *time.Timer  // closes the channel
 	allowance atomic.Int64 // bytes that may still be read
+	entries   entryCounter
 }
+
+// allow sets how many more bytes, and entries of folders, may be read.
+func (l *line) allow(bytes, entries int64) {
+	l.allowance.Store(bytes)
+	l.entries.allowance.Store(entries)
+}
+
+// isSpent reports whether the server has sent more than was allowed.
+func (l *line) isSpent() bool { return l.allowance.Load() < 0 || l.entries.isSpent() }
 
 func (l *line) Read(b []byte) (int, error) {
 	n, err := l.ReadWriteCloser.Read(b)
-	if l.allowance.Add(-int64(n)) < 0 {
+	if l.allowance.Add(-int64(n)) < 0 || !l.entries.admit(b[:n]) {
 		return 0, ErrBroken
 	}
 	return n, err

@@ -23,6 +23,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops/fake"
+	"vcn/internal/hostroute"
 	"vcn/rolls"
 )
 
@@ -68,9 +69,9 @@ func (h *realHost) setStatus(host, status string) {
 func (m *machines) config() httpapi.Config {
 	return httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: m.state, Cluster: m, Installer: m,
 		Console: readConsole, Terminal: openEcho, Meters: m.meters, LoadHistory: m.loadHistory, Packages: packageLists{}.search,
-		Slices:   sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
-		Images:   diskstore.Store{Images: fake.New(fake.Config{}).Images()},
-		PeerHost: func(*http.Request) (string, bool) { return controltest.HostID(0), true },
+		Slices: sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
+		Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
+		Hosts:  m,
 		Restart: func(ctx context.Context, target bool) error {
 			m.locked(func() { m.restart(m.index(askedHost(ctx)), target) })
 			return nil
@@ -98,6 +99,14 @@ func (*machines) Barrier(context.Context) error      { return nil }
 func (*machines) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (*machines) LastContact() (time.Duration, bool) { return 0, true }
 func (m *machines) HTTPClient(string) *http.Client   { return &http.Client{Transport: m} }
+
+func (*machines) PeersAreProven() bool            { return true }
+func (*machines) SignByCA([]byte) ([]byte, error) { return nil, nil }
+func (*machines) SignedByCA(_, _ []byte) bool     { return false }
+
+func (*machines) Identify(*http.Request) (hostroute.Sender, bool) {
+	return hostroute.Sender{Host: controltest.HostID(0), Peer: true, Leads: true}, true
+}
 
 func (*machines) DialContext(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("other hosts take no connections")

@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"vcn/cluster"
@@ -119,13 +118,6 @@ func (d *Daemon) acmePeers() []webcert.Peer {
 		}
 	}
 	return out
-}
-
-// fromLeader reports whether the leader has sent a request.
-func (v clusterView) fromLeader(r *http.Request) bool {
-	peer, _ := cluster.PeerHost(r) // there is one: the listener has seen to it
-	leader, _, ok := v.Leader()
-	return ok && leader == peer
 }
 
 // controlMembers is the cluster node as the leader's tasks see it.

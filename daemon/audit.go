@@ -52,11 +52,5 @@ func (p auditPeers) Others() (ids []string) {
 	return ids
 }
 
-// Sent reports whether one of the others has sent a request.
-func (p auditPeers) Sent(r *http.Request) bool {
-	host, ok := cluster.PeerHost(r)
-	return ok && slices.Contains(p.Others(), host)
-}
-
 // HTTPClient is the node's.
 func (p auditPeers) HTTPClient(host string) *http.Client { return p.d.node.HTTPClient(host) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"path/filepath"
 	"runtime"
 	"time"
@@ -27,6 +26,7 @@ import (
 	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
 	"vcn/fsm"
+	"vcn/internal/hostroute"
 )
 
 // build puts the rooms together; nothing of ours serves yet.
@@ -83,7 +83,7 @@ func (d *Daemon) build() error {
 		Audit: d.trail, Era: d.node.Era, Checker: d.checker, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
-		State: d.shown, RaftLog: d.shown, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("component", "httpapi"),
+		State: d.shown, RaftLog: d.shown, Cluster: view, Hosts: view, Registry: registry, Log: d.log.With("component", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
 		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
@@ -175,16 +175,14 @@ type hostList struct {
 	hosts      []cluster.KnownHost
 }
 
-// internalHandler serves the requests of other hosts.
-func (d *Daemon) internalHandler() http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("/", d.web.Internal())
-	fromLeader := clusterView{d.node, d.state}.fromLeader
-	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Backups: d.machine.Backups, FromLeader: fromLeader, Log: d.log}.Register(mux)
-	snapshots.Server{Store: d.copies, FromLeader: fromLeader, Log: d.log}.Register(mux)
-	d.checkServer(fromLeader).Register(mux)
+// internalHandler adds the other rooms' routes for hosts to those of the API, and returns all. It is called once.
+func (d *Daemon) internalHandler() *hostroute.Mux {
+	mux := d.web.Internal()
+	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Backups: d.machine.Backups, Log: d.log}.Register(mux)
+	snapshots.Server{Store: d.copies, Log: d.log}.Register(mux)
+	d.checkServer().Register(mux)
 	d.webCert.Register(mux)
 	d.trail.Register(mux)
-	d.trail.RegisterLost(mux, fromLeader)
+	d.trail.RegisterLost(mux)
 	return mux
 }

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 
@@ -10,11 +9,11 @@ import (
 )
 
 // checkServer returns this host's part in the checks of hosts.
-func (d *Daemon) checkServer(fromLeader func(*http.Request) bool) hostcheck.Server {
+func (d *Daemon) checkServer() hostcheck.Server {
 	vcnd, _ := os.Executable() // without it, a check says that the program is missing
 	return hostcheck.Server{
 		Probes: d.machine.Networks, Neighbours: d.machine.Networks, PublicBridge: d.cfg.Network.PublicBridge, Address: d.cfg.Address,
-		Program: filepath.Join(filepath.Dir(vcnd), "vcn-measure"), InFrontend: d.agent.InFrontend, FromLeader: fromLeader,
+		Program: filepath.Join(filepath.Dir(vcnd), "vcn-measure"), InFrontend: d.agent.InFrontend,
 		Warnings: d.machine.Networks.RenewWarnings, Dial: new(net.Dialer).DialContext,
 		Store: func(id string) hostcheck.Store {
 			if id == d.id.HostID {

@@ -24,6 +24,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/hostops/images"
 	"vcn/internal/pause"
 	"vcn/rolls"
 )
@@ -40,6 +41,7 @@ type site struct {
 	saving func(host int, c pki.Credentials) error
 	// backups is the repository of the hosts that start from now on; it may be nil.
 	backups hostops.Backups
+	images  *images.Store // likewise
 }
 
 type siteHost struct {
@@ -122,7 +124,7 @@ func (s *site) identity(n int) identity.Identity {
 func (s *site) start(n int) {
 	s.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	d := &Daemon{cfg: s.config(n), id: s.identity(n), log: slog.New(slog.DiscardHandler), machine: &machine.Machine{Backups: s.backups}, members: make(chan struct{}, 1)}
+	d := &Daemon{cfg: s.config(n), id: s.identity(n), log: slog.New(slog.DiscardHandler), machine: &machine.Machine{Backups: s.backups, Images: s.images}, members: make(chan struct{}, 1)}
 	if os.Getenv("VCN_TEST_LOG") != "" {
 		d.log = slog.Default().With("host", d.cfg.Name)
 	}
@@ -153,7 +155,7 @@ func (s *site) start(n int) {
 	server := &http.Server{Handler: d.web.Public(), ErrorLog: slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)}
 	var parts sync.WaitGroup
 	parts.Go(func() { server.Serve(public[0]) })
-	for _, part := range []func(context.Context) error{d.join, register, d.cert.Follow, d.watchCredentials, d.shutOut} {
+	for _, part := range []func(context.Context) error{d.join, register, d.cert.Follow, d.watchCredentials, d.provePeer, d.shutOut} {
 		parts.Go(func() { part(ctx) })
 	}
 	s.hosts[n] = &siteHost{d, func() {

@@ -268,6 +268,20 @@ func (a *Agent) sends(volume string, try uint64) bool {
 	})
 }
 
+// TransferParties returns the ids of the host that gets a volume in a try, and of the host whose node uses it.
+// volume names the original or the copy. Both ids are empty if this host has no such try.
+func (a *Agent) TransferParties(volume string, try uint64) (target, user string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	names := func(c model.CopyWork) bool { return c.Source == volume || c.Target.ID == volume }
+	for _, x := range a.assign.Transfers {
+		if x.Try == try && slices.ContainsFunc(x.Copies, names) {
+			return x.To, x.User.Host
+		}
+	}
+	return "", ""
+}
+
 // SendDisk writes the original of a try for its target. It calls open for the stream if it has such a try.
 func (a *Agent) SendDisk(ctx context.Context, volume string, try uint64, open func() io.Writer) error {
 	if !a.sends(volume, try) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/fsm/model"
+	"vcn/internal/hostroute"
 )
 
 // pathLost is the leader's route to any host: POST lostQuery answers lostPart. After a restore, the hosts that have
@@ -30,14 +31,14 @@ type lostPart struct {
 }
 
 // RegisterLost adds the route on which the leader fetches lost commands.
-func (t *Trail) RegisterLost(mux *http.ServeMux, fromLeader func(*http.Request) bool) {
-	t.route(mux, "POST "+pathLost, fromLeader, func(r *http.Request) (any, error) {
+func (t *Trail) RegisterLost(mux *hostroute.Mux) {
+	mux.Handle("POST "+pathLost, hostroute.Leader, t.answerInJSON(func(r *http.Request) (any, error) {
 		var q lostQuery
 		if err := json.NewDecoder(io.LimitReader(r.Body, partBytes)).Decode(&q); err != nil {
 			return nil, err
 		}
 		return t.readLost(q)
-	})
+	}))
 }
 
 func (t *Trail) readLost(q lostQuery) (part lostPart, err error) {

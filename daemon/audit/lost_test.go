@@ -2,7 +2,6 @@ package audit
 
 import (
 	"fmt"
-	"net/http"
 	"testing"
 	"time"
 
@@ -22,7 +21,7 @@ func TestOnlyTheLeaderFetchesLostCommandsAlsoFromOutsideTheGroup(t *testing.T) {
 	g := newGroup(t, "leader", "former", "new")
 	for _, p := range g {
 		p.outside = p.name != "leader"
-		p.RegisterLost(p.mux, func(r *http.Request) bool { return r.RemoteAddr == "leader" })
+		p.RegisterLost(p.mux)
 	}
 	for index := range uint64(5) {
 		c := commandAt(index+1, 0)

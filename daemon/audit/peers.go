@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"vcn/internal/hostroute"
 	"vcn/internal/pause"
 )
 
@@ -35,17 +36,22 @@ const (
 type Peers interface {
 	// Others returns the ids of those that live, in order. It returns none on a host outside the group.
 	Others() []string
-	// Sent reports whether a member has sent a request.
-	Sent(*http.Request) bool
 	// HTTPClient reaches only the host with this id.
 	HTTPClient(host string) *http.Client
 }
 
 // Register adds the routes to the handler of the listener between hosts. Only peers may use them: any other
 // host could read the trail, or add to it.
-func (t *Trail) Register(mux *http.ServeMux) {
+func (t *Trail) Register(mux *hostroute.Mux) {
 	route := func(pattern string, serve func(*http.Request) (any, error)) {
-		t.route(mux, pattern, t.cfg.Peers.Sent, serve)
+		mux.Handle(pattern, hostroute.Peers, func(w http.ResponseWriter, r *http.Request) {
+			// A trail is kept from former peers, too, and during an upgrade from hosts that only pass for peers.
+			if !slices.Contains(t.cfg.Peers.Others(), hostroute.SenderOf(r.Context()).Host) {
+				http.Error(w, "only Raft peers keep the audit trail", http.StatusForbidden)
+				return
+			}
+			t.answerInJSON(serve)(w, r)
+		})
 	}
 	route("GET "+pathHours, func(*http.Request) (any, error) {
 		hours, _, err := t.store.hours()
@@ -68,20 +74,16 @@ func (t *Trail) Register(mux *http.ServeMux) {
 	})
 }
 
-// route adds a route that answers with JSON.
-func (t *Trail) route(mux *http.ServeMux, pattern string, allowed func(*http.Request) bool, serve func(*http.Request) (any, error)) {
-	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		if !allowed(r) {
-			http.Error(w, "only Raft peers keep the audit trail", http.StatusForbidden)
-			return
-		}
+// answerInJSON returns a handler that sends the result of serve.
+func (t *Trail) answerInJSON(serve func(*http.Request) (any, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		answer, err := serve(r)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		} else if err := json.NewEncoder(w).Encode(answer); err != nil {
 			t.cfg.Log.Debug("cannot answer a peer", "err", err)
 		}
-	})
+	}
 }
 
 var errNoRoute = errors.New("the host lacks this route")

@@ -18,6 +18,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/hostroute"
 )
 
 // peer is one member of a group whose hosts reach each other without sockets.
@@ -25,7 +26,7 @@ type peer struct {
 	*Trail
 	t       *testing.T
 	state   *fsm.FSM
-	mux     *http.ServeMux
+	mux     *hostroute.Mux
 	group   map[string]*peer
 	name    string
 	off     atomic.Bool // the others neither see nor reach it
@@ -35,7 +36,7 @@ type peer struct {
 func newGroup(t *testing.T, names ...string) map[string]*peer {
 	group := map[string]*peer{}
 	for _, name := range names {
-		p := &peer{t: t, state: fsm.New(slog.New(slog.DiscardHandler)), mux: http.NewServeMux(), group: group, name: name}
+		p := &peer{t: t, state: fsm.New(slog.New(slog.DiscardHandler)), mux: hostroute.NewMux(identify), group: group, name: name}
 		p.Trail = New(Config{Path: filepath.Join(t.TempDir(), "audit.db"), State: p.state.View, Peers: p})
 		p.state.SetWitness(p.Witness)
 		p.Register(p.mux)
@@ -55,7 +56,11 @@ func (p *peer) Others() (names []string) {
 	return names
 }
 
-func (p *peer) Sent(r *http.Request) bool      { return slices.Contains(p.Others(), r.RemoteAddr) }
+// identify lets every host pass for a peer, as during an upgrade.
+func identify(r *http.Request) (hostroute.Sender, bool) {
+	return hostroute.Sender{Host: r.RemoteAddr, Peer: true, Leads: r.RemoteAddr == "leader"}, true
+}
+
 func (p *peer) HTTPClient(string) *http.Client { return &http.Client{Transport: p} }
 
 func (p *peer) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -191,7 +190,7 @@ func TestEachFaultIsSaidOnce(t *testing.T) {
 		}, api.HostCheckRequest{Quick: true, Hosts: []string{controltest.HostID(1)}}, []string{"h1 failed: the store of h1 cannot be reached from h0: no route"}},
 		"a dead host": {func(s *site) { s.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead}) }, quick,
 			[]string{"h2 failed: the leader cannot ask it: its status is dead"}},
-		"another leader": {func(s *site) { s.Hosts["h2"].FromLeader = func(*http.Request) bool { return false } }, quick,
+		"another leader": {func(s *site) { s.Hosts["h2"].OtherLeader = true }, quick,
 			[]string{"h2 failed: the leader cannot ask it: it follows another leader"}},
 		"a cordon": {fault: func(s *site) { s.rig.Apply(fsm.HostCordon{Host: controltest.HostID(2), Reason: "fan"}) }, want: []string{"h2 incomplete: the worker: the host is cordoned"}},
 		"no room":  {func(s *site) { s.edit(1, func(h *model.Host) { h.CPUs = 2 }) }, api.HostCheckRequest{CPUs: 4}, []string{"h1 incomplete: the worker, which needs room .*h1"}},

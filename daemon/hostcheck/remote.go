@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/internal/hostroute"
 	"vcn/internal/plaintext"
 )
 
@@ -71,12 +72,8 @@ func (k call[In, Out]) hold(ctx context.Context, c *Checker, host string, in In)
 }
 
 // serve answers the call. The context of do lasts until the leader releases the answer, or is gone.
-func (k call[In, Out]) serve(mux *http.ServeMux, s Server, do func(context.Context, In) (Out, error)) {
-	mux.HandleFunc("POST "+pathPrefix+k.name, func(w http.ResponseWriter, r *http.Request) {
-		if !s.FromLeader(r) {
-			http.Error(w, "it follows another leader", http.StatusForbidden)
-			return
-		}
+func (k call[In, Out]) serve(mux *hostroute.Mux, do func(context.Context, In) (Out, error)) {
+	mux.Handle("POST "+pathPrefix+k.name, hostroute.Leader, func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), k.timeMax)
 		defer cancel()
 		var in In

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 
 	"vcn/api"
 	"vcn/hostops"
+	"vcn/internal/hostroute"
 )
 
 var (
@@ -60,25 +60,24 @@ type Server struct {
 	// Store returns this host's store or the shared one, by its id as a host. It is nil if this host does not keep it.
 	Store      func(id string) Store
 	InFrontend func(ctx context.Context, reservation string, stdin []byte, args ...string) (string, error)
-	FromLeader func(*http.Request) bool
 	// Warnings tries this host's firewall and links, and returns what is wrong with them.
 	Warnings func() ([]string, error)
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Register adds the internal routes.
-func (s Server) Register(mux *http.ServeMux) {
-	callHello.serve(mux, s, func(context.Context, none) (none, error) { return none{}, nil })
-	callEcho.serve(mux, s, s.echo)
-	callProbe.serve(mux, s, s.Probes.Probe)
-	callRouter.serve(mux, s, s.askRouter)
-	callStore.serve(mux, s, s.writeStore)
-	callSetup.serve(mux, s, func(context.Context, none) ([]string, error) { return s.Warnings() })
-	callPortal.serve(mux, s, s.dialPortal)
-	callPing.serve(mux, s, s.pingRouter)
-	callJob.serve(mux, s, s.runJob)
-	callSink.serve(mux, s, s.sink)
-	callMeasure.serve(mux, s, s.measure)
+func (s Server) Register(mux *hostroute.Mux) {
+	callHello.serve(mux, func(context.Context, none) (none, error) { return none{}, nil })
+	callEcho.serve(mux, s.echo)
+	callProbe.serve(mux, s.Probes.Probe)
+	callRouter.serve(mux, s.askRouter)
+	callStore.serve(mux, s.writeStore)
+	callSetup.serve(mux, func(context.Context, none) ([]string, error) { return s.Warnings() })
+	callPortal.serve(mux, s.dialPortal)
+	callPing.serve(mux, s.pingRouter)
+	callJob.serve(mux, s.runJob)
+	callSink.serve(mux, s.sink)
+	callMeasure.serve(mux, s.measure)
 }
 
 func (s Server) echo(ctx context.Context, id uint32) ([]byte, error) {

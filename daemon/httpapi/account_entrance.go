@@ -77,6 +77,9 @@ func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ ent
 	if len(at.Key) == 0 || at.HostKey == "" {
 		return entrance{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has no key for the account %s", r.Name, user.Name), "log in with ssh and your own key")
 	}
+	if at.Permit, err = s.relayPermit(ctx, r.ID); err != nil {
+		return entrance{}, err
+	}
 	if strings.HasSuffix(q.route, pathCollection) || strings.HasSuffix(q.route, pathMaterial) {
 		if !user.Admin {
 			return entrance{}, newProblem(http.StatusForbidden, api.CodeForbidden, "only an admin hands out material and collects work, and the account "+user.Name+" is none", "")

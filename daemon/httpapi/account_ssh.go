@@ -24,7 +24,10 @@ const pathSSHGrant = "/internal/ssh"
 const sshPerCallerMax, sshPerProjectMax = 512, terminalsMax / 4
 
 // sshGrant is the leader's word that a caller may connect to a frontend's sshd, which checks the login itself.
-type sshGrant struct{ Reservation, Host, Project, Caller string }
+type sshGrant struct {
+	Reservation, Host, Project, Caller string
+	Permit                             string // see relayPermit
+}
 
 func (s entranceRoutes) registerSSH() {
 	op := frontendOperation("relaySsh", http.MethodGet, api.PathReservations+"/{id}/ssh", "A connection to the frontend's ssh port",
@@ -71,7 +74,8 @@ func (s entranceRoutes) sshGrantFor(ctx context.Context, q accessRequest) (_ ssh
 		return sshGrant{}, err
 	}
 	s.control.NoteUse(&r)
-	return sshGrant{Reservation: r.ID, Host: r.Nodes[0].Host, Project: r.Project, Caller: who.Owner()}, nil
+	permit, err := s.relayPermit(ctx, r.ID)
+	return sshGrant{Reservation: r.ID, Host: r.Nodes[0].Host, Project: r.Project, Caller: who.Owner(), Permit: permit}, err
 }
 
 // serveSSH carries a connection until one side closes it, or the request's context ends. It sends no pings:
@@ -83,7 +87,7 @@ func (s *Server) serveSSH(w http.ResponseWriter, r *http.Request, to sshGrant) e
 		return newProblem(http.StatusConflict, api.CodeConflict, "too many ssh connections are open through this host",
 			fmt.Sprintf("close some, or share one with ssh's ControlMaster: you can have %d, and a project %d", sshPerCallerMax, sshPerProjectMax))
 	}
-	frontend, err := s.dialFrontend(ctx, sshpool.Login{Reservation: to.Reservation, Host: to.Host})
+	frontend, err := s.dialFrontend(ctx, sshpool.Login{Reservation: to.Reservation, Host: to.Host, Permit: to.Permit})
 	if err != nil {
 		return err
 	}

@@ -172,29 +172,6 @@ func choose(who caller.Caller, project string) (caller.Caller, *api.Problem) {
 	return who, nil
 }
 
-// guardRaw is the guard of a raw route. Only the listener for hosts looks at certificates.
-func (s *Server) guardRaw(listener caller.Role, route rawRoute) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		role := caller.Anybody
-		if listener == caller.Host && s.peer(r) != "" {
-			role = caller.Host
-		}
-		if who := (caller.Caller{Grants: []caller.Grant{{Role: role}}}); !who.May(route.action, caller.Site) {
-			writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden, "this is for hosts of the cluster, by their certificate", ""))
-			return
-		}
-		route.serve(w, r)
-	}
-}
-
-// peer returns the id of the host that sends an internal request, or "" if it has no certificate.
-func (s *Server) peer(r *http.Request) string {
-	if id, ok := s.cfg.PeerHost(r); ok {
-		return id
-	}
-	return ""
-}
-
 // refuse answers with a problem from a middleware.
 func (s *Server) refuse(ctx huma.Context, p *api.Problem) {
 	p = asProblem(p)

@@ -41,21 +41,19 @@ func TestServerDoesNotStartWithARouteWithoutAnAction(t *testing.T) {
 			add(s, operation("new", http.MethodGet, "/v1/new", "", "", 204, a), func(context.Context, *nothing) (*nothing, error) { return nil, nil })
 		}
 	}
-	raw := func(role caller.Role, a caller.Action) func() {
-		return func() { s.listener(role, []rawRoute{{"GET /new", a, http.NotFound}}) }
+	raw := func(a caller.Action) func() {
+		return func() { s.publicListener([]rawRoute{{"GET /new", a, http.NotFound}}) }
 	}
 	for name, c := range map[string]struct {
 		register func()
 		starts   bool
 	}{
-		"an operation with an action":                 {op(caller.Read), true},
-		"an operation without one":                    {op(""), false},
-		"an operation whose action no role has":       {op("typo"), false},
-		"a public route with an action":               {raw(caller.Anybody, caller.Public), true},
-		"a public route without one":                  {raw(caller.Anybody, ""), false},
-		"a public route whose action needs a token":   {raw(caller.Anybody, caller.Read), false},
-		"a route for hosts on the public listener":    {raw(caller.Anybody, caller.Cooperate), false},
-		"a route for hosts without an action as well": {raw(caller.Host, ""), false},
+		"an operation with an action":               {op(caller.Read), true},
+		"an operation without one":                  {op(""), false},
+		"an operation whose action no role has":     {op("typo"), false},
+		"a public route with an action":             {raw(caller.Public), true},
+		"a public route without one":                {raw(""), false},
+		"a public route whose action needs a token": {raw(caller.Read), false},
 	} {
 		func() {
 			defer func() {

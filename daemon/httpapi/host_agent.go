@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/hostroute"
 	"vcn/internal/pause"
 )
 
@@ -221,8 +222,7 @@ func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do f
 		writeProblem(w, api.Invalid("the body cannot be read: "+err.Error(), nil))
 		return
 	}
-	// A host that passes on a request vouches for its sender: every member is
-	// known by its certificate, and is trusted as far as that.
+	// Only a Raft peer may vouch for the sender of a request that it passes on.
 	sender := peer
 	forwarded := r.Header.Get(api.HeaderForwarded)
 	if forwarded != "" {
@@ -231,6 +231,13 @@ func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do f
 			return
 		}
 		sender = r.Header.Get(headerSender)
+	}
+	if sender != peer && !hostroute.SenderOf(r.Context()).Peer {
+		// It may just have left the Raft group. With this status the agent asks another host.
+		p := foreign(peer, sender)
+		p.Status, p.Title = http.StatusMisdirectedRequest, ""
+		writeProblem(w, p)
+		return
 	}
 	if s.cfg.Cluster.IsLeader() {
 		out, err := do(r.Context(), sender)

@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
+	"vcn/internal/hostroute"
 )
 
 // pathTerminal is an operation for plain requests, and a raw route for websockets.
@@ -22,8 +23,8 @@ const pathTerminal = api.PathReservations + "/{id}/nodes/{node}/terminal"
 
 // Routes between hosts. The leader says who may sit where: GET ?reservation=REF&project=NAME&node=NAME with
 // the header Authorization: place. It records ?from=ADDRESS, unless ?again=true says that the terminal is open already.
-// The host that carries the node has the seat: a websocket as
-// the public one, with the fields of place.
+// The host that carries the node has the seat: a websocket as the public one, with the fields of place,
+// ?from=ADDRESS and the header Authorization. It asks the leader itself. Only Raft peers get a seat without that header.
 const (
 	pathPlace = "/internal/terminal/place"
 	pathSeat  = "/internal/terminal/seat"
@@ -115,12 +116,7 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 	ctx, end := s.untilStop(r)
 	defer end(nil)
 	q := accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, ref: FindIn{ID: r.PathValue("id"), Project: r.URL.Query().Get("project")}, node: r.PathValue("node")}
-	at, err := s.askPlace(ctx, q)
-	if err != nil {
-		writeProblem(w, err)
-		return
-	}
-	seat, err := s.sit(ctx, at)
+	at, seat, err := s.sit(ctx, q)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -151,12 +147,22 @@ func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, q 
 	}
 }
 
-// serveSeat answers another host, which has seen to who may sit here.
+// serveSeat answers another host, at which somebody has asked for a terminal.
 func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 	ctx, end := s.untilStop(r)
 	defer end(nil)
-	q := r.URL.Query()
-	seat, err := s.sitHere(ctx, place{Reservation: q.Get("reservation"), Node: q.Get("node"), Name: q.Get("name")})
+	v := r.URL.Query()
+	at := place{Host: s.cfg.HostID, Reservation: v.Get("reservation"), Node: v.Get("node"), Name: v.Get("name")}
+	if auth := r.Header.Get("Authorization"); auth != "" || !hostroute.SenderOf(ctx).Peer {
+		q := accessRequest{auth: auth, from: v.Get("from"), ref: FindIn{ID: at.Reservation}, node: at.Node}
+		var err error
+		if at, err = s.askPlace(ctx, q); err != nil {
+			writeProblem(w, err)
+			return
+		}
+		go s.watchPlace(ctx, end, q, at)
+	}
+	seat, err := s.sitHere(ctx, at)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -170,11 +176,28 @@ func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 	talk(ctx, ws, seat, hearAt(seat))
 }
 
-func (s *Server) sit(ctx context.Context, at place) (Terminal, error) {
-	if at.Host == s.cfg.HostID {
-		return s.sitHere(ctx, at)
+// sit takes a seat for the bearer of a token, wherever the node is. The audit trail gets one entry: for the question
+// of the node's host, or for this host's question while the other may be of release 0.5, which asks nobody.
+func (s *Server) sit(ctx context.Context, q accessRequest) (at place, seat Terminal, err error) {
+	carrierAsks := s.cfg.Hosts.PeersAreProven()
+	lookup := q
+	lookup.again = carrierAsks
+	if at, err = s.askPlace(ctx, lookup); err != nil {
+		return at, nil, err
 	}
-	return s.sitThere(ctx, at)
+	switch {
+	case at.Host != s.cfg.HostID && carrierAsks:
+		seat, err = s.sitThere(ctx, at, q.auth, q.from)
+	case at.Host != s.cfg.HostID:
+		seat, err = s.sitThere(ctx, at, "", "")
+	case carrierAsks:
+		if at, err = s.askPlace(ctx, q); err == nil {
+			seat, err = s.sitHere(ctx, at)
+		}
+	default:
+		seat, err = s.sitHere(ctx, at)
+	}
+	return at, seat, err
 }
 
 func (s *Server) sitHere(ctx context.Context, at place) (Terminal, error) {
@@ -190,15 +213,15 @@ func (s *Server) sitHere(ctx context.Context, at place) (Terminal, error) {
 	return seat, err
 }
 
-// sitThere takes a seat at another host.
-func (s *Server) sitThere(ctx context.Context, at place) (Terminal, error) {
+// sitThere takes a seat at another host, which checks auth unless that is empty.
+func (s *Server) sitThere(ctx context.Context, at place, auth, from string) (Terminal, error) {
 	hosts := &http.Client{Transport: &http.Transport{DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return s.cfg.Cluster.DialContext(ctx, at.Host)
 	}}}
-	ctx, cancel := context.WithTimeout(ctx, placeTimeMax+consoleSlack)
+	ctx, cancel := context.WithTimeout(ctx, decisionTimeMax+placeTimeMax+consoleSlack)
 	defer cancel()
-	query := url.Values{"reservation": {at.Reservation}, "node": {at.Node}, "name": {at.Name}}
-	ws, res, err := websocket.Dial(ctx, "https://"+at.Host+pathSeat+"?"+query.Encode(), &websocket.DialOptions{HTTPClient: hosts})
+	query := url.Values{"reservation": {at.Reservation}, "node": {at.Node}, "name": {at.Name}, "from": {from}}
+	ws, res, err := websocket.Dial(ctx, "https://"+at.Host+pathSeat+"?"+query.Encode(), &websocket.DialOptions{HTTPClient: hosts, HTTPHeader: http.Header{"Authorization": {auth}}})
 	if err == nil {
 		ws.SetReadLimit(stateBytesMax)
 		return distant{ws}, nil

@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -27,19 +28,21 @@ import (
 	"vcn/daemon/httpapi/frontendtest"
 	"vcn/hostops"
 	"vcn/hostops/fake"
+	"vcn/internal/hostroute"
 )
 
 // world is some hosts' servers in one process: they find each other through
 // it, without sockets, so that virtual time works. Host 0 has the state.
 type world struct {
-	t        testing.TB
-	rig      *controltest.Rig
-	mu       sync.Mutex
-	leader   string
-	hosts    map[string]*host
-	log      bytes.Buffer
-	away     string // the host that gossip calls dead
-	follower string // the host that does not vote
+	t         testing.TB
+	rig       *controltest.Rig
+	mu        sync.Mutex
+	leader    string
+	hosts     map[string]*host
+	log       bytes.Buffer
+	away      string // the host that gossip calls dead
+	follower  string // the host that does not vote
+	upgrading bool   // hosts of release 0.5 run, so all hosts pass for Raft peers
 
 	frontends *frontendtest.Frontends
 }
@@ -104,10 +107,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	s, err := httpapi.New(rig.Control, httpapi.Config{
 		Images: diskstore.Store{Images: h.images}, Checker: idleChecker{},
 		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h, RaftLog: h,
-		PeerHost: func(r *http.Request) (string, bool) {
-			p, ok := r.Context().Value(peerKey{}).(string)
-			return p, ok
-		},
+		Hosts:    h,
 		Registry: prometheus.NewRegistry(), Packages: h.packages, Snapshots: oneSnapshot(),
 		ReportPart: func(lines int) (bugreport.HostPart, error) {
 			if h.reportPart == nil {
@@ -204,6 +204,25 @@ func (h *host) Members() []httpapi.Member {
 		}
 	}
 	return out
+}
+
+func (h *host) Identify(r *http.Request) (hostroute.Sender, bool) {
+	id, ok := r.Context().Value(peerKey{}).(string)
+	leader, _, _ := h.Leader()
+	other := h.w.hosts[id]
+	return hostroute.Sender{Host: id, Peer: h.w.upgrading || id == leader || other != nil && other.peer, Leads: id == leader}, ok
+}
+
+func (h *host) PeersAreProven() bool { return !h.w.upgrading }
+
+func (h *host) SignByCA(statement []byte) ([]byte, error) {
+	sum := sha256.Sum256(statement)
+	return sum[:], nil
+}
+
+func (h *host) SignedByCA(statement, signature []byte) bool {
+	want, _ := h.SignByCA(statement)
+	return bytes.Equal(signature, want)
 }
 
 // HTTPClient goes to another host's internal handler, as this host.

@@ -27,8 +27,8 @@ import (
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/caller"
 	"vcn/internal/claims"
+	"vcn/internal/hostroute"
 )
 
 // headerRemote carries the first asker's address to the leader.
@@ -79,8 +79,8 @@ type Config struct {
 	Cluster Cluster
 	// RaftLog tells whether State is behind this host's log. Nil: it never is.
 	RaftLog RaftLog
-	// PeerHost is the authenticated host id of who sent an internal request.
-	PeerHost func(*http.Request) (hostID string, ok bool)
+	// Hosts tells who has sent an internal request. Nil: there are no other hosts.
+	Hosts Hosts
 	// Health says why this host cannot serve, beside the want of a leader; nil
 	// for nothing more to say.
 	Health func() error
@@ -161,7 +161,7 @@ type Server struct {
 	api      huma.API
 	local    *http.ServeMux // the /v1 operations, on this host's state
 	public   http.Handler
-	internal http.Handler
+	internal *hostroute.Mux
 	docs     func() ([]byte, error)
 	openapi  func() ([]byte, error)
 	changing claims.Set // see checkRevision
@@ -194,6 +194,9 @@ func New(control Control, cfg Config) (*Server, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Hosts == nil {
+		cfg.Hosts = noHosts{}
+	}
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
@@ -213,7 +216,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	// Most hosts are never asked for these two, and making them would be most of a server's start.
 	s.openapi = sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(s.api.OpenAPI(), "", " ") })
 	s.docs = sync.OnceValues(func() ([]byte, error) { return renderDocs(s.api.OpenAPI()) })
-	s.public, s.internal = s.listener(caller.Anybody, s.publicRoutes(control)), s.listener(caller.Host, s.internalRoutes(control))
+	s.public, s.internal = s.publicListener(s.publicRoutes(control)), s.internalListener(control)
 	return s, nil
 }
 
@@ -224,8 +227,8 @@ func (s *Server) Stop() { s.stop() }
 func (s *Server) Public() http.Handler { return s.public }
 
 // Internal is the handler of the mTLS listener: the agents' routes, and what
-// other hosts forward. The caller adds its own routes beside it.
-func (s *Server) Internal() http.Handler { return s.internal }
+// other hosts forward. The caller adds its own routes to it.
+func (s *Server) Internal() *hostroute.Mux { return s.internal }
 
 func (s *Server) presenter(v *fsm.View) *present.Presenter { return present.New(v, s.source) }
 
@@ -238,12 +241,20 @@ func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte)
 	s.serveAudited(w, r.WithContext(context.WithValue(r.Context(), remoteKey{}, r.RemoteAddr)), body)
 }
 
+// newBound returns the middleware of one listener: see bounded.
+func (s *Server) newBound() func(http.Handler) http.Handler {
+	b := bound{make(chan struct{}, queuedRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)}
+	return func(next http.Handler) http.Handler { return s.bounded(b, next) }
+}
+
+// bound has a slot for each request that a listener serves.
+type bound struct{ requests, polls, terminals chan struct{} }
+
 // bounded counts requests, bounds how many are served at once, and turns a
 // panic into an answer. Each listener has its own bound: whatever the public does,
 // the hosts reach each other. So have the polls for assignments, of which every
 // host holds one all the time, and terminals and transfers of files, which last.
-func (s *Server) bounded(next http.Handler) http.Handler {
-	requests, polls, terminals := make(chan struct{}, queuedRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)
+func (s *Server) bounded(b bound, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &watchedAnswer{ResponseWriter: w, succeeds: func() {}}
 		begin := time.Now()
@@ -259,12 +270,12 @@ func (s *Server) bounded(next http.Handler) http.Handler {
 			}
 			s.observe(r, rec.status, time.Since(begin))
 		}()
-		slots := requests
+		slots := b.requests
 		switch {
 		case r.URL.Path == agentclient.PathAssignment:
-			slots = polls
+			slots = b.polls
 		case upgrades(r), strings.Contains(r.URL.Path, "/files/"), strings.HasPrefix(r.URL.Path, api.PathImported):
-			slots = terminals
+			slots = b.terminals
 		}
 		select {
 		case slots <- struct{}{}:

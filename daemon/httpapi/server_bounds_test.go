@@ -26,7 +26,7 @@ func TestThePublicCannotKeepHostsFromEachOther_Slow(t *testing.T) {
 		server := w.hosts[controltest.HostID(0)].server
 		status := func(h http.Handler) int {
 			rec := httptest.NewRecorder()
-			h.ServeHTTP(rec, httptest.NewRequest("GET", "/no/such/thing", nil))
+			h.ServeHTTP(rec, httptest.NewRequestWithContext(asPeer(t.Context(), controltest.HostID(0)), "GET", "/no/such/thing", nil))
 			return rec.Code
 		}
 		w.setLeader("") // requests wait for one

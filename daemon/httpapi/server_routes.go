@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
@@ -105,7 +104,7 @@ func (s *Server) registerOperations(c Control) {
 	imageRoutes{s, c}.registerImages()
 }
 
-// rawRoute is a route of a listener that is no operation of the OpenAPI document.
+// rawRoute is a route of the public listener that is no operation of the OpenAPI document.
 type rawRoute struct {
 	pattern string
 	action  caller.Action
@@ -126,49 +125,15 @@ func (s *Server) publicRoutes(c Control) []rawRoute {
 	}
 }
 
-// internalRoutes are served to other hosts.
-func (s *Server) internalRoutes(c Control) []rawRoute {
-	return []rawRoute{
-		{"/v1/", caller.Cooperate, s.serveForwarded},
-		{"GET " + agentclient.PathAssignment, caller.Cooperate, s.serveAssignment},
-		{"POST " + agentclient.PathReport, caller.Cooperate, agentRoutes{s, c}.serveReport},
-		{"POST " + agentclient.PathHoldings, caller.Cooperate, agentRoutes{s, c}.serveHoldings},
-		{"POST " + agentclient.PathRegister, caller.Cooperate, agentRoutes{s, c}.serveRegister},
-		{"GET " + agentclient.PathRolls + "/{digest}", caller.Cooperate, s.serveRoll},
-		{"GET " + pathConsole, caller.Cooperate, s.serveConsole},
-		{"GET " + pathPlace, caller.Cooperate, serveDecision(s, s.placeFor)},
-		{"GET " + pathSeat, caller.Cooperate, s.serveSeat},
-		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.entranceFor)},
-		{"GET " + pathSSHGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.sshGrantFor)},
-		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
-		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
-		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},
-		{"GET " + pathImagePackages + "{digest}", caller.Cooperate, s.serveImagePackages},
-		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
-		{"POST " + pathSlices, caller.Cooperate, s.serveSlices},
-		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},
-		{"GET " + pathName, caller.Cooperate, s.serveName},
-		{"GET " + pathReportPart, caller.Cooperate, s.serveReportPart},
-		{"GET " + pathPprof, caller.Cooperate, s.servePprof},
-		{"POST " + agentclient.PathRenew, caller.Cooperate, agentRoutes{s, c}.serveRenew},
-		{"POST " + agentclient.PathLease, caller.Cooperate, agentRoutes{s, c}.serveLease},
-		{"POST " + agentclient.PathVouch, caller.Cooperate, s.serveVouch},
-		{"POST " + PathOperatorToken, caller.Cooperate, tokenRoutes{s, c}.serveOperatorToken},
-		{"POST " + pathRestart, caller.Cooperate, s.serveRestart},
-		{"POST " + pathInstalls, caller.Cooperate, s.serveInstalls},
-		{"/", caller.Public, s.noRoute},
-	}
-}
-
-// listener returns the handler of a listener whose clients have a role at most. It panics if a route
-// names no action of that role.
-func (s *Server) listener(role caller.Role, routes []rawRoute) http.Handler {
+// publicListener returns the handler of the public listener. It panics if a route names an action that
+// needs a token.
+func (s *Server) publicListener(routes []rawRoute) http.Handler {
 	mux := http.NewServeMux()
 	for _, route := range routes {
-		if !role.Has(route.action) {
-			panic("route " + route.pattern + " names no action of the role " + string(role))
+		if !caller.Anybody.Has(route.action) {
+			panic("route " + route.pattern + " names no action that anybody may do")
 		}
-		mux.HandleFunc(route.pattern, s.guardRaw(role, route))
+		mux.HandleFunc(route.pattern, route.serve)
 	}
-	return s.bounded(compressed(mux))
+	return s.newBound()(compressed(mux))
 }

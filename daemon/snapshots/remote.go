@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/hostroute"
 )
 
 const (
@@ -77,16 +78,15 @@ func (h Remote) call(ctx context.Context, method, host string, body []byte) ([]b
 
 // Server answers the Remotes of other hosts.
 type Server struct {
-	Store      *Store
-	FromLeader func(*http.Request) bool
-	Log        *slog.Logger
+	Store *Store
+	Log   *slog.Logger
 }
 
 // Register adds the routes to the handler of the listener between hosts.
-func (s Server) Register(mux *http.ServeMux) {
-	mux.HandleFunc("GET "+pathSnapshots, s.serveCopies)
-	mux.HandleFunc("PUT "+pathSnapshots, s.obey(s.Store.Save))
-	mux.HandleFunc("POST "+pathSnapshots, s.obey(func(publicKey []byte) error { return s.Store.Seal(string(publicKey)) }))
+func (s Server) Register(mux *hostroute.Mux) {
+	mux.Handle("GET "+pathSnapshots, hostroute.Peers, s.serveCopies)
+	mux.Handle("PUT "+pathSnapshots, hostroute.Leader, s.obey(s.Store.Save))
+	mux.Handle("POST "+pathSnapshots, hostroute.Leader, s.obey(func(publicKey []byte) error { return s.Store.Seal(string(publicKey)) }))
 }
 
 // serveCopies tells another host what this one keeps.
@@ -105,10 +105,6 @@ func (s Server) serveCopies(w http.ResponseWriter, _ *http.Request) {
 // obey returns a handler that gives do what the leader sends.
 func (s Server) obey(do func(body []byte) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if !s.FromLeader(r) {
-			http.Error(w, "only the leader changes what a host keeps", http.StatusForbidden)
-			return
-		}
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, snapshotBytesMax))
 		if err == nil {
 			err = do(body)

@@ -105,17 +105,14 @@ func (b RemoteBackups) ask(ctx context.Context, method, host, path string, body 
 	return nil, fmt.Errorf("it answers: %s", bytes.TrimSpace(why))
 }
 
-// guardRepository lets only the leader use the repository. No other host needs it, because all forward the API's requests.
-func (s Server) guardRepository(serve http.HandlerFunc) http.HandlerFunc {
+// needRepository refuses a request if this host has no repository.
+func (s Server) needRepository(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case !s.FromLeader(r):
-			http.Error(w, "only the leader uses the repository of backups", http.StatusForbidden)
-		case s.Backups == nil:
+		if s.Backups == nil {
 			http.Error(w, "its vcnd.yaml names no repository of backups", http.StatusConflict)
-		default:
-			serve(w, r)
+			return
 		}
+		serve(w, r)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"vcn/hostops"
 	"vcn/hostops/fake"
+	"vcn/internal/hostroute"
 )
 
 // shelf has one backup of each project.
@@ -34,11 +35,17 @@ func (s *shelf) Forget(_ context.Context, ids []string) error {
 func (s *shelf) Prune(context.Context) error { return s.fails }
 
 // stores are hosts in memory. Any other host is of a release without the route.
-type stores map[string]Server
+type stores map[string]store
+
+type store struct {
+	Server
+	otherLeader bool // it follows another leader than the caller
+}
 
 func (s stores) RoundTrip(r *http.Request) (*http.Response, error) {
-	mux, answer := http.NewServeMux(), httptest.NewRecorder()
-	if server, ok := s[r.Host]; ok {
+	server, ok := s[r.Host]
+	mux, answer := muxFor(hostroute.Sender{Peer: true, Leads: !server.otherLeader}), httptest.NewRecorder()
+	if ok {
 		server.Register(mux)
 	}
 	mux.ServeHTTP(answer, r.Clone(r.Context()))
@@ -50,9 +57,8 @@ func (s stores) remote(hosts string) RemoteBackups {
 }
 
 func TestLeaderReachesBackupsThroughTheFirstHostThatCan(t *testing.T) {
-	leads := func(*http.Request) bool { return true }
 	good, broken := &shelf{}, &shelf{fails: errors.New("wrong password")}
-	site := stores{"without": {FromLeader: leads}, "broken": {Backups: broken, FromLeader: leads}, "good": {Backups: good, FromLeader: leads}}
+	site := stores{"without": {}, "broken": {Server: Server{Backups: broken}}, "good": {Server: Server{Backups: good}}}
 	if _, err := site.remote("old broken broken old broken broken").List(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "wrong password") || broken.lists != repositoryTries {
 		t.Errorf("after %d tries: %v", broken.lists, err)
 	}
@@ -73,7 +79,7 @@ func TestLeaderReachesBackupsThroughTheFirstHostThatCan(t *testing.T) {
 
 func TestOnlyTheLeaderListsAndForgetsBackups(t *testing.T) {
 	s := &shelf{}
-	b := stores{"store": {Backups: s, FromLeader: func(*http.Request) bool { return false }}}.remote("store")
+	b := stores{"store": {Server{Backups: s}, true}}.remote("store")
 	if _, err := b.List(t.Context(), ""); err == nil || b.Forget(t.Context(), []string{"b1"}) == nil || s.lists+len(s.forgotten) > 0 {
 		t.Errorf("another host has reached %+v", s)
 	}
@@ -83,8 +89,9 @@ func TestOnlyTheLeaderListsAndForgetsBackups(t *testing.T) {
 }
 
 func TestOnlyTheLeaderStoresStatesThroughAnotherHost(t *testing.T) {
-	leads := true
-	b := stores{"store": {Backups: &shelf{}, FromLeader: func(*http.Request) bool { return leads }}}.remote("old store")
+	server := Server{Backups: &shelf{}}
+	site := stores{"store": {server, false}}
+	b := site.remote("old store")
 	want := hostops.StateBackup{Site: "here", Index: 7, Content: "c0ffee"}
 	id, err := b.SaveState(t.Context(), want, []byte("sealed"))
 	if err != nil {
@@ -94,7 +101,7 @@ func TestOnlyTheLeaderStoresStatesThroughAnotherHost(t *testing.T) {
 	if all, err := b.ListStates(t.Context(), "here"); err != nil || !slices.Equal(all, []hostops.StateBackup{want}) {
 		t.Errorf("ListStates: %+v, %v", all, err)
 	}
-	leads = false
+	site["store"] = store{server, true}
 	if _, err := b.SaveState(t.Context(), want, nil); err == nil {
 		t.Error("a host that does not lead has stored a state")
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"vcn/daemon/agent"
+	"vcn/internal/hostroute"
 )
 
 // pathDisk is where hosts reach the disks of transfers: {keeper}/{volume}/{try}. GET reads an original, and
@@ -18,6 +19,7 @@ const pathDisk = "/internal/disks/"
 
 // Disks is the agent of a storage host or of a shared store.
 type Disks interface {
+	TransferParties(volume string, try uint64) (target, user string)
 	SendDisk(ctx context.Context, volume string, try uint64, open func() io.Writer) error
 	FlushCopy(ctx context.Context, volume string, try uint64) (epoch string, err error)
 }
@@ -58,19 +60,34 @@ func (f Fetcher) askDisk(ctx context.Context, method, keeper, volume string, try
 	return res.Body, nil
 }
 
+// takesPart reports whether the sender has the part in a try that its request needs: the target reads the original,
+// and the node's host flushes the copy. Raft peers do the work of a shared store.
+func takesPart(r *http.Request, disks Disks, volume string, try uint64) bool {
+	from := hostroute.SenderOf(r.Context())
+	if from.Peer {
+		return true
+	}
+	target, user := disks.TransferParties(volume, try)
+	if r.Method == http.MethodPost {
+		return from.Host == user
+	}
+	return from.Host == target
+}
+
 func (s Server) serveDisk(w http.ResponseWriter, r *http.Request) {
 	disks, volume := s.Disks(r.PathValue("keeper")), r.PathValue("volume")
 	try, err := strconv.ParseUint(r.PathValue("try"), 10, 64)
+	if err != nil || disks == nil || !takesPart(r, disks, volume, try) {
+		http.Error(w, agent.ErrNoTransfer.Error(), http.StatusForbidden) // the try may not have reached this host yet
+		return
+	}
 	begun := false
-	switch {
-	case err != nil || disks == nil:
-		err = agent.ErrNoTransfer
-	case r.Method == http.MethodPost:
+	if r.Method == http.MethodPost {
 		var epoch string
 		if epoch, err = disks.FlushCopy(r.Context(), volume, try); err == nil {
 			_, _ = io.WriteString(w, epoch) // the other host sees it if this fails
 		}
-	default:
+	} else {
 		err = disks.SendDisk(r.Context(), volume, try, func() io.Writer {
 			begun = true
 			w.Header().Set("Content-Type", "application/octet-stream")

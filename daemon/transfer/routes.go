@@ -1,17 +1,18 @@
 package transfer
 
-import "net/http"
+import "vcn/internal/hostroute"
 
 // Register adds the routes to the handler of the listener between hosts.
-func (s Server) Register(mux *http.ServeMux) {
+func (s Server) Register(mux *hostroute.Mux) {
 	s.sends = make(chan struct{}, sendsMax)
-	mux.HandleFunc("GET "+pathImage+"{digest}", s.serveImage)
-	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
+	mux.Handle("GET "+pathImage+"{digest}", hostroute.Bearer, s.serveImage)
+	mux.Handle("POST "+pathMemory+"{ticket}", hostroute.Bearer, s.serveMemory)
 	for _, method := range []string{"GET ", "POST "} {
-		mux.HandleFunc(method+pathDisk+"{keeper}/{volume}/{try}", s.serveDisk)
-		mux.HandleFunc(method+pathBackups, s.guardRepository(s.serveBackups))
+		mux.Handle(method+pathDisk+"{keeper}/{volume}/{try}", hostroute.Assigned, s.serveDisk)
+		// No other host needs the repository, because all forward the API's requests.
+		mux.Handle(method+pathBackups, hostroute.Leader, s.needRepository(s.serveBackups))
 	}
-	mux.HandleFunc("POST "+pathPrune, s.guardRepository(s.servePrune))
-	mux.HandleFunc("GET "+pathStateBackups, s.guardRepository(s.serveListStates))
-	mux.HandleFunc("POST "+pathStateBackups, s.guardRepository(s.serveSaveState))
+	mux.Handle("POST "+pathPrune, hostroute.Leader, s.needRepository(s.servePrune))
+	mux.Handle("GET "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveListStates))
+	mux.Handle("POST "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveSaveState))
 }

@@ -33,10 +33,9 @@ type Server struct {
 	Images   Images
 	Memories Memories
 	// Disks returns the agent of a storage host or of a shared store, or nil if that is not here.
-	Disks      func(keeper string) Disks
-	Backups    Backups // nil without a repository
-	FromLeader func(*http.Request) bool
-	Log        *slog.Logger
+	Disks   func(keeper string) Disks
+	Backups Backups // nil without a repository
+	Log     *slog.Logger
 
 	sends chan struct{} // taken by whole images while they are sent
 }

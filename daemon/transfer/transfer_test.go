@@ -13,6 +13,7 @@ import (
 
 	"vcn/daemon/agent"
 	"vcn/hostops"
+	"vcn/internal/hostroute"
 )
 
 // source has the images "whole" and "broken", and the memory with ticket "t1".
@@ -44,10 +45,15 @@ func (source) SendMemory(ctx context.Context, ticket string, answers io.Reader, 
 	return err
 }
 
+// muxFor returns a router that takes all requests for those of one host.
+func muxFor(from hostroute.Sender) *hostroute.Mux {
+	return hostroute.NewMux(func(*http.Request) (hostroute.Sender, bool) { return from, true })
+}
+
 func serve(t *testing.T) (f Fetcher, host string) { return serveFrom(t, source{}) }
 
 func serveFrom(t *testing.T, images Images) (f Fetcher, host string) {
-	mux := http.NewServeMux()
+	mux := muxFor(hostroute.Sender{Host: "other"})
 	Server{Images: images, Memories: source{}, Log: slog.New(slog.DiscardHandler)}.Register(mux)
 	s := httptest.NewUnstartedServer(mux)
 	s.EnableHTTP2 = true

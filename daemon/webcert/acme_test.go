@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"vcn/daemon/config"
+	"vcn/internal/hostroute"
 )
 
 const eabKey = "c2l4dHktZm91ciBieXRlcyBhcmUgbm90IG5lZWRlZCBoZXJl"
@@ -36,7 +37,8 @@ type site struct {
 
 // RoundTrip is the network between the hosts.
 func (s *site) RoundTrip(r *http.Request) (*http.Response, error) {
-	mux, w := http.NewServeMux(), httptest.NewRecorder()
+	anyHost := func(*http.Request) (hostroute.Sender, bool) { return hostroute.Sender{}, true }
+	mux, w := hostroute.NewMux(anyHost), httptest.NewRecorder()
 	s.hosts[r.URL.Host[0]-'a'].Register(mux)
 	mux.ServeHTTP(w, r)
 	return w.Result(), nil

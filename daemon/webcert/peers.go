@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"vcn/internal/hostroute"
 )
 
 const (
@@ -34,13 +36,14 @@ type answer struct {
 	until time.Time
 }
 
-// Register adds the routes to the handler of the listener between hosts.
-func (k *Keeper) Register(mux *http.ServeMux) {
-	mux.HandleFunc("GET "+pathRecord, func(w http.ResponseWriter, _ *http.Request) {
+// Register adds the routes to the handler of the listener between hosts. Any host may serve the pages, so any host
+// may have their key.
+func (k *Keeper) Register(mux *hostroute.Mux) {
+	mux.Handle("GET "+pathRecord, hostroute.AnyHost, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(k.kept()) // the other host sees a broken body as its own error
 	})
-	mux.HandleFunc("PUT "+pathAnswer, func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("PUT "+pathAnswer, hostroute.AnyHost, func(w http.ResponseWriter, r *http.Request) {
 		text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyBytesMax))
 		if err == nil {
 			err = k.takeAnswer(text)

@@ -60,7 +60,7 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 		},
 		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
-		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
+		Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory: func(string) api.LoadHistory { return s.load },
 		DayOfLoad:   func(string) api.LoadHistory { return busyNight() },

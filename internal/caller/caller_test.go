@@ -38,7 +38,7 @@ func TestRightsComeFromGrantsAlone(t *testing.T) {
 
 func TestNoRoleOfAProjectHasAnActionOnTheSite(t *testing.T) {
 	for name, role := range roles {
-		for _, a := range slices.Concat(onSite, []Action{Join, Cooperate}) {
+		for _, a := range slices.Concat(onSite, []Action{Join}) {
 			if !role.everywhere && name.Has(a) {
 				t.Errorf("%s has %s, whose routes do not look at projects", name, a)
 			}

@@ -57,7 +57,6 @@ const (
 	ManageProjects Action = "project.manage" // create, change, suspend, remove; the default limits
 	SaveSnapshot   Action = "snapshot.save"  // the whole state with all secrets
 	Join           Action = "host.join"
-	Cooperate      Action = "host.cooperate" // the routes between hosts
 )
 
 // Role names a row of the table of rights.
@@ -77,7 +76,6 @@ const (
 	Invited           Role = "invited"
 	LinkHolder        Role = "holder of a link"
 	NewHost           Role = "new host"
-	Host              Role = "host"
 )
 
 var (
@@ -107,7 +105,6 @@ var roles = map[Role]struct {
 	Invited:           {false, []Action{SetAccountKey}},
 	LinkHolder:        {true, []Action{UseOwnAccount}},
 	NewHost:           {true, []Action{Join}},
-	Host:              {true, []Action{Public, Cooperate}},
 }
 
 // Has reports whether the table gives a role an action. It is for texts and for checks of routes:

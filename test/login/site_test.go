@@ -83,7 +83,7 @@ func newSite(t *testing.T, withProvider bool) *site {
 				GroupsClaim: "teams", OperatorGroups: []string{"staff"}, Log: log})
 		}
 		answers, err := httpapi.New(s.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: s.FSM, Cluster: leading{}, Login: login,
-			Log: log, PeerHost: func(*http.Request) (string, bool) { return "", false }})
+			Log: log})
 		s.check(err)
 		hosts[i], err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log})
 		s.check(err)

@@ -103,7 +103,7 @@ func serveHost(t *testing.T) (formHost, string) {
 	t.Helper()
 	rig := controltest.New(t, controltest.Options{Hosts: 6})
 	api, err := httpapi.New(rig.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: rig.FSM, Cluster: alone{},
-		Log: slog.New(slog.DiscardHandler), PeerHost: func(*http.Request) (string, bool) { return "", false }})
+		Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,7 +114,7 @@ var ours = map[string][]string{
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process", "internal"},
-	"daemon/transfer":    {"hostops", "daemon/agent"},
+	"daemon/transfer":    {"hostops", "daemon/agent", "internal/hostroute"},
 	"daemon/webcert":     {"daemon/config", "internal"},
 	"daemon/vcnd":        {"api", "daemon", "internal"},
 

@@ -20,6 +20,7 @@ import (
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/hostops/volume"
+	"vcn/internal/hostroute"
 )
 
 // NodeSpeeds is what a job prints. Hosts are twice as fast.
@@ -34,10 +35,11 @@ type Site struct {
 // Host is one host's hardware.
 type Host struct {
 	hostcheck.Server
-	Dir     string       // of its store
-	Older   bool         // it knows no checks
-	Blocked atomic.Int64 // the VLAN that its switch port drops
-	Probed  atomic.Int64 // counts the probes that it has taken part in
+	Dir         string       // of its store
+	Older       bool         // it knows no checks
+	OtherLeader bool         // it follows another leader than the checker
+	Blocked     atomic.Int64 // the VLAN that its switch port drops
+	Probed      atomic.Int64 // counts the probes that it has taken part in
 
 	name string
 	site *Site
@@ -56,8 +58,7 @@ func New(t testing.TB, state *fsm.FSM, control hostcheck.Control) *Site {
 			Store:      func(string) hostcheck.Store { return h },
 			InFrontend: func(context.Context, string, []byte, ...string) (string, error) { return NodeSpeeds, nil },
 			Warnings:   func() ([]string, error) { return nil, nil },
-			Dial:       dialAnything,
-			FromLeader: func(*http.Request) bool { return true }}
+			Dial:       dialAnything}
 		s.Hosts[row.Name], byID[row.ID] = h, h
 	}
 	s.Checker = &hostcheck.Checker{HostID: state.View().Machines()[0].ID, State: state, Control: control, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
@@ -89,7 +90,10 @@ func (a answer) Flush() { a.complete() }
 
 // RoundTrip is http.RoundTripper.
 func (h *Host) RoundTrip(r *http.Request) (*http.Response, error) {
-	mux, done := http.NewServeMux(), make(chan struct{})
+	identify := func(*http.Request) (hostroute.Sender, bool) {
+		return hostroute.Sender{Peer: true, Leads: !h.OtherLeader}, true
+	}
+	mux, done := hostroute.NewMux(identify), make(chan struct{})
 	if !h.Older {
 		h.Register(mux)
 	}

@@ -51,6 +51,7 @@ type Login struct {
 	Account     string
 	Key         []byte // the account's private key, in PEM
 	HostKey     string // the frontend's, in the form of authorized_keys
+	Permit      string // lets this host reach the frontend through Host; only the dial function reads it
 }
 
 // Pool holds connections until they have been idle for a minute, or until its context ends.

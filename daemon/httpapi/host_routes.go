@@ -1,0 +1,86 @@
+package httpapi
+
+import (
+	"errors"
+	"net/http"
+
+	"vcn/daemon/httpapi/agentclient"
+	"vcn/internal/hostroute"
+)
+
+// routeForHosts is a route of the listener between hosts.
+type routeForHosts struct {
+	pattern string
+	callers hostroute.Callers
+	serve   http.HandlerFunc
+}
+
+// internalRoutes are served to other hosts. What only the leader asks is open to all peers, because a host
+// outside the Raft group hears of a new leader late.
+func (s *Server) internalRoutes(c Control) []routeForHosts {
+	return []routeForHosts{
+		{"GET " + agentclient.PathAssignment, hostroute.Self, s.serveAssignment},
+		{"POST " + agentclient.PathReport, hostroute.Self, agentRoutes{s, c}.serveReport},
+		{"POST " + agentclient.PathHoldings, hostroute.Self, agentRoutes{s, c}.serveHoldings},
+		{"POST " + agentclient.PathRegister, hostroute.Self, agentRoutes{s, c}.serveRegister},
+		{"POST " + agentclient.PathRenew, hostroute.Self, agentRoutes{s, c}.serveRenew},
+		{"POST " + agentclient.PathLease, hostroute.Self, agentRoutes{s, c}.serveLease},
+		{"POST " + agentclient.PathVouch, hostroute.Self, s.serveVouch},
+		{"POST " + PathOperatorToken, hostroute.Self, tokenRoutes{s, c}.serveOperatorToken},
+
+		{"GET " + pathConsole, hostroute.Peers, s.serveConsole},
+		{"GET " + pathImagePackages + "{digest}", hostroute.Peers, s.serveImagePackages},
+		{"GET " + pathMeters, hostroute.Peers, s.serveMeters},
+		{"POST " + pathSlices, hostroute.Peers, s.serveSlices},
+		{"GET " + pathReportPart, hostroute.Peers, s.serveReportPart},
+		{"GET " + pathPprof, hostroute.Peers, s.servePprof},
+		{"POST " + pathRestart, hostroute.Peers, s.serveRestart},
+		{"POST " + pathInstalls, hostroute.Peers, s.serveInstalls},
+
+		{"/v1/", hostroute.Bearer, s.serveForwarded},
+		{"GET " + agentclient.PathRolls + "/{digest}", hostroute.Bearer, s.serveRoll},
+		{"GET " + pathPlace, hostroute.Bearer, serveDecision(s, s.placeFor)},
+		{"GET " + pathSeat, hostroute.Bearer, s.serveSeat},
+		{"GET " + pathEntrance, hostroute.Bearer, serveDecision(s, entranceRoutes{s, c}.entranceFor)},
+		{"GET " + pathSSHGrant, hostroute.Bearer, serveDecision(s, entranceRoutes{s, c}.sshGrantFor)},
+		{"GET " + pathRelay, hostroute.Bearer, s.serveRelay},
+		{"GET " + pathAppGrant, hostroute.Bearer, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
+		{"GET " + pathImport, hostroute.Bearer, serveDecision(s, imageRoutes{s, c}.decideImport)},
+		{"GET " + pathWho, hostroute.Bearer, serveDecision(s, s.bearerFor)},
+
+		{"GET " + pathName, hostroute.AnyHost, s.serveName}, // DNS tells anybody the same
+		{"/", hostroute.AnyHost, s.noRoute},
+	}
+}
+
+// internalListener returns the router of the listener between hosts.
+func (s *Server) internalListener(c Control) *hostroute.Mux {
+	mux, bound := hostroute.NewMux(s.cfg.Hosts.Identify), s.newBound()
+	for _, route := range s.internalRoutes(c) {
+		mux.Handle(route.pattern, route.callers, bound(compressed(route.serve)).ServeHTTP)
+	}
+	return mux
+}
+
+// Hosts is what this host knows for certain of the hosts that call it.
+type Hosts interface {
+	// Identify is a hostroute.Identify.
+	Identify(*http.Request) (hostroute.Sender, bool)
+	// PeersAreProven is false while hosts of release 0.5 may run. Every host then passes for a Raft peer.
+	PeersAreProven() bool
+	// SignByCA signs a statement with the key of the site's CA. Only Raft peers have it.
+	SignByCA(statement []byte) ([]byte, error)
+	// SignedByCA reports whether a signature is from SignByCA of any host.
+	SignedByCA(statement, signature []byte) bool
+}
+
+// noHosts is the Hosts of a server that is alone.
+type noHosts struct{}
+
+func (noHosts) Identify(*http.Request) (hostroute.Sender, bool) { return hostroute.Sender{}, false }
+func (noHosts) PeersAreProven() bool                            { return false }
+func (noHosts) SignByCA([]byte) ([]byte, error)                 { return nil, errors.ErrUnsupported }
+func (noHosts) SignedByCA(_, _ []byte) bool                     { return false }
+
+// peer returns the id of the host that has sent an internal request.
+func (s *Server) peer(r *http.Request) string { return hostroute.SenderOf(r.Context()).Host }

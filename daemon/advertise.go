@@ -22,6 +22,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 	changed := d.node.WatchMembers(ctx)
 	tick := time.NewTicker(advertEvery)
 	defer tick.Stop()
+	if acr := d.cfg.Login.Provider.ACR; len(acr) > 0 {
+		d.node.SetVitals(func(v *vitals.Vitals) { v.ACR = acr })
+	}
 	for ctx.Err() == nil {
 		d.abandon()
 		_, trouble := d.machine.ShareHealth()

@@ -27,7 +27,7 @@ func openLogin(l config.Login, log *slog.Logger) (out httpapi.Login, err error) 
 		return out, nil
 	}
 	c := provider.Config{Issuer: p.Issuer, ClientID: p.ClientID, Scopes: p.Scopes, GroupsClaim: cmp.Or(p.GroupsClaim, "groups"), OperatorGroups: p.OperatorGroups,
-		TrustedMailDomains: p.TrustedMailDomains, SkipUserinfo: p.SkipUserinfo, Log: log}
+		TrustedMailDomains: p.TrustedMailDomains, SkipUserinfo: p.SkipUserinfo, ACR: p.ACR, Log: log}
 	if p.GroupsFor != "" {
 		if c.GroupsFor, err = api.ParseDuration(p.GroupsFor); err != nil {
 			return out, fmt.Errorf("read login.provider.groupsFor: %w", err)
@@ -52,5 +52,6 @@ func openLogin(l config.Login, log *slog.Logger) (out httpapi.Login, err error) 
 	_, rest, _ := strings.Cut(p.Issuer, "://")
 	host, _, _ := strings.Cut(rest, "/")
 	out.Provider, out.ProviderName = provider.New(c), cmp.Or(p.Name, host)
+	out.ACR = p.ACR
 	return out, nil
 }

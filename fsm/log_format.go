@@ -63,6 +63,7 @@ var dispensable = []string{
 	"api.Offer.name",
 	"fsm.SessionBegin.Account", "fsm.InvitationAccept.Account", // the profile stays without a name
 	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
+	"fsm.Claims.ACR",                               // hosts check it only at the login; see SessionACR
 	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.Maintenance.SparesLater",                      // later bookings get a needless warning

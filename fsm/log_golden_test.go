@@ -82,7 +82,7 @@ func samples() []Command {
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
 	init.Token = token
-	session := model.Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at}
+	session := model.Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at, ACR: "2"}
 	init.Meta.NewProjects = &api.Limits{}
 	init.Meta.SnapshotKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 	return []Command{
@@ -178,7 +178,7 @@ func samples() []Command {
 			Reach: []string{"none"}, ReachFrom: []string{"all"}, Shares: []string{"genomes"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
-		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true, true, time.Hour, true}, Account: "ana"},
+		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true, true, time.Hour, true, "2"}, Account: "ana"},
 		SessionEnd{Person: "p", ID: "s-1"},
 		ProfileSet{Person: "p", Account: "ana", Keys: []string{"k"}},
 		InvitationSet{Invitation: model.Invitation{Project: "studio", Name: "ana", Role: api.RoleViewer, Provider: true, Again: true, Operator: true, Maker: "p", Shown: "Ana", Hash: []byte{1}, By: "op", Expires: at}, Revoke: true},

@@ -146,6 +146,7 @@ const (
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
 	PeerProofs // hosts believe only those Raft peers that prove it
+	SessionACR // a session records the acr of its login
 )
 
 // in reports whether a log format has the rule.

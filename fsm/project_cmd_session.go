@@ -30,6 +30,7 @@ type Claims struct {
 	MailVerified    bool          // the provider has said so
 	GroupsFor       time.Duration `json:",omitempty"` // how long the groups count; default: groupsLife
 	GroupsWithheld  bool          `json:",omitempty"`
+	ACR             string        `json:",omitempty"` // of this login; the session keeps it
 }
 
 // SessionEnd ends one session of a person, or all of them if ID is empty. Ending none is no error.
@@ -50,6 +51,7 @@ func (c SessionBegin) apply(t *tx) error {
 			return err
 		}
 		s.Person = PersonID(c.Claims.Issuer, c.Claims.Subject)
+		s.ACR = clip(c.Claims.ACR)
 		t.nameAccount(s.Person, c.Account)
 		return t.addSession(s)
 	}
@@ -57,7 +59,7 @@ func (c SessionBegin) apply(t *tx) error {
 	if !ok || !from.Expires.After(t.now) {
 		return fmt.Errorf("session %q: %w", c.From, ErrNotFound)
 	}
-	s.Person, s.Expires = from.Person, from.Expires
+	s.Person, s.Expires, s.ACR = from.Person, from.Expires, from.ACR
 	return t.addSession(s)
 }
 

@@ -1,15 +1,19 @@
 package config
 
 import (
+	"fmt"
 	"net/netip"
 	"net/url"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"time"
+	"unicode"
 
 	"vcn/api"
 )
+
+const acrBytesMax = 200
 
 // Login is how people log in. It is the same on every host, as any may lead.
 type Login struct {
@@ -39,6 +43,9 @@ type Provider struct {
 	// TrustedMailDomains are the domains whose addresses count as verified if the provider does not say whether they are; default: none.
 	TrustedMailDomains []string `json:"trustedMailDomains,omitempty"`
 	SkipUserinfo       bool     `json:"skipUserinfo,omitempty"` // true reads the ID token alone, as AD FS needs it; default false
+	// ACR lists the values of the claim acr that stand for a login with a second factor, such as
+	// https://refeds.org/profile/mfa. A login at the provider needs one of them; default: none, and any login counts.
+	ACR []string `json:"acr,omitempty"`
 }
 
 // checkLogin checks what needs neither a file nor the provider.
@@ -59,6 +66,11 @@ func (c *Config) checkLogin(bad func(field string, value any, want string)) {
 	for _, domain := range p.TrustedMailDomains {
 		if strings.Trim(domain, "abcdefghijklmnopqrstuvwxyz0123456789.-") != "" || domain != strings.Trim(domain, ".") || domain == "" {
 			bad("login.provider.trustedMailDomains", domain, "what follows the @, in small letters, such as example.org; name each subdomain")
+		}
+	}
+	for _, acr := range p.ACR {
+		if acr == "" || len(acr) > acrBytesMax || strings.ContainsFunc(acr, unicode.IsSpace) {
+			bad("login.provider.acr", acr, fmt.Sprintf("1-%d characters without spaces in each entry of the list, such as https://refeds.org/profile/mfa", acrBytesMax))
 		}
 	}
 	if p.ClientID == "" {

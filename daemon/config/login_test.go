@@ -12,6 +12,7 @@ func TestLoginIsCheckedWithoutTheProvider(t *testing.T) {
 
 		"login.sessionFor":                {SessionFor: "1m"},
 		"login.provider.issuer":           {Provider: Provider{Issuer: "http://login.example.org", ClientID: "vcn"}},
+		"login.provider.acr":              {Provider: Provider{Issuer: "https://login.example.org", ClientID: "vcn", ACR: []string{"2", "gold silver"}}},
 		"login.provider.clientID":         {Provider: Provider{Issuer: "http://127.0.0.1:9998"}},
 		"login.provider.clientSecretFile": {Provider: Provider{Issuer: "https://login.example.org", ClientID: "vcn", ClientSecretFile: "secret"}},
 	} {

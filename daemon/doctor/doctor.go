@@ -84,6 +84,7 @@ func Examine(s Sight) Report {
 		e.host(&e.hosts[i])
 	}
 	e.copies()
+	e.findDifferentACR()
 	e.stores()
 	if inRecovery { // what the state says of the hosts' work is out of date
 		return e.Report

@@ -42,6 +42,7 @@ type Login struct {
 	ProviderName string
 	Contact      string // whom a person without a role shall ask
 	SessionLife  time.Duration
+	ACR          []string // a session of the provider's people needs one of these; empty: any counts
 }
 
 // Provider is the site's OpenID Connect provider. Its errors are *api.Problem.
@@ -68,7 +69,8 @@ func (s loginRoutes) registerLogin() {
 	addJSON(s, repeats(always, open("beginLogin", http.MethodPost, "/provider", "Begin a login at the site's provider",
 		"The pages call this. 424: the provider does not answer.", 200, http.StatusFailedDependency)), s.beginLogin)
 	addJSON(s, repeats(never, open("finishLogin", http.MethodPost, "/provider/finish", "Finish a login at the site's provider",
-		"The answer is a session: a token with the rights that the person has at each request.", 201, http.StatusFailedDependency)), s.finishLogin)
+		"The answer is a session: a token with the rights that the person has at each request. 403: the site demands a second factor, and the provider has confirmed none.",
+		201, http.StatusFailedDependency)), s.finishLogin)
 	addJSON(s, repeats(always, open("pollDevice", http.MethodPost, "/device", "Ask whether a person has confirmed the login of a program",
 		"vcnctl login calls this every two seconds. The hosts do not remember the request.", 200)), s.pollDevice)
 	addJSON(s, repeats(always, open("getInvitation", http.MethodPost, "/invitation", "What the link of an invitation is for", "This does not use the link up.", 200)),

@@ -19,6 +19,9 @@ func (s *Server) authenticate(header string) (bearer, *api.Problem) {
 	if p := s.checkRestored(v); p != nil && !s.madeAfterRestore(v, b) {
 		return bearer{}, p
 	}
+	if s.lacksSecondFactor(v, b) {
+		return bearer{}, secondFactorProblem()
+	}
 	return b, nil
 }
 

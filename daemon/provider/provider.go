@@ -36,6 +36,7 @@ type Config struct {
 	GroupsFor                      time.Duration // zero: the default
 	TrustedMailDomains             []string
 	SkipUserinfo                   bool
+	ACR                            []string       // a login needs one of these; empty: any login counts
 	Roots                          *x509.CertPool // nil: the system's
 	Log                            *slog.Logger
 }
@@ -63,7 +64,11 @@ func (c *Client) Begin(ctx context.Context, r api.ProviderRequest) (string, erro
 	if err != nil {
 		return "", c.failure(err)
 	}
-	return c.flow(p, r).AuthCodeURL(derive("state", r), oidc.Nonce(derive("nonce", r)), oauth2.S256ChallengeOption(derive("verifier", r))), nil
+	options := []oauth2.AuthCodeOption{oidc.Nonce(derive("nonce", r)), oauth2.S256ChallengeOption(derive("verifier", r))}
+	if len(c.cfg.ACR) > 0 {
+		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(c.cfg.ACR, " ")))
+	}
+	return c.flow(p, r).AuthCodeURL(derive("state", r), options...), nil
 }
 
 // Finish returns who has logged in.
@@ -98,6 +103,9 @@ func (c *Client) finish(ctx context.Context, r api.ProviderRequest) (none fsm.Cl
 		return none, refusal("the provider's answer is for another login")
 	}
 	out := person{Claims: fsm.Claims{Issuer: c.cfg.Issuer, Subject: id.Subject, GroupsFor: c.cfg.GroupsFor}}
+	if out.ACR, err = c.checkACR(id); err != nil {
+		return none, err
+	}
 	if err := readClaims(&out, id.Claims, c.cfg.GroupsClaim); err != nil {
 		return none, fmt.Errorf("read the ID token: %w", err)
 	}

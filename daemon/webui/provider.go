@@ -42,7 +42,7 @@ func (s *Server) beginLogin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	setCookie(w, loginCookie, url.Values{"secret": {req.Secret}, "next": {next}}.Encode(), loginLife)
-	if cookieValue(r, loggedOutCookie) != "" {
+	if cookieValue(r, loggedOutCookie) != "" || r.URL.Query().Has("afresh") {
 		to.URL += "&prompt=login"
 	}
 	http.Redirect(w, r, to.URL, http.StatusSeeOther)
@@ -53,7 +53,8 @@ func (s *Server) finishLogin(w http.ResponseWriter, r *http.Request) {
 	next := localPath(kept.Get("next"))
 	session, err := s.sessionOf(r, kept.Get("secret"))
 	if err != nil {
-		s.refuseLogin(w, r, next, problemOf(err))
+		p := problemOf(err)
+		s.showLoginForm(w, r, http.StatusUnauthorized, loginForm{Next: next, Wrong: p, Afresh: p.Code == api.CodeForbidden})
 		return
 	}
 	setCookie(w, loginCookie, "", -time.Second)
@@ -68,6 +69,9 @@ func (s *Server) sessionOf(r *http.Request, secret string) (api.Token, error) {
 	switch {
 	case secret == "":
 		return api.Token{}, &api.Problem{Detail: "This login was not begun in this browser, or it took longer than half an hour.", Next: "Log in again."}
+	case q.Get("error") == "unmet_authentication_requirements":
+		return api.Token{}, &api.Problem{Detail: "This site needs a login with a second factor, and the identity provider cannot give you one.",
+			Next: "Set one up at the identity provider, and log in again. If you have one, tell the operator."}
 	case q.Has("error"):
 		return api.Token{}, &api.Problem{Detail: fmt.Sprintf("The provider has not logged you in: %.200s", cmp.Or(q.Get("error_description"), q.Get("error")))}
 	}

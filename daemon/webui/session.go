@@ -142,6 +142,8 @@ type loginForm struct {
 	// Provider is what people call the site's provider of logins, if it has one.
 	Provider  string
 	LoggedOut bool
+	// Afresh has the provider authenticate the person anew. Its own session would only repeat a refused login.
+	Afresh bool
 }
 
 func (s *Server) showLogin(w http.ResponseWriter, r *http.Request) {

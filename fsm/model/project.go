@@ -168,4 +168,5 @@ type Session struct {
 	Hash    []byte // SHA-256 of the token's whole text
 	Created time.Time
 	Expires time.Time
+	ACR     string `json:",omitempty"` // the claim acr of the login at the provider
 }

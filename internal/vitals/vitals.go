@@ -1,6 +1,6 @@
 package vitals
 
-// Vitals are the observations of one host. A host that is well sets only MTU.
+// Vitals are the observations of one host. A host that is well sets only MTU and ACR.
 type Vitals struct {
 	// Unwritable says why the host cannot write to its data directory.
 	Unwritable string `json:"unwritable,omitempty"`
@@ -28,6 +28,8 @@ type Vitals struct {
 	Copies []Copy `json:"copies,omitempty"`
 	// Shares lists what is wrong with the host's shares.
 	Shares []Share `json:"shares,omitempty"`
+	// ACR is the host's login.provider.acr, which must be the same on all hosts.
+	ACR []string `json:"acr,omitempty"`
 }
 
 // Share is a share that has a fault, or one that a running node has lost.

@@ -3,6 +3,7 @@
 package login
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
@@ -24,6 +25,7 @@ import (
 
 const (
 	glewlwydURL = "http://localhost:4593"
+	vcnd        = "../../build/vcnd"
 	insideEnv   = "VCN_TEST_IN_NETNS"
 )
 
@@ -39,7 +41,8 @@ func TestARealVcndLogsPeopleInAndOutAtGlewlwyd(t *testing.T) {
 	admin := s.startGlewlwyd()
 	admin.send("POST", "/user/", glewlwydUser("olga", `"staff"`))
 	admin.send("POST", "/user/", glewlwydUser("ana", `"physicists","choir"`))
-	s.startVcnd()
+	config := s.initVcnd()
+	stopVcnd := s.serve(s.byAddress+api.PathLogin, vcnd, "run", "--config="+config)
 
 	browser, c := s.visitor(), s.terminal()
 	browser.atGlewlwyd("olga", "").says("olga Muster, operator")
@@ -57,6 +60,15 @@ func TestARealVcndLogsPeopleInAndOutAtGlewlwyd(t *testing.T) {
 	browser.post("/logout")
 	admin.send("PUT", "/user/ana", glewlwydUser("ana", `"choir"`))
 	browser.atGlewlwyd("ana", "login").says("You are in no project")
+
+	// Glewlwyd ignores acr_values, and sends no acr.
+	stopVcnd()
+	text, err := os.ReadFile(config)
+	s.check(err)
+	s.check(os.WriteFile(config, bytes.Replace(text, []byte("groupsFor:"), []byte(`acr: ["2"], groupsFor:`), 1), 0o600))
+	s.serve(s.byAddress+api.PathLogin, vcnd, "run", "--config="+config)
+	browser.get("/profile").says("Log in with Glewlwyd")
+	s.visitor().atGlewlwyd("olga", "").says(needsFactor)
 }
 
 func glewlwydUser(name, groups string) string {
@@ -122,11 +134,11 @@ database={type="sqlite3"; path=%q;}
 	return admin
 }
 
-// startVcnd starts a site of one host. It boots no node, so it has neither a libvirtd nor an init.
-func (s *site) startVcnd() {
+// initVcnd founds a site of one host, and returns its vcnd.yaml. It boots no node, so it has neither a libvirtd nor an init.
+func (s *site) initVcnd() (config string) {
 	files := s.terminal()
 	chain, key := s.certificate(publicCA)
-	config := "--config=" + files.file("vcnd.yaml", fmt.Sprintf(`name: h0
+	config = files.file("vcnd.yaml", fmt.Sprintf(`name: h0
 address: 127.0.0.1
 classes: [compute]
 logLevel: warn
@@ -138,9 +150,8 @@ pages: {certFile: %s, keyFile: %s}
 login:
   provider: {issuer: %q, name: Glewlwyd, clientID: vcn, clientSecretFile: %s, operatorGroups: [staff], groupsFor: 7d, trustedMailDomains: [example.org]}
 `, files.env["HOME"], files.file("cert", string(chain)), files.file("key", string(key)), s.issuer, files.file("secret", "secret")))
-	const vcnd = "../../build/vcnd"
-	s.check(s.command(vcnd, "init", config, "--name=lab", "--expect=1", "--public-pool=192.0.2.10-192.0.2.99/24", "--token-file="+filepath.Join(files.env["HOME"], "token")).Run())
-	s.serve(s.byAddress+api.PathLogin, vcnd, "run", config)
+	s.check(s.command(vcnd, "init", "--config="+config, "--name=lab", "--expect=1", "--public-pool=192.0.2.10-192.0.2.99/24", "--token-file="+filepath.Join(files.env["HOME"], "token")).Run())
+	return config
 }
 
 func (s *site) command(args ...string) *exec.Cmd {
@@ -149,8 +160,8 @@ func (s *site) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// serve runs a server until the test ends, and waits until it answers at an address.
-func (s *site) serve(address string, args ...string) {
+// serve runs a server until stop is called or the test ends, and waits until it answers at an address.
+func (s *site) serve(address string, args ...string) (stop func()) {
 	cmd, ended := s.command(args...), make(chan struct{})
 	s.check(cmd.Start())
 	go func() { cmd.Wait(); close(ended) }()
@@ -158,7 +169,7 @@ func (s *site) serve(address string, args ...string) {
 	for v, limit := s.visitor(), time.After(time.Minute); ; {
 		resp, err := v.http.Get(address)
 		if err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK {
-			return
+			return func() { s.check(cmd.Process.Signal(syscall.SIGTERM)); <-ended }
 		}
 		select {
 		case <-ended:

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -57,48 +58,61 @@ type site struct {
 	byAddress, byName string
 	issuer            string
 	down              atomic.Bool // the provider answers no request
+	hosts             [2]atomic.Pointer[webui.Server]
+	log               *slog.Logger
+	acrValues         atomic.Pointer[[]string] // of the provider's last authorization request
 }
 
 func newSite(t *testing.T, withProvider bool) *site {
-	s := &site{Rig: controltest.New(t, controltest.Options{}), t: t}
-	var hosts [2]*webui.Server
+	return newSiteOf(t, controltest.Options{}, withProvider)
+}
+
+func newSiteOf(t *testing.T, o controltest.Options, withProvider bool) *site {
+	s := &site{Rig: controltest.New(t, o), t: t, log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))}
 	var turn atomic.Int64
 	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == api.PathLoginLink || r.URL.Path == "/login" { // a link of vcnctl login --web is of one host
-			hosts[0].ServeHTTP(w, r)
+			s.hosts[0].Load().ServeHTTP(w, r)
 			return
 		}
-		hosts[turn.Add(1)%2].ServeHTTP(w, r)
+		s.hosts[turn.Add(1)%2].Load().ServeHTTP(w, r)
 	}))
 	port := front.Listener.Addr().(*net.TCPAddr).Port
 	s.byAddress, s.byName = fmt.Sprintf("https://127.0.0.1:%d", port), fmt.Sprintf("https://localhost:%d", port)
 	if withProvider {
 		s.startProvider()
 	}
-	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	for i := range hosts {
-		login := httpapi.Login{Contact: "hpc@example.org"}
-		if withProvider {
-			login.ProviderName, login.Provider = "Example University", provider.New(provider.Config{Issuer: s.issuer, ClientID: "vcn", ClientSecret: "secret",
-				GroupsClaim: "teams", OperatorGroups: []string{"staff"}, Log: log})
-		}
-		answers, err := httpapi.New(s.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: s.FSM, Cluster: leading{}, Login: login,
-			Log: log})
-		s.check(err)
-		hosts[i], err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log})
-		s.check(err)
-	}
+	s.startHosts()
 	files := s.terminal()
 	chain, key := s.certificate(publicCA)
-	pages := webcert.New(webcert.Config{Pages: config.Pages{CertFile: files.file("cert", string(chain)), KeyFile: files.file("key", string(key))}, Log: log})
+	pages := webcert.New(webcert.Config{Pages: config.Pages{CertFile: files.file("cert", string(chain)), KeyFile: files.file("key", string(key))}, Log: s.log})
 	own, err := tls.X509KeyPair(s.certificate(s.CA))
 	s.check(err)
 	front.TLS = pages.TLSConfig(func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &own, nil })
 	front.TLS.Certificates, front.EnableHTTP2 = []tls.Certificate{own}, true
 	front.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // handshakes that clients refuse
 	front.StartTLS()
-	t.Cleanup(func() { hosts[0].Stop(); hosts[1].Stop(); front.Close() })
+	t.Cleanup(func() { s.hosts[0].Load().Stop(); s.hosts[1].Load().Stop(); front.Close() })
 	return s
+}
+
+// startHosts starts or restarts both hosts, with a value for login.provider.acr.
+func (s *site) startHosts(acr ...string) {
+	for i := range s.hosts {
+		login := httpapi.Login{Contact: "hpc@example.org", ACR: acr}
+		if s.issuer != "" {
+			login.ProviderName, login.Provider = "Example University", provider.New(provider.Config{Issuer: s.issuer, ClientID: "vcn", ClientSecret: "secret",
+				GroupsClaim: "teams", OperatorGroups: []string{"staff"}, ACR: acr, Log: s.log})
+		}
+		answers, err := httpapi.New(s.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: s.FSM, Cluster: leading{}, Login: login,
+			Log: s.log})
+		s.check(err)
+		host, err := webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: s.log})
+		s.check(err)
+		if old := s.hosts[i].Swap(host); old != nil {
+			old.Stop()
+		}
+	}
 }
 
 func (s *site) check(err error) {
@@ -120,7 +134,7 @@ func (s *site) startProvider() {
 	server := httptest.NewUnstartedServer(nil)
 	s.issuer = fmt.Sprintf("http://localhost:%d/", server.Listener.Addr().(*net.TCPAddr).Port) // the browser reaches no other name
 	client := storage.WebClient("vcn", "secret", s.byAddress+api.PageCallback, s.byName+api.PageCallback)
-	handler := exampleop.SetupServer(s.issuer, withTeams{storage.NewStorageWithClients(accounts{}, map[string]*storage.Client{"vcn": client})}, slog.New(slog.DiscardHandler), false)
+	handler := exampleop.SetupServer(s.issuer, withTeams{storage.NewStorageWithClients(accounts{}, map[string]*storage.Client{"vcn": client}), &s.acrValues}, slog.New(slog.DiscardHandler), false)
 	server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.down.Load() {
 			http.Error(w, "down", http.StatusServiceUnavailable)
@@ -143,11 +157,25 @@ func (accounts) GetUserByID(id string) *storage.User {
 	return &storage.User{ID: id, Username: id, Password: password, FirstName: id, LastName: "Muster", Email: id + "@example.org", EmailVerified: true}
 }
 
-// withTeams tells some groups in the ID token alone, and others in userinfo alone.
-type withTeams struct{ *storage.Storage }
+const mfa = "https://refeds.org/profile/mfa"
+
+// withTeams tells some groups in the ID token alone, and others in userinfo alone. Only olga has a second factor,
+// which she uses if the last request has asked for it.
+type withTeams struct {
+	*storage.Storage
+	acrValues *atomic.Pointer[[]string]
+}
+
+func (s withTeams) CreateAuthRequest(ctx context.Context, r *oidc.AuthRequest, user string) (op.AuthRequest, error) {
+	s.acrValues.Store(new([]string(r.ACRValues)))
+	return s.Storage.CreateAuthRequest(ctx, r, user)
+}
 
 func (s withTeams) SetUserinfoFromRequest(ctx context.Context, info *oidc.UserInfo, token op.IDTokenRequest, scopes []string) error {
 	info.AppendClaims("teams", map[string][]string{"ana": {"physicists"}}[token.GetSubject()])
+	if token.GetSubject() == "olga" && slices.Contains(*s.acrValues.Load(), mfa) {
+		info.AppendClaims("acr", mfa)
+	}
 	return s.Storage.SetUserinfoFromRequest(ctx, info, token, scopes)
 }
 

@@ -67,6 +67,7 @@ login:
     groupsFor: 30d
     trustedMailDomains: [example.org]
     skipUserinfo: true
+    acr: [https://refeds.org/profile/mfa]
 notify:
   mailCommand: [/usr/sbin/sendmail, -t, -i, -f, vcn@example.org]
   mailFrom: vcn@example.org

@@ -33,6 +33,8 @@ type CA struct {
 	Since             *time.Time `json:"since,omitempty" doc:"when the phase began, or the last one ended"`
 	Waiting           []string   `json:"waiting,omitempty" doc:"living hosts that have not acknowledged the phase"`
 	Off               []string   `json:"off,omitempty" doc:"hosts that are off and have not acknowledged it; they catch up when they are back"`
+
+	ReplacedFingerprints []string `json:"replacedFingerprints,omitempty" doc:"SHA-256 of the CAs that hosts had before, newest first; at most 16"`
 }
 
 // Progress says in a sentence what is under way or left to do. It is empty if there is nothing.

@@ -137,7 +137,7 @@ func (t *tx) replaceSnapshotKey(publicKey string) (none api.Difference) {
 	if m.SnapshotKey == publicKey || !publicKeyPattern.MatchString(publicKey) {
 		return none
 	}
-	m.SnapshotKey = publicKey
+	m.SnapshotKey, m.SnapshotKeyCA = publicKey, ""
 	t.put(tabMeta, &m)
 	return repetition("site", "", m.Name, fmt.Sprintf("snapshots were sealed to key %.16s", publicKey))
 }

@@ -85,6 +85,7 @@ func samples() []Command {
 	session := model.Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at, ACR: "2"}
 	init.Meta.NewProjects = &api.Limits{}
 	init.Meta.SnapshotKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
+	init.Meta.SnapshotKeyCA = "ca"
 	return []Command{
 		init,
 		HostRegister{host},
@@ -159,7 +160,7 @@ func samples() []Command {
 		RecoveryAllow{By: "op", Without: []string{"b"}},
 		RecoveryMerge{Offset: 1, Part: []byte("}"), Last: true},
 		RecoveryEnd{},
-		SnapshotKeySet{PublicKey: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08", Replace: true, By: "op"},
+		SnapshotKeySet{PublicKey: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08", Replace: true, By: "op", CA: "ca"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
 		PoolsRetire{Ranges: init.Meta.Pools.Retiring, By: "op"},
 		PoolGatewaySet{Gateway: "192.0.2.254", By: "op"},

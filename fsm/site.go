@@ -23,6 +23,8 @@ type Meta struct {
 	NewProjects *api.Limits `json:",omitempty"`
 	// SnapshotKey is the public key that copies of the state are sealed to; empty: they are plain.
 	SnapshotKey string `json:",omitempty"`
+	// SnapshotKeyCA is the fingerprint of the CA that the operator's file of that key names. Only the doctor reads it.
+	SnapshotKeyCA string `json:",omitempty"`
 }
 
 // Policy has the operator's settings for all projects. The zero value means

@@ -10,6 +10,8 @@ type SnapshotKeySet struct {
 	PublicKey string
 	Replace   bool // of another key
 	By        string
+	// CA is the fingerprint of the CA that the key's file names. Empty keeps what is known of the same key.
+	CA string `json:",omitempty"`
 }
 
 var _ = register[SnapshotKeySet](TypeSnapshotKeySet)
@@ -21,14 +23,20 @@ func (c SnapshotKeySet) apply(t *tx) error {
 		return invalid("publicKey: want 64 hexadecimal digits")
 	}
 	old, err := t.meta()
-	if err != nil || old.SnapshotKey == c.PublicKey {
+	if err != nil {
 		return err
+	}
+	m := *old
+	m.SnapshotKey, m.SnapshotKeyCA = c.PublicKey, clip(c.CA)
+	if old.SnapshotKey == c.PublicKey {
+		if c.CA != "" {
+			t.put(tabMeta, &m)
+		}
+		return nil
 	}
 	if old.SnapshotKey != "" && !c.Replace {
 		return fmt.Errorf("snapshots are sealed to key %.16s already: %w", old.SnapshotKey, ErrExists)
 	}
-	m := *old
-	m.SnapshotKey = c.PublicKey
 	t.put(tabMeta, &m)
 	t.event("", "", "snapshots.sealed", "%s", by(fmt.Sprintf("snapshots were sealed to key %.16s", c.PublicKey), c.By))
 	return nil

@@ -30,18 +30,23 @@ func NewKey() (*Key, error) {
 	return &Key{private}, err
 }
 
-// ParseKey reads what Key.Text has returned.
+// ParseKey returns the key in what Key.Text or KeyFile.Text has returned.
 func ParseKey(text []byte) (*Key, error) {
-	digits, ok := strings.CutPrefix(strings.TrimSpace(string(text)), keyPrefix)
+	f, err := ParseKeyFile(text)
+	return f.Key, err
+}
+
+func parseKeyLine(line string) (*Key, error) {
+	digits, ok := strings.CutPrefix(strings.TrimSpace(line), keyPrefix)
 	b, err1 := hex.DecodeString(digits)
 	private, err2 := ecdh.X25519().NewPrivateKey(b)
 	if !ok || err1 != nil || err2 != nil {
-		return nil, errors.New("it holds no key of snapshots: want one line of " + keyPrefix + " and 64 hexadecimal digits")
+		return nil, errors.New("it holds no key of snapshots: want a first line of " + keyPrefix + " and 64 hexadecimal digits")
 	}
 	return &Key{private}, nil
 }
 
-// Text returns the content of the key's file.
+// Text returns the content of a key file that names no CA.
 func (k *Key) Text() []byte { return []byte(keyPrefix + hex.EncodeToString(k.private.Bytes()) + "\n") }
 
 // Public returns the half that seals and cannot open, as 64 hexadecimal digits.

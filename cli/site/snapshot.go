@@ -79,7 +79,9 @@ func saveSnapshot(ctx context.Context, a *app.App, path string) error {
 func snapshotShowCommand(a *app.App) *cobra.Command {
 	var keyFile string
 	c := &cobra.Command{
-		Use: "show FILE", Short: "Say what a snapshot holds", Long: "Says of which cluster and time a snapshot is, and checks that it is whole. It asks no host.",
+		Use: "show FILE", Short: "Say what a snapshot holds",
+		Long: `Says of which cluster and time a snapshot is, and checks that it is whole. It asks no host.
+It repeats what the file says of itself: only "vcnd restore" checks who has written it.`,
 		Example: app.Examples("What is in it?", "vcnctl snapshot show lab.vcnsnapshot", "Does this key open it?", "vcnctl snapshot show lab.vcnsnapshot --key lab.key"),
 		Args:    app.ExactArgs(1, "a FILE, or - for stdin"),
 		RunE: a.Run(func(_ context.Context, args []string) error {
@@ -89,11 +91,11 @@ func snapshotShowCommand(a *app.App) *cobra.Command {
 			}
 			about, state, err := snapshot.Open(file)
 			if err == nil && keyFile != "" {
-				var key *snapshot.Key
+				var key snapshot.KeyFile
 				if key, err = readSnapshotKey(keyFile); err != nil {
 					return err
 				}
-				about, state, err = snapshot.Unseal(file, key)
+				about, state, err = snapshot.Unseal(file, key.Key)
 			}
 			if err != nil {
 				return app.Usage(args[0]+" cannot be used: "+err.Error(), "vcnctl snapshot list names others")

@@ -19,6 +19,9 @@ func HostsCA(v *fsm.View) pki.CA {
 	return pki.CA{CertPEM: k.CACert, KeyPEM: k.CAKey}
 }
 
+// Lineage returns the fingerprints of the CA whose private key a state holds, and of those that this CA has succeeded.
+func Lineage(v *fsm.View) ([]string, error) { return HostsCA(v).Lineage(trustOf(v).Handovers) }
+
 // Credentials returns those of one host. sign makes the host's certificate with a CA.
 func Credentials(v *fsm.View, sign func(pki.CA) ([]byte, error)) (c pki.Credentials, err error) {
 	k := v.Keyring()

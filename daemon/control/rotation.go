@@ -21,6 +21,9 @@ func (c *Control) CA() api.CA {
 	k := v.Keyring()
 	meta, _ := v.Meta()
 	out := api.CA{Certificate: string(k.Used.CACert), Fingerprint: pki.Fingerprint(k.Used.CACert), ClientFingerprint: pki.Fingerprint(meta.CACert), Phase: k.Phase}
+	for _, h := range k.Handovers {
+		out.ReplacedFingerprints = append(out.ReplacedFingerprints, pki.Fingerprint(h.Former))
+	}
 	if !k.Since.IsZero() {
 		out.Since = &k.Since
 	}

@@ -17,7 +17,10 @@ func (c *Control) SetSnapshotKey(ctx context.Context, who caller.Caller, k api.S
 		// The value is not repeated: it may be the private half.
 		return api.Invalid("one field is wrong", []api.FieldError{{Field: "publicKey", Value: "(not shown)", Want: "the public half of an X25519 key, as 64 small hexadecimal digits"}})
 	}
-	_, err := c.apply(ctx, fsm.SnapshotKeySet{PublicKey: k.PublicKey, Replace: k.Replace, By: who.Name})
+	if present := c.CA().Fingerprint; k.CA != "" && k.CA != present {
+		return api.Invalid("one field is wrong", []api.FieldError{{Field: "ca", Value: k.CA, Want: "the fingerprint of the hosts' present CA, " + present}})
+	}
+	_, err := c.apply(ctx, fsm.SnapshotKeySet{PublicKey: k.PublicKey, Replace: k.Replace, CA: k.CA, By: who.Name})
 	if errors.Is(err, fsm.ErrExists) {
 		m, _ := c.cfg.State.View().Meta()
 		return refuse(api.CodeConflict, fmt.Sprintf("snapshots are sealed to another key already, %.16s", m.SnapshotKey),

@@ -180,7 +180,7 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 	if err != nil {
 		return bad("it is not known whether hosts have copies of the control state: %v", err)
 	}
-	out := sealFindings(m.SnapshotKey, list)
+	out := append(sealFindings(m.SnapshotKey, list), doctor.KeyFile(v, s.control.CA())...)
 	hosts := map[string]bool{}
 	for _, c := range list {
 		if c.Current || v.Clock().Sub(c.Time) < snapshotAgeMax {

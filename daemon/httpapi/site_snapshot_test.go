@@ -70,7 +70,41 @@ func TestDoctorNamesSnapshotsThatAreNotSealed(t *testing.T) {
 		t.Errorf("without a key: %s", a.body)
 	}
 	w.op("PUT", api.PathSnapshotKey, api.SnapshotKey{PublicKey: publicKey})
-	if a := w.op("GET", api.PathDoctor, nil); strings.Contains(string(a.body), "KEYFILE") || !strings.Contains(string(a.body), "it keeps snapshots that are not sealed") {
+	if a := w.op("GET", api.PathDoctor, nil); strings.Contains(string(a.body), "KEYFILE makes a key") || !strings.Contains(string(a.body), "it keeps snapshots that are not sealed") {
 		t.Errorf("with a key and a plain copy: %s", a.body)
+	}
+}
+
+func TestDoctorAsksUntilTheKeyFileNamesThePresentCA(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	later := must[[]byte](t)(fsm.Encode(fsm.ClockAdvance{}, time.Now().Add(3*time.Hour)))
+	if _, _, err := w.rig.Applier.Apply(t.Context(), later); err != nil {
+		t.Fatal(err)
+	}
+	ca, other := decode[api.CA](t, w.op("GET", api.PathCA, nil), 200).Fingerprint, strings.Repeat("ab", 32)
+	for _, step := range []struct {
+		key    api.SnapshotKey
+		status int
+		asks   bool
+	}{
+		{api.SnapshotKey{PublicKey: publicKey}, 200, true},
+		{api.SnapshotKey{PublicKey: publicKey, CA: other}, 422, true},
+		{api.SnapshotKey{PublicKey: publicKey, CA: ca}, 200, false},
+		{api.SnapshotKey{PublicKey: publicKey}, 200, false},
+		{api.SnapshotKey{PublicKey: other, Replace: true}, 200, true},
+	} {
+		a := w.op("PUT", api.PathSnapshotKey, step.key)
+		if asks := strings.Contains(string(w.op("GET", api.PathDoctor, nil).body), "--add-ca"); a.status != step.status || asks != step.asks {
+			t.Errorf("%+v: %d %s, and the doctor asks: %v", step, a.status, a.body, asks)
+		}
+	}
+}
+
+func TestNoKeyFileGetsACAWhileHostsOfTheLastReleaseRun(t *testing.T) {
+	for format, want := range map[byte]bool{byte(fsm.KeyFileCA) - 1: false, byte(fsm.KeyFileCA): true} {
+		w := newWorld(t, controltest.Options{Format: format}, 1)
+		if got := decode[api.SnapshotKey](t, w.op("PUT", api.PathSnapshotKey, api.SnapshotKey{PublicKey: publicKey}), 200); got.HostsReadCA != want {
+			t.Errorf("log format %d: %+v", format, got)
+		}
 	}
 }

@@ -24,6 +24,7 @@ import (
 // group.
 type Plan struct {
 	from    string             // whose state it is, as the beginning of a sentence
+	origin  string             // what is known of a snapshot's writer, as sentences; empty: nothing, or a warning says it
 	newHost *identity.Identity // to be saved first; nil: the host has one
 	conf    cluster.Config
 	state   *fsm.FSM
@@ -74,6 +75,9 @@ func (r *Plan) Describe(w io.Writer) {
 	fmt.Fprintf(w, "Cluster %s: %s the control state of %s, %s ago, with %s and %s.\n",
 		m.Name, r.from, localTime(clock), time.Since(clock).Round(time.Second),
 		wording.Count(len(v.Machines()), "host"), wording.Count(v.ReservationCount(), "reservation"))
+	if r.origin != "" {
+		fmt.Fprintln(w, r.origin)
+	}
 	if len(r.voters) > 0 {
 		fmt.Fprintf(w, "Other voters: %s.\n", strings.Join(r.voters, "; "))
 	}

@@ -22,7 +22,7 @@ import (
 type RestoreOptions struct {
 	// Replace gives up a control state that still works.
 	Replace bool
-	// KeyFile has the key of a sealed snapshot.
+	// KeyFile has the key of a sealed snapshot, and may name the site's CA.
 	KeyFile string
 	// Version is that of vcnd, for the snapshot of this host's newer state.
 	Version string
@@ -32,7 +32,11 @@ type RestoreOptions struct {
 // stopped here. A machine that belongs to no cluster of hosts yet becomes one of this
 // cluster: the snapshot has all that is needed.
 func PlanRestore(ctx context.Context, c config.Config, path string, o RestoreOptions) (*Plan, error) {
-	about, state, err := readSnapshotFile(path, o.KeyFile)
+	keys, err := readKeyFile(o.KeyFile)
+	if err != nil {
+		return nil, err
+	}
+	about, state, err := readSnapshotFile(path, keys.Key)
 	if err != nil {
 		return nil, err
 	}
@@ -41,15 +45,23 @@ func PlanRestore(ctx context.Context, c config.Config, path string, o RestoreOpt
 		return nil, fmt.Errorf("read snapshot %s: %w", path, err)
 	}
 	id, err := identity.Load(c.DataDir)
-	if errors.Is(err, identity.ErrNone) {
-		id, err = r.newIdentity(c)
-		r.newHost = &id
-	}
-	if err != nil {
+	isNew := errors.Is(err, identity.ErrNone)
+	switch {
+	case isNew:
+	case err != nil:
 		return nil, err
-	}
-	if id.ClusterID != about.ClusterID {
+	case id.ClusterID != about.ClusterID:
 		return nil, fmt.Errorf("snapshot %s is of cluster %s, and this host belongs to another: use a host of that cluster, or a new one", path, about.Cluster)
+	}
+	// This comes before any address in the state is contacted.
+	if err := r.checkOrigin(about, knownTo(keys, id)); err != nil {
+		return nil, fmt.Errorf("snapshot %s: %w.\n%s", path, err, adviceAfterForgery)
+	}
+	if isNew {
+		if id, err = r.newIdentity(c); err != nil {
+			return nil, err
+		}
+		r.newHost = &id
 	}
 	if r.conf, err = id.ClusterConfig(c, r.state, quiet); err != nil {
 		return nil, err
@@ -96,20 +108,25 @@ func (r *Plan) weigh(answers []cluster.Answer, o RestoreOptions) error {
 	return nil
 }
 
-func readSnapshotFile(path, keyFile string) (about api.Snapshot, state io.ReadCloser, err error) {
+// readKeyFile returns a file without key and CAs if path is empty.
+func readKeyFile(path string) (keys snapshot.KeyFile, err error) {
+	if path == "" {
+		return keys, nil
+	}
+	text, err := os.ReadFile(path)
+	if err == nil {
+		keys, err = snapshot.ParseKeyFile(text)
+	}
+	if err != nil {
+		return keys, fmt.Errorf("--key %s: %w", path, err)
+	}
+	return keys, nil
+}
+
+func readSnapshotFile(path string, key *snapshot.Key) (about api.Snapshot, state io.ReadCloser, err error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
 		return about, nil, fmt.Errorf("read snapshot: %w", err)
-	}
-	var key *snapshot.Key
-	if keyFile != "" {
-		text, err := os.ReadFile(keyFile)
-		if err == nil {
-			key, err = snapshot.ParseKey(text)
-		}
-		if err != nil {
-			return about, nil, fmt.Errorf("--key %s: %w", keyFile, err)
-		}
 	}
 	about, state, err = snapshot.Unseal(file, key)
 	if errors.Is(err, snapshot.ErrSealed) {

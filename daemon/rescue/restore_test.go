@@ -38,7 +38,11 @@ func TestSealedSnapshotIsReadOnlyWithItsKey(t *testing.T) {
 		{"relabelled", "key", "no complete snapshot"},
 	} {
 		var got []byte
-		_, state, err := readSnapshotFile(tc.file, tc.key)
+		var state io.Reader
+		keys, err := readKeyFile(tc.key)
+		if err == nil {
+			_, state, err = readSnapshotFile(tc.file, keys.Key)
+		}
 		if err == nil {
 			got, err = io.ReadAll(state)
 		}

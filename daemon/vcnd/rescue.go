@@ -55,7 +55,10 @@ start it afterwards. If a host still has a good copy of the state, "vcnd recover
 ` + rescue.Consequences + `
 
 It says what it will do, and asks. It warns of each newer copy that it finds: in this host's log, on a host
-that answers, or in another snapshot. It saves this host's newer state as a snapshot in the data directory.`,
+that answers, or in another snapshot. It saves this host's newer state as a snapshot in the data directory.
+
+It refuses a snapshot that no Raft peer of the site has written. A new machine can tell that only if the
+file of --key names the site's CA; otherwise it warns.`,
 		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd
   vcnd restore lab.vcnsnapshot --key lab.key   # a sealed one`,
 		Args: cobra.ExactArgs(1),

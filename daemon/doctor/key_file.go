@@ -1,0 +1,24 @@
+package doctor
+
+import (
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// KeyFile finds that the operator's key file does not name the hosts' present CA.
+func KeyFile(v *fsm.View, ca api.CA) []api.Finding {
+	m, _ := v.Meta()
+	if m.SnapshotKey == "" || !v.Uses(fsm.KeyFileCA) {
+		return nil
+	}
+	f := api.Finding{Kind: api.FindingSnapshot, Remedy: "run vcnctl snapshot seal KEYFILE --add-ca with the file that you have, and replace its copies"}
+	switch m.SnapshotKeyCA {
+	case ca.Fingerprint:
+		return nil
+	case "":
+		f.Problem = "the key file of snapshots does not name the site's CA, so a restore on a new machine cannot tell a forged snapshot"
+	default:
+		f.Problem = "the key file of snapshots names a CA that was replaced, so a restore on a new machine believes whoever has that CA's key"
+	}
+	return []api.Finding{f}
+}

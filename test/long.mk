@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-xen upgrade-first upgrade-second upgrade-third test-clients
+	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -52,6 +52,10 @@ lab-server: build build/vcn-lab ## each kind of domain starts on Debian 12 and 1
 lab-reboot: TIMEOUT = 2h
 lab-reboot: build build/vcn-lab ## an installed host reboots under a cluster: by systemctl, and by vcnctl under jobs
 	$(TEST) $(TAGGED)labguest,labreboot -run TestLabReboot $(LAB_GUESTS)
+
+lab-encrypt: build build/vcn-lab ## a new host and one in use get LUKS and Clevis by the how-to; their raw disks are searched
+	@deploy/install-deps tang
+	$(TEST) $(TAGGED)labguest,labencrypt -run TestLabEncrypt $(LAB_GUESTS)
 
 lab-xen: TIMEOUT = 2h
 lab-xen: build build/vcn-lab ## the drivers' suites under Xen, and clusters on a host with QEMU and one with Xen

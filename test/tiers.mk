@@ -15,7 +15,7 @@ OASDIFF = github.com/oasdiff/oasdiff@v1.39.0
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labxen,clients
+ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labencrypt,labxen,clients
 
 # Tests are found in their files, so that a new one cannot be forgotten.
 SOURCES = $(filter-out build,$(patsubst %/,%,$(wildcard */)))

@@ -4,7 +4,6 @@ package labguest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -20,7 +19,6 @@ import (
 const (
 	serverName = "host-b" // the lab machine
 	spareName  = "host2"  // the host of the testbed that takes its nodes
-	readBootID = "cat /proc/sys/kernel/random/boot_id"
 )
 
 const confServer = `classes: [gateway, compute]
@@ -78,19 +76,7 @@ func (b *bed) awaitServer(t *testing.T, class api.Class) {
 // awaitNextBoot waits until the server has another boot id, and is a host again.
 func (b *bed) awaitNextBoot(t *testing.T, before string) {
 	t.Helper()
-	b.await(t, rebootMax, "the server to boot", func(ctx context.Context) (bool, string) {
-		ctx, cancel := context.WithTimeout(ctx, time.Minute) // a machine that resets closes no connection
-		defer cancel()
-		id, err := b.try(ctx, b.b, readBootID)
-		return err == nil && id != before, fmt.Sprint(id, err)
-	})
+	b.awaitOtherBootID(t, b.b, before)
 	b.awaitServer(t, api.ClassCompute)
 	b.say("the server is back")
-}
-
-// reconnect closes the shared connections, which would not notice that the frontend has restarted.
-func (l *login) reconnect() (err error) {
-	closing := l.shared.Close()
-	l.shared, err = testbed.NewConnections()
-	return errors.Join(closing, err)
 }

@@ -14,9 +14,6 @@ import (
 	"vcn/api"
 )
 
-// rebootMax is for a drain, a shutdown and a boot.
-const rebootMax = 40 * time.Minute
-
 // TestLabReboot reboots a server twice under one cluster: by systemctl, and by vcnctl.
 func TestLabReboot(t *testing.T) {
 	b := newRebootBed(t)

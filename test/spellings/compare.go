@@ -89,6 +89,7 @@ func (r *reader) replay(recordings Recordings) (found []difference) {
 // changedFacts names the facts that are lost, and the new ones of a request that changes something. Other
 // new facts do no harm: they are further questions, or the defaults of later fields.
 func changedFacts(then, today Reading) (changes []string) {
+	then, today = maskRandomNames(then), maskRandomNames(today)
 	for _, fact := range then {
 		if !slices.Contains(today, fact) && !noise.MatchString(fact) {
 			changes = append(changes, "lost "+fact)
@@ -100,6 +101,16 @@ func changedFacts(then, today Reading) (changes []string) {
 		}
 	}
 	return changes
+}
+
+// randomName matches the end of the name that "vcnctl run" draws for its volume.
+var randomName = regexp.MustCompile(`-run-[a-z2-7]{6}\b`)
+
+func maskRandomNames(facts Reading) (masked Reading) {
+	for _, fact := range facts {
+		masked = append(masked, randomName.ReplaceAllString(fact, "-run-RANDOM"))
+	}
+	return masked
 }
 
 var writeFact = regexp.MustCompile(`^(body|POST|PUT|PATCH|DELETE|\?dryRun)`)

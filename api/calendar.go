@@ -311,4 +311,6 @@ type Policy struct {
 	KeepDeleted string `json:"keepDeleted,omitempty" doc:"how long deleted data volumes, and the homes of clusters that have ended, can be taken back, 0s-90d; 3d, or 0s on sites that an earlier release has made; left out: it stays"`
 
 	Placement string `json:"placement,omitempty" doc:"spread: new nodes and their disks go to the emptiest hosts, the default. pack: they go to the fullest hosts that have room, so that others stay free; left out: it stays"`
+
+	NewPeers string `json:"newPeers,omitempty" doc:"allowed: hosts that join may become Raft peers, the default. barred: each is barred until an operator allows it; left out: it stays"`
 }

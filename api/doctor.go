@@ -33,6 +33,7 @@ const (
 	FindingReboot   = "reboot"   // a host needs a reboot, or its reboot has failed
 	FindingCheck    = "check"    // the last check of a host has failed
 	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
+	FindingPeer     = "peer"     // a barred host that still votes, or that has lost raft.neverPeer
 	FindingDiverged = "diverged" // Raft peers have different control states
 )
 

@@ -226,6 +226,9 @@ func (p Policy) Validate() []FieldError {
 	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {
 		c.bad("placement", p.Placement, PlacementSpread+" or "+PlacementPack)
 	}
+	if p.NewPeers != "" && p.NewPeers != NewPeersAllowed && p.NewPeers != NewPeersBarred {
+		c.bad("newPeers", p.NewPeers, NewPeersAllowed+" or "+NewPeersBarred)
+	}
 	if p.KeepDeleted != "" {
 		c.length("keepDeleted", p.KeepDeleted, 0, KeepDeletedMax, "0s to 90d, such as 3d")
 	}

@@ -38,7 +38,7 @@ const (
 	// PathProjects/{name}/members: GET List[ProjectMember]; POST MemberRequest: ProjectMember; /{who}: DELETE ProjectMember
 	PathProjects   = "/v1/projects"    // GET List[Project]; POST ProjectSpec 201 ProjectDetail; /{name}: GET ProjectDetail, PUT ProjectSpec, DELETE 204; POST /{name}/suspend SuspendRequest, /{name}/resume
 	PathEvents     = "/v1/events"      // GET EventList (?after=N&wait=30s)
-	PathHosts      = "/v1/hosts"       // GET List[Host]; POST /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
+	PathHosts      = "/v1/hosts"       // GET List[Host]; POST /{id or name}/peer/bar and /peer/allow PeerRequest, /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
 	PathInstalls   = "/v1/installs"    // GET List[Install]; POST InstallRequest 202 Install; POST /{mac}/erase EraseRequest 200 Install; DELETE /{mac} 204
 	PathShutdowns  = "/v1/shutdowns"   // GET List[Shutdown]; POST ShutdownRequest: Shutdown (?dryRun=true); DELETE /{id} 204
 	PathLeases     = "/v1/leases"      // GET List[Lease]

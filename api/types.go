@@ -320,6 +320,7 @@ type Host struct {
 
 	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
 	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`
+	PeerBar     *PeerBar      `json:"peerBar,omitempty" doc:"why it may not be a Raft peer"`
 }
 
 // Lease is the timed hold of a scarce identifier.

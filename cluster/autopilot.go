@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -168,7 +169,11 @@ func (p *pilot) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilo
 			continue
 		}
 		cand.ready = srv.Health.IsStable(now, stable)
+		cand.down = cand.down || !srv.Health.Healthy
 		all = append(all, cand)
+	}
+	if slices.ContainsFunc(all, func(c candidate) bool { return c.out && c.voter && !c.leader }) {
+		p.markSilent(all)
 	}
 	var out autopilot.RaftChanges
 	promote, demote := chooseVoters(all, p.n.cfg.VotersMax)
@@ -179,4 +184,20 @@ func (p *pilot) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilo
 		out.Demotions = append(out.Demotions, raft.ServerID(id))
 	}
 	return out
+}
+
+// markSilent marks the peers as down that do not answer now. Gossip and autopilot notice a lost peer only after
+// some seconds, which is too late for the demotion of a voter that is alive.
+func (p *pilot) markSilent(peers []candidate) {
+	ctx, cancel := context.WithTimeout(context.Background(), rpcTime)
+	defer cancel()
+	var wg sync.WaitGroup
+	for i := range peers {
+		wg.Go(func() {
+			if _, err := p.n.fetchStats(ctx, peers[i].id); err != nil {
+				peers[i].down, peers[i].ready = true, false
+			}
+		})
+	}
+	wg.Wait()
 }

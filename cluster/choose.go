@@ -16,7 +16,11 @@ type candidate struct {
 	gone   bool // not to be counted on: out, or dead for longer than DeadAfter
 	out    bool // on purpose: left, or not to be a peer; implies gone
 	ailing bool // alive, but it cannot write, does not follow the log, or its port loses packets of full size
+	down   bool // it does not answer at present
 }
+
+// sound reports whether the group can count on the host.
+func (c candidate) sound() bool { return !c.gone && !c.ailing && !c.down }
 
 // spread picks up to n of the candidates so that as few as possible share a
 // failure domain: it takes, again and again, one from the domain used least,
@@ -57,8 +61,8 @@ func cmpBool(a, b bool) int {
 //
 //   - The number of voters is odd and at most votersMax, so two hosts make one
 //     voter; but nobody who votes is demoted only to make it odd.
-//   - The leader stays.
-//   - Who is out on purpose is demoted.
+//   - The leader stays. If it is out, voters are chosen as if it had gone, so that it can hand over.
+//   - Who is out on purpose is demoted, unless the others would have no majority without it.
 //   - An ailing voter is demoted when a replacement votes.
 //   - Who is dead is demoted when a replacement votes, or when that lets the
 //     group lose one more host than it can now. Else it stays: it may come back.
@@ -70,6 +74,7 @@ func chooseVoters(from []candidate, votersMax int) (promote, demote []string) {
 			voters++
 		}
 		switch {
+		case c.out:
 		case c.voter && (!c.gone || c.leader):
 			live++
 			fit = append(fit, c)
@@ -95,15 +100,40 @@ func chooseVoters(from []candidate, votersMax int) (promote, demote []string) {
 			demote = append(demote, c.id)
 		}
 	}
+	demote = keepMajority(from, promote, demote)
 	slices.Sort(promote)
 	slices.Sort(demote)
 	return promote, demote
+}
+
+// keepMajority returns the demotions that cannot cost the majority. They are carried out one by one, in any
+// order. So while voters are down, one that is out and answers waits until they are back or demoted.
+func keepMajority(from []candidate, promote, demote []string) []string {
+	answering, down := len(promote), 0
+	for _, c := range from {
+		switch {
+		case !c.voter:
+		case c.down && !c.leader:
+			down++
+		case !slices.Contains(demote, c.id):
+			answering++
+		}
+	}
+	if answering > down {
+		return demote
+	}
+	for _, c := range from {
+		if c.out && !c.down {
+			demote = slices.DeleteFunc(demote, func(id string) bool { return id == c.id })
+		}
+	}
+	return demote
 }
 
 func quorum(voters int) int { return voters/2 + 1 }
 
 // choosePeers says who should be in the Raft group at all, voters and spares.
 func choosePeers(from []candidate, votersMax, spares int) []string {
-	fit := slices.DeleteFunc(slices.Clone(from), func(c candidate) bool { return c.gone && !c.leader })
+	fit := slices.DeleteFunc(slices.Clone(from), func(c candidate) bool { return c.out || c.gone && !c.leader })
 	return spread(fit, votersMax+spares)
 }

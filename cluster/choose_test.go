@@ -9,7 +9,7 @@ import (
 )
 
 // parse reads "id/domain:flags": L leads and votes, v votes, p non-voting peer,
-// r ready, d dead for long, o out on purpose, a ailing.
+// r ready, d dead for long, x down for a moment, o out on purpose, a ailing.
 func parseCandidates(s string) []candidate {
 	var out []candidate
 	for _, f := range strings.Fields(s) {
@@ -22,6 +22,7 @@ func parseCandidates(s string) []candidate {
 		out = append(out, candidate{
 			id: id, domain: domain, leader: has("L"), voter: has("v") || has("L"),
 			peer: has("v") || has("L") || has("p"), ready: has("r"), gone: has("d") || has("o"), out: has("o"), ailing: has("a"),
+			down: has("d") || has("x"),
 		})
 	}
 	return out
@@ -49,6 +50,12 @@ func TestChooseVoters(t *testing.T) {
 		{"who is out goes at once", "a:L b:v c:vo", 3, "", "c"},
 		{"who is out is replaced", "a:L b:v c:vo d:pr", 3, "d", "c"},
 		{"the leader stays even when out", "a:Lo b:v c:v", 3, "", ""},
+		{"a leader that is out gets a successor", "a:Lo b:pr", 3, "b", ""},
+		{"also where one voter is wanted", "a:Lo b:v", 1, "", ""},
+		{"who is out stays while the majority needs it", "a:L b:vo c:vx", 3, "", ""},
+		{"the dead go before who is out", "a:L b:vo c:vd", 3, "", "c"},
+		{"who is out and down goes at once", "a:L b:v c:vox", 3, "", "c"},
+		{"a replacement makes up the majority", "a:L b:vo c:vx d:pr", 3, "d", "b"},
 		{"fewer wanted than vote", "a:L b:v c:v d:v e:v", 3, "", "d e"},
 		{"spread over domains", "a/x:L b/x:v c/x:v d/y:pr e/z:pr", 3, "d e", "b c"},
 		{"no swap without gain", "a/x:L b/y:v c/z:v d/x:pr", 3, "", ""},

@@ -87,7 +87,8 @@ type Config struct {
 	PackMax       int    // commands that may share a log entry, 1-1024; default 64. 1: none do
 
 	// KnownHosts lists the hosts the replicated state knows, dead or alive.
-	// Called often, also while raft applies; it must not block. The list is only read. nil: gossip only.
+	// Called often, also while raft applies; it must not block. The list is only read.
+	// No other host becomes a peer. nil: gossip only.
 	KnownHosts func() []KnownHost
 
 	// Bootstrap starts a new Raft group, once, at the host that made the CA.
@@ -109,7 +110,11 @@ type KnownHost struct {
 	Internal, Gossip string // ip:port, may be empty
 	FailureDomain    string
 	Incarnation      uint64
-	NeverPeer        bool // cordoned for the Raft group: never chosen, replaced when it is in
+	NeverPeer        bool // barred from the Raft group: never chosen, replaced when it is in
+	// Eligible says that it may be taken into the Raft group now. It counts only if Era, that of the state
+	// which says so, is the group's: a restored state knows nothing of later bars.
+	Eligible bool
+	Era      uint64
 }
 
 // Timing holds every wait that decides something. Zero fields take the default.

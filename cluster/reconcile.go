@@ -60,9 +60,9 @@ func (n *Node) candidates(g *group, members []Member) []candidate {
 	for _, s := range g.servers() {
 		conf[string(s.ID)] = s
 	}
-	never := map[string]bool{}
+	never, eligible := map[string]bool{}, map[string]bool{}
 	for _, k := range n.knownHosts() {
-		never[k.ID] = k.NeverPeer
+		never[k.ID], eligible[k.ID] = k.NeverPeer, k.Eligible && k.Era >= n.Era()
 	}
 	now, lagging := time.Now(), n.LocalAdvert().Vitals.Lagging
 	out := make([]candidate, 0, len(members))
@@ -74,9 +74,10 @@ func (n *Node) candidates(g *group, members []Member) []candidate {
 		if c.domain == "" {
 			c.domain = m.HostID
 		}
+		c.out, c.down = never[m.HostID], m.Status != StatusAlive
 		switch m.Status {
 		case StatusAlive:
-			c.out = m.NeverPeer || never[m.HostID]
+			c.out = c.out || m.NeverPeer
 			c.ailing = m.Vitals.Unwritable != "" || len(m.Vitals.Narrow) > 1 || slices.Contains(lagging, m.HostID)
 		default: // dead or never seen: a peer gets time to come back
 			c.gone = !in || now.Sub(m.Since) >= n.cfg.Timing.DeadAfter
@@ -85,10 +86,13 @@ func (n *Node) candidates(g *group, members []Member) []candidate {
 		if !in && (c.ailing || m.Internal == "" || m.RaftGroup != "" && m.RaftGroup != g.id.String()) {
 			c.gone = true
 		}
+		if !in && n.cfg.KnownHosts != nil && !eligible[m.HostID] {
+			c.gone = true
+		}
 		out = append(out, c)
 	}
 	for id, s := range conf { // in the configuration, and nobody has ever heard of it
-		c := candidate{id: id, domain: id, peer: true, voter: s.Suffrage == raft.Voter}
+		c := candidate{id: id, domain: id, peer: true, voter: s.Suffrage == raft.Voter, down: true}
 		c.out = n.out.has(id)
 		c.gone = c.out || now.Sub(n.startedAt) >= n.cfg.Timing.DeadAfter
 		out = append(out, c)
@@ -166,12 +170,12 @@ func (r *reconciler) round(ctx context.Context) (settled bool) {
 
 // yield hands leadership on, because this host is not to be a peer any more, or is ailing.
 func (r *reconciler) yield(ctx context.Context, all []candidate) {
-	i := slices.IndexFunc(all, func(c candidate) bool { return c.voter && !c.leader && !c.gone && !c.ailing })
+	i := slices.IndexFunc(all, func(c candidate) bool { return c.voter && !c.leader && c.sound() })
 	if i < 0 {
 		return
 	}
 	transfer := r.g.raft.LeadershipTransfer
-	if slices.ContainsFunc(all, func(c candidate) bool { return c.voter && !c.leader && c.ailing }) { // Raft might choose that one
+	if slices.ContainsFunc(all, func(c candidate) bool { return c.voter && !c.leader && !c.sound() }) { // Raft might choose that one
 		to := raft.ServerID(all[i].id)
 		addr, _ := addressBook{r.n}.ServerAddr(to) // a voter has one in the configuration
 		transfer = func() raft.Future { return r.g.raft.LeadershipTransferToServer(to, addr) }

@@ -151,7 +151,7 @@ func TestDeadVoterIsReplacedByTheSpare(t *testing.T) {
 func known(cordoned string) []KnownHost {
 	var out []KnownHost
 	for _, id := range []string{"h1", "h2", "h3"} {
-		out = append(out, KnownHost{ID: id, NeverPeer: id == cordoned})
+		out = append(out, KnownHost{ID: id, NeverPeer: id == cordoned, Eligible: id != cordoned})
 	}
 	return out
 }

@@ -156,12 +156,14 @@ func (d *Daemon) buildNode() error {
 
 func (d *Daemon) knownHosts() []cluster.KnownHost {
 	v := d.shown.View()
-	if k := d.known.Load(); k != nil && k.era == v.Era() && k.index == v.HostsIndex() {
+	if k := d.known.Load(); k != nil && k.era == v.Era() && k.index == v.HostsIndex() && k.unchecked == v.AccessUnchecked() {
 		return k.hosts
 	}
-	k := &hostList{era: v.Era(), index: v.HostsIndex()}
+	k := &hostList{era: v.Era(), index: v.HostsIndex(), unchecked: v.AccessUnchecked()}
 	for _, h := range v.Machines() {
-		k.hosts = append(k.hosts, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
+		_, barred := v.PeerBar(h.ID)
+		k.hosts = append(k.hosts, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation,
+			NeverPeer: barred, Eligible: v.MayBecomePeer(h.ID), Era: v.Era()})
 	}
 	if v.Index() > k.index { // several commands may share an index
 		d.known.Store(k)
@@ -172,6 +174,7 @@ func (d *Daemon) knownHosts() []cluster.KnownHost {
 // hostList is what knownHosts has last returned. It is asked for many times a second.
 type hostList struct {
 	era, index uint64
+	unchecked  bool
 	hosts      []cluster.KnownHost
 }
 

@@ -68,12 +68,23 @@ func (c RowChange) accessChanges(now time.Time) []model.AccessChange {
 		}
 	case *model.Forgotten:
 		return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantHost, Object: row.ID}, Narrows: true, Host: row}}
+	case *model.PeerBar:
+		bar, barred := c.After.(*model.PeerBar)
+		return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantPeer, Object: row.Host}, Narrows: barred, PeerBar: bar}}
 	case *Meta:
-		if before, after := beforeAndAfter[Meta](c); before.SnapshotKey != after.SnapshotKey {
-			return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantSnapshotKey}, Narrows: true, SnapshotKey: after.SnapshotKey}}
-		}
+		return siteAccessChanges(beforeAndAfter[Meta](c))
 	}
 	return nil
+}
+
+func siteAccessChanges(before, after *Meta) (changes []model.AccessChange) {
+	if before.SnapshotKey != after.SnapshotKey {
+		changes = append(changes, model.AccessChange{Grant: model.Grant{Kind: model.GrantSnapshotKey}, Narrows: true, SnapshotKey: after.SnapshotKey})
+	}
+	if bars := after.Policy.BarNewPeers; bars != before.Policy.BarNewPeers {
+		changes = append(changes, model.AccessChange{Grant: model.Grant{Kind: model.GrantNewPeers}, Narrows: bars, BarNewPeers: bars})
+	}
+	return changes
 }
 
 // beforeAndAfter returns both rows of a change. An absent row is a zero one.

@@ -62,6 +62,10 @@ func (t *tx) repeatRevocation(r model.Revocation) api.Difference {
 		return t.revokeLink(g)
 	case model.GrantHost:
 		return t.expelHost(r.Change.Host)
+	case model.GrantPeer:
+		return t.repeatPeerBar(r.Change.PeerBar)
+	case model.GrantNewPeers:
+		return t.repeatBarOfNewPeers(r.Change.BarNewPeers)
 	case model.GrantSnapshotKey:
 		return t.replaceSnapshotKey(r.Change.SnapshotKey)
 	case model.GrantOperator, model.GrantGroup, model.GrantMail, model.GrantProfileKey:

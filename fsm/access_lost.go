@@ -69,5 +69,9 @@ func (v *View) ExpelledHosts() []model.Forgotten {
 
 // expelled reports whether a host is one of ExpelledHosts.
 func (t *tx) expelled(host string) bool {
-	return t.forgotten(host) || slices.ContainsFunc(t.state.lostAccess().Expelled, func(h model.Forgotten) bool { return h.ID == host })
+	return t.forgotten(host) || t.state.expelledAfterRestore(host)
+}
+
+func (s *stateRow) expelledAfterRestore(host string) bool {
+	return slices.ContainsFunc(s.lostAccess().Expelled, func(h model.Forgotten) bool { return h.ID == host })
 }

@@ -65,6 +65,7 @@ func (c HostForget) apply(t *tx) error {
 	if t.has(lossReports) {
 		t.tellLosses(&h)
 	}
+	t.liftPeerBar(h.ID)
 	t.silence(h.ID)
 	t.loseImages()
 	t.keepImports()

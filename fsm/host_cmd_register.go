@@ -70,6 +70,7 @@ func (c HostRegister) apply(t *tx) error {
 	case h.Short != "" && h.Short != old.Short:
 		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
 	}
+	t.barAtRegistration(old, &h)
 	if known {
 		t.tellDevices(old, &h)
 		t.tellRoom(old, &h)

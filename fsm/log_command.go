@@ -122,6 +122,7 @@ const (
 	TypePoolsRetire        Type = 108
 	TypePoolGatewaySet     Type = 109
 	TypeRunEnd             Type = 110
+	TypeHostPeerSet        Type = 111
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -68,6 +68,7 @@ func samples() []Command {
 	host.Check = &api.HostCheck{ID: "k", Host: "a", Time: at, State: api.CheckFailed, Problems: []api.Finding{{Kind: api.FindingCheck, Problem: "p", Remedy: "r"}},
 		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
+	host.NeverPeer = true
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1, Reboot: true, SparesLater: true}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
 	turn := model.RebootTurn{Start: at, End: at.Add(time.Hour), Reserved: true, Restarts: true}
@@ -76,7 +77,7 @@ func samples() []Command {
 		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	init := sampleInit()
-	init.Meta.Policy = Policy{Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
@@ -116,7 +117,7 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &model.Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: model.Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []model.Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []model.Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &model.Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
@@ -143,6 +144,7 @@ func samples() []Command {
 		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
+		HostPeerSet{Host: "a", Allow: true, Reason: "why", By: "op"},
 		HostCordon{Maintenance: "m", Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
 		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
 		MaintenanceSet{Host: "a", Maintenance: upkeep},
@@ -192,6 +194,7 @@ func samples() []Command {
 		PriceSet{Change: api.PriceList{From: at, Currency: "EUR", Rates: map[string]string{"cores": "0.02"}}, By: "op"},
 		ProjectRemove{Name: "studio", By: "op"},
 		AccessRevoke{Checked: true, Revocations: []model.Revocation{{Time: at, Change: model.AccessChange{
+			PeerBar: &model.PeerBar{Host: "a", Cause: model.BarredByOperator, Reason: "why", By: "op", Since: at}, BarNewPeers: true,
 			Grant:   model.Grant{Kind: model.GrantKey, Project: "studio", Object: "r", Account: "anna", Item: "00"},
 			Left:    model.Extent{Role: api.RoleViewer, Rules: []string{"none"}, Opening: model.Access{Weekly: time.Hour, After: time.Hour}},
 			Host:    &model.Forgotten{ID: "h", Name: "host1", Time: at, Reason: "stolen", By: "op", Notice: "n"},

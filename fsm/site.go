@@ -49,6 +49,8 @@ type Policy struct {
 	KeepDeleted time.Duration `json:",omitzero"`
 	// Pack puts new nodes and disks on the fullest hosts that have room.
 	Pack bool `json:",omitzero"`
+	// BarNewPeers bars each host that joins from the Raft group.
+	BarNewPeers bool `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

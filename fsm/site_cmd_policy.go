@@ -56,6 +56,14 @@ func (p Policy) Placement() string {
 	return api.PlacementSpread
 }
 
+// NewPeers returns BarNewPeers as the API names it.
+func (p Policy) NewPeers() string {
+	if p.BarNewPeers {
+		return api.NewPeersBarred
+	}
+	return api.NewPeersAllowed
+}
+
 func (c PolicySet) apply(t *tx) error {
 	p := c.Policy
 	switch {
@@ -122,6 +130,7 @@ func (p Policy) changes(now Policy) string {
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
 	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
 	note("placement", p.Placement(), now.Placement())
+	note("newPeers", p.NewPeers(), now.NewPeers())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
 	return strings.Join(out, ", ")

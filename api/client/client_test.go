@@ -398,6 +398,8 @@ func TestCallsUseTheirRoutes(t *testing.T) {
 			_, err := c.Cordon(ctx, "h/1", api.CordonRequest{Reason: "why"})
 			return err
 		},
+		`POST /v1/hosts/h1/peer/bar {}`:       func() error { _, err := c.BarPeer(ctx, "h1", api.PeerRequest{}); return err },
+		`POST /v1/hosts/h1/peer/allow {}`:     func() error { _, err := c.AllowPeer(ctx, "h1", api.PeerRequest{}); return err },
 		`POST /v1/hosts/h1/uncordon {}`:       func() error { _, err := c.Uncordon(ctx, "h1", api.UncordonRequest{}); return err },
 		"GET /v1/leases":                      func() error { _, err := c.ListLeases(ctx); return err },
 		"GET /v1/images":                      func() error { _, err := c.ListImages(ctx); return err },

@@ -18,6 +18,16 @@ func (c *Client) Uncordon(ctx context.Context, host string, r api.UncordonReques
 	return ask[api.Host](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/uncordon", body: r, repeatable: true})
 }
 
+// BarPeer keeps a host out of the Raft group. A peer is replaced.
+func (c *Client) BarPeer(ctx context.Context, host string, r api.PeerRequest) (api.Host, error) {
+	return ask[api.Host](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/peer/bar", body: r, repeatable: true})
+}
+
+// AllowPeer lets the leader choose a host for the Raft group.
+func (c *Client) AllowPeer(ctx context.Context, host string, r api.PeerRequest) (api.Host, error) {
+	return ask[api.Host](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/peer/allow", body: r, repeatable: true})
+}
+
 // Forget removes a host for good, and returns what is lost with it. With dryRun it changes nothing.
 func (c *Client) Forget(ctx context.Context, host string, r api.ForgetRequest, dryRun bool) (api.HostLoss, error) {
 	q := given(params{"dryRun": flag(dryRun)})

@@ -18,8 +18,8 @@ func HostCommand(a *app.App) *cobra.Command {
 		app.Examples("List the hosts", "vcnctl host list", "Keep new clusters away from one", "vcnctl host cordon h3 --reason 'a fan is loud'"),
 		app.ListOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
-			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM", "DEVICES(FREE/ALL)", "LABELS", "SHARES"}, hostRow),
-		guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a), pprofCommand(a))
+			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM", "DEVICES(FREE/ALL)", "LABELS", "SHARES", "PEER"}, hostRow),
+		guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), peerCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a), pprofCommand(a))
 }
 
 func hostRow(h api.Host) []string {
@@ -31,9 +31,13 @@ func hostRow(h api.Host) []string {
 	if h.Cordon != nil {
 		status += ",cordoned"
 	}
+	peer := ""
+	if h.PeerBar != nil {
+		peer = "barred"
+	}
 	return []string{h.Name, strings.Join(classes, ","), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
 		h.FreeMemory.Short() + "/" + h.Memory.Short(), h.FreeStorage.Short() + "/" + h.Storage.Short(),
-		cmp.Or(h.Hypervisor, h.Accel), h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ","), strings.Join(h.Shares, ",")}
+		cmp.Or(h.Hypervisor, h.Accel), h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ","), strings.Join(h.Shares, ","), peer}
 }
 
 func guestsCommand(a *app.App) *cobra.Command {

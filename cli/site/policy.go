@@ -54,11 +54,11 @@ func showPolicy(a *app.App, p api.Policy) {
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
-		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement)
+		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -86,6 +86,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	app.LengthVar(fl, &given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
 	app.LengthVar(fl, &given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
 	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
+	fl.StringVar(&given.NewPeers, "new-peers", "", "whether hosts that join may become Raft peers: allowed or barred")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	return c
 }
@@ -98,7 +99,7 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement")
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
@@ -130,6 +131,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
 		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
 		"placement":    func() { p.Placement = given.Placement },
+		"new-peers":    func() { p.NewPeers = given.NewPeers },
 		"os":           func() { p.OS = given.OS },
 		"limits":       func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {

@@ -83,8 +83,9 @@ daemons are done. Guests with a disk there pause for a moment.`,
 // leader last, then the processes that serve disks. own is the version of vcnctl: release 0.1
 // does not say what is installed.
 func upgradeSteps(hosts []api.Host, own string, targets bool) []upgradeStep {
-	rank := func(h api.Host) int { return slices.Index([]string{"follower", "spare", "voter", "leader"}, h.Raft) }
-	hosts = slices.SortedFunc(slices.Values(hosts), func(a, b api.Host) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name)) })
+	hosts = slices.SortedFunc(slices.Values(hosts), func(a, b api.Host) int {
+		return cmp.Or(cmp.Compare(raftRank(a), raftRank(b)), cmp.Compare(a.Name, b.Name))
+	})
 	var daemons, disks []upgradeStep
 	for _, h := range hosts {
 		if h.Status != "alive" {

@@ -69,7 +69,7 @@ func rank(a fsm.Applied, c fsm.RowChange) int {
 	switch r := row.(type) {
 	case *model.Volume, *model.Lease:
 		return unlisted
-	case *model.Host, *fsm.Meta, *model.Forgotten:
+	case *model.Host, *fsm.Meta, *model.Forgotten, *model.PeerBar:
 		return ofSite
 	case *model.Project:
 		return subject
@@ -101,6 +101,10 @@ func changeOf(c fsm.RowChange, v *fsm.View) api.AuditChange {
 		ID: textField(row, "ID"), Project: projectOf(row.Interface()), Effect: changed}
 	if person := textField(row, "Person"); out.Name == "" && person != "" {
 		out.Name = nameOf(v, person)
+	}
+	if bar, ok := row.Interface().(*model.PeerBar); ok {
+		h, _ := v.Host(bar.Host)
+		out.ID, out.Name = bar.Host, h.Name
 	}
 	switch {
 	case c.Before == nil:

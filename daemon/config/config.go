@@ -186,7 +186,7 @@ type Capacity struct {
 // Raft is the same on every host.
 type Raft struct {
 	Voters    int    `json:"voters,omitempty"`    // hosts that vote, 3 or 5; default 3
-	NeverPeer bool   `json:"neverPeer,omitempty"` // true keeps this host outside the Raft group; default false
+	NeverPeer bool   `json:"neverPeer,omitempty"` // true bars this host from the Raft group, until an operator allows it; default false
 	DeadAfter string `json:"deadAfter,omitempty"` // a peer that is dead for so long is replaced; default 30s
 	// KeyFile holds this host's own key, which [seals](../howto/rotate-keys.md#secrets-on-disk) its Raft data. vcnd makes
 	// the file; default: seal.key in dataDir.

@@ -7,6 +7,7 @@
 //	the leader ───────┘                 ├─ paths.go    packets of full size that are lost
 //	                                    ├─ checks.go   what checks of hosts have found
 //	                                    ├─ divergence.go  Raft peers whose states differ
+//	                                    ├─ peers.go    hosts that are barred from the Raft group
 //	                                    ├─ ageing.go   old images, package sources that are gone
 //	                                    ├─ sandbox.go  builds that are not confined
 //	                                    └─ work.go     images, objects and reservations

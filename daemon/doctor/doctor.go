@@ -85,6 +85,7 @@ func Examine(s Sight) Report {
 	}
 	e.copies()
 	e.findDifferentACR()
+	e.findPeerBars()
 	e.stores()
 	if inRecovery { // what the state says of the hosts' work is out of date
 		return e.Report

@@ -33,7 +33,7 @@ func (e *exam) stores() {
 		}
 		if h.NoStoreKey && e.Members[h.ID].Votes {
 			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads",
-				Remedy: "give it ceph.keyring, or set raft.neverPeer in its vcnd.yaml"})
+				Remedy: "give it ceph.keyring, or keep it out of the Raft group: vcnctl host peer bar " + h.Name})
 		}
 	}
 }

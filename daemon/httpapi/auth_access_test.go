@@ -257,6 +257,8 @@ var calls = map[string][]call{
 	"GET /v1/hosts":                                   {{by: operators, path: "/v1/hosts", status: 200}},
 	"POST /v1/hosts/{id}/cordon":                      {{by: operators, path: "/v1/hosts/h2/cordon", body: `{"reason":"fan"}`, status: 200}},
 	"POST /v1/hosts/{id}/uncordon":                    {{by: operators, path: "/v1/hosts/h2/uncordon", body: `{}`, status: 200}},
+	"POST /v1/hosts/{id}/peer/bar":                    {{by: operators, path: "/v1/hosts/h2/peer/bar", body: `{}`, status: 200}},
+	"POST /v1/hosts/{id}/peer/allow":                  {{by: operators, path: "/v1/hosts/h2/peer/allow", body: `{}`, status: 200}},
 	"POST /v1/hosts/{id}/forget":                      {{by: operators, path: "/v1/hosts/h2/forget?dryRun=true", body: `{}`, status: 200}},
 	"POST /v1/hosts/{id}/restart":                     {{by: operators, path: "/v1/hosts/h2/restart", body: `{}`, status: 202}},
 	"GET /v1/reboots":                                 {{by: operators, path: "/v1/reboots", status: 200}},

@@ -19,6 +19,8 @@ type hostRoutes group[hostControl]
 type hostControl interface {
 	Cordon(ctx context.Context, who caller.Caller, host string, req api.CordonRequest) error
 	Uncordon(ctx context.Context, who caller.Caller, host string, req api.UncordonRequest) error
+	BarPeer(ctx context.Context, who caller.Caller, host string, req api.PeerRequest) error
+	AllowPeer(ctx context.Context, who caller.Caller, host string, req api.PeerRequest) error
 	Maintain(ctx context.Context, who caller.Caller, host string, req api.MaintenanceRequest, dryRun bool) (api.MaintenancePlan, error)
 	EndMaintenance(ctx context.Context, who caller.Caller, host, id string) error
 	Drain(ctx context.Context, who caller.Caller, host string, req api.DrainRequest) error
@@ -44,6 +46,17 @@ func (s hostRoutes) registerHosts() {
 		"It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn, req api.UncordonRequest) (*oneOf[api.Host], error) {
 			return toHost(ctx, s, in, req, s.control.Uncordon)
+		})
+	addRequest(s, repeats(always, operation("barPeer", http.MethodPost, one+"/peer/bar", "Keep a host out of the Raft group",
+		"It gets the control state no more. A voter leaves as soon as the others have a majority without it. 409: no other living host may be a peer.",
+		200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)),
+		func(ctx context.Context, in *hostIn, req api.PeerRequest) (*oneOf[api.Host], error) {
+			return toHost(ctx, s, in, req, s.control.BarPeer)
+		})
+	addRequest(s, repeats(always, operation("allowPeer", http.MethodPost, one+"/peer/allow", "Let a host become a Raft peer",
+		"It changes nothing if the host is not barred. 409: its vcnd.yaml has raft.neverPeer.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)),
+		func(ctx context.Context, in *hostIn, req api.PeerRequest) (*oneOf[api.Host], error) {
+			return toHost(ctx, s, in, req, s.control.AllowPeer)
 		})
 	addRequest(s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+

@@ -113,6 +113,8 @@ var sentAgain = map[string]string{
 	"GET /v1/hosts/{id}/drain":                        "always",
 	"POST /v1/hosts/{id}/drain":                       "always",
 	"DELETE /v1/hosts/{id}/drain":                     "always",
+	"POST /v1/hosts/{id}/peer/allow":                  "always",
+	"POST /v1/hosts/{id}/peer/bar":                    "always",
 	"POST /v1/hosts/{id}/uncordon":                    "always",
 	"POST /v1/hosts/{id}/restart":                     "never",
 	"POST /v1/images":                                 "never",

@@ -149,7 +149,7 @@ func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.
 func (m *Machine) describe(c config.Config, id identity.Identity, network, version string) {
 	m.record = model.Host{
 		ID: id.HostID, Name: c.Name, Classes: c.Classes, Internal: c.Internal.Listen, API: c.APIAddress(),
-		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation,
+		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation, NeverPeer: c.Raft.NeverPeer,
 		CPUs: m.facts.CPUs, MemoryBytes: m.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(m.facts.MemoryBytes),
 		Accel: m.facts.Accel, Platform: m.facts.Platform, Revision: m.facts.Revision, Network: network, Initiator: c.Initiator, Version: version,
 	}

@@ -7,5 +7,6 @@
 //
 // A copy has secrets, the CA's key among them. So hosts cannot ask for one: the leader
 // chooses who gets it. Once the operator has set a public key, all copies are sealed to it.
-// Only then do they also go to the backup repository, which keeps as many as a host does.
+// Only then do they also go to hosts that may not be Raft peers, and to the backup repository,
+// which keeps as many as a host does.
 package snapshots

@@ -32,6 +32,8 @@ const (
 type Peer struct {
 	HostID string
 	Votes  bool
+	// NeverPeer is the host's own word. The state has it only from log format 9 on.
+	NeverPeer bool
 }
 
 // Hosts is the leader's way to the others, and to itself.
@@ -186,7 +188,7 @@ func (k *Keeper) Round(ctx context.Context, v *fsm.View) error {
 	var file []byte
 	var failed error
 	have := 0
-	for _, host := range rank(k.Hosts.Living()) {
+	for _, host := range rank(trusted(v, k.Hosts.Living())) {
 		if have == copies || ctx.Err() != nil {
 			break
 		}
@@ -214,6 +216,14 @@ func (k *Keeper) Round(ctx context.Context, v *fsm.View) error {
 		return nil
 	}
 	return failed
+}
+
+// trusted returns the hosts that may get a copy of v. A plain copy gives away as much as being a Raft peer does.
+func trusted(v *fsm.View, peers []Peer) []Peer {
+	if m, _ := v.Meta(); m.SnapshotKey != "" {
+		return peers
+	}
+	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.NeverPeer || !v.MayBecomePeer(p.HostID) })
 }
 
 // rank orders hosts by how much a copy there is worth: voters have the state anyway.

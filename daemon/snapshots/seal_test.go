@@ -50,7 +50,7 @@ func TestKeyOfTheOperatorSealsNewAndEarlierCopies(t *testing.T) {
 			secrets = append(secrets, s)
 		}
 	}
-	f := &fleet{peers: []Peer{{HostID: "a"}}, stores: map[string]*Store{"a": NewStore(t.TempDir(), m.ClusterID)}}
+	f := &fleet{peers: []Peer{{HostID: controltest.HostID(0)}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), m.ClusterID)}}
 	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
 	plain, err := k.Make()
 	if err != nil || len(secrets) < 3 || !shows(t, plain, secrets[0]) || !shows(t, plain, secrets[2]) {
@@ -62,7 +62,7 @@ func TestKeyOfTheOperatorSealsNewAndEarlierCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = errors.Join(k.Round(t.Context(), k.State()), rig.Control.SetSnapshotKey(t.Context(), op, api.SnapshotKey{PublicKey: key.Public()}), k.Round(t.Context(), k.State()), k.SealCopies(t.Context()))
-	list, _ := f.stores["a"].List()
+	list, _ := f.stores[controltest.HostID(0)].List()
 	if err != nil || len(list) != 2 {
 		t.Fatalf("%d copies: %v", len(list), err)
 	}

@@ -42,11 +42,12 @@ func (f *fleet) Send(_ context.Context, host string, file []byte) error {
 }
 
 func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
-	rig := controltest.New(t, controltest.Options{})
+	rig := controltest.New(t, controltest.Options{Hosts: 5})
 	m, _ := rig.FSM.View().Meta()
-	f := &fleet{stores: map[string]*Store{}, down: "d"}
-	for _, id := range []string{"a", "b", "c", "d", "e"} {
-		f.peers = append(f.peers, Peer{HostID: id, Votes: id < "d"})
+	f := &fleet{stores: map[string]*Store{}, down: controltest.HostID(3)}
+	for i := range 5 {
+		id := controltest.HostID(i)
+		f.peers = append(f.peers, Peer{HostID: id, Votes: i < 3})
 		f.stores[id] = NewStore(filepath.Join(t.TempDir(), id), m.ClusterID)
 	}
 	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
@@ -65,7 +66,7 @@ func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
 	if err := k.Round(t.Context(), k.State()); err != nil || f.sent != 6 {
 		t.Errorf("sent %d after a reservation: %v", f.sent, err)
 	}
-	list, err := f.stores["e"].List()
+	list, err := f.stores[controltest.HostID(4)].List()
 	if err != nil || len(list) != 2 || list[0].Reservations != 1 || list[1].Reservations != 0 {
 		t.Fatalf("the host that does not vote has %+v, %v", list, err)
 	}
@@ -83,6 +84,31 @@ func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
 	}
 	if info, err := os.Stat(list[0].File); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("others may read it: %v, %v", info.Mode(), err)
+	}
+}
+
+func TestOnlySealedCopiesGoToHostsThatMayNotBePeers(t *testing.T) {
+	rig, id := controltest.New(t, controltest.Options{}), controltest.HostID
+	rig.Apply(fsm.HostPeerSet{Host: id(1)})
+	m, _ := rig.FSM.View().Meta()
+	f := &fleet{stores: map[string]*Store{}, peers: []Peer{{HostID: id(0), Votes: true}, {HostID: id(1)}, {HostID: id(2), NeverPeer: true}, {HostID: "unregistered"}}}
+	for _, p := range f.peers {
+		f.stores[p.HostID] = NewStore(t.TempDir(), m.ClusterID)
+	}
+	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
+	err := k.Round(t.Context(), k.State())
+	if list, _ := f.stores[id(0)].List(); err != nil || f.sent != 1 || len(list) != 1 {
+		t.Fatalf("%d plain copies were sent, and the voter has %d: %v", f.sent, len(list), err)
+	}
+
+	key, err := snapshot.NewKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rig.Apply(fsm.SnapshotKeySet{PublicKey: key.Public()})
+	err = k.Round(t.Context(), k.State())
+	if list, _ := f.stores[id(1)].List(); err != nil || len(list) != 1 || list[0].SealedTo == "" {
+		t.Errorf("the barred host has %+v, want a sealed copy: %v", list, err)
 	}
 }
 

@@ -84,6 +84,14 @@ func (s *Server) hostRoutes(mux *http.ServeMux) {
 		_, err := v.Uncordon(r.Context(), r.PathValue("id"), api.UncordonRequest{Reason: typedIn(r, "reason")})
 		return hostAddress(r), err
 	})
+	p.form("/hosts/{id}/peer/bar", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.BarPeer(r.Context(), r.PathValue("id"), api.PeerRequest{})
+		return hostAddress(r) + "#peer", err
+	})
+	p.form("/hosts/{id}/peer/allow", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.AllowPeer(r.Context(), r.PathValue("id"), api.PeerRequest{})
+		return hostAddress(r) + "#peer", err
+	})
 	p.form("/hosts/{id}/drain/end", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		return hostAddress(r), v.EndDrain(r.Context(), r.PathValue("id"))
 	})

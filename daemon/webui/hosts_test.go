@@ -55,6 +55,15 @@ func TestHostsPageSaysWhenLittleWillBeFree(t *testing.T) {
 	s.visitor(s.Operator).get("/hosts").wants(t, "of 12 cores", "free on compute hosts")
 }
 
+func TestHostPageBarsAndAllowsAPeer(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	one := "/hosts/" + controltest.HostID(1)
+	v.get(one).wants(t, "This host may be a Raft peer", "vcnctl host peer bar h1")
+	v.post(one+"/peer/bar", url.Values{}).wants(t, "barred by an operator", "vcnctl host peer allow h1")
+	v.post(one+"/peer/allow", url.Values{}).wants(t, "This host may be a Raft peer")
+}
+
 func TestHostPageCordonsWithAReason(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.Operator)

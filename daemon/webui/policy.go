@@ -48,6 +48,7 @@ func policyFields(p *api.Policy) policyBody {
 		size("parkBytes", "Parked disks of a project", &p.ParkBytes),
 		size("dataBytes", "Data volumes of a project", &p.DataBytes),
 		{"os", "System of new clusters", "debian-13 or debian-12", p.OS, func(r *formReader) { p.OS = r.text("os") }},
+		{"newPeers", "New hosts as Raft peers", "allowed or barred", p.NewPeers, func(r *formReader) { p.NewPeers = r.text("newPeers") }},
 		{"limits", "Rates of new nodes", "such as iops=500,netRate=50MiB", p.Limits.String(), readLimits},
 	}
 }

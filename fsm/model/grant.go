@@ -15,6 +15,8 @@ const (
 	GrantSession     GrantKind = "session"      // its id
 	GrantHost        GrantKind = "host"         // its id
 	GrantSnapshotKey GrantKind = "snapshot key" // nothing
+	GrantPeer        GrantKind = "peer"         // the id of a host that may be a Raft peer
+	GrantNewPeers    GrantKind = "new peers"    // nothing
 	GrantLink        GrantKind = "link"         // the course; the digest of the code
 
 	// The object is a person.
@@ -85,6 +87,8 @@ type AccessChange struct {
 	Removed     bool       `json:",omitempty"` // GrantProject
 	Host        *Forgotten `json:",omitempty"` // GrantHost
 	SnapshotKey string     `json:",omitempty"` // GrantSnapshotKey: the new public key
+	PeerBar     *PeerBar   `json:",omitempty"` // GrantPeer
+	BarNewPeers bool       `json:",omitempty"` // GrantNewPeers
 }
 
 // Revocation is a change of access that a restore has undone, and that is to be repeated.

@@ -68,6 +68,8 @@ type Host struct {
 	// Rates are the highest rates that the host can deliver. A rate of 0 has no bound.
 	Rates   api.NodeLimits `json:",omitzero"`
 	Version string
+	// NeverPeer says that its configuration has raft.neverPeer now. A PeerBar outlasts that.
+	NeverPeer bool `json:",omitzero"`
 	// Incarnation rises when the host takes another address or another machine; see place.Claim.
 	Incarnation uint64 `json:",omitempty"`
 	Registered  time.Time
@@ -157,6 +159,10 @@ func (h *Host) Stock(kind calendar.Kind) calendar.Amounts {
 func (h *Host) Offers(kinds []calendar.Count) bool {
 	return !slices.ContainsFunc(kinds, func(c calendar.Count) bool { return !calendar.Fits(c.Amounts(), h.Stock(c.Kind)) })
 }
+
+// RegisteredItself reports whether this is the record of a machine that has registered. A recovery also makes
+// records for hosts of which it knows only the id.
+func (h *Host) RegisteredItself() bool { return !h.Shared && h.Internal != "" }
 
 // Paravirtual reports whether the host has no full machines, only such without firmware and emulated devices.
 func (h *Host) Paravirtual() bool { return h.Accel == "xen" }

@@ -19,6 +19,7 @@ var neverCommitted = map[string]string{
 	"AccountKeysSet":    "no user changes the keys of an account",
 	"CodesChange":       "no owner hands out codes for accounts",
 	"HostCheckNote":     "the check of a host boots a real guest",
+	"HostPeerSet":       "worlds elect their leader without a Raft group",
 	"HostPinSet":        "simulated hosts have no certificates",
 	"InvitationAccept":  "nobody is invited",
 	"InvitationSet":     "managers add members directly",

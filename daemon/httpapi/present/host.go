@@ -72,7 +72,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: pr.v.Used(h.ID)[calendar.Storage],
 			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
-			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel,
+			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel, PeerBar: pr.peerBar(&h),
 		})
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)
@@ -94,6 +94,14 @@ func (pr *Presenter) devices(out *api.Host, h *model.Host) {
 			out.Warnings = append(slices.Clip(out.Warnings), fmt.Sprintf("%s %s is out of service: %s; see vcnd devices on the host", d.Pool, d.Address, d.Fault))
 		}
 	}
+}
+
+func (pr *Presenter) peerBar(h *model.Host) *api.PeerBar {
+	b, barred := pr.v.PeerBar(h.ID)
+	if !barred {
+		return nil
+	}
+	return &api.PeerBar{Cause: string(b.Cause), Reason: b.Reason, By: b.By, Since: b.Since, NeverPeer: h.NeverPeer}
 }
 
 // showProgram adds to a host what it gossips of its programs.

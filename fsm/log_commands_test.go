@@ -389,7 +389,7 @@ func TestUnreadableEntriesStopTheProcess(t *testing.T) {
 	edit := func(f func(b []byte) []byte) []byte { return f(slices.Clone(good)) }
 	for name, data := range map[string][]byte{
 		"unknown type":   edit(func(b []byte) []byte { b[1] = 0xff; return b }),
-		"unknown format": edit(func(b []byte) []byte { b[0] = 9; return b }),
+		"unknown format": edit(func(b []byte) []byte { b[0] = entryFormat + 1; return b }),
 		"malformed body": edit(func(b []byte) []byte { return append(b, '}') }),
 		"cut header":     good[:5],
 	} {

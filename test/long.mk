@@ -19,7 +19,7 @@ else
 	@$(PARTS) $(call tests-of,$(SCENARIO_FILES))
 endif
 
-TestRolls TestDebian12 TestResearchersPrograms: TIMEOUT = 3h
+TestRolls TestDebian12 TestResearchersPrograms TestDailyWorkInABrowser: TIMEOUT = 3h
 
 TestFirstVisitInFirefox: firefox-deps
 firefox-deps: test-deps
@@ -28,6 +28,10 @@ firefox-deps: test-deps
 TestMonitoring: monitoring-deps
 monitoring-deps: test-deps docs
 	@deploy/install-deps monitoring
+
+TestKernelsServeOnlyTheirAccount TestKernelsStartInEachWay: jupyter-deps
+jupyter-deps: test-deps
+	@deploy/install-deps jupyter
 
 lab-guest: build build/vcn-lab ## a cluster on two lab machines, of Debian 13 and 12, installed as by an operator
 	$(TEST) $(TAGGED)labguest $(LAB_GUESTS)

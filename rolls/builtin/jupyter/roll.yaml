@@ -1,5 +1,5 @@
 name: jupyter
-version: "1.3"
+version: "1.4"
 description: notebooks for every account, on the frontend, and with Slurm also as jobs on workers
 requires: [base, home, python, users]
 apps:
@@ -14,6 +14,12 @@ apps:
     start: exec /usr/lib/vcn/jupyter-job
     path: /lab
 apply:
+  "*":
+    files:
+      - {path: /etc/jupyter/jupyter_config.py, source: jupyter_config.py}
+      - {path: /usr/lib/vcn/jupyter/vcn_ipc.py, source: vcn_ipc.py}
+      - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/METADATA, source: vcn_ipc.metadata}
+      - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/entry_points.txt, source: vcn_ipc.entry_points}
   frontend:
     packages: [jupyterhub]
     packagesOn:

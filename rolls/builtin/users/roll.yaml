@@ -1,5 +1,5 @@
 name: users
-version: "1.4"
+version: "1.5"
 description: accounts, login keys, and passwordless ssh between the nodes
 requires: [base]
 secrets:
@@ -10,11 +10,16 @@ apply:
     files:
       - {path: /etc/sudoers.d/vcn, source: sudoers, mode: "0440"}
       - {path: /etc/ssh/authorized_keys.d, dir: true}
+      - {path: /etc/nftables.d/vcn-loopback.nft, source: loopback.nft}
+      - {path: /etc/systemd/system/vcn-loopback.service, source: vcn-loopback.service}
     seed:
       - {path: "/etc/ssh/authorized_keys.d/{{.User.Name}}", source: authorized_keys, forEach: user, live: true}
       - {path: /etc/vcn/users, source: users, live: true}
-    # Also at each boot: accounts may have gone while the disks were parked.
-    ready: [/usr/lib/vcn/accounts boot]
+    enable: [vcn-loopback.service]
+    ready:
+      # Also at each boot: accounts may have gone while the disks were parked.
+      - /usr/lib/vcn/accounts boot
+      - systemctl start vcn-loopback.service
     reload: [/usr/lib/vcn/accounts]
   frontend:
     abilities: [homes, app-guard, material, run, slices]

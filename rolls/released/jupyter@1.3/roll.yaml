@@ -1,0 +1,36 @@
+name: jupyter
+version: "1.3"
+description: notebooks for every account, on the frontend, and with Slurm also as jobs on workers
+requires: [base, home, python, users]
+apps:
+  - name: jupyter
+    title: Open notebook
+    description: Jupyter notebooks in your home
+    port: 8000
+    login: /usr/local/bin/jupyter-link
+  - name: jupyter-job
+    title: Notebook on a worker
+    description: With cores, memory and GPUs of its own
+    start: exec /usr/lib/vcn/jupyter-job
+    path: /lab
+apply:
+  frontend:
+    packages: [jupyterhub]
+    packagesOn:
+      debian-13: [jupyterlab, python3-async-lru, python3-jupyterlab-server, python3-notebook-shim]
+    files:
+      - {path: /etc/jupyterhub/jupyterhub_config.py, source: jupyterhub_config.py}
+      - {path: /etc/systemd/system/jupyterhub.service, source: jupyterhub.service}
+      - {path: /usr/local/bin/jupyter-link, source: jupyter-link, mode: "0755"}
+      - {path: /usr/lib/vcn/jupyter-ready, source: jupyter-ready, mode: "0755"}
+      - {path: /etc/ipython/startup/vcn-slice-note.py, source: slice-note.py}
+    scripts: [repack-jupyterlab.sh, notices.sh]
+    enable: [jupyterhub.service]
+    keep: [/var/lib/jupyterhub]
+    ready: ["/usr/lib/vcn/jupyter-ready {{with .Users}}{{(index . 0).Name}}{{end}}"]
+  worker:
+    packagesOn:
+      debian-13: [jupyterlab, python3-async-lru, python3-httpx, python3-ipykernel, python3-jupyterlab-server, python3-notebook-shim]
+    files:
+      - {path: /usr/lib/vcn/jupyter-job, source: jupyter-job, mode: "0755"}
+    scripts: [repack-jupyterlab.sh, notices.sh]

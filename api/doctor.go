@@ -17,6 +17,7 @@ const (
 	FindingMTU      = "mtu"      // the network loses packets of full size
 	FindingCopy     = "copy"     // another machine has a copy of a host's data directory
 	FindingImage    = "image"    // an image could not be built, or gets no updates
+	FindingRoll     = "roll"     // clusters have a roll with a known leak
 	FindingStill    = "still"    // a reservation does not go on
 	FindingLate     = "late"     // a cluster is not ready at its start, or a node does not boot
 	FindingBehind   = "behind"   // nodes have long lacked the latest change of their cluster

@@ -10,6 +10,7 @@
 //	                                    ├─ peers.go    hosts that are barred from the Raft group
 //	                                    ├─ ageing.go   old images, package sources that are gone
 //	                                    ├─ sandbox.go  builds that are not confined
+//	                                    ├─ notebooks.go  old rolls that expose notebooks
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

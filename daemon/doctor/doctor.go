@@ -98,6 +98,7 @@ func Examine(s Sight) Report {
 	e.findSourceFaults()
 	e.findUnconfinedBuilds()
 	e.findOldImages()
+	e.findExposedKernels()
 	e.objects()
 	e.unknownVolumes()
 	e.reservations()

@@ -110,9 +110,10 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 		Frontend: s.Frontend, Workers: []api.WorkerGroup{{Name: g.Name, Appliance: g.Appliance, NodeShape: g.NodeShape, Count: 1}},
 		Storage: s.Storage, HomeStorage: s.HomeStorage, OS: s.OS, Packages: s.Packages, HomeQuota: s.HomeQuota, Expose: s.Expose, Shares: s.Shares,
 		Volumes: []api.VolumeMount{{Name: s.HomeVolume(), Mount: api.HomeMount}}, AtEnd: &api.AtEnd{Warn: []string{"10m"}}}
+	takesLatest := needsLatestRolls(v, date)
 	for _, roll := range date.Rolls { // in the date's versions, whose image exists
 		name, _, _ := strings.Cut(roll, "@")
-		if !servesHomeDisk(date.Rolls) { // rolls of that age need workers, and cannot tell that nobody is there
+		if takesLatest {
 			roll = name
 		}
 		if name != api.ScratchGroup {
@@ -128,6 +129,15 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 	d.spec.Workers[0].Count, d.spec.Workers[0].UpTo = 0, 1
 	d.nodes, d.opens, d.byStaff = d.layOut(), a.Course, a.Staff
 	return d, nil
+}
+
+// needsLatestRolls reports whether the rolls of a date are too old for an opening.
+func needsLatestRolls(v *fsm.View, date *model.Reservation) bool {
+	if !servesHomeDisk(date.Rolls) { // rolls of that age need workers, and cannot tell that nobody is there
+		return true
+	}
+	// Nobody can change the rolls of a date that has ended.
+	return v.Uses(fsm.SixthReleaseRolls) && model.ExposesKernels(date.Rolls, date.Spec.Packages)
 }
 
 // draftLike returns a draft for the course of a date. Accounts and receivers are not checked again: one key

@@ -33,4 +33,6 @@ func TestCatalogueIsBuiltAhead(t *testing.T) {
 	if got := alice.run(t, convergeMax, "mpi", api.FrontendName, script); !strings.Contains(got, "compute-1") {
 		t.Errorf("the job prints:\n%s", got)
 	}
+	ctl(t, "user", "add", "mpi", "bob", "--key", newLogin(t).key+".pub")
+	step(t, "sockets", func(t *testing.T) { socketsAreGuarded(t, alice, "mpi") })
 }

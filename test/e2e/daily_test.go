@@ -22,9 +22,9 @@ const emptyNotebook = `{"nbformat": 4, "nbformat_minor": 4, "metadata": {"kernel
 
 // TestDailyWorkInABrowser has a student work in a notebook on a worker, which starts and ends for it.
 func TestDailyWorkInABrowser(t *testing.T) {
-	startHosts(t)
+	startHostsWithChannel(t, kernelPackages...)
 	alice, here := newLogin(t), t.TempDir()
-	reserveBlueprint(t, alice, "lab", "notebook", "--memory", "1GiB")
+	reserveBlueprint(t, alice, "lab", "notebook", "--memory", "1536MiB", "--frontend-memory", "2GiB", "--rolls", "slurm,accounting,python,devel,jupyter,conda")
 	ctl(t, "user", "add", "lab", "bob", "--key", newLogin(t).key+".pub")
 	awaitState(t, "lab", api.StateActive, imagesMax+provisionMax)
 	awaitNoWorker(t, askMax)
@@ -47,6 +47,11 @@ func TestDailyWorkInABrowser(t *testing.T) {
 	}
 	step(t, "collected", func(t *testing.T) { collectsSheet(t, here, "on compute-0") })
 	step(t, "stranger", func(t *testing.T) { othersCannotReachTheNotebook(t, alice) })
+	step(t, "kernels", func(t *testing.T) {
+		alice.run(t, researchMax, "lab", api.FrontendName, installKernels)
+		kernelsArePrivate(t, alice, "lab")
+	})
+	step(t, "sockets", func(t *testing.T) { socketsAreGuarded(t, alice, "lab") })
 	step(t, "jobs", func(t *testing.T) { jobsAreListedAndCancelled(t, alice) })
 
 	ctl(t, "change", "lab", "--end", time.Now().Add(59*time.Minute).UTC().Format(time.RFC3339))

@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third test-clients
+	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third upgrade-fourth test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -73,6 +73,9 @@ upgrade-second: test-deps build ## hosts are upgraded from 0.2 (log format 5)
 
 upgrade-third: test-deps build ## hosts are upgraded from 0.3 (log format 6)
 	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.3
+
+upgrade-fourth: test-deps build ## hosts are upgraded from 0.4 (log format 7)
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.4
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients

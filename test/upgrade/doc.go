@@ -6,6 +6,8 @@
 //	     ├── somebody reserves and releases all the time ──┤
 //	     └── a job of a cluster that the release made goes on ──▶ release
 //
+// Before that, two hosts are upgraded and go back, while the consoles of the cluster are used through each host.
+//
 // The release is the last one, or that of the flag -from. It is built from the repository's
 // history. A clone without history builds this program instead, so that it reads that release's
 // log only; the test's log says which of the two it was.

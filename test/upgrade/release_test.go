@@ -29,9 +29,10 @@ var releases = map[string]release{
 	"0.2": {5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
 	"0.3": {6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
 	"0.4": {7, rolls.Debian13, "base@1.4,users@1.3,home@1.3", true},
+	"0.5": {8, rolls.Debian13, "base@1.5,users@1.4,home@1.3", true},
 }
 
-const lastRelease = "0.4"
+const lastRelease = "0.5"
 
 var from = flag.String("from", lastRelease, "the release that hosts are upgraded from")
 

@@ -39,11 +39,15 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	w.onDebian12(ctx)
 	old := w.installRelease(ctx)
 	began := time.Now()
-	if _, err := w.bed.Up(ctx); err != nil {
+	token, err := w.bed.Up(ctx)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("three hosts run %s after %v", old, time.Since(began).Round(time.Second))
 	kept := w.cluster(ctx)
+	if *from == lastRelease {
+		kept.mustServeConsolesWhileMixed(ctx, token)
+	}
 	people := w.work(ctx)
 
 	began = time.Now()

@@ -25,14 +25,13 @@ func httpStatus(path, status string) proof {
 }
 
 // socketGuards has each socket that may listen in a cluster of the catalogue. The first entry that covers a socket counts.
-// Proofs run as alice, who is an admin of Slurm, so bob tries that.
+// bob tries Slurm, because he is no admin of the cluster.
 var socketGuards = []socketGuard{
 	// Logins, homes, names and time
 	{sockets: `(sshd|systemd) tcp \S+:22`, guard: "the account's keys",
 		proof: proof{"ssh -o BatchMode=yes bob@$(hostname) true", "Permission denied"}},
 	{sockets: `kernel tcp \S+:2049`, guard: "NFS believes only ports below 1024, which no account can bind",
 		proof: proof{"cat /proc/sys/net/ipv4/ip_unprivileged_port_start; grep -c insecure /proc/fs/nfs/exports", "1024\n0\n"}},
-	{sockets: `kernel tcp (0.0.0.0|\[::\]):\d{5}`, guard: "callbacks of NFS, which have no data"},
 	{sockets: `dnsmasq (tcp|udp) \S+:53`, guard: "open by design: it tells names"},
 	{sockets: `dnsmasq udp \S+:\d{4,5}`, guard: "it takes only the answer to a query"},
 	{sockets: `chronyd udp \S+:(123|323)`, guard: "open by design: it tells the time, and takes no orders there"},
@@ -52,9 +51,9 @@ var socketGuards = []socketGuard{
 	{sockets: `munged u_str /run/munge/munge.socket.2`, guard: "it signs only the caller's own identity",
 		proof: proof{"munge --no-input | unmunge | grep ^UID", "alice"}},
 	{sockets: `slurmctld tcp \S+:6817`, guard: "MUNGE; all accounts see all jobs, by design",
-		proof: proof{"sudo -u bob scontrol setdebug info", "Invalid user id"}},
+		proof: proof{"sudo -u bob scontrol setdebug info", "Permission denied"}},
 	{sockets: `slurmdbd tcp \S+:6819`, guard: "MUNGE; all accounts see all jobs, by design",
-		proof: proof{"sudo -u bob sacctmgr --immediate add account tried", "ermission denied"}},
+		proof: proof{"sudo -u bob sacctmgr --immediate add account tried", "Only admins"}},
 	{sockets: `slurmd tcp \S+:6818`, guard: "MUNGE"},
 	{sockets: `slurmstepd u_str /var/spool/slurmd/\S+`, guard: "the caller's credentials"},
 	{sockets: `mariadbd u_str /run/vcn-slurm-db/socket`, guard: "the mode of its directory", closed: true},

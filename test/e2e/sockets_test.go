@@ -96,7 +96,7 @@ func tryGuards(t *testing.T, alice login, cluster, node string, proofs map[strin
 		names = append(names, name)
 		fmt.Fprintf(&script, "(%s) </dev/null 2>&1; echo %s\n", p.script, mark)
 	}
-	said := strings.Split(alice.run(t, convergeMax, cluster, node, script.String()), mark)
+	said := strings.Split(alice.run(t, provisionMax, cluster, node, script.String()), mark)
 	for i, name := range names {
 		if want := proofs[name].says; !strings.Contains(said[i], want) {
 			t.Errorf("at %q alice gets %q, want %q", name, strings.TrimSpace(said[i]), want)

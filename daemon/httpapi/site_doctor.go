@@ -75,7 +75,7 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
 	}
-	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), s.cfg.Snapshots.backupFindings())
+	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
 	for i := range out {
 		out[i].Manual = "docs/howto/doctor.md#" + out[i].Kind
 	}
@@ -180,7 +180,7 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 	if err != nil {
 		return bad("it is not known whether hosts have copies of the control state: %v", err)
 	}
-	out := append(sealFindings(m.SnapshotKey, list), doctor.KeyFile(v, s.control.CA())...)
+	out := sealFindings(m.SnapshotKey, list)
 	hosts := map[string]bool{}
 	for _, c := range list {
 		if c.Current || v.Clock().Sub(c.Time) < snapshotAgeMax {

@@ -77,10 +77,6 @@ func TestDoctorNamesSnapshotsThatAreNotSealed(t *testing.T) {
 
 func TestDoctorAsksUntilTheKeyFileNamesThePresentCA(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
-	later := must[[]byte](t)(fsm.Encode(fsm.ClockAdvance{}, time.Now().Add(3*time.Hour)))
-	if _, _, err := w.rig.Applier.Apply(t.Context(), later); err != nil {
-		t.Fatal(err)
-	}
 	ca, other := decode[api.CA](t, w.op("GET", api.PathCA, nil), 200).Fingerprint, strings.Repeat("ab", 32)
 	for _, step := range []struct {
 		key    api.SnapshotKey

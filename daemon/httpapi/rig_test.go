@@ -54,6 +54,7 @@ type host struct {
 	id     string
 	peer   bool
 	behind bool // its own log
+	starts int  // so many requests of other hosts find its API not up yet
 	server *httpapi.Server
 	broken func(*http.Request) error // of its internal listener, before it has answered
 	lost   func(*http.Request) error // and after it
@@ -243,6 +244,11 @@ func (h *host) HTTPClient(id string) *http.Client {
 			in.Body = http.NoBody
 		}
 		rec := httptest.NewRecorder()
+		if to.starts > 0 {
+			to.starts--
+			http.Error(rec, "starting", http.StatusServiceUnavailable)
+			return rec.Result(), nil
+		}
 		to.server.Internal().ServeHTTP(rec, in)
 		if to.lost != nil {
 			if err := to.lost(r); err != nil {

@@ -77,6 +77,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		}
 		if sent { // what the leader took, as in a long poll, is not waiting for one
 			deadline = deadline.Add(time.Since(begin))
+			r = withShorterWait(r, time.Since(begin))
 		}
 		s.cfg.Log.Debug("cannot forward a request", "leader", leader, "path", r.URL.Path, "err", err)
 		if sent && !s.repeatOf(r).repeatable(r) {
@@ -99,6 +100,20 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	default:
 		writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
 	}
+}
+
+// withShorterWait returns a long poll that ends when it would have ended at the leader that was lost. Its client
+// waits no longer than that.
+func withShorterWait(r *http.Request, waited time.Duration) *http.Request {
+	query := r.URL.Query()
+	wait, err := WaitIn{query.Get("wait")}.duration()
+	if err != nil || wait == 0 {
+		return r
+	}
+	query.Set("wait", max(wait-waited, time.Second).Round(time.Second).String())
+	r = r.Clone(r.Context())
+	r.URL.RawQuery = query.Encode()
+	return r
 }
 
 // awaitLeader returns the leader's host id, waiting for one until deadline.
@@ -143,7 +158,8 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 		return !neverSent(err), fmt.Errorf("ask %s: %w", leader, err)
 	}
 	defer res.Body.Close()
-	if res.Header.Get(headerNotLeader) != "" {
+	starts := res.StatusCode == http.StatusServiceUnavailable && res.Header.Get("Content-Type") != problemType // its API is not up yet
+	if starts || res.Header.Get(headerNotLeader) != "" {
 		return false, fmt.Errorf("ask %s: %w", leader, errNotLeader)
 	}
 	s.limits.learn(credentialOf(r), res.Header.Get(headerCaller))

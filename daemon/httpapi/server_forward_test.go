@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -209,4 +210,31 @@ func TestAnyAcceptGetsJSON(t *testing.T) {
 	if rec.Code != http.StatusOK {
 		t.Errorf("forwarded with its Accept: %d %s", rec.Code, rec.Body)
 	}
+}
+
+func TestLongPollEndsOnTimeThoughItsLeaderIsLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, controltest.Options{}, 3)
+		id, leader := w.reserve(controltest.Spec("lab", 1)).ID, w.hosts[controltest.HostID(0)]
+		leader.broken = func(*http.Request) error {
+			leader.broken = nil
+			time.Sleep(20 * time.Second)
+			return io.ErrUnexpectedEOF
+		}
+		begin := time.Now()
+		a := w.ask(controltest.HostID(2), w.rig.Operator, "GET", api.PathReservations+"/"+id+"?index=999999&wait=30s", nil)
+		if took := time.Since(begin); a.status != 200 || took.Round(time.Second) != 30*time.Second {
+			t.Errorf("after %v: %d %.200s", took, a.status, a.body)
+		}
+	})
+}
+
+func TestRequestWaitsForALeaderThatStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, controltest.Options{}, 3)
+		w.hosts[controltest.HostID(0)].starts = 3
+		if a := w.ask(controltest.HostID(2), w.rig.Operator, "GET", api.PathStatus, nil); a.status != 200 {
+			t.Errorf("%d %s", a.status, a.body)
+		}
+	})
 }

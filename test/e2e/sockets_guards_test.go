@@ -31,7 +31,8 @@ var socketGuards = []socketGuard{
 	{sockets: `(sshd|systemd) tcp \S+:22`, guard: "the account's keys",
 		proof: proof{"ssh -o BatchMode=yes bob@$(hostname) true", "Permission denied"}},
 	{sockets: `kernel tcp \S+:2049`, guard: "NFS believes only ports below 1024, which no account can bind",
-		proof: proof{"cat /proc/sys/net/ipv4/ip_unprivileged_port_start; grep -c insecure /proc/fs/nfs/exports", "1024\n0\n"}},
+		// NFS adds a pseudo root that takes any port. It has only the names that lead to the exports.
+		proof: proof{"cat /proc/sys/net/ipv4/ip_unprivileged_port_start; grep -vw v4root /proc/fs/nfs/exports | grep -c insecure", "1024\n0\n"}},
 	{sockets: `dnsmasq (tcp|udp) \S+:53`, guard: "open by design: it tells names"},
 	{sockets: `dnsmasq udp \S+:\d{4,5}`, guard: "it takes only the answer to a query"},
 	{sockets: `chronyd udp \S+:(123|323)`, guard: "open by design: it tells the time, and takes no orders there"},

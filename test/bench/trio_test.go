@@ -212,9 +212,8 @@ func newSite(b *testing.B, voters, hosts, cores int) *site {
 		c.FSM = state
 		c.KnownHosts = func() (out []cluster.KnownHost) {
 			for k := range voters { // the others have no address that could be dialled
-				if h, ok := state.View().Host(hostID(k)); ok {
-					out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Eligible: true})
-				}
+				h, _ := state.View().Host(hostID(k)) // these vote before they are in the state
+				out = append(out, cluster.KnownHost{ID: hostID(k), Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Eligible: true})
 			}
 			return out
 		}

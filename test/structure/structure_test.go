@@ -65,6 +65,7 @@ var ours = map[string][]string{
 	"cli":                        {"api", "cli", "internal"},
 	"cli/access":                 {"api", "cli/app", "internal"},
 	"cli/app":                    {"api", "cli/proxy", "internal"},
+	"cli/envfile":                {"api", "internal"},
 	"cli/monitor":                {"api", "cli/app", "cli/progress", "internal"},
 	"cli/progress":               {"api", "cli/app", "internal"},
 	"cli/project":                {"api", "cli/app", "internal"},

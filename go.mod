@@ -60,6 +60,7 @@ require (
 	golang.org/x/time v0.16.0
 	golang.org/x/tools v0.49.0
 	libvirt.org/go/libvirtxml v1.12005.0
+	mvdan.cc/sh/v3 v3.14.1
 	pgregory.net/rapid v1.3.0
 	rsc.io/script v0.0.2
 	sigs.k8s.io/yaml v1.6.0

@@ -45,8 +45,15 @@ func (t *tx) expireData() {
 // warnOfExpiry tells the owners of a data volume when it is deleted. preface begins the sentence.
 func (t *tx) warnOfExpiry(v model.DataVolume, preface string) {
 	v.Reservation = v.Last // its owner wants to be told, perhaps
-	format := t.reworded("%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
-		"%sit will be deleted in %s, at %s, with all its files; vcnctl volume keep %s --for 30d keeps it")
+	results := ""
+	if run := t.resultsOn(&v); run != nil && t.has(runsByID) {
+		results = resultsText(run)
+		if last, err := t.reservation(v.Last); err == nil && last.Opens == run.Course() {
+			v.Reservation = run.ID // its owner does not know the opening's name
+		}
+	}
+	format := t.reworded("%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it%s",
+		"%sit will be deleted in %s, at %s, with all its files; vcnctl volume keep %s --for 30d keeps it%s")
 	t.dataEvent(&v, "expires_soon", format,
-		preface, api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
+		preface, api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name, results)
 }

@@ -143,6 +143,8 @@ const (
 const (
 	_ Rule = formatSixthRelease
 
+	runsByID // events name a run by its id, also those that warn of its volume's expiry
+
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
 	KeyFileCA         // vcnd restore reads a key file that names CAs

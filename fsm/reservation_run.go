@@ -17,7 +17,7 @@ const exitTimedOut = 124
 
 // timeToFetch returns how long at least the volume that was made for a run outlasts its slot, also if the slot moves.
 func timeToFetch(r *model.Reservation) time.Duration {
-	if r.HasOpenRun() && r.Spec.Run.Upload == r.Spec.HomeVolume() {
+	if r.HasOpenRun() && r.HasRunVolume() {
 		return 7 * 24 * time.Hour
 	}
 	return 0
@@ -74,7 +74,11 @@ func (t *tx) finishRun(r *model.Reservation, outcome api.RunState, exitCode int,
 	s.State, s.ExitCode, s.Message, s.Finished = outcome, exitCode, why, t.now
 	fetch := ""
 	if r.Spec.HomeVolume() != "" && !s.Started.IsZero() {
-		fetch = ". To fetch its results: vcnctl run --attach " + r.Name
+		ref := r.Name
+		if t.has(runsByID) { // a name means only its last run
+			ref = r.ID
+		}
+		fetch = ". To fetch its results: vcnctl run --attach " + ref
 	}
 	t.event(r.ID, "", "run.finished", "%s: run %s%s", r.Name, s.Text(), fetch)
 }

@@ -16,7 +16,7 @@ func TestThePageHasTheOutcomeOfARunAndItsLogForMembers(t *testing.T) {
 	s.ReportNodes(func(o *model.Object) {
 		o.Run = model.RunReport{State: api.RunFailed, Message: "job 4 broke", Log: "<b>private"}
 	})
-	s.visitor(s.token(c.Project)).get(page(c)).wants(t, "sbatch job.sh", "failed: job 4 broke", "&lt;b&gt;private", "vcnctl run --attach lab")
+	s.visitor(s.token(c.Project)).get(page(c)).wants(t, "sbatch job.sh", "failed: job 4 broke", "&lt;b&gt;private", "vcnctl run --attach "+c.ID)
 
 	viewer, err := s.api.CreateToken(t.Context(), api.TokenRequest{Kind: api.TokenProject, Project: c.Project, Role: api.RoleViewer})
 	if err != nil {

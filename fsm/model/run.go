@@ -14,6 +14,11 @@ type Run struct {
 // HasOpenRun reports whether the reservation ends with a run.
 func (r *Reservation) HasOpenRun() bool { return r.Spec.Run != nil && !r.Run.Over }
 
+// HasRunVolume reports whether the homes are on a data volume that was made for the run.
+func (r *Reservation) HasRunVolume() bool {
+	return r.Spec.Run != nil && r.Spec.Run.Upload != "" && r.Spec.Run.Upload == r.Spec.HomeVolume()
+}
+
 // RunWork is a run whose frontend is on this host.
 type RunWork struct {
 	api.Run

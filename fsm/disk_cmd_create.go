@@ -185,11 +185,23 @@ func (r reader) dataQuota(v *model.DataVolume, size int64) error {
 		}
 	}
 	if sum > limit {
-		return fmt.Errorf("project %s would have data volumes of %s, and may have %s: %w", v.Project,
-			api.Quantity(sum).Short(), api.Quantity(limit).Short(), ErrQuota)
+		return &DataQuotaError{Project: v.Project, WantBytes: sum, LimitBytes: limit}
 	}
 	return nil
 }
+
+// DataQuotaError is the ErrQuota of a project's data volumes.
+type DataQuotaError struct {
+	Project               string
+	WantBytes, LimitBytes int64
+}
+
+func (e *DataQuotaError) Error() string {
+	return fmt.Sprintf("project %s would have data volumes of %s, and may have %s: %v", e.Project,
+		api.Quantity(e.WantBytes).Short(), api.Quantity(e.LimitBytes).Short(), ErrQuota)
+}
+
+func (e *DataQuotaError) Unwrap() error { return ErrQuota }
 
 // validDataID reports whether a disk may have this serial number.
 func validDataID(id string) bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/fsm/model"
 )
@@ -21,6 +22,14 @@ type LimitError struct {
 	Limit   string
 	Reason  string // for people; it begins with a verb, such as "needs"
 	Member  string // whose own budget it is; empty for a limit of the project
+	// Storage is nil unless the quota of storage refuses.
+	Storage *StorageShortage
+}
+
+// StorageShortage says when a project's quota has too little storage left.
+type StorageShortage struct {
+	Project string
+	At      time.Time // zero: always
 }
 
 func (e *LimitError) Error() string {

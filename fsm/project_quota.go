@@ -143,6 +143,7 @@ func (a Allowance) Alone() Allowance {
 // Check returns a *LimitError if quota or budgets do not allow the asker to hold want from now on.
 func (a Allowance) Check(want model.Share, now time.Time) error {
 	reason := ""
+	var storage *StorageShortage
 	if most := a.longestSlot(); want.Longest > most {
 		reason = fmt.Sprintf("needs a slot of %s, and the quota allows at most %s", api.FormatDuration(want.Longest), api.FormatDuration(a.longest))
 	} else if last := a.lastStart(now); want.Latest.After(last) {
@@ -150,10 +151,13 @@ func (a Allowance) Check(want model.Share, now time.Time) error {
 			a.clock(want.Latest), api.FormatDuration(a.ahead), a.clock(want.Latest.Add(-a.ahead)))
 	} else if x, over := a.exceeds(want, now); over {
 		reason = a.excessText(x)
+		if x.pool == "" && x.Resource == calendar.Storage {
+			storage = &StorageShortage{Project: a.project.Name, At: time.Unix(0, x.At)}
+		}
 	} else {
 		return a.afford(want)
 	}
-	return &LimitError{Project: a.project.Name, Limit: LimitQuota, Reason: reason}
+	return &LimitError{Project: a.project.Name, Limit: LimitQuota, Reason: reason, Storage: storage}
 }
 
 func (a Allowance) longestSlot() time.Duration {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/version"
@@ -72,11 +71,15 @@ func (c *Control) problem(err error) error {
 	if errors.Is(err, fsm.ErrFormat) && !errors.As(err, &known) {
 		return c.formatProblem(err)
 	}
-	var refused *plan.Refusal
-	if !errors.As(err, &known) && errors.As(err, &refused) && refused.Pools {
-		return problem(refused.WithPromisedAddresses(c.cfg.State.View()))
+	refused := refusalIn(err)
+	if refused == nil || errors.As(err, &known) {
+		return problem(err)
 	}
-	return problem(err)
+	v := c.cfg.State.View()
+	if refused.Pools {
+		refused = refused.WithPromisedAddresses(v)
+	}
+	return problem(refused.WithPastRuns(v))
 }
 
 // formatProblem refuses a change that hosts with an older program could not follow, and names them.

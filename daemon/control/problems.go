@@ -47,24 +47,34 @@ func advise(code api.Code, detail string, remedies ...api.Remedy) *api.Problem {
 // stateSays returns a refusal of the state without the command's name, in which the state has wrapped it.
 func stateSays(err error) string { return cmp.Or(errors.Unwrap(err), err).Error() }
 
+// refusalIn returns the planner's refusal in err, or the one that stands for a limit of the state, or nil.
+func refusalIn(err error) *plan.Refusal {
+	if refused, ok := errors.AsType[*plan.Refusal](err); ok {
+		return refused
+	}
+	if limit, ok := errors.AsType[*fsm.LimitError](err); ok {
+		return plan.LimitRefusal(limit)
+	}
+	if data, ok := errors.AsType[*fsm.DataQuotaError](err); ok {
+		return plan.DataQuotaRefusal(data)
+	}
+	return nil
+}
+
 // problem turns a refusal of the planner or of the state into one for the person who asked. It
 // returns other errors as they are.
 func problem(err error) error {
 	var known *api.Problem
-	var refused *plan.Refusal
-	var limit *fsm.LimitError
 	var address *fsm.AddressError
 	var access *fsm.AccessError
-	switch {
+	switch refused := refusalIn(err); {
 	case err == nil || errors.As(err, &known):
 		return err
-	case errors.As(err, &refused):
+	case refused != nil:
 		p := advise(refused.Code, refused.Detail, refused.Next...)
 		p.Errors, p.Causes, p.Nearest, p.Until = refused.Errors, refused.Causes, refused.Nearest, refused.Until
 		p.Kind, p.Limit, p.Reasons, p.WaitsInVain = refused.Kind, refused.Limit, wording.Reasons(refused.Causes), refused.InVain
-		return &causedProblem{p, err}
-	case errors.As(err, &limit):
-		return problem(plan.LimitRefusal(limit))
+		return &causedProblem{p, refused}
 	case errors.As(err, &access):
 		return refuse(api.CodeConflict, access.Reason, access.Next)
 	case errors.As(err, &address):

@@ -111,7 +111,7 @@ func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, 
 			err = noRoom(c.cfg.State.View(), d, c.planner.VolumeSizeMax(d, cmd.Expires, c.now()), err)
 		}
 		if errors.Is(err, fsm.ErrLimit) { // nothing was planned, so another try would be refused too
-			err = problem(err)
+			err = c.problem(err)
 		}
 		return res, err
 	})

@@ -16,7 +16,7 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 	reason := "it " + e.Reason
 	approval := wording.Run("an operator can approve a new cluster beyond them", "reserve --ask-approval REASON")
 	approval.Kind = api.RemedyApproval
-	r := &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit,
+	r := &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit, storage: e.Storage,
 		Causes: []api.Cause{{Kind: api.CauseLimit, Text: reason}}, short: &placement.NoFit{Reasons: []string{reason}},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
 		Next: advice{wording.Do("ask for less or for another time"),

@@ -52,6 +52,7 @@ type Refusal struct {
 	Pools   bool        // the pools of identifiers are used up
 	InVain  bool        // see api.Problem.WaitsInVain
 	short   *placement.NoFit
+	storage *fsm.StorageShortage // nil unless a quota of storage refuses it
 }
 
 type advice = []api.Remedy

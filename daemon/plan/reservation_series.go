@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,14 +35,15 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	result, fit, err := r.fitting(drafts)
+	found, err := r.fitting(drafts)
 	if err != nil {
 		return nil, err
 	}
+	result, fit := found.result, found.fit
 	a.Dates = &result
 	a.adviseSize(r)
 	if a.Short = len(result.Missing) > 0 && !a.Partial || len(fit) == 0; a.Short {
-		return nil, missing(result, a.Spec)
+		return nil, missing(result, a.Spec, found.storage)
 	}
 	s := a.Joins
 	if s == nil {
@@ -70,8 +72,8 @@ func (a *Series) adviseSize(r *round) {
 		if err != nil {
 			return true
 		}
-		result, _, err := r.fitting(drafts)
-		return err != nil || len(result.Missing) > 0
+		found, err := r.fitting(drafts)
+		return err != nil || len(found.result.Missing) > 0
 	})
 	if date := &a.Dates.Missing[i]; most > 0 {
 		date.Causes[0].Text += "; all would fit with " + wording.Count(most, "worker")
@@ -122,16 +124,24 @@ func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
 	return out, nil
 }
 
+// seriesFit says which drafts of a series fit.
+type seriesFit struct {
+	result  api.SeriesResult
+	fit     []*draft
+	storage *fsm.StorageShortage // of the first draft that the quota of storage refuses
+}
+
 // fitting finds the drafts that fit, each beside those before it.
-func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
+func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 	result := api.SeriesResult{Booked: []api.SeriesDate{}}
 	v, inv := r.snapshot()
 	if err := formed(v); err != nil {
-		return result, nil, err
+		return seriesFit{}, err
 	}
 	var own waitlist // the dates before share their data volumes
 	var fit []*draft
 	var left *quota
+	var storage *fsm.StorageShortage
 	for i, d := range drafts {
 		if d.quota = left; i == 0 {
 			r.limit(v, d)
@@ -155,19 +165,20 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 		}
 		var p *Refusal
 		if !errors.As(err, &p) {
-			return result, nil, err
+			return seriesFit{}, err
 		}
 		if p.Pools {
 			p = p.WithPromisedAddresses(v)
 		}
+		storage = cmp.Or(storage, p.storage)
 		date.Causes, date.Reasons = p.Why(), wording.Reasons(p.Why())
 		result.Missing = append(result.Missing, date)
 	}
-	return result, fit, nil
+	return seriesFit{result, fit, storage}, nil
 }
 
 // missing refuses what does not fit as a whole.
-func missing(r api.SeriesResult, spec api.Spec) error {
+func missing(r api.SeriesResult, spec api.Spec, storage *fsm.StorageShortage) error {
 	what, next := "dates", api.Remedy{Kind: api.RemedyPartial, Action: "book those that fit, leave dates out, or ask for less",
 		Text: "book those that fit with --partial, leave dates out with --except, or ask for less"}
 	if len(spec.Each) > 0 {
@@ -175,7 +186,7 @@ func missing(r api.SeriesResult, spec api.Spec) error {
 		next.Text = "book those that fit with --partial, or ask for less or for another time"
 	}
 	p := &Refusal{Code: api.CodeNoFit, Detail: fmt.Sprintf("%d of %d %s do not fit, and nothing was booked", len(r.Missing), len(r.Missing)+len(r.Booked), what),
-		Next: advice{next}}
+		Next: advice{next}, storage: storage}
 	for i, d := range wording.LimitsOnce(r.Missing) {
 		if i == blockersMax {
 			p.Causes = append(p.Causes, api.Cause{Text: fmt.Sprintf("and %d more", len(r.Missing)-blockersMax)})

@@ -204,7 +204,7 @@ func GroupOf(node string) string {
 // Apply is the specification as it would be after the change, as far as that
 // can be said without the reservation: name, title, zone, groups, shapes, data volumes, rolls, packages, ports,
 // homes, users, atEnd and notify. Workers that are removed by name make their group smaller by one each
-// where the change gives no count for it. A group without workers goes. The
+// where the change gives no count for it. A group without workers goes, unless it is the last of a run. The
 // times are [Change.ResolveSlot]'s. Errors name the change's fields, or, where
 // only the whole is wrong, the specification's.
 func (c Change) Apply(spec Spec) (Spec, []FieldError) {
@@ -223,7 +223,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	}
 	serves := func(g WorkerGroup) bool { return g.Appliance == DataAppliance }
 	served := slices.ContainsFunc(spec.Workers, serves)
-	spec.Workers = c.applyGroups(&k, spec.Workers)
+	spec.Workers = c.applyGroups(&k, spec)
 	c.removeLimits(&k, &spec)
 	if served && !slices.ContainsFunc(spec.Workers, serves) {
 		k.bad("workers", "0 data nodes", "at least one data node: workers do not take over the files of data nodes")
@@ -295,8 +295,8 @@ func (c Change) applyUsers(k *checker, users []User) []User {
 	return users
 }
 
-func (c Change) applyGroups(k *checker, groups []WorkerGroup) []WorkerGroup {
-	groups = slices.Clone(groups)
+func (c Change) applyGroups(k *checker, spec Spec) []WorkerGroup {
+	groups := slices.Clone(spec.Workers)
 	at, names := map[string]int{}, []string{}
 	for i, g := range groups {
 		at[g.Name] = i
@@ -332,7 +332,8 @@ func (c Change) applyGroups(k *checker, groups []WorkerGroup) []WorkerGroup {
 			k.bad("upTo."+name, strconv.Itoa(c.UpTo[name]), known)
 		}
 	}
-	left := slices.DeleteFunc(c.withNewGroups(k, groups), func(g WorkerGroup) bool { return g.Most() <= 0 })
+	spec.Workers = c.withNewGroups(k, groups)
+	left := spec.RemainingGroups()
 	if len(left) == 0 && len(k.errs) == 0 {
 		k.bad("workers", "0 workers", "at least one worker; to give everything back, release the reservation")
 	}

@@ -25,7 +25,7 @@ func (c Change) groupsToAdd(k *checker) {
 	seen := map[string]bool{}
 	for i, g := range c.newGroups() {
 		at := fmt.Sprintf("addGroups[%d]", i)
-		k.group(at, g, seen)
+		k.group(at, g, seen, false)
 		if g.Appliance == DataAppliance {
 			k.bad(at+".appliance", g.Appliance, wantNoDataNodes)
 		}

@@ -22,7 +22,7 @@ func (s Spec) Elastic() bool {
 func (s Spec) ForAnswer() Spec {
 	s.Workers = slices.Clone(s.Workers)
 	for i := range s.Workers {
-		if g := &s.Workers[i]; g.Count == 0 && g.UpTo > 0 {
+		if g := &s.Workers[i]; g.Count == 0 {
 			g.Count, g.ExtraOnly = 1, true
 		}
 	}
@@ -31,7 +31,7 @@ func (s Spec) ForAnswer() Spec {
 
 // readExtraOnly undoes ForAnswer. It leaves any other use of ExtraOnly for the checks to refuse.
 func (g *WorkerGroup) readExtraOnly() {
-	if g.ExtraOnly && g.Count == 1 && g.UpTo > 0 {
+	if g.ExtraOnly && g.Count == 1 {
 		g.Count, g.ExtraOnly = 0, false
 	}
 }
@@ -66,10 +66,16 @@ func (w Waiting) Text(clock func(time.Time) string) string {
 	return more + " from " + clock(w.From) + ": " + w.Reason
 }
 
-// counts checks the numbers of a group's workers.
-func (c *checker) counts(at string, g WorkerGroup) {
+// counts checks the numbers of a group's workers. With mayBeEmpty it need not have any.
+func (c *checker) counts(at string, g WorkerGroup, mayBeEmpty bool) {
 	if g.readExtraOnly(); g.ExtraOnly {
-		c.bad(at+".extraOnly", "true", "nothing: it goes only with count: 1 and upTo")
+		c.bad(at+".extraOnly", "true", "nothing: it goes only with count: 1")
+	}
+	if mayBeEmpty && g.Count == 0 && g.UpTo == 0 {
+		if g.Netboot() {
+			c.bad(at+".boot", g.Boot, "nothing: there is no worker to install")
+		}
+		return
 	}
 	if g.UpTo == 0 {
 		c.number(at+".count", g.Count, 1, WorkersMax)

@@ -28,10 +28,24 @@ func DecodeSpecFile(r io.Reader) (f SpecFile, err error) {
 		tree, f.Shown = m["spec"], true
 	}
 	var w walker
+	counted := hasCounts(tree)
 	err = decodeTree(tree, &f.Spec, &w)
+	if !counted && f.Spec.Run != nil && f.Spec.HasNoWorkers() {
+		w.warn("workers", "a group has no count, so this run has no workers; write count: 0 if that is meant")
+	}
 	w.warnOfRules(f.Spec.Reach, f.Spec.ReachFrom)
 	f.Warnings = w.warnings
 	return f, err
+}
+
+// hasCounts reports whether each worker group in the tree of a specification states its count.
+func hasCounts(tree any) bool {
+	spec, _ := tree.(map[string]any)
+	groups, _ := spec["workers"].([]any)
+	return !slices.ContainsFunc(groups, func(entry any) bool {
+		group, _ := entry.(map[string]any)
+		return group["count"] == nil
+	})
 }
 
 // ReadSpecFile is [DecodeSpecFile] without the warnings.

@@ -164,7 +164,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 		c.bad(e.Field, e.Value, e.Want)
 	}
 	c.shape("frontend", s.Frontend)
-	c.workers(s.Workers)
+	c.workers(s.Workers, s.Run != nil && s.HasNoWorkers())
 	c.number("minWorkers", s.MinWorkers, 0, WorkersMax)
 	if s.Placement != "" && s.Placement != PlacementSpread && s.Placement != PlacementPack {
 		c.bad("placement", s.Placement, PlacementSpread+" or "+PlacementPack)
@@ -210,7 +210,8 @@ func (c *checker) shape(at string, n NodeShape) {
 	c.nodeLimits(at+".limits", n.Limits)
 }
 
-func (c *checker) workers(groups []WorkerGroup) {
+// workers checks the groups. With frontendAlone, the one that runs jobs is empty.
+func (c *checker) workers(groups []WorkerGroup, frontendAlone bool) {
 	if len(groups) == 0 {
 		c.bad("workers", "", "at least one group, such as {name: compute, count: 4}")
 		return
@@ -223,7 +224,7 @@ func (c *checker) workers(groups []WorkerGroup) {
 	total, countsFine := 0, true
 	for i, g := range groups {
 		at := fmt.Sprintf("workers[%d]", i)
-		c.group(at, g, seen)
+		c.group(at, g, seen, frontendAlone && g.RunsJobs())
 		countsFine = countsFine && g.Most() >= 1 && g.Most() <= WorkersMax
 		total += g.Most()
 	}
@@ -236,7 +237,7 @@ func (c *checker) workers(groups []WorkerGroup) {
 }
 
 // group checks one worker group. seen has the names of those before it.
-func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
+func (c *checker) group(at string, g WorkerGroup, seen map[string]bool, mayBeEmpty bool) {
 	switch {
 	case !groupShape.MatchString(g.Name):
 		c.bad(at+".name", g.Name, wantGroup)
@@ -246,7 +247,7 @@ func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
 		c.bad(at+".name", g.Name, "a name no other group has")
 	}
 	seen[g.Name] = true
-	c.counts(at, g)
+	c.counts(at, g, mayBeEmpty)
 	c.shape(at, g.NodeShape)
 	c.disks(at, g)
 	c.hardware(at, g)

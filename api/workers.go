@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"slices"
 )
 
 // NodeShape is the size of one node.
@@ -23,7 +24,7 @@ func (n NodeShape) Size() NodeShape {
 // WorkerGroup is workers of one shape and one appliance.
 type WorkerGroup struct {
 	Name      string `json:"name,omitempty" change:"never" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
-	Count     int    `json:"count" doc:"1-1000; with upTo also 0"`
+	Count     int    `json:"count" doc:"1-1000; with upTo also 0, and in a run with no other group for jobs"`
 	NodeShape `json:",inline"`
 	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
@@ -35,7 +36,7 @@ type WorkerGroup struct {
 
 	UpTo int `json:"upTo,omitempty" change:"in place" doc:"the group grows to so many workers while jobs wait, as far as calendar, quota and budget allow. These extra workers go when they are idle; default: it does not grow"`
 	// ExtraOnly is false once a group has been decoded, or has got its defaults: its Count is 0 then.
-	ExtraOnly bool `json:"extraOnly,omitempty" change:"in place" doc:"with count: 1 and upTo, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
+	ExtraOnly bool `json:"extraOnly,omitempty" change:"in place" doc:"with count: 1, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
 }
 
 // How workers are laid over hosts.
@@ -114,6 +115,27 @@ func (s Spec) workerCount() (n int) {
 		n += g.Most()
 	}
 	return n
+}
+
+// HasNoWorkers reports whether one group runs jobs, and can have no worker. Only a run may be so.
+func (s Spec) HasNoWorkers() bool {
+	groups := slices.DeleteFunc(slices.Clone(s.Workers), func(g WorkerGroup) bool { return !g.RunsJobs() })
+	return len(groups) == 1 && groups[0].Count == 0 && groups[0].UpTo == 0
+}
+
+// RemainingGroups returns the groups without those that are empty. A run that would have no group for jobs keeps its
+// first one, which gives later workers their shape.
+func (s Spec) RemainingGroups() (left []WorkerGroup) {
+	kept := -1
+	if s.Run != nil && !slices.ContainsFunc(s.Workers, func(g WorkerGroup) bool { return g.RunsJobs() && g.Most() > 0 }) {
+		kept = slices.IndexFunc(s.Workers, WorkerGroup.RunsJobs)
+	}
+	for i, g := range s.Workers {
+		if g.Most() > 0 || i == kept {
+			left = append(left, g)
+		}
+	}
+	return left
 }
 
 // disks checks where a group has its disks.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -24,6 +25,9 @@ func (w *work) cluster(r *model.Reservation) {
 	}
 	w.hardware(r, &c)
 	w.elastic(r, &c)
+	if r.Spec.HasNoWorkers() {
+		c.EmptyGroup = new(r.Spec.Workers[slices.IndexFunc(r.Spec.Workers, api.WorkerGroup.RunsJobs)])
+	}
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range w.mounted(r) {
 		stage := r.StageOf(m.VolumeMount)

@@ -147,10 +147,11 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
-	KeyFileCA         // vcnd restore reads a key file that names CAs
-	PeerProofs        // hosts believe only those Raft peers that prove it
-	SessionACR        // a session records the acr of its login
-	SixthReleaseRolls // hosts have the rolls of release 0.6
+	KeyFileCA          // vcnd restore reads a key file that names CAs
+	PeerProofs         // hosts believe only those Raft peers that prove it
+	RunsWithoutWorkers // a run can have a frontend alone
+	SessionACR         // a session records the acr of its login
+	SixthReleaseRolls  // hosts have the rolls of release 0.6
 )
 
 // in reports whether a log format has the rule.

@@ -380,7 +380,7 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 	if len(by) > 0 {
 		return invalid("%d of the workers that are to leave are not there", len(by))
 	}
-	if staying == 0 && !r.Spec.Elastic() {
+	if staying == 0 && needsWorker(r.Spec) {
 		return invalid("no worker would stay")
 	}
 	return nil

@@ -40,6 +40,9 @@ func LayOut(spec api.Spec) []model.Node {
 	return nodes
 }
 
+// needsWorker reports whether a frontend alone is too little for a specification.
+func needsWorker(spec api.Spec) bool { return !spec.Elastic() && !spec.HasNoWorkers() }
+
 // WithFirmware notes in each node whether its image needs UEFI, and returns the nodes.
 func WithFirmware(nodes []model.Node, uefi bool) []model.Node {
 	for i := range nodes {

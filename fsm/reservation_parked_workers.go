@@ -11,7 +11,7 @@ import (
 // keptWorkers gives a cluster whose disks are kept the workers of a change. The disks of those that go are deleted.
 // Those that come get theirs when the cluster is bound, as workers do that have lost their disks.
 func (c ReservationChange) keptWorkers(t *tx, r *model.Reservation) error {
-	omitsWorkers := len(c.Nodes) == 0 || len(c.Nodes) == 1 && !r.Spec.Elastic()
+	omitsWorkers := len(c.Nodes) == 0 || len(c.Nodes) == 1 && needsWorker(r.Spec)
 	if !t.has(parkedResize) || omitsWorkers {
 		return nil
 	}

@@ -110,7 +110,7 @@ func (f *reserveFlags) registerBooking(c *cobra.Command) {
 	f.register(c)
 	f.slot.RegisterEnd(fl)
 	f.slot.registerRepeat(fl)
-	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000; with --up-to also 0")
+	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000; with --up-to, or for a run, also 0")
 	fl.BoolVar(&f.partial, "partial", false, "of a series: book those dates that fit, and say which do not")
 	fl.Var((*app.QuantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")
 	app.LengthVar(fl, &f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")

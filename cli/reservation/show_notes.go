@@ -139,6 +139,9 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 			pairs = append(pairs, "Autoscaling", fmt.Sprintf("%s, from %d to %d workers", g.Name, g.Count, g.UpTo))
 		}
 	}
+	if r.Spec.HasNoWorkers() {
+		pairs = append(pairs, "Workers", "none")
+	}
 	if r.Waiting != nil {
 		pairs = append(pairs, "Waiting", r.Waiting.Text(a.ClockTime))
 	}

@@ -174,7 +174,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	}
 	frontend := spec.Frontend
 	spec = spec.Defaults()
-	if errs := ofList(a, append(spec.Validate(), spec.ExpiredKeys(a.Now())...), spec); len(errs) > 0 {
+	if errs := ofList(a, append(specErrors(spec, command == runCommand), spec.ExpiredKeys(a.Now())...), spec); len(errs) > 0 {
 		if f.file == "" {
 			return spec, app.Usage("invalid reservation", "Try: "+command+" --help", toFlags(errs)...)
 		}
@@ -191,6 +191,17 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	warnOfUserData(a, spec, set)
 	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 	return spec, nil
+}
+
+// runCommand completes a specification with its run after specOf, and checks it again.
+const runCommand = "vcnctl run"
+
+// specErrors validates a specification. One that is yet to get its run may have no workers.
+func specErrors(spec api.Spec, getsRun bool) []api.FieldError {
+	return slices.DeleteFunc(spec.Validate(), func(e api.FieldError) bool {
+		isEmptyGroup := strings.HasSuffix(e.Field, "].count") && e.Value == "0"
+		return getsRun && isEmptyGroup && spec.HasNoWorkers()
+	})
 }
 
 func warnOfUserData(a *app.App, spec api.Spec, set *pflag.FlagSet) {

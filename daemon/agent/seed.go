@@ -134,11 +134,7 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		}
 		out.Nodes = append(out.Nodes, node)
 	}
-	for _, g := range c.Elastic {
-		for _, name := range model.FreeNames(g.Name, c.Nodes, model.Room(g, c.Nodes)) {
-			out.Spare = append(out.Spare, nodeData(c, model.WorkerOf(g, "", name)))
-		}
-	}
+	out.Spare = spareNodes(c)
 	for _, u := range c.Users {
 		if u.Gone {
 			out.Gone = append(out.Gone, u.Name)
@@ -161,6 +157,23 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		out.Exposed = append(out.Exposed, rolls.Ports{Protocol: p.Protocol, Range: ports})
 	}
 	return out, nil
+}
+
+// spareNodes returns the workers that schedulers know although the cluster does not have them. A run without workers
+// has one that never comes, because Slurm does not start without any.
+func spareNodes(c model.ClusterWork) (spare []rolls.Node) {
+	add := func(g api.WorkerGroup, count int) {
+		for _, name := range model.FreeNames(g.Name, c.Nodes, count) {
+			spare = append(spare, nodeData(c, model.WorkerOf(g, "", name)))
+		}
+	}
+	for _, g := range c.Elastic {
+		add(g, model.Room(g, c.Nodes))
+	}
+	if c.EmptyGroup != nil {
+		add(*c.EmptyGroup, 1)
+	}
+	return spare
 }
 
 // nodeData returns a node of a cluster without its addresses.

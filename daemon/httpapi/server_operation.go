@@ -56,7 +56,7 @@ func apiConfig() huma.Config {
 // workerGroup is api.WorkerGroup as encoding/json reads it, for the schema.
 type workerGroup struct {
 	Name  string `json:"name,omitempty" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
-	Count int    `json:"count" minimum:"0" maximum:"1000" doc:"1-1000; with upTo also 0"`
+	Count int    `json:"count" minimum:"0" maximum:"1000" doc:"1-1000; with upTo also 0, and in a run with no other group for jobs"`
 	api.NodeShape
 	Appliance string `json:"appliance,omitempty" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" enum:"clone,network" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
@@ -67,7 +67,7 @@ type workerGroup struct {
 	Dedicated bool        `json:"dedicated,omitempty" doc:"each worker has whole cores to itself, and huge pages, on the NUMA node of its devices; cpus must be even; default false"`
 
 	UpTo      int  `json:"upTo,omitempty" doc:"the group grows to so many workers while jobs wait, as far as calendar, quota and budget allow. These extra workers go when they are idle; default: it does not grow"`
-	ExtraOnly bool `json:"extraOnly,omitempty" doc:"with count: 1 and upTo, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
+	ExtraOnly bool `json:"extraOnly,omitempty" doc:"with count: 1, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
 }
 
 // quantity is api.Quantity's schema.

@@ -217,15 +217,13 @@ func (w *changePlan) setCounts(leaving map[string]bool) error {
 			count[n.Group]++
 		}
 	}
-	total := 0
 	w.cmd.Spec.Workers = slices.Clone(w.cmd.Spec.Workers)
 	for i := range w.cmd.Spec.Workers {
 		g := &w.cmd.Spec.Workers[i]
 		g.Count = count[g.Name]
-		total += g.Most()
 	}
-	w.cmd.Spec.Workers = slices.DeleteFunc(w.cmd.Spec.Workers, func(g api.WorkerGroup) bool { return g.Most() == 0 })
-	if total == 0 {
+	w.cmd.Spec.Workers = w.cmd.Spec.RemainingGroups()
+	if len(w.cmd.Spec.Workers) == 0 {
 		return w.conflict("no worker would stay", wording.Do("keep one, or release it"))
 	}
 	return nil

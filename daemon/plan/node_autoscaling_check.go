@@ -44,7 +44,7 @@ func (w *changePlan) elastic() error {
 		w.note("workers."+g.Name+".upTo", text(was.UpTo), text(g.UpTo), api.HowInPlace, "")
 	}
 	for _, g := range w.r.Spec.Workers {
-		if g.Count == 0 && !slices.ContainsFunc(w.cmd.Spec.Workers, func(o api.WorkerGroup) bool { return o.Name == g.Name }) {
+		if g.Count == 0 && g.UpTo > 0 && !slices.ContainsFunc(w.cmd.Spec.Workers, func(o api.WorkerGroup) bool { return o.Name == g.Name }) {
 			w.note("workers."+g.Name+".upTo", strconv.Itoa(g.UpTo), "", api.HowInPlace, "the group goes")
 		}
 	}

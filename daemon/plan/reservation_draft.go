@@ -121,6 +121,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers), d.checkElastic(r.state.View())); err != nil {
 		return nil, err
 	}
+	if err := checkNoWorkers(r.state.View(), spec, d.rolls); err != nil {
+		return nil, err
+	}
 	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
 	d.nodes, d.users = d.layOut(), fsm.Accounts(spec)
 	return d, d.giveID()

@@ -151,7 +151,10 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 	}
 	spec.Reach, spec.ReachFrom = r.state.View().Perimeter(date.Project, &date.Spec).Texts() // the project may be narrower by now
 	run := spec.Run
-	spec.Run = nil
+	if run != nil {
+		spec.Run = new(*run)
+		spec.Run.User = ""
+	}
 	d, err := r.newDraft(spec, owner)
 	if err == nil {
 		d.spec.Run = run

@@ -44,6 +44,8 @@ func (b clusterBody) WorkerSizes() []string {
 		switch {
 		case b.Opens != "":
 			text = "none between dates"
+		case g.Most() == 0:
+			text = "none: the command runs on the frontend"
 		case g.Count == 0:
 			text = fmt.Sprintf("only while jobs wait: up to %d × %s", g.UpTo, shapeWords(g.NodeShape))
 		case g.UpTo > 0:

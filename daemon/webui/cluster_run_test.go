@@ -26,3 +26,11 @@ func TestThePageHasTheOutcomeOfARunAndItsLogForMembers(t *testing.T) {
 		t.Errorf("a viewer sees:\n%s", seen.text)
 	}
 }
+
+func TestThePageSaysThatARunHasNoWorkers(t *testing.T) {
+	s, spec := newStage(t, controltest.Options{}), controltest.Spec("lab", 0)
+	spec.Run = &api.Run{Command: []string{"wc", "-l"}}
+	c := s.reserve(spec)
+	s.Settle()
+	s.visitor(s.token(c.Project)).get(page(c)).wants(t, "none: the command runs on the frontend")
+}

@@ -243,6 +243,8 @@ type ClusterWork struct {
 	UserData string `json:",omitempty"`
 	// Elastic are the groups that follow the queue.
 	Elastic []api.WorkerGroup `json:",omitempty"`
+	// EmptyGroup is that of a run without workers.
+	EmptyGroup *api.WorkerGroup `json:",omitzero"`
 	// End, Ends and Drain are for the frontend's host alone; zero elsewhere.
 	End   time.Time            // of the slot
 	Ends  map[string]time.Time `json:",omitempty"` // of extra workers

@@ -1,0 +1,28 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// checkNoWorkers refuses a run without workers where hosts or rolls could not start its frontend.
+func checkNoWorkers(v *fsm.View, spec api.Spec, rolls []string) error {
+	if !spec.HasNoWorkers() {
+		return nil
+	}
+	if !v.Uses(fsm.RunsWithoutWorkers) {
+		return fmt.Errorf("a run without workers: %w", fsm.ErrFormat)
+	}
+	refuse := func(detail, want string) error {
+		return invalid(detail, []api.FieldError{{Field: "rolls", Value: strings.Join(spec.Rolls, " "), Want: want}})
+	}
+	if hasRoll(rolls, api.ScratchGroup) && spec.ScratchSpace() == nil {
+		return refuse("without workers, no node could keep the files of /scratch", "no roll scratch, or /scratch on data nodes (scratch.size)")
+	}
+	return nil
+}
+
+func (w *changePlan) noWorkers() error { return checkNoWorkers(w.v, w.cmd.Spec, w.cmd.Rolls) }

@@ -57,3 +57,19 @@ func TestBlueprintsAreValidWithEachOfTheirOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestDescriptionIsTheFirstCommentThatAPersonWrote(t *testing.T) {
+	for head, want := range map[string]string{
+		"# R with Slurm.\n# more\n":                                                 "R with Slurm",
+		"---\n# R with Slurm\n":                                                     "R with Slurm",
+		"\ufeff\r\n\r\n# R with Slurm\r\n":                                          "R with Slurm",
+		"#\n# Ansible managed\n#\n\n---\n# R with Slurm\n":                          "R with Slurm",
+		"# This file is managed by Puppet. DO NOT EDIT.\n# ====\n## R with Slurm\n": "R with Slurm",
+		"# Ansible managed\n":                                                       "Ansible managed",
+		"title: R\n# two workers\n":                                                 "",
+	} {
+		if b, err := Read("stats", head+"name: stats\n"); err != nil || b.Description != want {
+			t.Errorf("%q gives %q, want %q; error: %v", head, b.Description, want, err)
+		}
+	}
+}

@@ -38,12 +38,3 @@ func SpecOf(e api.CatalogueEntry) (api.Spec, error) {
 	b, err := Read(e.Name, e.Text)
 	return b.Spec, err
 }
-
-// descriptionOf returns the comment in the first line, if there is one.
-func descriptionOf(text string) string {
-	first, _, _ := strings.Cut(text, "\n")
-	if comment, found := strings.CutPrefix(first, "#"); found {
-		return strings.TrimSuffix(strings.TrimSpace(comment), ".")
-	}
-	return ""
-}

@@ -16,8 +16,8 @@ import (
 
 // Catalogue is the same on all voters. That of the leader counts.
 type Catalogue struct {
-	// Add lists the files of the site's own blueprints. Each is a specification without users, whose first line is a
-	// comment that describes it; default: none.
+	// Add lists the files of the site's own blueprints. Each is a specification without users, whose first
+	// comment describes it; default: none.
 	Add  []string `json:"add,omitempty"`
 	Hide []string `json:"hide,omitempty"` // some of notebook, gpu, mpi, autoscaling and course; default: none
 	// BuildImages has the images of all entries built ahead, and kept; default: the first booking builds them.

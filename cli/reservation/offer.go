@@ -280,7 +280,7 @@ func offerReleaseCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Give it back", "vcnctl offer release ID"),
 		Args:    app.ExactArgs(1, "the ID of an offer"),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			_, err := app.Ask(ctx, a, "the release", func(c *client.Client) (struct{}, error) { return struct{}{}, c.ReleaseOffer(ctx, args[0]) })
+			_, err := app.Ask(ctx, a, "the release", func(c *client.Client) (struct{}, error) { return struct{}{}, releaseOffer(ctx, a, c, args[0]) })
 			if err != nil {
 				return offerGone(err)
 			}
@@ -289,6 +289,20 @@ func offerReleaseCommand(a *app.App) *cobra.Command {
 			}{args[0]}, func() { fmt.Fprintf(a.Stdout, "Released the hold of %s.\n", app.OneLine(args[0])) })
 		}),
 	}
+}
+
+// releaseOffer keeps to --project. A host cannot tell that flag from the project of a context, which does not limit ids.
+func releaseOffer(ctx context.Context, a *app.App, c *client.Client, id string) error {
+	if project := a.Flags.Project; a.Flags.ProjectGiven && project != "" {
+		o, err := c.Offer(ctx, id)
+		if err != nil {
+			return err
+		}
+		if o.Project != project {
+			return app.Conflict(fmt.Sprintf("the offer %s is of project %s, not of %s", o.ID, o.Project, project), "Nothing was released. See those of "+project+": vcnctl offer list --project "+project)
+		}
+	}
+	return c.ReleaseOffer(ctx, id)
 }
 
 // offerGone says what to do about an offer that is not there, instead of what

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -25,9 +26,15 @@ func (s bookingRoutes) registerOffers() {
 		"With all its alternatives. 409 with code expired: it is not held any more.", 204, caller.Book, http.StatusNotFound, http.StatusConflict)), s.releaseOffer)
 }
 
-func (s bookingRoutes) listOffers(ctx context.Context, _ *nothing) (*listOf[api.Offer], error) {
+type listOffersIn struct {
+	// Project is the one that the request has chosen. A person's default project narrows nothing: the pages show all.
+	Project string `header:"X-Vcn-Project" hidden:"true"`
+}
+
+func (s bookingRoutes) listOffers(ctx context.Context, in *listOffersIn) (*listOf[api.Offer], error) {
 	index := s.cfg.State.View().Index() // read first: what follows is of this state or a later one
-	return listAt(index, s.control.HeldOffers(callerOf(ctx))), nil
+	offers := slices.DeleteFunc(s.control.HeldOffers(callerOf(ctx)), func(o api.Offer) bool { return in.Project != "" && o.Project != in.Project })
+	return listAt(index, offers), nil
 }
 
 type keyedIn struct {

@@ -162,7 +162,11 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 		l, ok := v.([]any)
 		if !ok {
 			shown := cut(rule.shown(v), keyHeadMax)
-			w.bad(path, shown, wantList(shown, plainText(v)))
+			want := wantList(shown, plainText(v))
+			if line, isText := v.(string); isText && rule.line {
+				want = wantCommandList(line)
+			}
+			w.bad(path, shown, want)
 			return nil
 		}
 		for i := range l {

@@ -22,6 +22,7 @@ type fieldRule struct {
 	length  bool               // of text: it is a length of time
 	rate    bool               // of sizes: they are bytes a second
 	single  bool               // of lists: one text may stand for the list, as in "reach: none"
+	line    bool               // of lists: they are the words of a command line
 	notZero string             // of sizes: what is right, where writing 0 would silently mean the default
 
 	show func(string) string                       // what may be repeated of a wrong value; nil: Hide
@@ -68,7 +69,7 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"reachFrom": {want: wantReach, single: true},
 	},
 	reflect.TypeFor[Run](): {
-		"command": {want: wantRunCommand, numbers: true},
+		"command": {want: wantRunCommand, numbers: true, line: true},
 		"user":    {want: "one of the cluster's accounts"},
 		"dir":     {want: wantRunPath, numbers: true},
 		"fetch":   {want: wantRunFetch, numbers: true, single: true},

@@ -189,11 +189,14 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 		tellBlueprint(a, f.blueprint, spec)
 	}
 	warnOfUserData(a, spec, set)
+	if warning := spec.Run.CommandWarning(); warning != "" && command != runCommand {
+		a.Note("%s", warning)
+	}
 	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 	return spec, nil
 }
 
-// runCommand completes a specification with its run after specOf, and checks it again.
+// runCommand completes a specification with its run after specOf, and checks that itself.
 const runCommand = "vcnctl run"
 
 // specErrors validates a specification. One that is yet to get its run may have no workers.

@@ -19,6 +19,7 @@ type domain struct {
 	seen    hostops.Domain
 	foreign bool
 	run     int     // which of the node's, among all hosts
+	boot    int     // the run with which its kernel started
 	frozen  *memory // while Send or Receive has left it paused
 	ready   *time.Timer
 	devices []int // which attachment each disk was when it started; 0: none
@@ -135,6 +136,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	}
 	d = h.define(s)
 	d.run = h.cfg.Fabric.began(k, nil)
+	d.boot = d.run
 	h.bootTimer(k, d)
 	h.changed()
 	return nil

@@ -14,6 +14,7 @@ import (
 type memory struct {
 	Node  string // reservation/node
 	Run   int    // which run of the node it is of, among all hosts
+	Boot  int    // the run with which its kernel started
 	Ready bool
 	CPU   CPU
 	Data  []string // serial numbers of its data disks, sorted
@@ -31,7 +32,7 @@ func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer
 		h.mu.Unlock()
 		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
 	}
-	m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready, CPU: d.cpu, Data: slices.Sorted(slices.Values(d.seen.Data))}
+	m := &memory{Node: k, Run: d.run, Boot: d.boot, Ready: d.seen.Ready, CPU: d.cpu, Data: slices.Sorted(slices.Values(d.seen.Data))}
 	d.off(hostops.DomainPaused, "paused for a migration")
 	d.frozen, d.seen.Sent = m, true
 	h.changed()
@@ -71,7 +72,7 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	m.CPU.QEMU = h.cpu.QEMU
 	d.setCPU(m.CPU)
 	d.off(hostops.DomainPaused, "paused after a migration")
-	d.frozen = &m
+	d.frozen, d.boot = &m, m.Boot
 	h.changed()
 	return nil
 }
@@ -105,6 +106,16 @@ func (f domains) Resume(ctx context.Context, reservation, node string) error {
 	}
 	h.changed()
 	return nil
+}
+
+// Boot returns a number that is new with each start of a node's kernel, and that a migration keeps.
+func (h *Host) Boot(reservation, node string) int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if d := h.domains[key(reservation, node)]; d != nil {
+		return d.boot
+	}
+	return 0
 }
 
 // began counts the runs of a node. A guest that goes on from an old memory would find another disk

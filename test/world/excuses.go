@@ -12,6 +12,7 @@ const (
 	lostRoom        excuse = "booking without room"
 	lostMail        excuse = "lost message"
 	lostUsage       excuse = "lost usage"
+	forgottenRun    excuse = "forgotten run"
 	remadeDisk      excuse = "disk made again"
 	postponedExpiry excuse = "expiry beyond the quota"
 	idleDenial      excuse = "revocation without effect"
@@ -26,6 +27,7 @@ var excuseReasons = map[excuse]string{
 	lostRoom:        "what the hosts brought back has its room",
 	lostMail:        "its event was after the snapshot, and it was not delivered before the restore",
 	lostUsage:       "the ledger goes on from the snapshot",
+	forgottenRun:    "its start or its outcome was after the snapshot, and the restored state does not know of it",
 	remadeDisk:      "it was made after the snapshot, and was rightly removed or lost with its host",
 	postponedExpiry: "an outage postpones it, whatever the quota is",
 	idleDenial:      "it changed nothing after one restore, so no trail has it for the next",

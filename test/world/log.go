@@ -48,6 +48,9 @@ const viewsKept = 8
 
 func typeOf(cmd []byte) fsm.Type { return fsm.Type(binary.BigEndian.Uint16(cmd[1:])) }
 
+// bodyOf returns the JSON of a command, which follows its format, type and time.
+func bodyOf(cmd []byte) []byte { return cmd[1+2+8:] }
+
 // commit applies all that is pending up to e.
 func (l *log) commit(e *entry) {
 	for !e.done {

@@ -125,6 +125,7 @@ func (w *World) endRecovery() {
 	w.guests = slices.DeleteFunc(w.guests, func(g guest) bool {
 		return w.excuseIf(!g.restsIn(r.survivor(g.Reservation)), lostChange)
 	})
+	w.runs.noteRestore(r.saved)
 	w.excuseIf(len(w.books) > 0, lostUsage)
 	clear(w.books)
 	clear(w.budgets.ran)

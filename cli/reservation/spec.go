@@ -188,11 +188,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	if f.blueprint != "" {
 		tellBlueprint(a, f.blueprint, spec)
 	}
-	warnOfUserData(a, spec, set)
-	if warning := spec.Run.CommandWarning(); warning != "" && command != runCommand {
-		a.Note("%s", warning)
-	}
-	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
+	warnOfSpec(ctx, a, spec, set, command)
 	return spec, nil
 }
 
@@ -205,6 +201,15 @@ func specErrors(spec api.Spec, getsRun bool) []api.FieldError {
 		isEmptyGroup := strings.HasSuffix(e.Field, "].count") && e.Value == "0"
 		return getsRun && isEmptyGroup && spec.HasNoWorkers()
 	})
+}
+
+// warnOfSpec notes what is valid, and probably not meant.
+func warnOfSpec(ctx context.Context, a *app.App, spec api.Spec, set *pflag.FlagSet, command string) {
+	warnOfUserData(a, spec, set)
+	if warning := spec.Run.CommandWarning(); warning != "" && command != runCommand {
+		a.Note("%s", warning)
+	}
+	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 }
 
 func warnOfUserData(a *app.App, spec api.Spec, set *pflag.FlagSet) {

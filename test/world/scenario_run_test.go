@@ -42,6 +42,14 @@ func (s *scenario) blankHomes() {
 	powerOn()
 }
 
+// startAndReleaseOtherCluster gives hosts new assignments, which no longer have the records of an earlier cluster.
+func (s *scenario) startAndReleaseOtherCluster() {
+	spec := labWith()
+	spec.Name = "other"
+	s.startCluster(spec)
+	s.releaseCluster()
+}
+
 func TestRunEndsWithTheStatusOfItsCommand(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.startRun(10*time.Minute, 3)
@@ -75,5 +83,25 @@ func TestCommandRunsOnThroughARestoreThatMissedItsStart(t *testing.T) {
 		restore()
 		s.fixSite()
 		s.wantOutcome(api.RunSucceeded, 0)
+	})
+}
+
+func TestOnlyARestoreThatForgetsARunExcusesItsSecondStart(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.runs.equipFrontends()
+		spec := labWithRun(10*time.Minute, 0)
+		spec.Slot.Start = time.Now().Add(time.Hour).Format(time.RFC3339)
+		s.bookCluster(spec)
+		restore := s.saveState()
+		s.wantOutcome(api.RunSucceeded, 0)
+		s.waitFor("the end of the cluster", func() bool { return !s.cluster().Live() })
+		run := s.id
+		s.startAndReleaseOtherCluster()
+		s.id = run
+		restore()
+		s.fixSite()
+		s.waitFor("an outcome", func() bool { return s.cluster().Run.Status.State.Finished() })
+		starts := s.runs.frontendOf(s.id).starts
+		s.require(s.excused[forgottenRun] == (starts > 1), "the command has started %d times, and the excuses are %v", starts, s.excused)
 	})
 }

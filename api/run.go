@@ -33,6 +33,9 @@ type Run struct {
 	Dir     string   `json:"dir,omitempty" doc:"where it runs; a relative path begins at the account's home; default: the home"`
 	Fetch   []string `json:"fetch,omitempty" doc:"what vcnctl run fetches from dir, at most 50 paths with wildcards; default: all that is new or changed since the upload"`
 	Upload  string   `json:"upload,omitempty" doc:"the command starts only if the home has a file of this name in .vcn-uploads. vcnctl run makes it after its upload; default: it waits for nothing"`
+
+	Variables        bool `json:"variables,omitempty" doc:"the command gets the environment variables of the file .vcn-uploads/UPLOAD.env in the home: NAME=VALUE, each ended by NUL. vcnctl run sends it with its upload"`
+	IgnoreFailedJobs bool `json:"ignoreFailedJobs,omitempty" doc:"the command's status alone decides the outcome, as a workflow that retries its jobs needs it"`
 }
 
 // RunState says how far a [Run] is.
@@ -92,6 +95,9 @@ func (c *checker) run(s Spec) {
 	if r.Upload != "" && !nameShape.MatchString(r.Upload) {
 		c.bad("run.upload", r.Upload, wantName)
 	}
+	if r.Variables && r.Upload == "" {
+		c.bad("run.variables", "true", "nothing without run.upload: pass variables with vcnctl run --env")
+	}
 	if len(r.Fetch) > RunFetchMax {
 		c.bad("run.fetch", fmt.Sprintf("%d paths", len(r.Fetch)), fmt.Sprintf("at most %d: name their directory, or use wildcards", RunFetchMax))
 	}
@@ -109,7 +115,8 @@ func sameRun(booked, asked *Run) bool {
 		return booked == asked
 	}
 	samePlace := booked.User == cmp.Or(asked.User, booked.User) && booked.Dir == asked.Dir && booked.Upload == asked.Upload
-	return samePlace && slices.Equal(booked.Command, asked.Command) && slices.Equal(booked.Fetch, asked.Fetch)
+	sameRules := booked.Variables == asked.Variables && booked.IgnoreFailedJobs == asked.IgnoreFailedJobs
+	return samePlace && sameRules && slices.Equal(booked.Command, asked.Command) && slices.Equal(booked.Fetch, asked.Fetch)
 }
 
 // Line returns the command as one would type it in a shell. It is empty for nil.

@@ -32,7 +32,8 @@ func (w *work) run(r *model.Reservation) {
 		w.a.Runs = map[string]model.RunWork{}
 	}
 	noWorkerWouldHelp := r.Waiting.Reason != "" && r.Waiting.Workers == 0 && !r.HasExtras() // which may still boot
-	w.a.Runs[r.ID] = model.RunWork{Run: *r.Spec.Run, Started: !r.Run.Status.Started.IsZero(), MayGrow: r.Spec.Elastic() && !noWorkerWouldHelp}
+	w.a.Runs[r.ID] = model.RunWork{Run: *r.Spec.Run, Started: !r.Run.Status.Started.IsZero(), MayGrow: r.Spec.Elastic() && !noWorkerWouldHelp,
+		Repeats: r.Series != ""}
 }
 
 // trackRun brings the reservation up to what its frontend says of the run.

@@ -26,6 +26,7 @@ var fieldWords = map[string]string{
 	"storage": "Class of storage", "homeStorage": "Class of storage for the homes",
 	"os": "System", "rolls": "Software", "packages": "More packages", "image": "Imported image", "userData": "User data",
 	"run.command": "Command", "run.user": "Account of the command", "run.dir": "Directory of the command", "run.fetch": "Results", "run.upload": "Upload",
+	"run.variables": "Variables of the command", "run.ignoreFailedJobs": "Ignore failed jobs",
 	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
 	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "volumes.readOnly": "Read-only", "expose": "Open ports",
 	"reach": "May reach", "reachFrom": "Reached from", "shares": "Shares", "shares.name": "Share", "shares.mount": "Directory of the share",

@@ -78,7 +78,8 @@ func (a *Agent) askRun(ctx context.Context, n model.NodeWork, work model.RunWork
 	ctx, cancel := context.WithTimeout(ctx, runWait+queueGrace)
 	defer cancel()
 	order, _ := json.Marshal(guestapi.RunOrder{ID: n.Reservation, User: work.User, Dir: work.Dir, Command: work.Command, // it has only texts
-		Upload: work.Upload, Started: work.Started, MayGrow: work.MayGrow, Known: mark})
+		Upload: work.Upload, Started: work.Started, MayGrow: work.MayGrow, Known: mark,
+		Variables: work.Variables, Repeats: work.Repeats, IgnoreFailedJobs: work.IgnoreFailedJobs})
 	out, err := a.inGuest(ctx, n, order, guestapi.Run.Path(), "order", fmt.Sprint(runWait.Seconds()))
 	status, answered := guestapi.ParseRunStatus(out)
 	a.mu.Lock()

@@ -9,6 +9,9 @@ import (
 	"vcn/rolls/guestapi"
 )
 
+// usersOfFifthRelease can start a run, but its images may have the vcn-guest of release 0.5.
+const usersOfFifthRelease = "users@1.4"
+
 // withRunUser returns the run of a specification with its account named, so that no later change of accounts gives
 // the command to somebody else.
 func withRunUser(spec api.Spec, owner string) (*api.Run, error) {
@@ -34,6 +37,10 @@ func (d *draft) checkRunRolls() error {
 	}
 	if !slices.Contains(frontend.Abilities(), guestapi.Run) {
 		return refuse("its rolls cannot start a command", "the roll users in version 1.4 or later, which needs hosts of release 0.5")
+	}
+	needsSixthRelease := d.spec.Run.Variables || d.spec.Run.IgnoreFailedJobs
+	if needsSixthRelease && slices.Contains(frontend.Names(), usersOfFifthRelease) {
+		return refuse("its rolls cannot pass variables or ignore failed jobs", "the roll users in version 1.5 or later, which needs hosts of release 0.6")
 	}
 	if roll := frontend.SchedulerWithoutJobsHook(); roll != nil {
 		return refuse("the roll "+roll.ID()+" cannot tell when its queue is empty, so the cluster would end under its jobs", "slurm without a version, or no scheduler")

@@ -26,6 +26,8 @@ type RunWork struct {
 	Started bool `json:",omitzero"`
 	// MayGrow says that waiting jobs may still get extra workers.
 	MayGrow bool `json:",omitzero"`
+	// Repeats says that it is a date of a series, whose other dates need the same upload.
+	Repeats bool `json:",omitzero"`
 }
 
 // RunReport is what a frontend says of its run.

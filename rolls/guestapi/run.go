@@ -12,8 +12,25 @@ import (
 // JobsHooks has a program of each scheduler that tells a run of its jobs.
 const JobsHooks = Dir + "jobs.d/"
 
-// UploadsDir, in a home, has an empty file for each upload that is complete.
-const UploadsDir = ".vcn-uploads/"
+// Directories in the home of a run's account.
+const (
+	// UploadsDir has an empty file for each upload that is complete.
+	UploadsDir = ".vcn-uploads/"
+	// KeptDir has a directory for each run that has moved files out of its way.
+	KeptDir = "vcn-kept/"
+)
+
+// RunVariablesFile returns the file in the home that has the variables of an upload: NAME=VALUE, each ended by NUL.
+func RunVariablesFile(upload string) string { return UploadsDir + upload + ".env" }
+
+// RunsDir, in the homes, has files whose names are a run's id and a suffix.
+const (
+	RunsDir = ".vcn-runs/"
+	// RunStartSuffix names an empty file that is made just before the command starts.
+	RunStartSuffix = ".start"
+	// RunJobsSuffix names a directory. A job that starts links its output files there, as JOB.out and JOB.err.
+	RunJobsSuffix = ".jobs"
+)
 
 // RunOrder is the input of "run order", as JSON.
 type RunOrder struct {
@@ -24,6 +41,10 @@ type RunOrder struct {
 	Started   bool   // a frontend has reported the start before
 	MayGrow   bool   // waiting jobs may get extra workers
 	Known     string // the Mark that is no news
+
+	Variables        bool `json:",omitzero"` // the upload has a RunVariablesFile
+	Repeats          bool `json:",omitzero"` // other runs need that file, too
+	IgnoreFailedJobs bool `json:",omitzero"`
 }
 
 // RunState is one of those states of the API's runs that a frontend can know of.
@@ -87,12 +108,22 @@ func printable(text string) string {
 	}, text)
 }
 
-// RunEvent is a line of the output of "run attach", as JSON. It has either Output or Status. A Status comes after all
-// output so far: once at the start, and with each change.
+// RunEvent is a line of the output of "run attach", as JSON. It has one of Output, Job and Status. A Status comes after
+// all output so far: once at the start, and with each change.
 type RunEvent struct {
 	Output   []byte     `json:",omitempty"`
+	Job      *JobOutput `json:",omitempty"`
 	Status   *RunStatus `json:",omitempty"`
 	Uploaded bool       `json:",omitzero"` // with Status: the command need not wait for files
+
+	FailedJobs []string `json:",omitempty"` // with Status: the ids of the first jobs that have failed
+}
+
+// JobOutput is what a job has written since the last event. It has either Lines or Note.
+type JobOutput struct {
+	ID    string
+	Lines []byte `json:",omitempty"`
+	Note  string `json:",omitempty"` // what is not shown, for people
 }
 
 // The input of "run attach" is a line at least every RunHeartbeat. The line RunUploaded says that all files are sent.

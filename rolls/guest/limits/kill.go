@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"vcn/rolls/guest/node"
 	"vcn/rolls/guestapi"
 )
 
@@ -43,6 +44,15 @@ func (l *Limiter) EndPrograms(account string) error {
 		return fmt.Errorf("some programs of %s have not ended yet: they may wait for a disk", account)
 	}
 	return nil
+}
+
+// EndedForMemory returns when an account last lost a program for its memory, or the zero time.
+func EndedForMemory(n node.Node, account string) time.Time {
+	info, err := os.Stat(n.Path(notesDir + account))
+	if cause, _, _ := strings.Cut(n.Text(notesDir+account), "\n"); err != nil || guestapi.KillCause(cause) != guestapi.KilledForMemory {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // endLargestProgram ends what has most of a slice's memory, and reports whether the slice had a program.

@@ -59,13 +59,21 @@ func (a Attachment) sendEvents(n node.Node, out io.Writer) error {
 	fmt.Fprintln(out) // the login may have printed half a line
 	events, buffer := json.NewEncoder(out), make([]byte, 32<<10)
 	last := guestapi.RunEvent{Status: &guestapi.RunStatus{}}
+	jobs := newJobFollower(n.Path(jobsDir(a.ID)), currentRecord(n, a.ID).Finished(), time.Now())
 	for ; ; time.Sleep(pollEvery) {
 		// The status is read first, so the log is whole when an outcome is sent.
-		now := guestapi.RunEvent{Status: new(currentStatus(n, a.ID)), Uploaded: isUploaded(n, a.User, a.Upload)}
+		r := currentRecord(n, a.ID)
+		now := guestapi.RunEvent{Status: &r.RunStatus, Uploaded: isUploaded(n, a.User, a.Upload), FailedJobs: r.FailedJobs}
+		isNews := *now.Status != *last.Status || now.Uploaded != last.Uploaded
 		if err := a.sendOutput(n, events, buffer); err != nil {
 			return err
 		}
-		if *now.Status == *last.Status && now.Uploaded == last.Uploaded {
+		for _, output := range jobs.poll(time.Now(), r.Finished()) {
+			if err := events.Encode(guestapi.RunEvent{Job: &output}); err != nil {
+				return err
+			}
+		}
+		if !isNews {
 			continue
 		}
 		if err := events.Encode(now); err != nil {

@@ -4,6 +4,8 @@
 //	                   ▲                                     │    └──▶ the schedulers' hooks in jobs.d
 //	                   └──────────── record, log ◀───────────┘
 //	vcnctl ── ssh ──▶ Attach ◀─────────────┘
+//	                    ▲
+//	                    └── links to their output files ◀── jobs
 //
 // The record and the log are in the homes, so they outlast the frontend and the cluster.
 //

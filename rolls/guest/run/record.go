@@ -16,7 +16,7 @@ import (
 
 const (
 	homesDir   = "/home/"
-	recordsDir = homesDir + ".vcn-runs/"
+	recordsDir = homesDir + guestapi.RunsDir
 	// liveDir has the order, and the record as of this boot.
 	liveDir   = "/run/vcn-run/"
 	orderFile = liveDir + "order"
@@ -32,11 +32,15 @@ type record struct {
 	Interrupted  bool // nobody has seen the command's end
 	Restarted    bool
 	Failures     []string // the first jobs that have failed
+	FailedJobs   []string // their ids
 	FailureCount int
+	LackedMemory bool // a program on the frontend was ended for its memory
 }
 
 func logFile(id string) string    { return recordsDir + id + ".log" }
 func recordFile(id string) string { return recordsDir + id + ".json" }
+func startMark(id string) string  { return recordsDir + id + guestapi.RunStartSuffix }
+func jobsDir(id string) string    { return recordsDir + id + guestapi.RunJobsSuffix + "/" }
 
 func readRecord(n node.Node, file string) (r record, found bool) {
 	if json.Unmarshal([]byte(n.Text(file)), &r) != nil {
@@ -45,13 +49,13 @@ func readRecord(n node.Node, file string) (r record, found bool) {
 	return r, true
 }
 
-// currentStatus also finds the status of a run whose cluster has ended.
-func currentStatus(n node.Node, id string) guestapi.RunStatus {
+// currentRecord also finds the record of a run whose cluster has ended.
+func currentRecord(n node.Node, id string) record {
 	r, found := readRecord(n, liveDir+id)
 	if !found {
 		r, _ = readRecord(n, recordFile(id))
 	}
-	return r.RunStatus
+	return r
 }
 
 func (r record) encode() []byte {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
+	"vcn/rolls/guest/limits"
 	"vcn/rolls/guest/node"
 	"vcn/rolls/guestapi"
 )
@@ -35,6 +35,8 @@ type supervisor struct {
 	node     node.Node
 	order    guestapi.RunOrder
 	timeouts Timeouts
+	began    time.Time
+	log      *commandLog     // nil if an earlier call has started the command
 	exited   chan int        // the command's status
 	counted  map[string]bool // the ids of failed jobs
 	saved    string
@@ -47,7 +49,7 @@ func Supervise(ctx context.Context, n node.Node, timeouts Timeouts) error {
 	if err != nil {
 		return err
 	}
-	s := &supervisor{node: n, order: order, timeouts: timeouts, exited: make(chan int, 1), counted: map[string]bool{}}
+	s := &supervisor{node: n, order: order, timeouts: timeouts, began: time.Now(), exited: make(chan int, 1), counted: map[string]bool{}}
 	s.record, _ = readRecord(n, recordFile(order.ID))
 	switch {
 	case s.Finished():
@@ -58,6 +60,9 @@ func Supervise(ctx context.Context, n node.Node, timeouts Timeouts) error {
 		if err := s.startCommand(ctx); err != nil {
 			s.RunStatus = guestapi.RunStatus{State: guestapi.RunFailed, ExitCode: 1, Message: "the command was not started: " + err.Error()}
 		}
+	}
+	if s.log != nil {
+		defer s.log.close()
 	}
 	if !s.Finished() {
 		s.awaitEnd(ctx)
@@ -104,7 +109,7 @@ func (s *supervisor) startCommand(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close()
+	s.log, s.began = log, time.Now()
 	s.RunStatus = guestapi.RunStatus{State: guestapi.RunRunning, Started: true}
 	if err := cmp.Or(s.persist(s.node, s.order.ID), flushHomes(s.node)); err != nil {
 		return fmt.Errorf("its start cannot be recorded in the homes: %s", node.Reason(err))
@@ -140,7 +145,9 @@ func (s *supervisor) awaitEnd(ctx context.Context) {
 			pause = max(min(time.Since(began)/20, queuePauseMax), min(2*time.Since(asked), time.Minute), pollEvery)
 		}
 		s.noteFailures(failed, "")
-		s.Message = queueText(open, err)
+		s.LackedMemory = s.LackedMemory || limits.EndedForMemory(s.node, s.order.User).After(s.began.Add(-time.Second))
+		// The host keeps this message if the slot ends first.
+		s.Message = joinReasons(append([]string{queueText(open, err)}, s.troubles()...))
 		if s.CommandEnded && len(open) == 0 && err == nil {
 			return
 		}
@@ -175,32 +182,11 @@ func (s *supervisor) noteFailures(jobs []job, suffix string) {
 	for _, j := range jobs {
 		text := j.String() + suffix
 		if !s.counted[j.id] && len(s.Failures) < failuresNamed && !slices.Contains(s.Failures, text) {
-			s.Failures = append(s.Failures, text)
+			s.Failures, s.FailedJobs = append(s.Failures, text), append(s.FailedJobs, j.id)
 		}
 		s.counted[j.id] = true
 	}
 	s.FailureCount = max(s.FailureCount, len(s.counted), len(s.Failures))
-}
-
-func (s *supervisor) decideOutcome() {
-	var reasons []string
-	s.State, s.ExitCode = guestapi.RunFailed, max(s.CommandExit, 1)
-	switch {
-	case s.Interrupted:
-		s.State = guestapi.RunInterrupted
-		reasons = append(reasons, "the frontend restarted while the command ran, and it was not started again")
-	case s.CommandExit != 0:
-		reasons = append(reasons, fmt.Sprintf("the command exited with status %d", s.CommandExit))
-	case s.FailureCount == 0:
-		s.State, s.ExitCode = guestapi.RunSucceeded, 0
-	}
-	if s.Restarted && !s.Interrupted {
-		reasons = append(reasons, "the frontend restarted after the command's end")
-	}
-	if s.FailureCount > len(s.Failures) {
-		reasons = append(reasons, fmt.Sprintf("%d jobs failed", s.FailureCount))
-	}
-	s.Message = strings.Join(append(reasons, s.Failures...), "; ")
 }
 
 // announceOutcome publishes the outcome. The cluster ends as soon as the record says that no client is attached.

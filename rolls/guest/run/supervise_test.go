@@ -79,19 +79,66 @@ func (f *frontend) await(want string) {
 }
 
 func TestOutcomeSaysWhatHasFailed(t *testing.T) {
+	const advice = "; if the command retries its jobs, let its status decide with --ignore-failed-jobs|"
 	for script, want := range map[string]string{
-		`printf '[%s]' "$@"`:              `succeeded 0||[a b][it's "$x" *][]`,
-		"echo no >&2; exit 7":             "failed 7|the command exited with status 7|no",
-		"echo failed 4 broke >queue":      "failed 1|job 4 broke|",
-		"seq -f 'failed %g x' 5 >queue":   "failed 1|5 jobs failed; job 1 x; job 2 x; job 3 x|",
-		"echo blocked 4 waits: No >queue": "failed 1|job 4 waits: No, so it could never start|",
-		"echo active 4 runs >queue":       "running 0|job 4 runs|",
-		"rm queue":                        "running 0|test does not answer|",
+		`printf '[%s]' "$@"`:                                 `succeeded 0||[a b][it's "$x" *][]`,
+		"echo no >&2; exit 7":                                "failed 7|the command exited with status 7|no",
+		"echo failed 4 broke >queue":                         "failed 1|job 4 broke" + advice,
+		"seq -f 'failed %g x' 5 >queue":                      "failed 1|5 jobs failed; job 1 x; job 2 x; job 3 x" + advice,
+		"echo blocked 4 waits: No >queue":                    "failed 1|job 4 waits: No, so it could never start" + advice,
+		"echo active 4 runs >queue":                          "running 0|job 4 runs|",
+		"echo one; echo two >/dev/stderr; echo three":        "succeeded 0||one\ntwo\nthree",
+		"while [ -e queue ]; do sleep 0.1; done & echo left": "succeeded 0||left",
+		"printf 'failed 3 broke\\nactive 4 runs' >queue":     "running 0|job 4 runs; job 3 broke|",
+		"rm queue": "running 0|test does not answer|",
 	} {
 		f := newFrontend(t, script, "a b", `it's "$x" *`, "")
 		shutDown := f.boot()
 		f.await(want)
 		shutDown()
+	}
+}
+
+func TestCommandsStatusAloneCanDecide(t *testing.T) {
+	for status, want := range map[string]string{
+		"0": "succeeded 0|failed jobs were ignored; job 4 broke|",
+		"3": "failed 3|the command exited with status 3; job 4 broke|",
+	} {
+		f := newFrontend(t, "echo failed 4 broke >queue; exit $1", status)
+		f.order.IgnoreFailedJobs = true
+		shutDown := f.boot()
+		f.await(want)
+		shutDown()
+	}
+}
+
+func TestLackOfMemoryIsNamed(t *testing.T) {
+	f := newFrontend(t, `printf 'memory\nYour program was ended.\n' >"$1"; kill -KILL $$`, "")
+	f.write("/run/vcn-slices/alice", "")
+	f.order.Command[4] = f.Path("/run/vcn-slices/alice")
+	f.boot()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
+		if r := currentRecord(f.Node, "r"); r.ExitCode == 137 && strings.Contains(r.Message, "--frontend-memory") {
+			return
+		} else if r.Finished() || time.Now().After(deadline) {
+			t.Fatalf("the run is %+v", r)
+		}
+	}
+}
+
+func TestVariablesStayOnTheHomesOnlyForLaterDates(t *testing.T) {
+	for _, repeats := range []bool{false, true} {
+		f := newFrontend(t, `printf '[%s]' "$KEY" "$PYTHONUNBUFFERED" "$VCN_RUN_ID" "${PWD##*/}"`)
+		f.order.Upload, f.order.Dir, f.order.Variables, f.order.Repeats = "u", "~", true, repeats
+		file := "/home/alice/" + guestapi.RunVariablesFile("u")
+		f.write(file, "KEY=a 'b'\n$c\x00")
+		f.write(uploadMark("alice", "u"), "")
+		shutDown := f.boot()
+		f.await("succeeded 0||[a 'b'\n$c][1][r][alice]")
+		shutDown()
+		if f.Exists(file) != repeats {
+			t.Errorf("with later dates: %t; the file exists: %t", repeats, f.Exists(file))
+		}
 	}
 }
 

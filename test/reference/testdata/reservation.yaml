@@ -36,4 +36,4 @@ users:
 allMembers: true
 atEnd: {action: park, grace: 10m, parkFor: 30d, warn: [1d, 1h], keepHomes: trailer}
 notify: {webhook: "https://chat.example.org/hooks/1", mail: alice@example.org}
-run: {command: [sbatch, job.sh], user: alice, dir: trailer, fetch: [out], upload: scene-7}
+run: {command: [sbatch, job.sh], user: alice, dir: trailer, fetch: [out], upload: scene-7, variables: true, ignoreFailedJobs: true}

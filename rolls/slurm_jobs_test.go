@@ -1,6 +1,13 @@
 package rolls
 
-import "testing"
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+)
 
 func TestSlurmTellsARunOfItsJobs(t *testing.T) {
 	const hook = "builtin/slurm/jobs"
@@ -39,4 +46,47 @@ active 11 (a) waits for the scheduler
 	s.says(0, "active 9 ", hook, "list")
 	s.stub("squeue", "exit 1")
 	s.says(1, "", hook, "list")
+}
+
+func TestJobOfARunLinksItsOutputAndBeginsItAnew(t *testing.T) {
+	s := newShell(t)
+	s.write("home/.vcn-runs/r.jobs/.keep", "")
+	s.write("home/.vcn-runs/r.start", "")
+	s.write("job", `echo "$0 $- $1 ${id-}"; echo warning >&2`)
+	// job starts a job whose output file has a line already, as Slurm would.
+	job := func(log string, age time.Duration, env ...string) {
+		t.Helper()
+		s.write(log, "earlier\n")
+		s.do(os.Chtimes(filepath.Join(s.root, log), time.Time{}, time.Now().Add(-age)))
+		out, err := os.OpenFile(filepath.Join(s.root, log), os.O_WRONLY|os.O_APPEND, 0)
+		s.do(err)
+		defer out.Close()
+		cmd := exec.CommandContext(t.Context(), "bash", "-p", "builtin/slurm/with-run", "r /bin/sh -e", s.root+"/job", "a b")
+		cmd.Env, cmd.Stdout, cmd.Stderr = slices.Concat(s.env, env, []string{"HOME=" + s.root + "/home/alice"}), out, out
+		s.do(cmd.Run())
+	}
+	printed := s.root + "/job e a b \nwarning\n"
+	job("of-last-run", time.Hour, "SLURM_JOB_ID=9", "SLURM_ARRAY_JOB_ID=7", "SLURM_ARRAY_TASK_ID=2")
+	s.want("home/.vcn-runs/r.jobs/7_2.out", printed)
+	s.want("home/.vcn-runs/r.jobs/7_2.err", "")
+	s.want("home/alice/vcn-kept/r/of-last-run", "earlier\n")
+	job("restarted", -time.Second, "SLURM_JOB_ID=10")
+	s.want("home/.vcn-runs/r.jobs/10.out", "earlier\n"+printed)
+	job("appended", time.Hour, "SLURM_JOB_ID=11", "SLURM_OPEN_MODE=a")
+	s.want("appended", "earlier\n"+printed)
+}
+
+func TestJobOfAClusterWithoutWorkersLacksThem(t *testing.T) {
+	const hook = "builtin/slurm/jobs"
+	s := newShell(t)
+	s.stub("squeue", `cat <<END
+1|PENDING|Nodes required for job are DOWN, DRAINED or reserved|0|N/A|a
+2|PENDING|ReqNodeNotAvail, May be reserved for other job|0|N/A|a
+END`)
+	s.stub("sinfo", "")
+	s.says(0, "lacks-workers 1 ", hook, "list")
+	s.says(0, "lacks-workers 2 ", hook, "list")
+	s.stub("sinfo", "echo compute-0")
+	s.says(0, "active 1 ", hook, "list")
+	s.says(0, "active 2 ", hook, "list")
 }

@@ -82,6 +82,10 @@ func TestSeriesWithoutWorkersIsOpenedAndGetsAnotherDate(t *testing.T) {
 func TestRunWithoutWorkersIsRefusedWhereItCannotStart(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		spec := specWithoutWorkers()
+		spec.Rolls = []string{"slurm@1.5"}
+		if _, err := r.Control.DryRun(t.Context(), studioMember, spec); err == nil || !strings.Contains(err.Error(), "would wait for workers") {
+			t.Errorf("the Slurm of release 0.5: %v", err)
+		}
 		spec.Rolls = []string{"scratch"}
 		if _, err := r.Control.DryRun(t.Context(), studioMember, spec); err == nil || !strings.Contains(err.Error(), "no node could keep the files of /scratch") {
 			t.Errorf("/scratch on no workers: %v", err)

@@ -2,11 +2,15 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"vcn/api"
 	"vcn/fsm"
 )
+
+// slurmOfFifthRelease takes a job in a cluster without workers for one that may still start.
+const slurmOfFifthRelease = "slurm@1.5"
 
 // checkNoWorkers refuses a run without workers where hosts or rolls could not start its frontend.
 func checkNoWorkers(v *fsm.View, spec api.Spec, rolls []string) error {
@@ -21,6 +25,9 @@ func checkNoWorkers(v *fsm.View, spec api.Spec, rolls []string) error {
 	}
 	if hasRoll(rolls, api.ScratchGroup) && spec.ScratchSpace() == nil {
 		return refuse("without workers, no node could keep the files of /scratch", "no roll scratch, or /scratch on data nodes (scratch.size)")
+	}
+	if slices.Contains(rolls, slurmOfFifthRelease) {
+		return refuse("a job would wait for workers until the slot ends", "the roll slurm in version 1.6 or later")
 	}
 	return nil
 }

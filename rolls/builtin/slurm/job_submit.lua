@@ -152,6 +152,18 @@ local function provide_modules(job)
 	job.script = "#!/usr/lib/vcn/with-modules " .. shell .. rest
 end
 
+-- report_to_run has a job tell the cluster's run, if there is one, where its output is. The script's lines keep their numbers.
+local function report_to_run(job)
+	local interpreter, rest = (job.script or ""):match("^#!([^\n]*)(\n.*)$")
+	if not interpreter or interpreter:find("with-run", 1, true) then return end
+	local id = contents("cluster-id"):match("%S*")
+	local line = "#!/usr/lib/vcn/with-run " .. id .. " " .. interpreter
+	local started = #line < 255 and io.open("/home/.vcn-runs/" .. id .. ".start") -- the kernel reads no longer line
+	if not started then return end
+	started:close()
+	job.script = line .. rest
+end
+
 -- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
 local function announce()
 	local file = io.open("/var/lib/slurm/slurmctld/vcn-submitted", "w")
@@ -164,6 +176,7 @@ function slurm_job_submit(job, partitions, uid)
 	disk(job)
 	note_missing_mail(job)
 	provide_modules(job)
+	report_to_run(job)
 	local partition = partition_of(job, partitions)
 	if partition then
 		time_limit(job, partition)

@@ -1,5 +1,5 @@
 name: slurm
-version: "1.5"
+version: "1.6"
 description: the Slurm workload manager, controller on the frontend
 requires: [base, users, home]
 secrets:
@@ -40,6 +40,7 @@ apply:
       - {path: /usr/lib/vcn/queue.d/slurm.watch, source: queue.watch}
       - {path: /usr/lib/vcn/slurm-ends, source: slurm-ends, mode: "0755"}
     seed:
+      - {path: /etc/slurm/cluster-id, source: cluster-id}
       - {path: /etc/slurm/worker-ends, source: worker-ends, live: true}
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
@@ -50,6 +51,7 @@ apply:
     packages: [libpam-slurm-adopt, slurmd]
     files:
       - {path: /usr/lib/vcn/with-modules, source: with-modules, mode: "0755"}
+      - {path: /usr/lib/vcn/with-run, source: with-run, mode: "0755"}
       - {path: /var/spool/slurmd, dir: true}
       - {path: /usr/lib/vcn/slurm-gres, source: slurm-gres, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-await-end, source: slurm-await-end, mode: "0755"}

@@ -1,0 +1,179 @@
+-- Says at once why a job would wait or be refused; and marks the jobs that go on until the
+-- cluster's slot ends, for slurm-slot.
+local function sends_mail()
+	for line in io.lines("/etc/slurm/accounting.conf") do
+		if line:match("^%s*[Mm]ail[Pp]rog%s*=%s*/bin/true%s*$") then return false end
+	end
+	return true
+end
+
+local function contents(name)
+	local file = io.open("/etc/slurm/" .. name)
+	if not file then return "" end
+	local text = file:read("*a")
+	file:close()
+	return text
+end
+
+-- partition_of returns the partition that a job asks for, or nil if it names several.
+local function partition_of(job, partitions)
+	for name, partition in pairs(partitions) do
+		if name == job.partition or (not job.partition and partition.flag_default == 1) then return partition end
+	end
+end
+
+local function time_limit(job, partition)
+	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
+	if job.time_limit == slurm.NO_VAL then
+		if partition.default_time == slurm.NO_VAL then job.admin_comment = "runs until the slot ends" end
+		return
+	end
+	local least = job.time_min
+	if least == 0 or least == slurm.NO_VAL then least = job.time_limit end
+	if least > partition.max_time then
+		slurm.log_user("this job waits: it asks for %d minutes, and a job may run for %d minutes now (PartitionTimeLimit)",
+			least, partition.max_time)
+	end
+end
+
+-- number returns a field of a job, or the default if the job leaves it unset.
+local function number(value, default)
+	if not value or value == 0 or value == slurm.NO_VAL16 or value == slurm.NO_VAL then return default end
+	return value
+end
+
+-- begin warns of a job whose --begin leaves it too little of the slot.
+local function begin(job)
+	local slot_end = tonumber(contents("slot-end"))
+	if not slot_end or number(job.begin_time, 0) <= os.time() then return end
+	if job.begin_time + 60 * number(job.time_min, number(job.time_limit, 1)) > slot_end then
+		slurm.log_user("this job waits until the slot is extended: it cannot begin at %s and be done when the slot ends, at %s",
+			os.date("%Y-%m-%d %H:%M", job.begin_time), os.date("%Y-%m-%d %H:%M %Z", slot_end))
+	end
+end
+
+-- array_fits is false for an array that the controller can never hold. sbatch would retry it for minutes.
+local function array_fits(job)
+	local most = job.array_inx and tonumber(contents("slurm.conf"):lower():match("\n%s*maxjobcount=(%d+)") or "")
+	if not most then return true end
+	local tasks = 0
+	for first, last, step in job.array_inx:gsub("%%.*", ""):gmatch("(%d+)%-?(%d*):?(%d*)") do
+		tasks = tasks + math.floor(((tonumber(last) or first) - first) / math.max(tonumber(step) or 1, 1)) + 1
+	end
+	if tasks < most then return true end
+	slurm.log_user("this array has %.0f tasks, and the cluster holds fewer than %d jobs (MaxJobCount): " ..
+		"give each task more work, or the frontend more memory", tasks, most)
+	return false
+end
+
+-- foreign explains the options of a script from another cluster. Slurm's refusals do not say what is right.
+local function foreign(job, partitions)
+	local names = {}
+	for name in pairs(partitions) do names[#names + 1] = name end
+	table.sort(names)
+	for name in (job.partition or ""):gmatch("[^,]+") do
+		if not partitions[name] then
+			slurm.log_user("you have no partition %s here: leave out --partition, or take one of: %s", name, table.concat(names, ", "))
+		end
+	end
+	if job.features and not contents("slurm.conf"):lower():match("features?=") then
+		slurm.log_user("slurm.conf gives no worker a feature: leave out --constraint")
+	end
+	if job.licenses and not contents("slurm.conf"):lower():match("licenses=") then
+		slurm.log_user("slurm.conf names no licenses: leave out --licenses")
+	end
+end
+
+-- disk warns of a --tmp that is larger than the disks of all workers.
+local function disk(job)
+	local wanted, largest = number(job.pn_min_tmp_disk, 0), 0
+	if wanted == 0 then return end
+	for mib in contents("slurm.conf"):lower():gmatch("tmpdisk=(%d+)") do largest = math.max(largest, tonumber(mib)) end
+	if wanted > largest then
+		slurm.log_user("this job cannot start: --tmp asks for %.0f MiB, and the largest disk of a worker has %.0f MiB", wanted, largest)
+	end
+end
+
+-- per_worker returns the cores and the MiB that a job needs on one worker, at least.
+local function per_worker(job)
+	local cores = number(job.cpus_per_task, 1) * number(job.ntasks_per_node, 1)
+	cores = math.max(cores, math.ceil(number(job.min_cpus, 1) / number(job.max_nodes, math.huge)))
+	-- With --overcommit tasks share cores, and min_cpus counts only those.
+	cores = math.max(math.min(cores, number(job.min_cpus, 1)), number(job.pn_min_cpus, 1))
+	return cores, job.min_mem_per_node or cores * (job.min_mem_per_cpu or 0)
+end
+
+-- too_large returns the sizes of all workers, as text, if none of them has these cores and MiB.
+local function too_large(cores, memory)
+	local sizes = {}
+	for line in io.lines("/etc/slurm/slurm.conf") do
+		if line:lower():match("^%s*nodename=") then
+			local has_cores, has_memory = line:match(" CPUs=(%d+) RealMemory=(%d+)")
+			if not has_cores then return nil end -- the owner's own line
+			if cores <= tonumber(has_cores) and memory <= tonumber(has_memory) then return nil end
+			sizes[#sizes + 1] = "cores: " .. has_cores .. ", memory: " .. has_memory .. " MiB"
+		end
+	end
+	if #sizes > 0 then return table.concat(sizes, "; ") end
+end
+
+-- size warns of a job that is larger than the cluster. It refuses none, because clusters grow.
+local function size(job, partition)
+	local cores, memory = per_worker(job)
+	local sizes = too_large(cores, memory)
+	if sizes then
+		local needs = "cores: " .. cores
+		if memory > 0 then needs = string.format("%s, memory: %.0f MiB", needs, memory) end
+		slurm.log_user("this job cannot start: it needs more on one worker (%s) than any worker has (%s)", needs, sizes)
+	elseif number(job.min_nodes, 0) > partition.total_nodes then
+		slurm.log_user("this job cannot start until the cluster grows: it asks for %d nodes, and partition %s has %d",
+			job.min_nodes, partition.name, partition.total_nodes)
+	elseif number(job.min_cpus, 0) > partition.total_cpus then
+		slurm.log_user("this job waits until the cluster grows: it asks for %d cores, and partition %s has %d",
+			job.min_cpus, partition.name, partition.total_cpus)
+	end
+end
+
+-- note_missing_mail prints nothing: some programs take a word of what sbatch says for the job's number.
+local function note_missing_mail(job)
+	if number(job.mail_type, 0) == 0 or job.comment or sends_mail() then return end
+	job.comment = "no mail is sent without the roll accounting"
+end
+
+-- provide_modules gives the command "module" to a script of sh or bash that uses it. Its lines keep their numbers.
+local function provide_modules(job)
+	local shell, rest = (job.script or ""):match("^#!([^\n]*)(\n.*)$")
+	if not shell or not (rest:find("%f[%w]module%s") or rest:find("%f[%w]ml%s")) then return end
+	local program = shell:gsub("%s+%-%a+%s*$", ""):match("[/ ](%a+)%s*$")
+	if program ~= "sh" and program ~= "dash" and program ~= "bash" then return end
+	local init = not shell:find("with-modules", 1, true) and io.open("/usr/lib/vcn/module.sh")
+	if not init then return end
+	init:close()
+	job.script = "#!/usr/lib/vcn/with-modules " .. shell .. rest
+end
+
+-- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
+local function announce()
+	local file = io.open("/var/lib/slurm/slurmctld/vcn-submitted", "w")
+	if file then file:close() end
+end
+
+function slurm_job_submit(job, partitions, uid)
+	if not array_fits(job) then return slurm.ERROR end
+	foreign(job, partitions)
+	disk(job)
+	note_missing_mail(job)
+	provide_modules(job)
+	local partition = partition_of(job, partitions)
+	if partition then
+		time_limit(job, partition)
+		size(job, partition)
+	end
+	begin(job)
+	announce()
+	return slurm.SUCCESS
+end
+
+function slurm_job_modify(job, record, partitions, uid)
+	return slurm.SUCCESS
+end

@@ -75,3 +75,18 @@ func TestPlainViewCountsManyNodes(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}
 }
+
+func TestBriefViewTakesAFewLinesForABoot(t *testing.T) {
+	var out bytes.Buffer
+	v := NewBriefView(&app.App{Stderr: &out, Zone: time.UTC, BeatEvery: 15 * time.Second})
+	r := api.Reservation{Name: "mine", State: api.StateProvisioning}
+	for i := range 70 {
+		r.Nodes = []api.Node{{Name: "frontend", State: "booting", Message: fmt.Sprint("step ", i)}}
+		v.update(r, testNow.Add(time.Duration(i)*time.Second))
+	}
+	r.State = api.StateActive
+	v.update(r, testNow.Add(70*time.Second))
+	if want := "08:00:30 mine is provisioning\n08:01:30 mine is provisioning; nodes: 1 booting\n08:01:40 mine is active\n"; out.String() != want {
+		t.Errorf("got\n%swant\n%s", out.String(), want)
+	}
+}

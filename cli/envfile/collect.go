@@ -115,7 +115,7 @@ func (c *collector) add(e entry, lookup func(string) (string, bool)) bool {
 		c.values[e.name] = e.value
 	}
 	if e.hasReference {
-		c.warn(e.where, "seems to refer to a variable or a command, but vcnctl expands nothing and passes the text as it is; write the value itself")
+		c.warn(e.where, "seems to refer to a variable or a command, but nothing is expanded, and the text is passed as it is; write the value itself")
 	}
 	return true
 }

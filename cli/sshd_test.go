@@ -70,7 +70,7 @@ func bookSSHCluster(t *testing.T) *sshCluster {
 }
 
 // startSSHD runs a server that lets one key in, until the test ends.
-func startSSHD(t *testing.T, address string, port int, public string, hostKey []byte) {
+func startSSHD(t testing.TB, address string, port int, public string, hostKey []byte) {
 	program, err := exec.LookPath("/usr/sbin/sshd")
 	if err != nil {
 		t.Fatalf("no sshd to log in to: run make test-deps (%v)", err)
@@ -122,7 +122,7 @@ Subsystem sftp internal-sftp
 	}
 }
 
-func freePort(t *testing.T) int {
+func freePort(t testing.TB) int {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func freePort(t *testing.T) int {
 }
 
 // newSSHKey writes a private key, and returns the public one.
-func newSSHKey(t *testing.T, path string) string {
+func newSSHKey(t testing.TB, path string) string {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func newSSHKey(t *testing.T, path string) string {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))
 }
 
-func write(t *testing.T, path, text string) {
+func write(t testing.TB, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

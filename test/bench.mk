@@ -14,6 +14,7 @@ BENCH_SKIP ?= Calendar/hosts=10000|MonthOfABusyCentre/w
 bench: build test-images ## speed and memory, each beside a peer or the physical limit; as root
 	$(BENCHMARK) -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
 	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
+	$(BENCHMARK) -bench RunOfSmallFiles -benchtime 5x ./cli
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '^Benchmark(Nodes|Scratch)$$' -benchtime 1x ./test/bench
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench 'Move|ClosedFrontend' -benchtime 1x ./test/e2e

@@ -48,7 +48,7 @@ func reachHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reserva
 	if isUsable(h.Reservation) {
 		return h, nil
 	}
-	ready, err := progress.WaitUntil(ctx, a, c, h.Reservation, 0, progress.Settled, "ready")
+	ready, err := progress.WaitIn(ctx, a, c, h.Reservation, 0, progress.NewBriefView(a), progress.Settled, "ready")
 	if err == nil {
 		err = progress.Outcome(ready, true)
 	}

@@ -32,7 +32,9 @@ type RunOptions struct {
 	Identity string
 	Fetch    []string // instead of those of the specification
 	Detach   bool     // end after the upload
-	via      string
+	// Variables are NAME=VALUE. They go to the frontend with the upload, and to nobody else.
+	Variables []string
+	via       string
 }
 
 // Register makes the flags.
@@ -65,6 +67,9 @@ type follower struct {
 	transfers int
 	shown     int64 // bytes of the log
 	result    runResult
+
+	failedJobs []string
+	fetched    treecopy.Results
 }
 
 // FollowRun sends the directory of a run if it is not there yet, shows the output, and fetches the results.
@@ -82,6 +87,11 @@ func FollowRun(ctx context.Context, a *app.App, c *client.Client, ref string, o 
 		return app.Conflict(found.Name+" was reserved without a command", "Log in to it: vcnctl ssh "+found.Name)
 	}
 	f := &follower{RunOptions: o, app: a, c: c, r: found.Reservation, uploaded: !treecopy.IsPending(o.Dir, found.Spec.Run.Upload)}
+	if !found.Run.State.Finished() && found.Run.Started.IsZero() {
+		if err := f.checkVariables(); err != nil {
+			return err
+		}
+	}
 	err = f.follow(ctx)
 	switch {
 	case ctx.Err() != nil:
@@ -108,7 +118,7 @@ func (f *follower) follow(ctx context.Context) error {
 			return nil
 		}
 		if f.mustWait(r) {
-			_, err = progress.WaitUntil(ctx, f.app, f.c, r, 0, func(r api.Reservation) bool { return !f.mustWait(r) }, "active")
+			_, err = progress.WaitIn(ctx, f.app, f.c, r, 0, progress.NewBriefView(f.app), func(r api.Reservation) bool { return !f.mustWait(r) }, "active")
 		} else if err = f.visit(ctx); errors.Is(err, errDisconnected) {
 			err = f.pauseBeforeRetry(ctx)
 		}
@@ -168,11 +178,11 @@ func (f *follower) visit(ctx context.Context) error {
 	}
 	defer s.close()
 	for sent, note := false, f.app.NoteChanges(); ; {
-		e, err := s.nextStatus(f.showOutput)
+		e, err := s.nextStatus(f.showEvent)
 		if err != nil {
 			return err
 		}
-		f.connected, f.failures, f.uploaded = true, 0, e.Uploaded
+		f.connected, f.failures, f.uploaded, f.failedJobs = true, 0, e.Uploaded, e.FailedJobs
 		if f.uploaded {
 			treecopy.CompleteUpload(f.Dir, f.r.Spec.Run.Upload)
 		}
@@ -198,16 +208,6 @@ func (f *follower) visit(ctx context.Context) error {
 	}
 }
 
-// showOutput keeps standard output for the answer if a program reads that.
-func (f *follower) showOutput(output []byte) {
-	to := f.app.Stdout
-	if f.app.Flags.Output != app.OutputTable {
-		to = f.app.Stderr
-	}
-	_, _ = to.Write(output) // the results matter more
-	f.shown += int64(len(output))
-}
-
 // situation says what happens without this vcnctl.
 func (f *follower) situation() string {
 	switch {
@@ -222,12 +222,15 @@ func (f *follower) situation() string {
 }
 
 func (f *follower) nextSteps() string {
-	attach := "  attach again: vcnctl run --attach " + f.r.Name
+	attach := "  attach again: vcnctl run --attach " + f.r.ID
 	if f.Dir != "." {
 		attach += " --dir " + shellquote.Word(f.Dir)
 	}
 	if f.Identity != "" {
 		attach += " -i " + shellquote.Word(f.Identity)
+	}
+	if f.r.Spec.Run.Variables && !f.uploaded {
+		attach += ", with its --env and --env-file"
 	}
 	if f.result.State.Finished() {
 		return attach

@@ -3,8 +3,6 @@ package remote
 import (
 	"context"
 	"fmt"
-	"slices"
-	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -13,41 +11,24 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-const (
-	// jobOutputs is where Slurm writes by default. These files tell why a run has failed.
-	jobOutputs = "slurm-*.out"
-	// fetchedLife is how long the volume of a run stays after all has gone well.
-	fetchedLife = "1h"
-)
-
-// runResult is the answer of vcnctl run.
-type runResult struct {
-	Name string `json:"name"`
-	ID   string `json:"id"`
-	api.RunStatus
-	Fetched bool      `json:"fetched"`
-	Files   int       `json:"files"`
-	Renamed []string  `json:"renamed,omitempty"`
-	Missing []string  `json:"missing,omitempty"`
-	Volume  string    `json:"volume,omitempty"`
-	Expires time.Time `json:"expires,omitzero"`
-}
-
 func (f *follower) sendDirectory(ctx context.Context, s *runSession) error {
 	run := f.r.Spec.Run
 	if !treecopy.IsPending(f.Dir, run.Upload) {
 		return app.Usage(f.r.Name+" still waits for its files", "", api.FieldError{Field: "--dir", Value: f.Dir, Want: "the directory that it was booked for"})
 	}
-	project, err := treecopy.ScanProject(ctx, f.Dir)
+	job, err := treecopy.NewSend(ctx, f.Dir, run.Upload)
 	if err != nil {
 		return err
 	}
-	if err := project.RecordUpload(run.Upload); err != nil {
-		return err
-	}
-	f.app.Note("sending %s (%s)", wording.Count(project.Files, "file"), wording.Size(api.Quantity(project.Bytes)))
+	job.Destination, job.RunID, job.Variables = run.Dir, f.r.ID, f.Variables
+	f.app.Note("sending %s (%s)", wording.Count(job.Files, "file"), wording.Size(api.Quantity(job.Bytes)))
 	f.transfers++
-	if err := s.transfer(ctx, treecopy.Send{Project: project, Destination: run.Dir}, project.Bytes); err != nil {
+	err = s.transfer(ctx, job, job.Bytes)
+	f.noteNames(job.Late, "changed or removed since the booking, and sent as they are now")
+	f.noteNames(job.Edited, "changed in the cluster, and moved to ~/%s there", job.KeptIn)
+	f.noteNames(job.Stale, "left from the last upload, and moved to ~/%s in the cluster", job.KeptIn)
+	f.noteNames(job.Foreign, "in the run's directory from earlier, although not sent")
+	if err != nil {
 		return err
 	}
 	if _, err := fmt.Fprintln(s.input, guestapi.RunUploaded); err != nil {
@@ -56,100 +37,51 @@ func (f *follower) sendDirectory(ctx context.Context, s *runSession) error {
 	return nil
 }
 
-func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
-	run := f.r.Spec.Run
-	asked := run.Fetch
-	if len(f.Fetch) > 0 {
-		asked = f.Fetch
+// checkVariables returns an error unless --env is given just when the upload needs it. This machine does not keep the values.
+func (f *follower) checkVariables() error {
+	switch wanted, given := f.r.Spec.Run.Variables && !f.uploaded, len(f.Variables) > 0; {
+	case wanted && !given:
+		return app.Usage(f.r.Name+" still waits for its variables", "Give its --env and --env-file again")
+	case given && !wanted:
+		f.app.Note("--env has no effect: %s has all that it was booked with", f.r.Name)
+		f.Variables = nil
 	}
-	job := &treecopy.Fetch{Source: run.Dir, Dir: f.Dir, Paths: asked, Upload: run.Upload, Suffix: ".from-" + f.r.Name}
-	switch {
-	case len(asked) > 0 && f.result.State != api.RunSucceeded:
-		job.Paths = append(slices.Clip(asked), jobOutputs)
-	case len(asked) > 0:
-	case run.Upload != "" && f.uploaded:
-		job.Since = guestapi.UploadsDir + run.Upload
-	default:
-		f.app.Note("%s has no upload to compare with; name its results with --fetch", f.r.Name)
-		f.result.Fetched = true
-		return nil
-	}
-	f.transfers++
-	if err := s.transfer(ctx, job, 0); err != nil {
-		return err
-	}
-	f.result.Fetched, f.result.Files, f.result.Renamed = true, job.Files, job.Renamed
-	f.result.Missing = slices.DeleteFunc(job.Missing, func(p string) bool { return !slices.Contains(asked, p) })
 	return nil
 }
 
-// needsVolume reports whether somebody may still want the homes: all but those that vcnctl has made for one run, which
-// has succeeded and whose results are all here.
-func (f *follower) needsVolume() bool {
-	madeForRun := f.r.Spec.HomeVolume() == f.r.Spec.Run.Upload && f.r.Series == ""
-	allHere := f.result.Fetched && len(f.result.Missing) == 0 && len(f.Fetch) == 0
-	return !madeForRun || !allHere || f.result.State != api.RunSucceeded
-}
-
-// settleVolume lets homes expire that nobody needs, and adds their fate to the result.
-func (f *follower) settleVolume(ctx context.Context) {
-	name := f.r.Spec.HomeVolume()
-	if name == "" {
-		return
+func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
+	run := f.r.Spec.Run
+	job := &treecopy.Fetch{Source: run.Dir, Dir: f.Dir, Paths: run.Fetch, Survey: f.hasOwnVolume() && f.result.State == api.RunSucceeded,
+		Of: treecopy.RunInfo{ID: f.r.ID, Name: f.r.Name, Upload: run.Upload, Start: f.r.Start, Repeats: f.r.Series != "", Failed: f.result.State != api.RunSucceeded}}
+	if len(f.Fetch) > 0 {
+		job.Paths = f.Fetch
 	}
-	v, err := f.c.Volume(ctx, name, f.r.Project)
-	keptOnRequest := v.Expires == nil || v.Expires.After(f.r.End.Add(ResultsLife+24*time.Hour))
-	if err == nil && !keptOnRequest && !f.needsVolume() {
-		treecopy.ForgetUpload(f.Dir, name)
-		v, err = f.c.ChangeVolume(ctx, name, f.r.Project, api.VolumeChange{For: new(fetchedLife)})
+	if len(job.Paths) == 0 && (run.Upload == "" || !f.uploaded) {
+		f.app.Note("%s has no upload to compare with; name its results with --fetch", f.r.Name)
 	}
+	f.transfers++
+	err := s.transfer(ctx, job, 0)
+	// What has moved here is said at once: another attempt would not know of it.
+	f.noteNames(job.Replaced, "results of earlier runs were replaced, and are kept as")
+	f.noteNames(job.Renamed, "your own file or another run's stays, and the result is beside it")
+	f.result.Replaced = append(f.result.Replaced, job.Replaced...)
 	if err != nil {
-		f.app.Note("the data volume %s: %v", name, err)
-		return
+		return err
 	}
-	f.result.Volume = name
-	if v.Expires != nil {
-		f.result.Expires = *v.Expires
-	}
+	f.noteNames(job.Untouched, "--fetch names what this run has not touched")
+	f.noteNames(job.Earlier, "fetched, but older than this run")
+	f.noteNames(job.Later, "fetched as a later run on these homes has left them")
+	f.noteNames(job.Changing, "still changing while they were fetched")
+	f.noteNames(job.DeadLinks, "links whose targets are missing, or are data of the cluster")
+	f.fetched = job.Results
+	f.result.Fetched, f.result.Files, f.result.Renamed = true, job.Files, job.Renamed
+	f.result.Missing, f.result.Untouched, f.result.Left = job.Missing, job.Untouched, job.Left
+	return nil
 }
 
-// ResultsLife is how long after its slot a run keeps results that nobody has fetched.
-const ResultsLife = 14 * 24 * time.Hour
-
-// printResult prints the outcome, and returns the run's exit status as an error.
-func (f *follower) printResult(ctx context.Context) error {
-	a, result := f.app, &f.result
-	result.Name, result.ID = f.r.Name, f.r.ID
-	if !result.State.Finished() || f.r.Run.State.Finished() { // only the hosts know that a slot has ended
-		result.RunStatus = *f.r.Run
+// noteNames says what holds for some files, if there are any.
+func (f *follower) noteNames(names []string, format string, args ...any) {
+	if len(names) > 0 {
+		f.app.Note("%s: %s", fmt.Sprintf(format, args...), app.OneLine(app.SomeOf(names)))
 	}
-	if result.State.Finished() && !f.connected {
-		f.showOutput([]byte(result.Log))
-	}
-	f.settleVolume(ctx)
-	err := a.Print(result, func() {
-		if !result.State.Finished() {
-			fmt.Fprintf(a.Stdout, "%s.\n%s\n", f.situation(), f.nextSteps())
-			return
-		}
-		if result.Fetched {
-			a.Note("fetched %s into %s", wording.Count(result.Files, "file"), f.Dir)
-		}
-		for _, name := range result.Renamed {
-			a.Note("your own file stays, and the result is beside it: %s", app.OneLine(name))
-		}
-		if !result.Expires.IsZero() {
-			a.Note("the data volume %s has all its files until %s", result.Volume, a.ClockTime(result.Expires))
-		}
-		a.Note("%s: run %s", f.r.Name, app.OneLine(result.Text()))
-	})
-	code := result.ExitCode
-	for _, name := range result.Missing {
-		a.Note("--fetch %s: the run has left no such file", app.OneLine(name))
-		code = max(code, app.ExitError)
-	}
-	if err == nil && code != 0 {
-		return &app.SilentExit{Code: code}
-	}
-	return err
 }

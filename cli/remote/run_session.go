@@ -75,8 +75,8 @@ func (f *follower) openSession(ctx context.Context, at api.Reservation) (*runSes
 	return s, nil
 }
 
-// nextStatus hands over the command's output until a status comes.
-func (s *runSession) nextStatus(show func(output []byte)) (guestapi.RunEvent, error) {
+// nextStatus hands over the events with output until a status comes.
+func (s *runSession) nextStatus(show func(guestapi.RunEvent)) (guestapi.RunEvent, error) {
 	for s.events.Scan() {
 		var e guestapi.RunEvent
 		if json.Unmarshal(s.events.Bytes(), &e) != nil {
@@ -85,7 +85,7 @@ func (s *runSession) nextStatus(show func(output []byte)) (guestapi.RunEvent, er
 		if e.Status != nil {
 			return e, nil
 		}
-		show(e.Output)
+		show(e)
 	}
 	return guestapi.RunEvent{}, errDisconnected
 }

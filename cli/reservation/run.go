@@ -16,8 +16,8 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/cli/envfile"
 	"vcn/cli/remote"
-	"vcn/cli/treecopy"
 )
 
 const runLong = `Reserves a cluster, sends a directory, and runs a command in it once, on the frontend.
@@ -25,8 +25,14 @@ When the command has ended and the queue is empty, the cluster ends, and the res
 the slot costs nothing. The results come back into the directory. The flags for the
 cluster and its slot are those of vcnctl reserve.
 
-What .gitignore or .vcnignore names is not sent, and neither is .git. A result never
-replaces a file that you have edited: it gets the name FILE.from-NAME.
+The directory is sent as it is when you type the command: what git has or would add,
+as .vcnignore changes that. --list-files shows it. NAME defaults to the directory's.
+A result never replaces a file that you have edited: it gets the name FILE.from-NAME.
+An earlier run's result that it replaces is kept in .vcn/results.
+
+The command's output goes to standard output, and that of its jobs to standard error.
+Members of the project see the command. Pass secrets as environment variables, with
+--env or --env-file: those go only to the frontend.
 
 Once the directory is sent, the run needs this machine no more, also if its slot is
 later. Ctrl-C ends only the following. --attach follows again, or fetches the results
@@ -39,11 +45,12 @@ with 124 if the slot ended first.`
 type runFlags struct {
 	reserveFlags
 	remote.RunOptions
-	attach bool
+	attach, listFiles, ignoreFailedJobs bool
+	env, envFiles                       []string
 }
 
 // attachFlags are the only ones that go with --attach.
-var attachFlags = []string{"attach", "dir", "fetch", "detach", "identity", "via", "project"}
+var attachFlags = []string{"attach", "dir", "fetch", "detach", "identity", "via", "project", "env", "env-file"}
 
 func RunCommand(a *app.App) *cobra.Command {
 	var f runFlags
@@ -53,12 +60,18 @@ func RunCommand(a *app.App) *cobra.Command {
 			"A job of this directory on eight workers", "vcnctl run render --workers 8 --for 4h --rolls slurm --fetch out -- sbatch job.sh",
 			"At night, with the laptop shut", "vcnctl run render --workers 8 --start 2030-12-02T02:00 --for 4h --rolls slurm --detach -- sbatch job.sh",
 			"The next morning", "vcnctl run --attach render",
-			"Pipes and wildcards need a shell", "vcnctl run count --for 1h -- sh -c 'wc -l *.csv | sort -n >lines'"),
+			"Pipes and wildcards need a shell", "vcnctl run count --workers 0 --for 1h -- sh -c 'wc -l *.csv | sort -n >lines'",
+			"A workflow that retries its jobs, with a secret of this shell", "vcnctl run flow --workers 4 --for 8h --rolls slurm --env API_KEY --ignore-failed-jobs -- ./workflow.sh",
+			"What would leave this machine", "vcnctl run --list-files"),
 		Args: func(cmd *cobra.Command, args []string) error {
-			if names, _ := splitAtDash(cmd, args); len(names) > 1 {
-				return app.Usage("vcnctl run wants one NAME, and then -- before the command", "Try: vcnctl run NAME --for 1h -- "+app.OneLine(strings.Join(args[1:], " ")))
+			names, command := splitAtDash(cmd, args)
+			switch {
+			case len(names) <= 1:
+				return nil
+			case len(f.Fetch) > 0 && (len(command) > 0 || f.attach):
+				return app.Usage("vcnctl run wants one NAME, and got "+app.OneLine(app.SomeOf(names)), "Give --fetch for each path, and quote wildcards, which the shell expands otherwise: --fetch '*.csv'")
 			}
-			return nil
+			return app.Usage("vcnctl run wants one NAME, and then -- before the command", "Try: vcnctl run NAME --for 1h -- "+app.OneLine(strings.Join(args[1:], " ")))
 		},
 		ValidArgsFunction: a.CompleteReservation(),
 	}
@@ -67,8 +80,21 @@ func RunCommand(a *app.App) *cobra.Command {
 		if err := f.checkDir(); err != nil {
 			return err
 		}
+		if err := f.readVariables(ctx, a); err != nil {
+			return err
+		}
 		if f.attach {
 			return attachRun(ctx, a, f, names, command, c.LocalFlags())
+		}
+		if f.listFiles && !f.dryRun {
+			project, err := scanDirectory(ctx, a, f.Dir)
+			if err != nil {
+				return err
+			}
+			return listFiles(a, project, false)
+		}
+		if len(names) == 0 && f.file == "" {
+			names = []string{nameOfDirectory(f.Dir)}
 		}
 		return inFlags(a, f.specFlags, startRun(ctx, a, f, names, command, c.Flags()))
 	})
@@ -76,7 +102,11 @@ func RunCommand(a *app.App) *cobra.Command {
 	f.registerBooking(c)
 	f.RunOptions.Register(c)
 	_, _ = fl.MarkHidden("image"), fl.MarkHidden("user-data") // they get a refusal that says why
-	fl.BoolVar(&f.attach, "attach", false, "follow the run NAME, or fetch its results")
+	fl.BoolVar(&f.attach, "attach", false, "follow the run NAME, or fetch its results; NAME may be its id")
+	fl.BoolVar(&f.listFiles, "list-files", false, "list the files that would be sent, and book nothing")
+	fl.BoolVar(&f.ignoreFailedJobs, "ignore-failed-jobs", false, "let the command's status alone decide, for a workflow that retries its jobs")
+	fl.StringArrayVar(&f.env, "env", nil, "environment variable for the command, as KEY=VALUE, or as KEY for its value here; may be repeated")
+	fl.StringArrayVar(&f.envFiles, "env-file", nil, "file of such variables, such as .env; may be repeated")
 	return c
 }
 
@@ -100,6 +130,23 @@ func (f *runFlags) checkDir() error {
 		f.Fetch[i] = filepath.ToSlash(filepath.Clean(p))
 	}
 	return app.UsageIf("invalid flag value", errs)
+}
+
+// readVariables reads --env-file and --env.
+func (f *runFlags) readVariables(ctx context.Context, a *app.App) (err error) {
+	var warnings []string
+	f.Variables, err = app.Interruptible(ctx, func() ([]string, error) { // a file may be a pipe
+		variables, notes, errs := envfile.Collect(f.envFiles, f.env, os.LookupEnv)
+		warnings = notes
+		return variables, app.UsageIf("invalid variables", errs)
+	})
+	if err != nil {
+		return err
+	}
+	for _, text := range warnings {
+		a.Note("warning: %s", app.OneLine(text))
+	}
+	return nil
 }
 
 func attachRun(ctx context.Context, a *app.App, f runFlags, names, command []string, set *pflag.FlagSet) (err error) {
@@ -129,14 +176,9 @@ func startRun(ctx context.Context, a *app.App, f runFlags, names, command []stri
 	if err := cmp.Or(app.UsageIf("invalid run", spec.Validate()), f.checkWays(spec, set)); err != nil {
 		return err
 	}
-	done := a.Patience("the list of files")
-	project, err := treecopy.ScanProject(ctx, f.Dir)
-	done()
+	project, err := scanDirectory(ctx, a, f.Dir)
 	if err != nil {
-		return cmp.Or(context.Cause(ctx), app.Usage("cannot read the directory: "+app.OneLine(err.Error()), "Nothing was booked. Name what shall not be sent in .vcnignore"))
-	}
-	if len(project.Ignored) > 0 {
-		a.Note("not sent: %s", app.OneLine(app.SomeOf(project.Ignored)))
+		return err
 	}
 	return a.WithClient(ctx, func(c *client.Client) error {
 		b := &runBooking{runFlags: f, app: a, c: c, spec: spec, files: project}
@@ -144,8 +186,7 @@ func startRun(ctx context.Context, a *app.App, f runFlags, names, command []stri
 			return err
 		}
 		if f.dryRun {
-			a.Note("%s would be sent", b.filesText())
-			return reserveSpec(ctx, a, f.reserveFlags, b.spec, set)
+			return b.showDryRun(ctx, set)
 		}
 		if err := remote.CheckSSH(a); err != nil {
 			return err
@@ -169,6 +210,7 @@ func (f runFlags) runOf(spec api.Spec, command []string) *api.Run {
 	if len(f.Fetch) > 0 {
 		run.Fetch = f.Fetch
 	}
+	run.Variables, run.IgnoreFailedJobs = len(f.Variables) > 0, run.IgnoreFailedJobs || f.ignoreFailedJobs
 	// A name is used again while the results of its last run are still kept.
 	run.Upload = fmt.Sprintf("%.28s-run-%.6s", spec.Name, strings.ToLower(rand.Text()))
 	run.Dir = cmp.Or(run.Dir, spec.Name)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"vcn/api"
 	"vcn/api/blueprint"
 	"vcn/api/client"
@@ -31,8 +33,33 @@ func (b *runBooking) filesText() string {
 	return fmt.Sprintf("%s (%s)", wording.Count(b.files.Files, "file"), wording.Size(api.Quantity(b.files.Bytes)))
 }
 
+// reuseKeptHomes mounts the data volume that --keep-homes has made for an earlier run of this name.
+func (b *runBooking) reuseKeptHomes(ctx context.Context) error {
+	if b.keepHomes == 0 || b.spec.HomeVolume() != "" {
+		return nil
+	}
+	v, err := b.c.Volume(ctx, b.spec.Name, b.spec.Project)
+	if app.IsNotFound(err) || err == nil && v.Deleted != nil {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	account := cmp.Or(b.spec.Run.User, b.spec.AccountOf(""))
+	if !v.Blank && !slices.ContainsFunc(v.Homes, func(h api.Home) bool { return h.Account == account }) {
+		return app.Conflict("--keep-homes makes the data volume "+v.Name+", but there is one already, without a home of "+account,
+			"Give the run another name. To use that volume, give --volume "+v.Name+":"+api.HomeMount+" instead")
+	}
+	b.app.Note("the homes are on the data volume %s (%s), which is there already", v.Name, v.Size)
+	b.keepHomes, b.spec.Home = 0, 0
+	b.spec.Volumes = append(slices.Clone(b.spec.Volumes), api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
+	return nil
+}
+
 // planHomes gives new homes their size, and refuses homes that are too small for the directory.
 func (b *runBooking) planHomes(ctx context.Context) error {
+	if err := b.reuseKeptHomes(ctx); err != nil {
+		return err
+	}
 	need := api.Quantity(b.files.DiskBytes())
 	field, room := "--home", cmp.Or(b.keepHomes, b.spec.Home, b.spec.HomeSize()+need/api.GiB*api.GiB)
 	if name := b.spec.HomeVolume(); name != "" && b.keepHomes != 0 {
@@ -59,26 +86,43 @@ func (b *runBooking) planHomes(ctx context.Context) error {
 		api.FieldError{Field: field, Value: room.String(), Want: "more than " + wording.Size(need) + ", and room for the results"})
 }
 
+// showDryRun says what the run would send and cost, and why it would not work.
+func (b *runBooking) showDryRun(ctx context.Context, set *pflag.FlagSet) error {
+	if b.listFiles {
+		b.app.Note("%s would be sent", b.filesText())
+		if err := listFiles(b.app, b.files, true); err != nil {
+			return err
+		}
+	} else {
+		b.app.Note("--list-files names the %s that would be sent", b.filesText())
+	}
+	if plan, err := b.estimate(ctx); err == nil { // else the dry run says why
+		b.warnOfFaults(plan)
+	}
+	return reserveSpec(ctx, b.app, b.reserveFlags, b.spec, set)
+}
+
 // book returns the id of the run, or of the first date of its series.
 func (b *runBooking) book(ctx context.Context) (id string, err error) {
-	if err := b.awaitFreeName(ctx); err != nil {
-		return "", err
-	}
-	done := b.app.Patience("the run to be planned")
-	b.addOwnersMail(ctx)
-	end, cost, err := b.estimate(ctx)
+	done := b.app.Patience("the copy of the files")
+	err = b.files.RecordUpload(ctx, b.spec.Run.Upload)
 	done()
+	if errors.Is(err, treecopy.ErrUnreadable) {
+		return "", unreadableDirectory(ctx, err)
+	} else if err != nil {
+		return "", cmp.Or(context.Cause(ctx), app.Usage("the directory cannot take results: "+app.OneLine(err.Error()), "Nothing was booked. Run it from a copy that you may write to"))
+	}
+	plan, err := b.plan(ctx)
 	if err != nil {
+		treecopy.ForgetUpload(b.Dir, b.spec.Run.Upload)
 		return "", err
 	}
-	if err := b.files.RecordUpload(b.spec.Run.Upload); err != nil {
-		return "", app.Usage("the directory cannot take results: "+app.OneLine(err.Error()), "Nothing was booked. Run it from a copy that you may write to")
-	}
+	b.warnOfFaults(plan)
 	var first api.Reservation
 	if b.spec.HomeVolume() != "" {
 		first, err = b.reserve(ctx, b.spec)
 	} else {
-		first, err = b.reserveWithVolume(ctx, end)
+		first, err = b.reserveWithVolume(ctx, plan.End)
 	}
 	if err != nil {
 		if unknownEnd(ctx, err) || app.IsUnavailable(err) {
@@ -89,8 +133,11 @@ func (b *runBooking) book(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	b.app.Note("%s", bookedLine(b.app, first))
-	if cost != nil {
-		b.app.Note("All its time would cost %s. Its data volume counts separately.", cost.Brief())
+	if plan.Cost != nil {
+		b.app.Note("All its time would cost %s. Its data volume counts separately.", plan.Cost.Brief())
+	}
+	if b.spec.Several() {
+		b.app.Note("all dates work in one directory, so each replaces the results of the last; to keep them apart, put $VCN_RUN_ID into their names")
 	}
 	if b.lacksReceiver() {
 		b.app.Note("no mail will tell of the outcome: that needs --mail ADDRESS, which vcnctl change takes too")
@@ -106,7 +153,7 @@ func (b *runBooking) awaitFreeName(ctx context.Context) error {
 	}
 	last, taken, err := app.ReservationNamed(ctx, b.c, b.spec)
 	if err == nil && taken && endsNow(last) {
-		_, err = progress.WaitUntil(ctx, b.app, b.c, last, 5*time.Minute, func(r api.Reservation) bool { return !endsNow(r) }, "over")
+		_, err = progress.WaitIn(ctx, b.app, b.c, last, 5*time.Minute, progress.NewBriefView(b.app), func(r api.Reservation) bool { return !endsNow(r) }, "over")
 	}
 	return err
 }
@@ -127,28 +174,39 @@ func (b *runBooking) addOwnersMail(ctx context.Context) {
 		return
 	}
 	b.spec.Notify = &api.Notify{Mail: address}
-	_, _, err := b.estimate(ctx)
+	_, err := b.estimate(ctx)
 	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeInvalid {
 		b.spec.Notify = nil
 	}
 }
 
-// estimate returns the latest end of the run's last slot, and its cost. A run that has to wait has no cost yet.
-func (b *runBooking) estimate(ctx context.Context) (end time.Time, cost *api.Cost, err error) {
+// plan is estimate, once the name is free and the owner's mail is known.
+func (b *runBooking) plan(ctx context.Context) (api.Plan, error) {
+	if err := b.awaitFreeName(ctx); err != nil {
+		return api.Plan{}, err
+	}
+	defer b.app.Patience("the run to be planned")()
+	b.addOwnersMail(ctx)
+	return b.estimate(ctx)
+}
+
+// estimate returns the run's plan. That of a series has only the cost and the end of the last slot, and that of a run that
+// has to wait only the latest end.
+func (b *runBooking) estimate(ctx context.Context) (api.Plan, error) {
 	if b.spec.Several() {
 		plan, err := b.c.PlanSeries(ctx, b.spec, true)
 		if err != nil || len(plan.Booked) == 0 {
-			return b.app.Now(), nil, err // the booking says why none fits
+			return api.Plan{End: b.app.Now()}, err // the booking says why none fits
 		}
-		return plan.Booked[len(plan.Booked)-1].End, plan.Cost, nil
+		return api.Plan{End: plan.Booked[len(plan.Booked)-1].End, Cost: plan.Cost}, nil
 	}
 	plan, err := b.c.DryRun(ctx, b.spec)
 	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeNoFit && b.waitFor != "" {
 		wait, _ := api.ParseDuration(b.waitFor) // checkWays has read it
 		window, err := b.spec.ResolveWindow(b.app.Now())
-		return window.Earliest.Add(wait + window.Length), nil, err
+		return api.Plan{End: window.Earliest.Add(wait + window.Length)}, err
 	}
-	return plan.End, plan.Cost, err
+	return plan, err
 }
 
 func (b *runBooking) reserveWithVolume(ctx context.Context, end time.Time) (first api.Reservation, err error) {
@@ -156,6 +214,7 @@ func (b *runBooking) reserveWithVolume(ctx context.Context, end time.Time) (firs
 	volume := api.VolumeRequest{Name: spec.Name, Project: spec.Project, Size: spec.Home, Storage: cmp.Or(spec.HomeStorage, spec.Storage)}
 	if b.keepHomes == 0 {
 		volume.Name, volume.Expires = spec.Run.Upload, end.Add(remote.ResultsLife).Format(time.RFC3339)
+		_ = treecopy.RecordExpiry(b.Dir, volume.Name, end.Add(remote.ResultsLife)) // without it, the volume stays until then
 	}
 	spec.Home, spec.Volumes = 0, append(slices.Clone(spec.Volumes), api.VolumeMount{Name: volume.Name, Mount: api.HomeMount})
 	withVolume := blueprint.WithVolume(ctx, b.c, volume, client.NewKey(), func() error {

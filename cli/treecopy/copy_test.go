@@ -36,7 +36,11 @@ func plant(t *testing.T, dir, entries string) string {
 // tree lists the files and links below dir, as plant takes them.
 func tree(t *testing.T, dir string) string {
 	t.Helper()
-	var all []string
+	return strings.Join(treeEntries(t, dir), ", ")
+}
+
+func treeEntries(t *testing.T, dir string) (all []string) {
+	t.Helper()
 	err := filepath.WalkDir(dir, func(p string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -52,7 +56,7 @@ func tree(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Join(all, ", ")
+	return all
 }
 
 // run copies to or from a node whose home is a directory here, and whose login is talkative.

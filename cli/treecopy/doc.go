@@ -4,15 +4,19 @@
 //	Upload:   paths here ──tar──▶ the node's tar
 //	Download: the node's tar ──▶ checked here, entry by entry ──▶ paths here
 //
-// Send and Fetch do the same for the directory of a run, which is a Project.
+// The directory of a run is a Project. For it, the node lists its files, and this machine decides:
+//
+//	ScanProject ──▶ RecordUpload ──▶ Send:  list ──▶ move what is in the way ──▶ unpack
+//	git, .vcnignore   copies in .vcn  Fetch: list ──▶ select ──▶ stage in .vcn ──▶ merge ──▶ survey
 //
 // What callers may rely on:
 //
-//   - A link inside a directory is copied as a link. A link that is named as a source is followed.
+//   - A link inside a directory is copied as a link. A link that is named as a source is followed,
+//     and so is a result whose target does not come along.
 //   - A download writes only the names that were asked for, and never through a link below its
 //     destination, whatever the node sends.
 //   - A downloaded file appears whole or not at all.
 //   - Each entry that is not copied is in the Report.
 //
-// Decisions: docs/design/cli.md.
+// Decisions: docs/design/cli.md and docs/design/runs.md.
 package treecopy

@@ -105,8 +105,7 @@ func asked(pattern, name string) bool {
 	if name == pattern {
 		return true
 	}
-	ok, _ := path.Match(strings.ReplaceAll(pattern, "[!", "[^"), name)
-	return ok && (name[0] != '.' || pattern[0] == '.')
+	return parseWildcard(pattern).matches([]string{name}) && (name[0] != '.' || pattern[0] == '.')
 }
 
 // unpacker writes one archive, of a file or of a directory, at top.
@@ -264,8 +263,11 @@ func (u *unpacker) file(name string, h *tar.Header) error {
 }
 
 // fill writes the content of the present entry into f, and closes it.
-func (u *unpacker) fill(f *os.File) error {
-	_, err := io.Copy(f, u.in)
+func (u *unpacker) fill(f *os.File) error { return fill(f, u.in, nil) }
+
+// fill writes what the node sends into f, and closes it. buffer may be nil.
+func fill(f *os.File, content io.Reader, buffer []byte) error {
+	_, err := io.CopyBuffer(struct{ io.Writer }{f}, content, buffer) // a file would make a buffer of its own
 	var here *fs.PathError
 	if err != nil && !(errors.As(err, &here) && here.Op == "write") {
 		err = ErrCutOff

@@ -1,63 +1,92 @@
 package treecopy
 
 import (
-	"path"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
+
+	"vcn/internal/plaintext"
 )
 
-// ignoreRule is a line of a .gitignore; see gitignore(5).
+// ignoreRule is a line of a .gitignore or a .vcnignore; see gitignore(5).
 type ignoreRule struct {
-	base     string   // the directory of its file with a slash at the end, or ""
-	pattern  []string // one for each level
+	place    string // its file, line and text, for people
+	depth    int    // of the directory of its file
+	pattern  wildcard
+	anchored bool // else it matches names in any directory
 	keeps    bool
 	onlyDirs bool
+	matched  bool // some entry has matched
 }
 
-func parseIgnoreRules(dir, text string) (rules []ignoreRule) {
-	for line := range strings.Lines(text) {
-		line = strings.TrimRight(line, "\r\n")
+// ignoreRules are in the order in which later ones win. Their files are all in directories above the paths that they
+// are asked about.
+type ignoreRules []*ignoreRule
+
+// readIgnoreRules returns the rules of a file that need not exist. shown is its name for people.
+func readIgnoreRules(file, shown string, depth int) (rules ignoreRules, err error) {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for i, line := range strings.Split(string(plaintext.Decode(text)), "\n") {
+		line = strings.TrimRight(line, "\r")
 		for strings.HasSuffix(line, " ") && !strings.HasSuffix(line, `\ `) {
 			line = line[:len(line)-1]
 		}
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		rule := ignoreRule{base: strings.TrimPrefix(dir+"/", "./")}
+		rule := &ignoreRule{place: fmt.Sprintf("%s:%d (%s)", shown, i+1, line), depth: depth}
 		line, rule.keeps = strings.CutPrefix(line, "!")
 		line, rule.onlyDirs = strings.CutSuffix(line, "/")
-		if !strings.Contains(line, "/") {
-			line = "**/" + line
-		}
-		if strings.HasSuffix(line, "/**") { // all that is inside, but not the directory
+		rule.anchored = strings.Contains(line, "/")
+		if strings.HasSuffix(line, "/"+anyLevels) { // all that is inside, but not the directory
 			line += "/*"
 		}
-		rule.pattern = strings.Split(strings.TrimPrefix(line, "/"), "/")
+		rule.pattern = parseWildcard(strings.TrimPrefix(line, "/"))
 		rules = append(rules, rule)
 	}
-	return rules
+	return rules, err
 }
 
-// isIgnored applies the last rule that matches a path.
-func isIgnored(rules []ignoreRule, name string, isDir bool) bool {
+func (r *ignoreRule) matches(levels []string, isDir bool) bool {
+	if r.onlyDirs && !isDir {
+		return false
+	}
+	if r.anchored {
+		return r.pattern.matches(levels[r.depth:])
+	}
+	return r.pattern[0].matches(levels[len(levels)-1])
+}
+
+// ignores applies the last rule that matches a path.
+func (rules ignoreRules) ignores(levels []string, isDir bool) bool {
 	for _, rule := range slices.Backward(rules) {
-		if (isDir || !rule.onlyDirs) && matchLevels(rule.pattern, strings.Split(name[len(rule.base):], "/")) {
+		if rule.matches(levels, isDir) {
 			return !rule.keeps
 		}
 	}
 	return false
 }
 
-// matchLevels matches a path against wildcards, of which ** stands for any number of levels.
-func matchLevels(pattern, name []string) bool {
-	switch {
-	case len(pattern) == 0:
-		return len(name) == 0
-	case pattern[0] == "**":
-		return matchLevels(pattern[1:], name) || len(name) > 0 && matchLevels(pattern, name[1:])
-	case len(name) == 0:
-		return false
+// matching returns all rules that match a path, and marks them.
+func (rules ignoreRules) matching(levels []string, isDir bool) (found ignoreRules) {
+	for _, rule := range rules {
+		if rule.matches(levels, isDir) {
+			rule.matched = true
+			found = append(found, rule)
+		}
 	}
-	matches, _ := path.Match(strings.ReplaceAll(pattern[0], "[!", "[^"), name[0]) // a broken pattern matches nothing
-	return matches && matchLevels(pattern[1:], name[1:])
+	return found
+}
+
+// keepsBelow reports whether a rule spells out a directory, to keep something below it.
+func (rules ignoreRules) keepsBelow(levels []string) bool {
+	return slices.ContainsFunc(rules, func(r *ignoreRule) bool {
+		return r.keeps && r.anchored && r.pattern.leadsThrough(levels[r.depth:])
+	})
 }

@@ -3,204 +3,218 @@ package treecopy
 import (
 	"archive/tar"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
+
+	"vcn/rolls/guestapi"
 )
 
-// Fetch copies results from the directory of a run to the same paths below Dir. A result whose place has a local edit
-// gets another name.
+// packRequest exits with 1 if a file has changed meanwhile, and with 2 if one could not be read.
+const packRequest = "tar -c -f - -b 128 -P --hard-dereference --no-recursion --no-unquote --null -T - 2>/dev/null"
+
+// Fetch copies the results of a run from its directory on a node to the same paths below Dir.
 type Fetch struct {
 	Source, Dir string
-	Paths       []string // with wildcards; none: all that has changed after Since
-	Since       string   // a file on the node, or ""
-	Upload      string   // see RecordUpload
-	Suffix      string   // for the other name
+	Paths       []string // with wildcards; none: all that is new or changed since the upload
+	Of          RunInfo
+	// Survey asks for Left.
+	Survey bool
 
-	// Run fills these in.
-	Files   int
-	Renamed []string // the other names
-	Missing []string // of Paths
+	Results
 }
 
-// fetchScript takes the directory, the file Since, and the paths.
-const fetchScript = `cd; IFS= CDPATH= newer=;
-[ -z "$2" ] || newer=--newer=$PWD/$2;
-cd "$1" || exit 1; shift 2;
-printf "vcn-copy\\0";
-for source; do
-	if [ -e "./$source" ]; then printf "./%s\\0" "$source"; continue; fi;
-	for p in ./$source; do [ ! -e "$p" ] || printf "%s\\0" "$p"; done;
-done | tar -c -f - -b 1 --hard-dereference --warning=no-file-unchanged --exclude=.git --exclude=.vcn $newer --null -T -`
+// RunInfo is what a Fetch must know of a run.
+type RunInfo struct {
+	ID, Name string
+	Upload   string // see RecordUpload; "" for a run without one
+	// Start is that of its slot. Repeats says that other runs have the same upload.
+	Start   time.Time
+	Repeats bool
+	Failed  bool // then the output files of its jobs are results too
+}
+
+// Results say what a Fetch has done. Names are paths below Dir.
+type Results struct {
+	Files     int
+	Missing   []string // of Paths
+	Untouched []string // of Paths: they exist, but the run has not changed them
+	Renamed   []string // the names of results whose place has a local edit, or a later result
+	Replaced  []string // results of earlier runs, by their new names
+	Earlier   []string // were there before the run started
+	Later     []string // were changed after a later run had begun
+	Changing  []string // changed while they were copied
+	DeadLinks []string // as "NAME -> TARGET": the node has no such target, or it is no result
+	// JobLogs has the output files of each job, by its id.
+	JobLogs map[string][]string
+
+	// Surveyed says that Left has all that the homes have gained since the upload and that has not arrived here, by
+	// paths from the account's home.
+	Surveyed bool
+	Left     []string
+}
 
 // Command implements Copy.
-func (f *Fetch) Command() string {
-	if len(f.Paths) == 0 {
-		return command(fetchScript, onNode(f.Source), f.Since, ".")
-	}
-	return command(fetchScript, append([]string{onNode(f.Source), ""}, f.Paths...)...)
-}
+func (f *Fetch) Command() string { return command(shellScript) }
 
-// covers reports whether a path of Fetch.Paths names an entry, or a directory above it.
-func covers(asked, name string) bool {
-	asked = path.Clean(asked)
-	return asked == "." || strings.HasPrefix(name+"/", asked+"/") || matchLevels(strings.Split(asked+"/**", "/"), strings.Split(name, "/"))
-}
-
-// Run implements Copy.
-func (f *Fetch) Run(from io.Reader, _ io.Writer) (report Report, err error) {
-	in, err := awaitGreeting(from)
+// Run implements Copy. What has arrived before an error gets its place.
+func (f *Fetch) Run(from io.Reader, to io.Writer) (report Report, err error) {
+	f.Results = Results{}
+	shell, err := openShell(from, to)
 	if err != nil {
 		return report, err
 	}
-	root, err := os.OpenRoot(f.Dir)
-	if err != nil {
+	record := readUploadRecord(f.Dir, f.Of.Upload)
+	s := &selection{Fetch: f, shell: shell, sent: record.Entries, report: &report}
+	if err := s.choose(); err != nil {
 		return report, err
 	}
-	defer root.Close()
-	f.Files, f.Renamed, f.Missing = 0, nil, slices.Clone(f.Paths)
-	m := merger{Fetch: f, unpacker: unpacker{Report: &report, in: tar.NewReader(in), root: root},
-		sent: readStamps(f.Dir, f.Upload), fetched: readStamps(f.Dir, fetchedFile)}
-	err = m.mergeAll()
-	return report, errors.Join(err, m.fetched.write(f.Dir, fetchedFile))
+	if err := makeStateDir(f.Dir); err != nil {
+		return report, err
+	}
+	staging := statePath(f.Dir, rand.Text()+stagingSuffix)
+	if err := os.Mkdir(staging, 0o777); err != nil {
+		return report, err
+	}
+	defer os.RemoveAll(staging)
+	unchanged, err := s.download(staging)
+	m := &merger{Fetch: f, report: &report, sent: record.Entries, staging: path.Join(stateDir, filepath.Base(staging)), began: record.Taken}
+	if f.Of.Repeats || record.Taken.IsZero() {
+		m.began = f.Of.Start
+	}
+	if err = errors.Join(err, m.mergeAll(s.results)); err != nil {
+		return report, err
+	}
+	s.describe()
+	if !unchanged {
+		err = s.explainGaps()
+	}
+	if err == nil && f.Survey && s.uploaded != 0 {
+		err = s.survey()
+	}
+	return report, err
 }
 
-// merger writes an archive into a directory in which people work.
-type merger struct {
-	*Fetch
-	unpacker
-	sent, fetched stamps
-}
-
-func (m *merger) mergeAll() error {
-	for {
-		h, err := m.in.Next()
+// download writes the files of the results below a directory. It reports whether all were read as they were listed.
+func (s *selection) download(staging string) (unchanged bool, err error) {
+	var paths []string
+	made := map[string]bool{".": true}
+	for _, r := range s.results {
+		dir := path.Dir(r.name)
+		if r.Mode.IsDir() {
+			dir = r.name
+		}
+		if !made[dir] {
+			made[dir] = true
+			_ = os.MkdirAll(filepath.Join(staging, dir), 0o777) // its files fail then
+		}
+		if r.isFile() {
+			paths = append(paths, r.path)
+		}
+	}
+	if len(paths) == 0 {
+		return true, nil
+	}
+	s.shell.start(packRequest, paths)
+	buffer := make([]byte, 128<<10)
+	for in := tar.NewReader(s.shell.in); ; {
+		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return nil
+			break
 		} else if err != nil {
-			return ErrCutOff
+			return false, ErrCutOff
 		}
-		h.Name = path.Clean(h.Name)
-		coversEntry := func(asked string) bool { return covers(asked, h.Name) }
-		wanted := len(m.Paths) == 0 || slices.ContainsFunc(m.Paths, coversEntry)
-		private := slices.ContainsFunc(strings.Split(filepath.ToSlash(h.Name), "/"), isPrivate)
-		if !wanted || private || !filepath.IsLocal(h.Name) {
-			return fmt.Errorf("the node sends %.100q, which was not asked for", h.Name)
+		r := s.byPath[h.Name]
+		if r == nil || !r.isFile() || r.received {
+			return false, fmt.Errorf("the node sends %.100q, which was not asked for", h.Name)
 		}
-		m.Missing = slices.DeleteFunc(m.Missing, coversEntry)
-		if err := m.mergeEntry(h); errors.Is(err, ErrCutOff) {
-			return err
+		r.received = true
+		if err := stageFile(filepath.Join(staging, r.name), h, in, buffer); errors.Is(err, ErrCutOff) {
+			return false, err
 		} else if err != nil {
-			m.skip(h.Name, err)
+			s.report.skip(r.name, err)
+		} else {
+			r.staged = true
 		}
 	}
+	s.shell.skipPadding()
+	status, err := s.shell.finish(nil)
+	return status == 0, err
 }
 
-func (m *merger) mergeEntry(h *tar.Header) error {
-	if _, wasSent := m.sent[h.Name]; h.Typeflag == tar.TypeDir {
-		if wasSent { // it may have been removed here since
-			return nil
-		}
-		return m.makeDirs(h.Name)
+func stageFile(name string, h *tar.Header, content io.Reader, buffer []byte) error {
+	if h.Typeflag != tar.TypeReg {
+		return errKind
 	}
-	if err := m.makeDirs(filepath.Dir(h.Name)); err != nil {
-		return err
-	}
-	part := path.Join(path.Dir(h.Name), ".vcn-part-"+rand.Text())
-	defer m.root.Remove(part)
-	if err := m.writePart(part, h); err != nil {
-		return err
-	}
-	name := h.Name
-	for n := 1; !m.mayReplace(name, part); n++ {
-		name = strings.TrimSuffix(fmt.Sprintf("%s%s.%d", h.Name, m.Suffix, n), ".1")
-	}
-	if err := m.root.Rename(part, name); err != nil {
-		return err
-	}
-	m.Files++
-	if name != h.Name {
-		m.Renamed = append(m.Renamed, name)
-	}
-	info, err := m.root.Lstat(name)
-	if err == nil {
-		m.fetched[name] = stampOf(info)
-	}
-	return err
-}
-
-// makeDirs makes a directory with its parents, none of which may be a link.
-func (m *merger) makeDirs(dir string) error {
-	if dir == "." {
-		return nil
-	}
-	if err := m.makeDirs(filepath.Dir(dir)); err != nil {
-		return err
-	}
-	info, err := m.root.Lstat(dir)
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|noPolling, mode(h)|0o400)
 	if err != nil {
-		return m.root.Mkdir(dir, 0o777)
+		return err
 	}
-	if !info.IsDir() {
-		return fmt.Errorf("%s is a link or a file here; fetch into another --dir", dir)
+	if err := errors.Join(fill(file, content, buffer), os.Chtimes(name, time.Time{}, h.ModTime)); err != nil {
+		_ = os.Remove(name) // a part must not get a place with its directory
+		return err
 	}
 	return nil
 }
 
-func (m *merger) writePart(part string, h *tar.Header) error {
-	switch h.Typeflag {
-	case tar.TypeSymlink:
-		m.noteLink(m.Dir, h.Name, h.Linkname)
-		return m.root.Symlink(h.Linkname, part)
-	case tar.TypeReg:
-		f, err := m.root.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode(h)|0o400)
-		if err != nil {
-			return err
+// explainGaps tells files that have changed or gone during the copy from those that could not be read.
+func (s *selection) explainGaps() error {
+	var paths []string
+	for _, r := range s.results {
+		if r.isFile() {
+			paths = append(paths, r.path)
 		}
-		return errors.Join(m.fill(f), m.root.Chtimes(part, time.Time{}, h.ModTime))
 	}
-	return errKind
+	now, err := s.shell.stat(paths)
+	for _, path := range paths {
+		r := s.byPath[path]
+		e, exists := now[path]
+		switch {
+		case exists && !r.received:
+			s.report.skip(r.name, errors.New("the account cannot read it on the node"))
+		case err == nil && e.changed != r.changed:
+			s.Changing = append(s.Changing, r.name)
+		}
+	}
+	return err
 }
 
-// mayReplace reports whether nobody's work is lost if part gets a name.
-func (m *merger) mayReplace(name, part string) bool {
-	info, err := m.root.Lstat(name)
-	switch {
-	case err != nil: // it is free, or the rename fails too
-		return true
-	case info.IsDir():
-		return false
-	case m.sent.has(name, info) || m.fetched.has(name, info):
-		return true
+// survey looks for new files in all the homes.
+func (s *selection) survey() error {
+	homes := path.Dir(s.shell.home)
+	// These have vcn's own files, copies of what was sent, and caches.
+	skipped := []string{path.Join(homes, guestapi.RunsDir), path.Join(homes, ".vcn"), path.Join(homes, "lost+found"), path.Join(s.root, stateDir)}
+	for _, dir := range []string{guestapi.UploadsDir, guestapi.KeptDir, ".cache", ".ssh"} {
+		skipped = append(skipped, path.Join(s.shell.home, dir))
 	}
-	content := m.digest(name)
-	return content != "" && content == m.digest(part)
+	all, complete, err := s.shell.find([]string{homes}, "-name __pycache__ -prune -o")
+	for _, e := range all {
+		r := s.byPath[e.path]
+		hasArrived := r != nil && r.placed != "" && r.changed == e.changed
+		isNew := e.changed > s.uploaded && (e.Mode.IsRegular() || e.isLink())
+		if hasArrived || !isNew && e.Mode.Type() != unreadableDir || isWithin(skipped, e.path) {
+			continue
+		}
+		name, inHome := below(s.shell.home, e.path)
+		if !inHome {
+			name = e.path
+		}
+		s.Left = append(s.Left, name)
+	}
+	slices.Sort(s.Left)
+	s.Surveyed = complete && err == nil
+	return err
 }
 
-// digest returns the same text for entries with the same content, and "" for those that cannot be read.
-func (m *merger) digest(name string) string {
-	if target, err := m.root.Readlink(name); err == nil {
-		return "-> " + target
-	}
-	if info, err := m.root.Lstat(name); err != nil || info.Mode()&fs.ModeType != 0 {
-		return ""
-	}
-	f, err := m.root.Open(name)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, f); err != nil {
-		return ""
-	}
-	return fmt.Sprintf("%x", sum.Sum(nil))
+// isWithin reports whether a path is one of some directories, or lies below one.
+func isWithin(dirs []string, path string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		_, isBelow := below(dir, path)
+		return isBelow || path == dir
+	})
 }

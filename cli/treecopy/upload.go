@@ -87,7 +87,6 @@ type packer struct {
 	Report
 	out          *tar.Writer
 	source, name string // the source being packed, and its name in the archive
-	only         stamps // nil: all entries
 }
 
 // pack writes the entry rel of the source, and all below it. An error ends the copy.
@@ -133,9 +132,6 @@ func (p *packer) dir(here, rel string, h *tar.Header) error {
 		}
 	}
 	for _, e := range entries {
-		if _, listed := p.only[path.Join(rel, e.Name())]; p.only != nil && !listed {
-			continue
-		}
 		if err := p.pack(path.Join(rel, e.Name())); err != nil {
 			return err
 		}

@@ -59,6 +59,7 @@ func fixtures(t *testing.T) map[string]string {
 		"hosts.yaml":    "hosts: [{name: h, classes: [gateway, compute, storage], cpus: 8, memory: 64GiB, storage: 1TiB}]",
 		"trace.swf":     "1 0 0 600 1 -1 -1 1 600 -1 1 1 1 1 1 1 -1 -1\n",
 		"user-data":     "#cloud-config\npackages: [git]\n",
+		"job.env":       "RATE=0.1\n",
 	}
 }
 

@@ -20,7 +20,7 @@ var parseOnly = []string{
 
 // flagSamples are tried with every flag. Those that it accepts are then spelt in other ways.
 var flagSamples = strings.Fields(`mine 2 4 500 8GiB 10m 2d 2030-12-01T09:00 2030-12-01 2030-09-01 09:30 Europe/Paris
-	key.pub people.csv spec.yaml project.yaml hosts.yaml trace.swf user-data
+	key.pub people.csv spec.yaml project.yaml hosts.yaml trace.swf user-data job.env
 	iops=500 netRate=1GiB compute=2 compute=4 cpus=2 memory=8GiB compute:cpus=2 compute:memory=8GiB compute:iops=500 compute:diskRate=1GiB
 	2:memory=8GiB,cpus=2 2:cpus=2,memory=8GiB scale=2 wait=2d 500h/month memory=500h/week 2..4 1.500h..4h compute-0 compute-[0-1] data:/data
 	8000-8010/udp 100-199 192.0.2.1 192.0.2.0/24 192.0.2.10-192.0.2.20 ana@example.org https://example.org/hook FREQ=WEEKLY;COUNT=3

@@ -45,7 +45,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/coreos/go-oidc", []string{"daemon/provider"}, "one room speaks to the provider of logins"},
 	{"github.com/zitadel/oidc", []string{"test/login"}, "it is the provider of tests, and must stay independent of the client"},
 	{"github.com/pkg/sftp", []string{"daemon/httpapi"}, "one room reads what frontends say of their files"},
-	{"mvdan.cc/sh", []string{"cli/runcheck"}, "one room reads users' scripts, and none runs them"},
+	{"mvdan.cc/sh", []string{"cli/runcheck", "cli/treecopy"}, "one room reads users' scripts, one their wildcards, and none runs them"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 
@@ -71,11 +71,12 @@ var ours = map[string][]string{
 	"cli/progress":               {"api", "cli/app", "internal"},
 	"cli/project":                {"api", "cli/app", "internal"},
 	"cli/remote":                 {"api", "cli/app", "cli/progress", "cli/treecopy", "rolls/guestapi", "internal"},
-	"cli/reservation":            {"api", "cli/app", "cli/access", "cli/progress", "cli/project", "cli/remote", "cli/software", "cli/treecopy", "cli/volume", "internal"},
+	"cli/reservation":            {"api", "cli/app", "cli/access", "cli/progress", "cli/project", "cli/envfile", "cli/remote", "cli/runcheck", "cli/software", "cli/treecopy", "cli/volume", "internal"},
 	"cli/runcheck":               {"api", "internal"},
 	"cli/simcmd":                 {"api", "cli/app", "cli/simulate", "internal"},
 	"cli/site":                   {"api", "cli/app", "cli/access", "cli/reservation", "internal"},
 	"cli/software":               {"api", "cli/app", "cli/rolldir", "internal"},
+	"cli/treecopy":               {"rolls/guestapi", "internal"},
 	"cli/volume":                 {"api", "cli/app", "cli/progress", "internal"},
 	"cli/rolldir":                {"api", "rolls", "internal"},                                       // it checks what hosts will read
 	"cli/simulate":               {"api", "fsm", "placement", "rolls", "daemon/control", "internal"}, // it plays what decides on the hosts

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -83,12 +85,14 @@ func TestRuns(t *testing.T) {
 	step(t, "jobs that fail or can never start are named", runWithBadJobs)
 	step(t, "the client and the leader are killed", runWithoutClientAndLeader)
 	step(t, "a later run is interrupted by a restart", laterRunIsInterrupted)
+	step(t, "two runs of one directory keep their results", twoRunsAtOnce)
+	step(t, "a nightly series runs two dates", nightlySeries)
 }
 
 func runWithBadJobs(t *testing.T) {
 	l := newLaptop(t, "echo broken; exit 3")
 	l.exits(t, l.newRun("bad", "--", "sh", "-c", "sbatch -d afterok:$(sbatch --parsable job.sh) job.sh"), 1,
-		"Submitted batch job", "(job.sh) exited with status 3", "DependencyNeverSatisfied, so it could never start")
+		"Submitted batch job", "job 2| broken", "slurm-2.out, ends with:\n    broken", "(job.sh) exited with status 3", "DependencyNeverSatisfied, so it could never start")
 	if outputs, _ := filepath.Glob(filepath.Join(l.dir, "slurm-*.out")); len(outputs) != 1 {
 		t.Errorf("the outputs of jobs are %q", outputs)
 	}
@@ -141,6 +145,71 @@ func laterRunIsInterrupted(t *testing.T) {
 	l.has(t, "copied", "once\n")
 	l.exits(t, []string{"run", "--attach", "night", "-i", l.key}, 1, "run interrupted")
 	l.has(t, "out/runs", "once\n")
+}
+
+func twoRunsAtOnce(t *testing.T) {
+	const secret = "made-up-4711"
+	l := newLaptop(t, `mkdir work; echo "$RATE $KEY" >work/model; ln -s "$PWD/work/model" out/model; [ $RATE = low ] || echo 42 >~/answer`)
+	var runs sync.WaitGroup
+	results := map[string]*runResult{"low": {}, "high": {}}
+	for name, result := range results {
+		cmd := l.vcnctl(t, l.newRun(name, "--workers", "0", "--env", "RATE="+name, "--env", "KEY", "-o", "json", "--", "./job.sh")...)
+		var said strings.Builder
+		cmd.Env, cmd.Stderr = append(cmd.Env, "KEY="+secret), &said
+		runs.Go(func() {
+			out, err := cmd.Output()
+			if err := errors.Join(err, json.Unmarshal(out, result)); err != nil {
+				t.Errorf("%s: %v\n%s%s", name, err, out, &said)
+			}
+		})
+	}
+	runs.Wait()
+	for name, other := range map[string]string{"low": "high", "high": "low"} {
+		if len(results[other].Renamed) == 0 {
+			l.has(t, "out/model", other+" "+secret+"\n")
+			l.has(t, "out/model.from-"+name, name+" "+secret+"\n")
+		}
+	}
+	if low, high := results["low"], results["high"]; len(low.Renamed)+len(high.Renamed) != 1 || time.Until(low.Expires) > time.Hour ||
+		time.Until(high.Expires) < 14*24*time.Hour || !slices.Equal(high.Left, []string{"answer"}) {
+		t.Errorf("the results are %+v and %+v", low, high)
+	}
+	for _, args := range [][]string{{"show", "high", "-o", "json"}, {"events", "-o", "json"}, {"audit", "-o", "json"}} {
+		if out, err := l.vcnctl(t, args...).Output(); err != nil || strings.Contains(string(out), secret) {
+			t.Errorf("vcnctl %q fails, or shows the secret: %v", args, err)
+		}
+	}
+	for name := range results {
+		if r := awaitState(t, name, api.StateEnded, provisionMax); len(r.Nodes) > 1 {
+			t.Errorf("%s had %d nodes", name, len(r.Nodes))
+		}
+	}
+}
+
+// runResult has fields of the answer of vcnctl run.
+type runResult struct {
+	Renamed, Left []string
+	Expires       time.Time
+}
+
+func nightlySeries(t *testing.T) {
+	l := newLaptop(t, `echo "$KEY" >out/$VCN_RUN_ID; echo "built by $VCN_RUN_ID"`)
+	tonight := time.Now().Add(6 * time.Hour).UTC()
+	l.exits(t, l.newRun("build", "--start", tonight.Format(time.RFC3339), "--repeat", "FREQ=DAILY;COUNT=2", "--env", "KEY=each night", "--", "sbatch", "job.sh"), 0, "has 2 dates")
+	var dates []api.Reservation
+	for day := range 2 {
+		name := "build-" + tonight.AddDate(0, 0, day).Format("20060102")
+		ctl(t, "change", name, "--start", "asap")
+		awaitCommand(t, name)
+		if dates = append(dates, awaitState(t, name, api.StateEnded, provisionMax)); dates[day].Run.State != api.RunSucceeded {
+			t.Fatalf("the run of %s is %+v", name, dates[day].Run)
+		}
+	}
+	first, second := dates[0].ID, dates[1].ID
+	l.exits(t, []string{"run", "--attach", second, "-i", l.key, "--fetch", "out", "--fetch", "*.out"}, 0, "older than this run: out/"+first)
+	l.has(t, "out/"+first, "each night\n")
+	l.has(t, "out/"+second, "each night\n")
+	l.has(t, "slurm-2.out", "built by "+second+"\n")
 }
 
 // BenchmarkRun compares vcnctl run with the commands that it replaces, until the result is on the laptop.

@@ -138,10 +138,16 @@ func (r *repository) ignoresAll() (bool, error) {
 	if r.prefix == "" {
 		return false, nil
 	}
-	if len(r.listed) == 0 {
-		return true, nil
+	if ignored, err := r.hasRuleAgainst(strings.TrimSuffix(r.prefix, "/")); ignored || err != nil {
+		return ignored, err
 	}
-	return r.hasRuleAgainst(strings.TrimSuffix(r.prefix, "/"))
+	// A rule such as "scratch/*" does the same, and people add an empty file to keep the directory.
+	for name := range r.listed {
+		if !slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, name) {
+			return false, nil
+		}
+	}
+	return r.hasRuleAgainst(r.prefix + "any name")
 }
 
 // ruleView is the view of the .gitignore files, for where git cannot be asked.

@@ -95,7 +95,7 @@ func TestUploadIsWhatGitWouldCommit_Slow(t *testing.T) {
 		if isIgnored { // then more is sent, but only if git would add nothing new
 			git(t, top, "rm", "-rqf", "--cached", "--ignore-unmatch", ".")
 			got = slices.DeleteFunc(got, func(name string) bool { return !slices.Contains(want, name) })
-			if untracked := added(t, dir); len(untracked) > 0 {
+			if untracked := added(t, dir); slices.ContainsFunc(untracked, func(name string) bool { return name != ".gitignore" }) {
 				r.Fatalf("the directory counts as ignored, but git adds %q", untracked)
 			}
 		}
@@ -133,10 +133,17 @@ func TestRepositoryIsSentWithSubmodulesAndEmptyDirectories(t *testing.T) {
 	}
 }
 
+func TestSecretStaysAlsoIfNothingElseIsThere(t *testing.T) {
+	isolateGit(t)
+	top := plant(t, t.TempDir(), "study/.env=, study/a.csv=, .gitignore=.env\n*.csv")
+	git(t, top, "init", "-q")
+	wantNames(t, "files", scan(t, top+"/study").Names(), "")
+}
+
 func TestDirectoryThatGitIgnoresAsAWholeIsSent(t *testing.T) {
 	isolateGit(t)
-	for _, rules := range []string{"scratch/", "*", "scratch/*"} {
-		top := plant(t, t.TempDir(), "scratch/try/job=, scratch/try/a.o=, scratch/try/.gitignore=*.o, .gitignore="+rules)
+	for _, rules := range []string{"scratch/", "*", "scratch/*", "scratch/*\n!.gitignore\n!.gitkeep"} {
+		top := plant(t, t.TempDir(), "scratch/.gitignore=, scratch/try/job=, scratch/try/a.o=, scratch/try/.gitignore=*.o, .gitignore="+rules)
 		git(t, top, "init", "-q")
 		wantNames(t, rules, visibleNames(scan(t, top+"/scratch")), "try/job")
 	}

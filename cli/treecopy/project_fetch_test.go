@@ -146,6 +146,13 @@ func TestLinksArriveAsSomethingThatCanBeRead(t *testing.T) {
 	}
 }
 
+func TestLinkThatIsNamedIsFollowedOrMissing(t *testing.T) {
+	volume := plant(t, t.TempDir(), "deep/old=1")
+	r := startRun(t, t.TempDir(), newHome(t), "r").writes("out->" + volume + ", out/deep/new=2, dead->none")
+	wantNames(t, "missing", r.fetch("out/deep/new", "dead").Missing, "dead")
+	wantTree(t, r.dir, "dead->none, out/deep/new=2")
+}
+
 func TestLinkFollowsAResultThatGetsAnotherName(t *testing.T) {
 	dir := t.TempDir()
 	r := startRun(t, dir, newHome(t), "r").writes("data=theirs, latest->data")

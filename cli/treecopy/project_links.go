@@ -33,6 +33,7 @@ func (s *selection) takeWithLinks(candidates []candidate) error {
 			target, exists := existing[targets[i]]
 			if !exists || depth == linkDepthMax {
 				s.takeDeadLink(link)
+				s.markMissing(link)
 			} else if dir, isFollowed := s.takeLink(link, target); isFollowed {
 				dirs = append(dirs, dir)
 			}
@@ -52,6 +53,18 @@ func (s *selection) takeDeadLink(link candidate) {
 	}
 }
 
+// markMissing takes back that a path to fetch was found, if it is just that of a dead link.
+func (s *selection) markMissing(link candidate) {
+	for i, text := range s.Paths {
+		s.found[i] = s.found[i] && path.Clean(text) != link.asked
+	}
+}
+
+// isNamed reports whether a path to fetch spells out a link.
+func (s *selection) isNamed(link candidate) bool {
+	return slices.ContainsFunc(s.patterns, func(w wildcard) bool { return w.spellsOut(levelsOf(link.asked)) })
+}
+
 // takeLink decides about a link whose target exists. It returns the directory whose entries are candidates in its place.
 func (s *selection) takeLink(link candidate, target nodeEntry) (dir candidate, isFollowed bool) {
 	content := candidate{nodeEntry: target, name: link.name, asked: link.asked, viaLink: true}
@@ -60,7 +73,7 @@ func (s *selection) takeLink(link candidate, target nodeEntry) (dir candidate, i
 	switch {
 	case s.isSentUnchanged(link) && isInside: // the link is here already, so its target gets its own name
 		content.name, content.viaLink = inside, false
-	case s.isSentUnchanged(link):
+	case s.isSentUnchanged(link) && !s.isNamed(link):
 		return dir, false
 	case isHere && s.isAsked(link), target.path == s.root, isInside && isWithin([]string{target.path}, link.path):
 		if !isHere {
@@ -92,11 +105,12 @@ func (s *selection) nameHere(e nodeEntry) (name string, ok bool) {
 }
 
 // mayBeResult reports whether the content of a link's target is fetched. A directory outside the homes that the run has
-// not changed is a site's data or software, and may be of any size.
+// not changed is a site's data or software, and may be of any size: that comes only if it is named.
 func (s *selection) mayBeResult(link candidate, target nodeEntry) bool {
 	if target.Mode.Type() != unreadableDir && target.Mode.IsDir() {
 		isLoop := isWithin([]string{target.path}, link.path) || isWithin([]string{target.path}, s.root)
-		return !isLoop && (isWithin([]string{s.shell.home}, target.path) || target.changed > s.started)
+		isOwn := isWithin([]string{s.shell.home}, target.path) || target.changed > s.started
+		return !isLoop && (isOwn || s.isNamed(link))
 	}
 	return target.Mode.IsRegular()
 }

@@ -78,4 +78,9 @@ func (w wildcard) leadsThrough(levels []string) bool {
 	return w[:len(levels)].matches(levels)
 }
 
+// spellsOut reports whether it begins with a path, without a wildcard in that.
+func (w wildcard) spellsOut(levels []string) bool {
+	return len(w) >= len(levels) && slices.EqualFunc(w[:len(levels)], levels, func(l level, name string) bool { return l.text == name })
+}
+
 func levelsOf(name string) []string { return strings.Split(name, "/") }

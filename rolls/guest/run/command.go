@@ -66,6 +66,7 @@ func createRunFiles(n node.Node, id string, uid int) (*commandLog, error) {
 	if err := os.MkdirAll(n.Path(recordsDir), 0o755); err != nil {
 		return nil, err
 	}
+	removeOldRuns(n)
 	jobs := n.Path(jobsDir(id))
 	if err := cmp.Or(os.MkdirAll(jobs, 0o700), os.Chown(jobs, uid, -1), n.Write(startMark(id), "", os.O_TRUNC)); err != nil {
 		return nil, err

@@ -5,8 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"path"
+	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -21,7 +25,10 @@ const (
 	liveDir   = "/run/vcn-run/"
 	orderFile = liveDir + "order"
 	// A record has one block from its start, so the outcome can be written to a full disk.
-	recordBytes = 4096
+	recordBytes  = 4096
+	recordSuffix = ".json"
+	// runsKept bounds the logs on homes that many runs use. They count for the account's quota, and only root can remove them.
+	runsKept = 30
 )
 
 // record is all that a frontend must remember of a run.
@@ -38,7 +45,7 @@ type record struct {
 }
 
 func logFile(id string) string    { return recordsDir + id + ".log" }
-func recordFile(id string) string { return recordsDir + id + ".json" }
+func recordFile(id string) string { return recordsDir + id + recordSuffix }
 func startMark(id string) string  { return recordsDir + id + guestapi.RunStartSuffix }
 func jobsDir(id string) string    { return recordsDir + id + guestapi.RunJobsSuffix + "/" }
 
@@ -72,6 +79,22 @@ func (r record) publish(n node.Node, id string) error {
 func (r record) persist(n node.Node, id string) error {
 	text := string(r.encode())
 	return n.Write(recordFile(id), text+strings.Repeat(" ", max(recordBytes-len(text), 0)), os.O_SYNC)
+}
+
+// removeOldRuns makes room for one more run among the last runsKept. The state keeps older ones from starting again.
+func removeOldRuns(n node.Node) {
+	saved := map[string]time.Time{}
+	for _, name := range n.Names(recordsDir) {
+		if info, err := os.Stat(n.Path(recordsDir + name)); err == nil && path.Ext(name) == recordSuffix {
+			saved[strings.TrimSuffix(name, recordSuffix)] = info.ModTime()
+		}
+	}
+	ids := slices.SortedFunc(maps.Keys(saved), func(a, b string) int { return saved[b].Compare(saved[a]) })
+	for _, id := range ids[min(len(ids), runsKept-1):] {
+		for _, name := range []string{logFile(id), jobsDir(id), startMark(id), recordFile(id)} {
+			_ = os.RemoveAll(n.Path(name)) // the next run tries again
+		}
+	}
 }
 
 // flushHomes writes all that is cached of the homes to their disk.

@@ -142,6 +142,23 @@ func TestVariablesStayOnTheHomesOnlyForLaterDates(t *testing.T) {
 	}
 }
 
+func TestHomesKeepTheLogsOfTheLastRuns(t *testing.T) {
+	f := newFrontend(t, "true")
+	for age := range runsKept + 5 {
+		id := fmt.Sprint("old-", age)
+		f.write(logFile(id), "")
+		f.write(recordFile(id), "{}")
+		if err := os.Chtimes(f.Path(recordFile(id)), time.Time{}, time.Now().AddDate(0, 0, -1-age)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.boot()
+	f.await("succeeded 0||")
+	if !f.Exists(logFile("old-28")) || f.Exists(logFile("old-29")) {
+		t.Errorf("the homes have %q", f.Names(recordsDir))
+	}
+}
+
 func TestRestartNeverRepeatsTheCommand(t *testing.T) {
 	const interrupted = "interrupted 1|the frontend restarted while the command ran, and it was not started again|"
 	f := newFrontend(t, "echo once; exec sleep 600")

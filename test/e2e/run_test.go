@@ -145,6 +145,8 @@ func laterRunIsInterrupted(t *testing.T) {
 	l.has(t, "copied", "once\n")
 	l.exits(t, []string{"run", "--attach", "night", "-i", l.key}, 1, "run interrupted")
 	l.has(t, "out/runs", "once\n")
+	ctl(t, "release", "night-open")
+	awaitState(t, "night-open", api.StateEnded, provisionMax)
 }
 
 func twoRunsAtOnce(t *testing.T) {
@@ -163,7 +165,9 @@ func twoRunsAtOnce(t *testing.T) {
 			}
 		})
 	}
-	runs.Wait()
+	if runs.Wait(); t.Failed() {
+		return
+	}
 	for name, other := range map[string]string{"low": "high", "high": "low"} {
 		if len(results[other].Renamed) == 0 {
 			l.has(t, "out/model", other+" "+secret+"\n")

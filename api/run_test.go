@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -16,7 +17,7 @@ func TestWrongRunNamesItsField(t *testing.T) {
 		for _, run := range runs {
 			s := Spec{Name: "lab", Slot: Slot{Start: StartAsap, For: "1h"}, Workers: []WorkerGroup{{Count: 1}}, AllMembers: true, Run: &run}
 			if errs := s.Defaults().Validate(); len(errs) != 1 || errs[0].Field != field {
-				t.Errorf("%.40q: errors are %v, want one of %s", run, errs, field)
+				t.Errorf("%.120s: errors are %v, want one of %s", fmt.Sprintf("%#v", run), errs, field)
 			}
 		}
 	}

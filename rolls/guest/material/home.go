@@ -52,6 +52,7 @@ func updateHome(n node.Node, account string, originals []original) (failure erro
 		return err
 	}
 	before := h.readRecords()
+	originals = h.selectOriginals(originals, before)
 	h.records = map[string]record{}
 	for _, o := range originals {
 		if r, known := before[o.path]; known {
@@ -140,9 +141,9 @@ func (h home) deliver(o original) error {
 	if known && h.isUntouched(o.path, last) {
 		_ = syscall.Unlink(h.at(last.Name))
 	}
-	_ = syscall.Rmdir(h.at(o.path)) // a folder is empty before it gets too many entries
+	_ = syscall.Rmdir(h.at(o.copyName())) // a folder is empty before it gets too many entries
 	for try := range namesTriedMax {
-		r := record{o.version, nameOfTry(o.path, try)}
+		r := record{o.version, nameOfTry(o.copyName(), try)}
 		err := unix.Renameat2(unix.AT_FDCWD, h.at(partialFile), unix.AT_FDCWD, h.at(r.Name), unix.RENAME_NOREPLACE)
 		if err == nil || h.isUntouched(o.path, r) { // a power cut may have come before the records
 			h.records[o.path] = r

@@ -99,3 +99,66 @@ func TestDataSetsAreLinkedAndPrivateFilesLeftOut(t *testing.T) {
 	}
 	c.gives(map[string]string{"large": Dir + "/large", "images": Dir + "/images"})
 }
+
+// fill gives the originals a folder of empty files.
+func (c course) fill(folder string, files int) {
+	for i := range files {
+		c.write(fmt.Sprint(Dir, "/", folder, "/", i), "")
+	}
+}
+
+// handOut does a round, and returns how many inodes the student's folder has.
+func (c course) handOut() (inodes int) {
+	c.Helper()
+	c.must(HandOut(c.Node, func(string) error { return nil }))
+	c.must(fs.WalkDir(os.DirFS(c.Path(copies)), ".", func(_ string, _ fs.DirEntry, err error) error {
+		inodes++
+		return err
+	}))
+	return inodes
+}
+
+func (c course) wantLink(name, target string) {
+	c.Helper()
+	if got, err := os.Readlink(c.Path(copies + name)); got != target {
+		c.Errorf("%s leads to %q, want %s: %v", name, got, target, err)
+	}
+}
+
+func TestFoldersBeyondTheTotalAreLinkedAndCopiesStay_Slow(t *testing.T) {
+	c := newCourse(t)
+	for week := range 8 {
+		c.fill(fmt.Sprint("week", week), 400)
+	}
+	c.must(os.Mkdir(c.Path(Dir+"/empty"), 0o755))
+	first := c.handOut()
+	if again := c.handOut(); first < 1600 || first > 2010 || again != first {
+		t.Errorf("the student has %d inodes, and %d after another round", first, again)
+	}
+	c.wantLink("week7", Dir+"/week7")
+
+	c.fill("appendix", 400) // it comes first by its name
+	c.write(Dir+"/week0/0", "corrected")
+	c.write(Dir+"/week0/late", "1")
+	if now := c.handOut(); now != first+2 {
+		t.Errorf("the student has %d inodes, want the %d from before, a link and a file", now, first)
+	}
+	c.wantLink("appendix", Dir+"/appendix")
+	if info, err := os.Lstat(c.Path(copies + "week0")); err != nil || !info.IsDir() || c.Text(copies+"week0/0") != "corrected" {
+		t.Errorf("week0 is no copy that follows its original: %v", err)
+	}
+}
+
+func TestOneLinkStandsForTheFilesThatAFolderGetsBeyondTheTotal(t *testing.T) {
+	c := newCourse(t)
+	c.write(Dir+"/a", "1")
+	c.gives(map[string]string{"a": "1"})
+	c.fill(".", 2001)
+	for range 2 {
+		c.gives(map[string]string{"a": "1", "All files": Dir})
+	}
+	for i := range 2000 {
+		c.must(os.Remove(c.Path(fmt.Sprint(Dir, "/", i))))
+	}
+	c.gives(map[string]string{"a": "1", "2000": ""})
+}

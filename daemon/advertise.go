@@ -9,6 +9,7 @@ import (
 
 	"vcn/cluster"
 	"vcn/daemon/advert"
+	"vcn/daemon/snapshots"
 	"vcn/daemon/target"
 	"vcn/fsm"
 	"vcn/internal/pause"
@@ -37,6 +38,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		}
 		if faults := d.machine.Images.SandboxFaults(); faults != d.node.LocalAdvert().Vitals.Sandbox {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.Sandbox = faults })
+		}
+		if files := snapshots.ListBeforeRestore(d.cfg.DataDir); !slices.Equal(files, d.node.LocalAdvert().Vitals.BeforeRestore) {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.BeforeRestore = files })
 		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
 			d.log.Warn("cannot advertise", "err", err)

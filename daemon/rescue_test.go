@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/rescue"
+	"vcn/daemon/snapshots"
 )
 
 // saveSnapshot writes the state of h1 to a file.
@@ -82,6 +83,9 @@ func TestRestoreSavesTheNewerStateAndSurvivesADamagedLog_Slow(t *testing.T) {
 	plan, text := s.planRestore(old, newer+" on this host", "before-restore-")
 	s.must(plan.Do())
 	saved := regexp.MustCompile(`\S+before-restore-\d+\.vcnsnapshot`).FindString(text)
+	if got := snapshots.ListBeforeRestore(s.config(1).DataDir); len(got) != 1 || got[0] != saved {
+		t.Errorf("the host tells the doctor of %q, want %s", got, saved)
+	}
 	if _, text := s.planRestore(saved); strings.Contains(text, "Warning") {
 		t.Errorf("the newest state gets a warning:\n%s", text)
 	}

@@ -106,6 +106,7 @@ func Examine(s Sight) Report {
 	e.behind()
 	e.findFailedReboot()
 	e.findPendingKernels()
+	e.findStatesBeforeRestore()
 	return e.Report
 }
 

@@ -91,7 +91,7 @@ func (r *Plan) planOwnCopy(v *fsm.View, version string) {
 		return
 	}
 	r.ownCopy = file
-	r.ownCopyPath = filepath.Join(r.conf.DataDir, fmt.Sprintf("before-restore-%d%s", v.Index(), snapshots.Suffix))
+	r.ownCopyPath = snapshots.BeforeRestorePath(r.conf.DataDir, v.Index())
 	r.addWarning("this host has a newer state, of %s. The restore saves it as\n%s, which \"vcnd restore\" reads. That file stays until you remove it.",
 		localTime(v.Clock()), r.ownCopyPath)
 }

@@ -30,6 +30,8 @@ type Vitals struct {
 	Shares []Share `json:"shares,omitempty"`
 	// ACR is the host's login.provider.acr, which must be the same on all hosts.
 	ACR []string `json:"acr,omitempty"`
+	// BeforeRestore has the paths of the first few states that restores have saved in the data directory.
+	BeforeRestore []string `json:"beforeRestore,omitempty"`
 }
 
 // Share is a share that has a fault, or one that a running node has lost.

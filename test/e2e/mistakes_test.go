@@ -139,6 +139,11 @@ func (m *mistakes) oldState(t *testing.T) {
 	})
 	killAll(t)
 	rescue(t, "restore", state, "--replace")
+	for _, saved := range files(t, filepath.Join(bed.Hosts[0].Dir, "data", "before-restore-*")) { // the doctor names it
+		if err := os.Remove(saved); err != nil {
+			t.Fatal(err)
+		}
+	}
 	until(t, askMax, "doctor --fix to find all well", func(ctx context.Context) (bool, string) {
 		out, err := bed.Vcnctl(ctx, "doctor", "--fix", "--yes")
 		v, failed := query[api.Volume](ctx, "volume", "show", "lab.homes")

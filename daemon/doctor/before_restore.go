@@ -1,0 +1,17 @@
+package doctor
+
+import (
+	"vcn/api"
+	"vcn/internal/shellquote"
+)
+
+// findStatesBeforeRestore finds the files in which vcnd restore has saved a host's newer state. Nothing else removes them.
+func (e *exam) findStatesBeforeRestore() {
+	for _, h := range e.hosts {
+		if files := e.vitals(h.ID).BeforeRestore; len(files) > 0 {
+			e.find(api.Finding{Kind: api.FindingSnapshot, Host: h.Name,
+				Problem: "it keeps the state from before a restore, which has all secrets and may be plain",
+				Remedy:  "unless you will go back to that state, run there: rm " + shellquote.Join(files...)})
+		}
+	}
+}

@@ -1,10 +1,19 @@
 package cli
 
 import (
+	"context"
+	"encoding/json"
+	"net"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"vcn/api"
 	"vcn/cli/app"
+	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
 )
 
 func TestAuditShowsChangesAndRefusals(t *testing.T) {
@@ -29,5 +38,38 @@ func TestAuditShowsChangesAndRefusals(t *testing.T) {
 		if code != c.code || !regexp.MustCompile(c.want).MatchString(stdout+stderr) {
 			t.Errorf("audit %v: exit %d, want %d and %s:\n%s%s", c.args, code, c.code, c.want, stdout, stderr)
 		}
+	}
+}
+
+func TestOneEntrySaysWhatAManagerHasErasedAndWhatIsLeft(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	noError(t, err)
+	backups := []api.Backup{
+		{ID: "aaaaaaaa", Site: "c1", Project: "studio", Volume: "study", VolumeID: "dv-a", Time: time.Now().Add(time.Hour)},
+		{ID: "bbbbbbbb", Site: "c1", Project: "forge", Volume: "study", VolumeID: "dv-b", Time: time.Now().Add(time.Hour)},
+	}
+	o := controltest.Options{ClusterID: "c1", Backups: func(context.Context, string) ([]api.Backup, error) { return slices.Clone(backups), nil }}
+	o.ForgetBackups = func(_ context.Context, ids []string) error {
+		backups = slices.DeleteFunc(backups, func(b api.Backup) bool { return slices.Contains(ids, b.ID) })
+		return nil
+	}
+	h := startHost(t, o, l, func(h *realHost, c *httpapi.Config) { c.Audit = h.Trail() })
+	_, made, _ := h.vcnctl(t.Context(), argsOf("token create --kind project --project studio --role manager -o json")...)
+	var token api.Token
+	noError(t, json.Unmarshal([]byte(made), &token))
+	manager := token.Secret
+	for _, line := range []string{"volume erase dv-b --yes", "volume erase study --project forge --yes", "volume erase study --dry-run", "volume erase study --yes"} {
+		code, _, stderr := h.runAs(t.Context(), manager, argsOf(line)...)
+		if (code == app.ExitOK) != strings.HasSuffix(line, "--dry-run") {
+			t.Errorf("%s: exit code %d: %s", line, code, stderr)
+		}
+	}
+	if len(backups) != 1 || backups[0].Project != "forge" {
+		t.Errorf("the repository has %+v", backups)
+	}
+	_, trail, _ := h.runAs(t.Context(), manager, "audit", "--details")
+	want := regexp.MustCompile(`incomplete erasure study created\n +left: the data of forgotten backups.*restic prune.*\n +gone: backup aaaaaaaa\n`)
+	if !want.MatchString(trail) || strings.Count(trail, "erasure study") != 1 {
+		t.Errorf("the trail has:\n%s", trail)
 	}
 }

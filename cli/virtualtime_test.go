@@ -42,6 +42,7 @@ func inVirtualTimeWith(t *testing.T, o controltest.Options, n network, test func
 		saved := &repository{}
 		if o.Backups == nil {
 			o.Backups, o.ForgetBackups = saved.list, saved.forget
+			o.PruneBackupsFully = func(context.Context) error { return nil }
 		}
 		h := n.start(t, o)
 		h.agents = &agents{rig: h.Rig, saved: saved, tasks: h.Control.Begin(t.Context())}

@@ -2,11 +2,14 @@ package daemon
 
 import (
 	"context"
+	"errors"
 
 	"vcn/api"
+	"vcn/daemon/control"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
 	"vcn/fsm/model"
+	"vcn/hostops"
 )
 
 // hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
@@ -67,4 +70,13 @@ func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, err
 		}
 		return out, err
 	}
+}
+
+// pruneFully is control's way to hostops.Backups.PruneFully.
+func (d *Daemon) pruneFully(ctx context.Context) error {
+	err := d.repository().PruneFully(ctx)
+	if errors.Is(err, hostops.ErrNoPrune) {
+		return control.ErrNoPrune
+	}
+	return err
 }

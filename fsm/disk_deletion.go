@@ -275,7 +275,7 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 }
 
 // deleteSurplusBackups lets the leader forget backups, if the schedule still keeps the number that the leader saw.
-// No other cause deletes a backup.
+// Otherwise only an erasure that somebody asks for deletes a backup.
 func (t *tx) deleteSurplusBackups(v *model.DataVolume, ids []string, keep int) error {
 	if v.Backups.Every == 0 || v.Backups.Keep != keep || t.keepsBack() {
 		return fmt.Errorf("backups of data volume %q: %w", v.ID, ErrChanged)

@@ -2,6 +2,7 @@ package hostops
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/netip"
 	"time"
@@ -76,6 +77,9 @@ type StateBackup struct {
 	Content string // the state's digest
 }
 
+// ErrNoPrune says that the operator prunes a repository.
+var ErrNoPrune = errors.New("vcnd.yaml says noPrune")
+
 // Backups is a repository that several hosts use at a time.
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
@@ -85,6 +89,9 @@ type Backups interface {
 	Forget(ctx context.Context, ids []string) error
 	// Prune frees room that only forgotten backups take. A Load may fail meanwhile. It is safe to interrupt.
 	Prune(ctx context.Context) error
+	// PruneFully is a Prune that leaves no data of forgotten or broken backups, however much it has to rewrite.
+	// The error is ErrNoPrune if that is left to the operator.
+	PruneFully(ctx context.Context) error
 	// List returns the backups of a project, or all, the oldest first.
 	List(ctx context.Context, project string) ([]Backup, error)
 	// Load writes the content of a backup. It fails unless it has written all of it.

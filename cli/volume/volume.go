@@ -28,7 +28,7 @@ frontend mounts it and shares it with the workers.`,
 		volumeCreateCommand(a), volumeCloneCommand(a), volumeSnapshotCommand(a),
 		volumeBackupCommand(a), volumeBackupsCommand(a), volumeRestoreCommand(a), volumeMoveCommand(a), volumeCancelCommand(a),
 		volumeListCommand(a), volumeShowCommand(a), volumeResizeCommand(a), volumeKeepCommand(a), volumeDeleteCommand(a),
-		volumeUndeleteCommand(a), volumeAdoptCommand(a), volumeDiscardCommand(a))
+		volumeUndeleteCommand(a), volumeEraseCommand(a), volumeAdoptCommand(a), volumeDiscardCommand(a))
 }
 
 func volumeCreateCommand(a *app.App) *cobra.Command {

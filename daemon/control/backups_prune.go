@@ -27,21 +27,10 @@ func (t *backupTask) owesPrune() bool {
 	return t.forgot && t.c.cfg.PruneBackups != nil && t.c.now().Sub(t.pruned) >= pruneRest
 }
 
-// prune frees the room of forgotten backups. It gives way to a restore, which reads without a lock.
+// prune frees the room of forgotten backups.
 func (t *backupTask) prune(ctx context.Context) error {
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	ctx, cancel := context.WithTimeout(ctx, pruneTimeMax)
-	defer cancel()
-	watcher.Go(func() {
-		for pause.For(ctx, time.Second) {
-			if slices.ContainsFunc(t.c.cfg.State.View().Transfers(), isRestore) {
-				cancel()
-			}
-		}
-	})
-	err := t.c.cfg.PruneBackups(ctx)
-	if errors.Is(ctx.Err(), context.Canceled) {
+	err := t.c.runPrune(ctx, t.c.cfg.PruneBackups)
+	if errors.Is(err, errRestoreFirst) || ctx.Err() != nil {
 		return nil // it stays due
 	}
 	t.pruned = t.c.now()
@@ -51,6 +40,32 @@ func (t *backupTask) prune(ctx context.Context) error {
 	}
 	t.forgot = false
 	return nil
+}
+
+var errRestoreFirst = errors.New("a backup is being restored")
+
+// runPrune calls prune with a limit of time. It gives way to a restore, which reads without a lock.
+func (c *Control) runPrune(ctx context.Context, prune func(context.Context) error) error {
+	restores := func() bool { return slices.ContainsFunc(c.cfg.State.View().Transfers(), isRestore) }
+	if restores() {
+		return errRestoreFirst
+	}
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	ctx, cancel := context.WithTimeout(ctx, pruneTimeMax)
+	defer cancel()
+	watcher.Go(func() {
+		for pause.For(ctx, time.Second) {
+			if restores() {
+				cancel()
+			}
+		}
+	})
+	err := prune(ctx)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return errRestoreFirst
+	}
+	return err
 }
 
 // PruneFailure returns why this host's last prune of the repository has failed, or nil.

@@ -112,7 +112,9 @@ type Config struct {
 	ForgetBackups func(ctx context.Context, ids []string) error
 	// PruneBackups frees the room of forgotten backups. It may be nil.
 	PruneBackups func(ctx context.Context) error
-	Log          *slog.Logger
+	// PruneBackupsFully leaves none of their data. It may be nil.
+	PruneBackupsFully func(ctx context.Context) error
+	Log               *slog.Logger
 }
 
 // Control does what only the leader may do. Many goroutines may use it.
@@ -140,6 +142,7 @@ type Control struct {
 	deviceLogins deviceLogins
 
 	pruneFailure atomic.Pointer[error]
+	erasures     erasurePrunes
 }
 
 // applyTimeMax bounds one command from here to its answer.

@@ -203,6 +203,7 @@ var calls = map[string][]call{
 	"GET /v1/stores":                   {{by: owners, path: "/v1/stores", status: 200}},
 	"GET /v1/backups":                  {{by: owners, path: "/v1/backups?project={project}", status: 409, foreign: 403}},
 	"POST /v1/volumes/{id}/backup":     {{by: owners, path: "/v1/volumes/{volume}/backup", status: 409, foreign: 404}},
+	"POST /v1/volumes/{id}/erase":      {{by: operators, path: "/v1/volumes/{volume}/erase?dryRun=true", status: 200, shows: "{volume}"}},
 	"POST /v1/volumes/{id}/move":       {{by: operators, path: "/v1/volumes/{volume}/move", body: `{"to":"nowhere"}`, status: 422}},
 	"DELETE /v1/volumes/{id}/transfer": {{by: owners, path: "/v1/volumes/{volume}/transfer", status: 200, foreign: 404}},
 	"POST /v1/volumes/{id}/restore":    {{by: owners, path: "/v1/volumes/{volume}/restore", body: `{"from":"nothing"}`, status: 422, foreign: 404}},

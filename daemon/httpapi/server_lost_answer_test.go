@@ -175,6 +175,7 @@ var sentAgain = map[string]string{
 	"POST /v1/unknown-volumes/{host}/{id}/adopt":      "always",
 	"POST /v1/volumes/{id}/restore":                   "with a key",
 	"POST /v1/volumes/{id}/backup":                    "always",
+	"POST /v1/volumes/{id}/erase":                     "always",
 	"POST /v1/volumes/{id}/move":                      "always",
 	"DELETE /v1/volumes/{id}/transfer":                "always",
 	"GET /v1/hosts/{id}/guests":                       "always",

@@ -35,6 +35,7 @@ type Control interface {
 	agentControl
 	volumeControl
 	deletionControl
+	erasureControl
 	projectControl
 	memberControl
 	approvalControl
@@ -81,6 +82,7 @@ func (s *Server) registerOperations(c Control) {
 	volumeRoutes{s, c}.registerVolumes()
 	volumeRoutes{s, c}.registerStorage()
 	deletionRoutes{s, c}.registerDeletion()
+	erasureRoutes{s, c}.registerErasure()
 	hostRoutes{s, c}.registerHosts()
 	shutdownRoutes{s, c}.registerShutdowns()
 	hostRoutes{s, c}.registerDrain()

@@ -18,6 +18,7 @@ const (
 	// forgotten (POST with their IDs).
 	pathBackups     = "/internal/backups"
 	pathPrune       = pathBackups + "/prune" // POST
+	pathPruneFully  = pathPrune + "-fully"   // POST; the answer is false with noPrune. Hosts of release 0.5 lack it
 	backupsBytesMax = 256 << 20
 	// repositoryTries is at how many hosts the repository may fail. One of them may merely lack a mount.
 	repositoryTries = 3
@@ -30,6 +31,7 @@ type Backups interface {
 	List(ctx context.Context, project string) ([]hostops.Backup, error)
 	Forget(ctx context.Context, ids []string) error
 	Prune(ctx context.Context) error
+	PruneFully(ctx context.Context) error
 	SaveState(ctx context.Context, b hostops.StateBackup, file []byte) (id string, err error)
 	ListStates(ctx context.Context, site string) ([]hostops.StateBackup, error)
 }
@@ -61,6 +63,19 @@ func (b RemoteBackups) Forget(ctx context.Context, ids []string) error {
 // Prune is hostops.Backups.
 func (b RemoteBackups) Prune(ctx context.Context) error {
 	_, err := b.askAny(ctx, http.MethodPost, pathPrune, nil)
+	return err
+}
+
+// PruneFully is hostops.Backups.
+func (b RemoteBackups) PruneFully(ctx context.Context) error {
+	var pruned bool
+	answer, err := b.askAny(ctx, http.MethodPost, pathPruneFully, nil)
+	if err == nil {
+		err = json.Unmarshal(answer, &pruned)
+	}
+	if err == nil && !pruned {
+		return hostops.ErrNoPrune
+	}
 	return err
 }
 
@@ -139,4 +154,13 @@ func (s Server) servePrune(w http.ResponseWriter, r *http.Request) {
 	if err := s.Backups.Prune(r.Context()); err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 	}
+}
+
+func (s Server) servePruneFully(w http.ResponseWriter, r *http.Request) {
+	err := s.Backups.PruneFully(r.Context())
+	if err != nil && !errors.Is(err, hostops.ErrNoPrune) {
+		http.Error(w, err.Error(), http.StatusBadGateway)
+		return
+	}
+	_ = json.NewEncoder(w).Encode(err == nil) // the other host sees it if this fails
 }

@@ -34,6 +34,8 @@ func (s *shelf) Forget(_ context.Context, ids []string) error {
 
 func (s *shelf) Prune(context.Context) error { return s.fails }
 
+func (s *shelf) PruneFully(context.Context) error { return s.fails }
+
 // stores are hosts in memory. Any other host is of a release without the route.
 type stores map[string]store
 
@@ -74,6 +76,16 @@ func TestLeaderReachesBackupsThroughTheFirstHostThatCan(t *testing.T) {
 	}
 	if err := b.Forget(t.Context(), []string{"b1"}); err != nil || !slices.Equal(good.forgotten, []string{"b1"}) {
 		t.Errorf("Forget: %v, %v", good.forgotten, err)
+	}
+}
+
+func TestTheLeaderLearnsWhetherAnotherHostHasPrunedFully(t *testing.T) {
+	site := stores{"good": {Server: Server{Backups: &shelf{}}}, "sparing": {Server: Server{Backups: &shelf{fails: hostops.ErrNoPrune}}},
+		"broken": {Server: Server{Backups: &shelf{fails: errors.New("wrong password")}}}}
+	for hosts, want := range map[string]error{"old good": nil, "sparing": hostops.ErrNoPrune, "broken": errRepository} {
+		if err := site.remote(hosts).PruneFully(t.Context()); !errors.Is(err, want) {
+			t.Errorf("through %s: %v, want %v", hosts, err, want)
+		}
 	}
 }
 

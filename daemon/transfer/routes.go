@@ -13,6 +13,7 @@ func (s Server) Register(mux *hostroute.Mux) {
 		mux.Handle(method+pathBackups, hostroute.Leader, s.needRepository(s.serveBackups))
 	}
 	mux.Handle("POST "+pathPrune, hostroute.Leader, s.needRepository(s.servePrune))
+	mux.Handle("POST "+pathPruneFully, hostroute.Leader, s.needRepository(s.servePruneFully))
 	mux.Handle("GET "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveListStates))
 	mux.Handle("POST "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveSaveState))
 }

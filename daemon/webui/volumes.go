@@ -68,6 +68,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	one.form("/volumes/{id}/keep", keepVolume)
 	one.form("/volumes/{id}/delete", deleteVolume)
 	s.volumeCopyRoutes(one)
+	s.eraseRoutes(mux)
 }
 
 func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {

@@ -125,6 +125,9 @@ func (r *Repository) Forget(_ context.Context, ids []string) error {
 // Prune is hostops.Backups. The fake counts no room.
 func (*Repository) Prune(context.Context) error { return nil }
 
+// PruneFully is hostops.Backups.
+func (*Repository) PruneFully(context.Context) error { return nil }
+
 // List is hostops.Backups.
 func (r *Repository) List(_ context.Context, project string) ([]hostops.Backup, error) {
 	r.mu.Lock()

@@ -240,8 +240,20 @@ func (r Repository) Prune(ctx context.Context) error {
 	if r.NoPrune {
 		return nil
 	}
+	return r.prune(ctx, "--max-repack-size", repackMax)
+}
+
+// PruneFully is hostops.Backups. By default, restic keeps unused data in packs that other backups use too.
+func (r Repository) PruneFully(ctx context.Context) error {
+	if r.NoPrune {
+		return hostops.ErrNoPrune
+	}
+	return r.prune(ctx, "--max-unused", "0")
+}
+
+func (r Repository) prune(ctx context.Context, limits ...string) error {
 	return r.retryWhileLocked(ctx, func() error {
-		_, err := r.run(ctx, "prune", "--quiet", "--max-repack-size", repackMax)
+		_, err := r.run(ctx, append([]string{"prune", "--quiet"}, limits...)...)
 		return err
 	})
 }

@@ -40,8 +40,9 @@ const (
 	CreateVolume  Action = "volume.create"
 	ChangeVolume  Action = "volume.change"
 	DeleteVolume  Action = "volume.delete"
-	ManageRolls   Action = "roll.manage" // for Site, the rolls for everybody
-	BuildImages   Action = "image.build" // for Site, also later editions, and images that stay
+	EraseVolume   Action = "volume.erase" // with its backups, which are the last copy
+	ManageRolls   Action = "roll.manage"  // for Site, the rolls for everybody
+	BuildImages   Action = "image.build"  // for Site, also later editions, and images that stay
 	SetAccountKey Action = "account.key"
 	ManageMembers Action = "member.manage"
 	ManageTokens  Action = "token.manage" // for Site, those of operators and of new hosts
@@ -81,7 +82,7 @@ const (
 var (
 	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
 		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
-	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
+	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, SaveSnapshot}
 )
 

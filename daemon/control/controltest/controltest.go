@@ -56,9 +56,10 @@ type Options struct {
 	// Installed tells what the packages of an image take. By default nobody knows.
 	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Backups lists the backups in the repository. By default there is no repository.
-	Backups       func(ctx context.Context, project string) ([]api.Backup, error)
-	ForgetBackups func(ctx context.Context, ids []string) error
-	PruneBackups  func(ctx context.Context) error
+	Backups           func(ctx context.Context, project string) ([]api.Backup, error)
+	ForgetBackups     func(ctx context.Context, ids []string) error
+	PruneBackups      func(ctx context.Context) error
+	PruneBackupsFully func(ctx context.Context) error
 	// BuildAhead are the entries of the catalogue whose images the leader asks for.
 	BuildAhead []api.CatalogueEntry
 	// LiveHosts makes each long gap in the log an outage.
@@ -236,7 +237,7 @@ func New(tb testing.TB, o Options) *Rig {
 	}
 	r.config = control.Config{BuildAhead: o.BuildAhead, LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups,
-		PruneBackups: o.PruneBackups, Log: o.Log}
+		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, Log: o.Log}
 	r.Restart()
 	return r
 }

@@ -13,7 +13,7 @@ import (
 
 // notInForm has the fields of a specification that only a file or vcnctl sets.
 var notInForm = []string{"slot.latest", "slot.end", "slot.except", "workers[0].name", "workers[0].appliance", "workers[0].boot",
-	"workers[0].extraOnly", "userData", "run.command", "run.user", "run.dir", "run.fetch", "run.upload",
+	"workers[0].extraOnly", "userData", "run.command", "run.user", "run.dir", "run.fetch", "run.upload", "run.variables", "run.ignoreFailedJobs",
 	"atEnd.parkFor", "atEnd.warn", "notify.webhook", "notify.mail"}
 
 // specPaths lists the fields of a type as errors name them.

@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/rolls/guestapi"
@@ -34,9 +35,10 @@ type RunInfo struct {
 	ID, Name string
 	Upload   string // see RecordUpload; "" for a run without one
 	// Start is that of its slot. Repeats says that other runs have the same upload.
-	Start   time.Time
-	Repeats bool
-	Failed  bool // then the output files of its jobs are results too
+	Start    time.Time
+	Repeats  bool
+	OwnHomes bool // they were made for this run, so they had nothing before its upload
+	Failed   bool // then the output files of its jobs are results too
 }
 
 // Results say what a Fetch has done. Names are paths below Dir.
@@ -70,7 +72,7 @@ func (f *Fetch) Run(from io.Reader, to io.Writer) (report Report, err error) {
 		return report, err
 	}
 	record := readUploadRecord(f.Dir, f.Of.Upload)
-	s := &selection{Fetch: f, shell: shell, sent: record.Entries, report: &report}
+	s := &selection{Fetch: f, shell: shell, record: record, report: &report}
 	if err := s.choose(); err != nil {
 		return report, err
 	}
@@ -188,7 +190,7 @@ func (s *selection) explainGaps() error {
 func (s *selection) survey() error {
 	homes := path.Dir(s.shell.home)
 	// These have vcn's own files, copies of what was sent, and caches.
-	skipped := []string{path.Join(homes, guestapi.RunsDir), path.Join(homes, ".vcn"), path.Join(homes, "lost+found"), path.Join(s.root, stateDir)}
+	skipped := []string{path.Join(homes, guestapi.RunsDir), path.Join(homes, ".vcn"), path.Join(homes, "lost+found"), path.Join(s.root, manifestFile)}
 	for _, dir := range []string{guestapi.UploadsDir, guestapi.KeptDir, ".cache", ".ssh"} {
 		skipped = append(skipped, path.Join(s.shell.home, dir))
 	}
@@ -196,8 +198,7 @@ func (s *selection) survey() error {
 	for _, e := range all {
 		r := s.byPath[e.path]
 		hasArrived := r != nil && r.placed != "" && r.changed == e.changed
-		isNew := e.changed > s.uploaded && (e.Mode.IsRegular() || e.isLink())
-		if hasArrived || !isNew && e.Mode.Type() != unreadableDir || isWithin(skipped, e.path) {
+		if hasArrived || !s.mayBeLeft(e) || isWithin(skipped, e.path) {
 			continue
 		}
 		name, inHome := below(s.shell.home, e.path)
@@ -209,6 +210,17 @@ func (s *selection) survey() error {
 	slices.Sort(s.Left)
 	s.Surveyed = complete && err == nil
 	return err
+}
+
+// mayBeLeft reports whether an entry of the homes may hold what a run has made.
+func (s *selection) mayBeLeft(e nodeEntry) bool {
+	if !e.Mode.IsRegular() && !e.isLink() {
+		return e.Mode.Type() == unreadableDir
+	}
+	// A new home has only hidden files. So any other one outside the run's directory has been moved there.
+	name, inHome := below(s.shell.home, e.path)
+	wasMovedOut := inHome && !strings.HasPrefix(name, ".") && !isWithin([]string{s.root}, e.path)
+	return s.changedAt(e) > s.uploaded || wasMovedOut
 }
 
 // isWithin reports whether a path is one of some directories, or lies below one.

@@ -86,6 +86,42 @@ func TestRunsAtTheSameTimeBothKeepTheirResults(t *testing.T) {
 	}
 }
 
+func TestSecondFetchDestroysNothingOfTheFirst(t *testing.T) {
+	dir, home, tmp := t.TempDir(), newHome(t), plant(t, t.TempDir(), "t=only copy")
+	first := startRun(t, dir, home, "a").writes("out/tmp->" + tmp + "/t, out/model=one, out/log=1")
+	plant(t, dir, "out/model=mine")
+	first.fetch("out")
+	if err := os.Remove(tmp + "/t"); err != nil {
+		t.Fatal(err)
+	}
+	first.writes("out/log=12")
+	later := *first
+	later.ID = "a2"
+	later.start().writes("out/model=two")
+	wantNames(t, "replaced", first.fetch("out").Replaced, ".vcn/results/a-a1/out/log")
+	wantTree(t, dir, "out/log=12, out/model=mine, out/model.from-a=one, out/tmp=only copy")
+}
+
+func TestFilesOfARenamedDirectoryAreNew(t *testing.T) {
+	for _, isSameDir := range []bool{true, false} {
+		home := newHome(t)
+		if isSameDir {
+			plant(t, home, "my run/data/old=theirs")
+		}
+		r := startRun(t, plant(t, t.TempDir(), "in/deep/reads=1, away/x=2"), home, "r")
+		if err := errors.Join(os.Rename(r.there+"/in", r.there+"/done"), os.Rename(r.there+"/away", home+"/away")); err != nil {
+			t.Fatal(err)
+		}
+		want := "away/x=2, done/deep/reads=1, in/deep/reads=1"
+		if !isSameDir {
+			r.dir, r.OwnHomes, want = t.TempDir(), true, "done/deep/reads=1"
+		}
+		wantNames(t, "left", r.writes(".vcn/x=").fetch("none").Left, "away/x, my run/.vcn/x, my run/done/deep/reads")
+		r.fetch()
+		wantTree(t, r.dir, want)
+	}
+}
+
 func TestResultsOfRelease05AreKept(t *testing.T) {
 	dir := plant(t, t.TempDir(), "out=old, .gitignore=out")
 	info, _ := os.Stat(dir + "/out")

@@ -49,7 +49,6 @@ func (s *selection) takeWithLinks(candidates []candidate) error {
 func (s *selection) takeDeadLink(link candidate) {
 	if s.isAsked(link) && !s.isSentUnchanged(link) {
 		s.take(link, "")
-		s.DeadLinks = append(s.DeadLinks, link.name+" -> "+link.Link)
 	}
 }
 
@@ -98,9 +97,9 @@ func (s *selection) nameHere(e nodeEntry) (name string, ok bool) {
 		return r.name, true
 	}
 	name, isInside := below(s.root, e.path)
-	_, wasSent := s.sent[name]
+	_, wasSent := s.record.Entries[name]
 	takesAllNew := len(s.Paths) == 0
-	isCurrent := e.changed <= s.uploaded && (takesAllNew || !s.newBelow[name])
+	isCurrent := s.changedAt(e) <= s.uploaded && (takesAllNew || !s.newBelow[name])
 	return name, isInside && wasSent && isCurrent
 }
 

@@ -133,6 +133,9 @@ func (m *merger) mergeFile(r *result) error {
 	}
 	place := path.Join(dir.place, path.Base(r.name))
 	if !dir.whole {
+		if r.secondhand && m.hasArrived(place) {
+			return nil
+		}
 		if place, err = m.placeEntry(path.Join(m.staging, r.name), place); err != nil {
 			return err
 		}
@@ -149,6 +152,9 @@ func (m *merger) mergeLink(r *result) error {
 	if r.linkTo != "" {
 		target = m.placeOf(r.linkTo)
 		text = relativeLink(place, target)
+	}
+	if r.secondhand && m.hasArrived(place) {
+		return nil
 	}
 	part := m.staging + ".link"
 	defer m.root.Remove(part)
@@ -193,7 +199,7 @@ func (m *merger) placeEntry(part, wanted string) (place string, err error) {
 		if err != nil || m.mayReplace(place, info, part) { // it is free, or the rename fails too
 			break
 		}
-		if n == 1 && m.isEarlierResult(place, info) {
+		if m.isOwnResult(place, info) || n == 1 && m.isEarlierResult(place, info) {
 			if err := m.keepEarlierResult(place); err != nil {
 				return "", err
 			}
@@ -216,15 +222,34 @@ func (m *merger) resultAt(place string, info fs.FileInfo) (arrival, bool) {
 	return a, known && a.Stamp.sameVersion(stampOf(info))
 }
 
-// mayReplace reports whether nobody's work and no other run's result is lost if part gets a place.
+// mayReplace reports whether nobody's work and no result is lost if part gets a place.
 func (m *merger) mayReplace(place string, info fs.FileInfo, part string) bool {
 	if info.IsDir() {
 		return false
 	}
-	if a, isResult := m.resultAt(place, info); isResult && a.Run == m.Of.label() || !isResult && m.sent.has(place, info) {
+	if _, isResult := m.resultAt(place, info); !isResult && m.sent.has(place, info) {
 		return true
 	}
 	return m.haveSameContent(place, info, part)
+}
+
+// isOwnResult reports whether an earlier fetch of this run has brought an entry.
+func (m *merger) isOwnResult(place string, info fs.FileInfo) bool {
+	a, isResult := m.resultAt(place, info)
+	return isResult && a.Run == m.Of.label()
+}
+
+// hasArrived reports whether an earlier fetch of this run has brought the result that wants a place. It may be beside that
+// place, or among the kept results by now.
+func (m *merger) hasArrived(wanted string) bool {
+	for n, place := 1, wanted; ; n, place = n+1, m.otherName(wanted, n) {
+		info, err := m.root.Lstat(place)
+		if m.exists(path.Join(m.Of.archive(), place)) || err == nil && m.isOwnResult(place, info) {
+			return true
+		} else if err != nil {
+			return false
+		}
+	}
 }
 
 func (m *merger) isEarlierResult(place string, info fs.FileInfo) bool {

@@ -21,6 +21,9 @@ type result struct {
 	name   string // below Fetch.Dir
 	linkTo string // the name that it is a link to here, or ""
 
+	// secondhand says that it may not be what the run has left: a later run has changed it, or its target has gone.
+	secondhand bool
+
 	received, staged bool
 	placed           string // the name that it has got
 }
@@ -39,7 +42,7 @@ type candidate struct {
 type selection struct {
 	*Fetch
 	shell  *nodeShell
-	sent   stamps
+	record uploadRecord
 	report *Report
 
 	root string // Source without links
@@ -48,6 +51,8 @@ type selection struct {
 	patterns                []wildcard
 	found, touched          []bool          // for each pattern
 	newBelow                map[string]bool // the names of directories in which something has changed since the upload
+
+	moved map[string]bool // see findMoved
 
 	results []*result
 	byPath  map[string]*result  // the first result of each path on the node
@@ -70,8 +75,11 @@ func (s *selection) choose() error {
 		return err
 	}
 	candidates := s.candidatesBelow(s.root, listed, candidate{})
+	if err := s.findMoved(candidates); err != nil {
+		return err
+	}
 	for _, c := range candidates {
-		for dir := path.Dir(c.name); c.changed > s.uploaded && !s.newBelow[dir]; dir = path.Dir(dir) {
+		for dir := path.Dir(c.name); s.changedAt(c.nodeEntry) > s.uploaded && !s.newBelow[dir]; dir = path.Dir(dir) {
 			s.newBelow[dir] = true
 		}
 	}
@@ -115,6 +123,40 @@ func (s *selection) readMarks() error {
 	return err
 }
 
+// findMoved notes the files that the upload has not left where they are. Those of a directory that is renamed keep their ctime.
+func (s *selection) findMoved(candidates []candidate) error {
+	s.moved = map[string]bool{}
+	sent, foreign := s.record.Entries, s.record.Foreign
+	if s.record.Taken.IsZero() {
+		if !s.Of.OwnHomes {
+			return nil // nothing tells what the homes had before
+		}
+		last, err := readLastUpload(s.shell, s.root)
+		if err != nil || last.name != s.Of.Upload {
+			return err
+		}
+		sent = last.entries
+	}
+	for _, c := range candidates {
+		if c.Mode.IsDir() || c.changed > s.uploaded {
+			continue
+		}
+		was, wasSent := sent[c.name]
+		if _, wasThere := slices.BinarySearch(foreign, c.name); !wasThere && !(wasSent && c.isAsSent(was)) {
+			s.moved[c.path] = true
+		}
+	}
+	return nil
+}
+
+// changedAt returns when an entry was last changed, or moved with its directory.
+func (s *selection) changedAt(e nodeEntry) int64 {
+	if s.moved[e.path] {
+		return s.started + 1
+	}
+	return e.changed
+}
+
 // candidatesBelow returns the entries below a directory of the node, named as if that were the entry top.
 func (s *selection) candidatesBelow(dir string, listed []nodeEntry, top candidate) (candidates []candidate) {
 	for _, e := range listed {
@@ -147,12 +189,12 @@ func (s *selection) parsePaths(candidates []candidate) {
 // isAsked reports whether Paths name an entry, or stand for all that is new and it is. It notes what each path has found.
 func (s *selection) isAsked(c candidate) (asked bool) {
 	if len(s.Paths) == 0 {
-		return c.viaLink || s.uploaded != 0 && c.changed > s.uploaded
+		return c.viaLink || s.uploaded != 0 && s.changedAt(c.nodeEntry) > s.uploaded
 	}
 	levels := levelsOf(c.asked)
 	for i, pattern := range s.patterns {
 		if pattern.covers(levels) {
-			asked, s.found[i], s.touched[i] = true, true, s.touched[i] || c.changed > s.started
+			asked, s.found[i], s.touched[i] = true, true, s.touched[i] || s.changedAt(c.nodeEntry) > s.started
 		}
 	}
 	return asked
@@ -160,8 +202,8 @@ func (s *selection) isAsked(c candidate) (asked bool) {
 
 // isSentUnchanged reports whether an entry is on the node as it came from here.
 func (s *selection) isSentUnchanged(c candidate) bool {
-	_, wasSent := s.sent[c.name]
-	return wasSent && !c.viaLink && c.changed <= s.uploaded
+	_, wasSent := s.record.Entries[c.name]
+	return wasSent && !c.viaLink && s.changedAt(c.nodeEntry) <= s.uploaded
 }
 
 // take makes an entry a result. A file that is one already gets a link.
@@ -169,7 +211,7 @@ func (s *selection) take(c candidate, linkTo string) {
 	if s.names[c.name] {
 		return
 	}
-	r := &result{nodeEntry: c.nodeEntry, name: c.name, linkTo: linkTo}
+	r := &result{nodeEntry: c.nodeEntry, name: c.name, linkTo: linkTo, secondhand: c.changed > s.next || c.isLink() && linkTo == ""}
 	if first := s.byPath[c.path]; first == nil {
 		s.byPath[c.path] = r
 	} else if first.isFile() {
@@ -201,7 +243,7 @@ func (s *selection) takeAsked(candidates []candidate) (links []candidate) {
 func (s *selection) takeJobLogs(candidates []candidate) error {
 	for _, c := range candidates { // an older roll slurm does not name them
 		job, isLog := strings.CutPrefix(strings.TrimSuffix(c.name, ".out"), "slurm-")
-		if isLog && path.Ext(c.name) == ".out" && c.changed > s.started && s.jobLogs[job] == nil {
+		if isLog && path.Ext(c.name) == ".out" && s.changedAt(c.nodeEntry) > s.started && s.jobLogs[job] == nil {
 			s.jobLogs[job] = []string{c.path}
 		}
 	}
@@ -247,11 +289,14 @@ func (s *selection) describe() {
 		}
 	}
 	for _, r := range s.results {
+		if r.placed != "" && r.isLink() && r.linkTo == "" {
+			s.DeadLinks = append(s.DeadLinks, r.placed+" -> "+r.Link)
+		}
 		switch {
 		case r.placed == "" || r.Mode.IsDir():
-		case r.changed <= s.started:
+		case s.changedAt(r.nodeEntry) <= s.started:
 			s.Earlier = append(s.Earlier, r.placed)
-		case r.changed > s.next:
+		case s.changedAt(r.nodeEntry) > s.next:
 			s.Later = append(s.Later, r.placed)
 		}
 	}

@@ -89,6 +89,12 @@ func (s *Send) Run(from io.Reader, to io.Writer) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	if !slices.Equal(s.Foreign, s.record.Foreign) {
+		s.record.Foreign = s.Foreign
+		if err := writeState(s.dir, s.upload+sentSuffix, s.record); err != nil {
+			return Report{}, err
+		}
+	}
 	if len(s.Variables) > 0 {
 		request := fmt.Sprintf("umask 077; mkdir -p %s && cat >%s", guestapi.UploadsDir, shellquote.Quote(guestapi.RunVariablesFile(s.upload)))
 		if err := shell.do("store the variables", request, s.Variables); err != nil {

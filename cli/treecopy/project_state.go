@@ -65,6 +65,7 @@ type uploadRecord struct {
 	Taken   time.Time
 	Entries stamps
 	Copies  map[string]int64 // where files begin in the file with copiesSuffix
+	Foreign []string         // the files that the node had besides
 }
 
 // ledger says which run has brought each file.
@@ -135,6 +136,13 @@ func readLedger(dir string) ledger {
 		l[name] = arrival{Stamp: s, Run: "earlier"}
 	}
 	return l
+}
+
+// HasUpload reports whether an upload is that of a directory.
+func HasUpload(dir, upload string) bool {
+	_, err := os.Stat(statePath(dir, upload+sentSuffix))
+	_, oldErr := os.Stat(statePath(dir, upload+oldSentSuffix))
+	return err == nil || oldErr == nil
 }
 
 // IsPending reports whether an upload is that of a directory, and is not known to be complete.

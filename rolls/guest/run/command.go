@@ -19,12 +19,12 @@ const (
 	// asAccount gives a program the slice, the groups and the limits that a job of cron would have.
 	asAccount = `PAM_SERVICE=cron PAM_USER=$1 "$0"; exec runuser -u "$@"`
 	// inDirectory runs after the account's profile, so the run's variables win. They are read with the account's rights,
-	// and are on no command line. bash stays, and so turns a signal into a status.
+	// are on no command line, and do not stay in free blocks. bash stays, and so turns a signal into a status.
 	inDirectory = `cd || exit
 export VCN_RUN_ID=$1 PYTHONUNBUFFERED=1
 if [ -n "$2" ]; then
 	mapfile -d '' vcn_variables <"$2" || exit
-	[ "$3" = true ] || rm -f "$2"
+	[ "$3" = true ] || shred -n 1 -u "$2" || rm -f "$2"
 	for vcn_variable in "${vcn_variables[@]}"; do export "$vcn_variable"; done
 fi
 CDPATH= cd -- "$4" && shift 4 && "$@"; exit`

@@ -84,7 +84,7 @@ func TestJobOfAClusterWithoutWorkersLacksThem(t *testing.T) {
 2|PENDING|ReqNodeNotAvail, May be reserved for other job|0|N/A|a
 END`)
 	s.stub("sinfo", "")
-	s.says(0, "lacks-workers 1 ", hook, "list")
+	s.says(0, "lacks-workers 1 (a) waits: the cluster has no workers", hook, "list")
 	s.says(0, "lacks-workers 2 ", hook, "list")
 	s.stub("sinfo", "echo compute-0")
 	s.says(0, "active 1 ", hook, "list")

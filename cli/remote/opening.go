@@ -60,13 +60,18 @@ func reachHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reserva
 	return h, nil
 }
 
+func isForbidden(err error) bool {
+	p, refused := errors.AsType[*api.Problem](err)
+	return refused && p.Code == api.CodeForbidden
+}
+
 func openHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reservation) (homes, error) {
 	course, err := c.Course(ctx, r.ID)
 	if err != nil {
 		return homes{}, err
 	}
 	running, err := c.OpenCourse(ctx, r.ID)
-	if p, refused := errors.AsType[*api.Problem](err); refused && !app.IsUnavailable(err) {
+	if p, refused := errors.AsType[*api.Problem](err); refused && !app.IsUnavailable(err) && !isForbidden(err) {
 		told := *p // its words are for the students of a course
 		told.Detail = r.Name + " is " + string(r.State) + ", and its homes cannot be opened now: " + p.Detail
 		told.Next = "An opening needs room for a frontend, and the data volume. See: vcnctl volume show " + r.Spec.HomeVolume()

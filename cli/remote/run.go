@@ -26,6 +26,9 @@ const (
 	reconnectPause = 5 * time.Second
 )
 
+// errNoLogin says that no login to the frontend has worked.
+var errNoLogin = errors.New("no login")
+
 // RunOptions say how a run is followed.
 type RunOptions struct {
 	Dir      string // on this machine
@@ -63,6 +66,7 @@ type follower struct {
 
 	uploaded  bool
 	connected bool // a login has worked
+	opened    bool // it has booked an opening
 	failures  int  // of logins, in a row
 	transfers int
 	shown     int64 // bytes of the log
@@ -96,6 +100,10 @@ func FollowRun(ctx context.Context, a *app.App, c *client.Client, ref string, o 
 	switch {
 	case ctx.Err() != nil:
 		return app.Interrupted("interrupted; "+f.situation(), f.nextSteps())
+	case errors.Is(err, errNoLogin):
+		return app.Conflict("ssh cannot log in to "+f.r.Name+" as "+f.r.Spec.Run.User, "The run is that account's. If it is yours, name its private key with -i FILE")
+	case isForbidden(err): // another attempt would end the same way
+		return err
 	case err != nil:
 		a.Note("%s\n%s", f.situation(), f.nextSteps())
 		return err
@@ -154,8 +162,8 @@ func (f *follower) pauseBeforeRetry(ctx context.Context) error {
 		return ctx.Err()
 	}
 	f.failures++
-	if !f.connected && f.failures >= firstLoginsMax {
-		return app.Conflict("ssh cannot log in to "+f.r.Name+" as "+f.r.Spec.Run.User, "Name the private key with -i FILE")
+	if !f.connected && (f.failures >= firstLoginsMax || f.opened) { // each attempt would book and charge an opening
+		return errNoLogin
 	}
 	if f.failures >= laterLoginsMax || f.transfers >= transfersMax {
 		return errDisconnected
@@ -172,6 +180,7 @@ func (f *follower) visit(ctx context.Context) error {
 		return err
 	}
 	defer at.release(ctx, f.app, f.c)
+	f.opened = f.opened || at.opened
 	s, err := f.openSession(ctx, at.Reservation)
 	if err != nil {
 		return err
@@ -208,6 +217,13 @@ func (f *follower) visit(ctx context.Context) error {
 	}
 }
 
+// isUploadUnknown reports whether the files come from elsewhere, and nothing has shown that they are there.
+func (f *follower) isUploadUnknown() bool {
+	upload := f.r.Spec.Run.Upload
+	isElsewhere := upload != "" && !treecopy.HasUpload(f.Dir, upload)
+	return isElsewhere && !f.connected && f.r.Run.Started.IsZero()
+}
+
 // situation says what happens without this vcnctl.
 func (f *follower) situation() string {
 	switch {
@@ -215,10 +231,19 @@ func (f *follower) situation() string {
 		return app.Printable(fmt.Sprintf("the results of %s are not all here; run %s", f.r.Name, f.result.Text()))
 	case !f.uploaded:
 		return f.r.Name + " stays booked, but runs only when all its files are sent"
+	case f.isUploadUnknown():
+		return f.r.Name + " stays booked, and runs if the directory that it was booked for has sent its files"
 	case f.r.State == api.StateBooked:
 		return fmt.Sprintf("%s starts at %s, also if this machine is off", f.r.Name, f.app.ClockTime(f.r.Start))
 	}
 	return f.r.Name + " goes on, also if this machine is off"
+}
+
+func (f *follower) identityFlag() string {
+	if f.Identity == "" {
+		return ""
+	}
+	return " -i " + shellquote.Word(f.Identity)
 }
 
 func (f *follower) nextSteps() string {
@@ -226,9 +251,7 @@ func (f *follower) nextSteps() string {
 	if f.Dir != "." {
 		attach += " --dir " + shellquote.Word(f.Dir)
 	}
-	if f.Identity != "" {
-		attach += " -i " + shellquote.Word(f.Identity)
-	}
+	attach += f.identityFlag()
 	if f.r.Spec.Run.Variables && !f.uploaded {
 		attach += ", with its --env and --env-file"
 	}

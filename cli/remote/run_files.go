@@ -52,7 +52,8 @@ func (f *follower) checkVariables() error {
 func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
 	run := f.r.Spec.Run
 	job := &treecopy.Fetch{Source: run.Dir, Dir: f.Dir, Paths: run.Fetch, Survey: f.hasOwnVolume() && f.result.State == api.RunSucceeded,
-		Of: treecopy.RunInfo{ID: f.r.ID, Name: f.r.Name, Upload: run.Upload, Start: f.r.Start, Repeats: f.r.Series != "", Failed: f.result.State != api.RunSucceeded}}
+		Of: treecopy.RunInfo{ID: f.r.ID, Name: f.r.Name, Upload: run.Upload, Start: f.r.Start, Repeats: f.r.Series != "",
+			OwnHomes: f.hasOwnVolume(), Failed: f.result.State != api.RunSucceeded}}
 	if len(f.Fetch) > 0 {
 		job.Paths = f.Fetch
 	}
@@ -62,7 +63,7 @@ func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
 	f.transfers++
 	err := s.transfer(ctx, job, 0)
 	// What has moved here is said at once: another attempt would not know of it.
-	f.noteNames(job.Replaced, "results of earlier runs were replaced, and are kept as")
+	f.noteNames(job.Replaced, "earlier results were replaced, and are kept as")
 	f.noteNames(job.Renamed, "your own file or another run's stays, and the result is beside it")
 	f.result.Replaced = append(f.result.Replaced, job.Replaced...)
 	if err != nil {

@@ -111,7 +111,7 @@ func (f *follower) noteOutcome() {
 		a.Note("the data volume %s has all its files until %s", result.Volume, a.ClockTime(result.Expires))
 	}
 	if len(result.Left) > 0 {
-		a.Note("copy one with: vcnctl cp %s:FILE .", f.r.ID)
+		a.Note("copy one with: vcnctl cp%s %s:FILE .", f.identityFlag(), f.r.ID)
 	}
 	a.Note("%s: run %s", f.r.Name, app.OneLine(result.Text()))
 }

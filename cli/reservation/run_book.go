@@ -115,6 +115,9 @@ func (b *runBooking) book(ctx context.Context) (id string, err error) {
 	plan, err := b.plan(ctx)
 	if err != nil {
 		treecopy.ForgetUpload(b.Dir, b.spec.Run.Upload)
+		if ctx.Err() != nil { // the wait for the last run of this name would speak of that one
+			return "", app.Interrupted("interrupted; nothing was booked", "")
+		}
 		return "", err
 	}
 	b.warnOfFaults(plan)

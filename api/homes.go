@@ -26,6 +26,7 @@ type Home struct {
 	Account string   `json:"account"`
 	Admin   bool     `json:"admin,omitempty"`
 	Person  Identity `json:"person,omitzero" doc:"none: the account was not made from a list, or by a version that did not record this"`
+	Member  string   `json:"member,omitempty" doc:"id of the member whose account it is"`
 	Keys    []string `json:"keys,omitempty" doc:"fingerprints of the ssh keys that the account had last"`
 
 	PersonUntil time.Time `json:"personUntil,omitzero" doc:"when a data volume erases person, unless a cluster has the account again before"`

@@ -46,6 +46,9 @@ type Volume struct {
 	Created     time.Time   `json:"created"`
 	Expires     *time.Time  `json:"expires,omitempty" doc:"when it is deleted, if no reservation names it then; none: it is kept until somebody deletes it"`
 
+	Person string `json:"person,omitempty" doc:"id of the person whose home it is; none: it belongs to the project"`
+	Shared bool   `json:"shared,omitempty" doc:"with person: the other members may mount it and copy it"`
+
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
 	NoRepository bool   `json:"noRepository,omitempty" doc:"only when one volume is asked for: the site has no repository, and makes no backups"`

@@ -108,6 +108,10 @@ func DataSecret(secret, volume string, generation uint64) string {
 // DataVolume is a disk of a project that outlives the clusters that use it.
 type DataVolume struct {
 	Name, Project, Owner string
+	// Person is the id of the person whose home it is. It is empty for a volume that belongs to its project.
+	// Shared says that the other members may mount and copy that home.
+	Person string `json:",omitempty"`
+	Shared bool   `json:",omitzero"`
 	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see fsm/disk_homes.go.
 	Of      string `json:",omitempty"`
 	Created time.Time
@@ -177,6 +181,9 @@ func (v *DataVolume) Schedule(kind string) *Schedule {
 	}
 	return &v.Snapshots
 }
+
+// Private reports whether the volume is a home that its person has not shared.
+func (v *DataVolume) Private() bool { return v.Person != "" && !v.Shared }
 
 // Named reports whether the volume is one of its project's: it holds a name, counts for the quota, and is metered.
 func (v *DataVolume) Named() bool { return v.Present() && v.Of == "" }

@@ -129,7 +129,7 @@ func (w *world) verify(old *View, c Command, res Result) {
 		}
 		if was.Version != a.Version {
 			// cmp.Equal is slow, so it only decides where nil and empty may be the difference.
-			if got, err := a.Since(was).Onto(was); err != nil || !reflect.DeepEqual(got, a) && !cmp.Equal(got, a, cmpopts.EquateEmpty()) {
+			if got, err := a.Since(was).VolumesSince(was).Onto(was); err != nil || !reflect.DeepEqual(got, a) && !cmp.Equal(got, a, cmpopts.EquateEmpty()) {
 				w.t.Fatalf("after %T the difference of the assignment of %s does not make it whole: %v\n%s", c, h.ID, err, cmp.Diff(a, got))
 			}
 		}

@@ -104,7 +104,7 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	if !q.Has("delta") || after == 0 || before.AssignmentVersion(host) != after {
 		before = nil // this host does not know what the other has
 	}
-	body, err := s.encodeAssignment(r.Context(), host, v, before)
+	body, err := s.encodeAssignment(r.Context(), host, v, before, q.Get("delta"))
 	if err != nil {
 		writeProblem(w, err)
 		return

@@ -6,11 +6,13 @@ import (
 	"sync"
 	"time"
 
+	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
 )
 
-// encodeAssignment returns a host's assignment, without what it had before, unless that is nil.
-func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *fsm.View) ([]byte, error) {
+// encodeAssignment returns a host's assignment, without what it had before, unless that is nil. delta is the kind
+// of difference that the host can read.
+func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *fsm.View, delta string) ([]byte, error) {
 	// All hosts of a large cluster are woken at once. Raft's heartbeats would wait behind them, and the leader would be deposed.
 	select {
 	case s.encoders <- struct{}{}:
@@ -20,7 +22,11 @@ func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *f
 	}
 	a := v.AssignmentFor(host)
 	if before != nil {
-		a = a.Since(before.AssignmentFor(host))
+		old := before.AssignmentFor(host)
+		a = a.Since(old)
+		if delta == agentclient.DeltaVolumes {
+			a = a.VolumesSince(old)
+		}
 	}
 	return json.Marshal(a)
 }

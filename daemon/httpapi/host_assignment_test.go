@@ -36,6 +36,9 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 	if c := next.Clusters[r.ID]; next.Version == had.Version || c.Same == nil || len(c.Nodes) > 0 {
 		t.Errorf("version %d after %d has the first cluster again: %+v", next.Version, had.Version, c)
 	}
+	if next.SameVolumes != nil {
+		t.Error("a host of release 0.5 is not told all its volumes")
+	}
 	if whole, err := next.Onto(had); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(id)) {
 		t.Errorf("put together it is %+v: %v", whole, err)
 	}

@@ -45,6 +45,8 @@ type Assignment struct {
 	Reboot    RebootOrder    `json:",omitzero"`
 	// Records are as of Index. Unlike the other fields, they may differ between two assignments of one version.
 	Records Records `json:",omitzero"`
+	// SameVolumes is set only in the result of VolumesSince.
+	SameVolumes *SameVolumes `json:",omitempty"`
 }
 
 // Addressee returns the host that the assignment is for.

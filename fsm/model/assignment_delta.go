@@ -61,7 +61,7 @@ func (a Assignment) Since(old Assignment) Assignment {
 	return a
 }
 
-// Onto completes the result of Since. A whole assignment stays as it is.
+// Onto completes the result of Since and of VolumesSince. A whole assignment stays as it is.
 func (a Assignment) Onto(old Assignment) (Assignment, error) {
 	a.Clusters, a.Networks = maps.Clone(a.Clusters), slices.Clone(a.Networks)
 	for id, c := range a.Clusters {
@@ -102,7 +102,7 @@ func (a Assignment) Onto(old Assignment) (Assignment, error) {
 			c.Reservation, c.Same = *was, false
 		}
 	}
-	return a, nil
+	return a.volumesOnto(old)
 }
 
 func (a Assignment) recordOf(reservation string) *Reservation {

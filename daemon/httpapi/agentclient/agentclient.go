@@ -106,6 +106,10 @@ type Config struct {
 	Log       *slog.Logger
 }
 
+// DeltaVolumes is the value of the parameter delta by which a host asks for model.Assignment.VolumesSince, too.
+// Hosts before release 0.6 send no value, and ignore it.
+const DeltaVolumes = "volumes"
+
 // Client is an agent's way to the replicated state. It may be used by many
 // goroutines.
 type Client struct {
@@ -140,7 +144,7 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment
 		defer cancel()
 		var base model.Assignment
 		if last := c.last.Load(); last != nil && last.Version == after {
-			base, url = *last, url+"&delta"
+			base, url = *last, url+"&delta="+DeltaVolumes
 		}
 		a = model.Assignment{}
 		err := c.do(ctx, peer, http.MethodGet, url, nil, &a)

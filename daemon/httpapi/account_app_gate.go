@@ -81,8 +81,12 @@ func noticesFor(who caller.Caller, r *model.Reservation, pagesHost string) (n ap
 	for _, notice := range r.Notices {
 		n.Texts = append(n.Texts, notice.Text)
 	}
-	if pagesHost != "" && r.Running() && who.May(caller.Change, r.Project) {
+	mayExtend := r.Running() && who.May(caller.Change, r.Project)
+	if len(n.Texts) > 0 && mayExtend && pagesHost != "" {
 		n.MoreTime = "https://" + pagesHost + "/clusters/" + r.ID + "#time"
+	}
+	if full := r.Nodes[0].Full; full != "" {
+		n.Texts = append(n.Texts, "On the frontend, "+full+". Nothing can be saved on a full disk: delete some files, or see Files on your page for more room.")
 	}
 	return n
 }

@@ -96,6 +96,23 @@ class Slices(unittest.TestCase):
             self.assertEqual(seen, ["cgroup.procs"])
 
 
+class Start(unittest.TestCase):
+    def start(self, server: socket.socket, status: int | None) -> tuple[str, int]:
+        Base.start = mock.AsyncMock(return_value=server.getsockname())
+        Base.poll = mock.AsyncMock(return_value=status)
+        hub.web = types.SimpleNamespace(HTTPError=RuntimeError)
+        return asyncio.run(hub.SliceSpawner().start())
+
+    def test_returns_a_server_that_listens(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            self.assertEqual(self.start(server, None), server.getsockname())
+
+    def test_does_not_wait_for_a_server_that_has_ended(self) -> None:
+        with socket.socket() as server, self.assertRaisesRegex(RuntimeError, "ended while it started"):
+            server.bind(("127.0.0.1", 0))
+            self.start(server, 1)
+
+
 class Proxy(unittest.TestCase):
     def test_server_gets_the_proxy_of_the_site(self):
         Base.get_env = lambda _: {"HOME": "/home/anna"}

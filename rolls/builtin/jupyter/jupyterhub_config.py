@@ -1,5 +1,6 @@
 """JupyterHub for the accounts of this cluster. They have no passwords: jupyter-link asks the hub
 for a link, on a socket where the kernel says who asks."""
+import asyncio
 import os
 import pwd
 import secrets
@@ -20,6 +21,11 @@ PROXY = "/etc/vcn/proxy"
 SLICES = "/sys/fs/cgroup/accounts"
 VALID_SECONDS = 600
 ADVICE = "Choose Open notebook on your page again, or run jupyter-link on the frontend."
+ENDED_AT_START = (
+    "Your notebook server ended while it started, with status %d. See in a terminal whether a disk is full (df), "
+    "or whether your own settings in ~/.jupyter or packages in ~/.local break it. "
+    "An admin finds its last words with: sudo journalctl -u jupyterhub"
+)
 
 links = {}  # account: the code of its last link, and when that ends
 
@@ -105,8 +111,27 @@ class PatientProxy(ConfigurableHTTPProxy):
             self._check_running_callback.start()
 
 
+async def is_listening(host: str, port: int) -> bool:
+    try:
+        _, writer = await asyncio.open_connection(host, port)
+    except OSError:
+        return False
+    writer.close()
+    return True
+
+
 class SliceSpawner(LocalProcessSpawner):
     """Starts an account's server in the slice that also has its shells. See /usr/lib/vcn/slices."""
+
+    async def start(self) -> tuple[str, int]:
+        """Return when the server listens. The hub would wait for a dead one until http_timeout."""
+        host, port = await super().start()
+        while not await is_listening(host, port):
+            status = await self.poll()
+            if status is not None:
+                raise web.HTTPError(500, ENDED_AT_START, status)
+            await asyncio.sleep(1)
+        return host, port
 
     def get_env(self):
         env = super().get_env()
@@ -134,7 +159,8 @@ c.JupyterHub.proxy_class = PatientProxy
 c.JupyterHub.spawner_class = SliceSpawner
 c.JupyterHub.bind_url = "http://127.0.0.1:8000"
 # An emulated processor needs more than the usual 30 seconds.
-c.Spawner.http_timeout = 600
+c.Spawner.start_timeout = c.Spawner.http_timeout = 600
+c.Spawner.cmd = ["/usr/lib/vcn/jupyter-with-room", "jupyterhub-singleuser"]
 # A whole class opens its notebooks in the same minute. The hub would refuse all beyond 100.
 c.JupyterHub.concurrent_spawn_limit = 0
 # A notebook that nobody looks at and that computes nothing ends after four hours, and the

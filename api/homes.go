@@ -26,7 +26,7 @@ type Home struct {
 	Account string   `json:"account"`
 	Admin   bool     `json:"admin,omitempty"`
 	Person  Identity `json:"person,omitzero" doc:"none: the account was not made from a list, or by a version that did not record this"`
-	Member  string   `json:"member,omitempty" doc:"id of the member whose account it is"`
+	Member  string   `json:"member,omitempty" doc:"id of the member who had the account first. It stays when person is erased"`
 	Keys    []string `json:"keys,omitempty" doc:"fingerprints of the ssh keys that the account had last"`
 
 	PersonUntil time.Time `json:"personUntil,omitzero" doc:"when a data volume erases person, unless a cluster has the account again before"`
@@ -35,7 +35,7 @@ type Home struct {
 
 // Home returns the record of an account's home.
 func (u User) Home() Home {
-	h := Home{Account: u.Name, Admin: u.Admin, Person: u.Person}
+	h := Home{Account: u.Name, Admin: u.Admin, Person: u.Person, Member: u.Member}
 	for _, k := range u.Keys {
 		h.Keys = append(h.Keys, KeyFingerprint(k))
 	}

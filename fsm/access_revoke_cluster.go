@@ -91,6 +91,7 @@ func hasWayIn(u *api.User) bool {
 // node that its host cannot close is withheld.
 func (t *tx) saveNarrowed(old, r *model.Reservation) {
 	r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec)
+	t.recordAccounts(old, r)
 	newNeeds := r.Live() && t.markNeeds(r)
 	if newNeeds {
 		t.replaceBookings(r)

@@ -36,6 +36,7 @@ func (c AccountsFollow) apply(t *tx) error {
 		}
 	}
 	r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec)
+	t.recordAccounts(old, r)
 	if r.Running() {
 		r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
 		t.reconfigure(changedFor(old, r))

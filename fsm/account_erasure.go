@@ -128,7 +128,7 @@ func (t *tx) erasePeople() {
 		v.Homes = slices.Clone(v.Homes)
 		for i, h := range v.Homes {
 			if !h.PersonUntil.IsZero() && !h.PersonUntil.After(t.now) {
-				v.Homes[i] = api.Home{Account: h.Account, Admin: h.Admin, Keys: h.Keys, Erased: true}
+				v.Homes[i] = api.Home{Account: h.Account, Admin: h.Admin, Member: h.Member, Keys: h.Keys, Erased: true}
 			}
 		}
 		t.putData(v)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -32,8 +33,26 @@ func leftAfter(old *model.Reservation, spec api.Spec) map[string]api.Identity {
 	return left
 }
 
+// leftMembersAfter returns LeftMembers of a reservation whose accounts become those of a specification.
+func leftMembersAfter(old *model.Reservation, spec api.Spec) map[string]string {
+	left := map[string]string{}
+	maps.Copy(left, old.LeftMembers)
+	for _, u := range old.Spec.Users {
+		if u.Member != "" {
+			left[u.Name] = u.Member
+		}
+	}
+	for _, u := range spec.Users {
+		delete(left, u.Name)
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	return left
+}
+
 // withHomesOf returns homes, with those of a reservation last. An account without a person does
-// not erase the person that its home had.
+// not erase the person that its home had, and no account takes a home from its member.
 func withHomesOf(homes []api.Home, r *model.Reservation) []api.Home {
 	add := r.Removed()
 	for _, u := range r.Spec.Users {
@@ -56,7 +75,9 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 	var out []api.Home
 	for _, h := range homes {
 		if i, again := at[h.Account]; again {
-			if f := &fresh[i]; f.Person == (api.Identity{}) {
+			f := &fresh[i]
+			f.Member = cmp.Or(h.Member, f.Member)
+			if f.Person == (api.Identity{}) {
 				f.Person, f.PersonUntil, f.Erased = h.Person, h.PersonUntil, h.Erased
 			}
 		} else {
@@ -74,6 +95,11 @@ func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
 	ran := *r
 	ran.Codes = nil // an unused code has made no home
 	v.Homes = t.withErasure(withHomesOf(v.Homes, &ran))
+	if !t.has(homeMembers) {
+		for i := range v.Homes {
+			v.Homes[i].Member = ""
+		}
+	}
 	if more := len(v.Homes) - homesMax; more > 0 {
 		v.Homes, v.HomesKnown = v.Homes[more:], false
 	}
@@ -92,27 +118,42 @@ func (t *tx) firstHomes(v *model.DataVolume) {
 
 // Homes returns the homes that a data volume has, and those that live reservations will make on it.
 // Reservations that ended before the volume kept records count as long as the state has them.
-func (v *View) Homes(d model.DataVolume) []api.Home {
-	var ended, live []*model.Reservation
-	for r := range v.EachReservation() {
+func (r reader) Homes(d model.DataVolume) []api.Home {
+	homes, live := r.homesLeftOn(&d)
+	for _, res := range live {
+		homes = withHomesOf(homes, res)
+	}
+	return homes
+}
+
+// homesLeftOn returns the homes that clusters have left on a data volume, and the live reservations that have their
+// homes there. The caller may change the homes.
+func (r reader) homesLeftOn(d *model.DataVolume) (homes []api.Home, live []*model.Reservation) {
+	var ended []*model.Reservation
+	for res := range scan(r, tabReservations, "id", "") {
 		switch {
-		case !r.HasHomesOn(&d) || r.Created.Before(d.Created) && d.ID != homeDiskID(r.ID):
-		case r.Live():
-			live = append(live, r)
-		case !d.HomesKnown && (!r.ReadyAt.IsZero() || len(r.Periods) > 0):
-			ended = append(ended, r)
+		case !res.HasHomesOn(d) || res.Created.Before(d.Created) && d.ID != homeDiskID(res.ID):
+		case res.Live():
+			live = append(live, res)
+		case !res.ReadyAt.IsZero() || len(res.Periods) > 0:
+			ended = append(ended, res)
 		}
 	}
 	slices.SortStableFunc(ended, func(a, b *model.Reservation) int { return a.Closed.Compare(b.Closed) })
-	var homes []api.Home
-	for _, r := range ended {
-		homes = withHomesOf(homes, r)
+	members := map[string]string{} // the records of release 0.5 lack them
+	for _, res := range ended {
+		if !d.HomesKnown {
+			homes = withHomesOf(homes, res)
+		}
+		for _, u := range res.Spec.Users {
+			members[u.Name] = cmp.Or(members[u.Name], u.Member)
+		}
 	}
-	homes = mergeHomes(homes, d.Homes)
-	for _, r := range live {
-		homes = withHomesOf(homes, r)
+	recorded := slices.Clone(d.Homes)
+	for i, h := range recorded {
+		recorded[i].Member = cmp.Or(h.Member, members[h.Account])
 	}
-	return homes
+	return mergeHomes(homes, recorded), live
 }
 
 // HomesOf returns the disk that has the homes of a cluster.

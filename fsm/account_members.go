@@ -75,20 +75,28 @@ func (r reader) accountsDue(res *model.Reservation, rules ruleSet) (users []api.
 	if !res.Spec.AllMembers || res.State == api.StateEnding {
 		return users, false
 	}
-	ever := len(res.Users)
+	ever, names := len(res.Users), r.NamesIn(res)
 	for _, s := range r.Roster(res.Project) {
 		p := s.Person
-		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
-		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || res.HasAccount(p.Account) || res.CodeIndex(p.Account) >= 0 {
+		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" {
 			continue
 		}
-		if !slices.ContainsFunc(res.Users, func(u model.User) bool { return u.Name == p.Account }) {
+		name := p.Account
+		if rules.has(homeMembers) {
+			name = names.Of(p)
+		}
+		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
+		if res.HasAccount(name) || res.CodeIndex(name) >= 0 {
+			continue
+		}
+		names.Take(name, p.ID)
+		if !slices.ContainsFunc(res.Users, func(u model.User) bool { return u.Name == name }) {
 			ever++
 		}
 		if len(users)+len(res.Codes) >= accountsMax(rules) || ever > accountsEverMax(rules) {
 			return users, true
 		}
-		users = append(users, api.User{Name: p.Account, Keys: p.Keys, Member: p.ID})
+		users = append(users, api.User{Name: name, Keys: p.Keys, Member: p.ID})
 	}
 	return users, false
 }

@@ -41,11 +41,10 @@ func (w *work) cluster(r *model.Reservation) {
 	if slices.Contains(noticeHosts(r), w.self) {
 		c.Notices = r.Notices
 	}
-	if r.Nodes[0].Destination() == w.self {
-		c.End = r.End // for its seed
+	if r.Nodes[0].Host == w.self || r.Nodes[0].Destination() == w.self {
+		c.End, c.AbsentUIDs = r.End, w.absentUIDs(r) // for the frontend's seed
 	}
 	if r.Nodes[0].Host == w.self {
-		c.End = r.End
 		w.run(r)
 		for i := range r.Nodes {
 			switch n := &r.Nodes[i]; {

@@ -79,6 +79,7 @@ func (v *View) recordsOf(clusters []*model.Reservation, volumes []model.DataVolu
 	for i := range volumes {
 		projects = append(projects, volumes[i].Project)
 	}
+	out.LastUIDs = v.lastUIDs(projects)
 	out.Projects, out.Series, out.Images = rowsNamed(projects, v.Project), rowsNamed(series, v.Series), rowsNamed(recipes, v.Image)
 	for i := range out.Images {
 		out.Images[i].Output = "" // it is long

@@ -362,7 +362,7 @@ func TestSnapshotHasDataVolumes(t *testing.T) {
 	w := course(t, day)
 	w.must(w.class("class", 0, time.Hour))
 	saved := w.bytes()
-	if !strings.Contains(string(saved), `"Format":3,`) {
+	if !strings.Contains(string(w.releasedBytes()), `"Format":3,`) {
 		t.Error("a state with data volumes has the format of states without")
 	}
 	g := New(quiet())

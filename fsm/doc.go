@@ -18,7 +18,7 @@
 // Package model has the rows. The name of a file here begins with its subject, and SUBJECT_cmd_NAME.go is a command:
 //
 //	access_        what a command gives and takes away, and how that is repeated after a restore
-//	account_       the users of a cluster, their codes and links
+//	account_       the users of a cluster: their names, uids, homes, codes and links
 //	assignment_    the work that each host is told
 //	calendar_      the bookings of hosts over time, and whether there is room
 //	disk_          disks, data volumes and their copies; only disk_deletion.go lets data go

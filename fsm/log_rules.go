@@ -143,7 +143,9 @@ const (
 const (
 	_ Rule = formatSixthRelease
 
-	runsByID // events name a run by its id, also those that warn of its volume's expiry
+	homeMembers // a home records whose account it is, and a member's account is named after that home
+	projectUIDs // an account has one uid in its project
+	runsByID    // events name a run by its id, also those that warn of its volume's expiry
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -36,6 +36,9 @@ func (c ProjectRemove) apply(t *tx) error {
 	for _, k := range all(scan[model.Token](t.reader, tabTokens, "project", key(c.Name))) {
 		t.del(tabTokens, k)
 	}
+	for _, row := range all(scan(t.reader, tabUIDs, "id", key(c.Name))) {
+		t.del(tabUIDs, row)
+	}
 	owner := c.Name
 	if t.has(projectHistory) {
 		owner = t.freeName(c.Name, t.now)

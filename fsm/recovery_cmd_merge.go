@@ -74,6 +74,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.noteAbsentHosts(m)
 	t.state.Contested = m.Contested
 	t.addMissingRows(m)
+	t.recoverUIDs(m)
 	for i := range m.Clusters {
 		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])
 	}

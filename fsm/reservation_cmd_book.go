@@ -80,6 +80,7 @@ func (c ReservationBook) apply(t *tx) error {
 			return err
 		}
 	}
+	t.numberBooked(c)
 	var booked []*model.Reservation
 	for i := range c.Reservations {
 		r := &c.Reservations[i] // decoded for this apply alone

@@ -91,6 +91,7 @@ func (c ReservationChange) apply(t *tx) error {
 		if len(r.Users) > accountsEverMax(t.ruleSet) {
 			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.ruleSet), ErrTooLarge)
 		}
+		t.recordAccounts(old, r)
 	}
 	for _, w := range c.Images {
 		if err := t.wantImage(w); err != nil {

@@ -103,6 +103,7 @@ func (c ReservationChange) lingering(t *tx, old *model.Reservation) error {
 	if r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec); len(r.Users) > accountsEverMax(t.ruleSet) {
 		return fmt.Errorf("reservation %q has had %d accounts: %w", r.ID, len(r.Users), ErrTooLarge)
 	}
+	t.recordAccounts(old, r)
 	t.event(r.ID, "", "accounts.changed", "%s: %s: %s", r.Name, by("changed", c.By), fewOf(accountNews(old, r)))
 	t.remember(r.Project, c.Requested, r.ID)
 	t.rewrite(r)

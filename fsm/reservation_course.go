@@ -135,7 +135,7 @@ func (r reader) accountsOfOpening(opening *model.Reservation) (users []api.User)
 	return users
 }
 
-// AccountsLike numbers the accounts of a specification as another date has them, so that homes keep their owners.
+// AccountsLike returns the accounts of a specification after those that another date has had.
 func AccountsLike(date *model.Reservation, spec api.Spec) []model.User {
 	return accountsAfter(date.Users, spec)
 }

@@ -11,9 +11,6 @@ import (
 	"vcn/fsm/model"
 )
 
-// firstUID is the number of a cluster's first user.
-const firstUID = 2001
-
 // LayOut names the nodes of a specification and gives them their shapes, the
 // frontend first. What it makes of one is part of the log's format: see bookEntry.
 func LayOut(spec api.Spec) []model.Node {
@@ -52,7 +49,7 @@ func WithFirmware(nodes []model.Node, uefi bool) []model.Node {
 }
 
 // Accounts numbers the users of a specification, in its order. What it makes of
-// one is part of the log's format, too.
+// one is part of the log's format, too. Apply replaces the numbers by those of the project: see account_uids.go.
 func Accounts(spec api.Spec) []model.User {
 	users := make([]model.User, len(spec.Users))
 	for i, u := range spec.Users {

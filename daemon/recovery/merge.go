@@ -152,6 +152,16 @@ func (m *merger) writeRows() {
 		m.addSeries(h.Assignment.Records.Series)
 		m.addImages(h.Assignment.Records.Images)
 		m.addRolls(h)
+		m.addLastUIDs(h.Assignment.Records.LastUIDs)
+	}
+}
+
+func (m *merger) addLastUIDs(last map[string]int) {
+	for project, uid := range last {
+		if m.out.LastUIDs == nil {
+			m.out.LastUIDs = map[string]int{}
+		}
+		m.out.LastUIDs[project] = max(m.out.LastUIDs[project], uid)
 	}
 }
 

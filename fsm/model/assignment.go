@@ -251,6 +251,8 @@ type ClusterWork struct {
 	End   time.Time            // of the slot
 	Ends  map[string]time.Time `json:",omitempty"` // of extra workers
 	Drain []DrainWork
+	// AbsentUIDs is for that host too. It has the uids of accounts that the cluster lacks, and that may have files on its data volumes.
+	AbsentUIDs map[string]int `json:",omitempty"`
 	// Notices are for the hosts of the frontend and of login nodes.
 	Notices []NoticeWork
 	// Same is set only in the result of Assignment.Since.

@@ -15,6 +15,8 @@ type Records struct {
 	Series   []Series  `json:",omitempty"`
 	Images   []Image   `json:",omitempty"`
 	Projects []Project `json:",omitempty"`
+	// LastUIDs has the highest uid that each of those projects has given to an account.
+	LastUIDs map[string]int `json:",omitempty"`
 }
 
 // MovedDisk is the store of a disk after a number of moves.

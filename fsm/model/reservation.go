@@ -79,6 +79,7 @@ type Reservation struct {
 	Users         []User
 	Codes         []Code                  // of people who have no account yet
 	Left          map[string]api.Identity `json:",omitempty"` // whose the removed accounts were, if a list said it
+	LeftMembers   map[string]string       `json:",omitempty"` // the same for those of members, by their ids
 	Rolls         []string                // resolved, name@version, in order
 	Recipes       map[string]string       // appliance to recipe digest
 	Rollout       *Rollout                `json:",omitempty"` // while disks have other recipes

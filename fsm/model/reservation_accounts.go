@@ -49,7 +49,7 @@ func (r *Reservation) Removed() []api.Home {
 	var out []api.Home
 	for _, u := range r.Users {
 		if u.Gone {
-			out = append(out, api.User{Name: u.Name, Keys: u.Keys, Admin: u.Admin, Person: r.Left[u.Name]}.Home())
+			out = append(out, api.User{Name: u.Name, Keys: u.Keys, Admin: u.Admin, Person: r.Left[u.Name], Member: r.LeftMembers[u.Name]}.Home())
 		}
 	}
 	return out

@@ -26,6 +26,7 @@ const (
 type ApprovalRequest struct {
 	Spec   Spec   `json:"spec" doc:"of one cluster in one slot"`
 	Reason string `json:"reason" doc:"one line for the operator"`
+	Home   bool   `json:"home,omitempty" doc:"the volume of spec.atEnd.keepHomes becomes the private home of the person who asks"`
 }
 
 // Decision is an operator's word on a request for approval.
@@ -62,6 +63,9 @@ func (r ApprovalRequest) Validate() []FieldError {
 	c.justification(r.Reason, "why the project needs more than its limits allow")
 	if r.Spec.Several() {
 		c.bad("spec", "", "one cluster in one slot, without slot.repeat and each")
+	}
+	if r.Home && r.Spec.KeptHomes() == "" {
+		c.bad("home", "true", "also spec.atEnd.keepHomes, which names the home")
 	}
 	return c.errs
 }

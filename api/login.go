@@ -102,6 +102,8 @@ type Me struct {
 	Advice      string       `json:"advice,omitempty" doc:"for a person without any role: whom to ask"`
 	Profile     Profile      `json:"profile"`
 	Session     Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none. Its project counts where a request names none"`
+
+	CanOwnHomes bool `json:"canOwnHomes,omitempty" doc:"volumes record their person; false until all hosts run release 0.6"`
 }
 
 // Membership is a person's role in one project.

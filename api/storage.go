@@ -212,6 +212,9 @@ type Backup struct {
 	Site      string    `json:"site" doc:"id of the installation that made it"`
 
 	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 0.3 have none"`
+
+	Person string `json:"person,omitempty" doc:"id of the person whose home its volume is, or was last"`
+	Shared bool   `json:"shared,omitempty" doc:"with person: the other members may restore it"`
 }
 
 // VolumeRestore asks that a data volume gets the content of a backup, or of a snapshot.

@@ -163,6 +163,8 @@ type Reservation struct {
 
 	Run *RunStatus `json:"run,omitempty" doc:"what has become of spec.run"`
 
+	Restriction *Restriction `json:"restriction,omitempty" doc:"it has a private home of somebody else: the caller can only join it without sudo, work as their own account, leave, extend and release"`
+
 	Reach     []string `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to, by the rules of both its project and its specification"`
 	ReachFrom []string `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
 	Dropped   *int64   `json:"droppedPackets,omitempty" doc:"what the gateway of a closed cluster has dropped since the frontend started there. Absent in lists, with wait, and while the gateway does not say"`

@@ -49,6 +49,9 @@ type Volume struct {
 	Person string `json:"person,omitempty" doc:"id of the person whose home it is; none: it belongs to the project"`
 	Shared bool   `json:"shared,omitempty" doc:"with person: the other members may mount it and copy it"`
 
+	PersonName string   `json:"personName,omitempty" doc:"with person: how people call them; viewers get none"`
+	OpenIn     []string `json:"openIn,omitempty" doc:"of a private home, and not in lists: the live reservations that have it or a snapshot of it, and in which somebody else has sudo"`
+
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
 	NoRepository bool   `json:"noRepository,omitempty" doc:"only when one volume is asked for: the site has no repository, and makes no backups"`
@@ -110,6 +113,7 @@ type VolumeRequest struct {
 	Expires string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
 	Storage string   `json:"storage,omitempty" doc:"class of storage; default: that of from, or else the class that keeps several copies, if there is one"`
 	Backup  string   `json:"backup,omitempty" doc:"id of the backup that it is restored from, instead of from"`
+	Home    bool     `json:"home,omitempty" doc:"it is the private home of the person who asks; not with from or backup, which keep the person of their original; default: it belongs to the project"`
 }
 
 // VolumeChange is what is to be changed of a data volume; what is left out stays.
@@ -131,6 +135,9 @@ func (r VolumeRequest) Validate() []FieldError {
 		c.bad("project", r.Project, wantName)
 	}
 	c.source(r.From, r.Backup)
+	if r.Home && r.From+r.Backup != "" {
+		c.bad("home", "true", "nothing with from or backup: a copy keeps the person of its original")
+	}
 	c.storageClass("storage", r.Storage)
 	if r.From+r.Backup == "" || r.Size != 0 {
 		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeMax)

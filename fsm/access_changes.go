@@ -21,9 +21,9 @@ func (a Applied) RevokesAccess() bool {
 }
 
 // RepeatsLostChanges reports whether the command only brings back what was decided before a restore. It is then no
-// newer word on any grant.
+// newer word on any grant. Nor is a new log format, which a state from before an upgrade gets once more.
 func (a Applied) RepeatsLostChanges() bool {
-	return a.Type == TypeAccessRevoke || a.Type == TypeRecoveryMerge
+	return slices.Contains([]Type{TypeAccessRevoke, TypeRecoveryMerge, TypeFormatRaise}, a.Type)
 }
 
 // AccessChanges returns the grants that the command has given, changed or taken away.
@@ -65,6 +65,10 @@ func (c RowChange) accessChanges(now time.Time) []model.AccessChange {
 	case *model.Reservation:
 		if c.Before != nil && c.After != nil {
 			return ClusterAccessChanges(beforeAndAfter[model.Reservation](c))
+		}
+	case *model.DataVolume:
+		if c.After != nil {
+			return homeAccessChanges(beforeAndAfter[model.DataVolume](c))
 		}
 	case *model.Forgotten:
 		return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantHost, Object: row.ID}, Narrows: true, Host: row}}

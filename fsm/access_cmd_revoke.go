@@ -60,6 +60,8 @@ func (t *tx) repeatRevocation(r model.Revocation) api.Difference {
 		return t.revokeSession(g.Object)
 	case model.GrantLink:
 		return t.revokeLink(g)
+	case model.GrantHome:
+		return t.repeatHomeOwner(r.Change.Home)
 	case model.GrantHost:
 		return t.expelHost(r.Change.Host)
 	case model.GrantPeer:

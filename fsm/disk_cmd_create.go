@@ -24,6 +24,10 @@ type VolumeCreate struct {
 	Scheduled bool `json:",omitempty"`
 	// Replaces is the data volume that is restored in place; see disk_restore.go.
 	Replaces string `json:",omitempty"`
+	// Person makes a blank volume that person's private home.
+	Person string `json:",omitempty"`
+	// BackupOf is the id of the home that Backup was made of.
+	BackupOf string `json:",omitempty"`
 	By       string
 }
 
@@ -59,6 +63,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v)
+	v.Follow(t.firstHomeOwner(c))
 	if t.has(snapshotOrigins) {
 		v.Unused = c.From+c.Backup == ""
 		if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); ok {

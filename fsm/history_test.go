@@ -352,6 +352,7 @@ func (h *history) volume(*rapid.T) {
 		h.serial++
 		c := VolumeCreate{ID: fmt.Sprint("d", h.serial), Name: name, Project: "studio", Host: rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage"),
 			SizeBytes: size, Expires: expires}
+		c.Person = rapid.SampledFrom([]string{"", annID}).Draw(h.rt, "person")
 		if all := h.f.View().DataVolumes("studio"); len(all) > 0 && rapid.Bool().Draw(h.rt, "copy") {
 			c.From, c.Host = all[0].ID, all[0].Host
 		}
@@ -361,6 +362,8 @@ func (h *history) volume(*rapid.T) {
 		h.do(VolumeDelete{ID: d.ID})
 	default:
 		h.do(VolumeChange{ID: d.ID, Modified: d.Modified, SizeBytes: size, Expires: expires})
+		d, _ = h.f.View().DataVolume(d.ID)
+		h.do(HomeSet{HomeOwner: model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: !d.Shared}, Modified: d.Modified})
 	}
 }
 

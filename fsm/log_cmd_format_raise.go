@@ -23,6 +23,9 @@ func (FormatRaise) apply(t *tx) error {
 	if !before.has(personalDataErasure) {
 		t.beginErasure()
 	}
+	if t.has(PersonalHomes) && !before.has(PersonalHomes) {
+		t.giveEarlyHomesTheirPeople()
+	}
 	if t.has(projectUIDs) {
 		t.beginProjectAccounts(before)
 	}

@@ -123,6 +123,7 @@ const (
 	TypePoolGatewaySet     Type = 109
 	TypeRunEnd             Type = 110
 	TypeHostPeerSet        Type = 111
+	TypeHomeSet            Type = 112
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

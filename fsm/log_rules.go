@@ -143,9 +143,10 @@ const (
 const (
 	_ Rule = formatSixthRelease
 
-	homeMembers // a home records whose account it is, and a member's account is named after that home
-	projectUIDs // an account has one uid in its project
-	runsByID    // events name a run by its id, also those that warn of its volume's expiry
+	homeMembers   // a home records whose account it is, and a member's account is named after that home
+	PersonalHomes // a home records its person, and those of earlier releases get theirs
+	projectUIDs   // an account has one uid in its project
+	runsByID      // events name a run by its id, also those that warn of its volume's expiry
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -92,6 +92,9 @@ func (c ReservationBook) apply(t *tx) error {
 		}
 		booked = append(booked, r)
 	}
+	if t.approved {
+		t.giveApprovedHome(c.Hold, booked[0])
+	}
 	if err := t.pass(c.Passed, t.now, c.Taken && c.Hold != "", booked...); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (h *History) addRevocations(index uint64, at time.Time, changes ...model.Ac
 	h.addChanges(index, at, slices.DeleteFunc(changes, func(c model.AccessChange) bool { return !c.Narrows })...)
 }
 
-// Recorded returns what the state allows, and the records of projects and clusters do not.
+// Recorded returns what the state allows, and the records of projects, clusters and homes do not.
 func (a Assignments) Recorded(v *fsm.View) (h History) {
 	for _, p := range a.projects.sorted() {
 		restored, _ := v.Project(p.row.Name)
@@ -79,6 +79,9 @@ func (a Assignments) Recorded(v *fsm.View) (h History) {
 		if restored, ok := v.Reservation(r.row.ID); ok {
 			h.addRevocations(r.index, restored.Created, fsm.ClusterAccessChanges(&restored, r.row)...)
 		}
+	}
+	for _, d := range a.volumes.sorted() { // also where it narrows nothing: it replaces an earlier hand-over that a trail knows
+		h.addChanges(d.index, d.row.Created, d.row.HomeOwner().AccessChange(false))
 	}
 	return h
 }

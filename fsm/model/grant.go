@@ -18,6 +18,7 @@ const (
 	GrantPeer        GrantKind = "peer"         // the id of a host that may be a Raft peer
 	GrantNewPeers    GrantKind = "new peers"    // nothing
 	GrantLink        GrantKind = "link"         // the course; the digest of the code
+	GrantHome        GrantKind = "home"         // the id of a data volume
 
 	// The object is a person.
 	GrantOperator   GrantKind = "operator"
@@ -52,10 +53,10 @@ const (
 	Inbound  = "reachFrom"
 )
 
-// Graded reports whether grants of a kind have an Extent. The others are held or not.
+// Graded reports whether grants of a kind have an Extent, or a Home. The others are held or not.
 func (k GrantKind) Graded() bool {
 	switch k {
-	case GrantMember, GrantGroupRule, GrantProjectReach, GrantReach, GrantOpening:
+	case GrantMember, GrantGroupRule, GrantProjectReach, GrantReach, GrantOpening, GrantHome:
 		return true
 	}
 	return false
@@ -89,6 +90,7 @@ type AccessChange struct {
 	SnapshotKey string     `json:",omitempty"` // GrantSnapshotKey: the new public key
 	PeerBar     *PeerBar   `json:",omitempty"` // GrantPeer
 	BarNewPeers bool       `json:",omitempty"` // GrantNewPeers
+	Home        *HomeOwner `json:",omitempty"` // GrantHome
 }
 
 // Revocation is a change of access that a restore has undone, and that is to be repeated.

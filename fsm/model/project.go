@@ -87,6 +87,7 @@ func (k Token) Shown() api.Token {
 type Asking struct {
 	By, Reason string
 	Beyond     []string // what the limits lack
+	Home       bool     `json:",omitzero"` // the homes that the cluster keeps become the asker's home
 }
 
 // Decision is an operator's word on a request.

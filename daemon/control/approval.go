@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -19,6 +20,12 @@ func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.Ap
 		return model.Approval{}, api.Invalid("", errs)
 	}
 	req.Spec = settled(req.Spec, who)
+	if err := c.checkMounts(who, req.Spec.Project, req.Spec.Volumes); err != nil {
+		return model.Approval{}, err
+	}
+	if err := checkNewHome(who); req.Home && err != nil {
+		return model.Approval{}, err
+	}
 	q, done, err := c.begin(ctx, who.Key, req.Spec.Project, req)
 	if err != nil {
 		return model.Approval{}, err
@@ -34,7 +41,7 @@ func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.Ap
 			return model.Approval{}, err
 		}
 		a := &plan.AskApproval{Spec: req.Spec, Owner: who.Owner(), Asked: q.Requested,
-			Asking: model.Asking{By: who.Name, Reason: req.Reason, Beyond: refused.Reasons}}
+			Asking: model.Asking{By: who.Name, Reason: req.Reason, Beyond: refused.Reasons, Home: req.Home}}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return model.Approval{}, err
 		}
@@ -67,7 +74,7 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 		decision := &model.Decision{By: who.Name, Reason: d.Reason}
 		switch state {
 		case api.ApprovalApproved:
-			_, err = c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})
+			err = c.bookApproved(ctx, &a, decision)
 		case api.ApprovalDenied:
 			_, err = c.apply(ctx, fsm.HoldRelease{ID: id, Denied: decision})
 		default:
@@ -84,4 +91,15 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 	default:
 		return a, advise(api.CodeConflict, fmt.Sprintf("the request for %s is %s, and no longer pending", a.Offer.Name, a.State), wording.See("approval show "+id, ""))
 	}
+}
+
+// bookApproved books a request. A home that it names may have become private, or somebody else's, since it was made.
+func (c *Control) bookApproved(ctx context.Context, a *model.Approval, decision *model.Decision) error {
+	v := c.cfg.State.View()
+	_, offer, _ := v.OfferByID(a.Offer.ID)
+	if err := homeguard.CheckMounts(v, homeguard.CallerBehind(v, a.Project, a.Owner), a.Project, offer.Spec.Volumes); err != nil {
+		return err
+	}
+	_, err := c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})
+	return err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -141,10 +142,12 @@ func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id strin
 		return fsm.Result{}, ok, err
 	}
 	_, err = commit(c, q, begun, func() (fsm.Result, error) {
-		if source.Backup != "" {
-			if err := c.findBackup(ctx, who, &source); err != nil {
-				return fsm.Result{}, err
-			}
+		content, err := c.findSource(ctx, who, &source)
+		if err == nil {
+			err = homeguard.CheckRestore(c.cfg.State.View(), who, &d, &content)
+		}
+		if err != nil {
+			return fsm.Result{}, err
 		}
 		return c.carryOut(ctx, &plan.Restore{Volume: id, Source: source, Asked: q.Requested, By: who.Name})
 	})

@@ -31,6 +31,9 @@ func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch a
 
 // change does what Change does, for a request that has begun.
 func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*model.Reservation, error) {
+	if err := c.checkChange(who, id, ch); err != nil {
+		return nil, err
+	}
 	a := &plan.Change{ID: id, Change: ch, Person: who.Person, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
 	r, err := c.commitAsk(ctx, q, a)
 	if errors.Is(err, plan.ErrNothingToDo) {
@@ -41,6 +44,9 @@ func (c *Control) change(ctx context.Context, who caller.Caller, q request, id s
 
 // PlanChange returns what Change would do, and does nothing.
 func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error) {
+	if err := c.checkChange(who, id, ch); err != nil {
+		return api.ChangePlan{}, err
+	}
 	a := &plan.Change{ID: id, Change: ch, Person: who.Person, LossOf: lossOf, Sees: who.Sees}
 	p, err := c.preview(ctx, a)
 	if err != nil && !errors.Is(err, plan.ErrNothingToDo) {

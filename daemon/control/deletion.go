@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -17,15 +18,18 @@ import (
 
 // DeleteVolume deletes a data volume that no reservation names.
 func (c *Control) DeleteVolume(ctx context.Context, who caller.Caller, id string) error {
-	return c.deleteVolume(ctx, fsm.VolumeDelete{ID: id, By: who.Name})
+	return c.deleteVolume(ctx, who, fsm.VolumeDelete{ID: id, By: who.Name})
 }
 
 // PurgeVolume does so for good. It also takes a volume that is deleted already.
 func (c *Control) PurgeVolume(ctx context.Context, who caller.Caller, id string) error {
-	return c.deleteVolume(ctx, fsm.VolumeDelete{ID: id, By: who.Name, Purge: true})
+	return c.deleteVolume(ctx, who, fsm.VolumeDelete{ID: id, By: who.Name, Purge: true})
 }
 
-func (c *Control) deleteVolume(ctx context.Context, cmd fsm.VolumeDelete) error {
+func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.VolumeDelete) error {
+	if err := c.checkDecision(who, cmd.ID, "delete it"); err != nil {
+		return err
+	}
 	_, err := c.apply(ctx, cmd)
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
@@ -38,6 +42,11 @@ func (c *Control) deleteVolume(ctx context.Context, cmd fsm.VolumeDelete) error 
 
 // ReleaseAndPurge ends a reservation, so that its homes cannot be taken back.
 func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+	v := c.cfg.State.View()
+	r, _ := v.Reservation(id)
+	if err := homeguard.CheckPurge(v, who, &r); err != nil {
+		return nil, err
+	}
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name, Purge: true})
 	return c.answer(id, res, err)
 }
@@ -46,6 +55,9 @@ func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id str
 func (c *Control) UndeleteVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeUndelete) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
+	}
+	if err := c.checkDecision(who, id, "take it back"); err != nil {
+		return err
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
 		d, ok := c.cfg.State.View().DataVolume(id)

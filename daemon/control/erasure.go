@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -99,6 +100,14 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	case v.KeepsBack():
 		return nil, refuse(api.CodeConflict, "nothing is erased while the control state is being restored", "see vcnctl doctor")
 	}
+	e := &eraser{Erasure: plan.NewErasure(v, found[0]), c: c, who: who}
+	subject := model.DataVolume{Name: e.Name, Project: e.Project}
+	subject.Follow(v.HomeOwnerOf(e.ID))
+	for _, d := range append([]model.DataVolume{subject}, e.Records...) {
+		if err := homeguard.CheckErasure(v, who, &d); err != nil {
+			return nil, err
+		}
+	}
 	switch d, _ := v.DataVolume(found[0].ID); {
 	case d.Project != found[0].Project: // it is gone, or another project has adopted it
 	case d.Of != "":
@@ -106,7 +115,6 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	case len(v.DataUsers(d)) > 0:
 		return nil, c.volumeNamed(d.ID, fsm.ErrVolumeBooked)
 	}
-	e := &eraser{Erasure: plan.NewErasure(v, found[0]), c: c, who: who}
 	e.noteBackups(backups, unlisted)
 	return e, nil
 }

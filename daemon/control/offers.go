@@ -26,6 +26,9 @@ func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRe
 	if len(errs) > 0 {
 		return api.OfferList{}, api.Invalid("", errs)
 	}
+	if err := c.checkMounts(who, project, req.Spec.Volumes); err != nil {
+		return api.OfferList{}, err
+	}
 	q, done, err := c.begin(ctx, who.Key, project, req)
 	if err != nil {
 		return api.OfferList{}, err
@@ -104,6 +107,11 @@ func (c *Control) ReleaseOffer(ctx context.Context, id string) error {
 
 // TakeOffer books a held offer. name, if not empty, replaces the name in the offer.
 func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error) {
+	if h, o, _ := c.cfg.State.View().OfferByID(id); h.Project == who.Project { // the planner refuses any other
+		if err := c.checkMounts(who, h.Project, o.Spec.Volumes); err != nil {
+			return nil, err
+		}
+	}
 	q, done, err := c.begin(ctx, who.Key, who.Project, struct{ Offer, Name string }{id, name})
 	if err != nil {
 		return nil, err

@@ -52,6 +52,9 @@ func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, c
 	if err != nil {
 		return problem(err)
 	}
+	if err := c.checkDecision(who, course.Homes.ID, "say who opens it, and for how long it is kept"); err != nil {
+		return err
+	}
 	a := course.Last().Access
 	if a.Weekly, a.After, err = ch.Over(a.Weekly, a.After); err != nil || a == course.Last().Access {
 		return err
@@ -65,6 +68,9 @@ func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, c
 
 // AddDate books one more date of a series.
 func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (*model.Reservation, error) {
+	if err := c.checkNewDate(who, s); err != nil {
+		return nil, err
+	}
 	q, done, err := c.begin(ctx, who.Key, s.Project, []string{s.ID, when.Start, when.For})
 	if err != nil {
 		return nil, err
@@ -75,6 +81,9 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 
 // PlanDate says what AddDate would book.
 func (c *Control) PlanDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (api.Plan, error) {
+	if err := c.checkNewDate(who, s); err != nil {
+		return api.Plan{}, err
+	}
 	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner()})
 }
 

@@ -43,6 +43,9 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 	if !ok {
 		return nil, problem(plan.NoReservation(id))
 	}
+	if err := c.checkMounts(who, r.Project, r.Mounts()); err != nil {
+		return nil, err
+	}
 	q, done, err := c.begin(ctx, who.Key, r.Project, struct {
 		ID   string
 		Slot api.Slot

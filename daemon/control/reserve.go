@@ -21,6 +21,9 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 		return nil, api.Invalid("these are several clusters", []api.FieldError{{Field: "each", Want: "nothing here"}})
 	}
 	spec = settled(spec, who)
+	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
+		return nil, err
+	}
 	q, done, err := c.begin(ctx, who.Key, spec.Project, spec)
 	if err != nil {
 		return nil, err
@@ -58,6 +61,9 @@ func settled(spec api.Spec, who caller.Caller) api.Spec {
 // starts as soon as it fits, at the latest waitFor after its earliest start.
 func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*model.Reservation, error) {
 	spec = settled(spec, who)
+	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
+		return nil, err
+	}
 	q, done, err := c.begin(ctx, who.Key, spec.Project, struct {
 		Spec    api.Spec
 		WaitFor string
@@ -71,7 +77,11 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 
 // DryRun returns what Reserve would book now, and books nothing.
 func (c *Control) DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error) {
-	return c.show(ctx, &plan.Reserve{Spec: settled(spec, who), Owner: who.Owner()})
+	spec = settled(spec, who)
+	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
+		return api.Plan{}, err
+	}
+	return c.show(ctx, &plan.Reserve{Spec: spec, Owner: who.Owner()})
 }
 
 // show returns what an ask would book.

@@ -19,6 +19,9 @@ import (
 func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *model.Series, error) {
 	none := api.SeriesResult{}
 	spec = settled(spec, who)
+	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
+		return none, nil, err
+	}
 	q, done, err := c.begin(ctx, who.Key, spec.Project, spec)
 	if err != nil {
 		return none, nil, err
@@ -217,6 +220,9 @@ func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) (change 
 	cost = func() *api.Cost { return before.CostOf(trial.View(), c.now(), changed...) }
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*model.Reservation, error) {
+		if err := c.checkChange(who, id, ch); err != nil {
+			return nil, err
+		}
 		a := &plan.Change{ID: id, Change: ch, Person: who.Person, Sees: who.Sees}
 		p, err := planner.Preview(ctx, a, c.now())
 		if err == nil && a.Show().LosesData {

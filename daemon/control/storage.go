@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -60,6 +61,9 @@ func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id stri
 	if x.Kind == model.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
 		return refuse(api.CodeForbidden, "only an operator can cancel a move", "")
 	}
+	if err := homeguard.CheckReading(v, who, &d, "give its "+x.Purpose()+" up"); err != nil {
+		return err
+	}
 	if _, err := c.apply(ctx, fsm.TransferCancel{ID: x.ID, By: who.Name}); !errors.Is(err, fsm.ErrNotFound) {
 		return problem(err)
 	}
@@ -100,33 +104,57 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 	v := c.cfg.State.View()
 	meta, _ := v.Meta()
 	since := map[string]time.Time{}
-	return slices.DeleteFunc(all, func(b api.Backup) bool {
+	all = slices.DeleteFunc(all, func(b api.Backup) bool {
 		if _, known := since[b.Project]; !known {
 			since[b.Project] = v.ProjectSince(b.Project).Truncate(time.Second)
 		}
 		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(since[b.Project]))
-	}), nil
+	})
+	owners := map[string]model.HomeOwner{} // by volume id
+	for i, b := range all {
+		if _, known := owners[b.VolumeID]; !known || b.VolumeID == "" {
+			owners[b.VolumeID] = plan.OwnerOfBackup(v, b)
+		}
+		all[i].Person, all[i].Shared = owners[b.VolumeID].Person, owners[b.VolumeID].Shared
+	}
+	return all, nil
 }
 
-// findBackup gives a request the whole id and the size of the backup that it names.
-func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.VolumeRequest) error {
+// findSource returns the volume whose content a request asks for. It is zero for a blank one, and for a name that
+// the planner refuses. Of a backup it has only what says whose it is.
+func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.VolumeRequest) (model.DataVolume, error) {
+	if req.Backup == "" {
+		from, _ := plan.VolumeByName(c.cfg.State.View(), req.Project, req.From)
+		return from, nil
+	}
+	b, err := c.findBackup(ctx, who, req)
+	if err != nil {
+		return model.DataVolume{}, err
+	}
+	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person, Shared: b.Shared}
+	source.ID = plan.OwnerOfBackup(c.cfg.State.View(), b).Volume
+	return source, nil
+}
+
+// findBackup returns the backup that a request names, and gives the request its whole id and its size.
+func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.VolumeRequest) (none api.Backup, err error) {
 	project := req.Project
 	if who.May(caller.ManageHosts, caller.Site) {
 		project = ""
 	}
 	all, err := c.Backups(ctx, who, project)
 	if err != nil {
-		return err
+		return none, err
 	}
 	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !strings.HasPrefix(b.ID, req.Backup) })
 	switch {
 	case len(all) != 1:
-		return api.Invalid("", []api.FieldError{{Field: "backup", Value: req.Backup, Want: "the id of one backup: vcnctl volume backups shows them"}})
+		return none, api.Invalid("", []api.FieldError{{Field: "backup", Value: req.Backup, Want: "the id of one backup: vcnctl volume backups shows them"}})
 	case req.Size != 0 && req.Size < all[0].Size:
-		return api.Invalid("", []api.FieldError{{Field: "size", Value: req.Size.Short(), Want: "at least " + all[0].Size.Short() + ", which the backup has"}})
+		return none, api.Invalid("", []api.FieldError{{Field: "size", Value: req.Size.Short(), Want: "at least " + all[0].Size.Short() + ", which the backup has"}})
 	}
 	req.Backup, req.Size = all[0].ID, max(req.Size, all[0].Size)
-	return nil
+	return all[0], nil
 }
 
 // schedules returns the command that sets the schedules that a change names. What a schedule leaves out stays.

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -27,18 +28,30 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 	if len(errs) > 0 {
 		return model.DataVolume{}, api.Invalid("", errs)
 	}
+	person := ""
+	if req.Home {
+		if err := checkNewHome(who); err != nil {
+			return model.DataVolume{}, err
+		}
+		person = who.Person
+	}
 	q, done, err := c.begin(ctx, who.Key, req.Project, req)
 	if err != nil {
 		return model.DataVolume{}, err
 	}
 	defer done()
 	return commit(c, q, c.volumeOfKey, func() (model.DataVolume, error) {
-		if req.Backup != "" {
-			if err := c.findBackup(ctx, who, &req); err != nil {
-				return model.DataVolume{}, err
-			}
+		source, err := c.findSource(ctx, who, &req)
+		if err == nil {
+			err = homeguard.CheckReading(c.cfg.State.View(), who, &source, "copy it")
 		}
-		a := &plan.NewVolume{Request: req, Owner: who.Owner(), By: who.Name, Asked: q.Requested}
+		if err != nil {
+			return model.DataVolume{}, err
+		}
+		a := &plan.NewVolume{Request: req, Owner: who.Owner(), Person: person, By: who.Name, Asked: q.Requested}
+		if req.Backup != "" && source.Person != "" {
+			a.BackupOf = source.ID
+		}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return model.DataVolume{}, err
 		}
@@ -70,6 +83,11 @@ func noVolume(ref string) error {
 func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
+	}
+	if onlyGrows := req == (api.VolumeChange{Size: req.Size}); !onlyGrows {
+		if err := c.checkDecision(who, id, "change its expiry or its schedules"); err != nil {
+			return err
+		}
 	}
 	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.HasRepository() {
 		return noRepository()

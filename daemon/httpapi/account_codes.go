@@ -37,7 +37,7 @@ func (s codeRoutes) registerCodes() {
 
 func (s codeRoutes) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode], error) {
 	v := s.cfg.State.View()
-	r, err := ownedReservations.find(v, callerOf(ctx), *in)
+	r, err := ownedReservations.unguarded().find(v, callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -42,7 +43,15 @@ type foundCourse struct{ id, project string }
 
 // findCourse returns the course of a series or a reservation. A name means a live reservation first.
 func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {
-	r, err := ownedReservations.find(v, who, in)
+	course, err := courseNamed(v, who, in)
+	if err != nil {
+		return course, err
+	}
+	return course, homeguard.CheckAction(v, who, v.Dates(course.id)...)
+}
+
+func courseNamed(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {
+	r, err := ownedReservations.unguarded().find(v, who, in)
 	if err != nil && asProblem(err).Status != http.StatusNotFound {
 		return foundCourse{}, err
 	}

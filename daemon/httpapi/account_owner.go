@@ -5,14 +5,15 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // accountOf returns a reservation and one of its accounts, if the caller may work as that account.
-// Everybody may use their own, and names its reservation by id. Members of the project may use any:
-// the consoles make them root there.
+// Everybody may use their own, and names its reservation by id. Members of the project may use any,
+// because the consoles make them root there, unless the cluster has a private home of somebody else.
 func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model.Reservation, api.User, error) {
 	v := s.cfg.State.View()
 	if r, ok := v.Reservation(ref.ID); ok && r.Live() && !who.Reaches(r.Project) {
@@ -27,10 +28,16 @@ func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model
 	if err != nil {
 		return model.Reservation{}, api.User{}, err
 	}
-	if u, ok := r.Account(account); ok {
-		return r, u, nil
+	u, ok := r.Account(account)
+	if !ok {
+		return model.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
 	}
-	return model.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
+	if !ownerIn(v, who).owns(&r, u) {
+		if err := homeguard.CheckControl(v, who, &r); err != nil {
+			return model.Reservation{}, api.User{}, err
+		}
+	}
+	return r, u, nil
 }
 
 // accountOwner is what makes accounts a caller's own. The zero value owns none.

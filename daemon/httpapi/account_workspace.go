@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -26,7 +27,7 @@ func (s linkRoutes) registerWorkspaces() {
 	add(s, operation("listWorkspaces", http.MethodGet, api.PathWorkspaces, "The caller's own workspaces",
 		"A workspace is one account in one course. A personal link has one. A person has those of their member accounts, and those whose person has their verified mail address.",
 		200, caller.UseAccount), s.listWorkspaces)
-	add(s, operation("getWorkspace", http.MethodGet, one, "One workspace with its dates", "Members of the project may ask for any.", 200, caller.UseAccount, http.StatusNotFound), s.getWorkspace)
+	add(s, operation("getWorkspace", http.MethodGet, one, "One workspace with its dates", "Members of the project may ask for any, unless the cluster has a private home of somebody else.", 200, caller.UseAccount, http.StatusNotFound), s.getWorkspace)
 	addBody[api.KeyRequest](s, repeats(always, operation("setWorkspaceKeys", http.MethodPut, one+"/keys", "Replace the ssh keys of a workspace's account",
 		fmt.Sprintf("On all dates that are not over, or on none. The keys have at most %s together. An account with link may have none.", api.Quantity(api.WorkspaceKeysSizeMax)),
 		200, caller.UseAccount, http.StatusNotFound)), s.setWorkspaceKeys)
@@ -47,6 +48,9 @@ func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error)
 	switch {
 	case len(dates) > 0 && who.Reaches(dates[0].Project):
 		if len(w.dates) == 0 {
+			if err := homeguard.CheckControl(v, who, dates...); err != nil {
+				return w, err
+			}
 			w = workspaceAmong(dates, account, func(*model.Reservation, api.User) bool { return true })
 		}
 	case len(w.dates) > 0:

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -23,6 +24,8 @@ type owned[T any] struct {
 	name    func(*T) (project, name string)
 	live    func(*fsm.View, *T) bool
 	created func(*T) time.Time // orders objects of one name that are over; nil: their name is ambiguous
+	// guard refuses the action of a caller whose role allows it; nil: the role decides alone.
+	guard func(*fsm.View, caller.Caller, *T) error
 
 	missing              string // the refusal of an unknown name, as a format
 	whereListed          api.Remedy
@@ -36,6 +39,7 @@ var (
 		name:    func(r *model.Reservation) (string, string) { return r.Project, r.Name },
 		live:    func(_ *fsm.View, r *model.Reservation) bool { return r.Live() },
 		created: func(r *model.Reservation) time.Time { return r.Created },
+		guard:   guardReservation,
 		missing: "there is no reservation %.100s", whereListed: wording.See("list", "shows those there are (--all: also those that are over)"),
 		ambiguous: "%d projects have a reservation named %.100s", howChosen: "give its id, or ?project=",
 	}
@@ -113,7 +117,26 @@ func (k owned[T]) find(v *fsm.View, who caller.Caller, in FindIn) (none T, err e
 	if project, _ := k.name(&row); err == nil && !who.Reaches(project) {
 		return none, needsRole(who, project)
 	}
+	if err == nil && k.guard != nil {
+		if err := k.guard(v, who, &row); err != nil {
+			return none, err
+		}
+	}
 	return row, err
+}
+
+// unguarded returns the kind for a look-up that only names an object, or shows what everybody may see of it.
+func (k owned[T]) unguarded() owned[T] {
+	k.guard = nil
+	return k
+}
+
+// guardReservation asks about the private homes of a cluster. A code of one date also gives an account on the later ones.
+func guardReservation(v *fsm.View, who caller.Caller, r *model.Reservation) error {
+	if who.Action == caller.Invite {
+		return homeguard.CheckAction(v, who, append(v.Dates(r.Course()), r)...)
+	}
+	return homeguard.CheckAction(v, who, r)
 }
 
 // reached returns the object with an id or a name among those that the caller reaches.

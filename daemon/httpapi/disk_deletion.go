@@ -33,8 +33,12 @@ func (s deletionRoutes) registerDeletion() {
 	add(s, operation("getDeletedVolume", http.MethodGet, deleted, "One deleted volume, by id or name",
 		"A name means the one that was deleted last, but a blank one only if there is no other.", 200, caller.Read, refusals...),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-			d, err := ownedDeleted.find(s.cfg.State.View(), callerOf(ctx), *in)
-			return s.shownVolume(d, err)
+			v := s.cfg.State.View()
+			d, err := ownedDeleted.find(v, callerOf(ctx), *in)
+			if err != nil {
+				return nil, err
+			}
+			return &oneOf[api.Volume]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Volume(d)}, nil
 		})
 	addRequest(s, repeats(always, operation("undeleteVolume", http.MethodPost, deleted+"/undelete", "Take a deleted volume back, by its id",
 		"It needs quota as a new one does. It expires only if its store is promised to others later. Repeating it changes nothing.", 200, caller.CreateVolume, refusals...)), s.undelete)

@@ -22,6 +22,8 @@ type volumeControl interface {
 	Stores() []api.Store
 	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
 	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
+	ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error
+	HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeHandOver) error
 }
 
 func (s volumeRoutes) registerVolumes() {
@@ -48,7 +50,7 @@ func (s *Server) listVolumes(kind owned[model.DataVolume]) func(context.Context,
 			return nil, err
 		}
 		v := s.cfg.State.View()
-		show := s.presenter(v)
+		show := s.presenter(v).For(who)
 		var out []api.Volume
 		for d := range kind.list(v, who, cmp.Or(in.Project, who.Project)) {
 			out = append(out, show.Volume(*d))
@@ -80,7 +82,9 @@ func (s *Server) shownVolume(d model.DataVolume, err error) (*oneOf[api.Volume],
 	if now, ok := v.DataVolume(d.ID); ok {
 		d = now
 	}
-	return &oneOf[api.Volume]{at(v.Index()), s.presenter(v).Volume(d)}, nil
+	shown := s.presenter(v).Volume(d)
+	shown.OpenIn = v.OpenIn(&d)
+	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
 
 func (s volumeRoutes) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
@@ -89,8 +93,8 @@ func (s volumeRoutes) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Vol
 	if err != nil {
 		return nil, err
 	}
-	shown := s.presenter(v).Volume(d)
-	shown.NoRepository = !s.control.HasRepository()
+	shown := s.presenter(v).For(callerOf(ctx)).Volume(d)
+	shown.NoRepository, shown.OpenIn = !s.control.HasRepository(), v.OpenIn(&d)
 	if callerOf(ctx).May(caller.ReadPeople, d.Project) {
 		shown.Homes, shown.HomesUnknown = v.Homes(d), !d.HomesKnown
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -167,6 +168,9 @@ func (s changeRoutes) resume(ctx context.Context, in *resumeIn, slot api.Slot) (
 		return nil, err
 	}
 	if in.DryRun {
+		if err := homeguard.CheckMounts(v, callerOf(ctx), r.Project, r.Mounts()); err != nil {
+			return nil, err
+		}
 		plan, err := s.control.PlanResume(ctx, r.ID, slot)
 		return &anyOut{at(v.Index()), plan}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -29,6 +30,9 @@ func (s linkRoutes) registerOpenings() {
 
 func (s linkRoutes) openCourse(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), *in)
+	if err == nil {
+		err = homeguard.CheckOpening(s.cfg.State.View(), callerOf(ctx), course.id, false)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +58,10 @@ func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[
 	if member {
 		owner = who.Owner()
 	}
-	if _, err = s.control.Open(ctx, w.dates[0].Course(), owner, w.staff(who)); err == nil {
+	if err = homeguard.CheckOpening(s.cfg.State.View(), who, w.dates[0].Course(), true); err == nil {
+		_, err = s.control.Open(ctx, w.dates[0].Course(), owner, w.staff(who))
+	}
+	if err == nil {
 		return s.getWorkspace(ctx, in)
 	}
 	// Hosts, limits and other clusters are the project's own matter.

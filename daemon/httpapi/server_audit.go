@@ -161,11 +161,11 @@ func (s *Server) aimOf(who caller.Caller, route string, ref FindIn, body []byte)
 	switch v := s.cfg.State.View(); {
 	case who.Token == "" || ref.ID == "":
 	case strings.HasPrefix(route, api.PathReservations):
-		if r, err := ownedReservations.find(v, who, ref); err == nil {
+		if r, err := ownedReservations.unguarded().find(v, who, ref); err == nil {
 			project, object = r.Project, r.Name
 		}
 	case strings.HasPrefix(route, api.PathCourses):
-		if c, err := findCourse(v, who, ref); err == nil {
+		if c, err := courseNamed(v, who, ref); err == nil {
 			project, object = c.project, v.CourseName(c.id)
 		}
 	case strings.HasPrefix(route, api.PathVolumes):

@@ -81,6 +81,7 @@ func (s *Server) registerOperations(c Control) {
 	calendarRoutes{s, c}.registerCalendar()
 	volumeRoutes{s, c}.registerVolumes()
 	volumeRoutes{s, c}.registerStorage()
+	volumeRoutes{s, c}.registerHomeOwners()
 	deletionRoutes{s, c}.registerDeletion()
 	erasureRoutes{s, c}.registerErasure()
 	hostRoutes{s, c}.registerHosts()

@@ -36,7 +36,7 @@ func Subjects(v *fsm.View, backups []api.Backup, ref string) (out []Subject) {
 		known[[2]string{d.Project, d.ID}] = true // only its present name means it
 	}
 	for _, d := range records {
-		if id := originalOf(&d); id != "" {
+		if id := d.SnapshotOf(); id != "" {
 			add(Subject{id, d.Original.Name, d.Project})
 		}
 	}
@@ -51,7 +51,18 @@ func Subjects(v *fsm.View, backups []api.Backup, ref string) (out []Subject) {
 	return out
 }
 
-func originalOf(d *model.DataVolume) string { return cmp.Or(d.Original.ID, d.Origin) }
+// OwnerOfBackup returns whose home the volume of a backup is, or was last.
+func OwnerOfBackup(v *fsm.View, b api.Backup) model.HomeOwner {
+	if b.VolumeID != "" {
+		return v.HomeOwnerOf(b.VolumeID)
+	}
+	for _, d := range v.DataRecords() {
+		if isEarlyBackup(v, b, &d) {
+			return d.HomeOwner()
+		}
+	}
+	return model.HomeOwner{}
+}
 
 // isEarlyBackup reports whether a backup without the id of a volume was made of this one.
 func isEarlyBackup(v *fsm.View, b api.Backup, d *model.DataVolume) bool {
@@ -88,7 +99,7 @@ func NewErasure(v *fsm.View, s Subject) *Erasure {
 func (e *Erasure) Update(v *fsm.View) {
 	all := v.DataRecords()
 	for _, d := range all {
-		if e.IsSnapshot(&d) && originalOf(&d) == "" {
+		if e.IsSnapshot(&d) && d.SnapshotOf() == "" {
 			delete(e.foundBy, d.ID)
 		}
 	}
@@ -96,7 +107,7 @@ func (e *Erasure) Update(v *fsm.View) {
 	for found := true; found; {
 		found = false
 		for _, d := range all {
-			if d.Project != e.Project || !e.Has(d.ID) && !e.Has(originalOf(&d)) {
+			if d.Project != e.Project || !e.Has(d.ID) && !e.Has(d.SnapshotOf()) {
 				continue
 			}
 			if slices.ContainsFunc(e.Records, func(o model.DataVolume) bool { return o.ID == d.ID }) {
@@ -161,7 +172,7 @@ func (e *Erasure) Needed(v *fsm.View, backups []api.Backup, unlisted bool, stays
 		switch {
 		case !needed[d.ID] && !stays(&d):
 		case snapshot:
-			needed[e.foundBy[originalOf(&d)]] = true
+			needed[e.foundBy[d.SnapshotOf()]] = true
 		default:
 			needed[e.foundBy[d.ID]] = true
 		}

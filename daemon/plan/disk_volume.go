@@ -26,6 +26,8 @@ type NewVolume struct {
 	Asked   model.Requested
 	// Schedule is the id of the volume whose schedule asks for a snapshot, in place of Request.From.
 	Schedule string
+	Person   string // whose home it is, with Request.Home
+	BackupOf string // id of the home that Request.Backup was made of
 	ID       string
 }
 
@@ -69,7 +71,8 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	return r.keep(nil, landsAsVolume(a.ID, b)).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
-		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, Backup: q.Backup, Scheduled: a.Schedule != "", By: a.By}), nil
+		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, Backup: q.Backup, Scheduled: a.Schedule != "",
+		Person: a.Person, BackupOf: a.BackupOf, By: a.By}), nil
 }
 
 // VolumeNameFree refuses a name that a data volume of the project has.

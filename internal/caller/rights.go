@@ -41,6 +41,7 @@ const (
 	ChangeVolume  Action = "volume.change"
 	DeleteVolume  Action = "volume.delete"
 	EraseVolume   Action = "volume.erase" // with its backups, which are the last copy
+	ManageHomes   Action = "home.manage"  // do with any home what its person may
 	ManageRolls   Action = "roll.manage"  // for Site, the rolls for everybody
 	BuildImages   Action = "image.build"  // for Site, also later editions, and images that stay
 	SetAccountKey Action = "account.key"
@@ -82,12 +83,12 @@ const (
 var (
 	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
 		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
-	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume}
+	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume, ManageHomes}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, SaveSnapshot}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.
-var whileSuspended = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume}
+var whileSuspended = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume, ManageHomes}
 
 // roles is the table of rights. What it does not list is refused.
 var roles = map[Role]struct {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -87,7 +88,24 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	pr.times(&out, &r)
 	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)
 	out.Jobs = pr.source.ShowsJobs(r)
+	pr.restrict(&out, &r)
 	return out
+}
+
+// restrict says which private home restricts the reader, and leaves out the output of the run, which may quote its files.
+func (pr *Presenter) restrict(out *api.Reservation, r *model.Reservation) {
+	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+		return
+	}
+	if nothingLeft := !r.KeepsLinks() && out.Run == nil; nothingLeft {
+		return
+	}
+	if d, restricted := homeguard.Restriction(pr.v, *pr.reader, r); restricted {
+		out.Restriction = &api.Restriction{Volume: d.Name, PersonName: homeguard.PersonName(pr.v, d.Person)}
+		if out.Run != nil {
+			out.Run.Log = ""
+		}
+	}
 }
 
 // run returns the status of a reservation's run, or nil if it has none.

@@ -1,0 +1,128 @@
+package homeguard
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// mayDecide reports whether the caller decides what becomes of a volume.
+func mayDecide(who caller.Caller, d *model.DataVolume) bool {
+	return d.Person == "" || d.Person == who.Person || who.May(caller.ManageHomes, d.Project)
+}
+
+// mayRead reports whether the caller may get at all files of a volume.
+func mayRead(who caller.Caller, d *model.DataVolume) bool { return !d.Private() || mayDecide(who, d) }
+
+// CheckDecision refuses to do something to a home that only its person decides. what completes "can …", as "delete it" does.
+func CheckDecision(v *fsm.View, who caller.Caller, d *model.DataVolume, what string) error {
+	if mayDecide(who, d) {
+		return nil
+	}
+	name := PersonName(v, d.Person)
+	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what),
+		wording.Do("ask "+name+", or a manager of project "+d.Project))
+}
+
+// CheckReading refuses to mount or copy a private home. what is as for CheckDecision.
+func CheckReading(v *fsm.View, who caller.Caller, d *model.DataVolume, what string) error {
+	if mayRead(who, d) {
+		return nil
+	}
+	name := PersonName(v, d.Person)
+	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what), askToShare(v, d))
+}
+
+// CheckMounts refuses a cluster that would get a private home of somebody else. The planner refuses unknown names.
+func CheckMounts(v *fsm.View, who caller.Caller, project string, mounts []api.VolumeMount) error {
+	for _, m := range mounts {
+		d, _ := v.DataVolumeByName(project, m.Name)
+		if err := CheckReading(v, who, &d, "mount it"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckRestore refuses to give a volume the content of source. It also refuses where that would show a private home to others.
+func CheckRestore(v *fsm.View, who caller.Caller, d, source *model.DataVolume) error {
+	if err := cmp.Or(CheckDecision(v, who, d, "roll it back"), CheckReading(v, who, source, "restore it")); err != nil {
+		return err
+	}
+	staysPrivate := d.Private() && d.Person == source.Person
+	if !source.Private() || staysPrivate {
+		return nil
+	}
+	return forbidden(fmt.Sprintf("%s, and others can read %s", whose(v, source), d.Name), wording.Do("restore it under a new name, or share the home first"))
+}
+
+// CheckHandOver refuses to give a volume away. Only a manager gives away what belongs to the project.
+func CheckHandOver(v *fsm.View, who caller.Caller, d *model.DataVolume) error {
+	if d.Person == "" && !who.May(caller.ManageHomes, d.Project) {
+		return forbidden(d.Name+" belongs to its project, and only a manager can make it somebody's home", wording.Do("ask a manager of project "+d.Project))
+	}
+	return CheckDecision(v, who, d, "hand it over")
+}
+
+// CheckErasure refuses to erase a volume with its backups, unless it is the caller's own home or the caller may erase any.
+func CheckErasure(v *fsm.View, who caller.Caller, d *model.DataVolume) error {
+	switch {
+	case who.May(caller.EraseVolume, d.Project):
+		return nil
+	case who.Barred(caller.EraseVolume, d.Project):
+		return forbidden("project "+d.Project+" is suspended: "+who.Suspended[d.Project], wording.Do("it may only read and release; ask an operator"))
+	case d.Person == "":
+		return forbidden(d.Name+" belongs to its project, and erasing it needs the role manager", wording.Do("ask a manager of project "+d.Project))
+	}
+	return CheckDecision(v, who, d, "erase it")
+}
+
+// CallerBehind returns the rights over homes that a person or token has now. owner is the id that caller.Caller.Owner gave.
+// It is for what happens later than its request.
+func CallerBehind(v *fsm.View, project, owner string) caller.Caller {
+	var who caller.Caller
+	manages := false
+	if token, ok := v.TokenByID(owner); ok {
+		manages = token.Operates() || token.Role.Includes(api.RoleManager)
+	} else {
+		s := v.Standing(project, owner)
+		who.Person, manages = owner, s.Person.Operator || s.Role.Includes(api.RoleManager)
+	}
+	if manages {
+		who.Grants = []caller.Grant{{Role: caller.Manager, Project: project}}
+	}
+	return who
+}
+
+// PersonName returns how people call the person of a home.
+func PersonName(v *fsm.View, id string) string {
+	p, _ := v.Person(id)
+	return cmp.Or(p.Shown(), "a former member")
+}
+
+// whose says whose home a volume is.
+func whose(v *fsm.View, d *model.DataVolume) string {
+	kind := "the home"
+	if d.Private() {
+		kind = "the private home"
+	}
+	if d.SnapshotOf() != "" {
+		kind = "a snapshot of " + kind
+	}
+	return fmt.Sprintf("%s is %s of %s", d.Name, kind, PersonName(v, d.Person))
+}
+
+func askToShare(v *fsm.View, d *model.DataVolume) api.Remedy {
+	return wording.Do("ask " + PersonName(v, d.Person) + " to share the home, or ask a manager of project " + d.Project)
+}
+
+func forbidden(detail string, remedies ...api.Remedy) error {
+	p := &api.Problem{Status: http.StatusForbidden, Title: http.StatusText(http.StatusForbidden), Code: api.CodeForbidden, Detail: detail}
+	return p.Advise(remedies...)
+}

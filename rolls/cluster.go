@@ -121,6 +121,11 @@ func (c *Cluster) checkUsers(m Manifest) error {
 		}
 		names[u.Name], ids[u.UID] = true, true
 	}
+	for name, uid := range c.AbsentUIDs {
+		if !reAccount.MatchString(name) || uid < UIDMin || uid > UIDMax {
+			return fmt.Errorf("%w: absentUIDs: %q %d: want a user's name, and %d-%d", ErrCluster, name, uid, UIDMin, UIDMax)
+		}
+	}
 	return nil
 }
 

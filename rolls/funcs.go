@@ -35,25 +35,26 @@ type ClusterInfo struct {
 
 // Data is what templates see.
 type Data struct {
-	Cluster   ClusterInfo
-	Node      Node
-	Frontend  Node
-	Workers   []Node // those that jobs may run on: without login and data nodes
-	DataNodes []Node
-	Nodes     []Node
-	Groups    []Group
-	Spare     []Group // the extra workers that may still come
-	Users     []User
-	Gone      []string // names of accounts that were removed
-	Mounts    []Mount  // data volumes
-	Shares    []Share
-	HomeQuota int64   // of each account, in KiB; 0: none
-	Exposed   []Ports // of the frontend, to the public
-	Kept      []Kept  // on the frontend
-	Apps      []App   // of added rolls
-	Site      Site
-	OS        string // such as debian-13
-	User      *User  // with forEach: user; else nil, and using it is an error
+	Cluster    ClusterInfo
+	Node       Node
+	Frontend   Node
+	Workers    []Node // those that jobs may run on: without login and data nodes
+	DataNodes  []Node
+	Nodes      []Node
+	Groups     []Group
+	Spare      []Group // the extra workers that may still come
+	Users      []User
+	Gone       []string       // names of accounts that were removed
+	AbsentUIDs map[string]int // of accounts that the cluster lacks, and that may have files on its volumes
+	Mounts     []Mount        // data volumes
+	Shares     []Share
+	HomeQuota  int64   // of each account, in KiB; 0: none
+	Exposed    []Ports // of the frontend, to the public
+	Kept       []Kept  // on the frontend
+	Apps       []App   // of added rolls
+	Site       Site
+	OS         string // such as debian-13
+	User       *User  // with forEach: user; else nil, and using it is an error
 }
 
 // plainFuncs need nothing but their arguments.

@@ -96,3 +96,15 @@ func TestReadOnlyVolumeNeverShowsFilesUnderAnotherAccountsID(t *testing.T) {
 	s.want(inOverlay, "alice 1000000000 1000000000\nbob 1000000001 2001\n")
 	s.want("proc/self/mounts", s.root+"/dev/dm-0 "+s.root+"/data ro\n")
 }
+
+func TestReadOnlyVolumeNeedsNoOverlayForAnotherListOfAccounts(t *testing.T) {
+	s := withSnapshot(t)
+	s.write("etc/vcn/users", "carol 2003 user\nbob 2002 user\n")
+	s.follows("frontend", "")
+	s.want("proc/self/mounts", s.disk+" "+s.root+"/data ro,noload\n")
+
+	s.write("etc/vcn/users", "carol 2003 user\nbob 2002 user\nstranger 2001 user\n")
+	if _, code := s.volumes("accounts"); code == 0 {
+		t.Error("an account may be added that would own the files of alice")
+	}
+}

@@ -144,6 +144,8 @@ type Cluster struct {
 	Shares    []Share  `json:",omitempty"`
 	Exposed   []Ports  `json:",omitempty"`
 	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
+	// AbsentUIDs has the uids of accounts that it lacks, and that may have files on its volumes. Only the frontend is sure to be told.
+	AbsentUIDs map[string]int `json:",omitempty"`
 	// MinWorkers is the number of workers with which the cluster is ready; 0: all.
 	MinWorkers int `json:",omitempty"`
 	// Spare are the extra workers that it may still get. They have no addresses.

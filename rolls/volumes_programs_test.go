@@ -187,71 +187,25 @@ func TestVolumeThatIsRepairedIsShared(t *testing.T) {
 	s.says("volume homework is at /home")
 }
 
-// findStub gives the files in the list "files" (NAME UID GID) to others, as find would do with
-// real ones by the clauses that volumes makes: ( -uid A -exec chown -h --from=A B {} + ).
-const findStub = `printf '%s\n' "$@" | awk -v files=$VCN_ROOT/files '
-	{ word[NR] = $0 }
-	END {
-		for (i = 1; i <= NR; i++) {
-			if (word[i] == "-uid") uid[word[i + 1]] = word[i + 6]
-			if (word[i] == "-gid") gid[word[i + 1]] = substr(word[i + 6], 2)
-		}
-		while ((getline <files) > 0)
-			print $1, $2 in uid ? uid[$2] : $2, $3 in gid ? gid[$3] : $3
-	}' >$VCN_ROOT/files.new
-mv $VCN_ROOT/files.new $VCN_ROOT/files`
-
-func TestFilesOfAVolumeFollowTheirAccounts(t *testing.T) {
+// Package guest/owners tests the conversion itself.
+func TestAVolumeIsThereOnlyWithItsOwnersSet(t *testing.T) {
+	const list = "home/.vcn/owners"
 	s := newFrontend(t)
-	s.stub("find", findStub)
 	if out, code := s.volumes(); code != 0 {
 		t.Fatal(out)
 	}
-	boot := func(users string) {
-		t.Helper()
-		s.reboot()
-		s.write("etc/vcn/users", users)
-		if out, code := s.volumes(); code != 0 {
-			t.Fatal(out)
-		}
-	}
-	s.write("files", "alice 2001 2001\nbob 2002 2002\nbobs-for-alice 2002 2001\nsystem 0 0\n")
-	boot("bob 2001 user\nalice 2002 user\n") // they swap
-	s.want("files", "alice 2002 2002\nbob 2001 2001\nbobs-for-alice 2001 2002\nsystem 0 0\n")
-
-	boot("carol 2001 user\nalice 2002 user\n") // bob is away, and carol has his number
-	s.want("files", "alice 2002 2002\nbob 1000000001 1000000001\nbobs-for-alice 1000000001 2002\nsystem 0 0\n")
-
-	// In the running cluster carol leaves, bob is back, and dave is new.
-	s.write("files", "alice 2002 2002\nbob 1000000001 1000000001\ncarol 2001 2001\n")
-	s.write("etc/vcn/users", "carol - gone\nalice 2002 user\nbob 2003 user\ndave 2004 user\n")
+	s.write("etc/vcn/users", "alice - gone\nbob 2002 user\ncarol 2003 user\n")
 	if out, code := s.volumes("accounts"); code != 0 {
 		t.Fatal(out)
 	}
-	s.want("files", "alice 2002 2002\nbob 2003 2003\ncarol 2001 2001\n")
+	s.want(list, "alice 1000000000 2001\nbob 1000000001 2002\ncarol 1000000002 2003\n")
 
-	// A change that stops at any step is finished by the next boot, whatever that one wants.
-	s.write("files", "dave1 2004 2004\ndave2 2004 2004\nalice 2002 2002\n")
-	interrupted := func(find string) {
-		t.Helper()
-		s.stub("find", find)
-		s.reboot()
-		s.write("etc/vcn/users", "dave 2002 user\nalice 2001 user\n")
-		if _, code := s.volumes(); code == 0 {
-			t.Error("a volume is there whose files are not their owners'")
-		}
-		s.says("owners")
+	s.reboot()
+	s.write(list, "alice\n")
+	if _, code := s.volumes(); code == 0 {
+		t.Error("a volume is there whose owners are not known")
 	}
-	interrupted("exit 1")
-	s.write("files", "dave1 1000000003 1000000003\ndave2 2004 2004\nalice 2002 2002\n") // as if it had come that far
-	interrupted("[ ! -e $VCN_ROOT/half ] || exit 1; : >$VCN_ROOT/half\n" + findStub)
-	s.want("files", "dave1 1000000003 1000000003\ndave2 1000000003 1000000003\nalice 1000000000 1000000000\n")
-	s.stub("find", findStub)
-	boot("dave 2002 user\nalice 2001 user\n")
-	s.want("files", "dave1 2002 2002\ndave2 2002 2002\nalice 2001 2001\n")
-	if b, err := os.ReadFile(filepath.Join(s.root, "home/.vcn/owners")); err != nil || strings.Contains(string(b), "moving") {
-		t.Errorf("the list does not come to rest: %s, %v", b, err)
-	}
+	s.says(`the owners of its files could not be set: .vcn/owners: "alice"`)
 }
 
 func (s *frontend) says(want string) {

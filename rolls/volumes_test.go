@@ -23,9 +23,11 @@ func TestDataVolumesReachTheirNodes(t *testing.T) {
 		}
 	}
 	cl.Mounts = []Mount{{Volume: "v-1", Name: "homework", Path: "/home"}, {Volume: "v-2", Name: "data", Path: "/data"}}
+	cl.AbsentUIDs = map[string]int{"dora": 2007, "carl": 2009}
 	for name, files := range map[string]map[string]string{
 		"frontend": {
 			"etc/vcn/volumes":         "v-1 homework /home\nv-2 data /data\n",
+			"etc/vcn/absent-users":    "carl 2009\ndora 2007\n",
 			"etc/exports":             "/home 10.1.0.0/16(rw,sync,no_subtree_check,fsid=1)\n/data 10.1.0.0/16(rw,sync,no_subtree_check,fsid=" + Mount{Volume: "v-2"}.FSID() + ")\n",
 			"etc/vcn/ready.d/02-home": "/usr/lib/vcn/volumes ready; } && read",
 		},
@@ -99,6 +101,7 @@ type frontend struct {
 func newFrontend(t *testing.T) *frontend {
 	s := &frontend{shell: newShell(t)}
 	s.disk = filepath.Join(s.root, "dev/vdb")
+	s.ability(guestapi.Owners)
 	s.write("sys/block/vda/serial", "")
 	s.write("sys/block/vdb/serial", "v-1")
 	s.write("proc/self/mounts", "/dev/vda / ext4 rw 0 0\n")

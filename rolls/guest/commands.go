@@ -20,6 +20,7 @@ import (
 	"vcn/rolls/guest/live"
 	"vcn/rolls/guest/material"
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/owners"
 	"vcn/rolls/guest/seff"
 	"vcn/rolls/guestapi"
 )
@@ -53,6 +54,12 @@ var commands = []command{
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.Material, "", "keep each student's copy of /home/Material up to date",
 		func(n node.Node, _ []string) error { return material.Watch(n) }},
+	{guestapi.Owners, "convert DIR", "give the files of the data volume at DIR to their accounts",
+		func(n node.Node, args []string) error { return owners.Convert(n, args[1]) }},
+	{guestapi.Owners, "check-list", "fail if the volume whose list is on standard input needs that",
+		func(n node.Node, _ []string) error { return owners.CheckList(n, os.Stdin) }},
+	{guestapi.Owners, "check-read-only DIR", "fail if an account would own another's files at DIR",
+		func(n node.Node, args []string) error { return owners.CheckReadOnly(n, args[1]) }},
 	{guestapi.QueueWait, "SECONDS MARK", "wait for a change of a queue, and print the next MARK", awaitQueue},
 	{guestapi.Run, "order SECONDS", "take the run on standard input, wait for news, and print its status", orderRun},
 	{guestapi.Run, "supervise", "start its command once, and wait for its jobs", superviseRun},

@@ -19,6 +19,7 @@ const (
 	InUse     Ability = "in-use"
 	Live      Ability = "live"
 	Material  Ability = "material"
+	Owners    Ability = "owners"
 	QueueWait Ability = "queue-wait"
 	Run       Ability = "run"
 	Seff      Ability = "seff"
@@ -29,7 +30,7 @@ const (
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, QueueWait, Run, Seff, Slices, Space, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
 }
 
 // Path returns where a node has the command.

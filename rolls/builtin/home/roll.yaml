@@ -1,5 +1,5 @@
 name: home
-version: "1.3"
+version: "1.4"
 description: the users' homes and the data volumes, on the frontend, shared by NFSv4
 requires: [base, users]
 apply:
@@ -10,6 +10,7 @@ apply:
     seed:
       - {path: /etc/vcn/volumes, source: volumes.list, live: true}
       - {path: /etc/vcn/volume-sizes, source: sizes.list, live: true}
+    scripts: [local-ids.sh]
     reload: ['/usr/lib/vcn/follow-volumes {{if eq .Node.Role "frontend"}}frontend{{else}}client{{end}}']
     # NFSv4 needs none of the helpers of its ancestors.
     disable:
@@ -26,6 +27,7 @@ apply:
       - run-rpc_pipefs.mount
       - var-lib-nfs-rpc_pipefs.mount
   frontend:
+    abilities: [owners]
     packages: [dmsetup, nfs-kernel-server, quota]
     files:
       - {path: /etc/systemd/system/vcn-volumes.service, source: vcn-volumes.service}
@@ -35,6 +37,7 @@ apply:
       - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
     seed:
       - {path: /etc/nfs.conf.d/vcn.conf, source: nfs.conf}
+      - {path: /etc/vcn/absent-users, source: absent-users, mode: "0600", live: true}
       - {path: /etc/vcn/quota, source: quota.list, live: true}
       - {path: /etc/exports, source: exports, live: true}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}

@@ -226,6 +226,17 @@ func TestARestoredStateGivesNoUIDAgain(t *testing.T) {
 	restored.wantUIDs(restored.bookFor("new di ada", 3*day), "new 2006, di 2004, ada 2001")
 }
 
+func TestARestoreFromBeforeTheUpgradeCatchesUp(t *testing.T) {
+	w := beforeUpgrade(t)
+	w.enrol("ann")
+	w.teach(accountsOf("bo ann")...)
+	w.format = 0
+	w.must(GroupFounded{Era: 1, From: w.now})
+	w.endRecovery(w.unchanged())
+	w.wantAccountOn("course", "ann", "ann", true)
+	w.wantUIDs(w.bookFor("ann=ann bo", day), "ann 2002, bo 2001")
+}
+
 func TestAProjectWithoutUIDsLeftNumbersEachClusterAlone(t *testing.T) {
 	w := inRecovery(t)
 	m := w.unchanged()

@@ -12,9 +12,10 @@ import (
 // Before release 0.6 a home did not record its member, and a uid was the account's place in its cluster. This file
 // catches up on both, once. Later it would be unsafe: anybody can put a name or a public key into a profile.
 
-// beginProjectAccounts runs when the log's format is raised. The people of data volumes are known by then.
-func (t *tx) beginProjectAccounts(before ruleSet) {
-	if projectUIDs.in(before.format) {
+// beginProjectAccounts runs when the log's format is raised, or a state of an earlier release is restored. The people of
+// data volumes are known by then.
+func (t *tx) beginProjectAccounts() {
+	if t.count(tabUIDs) > 0 { // an earlier format has done it
 		return
 	}
 	rosters := map[string][]model.Person{} // of the projects with data volumes

@@ -27,7 +27,7 @@ func (FormatRaise) apply(t *tx) error {
 		t.giveEarlyHomesTheirPeople()
 	}
 	if t.has(projectUIDs) {
-		t.beginProjectAccounts(before)
+		t.beginProjectAccounts()
 	}
 	format := t.reworded("all hosts run a vcnd that reads log format %d: what is new with it can be used",
 		"all hosts run a vcnd that reads log format %d: its new features are available")

@@ -37,6 +37,8 @@ type recoveryState struct {
 	Allowed *RecoveryAllow `json:",omitempty"`
 	Upload  []byte         `json:",omitempty"` // the parts of a RecoveryMerge so far
 	Merged  bool           `json:",omitempty"`
+	// Early says that the state is from before release 0.6. No FormatRaise comes for it, so the merge catches up.
+	Early bool `json:",omitempty"`
 }
 
 // InRecovery reports whether the state was restored, and hosts hold.

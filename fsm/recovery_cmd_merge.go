@@ -74,13 +74,17 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.noteAbsentHosts(m)
 	t.state.Contested = m.Contested
 	t.addMissingRows(m)
-	t.recoverUIDs(m)
 	for i := range m.Clusters {
 		t.installCluster(&m.Clusters[i], m.Parked[m.Clusters[i].Reservation.ID])
 	}
 	t.installAddresses(m)
 	t.installPublicNetworks(m)
 	t.installDataVolumes(m.DataVolumes)
+	if t.state.Recovery.Early {
+		t.giveEarlyHomesTheirPeople()
+		t.beginProjectAccounts()
+	}
+	t.recoverUIDs(m)
 	if err := t.installReports(m); err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package fsm
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -85,11 +88,11 @@ func (n *AccountNames) Of(p model.Person) string {
 	if own := n.own[p.ID]; len(own) > 0 {
 		return own[len(own)-1]
 	}
-	if p.Account == "" || n.isFreeFor(p.Account, p) {
+	if p.Account == "" || n.IsFreeFor(p.Account, p) {
 		return p.Account
 	}
 	for _, row := range n.ownNames(n.project, p.ID) {
-		if n.isFreeFor(row.Name, p) {
+		if n.IsFreeFor(row.Name, p) {
 			return row.Name
 		}
 	}
@@ -102,7 +105,7 @@ func (n *AccountNames) Of(p model.Person) string {
 }
 
 // IsAnothers reports whether a name that somebody has chosen for a member's account would open another person's home.
-// On a volume of the project, members may take turns with a name that is in no profile, such as "admin".
+// On a volume of the project, members may take turns with a name that is in no profile, such as "teacher".
 func (n *AccountNames) IsAnothers(account string, p model.Person) bool {
 	if !n.hasHomeOfAnother(account, p) {
 		return false
@@ -111,8 +114,8 @@ func (n *AccountNames) IsAnothers(account string, p model.Person) bool {
 	return n.volume.Person != "" || row.Own && row.Member != p.ID
 }
 
-// isFreeFor reports whether a person can have a name without getting another's files, or losing their own.
-func (n *AccountNames) isFreeFor(account string, p model.Person) bool {
+// IsFreeFor reports whether a person can have a name without getting another's files, or losing their own.
+func (n *AccountNames) IsFreeFor(account string, p model.Person) bool {
 	if n.hasHomeOfAnother(account, p) {
 		return false
 	}
@@ -157,4 +160,41 @@ func (r reader) NameOwner(project, account string) string {
 		return row.Member
 	}
 	return ""
+}
+
+// AccountMeant returns the account that a name stands for. That of a member may have another name than the profile.
+func (v *View) AccountMeant(users []api.User, name string) string {
+	p, isProfile := v.PersonByAccount(name)
+	if !isProfile || slices.ContainsFunc(users, func(u api.User) bool { return u.Name == name && cmp.Or(u.Member, p.ID) == p.ID }) {
+		return name
+	}
+	if i := slices.IndexFunc(users, func(u api.User) bool { return u.Member == p.ID }); i >= 0 {
+		return users[i].Name
+	}
+	return name
+}
+
+// AccountWarning says which of the accounts that were asked for have other names in a reservation, and why. It also
+// warns in a project that has given all its uids. It is empty if there is nothing to say.
+func (v *View) AccountWarning(r *model.Reservation, asked []api.User) string {
+	var all []string
+	names, has := v.NamesIn(r), map[string]bool{}
+	for _, u := range r.Spec.Users {
+		has[u.Name] = true
+	}
+	for _, u := range asked {
+		p, _ := v.PersonByAccount(u.Name)
+		switch name := v.AccountMeant(r.Spec.Users, u.Name); {
+		case name != u.Name && names.IsFreeFor(u.Name, p):
+			all = append(all, fmt.Sprintf("the account %s is named %s here, because its home has that name", u.Name, name))
+		case name != u.Name:
+			all = append(all, fmt.Sprintf("the account %s is named %s here, because somebody else has or had the name %[1]s in project %[3]s", u.Name, name, r.Project))
+		case !has[u.Name]:
+			all = append(all, fmt.Sprintf("the account %s has its member's own name here, because the home %[1]s is somebody else's", u.Name))
+		}
+	}
+	if len(asked) > 0 && !v.HasUIDsLeft(r.Project) {
+		all = append(all, "project "+r.Project+" has no uids left, so data volumes are converted at the boot for each new account; use a new project")
+	}
+	return strings.Join(all, "; ")
 }

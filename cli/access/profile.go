@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 )
 
@@ -130,7 +131,8 @@ func profileSetCommand(a *app.App) *cobra.Command {
 	var keys, more []string
 	c := &cobra.Command{
 		Use: "set", Short: "Set your account name and ssh keys",
-		Long: "Sets your account name, which is unique on the site, or your ssh keys. What you do not name stays.\nA profile without keys gets your usual one from ~/.ssh, if there is one.",
+		Long: "Sets your account name, which is unique on the site, or your ssh keys. What you do not name stays.\nA profile without keys gets your usual one from ~/.ssh, if there is one.\n" +
+			wording.NewAccountName,
 		Example: app.Examples("The first time", "vcnctl profile set --account ana", "One more key", "vcnctl profile set --add-key laptop.pub",
 			"This key, and no other", "vcnctl profile set --key ~/.ssh/id_ed25519.pub"),
 		Args: app.ExactArgs(0, "no arguments"),
@@ -145,13 +147,14 @@ func profileSetCommand(a *app.App) *cobra.Command {
 		}
 		files := slices.Concat(slices.DeleteFunc(slices.Clone(keys), func(file string) bool { return file == "" }), more)
 		read := sync.OnceValues(func() ([]string, error) { return ReadKeys(a, files) }) // a file may be a pipe
+		former := ""
 		me, err := app.Ask(ctx, a, "the profile", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Me, error) {
 			me, err := c.Me(ctx)
 			if err != nil {
 				return me, err
 			}
 			p := me.Profile
-			if named {
+			if former = p.Account; named {
 				p.Account = account
 			}
 			if len(keys) > 0 {
@@ -170,6 +173,9 @@ func profileSetCommand(a *app.App) *cobra.Command {
 		}))
 		if err != nil {
 			return err
+		}
+		if former != "" && former != me.Profile.Account {
+			a.Note("your account name was %s. %s", former, wording.NewAccountName)
 		}
 		return showProfile(a, me.Profile)
 	})

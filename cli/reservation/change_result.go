@@ -96,7 +96,7 @@ func showAccounts(a *app.App, r api.Reservation, users []api.User) {
 		return
 	}
 	account := "ACCOUNT"
-	if len(users) == 1 {
+	if len(users) == 1 && userNamed(r.Spec.Users, users[0].Name) >= 0 { // else a warning has told its name
 		account = users[0].Name
 	}
 	if r.Frontend == nil || !progress.Runs(r) {

@@ -45,7 +45,9 @@ func (b *runBooking) reuseKeptHomes(ctx context.Context) error {
 		return err
 	}
 	account := cmp.Or(b.spec.Run.User, b.spec.AccountOf(""))
-	if !v.Blank && !slices.ContainsFunc(v.Homes, func(h api.Home) bool { return h.Account == account }) {
+	me := b.app.LoggedIn(ctx).ID
+	isOwn := func(h api.Home) bool { return h.Account == account || me != "" && h.Member == me }
+	if !v.Blank && !slices.ContainsFunc(v.Homes, isOwn) {
 		return app.Conflict("--keep-homes makes the data volume "+v.Name+", but there is one already, without a home of "+account,
 			"Give the run another name. To use that volume, give --volume "+v.Name+":"+api.HomeMount+" instead")
 	}

@@ -70,11 +70,22 @@ type reserveIn struct {
 	BodyIn
 }
 
+// Warned is part of an answer that may have a warning.
+type Warned struct {
+	Warning string `header:"X-Vcn-Warning" doc:"for people: what was done otherwise than it was asked for"`
+}
+
+// warnOfAccounts says which accounts of a reservation have other names than were asked for.
+func (s *Server) warnOfAccounts(r *model.Reservation, asked []api.User) Warned {
+	return Warned{s.cfg.State.View().AccountWarning(r, asked)}
+}
+
 type reserveOut struct {
 	Status int
 	Indexed
 	Location string `header:"Location"`
-	Body     any
+	Warned
+	Body any
 }
 
 func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error) {
@@ -102,10 +113,17 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 		plan, err := s.control.DryRun(ctx, who, spec)
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
+	var r *model.Reservation
 	if in.WaitFor != "" {
-		return s.created(s.control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor))
+		r, err = s.control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor)
+	} else {
+		r, err = s.control.Reserve(ctx, who.WithKey(in.Key), spec)
 	}
-	return s.created(s.control.Reserve(ctx, who.WithKey(in.Key), spec))
+	out, err := s.created(r, err)
+	if err == nil {
+		out.Warned = s.warnOfAccounts(r, spec.Users)
+	}
+	return out, err
 }
 
 // check refuses parameters that mean nothing beside each other, rather than
@@ -130,7 +148,7 @@ func (s bookingRoutes) created(r *model.Reservation, err error) (*reserveOut, er
 		return nil, err
 	}
 	index, body := s.shown(r)
-	return &reserveOut{http.StatusCreated, index, api.PathReservations + "/" + r.ID, body}, nil
+	return &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Body: body}, nil
 }
 
 func (s bookingRoutes) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
@@ -190,7 +208,11 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 	}
 	shown := s.presenter(v).Series(*series)
 	res.Series = &shown
-	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathSeries + "/" + series.ID, res}, nil
+	out := &reserveOut{Status: http.StatusCreated, Indexed: at(v.Index()), Location: api.PathSeries + "/" + series.ID, Body: res}
+	if dates := v.Dates(series.ID); len(dates) > 0 {
+		out.Warned = s.warnOfAccounts(dates[0], spec.Users)
+	}
+	return out, nil
 }
 
 type WaitIn struct {

@@ -59,6 +59,7 @@ type changeIn struct {
 
 type anyOut struct {
 	Indexed
+	Warned
 	Body any
 }
 
@@ -72,9 +73,14 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 	}
 	if in.DryRun {
 		plan, err := s.control.PlanChange(ctx, who, r.ID, ch, in.AllowDataLoss)
-		return &anyOut{at(v.Index()), plan}, err
+		return &anyOut{Indexed: at(v.Index()), Body: plan}, err
 	}
-	return s.changed(s.control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
+	now, err := s.control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss)
+	out, err := s.changed(now, err)
+	if err == nil {
+		out.Warned = s.warnOfAccounts(now, ch.Users)
+	}
+	return out, err
 }
 
 // keyOf is the key as the state remembers it: of one reservation, whether it was
@@ -121,7 +127,7 @@ func (s changeRoutes) changed(r *model.Reservation, err error) (*anyOut, error) 
 		return nil, err
 	}
 	index, body := s.shown(r)
-	return &anyOut{index, body}, nil
+	return &anyOut{Indexed: index, Body: body}, nil
 }
 
 // toReservation does something to a reservation, and answers with it.
@@ -172,7 +178,7 @@ func (s changeRoutes) resume(ctx context.Context, in *resumeIn, slot api.Slot) (
 			return nil, err
 		}
 		plan, err := s.control.PlanResume(ctx, r.ID, slot)
-		return &anyOut{at(v.Index()), plan}, err
+		return &anyOut{Indexed: at(v.Index()), Body: plan}, err
 	}
 	done, err := s.control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
 	return s.changed(done, err)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,7 +43,12 @@ func withMembers(v *fsm.View, spec api.Spec, owner string) ([]api.User, error) {
 	if len(spec.Users) > 0 && !slices.ContainsFunc(spec.Users, func(u api.User) bool { return u.Member == owner }) {
 		spec.Users[0] = bindOwn(v, spec.Project, owner, spec.Users[0], true)
 	}
-	return withAllMembers(v, &model.Reservation{Project: spec.Project, Spec: spec})
+	unbooked := &model.Reservation{Project: spec.Project, Spec: spec}
+	unbooked.Spec.Users = nil
+	if unbooked.Spec.Users, err = nameMembers(v, unbooked, spec.Users); err != nil {
+		return nil, err
+	}
+	return withAllMembers(v, unbooked)
 }
 
 // resolveMembers gives each account that names a member the person's id and keys.
@@ -58,7 +64,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 		}
 		if byName {
 			p, _ := v.PersonByAccount(u.Name)
-			u.Member = p.ID
+			u.Member = cmp.Or(p.ID, v.NameOwner(project, u.Name)) // a file may have a former name
 		}
 		switch p, ok := v.AccountHolder(project, u.Member); {
 		case !ok && byName:
@@ -105,6 +111,8 @@ func (w *changePlan) memberAccounts(asker string) (err error) {
 		switch had, ok := w.r.Account(u.Name); {
 		case !ok:
 			users[i] = bindOwn(w.v, w.r.Project, asker, u, false)
+		case w.isJoin(u, had, asker):
+			users[i].Member = asker
 		case had.OwnKeys && (u.Member == "" || u.Member == had.Member):
 			users[i].Member, users[i].OwnKeys = had.Member, len(u.Keys) > 0
 		}
@@ -125,8 +133,20 @@ func (w *changePlan) memberAccounts(asker string) (err error) {
 			return w.conflict("the account "+had.Name+" is a member's, and has the keys of that person's profile", wording.Do("its owner changes the keys in the profile"))
 		}
 	}
-	w.ch.Users, err = resolveMembers(w.v, w.r.Project, users)
-	return err
+	if w.ch.Users, err = resolveMembers(w.v, w.r.Project, users); err != nil {
+		return err
+	}
+	return w.nameMembers()
+}
+
+// isJoin reports whether a member without an account asks for one by the profile's name, which another member's
+// account has kept from earlier.
+func (w *changePlan) isJoin(u, had api.User, asker string) bool {
+	if had.Member == "" || u.Member != "" || len(u.Keys) > 0 {
+		return false
+	}
+	p, ok := w.v.AccountHolder(w.r.Project, asker)
+	return ok && p.Account == u.Name && !slices.ContainsFunc(w.r.Spec.Users, func(o api.User) bool { return o.Member == asker })
 }
 
 // allMembers notes whether all members are named, and adds the accounts that this brings.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -36,6 +37,8 @@ type Proposal struct {
 	recipes map[string]resolved
 	// unchecked says why the packages of made were not checked.
 	unchecked string
+	// asked are the accounts of made, as they were asked for.
+	asked []api.User
 }
 
 // Step is one command with what it will hold. Other plans leave that room alone until the step

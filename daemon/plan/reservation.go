@@ -103,6 +103,7 @@ func (r *round) book(drafts []*draft, s *model.Series, asked model.Requested) (*
 		cmd.Reservations = append(cmd.Reservations, made)
 	}
 	b.proposal.made, b.proposal.recipes, b.proposal.unchecked = &cmd.Reservations[0], drafts[0].recipes, drafts[0].unchecked
+	b.proposal.asked = drafts[0].asked
 	err = r.bindFirst(&cmd)
 	return r.finish(b.proposal, cmd, err)
 }

@@ -29,6 +29,7 @@ type draft struct {
 	id      string
 	nodes   []model.Node
 	users   []model.User
+	asked   []api.User // the accounts before those of members were named
 	rolls   []string
 	recipes map[string]resolved // by appliance
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
@@ -87,10 +88,11 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
+	asked := spec.Users
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
-	if spec.Run, err = withRunUser(spec, owner); err != nil {
+	if spec.Run, err = withRunUser(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
 	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
@@ -102,7 +104,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := checkAccess(r.state.View(), &spec, spec.Reach, spec.ReachFrom); err != nil {
 		return nil, err
 	}
-	d := &draft{spec: spec, owner: owner, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
+	d := &draft{spec: spec, owner: owner, asked: asked, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
 	}

@@ -158,7 +158,7 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 	d, err := r.newDraft(spec, owner)
 	if err == nil {
 		d.spec.Run = run
-		d.spec.Users, d.spec.Notify = users, date.Spec.Notify
+		d.spec.Users, d.asked, d.spec.Notify = users, nil, date.Spec.Notify
 		d.spec.Reach, d.spec.ReachFrom = date.Spec.Reach, date.Spec.ReachFrom
 		d.users = fsm.AccountsLike(date, d.spec)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/rolls/guestapi"
 )
 
@@ -14,12 +15,12 @@ const usersOfFifthRelease = "users@1.4"
 
 // withRunUser returns the run of a specification with its account named, so that no later change of accounts gives
 // the command to somebody else.
-func withRunUser(spec api.Spec, owner string) (*api.Run, error) {
+func withRunUser(v *fsm.View, spec api.Spec, owner string) (*api.Run, error) {
 	if spec.Run == nil {
 		return nil, nil
 	}
 	run := *spec.Run
-	run.User = cmp.Or(run.User, spec.AccountOf(owner))
+	run.User = cmp.Or(v.AccountMeant(spec.Users, run.User), spec.AccountOf(owner))
 	if !slices.ContainsFunc(spec.Users, func(u api.User) bool { return u.Name == run.User }) {
 		return nil, invalid("", []api.FieldError{{Field: "run.user", Value: run.User, Want: "one of the cluster's accounts"}})
 	}

@@ -44,7 +44,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
-		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r)}
+		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r, made.asked)}
 	out.Reach, out.ReachFrom = v.Perimeter(r.Project, &r.Spec).Texts()
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
@@ -67,13 +67,11 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 }
 
 // warningOf says what may not be meant in a reservation.
-func warningOf(v *fsm.View, r *model.Reservation) string {
+func warningOf(v *fsm.View, r *model.Reservation, asked []api.User) string {
 	_, all := r.Spec.CheckUserData()
 	all = slices.Concat(all, storeWarnings(v, r), api.RuleWarnings(r.Spec.Reach), api.RuleWarnings(r.Spec.ReachFrom))
-	if small := r.Spec.FrontendWarning(); small != "" {
-		all = append(all, small)
-	}
-	return strings.Join(all, "; ")
+	all = append(all, r.Spec.FrontendWarning(), v.AccountWarning(r, asked))
+	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 }
 
 // Booked returns the ids of the reservations that a proposal books or resumes.

@@ -138,8 +138,8 @@ func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Value
 
 // joinCluster gives the visitor an account, also on the dates that follow.
 func joinCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
-	own := api.User{Name: v.person().Profile.Account}
-	if slices.ContainsFunc(c.Spec.Users, func(u api.User) bool { return u.Name == own.Name }) {
+	own := api.User{Name: v.person().Profile.Account, Member: v.person().ID}
+	if slices.ContainsFunc(c.Spec.Users, func(u api.User) bool { return u.Name == own.Name && cmp.Or(u.Member, own.Member) == own.Member }) {
 		return api.Invalid("The cluster has an account "+own.Name+" already.", nil)
 	}
 	which := url.Values{}

@@ -205,6 +205,21 @@ func TestAColleagueJoinsWithAnAccountOfTheirOwn(t *testing.T) {
 	v.post(page(c)+"/join", url.Values{}).wants(t, "<strong>rita-lind</strong>, your own account")
 }
 
+func TestAColleagueWithANewNameJoinsAsTheirHomeIsNamed(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.newcomer(t, api.RoleMember)
+	dates := s.dailyCourse()
+	v.post(page(dates[3])+"/join", url.Values{})
+	v.get("/profile").wants(t, "A new name is for new homes.")
+	v.post("/profile", url.Values{"account": {"rita"}}).wants(t, "Your profile is saved.", `value="rita"`)
+	v.post(page(dates[0])+"/join", url.Values{})
+	for _, date := range dates {
+		if r, _ := s.FSM.View().Reservation(date.ID); len(r.Users) != 2 || r.Users[1].Name != "rita-lind" {
+			t.Errorf("%s has the accounts %+v", r.Name, r.Users)
+		}
+	}
+}
+
 // dailyCourse books four dates from tomorrow on, 10 to 12 in UTC, with the homes on a data volume.
 func (s *stage) dailyCourse() []api.Reservation {
 	s.t.Helper()

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 )
 
 // profileBody is the page of the person who is logged in.
@@ -18,6 +19,9 @@ type profileBody struct {
 	Problem       *api.Problem
 	Login         string // the command that logs vcnctl in here
 }
+
+// Renaming says what a new account name does.
+func (profileBody) Renaming() string { return wording.NewAccountName }
 
 func (s *Server) profileRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /profile", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {

@@ -122,6 +122,9 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 			spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/data"}}
 		}
 	}
+	if p.made%2 == 0 {
+		spec.Users = append(spec.Users, visitor(p.made))
+	}
 	if spec.AllMembers = w.staffed; w.staffed {
 		spec.Users = append(spec.Users, lina)
 	}

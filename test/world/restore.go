@@ -71,6 +71,7 @@ func (h *host) restoreState(saved *fsm.View) {
 	w.beginRecovery(saved)
 	w.gaps.last = append(w.gaps.last, w.log.view)
 	w.log.restore(saved)
+	w.uids.restore(saved, w.gaps.era > 0)
 	w.gaps.era++
 	w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
 	for _, o := range w.hosts {

@@ -54,6 +54,7 @@ type World struct {
 	runs       runs
 	mail       mail
 	books      books
+	uids       uids
 	packed     map[packing]bool
 	faults     []fault // to come
 	began      time.Time

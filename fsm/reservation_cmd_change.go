@@ -83,15 +83,8 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.checkName(r); err != nil {
 		return err
 	}
-	if t.has(removedAccountRecords) {
-		r.Left = leftAfter(old, r.Spec)
-	}
-	if t.has(MutableAccounts) {
-		r.Users = accountsAfter(r.Users, r.Spec)
-		if len(r.Users) > accountsEverMax(t.ruleSet) {
-			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.ruleSet), ErrTooLarge)
-		}
-		t.recordAccounts(old, r)
+	if err := t.changeAccounts(old, r); err != nil {
+		return err
 	}
 	for _, w := range c.Images {
 		if err := t.wantImage(w); err != nil {
@@ -127,6 +120,21 @@ func (c ReservationChange) apply(t *tx) error {
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// changeAccounts brings the accounts of a reservation up to its specification.
+func (t *tx) changeAccounts(old, r *model.Reservation) error {
+	if t.has(removedAccountRecords) {
+		r.Left = leftAfter(old, r.Spec)
+	}
+	if t.has(MutableAccounts) {
+		r.Users = accountsAfter(r.Users, r.Spec)
+		if len(r.Users) > accountsEverMax(t.ruleSet) {
+			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.ruleSet), ErrTooLarge)
+		}
+		t.recordAccounts(old, r)
+	}
+	return nil
 }
 
 // rebook takes over the slot and the nodes, as far as the reservation's state allows it.

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/api/copies"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 )
@@ -28,6 +29,7 @@ frontend mounts it and shares it with the workers.`,
 		volumeCreateCommand(a), volumeCloneCommand(a), volumeSnapshotCommand(a),
 		volumeBackupCommand(a), volumeBackupsCommand(a), volumeRestoreCommand(a), volumeMoveCommand(a), volumeCancelCommand(a),
 		volumeListCommand(a), volumeShowCommand(a), volumeResizeCommand(a), volumeKeepCommand(a), volumeDeleteCommand(a),
+		volumeShareCommand(a), volumeUnshareCommand(a), volumeHandOverCommand(a),
 		volumeUndeleteCommand(a), volumeEraseCommand(a), volumeAdoptCommand(a), volumeDiscardCommand(a))
 }
 
@@ -35,9 +37,10 @@ func volumeCreateCommand(a *app.App) *cobra.Command {
 	var req api.VolumeRequest
 	c := &cobra.Command{
 		Use: "create NAME --size SIZE", Short: "Make a data volume",
-		Long: "Makes an empty data volume on a storage host with room. It is kept until --for or --expires, or until it is deleted.",
+		Long: `Makes an empty data volume on a storage host with room. It is kept until --for or --expires, or until it is deleted.
+It belongs to the project, and every member can mount and delete it. With --home it is yours, and private.`,
 		Example: app.Examples("For a term", "vcnctl volume create course --size 100GiB --for 180d",
-			"Until somebody deletes it", "vcnctl volume create results --size 1TiB"),
+			"Until somebody deletes it", "vcnctl volume create results --size 1TiB", "A home of your own", "vcnctl volume create home-anna --size 20GiB --home"),
 		Args: app.ExactArgs(1, "a NAME"),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.Name = args[0]
@@ -47,11 +50,15 @@ func volumeCreateCommand(a *app.App) *cobra.Command {
 			}
 			return a.Print(v, func() {
 				fmt.Fprintf(a.Stdout, "Made data volume %s: %s on %s, kept %s.\n", v.Name, v.Size.Short(), app.Printable(v.Host), volumeKept(a, v))
+				if v.Person != "" {
+					fmt.Fprintln(a.Stdout, app.Printable(wording.WhoReads(v)))
+				}
 				fmt.Fprintf(a.Stdout, "Use it: vcnctl reserve NAME --volume %s:/home, or %s:/data\n", v.Name, v.Name)
 			})
 		}),
 	}
 	registerNewVolume(c, &req, "its size, 256MiB-16TiB")
+	c.Flags().BoolVar(&req.Home, "home", false, "it is your private home; this needs a login as a person")
 	return c
 }
 
@@ -88,7 +95,8 @@ func volumeCloneCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "clone NAME NEW", Short: "Copy a data volume",
 		Long: `Makes a data volume with all that is on another one, in the same store if that has room.
-Later the two have nothing in common. A cluster that has the original goes on.`,
+Later the two have no files in common. A cluster that has the original goes on. The copy of
+a home belongs to the same person.`,
 		Example:           app.Examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              app.ExactArgs(2, "the NAME of a data volume and a NEW name"),
 		ValidArgsFunction: completeVolume(a),
@@ -176,7 +184,7 @@ func volumeListCommand(a *app.App) *cobra.Command {
 				if v.Expires != nil {
 					expires = a.ClockTime(*v.Expires)
 				}
-				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), clusterOf(a, v), expires, copiesText(v.Copies), savedText(a, v.Safety), joinNotes(snapshotNote(v), v.Message)}
+				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), clusterOf(a, v), expires, copiesText(v.Copies), savedText(a, v.Safety), joinNotes(homeNote(v), snapshotNote(v), v.Message)}
 			})
 		}),
 	}
@@ -257,7 +265,8 @@ func showVolume(a *app.App, v api.Volume) {
 	if backups != "" && v.Blank {
 		backups += "; none is made until a cluster has had it"
 	}
-	a.Pairs("Name", v.Name, "ID", v.ID, "Snapshot of", original, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
+	a.Pairs("Name", v.Name, "ID", v.ID, "Snapshot of", original, "Project", v.Project, "Home of", wording.HomeOf(v), "Open in", strings.Join(v.OpenIn, ", "),
+		"Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.ClockTime(v.Created), "Kept", volumeKept(a, v),
 		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", savedText(a, v.Safety), "Backups", backups, "Snapshots", scheduleText(v.Snapshots))
 }

@@ -60,7 +60,7 @@ func closeApproval(w http.ResponseWriter, r *http.Request, v *visit) (err error)
 
 // askApproval asks for what the form of a reservation says. If that fails, it shows the form again.
 func (s *Server) askApproval(w http.ResponseWriter, r *http.Request, v *visit, f reserveForm, want wanted) error {
-	_, err := v.AskApproval(r.Context(), api.ApprovalRequest{Spec: want.forApproval(), Reason: f.text("reason")}, "")
+	_, err := v.AskApproval(r.Context(), want.forApproval(f.text("reason")), "")
 	if err == nil {
 		http.Redirect(w, r, "/approvals", http.StatusSeeOther)
 		return nil

@@ -128,8 +128,8 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		}
 		body.Invited = len(codes)
 		isMember := v.person().Profile.Account != "" && !v.Operator()
-		usesOthersAccount := !body.Own && body.Account != ""
-		body.Joins = isMember && usesOthersAccount && c.Opens == ""
+		needsAccount := !body.Own && (body.Account != "" || c.Restriction != nil)
+		body.Joins = isMember && needsAccount && c.Opens == ""
 		if body.Volumes, err = otherVolumes(ctx, v, c); err != nil {
 			return nil, err
 		}

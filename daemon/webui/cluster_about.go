@@ -140,7 +140,7 @@ func (b clusterBody) People() string {
 func (b *clusterBody) enter(v *visit) {
 	users, me := b.Spec.Users, v.person().ID
 	i := slices.IndexFunc(users, func(u api.User) bool { return me != "" && u.Member == me })
-	if b.Own = i >= 0; !b.Own && v.Acts(b.Project) {
+	if b.Own = i >= 0; !b.Own && v.Controls(b.Reservation) {
 		i = slices.IndexFunc(users, func(u api.User) bool { return u.Admin })
 	}
 	if i < 0 || v.Suspension(b.Project) != "" {

@@ -30,7 +30,7 @@ var done = map[string]string{
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",
 	"group": "The group is added.", "volumes": "The data volumes are being changed.",
-	"leave": "The worker leaves.", "homes": "The homes are being changed.",
+	"leave": "The worker leaves.", "homes": "The homes are being changed.", "quit": "Your account is being removed. Its files stay.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
 	"renew":     "The frontend gets a new disk.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
@@ -46,6 +46,7 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))
 	mux.HandleFunc("POST /clusters/{id}/resume", s.clusterForm("resume", resumeCluster))
 	mux.HandleFunc("POST /clusters/{id}/join", s.clusterForm("join", joinCluster))
+	mux.HandleFunc("POST /clusters/{id}/quit", s.clusterForm("quit", quitCluster))
 	mux.HandleFunc("GET /clusters/{id}/settings", s.page(s.clusterSettings))
 	mux.HandleFunc("POST /clusters/{id}/settings", s.page(s.clusterSettings))
 	mux.HandleFunc("GET /clusters/{id}/sure", s.page(s.sure))
@@ -149,6 +150,23 @@ func joinCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values)
 	return changeDates(ctx, v, c, which, api.Change{Users: []api.User{own}})
 }
 
+// MayQuit reports whether the visitor has an account that they can remove.
+func (b clusterBody) MayQuit() bool { return b.Own && !b.Spec.AllMembers && b.Opens == "" }
+
+// quitCluster removes the visitor's own accounts.
+func quitCluster(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
+	var own []string
+	for _, u := range c.Spec.Users {
+		if u.Member != "" && u.Member == v.person().ID {
+			own = append(own, u.Name)
+		}
+	}
+	if len(own) == 0 {
+		return api.Invalid("You have no account on this cluster.", nil)
+	}
+	return changeDates(ctx, v, c, f, api.Change{RemoveUsers: own})
+}
+
 func keepCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
 	_, err := v.Keep(ctx, c.ID)
 	return err
@@ -193,8 +211,8 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 		return err
 	}
 	q := r.URL.Query()
-	if givesBack := q.Get("do") == "release" || q.Get("do") == "park"; !v.Acts(c.Project) && !(givesBack && v.Releases(c.Project)) {
-		return v.forMembers(c.Project)
+	if givesBack := q.Get("do") == "release" || q.Get("do") == "park"; !v.Controls(c) && !(givesBack && v.Releases(c.Project)) {
+		return v.forControllers(c)
 	}
 	body, err := sureOf(r.Context(), c, v, q.Get("do"), q.Get("of"))
 	if err != nil {

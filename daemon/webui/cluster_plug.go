@@ -23,10 +23,10 @@ func (b clusterBody) FirstGroup() (g api.WorkerGroup) {
 	return g
 }
 
-// otherVolumes returns the data volumes of a cluster's project that the cluster does not name.
+// otherVolumes returns the data volumes of a cluster's project that the cluster does not name, and that the visitor may mount.
 func otherVolumes(ctx context.Context, v *visit, c api.Reservation) ([]api.Volume, error) {
 	list, err := v.Volumes(ctx, c.Project)
-	return slices.DeleteFunc(list, func(d api.Volume) bool {
+	return slices.DeleteFunc(v.readable(list), func(d api.Volume) bool {
 		return d.Lost || d.State == api.VolumeDeleting || slices.ContainsFunc(d.Uses, func(u api.VolumeUse) bool { return u.ID == c.ID })
 	}), err
 }

@@ -71,8 +71,8 @@ func (b *settingsBody) load(ctx context.Context, v *visit, ref string) (err erro
 	if b.Cluster, _, err = v.Reservation(ctx, ref, 0, 0); err != nil {
 		return err
 	}
-	if !v.Acts(b.Cluster.Project) {
-		return v.forMembers(b.Cluster.Project)
+	if !v.Controls(b.Cluster) {
+		return v.forControllers(b.Cluster)
 	}
 	b.Sections, b.Was = settingsOf(b.Cluster), url.Values{}
 	for _, section := range b.Sections {

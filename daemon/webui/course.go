@@ -67,7 +67,7 @@ func courseData(r *http.Request, v *visit) (courseBody, error) {
 	if err != nil {
 		return courseBody{}, err
 	}
-	b := courseBody{courseCard: courseCardOf(c, v), All: r.URL.Query().Get("all") == "true", Acts: v.Acts(c.Project)}
+	b := courseBody{courseCard: courseCardOf(c, v), All: r.URL.Query().Get("all") == "true", Acts: v.Controls(c.Current)}
 	dates := c.Dates
 	if !b.All && len(dates) > courseDatesShown {
 		first := slices.IndexFunc(dates, func(d api.CourseDate) bool { return d.ID == c.Current.ID })
@@ -111,8 +111,8 @@ func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, c
 		if err != nil {
 			return err
 		}
-		if givesBack := path.Base(r.Pattern) == "cancel"; !v.Acts(c.Project) && !(givesBack && v.Releases(c.Project)) {
-			return v.forMembers(c.Project)
+		if givesBack := path.Base(r.Pattern) == "cancel"; !v.Controls(c.Current) && !(givesBack && v.Releases(c.Project)) {
+			return v.forControllers(c.Current)
 		}
 		at := courseAt{courseCard: courseCardOf(c, v), Cluster: c.Current}
 		if id := r.URL.Query().Get("date"); id != "" {

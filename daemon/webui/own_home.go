@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -9,12 +8,11 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/api/blueprint"
 	"vcn/api/client"
 )
 
-// ownHomePrefix begins the name of the data volume that has a member's home in a project.
-const ownHomePrefix = "home-"
+// newHomePrefix begins the name that a form gives to a new home.
+const newHomePrefix = "home-"
 
 // nameFor returns a valid name that ends with the visitor's account, and has room for a number.
 func (v *visit) nameFor(prefix string) string {
@@ -30,27 +28,6 @@ func numbered(name string, taken map[string]bool) string {
 	}
 	return free
 }
-
-// ownHome returns the visitor's home among a project's volumes, or nil. Forms of 0.4 named it after their blueprint.
-func (v *visit) ownHome(volumes []api.Volume) *api.Volume {
-	names := []string{v.nameFor(ownHomePrefix)}
-	for _, entry := range blueprint.Catalogue() {
-		if entry.Name != blueprint.CourseEntry {
-			names = append(names, v.nameFor(entry.Name+"-"))
-		}
-	}
-	for _, name := range names {
-		for i, d := range volumes {
-			hasName := d.Name == name || strings.TrimRight(d.Name, "0123456789") == name+"-"
-			if hasName && v.owns(d) && canBeMounted(d) {
-				return &volumes[i]
-			}
-		}
-	}
-	return nil
-}
-
-func (v *visit) owns(d api.Volume) bool { return d.Owner == cmp.Or(v.person().ID, v.Token.ID) }
 
 func canBeMounted(d api.Volume) bool {
 	return !d.Lost && d.State != api.VolumeDeleting && d.SnapshotOf == nil

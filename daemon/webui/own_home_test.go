@@ -39,7 +39,7 @@ func TestMyFilesOpenWithoutAnEarlierCluster(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	rita := s.newcomer(t, api.RoleMember)
 	rita.post("/my-files", url.Values{}).wants(t, "no home in this project yet")
-	rita.post("/volumes", url.Values{"name": {"notebook-rita-lind"}, "size": {"1"}})
+	rita.post("/volumes", url.Values{"name": {"thesis"}, "size": {"1"}, "home": {"yes"}})
 	s.Settle()
 	rita.post("/my-files", url.Values{}).wants(t, "<h1>My files</h1>")
 }

@@ -37,7 +37,12 @@ func bookForm(ctx context.Context, v *visit, f reserveForm, want wanted) (page s
 	if want.NewVolume == nil {
 		err = book()
 	} else {
-		err = blueprint.WithVolume(ctx, v, *want.NewVolume, formKey(f, fmt.Append(nil, *want.NewVolume)), book)
+		err = blueprint.WithVolume(ctx, v, *want.NewVolume, formKey(f, fmt.Append(nil, *want.NewVolume)), func() error {
+			if err := want.scheduleNewVolume(ctx, v); err != nil {
+				return err
+			}
+			return book()
+		})
 	}
 	if err != nil {
 		return "", err

@@ -24,7 +24,7 @@ type shortForm struct {
 const (
 	// newHomes begins a value of the field "files" that keeps the homes. The rest is a value of "volumes".
 	newHomes = "*"
-	// homeNameField names that new volume, if it is to be the visitor's own home. Otherwise it is named as the cluster.
+	// homeNameField names that new volume, if it is the visitor's first home. Otherwise it is named as the cluster.
 	homeNameField = "homename"
 )
 
@@ -175,7 +175,7 @@ func (b reserveBody) suggest(ctx context.Context) error {
 		f.Set("files", home.Name+":"+api.HomeMount)
 	} else {
 		f.Set("files", newHomes)
-		f.Set(homeNameField, numbered(v.nameFor(ownHomePrefix), taken))
+		f.Set(homeNameField, numbered(v.nameFor(newHomePrefix), taken))
 	}
 	f.Set("name", numbered(usual, taken))
 	f.expand()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -81,9 +80,8 @@ func fileChoices(v *visit, volumes []api.Volume) []choice {
 		homes = []choice{{usual, "My home, " + volumeWords(*own)}, {newHomes, "An empty home, kept on a new volume"}}
 	}
 	homes = append(homes, choice{"", "An empty home, deleted at the end"})
-	for i, d := range volumes {
-		ofColleague := strings.HasPrefix(d.Name, ownHomePrefix) && !v.owns(d)
-		if canBeMounted(d) && !ofColleague && own != &volumes[i] {
+	for _, d := range v.readable(volumes) {
+		if isUsual := own != nil && own.ID == d.ID; canBeMounted(d) && !isUsual {
 			homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + volumeWords(d)})
 			data = append(data, choice{usual + "," + d.Name + ":/data", "My home, and " + volumeWords(d) + " at /data"})
 		}
@@ -96,6 +94,22 @@ func volumeWords(d api.Volume) string {
 		return d.Name + " (in use now)"
 	}
 	return d.Name
+}
+
+// Mountable returns the project's volumes that the visitor may mount.
+func (b reserveBody) Mountable() []api.Volume { return b.visit.readable(b.Volumes) }
+
+// FilesHint says who can read what the field "files" offers.
+func (b reserveBody) FilesHint() string {
+	const stays = " A volume stays until somebody deletes it, and serves one cluster at a time."
+	if !b.visit.person().CanOwnHomes {
+		return "All members of the project, and the site's operators, can read them." + stays
+	}
+	const others = " All members can read a volume of the project, and homes that are deleted at the end."
+	if own := b.visit.ownHome(b.Volumes); own != nil && own.Shared {
+		return "Your home is shared: all members of the project, and the site's operators, can read it. Its page under Volumes makes it private." + stays
+	}
+	return "Your home is private: besides you, only the project's managers, the site's operators and accounts with sudo in your cluster can read it." + others + stays
 }
 
 // Colleagues returns the other members who can get an account, and those whom the form names in any case.

@@ -130,6 +130,8 @@ type wanted struct {
 	Own       string             // account of whoever reserves, if vcnctl would not find it by itself
 	Course    blueprint.Course   // who works on each cluster
 	NewVolume *api.VolumeRequest // for the homes; it is made with the booking
+	// Snapshots and Backups are the schedules of NewVolume. A specification has none for a volume that it mounts.
+	Snapshots, Backups *api.Schedule
 }
 
 // read makes a specification of the form. Times without an offset are of the visitor's zone.
@@ -150,7 +152,7 @@ func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	r.again(ctx, v, &w)
 	r.addBlueprint(ctx, v, &w)
 	r.accounts(v.person(), &w)
-	r.keepHomes(&w)
+	r.keepHomes(v.person(), &w)
 	r.people(ctx, v, &w)
 	if err := people.Room(len(w.Users), 0); err != nil {
 		r.bad("people", fmt.Sprintf("%d people", len(w.People.People)), err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"vcn/api"
@@ -16,7 +17,7 @@ import (
 
 // keepHomes gives the specification its volume for the homes. It asks no host, so that a form that is sent twice
 // asks for the same.
-func (r *formReader) keepHomes(w *wanted) {
+func (r *formReader) keepHomes(me api.Me, w *wanted) {
 	if !r.Any("keephomes") || r.Any("keepas") || w.Name == "" {
 		return
 	}
@@ -25,7 +26,9 @@ func (r *formReader) keepHomes(w *wanted) {
 		name = cmp.Or(r.text(homeNameField), w.Name)
 	}
 	if r.text("homes") != "use:"+w.Name {
-		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project}
+		ofCatalogue := r.Short() != nil || r.Any(homeNameField) // the full form keeps that field
+		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project, Home: ofCatalogue && me.CanOwnHomes}
+		w.Snapshots, w.Backups, w.HomeSnapshots, w.HomeBackups = w.HomeSnapshots, w.HomeBackups, nil, nil
 	}
 	w.Volumes = append(w.Volumes, api.VolumeMount{Name: name, Mount: api.HomeMount})
 }
@@ -36,18 +39,54 @@ func (w wanted) asked() api.Spec {
 	if w.NewVolume != nil {
 		s.Volumes = slices.DeleteFunc(slices.Clone(s.Volumes), func(m api.VolumeMount) bool { return m.Name == w.NewVolume.Name })
 		s.Home = w.NewVolume.Size // so that hosts and limits count its size
+		s.HomeSnapshots, s.HomeBackups = w.Snapshots, w.Backups
 	}
 	return s
 }
 
-// forApproval returns a specification whose booking makes the new volume, because the form is gone by then.
-func (w wanted) forApproval() api.Spec {
-	s := w.asked()
+// forApproval returns a request whose booking makes the new volume, because the form is gone by then.
+func (w wanted) forApproval(reason string) api.ApprovalRequest {
+	req := api.ApprovalRequest{Spec: w.asked(), Reason: reason}
 	if w.NewVolume != nil {
-		s.AtEnd = new(*orNew(&s.AtEnd))
-		s.AtEnd.KeepHomes = w.NewVolume.Name
+		req.Spec.AtEnd = new(*orNew(&req.Spec.AtEnd))
+		req.Spec.AtEnd.KeepHomes, req.Home = w.NewVolume.Name, w.NewVolume.Home
 	}
-	return s
+	return req
+}
+
+// scheduleNewVolume gives the new volume the schedules that the form has for the homes.
+func (w wanted) scheduleNewVolume(ctx context.Context, v *visit) error {
+	asked := func(s *api.Schedule) *api.VolumeSchedule {
+		if s.Over(nil) == nil {
+			return nil
+		}
+		return &api.VolumeSchedule{Every: s.Every, Keep: s.Keep}
+	}
+	ch := api.VolumeChange{Snapshots: asked(w.Snapshots), Backups: asked(w.Backups)}
+	if ch == (api.VolumeChange{}) {
+		return nil
+	}
+	_, err := v.ChangeVolume(ctx, w.NewVolume.Name, w.NewVolume.Project, ch)
+	return err
+}
+
+// newVolumeCommands returns the commands that make the new volume.
+func (w wanted) newVolumeCommands() []string {
+	d := w.NewVolume
+	project := flagWith("project", d.Project)
+	create := slices.Concat([]string{"vcnctl", "volume", "create", d.Name, "--size", d.Size.String()}, project)
+	if d.Home {
+		create = append(create, "--home")
+	}
+	all := []string{command(create...)}
+	schedule := func(verb string, s *api.Schedule) {
+		if s = s.Over(nil); s != nil {
+			all = append(all, command(append([]string{"vcnctl", "volume", verb, d.Name, "--every", s.Every, "--keep", strconv.Itoa(s.Keep)}, project...)...))
+		}
+	}
+	schedule("snapshot", w.Snapshots)
+	schedule("backup", w.Backups)
+	return all
 }
 
 // oldHomes is a data volume that has the name of the cluster.

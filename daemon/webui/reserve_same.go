@@ -55,8 +55,8 @@ func plain(n *yaml.Node) {
 // reserveCommands returns the commands that do what the form does. Flags cannot say all of a cluster that is
 // reserved again, so its command takes the file.
 func reserveCommands(f reserveForm, w wanted) (out []string) {
-	if v := w.NewVolume; v != nil {
-		out = append(out, command(append([]string{"vcnctl", "volume", "create", v.Name, "--size", v.Size.String()}, flagWith("project", v.Project)...)...))
+	if w.NewVolume != nil {
+		out = w.newVolumeCommands()
 	}
 	if f.Any(againField) {
 		return append(out, "vcnctl reserve -f spec.yaml")

@@ -42,6 +42,9 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 		b.Unlisted = problemOf(err)
 	}
 	for _, s := range slices.Backward(backups) {
+		if !v.Reads(s.Project, s.Person, s.Shared) {
+			continue
+		}
 		text := fmt.Sprintf("%s: backup %.8s", clock(s.Time, v.Zone, v.Now), s.ID)
 		if !copies.IsBackup(s.Backup, b.Volume) {
 			text += " of an earlier volume of this name"

@@ -37,6 +37,7 @@ type volumeBody struct {
 	api.Volume
 	Stores      []api.Store // for operators
 	KeepDeleted time.Duration
+	Receivers   []choice // to whom the visitor can hand it over
 }
 
 // Next returns the use that is under way or comes next, or nil.
@@ -68,6 +69,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	one.form("/volumes/{id}/keep", keepVolume)
 	one.form("/volumes/{id}/delete", deleteVolume)
 	s.volumeCopyRoutes(one)
+	volumeHomeRoutes(one)
 	s.eraseRoutes(mux)
 }
 
@@ -102,6 +104,7 @@ func loadVolume(r *http.Request, v *visit) (volumeBody, error) {
 	d, err := volumeOrSuccessor(r, v)
 	b := volumeBody{Volume: d}
 	if err == nil {
+		b.Receivers = receivers(r, v, b)
 		b.KeepDeleted, err = copies.KeepDeleted(r.Context(), v.Client)
 	}
 	if err == nil && v.Operator() {
@@ -128,7 +131,8 @@ func createVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, err
 	if err != nil {
 		return "", err
 	}
-	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Size: size, For: typedIn(r, "for"), Storage: typedIn(r, "storage")}
+	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Size: size, For: typedIn(r, "for"), Storage: typedIn(r, "storage"),
+		Home: typedIn(r, "home") != ""}
 	return volumeAddress(v.CreateVolume(r.Context(), req, typedIn(r, "key")))
 }
 

@@ -38,15 +38,19 @@ var functions = template.FuncMap{
 		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })
 	},
 
-	"costView":   costViewOf,
-	"roundHours": roundHours,
-	"capital":    wording.Capital,
-	"system":     func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
-	"sentence":   wording.Sentence,
-	"plural":     wording.Count,
-	"join":       strings.Join,
-	"sizeOf":     func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
-	"sizes":      wording.Sizes,
+	"costView":      costViewOf,
+	"roundHours":    roundHours,
+	"homeOf":        wording.HomeOf,
+	"whoReads":      wording.WhoReads,
+	"stillOpenIn":   wording.StillOpenIn,
+	"afterHandOver": func() string { return wording.AfterHandOver },
+	"capital":       wording.Capital,
+	"system":        func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
+	"sentence":      wording.Sentence,
+	"plural":        wording.Count,
+	"join":          strings.Join,
+	"sizeOf":        func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
+	"sizes":         wording.Sizes,
 }
 
 // clock is a time in a zone as people write it. Where it says a date, it is not of today.

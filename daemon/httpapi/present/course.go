@@ -75,6 +75,9 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	} else {
 		c.Account = accountToOpen(r.Spec.Users, who)
 	}
+	if u, _ := r.Account(c.Account); c.Current.Restriction != nil && u.Member == "" {
+		c.Account = "" // it is not the caller's own
+	}
 	return c
 }
 

@@ -97,9 +97,6 @@ func (pr *Presenter) restrict(out *api.Reservation, r *model.Reservation) {
 	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
 		return
 	}
-	if nothingLeft := !r.KeepsLinks() && out.Run == nil; nothingLeft {
-		return
-	}
 	if d, restricted := homeguard.Restriction(pr.v, *pr.reader, r); restricted {
 		out.Restriction = &api.Restriction{Volume: d.Name, PersonName: homeguard.PersonName(pr.v, d.Person)}
 		if out.Run != nil {

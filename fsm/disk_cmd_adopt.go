@@ -47,8 +47,8 @@ func (c VolumeAdopt) apply(t *tx) error {
 	if _, ends := first[model.Transfer](t.reader, tabTransfers, "id", key(c.ID)); ends {
 		return fmt.Errorf("the backup that has made %s is still being ended: %w", c.ID, ErrState)
 	}
-	home := t.HomeOwnerOf(c.ID)
-	v := t.holdData(model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Person: home.Person, Shared: home.Shared, Created: t.now, Until: Forever,
+	home := t.HomeOwnerOf(c.ID) // private in any case: its original may have become so meanwhile
+	v := t.holdData(model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Person: home.Person, Created: t.now, Until: Forever,
 		Disk: model.Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
 	t.noteShort(c.Host)
 	t.touch(c.Host)

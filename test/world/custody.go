@@ -82,7 +82,7 @@ func (c *custody) ask(id string, purge bool, request func() error) error {
 // refused reports whether an answer says that nothing was done.
 func refused(err error) bool {
 	p, ok := errors.AsType[*api.Problem](err)
-	return ok && (p.Code == api.CodeConflict || p.Code == api.CodeNotFound)
+	return ok && slices.Contains([]api.Code{api.CodeConflict, api.CodeNotFound, api.CodeForbidden}, p.Code)
 }
 
 func (c *custody) allow(id string, purge bool) {

@@ -127,7 +127,7 @@ func (w *World) staysBlank(v *fsm.View, r *model.Reservation, d *model.DataVolum
 
 // giveAllUp releases every reservation and deletes every data volume.
 func (w *World) giveAllUp(ctx context.Context) {
-	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
+	who := caller.Caller{Token: "op", Name: "operator", Project: "studio", Grants: []caller.Grant{{Role: caller.Operator}}}
 	w.endMaintenances(ctx)
 	w.budgets.withdrawAll(ctx)
 	clear(w.people.told)
@@ -217,6 +217,7 @@ func (w *World) live() {
 	}
 	w.quotas.begin()
 	w.access.begin()
+	w.villagers.begin()
 	w.beginPatchDays()
 	if w.maintains {
 		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })

@@ -107,6 +107,7 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
+	"nothing keeps members out of the homes of others": {unguarded: true},
 	"each node seems to have the oldest CPU model": {report: func(_ *host, r *model.HostReport) {
 		for i := range r.Objects {
 			r.Objects[i].CPU = vcpu.Guest{Model: vcpu.Offer{Flags: "avx rtm"}.Model()}

@@ -38,6 +38,9 @@ func (h *host) saveState(f fault) (restore func()) {
 		})
 	}
 	w.sched.after(w.some(within), "a manager", w.access.sendManager)
+	if w.villagers.used {
+		w.sched.after(w.some(within), "a villager", w.villagers.sendVillager)
+	}
 	w.sched.after(w.some(within), "somebody", func() {
 		if !w.healed {
 			w.people.come()

@@ -208,7 +208,7 @@ func (w *World) checkState() {
 		w.vlans[r.VLAN] = r.ID
 	}
 	w.moved("a commit")
-	w.must("a commit", cmp.Or(w.checkCopies(), w.checkPlugged(), w.access.checkState(v)))
+	w.must("a commit", cmp.Or(w.checkCopies(), w.checkPlugged(), w.access.checkState(v), w.villagers.checkState(v)))
 	if (w.log.index+w.seed)%checkEvery == 0 {
 		if err := fsm.CheckInvariants(v); err != nil {
 			w.fail("after entry %d: %v", w.log.index, err)

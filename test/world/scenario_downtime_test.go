@@ -116,6 +116,33 @@ func TestRestoreGivesNoAccessBack(t *testing.T) {
 	}
 }
 
+func TestRestoreGivesNoHomeBack(t *testing.T) {
+	for name, change := range map[string]func(*villagers, context.Context, *control.Control, *home) error{"unshare": (*villagers).toggleSharing, "hand over": (*villagers).handOver} {
+		t.Run(name, func(t *testing.T) {
+			playScenario(t, func(s *scenario) {
+				do := func(what string, request func(*villagers, context.Context, *control.Control, *home) error) {
+					s.do(what, func(ctx context.Context, c *control.Control) error {
+						return request(&s.villagers, ctx, c, s.villagers.all[0])
+					})
+					s.run(time.Minute)
+				}
+				s.villagers.foundVillage(time.Now())
+				s.bookLab(api.StartAsap, "8h", nil)
+				s.do("make a home", s.villagers.create)
+				s.run(time.Hour)
+				do("make a snapshot", (*villagers).snapshot)
+				do("share it", (*villagers).toggleSharing)
+				saved := s.log.view
+				do(name, change)
+				if s.villagers.checkState(saved) == nil {
+					s.fail("the check finds nothing wrong with the snapshot")
+				}
+				s.restoreAndFix(saved)
+			})
+		})
+	}
+}
+
 func TestVolumeThatOnlyAnAbsentStoreKnewIsKept(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		restore := s.saveState()

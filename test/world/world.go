@@ -46,6 +46,7 @@ type World struct {
 	downtimes  []downtime
 	excused    map[excuse]bool
 	access     access
+	villagers  villagers
 	people     people
 	quotas     quotas
 	budgets    budgets
@@ -188,7 +189,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.ledUntil, w.excused = w.began, map[excuse]bool{}
 	w.access = access{w: w, denials: map[denial]uint64{}}
-	w.quotas.w, w.queues.w, w.idling.w, w.runs.w = w, w, w, w
+	w.quotas.w, w.queues.w, w.idling.w, w.runs.w, w.villagers.w = w, w, w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
@@ -261,6 +262,9 @@ func (w *World) found() {
 	if w.staffed = w.log.format >= formatAllFeatures && w.seed%5 == 2; w.staffed {
 		w.links = linkMails{}
 		w.introduceBen(at)
+	}
+	if byChance := !w.calm && w.seed%5 == 4; byChance && w.log.format >= formatAllFeatures {
+		w.villagers.foundVillage(at)
 	}
 	if ages {
 		w.wantImagesAt(at)

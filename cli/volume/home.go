@@ -40,9 +40,12 @@ they end, and whoever has sudo there can go on reading it. The command names tho
 	})
 }
 
+// warnIfOpen says that clusters keep a home that has become private, or another person's.
 func warnIfOpen(a *app.App, v api.Volume) {
 	if open := wording.StillOpenIn(v); open != "" {
 		a.Note("warning: %s", app.Printable(open))
+	} else if v.Private() && len(v.Uses) > 0 {
+		a.Note("clusters that are booked with it keep their accounts, keys and personal links; see vcnctl user list %s", app.Printable(v.Uses[0].Name))
 	}
 }
 

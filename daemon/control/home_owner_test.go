@@ -128,7 +128,12 @@ func TestOnlyItsPersonMountsOrCopiesAPrivateHome(t *testing.T) {
 		s.wantRefusal("copy her cluster's homes", errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "peek", From: "hers.homes"})))
 
 		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
-		s.must(errOf(c.Reserve(ctx, s.ben, withVolume("peek", "monday"))))
+		reading := withVolume("peek", "monday")
+		s.wantRefusal("write to her snapshot", errOf(c.Reserve(ctx, s.ben, reading)))
+		reading.Volumes[0].ReadOnly = true
+		s.must(errOf(c.Reserve(ctx, s.ben, reading)))
+		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "clone", From: "home"})))
+		s.must(errOf(c.Reserve(ctx, s.ben, withVolume("work", "clone"))))
 	})
 }
 

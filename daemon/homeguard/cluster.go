@@ -120,7 +120,8 @@ func joins(v *fsm.View, who caller.Caller, r *model.Reservation, u api.User) boo
 	return u.Name == p.Account && u.Person == api.Identity{}
 }
 
-// checkNewAccounts refuses an account that would get a directory of somebody else, because directories go by names.
+// checkNewAccounts refuses an account that would own the files of a namesake. For the volume at /home the planner
+// chooses another name instead.
 func checkNewAccounts(v *fsm.View, who caller.Caller, r *model.Reservation, users []api.User) error {
 	for _, u := range users {
 		if r.HasAccount(u.Name) {
@@ -128,7 +129,7 @@ func checkNewAccounts(v *fsm.View, who caller.Caller, r *model.Reservation, user
 		}
 		isOthers := func(h api.Home) bool { return h.Account == u.Name && h.Member != who.Person }
 		for _, d := range foreignHomes(v, who, r) {
-			if slices.ContainsFunc(v.Homes(d), isOthers) {
+			if d.Name != r.Spec.HomeVolume() && slices.ContainsFunc(v.Homes(d), isOthers) {
 				return forbidden(fmt.Sprintf("%s, and has files of an account %s that is not known to be yours", whose(v, &d), u.Name),
 					wording.Do("ask "+PersonName(v, d.Person)+" to add you, or choose another account name in your profile"))
 			}

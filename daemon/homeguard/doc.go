@@ -2,7 +2,7 @@
 //
 //	                       its person, managers, operators   other members
 //	any home               everything                        see it, enlarge it, back it up
-//	a shared one                                             also mount it, copy it, restore its backups
+//	a shared one                                             also mount it, copy it, read its snapshots and backups
 //	a cluster that has     everything                        see it, join it without sudo, work as their own account,
 //	a private one                                            leave it, extend it, release it; with sudo there, everything
 //

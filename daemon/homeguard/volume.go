@@ -39,15 +39,24 @@ func CheckReading(v *fsm.View, who caller.Caller, d *model.DataVolume, what stri
 	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what), askToShare(v, d))
 }
 
-// CheckMounts refuses a cluster that would get a private home of somebody else. The planner refuses unknown names.
+// CheckMounts refuses a cluster that would get a private home of somebody else, or would write to a snapshot that its
+// person may count on. The planner refuses unknown names.
 func CheckMounts(v *fsm.View, who caller.Caller, project string, mounts []api.VolumeMount) error {
 	for _, m := range mounts {
 		d, _ := v.DataVolumeByName(project, m.Name)
 		if err := CheckReading(v, who, &d, "mount it"); err != nil {
 			return err
 		}
+		if !m.ReadOnly && isOthersSnapshot(who, &d) && !mayDecide(who, &d) {
+			return forbidden(whose(v, &d)+", and would be none any more if it was written to", wording.Do("mount it read-only, or mount a copy of it"))
+		}
 	}
 	return nil
+}
+
+// isOthersSnapshot reports whether a schedule, or somebody other than the caller, has made a snapshot.
+func isOthersSnapshot(who caller.Caller, d *model.DataVolume) bool {
+	return d.Origin != "" || d.SnapshotOf() != "" && d.Owner != who.Owner()
 }
 
 // CheckRestore refuses to give a volume the content of source. It also refuses where that would show a private home to others.
@@ -89,7 +98,7 @@ func CallerBehind(v *fsm.View, project, owner string) caller.Caller {
 	var who caller.Caller
 	manages := false
 	if token, ok := v.TokenByID(owner); ok {
-		manages = token.Operates() || token.Role.Includes(api.RoleManager)
+		who.Token, manages = owner, token.Operates() || token.Role.Includes(api.RoleManager)
 	} else {
 		s := v.Standing(project, owner)
 		who.Person, manages = owner, s.Person.Operator || s.Role.Includes(api.RoleManager)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -189,7 +190,14 @@ func TestASecondMemberChangesOnlyTheEndAndTheirOwnAccount(t *testing.T) {
 	s.tokens["cy"] = s.logIn("cy")
 	decode[api.Reservation](t, s.as("alice", "PATCH", lab, `{"users":[{"name":"cy",`+key+`}]}`), 200) // a guest of that name
 	decode[api.Reservation](t, s.as("alice", "PATCH", lab, `{"removeUsers":["cy"]}`), 200)
-	s.wantRefusal("cy", "PATCH", call{path: lab, body: `{"users":[{"name":"cy"}]}`})
+	joined := decode[api.Reservation](t, s.as("cy", "PATCH", lab, `{"users":[{"name":"cy"}]}`), 200)
+	if slices.ContainsFunc(joined.Spec.Users, func(u api.User) bool { return u.Name == "cy" }) {
+		t.Errorf("a member has joined with the guest's directory: %+v", joined.Spec.Users)
+	}
+	later := later("later", "studio", 1, 48*time.Hour, "1h")
+	later.Volumes = []api.VolumeMount{{Name: "home", Mount: "/data"}}
+	decode[api.Reservation](t, s.as("alice", "POST", api.PathReservations, later), 201)
+	s.wantRefusal("cy", "PATCH", call{path: api.PathReservations + "/later", body: `{"users":[{"name":"cy"}]}`})
 }
 
 func TestManagersAdminsAndSharingLiftTheRestrictionOfACluster(t *testing.T) {

@@ -32,6 +32,7 @@ type clusterBody struct {
 	Invited  int    // people with a one-time code, and no account yet
 	Longest  *reach // nil until somebody asks
 	Live     bool   // it can still be released
+	Mounts   bool   // the visitor may mount its volumes, and so resume it
 	Parks    bool   // it has disks that can be kept
 	Again    string // address of a form that reserves the same, once it is over
 	Extends  bool   // its slot can change
@@ -130,9 +131,11 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		isMember := v.person().Profile.Account != "" && !v.Operator()
 		needsAccount := !body.Own && (body.Account != "" || c.Restriction != nil)
 		body.Joins = isMember && needsAccount && c.Opens == ""
-		if body.Volumes, err = otherVolumes(ctx, v, c); err != nil {
+		volumes, err := v.Volumes(ctx, c.Project)
+		if err != nil {
 			return nil, err
 		}
+		body.Volumes, body.Mounts = otherVolumes(v, c, volumes), v.mayMountAll(c, volumes)
 		if body.Which, err = askWhichDates(ctx, v, c, r.PostForm); err != nil {
 			return nil, err
 		}

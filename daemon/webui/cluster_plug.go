@@ -24,11 +24,14 @@ func (b clusterBody) FirstGroup() (g api.WorkerGroup) {
 }
 
 // otherVolumes returns the data volumes of a cluster's project that the cluster does not name, and that the visitor may mount.
-func otherVolumes(ctx context.Context, v *visit, c api.Reservation) ([]api.Volume, error) {
-	list, err := v.Volumes(ctx, c.Project)
+func otherVolumes(v *visit, c api.Reservation, list []api.Volume) []api.Volume {
 	return slices.DeleteFunc(v.readable(list), func(d api.Volume) bool {
-		return d.Lost || d.State == api.VolumeDeleting || slices.ContainsFunc(d.Uses, func(u api.VolumeUse) bool { return u.ID == c.ID })
-	}), err
+		return d.Lost || d.State == api.VolumeDeleting || isUsedBy(d, c)
+	})
+}
+
+func isUsedBy(d api.Volume, c api.Reservation) bool {
+	return slices.ContainsFunc(d.Uses, func(u api.VolumeUse) bool { return u.ID == c.ID })
 }
 
 // addGroup gives a cluster the group of workers that was typed.

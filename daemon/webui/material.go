@@ -56,7 +56,8 @@ func (b *materialBody) loadSnapshots(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	others, err := otherVolumes(ctx, b.Who, c)
+	all, err := b.Who.Volumes(ctx, c.Project)
+	others := otherVolumes(b.Who, c, all)
 	b.Volume, b.Closed = &homes, slices.DeleteFunc(others, func(d api.Volume) bool { return !copies.IsSnapshot(d, homes) })
 	slices.SortFunc(b.Closed, func(a, b api.Volume) int { return b.Created.Compare(a.Created) })
 	return err

@@ -46,6 +46,11 @@ func (v *visit) readable(volumes []api.Volume) []api.Volume {
 	return slices.DeleteFunc(slices.Clone(volumes), func(d api.Volume) bool { return !v.Reads(d.Project, d.Person, d.Shared) })
 }
 
+// mayMountAll reports whether the visitor may mount all those of a project's volumes that a cluster has.
+func (v *visit) mayMountAll(c api.Reservation, volumes []api.Volume) bool {
+	return !slices.ContainsFunc(volumes, func(d api.Volume) bool { return isUsedBy(d, c) && !v.Reads(d.Project, d.Person, d.Shared) })
+}
+
 // ownHome returns the visitor's home among a project's volumes, or nil. Of several it takes the oldest that the visitor has made.
 func (v *visit) ownHome(volumes []api.Volume) *api.Volume {
 	homes := slices.DeleteFunc(slices.Clone(volumes), func(d api.Volume) bool { return !v.isOwnHome(d) || !canBeMounted(d) })

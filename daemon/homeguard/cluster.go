@@ -166,7 +166,8 @@ func CheckOpening(v *fsm.View, who caller.Caller, course string, forOwnAccount b
 	if c.Homes == nil || c.Running != nil {
 		return nil
 	}
-	if forOwnAccount && mayRead(CallerBehind(v, c.Homes.Project, c.Last().Owner), c.Homes) {
+	homes := []api.VolumeMount{{Name: c.Homes.Name, Mount: api.HomeMount}}
+	if forOwnAccount && CheckMountsOf(v, c.Last().Owner, c.Homes.Project, homes) == nil {
 		return nil
 	}
 	return CheckReading(v, who, c.Homes, "mount it")

@@ -92,21 +92,21 @@ func CheckErasure(v *fsm.View, who caller.Caller, d *model.DataVolume) error {
 	return CheckDecision(v, who, d, "erase it")
 }
 
-// CallerBehind returns the rights over homes that a person or token has now. owner is the id that caller.Caller.Owner gave.
-// It is for what happens later than its request.
-func CallerBehind(v *fsm.View, project, owner string) caller.Caller {
-	var who caller.Caller
-	manages := false
+// CheckMountsOf is CheckMounts for what happens later than its request. owner is the id that caller.Caller.Owner gave
+// then, and the role of that person or token counts as it is now.
+func CheckMountsOf(v *fsm.View, owner, project string, mounts []api.VolumeMount) error {
+	if manages(v, owner, project) {
+		return nil
+	}
+	return CheckMounts(v, caller.Caller{Person: owner}, project, mounts) // no home has the id of a token as its person
+}
+
+func manages(v *fsm.View, owner, project string) bool {
 	if token, ok := v.TokenByID(owner); ok {
-		who.Token, manages = owner, token.Operates() || token.Role.Includes(api.RoleManager)
-	} else {
-		s := v.Standing(project, owner)
-		who.Person, manages = owner, s.Person.Operator || s.Role.Includes(api.RoleManager)
+		return token.Operates() || token.Role.Includes(api.RoleManager)
 	}
-	if manages {
-		who.Grants = []caller.Grant{{Role: caller.Manager, Project: project}}
-	}
-	return who
+	s := v.Standing(project, owner)
+	return s.Person.Operator || s.Role.Includes(api.RoleManager)
 }
 
 // PersonName returns how people call the person of a home.

@@ -70,14 +70,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	if a, ok := pr.v.PromisedAddress(&r); ok {
 		out.KeptAddress = a.Value
 	}
-	if pr.reader != nil && !pr.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
-		if out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets()); pr.hidesPeople(r.Project) {
-			out.Spec.Notify.Mail = ""
-		}
-	}
-	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
-		out.Spec.UserData = ""
-	}
+	pr.hideSecrets(&out, &r)
 	if r.Waiting.Reason != "" {
 		out.Waiting = &r.Waiting
 	}
@@ -90,6 +83,18 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	out.Jobs = pr.source.ShowsJobs(r)
 	pr.restrict(&out, &r)
 	return out
+}
+
+// hideSecrets leaves out of the specification what only those may read who can change it.
+func (pr *Presenter) hideSecrets(out *api.Reservation, r *model.Reservation) {
+	if pr.reader != nil && !pr.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
+		if out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets()); pr.hidesPeople(r.Project) {
+			out.Spec.Notify.Mail = ""
+		}
+	}
+	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+		out.Spec.UserData = ""
+	}
 }
 
 // restrict says which private home restricts the reader, and leaves out the output of the run, which may quote its files.

@@ -105,14 +105,17 @@ func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
 	}
 }
 
-// firstHomes gives a new data volume its records: none, or those of the volume that it copies.
-func (t *tx) firstHomes(v *model.DataVolume) {
+// firstHomes gives a new data volume its records: none, or those of the volume that it copies. That of a backup counts
+// only in its own project.
+func (t *tx) firstHomes(v *model.DataVolume, backupOf string) {
 	if !t.has(homeRecords) {
 		return
 	}
 	v.HomesKnown = true
 	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.From)); ok && v.From != "" {
 		v.Homes, v.HomesKnown = from.Homes, from.HomesKnown
+	} else if saved, ok := first(t.reader, tabDataVolumes, "id", key(backupOf)); ok && saved.Project == v.Project {
+		v.Homes = saved.Homes
 	}
 }
 

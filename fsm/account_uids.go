@@ -217,14 +217,15 @@ func (r reader) absentUIDs(res *model.Reservation) map[string]int {
 }
 
 // namesOnVolumes returns the accounts that may have files with outdated uids on the volumes that a cluster has.
-// The state knows who has a home on a volume, but not who has other files there.
+// The state mostly knows who has a home on a volume, but never who has other files there.
 func (r reader) namesOnVolumes(res *model.Reservation) (names []string) {
 	hasOtherFiles := false
 	for v := range scan(r, tabDataVolumes, "reservation", key(res.ID)) {
 		for i := range v.Homes {
 			names = append(names, v.Homes[i].Account)
 		}
-		hasOtherFiles = hasOtherFiles || v.Of == "" && !res.HasHomesOn(v)
+		hasOnlyKnownHomes := v.HomesKnown && (v.Of != "" || res.HasHomesOn(v))
+		hasOtherFiles = hasOtherFiles || !hasOnlyKnownHomes
 	}
 	if hasOtherFiles {
 		for row := range scan(r, tabUIDs, "seeded", key(res.Project)) {

@@ -136,6 +136,16 @@ func TestAMemberIsNamedAfterTheHomeAndNeverGetsAnothers(t *testing.T) {
 	w.wantAccountOn("course", "dan", "wei-2", false)
 }
 
+func TestARestoredBackupKnowsWhoseItsHomesAre(t *testing.T) {
+	w := course(t, 0)
+	w.work(1, abc...)
+	w.enrol("ann")
+	w.teach(accountsOf("ann=ann")...)
+	w.rename("ann", "anna")
+	w.must(VolumeCreate{ID: "d2", Name: "restored", Project: "studio", Host: "b", SizeBytes: 10 * gib, Backup: "0123abcd", BackupOf: "d1"})
+	w.wantAccountOn("restored", "ann", "ann", true)
+}
+
 func TestAMemberWhoComesBackToAClusterGetsTheHomeThere(t *testing.T) {
 	w := formed(t)
 	w.enrol("ann", "ben")

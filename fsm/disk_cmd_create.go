@@ -62,7 +62,7 @@ func (c VolumeCreate) apply(t *tx) error {
 		return err
 	}
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
-	t.firstHomes(v)
+	t.firstHomes(v, c.BackupOf)
 	v.Follow(t.firstHomeOwner(c))
 	if t.has(snapshotOrigins) {
 		v.Unused = c.From+c.Backup == ""

@@ -45,7 +45,7 @@ func samples() []Command {
 		Plugs:     []model.Plug{{VolumeMount: api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, Stage: model.PlugUnsharing}},
 		HomesStay: true, Purge: true, EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
 		Rollout: &model.Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
-		Nodes:   []model.Node{node}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []model.Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
+		Nodes:   []model.Node{node}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []model.Code{code}, Left: map[string]api.Identity{"ben": code.Person}, LeftMembers: map[string]string{"ben": "p"}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,

@@ -28,8 +28,8 @@ func (c GroupFounded) apply(t *tx) error {
 	if c.Era <= t.state.Era {
 		return fmt.Errorf("raft group of era %d, after that of era %d: %w", c.Era, t.state.Era, ErrState)
 	}
-	earlier := t.state.Gap
-	isEarly := t.state.Format < formatSixthRelease || t.inRecovery() && t.state.Recovery.Early
+	earlier, restored := t.state.Gap, ruleSet{t.state.Format}
+	isEarly := !restored.has(projectUIDs) || t.inRecovery() && t.state.Recovery.Early
 	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, model.Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()

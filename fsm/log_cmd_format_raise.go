@@ -23,7 +23,7 @@ func (FormatRaise) apply(t *tx) error {
 	if !before.has(personalDataErasure) {
 		t.beginErasure()
 	}
-	if t.has(PersonalHomes) && !before.has(PersonalHomes) {
+	if t.has(PersonalHomes) && !PersonalHomes.in(before.format) { // once: later a name says nothing
 		t.giveEarlyHomesTheirPeople()
 	}
 	if t.has(projectUIDs) {

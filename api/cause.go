@@ -17,6 +17,7 @@ const (
 	CauseLimit        CauseKind = "limit"     // a limit of the project
 	CauseChanged      CauseKind = "changed"   // the object is no longer as it was read
 	CauseClosed       CauseKind = "closed"    // a course cannot be opened now
+	CauseBusy         CauseKind = "busy"      // the asker's other access to files is at work
 	CauseNameTaken    CauseKind = "name_taken"
 	CauseWaitlistFull CauseKind = "waitlist_full"
 )

@@ -34,7 +34,8 @@ const (
 	PathFeed     = "/v1/calendar.ics" // GET iCalendar (RFC 5545); an operator's or project's token as bearer, or ?feed=KEY
 	PathFeeds    = "/v1/feeds"        // POST FeedRequest 201 Feed: a URL that shows one project's calendar and nothing else
 	PathVolumes  = "/v1/volumes"      // GET List[Volume] (?project=); POST VolumeRequest 201 Volume (header Idempotency-Key); GET /{id or name} Volume; PATCH VolumeChange 200 Volume; DELETE 202 Volume
-	PathPolicy   = "/v1/policy"       // GET Policy; PUT Policy (operators)
+	// PathVolumes/{id or name}/open: POST 200 OpenedFiles
+	PathPolicy = "/v1/policy" // GET Policy; PUT Policy (operators)
 	// PathProjects/{name}/members: GET List[ProjectMember]; POST MemberRequest: ProjectMember; /{who}: DELETE ProjectMember
 	PathProjects   = "/v1/projects"    // GET List[Project]; POST ProjectSpec 201 ProjectDetail; /{name}: GET ProjectDetail, PUT ProjectSpec, DELETE 204; POST /{name}/suspend SuspendRequest, /{name}/resume
 	PathEvents     = "/v1/events"      // GET EventList (?after=N&wait=30s)

@@ -136,6 +136,7 @@ type Reservation struct {
 	Held        bool           `json:"held" doc:"false: hosts are promised by class and shape, and those shown may change until provisioning begins"`
 	Series      string         `json:"series,omitempty" doc:"id of the series it belongs to"`
 	Opens       string         `json:"opens,omitempty" doc:"id of the course that it opens outside its dates. It gets no workers"`
+	Files       *FileAccess    `json:"files,omitempty" doc:"it is access to files, which is free of charge and cannot be changed"`
 	Apps        []App          `json:"apps,omitempty" doc:"the web applications of its rolls"`
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
 	ParksUntil  time.Time      `json:"parksUntil,omitzero" doc:"only after an outage or a restore of the site: the end of the slot parks the cluster until then, whatever spec.atEnd says"`
@@ -226,28 +227,6 @@ type Node struct {
 	Limits    NodeLimits `json:"limits,omitzero"`
 	Copies    int        `json:"copies,omitempty" doc:"how many copies of its disk the store keeps. No backup has that disk"`
 	Until     time.Time  `json:"until,omitzero" doc:"only of an extra worker, which follows the queue: its promised end. It goes earlier only when it is idle"`
-}
-
-// Phase is one step of provisioning with its times. End is nil while it runs.
-type Phase struct {
-	Name  string     `json:"name" enum:"images,volumes,networks,boot,ready"`
-	Start time.Time  `json:"start"`
-	End   *time.Time `json:"end,omitempty"`
-	Note  string     `json:"note,omitempty"`
-}
-
-// Period is a time in which a reservation ran, with its planned slot and its usage. The
-// usage of a reservation is the sum over its periods.
-type Period struct {
-	Start            time.Time  `json:"start" doc:"time from which the cluster could be used in its slot"`
-	End              *time.Time `json:"end,omitempty" doc:"time at which its nodes were told to stop; none while the period lasts"`
-	Reason           string     `json:"reason,omitempty" doc:"why the period ended"`
-	PlannedStart     time.Time  `json:"plannedStart"`
-	PlannedEnd       time.Time  `json:"plannedEnd"`
-	Seconds          int64      `json:"seconds" doc:"running time so far. The oldest of more than 100 periods are joined into one, whose running time is less than end minus start"`
-	NodeSeconds      int64      `json:"nodeSeconds" doc:"running time summed over nodes; workers that joined or left count for their own time"`
-	CPUSeconds       int64      `json:"cpuSeconds" doc:"running time summed over cores"`
-	MemoryMiBSeconds int64      `json:"memoryMiBSeconds" doc:"running time summed over MiB of memory"`
 }
 
 // Project is who has clusters, with what they have used.

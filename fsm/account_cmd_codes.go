@@ -27,6 +27,9 @@ func (c CodesChange) apply(t *tx) error {
 	if !old.TakesCodes() {
 		return fmt.Errorf("reservation %q is %s: %w", old.ID, old.State, ErrState)
 	}
+	if old.IsFileAccess() {
+		return onlyFiles(old)
+	}
 	if n := len(c.New) + len(c.End); n == 0 || n > accountsMax(t.ruleSet) {
 		return invalid("%d codes: want 1 to %d", n, accountsMax(t.ruleSet))
 	}

@@ -64,6 +64,9 @@ func (c LinksChange) apply(t *tx) error {
 	if len(dates) == 0 {
 		return fmt.Errorf("course %q has no date that is not over: %w", c.Course, ErrState)
 	}
+	if dates[0].IsFileAccess() {
+		return onlyFiles(dates[0])
+	}
 	e := linksEdit{t, c, dates[0], t.CourseAccounts(c.Course)}
 	if err := e.give(c.Make, false); err != nil {
 		return err

@@ -14,7 +14,7 @@ func (w *work) cluster(r *model.Reservation) {
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
 		Nodes: seedNodes(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
-		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "",
+		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "", FileAccess: r.IsFileAccess(),
 		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
 	}
 	if w.Uses(slimAssignments) { // all peers must answer the same for one version

@@ -21,8 +21,11 @@ func (t *tx) attachDataVolumes(r *model.Reservation) {
 		}
 		row := *v
 		row.Disk = v.HandedTo(disk.Generation, disk.User, disk.Secret)
-		row.Reservation, row.Node, row.Last = r.ID, r.Nodes[0].Generation, r.ID
-		if t.has(snapshotOrigins) && !m.ReadOnly && v.Original.ID+v.Origin != "" {
+		row.Reservation, row.Node = r.ID, r.Nodes[0].Generation
+		if !r.IsFileAccess() || v.Last == "" { // the owner of its last cluster is still the one to be told of it
+			row.Last = r.ID
+		}
+		if t.has(snapshotOrigins) && !m.ReadOnly && v.IsSnapshot() {
 			row.Original, row.Origin = api.Original{}, ""
 			t.dataEvent(&row, "writable", "%s may write to it, so it is no snapshot any more, and no schedule deletes it", r.Name)
 		}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -26,7 +27,7 @@ type VolumeCreate struct {
 	Replaces string `json:",omitempty"`
 	// Person makes a blank volume that person's private home.
 	Person string `json:",omitempty"`
-	// BackupOf is the id of the home that Backup was made of.
+	// BackupOf is the id of the volume that Backup was made of.
 	BackupOf string `json:",omitempty"`
 	By       string
 }
@@ -64,6 +65,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v, c.BackupOf)
 	v.Follow(t.firstHomeOwner(c))
+	t.inheritUse(v, cmp.Or(c.From, c.BackupOf))
 	if t.has(snapshotOrigins) {
 		v.Unused = c.From+c.Backup == ""
 		if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); ok {

@@ -53,6 +53,8 @@ func (t *tx) reprieveEnd() time.Time {
 // losesDisksBefore reports whether time alone may delete the disks of a cluster before until.
 func losesDisksBefore(r *model.Reservation, until, now time.Time) bool {
 	switch {
+	case r.IsFileAccess(): // its files are on the volume
+		return false
 	case r.State == api.StateBooked && len(r.Vacated) > 0: // an absent store may have its homes
 	case !r.KeepsDisks() && !r.InGrace():
 		return false
@@ -67,7 +69,7 @@ func losesDisksBefore(r *model.Reservation, until, now time.Time) bool {
 // handsHomesOn reports whether a cluster is a date or an opening that leaves its homes to the next one on a data
 // volume. To park it would save no home, and the course would take it for its current date.
 func handsHomesOn(r *model.Reservation) bool {
-	inCourse := r.Series != "" || r.Opens != "" || r.Access != model.Access{}
+	inCourse := r.IsDate() || r.Opens != ""
 	return inCourse && r.Spec.HomeVolume() != "" && !model.Parks(r)
 }
 

@@ -73,6 +73,9 @@ func (t *tx) replaceData(restored model.DataVolume) {
 	v, note := old, ""
 	v.Disk, v.ServedBytes, v.From, v.Filling, v.Unused, v.Origin, v.Original = restored.Disk, 0, "", false, false, "", api.Original{}
 	v.Homes, v.HomesKnown = mergeHomes(old.Homes, restored.Homes), false
+	if old.LastUse != nil || restored.LastUse != nil {
+		v.LastUse = usedBefore(&old).Restored(restored.LastUse)
+	}
 	v.Former = slices.Concat(old.Former[max(len(old.Former)+1-formerMax, 0):], []string{old.ID})
 	if v.Reservation != "" {
 		v.Disk, note = v.HandedTo(0, old.User, old.Secret), "; a frontend that ran with the lost disk needs vcnctl node restart"

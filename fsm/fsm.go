@@ -136,6 +136,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.reconcileRoles()
 		t.reconcileLingering()
 		t.reconcileLinks()
+		t.reconcileLastUse()
 		t.reconcileReviews()
 		t.ease()
 		t.refreshRecords(cmd)

@@ -143,6 +143,7 @@ const (
 const (
 	_ Rule = formatSixthRelease
 
+	FileAccess    // a data volume records its last cluster, which bounds access to files; only a course has openings
 	homeMembers   // a home records whose account it is, and a member's account is named after that home
 	PersonalHomes // a home records its person, and those of earlier releases get theirs
 	projectUIDs   // an account has one uid in its project

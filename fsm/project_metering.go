@@ -35,7 +35,7 @@ func (t *tx) meter(was, r *model.Reservation) {
 // meterLast writes down the periods of a closed reservation that is forgotten, if an older program has
 // closed it.
 func (t *tx) meterLast(r *model.Reservation) {
-	if t.has(usageLedger) {
+	if t.has(usageLedger) && !r.IsFileAccess() {
 		metered{Reservation: r}.accrued(t.now, func(s Span) { t.record(clusterAccount(r, ""), s) })
 	}
 }
@@ -85,9 +85,10 @@ type metered struct {
 	at   time.Time // extra workers that have ended by then count as nothing
 }
 
+// metersOf yields the accounts of a reservation. Access to files has none.
 func metersOf(r *model.Reservation) iter.Seq[metered] {
 	return func(yield func(metered) bool) {
-		if !yield(metered{Reservation: r}) {
+		if r.IsFileAccess() || !yield(metered{Reservation: r}) {
 			return
 		}
 		for pool := range model.DevicesOf(r.Nodes).All() {

@@ -72,8 +72,11 @@ func (c ReservationChange) apply(t *tx) error {
 	if c.Spec.KeepAddress != r.Spec.KeepAddress {
 		return invalid("whether reservation %s keeps its address cannot change", r.ID)
 	}
+	if r.IsFileAccess() && !c.onlyProlongs(r, t.now) {
+		return onlyFiles(r)
+	}
 	old := clone(r)
-	r.Name, r.Spec, r.Zone = c.Name, c.Spec, c.Zone
+	r.Name, r.Spec, r.Zone, r.Files.CutShort = c.Name, c.Spec, c.Zone, ""
 	if c.Accounts != nil {
 		r.Spec.Users = c.Accounts.applyTo(old.Spec.Users)
 	}

@@ -15,7 +15,7 @@ type CourseAccessSet struct {
 	By     string
 }
 
-// OpeningEnd gives an opening an earlier end. It ends at once if that leaves it no time.
+// OpeningEnd gives an opening, or an access to files, an earlier end. It ends at once if that leaves it no time.
 type OpeningEnd struct {
 	ID  string
 	End time.Time `json:",omitzero"`
@@ -32,6 +32,8 @@ func (c CourseAccessSet) apply(t *tx) error {
 	switch {
 	case course.Homes == nil:
 		return fmt.Errorf("the homes of course %q: %w", c.Course, ErrNotFound)
+	case course.Last().IsFileAccess():
+		return onlyFiles(course.Last())
 	case a.Weekly < 0 || a.After < 0 || a.After > model.ParkMax:
 		return invalid("access %+v", a)
 	}
@@ -51,7 +53,7 @@ func (c OpeningEnd) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	if old.Opens == "" || !old.Running() {
+	if !old.OnDemand() || !old.Running() {
 		return fmt.Errorf("%s is no opening that runs: %w", old.Name, ErrState)
 	}
 	r, soonest := clone(old), later(t.now, old.Start.Add(time.Second))
@@ -65,7 +67,12 @@ func (c OpeningEnd) apply(t *tx) error {
 	}
 	t.rehold(r)
 	t.rewarn(r, old.End)
-	if overtaken(old, r, t.now) {
+	if r.IsFileAccess() { // a transfer may be under way
+		r.Files.CutShort = clip(c.Why)
+		text := fmt.Sprintf("%s ends at %s, because %s", r.Name, r.End.Format(time.RFC3339), r.Files.CutShort)
+		t.event(r.ID, "", "reservation.ends_soon", "%s", text)
+		t.notice(r, text)
+	} else if overtaken(old, r, t.now) {
 		t.warn(r)
 	}
 	t.reconfigure(changedFor(old, r))
@@ -85,10 +92,17 @@ func (t *tx) joinCourse(r *model.Reservation) error {
 	if r.Opens == "" {
 		return nil
 	}
-	if c := t.Course(r.Opens); c.Homes == nil || c.Running != nil || r.Series != "" || !r.HasHomesOn(c.Homes) {
+	c := t.Course(r.Opens)
+	if c.Homes == nil || c.Running != nil || r.Series != "" || !r.HasHomesOn(c.Homes) {
 		return fmt.Errorf("course %q runs, or has other homes: %w", r.Opens, ErrChanged)
 	}
-	return nil
+	if !t.has(FileAccess) {
+		return nil
+	}
+	if !c.Last().IsDate() {
+		return fmt.Errorf("%s is no course: %w", c.Last().Name, ErrState)
+	}
+	return t.checkReachOnDemand(r)
 }
 
 // lingering changes the accounts of a course whose last date is over.

@@ -64,6 +64,9 @@ func parkAt(r *model.Reservation, now time.Time, keep time.Duration) {
 
 // park begins to end a reservation whose slot parkAt has ended.
 func (t *tx) park(r *model.Reservation, why string) error {
+	if r.IsFileAccess() {
+		return onlyFiles(r)
+	}
 	if r.Opens != "" {
 		return fmt.Errorf("%s is an opening, whose homes stay when it is released: %w", r.Name, ErrState)
 	}

@@ -76,13 +76,13 @@ func reservationByOpens(r *model.Reservation) string {
 }
 
 func reservationIfOpen(r *model.Reservation) string {
-	if r.Opens == "" || !r.Running() {
+	if !r.OnDemand() || !r.Running() {
 		return ""
 	}
 	return key(r.ID)
 }
 
-// Openings yields the openings that run or start.
+// Openings yields the openings and the accesses to files that run or start.
 func (v *View) Openings() iter.Seq[*model.Reservation] {
 	return scan(v.reader, tabReservations, "open", "")
 }

@@ -79,7 +79,7 @@ func (t *tx) withdrawIdleWarnings() {
 }
 
 func reservationByIdle(r *model.Reservation) string {
-	if r.Idle.Since.IsZero() || r.Opens != "" { // an opening ends instead
+	if r.Idle.Since.IsZero() || r.OnDemand() { // that ends instead
 		return ""
 	}
 	return key(r.ID)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"time"
 
 	"vcn/api"
@@ -78,7 +79,7 @@ func (t *tx) elapse(r *model.Reservation) {
 	case over && (model.Parks(r) || r.Reprieved()):
 		t.endBy(r, api.StateParked, "its slot is over", r.End.Add(r.Grace))
 	case over:
-		t.endBy(r, api.StateEnded, "its slot is over", r.End.Add(r.Grace))
+		t.endBy(r, api.StateEnded, cmp.Or(r.Files.CutShort, "its slot is over"), r.End.Add(r.Grace))
 	default:
 		t.passing(r)
 	}

@@ -330,7 +330,7 @@ func reservationByWait(r *model.Reservation) string {
 
 // reservationByReady orders what has become ready by when, to learn lead times from.
 func reservationByReady(r *model.Reservation) string {
-	if r.ReadyAt.IsZero() || r.Opens != "" { // a frontend alone would shorten the lead of its dates
+	if r.ReadyAt.IsZero() || r.OnDemand() { // a frontend alone would shorten the lead of its dates
 		return ""
 	}
 	return key(r.ReadyAt, r.ID)

@@ -38,6 +38,7 @@ func (c *Client) changeSeries(ctx context.Context, id string, query url.Values, 
 }
 
 // OpenCourse books the frontend of a course with its homes. If a date or an opening runs, it returns that.
+// For a cluster that is no course it starts access to the caller's files in its homes.
 func (c *Client) OpenCourse(ctx context.Context, ref string) (api.Reservation, error) {
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathCourses + "/" + url.PathEscape(ref) + "/open", repeatable: true})
 }

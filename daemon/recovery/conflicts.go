@@ -142,7 +142,7 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 	}
 	switch why := "after a restore of the control state, a newer cluster has its " + taken; {
 	case taken == "":
-	case !r.KeepsDisks() || r.Opens != "":
+	case !r.KeepsDisks() || r.OnDemand():
 		c.ended = why
 	case r.State == api.StateParked:
 		c.notes = append(c.notes, why)
@@ -189,6 +189,9 @@ func (c *cluster) claims() (out []claim) {
 	}
 	if r.State != api.StateBooked && !r.Running() && !r.InGrace() {
 		return out
+	}
+	if r.IsFileAccess() {
+		own("place as the access to files of", r.Files.Asker)
 	}
 	if c.Address.Promised() {
 		out = append(out, claim{"kept address " + c.Address.Value, r.ID, r.Provision, model.HeldUntil(r)})

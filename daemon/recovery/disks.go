@@ -79,6 +79,9 @@ func (m *merger) updateFromStore(v *volume) {
 		v.Unused = false
 	}
 	store := m.byID[v.Location().Server()]
+	if v.LastUse != nil && (store == nil || store.Unverified) { // a closed cluster may have had it since
+		v.LastUse = v.LastUse.Closed()
+	}
 	if v.Origin != "" && (store == nil || store.stored[v.ID].Label.LeftSchedule(true)) {
 		v.Origin, v.Original = "", api.Original{}
 		v.notes = append(v.notes, "no schedule deletes it any more, because a cluster may have written to it")

@@ -220,6 +220,8 @@ type RollWork struct {
 type ClusterWork struct {
 	// Opening says that the cluster never gets a worker, so its queue does not matter.
 	Opening bool `json:",omitzero"`
+	// FileAccess says that the host reports whether a transfer moves.
+	FileAccess bool `json:",omitzero"`
 
 	ID, Name, Project string
 	Subnet            string

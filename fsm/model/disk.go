@@ -148,6 +148,8 @@ type DataVolume struct {
 	// no others.
 	Homes      []api.Home `json:",omitempty"`
 	HomesKnown bool       `json:",omitempty"`
+	// LastUse bounds who reaches its files outside a slot, and how; see fsm/disk_last_use.go.
+	LastUse *LastUse `json:",omitzero"`
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
 	GoneIndex uint64            `json:",omitempty"`
 	GoneCause api.DeletionCause `json:",omitempty"`
@@ -184,6 +186,12 @@ func (v *DataVolume) Schedule(kind string) *Schedule {
 
 // Private reports whether the volume is a home that its person has not shared.
 func (v *DataVolume) Private() bool { return v.Person != "" && !v.Shared }
+
+// IsSnapshot reports whether the volume is a copy to which no cluster could write yet.
+func (v *DataVolume) IsSnapshot() bool { return v.SnapshotOf() != "" }
+
+// LastUsedBy reports whether a reservation is the last that has had the volume.
+func (v *DataVolume) LastUsedBy(r *Reservation) bool { return v.Last == r.ID }
 
 // Named reports whether the volume is one of its project's: it holds a name, counts for the quota, and is metered.
 func (v *DataVolume) Named() bool { return v.Present() && v.Of == "" }

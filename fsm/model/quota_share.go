@@ -179,9 +179,10 @@ func (h *Hold) ProjectName() string { return h.Project }
 func (v *DataVolume) ProjectName() string { return v.Project }
 
 // Share of a reservation whose nodes were told to stop has only the disks that are to be parked. So a cluster
-// that is released makes room at once, however long its hosts take to clean up.
+// that is released makes room at once, however long its hosts take to clean up. Access to files has none.
 func (r *Reservation) Share() Share {
 	switch {
+	case r.IsFileAccess():
 	case r.State == api.StateBooked || r.Running() || r.InGrace():
 		if r.HasExtras() {
 			return r.Demand().Share().Plus(r.ExtraShare(r.Nodes))

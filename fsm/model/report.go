@@ -59,6 +59,8 @@ type Object struct {
 	CPU vcpu.Guest `json:",omitzero"`
 	// Quiet says that a node has had no load, login or job for QuietAfter.
 	Quiet bool `json:",omitempty"`
+	// Transferring says that data moves through the frontend of an access to files.
+	Transferring bool `json:",omitzero"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
 	// Run is set for a frontend that has answered for its run.

@@ -98,6 +98,8 @@ type Reservation struct {
 	ByStaff      bool      `json:",omitzero"`
 	Access       Access    `json:",omitzero"`
 	LingersUntil time.Time `json:",omitzero"`
+	// Files is set if it is access to files; see fsm/reservation_files.go.
+	Files FileAccess `json:",omitzero"`
 	// WorkersOwed is until when the workers are refunded because vcn owes the frontend.
 	WorkersOwed time.Time `json:",omitzero"`
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.

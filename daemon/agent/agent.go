@@ -171,6 +171,7 @@ type Agent struct {
 	queues  map[hostops.LeasedNode]queueState
 	runs    map[hostops.LeasedNode]runState
 	uses    map[hostops.LeasedNode]use
+	traffic traffic
 
 	loadDays   map[string]api.LoadHistory // by reservation
 	transfers  transfers
@@ -374,7 +375,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, runs: a.runs, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
-		drifts: a.drift.nodes,
+		drifts: a.drift.nodes, traffic: a.traffic,
 	})
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {

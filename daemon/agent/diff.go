@@ -58,6 +58,7 @@ type diffInput struct {
 	queues      map[hostops.LeasedNode]queueState
 	runs        map[hostops.LeasedNode]runState
 	uses        map[hostops.LeasedNode]use
+	traffic     traffic
 	transfers   transfers // diff removes from it
 	bars        bars
 	kept        keptBack
@@ -198,7 +199,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 				act.object.Message, act.object.ShareTrouble = in.rivalMessage(n), in.shareTrouble(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
-				act.object.Run = in.runs[leasedNode(n)].report
+				act.object.Run, act.object.Transferring = in.runs[leasedNode(n)].report, in.transferring(n)
 			} else {
 				in.uses[leasedNode(n)] = use{last: in.now} // it cannot be asked
 			}

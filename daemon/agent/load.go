@@ -42,7 +42,7 @@ func (a *Agent) probeLoad(ctx context.Context, last map[hostops.LeasedNode]hosto
 // forgets what is too old. It returns this reading.
 func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNode]hostops.Meter) map[hostops.LeasedNode]hostops.Meter {
 	reading := make(map[hostops.LeasedNode]hostops.Meter, len(nodes))
-	fresh := map[string]api.LoadHistory{}
+	fresh, moving := map[string]api.LoadHistory{}, traffic{}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range nodes {
@@ -51,6 +51,9 @@ func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNod
 		s, ok := sampleOf(at, last[node], m.Meter)
 		if !ok || hasLoad(s) {
 			a.noteUse(node, at)
+		}
+		if last, moves := a.traffic.after(node, s, at); moves && a.assign.Clusters[m.Reservation].FileAccess {
+			moving[node] = last
 		}
 		if !ok {
 			continue
@@ -64,6 +67,7 @@ func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNod
 		}
 		fresh[m.Reservation] = fresh[m.Reservation].Plus(one)
 	}
+	a.setTraffic(moving)
 	a.recordDay(at, fresh)
 	for id, h := range a.loads {
 		if _, here := a.assign.Clusters[id]; here {

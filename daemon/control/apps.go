@@ -20,7 +20,7 @@ func (c *Control) frontendRolls(r *model.Reservation) []string {
 
 // ShowsJobs reports whether a reservation's frontend answers requests about jobs. An opening runs none.
 func (c *Control) ShowsJobs(r model.Reservation) bool {
-	return r.Opens == "" && c.planner.Catalog(r.Project).HasAbility(c.frontendRolls(&r), guestapi.UserJobs)
+	return !r.OnDemand() && c.planner.Catalog(r.Project).HasAbility(c.frontendRolls(&r), guestapi.UserJobs)
 }
 
 // Apps returns the web applications of the rolls that a reservation's frontend has. Where workers have devices, those

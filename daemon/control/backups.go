@@ -149,7 +149,11 @@ func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id strin
 		if err != nil {
 			return fsm.Result{}, err
 		}
-		return c.carryOut(ctx, &plan.Restore{Volume: id, Source: source, Asked: q.Requested, By: who.Name})
+		a := &plan.Restore{Volume: id, Source: source, Asked: q.Requested, By: who.Name}
+		if source.Backup != "" {
+			a.BackupOf = content.ID
+		}
+		return c.carryOut(ctx, a)
 	})
 	return err
 }

@@ -14,7 +14,7 @@
 //	   autoscale    jobs wait, or workers are idle    ──▶ WorkersFollow
 //	   idle         a cluster is idle for too long    ──▶ IdleStep
 //	   runs         a run has finished                ──▶ RunEnd
-//	   openings     an opening is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow
+//	   openings     an opening or access to files is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
 //	   rehost       nodes of lost hosts               ──▶ NodesMove
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon

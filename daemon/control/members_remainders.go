@@ -32,7 +32,7 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Remain
 	}
 	theirs := func(mail string) bool { return mail != "" && strings.EqualFold(mail, p.Mail) }
 	for r := range v.EachReservation() {
-		if r.Project != project || !r.Live() {
+		if r.Project != project || !r.Live() || r.IsFileAccess() {
 			continue
 		}
 		course := v.CourseName(r.Course())

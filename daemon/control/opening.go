@@ -20,6 +20,8 @@ const (
 	openingRenewal = 20 * time.Minute
 	// openingMax bounds one opening, because a forgotten terminal counts as use.
 	openingMax = 12 * time.Hour
+	// transferMax takes its place for access to files while a transfer moves. 200 GB take a day at 20 Mbit/s.
+	transferMax = 7 * 24 * time.Hour
 )
 
 // Open returns the date or the opening in which a course runs, and books an opening if there is none. owner and staff
@@ -87,7 +89,8 @@ func (c *Control) PlanDate(ctx context.Context, who caller.Caller, s model.Serie
 	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner()})
 }
 
-// openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses.
+// openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses. It does
+// the same for access to files.
 type openingTask struct {
 	c    *Control
 	seen map[string]openingSeen
@@ -135,6 +138,8 @@ func (t *openingTask) round(ctx context.Context, _ *fsm.View) (next Next, err er
 		}
 		var failed error
 		switch _, behind := v.AccountsBehind(r); {
+		case r.IsFileAccess() && v.FileAccessFault(r, now) != "":
+			_, failed = t.c.apply(ctx, fsm.OpeningEnd{ID: r.ID, Why: v.FileAccessFault(r, now)})
 		case s.untilIdle(r, now) <= 0:
 			_, failed = t.c.apply(ctx, fsm.OpeningEnd{ID: r.ID, Why: "nobody uses it"})
 		case behind:
@@ -151,18 +156,34 @@ func (t *openingTask) round(ctx context.Context, _ *fsm.View) (next Next, err er
 	return next, err
 }
 
-// prolong moves the end of an opening as far as its course, its project and the calendar allow.
-func (t *openingTask) prolong(ctx context.Context, v *fsm.View, r *model.Reservation) error {
-	course, now := v.Course(r.Opens), t.c.now()
-	if p, _ := v.Project(r.Project); p.Suspended != "" || course.Homes == nil {
-		return nil
+// farthestEnd returns the end that an opening or an access to files may have now, if there is room.
+func farthestEnd(v *fsm.View, r *model.Reservation, now time.Time) time.Time {
+	if p, _ := v.Project(r.Project); p.Suspended != "" {
+		return r.End
 	}
-	end := model.Earliest(now.Add(plan.OpeningLength), r.Start.Add(openingMax))
+	longest := openingMax
+	if r.IsFileAccess() && v.Transferring(r) {
+		longest = transferMax
+	}
+	end := model.Earliest(now.Add(plan.OpeningLength), r.Start.Add(longest))
+	if r.IsFileAccess() {
+		return end
+	}
+	course := v.Course(r.Opens)
+	if course.Homes == nil {
+		return r.End
+	}
 	if used, _ := course.OpenedInWeek(now.In(plan.Zone(course.Last().Zone))); !r.ByStaff {
 		end = model.Earliest(end, r.End.Add(course.Last().Access.Weekly-used), course.Until())
 	}
+	return end
+}
+
+// prolong moves the end of an opening as far as its course, its project and the calendar allow.
+func (t *openingTask) prolong(ctx context.Context, v *fsm.View, r *model.Reservation) error {
+	end := farthestEnd(v, r, t.c.now())
 	for end.Sub(r.End) >= time.Minute {
-		_, err := t.c.commitAsk(ctx, request{}, &plan.Change{ID: r.ID, By: "vcn", Sees: func(string) bool { return false },
+		_, err := t.c.commitAsk(ctx, request{}, &plan.Change{ID: r.ID, By: "vcn", Prolongs: true, Sees: func(string) bool { return false },
 			Change: api.Change{End: new(end.UTC().Format(time.RFC3339))}})
 		if no, ok := errors.AsType[*api.Problem](err); !ok || no.Code != api.CodeNoFit {
 			return err

@@ -272,6 +272,7 @@ func TestASingleClusterWithTheRollsOfAnEarlierReleaseOpens(t *testing.T) {
 		spec := specAt("old", 1, at(3*time.Hour, "1h"))
 		spec.Rolls, spec.Volumes = []string{"slurm@1.2", "home@1.1"}, s.series.Spec.Volumes
 		s.series.ID = reserve(t, s.Rig, spec).ID
+		s.allow("1h", "")
 		if s.open(true); slices.Contains(s.now().Rolls, "slurm@1.2") {
 			t.Errorf("it has %v, which need workers", s.now().Rolls)
 		}

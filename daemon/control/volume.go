@@ -49,7 +49,7 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 			return model.DataVolume{}, err
 		}
 		a := &plan.NewVolume{Request: req, Owner: who.Owner(), Person: person, By: who.Name, Asked: q.Requested}
-		if req.Backup != "" && source.Person != "" {
+		if req.Backup != "" {
 			a.BackupOf = source.ID
 		}
 		if _, err := c.carryOut(ctx, a); err != nil {

@@ -104,6 +104,8 @@ func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ ent
 func (s *Server) checkFrontend(r *model.Reservation) error {
 	switch {
 	case r.State == api.StateEnding && present.Usable(r): // in its grace people save their work
+	case r.IsFileAccess() && !r.Running():
+		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" has ended: "+r.Message, "the files stay on their volume; open it again")
 	case r.State == api.StateEnding && r.Outcome != api.StateParked, !r.Live():
 		return newProblem(http.StatusConflict, api.CodeConflict, "the time of "+r.Name+" is over", "")
 	case r.State == api.StateEnding, r.State == api.StateParked:

@@ -43,6 +43,14 @@ type workspace struct {
 // is one person's.
 func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error) {
 	course, account := api.SplitWorkspaceID(id)
+	if r, ok := v.Reservation(course); ok && r.IsFileAccess() && who.Reaches(r.Project) {
+		if err := checkFileAccess(who, &r); err != nil {
+			return workspace{}, err
+		}
+		if !r.Running() {
+			return workspace{}, endedFileAccess(&r)
+		}
+	}
 	dates := v.Dates(course)
 	w := workspaceAmong(dates, account, ownerIn(v, who).owns)
 	switch {
@@ -81,7 +89,7 @@ func workspaceAmong(dates []*model.Reservation, account string, may func(*model.
 func ownWorkspaces(v *fsm.View, who caller.Caller) (ids []string) {
 	owner := ownerIn(v, who)
 	for r := range v.EachReservation() {
-		if !r.KeepsLinks() {
+		if !r.KeepsLinks() || r.IsFileAccess() {
 			continue
 		}
 		for _, u := range r.Spec.Users {
@@ -108,7 +116,7 @@ func (s linkRoutes) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(who)))
+		out = append(out, s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(v, who)))
 	}
 	slices.SortStableFunc(out, func(a, b api.Workspace) int {
 		if len(a.Dates) == 0 || len(b.Dates) == 0 { // courses that are over come last
@@ -132,7 +140,7 @@ func (s linkRoutes) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[a
 		return nil, err
 	}
 	s.noteLinkUsed(ctx, callerOf(ctx))
-	return &oneOf[api.Workspace]{at(v.Index()), s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(callerOf(ctx)))}, nil
+	return &oneOf[api.Workspace]{at(v.Index()), s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(v, callerOf(ctx)))}, nil
 }
 
 func (s linkRoutes) noteLinkUsed(ctx context.Context, who caller.Caller) {

@@ -62,6 +62,7 @@ var calls = map[string][]call{
 	"POST /v1/login/invitation":        {{by: everybody, path: "/v1/login/invitation", body: `{"code":"none"}`, status: 409}},
 	"POST /v1/login/invitation/accept": {{by: everybody, path: "/v1/login/invitation/accept", body: `{"code":"none"}`, status: 409}},
 	"GET /v1/me":                       {{by: people, path: "/v1/me", status: 200, shows: "You are in no project"}},
+	"GET /v1/me/files":                 {{by: people, path: "/v1/me/files", status: 200}},
 	"PUT /v1/me/profile":               {{by: people, path: "/v1/me/profile", body: `{"account":"sam"}`, status: 200}},
 	"DELETE /v1/me/session":            {{by: people, path: "/v1/me/session", status: 204}},
 	"GET /v1/me/devices/{code}":        {{by: people, path: "/v1/me/devices/short", status: 422}},
@@ -202,6 +203,7 @@ var calls = map[string][]call{
 
 	"GET /v1/stores":                   {{by: owners, path: "/v1/stores", status: 200}},
 	"GET /v1/backups":                  {{by: owners, path: "/v1/backups?project={project}", status: 409, foreign: 403}},
+	"POST /v1/volumes/{id}/open":       {{by: owners, path: "/v1/volumes/{volume}/open", status: 409, foreign: 404, shows: "no person"}},
 	"POST /v1/volumes/{id}/backup":     {{by: owners, path: "/v1/volumes/{volume}/backup", status: 409, foreign: 404}},
 	"POST /v1/volumes/{id}/erase":      {{by: operators, path: "/v1/volumes/{volume}/erase?dryRun=true", status: 200, shows: "{volume}"}},
 	"POST /v1/volumes/{id}/share":      {{by: owners, path: "/v1/volumes/{volume}/share", status: 409, foreign: 404, shows: "nobody's home"}},

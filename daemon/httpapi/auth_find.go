@@ -133,6 +133,9 @@ func (k owned[T]) unguarded() owned[T] {
 
 // guardReservation asks about the private homes of a cluster. A code of one date also gives an account on the later ones.
 func guardReservation(v *fsm.View, who caller.Caller, r *model.Reservation) error {
+	if r.IsFileAccess() { // it has stricter rules, whatever its volume is
+		return checkFileAccess(who, r)
+	}
 	if who.Action == caller.Invite {
 		return homeguard.CheckAction(v, who, append(v.Dates(r.Course()), r)...)
 	}

@@ -35,7 +35,7 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	var all []*present.CourseRows
 	byID := map[string]*present.CourseRows{}
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
-		if r.Opens != "" {
+		if r.OnDemand() {
 			continue
 		}
 		id := r.Course()

@@ -75,6 +75,7 @@ func (s *Server) registerOperations(c Control) {
 	linkRoutes{s, c}.registerLinks()
 	linkRoutes{s, c}.registerWorkspaces()
 	linkRoutes{s, c}.registerOpenings()
+	linkRoutes{s, c}.registerFileAccess()
 	loginRoutes{s, c}.registerLogin()
 	loginRoutes{s, c}.registerMe()
 	memberRoutes{s, c}.registerInvitations()

@@ -143,7 +143,7 @@ func slotsWithin(v *fsm.View, from, until time.Time, project string, sees func(s
 		if project != "" && r.Project != project || !sees(r.Project) || !r.Start.Before(until) || !r.End.After(from) && r.State != api.StateParked {
 			continue
 		}
-		if r.Opens == "" && (r.Live() || r.State == api.StateEnded) {
+		if !r.OnDemand() && (r.Live() || r.State == api.StateEnded) {
 			out = append(out, r)
 		}
 	}

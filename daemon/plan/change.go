@@ -21,9 +21,11 @@ type Change struct {
 	LossOf string // the reservation's name if the caller confirms that data is lost
 	// NewAccounts refuses to change accounts that exist: the caller may only add one.
 	NewAccounts bool
-	Sees        func(project string) bool
-	Asked       model.Requested
-	plan        *changePlan // from the last propose
+	// Prolongs says that the leader's task moves the end of a frontend on demand.
+	Prolongs bool
+	Sees     func(project string) bool
+	Asked    model.Requested
+	plan     *changePlan // from the last propose
 }
 
 // changePlan works out one change, step by step.
@@ -125,6 +127,9 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	}
 	w.cmd = fsm.ReservationChange{ID: was.ID, Modified: was.Modified, Name: was.Name, Start: was.Start, End: was.End, Provision: was.Provision,
 		Lead: was.Lead, Grace: was.Grace, Asap: was.Asap, Zone: was.Zone, Spec: was.Spec, Nodes: slices.Clone(was.Nodes), Rolls: was.Rolls, Recipes: was.Recipes}
+	if was.IsFileAccess() {
+		return w, w.fileAccess(a.Prolongs)
+	}
 	if err := w.memberAccounts(a.Person); err != nil {
 		return nil, err
 	}

@@ -16,6 +16,8 @@ type Restore struct {
 	Source api.VolumeRequest // its From, or its Backup with the Size; and Storage
 	Asked  model.Requested
 	By     string
+
+	BackupOf string // id of the volume that Source.Backup was made of
 }
 
 func (a *Restore) propose(r *round) (*Proposal, error) {
@@ -41,7 +43,7 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 	}
 	b := calendar.Booking{From: r.now, Until: fsm.Forever, Amounts: model.DiskNeeds(d.SizeBytes)}
 	cmd := fsm.VolumeCreate{Requested: a.Asked, ID: id, Name: d.Name, Project: d.Project, Owner: d.Owner, SizeBytes: d.SizeBytes,
-		From: from.ID, Backup: q.Backup, Replaces: d.ID, By: a.By}
+		From: from.ID, Backup: q.Backup, BackupOf: a.BackupOf, Replaces: d.ID, By: a.By}
 	if !d.Expires.IsZero() {
 		cmd.Expires = latest(d.Until.Add(-model.Turnaround), r.now.Add(api.VolumeLifeMin))
 		b.Until = heldUntil(cmd.Expires)
@@ -60,8 +62,12 @@ func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 			Next: advice{wording.Do("make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that")}}
 	}
 	if r, used := v.Reservation(d.Reservation); used && v.DataLost(*d) == "" && !d.Filling {
+		free := "park it (vcnctl park " + r.Name + ")"
+		if r.OnDemand() {
+			free = "end it (vcnctl release " + r.Name + ")"
+		}
 		return &Refusal{Code: api.CodeConflict, Detail: "cluster " + r.Name + " uses the data volume " + d.Name,
-			Next: advice{wording.Do("park it (vcnctl park " + r.Name + "), or restore under a new name")}}
+			Next: advice{wording.Do(free + ", or restore under a new name")}}
 	}
 	if int64(size) > d.SizeBytes {
 		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is smaller than the " + size.Short() + " that are to be restored",

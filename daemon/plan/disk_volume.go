@@ -27,7 +27,7 @@ type NewVolume struct {
 	// Schedule is the id of the volume whose schedule asks for a snapshot, in place of Request.From.
 	Schedule string
 	Person   string // whose home it is, with Request.Home
-	BackupOf string // id of the home that Request.Backup was made of
+	BackupOf string // id of the volume that Request.Backup was made of
 	ID       string
 }
 

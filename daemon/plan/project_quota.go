@@ -226,6 +226,9 @@ func (a *offerSearch) horizon(after time.Time) time.Time {
 
 // quota returns what is left to the reservation that is changed.
 func (w *changePlan) quota() *quota {
+	if w.r.IsFileAccess() {
+		return nil
+	}
 	q := quotaOf(w.v, w.r.Project, w.r.Owner, w.r.ID, w.r.Zone, w.now)
 	if w.r.HasExtras() {
 		return q.beside(w.r.ExtraShare(w.r.Nodes))

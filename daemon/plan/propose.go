@@ -50,12 +50,12 @@ type Step struct {
 
 // Propose plans an ask. The caller applies the steps, and lands each of them.
 func (p *Planner) Propose(ctx context.Context, a Ask, now time.Time) (*Proposal, error) {
-	return (&round{Planner: p, ctx: ctx, now: now}).beforeOpening(a)
+	return (&round{Planner: p, ctx: ctx, now: now}).pastFileAccess(a)
 }
 
 // Preview plans an ask and keeps no room for it.
 func (p *Planner) Preview(ctx context.Context, a Ask, now time.Time) (*Proposal, error) {
-	return (&round{Planner: p, ctx: ctx, now: now, dry: true}).beforeOpening(a)
+	return (&round{Planner: p, ctx: ctx, now: now, dry: true}).pastFileAccess(a)
 }
 
 // Land ends the wait for a step. If ok, the state has it; else the state never will.

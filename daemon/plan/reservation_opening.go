@@ -73,33 +73,53 @@ func (a *Opening) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := a.draft(r, v, c.Current[0])
+	d, err := a.draft(r, v, withinLastUse(v, c))
 	if err != nil {
 		return nil, err
 	}
+	p, why, err := r.bookOnDemand(d, length)
+	if why != nil {
+		return nil, r.noRoom(c, d, why)
+	}
+	return p, err
+}
+
+// bookOnDemand proposes a frontend for a length, or for less if only that fits. why says what even the shortest one lacks.
+func (r *round) bookOnDemand(d *draft, length time.Duration) (p *Proposal, why *Refusal, err error) {
 	for d.window.Length = length; ; d.window.Length = max(d.window.Length/2, api.OpeningMin).Truncate(time.Second) {
-		p, err := r.book([]*draft{d}, nil, model.Requested{})
-		if why := shortage(err); why == nil {
-			return p, err
-		} else if d.window.Length == api.OpeningMin {
-			return nil, r.noRoom(c, d, why)
+		p, err = r.book([]*draft{d}, nil, model.Requested{})
+		if why = shortage(err); why == nil || d.window.Length == api.OpeningMin {
+			return p, why, err
 		}
 	}
 }
 
+// nextRoom returns when a draft could be provisioned within a month; zero if it could not.
+func (r *round) nextRoom(d *draft) time.Time {
+	if d.window.Latest = r.now.AddDate(0, 1, 0); r.search(d) != nil {
+		return time.Time{}
+	}
+	return d.slot.provision
+}
+
 // noRoom refuses an opening, and names the next time with room.
 func (r *round) noRoom(c fsm.Course, d *draft, why *Refusal) error {
-	var again time.Time
-	if d.window.Latest = r.now.AddDate(0, 1, 0); r.search(d) == nil {
-		again = d.slot.provision
-	}
 	text := "there is no room to open the course now"
 	if why.Limit != "" {
 		text = "the course's project has used its share of the computers for now"
 	}
-	no := closed(c, text, again)
+	no := closed(c, text, r.nextRoom(d))
 	no.Causes, no.Limit = why.Why(), why.Limit
 	return no
+}
+
+// withinLastUse returns the current date of a course, with no more reach than the last cluster of its homes had.
+func withinLastUse(v *fsm.View, c fsm.Course) *model.Reservation {
+	date := *c.Current[0]
+	if last := v.LastUse(c.Homes).Perimeter(); last != nil && v.Uses(fsm.FileAccess) {
+		date.Spec.Reach, date.Spec.ReachFrom = last.Narrow(date.Spec.Reach, date.Spec.ReachFrom).Texts()
+	}
+	return &date
 }
 
 // draft returns the opening that goes with a date.
@@ -167,10 +187,14 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 
 // nameInCourse returns a name for one more reservation of a date's course.
 func nameInCourse(v *fsm.View, date *model.Reservation, suffix string) string {
-	base := v.CourseName(date.Course())
+	return nameWithSuffix(v, date.Project, v.CourseName(date.Course()), suffix)
+}
+
+// nameWithSuffix returns BASE-SUFFIX, with a number if a reservation of the project has that name.
+func nameWithSuffix(v *fsm.View, project, base, suffix string) string {
 	base = base[:min(len(base), api.SeriesNameMax)] + "-" + suffix
 	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
-		if _, taken := v.ReservationByName(date.Project, name); !taken {
+		if _, taken := v.ReservationByName(project, name); !taken {
 			return name
 		}
 	}
@@ -212,12 +236,10 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 	return r.book([]*draft{d}, &a.Series, a.Asked)
 }
 
-// courseOf returns the course to which an ask gives a date, or whose homes it takes over, or "".
+// courseOf returns the course to which an ask gives a date, or "".
 func courseOf(v *fsm.View, ask Ask) string {
 	var date model.Reservation
 	switch a := ask.(type) {
-	case *Reserve:
-		return ownOpenedCourse(v, a)
 	case *ExtraDate:
 		return a.Series.ID
 	case *Change:
@@ -226,19 +248,6 @@ func courseOf(v *fsm.View, ask Ask) string {
 		date, _ = v.Reservation(a.ID)
 	}
 	return cmp.Or(date.Series, date.ID)
-}
-
-// ownOpenedCourse returns the single cluster whose homes somebody has opened, and now wants for a new one.
-func ownOpenedCourse(v *fsm.View, a *Reserve) string {
-	for open := range v.Openings() {
-		sameHomes := open.Project == a.Spec.Project && open.Spec.HomeVolume() == a.Spec.HomeVolume()
-		_, ofSeries := v.Series(open.Opens)
-		isOwn := open.ByStaff && open.Owner == a.Owner && !ofSeries
-		if sameHomes && isOwn && a.WaitFor == nil {
-			return open.Opens
-		}
-	}
-	return ""
 }
 
 // beforeOpening plans an ask. If it is for a date that the course's opening is in the way of, the opening
@@ -258,7 +267,7 @@ func (r *round) beforeOpening(a Ask) (*Proposal, error) {
 	if trial.Apply(end, r.now) != nil {
 		return nil, refused
 	}
-	p, err := a.propose(&round{Planner: r.On(trial), ctx: r.ctx, now: r.now, dry: r.dry})
+	p, err := a.propose(r.on(trial))
 	if err != nil {
 		return nil, err
 	}
@@ -267,13 +276,26 @@ func (r *round) beforeOpening(a Ask) (*Proposal, error) {
 	} else {
 		end.End = p.made.Provision.Add(-model.Turnaround)
 	}
-	p.Steps, trial = slices.Insert(p.Steps, 0, Step{Command: end}), v.DryRun()
-	for _, s := range p.Steps { // nobody loses an opening for a date that the state refuses
-		if trial.Apply(s.Command, r.now) != nil {
-			return nil, refused
-		}
+	p.Steps = slices.Insert(p.Steps, 0, Step{Command: end})
+	if r.try(v.DryRun(), p.Steps) != nil { // nobody loses an opening for a date that the state refuses
+		return nil, refused
 	}
 	return p, nil
+}
+
+// on returns the same round on a copy of the state.
+func (r *round) on(trial fsm.DryRun) *round {
+	return &round{Planner: r.On(trial), ctx: r.ctx, now: r.now, dry: r.dry}
+}
+
+// try applies steps to a copy of the state.
+func (r *round) try(trial fsm.DryRun, steps []Step) error {
+	for _, s := range steps {
+		if err := trial.Apply(s.Command, r.now); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // onlyAccounts reports whether the change leaves all but the accounts alone.
@@ -290,6 +312,12 @@ func (w *changePlan) opening() error {
 	old, now := w.r.Spec, w.cmd.Spec
 	if w.r.Opens != "" && (len(w.ch.Users)+len(w.ch.RemoveUsers) > 0 || now.AllMembers || w.ch.AtEnd != nil || !slices.Equal(old.Workers, now.Workers)) {
 		return w.conflict("an opening has the accounts of its course and no workers, and ends by itself", wording.Do("change the course's dates, or add one"))
+	}
+	changesReach := w.ch.Reach != nil || w.ch.ReachFrom != nil
+	if homes := w.v.Course(w.r.Opens).Homes; changesReach && homes != nil && w.v.Uses(fsm.FileAccess) {
+		if !w.v.LastUse(homes).Allows(w.v.Perimeter(w.r.Project, &now)) {
+			return w.conflict("an opening reaches no more than the last cluster that had its homes", wording.Do("change the course's dates, or add one"))
+		}
 	}
 	return nil
 }

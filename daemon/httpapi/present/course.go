@@ -132,14 +132,14 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 	v, source, next := pr.v, pr.source, dates[0]
 	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
 		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.HasProfileKeys(),
-		Homes: next.Spec.HomeVolume() != "", Dates: []api.WorkspaceDate{}}
+		Homes: next.Spec.HomeVolume() != "", Dates: []api.WorkspaceDate{}, Files: pr.fileAccess(next)}
 	c := v.Course(out.Course)
 	for _, d := range c.Dates {
 		if d.State == api.StateCancelled && d.End.After(Now(v)) && d.HasAccount(u.Name) {
 			out.Cancelled = append(out.Cancelled, d.Start)
 		}
 	}
-	if c.Homes != nil {
+	if c.Homes != nil && out.Files == nil {
 		may, last := staff || c.Last().Access.Weekly > 0, dates[len(dates)-1]
 		if out.Opens, out.Until = may && c.Running == nil, last.Over(); may && c.Last().HasAccount(u.Name) && c.Until().After(out.Until) {
 			out.Until = c.Until()
@@ -153,7 +153,7 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 		if !r.Live() || r.Opens != "" && !r.Running() {
 			continue
 		}
-		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: Usable(r), Opening: r.Opens != ""}
+		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: Usable(r), Opening: r.OnDemand()}
 		if r.State == api.StateProvisioning {
 			d.Expected = r.Expected(Now(pr.v))
 		}

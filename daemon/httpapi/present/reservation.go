@@ -80,7 +80,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	pr.imageNews(&out, &r)
 	pr.times(&out, &r)
 	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)
-	out.Jobs = pr.source.ShowsJobs(r)
+	out.Jobs, out.Files = pr.source.ShowsJobs(r), pr.fileAccess(&r)
 	pr.restrict(&out, &r)
 	return out
 }

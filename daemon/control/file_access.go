@@ -1,0 +1,43 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// OpenFiles returns the reservation in which the caller reaches their files on a data volume. It books access to
+// files if there is none, and then says so. through is that of plan.OpenFiles.
+func (c *Control) OpenFiles(ctx context.Context, who caller.Caller, volume, through string) (r *model.Reservation, booked bool, err error) {
+	if _, err := c.recordUses(ctx); err != nil { // else a colleague who works in the pages would look idle
+		return nil, false, c.problem(err)
+	}
+	a := &plan.OpenFiles{Volume: volume, Asker: who.Owner(), Through: through}
+	r, err = c.commitAsk(ctx, request{}, a)
+	if errors.Is(err, plan.ErrNothingToDo) {
+		c.NoteUse(a.Found)
+		return a.Found, false, nil
+	}
+	if v := c.cfg.State.View(); err != nil && !v.Uses(fsm.FileAccess) {
+		if cluster := lastClusterWithHome(v, volume, who.Person); cluster != nil { // older hosts know only openings
+			r, err = c.Open(ctx, cluster.Course(), who.Owner(), true)
+		}
+	}
+	return r, err == nil, err
+}
+
+// lastClusterWithHome returns the last cluster in which a member had their home on a volume, or nil.
+func lastClusterWithHome(v *fsm.View, volume, person string) *model.Reservation {
+	d, _ := v.DataVolume(volume)
+	for _, r := range slices.Backward(v.PastClusters(&d)) {
+		if _, ok := r.AccountOfMember(person); ok && r.HasHomesOn(&d) {
+			return r
+		}
+	}
+	return nil
+}

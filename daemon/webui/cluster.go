@@ -94,6 +94,11 @@ func (s *Server) showCluster(w http.ResponseWriter, r *http.Request, v *visit, n
 		return err
 	}
 	body := data.(clusterBody)
+	if body.Files != nil {
+		access := fileAccessOf(body.Reservation, v)
+		access.Problem = no.Problem
+		return s.showFileAccess(w, v, access)
+	}
 	body.Refused, body.Done = no, takeDone(w, r)
 	status := http.StatusOK
 	if no.Problem != nil {
@@ -110,6 +115,9 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		return nil, err
 	}
 	body := clusterBody{clusterCard: cardOf(c, v.Now), Key: rand.Text()}
+	if c.Files != nil { // it has a page of its own
+		return body, nil
+	}
 	body.Waits, body.Steps, body.Usable, body.AllNodes = waits(c, v), stepsOf(c, v.Now), usable(c), r.URL.Query().Get("nodes") == "all"
 	body.enter(v)
 	switch c.State {

@@ -29,7 +29,7 @@ func openCourse(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) er
 		return err
 	}
 	to := "/clusters/" + runs.ID
-	if c.Account != "" {
+	if c.Account != "" && runs.Files == nil && runs.Course() == c.ID {
 		to = pathWorkspace + api.WorkspaceID(c.ID, c.Account)
 	}
 	http.Redirect(w, r, to, http.StatusSeeOther)

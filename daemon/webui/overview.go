@@ -29,7 +29,8 @@ type overviewBody struct {
 	Pending   int          // requests for approval
 	Failures  []api.Event  // of the last day
 	AtRisk    []api.Volume // lost, or about to expire
-	Home      *api.Volume  // the visitor's own, or nil
+	// Files are the volumes on which the visitor has files. The page folds MoreFiles.
+	Files, MoreFiles []api.OwnFiles
 	// Catalogue is a function because the part that follows events does not need it.
 	Catalogue func() []shortForm
 }
@@ -51,7 +52,6 @@ func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
 func (s *Server) overviewRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+firstPage, s.page(s.showOverview))
 	mux.HandleFunc("GET /live"+firstPage, s.live("overview", overviewData, followEvents))
-	mux.HandleFunc("POST /my-files", s.page(openOwnFiles))
 }
 
 func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -93,10 +93,13 @@ func overviewData(r *http.Request, v *visit) (any, error) {
 			b.LowLater = append(b.LowLater, left)
 		}
 	}
-	volumes, err := v.Volumes(ctx, p.Name)
-	if v.Me != nil && v.Books() {
-		b.Home = v.ownHome(volumes)
+	own, err := myFiles(ctx, v)
+	if err != nil {
+		return nil, err
 	}
+	shown := min(len(own), overviewRowsMax)
+	b.Files, b.MoreFiles = own[:shown], own[shown:]
+	volumes, err := v.Volumes(ctx, p.Name)
 	for _, d := range volumes {
 		if d.Lost || d.SnapshotOf == nil && len(d.Uses) == 0 && d.Expires != nil && d.Expires.Sub(v.Now) < expiryNotice {
 			b.AtRisk = append(b.AtRisk, d)

@@ -23,25 +23,31 @@ func TestEachShortFormProposesTheMembersOneHome(t *testing.T) {
 	if s.visitor(s.token("studio")).get("/reserve/notebook").has("home-rita-lind") {
 		t.Error("her home is offered to a colleague")
 	}
-	rita.post("/my-files", url.Values{}).wants(t, "<h1>Files</h1>")
+	home, err := s.api.Volume(t.Context(), "home-rita-lind", "studio")
+	if err != nil {
+		t.Fatal(err)
+	}
+	open := "/volumes/" + home.ID + "/open"
+	rita.post(open, url.Values{}).wants(t, "<h1>Files</h1>")
 
 	rita.post(first.path+"/sure", url.Values{"do": {"release"}})
 	s.Settle()
-	rita.get("/overview").wants(t, `action="/my-files"`)
-	waiting := rita.post("/my-files", url.Values{})
-	waiting.wants(t, "starting")
+	rita.get("/overview").wants(t, `action="`+open+`"`)
+	rita.post(open, url.Values{}).wants(t, `id="waiting"`)
 	s.Settle()
-	rita.get(waiting.path).wants(t, `id="files-tile"`, "Open until")
 	rita.post("/reserve/answer", shortFormOf(t, rita.get("/reserve/mpi"))).wants(t, "It fits")
 }
 
-func TestMyFilesOpenWithoutAnEarlierCluster(t *testing.T) {
+func TestANewHomeOpensWithoutAnEarlierCluster(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	rita := s.newcomer(t, api.RoleMember)
-	rita.post("/my-files", url.Values{}).wants(t, "no home in this project yet")
-	rita.post("/volumes", url.Values{"name": {"thesis"}, "size": {"1"}, "home": {"yes"}})
+	if rita.get("/overview").has(`id="my-files"`) {
+		t.Error("she is offered files before she has any")
+	}
+	home := rita.post("/volumes", url.Values{"name": {"thesis"}, "size": {"1"}, "home": {"yes"}})
 	s.Settle()
-	rita.post("/my-files", url.Values{}).wants(t, "<h1>My files</h1>")
+	rita.get("/overview").wants(t, "Your home")
+	rita.post(home.path+"/open", url.Values{}).wants(t, "<h1>Files on thesis</h1>")
 }
 
 func TestANotebookBeyondTheBudgetGetsChoicesOrAnApproval(t *testing.T) {
@@ -59,7 +65,7 @@ func TestANotebookBeyondTheBudgetGetsChoicesOrAnApproval(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.wantVolumes("home-rita-lind 10GiB")
-	rita.get("/overview").wants(t, `action="/my-files"`)
+	rita.get("/overview").wants(t, `id="my-files"`)
 }
 
 func TestASitesOwnBlueprintIsBookedWhole(t *testing.T) {

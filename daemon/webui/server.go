@@ -74,6 +74,7 @@ func (s *Server) routes() http.Handler {
 	pages.HandleFunc("GET /logout", s.page(s.askLogout))
 	pages.HandleFunc("POST /logout", s.logout)
 	s.overviewRoutes(pages)
+	s.myFilesRoutes(pages)
 	s.feedRoutes(pages)
 	s.followed(pages, "clusters", "Clusters", clustersData)
 	s.hostsRoutes(pages)

@@ -67,3 +67,18 @@ func TestCourseIsOpenedInABrowser(t *testing.T) {
 	b.Go(link)
 	b.EveryLook("workspace-open")
 }
+
+func TestOneClickLeadsToMyFilesInABrowser(t *testing.T) {
+	s := newColleagues(t)
+	s.benHasJoinedAndLabHasEnded(t)
+	b := s.browser(s.benSession)
+	b.Go("/overview")
+	b.EveryLook("my-files")
+	b.Press("#open-homes-studio")
+	b.Until(`document.querySelector("#waiting progress")`)
+	b.EveryLook("my-files-waiting")
+	s.Settle()
+	b.Until(`document.querySelector("h1")?.textContent == "Files"`)
+	b.Go("/clusters/homes-files")
+	b.EveryLook("my-files-open")
+}

@@ -41,6 +41,10 @@ type workspaceBody struct {
 func (s *Server) workspaceRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /workspaces", s.page(s.workspaces))
 	s.workspacePage(mux, "GET ", func(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+		if v.Files != nil {
+			http.Redirect(w, r, "/clusters/"+v.Course, http.StatusSeeOther)
+			return nil
+		}
 		b := s.workspaceBody(v)
 		b.KeysOpen = r.URL.Query().Has("keys")
 		return s.showIn(w, v, http.StatusOK, "workspace", v.Heading(), b)
@@ -55,8 +59,10 @@ func (s *Server) workspaceRoutes(mux *http.ServeMux) {
 
 // openWorkspace opens the course. A lack of room or of hours is no failure, and is told on the page itself.
 func (s *Server) openWorkspace(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
-	_, err := v.API.OpenWorkspace(r.Context(), v.ID)
-	if err == nil {
+	opened, err := v.API.OpenWorkspace(r.Context(), v.ID)
+	if err == nil && opened.ID != v.ID { // a cluster that is no course gives access to files
+		http.Redirect(w, r, pathWorkspace+opened.ID, http.StatusSeeOther)
+	} else if err == nil {
 		http.Redirect(w, r, v.Base, http.StatusSeeOther)
 	} else if p := problemOf(err); p.Status == http.StatusConflict {
 		b := s.workspaceBody(v)

@@ -102,7 +102,7 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series open, shrink, simulate,
 	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,
 	volume adopt, volume backups, volume cancel, volume clone, volume create, volume delete, volume discard, volume erase, volume list, volume move,
-	volume hand-over, volume restore, volume share, volume show, volume undelete, volume unshare, waste, when`, ",")
+	volume hand-over, volume open, volume restore, volume share, volume show, volume undelete, volume unshare, waste, when`, ",")
 
 func TestEveryFlagOfAnEditorIsTried(t *testing.T) {
 	tried := map[string]bool{}

@@ -32,7 +32,9 @@ account's home, which all nodes share. A file here that has a colon in its name 
 written ./NAME.
 
 Before and after the slot, homes that are a data volume can be copied too. A frontend
-alone starts for that, as CLUSTER-open, and ends when it is idle.
+alone starts for that, as CLUSTER-open, and ends when it is idle. Outside a course it has
+only your account. Any other volume is opened by vcnctl volume open; a PATH without a
+leading slash is on that volume then.
 
 Links inside a directory are copied as links. A link that is named as SRC is followed.
 A copy to this machine writes through no link below DST. Whatever cannot be copied is

@@ -162,7 +162,7 @@ func (f *follower) pauseBeforeRetry(ctx context.Context) error {
 		return ctx.Err()
 	}
 	f.failures++
-	if !f.connected && (f.failures >= firstLoginsMax || f.opened) { // each attempt would book and charge an opening
+	if !f.connected && (f.failures >= firstLoginsMax || f.opened) { // each attempt would start another frontend
 		return errNoLogin
 	}
 	if f.failures >= laterLoginsMax || f.transfers >= transfersMax {
@@ -175,7 +175,7 @@ func (f *follower) pauseBeforeRetry(ctx context.Context) error {
 
 // visit does in one login all that can be done there.
 func (f *follower) visit(ctx context.Context) error {
-	at, err := reachHomes(ctx, f.app, f.c, f.r)
+	at, err := reachHomes(ctx, f.app, f.c, f.r, runPatience)
 	if err != nil {
 		return err
 	}

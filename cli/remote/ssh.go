@@ -137,6 +137,8 @@ func closed(a *app.App, r api.Reservation) error {
 		}
 	}
 	switch {
+	case r.Files != nil && app.IsOver(r.State):
+		p.Detail, p.Next = r.Name+" has ended"+app.Dash(r.Message), "The files stay on their volume. Open it again: vcnctl volume open "+r.Files.Volume
 	case r.State == api.StateParked:
 		p.Next = "Bring it back with: vcnctl resume " + r.Name + " --for LENGTH --wait"
 		fallthrough

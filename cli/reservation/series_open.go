@@ -18,7 +18,9 @@ func seriesOpenCommand(a *app.App) *cobra.Command {
 		Use: "open NAME", Short: "Open a course outside its dates",
 		Long: `Books the frontend of a course alone, with its homes and accounts, as NAME-open. It is
 prolonged while somebody works there, and ends when it is idle or a date needs the homes.
-If the course runs already, nothing is booked.`,
+If the course runs already, nothing is booked. A course is a series, or a cluster for which
+vcnctl series access was set. Of any other cluster you get your own account alone, as with
+vcnctl volume open.`,
 		Example: app.Examples("To prepare the next date", "vcnctl series open course --wait", "Close it at once", "vcnctl release course-open"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
 	}

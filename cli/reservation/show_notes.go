@@ -139,7 +139,9 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 			pairs = append(pairs, "Autoscaling", fmt.Sprintf("%s, from %d to %d workers", g.Name, g.Count, g.UpTo))
 		}
 	}
-	if r.Spec.HasNoWorkers() {
+	if r.Files != nil {
+		pairs = append(pairs, "Access to files", strings.TrimPrefix(r.Files.Directory+", free of charge", ", "))
+	} else if r.Spec.HasNoWorkers() {
 		pairs = append(pairs, "Workers", "none")
 	}
 	if r.Waiting != nil {

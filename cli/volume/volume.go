@@ -28,7 +28,7 @@ frontend mounts it and shares it with the workers.`,
 			"In a specification", "home: {volume: course}\n  volumes: [{name: results, mount: /data}]"),
 		volumeCreateCommand(a), volumeCloneCommand(a), volumeSnapshotCommand(a),
 		volumeBackupCommand(a), volumeBackupsCommand(a), volumeRestoreCommand(a), volumeMoveCommand(a), volumeCancelCommand(a),
-		volumeListCommand(a), volumeShowCommand(a), volumeResizeCommand(a), volumeKeepCommand(a), volumeDeleteCommand(a),
+		volumeListCommand(a), volumeShowCommand(a), volumeOpenCommand(a), volumeResizeCommand(a), volumeKeepCommand(a), volumeDeleteCommand(a),
 		volumeShareCommand(a), volumeUnshareCommand(a), volumeHandOverCommand(a),
 		volumeUndeleteCommand(a), volumeEraseCommand(a), volumeAdoptCommand(a), volumeDiscardCommand(a))
 }
@@ -167,7 +167,7 @@ func volumeKept(a *app.App, v api.Volume) string {
 
 func volumeListCommand(a *app.App) *cobra.Command {
 	var project string
-	var deleted, unknown bool
+	var deleted, unknown, myFiles bool
 	c := &cobra.Command{
 		Use: "list", Short: "List data volumes", Long: "Lists the data volumes that the token may see, with the cluster that has each now, or the next one that will.",
 		Example: app.Examples("All of them", "vcnctl volume list", "Of one project", "vcnctl volume list --project studio", "Those that can be taken back", "vcnctl volume list --deleted"),
@@ -177,6 +177,8 @@ func volumeListCommand(a *app.App) *cobra.Command {
 				return listDeleted(ctx, a, project)
 			} else if unknown {
 				return listUnknown(ctx, a, project)
+			} else if myFiles {
+				return listMyFiles(ctx, a, project)
 			}
 			ask := func(c *client.Client) ([]api.Volume, error) { return c.Volumes(ctx, project) }
 			return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "NOTE"}, func(v api.Volume) []string {
@@ -191,7 +193,8 @@ func volumeListCommand(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&project, "project", "", "of this project only")
 	c.Flags().BoolVar(&deleted, "deleted", false, "the deleted volumes and homes that vcnctl volume undelete takes back")
 	c.Flags().BoolVar(&unknown, "unknown", false, "what stores have and a restored control state does not know; see vcnctl volume adopt (operators)")
-	c.MarkFlagsMutuallyExclusive("deleted", "unknown")
+	c.Flags().BoolVar(&myFiles, "my-files", false, "those on which you have files, in all your projects; see vcnctl volume open")
+	c.MarkFlagsMutuallyExclusive("deleted", "unknown", "my-files")
 	return c
 }
 

@@ -58,12 +58,14 @@ func (p *people) study(ctx context.Context) {
 func (w *World) checkOpenings(before, v *fsm.View, e *entry) error {
 	for r := range v.Openings() {
 		w.people.told[r.ID] = &promise{given: true} // it may end at any time
-		if len(r.Nodes) != 1 || v.Course(r.Opens).Running != r {
+		if len(r.Nodes) != 1 || v.Course(r.Course()).Running != r {
 			return fmt.Errorf("%s has workers, or runs beside another opening", r.Name)
 		}
 	}
 	for old := range before.Openings() {
-		if r, _ := v.Reservation(old.ID); e.by == "openings" && !r.Running() && !w.idling.forsaken[r.ID] && old.Nodes[0].State != model.NodeStopped {
+		hasLeft := old.IsFileAccess() && (len(old.Spec.Users) == 0 || v.RoleIn(old.Project, old.Files.Asker) == "")
+		inUse := !w.idling.forsaken[old.ID] && old.Nodes[0].State != model.NodeStopped && !hasLeft
+		if r, _ := v.Reservation(old.ID); e.by == "openings" && !r.Running() && inUse {
 			return fmt.Errorf("%s is in use, and is ended", r.Name)
 		}
 	}

@@ -211,6 +211,8 @@ func (c *custody) ended(before *fsm.View, old, r *model.Reservation) {
 	switch {
 	case !c.opened[r.ID]: // nobody could log in yet
 		c.allow(d.ID, true)
+	case r.IsFileAccess(): // its person was told that the home there is temporary
+		c.allow(d.ID, false)
 	case len(c.consents[r.ID]) > 0:
 		c.allow(d.ID, false)
 	case c.data[d.ID] != nil:

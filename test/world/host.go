@@ -230,6 +230,7 @@ func (p *process) look(ctx context.Context) time.Duration {
 			rep.Objects = slices.DeleteFunc(rep.Objects, func(o model.Object) bool { return o.Kind == model.KindImage })
 		}
 		p.h.w.idling.mark(&rep)
+		p.h.w.visits.mark(&rep)
 		if f := p.h.w.tamper.report; f != nil {
 			f(p.h, &rep)
 		}

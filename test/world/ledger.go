@@ -36,6 +36,11 @@ func (b books) check(before, v *fsm.View) error {
 	}
 	for r := range v.EachReservation() {
 		has := ledger[r.ID]
+		if r.IsFileAccess() && has != (fsm.Tally{}) {
+			return fmt.Errorf("%s is access to files, and the ledger has %+v for it", r.Name, has)
+		} else if r.IsFileAccess() {
+			continue
+		}
 		if want := ranOf(r, now); want != (model.Ran{Seconds: has.Ran[fsm.SumClusters], NodeSeconds: has.Ran[fsm.SumNodes],
 			CPUSeconds: has.Ran[fsm.SumCores], MemoryMiBSeconds: has.Ran[fsm.SumMemory]}) {
 			return fmt.Errorf("the ledger says that %v ran of %s, and its periods say %+v", has.Ran, r.Name, want)

@@ -205,6 +205,7 @@ func (w *World) live() {
 	w.runs.begin()
 	w.planRenumbering()
 	w.people.beginCourse()
+	w.visits.begin()
 	w.people.begin(busyFor, 90*time.Minute)
 	if w.copying && risky(w.seed) {
 		w.people.beginHaste()

@@ -45,7 +45,7 @@ func benIsMember(v *fsm.View) bool { return v.RoleIn("studio", benID) == api.Rol
 // accountDebts lists the reservations that have ben's account and should not, or the reverse.
 func accountDebts(v *fsm.View) (out []debt) {
 	for r := range v.EachReservation() {
-		if member := benIsMember(v); r.Spec.AllMembers && r.TakesCodes() && r.HasAccount("ben") != member {
+		if member := benIsMember(v); r.Project == "studio" && r.Spec.AllMembers && r.TakesCodes() && r.HasAccount("ben") != member {
 			// The entry is named because ben may come and go between two looks.
 			out = append(out, debt{fmt.Sprintf("%s does not follow ben, who is a member since entry %d: %t", r.Name, v.MembersIndex(), member), examineEvery})
 		}
@@ -58,7 +58,7 @@ func checkAccounts(before, v *fsm.View) error {
 	for old := range before.EachReservation() {
 		r, ok := v.Reservation(old.ID)
 		for _, u := range old.Spec.Users {
-			stays := u.Name != mallory.Name && (u.Member == "" || benIsMember(v))
+			stays := u.Name != mallory.Name && (u.Member == "" || v.RoleIn(r.Project, u.Member) == api.RoleMember)
 			if ok && stays && !r.HasAccount(u.Name) {
 				return fmt.Errorf("%s has lost the account of %s, who has not left", r.Name, u.Name)
 			}

@@ -52,6 +52,7 @@ type World struct {
 	budgets    budgets
 	queues     queues
 	idling     idling
+	visits     visits
 	runs       runs
 	mail       mail
 	books      books
@@ -189,7 +190,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.ledUntil, w.excused = w.began, map[excuse]bool{}
 	w.access = access{w: w, denials: map[denial]uint64{}}
-	w.quotas.w, w.queues.w, w.idling.w, w.runs.w, w.villagers.w = w, w, w, w, w
+	w.quotas.w, w.queues.w, w.idling.w, w.runs.w, w.villagers.w, w.visits.w = w, w, w, w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
@@ -266,6 +267,7 @@ func (w *World) found() {
 	if byChance := !w.calm && w.seed%5 == 4; byChance && w.log.format >= formatAllFeatures {
 		w.villagers.foundVillage(at)
 	}
+	w.visits.introduce(at)
 	if ages {
 		w.wantImagesAt(at)
 	}
@@ -331,6 +333,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 	}
 	if w.recovery == nil { // else rows jump from one history to another
 		w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.runs.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
+		w.must("a commit", w.visits.check(w.log.view))
 		w.checkState()
 		w.checkEntry(e, before)
 	} else if !w.log.view.InRecovery() {

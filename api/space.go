@@ -1,5 +1,7 @@
 package api
 
+import "strings"
+
 // FileSystem is how full one file system of a node is, by the node's own word. Room that only root
 // may use counts neither as used nor as free.
 type FileSystem struct {
@@ -26,4 +28,17 @@ func (u Usage) Fullest() map[string]*FileSystem {
 		}
 	}
 	return out
+}
+
+// DiskWarning words one file system for [Node.DiskWarning]. Hosts of all releases use these words.
+func DiskWarning(path string, full bool) string {
+	if full {
+		return "the disk at " + path + " is full"
+	}
+	return "the disk at " + path + " is nearly full"
+}
+
+// LacksRoomAt reports whether the node warns of the file system that is mounted at path.
+func (n Node) LacksRoomAt(path string) bool {
+	return strings.Contains(n.DiskWarning, DiskWarning(path, true)) || strings.Contains(n.DiskWarning, DiskWarning(path, false))
 }

@@ -54,6 +54,7 @@ type WorkspaceDate struct {
 	Expected    time.Time `json:"expected,omitzero" doc:"while it is provisioned: when it should be usable"`
 
 	Snapshots []HomesSnapshot `json:"snapshots,omitempty" doc:"the snapshots of its homes that the cluster has read-only"`
+	Volumes   []VolumeMount   `json:"volumes,omitempty" doc:"its other data volumes, without the homes"`
 }
 
 // HomesSnapshot is a snapshot of the homes that a cluster has mounted.

@@ -63,6 +63,16 @@ func (c *Client) Folder(ctx context.Context, ref, account, path string) (out api
 	return ask[api.Folder](ctx, c, call{method: http.MethodGet, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, repeatable: true, wait: frontendWait})
 }
 
+// FileSpace returns the room that an account has in a directory, and its unfinished uploads.
+func (c *Client) FileSpace(ctx context.Context, ref, account, path string) (api.FileSpace, error) {
+	return ask[api.FileSpace](ctx, c, call{method: http.MethodGet, path: accountPath(ref, account, "/files/space"), query: url.Values{"path": {path}}, repeatable: true, wait: frontendWait})
+}
+
+// DiscardUpload deletes what has arrived of an unfinished upload.
+func (c *Client) DiscardUpload(ctx context.Context, ref, account, id string) error {
+	return c.tell(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files/uploads/"+url.PathEscape(id)), wait: frontendWait})
+}
+
 // MakeFolder makes one directory.
 func (c *Client) MakeFolder(ctx context.Context, ref, account, path string) error {
 	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, wait: frontendWait})

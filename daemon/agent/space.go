@@ -77,10 +77,8 @@ func (s space) with(systems []api.FileSystem) space {
 	var texts []string
 	for _, f := range systems {
 		level := fillOf(f, s.fills[f.Path])
-		if now.fills[f.Path] = level; level == full {
-			texts = append(texts, "the disk at "+f.Path+" is full")
-		} else if level == nearlyFull {
-			texts = append(texts, "the disk at "+f.Path+" is nearly full")
+		if now.fills[f.Path] = level; level != roomy {
+			texts = append(texts, api.DiskWarning(f.Path, level == full))
 		}
 	}
 	now.warning = strings.Join(texts, ", ")

@@ -14,13 +14,14 @@ import (
 
 // messageNames are the fields and methods that give a text for people.
 var messageNames = []string{"Message", "ConfigMessage", "Detail", "Reason", "Reasons", "Next", "Why", "Cordoned", "Last", "Stays", "Blocked",
-	"Failure", "Warning", "Warnings", "Unusable", "Summary", "Remedy", "Problem", "Want", "Error"}
+	"Failure", "Warning", "Warnings", "Unusable", "DiskWarning", "Summary", "Remedy", "Problem", "Want", "Error"}
 
 // messageReaders are the files that may match on messages, and why.
 var messageReaders = map[string]string{
 	"fsm/model/storedtext.go":           "released formats store some facts only as sentences",
 	"daemon/httpapi/server_ask_host.go": "a released host says only in words that it lacks a route",
 	"daemon/httpapi/problem.go":         "huma's errors have no types",
+	"api/space.go":                      "released hosts tell only in words which disk is full",
 	"api/imported.go":                   "the YAML parser's errors have no types",
 	"internal/yamltree/syntax.go":       "the YAML parser's errors have no types",
 	"rolls/hints.go":                    "text/template's errors have no types",

@@ -162,6 +162,7 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)
 		}
 		d.Snapshots = homesSnapshots(v, r)
+		d.Volumes = otherMounts(r, d.Snapshots)
 		if zone != "" {
 			name := r.Name
 			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs

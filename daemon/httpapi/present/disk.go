@@ -136,3 +136,10 @@ func homesSnapshots(v *fsm.View, r *model.Reservation) (out []api.HomesSnapshot)
 	}
 	return out
 }
+
+// otherMounts returns the data volumes of a cluster that are neither its homes nor their snapshots.
+func otherMounts(r *model.Reservation, snapshots []api.HomesSnapshot) []api.VolumeMount {
+	return slices.DeleteFunc(slices.Clone(r.Spec.Volumes), func(m api.VolumeMount) bool {
+		return m.Mount == api.HomeMount || slices.ContainsFunc(snapshots, func(s api.HomesSnapshot) bool { return s.Name == m.Name })
+	})
+}

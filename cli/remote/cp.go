@@ -40,9 +40,15 @@ Links inside a directory are copied as links. A link that is named as SRC is fol
 A copy to this machine writes through no link below DST. Whatever cannot be copied is
 named, and the exit code is 1 then; it is 255 if ssh fails.
 
-The host key is the one that the API tells, so nothing is asked. A terminal shows the
-progress. The options are those of scp, such as -p, -C, -q, -l and -F. If VCN_SCP names
-an scp, that program copies instead, and treats links in its own way.`,
+A file gets its name only when it is whole. If the connection breaks, the copy goes on
+by itself; it gives up after ten minutes without progress. After that, or after Ctrl-C,
+the same command goes on for a week: it leaves out the files that have arrived, and a
+file of 4 MiB or more continues where it has stopped. A file whose size or time has
+changed is copied again. A terminal shows the bytes, the rate and the time left.
+
+The host key is the one that the API tells, so nothing is asked. The options are those
+of scp, such as -p, -C, -q, -l and -F. If VCN_SCP names an scp, that program copies
+instead: it treats links in its own way, and does not go on after a break.`,
 		Example: app.Examples("A directory, to the home", "vcnctl cp project mine:", "Results back to here", "vcnctl cp mine:project/out.csv 'mine:logs/*.txt' .",
 			"The log of a worker", "vcnctl cp mine/compute-0:/var/log/dpkg.log .", "As somebody else, with another key", "vcnctl cp -i ~/.ssh/bob data.tar bob@mine:/tmp/"),
 		Args: app.MinArgs(2, "one SRC or more, and a DST"),

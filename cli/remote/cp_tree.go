@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os/exec"
 	"strconv"
 	"strings"
-	"time"
 
 	"vcn/api"
 	"vcn/cli/app"
@@ -19,8 +17,9 @@ import (
 type copyOptions struct {
 	ssh             passedOn
 	preserve, quiet bool
-	bytesPerSecond  float64 // 0: no limit
-	totalBytes      int64   // 0: not known
+	bytesPerSecond  float64            // 0: no limit
+	totalBytes      int64              // 0: not known
+	progress        *treecopy.Progress // counts in place of totalBytes; may be nil
 }
 
 func readCopyOptions(own passedOn) (copyOptions, error) {
@@ -55,20 +54,6 @@ func readCopyOptions(own passedOn) (copyOptions, error) {
 	return o, nil
 }
 
-// copyTrees copies through one login to the node.
-func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []side, o copyOptions) error {
-	var sources []string
-	to := sides[len(sides)-1]
-	for _, s := range sides[:len(sides)-1] {
-		sources = append(sources, s.path)
-	}
-	var job treecopy.Copy = treecopy.Download{Sources: sources, Destination: to.path, Preserve: o.preserve}
-	if to.at != nil {
-		job = treecopy.Upload{Sources: sources, Destination: to.path, Preserve: o.preserve}
-	}
-	return runCopy(ctx, a, ssh, d, job, o)
-}
-
 // process prepares an ssh whose command talks to vcnctl.
 func (d *door) process(ctx context.Context, a *app.App, ssh string, own passedOn, command string) *exec.Cmd {
 	// The user's settings for logins must not get between the two ends.
@@ -77,13 +62,36 @@ func (d *door) process(ctx context.Context, a *app.App, ssh string, own passedOn
 	return sshProcess(ctx, a, ssh, append(args, "--", d.address(), command))
 }
 
-func runCopy(ctx context.Context, a *app.App, ssh string, d *door, job treecopy.Copy, o copyOptions) (err error) {
+// copyOutcome is how one login of a copy has ended.
+type copyOutcome struct {
+	report treecopy.Report
+	err    error // the copy's own
+	ended  error // of ssh
+}
+
+// isBreak reports whether ssh has failed, and nothing else.
+func (o copyOutcome) isBreak() bool {
+	exit, hasExited := errors.AsType[*exec.ExitError](o.ended)
+	hasOtherCause := o.err != nil && !errors.Is(o.err, treecopy.ErrCutOff)
+	return hasExited && exit.ExitCode() == sshFailed && !hasOtherCause
+}
+
+func runCopy(ctx context.Context, a *app.App, ssh string, d *door, job treecopy.Copy, o copyOptions) error {
+	outcome, err := tryCopy(ctx, a, ssh, d, job, o)
+	if err != nil {
+		return err
+	}
+	return copyEnded(a, outcome)
+}
+
+// tryCopy copies through one login to the node.
+func tryCopy(ctx context.Context, a *app.App, ssh string, d *door, job treecopy.Copy, o copyOptions) (_ copyOutcome, err error) {
 	login, hangUp := context.WithCancel(ctx)
 	defer hangUp()
 	cmd := d.process(login, a, ssh, o.ssh, job.Command())
-	m := &copyMeter{ctx: login, bytesPerSecond: o.bytesPerSecond, totalBytes: o.totalBytes}
+	m := &copyMeter{ctx: login, bytesPerSecond: o.bytesPerSecond, totalBytes: o.totalBytes, progress: o.progress}
 	if !o.quiet && a.AtTerminal() {
-		m.progress = a.Stderr
+		m.screen = a.Stderr
 	}
 	if m.to, err = cmd.StdinPipe(); err == nil {
 		if m.from, err = cmd.StdoutPipe(); err == nil {
@@ -91,92 +99,43 @@ func runCopy(ctx context.Context, a *app.App, ssh string, d *door, job treecopy.
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("run ssh: %w", err)
+		return copyOutcome{}, fmt.Errorf("run ssh: %w", err)
 	}
 	report, err := job.Run(m, m)
 	m.to.Close()
 	m.from.Close()
-	if err != nil && !errors.Is(err, treecopy.ErrCutOff) { // else ssh ends by itself, and says why
+	if endsByItself := errors.Is(err, treecopy.ErrCutOff) || errors.Is(err, treecopy.ErrOnNode); err != nil && !endsByItself { // else ssh says why
 		hangUp()
 	}
 	ended := cmd.Wait()
 	m.clear()
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	return copyEnded(a, report, err, ended)
+	return copyOutcome{report, err, ended}, context.Cause(ctx)
 }
 
 // sshFailed is the exit code of ssh's own failures.
 const sshFailed = 255
 
-// copyEnded tells what a copy left out. err is the copy's own error, and ended that of ssh.
-func copyEnded(a *app.App, r treecopy.Report, err, ended error) error {
+// copyEnded tells what a copy left out.
+func copyEnded(a *app.App, o copyOutcome) error {
+	r, err := o.report, o.err
 	for _, fault := range r.Faults {
 		a.Note("not copied: %s", app.Printable(fault))
 	}
 	if r.Outward > 0 {
 		a.Note("links that point outside the copy may not work at their new place: %d, such as %s", r.Outward, app.Printable(r.Example))
 	}
-	var exit *exec.ExitError
-	sshHasFailed := errors.As(ended, &exit) && exit.ExitCode() == sshFailed
-	hasOtherCause := err != nil && !errors.Is(err, treecopy.ErrCutOff)
 	switch {
-	case sshHasFailed && !hasOtherCause:
+	case o.isBreak():
 		a.Note("the copy is not complete: ssh failed")
 		return &app.SilentExit{Code: sshFailed}
 	case err != nil:
 		a.Note("the copy is not complete: %s", app.Printable(err.Error()))
 	case r.Skipped > 0:
 		a.Note("the copy is not complete: entries that were left out: %d", r.Skipped)
-	case ended != nil:
+	case o.ended != nil:
 		a.Note("the copy is not complete: the node names the reason above")
 	default:
 		return nil
 	}
 	return &app.SilentExit{Code: app.ExitError}
-}
-
-// copyMeter counts the bytes to and from the node, limits their rate, and shows the progress.
-type copyMeter struct {
-	ctx            context.Context
-	from           io.ReadCloser
-	to             io.WriteCloser
-	bytesPerSecond float64
-	progress       io.Writer // nil: none
-	totalBytes     int64
-
-	bytes        int64
-	began, shown time.Time
-}
-
-func (m *copyMeter) Read(b []byte) (int, error)  { return m.count(m.from.Read(b)) }
-func (m *copyMeter) Write(b []byte) (int, error) { return m.count(m.to.Write(b)) }
-
-func (m *copyMeter) count(n int, err error) (int, error) {
-	if m.bytes == 0 {
-		m.began = time.Now()
-	}
-	m.bytes += int64(n)
-	if m.bytesPerSecond > 0 {
-		select {
-		case <-time.After(time.Duration(float64(m.bytes)/m.bytesPerSecond*float64(time.Second)) - time.Since(m.began)):
-		case <-m.ctx.Done():
-		}
-	}
-	if took := time.Since(m.began); m.progress != nil && took > time.Second && time.Since(m.shown) > time.Second/2 {
-		m.shown = time.Now()
-		if m.totalBytes > 0 {
-			fmt.Fprintf(m.progress, "%d %%, ", min(100*m.bytes/m.totalBytes, 100))
-		}
-		fmt.Fprintf(m.progress, "%.1f MiB copied, %.1f MiB/s\x1b[K\r", float64(m.bytes)/(1<<20), float64(m.bytes)/(1<<20)/took.Seconds())
-	}
-	return n, err
-}
-
-// clear removes the line of progress.
-func (m *copyMeter) clear() {
-	if !m.shown.IsZero() {
-		fmt.Fprint(m.progress, "\x1b[K")
-	}
 }

@@ -23,6 +23,9 @@ const (
 // ErrCutOff means that the node's command ended early. Its standard error and exit code say why.
 var ErrCutOff = errors.New("the node ended the copy early")
 
+// ErrOnNode means that the node could not do a part of the copy, and has said why on its standard error.
+var ErrOnNode = errors.New("the node names the reason above")
+
 // Copy is an Upload, a Download, a Send or a Fetch.
 type Copy interface {
 	// Command returns the command line for the node's login shell.
@@ -96,6 +99,16 @@ func copyName(source string) string {
 		return name
 	}
 	return "."
+}
+
+type cutOffWriter struct{ io.Writer }
+
+func (w cutOffWriter) Write(b []byte) (int, error) {
+	n, err := w.Writer.Write(b)
+	if err != nil {
+		err = ErrCutOff
+	}
+	return n, err
 }
 
 // awaitGreeting skips what the login printed.

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -150,27 +151,31 @@ func TestTimesArePreservedOnlyOnRequest(t *testing.T) {
 	}
 }
 
-// sends returns the output of a node that sends one match with these entries, as plant takes them.
+// sends returns the output of a node that lists one match with these entries, as plant takes them, and sends its files.
 func sends(t *testing.T, name, entries string) []byte {
-	b := bytes.NewBufferString(greeting + "1\x00" + name + "\x00")
-	w := tar.NewWriter(b)
-	for e := range strings.SplitSeq(entries, ", ") {
-		h := &tar.Header{Name: e, Typeflag: tar.TypeDir, Mode: 0o755}
-		name, text, file := strings.Cut(e, "=")
-		if file {
-			h.Name, h.Typeflag, h.Size = name, tar.TypeReg, int64(len(text))
-		} else if name, target, link := strings.Cut(e, "->"); link {
-			h.Name, h.Typeflag, h.Linkname = name, tar.TypeSymlink, target
+	list, archive := []byte(greeting+"/home\x001\x00"+name+"\x00"), new(bytes.Buffer)
+	w := tar.NewWriter(archive)
+	for i, e := range strings.Split(entries, ", ") {
+		if file, text, isFile := strings.Cut(e, "="); isFile {
+			list = appendEntry(list, file, stamp{Size: int64(len(text)), Mode: 0o644})
+			if i > 0 {
+				file = name + "/" + file
+			}
+			if err := w.WriteHeader(&tar.Header{Name: file, Size: int64(len(text))}); err != nil {
+				t.Fatal(err)
+			}
+			_, _ = w.Write([]byte(text)) // Close fails if this does
+		} else if link, target, isLink := strings.Cut(e, "->"); isLink {
+			list = appendEntry(list, link, stamp{Mode: fs.ModeSymlink, Link: target})
+		} else {
+			list = appendEntry(list, e, stamp{Mode: fs.ModeDir | 0o755})
 		}
-		if err := w.WriteHeader(h); err != nil {
-			t.Fatal(err)
-		}
-		_, _ = w.Write([]byte(text)) // Close fails if this does
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	return b.Bytes()
+	const done = doneWord + "0\x00"
+	return []byte(string(list) + "\x00" + done + archive.String() + done)
 }
 
 func TestNodeCannotWriteOutsideTheCopy(t *testing.T) {
@@ -189,7 +194,7 @@ func TestNodeCannotWriteOutsideTheCopy(t *testing.T) {
 		{"the destination itself", "", "p/..", "./, mine/, mine/key=theirs"},
 	} {
 		to := plant(t, plant(t, t.TempDir(), "mine/key=own"), c.before)
-		report, err := Download{Sources: []string{"p"}, Destination: to}.Run(bytes.NewReader(sends(t, c.match, c.entries)), nil)
+		report, err := Download{Sources: []string{"p"}, Destination: to}.Run(bytes.NewReader(sends(t, c.match, c.entries)), io.Discard)
 		if got := tree(t, to+"/mine"); got != "key=own" {
 			t.Errorf("%s: %s", c.name, got)
 		}
@@ -205,7 +210,7 @@ func TestNodeCannotWriteOutsideTheCopy(t *testing.T) {
 func TestCutOffDownloadLeavesNoPartOfAFile(t *testing.T) {
 	to := plant(t, t.TempDir(), "p/b=old")
 	whole := sends(t, "p", "./, a=1, b="+strings.Repeat("x", 2000))
-	_, err := Download{Sources: []string{"p"}, Destination: to}.Run(bytes.NewReader(whole[:len(whole)-2000]), nil)
+	_, err := Download{Sources: []string{"p"}, Destination: to}.Run(bytes.NewReader(whole[:len(whole)-2000]), io.Discard)
 	if got := tree(t, to); !errors.Is(err, ErrCutOff) || got != "p/a=1, p/b=old" {
 		t.Errorf("%v, with %s", err, got)
 	}

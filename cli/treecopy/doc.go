@@ -1,8 +1,8 @@
 // Package treecopy copies files, directories and links between this machine and a node. The
 // caller runs a command of this package on the node, and connects its standard input and output.
 //
-//	Upload:   paths here ──tar──▶ the node's tar
-//	Download: the node's tar ──▶ checked here, entry by entry ──▶ paths here
+//	Upload:   list here ──▶ small files in archives ──▶ large files from an offset ──▶ renamed there
+//	Download: the node's list, checked here ──▶ small files in an archive ──▶ large files from an offset
 //
 // The directory of a run is a Project. For it, the node lists its files, and this machine decides:
 //
@@ -15,7 +15,9 @@
 //     and so is a result whose target does not come along.
 //   - A download writes only the names that were asked for, and never through a link below its
 //     destination, whatever the node sends.
-//   - A downloaded file appears whole or not at all.
+//   - A file of an Upload or a Download, and a result, appears whole or not at all.
+//   - With the same Progress, another run leaves out the files that have arrived and not changed. A large
+//     file goes on where it has stopped, if its source has the same size and time.
 //   - Each entry that is not copied is in the Report.
 //
 // Decisions: docs/design/cli.md and docs/design/runs.md.

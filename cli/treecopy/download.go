@@ -1,9 +1,6 @@
 package treecopy
 
 import (
-	"archive/tar"
-	"bufio"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -15,89 +12,135 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/shellquote"
 )
 
 // Download copies paths of a node, which may have the shell's wildcards, to a path of this machine.
 type Download struct {
 	Sources     []string
 	Destination string
-	Preserve    bool // keep times, and modes beyond the umask
+	Preserve    bool      // keep times, and modes beyond the umask
+	Progress    *Progress // of earlier runs; may be nil
 }
 
-// downloadScript prints for each source the number of its matches, and for each match its name
-// and an archive. The name of a match that cannot be read is empty, and no archive follows.
-const downloadScript = `cd; IFS= CDPATH= code=0;
-pack() { tar -c -f - -b 1 --hard-dereference "$@" || code=1; };
-send() {
-	printf "%s\\0" $#;
+// listRequest prints for each source the number of its matches, and for each match its name, its entries and an empty
+// word. A match that cannot be read is an empty word alone.
+const listRequest = `IFS= CDPATH= LC_ALL=C.UTF-8 code=0
+list() {
+	printf '%s\0' $#
 	for p; do
-		case $p in /*) ;; *) p=./$p ;; esac;
-		why=;
-		[ -r "$p" ] && { [ ! -d "$p" ] || [ -x "$p" ]; } || why="Permission denied";
-		[ -e "$p" ] || why="No such file or directory";
-		if [ -n "$why" ]; then printf "%s: %s\\n" "${p#./}" "$why" >&2; code=1; printf "\\0"; continue; fi;
-		printf "%s\\0" "$p";
-		if [ -d "$p" ]; then (cd "$p"; pack .; exit $code) || code=1;
-		else pack -h --no-unquote -P "$p"; fi;
-	done;
-};
-printf "vcn-copy\\0";
-for source; do if [ -e "$source" ]; then send "$source"; else send $source; fi; done;
+		case $p in /*) ;; *) p=./$p ;; esac
+		why=
+		[ -r "$p" ] && { [ ! -d "$p" ] || [ -x "$p" ]; } || why="Permission denied"
+		[ -e "$p" ] || why="No such file or directory"
+		if [ -n "$why" ]; then printf '%s: %s\n' "${p#./}" "$why" >&2; code=1; printf '\0'; continue; fi
+		printf '%s\0' "$p"
+		if [ -d "$p" ]; then (cd "$p" && find . -ignore_readdir_race ` + listingFormat + `) || code=1
+		else find -H "$p" ` + listingFormat + ` || code=1; fi
+		printf '\0'
+	done
+}
+for source; do if [ -e "$source" ]; then list "$source"; else list $source; fi; done
 exit $code`
 
+var (
+	errLink       = errors.New("it is a link here, and nothing is copied through links; name it as the destination")
+	errUnreadable = errors.New("the node cannot read it")
+)
+
 // Command implements Copy.
-func (d Download) Command() string {
+func (d Download) Command() string { return command(shellScript) }
+
+// downloadEntry is an entry of the node, with its place here.
+type downloadEntry struct {
+	nodeEntry // with its whole path
+	root      *os.Root
+	name      string // below root
+	shown     string // its path here
+}
+
+// downloader is one run of a Download.
+type downloader struct {
+	Download
+	Report
+	shell  *nodeShell
+	roots  map[string]*os.Root // by path
+	files  []*downloadEntry
+	dirs   []*downloadEntry // that get their mode and time last
+	listed int
+	failed bool // the node has complained
+}
+
+// Run implements Copy.
+func (d Download) Run(from io.Reader, to io.Writer) (Report, error) {
+	shell, err := openShell(from, to)
+	if err != nil {
+		return Report{}, err
+	}
+	d.Progress = d.Progress.begin()
+	down := &downloader{Download: d, shell: shell, roots: map[string]*os.Root{}}
+	err = down.run()
+	for _, root := range down.roots {
+		root.Close()
+	}
+	return down.Report, err
+}
+
+func (d *downloader) run() error {
+	if err := d.list(); err != nil {
+		return err
+	}
+	small, large := d.missing()
+	if err := d.receiveSmall(small); err != nil {
+		return err
+	}
+	for _, e := range large {
+		if err := d.receiveLarge(e); err != nil {
+			return err
+		}
+	}
+	for _, e := range slices.Backward(d.dirs) {
+		if err := e.stampAs(e.name); err != nil {
+			d.skip(e.shown, err)
+		}
+	}
+	if d.failed {
+		return ErrOnNode
+	}
+	return nil
+}
+
+// list has the node list the sources. It makes their directories and links, and notes their files.
+func (d *downloader) list() error {
 	sources := make([]string, len(d.Sources))
 	for i, s := range d.Sources {
 		sources[i] = onNode(s)
 	}
-	return command(downloadScript, sources...)
-}
-
-// Run implements Copy.
-func (d Download) Run(from io.Reader, _ io.Writer) (report Report, err error) {
-	in, err := awaitGreeting(from)
-	if err != nil {
-		return report, err
-	}
-	st, err := os.Stat(d.Destination)
-	into := err == nil && st.IsDir()
+	d.shell.start("set -- "+shellquote.Join(sources...)+"\n"+listRequest, nil)
+	info, err := os.Stat(d.Destination)
+	into := err == nil && info.IsDir() && !d.Progress.madeDestination()
 	for _, source := range d.Sources {
-		count, err := word(in)
+		count, err := word(d.shell.in)
 		if err != nil {
-			return report, err
+			return err
 		}
 		matches, err := strconv.Atoi(count)
 		if err != nil || matches < 1 {
-			return report, fmt.Errorf("the node says that %s names %.20q files", source, count)
+			return fmt.Errorf("the node says that %s names %.20q files", source, count)
 		}
 		if !into && (matches > 1 || len(d.Sources) > 1) {
-			return report, fmt.Errorf("there are several sources, and %s is not a directory", d.Destination)
+			return fmt.Errorf("there are several sources, and %s is not a directory", d.Destination)
 		}
 		for range matches {
-			if err := d.receive(in, source, into, &report); err != nil {
-				return report, err
+			if err := d.listMatch(source, into); err != nil {
+				return err
 			}
 		}
 	}
-	return report, nil
-}
-
-// receive takes one match of a source.
-func (d Download) receive(in *bufio.Reader, source string, into bool, report *Report) error {
-	match, err := word(in)
-	if err != nil || match == "" {
-		return err
-	}
-	name := copyName(match)
-	if !asked(copyName(onNode(source)), name) {
-		return fmt.Errorf("the node sends %.100q, and %s was asked for", name, source)
-	}
-	u := unpacker{Report: report, in: tar.NewReader(in), preserve: d.Preserve, top: d.Destination, named: true}
-	if into && name != "." {
-		u.top, u.named = strings.TrimSuffix(d.Destination, "/")+"/"+name, false
-	}
-	return u.unpack()
+	status, err := d.shell.finish(nil)
+	d.failed = status != 0
+	return err
 }
 
 // asked reports whether the shell would find name with this pattern.
@@ -108,182 +151,153 @@ func asked(pattern, name string) bool {
 	return parseWildcard(pattern).matches([]string{name}) && (name[0] != '.' || pattern[0] == '.')
 }
 
-// unpacker writes one archive, of a file or of a directory, at top.
-type unpacker struct {
-	*Report
-	in       *tar.Reader
-	preserve bool
-	top      string
-	named    bool // the user has named top, so it may be a link
+// match is a file or a directory that a source names.
+type match struct {
+	*downloader
+	source string // its path on the node
+	top    string // its path here
+	named  bool   // the user has named top, so it may be a link
 
 	root *os.Root
-	// dirs has the directories of the archive: true for those that are here now. Entries are
+	// isHere has the directories of the list: true for those that are here now. Entries are
 	// written only into these, so none goes through a link.
-	dirs  map[string]bool
-	times []*tar.Header // of directories, set last
+	isHere map[string]bool
 }
 
-var errLink = errors.New("it is a link here, and nothing is copied through links; name it as the destination")
-
-func (u *unpacker) unpack() error {
-	defer func() {
-		if u.root != nil {
-			u.root.Close()
-		}
-	}()
-	for first := true; ; first = false {
-		h, err := u.in.Next()
-		if errors.Is(err, io.EOF) && !first {
-			break
-		}
-		if err != nil {
-			return ErrCutOff
-		}
-		if h.Name = path.Clean(h.Name); first {
-			h.Name, err = ".", u.first(h)
-		} else if here, known := u.dirs[path.Dir(h.Name)]; !known || !filepath.IsLocal(h.Name) || h.Name == "." {
-			return fmt.Errorf("the node sends %.100q, which is not in a directory of the copy", h.Name)
-		} else if here {
-			err = u.entry(h)
-		} else if h.Typeflag == tar.TypeDir {
-			u.dirs[h.Name] = false
-		}
-		if errors.Is(err, ErrCutOff) {
+// listMatch takes the entries of one match of a source.
+func (d *downloader) listMatch(source string, into bool) error {
+	found, err := word(d.shell.in)
+	if err != nil || found == "" {
+		return err
+	}
+	name := copyName(found)
+	if !asked(copyName(onNode(source)), name) {
+		return fmt.Errorf("the node sends %.100q, and %s was asked for", name, source)
+	}
+	m := match{downloader: d, source: found, top: d.Destination, named: true, isHere: map[string]bool{}}
+	if into && name != "." {
+		m.top, m.named = strings.TrimSuffix(d.Destination, "/")+"/"+name, false
+	}
+	for isFirst := true; d.listed < entriesMax; isFirst, d.listed = false, d.listed+1 {
+		first, err := word(d.shell.in)
+		if err != nil || first == "" {
 			return err
 		}
+		e, err := d.shell.readEntry(first)
 		if err != nil {
-			u.skip(filepath.Join(u.top, h.Name), err)
+			return err
+		}
+		rel := path.Clean(e.path)
+		switch parentIsHere, parentIsKnown := m.isHere[path.Dir(rel)]; {
+		case isFirst:
+			rel, err = ".", m.placeTop(e)
+		case !parentIsKnown, !filepath.IsLocal(rel), rel == ".":
+			return fmt.Errorf("the node sends %.100q, which is not in a directory of the copy", rel)
+		case parentIsHere:
+			err = m.place(e, rel)
+		case e.Mode.IsDir():
+			m.isHere[rel] = false
+		}
+		if err != nil {
+			d.skip(filepath.Join(m.top, rel), err)
 		}
 	}
-	for _, h := range slices.Backward(u.times) {
-		if err := u.stamp(h.Name, h); err != nil {
-			u.skip(filepath.Join(u.top, h.Name), err)
+	return fmt.Errorf("the node lists more than %d entries", entriesMax)
+}
+
+func (d *downloader) openRoot(dir string) (root *os.Root, err error) {
+	if root = d.roots[dir]; root == nil {
+		if root, err = os.OpenRoot(dir); err == nil {
+			d.roots[dir] = root
 		}
+	}
+	return root, err
+}
+
+// placeTop takes the match itself.
+func (m *match) placeTop(listed nodeEntry) error {
+	e := &downloadEntry{nodeEntry: listed, name: ".", shown: m.top}
+	e.path = m.source
+	info, err := os.Lstat(m.top)
+	exists := err == nil
+	switch e.Mode.Type() {
+	case fs.ModeDir:
+		m.isHere["."] = false
+		if isLink := exists && info.Mode().Type() == fs.ModeSymlink; isLink && !m.named {
+			return errLink
+		}
+		if !exists {
+			if err := m.makeTop(e); err != nil {
+				return err
+			}
+		}
+		if m.root, err = m.openRoot(m.top); err != nil {
+			return err
+		}
+		isUsersOwn := m.named && !m.Progress.madeDestination()
+		if m.isHere["."], e.root = true, m.root; m.Preserve && !isUsersOwn {
+			m.dirs = append(m.dirs, e)
+		}
+	case 0:
+		if isStream := exists && !info.Mode().IsRegular(); isStream && m.named { // such as /dev/stdout; it has no root
+			m.Progress.Resumable = false
+		} else {
+			dir, name := filepath.Split(m.top)
+			if e.root, err = m.openRoot(dir + "."); err != nil {
+				return err
+			}
+			e.name = name
+		}
+		m.files = append(m.files, e)
+	default:
+		return errKind
 	}
 	return nil
 }
 
-// first writes the source itself.
-func (u *unpacker) first(h *tar.Header) (err error) {
-	st, err := os.Lstat(u.top)
-	exists := err == nil
-	switch h.Typeflag {
-	case tar.TypeDir:
-		u.dirs = map[string]bool{".": false}
-		if exists && st.Mode().Type() == fs.ModeSymlink && !u.named {
+func (m *match) makeTop(e *downloadEntry) error {
+	if m.named {
+		m.Progress.note(newDirectoryKey, "yes")
+	}
+	return os.Mkdir(m.top, e.Mode.Perm()|0o700)
+}
+
+// place takes an entry below the match.
+func (m *match) place(listed nodeEntry, rel string) error {
+	e := &downloadEntry{nodeEntry: listed, root: m.root, name: rel, shown: filepath.Join(m.top, rel)}
+	e.path = m.source + "/" + rel
+	switch e.Mode.Type() {
+	case 0:
+		m.files = append(m.files, e)
+	case fs.ModeSymlink:
+		m.noteLink(m.top, rel, e.Link)
+		return e.replace(func(part string) error { return m.root.Symlink(e.Link, part) })
+	case fs.ModeDir:
+		m.isHere[rel] = false
+		info, err := m.root.Lstat(rel)
+		if err == nil && info.Mode().Type() == fs.ModeSymlink {
 			return errLink
 		}
-		if !exists {
-			if err := os.Mkdir(u.top, mode(h)|0o700); err != nil {
+		if err != nil || !info.IsDir() {
+			if err := m.root.Mkdir(rel, e.Mode.Perm()|0o700); err != nil {
 				return err
 			}
 		}
-		if u.root, err = os.OpenRoot(u.top); err != nil {
-			return err
+		if m.isHere[rel] = true; m.Preserve {
+			m.dirs = append(m.dirs, e)
 		}
-		if u.dirs["."] = true; u.preserve && !(exists && u.named) {
-			u.times = append(u.times, &tar.Header{Name: ".", Mode: h.Mode, ModTime: h.ModTime})
-		}
-		return nil
-	case tar.TypeReg:
-		if exists && u.named && !st.Mode().IsRegular() { // such as /dev/stdout
-			f, err := os.OpenFile(u.top, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode(h))
-			if err != nil {
-				return err
-			}
-			return u.fill(f)
-		}
-		dir, name := filepath.Split(u.top)
-		if u.root, err = os.OpenRoot(dir + "."); err != nil {
-			return err
-		}
-		return u.file(name, h)
+	case unreadableDir:
+		return errUnreadable
+	default:
+		return errKind
 	}
-	return errKind
+	return nil
 }
 
-// entry writes an entry below the source.
-func (u *unpacker) entry(h *tar.Header) error {
-	switch h.Typeflag {
-	case tar.TypeReg:
-		return u.file(h.Name, h)
-	case tar.TypeSymlink:
-		return u.replace(h.Name, func(part string) error {
-			u.noteLink(u.top, h.Name, h.Linkname)
-			return u.root.Symlink(h.Linkname, part)
-		})
-	case tar.TypeDir:
-		u.dirs[h.Name] = false
-		st, err := u.root.Lstat(h.Name)
-		if err == nil && st.Mode().Type() == fs.ModeSymlink {
-			return errLink
-		}
-		if err != nil || !st.IsDir() {
-			if err := u.root.Mkdir(h.Name, mode(h)|0o700); err != nil {
-				return err
-			}
-		}
-		if u.dirs[h.Name] = true; u.preserve {
-			u.times = append(u.times, h)
-		}
-		return nil
-	}
-	return errKind
-}
-
-// replace makes an entry under a temporary name, and renames it. This replaces a link of that
-// name instead of following it, and fails for a directory.
-func (u *unpacker) replace(name string, create func(part string) error) error {
-	part := path.Join(path.Dir(name), ".vcn-part-"+rand.Text())
-	err := create(part)
-	if err == nil {
-		err = u.root.Rename(part, name)
-	}
-	if err != nil {
-		_ = u.root.Remove(part) // it may not be there
-	}
-	return err
-}
-
-func (u *unpacker) file(name string, h *tar.Header) error {
-	return u.replace(name, func(part string) error {
-		f, err := u.root.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode(h))
-		if err != nil {
-			return err
-		}
-		var kept error
-		if old, err := u.root.Lstat(name); err == nil && old.Mode().IsRegular() {
-			kept = f.Chmod(old.Mode().Perm())
-		}
-		if err := errors.Join(u.fill(f), kept); err != nil || !u.preserve {
-			return err
-		}
-		return u.stamp(part, h)
-	})
-}
-
-// fill writes the content of the present entry into f, and closes it.
-func (u *unpacker) fill(f *os.File) error { return fill(f, u.in, nil) }
-
-// fill writes what the node sends into f, and closes it. buffer may be nil.
-func fill(f *os.File, content io.Reader, buffer []byte) error {
-	_, err := io.CopyBuffer(struct{ io.Writer }{f}, content, buffer) // a file would make a buffer of its own
-	var here *fs.PathError
-	if err != nil && !(errors.As(err, &here) && here.Op == "write") {
-		err = ErrCutOff
-	}
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	return err
-}
-
-func (u *unpacker) stamp(name string, h *tar.Header) error {
-	if err := u.root.Chtimes(name, time.Time{}, h.ModTime); err != nil {
+// stampAs gives name the time and the mode of the entry, without setuid and setgid.
+func (e *downloadEntry) stampAs(name string) error {
+	if err := e.root.Chtimes(name, time.Time{}, time.Unix(0, e.Modified)); err != nil {
 		return err
 	}
-	return u.root.Chmod(name, mode(h))
+	return e.root.Chmod(name, e.Mode.Perm())
 }
-
-// mode leaves out setuid and setgid.
-func mode(h *tar.Header) fs.FileMode { return fs.FileMode(h.Mode) & fs.ModePerm }

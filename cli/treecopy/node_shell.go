@@ -66,6 +66,11 @@ func (s *nodeShell) start(request string, words []string) {
 	if len(words) > 0 {
 		input = strings.Join(words, "\x00") + "\x00"
 	}
+	s.startWith(request, input)
+}
+
+// startWith is start for any input.
+func (s *nodeShell) startWith(request, input string) {
 	go fmt.Fprintf(s.out, "%d %d\n%s%s", len(request), len(input), request, input) // the reader notices a failure
 }
 

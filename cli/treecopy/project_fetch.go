@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -153,7 +154,7 @@ func stageFile(name string, h *tar.Header, content io.Reader, buffer []byte) err
 	if h.Typeflag != tar.TypeReg {
 		return errKind
 	}
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|noPolling, mode(h)|0o400)
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|noPolling, fs.FileMode(h.Mode).Perm()|0o400)
 	if err != nil {
 		return err
 	}

@@ -299,7 +299,7 @@ func (m *merger) move(from, to string) error {
 	if err == nil {
 		return nil
 	}
-	part := path.Join(path.Dir(to), ".vcn-part-"+rand.Text())
+	part := path.Join(path.Dir(to), localPartPrefix+rand.Text())
 	defer m.root.Remove(part)
 	if text, linkErr := m.root.Readlink(from); linkErr == nil {
 		err = m.root.Symlink(text, part)

@@ -36,7 +36,7 @@ func (s entranceRoutes) registerArchives() {
 	zipped := func(id, route, summary, text string) huma.Operation {
 		op := accountOperation(id, http.MethodGet, route, summary, text+" The entry "+api.ArchiveReport+
 			" names what is left out or renamed. If the transfer breaks, the answer is aborted.", http.StatusOK)
-		op.Responses["200"].Content = map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
+		op.Responses["200"].Content = binaryContent(contentType)
 		return op
 	}
 	addForAccount(s, zipped("downloadFolder", pathArchive, "Download a folder as a zip file", "Links inside it are not followed."),
@@ -92,7 +92,8 @@ func (s entranceRoutes) sendArchive(w http.ResponseWriter, r *http.Request, at e
 	begun := false
 	err = a.Write(ch, ch.CloseWrite, func() io.Writer {
 		begun = true
-		beginAttachment(w, api.ArchiveName(a.Folder, fallback))
+		markAttachment(w, api.ArchiveName(a.Folder, fallback))
+		w.WriteHeader(http.StatusOK)
 		_ = http.NewResponseController(w).Flush() // a browser repeats a request that is aborted without an answer
 		return patientWriter{w}
 	})

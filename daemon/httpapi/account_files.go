@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"path"
 	"reflect"
-	"strconv"
 	"strings"
 	"time"
 
@@ -54,8 +53,6 @@ type moveIn struct {
 func (in FileIn) path() string { return in.Path }
 
 func (s entranceRoutes) registerFiles() {
-	content := map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
-
 	list := accountOperation("listFiles", http.MethodGet, "/files", "A folder on the frontend", "All routes for files work with the rights of the account.", http.StatusOK)
 	list.Responses["200"].Content = jsonAnswer(s, "", reflect.TypeFor[api.Folder]()).Content
 	addForFile(s, list, listFiles)
@@ -68,8 +65,12 @@ func (s entranceRoutes) registerFiles() {
 		func(w http.ResponseWriter, _ *http.Request, session *files.Session, name string, in *deleteFileIn) error {
 			return answerDone(w, session.Delete(name, in.Recursive))
 		})
-	s.addMove("renameFile", "/files/rename", "Rename or move a file or folder on the frontend", func(_ context.Context, _ entrance, session *files.Session, from, to string) error {
-		return session.Rename(from, to)
+	s.addMove("renameFile", "/files/rename", "Rename or move a file or folder on the frontend", func(ctx context.Context, at entrance, session *files.Session, from, to string) error {
+		if err := session.Rename(from, to); !errors.Is(err, files.ErrFailed) {
+			return err
+		}
+		return s.runCommand(ctx, at, files.MoveCommand(from, to), "move all of it",
+			"a folder cannot go into itself. On another disk there must be room for it, and you need the right to read and delete all of it")
 	})
 	s.addMove("copyFile", "/files/copy", "Copy a file or folder on the frontend", func(ctx context.Context, at entrance, _ *files.Session, from, to string) error {
 		return s.runCommand(ctx, at, files.CopyCommand(from, to), "make the copy, and has kept nothing of it", "see that there is room for it, and that you may read all of it")
@@ -77,16 +78,19 @@ func (s entranceRoutes) registerFiles() {
 	s.registerArchives()
 	s.registerJobs()
 
-	down := accountOperation("downloadFile", http.MethodGet, pathContent, "Download a file from the frontend",
-		"The answer is always an attachment. If the transfer breaks, the answer is shorter than its Content-Length.", http.StatusOK)
-	down.Responses["200"].Content = content
-	addForFile(s, down, download)
+	s.registerDownload()
+	s.registerUploads()
 
 	up := accountOperation("uploadFile", http.MethodPut, pathContent, "Upload a file to the frontend",
-		"The body is the file's content, of any size. The file gets its name only when all of it is there.", http.StatusNoContent, http.StatusBadRequest, http.StatusInsufficientStorage)
-	addForFile(s, up, upload)
+		"The body is the file's content, of any size. The file gets its name only when all of it is there. After a break nothing is kept: large files are safer with /files/uploads.",
+		http.StatusNoContent, http.StatusBadRequest, http.StatusInsufficientStorage)
+	addForAccount(s, up, s.upload)
 	// huma would read a body that the operation has when it is registered.
-	s.api.OpenAPI().Paths[up.Path].Put.RequestBody = &huma.RequestBody{Required: true, Content: content}
+	s.api.OpenAPI().Paths[up.Path].Put.RequestBody = &huma.RequestBody{Required: true, Content: binaryContent(contentType)}
+}
+
+func binaryContent(mediaType string) map[string]*huma.MediaType {
+	return map[string]*huma.MediaType{mediaType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 }
 
 // addForFile registers an accountOperation that works on a path, in a session of SFTP.
@@ -158,36 +162,42 @@ func listFiles(w http.ResponseWriter, _ *http.Request, session *files.Session, n
 	if err != nil {
 		return err
 	}
+	return answerPatiently(w, http.StatusOK, folder)
+}
+
+func answerPatiently[T any](w http.ResponseWriter, status int, body T) error {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(patientWriter{w}).Encode(folder) // whoever is gone needs no answer
+	w.WriteHeader(status)
+	_ = json.NewEncoder(patientWriter{w}).Encode(body) // whoever is gone needs no answer
 	return nil
 }
 
-// beginAttachment begins an answer of a stranger's bytes, which no browser may show or run.
-func beginAttachment(w http.ResponseWriter, name string) {
+// markAttachment sets the headers for an answer of a stranger's bytes, which no browser may show or run.
+func markAttachment(w http.ResponseWriter, name string) {
 	h := w.Header()
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": strings.ToValidUTF8(name, "_")}))
 	h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	w.WriteHeader(http.StatusOK)
 }
 
-func download(w http.ResponseWriter, r *http.Request, session *files.Session, name string, _ *FileIn) error {
-	content, size, err := session.Download(name)
+func (s entranceRoutes) upload(w http.ResponseWriter, r *http.Request, at entrance, in *uploadIn) error {
+	name, err := cleanPath("path", in.Path, true)
 	if err != nil {
 		return err
 	}
-	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
-	beginAttachment(w, path.Base(name))
-	if r.Method != http.MethodHead {
-		_, _ = io.CopyBuffer(patientWriter{w}, content, make([]byte, files.PartBytes)) // the client sees that the answer is too short
+	session, err := s.openFiles(r.Context(), at)
+	if err == nil {
+		defer session.Close()
+		err = session.Upload(name, patientReader{w, r}, r.ContentLength, in.Replace)
 	}
-	return nil
-}
-
-func upload(w http.ResponseWriter, r *http.Request, session *files.Session, name string, in *uploadIn) error {
-	return answerDone(w, session.Upload(name, patientReader{w, r}, r.ContentLength, in.Replace))
+	switch {
+	case errors.Is(err, errBodyBroke):
+		return newProblem(http.StatusBadRequest, api.CodeInvalid, "the upload broke off, and nothing of it was kept", "send the file again")
+	case errors.Is(err, files.ErrFull):
+		return s.noRoom(r.Context(), at, name, r.ContentLength)
+	}
+	return answerDone(w, fileProblem(err, at, name))
 }
 
 // patientWriter writes an answer of any length, as long as the client takes it.
@@ -200,6 +210,8 @@ func (p patientWriter) Write(b []byte) (int, error) {
 	}
 	return p.w.Write(b)
 }
+
+var errBodyBroke = errors.New("the request's body broke off")
 
 // patientReader reads a body of any length, as long as the client sends it.
 type patientReader struct {
@@ -214,16 +226,22 @@ func (p patientReader) Read(b []byte) (int, error) {
 	}
 	n, err := p.r.Body.Read(b)
 	if err != nil && err != io.EOF {
-		err = newProblem(http.StatusBadRequest, api.CodeInvalid, "the upload broke off, and nothing of it was kept", "send the file again")
+		err = errBodyBroke
 	}
 	return n, err
 }
 
+// shownPath returns a path for a message.
+func shownPath(name string) string {
+	if name == "." {
+		return "the home"
+	}
+	return fmt.Sprintf("%.200s", strings.ToValidUTF8(name, "\uFFFD"))
+}
+
 // fileProblem says to people what went wrong with a path.
 func fileProblem(err error, at entrance, name string) error {
-	if name = fmt.Sprintf("%.200s", strings.ToValidUTF8(name, "\uFFFD")); name == "." {
-		name = "the home"
-	}
+	name = shownPath(name)
 	conflict := func(detail, next string) error {
 		return newProblem(http.StatusConflict, api.CodeConflict, detail, next)
 	}
@@ -243,7 +261,7 @@ func fileProblem(err error, at entrance, name string) error {
 	case errors.Is(err, files.ErrNoFolder):
 		return conflict("there is no folder at "+name, "")
 	case errors.Is(err, files.ErrFull):
-		return newProblem(http.StatusInsufficientStorage, api.CodeNoFit, "the disk has no room for "+name+", and nothing of it was kept", "delete some files, or ask the cluster's owner for more room")
+		return newProblem(http.StatusInsufficientStorage, api.CodeNoFit, "the disk has no room for "+name, adviceForDisk)
 	case errors.Is(err, files.ErrFailed):
 		return conflict("the frontend could not do this with "+name, "the name may be too long, or the disk read-only; a terminal tells more")
 	case errors.Is(err, files.ErrBroken):

@@ -29,7 +29,7 @@ var (
 func operationsByPattern(doc *huma.OpenAPI) map[string]*huma.Operation {
 	out := map[string]*huma.Operation{}
 	for path, item := range doc.Paths {
-		for _, op := range []*huma.Operation{item.Get, item.Post, item.Put, item.Patch, item.Delete} {
+		for _, op := range []*huma.Operation{item.Get, item.Post, item.Put, item.Patch, item.Delete, item.Options} {
 			if op != nil {
 				out[op.Method+" "+path] = op
 			}

@@ -48,6 +48,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	r.Header.Del(api.HeaderForwarded)
 	r.Header.Del(headerSender)
 	answerHeaders(w.Header())
+	overrideUploadMethod(r)
 	if _, pattern := s.local.Handler(r); servedHere(s.routes[pattern]) {
 		s.local.ServeHTTP(w, r)
 		return

@@ -18,13 +18,30 @@ func shell(script string, args ...string) string {
 // whole, and replaces nothing.
 func CopyCommand(from, to string) string {
 	return shell(`exec 2>/dev/null
-part=$(mktemp -d -- "$(dirname -- "$2")/`+partPrefix+`XXXXXXXX")
+part=$(mktemp -d -- "$(dirname -- "$2")/`+api.PartPrefix+`XXXXXXXX")
 trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
 trap 'exit 1' HUP TERM
 cp -RH -- "$1" "$part/copy"
 chmod -R u+w -- "$part/copy"
 mv -nT -- "$part/copy" "$2"
 [ ! -e "$part/copy" ]`, from, to)
+}
+
+// MoveCommand returns the command that moves a file or a folder to another file system, which SFTP cannot. The
+// original is deleted when the whole copy is on the disk.
+func MoveCommand(from, to string) string {
+	return shell(`exec 2>/dev/null
+[ "$(stat -c %d -- "$1")" != "$(stat -Lc %d -- "$(dirname -- "$2")")" ]
+[ -w "$(dirname -- "$1")" ]
+part=$(mktemp -d -- "$(dirname -- "$2")/`+api.PartPrefix+`XXXXXXXX")
+trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
+trap 'exit 1' HUP TERM
+cp -RP --preserve=mode,timestamps,links -- "$1" "$part/copy"
+mv -nT -- "$part/copy" "$2"
+[ ! -e "$part/copy" ]
+[ ! -L "$part/copy" ]
+sync -f -- "$part"
+rm -rf --one-file-system -- "$1"`, from, to)
 }
 
 // MaterialCommand returns the command that makes the folder of material, and links each home to it. The

@@ -52,7 +52,7 @@ func TestASessionWorksWithOpenSSH(t *testing.T) {
 	if folder, err := s.List("a"); err != nil || len(folder.Items) != 1 {
 		t.Errorf("the folder is %+v, %v", folder, err)
 	}
-	file, _, err := s.Download("a/ü")
+	file, err := s.Download("a/ü")
 	if err != nil {
 		t.Fatal(err)
 	}

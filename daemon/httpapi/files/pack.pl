@@ -58,7 +58,7 @@ sub walk {
 		my $is_home = @accounts && $folder eq '.' && $parent eq $top;
 		while (defined(my $name = readdir $dir)) {
 			next if $name eq '.' or $name eq '..' or $is_home and ($name =~ /^\./ or readlink($name) eq '../Material');
-			next if $name eq '.vcn-material' or defined $only and $name ne $only;
+			next if $name =~ /^\.vcn-(material\z|parts\z|upload-)/ or defined $only and $name ne $only;
 			note('many', $parent), last if $limit-- <= 0;
 			$entries_left--;
 			my $path = "$parent/$name";

@@ -15,6 +15,8 @@ import (
 const (
 	// PartBytes is the size of one read or write. OpenSSH takes up to 255 KiB.
 	PartBytes = 128 << 10
+	// WindowBytes is how much of a file is under way at once. It is all the memory that a transfer needs.
+	WindowBytes = 8 * PartBytes
 
 	silenceTimeMax = time.Minute
 	cleanupTimeMax = 10 * time.Second
@@ -51,7 +53,7 @@ func Open(ctx context.Context, open func() (io.ReadWriteCloser, error)) (*Sessio
 	l.allow(math.MaxInt64, math.MaxInt64)
 	l.silence = time.AfterFunc(silenceTimeMax, func() { l.Close() })
 	s := &Session{ctx: ctx, open: open, line: l, unhook: context.AfterFunc(ctx, func() { l.Close() })}
-	if s.client, err = sftp.NewClientPipe(l, l, sftp.MaxPacketUnchecked(PartBytes), sftp.UseConcurrentReads(false)); err != nil {
+	if s.client, err = sftp.NewClientPipe(l, l, sftp.MaxPacketUnchecked(PartBytes), sftp.UseConcurrentWrites(true)); err != nil {
 		s.Close()
 		return nil, ErrBroken
 	}

@@ -11,25 +11,41 @@ import (
 	"time"
 
 	"github.com/pkg/sftp"
+
+	"vcn/api"
 )
 
-// partPrefix begins the name of an upload that is not whole yet.
-const partPrefix = ".vcn-upload-"
+// Content is a regular file that is open for reading. It ends at the size that the file had then, and is valid until
+// the session ends.
+type Content struct {
+	*io.SectionReader
+	line *line
+}
 
-// Download opens a regular file. The reader ends after size bytes, and is valid until the session ends.
-func (s *Session) Download(name string) (_ io.Reader, size int64, err error) {
+// Read asks for all of b at once, in several requests.
+func (c Content) Read(b []byte) (int, error) {
+	defer c.line.silence.Stop() // the server owes no answer now
+	n, err := c.SectionReader.Read(b)
+	if n > 0 { // a server may answer with less than it was asked for
+		return n, nil
+	}
+	return 0, err
+}
+
+// Download opens a regular file.
+func (s *Session) Download(name string) (Content, error) {
 	info, err := s.client.Stat(name)
 	if err != nil {
-		return nil, 0, plain(err)
+		return Content{}, plain(err)
 	}
 	if !info.Mode().IsRegular() || info.Size() < 0 { // opening a pipe would hang
-		return nil, 0, ErrNoFile
+		return Content{}, ErrNoFile
 	}
 	file, err := s.client.Open(name)
 	if err != nil {
-		return nil, 0, plain(err)
+		return Content{}, plain(err)
 	}
-	return io.LimitReader(file, info.Size()), info.Size(), nil
+	return Content{io.NewSectionReader(file, 0, info.Size()), s.line}, nil
 }
 
 // Upload writes all of content to a file, or nothing. size is negative if it is not known. A file that is
@@ -45,7 +61,7 @@ func (s *Session) Upload(name string, content io.Reader, size int64, replace boo
 	// From here on the session outlasts its context for a moment, to remove the part.
 	s.unhook()
 	s.unhook = context.AfterFunc(s.ctx, func() { time.AfterFunc(cleanupTimeMax, func() { s.line.Close() }) })
-	part := path.Join(path.Dir(name), partPrefix+rand.Text())
+	part := path.Join(path.Dir(name), api.PartPrefix+rand.Text())
 	file, err := s.client.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
 	if err != nil {
 		return s.orFull(plain(err), name)
@@ -90,7 +106,7 @@ func (s *Session) replaced(name string, replace bool) (fs.FileInfo, error) {
 
 // write copies content to a file, and closes the file.
 func (s *Session) write(file *sftp.File, content io.Reader) error {
-	buffer := make([]byte, PartBytes)
+	buffer := make([]byte, WindowBytes)
 	for ended := false; !ended; {
 		// io.ReadFull would make a broken body and a short last part the same error.
 		n := 0

@@ -16,7 +16,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const statusNotRun = 127
+const (
+	statusNotRun = 127
+	readBytesMax = 255 << 10 // as OpenSSH has it
+)
 
 // session serves one session until the client closes it, and ends its program.
 func (f *Frontends) session(account string, asked ssh.NewChannel) {
@@ -145,7 +148,7 @@ func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
 	server, err := sftp.NewServer(struct {
 		io.Reader
 		io.WriteCloser
-	}{requests, ch}, sftp.WithServerWorkingDirectory(f.Home(account)))
+	}{requests, ch}, sftp.WithServerWorkingDirectory(f.Home(account)), sftp.WithMaxTxPacket(readBytesMax))
 	if err != nil || server.Serve() != nil {
 		return 1
 	}

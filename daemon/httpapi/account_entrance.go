@@ -190,7 +190,7 @@ func frontendOperation(id, method, path, summary, text string, status int, more 
 // request ends when the entrance is lost. It returns an error only if it has not answered.
 func addForAccount[I any](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
 	addForFrontend(s, op, func(w http.ResponseWriter, r *http.Request, end context.CancelCauseFunc, q accessRequest, in *I) error {
-		q.detail = r.PathValue("job") // for the audit trail
+		q.detail = cmp.Or(r.PathValue("job"), r.PathValue("upload")) // for the audit trail
 		at, err := s.askEntrance(r.Context(), q)
 		if err != nil {
 			return err

@@ -136,7 +136,7 @@ func (s *Server) auditAccess(ctx context.Context, q accessRequest, err error) {
 	}
 	who, _ := s.identify(q.auth)
 	method, route, _ := strings.Cut(q.route, " ")
-	path := strings.NewReplacer("{id}", q.ref.ID, "{name}", q.ref.ID, "{node}", q.node, "{account}", q.account, "{job}", q.detail).Replace(route)
+	path := strings.NewReplacer("{id}", q.ref.ID, "{name}", q.ref.ID, "{node}", q.node, "{account}", q.account, "{job}", q.detail, "{upload}", q.detail).Replace(route)
 	e := entryOf(originOf(who, q.from, method, path), "useAccount") // a newer host may name a route that this one lacks
 	if op := s.routes[q.route]; op != nil {
 		e.What = op.OperationID

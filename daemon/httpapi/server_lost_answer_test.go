@@ -201,6 +201,13 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
 
+	"GET /v1/reservations/{id}/accounts/{account}/files/space":               notPassedOn,
+	"OPTIONS /v1/reservations/{id}/accounts/{account}/files/uploads":         notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files/uploads":            notPassedOn,
+	"GET /v1/reservations/{id}/accounts/{account}/files/uploads/{upload}":    notPassedOn,
+	"PATCH /v1/reservations/{id}/accounts/{account}/files/uploads/{upload}":  notPassedOn,
+	"DELETE /v1/reservations/{id}/accounts/{account}/files/uploads/{upload}": notPassedOn,
+
 	"GET /v1/reservations/{id}/accounts/{account}/jobs":              notPassedOn,
 	"GET /v1/reservations/{id}/accounts/{account}/jobs/{job}/output": notPassedOn,
 

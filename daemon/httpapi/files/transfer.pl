@@ -169,12 +169,15 @@ sub create {
 	my $mode = check_target(\%upload);
 	make_folders($upload{path}) if $makes_folders;
 	my $earlier = unfinished($upload{id});
-	@upload{qw(offset expires)} = $earlier ? @$earlier{qw(offset expires)} : (0, time + $LIFETIME);
+	# A part outlasts its record if it is on a data volume, and the home was one of another cluster.
+	my @part = lstat part_of(\%upload);
+	my $has_part = -f _ && ($earlier || -o _) && $part[9] + $LIFETIME > time;
+	@upload{qw(offset expires)} = $has_part ? ($part[7], $part[9] + $LIFETIME) : (0, time + $LIFETIME);
 	if ($upload{size} - $upload{offset} > $BLOCK_BYTES) {
 		sweep();
 		answer('full', [$upload{offset}]), exit if $upload{size} - $upload{offset} > (space(folder_of($upload{path})))[1];
 	}
-	if (!$earlier) {
+	if (!$has_part) {
 		unlink part_of(\%upload);
 		sysopen my $part, part_of(\%upload), O_WRONLY | O_CREAT | O_EXCL, ($mode // 0666) | 0600 or fail();
 	}

@@ -7,4 +7,6 @@
 // They serve shells on real terminals, commands, SFTP and tunnels. All of it runs as the test's own
 // user, in a temporary home for each account. Like sshd, they drop connections while ten have not
 // logged in, and refuse the eleventh session of a connection.
+//
+// A Line is a connection that breaks.
 package frontendtest

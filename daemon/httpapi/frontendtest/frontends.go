@@ -30,6 +30,8 @@ type Frontends struct {
 	Tunnel func(account, network, address string) (net.Conn, error)
 	// Run stands in for /bin/sh, and returns the exit status. The command of a shell is empty.
 	Run func(account, command string, stdio io.ReadWriter) int
+	// SFTPServer is the path of a program that serves SFTP in place of this process. Full does not affect it.
+	SFTPServer string
 
 	// Logins counts the connections that have logged in.
 	Logins atomic.Int64

@@ -54,6 +54,9 @@ func (f *Frontends) session(account string, asked ssh.NewChannel) {
 			program = func() int { return f.run(ctx, account, arg.Text, ch, tty) }
 		case "subsystem":
 			program = func() int { return f.serveFiles(account, ch) }
+			if f.SFTPServer != "" {
+				program = func() int { return f.run(ctx, account, "exec "+f.SFTPServer, ch, tty) }
+			}
 		}
 		if _ = req.Reply(err == nil, nil); program != nil {
 			programs.Go(func() {

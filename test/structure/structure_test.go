@@ -76,7 +76,7 @@ var ours = map[string][]string{
 	"cli/simcmd":                 {"api", "cli/app", "cli/simulate", "internal"},
 	"cli/site":                   {"api", "cli/app", "cli/access", "cli/reservation", "internal"},
 	"cli/software":               {"api", "cli/app", "cli/rolldir", "internal"},
-	"cli/treecopy":               {"rolls/guestapi", "internal"},
+	"cli/treecopy":               {"api", "rolls/guestapi", "internal"},
 	"cli/volume":                 {"api", "cli/app", "cli/progress", "internal"},
 	"cli/rolldir":                {"api", "rolls", "internal"},                                       // it checks what hosts will read
 	"cli/simulate":               {"api", "fsm", "placement", "rolls", "daemon/control", "internal"}, // it plays what decides on the hosts

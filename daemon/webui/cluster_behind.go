@@ -18,9 +18,10 @@ const (
 
 // nodeNotice is something that is true of some nodes of a cluster.
 type nodeNotice struct {
-	Class string // of the notice: bad, warn or none
-	Text  string
-	nodes []string
+	Class  string // of the notice: bad, warn or none
+	Text   string
+	Larger string // the address of the form that gives a full disk more room
+	nodes  []string
 }
 
 // Nodes names the first nodes.
@@ -40,7 +41,7 @@ func nodeNotices(r api.Reservation) []nodeNotice {
 			if i := slices.IndexFunc(all, func(o nodeNotice) bool { return o.Text == text }); i >= 0 {
 				all[i].nodes = append(all[i].nodes, n.Name)
 			} else if text != "" && len(all) < nodeNoticesMax {
-				all = append(all, nodeNotice{class, text, []string{n.Name}})
+				all = append(all, nodeNotice{Class: class, Text: text, nodes: []string{n.Name}})
 			}
 		}
 	}
@@ -54,6 +55,11 @@ func nodeNotices(r api.Reservation) []nodeNotice {
 	}
 	add("bad", config(api.ConfigFailed, "the latest change has failed here, and is tried again"))
 	add("warn", func(n api.Node) string { return n.DiskWarning })
+	for _, n := range r.Nodes {
+		if i := slices.IndexFunc(all, func(o nodeNotice) bool { return o.Text == n.DiskWarning }); i >= 0 {
+			all[i].Larger = largerForNode(r, n)
+		}
+	}
 	add("", config(api.ConfigUpdating, "the latest change is still on its way"))
 	add("", config(api.ConfigDeferred, "it gets the latest change later"))
 	return all

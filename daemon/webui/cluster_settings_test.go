@@ -19,7 +19,7 @@ import (
 // recordChanges notes the fields of each change that the pages send to the API.
 func (s *stage) recordChanges(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPatch {
+		if r.Method == http.MethodPatch && r.Header.Get("Tus-Resumable") == "" {
 			body, _ := io.ReadAll(r.Body)
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			var fields map[string]json.RawMessage

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ const (
 // filesBody is the page of a folder.
 type filesBody struct {
 	*workspaceVisit
+	filesRoom
 	Path         string // as the visitor has named it; "." is the home
 	Crumbs       []fileRow
 	Rows         []fileRow
@@ -32,9 +34,10 @@ type filesBody struct {
 	Material     bool               // the folder is in the material
 	Snapshot     *api.HomesSnapshot // that the folder is in
 	Find         string
-	All          bool // hidden files are shown
-	Hidden       int  // how many names begin with a dot
-	More         bool // the API has left entries out
+	Sort         string // see fileOrders
+	All          bool   // hidden files are shown
+	Hidden       int    // how many names begin with a dot
+	More         bool   // the API has left entries out
 	Done         string
 	Wrong        *api.Problem
 	Command      string
@@ -77,7 +80,7 @@ func (b filesBody) To(page, name string, more ...string) string {
 	if b.All {
 		more = append(more, "all", "true")
 	}
-	return filesAddress(b.workspaceVisit, page, name, more...)
+	return filesAddress(b.workspaceVisit, page, name, append(more, "sort", b.Sort)...)
 }
 
 // Turned returns the address of an earlier or later part of the list.
@@ -104,14 +107,18 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 	if err != nil {
 		return err
 	}
+	space := askSpace(r.Context(), v, dir)
 	folder, err := v.API.Folder(r.Context(), date.Reservation, v.Account, dir)
 	if err != nil {
 		return cmp.Or(wrong, err)
 	}
 	q, status := r.URL.Query(), http.StatusOK
-	b := filesBody{workspaceVisit: v, Path: dir, Find: q.Get("find"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
+	b := filesBody{workspaceVisit: v, Path: dir, Find: q.Get("find"), Sort: q.Get("sort"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
 		Command: command("vcnctl", "cp", "FILE", v.Account+"@"+date.Name+":"+folder.Path)}
 	b.locate(folder.Path)
+	if err := b.loadRoom(r, folder, space()); err != nil {
+		return err
+	}
 	if wrong != nil {
 		b.Wrong = problemOf(wrong)
 		status = b.Wrong.Status
@@ -133,6 +140,7 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 			b.Rows = append(b.Rows, row)
 		}
 	}
+	sortRows(b.Rows, b.Sort)
 	b.Page, _ = strconv.Atoi(q.Get("page")) // anything else is the first
 	b.Total = len(b.Rows)
 	b.Page = max(1, min(b.Page, (b.Total+filesPerPage-1)/filesPerPage))
@@ -145,11 +153,16 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 func (b *filesBody) locate(resolved string) {
 	above, _, found := strings.Cut(resolved+"/", api.HomeMount+"/"+api.MaterialFolder+"/")
 	b.Material = found && !strings.Contains(above, api.HomeMount+"/"+b.Account)
-	b.Crumbs = crumbsOf("Home", ".", b.Path)
+	b.Mount, b.Crumbs = mountOf(b.Date, resolved), crumbsOf("Home", ".", b.Path)
 	if below, ok := strings.CutPrefix(b.Path+"/", api.MaterialPath+"/"); ok {
 		b.Crumbs = append(b.Crumbs[:1], crumbsOf(api.MaterialFolder, api.MaterialPath, below)...)
 	} else if path.IsAbs(b.Path) {
 		b.Crumbs = crumbsOf("Frontend", "/", b.Path)
+	}
+	for _, m := range b.Date.Volumes {
+		if below, ok := strings.CutPrefix(b.Path+"/", m.Mount+"/"); ok {
+			b.Crumbs = crumbsOf(m.Name, m.Mount, below)
+		}
 	}
 	for _, s := range b.Date.Snapshots {
 		if below, ok := strings.CutPrefix(b.Path+"/", b.HomeIn(s)+"/"); ok {
@@ -162,7 +175,17 @@ func (b *filesBody) locate(resolved string) {
 func (b filesBody) HomeIn(s api.HomesSnapshot) string { return path.Join(s.Mount, b.Account) }
 
 // ReadOnly reports whether the page offers copies in place of changes.
-func (b filesBody) ReadOnly() bool { return b.Snapshot != nil || b.Material && !b.Admin }
+func (b filesBody) ReadOnly() bool {
+	return b.Snapshot != nil || b.OnReadOnlyVolume() || b.Material && !b.Admin
+}
+
+// OnReadOnlyVolume reports whether the folder is on a data volume that nobody can change.
+func (b filesBody) OnReadOnlyVolume() bool {
+	return slices.ContainsFunc(b.Date.Volumes, func(m api.VolumeMount) bool { return m.Mount == b.Mount && m.ReadOnly })
+}
+
+// InHomes reports whether the folder is on the disk of the homes.
+func (b filesBody) InHomes() bool { return b.Mount == api.HomeMount }
 
 // crumbsOf returns the folder at, which is shown as top, and the folders from there down to dir.
 func crumbsOf(top, at, dir string) []fileRow {
@@ -181,6 +204,9 @@ func doneOf(q url.Values) string {
 	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
 		return "You have uploaded " + wording.Count(n, "file") + "."
 	}
+	if n, _ := strconv.Atoi(q.Get("moved")); n > 0 {
+		return "You have moved " + wording.Count(n, "item") + "."
+	}
 	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted.", "rename": "It is renamed.", "copy": "Your copy is in your home."}[q.Get("done")]
 }
 
@@ -189,7 +215,7 @@ func (s *Server) backToFiles(w http.ResponseWriter, r *http.Request, v *workspac
 	if err != nil {
 		return s.showFiles(w, r, v, dir, err)
 	}
-	http.Redirect(w, r, filesAddress(v, "", dir, append(done, "all", r.URL.Query().Get("all"))...), http.StatusSeeOther)
+	http.Redirect(w, r, filesAddress(v, "", dir, append(done, "all", r.URL.Query().Get("all"), "sort", r.URL.Query().Get("sort"))...), http.StatusSeeOther)
 	return nil
 }
 
@@ -244,11 +270,7 @@ func (s *Server) uploadForm(w http.ResponseWriter, r *http.Request, v *workspace
 	if err == nil && n == 0 {
 		err = wrongForm("No file was chosen.", "Choose one or more files, then upload them.")
 	}
-	if err != nil && n > 0 {
-		p := *problemOf(err)
-		p.Kind, p.Detail, err = "", "the upload has stopped after "+wording.Count(n, "file")+": "+p.Detail, &p
-	}
-	return s.backToFiles(w, r, v, pathOf(r), err, "uploaded", strconv.Itoa(n))
+	return s.backToFiles(w, r, v, pathOf(r), stoppedAfter("the upload", n, "file", err), "uploaded", strconv.Itoa(n))
 }
 
 // uploadParts streams each file of a form to the frontend, and returns how many are there.

@@ -54,6 +54,12 @@ var withoutPage = map[string]string{
 	"GET /v1/reservations/{id}/accounts/{account}/shell":            "the page of the terminal passes its websocket on, without api/client",
 	"POST /v1/reservations/{id}/codes":                              "pages make personal links instead of one-time codes",
 	"GET /v1/reservations/{id}/nodes/{node}/terminal":               "the page of a console passes its websocket on, without api/client",
+
+	"OPTIONS /v1/reservations/{id}/accounts/{account}/files/uploads":        "clients of tus ask it",
+	"POST /v1/reservations/{id}/accounts/{account}/files/uploads":           "the page of files passes its stream on, without api/client",
+	"GET /v1/reservations/{id}/accounts/{account}/files/uploads/{upload}":   "the page of files finds an upload again by its key",
+	"PATCH /v1/reservations/{id}/accounts/{account}/files/uploads/{upload}": "the page of files passes its stream on, without api/client",
+
 	"GET /v1/series":       "pages show a series as a course",
 	"GET /v1/series/{id}":  "pages show a series as a course",
 	"GET /v1/snapshot":     "a snapshot has all secrets of the site, and belongs into a backup, not into a browser's downloads",

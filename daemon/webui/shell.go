@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"vcn/api"
 )
@@ -22,6 +23,8 @@ func (s *Server) accountRoutes(pages *http.ServeMux) {
 	s.workspacePage(pages, "POST /files/delete", s.deleteFile)
 	s.workspacePage(pages, "POST /files/rename", s.renameFile)
 	s.workspacePage(pages, "POST /files/copy", s.copyFile)
+	s.workspacePage(pages, "POST /files/move", s.moveFiles)
+	s.workspacePage(pages, "POST /files/discard", s.discardUpload)
 	s.workspacePage(pages, "GET /material", s.materialPage)
 	s.workspacePage(pages, "POST /material", s.materialForm)
 }
@@ -32,6 +35,8 @@ func (s *Server) streamRoutes() *http.ServeMux {
 	s.workspacePage(streams, "GET /terminal/socket", s.passing("/shell", "columns", "rows"))
 	s.workspacePage(streams, "GET /files/content", s.passing("/files/content", "path"))
 	s.workspacePage(streams, "PUT /files/content", s.passing("/files/content", "path", "replace"))
+	s.workspacePage(streams, "POST /files/uploads", s.passing("/files/uploads", "path", "replace", "parents"))
+	s.workspacePage(streams, "PATCH /files/uploads/{upload}", s.passUpload)
 	s.workspacePage(streams, "POST /files/upload", s.uploadForm)
 	s.workspacePage(streams, "GET /files/archive", s.passing("/files/archive", "path"))
 	s.workspacePage(streams, "GET /files/collection", s.collectForm)
@@ -91,7 +96,7 @@ type streamOnly struct {
 }
 
 func (o *streamOnly) streams() bool {
-	return o.held.status == http.StatusOK || o.held.status == http.StatusSwitchingProtocols
+	return slices.Contains([]int{http.StatusOK, http.StatusCreated, http.StatusPartialContent, http.StatusNotModified, http.StatusSwitchingProtocols}, o.held.status)
 }
 
 func (o *streamOnly) WriteHeader(status int) {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,8 @@ type Page struct {
 	close  context.CancelFunc
 	mu     sync.Mutex
 	bad    []string // what the browser's console said of scripts and of the content policy
+
+	expectsBreaks atomic.Bool
 }
 
 // Open starts a browser and opens a link. The browser reaches nothing but the link's host, whose
@@ -73,7 +76,8 @@ func Open(t testing.TB, link string) *Page {
 			}
 			refused := strings.Contains(m.String(), "status of 4")      // the answer to a wrong form, which the page shows
 			slow := strings.Contains(m.String(), "task queue exceeded") // xterm on a busy machine
-			if !refused && !slow && (m.IsException() || m.Type == "error" || m.Type == "warning") {
+			broken := b.expectsBreaks.Load() && strings.Contains(m.String(), "net::ERR_")
+			if expected := refused || slow || broken; !expected && (m.IsException() || m.Type == "error" || m.Type == "warning") {
 				b.mu.Lock()
 				b.bad = append(b.bad, m.String())
 				b.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	cdpbrowser "github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 )
 
@@ -18,6 +19,21 @@ func (b *Page) Choose(selector, name, content string) {
 	}
 	b.Do(chromedp.SetUploadFiles(chromedp.CSS(selector), []string{file}))
 }
+
+// Drop drags files and folders of this machine onto the middle of the page.
+func (b *Page) Drop(paths ...string) {
+	b.t.Helper()
+	defer b.watchdog().Stop()
+	data := &input.DragData{Items: []*input.DragDataItem{}, Files: paths, DragOperationsMask: 1}
+	for _, step := range []input.DispatchDragEventType{"dragEnter", "dragOver", "drop"} {
+		if _, err := chromedp.Call(b.ctx, input.DispatchDragEvent, input.DispatchDragEventParams{Type: step, X: 640, Y: 400, Data: data}); err != nil {
+			b.t.Fatal(err)
+		}
+	}
+}
+
+// ExpectBreaks lets connections break from now on, without failing the test.
+func (b *Page) ExpectBreaks() { b.expectsBreaks.Store(true) }
 
 // Download clicks what a selector names, and returns the file that the browser saves under a name.
 func (b *Page) Download(selector, name string) string {

@@ -291,7 +291,7 @@ func (s *Server) bounded(b bound, next http.Handler) http.Handler {
 }
 
 // methods are those that routes take.
-var methods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
+var methods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions}
 
 // noRoute answers for paths and methods there are not.
 func (s *Server) noRoute(w http.ResponseWriter, r *http.Request) {

@@ -313,4 +313,6 @@ type Policy struct {
 	Placement string `json:"placement,omitempty" doc:"spread: new nodes and their disks go to the emptiest hosts, the default. pack: they go to the fullest hosts that have room, so that others stay free; left out: it stays"`
 
 	NewPeers string `json:"newPeers,omitempty" doc:"allowed: hosts that join may become Raft peers, the default. barred: each is barred until an operator allows it; left out: it stays"`
+
+	LapseAfter string `json:"lapseAfter,omitempty" doc:"the roles of a person who has not logged in for so long lapse until the next login, 30d-2y; 0s: never, the default; left out: it stays"`
 }

@@ -35,6 +35,7 @@ const (
 	FindingCheck    = "check"    // the last check of a host has failed
 	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
 	FindingPeer     = "peer"     // a barred host that still votes, or that has lost raft.neverPeer
+	FindingLeft     = "left"     // runs stay booked although their person has left
 	FindingDiverged = "diverged" // Raft peers have different control states
 )
 

@@ -96,6 +96,7 @@ type Me struct {
 	Mail        string       `json:"mail,omitempty"`
 	Groups      []string     `json:"groups,omitempty" doc:"as the provider said at the last login"`
 	GroupsUntil time.Time    `json:"groupsUntil,omitzero" doc:"when the groups and their roles lapse, unless the person logs in before"`
+	Warning     string       `json:"warning,omitempty" doc:"for people: that the roles lapse soon by the site's policy, and what to do"`
 	Notes       []string     `json:"notes,omitempty" doc:"for people: what the provider has not said, and what follows from that"`
 	Operator    bool         `json:"operator,omitempty"`
 	Projects    []Membership `json:"projects,omitempty"`

@@ -76,8 +76,10 @@ type ProjectMember struct {
 	Added   ProjectRole `json:"added,omitempty" doc:"the role that the person was added with; absent if only a rule gives one"`
 	Group   string      `json:"group,omitempty" doc:"the group whose rule gives the role"`
 	Budgets []Budget    `json:"budgets,omitempty"`
-	Lapses  time.Time   `json:"lapses,omitzero" doc:"when the role by the group ends, unless the person logs in before"`
+	Lapses  time.Time   `json:"lapses,omitzero" doc:"when the role ends, unless the person logs in before"`
+	Lapsed  time.Time   `json:"lapsed,omitzero" doc:"since when the added role gives nothing; it counts again from the person's next login"`
 	Remains []Remainder `json:"remains,omitempty" doc:"only in the answer that removes the person or makes them a viewer: the access that vcn cannot end"`
+	Leaves  []Leftover  `json:"leaves,omitempty" doc:"in the same answer: their homes, clusters, series and runs in the project"`
 }
 
 // Remainder is a way in that a former member may still have.
@@ -90,6 +92,9 @@ type Remainder struct {
 
 // RoleText returns the role for people, with the group that gives it.
 func (m ProjectMember) RoleText() string {
+	if !m.Lapsed.IsZero() && m.Added != "" {
+		return string(m.Added) + " (lapsed until the next login)"
+	}
 	if m.Group != "" {
 		return fmt.Sprintf("%s (by group %s)", m.Role, m.Group)
 	}

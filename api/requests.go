@@ -223,6 +223,7 @@ func (p Policy) Validate() []FieldError {
 	c.system("os", p.OS)
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)
+	c.lapseAfter(p.LapseAfter)
 	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {
 		c.bad("placement", p.Placement, PlacementSpread+" or "+PlacementPack)
 	}

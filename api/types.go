@@ -341,6 +341,8 @@ type Token struct {
 	Role  ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics. Of an operator's: metrics, if it may only read the site's metrics"`
 	Maker string      `json:"maker,omitempty" doc:"id of the person who made it. It ends when that person loses the role that it takes to make it"`
 
+	Author string `json:"author,omitempty" doc:"id of the person who made it as an operator. It ends when that person is removed from the site"`
+
 	Person string `json:"person,omitempty" doc:"id of the person whose session it is. Kind, project and role then follow the roles of that person"`
 
 	Suspended string `json:"suspended,omitempty" doc:"only of the token that asks, if it is no session: why its project is suspended"`

@@ -56,6 +56,8 @@ func (c RowChange) accessChanges(now time.Time) []model.AccessChange {
 		return roleChange(model.Grant{Kind: model.GrantMember, Project: row.Project, Object: row.Person}, before.Role, after.Role)
 	case *model.Person:
 		return PersonAccessChanges(beforeAndAfter[model.Person](c))
+	case *model.PersonBar:
+		return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantLogin, Object: row.Person}, Narrows: c.After != nil}}
 	case *model.Project:
 		before, after := beforeAndAfter[model.Project](c)
 		if c.After == nil { // a removal lifts no restriction
@@ -100,7 +102,11 @@ func beforeAndAfter[T any](c RowChange) (before, after *T) {
 
 // PersonAccessChanges compares two versions of a person.
 func PersonAccessChanges(before, after *model.Person) []model.AccessChange {
-	return grantChanges(personGrants(before), personGrants(after))
+	changes := grantChanges(personGrants(before), personGrants(after))
+	if erased := after.ID == ""; !erased && before.HasLapsed() != after.HasLapsed() {
+		changes = append(changes, model.AccessChange{Grant: model.Grant{Kind: model.GrantRoles, Object: after.ID}, Narrows: after.HasLapsed()})
+	}
+	return changes
 }
 
 func personGrants(p *model.Person) (grants []model.Grant) {

@@ -70,6 +70,10 @@ func (t *tx) repeatRevocation(r model.Revocation) api.Difference {
 		return t.repeatBarOfNewPeers(r.Change.BarNewPeers)
 	case model.GrantSnapshotKey:
 		return t.replaceSnapshotKey(r.Change.SnapshotKey)
+	case model.GrantLogin:
+		return t.repeatRemoval(g.Object, r.Time)
+	case model.GrantRoles:
+		return t.repeatLapse(g.Object, r.Time)
 	case model.GrantOperator, model.GrantGroup, model.GrantMail, model.GrantProfileKey:
 		return t.revokeOfPerson(g)
 	case model.GrantProject, model.GrantMember, model.GrantGroupRule, model.GrantInvitation, model.GrantProjectShare, model.GrantProjectReach:

@@ -143,10 +143,10 @@ func (t *tx) erasePeople() {
 	}
 }
 
-func (t *tx) hasRole(p *model.Person) bool { return len(t.RolesOf(p.ID)) > 0 }
+func (t *tx) hasRole(p *model.Person) bool { return len(t.StandingsOf(p.ID)) > 0 }
 
 func (t *tx) hasCredentials(p *model.Person) bool {
-	return exists(scan(t.reader, tabTokens, "maker", key(p.ID))) ||
+	return len(t.TokensBy(p.ID)) > 0 ||
 		slices.ContainsFunc(all(scan(t.reader, tabSessions, "person", key(p.ID))), func(s *model.Session) bool { return s.Expires.After(t.now) })
 }
 

@@ -23,7 +23,10 @@ func movesAccounts(w write) bool {
 	switch now := w.row.(type) {
 	case *model.Person:
 		old, ok := w.old.(*model.Person)
-		return !ok || old.Account != now.Account || !slices.Equal(old.Keys, now.Keys) || !slices.Equal(old.Groups, now.Groups)
+		if !ok || old.HasLapsed() != now.HasLapsed() {
+			return true
+		}
+		return old.Account != now.Account || !slices.Equal(old.Keys, now.Keys) || !slices.Equal(old.Groups, now.Groups)
 	case *model.Reservation: // it was planned on an earlier state
 		old, ok := w.old.(*model.Reservation)
 		return now.SyncsMembers() && (!ok || !old.SyncsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))

@@ -92,7 +92,8 @@ func (f *FSM) SetWitness(witness func(Applied)) { f.witness = witness }
 // applied adds what a witness is told of a command that t has applied.
 func (t *tx) applied(out []Applied, cmd Command, entry []byte) []Applied {
 	a := Applied{Index: t.index, Time: t.now, Type: typeOf(cmd), Command: registry[typeOf(cmd)].name, Origin: originOf(entry), Reservation: t.result}
-	if a.Origin == (caller.Origin{}) && slices.Contains(routine, a.Type) {
+	isRoutine := a.Origin == (caller.Origin{}) && slices.Contains(routine, a.Type)
+	if isRoutine && !t.hasLapsedRoles() { // a restore must be able to repeat a lapse
 		return out
 	}
 	for _, w := range t.writes {

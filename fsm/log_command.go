@@ -124,6 +124,8 @@ const (
 	TypeRunEnd             Type = 110
 	TypeHostPeerSet        Type = 111
 	TypeHomeSet            Type = 112
+	TypePersonRemove       Type = 118
+	TypePersonAdmit        Type = 119
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -65,6 +65,7 @@ var dispensable = []string{
 	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
 	"fsm.Claims.ACR",                               // hosts check it only at the login; see SessionACR
 	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
+	"fsm.Token.Author", "fsm.Invitation.Author", // they outlast the operator who made them
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.Maintenance.SparesLater",                      // later bookings get a needless warning
 	"fsm.HostCordon.Maintenance",                       // the reason says it

@@ -145,6 +145,7 @@ const (
 
 	FileAccess    // a data volume records its last cluster, which bounds access to files; only a course has openings
 	homeMembers   // a home records whose account it is, and a member's account is named after that home
+	lastLogins    // a person's record has the time of the last login
 	PersonalHomes // a home records its person, and those of earlier releases get theirs
 	projectUIDs   // an account has one uid in its project
 	runsByID      // events name a run by its id, also those that warn of its volume's expiry

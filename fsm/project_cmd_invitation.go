@@ -110,7 +110,7 @@ func (t *tx) letIn(i *model.Invitation, s model.Session) (*model.Person, error) 
 	t.putPerson(p)
 	t.endSessions(p.ID)
 	s.Person = p.ID
-	return &p, t.addSession(s)
+	return &p, t.logIn(s)
 }
 
 // raiseMember gives a person a role in a project, unless they were added with a higher one.

@@ -53,7 +53,7 @@ func (c SessionBegin) apply(t *tx) error {
 		s.Person = PersonID(c.Claims.Issuer, c.Claims.Subject)
 		s.ACR = clip(c.Claims.ACR)
 		t.nameAccount(s.Person, c.Account)
-		return t.addSession(s)
+		return t.logIn(s)
 	}
 	from, ok := first[model.Session](t.reader, tabSessions, "id", key(c.From))
 	if !ok || !from.Expires.After(t.now) {
@@ -61,6 +61,15 @@ func (c SessionBegin) apply(t *tx) error {
 	}
 	s.Person, s.Expires, s.ACR = from.Person, from.Expires, from.ACR
 	return t.addSession(s)
+}
+
+// logIn begins the session of a login at the provider, or by an invitation.
+func (t *tx) logIn(s model.Session) error {
+	if err := cmp.Or(t.checkNotRemoved(s.Person, "login"), t.addSession(s)); err != nil {
+		return err
+	}
+	t.noteLogin(s.Person)
+	return nil
 }
 
 // believe writes claims into the row of their person. The profile stays. The groups count at least until the session ends.

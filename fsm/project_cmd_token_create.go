@@ -65,6 +65,9 @@ func (t *tx) addToken(k model.Token) error {
 	if !k.Kind.Allows(k.Role) {
 		return invalid("role %q of a %s token", k.Role, k.Kind)
 	}
+	if err := t.checkNotRemoved(k.Author, "the maker of the token"); err != nil {
+		return err
+	}
 	if !t.backed(&k) {
 		return fmt.Errorf("%w %s in project %s", ErrRole, k.MakerRole(), k.Project)
 	}

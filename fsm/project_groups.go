@@ -3,6 +3,7 @@ package fsm
 import (
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -52,6 +53,9 @@ func (t *tx) lapseGroups() {
 			}
 		}
 		p.Groups, p.Operator, p.GroupsUntil = nil, false, time.Time{}
+		if p.RolesUntil.After(t.now.Add(api.LapseNotice)) { // a warning was of the groups alone
+			p.LapseWarned = false
+		}
 		t.putPerson(p)
 	}
 }

@@ -61,8 +61,11 @@ func (t *tx) checkInvitation(i *model.Invitation) error {
 	if i.Maker != "" && t.Standing(i.Project, i.Maker).Role != api.RoleManager {
 		return fmt.Errorf("%w %s in project %s", ErrRole, api.RoleManager, i.Project)
 	}
-	if i.Provider {
-		return nil
+	if err := t.checkNotRemoved(i.Author, "the maker of the link"); err != nil || i.Provider {
+		return err
+	}
+	if err := t.checkNotRemoved(PersonID(api.IssuerInvited, i.Subject()), i.Subject()); err != nil {
+		return err
 	}
 	roles := all(scan[model.Member](t.reader, tabMembers, "person", key(PersonID(api.IssuerInvited, i.Subject()))))
 	switch {

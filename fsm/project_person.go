@@ -21,7 +21,7 @@ var _ = registerTable(tabPeople, schema[model.Person]{
 			return ""
 		}
 		return key(p.Account)
-	}}, {"due", personByLapse}},
+	}}, {"due", personByLapse}, {"lapse", personByRolesLapse}},
 	checks: []func(*View) error{(*View).checkConfined},
 })
 
@@ -51,8 +51,11 @@ func (t *tx) personOf(issuer, subject string) model.Person {
 // putPerson is how a login, an invitation and a profile write a person.
 func (t *tx) putPerson(p model.Person) { t.put(tabPeople, &p) }
 
-// mayJoin refuses a role outside the one project that a person can be in.
+// mayJoin refuses a role for a removed person, and one outside the one project that a person can be in.
 func (r reader) mayJoin(person, project string) error {
+	if _, barred := r.PersonBar(person); barred {
+		return fmt.Errorf("%s: %w", new(r.personOrID(person)).Shown(), ErrRemoved)
+	}
 	if p, ok := first[model.Person](r, tabPeople, "id", key(person)); ok && p.Only != "" && p.Only != project {
 		return fmt.Errorf("%s cannot join project %s: %w", p.Subject, project, ErrElsewhere)
 	}

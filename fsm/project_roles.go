@@ -14,6 +14,8 @@ import (
 //	Member                           somebody has added the person
 //	Project.Groups × Person.Groups   a rule names one of the person's groups
 //
+// None of them counts while Person.Lapsed is set.
+//
 // Many commands write these rows. reconcileRoles runs after each of them, so none can forget what
 // depends on a role.
 
@@ -21,6 +23,9 @@ import (
 func (r reader) RolesOf(person string) []model.Member {
 	added := list(scan[model.Member](r, tabMembers, "person", key(person)))
 	p, ok := first[model.Person](r, tabPeople, "id", key(person))
+	if ok && p.HasLapsed() {
+		return nil
+	}
 	if !ok || len(p.Groups) == 0 {
 		return added
 	}
@@ -47,6 +52,9 @@ func (v *View) RoleIn(project, person string) api.ProjectRole {
 func (t *tx) keepDefault(person string) {
 	p, ok := get[model.Person](t.reader, tabPeople, key(person))
 	if !ok || !t.has(stableDefaultProject) || t.Standing(p.Default, person).Role != "" {
+		return
+	}
+	if p.HasLapsed() { // the default comes back with the roles
 		return
 	}
 	only := ""

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -14,7 +15,7 @@ import (
 type Standing struct {
 	// Person has only an id, an issuer and a subject before the first login.
 	Person model.Person
-	Role   api.ProjectRole // empty if the person has none
+	Role   api.ProjectRole // empty if the person has none, or if it has lapsed
 	Added  model.Member    // zero if nobody has added the person
 	Group  string          // whose rule gives the role; empty if Added does
 }
@@ -30,6 +31,10 @@ func (r reader) Standing(project, person string) (s Standing) {
 		return s
 	}
 	s.Person = *p
+	if p.HasLapsed() {
+		s.Role = ""
+		return s
+	}
 	if row, ok := r.project(project); ok {
 		if rule, ok := row.RuleFor(p); ok && !s.Role.Includes(rule.Role) {
 			s.Role, s.Group = rule.Role, rule.Group
@@ -38,8 +43,8 @@ func (r reader) Standing(project, person string) (s Standing) {
 	return s
 }
 
-// Roster returns everybody who has a role in a project, by subject. If the project has rules, it
-// reads all people.
+// Roster returns everybody who has a role in a project, also a lapsed one, by subject. If the project has
+// rules, it reads all people.
 func (r reader) Roster(project string) []Standing {
 	ids := map[string]bool{}
 	for m := range scan[model.Member](r, tabMembers, "id", key(project)) {
@@ -70,8 +75,19 @@ func (s Standing) Shown() api.ProjectMember {
 	p := s.Person
 	m := api.ProjectMember{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Name, Mail: p.Mail, Known: !p.Created.IsZero(),
 		Account: p.Account, Keys: len(p.Keys), Role: s.Role, Added: s.Added.Role, Group: s.Group, Budgets: s.Added.Budgets}
-	if s.Group != "" {
-		m.Lapses = p.GroupsUntil
-	}
+	m.Lapses, m.Lapsed = s.Lapses(), p.Lapsed
 	return m
+}
+
+// Lapses returns when the role ends without a login; zero if it does not.
+func (s Standing) Lapses() time.Time {
+	switch {
+	case s.Role == "":
+		return time.Time{}
+	case s.Group == "":
+		return s.Person.RolesUntil
+	case s.Person.RolesUntil.IsZero():
+		return s.Person.GroupsUntil
+	}
+	return model.Earliest(s.Person.GroupsUntil, s.Person.RolesUntil)
 }

@@ -206,6 +206,7 @@ func (h *history) login(*rapid.T) {
 			h.do(c)
 		}
 	}
+	h.do(rapid.SampledFrom([]Command{PersonAdmit{Person: person}, PersonAdmit{Person: person}, PersonRemove{Person: person}}).Draw(h.rt, "bar"))
 }
 
 func TestGroupsOfAnOlderLoginLapseCountedFromTheUpgrade(t *testing.T) {

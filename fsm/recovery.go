@@ -28,7 +28,7 @@ var allowedInRecovery = []Type{
 	TypeGroupFounded, TypeRecoveryNote, TypeRecoveryAllow, TypeRecoveryMerge, TypeRecoveryEnd,
 	TypeHostRegister, TypeHostStatusSet, TypeHostReport, TypeHostCopyRefused, TypeHostPinSet, TypeFormed, TypeRollsRegister,
 	TypeTokenCreate, TypeTokenRevoke, TypeSessionBegin, TypeSessionEnd, TypeMemberSet, TypeProjectSet,
-	TypeSnapshotKeySet, TypeRotationStep, TypeAccessRevoke,
+	TypeSnapshotKeySet, TypeRotationStep, TypeAccessRevoke, TypePersonRemove,
 }
 
 // recoveryState is the part of stateRow that exists only in recovery. It is replaced, and never changed.
@@ -153,6 +153,8 @@ func (RecoveryEnd) apply(t *tx) error {
 	t.dropBegunShutdowns()
 	t.postponeExpiries()
 	t.restartIdleTimes()
+	t.postponeLapses(t.state.Gap.From)
+	t.endMergedAccounts()
 	t.state.Recovery = nil
 	t.endAccessCheck()
 	t.event("", "", "recovery.ended", "the restored state is merged with what the hosts knew, and takes changes again")

@@ -51,6 +51,8 @@ type Policy struct {
 	Pack bool `json:",omitzero"`
 	// BarNewPeers bars each host that joins from the Raft group.
 	BarNewPeers bool `json:",omitzero"`
+	// LapseAfter is how long roles count without a login; 0 is for ever.
+	LapseAfter time.Duration `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

@@ -29,6 +29,7 @@ func (ClockAdvance) apply(t *tx) error {
 	}
 	t.expire()
 	t.lapseGroups()
+	t.lapseRoles()
 	t.expireData()
 	t.ageLedger()
 	t.ageRefusals()

@@ -26,6 +26,7 @@ func (OutageNote) apply(t *tx) error {
 		api.FormatDuration(length.Round(time.Minute)), t.before.Format(time.RFC3339), t.now.Format(time.RFC3339))
 	t.refundSince(t.before)
 	t.restartIdleTimes()
+	t.postponeLapses(t.before)
 	if length > model.LongOutage {
 		t.postponeExpiries()
 	}

@@ -85,6 +85,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("freshImages %s: want 0s or %s-%s", p.FreshImages, api.FreshMin, api.FreshMax)
 	case p.IdleAfter != 0 && (p.IdleAfter < api.IdleAfterMin || p.IdleAfter > api.IdleAfterMax):
 		return invalid("idleAfter %s: want 0s or %s-%s", p.IdleAfter, api.IdleAfterMin, api.IdleAfterMax)
+	case p.LapseAfter != 0 && (p.LapseAfter < api.LapseAfterMin || p.LapseAfter > api.LapseAfterMax):
+		return invalid("lapseAfter %s: want 0s or %s-%s", p.LapseAfter, api.LapseAfterMin, api.LapseAfterMax)
 	case p.KeepDeleted < 0 || p.KeepDeleted > api.KeepDeletedMax:
 		return invalid("keepDeleted %s: want 0s-%s", p.KeepDeleted, api.KeepDeletedMax)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
@@ -98,6 +100,9 @@ func (c PolicySet) apply(t *tx) error {
 	m.Policy = p
 	if t.put(tabMeta, &m); p.IdleAfter != old.Policy.IdleAfter {
 		t.withdrawIdleWarnings()
+	}
+	if p.LapseAfter != old.Policy.LapseAfter {
+		t.restartLapses()
 	}
 	text := "the operator's policy was changed"
 	if t.has(policyEventsListChanges) {
@@ -128,6 +133,7 @@ func (p Policy) changes(now Policy) string {
 	note("dataBytes", api.Quantity(p.DataBytes).String(), api.Quantity(now.DataBytes).String())
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
+	note("lapseAfter", api.FormatDuration(p.LapseAfter), api.FormatDuration(now.LapseAfter))
 	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
 	note("placement", p.Placement(), now.Placement())
 	note("newPeers", p.NewPeers(), now.NewPeers())

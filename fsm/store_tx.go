@@ -197,10 +197,13 @@ func (t *tx) event(reservation, host, kind, format string, args ...any) {
 
 // eventOf does the same for something that belongs to a project and to no reservation.
 func (t *tx) eventOf(project, reservation, host, kind, format string, args ...any) {
-	t.put(tabEvents, &model.Event{
-		Index: t.index, Sub: t.sub, Time: t.now, Project: project,
-		Reservation: reservation, Host: host, Kind: kind, Message: fmt.Sprintf(format, args...),
-	})
+	t.addEvent(model.Event{Project: project, Reservation: reservation, Host: host, Kind: kind}, format, args...)
+}
+
+// addEvent gives an event its place and its message, and records it.
+func (t *tx) addEvent(e model.Event, format string, args ...any) {
+	e.Index, e.Sub, e.Time, e.Message = t.index, t.sub, t.now, fmt.Sprintf(format, args...)
+	t.put(tabEvents, &e)
 	t.sub++
 	t.state.Events++
 	for t.state.Events > t.eventsMax {

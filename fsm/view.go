@@ -461,6 +461,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 	v.transferDeadlines(sooner)
 	v.censusDeadline(sooner)
 	v.groupsDeadline(sooner)
+	tellFirst(scan(v.reader, tabPeople, "lapse", ""), lapseDue, sooner)
 	v.erasureDeadlines(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)

@@ -71,7 +71,7 @@ func rank(a fsm.Applied, c fsm.RowChange) int {
 		return unlisted
 	case *model.Host, *fsm.Meta, *model.Forgotten, *model.PeerBar:
 		return ofSite
-	case *model.Project:
+	case *model.Project, *model.PersonBar:
 		return subject
 	case *model.Reservation:
 		if a.Reservation != nil && a.Reservation.ID == r.ID {

@@ -32,9 +32,10 @@ var (
 	// personalPaths matches the parts of an api.Identity. The trail outlives the time for which they are kept.
 	personalPaths = regexp.MustCompile(`(^|\.)(person|left\[.*\])\.(name|login|mail|number)$`)
 	// randomNames are fields that look like secrets and are none. All other text passes api.Hide.
-	randomNames = []string{"ID", "Owner", "Course", "Person", "Digest", "Recipe", "First"}
+	randomNames = []string{"ID", "Owner", "Course", "Person", "Author", "Digest", "Recipe", "First"}
 	// bookkeeping are fields that say nothing to an auditor, or what others say too.
-	bookkeeping = []string{"Modified", "Created", "Since", "Phases", "Conditions", "Periods", "Notices", "Recipes", "Requested", "Offers", "Lag"}
+	bookkeeping = []string{"Modified", "Created", "Since", "Phases", "Conditions", "Periods", "Notices", "Recipes", "Requested", "Offers", "Lag",
+		"LastLogin", "RolesUntil", "LapseWarned"}
 )
 
 // secretFields remembers the answers of secretNames, which is slow. Its keys are names of struct fields, so they are few.

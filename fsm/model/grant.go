@@ -21,6 +21,8 @@ const (
 	GrantHome        GrantKind = "home"         // the id of a data volume
 
 	// The object is a person.
+	GrantLogin      GrantKind = "login" // the person is not removed from the site
+	GrantRoles      GrantKind = "roles" // they have not lapsed
 	GrantOperator   GrantKind = "operator"
 	GrantGroup      GrantKind = "group"       // its name
 	GrantMail       GrantKind = "mail"        // the digest of the verified address

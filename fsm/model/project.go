@@ -62,6 +62,8 @@ type Token struct {
 	Role api.ProjectRole `json:",omitempty"`
 	// Maker is the person who made it, or who made the token that made it. It is empty if an operator did.
 	Maker string `json:",omitempty"`
+	// Author is that person if an operator did. The token rests on no role of theirs, and ends with their removal.
+	Author string `json:",omitempty"`
 }
 
 // MakerRole returns the role that a person needs to make a token.
@@ -80,7 +82,7 @@ func (k Token) Shown() api.Token {
 	if k.Kind == api.TokenProject {
 		k.Role = cmp.Or(k.Role, api.RoleMember)
 	}
-	return api.Token{ID: k.ID, Kind: k.Kind, Project: k.Project, Note: k.Note, Created: k.Created, Expires: k.Expires, Role: k.Role, Maker: k.Maker}
+	return api.Token{ID: k.ID, Kind: k.Kind, Project: k.Project, Note: k.Note, Created: k.Created, Expires: k.Expires, Role: k.Role, Maker: k.Maker, Author: k.Author}
 }
 
 // Asking is what a request for approval tells the operator.
@@ -116,6 +118,7 @@ type Invitation struct {
 	Again    bool   `json:",omitempty"` // that person exists, and keeps roles and profile
 	Operator bool   `json:",omitempty"` // an operator made the link
 	Maker    string `json:",omitempty"` // the manager with whose role it ends
+	Author   string `json:",omitempty"` // as that of a Token
 	Shown    string `json:",omitempty"` // the name as it was typed
 	Hash     []byte
 	By       string
@@ -156,10 +159,16 @@ type Person struct {
 	Account string   `json:",omitempty"`
 	Keys    []string `json:",omitempty"`
 	Created time.Time
+	// LastLogin is zero until the first login in log format 9.
+	LastLogin time.Time `json:",omitzero"`
+	// RolesUntil is when all roles lapse by the site's policy, and Lapsed when they did; see fsm/project_lapse.go.
+	RolesUntil  time.Time `json:",omitzero"`
+	LapseWarned bool      `json:",omitempty"`
+	Lapsed      time.Time `json:",omitzero"`
 }
 
 // Shown returns how people call a person.
-func (p *Person) Shown() string { return cmp.Or(p.Name, p.Mail, p.Subject) }
+func (p *Person) Shown() string { return cmp.Or(p.Name, p.Mail, p.Subject, p.ID) }
 
 // Session is a token of a person. It has no rights of its own: those of the person count.
 type Session struct {

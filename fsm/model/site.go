@@ -28,6 +28,7 @@ type Event struct {
 	Project     string `json:",omitempty"` // of a data volume; else that of the reservation
 	Reservation string
 	Host        string
+	Person      string `json:",omitempty"` // of the events "person.…"
 	Kind        string
 	Message     string
 }

@@ -57,6 +57,7 @@ const (
 	ChangePools    Action = "pool.change"
 	SetPolicy      Action = "policy.set"
 	ManageProjects Action = "project.manage" // create, change, suspend, remove; the default limits
+	ManagePeople   Action = "person.manage"  // list everybody; remove people from the site, and admit them again
 	SaveSnapshot   Action = "snapshot.save"  // the whole state with all secrets
 	Join           Action = "host.join"
 )
@@ -84,7 +85,7 @@ var (
 	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
 		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume, ManageHomes}
-	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, SaveSnapshot}
+	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, ManagePeople, SaveSnapshot}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.

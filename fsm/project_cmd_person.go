@@ -1,0 +1,181 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// PersonRemove takes all access from a person, and deletes no data. The provider may still vouch for the person, so
+// a bar refuses their logins until PersonAdmit. A second removal ends the accounts that lists have made since.
+type PersonRemove struct {
+	Person string
+	By     string `json:",omitempty"` // for people
+}
+
+// PersonAdmit lets a removed person log in again. It gives no role back.
+type PersonAdmit struct {
+	Person string
+	By     string `json:",omitempty"` // for people
+}
+
+// Refusals around removed people.
+var (
+	ErrRemoved      = errors.New("an operator has removed this person from the site")
+	ErrLastOperator = errors.New("no other operator, and no other operator's token, would be left")
+)
+
+const tabPersonBars table[model.PersonBar] = "personbars"
+
+var _ = registerTable(tabPersonBars, schema[model.PersonBar]{
+	place: 41, since: 8,
+	id:     func(b *model.PersonBar) string { return key(b.Person) },
+	checks: []func(*View) error{(*View).checkPersonBars},
+})
+
+var (
+	_ = register[PersonRemove](TypePersonRemove)
+	_ = register[PersonAdmit](TypePersonAdmit)
+)
+
+// PersonBar returns the bar of a removed person.
+func (r reader) PersonBar(person string) (model.PersonBar, bool) {
+	return get(r, tabPersonBars, key(person))
+}
+
+// PersonBars returns the bars of all removed people, by id.
+func (v *View) PersonBars() []model.PersonBar { return list(scan(v.reader, tabPersonBars, "id", "")) }
+
+// checkNotRemoved returns ErrRemoved for a removed person. name is how the error calls them.
+func (r reader) checkNotRemoved(person, name string) error {
+	if _, barred := r.PersonBar(person); barred {
+		return fmt.Errorf("%s: %w", name, ErrRemoved)
+	}
+	return nil
+}
+
+func (c PersonRemove) apply(t *tx) error {
+	if !validID(c.Person) {
+		return invalid("person %.100q", c.Person)
+	}
+	hadOperator := t.hasOperator()
+	p := t.personOrID(c.Person)
+	t.removePerson(p, t.now, by("removed from the site", c.By))
+	if hadOperator && !t.hasOperator() {
+		return ErrLastOperator
+	}
+	t.personEvent(p.ID, "person.removed", "%s was %s", p.Shown(), by("removed from the site", c.By))
+	return nil
+}
+
+func (c PersonAdmit) apply(t *tx) error {
+	bar, barred := t.PersonBar(c.Person)
+	if !barred {
+		return nil // repeated
+	}
+	t.del(tabPersonBars, &bar)
+	p := t.personOrID(c.Person)
+	t.personEvent(p.ID, "person.admitted", "%s was %s", p.Shown(), by("allowed to log in again", c.By))
+	return nil
+}
+
+// hasOperator reports whether some person or valid token has all rights of an operator.
+func (t *tx) hasOperator() bool {
+	for k := range scan(t.reader, tabTokens, "id", "") {
+		if k.Operates() && k.Expires.After(t.now) {
+			return true
+		}
+	}
+	for p := range scan(t.reader, tabPeople, "id", "") {
+		if p.Operator {
+			return true
+		}
+	}
+	return false
+}
+
+// removePerson bars a person as of a time, and ends all that lets them in. how is for events. The profile stays: its
+// keys open nothing without a role, and show which other accounts still have them.
+func (t *tx) removePerson(p model.Person, since time.Time, how string) {
+	if _, barred := t.PersonBar(p.ID); !barred {
+		t.put(tabPersonBars, &model.PersonBar{Person: p.ID, Since: since})
+	}
+	t.tellOfBookings(&p, "has left the site")
+	for _, s := range t.StandingsOf(p.ID) {
+		if s.Added.Role != "" {
+			t.del(tabMembers, &s.Added)
+		}
+		t.eventOf(s.Project, "", "", "member.removed", "project %s: %s was %s", s.Project, p.Shown(), how)
+	}
+	for _, k := range t.TokensBy(p.ID) {
+		t.del(tabTokens, &k)
+		t.eventOf(k.Project, "", "", "token.revoked", "%s token %s has ended: the person who made it has left the site", k.Kind, k.ID)
+	}
+	for _, i := range t.InvitationsOf(&p) {
+		t.del(tabInvitations, &i)
+		t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s has ended: %s has left the site", i.Name, i.Project, p.Shown())
+	}
+	t.endSessions(p.ID)
+	t.endAccounts(&p)
+	if _, known := get(t.reader, tabPeople, key(p.ID)); known {
+		p.Groups, p.Operator, p.GroupsUntil = nil, false, time.Time{}
+		t.putPerson(p)
+		t.keepPerson(p.ID)
+	}
+}
+
+// endAccounts removes a person's accounts and one-time codes; reconcileLinks ends their links. It includes the
+// reservations that are over, because openings and new dates take their accounts from those.
+func (t *tx) endAccounts(p *model.Person) {
+	isTheirs := func(k model.Code) bool { return p.HasAddress(k.Person.Mail) }
+	for _, stored := range all(scan(t.reader, tabReservations, "id", "")) {
+		if !slices.ContainsFunc(stored.Spec.Users, p.Holds) && !slices.ContainsFunc(stored.Codes, isTheirs) {
+			continue
+		}
+		old, _ := t.reservation(stored.ID) // to save one may settle another
+		r := clone(old)
+		r.Spec.Users, _ = without(r.Spec.Users, p.Holds)
+		r.Codes, _ = without(r.Codes, isTheirs)
+		if news := accountNews(old, r); r.Placed() && len(news) > 0 {
+			t.event(r.ID, "", "accounts.changed", "%s: a person has left the site: %s", r.Name, strings.Join(news, ", "))
+		}
+		t.saveNarrowed(old, r)
+	}
+}
+
+// repeatRemoval removes a person again whom a lost entry has removed at a time.
+func (t *tx) repeatRemoval(person string, at time.Time) (none api.Difference) {
+	if _, barred := t.PersonBar(person); barred || !validID(person) {
+		return none
+	}
+	p := t.personOrID(person)
+	t.removePerson(p, at, "removed from the site before the restore")
+	return repetition("person", "", p.Shown(), "the person was removed from the site")
+}
+
+// endMergedAccounts ends the accounts that a merge has brought back, from hosts that have not heard of a removal.
+func (t *tx) endMergedAccounts() {
+	for _, bar := range all(scan(t.reader, tabPersonBars, "id", "")) {
+		if bar.Since.After(t.state.Gap.From) {
+			t.endAccounts(new(t.personOrID(bar.Person)))
+		}
+	}
+}
+
+func (v *View) checkPersonBars() error {
+	for _, bar := range v.PersonBars() {
+		p := v.personOrID(bar.Person)
+		if p.Operator || len(v.StandingsOf(p.ID)) > 0 {
+			return fmt.Errorf("the removed person %s has a role", p.ID)
+		}
+		if len(v.TokensBy(p.ID))+len(v.SessionsOf(p.ID)) > 0 {
+			return fmt.Errorf("the removed person %s has a token or a session", p.ID)
+		}
+	}
+	return nil
+}

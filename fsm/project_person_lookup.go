@@ -1,0 +1,170 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// This file finds what a person has at the site.
+
+// AllPeople returns, by id, everybody who has logged in, was added to a project, or was removed. Those without a
+// record of their own have no time Created.
+func (v *View) AllPeople() []model.Person {
+	ids := map[string]bool{}
+	for p := range v.EachPerson() {
+		ids[p.ID] = true
+	}
+	for m := range scan(v.reader, tabMembers, "id", "") {
+		ids[m.Person] = true
+	}
+	for _, bar := range v.PersonBars() {
+		ids[bar.Person] = true
+	}
+	var people []model.Person
+	for _, id := range slices.Sorted(maps.Keys(ids)) {
+		people = append(people, v.personOrID(id))
+	}
+	return people
+}
+
+// personOrID returns the record of a person. Without one it returns the id, with the subject if a member's row has it.
+func (r reader) personOrID(id string) model.Person {
+	if p, known := get(r, tabPeople, key(id)); known {
+		return p
+	}
+	for m := range scan(r, tabMembers, "person", key(id)) {
+		return model.Person{ID: id, Issuer: m.Issuer, Subject: m.Subject}
+	}
+	return model.Person{ID: id}
+}
+
+// ProjectStanding is a standing with its project.
+type ProjectStanding struct {
+	Project string
+	Standing
+}
+
+// StandingsOf returns what a person is in each of their projects, by project. Lapsed roles are among them.
+func (r reader) StandingsOf(person string) (standings []ProjectStanding) {
+	roles := r.RolesOf(person)
+	if len(roles) == 0 {
+		roles = list(scan(r, tabMembers, "person", key(person)))
+	}
+	for _, m := range roles {
+		standings = append(standings, ProjectStanding{m.Project, r.Standing(m.Project, person)})
+	}
+	return standings
+}
+
+// SessionsOf returns the sessions of a person, the oldest first. Some may have expired.
+func (r reader) SessionsOf(person string) []model.Session {
+	return list(scan(r, tabSessions, "person", key(person)))
+}
+
+// LastLogin returns when a person has last logged in; zero if that is unknown. For the logins at release 0.5 and
+// earlier it asks the sessions that are left.
+func (v *View) LastLogin(p *model.Person) time.Time {
+	last := p.LastLogin
+	if last.IsZero() {
+		for _, s := range v.SessionsOf(p.ID) {
+			last = s.Created
+		}
+	}
+	return last
+}
+
+// TokensBy returns the tokens that a person has made, also as an operator. Some may have expired.
+func (r reader) TokensBy(person string) (tokens []model.Token) {
+	for k := range scan(r, tabTokens, "id", "") {
+		if k.MadeBy(person) {
+			tokens = append(tokens, *k)
+		}
+	}
+	return tokens
+}
+
+// InvitationsOf returns the unused invitations that a person has made, and those that are for the person.
+func (r reader) InvitationsOf(p *model.Person) (invitations []model.Invitation) {
+	for i := range scan(r, tabInvitations, "id", "") {
+		made := i.Maker == p.ID || i.Author == p.ID
+		letsIn := !i.Provider && PersonID(api.IssuerInvited, i.Subject()) == p.ID
+		if made || letsIn || p.HasAddress(i.Name) {
+			invitations = append(invitations, *i)
+		}
+	}
+	return invitations
+}
+
+// Booked is a cluster that is not over, or all such dates of a series. Its reservations are constants.
+type Booked struct {
+	Name  string
+	Dates []*model.Reservation // the earliest first
+}
+
+// Next returns the first of the dates.
+func (b Booked) Next() *model.Reservation { return b.Dates[0] }
+
+// BookedBy returns what a person has booked, also with a token of theirs, and the runs that need their account.
+func (r reader) BookedBy(p *model.Person) []Booked {
+	owners := []string{p.ID}
+	for _, k := range r.TokensBy(p.ID) {
+		owners = append(owners, k.ID)
+	}
+	return r.BookedWhere(func(res *model.Reservation) bool {
+		if res.Spec.Run != nil {
+			if u, ok := res.Account(res.Spec.Run.User); ok && p.Holds(u) {
+				return true
+			}
+		}
+		return !res.OnDemand() && slices.Contains(owners, res.Owner)
+	})
+}
+
+// BookedWhere groups the reservations that match and have not begun to end, by project and name.
+func (r reader) BookedWhere(matches func(*model.Reservation) bool) (booked []Booked) {
+	byCourse := map[string][]*model.Reservation{}
+	for res := range scan(r, tabReservations, "name", "") {
+		if res.TakesCodes() && matches(res) {
+			byCourse[res.Course()] = append(byCourse[res.Course()], res)
+		}
+	}
+	for _, course := range slices.Sorted(maps.Keys(byCourse)) {
+		dates := byCourse[course]
+		slices.SortStableFunc(dates, func(a, b *model.Reservation) int { return a.Start.Compare(b.Start) })
+		series, _ := get(r, tabSeries, key(course))
+		booked = append(booked, Booked{cmp.Or(series.Name, dates[0].Name), dates})
+	}
+	slices.SortStableFunc(booked, func(a, b Booked) int {
+		return cmp.Or(strings.Compare(a.Next().Project, b.Next().Project), strings.Compare(a.Name, b.Name))
+	})
+	return booked
+}
+
+// OwnHomes returns the data volumes that are a person's homes, by project and name.
+func (v *View) OwnHomes(person string) []model.DataVolume {
+	return slices.DeleteFunc(v.DataVolumes(""), func(d model.DataVolume) bool { return d.Person != person || !d.Named() })
+}
+
+// tellOfBookings tells the project, and whoever gets a cluster's messages, that it stays booked without its person.
+// what says what has become of the person. Viewers see the event, so it names nobody.
+func (t *tx) tellOfBookings(p *model.Person, what string) {
+	for _, b := range t.BookedBy(p) {
+		r, end := b.Next(), "release"
+		if r.Series != "" {
+			end = "series cancel"
+		}
+		t.event(r.ID, "", "reservation.person_left", "%s stays booked, and the person who booked or runs it %s. If nobody needs it: vcnctl %s %s --project %s",
+			b.Name, what, end, b.Name, r.Project)
+	}
+}
+
+// personEvent records an event of the site that is about a person.
+func (t *tx) personEvent(person, kind, format string, args ...any) {
+	t.addEvent(model.Event{Person: person, Kind: kind}, format, args...)
+}

@@ -71,7 +71,8 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 	if err != nil {
 		return api.Token{}, err
 	}
-	row.Project, row.Note, row.Maker = req.Project, req.Note, c.personBehind(who)
+	row.Project, row.Note = req.Project, req.Note
+	row.Maker, row.Author = c.personBehind(who), c.authorBehind(who)
 	if req.Role != api.RoleMember { // older hosts know no roles, and their tokens are members
 		row.Role = req.Role
 	}

@@ -34,6 +34,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	i := model.Invitation{Project: project, Name: req.Name, Again: req.Again, Provider: provider && !req.Again, Hash: api.HashToken(code),
 		Operator: who.May(caller.ManageMembers, caller.Site), By: who.Name, Expires: c.now().Add(invitationLife).Truncate(time.Second)}
 	i.Maker, i.Shown = c.personBehind(who), strings.Join(strings.FieldsFunc(typed, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
+	i.Author = c.authorBehind(who)
 	if !req.Again {
 		i.Role = cmp.Or(req.Role, api.RoleMember)
 	}

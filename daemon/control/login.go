@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
+	"net/http"
 	"time"
 
 	"vcn/api"
@@ -23,6 +24,10 @@ func (c *Control) LogIn(ctx context.Context, claims fsm.Claims, life time.Durati
 	}
 	s.Expires = c.now().Add(life)
 	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, Claims: &claims, Account: c.freeAccount(fsm.PersonID(claims.Issuer, claims.Subject), claims.Name, claims.Mail)})
+	if errors.Is(err, fsm.ErrRemoved) {
+		return "", &api.Problem{Status: http.StatusForbidden, Title: http.StatusText(http.StatusForbidden), Code: api.CodeForbidden,
+			Detail: "an operator has removed you from this site", Next: "if that is a mistake, tell the operator your subject: " + claims.Subject}
+	}
 	if errors.Is(err, fsm.ErrInvalid) {
 		return "", refuse(api.CodeConflict, "vcn cannot keep what the provider says of you: "+err.Error(), "tell the operator")
 	}

@@ -39,7 +39,7 @@ func (c *Control) SetMember(ctx context.Context, who caller.Caller, project stri
 	if !sameMember(m, had) {
 		_, err = c.apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
 	}
-	return c.memberAfter(project, v.Standing(project, p.ID)), memberProblem(err)
+	return c.memberAfter(v, project, p.ID), memberProblem(err)
 }
 
 // RemoveMember removes a person who was added to a project. It returns the role that a rule still gives them.
@@ -66,19 +66,22 @@ func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, 
 		return api.ProjectMember{}, ownBudget()
 	}
 	_, err := c.apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
-	return c.memberAfter(project, s), memberProblem(err)
+	return c.memberAfter(v, project, s.Person.ID), memberProblem(err)
 }
 
 // memberAfter shows a person after a change. If it has taken their accounts, it adds what remains.
-func (c *Control) memberAfter(project string, was fsm.Standing) api.ProjectMember {
+func (c *Control) memberAfter(before *fsm.View, project, person string) api.ProjectMember {
 	v := c.cfg.State.View()
-	now := v.Standing(project, was.Person.ID)
-	if now.Role == "" {
+	was, now := before.Standing(project, person), v.Standing(project, person)
+	if roleEver(now) == "" {
 		now.Person = was.Person
 	}
 	m := now.Shown()
-	if m.Known && was.Role.Includes(api.RoleMember) && !now.Role.Includes(api.RoleMember) {
-		m.Remains = remainders(v, project, was)
+	if m.Known && roleEver(was).Includes(api.RoleMember) && !roleEver(now).Includes(api.RoleMember) {
+		m.Leaves = slices.DeleteFunc(belongings(before, &was.Person), func(l api.Leftover) bool { return l.Project != project })
+		for _, l := range remainders(v, project, was) {
+			m.Remains = append(m.Remains, api.Remainder{Kind: l.Kind, Of: l.Of, Names: l.Names, Text: l.Text})
+		}
 	}
 	return m
 }
@@ -97,6 +100,10 @@ func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Memb
 		p, err := c.bySubject(v, m.Issuer, m.Subject)
 		if err != nil {
 			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
+		}
+		if _, removed := v.PersonBar(p.ID); removed {
+			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject,
+				Want: "nobody who was removed from the site; leave the person out, or run vcnctl person admit " + p.ID}})
 		}
 		members = append(members, model.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
 	}

@@ -12,20 +12,27 @@ import (
 
 // remainderTexts say of each kind what remains, and how to end it.
 var remainderTexts = map[string]string{
-	"accounts": "accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one: vcnctl user remove OF ACCOUNT",
-	"links":    "they could read the personal links (NAMES). Replace them: vcnctl user links OF ACCOUNT --replace",
-	"codes":    "they may know the one-time codes (NAMES). End them: vcnctl user remove OF ACCOUNT",
-	"notify":   "its messages may go to them. Check where they go: vcnctl show OF",
+	"home":    "their home stays. To give it to somebody else: vcnctl volume hand-over OF --to PERSON --project PROJECT",
+	"cluster": "their cluster stays (NAMES). To end it: vcnctl release OF --project PROJECT",
+	"series":  "their series stays booked (NAMES). To end it: vcnctl series cancel OF --project PROJECT",
+	"runs":    "their runs stay booked (NAMES), and fail if their account is gone. To end them: vcnctl series cancel OF --project PROJECT",
+	"manager": "the project has no other manager. Name one: vcnctl member add WHO --role manager --project PROJECT",
+
+	"keys":     "these accounts have a key of theirs (NAMES). Give each other keys, or remove it: vcnctl user remove OF ACCOUNT --project PROJECT",
+	"accounts": "accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one: vcnctl user remove OF ACCOUNT --project PROJECT",
+	"links":    "they could read the personal links (NAMES). Replace them: vcnctl user links OF ACCOUNT --replace --project PROJECT",
+	"codes":    "they may know the one-time codes (NAMES). End them: vcnctl user remove OF ACCOUNT --project PROJECT",
+	"notify":   "its messages may go to them. Check where they go: vcnctl show OF --project PROJECT",
 	"root":     "they could be root there, and what root has set up stays. If you do not trust them, install the cluster anew",
 	"tokens":   "they may know tokens that others made (NAMES). End them: vcnctl token revoke ID",
-	"invited":  "they may have kept the login of people whom a manager invited (NAMES). End it: vcnctl member invite NAME --again",
+	"invited":  "they may have kept the login of people whom a manager invited (NAMES). End it: vcnctl member invite NAME --again --project PROJECT",
 }
 
 // remainderNamesMax bounds the names in the text of a remainder.
 const remainderNamesMax = 8
 
 // remainders returns the ways into a project that a former member may still have.
-func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Remainder) {
+func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Leftover) {
 	p, found := was.Person, map[[2]string][]string{}
 	note := func(of, kind string, names ...string) {
 		found[[2]string{of, kind}] = append(found[[2]string{of, kind}], names...)
@@ -61,18 +68,28 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Remain
 		}
 	}
 	for _, s := range v.Roster(project) {
-		if was.Role == api.RoleManager && s.Person.Only != "" && s.Person.ID != p.ID {
+		if roleEver(was) == api.RoleManager && s.Person.Only != "" && s.Person.ID != p.ID {
 			note(project, "invited", s.Person.Shown())
 		}
 	}
 	for _, at := range slices.SortedFunc(maps.Keys(found), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		r := api.Remainder{Of: at[0], Kind: at[1], Names: slices.Compact(slices.Sorted(slices.Values(found[at])))}
-		names := strings.Join(r.Names[:min(len(r.Names), remainderNamesMax)], ", ")
-		if more := len(r.Names) - remainderNamesMax; more > 0 {
-			names += fmt.Sprintf(" and %d more", more)
-		}
-		r.Text = r.Of + ": " + strings.NewReplacer("NAMES", names, "OF", r.Of).Replace(remainderTexts[r.Kind])
-		out = append(out, r)
+		out = append(out, remainder(at[1], project, at[0], slices.Compact(slices.Sorted(slices.Values(found[at])))))
 	}
 	return out
+}
+
+func remainder(kind, project, of string, names []string) api.Leftover {
+	return api.Leftover{Kind: kind, Project: project, Of: of, Names: names, Text: remainderText(kind, project, of, someNames(names))}
+}
+
+func remainderText(kind, project, of, names string) string {
+	return of + ": " + strings.NewReplacer("NAMES", names, "OF", of, "PROJECT", project).Replace(remainderTexts[kind])
+}
+
+func someNames(names []string) string {
+	text := strings.Join(names[:min(len(names), remainderNamesMax)], ", ")
+	if more := len(names) - remainderNamesMax; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }

@@ -17,7 +17,7 @@ func (c *Control) Policy() api.Policy {
 	return api.Policy{HoldMax: api.FormatDuration(p.HoldMax), HoldsMax: p.HoldsMax, ParkMax: api.FormatDuration(p.ParkMax),
 		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages),
 		OS: cmp.Or(p.OS, api.OSDebian12), Limits: p.Limits, IdleAfter: api.FormatDuration(p.IdleAfter), KeepDeleted: api.FormatDuration(p.KeepDeleted),
-		Placement: p.Placement(), NewPeers: p.NewPeers()}
+		Placement: p.Placement(), NewPeers: p.NewPeers(), LapseAfter: api.FormatDuration(p.LapseAfter)}
 }
 
 // SetPolicy replaces the operator's policy.
@@ -34,9 +34,10 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	fresh, _ := api.ParseDuration(cmp.Or(p.FreshImages, "0s"))
 	idle, _ := api.ParseDuration(cmp.Or(p.IdleAfter, "0s"))
 	keep, _ := api.ParseDuration(cmp.Or(p.KeepDeleted, c.Policy().KeepDeleted)) // released clients do not send it
+	lapse, _ := api.ParseDuration(cmp.Or(p.LapseAfter, c.Policy().LapseAfter))
 	pack := cmp.Or(p.Placement, c.Policy().Placement) == api.PlacementPack
 	barNew := cmp.Or(p.NewPeers, c.Policy().NewPeers) == api.NewPeersBarred
-	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack, BarNewPeers: barNew,
+	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack, BarNewPeers: barNew, LapseAfter: lapse,
 		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS, Limits: p.Limits, IdleAfter: idle, KeepDeleted: keep}, By: who.Name})
 	if errors.Is(err, fsm.ErrInvalid) {
 		return api.Invalid(reasonOf(err), nil)

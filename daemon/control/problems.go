@@ -97,6 +97,8 @@ func problem(err error) error {
 			p.Kind = api.CauseWaitlistFull
 		}
 		return p
+	case errors.Is(err, fsm.ErrRemoved):
+		return advise(api.CodeConflict, stateSays(err), wording.Run("an operator can let them in again", "person admit PERSON"))
 	case errors.Is(err, fsm.ErrRole):
 		return refuse(api.CodeConflict, reasonOf(err), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrBuilds):

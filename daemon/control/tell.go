@@ -61,7 +61,7 @@ var told = map[string]bool{
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
 	diskLost: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
-	"reservation.recovered": true, "run.finished": true,
+	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
 }
 
@@ -111,7 +111,7 @@ func (t *tellTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	}
 	if t.page == nil {
 		events := v.Events(t.seen, tellPage, "")
-		t.page = &tellings{last: events[len(events)-1].Index, all: messagesOf(v, events), until: time.Now().Add(tellWait)}
+		t.page = &tellings{last: events[len(events)-1].Index, all: t.c.messagesOf(v, events), until: time.Now().Add(tellWait)}
 	}
 	p, again := t.page, Next{Rest: tellPace}
 	pending := func(m Telling) bool { return t.c.cfg.Notifier.Pending(m.ID) }
@@ -172,11 +172,16 @@ func joinLosses(page []model.Event) (out []model.Event) {
 	return out
 }
 
-// messagesOf returns a message for each event that an owner wants to know.
-func messagesOf(v *fsm.View, events []model.Event) (out []Telling) {
+func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
+
+// messagesOf returns a message for each event that an owner wants to know, or that a person must know.
+func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) {
 	for _, e := range joinLosses(events) {
+		if m, ok := c.lapseMessage(v, e); ok {
+			out = append(out, m)
+		}
 		if r := wanted(v, e); r != nil {
-			out = append(out, Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
+			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
 				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
 		}
 	}

@@ -72,27 +72,7 @@ func (o accountOwner) owns(r *model.Reservation, u api.User) bool {
 	case u.Member != "":
 		return o.member != nil && o.member(r.Project, u.Member)
 	}
-	return o.mail != "" && sameAddress(o.mail, u.Person.Mail)
-}
-
-// sameAddress compares mail addresses without the case of ASCII letters. strings.EqualFold would also
-// take the Kelvin sign for a k, and so give one person the accounts of another.
-func sameAddress(a, b string) bool {
-	lower := func(c byte) byte {
-		if 'A' <= c && c <= 'Z' {
-			return c + 'a' - 'A'
-		}
-		return c
-	}
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range len(a) {
-		if lower(a[i]) != lower(b[i]) {
-			return false
-		}
-	}
-	return true
+	return o.mail != "" && model.SameAddress(o.mail, u.Person.Mail)
 }
 
 // checkNotSuspended refuses the people of a suspended project's courses. The reason is the project's own matter.

@@ -69,7 +69,7 @@ func (s loginRoutes) registerLogin() {
 	addJSON(s, repeats(always, open("beginLogin", http.MethodPost, "/provider", "Begin a login at the site's provider",
 		"The pages call this. 424: the provider does not answer.", 200, http.StatusFailedDependency)), s.beginLogin)
 	addJSON(s, repeats(never, open("finishLogin", http.MethodPost, "/provider/finish", "Finish a login at the site's provider",
-		"The answer is a session: a token with the rights that the person has at each request. 403: the site demands a second factor, and the provider has confirmed none.",
+		"The answer is a session: a token with the rights that the person has at each request. 403: the site demands a second factor, and the provider has confirmed none; or an operator has removed the person.",
 		201, http.StatusFailedDependency)), s.finishLogin)
 	addJSON(s, repeats(always, open("pollDevice", http.MethodPost, "/device", "Ask whether a person has confirmed the login of a program",
 		"vcnctl login calls this every two seconds. The hosts do not remember the request.", 200)), s.pollDevice)

@@ -71,6 +71,7 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	r = r.WithContext(caller.WithTrace(r.Context(), trace))
 	_, pattern := s.local.Handler(r)
 	op := s.routes[pattern]
+	warn(w, lapseWarning(s.cfg.State.View(), who))
 	if op != nil && r.Method == http.MethodPost && slices.Contains(makingActions, actionOf(op)) && who.Sees(caller.Site) {
 		project, _ := s.aimOf(who, op.Path, FindIn{}, body)
 		warn(w, newProjectWarning(s.cfg.State.View(), cmp.Or(project, who.Project)))

@@ -38,6 +38,7 @@ type Control interface {
 	erasureControl
 	projectControl
 	memberControl
+	personControl
 	approvalControl
 	wasteControl
 	imageControl
@@ -94,6 +95,7 @@ func (s *Server) registerOperations(c Control) {
 	poolRoutes{s, c}.registerPools()
 	projectRoutes{s, c}.registerProjects()
 	memberRoutes{s, c}.registerMembers()
+	personRoutes{s, c}.registerPeople()
 	caRoutes{s, c}.registerCA()
 	tokenRoutes{s, c}.registerTokens()
 	snapshotRoutes{s, c}.registerSnapshots()

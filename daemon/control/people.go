@@ -1,0 +1,141 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+	"vcn/internal/spelling"
+)
+
+// candidatesMax bounds the people that a refusal proposes.
+const candidatesMax = 8
+
+// People returns everybody who has logged in, was added to a project, or was removed, by name.
+func (c *Control) People() (people []api.Person) {
+	v := c.cfg.State.View()
+	for _, p := range v.AllPeople() {
+		people = append(people, showPerson(v, &p))
+	}
+	slices.SortStableFunc(people, func(a, b api.Person) int { return cmp.Compare(strings.ToLower(a.Shown()), strings.ToLower(b.Shown())) })
+	return people
+}
+
+// Person returns the person whom a text names, with all that they have.
+func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, error) {
+	v := c.cfg.State.View()
+	p, err := c.findPerson(v, text)
+	if err != nil {
+		return api.PersonDetail{}, err
+	}
+	detail := c.personDetail(v, &p)
+	// Anybody can put a colleague's public key into the own profile, and would learn where that one has accounts.
+	detail.KeysIn = slices.DeleteFunc(detail.KeysIn, func(a api.PersonAccount) bool { return !who.May(caller.ReadPeople, a.Project) })
+	return detail, nil
+}
+
+// RemovePerson takes all access from a person. With dryRun it does that to a copy of the state.
+func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error) {
+	before := c.cfg.State.View()
+	p, err := c.findPerson(before, text)
+	if err != nil {
+		return api.PersonRemoval{}, err
+	}
+	cmd, trial := fsm.PersonRemove{Person: p.ID, By: who.Name}, before.DryRun()
+	if err = trial.Apply(cmd, c.now()); !dryRun {
+		_, err = c.apply(ctx, cmd)
+	}
+	switch {
+	case errors.Is(err, fsm.ErrLastOperator):
+		return api.PersonRemoval{}, refuse(api.CodeConflict, p.Shown()+" is not removed: "+fsm.ErrLastOperator.Error(),
+			"let another operator log in first, or make a token that is nobody's: run vcnd token as root on a voter")
+	case errors.Is(err, fsm.ErrFormat):
+		return api.PersonRemoval{}, advise(api.CodeConflict, "people can be removed from the site once all hosts run release 0.6",
+			wording.Run("until then, remove them from each project", "member remove"))
+	case err != nil:
+		return api.PersonRemoval{}, problem(err)
+	}
+	return api.PersonRemoval{DryRun: dryRun, Person: c.personDetail(before, &p), Leaves: remaindersAtSite(before, trial.View(), &p)}, nil
+}
+
+// AdmitPerson lets a removed person log in again. For anybody else it writes nothing.
+func (c *Control) AdmitPerson(ctx context.Context, who caller.Caller, text string) (api.Person, error) {
+	v := c.cfg.State.View()
+	p, err := c.findPerson(v, text)
+	if _, removed := v.PersonBar(p.ID); removed {
+		_, err = c.apply(ctx, fsm.PersonAdmit{Person: p.ID, By: who.Name})
+	}
+	return showPerson(c.cfg.State.View(), &p), problem(err)
+}
+
+// findPerson returns the one person whom a text names. An id or a subject comes before what people choose themselves.
+func (c *Control) findPerson(v *fsm.View, text string) (model.Person, error) {
+	// The bar of somebody whose record is erased has only the id that follows from the subject.
+	ids := []string{text, fsm.PersonID(c.cfg.Issuer, text), fsm.PersonID(api.IssuerInvited, text)}
+	isNamed := func(name string) bool { return strings.EqualFold(name, text) }
+	var identified, named, similar []model.Person
+	for _, p := range v.AllPeople() {
+		switch names := namesOf(&p); {
+		case slices.Contains(ids, p.ID), text != "" && p.Subject == text:
+			identified = append(identified, p)
+		case slices.ContainsFunc(names, isNamed):
+			named = append(named, p)
+		case resembles(text, names):
+			similar = append(similar, p)
+		}
+	}
+	found := identified
+	if len(found) == 0 {
+		found = named
+	}
+	switch len(found) {
+	case 0:
+		p := advise(api.CodeNotFound, fmt.Sprintf("nobody is known as %.100q", text), wording.Listed("person list"))
+		p.Reasons = candidates(similar, "did you mean %s?")
+		return model.Person{}, p
+	case 1:
+		return found[0], nil
+	}
+	p := refuse(api.CodeConflict, fmt.Sprintf("%d people are known as %.100q", len(found), text), "name one by the id")
+	p.Reasons = candidates(found, "%s")
+	return model.Person{}, p
+}
+
+func namesOf(p *model.Person) []string {
+	return slices.DeleteFunc([]string{p.Account, p.Mail, p.Name, p.Subject}, func(name string) bool { return name == "" })
+}
+
+// resembles reports whether a text is a part of some name, or nearly that name.
+func resembles(text string, names []string) bool {
+	isPart := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(text)) }
+	return slices.ContainsFunc(names, isPart) || spelling.Nearest(text, names) != ""
+}
+
+// candidates describes each of some people in a format, so that they can be told apart.
+func candidates(people []model.Person, format string) (lines []string) {
+	for _, p := range people[:min(len(people), candidatesMax)] {
+		lines = append(lines, fmt.Sprintf(format, fmt.Sprintf("%s (%s)", p.ID, strings.Join(slices.Compact(namesOf(&p)), ", "))))
+	}
+	if more := len(people) - candidatesMax; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return lines
+}
+
+// authorBehind returns the person who is behind a caller whose rights rest on no role in a project. It is empty if
+// that is not known.
+func (c *Control) authorBehind(who caller.Caller) string {
+	if c.personBehind(who) != "" {
+		return ""
+	}
+	own, _ := c.cfg.State.View().TokenByID(who.Token)
+	return cmp.Or(who.Person, own.Author)
+}

@@ -103,6 +103,7 @@ func Examine(s Sight) Report {
 	e.unknownVolumes()
 	e.reservations()
 	e.bookings()
+	e.findRunsWithoutPerson()
 	e.behind()
 	e.findFailedReboot()
 	e.findPendingKernels()

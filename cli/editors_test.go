@@ -70,7 +70,7 @@ var editors = []struct {
 		{"--data-bytes 1TB", "dataBytes", "--data-bytes 0"}, {"--fresh-images 1week", "freshImages", "--fresh-images 0"}, {"--os debian-13", "os", "--os debian-12"},
 		{"--limits iops=500", "iops", "--limits="}, {"--limits diskRate=1GB", "diskRate", "--limits diskRate=0"},
 		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},
-		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}}},
+		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}, {"--lapse-after 180d", "lapseAfter", "--lapse-after 0"}}},
 	{"change", "mine", "show mine", specFields, "--zone --deadline --remove --dry-run --allow-data-loss --wait --no-wait --wait-timeout", append([]edit{
 		{"--start 2026-12-01T10:00", "start|end", "--start 2026-12-01T09:00"}, {"--for 9h", "end", "--end 2026-12-01T18:00"}}, dateEdits...)},
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--keep-homes-as kept", "keepHomes", "--keep-homes-as="}}},
@@ -98,7 +98,7 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	context add, cp, doctor, events, extend, grow, host check, host cordon, host drain, host forget, host install, host maintenance, host reboot, host uncordon,
 	files collect, files copy, files download, files hand-out, files rename, host pprof, host peer allow, host peer bar, host peer only, job cancel, job list, job output, job start,
 	image build, image import, image packages, image remove, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
-	node console, node reinstall, node restart, node start, node stop, open, package search, park, pool add, pool remove, pool retire, pool set, price set,
+	node console, node reinstall, node restart, node start, node stop, open, package search, park, person remove, pool add, pool remove, pool retire, pool set, price set,
 	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series open, shrink, simulate,
 	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,
 	volume adopt, volume backups, volume cancel, volume clone, volume create, volume delete, volume discard, volume erase, volume list, volume move,

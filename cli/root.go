@@ -119,7 +119,7 @@ var allTasks = []task{
 	}},
 	{"Operate the site", []commandMaker{
 		site.StatusCommand, site.DoctorCommand, site.HostCommand, site.UpgradeCommand, site.SnapshotCommand,
-		site.PolicyCommand, site.PriceCommand, site.PoolCommand, site.LeaseCommand, site.CACommand, site.WasteCommand, simcmd.Command,
+		site.PolicyCommand, project.PersonCommand, site.PriceCommand, site.PoolCommand, site.LeaseCommand, site.CACommand, site.WasteCommand, simcmd.Command,
 	}},
 }
 

@@ -131,7 +131,7 @@ func (a *App) Note(format string, args ...any) {
 
 // warnOnce notes a host's warning, which a preview and its booking both get.
 func (a *App) warnOnce(text string) {
-	a.NoteOnce("warning: " + text)
+	a.NoteOnce("warning: " + a.InReaderZone(text))
 }
 
 // NoteOnce is Note for code that may run several times in one command.

@@ -106,8 +106,8 @@ func memberRemoveCommand(a *app.App) *cobra.Command {
 		Use: "remove WHO", Short: "Remove a person from a project (managers)",
 		Long: `Removes a person from a project. Within seconds their accounts in its clusters end, with
 their sessions and jobs; their homes stay. The tokens and invitations that they made end,
-too. The clusters that they booked stay with the project. The answer lists the access that
-vcn cannot end. At a terminal the command asks first.
+too. The clusters that they booked stay with the project. The answer lists their homes and
+bookings, and the access that vcn cannot end. At a terminal the command asks first.
 
 ` + whoLong,
 		Example: app.Examples("She has left", "vcnctl member remove ana@example.org --project physics"),
@@ -141,6 +141,12 @@ vcn cannot end. At a terminal the command asks first.
 }
 
 func showRemains(a *app.App, m api.ProjectMember) {
+	if len(m.Leaves) > 0 {
+		fmt.Fprintln(a.Stdout, "They leave behind:")
+	}
+	for _, l := range m.Leaves {
+		fmt.Fprintln(a.Stdout, "  "+app.Printable(l.Text))
+	}
 	if len(m.Remains) > 0 {
 		fmt.Fprintln(a.Stdout, "vcn cannot end the following:")
 	}

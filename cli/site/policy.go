@@ -51,14 +51,18 @@ func showPolicy(a *app.App, p api.Policy) {
 	if d, err := api.ParseDuration(p.KeepDeleted); err == nil && d > 0 {
 		deleted = p.KeepDeleted
 	}
+	lapse := "never"
+	if d, err := api.ParseDuration(p.LapseAfter); err == nil && d > 0 {
+		lapse = "after " + p.LapseAfter
+	}
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
-		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers)
+		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -67,6 +71,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
 			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
 			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
+			"People who have not logged in for half a year lose their roles", "vcnctl policy set --lapse-after 180d",
 			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
 			"Fill few hosts, so that others are free for a reboot", "vcnctl policy set --placement pack",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
@@ -87,6 +92,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	app.LengthVar(fl, &given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
 	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
 	fl.StringVar(&given.NewPeers, "new-peers", "", "whether hosts that join may become Raft peers: allowed or barred")
+	app.LengthVar(fl, &given.LapseAfter, "lapse-after", "", "time without a login after which a person's roles lapse until the next one, 30d-2y; 0s: never")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	return c
 }
@@ -99,7 +105,7 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers")
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
@@ -132,6 +138,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
 		"placement":    func() { p.Placement = given.Placement },
 		"new-peers":    func() { p.NewPeers = given.NewPeers },
+		"lapse-after":  func() { p.LapseAfter = given.LapseAfter },
 		"os":           func() { p.OS = given.OS },
 		"limits":       func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {

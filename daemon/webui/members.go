@@ -29,7 +29,7 @@ func (s *Server) changeMember(do func(r *http.Request, v *visit, project string)
 		switch m, err := do(r, v, r.PathValue("name")); {
 		case err != nil:
 			return s.showProject(w, r, v, problemOf(err))
-		case len(m.Remains) > 0:
+		case len(m.Remains)+len(m.Leaves) > 0:
 			return s.show(w, v, "member-remains", "What remains", "projects", remainsBody{m, back})
 		}
 		http.Redirect(w, r, back, http.StatusSeeOther)

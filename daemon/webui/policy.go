@@ -39,6 +39,7 @@ func policyFields(p *api.Policy) policyBody {
 	return policyBody{
 		length("idleAfter", "Warn idle clusters after", "they are parked later; 0s: never", &p.IdleAfter),
 		length("keepDeleted", "Keep deleted data for", "up to 90d", &p.KeepDeleted),
+		length("lapseAfter", "Let roles lapse after", "without a login, 30d to 2y; 0s: never", &p.LapseAfter),
 		length("freshImages", "Build images anew after", "0s: never", &p.FreshImages),
 		length("parkMax", "Longest parking", "up to 1y", &p.ParkMax),
 		length("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax),

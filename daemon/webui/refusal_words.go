@@ -47,6 +47,7 @@ var remedyPages = []struct {
 }{
 	{[]string{"list", "show", "watch", "change", "release", "resume", "node list", "user"}, remedyPage{"/clusters", "Clusters"}},
 	{[]string{"when"}, remedyPage{"/calendar", "Calendar"}},
+	{[]string{"person"}, remedyPage{"/people", "People"}},
 	{[]string{"project", "member", "whoami"}, remedyPage{"/projects", "Projects"}},
 	{[]string{"approval"}, remedyPage{"/approvals", "Approvals"}},
 	{[]string{"host list", "status"}, remedyPage{"/hosts", "Hosts"}},

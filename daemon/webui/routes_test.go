@@ -40,6 +40,7 @@ var withoutPage = map[string]string{
 	"GET /v1/leases":                     "it serves to debug the network; the page of the hosts shows what is free of each pool",
 	"POST /v1/login/device":              "vcnctl asks it while a person confirms on /login/device",
 	"GET /v1/offers/{id}":                "the list has all that a page shows of one",
+	"GET /v1/people/self":                "the overview and the profile show people what they have",
 	"POST /v1/roll-checks":               "the page of rolls adds a roll, which checks the same",
 	"POST /v1/pools":                     "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
 	"POST /v1/pools/retire":              "pools change together with the site's network, by vcnctl; the page of the hosts shows them",

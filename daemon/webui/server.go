@@ -86,6 +86,7 @@ func (s *Server) routes() http.Handler {
 	s.imageRoutes(pages)
 	s.projectRoutes(pages)
 	s.memberRoutes(pages)
+	s.personRoutes(pages)
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
 	s.courseRoutes(pages)

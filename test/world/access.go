@@ -36,6 +36,7 @@ const (
 	suspendedProject denialKind = "suspended project"
 	revokedToken     denialKind = "revoked token"
 	removedMember    denialKind = "removed member of"
+	removedPerson    denialKind = "removed person of"
 	removedAccount   denialKind = "removed account of"
 )
 
@@ -68,6 +69,9 @@ func (a *access) sendManager() {
 	requests := []func(context.Context, *control.Control) error{a.toggleProject, a.toggleCluster, a.toggleSuspension, a.replaceToken, a.removeAccount}
 	if w.staffed {
 		requests = append(requests, a.moveBen)
+	}
+	if w.staffed && w.log.view.Format() >= formatRemovesPeople {
+		requests = append(requests, a.toggleBensRemoval)
 	}
 	w.operator("change access", pick(w, requests))
 }
@@ -193,6 +197,8 @@ func (d denial) brokenIn(v *fsm.View) bool {
 		return v.HasProject(d.id) && p.Suspended == ""
 	case removedMember:
 		return benIsMember(v)
+	case removedPerson:
+		return benIsMember(v) || benCanLogIn(v)
 	case removedAccount:
 		return live && r.HasAccount(mallory.Name)
 	default:
@@ -215,6 +221,8 @@ func (a *access) checkAssignment(old, as *model.Assignment) (err error) {
 			switch d.kind {
 			case closedProject, closedCluster:
 				broken = n.Frontend && isOpen(c.Closed)
+			case removedPerson:
+				broken = hasUser(c, "ben")
 			case removedAccount:
 				broken = hasUser(c, mallory.Name)
 			case removedMember: // his account goes a moment later; see accountDebts

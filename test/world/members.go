@@ -19,13 +19,39 @@ var benID = fsm.PersonID(worldIssuer, "ben")
 
 // introduceBen writes the login and the profile of ben.
 func (w *World) introduceBen(at time.Time) {
-	w.mustApply(fsm.SessionBegin{Session: model.Session{ID: api.SessionPrefix + "ben", Hash: make([]byte, 32), Expires: at.Add(time.Hour)},
-		Claims: &fsm.Claims{Issuer: worldIssuer, Subject: "ben"}}, at)
+	w.mustApply(loginOfBen("first", at), at)
 	w.mustApply(fsm.ProfileSet{Person: benID, Account: "ben", Keys: []string{aliceKey}}, at)
 }
 
-// moveBen makes ben a member. If he is one, he leaves or becomes a viewer.
+var bensClaims = fsm.Claims{Issuer: worldIssuer, Subject: "ben", Mail: "ben@example.org"}
+
+func loginOfBen(session string, at time.Time) fsm.SessionBegin {
+	return fsm.SessionBegin{Session: model.Session{ID: api.SessionPrefix + session, Hash: make([]byte, 32), Expires: at.Add(time.Hour)}, Claims: &bensClaims}
+}
+
+// benCanLogIn tries a login on a copy of the state. The provider always vouches for him.
+func benCanLogIn(v *fsm.View) bool {
+	return v.DryRun().Apply(loginOfBen("trial", v.Clock()), v.Clock()) == nil
+}
+
+// toggleBensRemoval has the operator remove ben from the site, or let him in again.
+func (a *access) toggleBensRemoval(ctx context.Context, c *control.Control) error {
+	return a.toggleDenial(denial{removedPerson, "studio"}, func(removed bool) (err error) {
+		if removed {
+			_, err = c.RemovePerson(ctx, operator(), benID, false)
+		} else {
+			_, err = c.AdmitPerson(ctx, operator(), benID)
+		}
+		return err
+	})
+}
+
+// moveBen makes ben a member. If he is one, he leaves or becomes a viewer. If he was removed from the site, he is
+// let in again.
 func (a *access) moveBen(ctx context.Context, c *control.Control) error {
+	if a.denials[denial{removedPerson, "studio"}] != 0 {
+		return a.toggleBensRemoval(ctx, c)
+	}
 	leaves := benIsMember(a.w.log.view)
 	return a.setDenial(denial{removedMember, "studio"}, leaves, func() (err error) {
 		switch {

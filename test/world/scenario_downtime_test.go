@@ -96,6 +96,7 @@ func TestRestoreGivesNoAccessBack(t *testing.T) {
 		suspendedProject: (*access).toggleSuspension,
 		revokedToken:     (*access).replaceToken,
 		removedMember:    (*access).moveBen,
+		removedPerson:    (*access).toggleBensRemoval,
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			playScenario(t, func(s *scenario) {

@@ -26,6 +26,9 @@ const formatAllFeatures = 7
 // formatRecovers is the first log format in which outages and restores do not count against data.
 const formatRecovers = 8
 
+// formatRemovesPeople is the first log format in which people are removed from the site.
+const formatRemovesPeople = 9
+
 // olderFormats leaves out this program's own format, from which there is nothing to upgrade.
 var olderFormats = slices.DeleteFunc(slices.Clone(releasedFormats), func(f byte) bool { return f == fsm.FormatReads })
 

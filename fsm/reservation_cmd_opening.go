@@ -99,7 +99,7 @@ func (t *tx) joinCourse(r *model.Reservation) error {
 	if !t.has(FileAccess) {
 		return nil
 	}
-	if !c.Last().IsDate() {
+	if !c.HasOpenings() {
 		return fmt.Errorf("%s is no course: %w", c.Last().Name, ErrState)
 	}
 	return t.checkReachOnDemand(r)

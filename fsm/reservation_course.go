@@ -90,6 +90,16 @@ func (v *View) Openings() iter.Seq[*model.Reservation] {
 // Last returns the last date of a course that is known.
 func (c Course) Last() *model.Reservation { return c.Current[len(c.Current)-1] }
 
+// HasOpenings reports whether it is opened with the accounts of its dates. Otherwise each member has only access to files.
+// A single cluster with a class list has openings, so that its teacher can collect the work after its end.
+func (c Course) HasOpenings() bool {
+	if len(c.Dates) == 0 {
+		return false
+	}
+	onPersonalHome := c.Homes != nil && c.Homes.Person != ""
+	return c.Last().IsDate() || c.Last().HasStudents() && !onPersonalHome
+}
+
 // Until returns when the time after the last date is over.
 func (c Course) Until() time.Time {
 	end := c.Last().Over()

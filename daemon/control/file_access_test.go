@@ -350,3 +350,17 @@ func TestVolumesOfTheFifthReleaseAreClosedUnlessTheirLastClusterIsKnown(t *testi
 		})
 	}
 }
+
+func TestASingleClusterWithAClassListIsOpenedWithItsStudents(t *testing.T) {
+	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
+		spec := s.spec("workshop")
+		spec.Users[2] = api.User{Name: "lena", Link: true, Person: api.Identity{Name: "Lena Berg"}}
+		date, err := s.Control.Reserve(t.Context(), s.ana, spec)
+		s.must(err)
+		s.pass(10 * time.Second)
+		s.release(date.ID)
+		if r, err := s.Control.Open(t.Context(), date.ID, "", true); err != nil || !r.HasAccount("lena") {
+			t.Errorf("the teacher cannot collect lena's work: %v", err)
+		}
+	})
+}

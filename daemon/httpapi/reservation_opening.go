@@ -22,7 +22,7 @@ func (s linkRoutes) registerOpenings() {
 	course, refusals := api.PathCourses+"/{id}", []int{http.StatusNotFound, http.StatusConflict}
 	add(s, repeats(always, operation("openCourse", http.MethodPost, course+"/open", "Book the frontend of a course with its homes, from now on",
 		"The opening is prolonged while it is used, and ends when it is idle or a date needs the homes. If a date or an opening runs, the answer is that one. "+
-			"A course is a series, or a cluster whose access was set. For any other cluster the answer is access to files, as that of openVolume, with the caller's account alone. "+
+			"A course is a series, a cluster with a class list, or one whose access was set. For any other cluster the answer is access to files, as that of openVolume, with the caller's account alone. "+
 			"A token without a person gets the account of the cluster's run, or else its first one.",
 		200, caller.Book, refusals...)), s.openCourse)
 	add(s, repeats(always, operation("openWorkspace", http.MethodPost, api.PathWorkspaces+"/{id}/open", "Open the course of a workspace",

@@ -87,7 +87,7 @@ func withTransfers(err error, v *fsm.View, open []*model.Reservation) error {
 // fsm.FileAccess they are the openings of clusters that are no course.
 func fileAccessesFor(v *fsm.View, a Ask) (out []*model.Reservation) {
 	for o := range v.Openings() {
-		if course := v.Course(o.Opens); len(course.Dates) > 0 && course.Last().IsDate() {
+		if v.Course(o.Opens).HasOpenings() {
 			continue
 		}
 		project, mounts := volumesWanted(v, a)
@@ -121,7 +121,7 @@ func volumesWanted(v *fsm.View, ask Ask) (project string, mounts []api.VolumeMou
 	case *Resume:
 		r, _ = v.Reservation(a.ID)
 	case *Opening:
-		if c := v.Course(a.Course); c.Homes != nil && c.Last().IsDate() {
+		if c := v.Course(a.Course); c.Homes != nil && c.HasOpenings() {
 			return c.Homes.Project, []api.VolumeMount{{Name: c.Homes.Name}}
 		}
 	case *Change:

@@ -24,6 +24,14 @@ func (r *Reservation) OnDemand() bool { return r.Opens != "" || r.IsFileAccess()
 // IsDate reports whether the reservation belongs to a course: it is in a series, or has hours for its people.
 func (r *Reservation) IsDate() bool { return r.Series != "" || r.Access != Access{} }
 
+// HasStudents reports whether a list of people has given the reservation an account without sudo that is no member's.
+func (r *Reservation) HasStudents() bool {
+	return slices.ContainsFunc(r.Spec.Users, func(u api.User) bool {
+		isListed := u.Person != api.Identity{} && u.Member == ""
+		return isListed && !u.Admin
+	})
+}
+
 // MountOf returns where a reservation has a data volume of its project.
 func (r *Reservation) MountOf(v *DataVolume) (api.VolumeMount, bool) {
 	mounts := r.Mounts()

@@ -73,10 +73,13 @@ func TestDailyWorkInABrowser(t *testing.T) {
 func loginPage() string { return "https://" + bed.Hosts[len(bed.Hosts)-1].API() + "/login" }
 
 func logIn(t *testing.T, b browser.Tab) {
-	token := must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e")
+	logInWith(b, must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e").Secret)
+}
+
+func logInWith(b browser.Tab, secret string) {
 	b.Until(`document.readyState === "complete" && document.querySelector("#token")`)
 	b.Click("#token")
-	b.Type(token.Secret + "\r")
+	b.Type(secret + "\r")
 	b.Until(`document.readyState === "complete" && document.querySelector("nav")`)
 }
 

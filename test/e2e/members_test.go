@@ -45,25 +45,32 @@ func (l *life) memberLeaves(t *testing.T) {
 
 // inviteMia makes a member of the project e2e, and returns her key and her session.
 func inviteMia(t *testing.T) (login, *client.Client) {
-	mia := newLogin(t)
+	mia, secret := inviteMember(t, "mia")
+	return mia, clientWith(t, secret)
+}
+
+// inviteMember makes a member of the project e2e with a profile, and returns the key and the secret of the session.
+func inviteMember(t *testing.T, name string) (login, string) {
+	member := newLogin(t)
 	ctl(t, "project", "change", "e2e", "--description", "tests") // only a project with a record invites
-	invited := must[api.Invitation](t, "member", "invite", "mia", "--project", "e2e")
+	invited := must[api.Invitation](t, "member", "invite", name, "--project", "e2e")
 	_, code, _ := strings.Cut(invited.Path, "code=")
-	ca, _ := saved(t)
-	as := func(token string) *client.Client {
-		c, err := client.New(client.Config{Hosts: []string{"https://" + bed.Hosts[0].API()}, CA: ca, Token: token})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
-		return c
-	}
-	session, err := as("").AcceptInvitation(bounded(t, askMax), code)
+	session, err := clientWith(t, "").AcceptInvitation(bounded(t, askMax), code)
 	if err == nil {
-		_, err = as(session.Secret).SetProfile(bounded(t, askMax), api.Profile{Account: "mia", Keys: []string{mia.pub}})
+		_, err = clientWith(t, session.Secret).SetProfile(bounded(t, askMax), api.Profile{Account: name, Keys: []string{member.pub}})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return mia, as(session.Secret)
+	return member, session.Secret
+}
+
+func clientWith(t *testing.T, token string) *client.Client {
+	ca, _ := saved(t)
+	c, err := client.New(client.Config{Hosts: []string{"https://" + bed.Hosts[0].API()}, CA: ca, Token: token})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
 }

@@ -164,6 +164,23 @@ func TestAMemberWhoComesBackToAClusterGetsTheHomeThere(t *testing.T) {
 	w.wantUIDs(id, "ada 2001, ann 2002, ann-2 2003")
 }
 
+func TestAllMembersGetTheNamesOfTheirProfilesBeforeTheUpgrade(t *testing.T) {
+	w := formed(t).inFormat(formatFifthRelease)
+	w.enrol("ann", "ben")
+	id := w.bookFor("ada ann=ann", day)
+	w.setAccounts(id, "ada")
+	w.rename("ann", "anna")
+	w.rename("ben", "ann")
+	r := w.get(id)
+	c := unchanged(&r)
+	c.Spec.AllMembers = true
+	w.must(c)
+	w.must(AccountsFollow{ID: id})
+	if r = w.get(id); !r.HasAccount("anna") || !r.HasAccount("ann") {
+		t.Errorf("a host of release 0.5 has other accounts than %v", r.Spec.Users)
+	}
+}
+
 func TestTheUpgradeTakesTheUIDsThatAVolumeHas(t *testing.T) {
 	w := beforeUpgrade(t)
 	w.teach(accountsOf("old")...)

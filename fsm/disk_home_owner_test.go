@@ -105,6 +105,14 @@ func TestEarlyHomesGetTheirPeopleAtTheUpgradeAndStayReadable(t *testing.T) {
 	w.wantHomes("", false, "home-ben", "home-dirs", "home", "home-alind")
 }
 
+func TestAnUpgradeToTheFifthReleaseGivesNoHomeAPerson(t *testing.T) {
+	w := formed(t).inFormat(formatFourthRelease)
+	w.makeVolume(VolumeCreate{Name: "home-anna", Owner: w.member("anna")})
+	w.format = formatFifthRelease
+	w.must(FormatRaise{})
+	w.wantHomes("", false, "home-anna")
+}
+
 func TestARepeatedChangeOfAHomeKeepsItsPersonAndSharesNothing(t *testing.T) {
 	w := formed(t)
 	anna, ben := w.member("anna"), w.member("ben")

@@ -165,18 +165,15 @@ func TestAMemberWhoComesBackToAClusterGetsTheHomeThere(t *testing.T) {
 }
 
 func TestAllMembersGetTheNamesOfTheirProfilesBeforeTheUpgrade(t *testing.T) {
-	w := formed(t).inFormat(formatFifthRelease)
-	w.enrol("ann", "ben")
-	id := w.bookFor("ada ann=ann", day)
-	w.setAccounts(id, "ada")
-	w.rename("ann", "anna")
-	w.rename("ben", "ann")
-	r := w.get(id)
-	c := unchanged(&r)
-	c.Spec.AllMembers = true
+	w := beforeUpgrade(t)
+	w.enrol("dan")
+	w.teach(api.User{Name: "dan", Person: weiWang})
+	c := w.class("lab", day, time.Hour)
+	r := &c.Reservations[0]
+	r.Spec.Volumes[0].Mount, r.Spec.AllMembers = api.HomeMount, true
 	w.must(c)
-	w.must(AccountsFollow{ID: id})
-	if r = w.get(id); !r.HasAccount("anna") || !r.HasAccount("ann") {
+	w.must(AccountsFollow{ID: r.ID})
+	if r := w.get(r.ID); !r.HasAccount("dan") {
 		t.Errorf("a host of release 0.5 has other accounts than %v", r.Spec.Users)
 	}
 }

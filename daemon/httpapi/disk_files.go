@@ -65,7 +65,7 @@ func checkFileAccess(who caller.Caller, r *model.Reservation) error {
 	}
 	if !isAsker {
 		return newProblem(http.StatusForbidden, api.CodeForbidden, r.Name+" is somebody else's access to files", "").
-			Advise(wording.Run("to reach your own files on its volume", "volume open "+r.Files.Volume))
+			Advise(wording.Run("to see where you have files of your own", "volume list --my-files"))
 	}
 	return nil
 }

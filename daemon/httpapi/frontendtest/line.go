@@ -62,6 +62,7 @@ func (l *Line) serve(near net.Conn, to string) {
 	l.mu.Lock()
 	ctx, end := context.WithCancel(l.up)
 	l.mu.Unlock()
+	defer end()
 	context.AfterFunc(ctx, func() { near.Close(); far.Close() })
 	var both sync.WaitGroup
 	for _, way := range [][2]net.Conn{{near, far}, {far, near}} {

@@ -113,9 +113,19 @@ func (t *tx) firstHomes(v *model.DataVolume, backupOf string) {
 	}
 	v.HomesKnown = true
 	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.From)); ok && v.From != "" {
-		v.Homes, v.HomesKnown = from.Homes, from.HomesKnown
+		v.HomesKnown = from.HomesKnown
+		t.copyHomes(v, from)
 	} else if saved, ok := first(t.reader, tabDataVolumes, "id", key(backupOf)); ok && saved.Project == v.Project {
-		v.Homes = saved.Homes
+		t.copyHomes(v, saved)
+	}
+}
+
+// copyHomes gives a copy the records of its original. A cluster that has the original has not left its homes there yet.
+func (t *tx) copyHomes(v, original *model.DataVolume) {
+	v.Homes = original.Homes
+	r, inUse := first(t.reader, tabReservations, "id", key(original.Reservation))
+	if inUse && (r.HasHomesOn(original) || original.Of == r.ID) && t.has(homeMembers) {
+		t.recordHomes(v, r)
 	}
 }
 

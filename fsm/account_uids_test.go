@@ -146,6 +146,34 @@ func TestARestoredBackupKnowsWhoseItsHomesAre(t *testing.T) {
 	w.wantAccountOn("restored", "ann", "ann", true)
 }
 
+// copyDuringClass makes the volume "copy" while a cluster has its homes on the original.
+func (w *world) copyDuringClass(users ...api.User) {
+	c := w.class("class", 0, time.Hour)
+	r := &c.Reservations[0]
+	r.Spec.Volumes[0].Mount, r.Spec.Users = api.HomeMount, users
+	r.Users = Accounts(r.Spec)
+	w.must(c)
+	w.work(4, abc...)
+	w.must(VolumeCreate{ID: "d2", Name: "copy", Project: "studio", Host: "b", SizeBytes: w.volume("course").SizeBytes, From: "d1"})
+}
+
+func TestACopyKnowsTheHomesOfTheClusterThatHasItsOriginal(t *testing.T) {
+	w := course(t, 0)
+	w.work(1, abc...)
+	w.enrol("ann")
+	w.copyDuringClass(accountsOf("ann=ann")...)
+	w.rename("ann", "anna")
+	w.wantAccountOn("copy", "ann", "ann", true)
+}
+
+func TestACopyBeforeTheUpgradeHasOnlyTheRecordsOfItsOriginal(t *testing.T) {
+	w := beforeUpgrade(t)
+	w.copyDuringClass(accountsOf("guest")...)
+	if homes := w.volume("copy").Homes; len(homes) > 0 {
+		t.Errorf("a host of release 0.5 has not recorded %+v", homes)
+	}
+}
+
 func TestAMemberWhoComesBackToAClusterGetsTheHomeThere(t *testing.T) {
 	w := formed(t)
 	w.enrol("ann", "ben")

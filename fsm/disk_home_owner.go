@@ -88,7 +88,8 @@ func (t *tx) giveApprovedHome(approval string, r *model.Reservation) {
 
 // rememberHomeOwner notes whose backups those of a volume are, before its row goes.
 func (t *tx) rememberHomeOwner(v *model.DataVolume) {
-	neverBackedUp := v.SavedAs == "" && (v.Unused || v.SnapshotOf() != "")
+	isTemporary := v.Of != "" || v.Deleted != nil && v.Deleted.Of != "" // each access to files may have one
+	neverBackedUp := v.SavedAs == "" && (v.Unused || v.SnapshotOf() != "" || isTemporary)
 	for _, id := range append([]string{v.ID}, v.Former...) {
 		if v.Person != "" && !neverBackedUp {
 			t.put(tabGoneHomes, &model.HomeOwner{Volume: id, Person: v.Person, Shared: v.Shared})

@@ -111,6 +111,9 @@ func (t *tx) giveHomeDisk(r *model.Reservation) error {
 		return err
 	}
 	v.Of, v.SizeBytes = r.ID, r.Nodes[0].HomeBytes
+	if asker, isPerson := get(t.reader, tabPeople, key(r.Files.Asker)); isPerson {
+		v.Person = asker.ID // it has the key of the asker's account, and what they unpack there
+	}
 	v.Locate(r.Nodes[0].Location())
 	t.putData(v)
 	return nil

@@ -304,6 +304,29 @@ func TestASnapshotIsOpenedReadOnlyBesideItsOriginal(t *testing.T) {
 	})
 }
 
+func TestTheTemporaryHomeOfAccessToFilesIsItsAskersAlone(t *testing.T) {
+	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
+		s.KeepDeleted("3d")
+		s.ran("lab")
+		r := s.open(s.ana, "data")
+		home, _ := s.FSM.View().HomeDisk(&r)
+		_, err := s.Control.CreateVolume(t.Context(), s.ben, api.VolumeRequest{Name: "copy", Project: "studio", From: r.Name + ".homes"})
+		s.wantRefusal(err, "private home of")
+		s.release(r.ID)
+		s.wantRefusal(s.Control.UndeleteVolume(t.Context(), s.ben, home.ID, api.VolumeUndelete{Name: "found"}), "private home of")
+		s.must(s.Control.UndeleteVolume(t.Context(), s.ana, home.ID, api.VolumeUndelete{Name: "found"}))
+
+		r = s.open(s.ana, "data")
+		home, _ = s.FSM.View().HomeDisk(&r)
+		s.release(r.ID)
+		s.must(s.Control.PurgeVolume(t.Context(), s.ana, home.ID))
+		s.pass(time.Minute)
+		if left := s.FSM.View().HomeOwnerOf(home.ID); left.Person != "" {
+			t.Errorf("each access leaves a row: %+v", left)
+		}
+	})
+}
+
 func TestAccessToFilesSurvivesARestoreAndEndsWithTheRole(t *testing.T) {
 	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
 		s.ran("trial")

@@ -50,9 +50,8 @@ type draft struct {
 	// opens and byStaff are those of an opening.
 	opens   string
 	byStaff bool
-	// files and purge are those of an access to files.
+	// files is that of an access to files.
 	files model.FileAccess
-	purge bool
 }
 
 // recipeSet returns the draft's recipes as one string.
@@ -245,7 +244,7 @@ func (d *draft) record(s slotTimes, plan placement.Plan) model.Reservation {
 		ID: d.id, Name: d.spec.Name, Project: d.spec.Project, Owner: d.owner, State: api.StateBooked,
 		Start: s.start, End: s.end, Provision: s.provision, Lead: s.lead, Asap: d.window.Asap, Grace: s.grace, Zone: d.spec.Slot.Zone,
 		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{}, Opens: d.opens, ByStaff: d.byStaff,
-		Files: d.files, Purge: d.purge,
+		Files: d.files,
 	}
 	for a, rec := range d.recipes {
 		r.Recipes[a] = rec.digest

@@ -265,7 +265,6 @@ func (a *OpenFiles) draft(r *round, volume *model.DataVolume, user api.User, mou
 	maps.DeleteFunc(d.recipes, func(appliance string, _ resolved) bool { return appliance != api.FrontendName })
 	d.nodes, d.users, d.exempt = d.layOut(), fsm.Accounts(d.spec), true
 	d.files = model.FileAccess{Asker: a.Asker, Volume: volume.ID}
-	d.purge = volume.Private() && spec.HomeVolume() == "" // colleagues could take back the frontend's own homes
 	return d, nil
 }
 

@@ -162,6 +162,23 @@ func (r reader) NameOwner(project, account string) string {
 	return ""
 }
 
+// MemberNamed returns the person whom an account name without keys stands for, or "". A file may have a former name.
+func (v *View) MemberNamed(project, account string) string {
+	p, _ := v.PersonByAccount(account)
+	return cmp.Or(p.ID, v.NameOwner(project, account))
+}
+
+// JoinsByTakenName reports whether a member without an account in a reservation asks for one by the profile's name,
+// which another member's account has kept from earlier.
+func (v *View) JoinsByTakenName(r *model.Reservation, u api.User, asker string) bool {
+	if had, _ := r.Account(u.Name); had.Member == "" || u.Member != "" || len(u.Keys) > 0 {
+		return false
+	}
+	p, isMember := v.AccountHolder(r.Project, asker)
+	_, hasAccount := r.AccountOfMember(asker)
+	return isMember && p.Account == u.Name && !hasAccount
+}
+
 // AccountMeant returns the account that a name stands for. That of a member may have another name than the profile.
 func (v *View) AccountMeant(users []api.User, name string) string {
 	p, isProfile := v.PersonByAccount(name)

@@ -114,10 +114,20 @@ func joins(v *fsm.View, who caller.Caller, r *model.Reservation, u api.User) boo
 	if u.Member != "" && u.Member != p.ID {
 		return false
 	}
-	if had, exists := r.Account(u.Name); exists {
-		return isOwn(who, had)
+	had, exists := r.Account(u.Name)
+	switch {
+	case isOwn(who, had):
+		return true
+	case u.Person != api.Identity{}:
+		return false
+	case exists: // the planner gives the caller another name, which must be nobody else's either
+		named, taken := r.Account(v.NamesIn(r).Of(p))
+		isForCaller := u.Name == p.Account && u.Member == p.ID || v.JoinsByTakenName(r, u, p.ID)
+		return isForCaller && (!taken || isOwn(who, named))
+	case u.Name == p.Account:
+		return true
 	}
-	return u.Name == p.Account && u.Person == api.Identity{}
+	return len(u.Keys) == 0 && !u.Link && v.MemberNamed(r.Project, u.Name) == p.ID
 }
 
 // checkNewAccounts refuses an account that would own the files of a namesake. For the volume at /home the planner

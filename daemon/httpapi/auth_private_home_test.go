@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -206,6 +208,26 @@ func TestASecondMemberChangesOnlyTheEndAndTheirOwnAccount(t *testing.T) {
 	later.Volumes = []api.VolumeMount{{Name: "home", Mount: "/data"}}
 	decode[api.Reservation](t, s.as("alice", "POST", api.PathReservations, later), 201)
 	s.wantRefusal("cy", "PATCH", call{path: api.PathReservations + "/later", body: `{"users":[{"name":"cy"}]}`})
+}
+
+func TestAMemberJoinsByAProfileNameThatAColleaguesAccountHasKept(t *testing.T) {
+	s := newHomeSite(t)
+	lab := api.PathReservations + "/lab"
+	joined := decode[api.Reservation](t, s.as("ben", "PATCH", lab, `{"users":[{"name":"ben"}]}`), 200)
+	before := joined.Spec.Users
+	alice, ben := before[0], before[1]
+	s.rig.Apply2(fsm.ProfileSet{Person: alice.Member, Account: "alicia", Keys: alice.Keys})
+	s.rig.Apply2(fsm.ProfileSet{Person: ben.Member, Account: "alice", Keys: ben.Keys})
+	s.wantRefusal("ben", "PATCH", call{path: lab, body: `{"users":[{"name":"alice"}]}`}) // he has an account, so this is hers
+	for _, user := range []string{`{"name":"alice"}`, `{"name":"alice","member":"` + ben.Member + `"}`, `{"name":"ben"}`} {
+		decode[api.Reservation](t, s.as("ben", "PATCH", lab, `{"removeUsers":["ben"]}`), 200)
+		s.rig.Settle()
+		s.wantRefusal("ben", "PATCH", call{path: lab, body: `{"users":[{"name":"alice","keys":["` + otherKey + `"]}]}`})
+		got := decode[api.Reservation](t, s.as("ben", "PATCH", lab, `{"users":[`+user+`]}`), 200)
+		if !reflect.DeepEqual(got.Spec.Users, before) {
+			t.Errorf("after %s the accounts are %+v, want %+v", user, got.Spec.Users, before)
+		}
+	}
 }
 
 func TestManagersAdminsAndSharingLiftTheRestrictionOfACluster(t *testing.T) {

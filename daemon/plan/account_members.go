@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -63,8 +62,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 			continue
 		}
 		if byName {
-			p, _ := v.PersonByAccount(u.Name)
-			u.Member = cmp.Or(p.ID, v.NameOwner(project, u.Name)) // a file may have a former name
+			u.Member = v.MemberNamed(project, u.Name)
 		}
 		switch p, ok := v.AccountHolder(project, u.Member); {
 		case !ok && byName:
@@ -111,7 +109,7 @@ func (w *changePlan) memberAccounts(asker string) (err error) {
 		switch had, ok := w.r.Account(u.Name); {
 		case !ok:
 			users[i] = bindOwn(w.v, w.r.Project, asker, u, false)
-		case w.isJoin(u, had, asker):
+		case w.v.JoinsByTakenName(&w.r, u, asker):
 			users[i].Member = asker
 		case had.OwnKeys && (u.Member == "" || u.Member == had.Member):
 			users[i].Member, users[i].OwnKeys = had.Member, len(u.Keys) > 0
@@ -137,16 +135,6 @@ func (w *changePlan) memberAccounts(asker string) (err error) {
 		return err
 	}
 	return w.nameMembers()
-}
-
-// isJoin reports whether a member without an account asks for one by the profile's name, which another member's
-// account has kept from earlier.
-func (w *changePlan) isJoin(u, had api.User, asker string) bool {
-	if had.Member == "" || u.Member != "" || len(u.Keys) > 0 {
-		return false
-	}
-	p, ok := w.v.AccountHolder(w.r.Project, asker)
-	return ok && p.Account == u.Name && !slices.ContainsFunc(w.r.Spec.Users, func(o api.User) bool { return o.Member == asker })
 }
 
 // allMembers notes whether all members are named, and adds the accounts that this brings.

@@ -75,6 +75,7 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 			}
 		}
 		s.must(c.ChangeVolume(ctx, s.ben, s.home, api.VolumeChange{Size: new(2 * api.GiB)}))
+		s.wantRefusal("resize the snapshot", c.ChangeVolume(ctx, s.ben, s.monday, api.VolumeChange{Size: new(2 * api.GiB)}))
 		s.must(c.DeleteVolume(ctx, s.anna, s.home))
 		s.wantRefusal("undelete", c.UndeleteVolume(ctx, s.ben, s.home, api.VolumeUndelete{}))
 		s.wantRefusal("purge the deleted", c.PurgeVolume(ctx, s.ben, s.home))

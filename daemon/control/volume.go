@@ -89,6 +89,11 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 			return err
 		}
 	}
+	if d, _ := c.cfg.State.View().DataVolume(id); d.IsSnapshot() { // a resize takes it out of its schedule
+		if err := c.checkDecision(who, id, "resize it"); err != nil {
+			return err
+		}
+	}
 	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.HasRepository() {
 		return noRepository()
 	}

@@ -37,6 +37,8 @@ func TestAPersonOpensHerFilesOnAVolume(t *testing.T) {
 		ana("extend reads-files 8h", 1, "it is access to files")
 		ana("release reads-files", 0, "reads-files")
 		ana("ssh reads-files", 1, "has ended", "vcnctl volume open")
+		ana("volume open reads", 0, "reads-files-2")
+		ana("ssh-config reads-files", 0, "reads-files-2")
 		h.says(t, "volume open reads", 1, "no person's")
 	})
 }

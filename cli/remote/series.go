@@ -25,6 +25,10 @@ func resolveCluster(ctx context.Context, c *client.Client, ref string) (cluster,
 	if !app.IsNotFound(err) && !app.IsOver(r.State) {
 		return cluster{Reservation: r}, err
 	}
+	if r.Files != nil && ref != r.ID {
+		r, err = currentAccess(ctx, c, r)
+		return cluster{Reservation: r}, err
+	}
 	course, courseErr := c.Course(ctx, ref)
 	namesSeries := course.Repeat != "" && (ref == course.Name || ref == course.ID)
 	if courseErr != nil || !namesSeries {
@@ -36,6 +40,19 @@ func resolveCluster(ctx context.Context, c *client.Client, ref string) (cluster,
 	}
 	r, _, err = c.Reservation(ctx, id, 0, 0)
 	return cluster{r, course.Name}, err
+}
+
+// currentAccess returns the caller's access to the volume of one that is over, or else that one. An access that begins
+// while its predecessor ends gets another name, and scripts have the first.
+func currentAccess(ctx context.Context, c *client.Client, over api.Reservation) (api.Reservation, error) {
+	files, _ := c.MyFiles(ctx) // a token has none
+	for _, own := range files {
+		if own.Volume.ID == over.Files.Volume && own.Access != "" {
+			r, _, err := c.Reservation(ctx, own.Access, 0, 0)
+			return r, err
+		}
+	}
+	return over, nil
 }
 
 // lasting returns what written settings may rely on. The dates of a series share only the frontend's host key.

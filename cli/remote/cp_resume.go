@@ -79,7 +79,7 @@ func hasGone(ctx context.Context, a *app.App, r api.Reservation) bool {
 
 func noteHowToGoOn(a *app.App, p *treecopy.Progress) {
 	if done, total := p.DoneBytes.Load(), p.TotalBytes.Load(); p.Resumable && done < total {
-		a.Note("%s of %s are copied; the same command goes on from there", wording.Size(api.Quantity(done)), wording.Size(api.Quantity(total)))
+		a.Note("%s of %s were sent; the same command goes on from what has arrived", wording.Size(api.Quantity(done)), wording.Size(api.Quantity(total)))
 	}
 }
 

@@ -73,7 +73,7 @@ func (u *uploader) sendLarge(e *uploadEntry) error {
 		return err
 	}
 	if status != 0 {
-		u.skip(e.here, errNotWritten)
+		u.skip(e.here, fmt.Errorf("%w; a part that has arrived stays there as .vcn-upload-*, for the next try", errNotWritten))
 		return nil
 	}
 	if now, err := file.Stat(); err != nil || !isWholeCopy(e.version, stampOf(now), arrived) {

@@ -23,7 +23,7 @@ var remainderTexts = map[string]string{
 	"links":    "they could read the personal links (NAMES). Replace them: vcnctl user links OF ACCOUNT --replace --project PROJECT",
 	"codes":    "they may know the one-time codes (NAMES). End them: vcnctl user remove OF ACCOUNT --project PROJECT",
 	"notify":   "its messages may go to them. Check where they go: vcnctl show OF --project PROJECT",
-	"root":     "they could be root there, and what root has set up stays. If you do not trust them, install the cluster anew",
+	"root":     "if they were root there, what they have set up stays. If you do not trust them, install the cluster anew",
 	"tokens":   "they may know tokens that others made (NAMES). End them: vcnctl token revoke ID",
 	"invited":  "they may have kept the login of people whom a manager invited (NAMES). End it: vcnctl member invite NAME --again --project PROJECT",
 }

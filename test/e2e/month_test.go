@@ -174,7 +174,7 @@ cmp data back`)
 	m.ben.opensMyFiles(t)
 	m.ben.findsOnlyOwnFiles(t, filesOfAna)
 	m.ben.typeIn(t, `refused sudo on home-ana-files "sudo -n true"
-refused "" vcnctl node console home-ana-files frontend`)
+refused "has no sudo" script -qec "vcnctl node console home-ana-files frontend --interactive" /dev/null`)
 	endCluster(t, filesOfAna)
 	ctl(t, "project", "change", "e2e", "--budget", "1000h/month")
 }

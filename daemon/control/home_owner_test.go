@@ -138,6 +138,32 @@ func TestOnlyItsPersonMountsOrCopiesAPrivateHome(t *testing.T) {
 	})
 }
 
+func TestNobodyElseCopiesTheKeysOfAClusterThatHasAPrivateHome(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		lab, err := c.Reserve(ctx, s.anna, withVolume("lab", "home"))
+		s.must(err)
+		s.pass(4)
+		homes, _ := s.FSM.View().HomesOf(lab)
+		s.must(errOf(c.CreateVolume(ctx, s.anna, api.VolumeRequest{Name: "noon", From: "lab.homes"})))
+		s.pass(4)
+		s.backUp(homes.ID)
+		backup := s.backupsOf(homes.ID)[0].ID
+		for what, err := range map[string]error{
+			"clone":              errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "lab.homes"})),
+			"clone a snapshot":   errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "noon"})),
+			"mount a snapshot":   errOf(c.Reserve(ctx, s.ben, withVolume("peek", "noon"))),
+			"restore a backup":   errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", Backup: backup})),
+			"restore over other": c.RestoreVolume(ctx, s.ben, s.course, api.VolumeRestore{Backup: backup}),
+		} {
+			s.wantRefusal(what, err)
+		}
+		s.must(errOf(c.Release(ctx, s.anna, lab.ID)))
+		s.pass(8)
+		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "later", From: "noon"})))
+	})
+}
+
 func TestTheBackupsOfAHomeStayItsPersonsAfterARestoreAndAPurge(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control

@@ -6,7 +6,8 @@
 //	a cluster that has     everything                        see it, join it without sudo, work as their own account,
 //	a private one                                            leave it, extend it, release it; with sudo there, everything
 //
-// A snapshot of a home counts as that home. The caller's role in the project is checked before, and elsewhere.
+// A snapshot of a home counts as that home. Others do not copy the homes of a cluster that has a private one.
+// The caller's role in the project is checked before, and elsewhere.
 //
 // The package is pure. daemon/control asks it about volumes, bookings and changes, and daemon/httpapi about the
 // ways into a cluster. Each refusal is an *api.Problem that says whose home it is, and what would help.

@@ -39,12 +39,34 @@ func CheckReading(v *fsm.View, who caller.Caller, d *model.DataVolume, what stri
 	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what), askToShare(v, d))
 }
 
+// CheckCopying is CheckReading for a copy that is made or read now. It also refuses the homes of a cluster that has a
+// private home elsewhere, and their snapshots and backups: they have the keys of that cluster's accounts.
+func CheckCopying(v *fsm.View, who caller.Caller, d *model.DataVolume, what string) error {
+	if err := CheckReading(v, who, d, what); err != nil {
+		return err
+	}
+	original, _ := v.DataVolume(cmp.Or(d.SnapshotOf(), d.ID))
+	r, inUse := v.Reservation(cmp.Or(original.Of, original.Reservation))
+	if homes, _ := v.HomesOf(&r); !inUse || homes.ID != original.ID {
+		return nil
+	}
+	if private, restricted := Restriction(v, who, &r); restricted {
+		return forbidden(fmt.Sprintf("%s, and %s has the keys of the accounts that can read it in %s", whose(v, &private), v.DataName(&original), r.Name),
+			wording.Do("try again when "+r.Name+" has ended, or ask "+PersonName(v, private.Person)+" or a manager"))
+	}
+	return nil
+}
+
 // CheckMounts refuses a cluster that would get a private home of somebody else, or would write to a snapshot that its
 // person may count on. The planner refuses unknown names.
 func CheckMounts(v *fsm.View, who caller.Caller, project string, mounts []api.VolumeMount) error {
 	for _, m := range mounts {
 		d, _ := v.DataVolumeByName(project, m.Name)
-		if err := CheckReading(v, who, &d, "mount it"); err != nil {
+		check := CheckReading
+		if d.IsSnapshot() { // another cluster can have it while its original is in use
+			check = CheckCopying
+		}
+		if err := check(v, who, &d, "mount it"); err != nil {
 			return err
 		}
 		if !m.ReadOnly && isOthersSnapshot(who, &d) && !mayDecide(who, &d) {
@@ -61,7 +83,7 @@ func isOthersSnapshot(who caller.Caller, d *model.DataVolume) bool {
 
 // CheckRestore refuses to give a volume the content of source. It also refuses where that would show a private home to others.
 func CheckRestore(v *fsm.View, who caller.Caller, d, source *model.DataVolume) error {
-	if err := cmp.Or(CheckDecision(v, who, d, "roll it back"), CheckReading(v, who, source, "restore it")); err != nil {
+	if err := cmp.Or(CheckDecision(v, who, d, "roll it back"), CheckCopying(v, who, source, "restore it")); err != nil {
 		return err
 	}
 	staysPrivate := d.Private() && d.Person == source.Person

@@ -156,8 +156,12 @@ func (c *Control) volumeNamed(id string, err error) error {
 	if to, ok := v.DataCopy(d); ok {
 		return &causedProblem{refuse(api.CodeConflict, "the data volume "+d.Name+" is being copied to "+to.Name, "try again when that one is ready"), err}
 	}
-	p := refuse(api.CodeConflict, "reservations name the data volume "+d.Name, "release them first")
-	for _, r := range v.DataUsers(d) {
+	users, next := v.DataUsers(d), "try again when they have ended"
+	if slices.ContainsFunc(users, func(r model.Reservation) bool { return r.State != api.StateEnding }) {
+		next = "release them first"
+	}
+	p := refuse(api.CodeConflict, "reservations name the data volume "+d.Name, next)
+	for _, r := range users {
 		p.Reasons = append(p.Reasons, fmt.Sprintf("%s is %s, from %s to %s", r.Name, r.State, r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339)))
 	}
 	return &causedProblem{p, err}

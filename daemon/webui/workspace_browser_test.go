@@ -82,3 +82,34 @@ func TestOneClickLeadsToMyFilesInABrowser(t *testing.T) {
 	b.Go("/clusters/homes-files")
 	b.EveryLook("my-files-open")
 }
+
+func TestARefusedJoinStaysOnThePageInABrowser(t *testing.T) {
+	s := newColleagues(t)
+	change := func(ch api.Change) {
+		if _, err := s.anaAPI.Change(t.Context(), s.lab.ID, ch, ""); err != nil {
+			t.Fatal(err)
+		}
+		s.Settle()
+	}
+	change(api.Change{Users: []api.User{{Name: "ben", Link: true, Person: api.Identity{Name: "Another Ben"}}}})
+	b := s.browser(s.benSession)
+	b.Go("/clusters/" + s.lab.ID)
+	b.Press("#join")
+	const refusal = `document.querySelector("#no-join")?.textContent.includes("has an account ben already")`
+	b.Until(refusal)
+	change(api.Change{Users: []api.User{{Name: "newcomer", Link: true}}})
+	b.Until(`document.querySelector("#cluster").textContent.includes("newcomer")`)
+	b.Until(refusal)
+}
+
+func TestThePagesOfPeopleInABrowser(t *testing.T) {
+	s := newColleagues(t)
+	b := s.browser(s.Operator)
+	b.Go("/people")
+	b.EveryLook("people")
+	b.Go("/people/ana")
+	b.Until(`document.querySelector("main").textContent.includes("lab")`)
+	b.EveryLook("person")
+	b.Go("/people/ana/remove")
+	b.EveryLook("person-remove")
+}

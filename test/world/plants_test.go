@@ -59,10 +59,10 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 // plantedFrom has the seed at which the search for a mistake begins, if few worlds show it. That only saves time. When seeds
 // have drifted, the search takes minutes again, and -v prints the new numbers.
 var plantedFrom = map[string]uint64{
-	"a host that does not answer counts as clean":     274,
-	"backups are counted by the name of their volume": 1297,
-	"deleted volumes give way to no promise":          897,
-	"workers do not follow the queue":                 199,
+	"a host that does not answer counts as clean":     373,
+	"backups are counted by the name of their volume": 209,
+	"deleted volumes give way to no promise":          1233,
+	"workers do not follow the queue":                 367,
 }
 
 // plantedAmong has the faults that a mistake needs to show itself soon. Others show themselves with any.

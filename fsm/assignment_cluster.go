@@ -46,18 +46,30 @@ func (w *work) cluster(r *model.Reservation) {
 	}
 	if r.Nodes[0].Host == w.self {
 		w.run(r)
+		if w.Uses(schedulerWork) {
+			c.Downtimes = w.Downtimes(r)
+		}
 		for i := range r.Nodes {
 			switch n := &r.Nodes[i]; {
 			case n.Leaving && r.Relieved(n):
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "leaves the cluster"})
 			case n.Renews() && (i > 0 || n.Renewal != nil && r.Running()):
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "gets a new disk"})
-			case n.Evict && n.Migration == nil && i > 0:
+			case i > 0 && w.drainsToMove(n):
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "moves to another host"})
 			}
 		}
 	}
 	w.a.Clusters[r.ID] = c
+}
+
+// drainsToMove reports whether a worker is to get no jobs, because it will restart on another host. An evicted worker
+// stays ready only as long as it may migrate; see advanceEvictions.
+func (w *work) drainsToMove(n *model.Node) bool {
+	if !n.Evict || n.Migration != nil {
+		return false
+	}
+	return n.State != model.NodeReady || !w.Uses(schedulerWork)
 }
 
 // seedNodes returns the nodes as seeds know them, without the workers that have been stopped to leave.

@@ -89,6 +89,9 @@ func (s *survey) merge(objects []model.Object) {
 		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""
 		}
+		if len(o.Workers) > queueBytesMax {
+			o.Workers = ""
+		}
 		switch data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
 		case ok && o.Kind == model.KindVolume:
 			o.Reservation = data.AwaitedBy() // a project's outlives each

@@ -149,6 +149,7 @@ const (
 	PersonalHomes // a home records its person, and those of earlier releases get theirs
 	projectUIDs   // an account has one uid in its project
 	runsByID      // events name a run by its id, also those that warn of its volume's expiry
+	schedulerWork // a frontend's host is told of downtimes, and drains no worker that is to migrate
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

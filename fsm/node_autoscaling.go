@@ -19,7 +19,7 @@ import (
 //
 // The scheduler knows Until, and starts only jobs that end before it. docs/design/elastic.md has the reasons.
 
-// queueBytesMax bounds Object.Queue. A host's longest one is shorter.
+// queueBytesMax bounds Object.Queue and Object.Workers. A host's longest one is shorter.
 const queueBytesMax = 32 << 10
 
 func reservationByElastic(r *model.Reservation) string {

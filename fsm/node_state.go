@@ -22,6 +22,9 @@ func (e *edit) updateNodeState(i int, find func(*model.Reservation, *model.Node)
 	if state != n.State {
 		e.tellStep(n, state, message)
 		since = e.t.now
+		if n.Evict {
+			e.t.touchScheduler(e.r) // see drainsToMove
+		}
 	}
 	n.SetState(state, message, since)
 	e.dirty, e.progress = true, e.progress || e.r.Awaits(n)

@@ -72,6 +72,14 @@ func (t *tx) planShutdown(s model.Shutdown) {
 	t.unplanShutdown(s.ID)
 	t.state.PlannedShutdowns = append(t.state.PlannedShutdowns, s)
 	slices.SortFunc(t.state.PlannedShutdowns, func(a, b model.Shutdown) int { return a.Start.Compare(b.Start) })
+	t.touchSchedulersAt(&s)
+}
+
+// touchSchedulersAt is touchScheduler for each cluster that a shutdown meets.
+func (t *tx) touchSchedulersAt(s *model.Shutdown) {
+	for _, r := range t.MetByShutdown(s) {
+		t.touchScheduler(r)
+	}
 }
 
 // unplanShutdown replaces the list of planned shutdowns by a copy without one.
@@ -80,6 +88,8 @@ func (t *tx) unplanShutdown(id string) {
 	for _, s := range t.state.PlannedShutdowns {
 		if s.ID != id {
 			others = append(others, s)
+		} else {
+			t.touchSchedulersAt(&s)
 		}
 	}
 	t.state.PlannedShutdowns = others

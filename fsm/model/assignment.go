@@ -249,10 +249,11 @@ type ClusterWork struct {
 	Elastic []api.WorkerGroup `json:",omitempty"`
 	// EmptyGroup is that of a run without workers.
 	EmptyGroup *api.WorkerGroup `json:",omitzero"`
-	// End, Ends and Drain are for the frontend's host alone; zero elsewhere.
-	End   time.Time            // of the slot
-	Ends  map[string]time.Time `json:",omitempty"` // of extra workers
-	Drain []DrainWork
+	// End, Ends, Drain and Downtimes are for the frontend's host alone; zero elsewhere.
+	End       time.Time            // of the slot
+	Ends      map[string]time.Time `json:",omitempty"` // of extra workers
+	Drain     []DrainWork
+	Downtimes []Downtime `json:",omitempty"`
 	// AbsentUIDs is for that host too. It has the uids of accounts that the cluster lacks, and that may have files on its data volumes.
 	AbsentUIDs map[string]int `json:",omitempty"`
 	// Notices are for the hosts of the frontend and of login nodes.

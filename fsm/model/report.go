@@ -63,6 +63,8 @@ type Object struct {
 	Transferring bool `json:",omitzero"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
+	// Workers is the jobqueue.Workers of a frontend.
+	Workers string `json:",omitempty"`
 	// Run is set for a frontend that has answered for its run.
 	Run RunReport `json:",omitzero"`
 	// Label is set for a volume in the state ObjKept, which also has SizeBytes. Release 0.4 also sets it if it contradicts a restored state.

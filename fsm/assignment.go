@@ -120,7 +120,7 @@ func (w *work) volumes(r *model.Reservation) {
 		}
 		n, ok := nodeNamed(r, vol.Node)
 		user := n
-		if r.Kept || r.NodesGone {
+		if r.Kept || r.NodesGone || ok && n.Fenced {
 			user = nil
 		}
 		work := w.serve(vol, user)

@@ -42,7 +42,7 @@ func bookingsOf(r *model.Reservation) []*Booking {
 	default:
 		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.Provision, model.StorageUntil(r), !r.Spec.KeepAddress)
 	}
-	out = withExtraBookings(r, out)
+	out = withBookings(out, append(extraBookings(r), heldNetworkBookings(r)...))
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {
 			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: model.HeldUntil(r)})
@@ -55,6 +55,22 @@ func bookingsOf(r *model.Reservation) []*Booking {
 		host, _ := calendar.HolderOf(b.Host)
 		return slices.Contains(r.Freed, host)
 	})
+}
+
+// withBookings adds more bookings to those of an owner, who has one for each host and span.
+func withBookings(bookings, more []*Booking) []*Booking {
+	if len(more) == 0 {
+		return bookings
+	}
+	var out []*Booking
+	for _, b := range slices.SortedStableFunc(slices.Values(append(bookings, more...)), compareBookings) {
+		if last := len(out) - 1; last >= 0 && compareBookings(out[last], b) == 0 {
+			out[last].Add(&b.Amounts)
+		} else {
+			out = append(out, b)
+		}
+	}
+	return out
 }
 
 // keptUntil returns how long the volumes are kept of a reservation that is parked again: until the

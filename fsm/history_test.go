@@ -291,6 +291,13 @@ func (h *history) move(*rapid.T) {
 	h.do(c)
 }
 
+// confirmFence lets a cluster go on without the hosts that are fenced.
+func (h *history) confirmFence(*rapid.T) {
+	if r, ok := h.pick("fenced", func(r *model.Reservation) bool { return len(h.f.View().FencedHosts(r, h.now)) > 0 }); ok {
+		h.do(FenceConfirm{Reservation: r.ID, Modified: r.Modified, Hosts: h.f.View().FencedHosts(&r, h.now)})
+	}
+}
+
 func (h *history) enlist(*rapid.T) {
 	c := h.draft()
 	r := &c.Reservations[0]

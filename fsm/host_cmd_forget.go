@@ -82,6 +82,9 @@ func (c HostForget) apply(t *tx) error {
 			t.settle(r)
 		}
 	}
+	for _, id := range t.networksHeldFor(h.ID) {
+		t.settle(id)
+	}
 	t.eased = append(t.eased, h.ID)
 	return nil
 }

@@ -277,6 +277,9 @@ func (s *survey) changed(old, now *objectRow) {
 // rest adds the reservations that the report as such concerns: those that wait
 // for this host's word.
 func (s *survey) rest() {
+	for _, id := range s.t.networksHeldFor(s.host) {
+		s.concerned[id] = true
+	}
 	for b := range scan[Booking](s.t.reader, tabBookings, "host", key(s.host)) {
 		r, err := s.t.reservation(b.Owner)
 		if err != nil || !r.Placed() && len(r.Vacated) == 0 {

@@ -126,6 +126,7 @@ const (
 	TypeHomeSet            Type = 112
 	TypePersonRemove       Type = 118
 	TypePersonAdmit        Type = 119
+	TypeFenceConfirm       Type = 124
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -321,6 +321,13 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if old.HeldNetwork != nil { // its frontend is fenced
+		r, held := clone(old), *old.HeldNetwork
+		held.PublicIP, r.HeldNetwork = "", &held
+		t.del(tabLeases, l)
+		t.save(r)
+		return a.Value, nil
+	}
 	if !old.NodesGone || old.Nodes[0].State != model.NodeGone {
 		return "", fmt.Errorf("the frontend of %s still has the address %s: %w", old.Name, a.Value, ErrPoolEmpty)
 	}

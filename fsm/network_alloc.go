@@ -241,10 +241,10 @@ func usable(n netip.Prefix) (first, last netip.Addr) {
 	return addr4(lo), addr4(hi)
 }
 
-// leasesOf returns the leases that a bound reservation holds, in order.
+// leasesOf returns the leases that a reservation holds, in order.
 func leasesOf(r *model.Reservation) []model.Lease {
 	if r.VLAN == 0 {
-		return nil
+		return heldLeases(r)
 	}
 	out := []model.Lease{
 		{Kind: LeaseVLAN, Value: strconv.Itoa(r.VLAN), Reservation: r.ID},

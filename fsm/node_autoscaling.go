@@ -63,24 +63,6 @@ func ExtraBookings(r *model.Reservation) (out []Booking) {
 	return out
 }
 
-// withExtraBookings adds those of extra workers to a reservation's other bookings. An owner has one booking for each
-// host and span.
-func withExtraBookings(r *model.Reservation, others []*Booking) []*Booking {
-	extras := extraBookings(r)
-	if len(extras) == 0 {
-		return others
-	}
-	var out []*Booking
-	for _, b := range slices.SortedStableFunc(slices.Values(append(others, extras...)), compareBookings) {
-		if last := len(out) - 1; last >= 0 && compareBookings(out[last], b) == 0 {
-			out[last].Add(&b.Amounts)
-		} else {
-			out = append(out, b)
-		}
-	}
-	return out
-}
-
 // overdueExtras returns the bookings of extra workers that their hosts have not removed in time.
 func (v *View) overdueExtras() (out []Booking) {
 	for r := range v.Elastic() {

@@ -61,7 +61,7 @@ func (c NodePower) apply(t *tx) error {
 			return invalid("node %q is not of reservation %s, or is named twice", name, r.ID)
 		}
 		delete(have, name)
-		if why := PowerRefused(r, n, c.Action); why != "" {
+		if why := powerRefused(t.ruleSet, r, n, c.Action); why != "" {
 			return fmt.Errorf("%s: %w", why, ErrState)
 		}
 		stopped := n.Power.Off
@@ -88,7 +88,11 @@ func (c NodePower) apply(t *tx) error {
 
 // PowerRefused says why an action is not possible on a node in its present state. It is
 // empty if the action is possible.
-func PowerRefused(r *model.Reservation, n *model.Node, action string) string {
+func (v *View) PowerRefused(r *model.Reservation, n *model.Node, action string) string {
+	return powerRefused(v.rules(), r, n, action)
+}
+
+func powerRefused(rules ruleSet, r *model.Reservation, n *model.Node, action string) string {
 	next := model.OpRestart
 	if action == api.PowerStop {
 		next = model.OpStop
@@ -98,8 +102,8 @@ func PowerRefused(r *model.Reservation, n *model.Node, action string) string {
 		return fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State)
 	case r.Halted() && next != model.OpStop:
 		return haltMessage + ": the nodes of " + r.Name + " cannot start before that is over"
-	case by == model.OpLeave:
-		return busyWith(r, n, by)
+	case by == model.OpLeave, n.LeftIndex != 0, n.Leaving && !rules.has(stopEndsDrain):
+		return busyWith(r, n, model.OpLeave)
 	case next == model.OpStop && r.State == api.StateProvisioning:
 		return fmt.Sprintf("%s is provisioning: its nodes can be stopped when all are ready", r.Name)
 	case by == model.OpNone:

@@ -11,7 +11,7 @@ import (
 //
 //	draining   the scheduler gives it no more jobs (AssignmentFor: Drain)
 //	off        it shuts down: see node_shutdown.go
-//	stopping   LeftIndex: it is in no assignment any more; its host is waited for
+//	stopping   LeftIndex: it is in no assignment any more; its host is waited for, or fenced (node_cmd_fence.go)
 //	gone       its volume is in none either; its storage host is waited for
 //
 // While others join its group it goes on as before, unless its deadline is over: they
@@ -20,6 +20,7 @@ import (
 // The first stage fails closed: only the frontend's own word that no job runs
 // on the worker ends it, or, after the deadline, its word that jobs do run. A
 // running worker whose jobs are not known is never stopped, but an extra one at its promised end.
+// A worker that is powered off has no jobs, so nobody is asked about it.
 
 func (e *edit) advanceLeaves() {
 	t, r := e.t, e.r
@@ -47,6 +48,8 @@ func (e *edit) advanceLeaves() {
 				if t.has(leaveWithoutReport) {
 					i-- // no report follows if the host of its disk is forgotten
 				}
+			} else {
+				e.fence(n)
 			}
 		case !t.holdsDisk(n.Location(), n.Volume, n.LeftIndex):
 			e.left(i)
@@ -65,11 +68,15 @@ func (e *edit) depart(i int, why string) {
 	e.t.reconfigure(e.r.Nodes) // the others forget it
 	e.t.touchAll(e.r.ID)
 	e.t.event(e.r.ID, n.Host, "node.stopping", "%s leaves %s: %s", n.Name, e.r.Name, why)
+	e.fence(n)
 }
 
 // drained says why a worker that is being drained may be stopped now. While it may not, it
 // is empty, and the worker's message says what it waits for.
 func (e *edit) drained(n *model.Node) string {
+	if n.Power.Off && e.t.has(stopEndsDrain) {
+		return e.poweredOff(n)
+	}
 	idle, busy, why := e.t.jobs(e.r, n)
 	switch {
 	case idle && why != "": // such as data that is lost with the worker
@@ -89,6 +96,22 @@ func (e *edit) drained(n *model.Node) string {
 	}
 	e.setNode(n, model.NodeDraining, why)
 	return ""
+}
+
+// poweredOff is drained for a worker that was told to stop.
+func (e *edit) poweredOff(n *model.Node) (why string) {
+	switch {
+	case n.State == model.NodeStopped:
+		why = "it is stopped"
+	case !e.t.alive(n.Host):
+		why = "it was told to stop, and its host is lost"
+	default:
+		return ""
+	}
+	if e.r.KeepsScratch(n) {
+		why += " (what it has of /scratch is lost with it)"
+	}
+	return why
 }
 
 // jobs is what the frontend says of the jobs on a worker; neither if unknown.

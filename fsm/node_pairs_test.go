@@ -49,7 +49,10 @@ func TestRolloutWaitsForAWorkerThatIsStoppedInItsTurn(t *testing.T) {
 }
 
 func TestEvictedWorkerStartsWhenLeaveAndDrainAreTakenBack(t *testing.T) {
-	w := offForEviction(t)
+	w := threeHosts(t)
+	w.must(drainC)
+	w.work(1, "a")
+	w.nodeIs("compute-1", model.NodeStopping)
 	w.change(lastLeaves)
 	w.must(HostDrain{Host: "c", Off: true})
 	w.change(allStay)

@@ -203,6 +203,7 @@ func (t *tx) installCluster(c *model.ClusterRecord, parked string) {
 // parkDisplaced parks a cluster that has to yield to a newer one.
 func (t *tx) parkDisplaced(r *model.Reservation, why string) {
 	if r.State == api.StateBooked {
+		t.leaseHeldNetwork(r)
 		t.parkAgain(r, why)
 		return
 	}

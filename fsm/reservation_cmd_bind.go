@@ -96,6 +96,7 @@ func (t *tx) bind(id string, b Binding) error {
 	if err := t.checkNodes(r.Nodes); err != nil { // a host may have died since it was booked
 		return err
 	}
+	t.resumeHeldNetwork(r)
 	if err := t.identify(r); err != nil {
 		return err
 	}

@@ -160,7 +160,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Outcome, r.NodesGone, r.EndIndex, r.Freed, r.Vacated = "", false, 0, nil, nil
 	r.Start, r.End, r.Provision = r.Start.UTC(), r.End.UTC(), r.Provision.UTC()
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
-	r.Bound, r.VLAN, r.Subnet, r.Secrets = false, 0, "", nil
+	r.Bound, r.VLAN, r.Subnet, r.Secrets, r.HeldNetwork = false, 0, "", nil, nil
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
 	r.Reprieve, r.Run = model.Reprieve{}, model.Run{}
 	r.Plugs, r.Waiting, r.Idle = nil, api.Waiting{}, api.Idle{}

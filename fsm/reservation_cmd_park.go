@@ -122,6 +122,7 @@ func diskBytes(r *model.Reservation) (sum int64) {
 func (t *tx) parked(r *model.Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
+	t.leaseHeldNetwork(r)
 	r.FormerAddress = ""
 	until := r.AskedUntil()
 	if model.Resumed(r) { // it was not to be parked now, or not yet
@@ -135,7 +136,12 @@ func (t *tx) parked(r *model.Reservation) {
 	// Not later than its end, also if a dead host held it up for longer than it was
 	// to be parked: what it holds must be some span of time, to be known to its hosts.
 	r.ParkedAt, r.ParkedUntil, r.StopAt = model.Earliest(t.now, r.End.Add(r.Grace)), until, time.Time{}
-	r.Nodes = slices.DeleteFunc(r.Nodes, func(n model.Node) bool { return n.Leaving }) // with their disks
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Leaving {
+			t.deleteDisk(n.Volume, api.CauseEnded) // it is still there if the worker was fenced
+		}
+	}
+	r.Nodes = slices.DeleteFunc(r.Nodes, func(n model.Node) bool { return n.Leaving })
 	r.VLAN, r.Subnet, r.Conditions, r.Notices, r.NodesGone, r.EndIndex, r.Vacated = 0, "", nil, nil, false, 0, nil
 	closePhases(r, t)
 	for i := range r.Nodes {

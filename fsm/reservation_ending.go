@@ -27,7 +27,8 @@ import (
 // nodes they may still run harms nobody any more. A dead host holds the second
 // stage, and with it the VLAN and the addresses, back until it reports: what it
 // still runs is unknown. What was booked on the other hosts is free as soon as
-// each of them is clean.
+// each of them is clean. What is to be parked does not wait for a dead host that is
+// fenced: see node_cmd_fence.go.
 
 // end begins ending, with the outcome and reason, at once.
 func (t *tx) end(r *model.Reservation, outcome api.State, why string) {
@@ -112,6 +113,9 @@ func (e *edit) settleEnding() {
 		}
 		for i := range r.Nodes {
 			t.bar(r, &r.Nodes[i])
+			if r.Outcome == api.StateParked {
+				e.fence(&r.Nodes[i])
+			}
 		}
 		e.dirty = true
 		r.NodesGone, r.EndIndex = true, t.index
@@ -129,6 +133,9 @@ func (e *edit) settleEnding() {
 		t.deleteHomes(r)
 	}
 	waiting := t.unclean(r, t.involved(r.ID), "")
+	if r.HeldNetwork != nil {
+		waiting = slices.Compact(slices.Sorted(slices.Values(append(waiting, r.HeldNetwork.Hosts...))))
+	}
 	e.holdBack(waiting)
 	if len(waiting) == 0 {
 		if r.Outcome == api.StateParked {
@@ -171,13 +178,13 @@ func (e *edit) workersOff() {
 }
 
 // dropLeaving deletes the disks of workers that were on their way out of what is
-// to be parked.
+// to be parked. That of a fenced one stays until the fence is proven.
 func (e *edit) dropLeaving() {
 	if e.r.Outcome != api.StateParked {
 		return
 	}
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.Leaving {
+		if n := &e.r.Nodes[i]; n.Leaving && !n.Fenced {
 			e.t.deleteDisk(n.Volume, api.CauseEnded)
 		}
 	}
@@ -251,15 +258,19 @@ func (t *tx) carriers(r *model.Reservation) []string {
 // unclean returns which of the hosts, and of any others that hold something of
 // the kind (or, with "", anything), are still to be waited for.
 func (t *tx) unclean(r *model.Reservation, hosts []string, kind string) []string {
+	return t.uncleanBy(t.ruleSet, r, hosts, kind)
+}
+
+func (x reader) uncleanBy(rules ruleSet, r *model.Reservation, hosts []string, kind string) []string {
 	bad := map[string]bool{}
-	for o := range scan[objectRow](t.reader, tabObjects, "reservation", key(r.ID)) {
+	for o := range scan[objectRow](x, tabObjects, "reservation", key(r.ID)) {
 		keeps := o.Kind == model.KindImage || o.Kind == model.KindDrain
 		keptData := o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID)
 		switch {
-		case keptData && t.has(restoreCensus):
+		case keptData && rules.has(restoreCensus):
 			keeps = true // it may wait for an operator
 		case o.Kind == model.KindVolume && r.Outcome == api.StateParked:
-			_, keeps = first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))
+			_, keeps = first[model.Volume](x, tabVolumes, "id", key(o.ID))
 			keeps = keeps || o.ID == homeDiskID(r.ID)
 		case o.Kind == model.KindNode && stopsCleanly(r): // powered off, as NodeWork.Stop says
 			keeps = o.State == model.ObjOff && !r.NodesGone
@@ -269,8 +280,8 @@ func (t *tx) unclean(r *model.Reservation, hosts []string, kind string) []string
 		}
 	}
 	for _, id := range hosts {
-		rep, ok := first[reportRow](t.reader, tabReports, "id", key(id))
-		if (!ok || rep.Applied < r.EndIndex) && !t.forgotten(id) {
+		rep, ok := first[reportRow](x, tabReports, "id", key(id))
+		if (!ok || rep.Applied < r.EndIndex) && !x.forgotten(id) {
 			bad[id] = true
 		}
 	}
@@ -293,8 +304,8 @@ func (e *edit) holdBack(waiting []string) {
 	cond := ""
 	if len(dead) > 0 {
 		what := "deleting its volumes"
-		if e.r.VLAN != 0 {
-			what = fmt.Sprintf("VLAN %d", e.r.VLAN)
+		if vlan := e.r.LeasedVLAN(); vlan != 0 {
+			what = fmt.Sprintf("VLAN %d", vlan)
 		}
 		cond = fmt.Sprintf("%s is held back until a report: %s", what, fewOf(dead))
 	}
@@ -322,7 +333,7 @@ func (t *tx) close(r *model.Reservation) {
 	if !t.has(keptHostKeys) {
 		r.Secrets = nil
 	}
-	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated = nil, false, nil, time.Time{}, nil
+	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated, r.HeldNetwork = nil, false, nil, time.Time{}, nil, nil
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		n.EndOperations()

@@ -21,6 +21,7 @@ func (t *tx) settleAfter(id, reporter string) {
 	}
 	e := &edit{t: t, r: clone(old), reporter: reporter}
 	e.updateHalt()
+	e.releaseHeldNetwork()
 	switch {
 	case t.inRecovery() && old.State != api.StateBooked: // hosts may know better
 	case old.State == api.StateEnding:

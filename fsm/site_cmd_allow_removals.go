@@ -66,6 +66,12 @@ func (v *View) ObjectsIn(states ...string) []HostObject {
 // HeldBackBy returns the hosts that are away and may still run something of a reservation
 // that is ending.
 func (v *View) HeldBackBy(r model.Reservation) []string {
+	if r.HeldNetwork != nil {
+		return slices.DeleteFunc(slices.Clone(r.HeldNetwork.Hosts), func(id string) bool {
+			h, _ := v.Host(id)
+			return h.Status == model.HostAlive
+		})
+	}
 	if r.State != api.StateEnding || !r.NodesGone {
 		return nil
 	}

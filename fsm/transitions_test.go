@@ -52,6 +52,7 @@ func checkTransition(old, v *View, c Command) error {
 
 // checkStopped: no worker that leaves is stopped unless its frontend, running
 // and asked since, said that no job runs on it, or that jobs do and its time is over.
+// One that was powered off for another reason may leave when its host runs it no more, or is lost.
 func checkStopped(v *View, before, after *model.Reservation) error {
 	for _, n := range after.Nodes {
 		o, had := nodeNamed(before, n.Name)
@@ -60,7 +61,7 @@ func checkStopped(v *View, before, after *model.Reservation) error {
 			continue
 		}
 		front := after.Nodes[0]
-		if had && o.Power.Off && n.Leaving && front.State == model.NodeStopped { // its owner has stopped both
+		if n.Leaving && n.Power.Off && n.Power.OffCause() != model.OffDrained && !runsOnLivingHost(v, after, &n) {
 			continue
 		}
 		drain, said := v.Object(front.Host, model.KindDrain, nodeID(after.ID, n.Name))
@@ -75,6 +76,12 @@ func checkStopped(v *View, before, after *model.Reservation) error {
 		}
 	}
 	return nil
+}
+
+func runsOnLivingHost(v *View, r *model.Reservation, n *model.Node) bool {
+	h, _ := v.Host(n.Host)
+	o, reported := v.Object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+	return h.Status == model.HostAlive && reported && o.State != model.ObjOff
 }
 
 // checkRenewed: no worker loses its disk for a new one while a job may run on it.

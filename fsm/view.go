@@ -282,7 +282,7 @@ func (v *View) BookingsOf(reservation string) []Booking {
 // Overruns returns the bookings that are held past their time, because their hosts are not clean
 // yet.
 func (v *View) Overruns() []Booking {
-	out := append(v.addressOverruns(), v.overdueExtras()...)
+	out := slices.Concat(v.addressOverruns(), v.overdueExtras(), v.heldNetworkOverruns())
 	for r := range scan[model.Reservation](v.reader, tabReservations, "ending", "") {
 		for b := range scan[Booking](v.reader, tabBookings, "id", key(r.ID)) {
 			if !b.Until.After(v.st.Clock) {

@@ -25,7 +25,7 @@ func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req a
 	}{id, req}
 	return c.commandNodes(ctx, who, id, asked, func(r *model.Reservation, q model.Requested) (fsm.Command, error) {
 		cmd := fsm.NodePower{ID: id, Requested: q, Nodes: req.Nodes, Action: req.Action, Now: req.Now, By: who.Name}
-		return cmd, nodesProblem(r, req.Nodes, func(n *model.Node) string { return fsm.PowerRefused(r, n, req.Action) })
+		return cmd, nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.cfg.State.View().PowerRefused(r, n, req.Action) })
 	})
 }
 

@@ -31,13 +31,56 @@ func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
 	if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Status != model.HostAlive }) {
 		return Next{}, nil
 	}
-	switch lost := plan.LostNodes(v); {
-	case len(lost) == 0:
-		return Next{Poll: rehostIdle}, nil
-	case c.moveLost(ctx, v, lost):
-		return Next{Rest: rehostEvery, Poll: rehostEvery}, nil
+	next := Next{Poll: rehostIdle}
+	if c.confirmFences(ctx, v) {
+		next.Poll = rehostEvery
 	}
-	return Next{Rest: rehostEvery, Poll: rehostIdle}, nil
+	if lost := plan.LostNodes(v); len(lost) > 0 {
+		next.Rest = rehostEvery
+		if c.moveLost(ctx, v, lost) {
+			next.Poll = rehostEvery
+		}
+	}
+	return next, nil
+}
+
+// confirmFences lets workers leave, and clusters be parked, without the reports of hosts that are fenced. It returns
+// whether to look again soon, although nothing changes.
+func (c *Control) confirmFences(ctx context.Context, v *fsm.View) (again bool) {
+	inDoubt := func(id string) bool {
+		h, _ := v.Host(id)
+		return !h.Away.IsZero() && c.longLeaseInDoubt(h)
+	}
+	for _, r := range onLostHosts(v) {
+		hosts := v.FencedHosts(&r, c.now())
+		if len(hosts) == 0 {
+			continue
+		}
+		if slices.ContainsFunc(hosts, inDoubt) {
+			again = true
+			continue
+		}
+		_, err := c.apply(ctx, fsm.FenceConfirm{Reservation: r.ID, Modified: r.Modified, Hosts: hosts})
+		again = again || err != nil && !errors.Is(err, fsm.ErrFormat)
+	}
+	return again
+}
+
+// onLostHosts returns the reservations that have a part on a lost host, by id.
+func onLostHosts(v *fsm.View) (out []model.Reservation) {
+	var ids []string
+	for _, h := range v.Hosts() {
+		if h.Status != model.HostAlive {
+			ids = append(ids, v.OwnersOn(h.ID)...)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if r, ok := v.Reservation(id); ok {
+			out = append(out, r)
+		}
+	}
+	return out
 }
 
 // moveLost goes once through the clusters with nodes on lost hosts. It returns whether to look again

@@ -124,7 +124,11 @@ func (e *exam) reservations() {
 			for i := range hosts {
 				hosts[i] = e.name(hosts[i])
 			}
-			e.find(api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s is over, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, r.VLAN),
+			what := "is over"
+			if r.HeldNetwork != nil {
+				what = "was parked"
+			}
+			e.find(api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s %s, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, what, r.LeasedVLAN()),
 				Remedy: "bring these hosts back, or remove them for good: vcnctl host forget HOST"})
 		} else if why := e.standsStill(r); why != "" {
 			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl events say what it waits for"})

@@ -77,7 +77,7 @@ func (w *changePlan) keptWorkers() error {
 		if !leaving[n.Name] {
 			continue
 		}
-		if n.Volume != "" && hasRoll(w.r.Rolls, api.ScratchGroup) && (n.Appliance == api.DataAppliance || w.r.Spec.ScratchSpace() == nil) {
+		if n.Volume != "" && w.r.KeepsScratch(&n) {
 			return w.conflict(n.Name+" keeps a part of /scratch, which only running nodes can take over", wording.Do("resume it first, then remove workers"))
 		}
 		gone = append(gone, n.Name)

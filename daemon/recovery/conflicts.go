@@ -134,6 +134,9 @@ func (m *merger) claimResources(c *cluster, granted claims) {
 	if a := c.Address; a.Promised() && granted.grant(forever("address "+a.Value, a.ID)) != "" {
 		c.Address, r.Spec.KeepAddress, taken = model.Address{}, false, "address "+a.Value
 	}
+	if r.HeldNetwork != nil && granted.grant(c.heldNetworkClaims()...) != "" {
+		r.HeldNetwork = nil // its hosts have reported since
+	}
 	if !c.claimHostKey(granted) {
 		taken = cmp.Or(taken, "SSH host key")
 	}
@@ -165,6 +168,16 @@ func (c *cluster) claimHostKey(granted claims) bool {
 	delete(r.Secrets, private)
 	delete(r.Secrets, public)
 	return false
+}
+
+// heldNetworkClaims returns the identifiers that a parked cluster holds for lost hosts.
+func (c *cluster) heldNetworkClaims() []claim {
+	id, held := c.Reservation.ID, c.Reservation.HeldNetwork
+	out := []claim{forever("VLAN "+strconv.Itoa(held.VLAN), id), forever("subnet "+held.Subnet, id)}
+	if ip := held.PublicIP; ip != "" {
+		out = append(out, forever("frontend's address "+ip, id), forever("address "+ip, cmp.Or(c.Address.ID, id)))
+	}
+	return out
 }
 
 // claims returns the identifiers and data volumes that a cluster has, or is promised.

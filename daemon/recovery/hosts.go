@@ -89,6 +89,9 @@ func (m *merger) writeHosts() {
 		for _, v := range c.Reservation.Vacated {
 			named = append(named, v.Host)
 		}
+		if held := c.Reservation.HeldNetwork; held != nil {
+			named = append(named, held.Hosts...)
+		}
 	}
 	for i := range out.DataVolumes {
 		v := &out.DataVolumes[i]

@@ -55,7 +55,9 @@ type Node struct {
 	Joining    bool      `json:",omitempty"`
 	// LeftIndex is the Raft index from which on the node must not run; 0 until then.
 	LeftIndex uint64 `json:",omitempty"`
-	Power     Power  `json:",omitzero"`
+	// Fenced says that the node was to be removed from a lost host, and has lost its disk; see fsm/node_cmd_fence.go.
+	Fenced bool  `json:",omitempty"`
+	Power  Power `json:",omitzero"`
 	// Renewal is the disk that the worker gets once no job runs on it. Until then it is drained,
 	// with LeaveBy, LeaveDue and LeaveIndex as above. Renewed says that it has got the disk, and
 	// has not been ready since.

@@ -127,7 +127,7 @@ var rules = [OpNone]string{
 	OpMigrate:   "R   R   R   R   W   R   +   +   W   R   +   +",
 	OpEvict:     "R   R   R   R   W   R   +   +   W   R   +   +",
 	OpFailover:  "R   +   +   +   +   +   X   X   +   +   +   +",
-	OpStop:      "R   X   +   X   R   R   X   +   +   +   +   X",
+	OpStop:      "+   X   +   X   R   R   X   +   +   +   +   X",
 	OpRetryBoot: "R   .   R   R   +   +   R   R   .   .   +   +",
 	OpRestart:   "R   R   +   +   +   +   X   +   +   X   +   +",
 }

@@ -17,6 +17,12 @@ func (n *Node) SetState(state, message string, since time.Time) {
 // Fence gives the node a generation after its own and after another one. Its disk is served to no earlier one.
 func (n *Node) Fence(beyond uint64) { n.Generation = max(n.Generation, beyond) + 1 }
 
+// FenceForRemoval fences a node whose disk is served to nobody from now on.
+func (n *Node) FenceForRemoval() {
+	n.Fence(0)
+	n.Fenced = true
+}
+
 // Recover has the node start anew after a restore, with a generation beyond another one. Its memory is void, and so is
 // what it has packed for a new disk.
 func (n *Node) Recover(beyond, index uint64) {
@@ -213,7 +219,7 @@ func (n *Node) EndMigration(failed bool) { n.Migration, n.Cold = nil, n.Cold || 
 // EndOperations is for a node whose cluster runs no more. It keeps whether the node was leaving or joining.
 func (n *Node) EndOperations() {
 	n.Power, n.Renewal, n.Renewed, n.Queued = Power{}, nil, false, nil
-	n.Evict, n.Migration, n.Cold = false, nil, false
+	n.Evict, n.Migration, n.Cold, n.Fenced = false, nil, false, false
 }
 
 // Park leaves the node nothing but its disk.

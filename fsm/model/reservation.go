@@ -2,6 +2,7 @@ package model
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -65,6 +66,8 @@ type Reservation struct {
 	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do. A booking with any does not begin.
 	Vacated []Vacated `json:",omitempty"`
+	// HeldNetwork is set while lost hosts may carry the network that it had before it was parked.
+	HeldNetwork *HeldNetwork `json:",omitempty"`
 	// EndIndex is the Raft index at which the present stage of ending began. A host counts as clean
 	// only after a report that had seen it.
 	EndIndex uint64
@@ -203,6 +206,14 @@ func (r *Reservation) Vacate(host string, index uint64) {
 	r.Vacated = append(r.Vacated, Vacated{host, index})
 }
 
+// LeasedVLAN returns the VLAN that the cluster uses or holds, or 0.
+func (r *Reservation) LeasedVLAN() int {
+	if r.HeldNetwork != nil {
+		return r.HeldNetwork.VLAN
+	}
+	return r.VLAN
+}
+
 // HasExtras reports whether the cluster has extra workers, also such that are leaving.
 func (r *Reservation) HasExtras() bool {
 	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Extra() })
@@ -231,6 +242,17 @@ func (r *Reservation) ExtraShare(nodes []Node) (s Share) {
 		}
 	}
 	return s
+}
+
+// KeepsScratch reports whether a node's disk has a part of /scratch.
+func (r *Reservation) KeepsScratch(n *Node) bool {
+	if !slices.ContainsFunc(r.Rolls, func(id string) bool { return strings.HasPrefix(id, api.ScratchGroup+"@") }) {
+		return false
+	}
+	if r.Spec.ScratchSpace() != nil {
+		return n.Appliance == api.DataAppliance
+	}
+	return n.Role == api.RoleWorker && n.Appliance != api.LoginAppliance
 }
 
 // Installs reports whether workers of an appliance install themselves from the frontend.
@@ -337,6 +359,15 @@ type Promise struct {
 type Vacated struct {
 	Host  string
 	Index uint64
+}
+
+// HeldNetwork is the identifiers that a parked cluster has not given back; see fsm/network_held.go.
+type HeldNetwork struct {
+	VLAN             int
+	Subnet, PublicIP string
+	From, Until      time.Time // of their booking
+	Hosts            []string  // whose reports are awaited
+	Index            uint64    // Raft index that these reports must have seen
 }
 
 // Requested says which request a command answers, so that one that comes again,

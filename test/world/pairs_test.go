@@ -66,6 +66,7 @@ var exceptions = map[string]model.Rule{
 	"*/migrate/resuming/restart":              model.Overlaps,
 	"worker/migrate/resuming/leave":           model.Overlaps,
 	"worker/migrate/resuming/extra end":       model.Overlaps,
+	"worker/*/removing/stop":                  model.Refused,  // no host is told of the node any more
 	"worker/stop/stopping/reinstall":          model.Overlaps, // the worker gets off first
 	"worker/restart/*/extra end":              model.Replaces, // these shut the node down without a drain
 	"frontend/restart/*/migrate":              model.Replaces,
@@ -161,7 +162,7 @@ func (p pair) play(t *testing.T, c *rolls.Catalog, then func(*script)) {
 		then(s)
 		s.goOn()
 		s.completeShutdown()
-		if s.wish.gone || s.wish.ended || s.wish.parked { // a lost host must say that it has the node no more
+		if s.wish.gone || s.wish.ended || s.wish.parked { // a lost host must say that it has the network, or a disk, no more
 			s.run(10 * time.Second)
 			s.heal()
 		}

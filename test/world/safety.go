@@ -199,13 +199,17 @@ func (w *World) checkState() {
 	w.people.check(v)
 	clear(w.vlans)
 	for r := range v.EachReservation() {
-		if !r.Live() || r.VLAN == 0 {
+		vlan := r.VLAN
+		if r.HeldNetwork != nil {
+			vlan = r.HeldNetwork.VLAN
+		}
+		if !r.Live() || vlan == 0 {
 			continue
 		}
-		if other, two := w.vlans[r.VLAN]; two {
-			w.fail("VLAN %d is of %s and of %s", r.VLAN, other, r.ID)
+		if other, two := w.vlans[vlan]; two {
+			w.fail("VLAN %d is of %s and of %s", vlan, other, r.ID)
 		}
-		w.vlans[r.VLAN] = r.ID
+		w.vlans[vlan] = r.ID
 	}
 	w.moved("a commit")
 	w.must("a commit", cmp.Or(w.checkCopies(), w.checkPlugged(), w.access.checkState(v), w.villagers.checkState(v)))

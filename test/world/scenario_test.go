@@ -35,6 +35,12 @@ func playScenario(t *testing.T, steps func(*scenario)) {
 // playScenarioInFormat begins with hosts that read no later log format.
 func playScenarioInFormat(t *testing.T, format byte, steps func(*scenario)) {
 	t.Helper()
+	playScenarioOn(t, format, [][]api.Class{{api.ClassCompute}, {api.ClassGateway}, {api.ClassGateway}}, steps)
+}
+
+// playScenarioOn has hosts of the given classes in front of its two stores. The first one leads.
+func playScenarioOn(t *testing.T, format byte, hosts [][]api.Class, steps func(*scenario)) {
+	t.Helper()
 	var story io.Writer
 	if *storyFlag {
 		story = t.Output()
@@ -46,10 +52,10 @@ func playScenarioInFormat(t *testing.T, format byte, steps func(*scenario)) {
 		defer s.close()
 		s.calm = true
 		s.log.format = format
-		for _, class := range []api.Class{api.ClassCompute, api.ClassGateway, api.ClassGateway, api.ClassStorage, api.ClassStorage} {
-			s.addHost(dir, 2*time.Second, class)
+		for _, classes := range slices.Concat(hosts, [][]api.Class{{api.ClassStorage}, {api.ClassStorage}}) {
+			s.addHost(dir, 2*time.Second, classes...)
 		}
-		s.stores = s.hosts[3:]
+		s.stores = s.hosts[len(hosts):]
 		s.form()
 		s.run(time.Minute)
 		var player sync.WaitGroup // stopIfFailed ends its goroutine

@@ -193,9 +193,10 @@ func TestWorkerThatPowersOffGivesItsJobsBack(t *testing.T) {
 	s.stub("sleep", "exit 0")
 	s.write("etc/hostname", "w-0\n")
 	for reason, want := range map[string]string{
-		"none\n":      "vcn: powered off",
-		"disk dies\n": "disk dies", // what people drained stays drained for their reason
-		"":            "",
+		"idle none\n":                        "vcn: powered off",
+		"mixed vcn: moves to another host\n": "vcn: powered off", // Slurm keeps the reason of a drain that was lifted
+		"draining disk dies\n":               "disk dies",        // what people drained stays drained for their reason
+		"":                                   "",
 	} {
 		if err := os.WriteFile(filepath.Join(s.bin, "reason"), []byte(reason), 0o644); err != nil {
 			t.Fatal(err)

@@ -19,7 +19,7 @@ func init() {
 		h := fake.New(fake.Config{ReadyAfter: time.Millisecond})
 		c.Domains, c.Guests, c.Serials, c.Meters = h.Domains(), loggedGuests{h.Guests(), c.Log}, h.Serials(), h.Meters()
 		c.Connections = h.Connections()
-		c.Mirrors, c.SpaceEvery, c.InUseEvery = h.Mirrors(), 0, 0
+		c.Mirrors, c.SpaceEvery, c.InUseEvery, c.CompareEvery = h.Mirrors(), 0, 0, 0
 	}
 }
 

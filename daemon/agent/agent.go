@@ -107,7 +107,9 @@ type Config struct {
 	SpaceEvery time.Duration
 	// InUseEvery is how often Run asks a node without load whether it is in use; 0 asks no node.
 	InUseEvery time.Duration
-	Log        *slog.Logger
+	// CompareEvery is how often Run compares a frontend's scheduler with the assignment; 0: never.
+	CompareEvery time.Duration
+	Log          *slog.Logger
 	// Files stores the files below DataDir; nil uses the host's disk.
 	Files Files
 	// Go runs a step beside its caller. Nil starts a goroutine. It is for callers that decide
@@ -173,12 +175,13 @@ type Agent struct {
 	uses    map[hostops.LeasedNode]use
 	traffic traffic
 
-	loadDays   map[string]api.LoadHistory // by reservation
-	transfers  transfers
-	lostShares []vitals.Share
-	bars       bars
-	drift      drift
-	shutdown   shutdown
+	comparisons map[hostops.LeasedNode]*comparison
+	loadDays    map[string]api.LoadHistory // by reservation
+	transfers   transfers
+	lostShares  []vitals.Share
+	bars        bars
+	drift       drift
+	shutdown    shutdown
 
 	rebootBegun string // id of the order for which Config.Reboot has succeeded
 
@@ -228,7 +231,7 @@ func New(cfg Config) (*Agent, error) {
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
-		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1),
+		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
 	}
@@ -375,7 +378,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, runs: a.runs, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
-		drifts: a.drift.nodes, traffic: a.traffic,
+		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons,
 	})
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {

@@ -56,6 +56,7 @@ type diffInput struct {
 	offers      map[string]*offer           // by ticket
 	spaces      map[hostops.LeasedNode]space
 	queues      map[hostops.LeasedNode]queueState
+	comparisons map[hostops.LeasedNode]*comparison // diff adds to it, and removes from it
 	runs        map[hostops.LeasedNode]runState
 	uses        map[hostops.LeasedNode]use
 	traffic     traffic
@@ -70,6 +71,7 @@ type diffInput struct {
 // diff compares what is assigned with what is seen and returns one action for
 // every object of either, sorted by key. It calls nothing.
 func diff(in diffInput) []action {
+	in.trackSchedulers()
 	var volumes []action
 	if in.storage {
 		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
@@ -199,6 +201,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 				act.object.Message, act.object.ShareTrouble = in.rivalMessage(n), in.shareTrouble(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
+				act.object.Workers = in.workersOf(n)
 				act.object.Run, act.object.Transferring = in.runs[leasedNode(n)].report, in.transferring(n)
 			} else {
 				in.uses[leasedNode(n)] = use{last: in.now} // it cannot be asked

@@ -156,7 +156,7 @@ func givesBackTooEarly(in diffInput, n model.NodeWork, drains []model.DrainWork,
 	if have == nil || have.Cluster == in.sums[n.Reservation] || in.seen.drains[key] != drainListed {
 		return false
 	}
-	if slices.ContainsFunc(drains, func(d model.DrainWork) bool { return d.Node == n.Node }) {
+	if wantsDrained(in.assign.Clusters[n.Reservation], n.Node) {
 		return false // a frontend that hands over gives nobody back, and takes no configuration
 	}
 	if st == nil || st.failed != "" {

@@ -38,6 +38,9 @@ func (a *Agent) runProbes(ctx context.Context) {
 			return untilLoadStep()
 		})
 	}
+	if a.cfg.CompareEvery > 0 {
+		probe(compareSoon, func() time.Duration { return a.probeSchedulers(ctx, running.Go) })
+	}
 	if a.cfg.Guests != nil {
 		probe(queueEvery, func() time.Duration { return a.probeQueues(ctx, running.Go) })
 		running.Go(func() { a.followRuns(ctx, running.Go) })

@@ -145,7 +145,8 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 // with returns what is known after an answer. Its text has only what can change the leader's plan, because each other
 // text is a log entry: workers of this cluster, and no more jobs than all of them could run.
 func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time) queueState {
-	now, q := queueState{answered: at, free: map[string]time.Time{}}, jobqueue.Queue{Jobs: said.Jobs}
+	now, q := queueState{answered: at, free: map[string]time.Time{}}, jobqueue.Queue{}
+	q.Jobs = slices.DeleteFunc(said.Jobs, func(j jobqueue.Jobs) bool { return awaitsDowntime(j.Need, c, at) })
 	cores := 0
 	for _, g := range c.Elastic {
 		cores += g.UpTo * g.CPUs

@@ -1,5 +1,5 @@
 -- Says at once why a job would wait or be refused; and marks the jobs that go on until the
--- cluster's slot ends, for slurm-slot.
+-- cluster's slot ends, for slurm-slot and for vcn's comparison.
 local function sends_mail()
 	for line in io.lines("/etc/slurm/accounting.conf") do
 		if line:match("^%s*[Mm]ail[Pp]rog%s*=%s*/bin/true%s*$") then return false end
@@ -7,13 +7,19 @@ local function sends_mail()
 	return true
 end
 
-local function contents(name)
-	local file = io.open("/etc/slurm/" .. name)
+local function read(path)
+	local file = io.open(path)
 	if not file then return "" end
 	local text = file:read("*a")
 	file:close()
 	return text
 end
+
+local function contents(name) return read("/etc/slurm/" .. name) end
+
+-- downtimes returns what the frontend's host has announced: lines "down START END WORKERS", and "fitting TIME" for
+-- a time shortly before the next of them.
+local function downtimes() return read("/var/lib/slurm/slurmctld/vcn-downtimes") end
 
 -- partition_of returns the partition that a job asks for, or nil if it names several.
 local function partition_of(job, partitions)
@@ -22,17 +28,46 @@ local function partition_of(job, partitions)
 	end
 end
 
+-- shorten lets a job without a limit start before a downtime. The host gives it the rest of the slot once it runs.
+local function shorten(job, partition)
+	local now, slot_end = os.time(), tonumber(contents("slot-end"))
+	local fitting = tonumber(downtimes():match("fitting (%d+)") or "")
+	if not fitting or not slot_end or fitting < now + 1800 then return end
+	local has_own_limit = now + 60 * (partition.max_time + 5) < slot_end
+	local has_minimum = job.time_min ~= 0 and job.time_min ~= slurm.NO_VAL
+	if has_own_limit or has_minimum then return end
+	job.time_limit = math.floor((fitting - now) / 60)
+	job.admin_comment = "runs until the slot ends, shortened"
+end
+
+-- warn_of_downtime names the first downtime of all workers that a job of so many minutes would run into.
+local function warn_of_downtime(minutes)
+	for from, to in downtimes():gmatch("down (%d+) (%d+) ALL") do
+		local left = math.floor((from - os.time()) / 60)
+		if minutes > left and tonumber(to) > os.time() then
+			local advice = left > 2 and string.format("; to start before, ask for --time=%d or less", left - 2) or ""
+			slurm.log_user("this job waits: the workers are off from %s to %s, and it would not end before%s",
+				os.date("%Y-%m-%d %H:%M", tonumber(from)), os.date("%Y-%m-%d %H:%M %Z", tonumber(to)), advice)
+			return
+		end
+	end
+end
+
 local function time_limit(job, partition)
 	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
 	if job.time_limit == slurm.NO_VAL then
-		if partition.default_time == slurm.NO_VAL then job.admin_comment = "runs until the slot ends" end
-		return
+		if partition.default_time ~= slurm.NO_VAL then return warn_of_downtime(partition.default_time) end
+		job.admin_comment = "runs until the slot ends"
+		shorten(job, partition)
+		return warn_of_downtime(math.min(job.time_limit, partition.max_time))
 	end
 	local least = job.time_min
 	if least == 0 or least == slurm.NO_VAL then least = job.time_limit end
 	if least > partition.max_time then
 		slurm.log_user("this job waits: it asks for %d minutes, and a job may run for %d minutes now (PartitionTimeLimit)",
 			least, partition.max_time)
+	else
+		warn_of_downtime(least)
 	end
 end
 

@@ -17,6 +17,7 @@ var waitReasons = []struct {
 	{"Resources", "no worker has room for it now", true},
 	{"Priority", "other jobs come first", true},
 	{"Nodes required", "it waits for a worker", true},
+	{"ReqNodeNotAvail, Reserved for maintenance", "it would not end before its workers are switched off", true},
 	{"ReqNodeNotAvail", "it waits for a worker", true},
 	{"NodeDown", "it waits for a worker", true},
 	{"DependencyNeverSatisfied", "it depends on a job that has failed, so it will never start", false},

@@ -21,6 +21,7 @@ const (
 	FindingStill    = "still"    // a reservation does not go on
 	FindingLate     = "late"     // a cluster is not ready at its start, or a node does not boot
 	FindingBehind   = "behind"   // nodes have long lacked the latest change of their cluster
+	FindingJobs     = "jobs"     // workers are ready, and their scheduler gives them no jobs
 	FindingShutdown = "shutdown" // the whole site is shut down
 	FindingRecovery = "recovery" // what a restored control state waits for, and how it differs from the hosts
 	FindingKept     = "kept"     // things that the control state does not know, or no longer

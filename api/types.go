@@ -219,6 +219,7 @@ type Node struct {
 	Config        string `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the node has the latest change of its cluster. failed: its host tries again. deferred: it cannot be reached, and gets the change when it is ready. Absent while the cluster does not run, and while a host has an older version"`
 	ConfigMessage string `json:"configMessage,omitempty" doc:"why it lacks the latest change"`
 	DiskWarning   string `json:"diskWarning,omitempty" doc:"which of its file systems are nearly full, or full"`
+	TakesNoJobs   string `json:"takesNoJobs,omitempty" doc:"why a node that is ready takes no jobs, as Slurm has said a minute or two ago: it is drained or down there. A frontend takes none if Slurm does not answer"`
 	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
 	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
 

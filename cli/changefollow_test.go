@@ -118,3 +118,23 @@ func TestOlderHostsAreNotWaitedFor(t *testing.T) {
 		}
 	})
 }
+
+func TestWorkerThatTakesNoJobsIsShown(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.prepare(t, reserveMine+" --wait")
+		h.agents.report(func(o *model.Object) {
+			if o.Kind == model.KindNode && o.Node == api.FrontendName {
+				o.Workers = "drained compute-1 bad fan\n"
+			}
+		})
+		h.asMember(t.Context(), addCarol) // the hosts report again
+		for line, want := range map[string]string{
+			"show mine": " takes no jobs: drained in its scheduler (bad fan)\n",
+			"list":      "taking no jobs: compute-1",
+		} {
+			if _, stdout, stderr := h.asMember(t.Context(), line); !strings.Contains(stdout, want) {
+				t.Errorf("%s:\n%s%s", line, stdout, stderr)
+			}
+		}
+	})
+}

@@ -139,8 +139,11 @@ func JoinTexts(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), "; ")
 }
 
-// NodeNotes returns all that a node has to say: its message, why it lacks a change, and which disks are full.
+// NodeNotes returns all that a node has to say: its message, why it takes no jobs or lacks a change, and which disks are full.
 func NodeNotes(n api.Node) string {
+	if n.TakesNoJobs != "" {
+		n.DiskWarning = JoinTexts("takes no jobs: "+n.TakesNoJobs, n.DiskWarning)
+	}
 	if !n.Until.IsZero() {
 		n.DiskWarning = JoinTexts(n.DiskWarning, "extra, until "+n.Until.UTC().Format(time.RFC3339))
 	}

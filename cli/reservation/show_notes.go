@@ -123,6 +123,9 @@ func noteOf(a *app.App, r api.Reservation) string {
 	if behind := progress.NodesWith(r, api.Node.Behind); behind != "" {
 		parts = append(parts, "without the latest change: "+behind)
 	}
+	if closed := progress.NodesWith(r, func(n api.Node) bool { return n.TakesNoJobs != "" }); closed != "" {
+		parts = append(parts, "taking no jobs: "+closed)
+	}
 	if full := progress.NodesWith(r, func(n api.Node) bool { return n.DiskWarning != "" }); full != "" {
 		parts = append(parts, "little room on the disks of "+full)
 	}

@@ -11,6 +11,7 @@
 //	                                    ├─ ageing.go   old images, package sources that are gone
 //	                                    ├─ sandbox.go  builds that are not confined
 //	                                    ├─ notebooks.go  old rolls that expose notebooks
+//	                                    ├─ workers.go  workers that take no jobs
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

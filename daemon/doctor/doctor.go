@@ -105,6 +105,7 @@ func Examine(s Sight) Report {
 	e.bookings()
 	e.findRunsWithoutPerson()
 	e.behind()
+	e.findNodesWithoutJobs()
 	e.findFailedReboot()
 	e.findPendingKernels()
 	e.findStatesBeforeRestore()

@@ -32,7 +32,7 @@ func (n nodeNotice) Nodes() string {
 	return strings.Join(n.nodes, ", ")
 }
 
-// nodeNotices says which nodes lack the latest change and why, and which have full disks. The worst come first.
+// nodeNotices says which nodes lack the latest change or take no jobs, and which have full disks. The worst come first.
 func nodeNotices(r api.Reservation) []nodeNotice {
 	var all []nodeNotice
 	add := func(class string, of func(api.Node) string) {
@@ -54,6 +54,12 @@ func nodeNotices(r api.Reservation) []nodeNotice {
 		}
 	}
 	add("bad", config(api.ConfigFailed, "the latest change has failed here, and is tried again"))
+	add("warn", func(n api.Node) string {
+		if n.TakesNoJobs == "" {
+			return ""
+		}
+		return "no job starts here: " + n.TakesNoJobs
+	})
 	add("warn", func(n api.Node) string { return n.DiskWarning })
 	for _, n := range r.Nodes {
 		if i := slices.IndexFunc(all, func(o nodeNotice) bool { return o.Text == n.DiskWarning }); i >= 0 {

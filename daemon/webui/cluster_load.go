@@ -161,7 +161,7 @@ func rank(n api.Node) int {
 	switch {
 	case n.Role == api.RoleFrontend:
 		return 0
-	case n.State != "ready", n.Config == api.ConfigFailed, n.DiskWarning != "":
+	case n.State != "ready", n.Config == api.ConfigFailed, n.DiskWarning != "", n.TakesNoJobs != "":
 		return 1
 	}
 	return 2

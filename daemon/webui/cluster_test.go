@@ -302,6 +302,18 @@ func TestWaitingClusterSaysWhatItWaitsFor(t *testing.T) {
 	v.get(page(c)+"/sure?do=release").wants(t, "It loses its place in the waitlist.")
 }
 
+func TestPageSaysWhichWorkersTakeNoJobs(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.reserve(controltest.Spec("render", 2))
+	s.Settle()
+	s.ReportNodes(func(o *model.Object) {
+		if o.Node == api.FrontendName {
+			o.Workers = "drained compute-[0-1] bad fan\n"
+		}
+	})
+	s.visitor(s.token("studio")).get(page(c)).wants(t, "compute-0, compute-1: no job starts here: drained in its scheduler (bad fan)")
+}
+
 func TestPagesSayWhichNodesLackAChangeOrRoom(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	c := s.reserve(controltest.Spec("render", 2))

@@ -39,6 +39,18 @@ type Closure struct {
 	Reason string
 }
 
+// Text describes the closure to people.
+func (c Closure) Text() string {
+	text := "drained in its scheduler"
+	if c.Cause == Down {
+		text = "down in its scheduler"
+	}
+	if c.Reason == "" {
+		return text
+	}
+	return text + " (" + c.Reason + ")"
+}
+
 // Workers is what a scheduler says of its workers. An idle cluster in good order has the zero value.
 type Workers struct {
 	Until  map[string]time.Time // the latest time limit of each worker's running jobs

@@ -37,6 +37,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 			outdated[name] = true
 		}
 	}
+	whyNoJobs := pr.v.WhyNoJobs(&r, Now(pr.v))
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
 		message := n.Message
@@ -52,7 +53,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: pr.source.HostKey(r, n.Name),
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: message,
-			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
+			Config: config, ConfigMessage: why, DiskWarning: n.Full, TakesNoJobs: whyNoJobs[n.Name], Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
 			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: pr.copies(n.Location()), Until: n.Until,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {

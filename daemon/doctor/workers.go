@@ -1,0 +1,32 @@
+package doctor
+
+import (
+	"fmt"
+
+	"vcn/api"
+	"vcn/api/wording"
+)
+
+// findNodesWithoutJobs finds the clusters with nodes that are ready, and take no jobs. The cause is inside the cluster,
+// where its owner decides. So the status of the hosts stays as it is.
+func (e *exam) findNodesWithoutJobs() {
+	for r := range e.View.EachReservation() {
+		why := e.View.WhyNoJobs(r, e.Now)
+		if len(why) == 0 {
+			continue
+		}
+		f := api.Finding{Kind: api.FindingJobs, Reservation: r.ID,
+			Problem: fmt.Sprintf("the scheduler of %s/%s gives no jobs to %s", r.Project, r.Name, wording.Count(len(why), "worker")),
+			Remedy:  "unless that is intended, the cluster's admin runs on its frontend: sudo scontrol update nodename=NODE state=resume"}
+		if why[r.Nodes[0].Name] != "" {
+			f.Problem = fmt.Sprintf("the scheduler of %s/%s does not answer, so no job starts there", r.Project, r.Name)
+			f.Remedy = "the cluster's admin runs on its frontend: sudo systemctl status slurmctld"
+		}
+		for _, n := range r.Nodes[1:] {
+			if why[n.Name] != "" && len(f.Things) < behindMax {
+				f.Things = append(f.Things, n.Name+": "+why[n.Name])
+			}
+		}
+		e.find(f)
+	}
+}

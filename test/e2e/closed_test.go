@@ -226,6 +226,7 @@ func (w *ward) migrated(t *testing.T) {
 	if after := ctl(t, "ssh", "ward", "--via", "host", "-i", w.key, "--", bootID); after != before || now.Host != "host4" {
 		t.Errorf("the frontend has not migrated: it is on %s, with the boot id %q after %q", now.Host, after, before)
 	}
+	w.newJobOnEachWorker(t, "ward")
 	w.reachesOnlyTheProxy(t, api.FrontendName)
 }
 

@@ -53,6 +53,7 @@ func TestHostsChangeUnderAGuest(t *testing.T) {
 		d.goesOn(t)
 	})
 	need(t, "the store gets a new address", d.storeMoves)
+	d.newJobOnEachWorker(t, "alpha")
 }
 
 // TestHostCheckCrossesTheNetworks has a real frontend ping its router, and hosts connect to a real target.

@@ -87,8 +87,7 @@ func (l *life) leaderWhileActive(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitHosts(t)
-	awaitWhole(t, "alpha")
-	l.srun(t, l.alpha)
+	l.newJobOnEachWorker(t, "alpha")
 	l.sameGuests(t, l.alpha, pids, boots)
 }
 
@@ -153,7 +152,7 @@ func (l *life) targetDuringIO(t *testing.T) {
 		t.Errorf("guests are %v, before %v", now, pids)
 	}
 	t.Logf("target of %s killed under %s: the longest MiB took %v, all data there", storage.Name, node.Name, longest)
-	awaitWhole(t, "alpha")
+	l.newJobOnEachWorker(t, "alpha")
 	same(t, before)
 }
 
@@ -237,7 +236,7 @@ func (l *life) everyDaemon(t *testing.T) {
 	if got := out.String(); !strings.Contains(got, "compute-0\n") || !strings.Contains(got, "compute-1\n") || !strings.HasSuffix(got, "srun 0\n") {
 		t.Errorf("the job said:\n%s", got)
 	}
-	awaitWhole(t, "alpha")
+	l.newJobOnEachWorker(t, "alpha")
 	l.sameGuests(t, l.alpha, pids, boots)
 	exactly(t, l.alpha)
 	same(t, before)

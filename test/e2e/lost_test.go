@@ -127,7 +127,7 @@ func (l *life) hostLost(t *testing.T) {
 			t.Errorf("guest %s is process %d, before %d", name, pid, old)
 		}
 	}
-	l.srun(t, l.alpha)
+	l.newJobOnEachWorker(t, "alpha")
 	there.remove()
 	l.alphaAlone = lookAround(t)
 }

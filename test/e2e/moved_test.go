@@ -53,9 +53,8 @@ func (l *life) moved(t *testing.T) {
 		return len(left) == 0, fmt.Sprint(left)
 	})
 	ctl(t, "host", "uncordon", worker.Host)
-	awaitWhole(t, "alpha")
+	l.newJobOnEachWorker(t, "alpha")
 	l.alpha = must[api.Reservation](t, "show", "alpha")
-	l.srun(t, l.alpha)
 	l.alphaAlone = lookAround(t)
 }
 

@@ -96,6 +96,7 @@ func (k *keeper) powerCuts(t *testing.T) {
 		}
 	}
 	r.end(t)
+	k.newJobOnEachWorker(t, "keep")
 }
 
 func (k *keeper) addCeph(t *testing.T, dir string) {
@@ -179,6 +180,7 @@ func (k *keeper) osdAndHost(t *testing.T) {
 		return err == nil, out
 	})
 	r.end(t)
+	k.newJobOnEachWorker(t, "keep")
 }
 
 // writeFrom writes an object into the pool from a host.

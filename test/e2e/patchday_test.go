@@ -76,6 +76,7 @@ func TestPatchDay(t *testing.T) {
 		out, err := alice.anew().shell(ctx, r.Name, worker, readCPUID+"\n").Output()
 		return err == nil && string(out) != flags[worker], fmt.Sprint(err, string(out))
 	})
+	alice.newJobOnEachWorker(t, r.Name)
 }
 
 // patchAllHosts installs a kernel on each host, and has vcn reboot them.

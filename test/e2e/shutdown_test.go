@@ -83,6 +83,7 @@ func TestSiteShutdown(t *testing.T) {
 	}
 	written := records{login: alice.anew(), cluster: "lab", node: api.FrontendName}
 	written.areIn(t, "records", found+10)
+	alice.newJobOnEachWorker(t, "lab")
 	t.Logf("%d records were flushed, and %d found\n%s", flushed, found, ctl(t, "events"))
 }
 

@@ -240,6 +240,13 @@ func (l login) run(t *testing.T, limit time.Duration, cluster, node, script stri
 	return out.String()
 }
 
+// newJobOnEachWorker ends each test that disturbs a host. Nodes may be ready, and still take no jobs.
+func (l login) newJobOnEachWorker(t *testing.T, cluster string) {
+	t.Helper()
+	awaitWhole(t, cluster)
+	l.srun(t, must[api.Reservation](t, "show", cluster))
+}
+
 // srun logs in, runs a job on all the workers and checks who did it.
 func (l login) srun(t *testing.T, r api.Reservation) {
 	t.Helper()

@@ -25,7 +25,18 @@ func TestLabReboot(t *testing.T) {
 	b.awaitNodesOn(t, serverName, api.FrontendName, worker)
 	b.restartAsStorageHost(t)
 	b.rebootBySystemctl(t, l)
+	b.newJobOnEachWorker(t, l, worker)
 	b.rebootByVcnctl(t, l)
+	b.newJobOnEachWorker(t, l, worker, "compute-1")
+}
+
+// newJobOnEachWorker follows each reboot. Workers may be ready, and still take no jobs.
+func (b *bed) newJobOnEachWorker(t *testing.T, l *login, workers ...string) {
+	t.Helper()
+	script := fmt.Sprintf("srun -Q -N%d hostname </dev/null | sort\n", len(workers))
+	if got := b.run(t, l, shellMax, api.FrontendName, script); got != strings.Join(workers, "\n") {
+		t.Fatalf("a new job has run on %q, want %q", got, workers)
+	}
 }
 
 // checkPackageSettings checks what the package has set up for upgrades of a running host.

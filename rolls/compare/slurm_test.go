@@ -63,7 +63,8 @@ func (s *slurm) jobsKeepClearOfADowntime(tells bool) {
 	if said := s.submit("long", "-t 8-0"); strings.Contains(said, "the workers are off from") != tells {
 		s.t.Errorf("of a job that would run into the downtime sbatch says %q", said)
 	}
-	if said := s.submit("short", "-t 6-0") + s.submit("open", "") + s.submit("tasks", "-a 1-9:2%2"); strings.Contains(said, "waits") {
+	later := s.submit("later", "-t 8-0 --begin now+8days")
+	if said := later + s.submit("short", "-t 6-0") + s.submit("open", "") + s.submit("tasks", "-a 1-9:2%2"); strings.Contains(said, "waits") {
 		s.t.Errorf("of jobs that can start sbatch says %q", said)
 	}
 	if !tells {

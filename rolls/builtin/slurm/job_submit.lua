@@ -41,10 +41,11 @@ local function shorten(job, partition)
 end
 
 -- warn_of_downtime names the first downtime of all workers that a job of so many minutes would run into.
-local function warn_of_downtime(minutes)
+local function warn_of_downtime(job, minutes)
+	local begin = math.max(os.time(), job.begin_time or 0)
 	for from, to in downtimes():gmatch("down (%d+) (%d+) ALL") do
-		local left = math.floor((from - os.time()) / 60)
-		if minutes > left and tonumber(to) > os.time() then
+		local left = math.floor((from - begin) / 60)
+		if minutes > left and tonumber(to) > begin then
 			local advice = left > 2 and string.format("; to start before, ask for --time=%d or less", left - 2) or ""
 			slurm.log_user("this job waits: the workers are off from %s to %s, and it would not end before%s",
 				os.date("%Y-%m-%d %H:%M", tonumber(from)), os.date("%Y-%m-%d %H:%M %Z", tonumber(to)), advice)
@@ -56,10 +57,10 @@ end
 local function time_limit(job, partition)
 	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
 	if job.time_limit == slurm.NO_VAL then
-		if partition.default_time ~= slurm.NO_VAL then return warn_of_downtime(partition.default_time) end
+		if partition.default_time ~= slurm.NO_VAL then return warn_of_downtime(job, partition.default_time) end
 		job.admin_comment = "runs until the slot ends"
 		shorten(job, partition)
-		return warn_of_downtime(math.min(job.time_limit, partition.max_time))
+		return warn_of_downtime(job, math.min(job.time_limit, partition.max_time))
 	end
 	local least = job.time_min
 	if least == 0 or least == slurm.NO_VAL then least = job.time_limit end
@@ -67,7 +68,7 @@ local function time_limit(job, partition)
 		slurm.log_user("this job waits: it asks for %d minutes, and a job may run for %d minutes now (PartitionTimeLimit)",
 			least, partition.max_time)
 	else
-		warn_of_downtime(least)
+		warn_of_downtime(job, least)
 	end
 end
 

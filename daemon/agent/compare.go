@@ -38,6 +38,7 @@ const (
 // comparison is what is known of one frontend's scheduler, since the frontend has become ready.
 type comparison struct {
 	asking   bool
+	failing  bool
 	next     time.Time
 	told     []compare.Downtime
 	answered time.Time
@@ -139,13 +140,14 @@ func (a *Agent) compareScheduler(ctx context.Context, n model.NodeWork, s *compa
 	began := time.Now()
 	limited := []string{timeoutProgram, "--signal=KILL", fmt.Sprint(compareTimeMax.Seconds())}
 	out, err := a.inGuest(ctx, n, []byte(compare.Script), append(limited, compare.Args(downtimes)...)...)
-	if err != nil {
-		a.log.Debug("cannot compare the scheduler", "reservation", n.Reservation, "err", err)
-	}
 	answer, complete := compare.Parse(out)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if err != nil && !s.failing && ctx.Err() == nil {
+		a.log.Warn("cannot compare the scheduler", "reservation", n.Reservation, "err", err)
+	}
+	s.failing = err != nil
 	was, lifts := s.text, false
 	if complete {
 		lifts = s.take(answer, a.assign.Clusters[n.Reservation], began)

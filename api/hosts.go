@@ -25,6 +25,27 @@ func (c Cordon) String() string {
 	return "cordoned by " + c.By + ": " + c.Reason
 }
 
+// CordonOwner says whose a cordon is.
+type CordonOwner string
+
+// The owners of cordons.
+const (
+	CordonByOperator    CordonOwner = "operator"
+	CordonByMaintenance CordonOwner = "maintenance"
+	CordonByReboot      CordonOwner = "reboot"
+)
+
+// HostCordon is one owner's reason to keep a host out of service. A host is in service when it has none.
+type HostCordon struct {
+	Owner       CordonOwner `json:"owner" doc:"operator, maintenance or reboot"`
+	Maintenance string      `json:"maintenance,omitempty" doc:"id of the maintenance or reboot"`
+	Reason      string      `json:"reason"`
+	By          string      `json:"by,omitempty"`
+	Since       time.Time   `json:"since"`
+	Until       time.Time   `json:"until,omitzero" doc:"its planned end; without one it lasts until an operator uncordons the host"`
+	Drains      bool        `json:"drains,omitempty" doc:"nodes and disks have to leave the host"`
+}
+
 // CordonRequest keeps everything new away from a host.
 type CordonRequest struct {
 	Reason string `json:"reason" doc:"why, for everybody who looks at the hosts; at most 200 bytes"`

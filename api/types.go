@@ -300,7 +300,9 @@ type Host struct {
 	FreeDevices Devices      `json:"freeDevices,omitempty" doc:"by pool"`
 	Rates       NodeLimits   `json:"rates,omitzero" doc:"the rates that the host can deliver to all nodes and disks together; an absent rate has no bound"`
 
-	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
+	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new: the first of cordons"`
+	Cordons     []HostCordon  `json:"cordons,omitempty" doc:"all that keep it out of service, the operator's first"`
+	KnownOff    bool          `json:"knownOff,omitempty" doc:"an operator has cordoned or forgotten it since it fell silent, so it counts as switched off"`
 	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`
 	PeerBar     *PeerBar      `json:"peerBar,omitempty" doc:"why it may not be a Raft peer"`
 }

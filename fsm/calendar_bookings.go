@@ -191,13 +191,13 @@ func checkEnd(r *model.Reservation, now time.Time) error {
 	return nil
 }
 
-// checkNodes returns an error about the names, roles, shapes and hosts of nodes.
-func (t *tx) checkNodes(nodes []model.Node) error {
-	if err := checkShapes(nodes); err != nil {
+// checkNodes returns an error about the names, roles, shapes and hosts of a reservation's nodes.
+func (t *tx) checkNodes(r *model.Reservation) error {
+	if err := checkShapes(r.Nodes); err != nil {
 		return err
 	}
-	for i := range nodes {
-		if err := t.checkSeat(&nodes[i]); err != nil {
+	for i := range r.Nodes {
+		if err := t.checkSeat(&r.Nodes[i], r.Provision); err != nil {
 			return err
 		}
 	}
@@ -227,26 +227,33 @@ func checkShapes(nodes []model.Node) error {
 	return nil
 }
 
-// checkSeat returns an error if the host or the storage host of a node cannot carry it.
-func (t *tx) checkSeat(n *model.Node) error {
-	if err := t.checkHost(n.Host, n.Class()); err != nil {
+// checkSeat returns an error if the host or the storage host of a node cannot carry it from a time on.
+func (t *tx) checkSeat(n *model.Node, from time.Time) error {
+	if err := t.checkHostFrom(n.Host, n.Class(), from); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	if err := t.checkDiskOf(n, n.Seat()); err != nil {
+	if err := t.checkDiskOf(n, n.Seat(), from); err != nil {
 		return fmt.Errorf("volume of node %s: %w", n.Name, err)
 	}
 	return nil
 }
 
-func (t *tx) checkHost(id string, class api.Class) error {
+func (t *tx) checkHost(id string, class api.Class) error { return t.checkHostFrom(id, class, t.now) }
+
+// checkHostFrom returns an error if a host cannot take new work from a time on.
+func (t *tx) checkHostFrom(id string, class api.Class, from time.Time) error {
 	h, err := t.host(id)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	back, planned := h.BackAt()
+	returnsInTime := planned && from.After(later(back, t.now)) && t.has(CordonOwners)
+	switch {
+	case returnsInTime && slices.Contains(h.Classes, class):
 	case h.Status != model.HostAlive:
 		return fmt.Errorf("host %s is %s: %w", h.Name, h.Status, ErrHostUnfit)
-	case h.Cordoned != "":
-		return fmt.Errorf("host %s is cordoned (%s): %w", h.Name, h.Cordoned, ErrHostUnfit)
+	case h.IsCordoned():
+		return fmt.Errorf("host %s is cordoned (%s): %w", h.Name, h.WhyCordoned(), ErrHostUnfit)
 	case !slices.Contains(h.Classes, class):
 		return fmt.Errorf("host %s is not of class %s: %w", h.Name, class, ErrHostUnfit)
 	}

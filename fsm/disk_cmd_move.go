@@ -49,7 +49,7 @@ func (c DiskMove) apply(t *tx) error {
 		return gone
 	case x.From == x.To:
 		return fmt.Errorf("it is on host %s already: %w", from.Name, ErrState)
-	case !x.Until.After(t.now) || c.Drain && from.Drained.IsZero():
+	case !x.Until.After(t.now) || c.Drain && !from.MustBeEmpty():
 		return fmt.Errorf("it need not leave host %s any more: %w", from.Name, ErrChanged)
 	}
 	what := t.reworded("it is moved", "it is being moved")
@@ -72,8 +72,8 @@ func (t *tx) switchDisks(x *model.Transfer) error {
 	for _, id := range concerned {
 		t.touchAll(id)
 		t.settle(id)
-		if r, err := t.reservation(id); err == nil && r.Running() && !from.Drained.IsZero() {
-			t.evict(clone(r), from, from.Cordoned) // nodes may have waited for this disk
+		if r, err := t.reservation(id); err == nil && r.Running() && from.MustBeEmpty() {
+			t.evict(clone(r), from, from.Drain().Reason) // nodes may have waited for this disk
 		}
 	}
 	return nil

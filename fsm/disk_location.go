@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"time"
+
 	"vcn/api"
 	"vcn/fsm/model"
 )
@@ -8,11 +10,11 @@ import (
 // checkLocation returns an error if no new disk can be made at a location.
 func (t *tx) checkLocation(l model.Location) error { return t.checkHost(l.Server(), api.ClassStorage) }
 
-// checkDiskOf returns an error if a node's new disk cannot be where its seat has it.
-func (t *tx) checkDiskOf(n *model.Node, s model.Seat) error {
+// checkDiskOf returns an error if a node's new disk cannot be where its seat has it, from a time on.
+func (t *tx) checkDiskOf(n *model.Node, s model.Seat, from time.Time) error {
 	switch {
 	case !n.LocalDisk:
-		return t.checkLocation(s.Location())
+		return t.checkHostFrom(s.Location().Server(), api.ClassStorage, from)
 	case s.Location().Server() != s.Host:
 		return invalid("a local disk on host %q, and its node on %q", s.Location().Server(), s.Host)
 	}

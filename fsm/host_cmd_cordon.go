@@ -2,24 +2,23 @@ package fsm
 
 import (
 	"fmt"
-	"time"
+	"slices"
 	"unicode/utf8"
 
 	"vcn/api"
 	"vcn/fsm/model"
 )
 
-// HostCordon keeps everything new away from a host, or lets it come again. What runs there goes on.
-// Promises leave a cordoned host.
+// HostCordon adds or lifts the cordon of one owner. A cordon keeps everything new away from a host, and what runs there goes
+// on. Promises leave a cordoned host. An operator who cordons a silent host says that it is off.
 type HostCordon struct {
 	Host   string
-	Off    bool // the cordon ends
+	Off    bool // the cordon ends, and its drain
 	Reason string
 	By     string
-	// Was, if not empty, is the reason of the cordon that the command is meant for. The command is refused
-	// if the host has another one by now.
+	// Was counts only before log format 9. If it is not empty, the host's one cordon must still have this reason.
 	Was string `json:",omitempty"`
-	// Maintenance is the id of the maintenance that the cordon is for, if any.
+	// Maintenance is the id of the maintenance or reboot whose cordon is meant. Empty: the operator's.
 	Maintenance string `json:",omitempty"`
 }
 
@@ -33,50 +32,105 @@ func (c HostCordon) apply(t *tx) error {
 	if err := checkReason(c.Reason, c.Off); err != nil {
 		return err
 	}
-	if c.Was != "" && c.Was != old.Cordoned {
-		return fmt.Errorf("host %s is not cordoned for %q any more: %w", old.Name, c.Was, ErrChanged)
+	switch {
+	case !t.has(CordonOwners):
+		return c.applyToSingleCordon(t, old)
+	case c.Off:
+		return c.lift(t, *old)
 	}
-	h := *old
-	kind, text := "host.cordoned", by("is cordoned", c.By)
-	if c.Off {
-		if err := checkNotRebooting(old); err != nil {
-			return err
-		}
-		if old.Cordoned == "" {
-			return nil
-		}
-		kind, text = "host.uncordoned", by("is uncordoned", c.By)
-		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = "", "", time.Time{}, model.CordonCause{}
-		if !h.Drained.IsZero() {
-			t.endDrain(&h)
-		}
-	} else {
-		h.CordonCause = t.cordonCause(c.Maintenance)
-		if old.Cordoned == c.Reason && old.CordonedBy == c.By && old.CordonCause == h.CordonCause {
-			return nil
-		}
-		h.Cordoned, h.CordonedBy = c.Reason, clip(c.By)
-		if old.Cordoned == "" {
-			h.CordonedAt = t.now
-		}
+	return c.add(t, *old)
+}
+
+func (c HostCordon) add(t *tx, h model.Host) error {
+	cordon, had, err := t.cordonFor(&h, c.Maintenance)
+	if err != nil {
+		return err
 	}
-	if c.Reason != "" {
-		text += ": " + c.Reason
+	repeated := had && cordon.Reason == c.Reason && cordon.By == clip(c.By)
+	knownOff := h.KnownOff()
+	cordon.Reason, cordon.By = c.Reason, clip(c.By)
+	setCordon(&h, cordon)
+	if repeated && h.KnownOff() == knownOff {
+		return nil
 	}
 	t.put(tabHosts, &h)
-	t.event("", h.ID, kind, "host %s %s", h.Name, text)
+	t.event("", h.ID, c.eventKind(), "host %s %s", h.Name, c.eventText())
 	t.hostMoved(h.ID)
 	return nil
 }
 
-// KeepsCordonCause reports whether the log's format stores whose a cordon is.
-func (v *View) KeepsCordonCause() bool { return v.Uses(cordonCauses) }
-
-func (t *tx) cordonCause(maintenance string) model.CordonCause {
-	if !t.has(cordonCauses) {
-		return model.CordonCause{}
+func (c HostCordon) lift(t *tx, h model.Host) error {
+	if _, has := h.CordonOf(c.Maintenance); !has {
+		return nil
 	}
-	return model.CordonCause{Operator: maintenance == "", Maintenance: maintenance}
+	if h.RebootState().UnderWay() && h.Reboot.ID == c.Maintenance {
+		return fmt.Errorf("host %s is %s for its reboot, which lifts this cordon itself: %w", h.Name, h.Reboot.State, ErrState)
+	}
+	t.changeCordons(&h, func() { h.LiftCordon(c.Maintenance) })
+	if h.IsCordoned() {
+		t.event("", h.ID, "host.cordon.lifted", "host %s: %s; it stays cordoned: %s", h.Name, by("one cordon is lifted", c.By), h.WhyCordoned())
+	} else {
+		t.event("", h.ID, c.eventKind(), "host %s %s", h.Name, c.eventText())
+	}
+	t.hostMoved(h.ID)
+	return nil
+}
+
+// cordonFor returns the cordon with an ID, or a new one without a reason. The maintenance of a new one must be planned.
+func (t *tx) cordonFor(h *model.Host, id string) (cordon model.Cordon, had bool, err error) {
+	if cordon, had = h.CordonOf(id); had {
+		return cordon, true, nil
+	}
+	cordon = model.Cordon{Owner: api.CordonByOperator, ID: id, Since: t.now}
+	switch i := slices.IndexFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == id }); {
+	case id == model.OperatorsCordon:
+	case i < 0:
+		err = errNoMaintenance(h, id)
+	case h.Maintenance[i].Reboot:
+		cordon.Owner = api.CordonByReboot
+	default:
+		cordon.Owner = api.CordonByMaintenance
+	}
+	return cordon, false, err
+}
+
+func errNoMaintenance(h *model.Host, id string) error {
+	return fmt.Errorf("host %s has no maintenance %s any more: %w", h.Name, id, ErrChanged)
+}
+
+func setCordon(h *model.Host, cordon model.Cordon) {
+	h.SetCordon(cordon)
+	if cordon.Owner == api.CordonByOperator {
+		h.NoteSaidOff()
+	}
+}
+
+// changeCordons makes a change to a copy of a host, and stores it. The drain ends if no cordon wants it any more.
+func (t *tx) changeCordons(h *model.Host, change func()) {
+	drained := h.MustBeEmpty()
+	change()
+	t.put(tabHosts, new(*h)) // first, so that no node is evicted again
+	if drained && !h.MustBeEmpty() {
+		t.endDrain(h)
+	}
+}
+
+func (c HostCordon) eventKind() string {
+	if c.Off {
+		return "host.uncordoned"
+	}
+	return "host.cordoned"
+}
+
+func (c HostCordon) eventText() string {
+	text := by("is cordoned", c.By)
+	if c.Off {
+		text = by("is uncordoned", c.By)
+	}
+	if c.Reason != "" {
+		text += ": " + c.Reason
+	}
+	return text
 }
 
 // checkReason checks why something is done to a host.

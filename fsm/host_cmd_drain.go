@@ -3,8 +3,8 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -17,15 +17,15 @@ import (
 //
 // The leader moves the host's disks away (DiskMove). A node whose disk is on its own host leaves after that.
 // A node that can migrate waits for nobody and is not powered off: see node_migration.go.
-// If no host has room, it starts again where it was. The host is cordoned, and stays so when the drain
+// If no host has room, it starts again where it was. The drain belongs to its owner's cordon, which stays when the drain
 // is cancelled. Asked again, the command drains what has come since.
 type HostDrain struct {
 	Host   string
 	Off    bool // the drain is cancelled
 	Reason string
 	By     string
-	// Maintenance is the id of the maintenance that the drain is for, if any. The drain is refused if that
-	// was cancelled meanwhile.
+	// Maintenance is the id of the maintenance or reboot whose drain is meant, and that must still be planned.
+	// Empty: the operator's.
 	Maintenance string `json:",omitempty"`
 	// Rate bounds the bytes a second of each disk that the leader moves away; 0 does not.
 	Rate int64 `json:",omitzero"`
@@ -42,20 +42,11 @@ func (c HostDrain) apply(t *tx) error {
 		return err
 	}
 	if c.Maintenance != "" && !slices.ContainsFunc(old.Maintenance, func(m model.Maintenance) bool { return m.ID == c.Maintenance }) {
-		return fmt.Errorf("host %s has no maintenance %s any more: %w", old.Name, c.Maintenance, ErrChanged)
+		return errNoMaintenance(old, c.Maintenance)
 	}
 	h := *old
 	if c.Off {
-		if err := checkNotRebooting(old); err != nil {
-			return err
-		}
-		if old.Drained.IsZero() {
-			return nil
-		}
-		t.endDrain(&h)
-		t.put(tabHosts, &h)
-		t.event("", h.ID, "host.drain.cancelled", "host %s: %s", h.Name, by("its drain is cancelled", c.By))
-		return nil
+		return t.cancelDrain(&h, c)
 	}
 	if t.inShutdown() {
 		return fmt.Errorf("drain host %s: %w", h.Name, ErrShutdown)
@@ -63,7 +54,9 @@ func (c HostDrain) apply(t *tx) error {
 	if c.Rate < 0 {
 		return invalid("a rate of %d bytes a second", c.Rate)
 	}
-	t.beginDrain(&h, c)
+	if err := t.beginDrain(&h, c); err != nil {
+		return err
+	}
 	for _, id := range t.ownersOn(h.ID) {
 		if r, err := t.reservation(id); err == nil && r.Running() {
 			t.evict(clone(r), &h, c.Reason)
@@ -73,11 +66,17 @@ func (c HostDrain) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) beginDrain(h *model.Host, c HostDrain) {
-	if h.Cordoned == "" {
-		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = c.Reason, clip(c.By), t.now, t.cordonCause(c.Maintenance)
+func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
+	if t.has(CordonOwners) {
+		cordon, _, err := t.cordonFor(h, c.Maintenance)
+		if err != nil {
+			return err
+		}
+		cordon.Reason, cordon.By, cordon.Drains, cordon.Rate = c.Reason, clip(c.By), true, c.Rate
+		setCordon(h, cordon)
+	} else {
+		t.beginSingleDrain(h, c)
 	}
-	h.Drained, h.DrainRate = t.now, c.Rate
 	t.put(tabHosts, h)
 	t.retryDrainMoves(h.ID)
 	what := "is being drained"
@@ -85,11 +84,37 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) {
 		what = "is drained"
 	}
 	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)
+	return nil
+}
+
+// cancelDrain ends the drain of one owner, whose cordon stays.
+func (t *tx) cancelDrain(h *model.Host, c HostDrain) error {
+	if !t.has(CordonOwners) {
+		return t.cancelSingleDrain(h, c)
+	}
+	cordon, _ := h.CordonOf(c.Maintenance)
+	if !cordon.Drains {
+		return nil
+	}
+	if err := checkNotRebooting(h); err != nil && cordon.Owner == api.CordonByReboot {
+		return err
+	}
+	cordon.Drains, cordon.Rate = false, 0
+	t.changeCordons(h, func() { h.SetCordon(cordon) })
+	t.tellDrainCancelled(h, c.By)
+	return nil
+}
+
+func (t *tx) tellDrainCancelled(h *model.Host, who string) {
+	text := by("its drain is cancelled", who)
+	if h.MustBeEmpty() {
+		text += "; another goes on: " + h.Drain().Reason
+	}
+	t.event("", h.ID, "host.drain.cancelled", "host %s: %s", h.Name, text)
 }
 
 // endDrain lets the nodes that are still on a host stay there.
 func (t *tx) endDrain(h *model.Host) {
-	h.Drained, h.DrainRate = time.Time{}, 0
 	t.endDrainMoves(h.ID)
 	for _, id := range t.ownersOn(h.ID) {
 		old, err := t.reservation(id)

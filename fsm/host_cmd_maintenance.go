@@ -55,7 +55,11 @@ func (c MaintenanceSet) apply(t *tx) error {
 	t.put(tabHosts, &h)
 	t.book(m.Booking(h.ID))
 	t.event("", h.ID, "host.maintenance", "host %s: %s: %s", h.Name, by("maintenance "+m.Span()+" planned", m.By), m.Reason)
-	t.tellMaintenance(&h, &m, "%s runs on host %s, which is under maintenance "+m.Span()+": "+m.Reason)
+	reason := m.Reason
+	if t.has(plainReasons) { // earlier entries have used it as a format
+		reason = strings.ReplaceAll(reason, "%", "%%")
+	}
+	t.tellMaintenance(&h, &m, "%s runs on host %s, which is under maintenance "+m.Span()+": "+reason)
 	t.hostMoved(h.ID)
 	return nil
 }

@@ -154,9 +154,11 @@ func (t *tx) drainForReboot(h *model.Host, turn model.RebootTurn) error {
 		}
 	}
 	reboot := *h.Reboot
-	reboot.State, reboot.Turn, reboot.KeepsDrain = api.RebootDraining, turn, !h.Drained.IsZero()
+	reboot.State, reboot.Turn = api.RebootDraining, turn
+	drain := HostDrain{Host: h.ID, Reason: model.RebootReason, By: reboot.By, Maintenance: reboot.ID}
+	shareSingleCordon(h, &reboot, &drain)
 	t.storeReboot(h, reboot)
-	if err := (HostDrain{Host: h.ID, Reason: rebootReason, By: reboot.By, Maintenance: reboot.ID, Rate: h.DrainRate}).apply(t); err != nil {
+	if err := drain.apply(t); err != nil {
 		return err
 	}
 	if reboot.Disks == api.RebootDisksPause {
@@ -190,7 +192,7 @@ func (t *tx) orderReboot(h *model.Host) error {
 	if why := t.WhyNotEmpty(h); why != "" {
 		return fmt.Errorf("host %s is not empty: %s: %w", h.Name, why, ErrChanged)
 	}
-	if h.Drained.IsZero() || h.Status != model.HostAlive || h.Boot.ID == "" {
+	if !h.MustBeEmpty() || h.Status != model.HostAlive || h.Boot.ID == "" {
 		return fmt.Errorf("host %s is not drained, or cannot take an order: %w", h.Name, ErrChanged)
 	}
 	reboot := *h.Reboot
@@ -216,7 +218,7 @@ func (c RebootStopNodes) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	if h.Reboot.State != api.RebootDraining || !h.Reboot.Turn.Restarts || h.Drained.IsZero() {
+	if h.Reboot.State != api.RebootDraining || !h.Reboot.Turn.Restarts || !h.MustBeEmpty() {
 		return fmt.Errorf("the reboot of host %s may stop no node: %w", h.Name, ErrChanged)
 	}
 	for _, id := range t.ownersOn(h.ID) {

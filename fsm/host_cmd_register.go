@@ -14,7 +14,7 @@ import (
 )
 
 // HostRegister adds or updates a host. The state machine keeps its status, registration time and
-// cordon.
+// cordons.
 type HostRegister struct{ Host model.Host }
 
 var _ = register[HostRegister](TypeHostRegister)
@@ -31,9 +31,8 @@ func (c HostRegister) apply(t *tx) error {
 		return fmt.Errorf("host name %q is that of host %s: %w", h.Name, o.ID, ErrNameTaken)
 	}
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
-	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
-	h.Away, h.DrainRate, h.CordonCause, h.Check = time.Time{}, 0, model.CordonCause{}, nil
-	h.Reboot = nil
+	h.Away, h.Maintenance, h.Check, h.Reboot = time.Time{}, nil, nil, nil
+	h.KeepCordonsOf(&model.Host{})
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.has(hostRelocation) {
@@ -42,9 +41,8 @@ func (c HostRegister) apply(t *tx) error {
 		}
 	}
 	if known {
-		h.Status, h.StatusSince = old.Status, old.StatusSince
-		h.Registered, h.Cordoned, h.CordonedBy, h.CordonedAt = old.Registered, old.Cordoned, old.CordonedBy, old.CordonedAt
-		h.Drained, h.DrainRate, h.CordonCause = old.Drained, old.DrainRate, old.CordonCause
+		h.Status, h.StatusSince, h.Registered = old.Status, old.StatusSince, old.Registered
+		h.KeepCordonsOf(old)
 		if h.Maintenance = old.Maintenance; len(h.Maintenance) > 0 {
 			t.pastMaintenance(&h)
 		}
@@ -53,7 +51,7 @@ func (c HostRegister) apply(t *tx) error {
 			h.GuestCPU = old.GuestCPU
 		}
 		if old.Status == model.HostLeft { // the host has come back by itself
-			h.Status, h.StatusSince = model.HostAlive, t.now
+			h.SetStatus(model.HostAlive, t.now)
 		}
 		h.Short = t.short(&h)
 	}

@@ -45,7 +45,7 @@ func (c HostStatusSet) apply(t *tx) error {
 		return nil
 	}
 	many := len(t.LostTogether()) > 0 || t.inShutdown() // then it is no news
-	h.Status, h.StatusSince = c.Status, t.now
+	h.SetStatus(c.Status, t.now)
 	t.put(tabHosts, &h)
 	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
 	t.keepImports()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // booked books a reservation and returns its id.
@@ -23,7 +24,7 @@ func TestCordonKeepsWhatIsNewAway(t *testing.T) {
 
 	w.must(HostCordon{Host: "c", Reason: "a fan is loud", By: "an operator"})
 	h, _ := w.f.View().Host("c")
-	if h.Cordoned != "a fan is loud" || h.CordonedBy != "an operator" || !h.CordonedAt.Equal(w.f.View().Clock()) {
+	if h.WhyCordoned() != "a fan is loud" || h.CordonedBy != "an operator" || !h.CordonedAt.Equal(w.f.View().Clock()) {
 		t.Errorf("the host is %+v", h)
 	}
 	if r, _ := w.f.View().Reservation(runs); r.State != api.StateActive || len(r.Conditions) != 0 {
@@ -36,12 +37,12 @@ func TestCordonKeepsWhatIsNewAway(t *testing.T) {
 		t.Errorf("a new reservation: %v", res.Err)
 	}
 	w.must(HostRegister{testHost("c", api.ClassCompute)})
-	if h, _ := w.f.View().Host("c"); h.Cordoned == "" || h.CordonedBy == "" || h.CordonedAt.IsZero() {
+	if h, _ := w.f.View().Host("c"); !h.IsCordoned() || h.CordonedBy == "" || h.CordonedAt.IsZero() {
 		t.Errorf("registering again ended the cordon: %+v", h)
 	}
 
 	w.must(HostCordon{Host: "c", Off: true, By: "an operator"})
-	if h, _ := w.f.View().Host("c"); h.Cordoned != "" || h.CordonedBy != "" || !h.CordonedAt.IsZero() {
+	if h, _ := w.f.View().Host("c"); h.IsCordoned() || h.CordonedBy != "" || !h.CordonedAt.IsZero() {
 		t.Errorf("after it ended the host is %+v", h)
 	}
 	if r, _ := w.f.View().Reservation(later); len(r.Conditions) != 0 {
@@ -60,4 +61,31 @@ func TestCordonWantsAHostAndAReason(t *testing.T) {
 		t.Error(res.Err)
 	}
 	w.must(HostCordon{Host: "c", Off: true}) // it was not cordoned: nothing happens
+}
+
+func TestOperatorsDrainOutlastsAReboot(t *testing.T) {
+	w := formed(t)
+	c := testHost("c", api.ClassCompute)
+	c.Boot = model.Boot{ID: "first", CanReboot: true}
+	w.must(HostRegister{c})
+	turn := model.RebootTurn{Start: w.now, End: w.now.Add(time.Hour)}
+	step := func(to api.RebootState) {
+		h, _ := w.f.View().Host("c")
+		w.must(RebootStep{Host: "c", Index: h.Reboot.Index, To: to, Turn: turn})
+	}
+	w.must(HostDrain{Host: "c", Reason: "bad memory"})
+	w.must(RebootsPlan{Hosts: []PlannedReboot{{Host: "c", ID: "r", Turn: turn}}, Disks: api.RebootDisksMove})
+	step(api.RebootDraining)
+	step(api.RebootRebooting)
+	if res := w.do(HostCordon{Host: "c", Off: true, Maintenance: "r"}); !errors.Is(res.Err, ErrState) {
+		t.Errorf("the cordon of a host that may go down is lifted: %v", res.Err)
+	}
+	step(api.RebootFailed)
+	if h, _ := w.f.View().Host("c"); !h.MustBeEmpty() || h.WhyCordoned() != "bad memory" {
+		t.Errorf("after the reboot the host has %+v", h.AllCordons())
+	}
+	w.must(HostCordon{Host: "c", Off: true})
+	if h, _ := w.f.View().Host("c"); h.MustBeEmpty() || h.WhyCordoned() != "its reboot has failed" {
+		t.Errorf("without the operator's cordon the host has %+v", h.AllCordons())
+	}
 }

@@ -66,7 +66,7 @@ func TestCancelledDrainLeavesNodesWhereTheyAre(t *testing.T) {
 	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "c" || n.Evict || n.Power.Off {
 		t.Errorf("it is %+v", n)
 	}
-	if h, _ := w.f.View().Host("c"); h.Cordoned != "a fan is loud" || !h.Drained.IsZero() {
+	if h, _ := w.f.View().Host("c"); h.WhyCordoned() != "a fan is loud" || h.MustBeEmpty() {
 		t.Errorf("the host is %+v", h)
 	}
 }

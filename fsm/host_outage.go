@@ -12,8 +12,8 @@ import (
 // a switch, and all of them come back.
 
 // LostTogether returns the lost hosts whose nodes wait for an operator, because more than a third of
-// all hosts vanished within LostWithin. One host alone is never too many. A lost host that an
-// operator has cordoned or forgotten does not count: he knows that it stays away.
+// all hosts vanished within LostWithin. One host alone is never too many. A host that is expected
+// to be away does not count.
 func (r reader) LostTogether() []model.Host {
 	alive := 0
 	var lost, out []model.Host
@@ -22,7 +22,7 @@ func (r reader) LostTogether() []model.Host {
 		case h.Shared:
 		case h.Status == model.HostAlive:
 			alive++
-		case h.Cordoned == "" && h.Status != model.HostForgotten:
+		case !h.ExpectedAway():
 			lost = append(lost, *h)
 		}
 	}

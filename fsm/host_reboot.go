@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -22,10 +21,7 @@ import (
 // The leader decides on each step. The state sees to it that only one host is under way, that only an empty host
 // gets an order, and that a failure cancels the rest. docs/design/reboots.md has the reasons.
 
-const (
-	rebootReason       = "the host reboots"
-	rebootFailedReason = "its reboot has failed"
-)
+const rebootFailedReason = "its reboot has failed"
 
 // RebootHosts returns the hosts of the latest plan of reboots, ordered by the start of their turns.
 func (r reader) RebootHosts() (hosts []model.Host) {
@@ -111,7 +107,7 @@ func (t *tx) storeReboot(h *model.Host, reboot model.Reboot) {
 	reboot.Since, reboot.Index, reboot.Message = t.now, t.index, clip(reboot.Message)
 	reboot.Turn.Start, reboot.Turn.End = reboot.Turn.Start.UTC(), reboot.Turn.End.UTC()
 	h.Reboot = &reboot
-	m := model.Maintenance{ID: reboot.ID, Start: reboot.Turn.Start, End: reboot.Turn.End, Reason: rebootReason, By: reboot.By, Reboot: true}
+	m := model.Maintenance{ID: reboot.ID, Start: reboot.Turn.Start, End: reboot.Turn.End, Reason: model.RebootReason, By: reboot.By, Reboot: true}
 	t.unbookAll(m.Owner())
 	var maintenances []model.Maintenance
 	for _, other := range h.Maintenance {
@@ -132,16 +128,22 @@ func (t *tx) storeReboot(h *model.Host, reboot model.Reboot) {
 	t.hostMoved(h.ID)
 }
 
-// returnToService stores a reboot that is not under way any more. It ends the drain and the cordon that were for it.
+// returnToService stores a reboot that is not under way any more, and lifts its cordon. A host that has failed after its
+// order stays cordoned, until an operator has looked at it.
 func (t *tx) returnToService(h *model.Host, reboot model.Reboot) {
-	endsDrain := h.RebootState().UnderWay() && !h.Reboot.KeepsDrain
-	if h.CordonedForReboot() {
-		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = "", "", time.Time{}, model.CordonCause{}
-	}
-	if endsDrain {
-		h.Drained, h.DrainRate = time.Time{}, 0
-		t.put(tabHosts, new(*h)) // first, so that no node is evicted again
-		t.endDrain(h)
+	suspect := reboot.State == api.RebootFailed && reboot.BootID != ""
+	cordon, has := h.CordonOf(reboot.ID)
+	switch {
+	case !t.has(CordonOwners):
+		if suspect {
+			giveSingleCordonToOperator(h)
+		}
+		t.liftSingleCordonOfReboot(h)
+	case has && suspect:
+		cordon.Reason, cordon.Drains = rebootFailedReason, false
+		t.changeCordons(h, func() { h.SetCordon(cordon) })
+	case has:
+		t.changeCordons(h, func() { h.LiftCordon(reboot.ID) })
 	}
 	t.storeReboot(h, reboot)
 }
@@ -156,11 +158,8 @@ func (t *tx) endReboot(h model.Host, state api.RebootState, message string) {
 	t.returnToService(&h, reboot)
 }
 
-// failReboot ends the plan. A host that has had its order stays cordoned, until an operator has looked at it.
+// failReboot ends the plan.
 func (t *tx) failReboot(h model.Host, why string) {
-	if h.CordonedForReboot() && h.Reboot.State != api.RebootDraining {
-		h.Cordoned, h.CordonCause = rebootFailedReason, model.CordonCause{Operator: true}
-	}
 	t.event("", h.ID, "host.reboot.failed", "the reboot of host %s has failed: %s", h.Name, why)
 	t.endReboot(h, api.RebootFailed, why)
 	t.cancelReboots("the reboot of "+h.Name+" has failed", api.RebootWaiting)

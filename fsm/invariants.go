@@ -377,6 +377,15 @@ func periodsRight(r *model.Reservation) bool {
 	return len(r.Periods) <= model.PeriodsMax
 }
 
+// cordonsEndBefore reports whether a host is cordoned, and only for maintenances that are over by a time.
+func cordonsEndBefore(h *model.Host, at time.Time) bool {
+	over := map[string]bool{}
+	for _, m := range h.Maintenance {
+		over[m.ID] = !m.End.After(at)
+	}
+	return h.IsCordoned() && !slices.ContainsFunc(h.AllCordons(), func(c model.Cordon) bool { return !over[c.ID] })
+}
+
 // checkPromises checks that a promise with a seat on an unusable host says so, and that no hold
 // expires too late.
 func (v *View) checkPromises() error {
@@ -391,7 +400,7 @@ func (v *View) checkPromises() error {
 		for i := range r.Nodes {
 			for id := range r.Nodes[i].Seat().Hosts() {
 				h, _ := v.Host(id)
-				if away := h.Status != model.HostAlive || h.Cordoned != ""; away && !h.BackInTimeFor(&r) {
+				if !h.TakesNewWork() && !cordonsEndBefore(&h, r.Provision) {
 					bad = id
 				}
 			}

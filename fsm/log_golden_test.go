@@ -65,6 +65,7 @@ func samples() []Command {
 	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.CordonCause = model.CordonCause{Operator: true, Maintenance: "m"}
+	host.Cordons, host.SaidOff = []model.Cordon{{Owner: api.CordonByReboot, ID: "m", Reason: "r", By: "op", Since: at, Drains: true, Rate: 1}}, true
 	host.Incarnation = 1
 	host.Check = &api.HostCheck{ID: "k", Host: "a", Time: at, State: api.CheckFailed, Problems: []api.Finding{{Kind: api.FindingCheck, Problem: "p", Remedy: "r"}},
 		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}

@@ -114,7 +114,7 @@ func (c WorkersFollow) join(t *tx, r *model.Reservation) error {
 		if err := t.promiseUntil(r, &n, until); err != nil {
 			return err
 		}
-		if err := t.checkSeat(&n); err != nil {
+		if err := t.checkSeat(&n, t.now); err != nil {
 			return err
 		}
 		r.Nodes, names, last = append(r.Nodes, n), append(names, n.Name), later(last, n.Until)

@@ -32,7 +32,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	seat := model.Seat{Host: m.Host, Storage: m.Storage}
-	if err := t.checkDiskOf(n, seat); err != nil {
+	if err := t.checkDiskOf(n, seat, t.now); err != nil {
 		return fmt.Errorf("disk of node %s: %w", n.Name, err)
 	}
 	v := model.Volume{Node: n.Name, Disk: model.Disk{ID: m.Volume, User: m.User, Secret: m.Secret}}

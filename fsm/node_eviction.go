@@ -20,9 +20,9 @@ func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 // evictLate has a node leave a drained host after an operation that has refused or replaced its eviction.
 func (t *tx) evictLate(r *model.Reservation, n *model.Node) {
 	h, err := t.host(n.Host)
-	drained := err == nil && !h.Drained.IsZero()
+	drained := err == nil && h.MustBeEmpty()
 	if drained && r.Running() && t.has(lateEviction) {
-		t.markEvicted(r, n, h, h.Cordoned)
+		t.markEvicted(r, n, h, h.Drain().Reason)
 	}
 }
 

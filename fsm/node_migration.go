@@ -76,7 +76,7 @@ func (r reader) elsewhere(n *model.Node) bool {
 func (r reader) others(n *model.Node) iter.Seq[*model.Host] {
 	return func(yield func(*model.Host) bool) {
 		for h := range scan[model.Host](r, tabHosts, "id", "") {
-			inService := h.Status == model.HostAlive && h.Cordoned == "" && !r.LacksKVM(h)
+			inService := h.TakesNewWork() && !r.LacksKVM(h)
 			if h.ID == n.Host || !inService {
 				continue
 			}

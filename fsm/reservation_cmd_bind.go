@@ -77,7 +77,7 @@ func (t *tx) sit(r *model.Reservation, seats []model.Seat) error {
 		}
 		n.Sit(s)
 	}
-	return t.checkNodes(r.Nodes)
+	return t.checkNodes(r)
 }
 
 // bind gives a booked reservation what it lacks, and begins provisioning.
@@ -93,7 +93,7 @@ func (t *tx) bind(id string, b Binding) error {
 		return fmt.Errorf("host %s may have the homes of %s, and has not reported: %w", t.hostName(old.Vacated[0].Host), old.Name, ErrState)
 	}
 	r := clone(old)
-	if err := t.checkNodes(r.Nodes); err != nil { // a host may have died since it was booked
+	if err := t.checkNodes(r); err != nil { // a host may have died since it was booked
 		return err
 	}
 	t.resumeHeldNetwork(r)

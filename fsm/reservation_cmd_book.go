@@ -151,7 +151,7 @@ func (t *tx) checkPromise(r *model.Reservation) error {
 	if err := checkTimes(r, t.now); err != nil {
 		return err
 	}
-	return t.checkNodes(r.Nodes)
+	return t.checkNodes(r)
 }
 
 // normalize sets what the FSM keeps itself.

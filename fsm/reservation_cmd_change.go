@@ -334,7 +334,7 @@ func (c ReservationChange) join(t *tx, r *model.Reservation) error {
 		}
 		n.Reset(t.now)
 		n.SetJoining(true)
-		if err := t.checkSeat(&n); err != nil {
+		if err := t.checkSeat(&n, t.now); err != nil {
 			return err
 		}
 		r.Nodes = append(r.Nodes, n)

@@ -119,8 +119,8 @@ func (e *edit) settleBooked() {
 		case h.BackInTimeFor(e.r) && h.Short == "":
 		case h.Status != model.HostAlive:
 			bad = append(bad, "host "+h.Name+" is "+h.Status)
-		case h.Cordoned != "":
-			bad = append(bad, "host "+h.Name+" is cordoned: "+h.Cordoned)
+		case h.IsCordoned():
+			bad = append(bad, "host "+h.Name+" is cordoned: "+h.WhyCordoned())
 		case h.Meeting(e.r) != nil:
 			bad = append(bad, "host "+h.Name+" is under maintenance "+h.Meeting(e.r).Span())
 		case h.Short != "" && e.t.shortFor(e.r.ID, h, e.t.now):

@@ -27,11 +27,6 @@ func (r reader) holdsUp(s *model.Shutdown) bool {
 	return false
 }
 
-// staysAway reports whether an operator knows that a host is off.
-func staysAway(h *model.Host) bool {
-	return h.Status == model.HostForgotten || h.Status != model.HostAlive && h.Cordoned != ""
-}
-
 // hasSeen reports whether a host has reported since it got an index.
 func (r reader) hasSeen(host string, index uint64) bool {
 	report, ok := first(r, tabReports, "id", key(host))
@@ -42,7 +37,7 @@ func (r reader) yieldMissingHosts(s *model.Shutdown, yield func(string) bool) {
 	for h := range scan(r, tabHosts, "name", "") {
 		lostBefore := h.Status != model.HostAlive && h.StatusSince.Before(s.Start)
 		back := h.Status == model.HostAlive && r.hasSeen(h.ID, s.Index)
-		if back || lostBefore || staysAway(h) {
+		if back || lostBefore || h.KnownOff() {
 			continue
 		}
 		if !yield("host " + h.Name + " is not back") {
@@ -83,7 +78,7 @@ func (r reader) yieldRunningNodes(yield func(string) bool) {
 // whyNotOff says why a node of a halted cluster may still run. It is empty if the node is off.
 func (r reader) whyNotOff(res *model.Reservation, n *model.Node) string {
 	h, err := r.host(n.Host)
-	if err != nil || staysAway(h) || r.hasHalted(res, n) {
+	if err != nil || h.KnownOff() || r.hasHalted(res, n) {
 		return ""
 	}
 	o, reported := r.object(n.Host, model.KindNode, nodeID(res.ID, n.Name))

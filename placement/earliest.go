@@ -35,6 +35,13 @@ func (inv *Inventory) Earliest(r Request, last time.Time) (time.Time, Plan, erro
 	if last.Before(r.From) {
 		return time.Time{}, Plan{}, fmt.Errorf("earliest: %w: last start %s is before from %s", ErrInvalid, last, r.From)
 	}
+	if inv = inv.from(r.From); inv.later != nil && !last.Before(inv.returnAt) {
+		return inv.earliestAroundReturn(r, last)
+	}
+	return inv.earliest(r, last)
+}
+
+func (inv *Inventory) earliest(r Request, last time.Time) (time.Time, Plan, error) {
 	s := newSweep(inv, &r, last)
 	var first *attempt
 	if r.Stay || !s.conds.lost && s.conds.met(s.sums) { // otherwise it cannot fit

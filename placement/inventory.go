@@ -10,13 +10,14 @@ import (
 )
 
 // Inventory is a list of hosts with what is booked on them. Many goroutines may ask it at once, but
-// none while another calls Add, Remove, SetHosts, SetPolicy or SetSteps. A Clone is another inventory.
+// none while another calls Add, Remove, SetHosts, SetPolicy, SetReturn or SetSteps. A Clone is another inventory.
 type Inventory struct {
 	*fleet
-	policy Policy                  // of requests that name none
-	lines  []calendar.Line         // by host
-	shared atomic.Bool             // another inventory has the same slice of lines
-	last   atomic.Pointer[lodging] // free amounts of the slots that were planned last
+	policy   Policy                  // of requests that name none
+	returnAt time.Time               // see SetReturn
+	lines    []calendar.Line         // by host
+	shared   atomic.Bool             // another inventory has the same slice of lines
+	last     atomic.Pointer[lodging] // free amounts of the slots that were planned last
 }
 
 // fleet is the hosts, with what questions need of them. It never changes.
@@ -34,6 +35,7 @@ type fleet struct {
 	competing   bool      // a usable host is both gateway and compute host
 	pool        int       // index of the pseudo host of identifiers; -1 without
 	whole       *fleet    // the same hosts with their reserves; nil if none has one
+	later       *fleet    // the same hosts after those that return have; nil if none does
 }
 
 // role says what a host may be used for.
@@ -74,6 +76,7 @@ func newFleet(hosts []Host) *fleet {
 	}
 	f.domains = len(numbers)
 	f.findStocks()
+	f.later = f.afterReturns()
 	if reserves {
 		whole := slices.Clone(f.hosts)
 		for i := range whole {
@@ -163,7 +166,7 @@ func (inv *Inventory) SetSteps(host string, steps []Step) {
 // other. Both share everything until one is changed, which then copies 40 bytes a host.
 func (inv *Inventory) Clone() *Inventory {
 	inv.shared.Store(true)
-	c := &Inventory{fleet: inv.fleet, policy: inv.policy, lines: inv.lines}
+	c := &Inventory{fleet: inv.fleet, policy: inv.policy, returnAt: inv.returnAt, lines: inv.lines}
 	c.shared.Store(true)
 	c.last.Store(inv.last.Load())
 	return c
@@ -188,7 +191,7 @@ func (inv *Inventory) Without(ids []string) *Inventory {
 	hosts := slices.Clone(inv.hosts)
 	for _, id := range ids {
 		if i, ok := inv.index[id]; ok {
-			hosts[i].Unusable = cmp.Or(hosts[i].Unusable, "excluded")
+			hosts[i].Unusable, hosts[i].Returns = cmp.Or(hosts[i].Unusable, "excluded"), false
 		}
 	}
 	c.SetHosts(hosts)

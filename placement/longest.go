@@ -30,6 +30,7 @@ func (inv *Inventory) Longest(r Request, min time.Duration) (time.Time, Plan, er
 	if min <= 0 || r.From.Add(min).After(r.Until) {
 		return time.Time{}, Plan{}, fmt.Errorf("longest: %w: shortest length %s, slot %s", ErrInvalid, min, r.Until.Sub(r.From))
 	}
+	inv = inv.from(r.From)
 	shortest := r
 	shortest.Until = r.From.Add(min)
 	try := func(until int64) *attempt {

@@ -44,6 +44,8 @@ type Host struct {
 	// Unusable is the reason why nothing new may go to the host (dead, cordoned). It is empty if
 	// something may.
 	Unusable string
+	// Returns says that a host which is Unusable now is expected back; see SetReturn.
+	Returns bool
 	// NoDisks is the reason why no new volume may go to the host. Those that are pinned to it stay.
 	NoDisks string
 

@@ -25,6 +25,7 @@ func (inv *Inventory) Why(r Request, p Plan, node int) (why string, passed []str
 	if err := r.check(); err != nil || node < 0 || node >= len(p.Nodes) || len(p.Nodes) != len(r.Nodes) {
 		return "there is no such node in the plan", nil
 	}
+	inv = inv.from(r.From)
 	rooms := slices.Clone(inv.rooms(&r))
 	a := &attempt{inv: inv, r: &r, policy: cmp.Or(r.Policy, inv.policy), domains: make([]int, inv.domains), rooms: rooms, only: -1, scratch: &scratch{}}
 	for _, t := range r.tasks() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,14 +20,21 @@ func HostCommand(a *app.App) *cobra.Command {
 		app.ListOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
 			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM", "DEVICES(FREE/ALL)", "LABELS", "SHARES", "PEER"}, hostRow),
-		guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), peerCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a), pprofCommand(a))
+		showHostCommand(a), guestsCommand(a), checkCommand(a), cordonCommand(a), uncordonCommand(a), peerCommand(a), forgetCommand(a), maintenanceCommand(a), drainCommand(a), rebootCommand(a), installCommand(a), pprofCommand(a))
 }
 
-func hostRow(h api.Host) []string {
+// aliveStatus is the Status of a host that answers.
+const aliveStatus = "alive"
+
+func hostClasses(h api.Host) string {
 	var classes []string
 	for _, c := range h.Classes {
 		classes = append(classes, string(c))
 	}
+	return strings.Join(classes, ",")
+}
+
+func hostRow(h api.Host) []string {
 	status := h.Status
 	if h.Cordon != nil {
 		status += ",cordoned"
@@ -35,7 +43,7 @@ func hostRow(h api.Host) []string {
 	if h.PeerBar != nil {
 		peer = "barred"
 	}
-	return []string{h.Name, strings.Join(classes, ","), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
+	return []string{h.Name, hostClasses(h), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
 		h.FreeMemory.Short() + "/" + h.Memory.Short(), h.FreeStorage.Short() + "/" + h.Storage.Short(),
 		cmp.Or(h.Hypervisor, h.Accel), h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ","), strings.Join(h.Shares, ","), peer}
 }
@@ -74,13 +82,21 @@ func cordonCommand(a *app.App) *cobra.Command {
 not begun move to other hosts within seconds, if these have room; those that cannot
 move say so, and keep their place.
 
-vcnctl status and vcnctl host list show who cordoned which host, and why.`,
+Your cordon stays until you lift it, whatever maintenances and reboots do meanwhile.
+vcnctl host show lists a host's cordons. To cordon a host that has fallen silent says
+that it is switched off: a shutdown of the site then does not wait for its nodes.`,
 		Example: app.Examples("A disk is failing", "vcnctl host cordon h3 --reason 'a disk fails'", "Take it back into service", "vcnctl host uncordon h3"),
 		Args:    app.ExactArgs(1, "a HOST"), ValidArgsFunction: completeHost(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			return toHost(ctx, a, req.Validate(), func(c *client.Client) (api.Host, error) { return c.Cordon(ctx, args[0], req) },
 				func(h api.Host) {
-					fmt.Fprintf(a.Stdout, "Host %s takes no new clusters. What runs there goes on.\n", app.Printable(h.Name))
+					then := "What runs there goes on."
+					if h.KnownOff {
+						then = "It counts as switched off, until it is heard again."
+					} else if slices.ContainsFunc(h.Cordons, func(c api.HostCordon) bool { return c.Drains }) {
+						then = "Its drain goes on."
+					}
+					fmt.Fprintf(a.Stdout, "Host %s takes no new clusters. %s\n", app.Printable(h.Name), then)
 				})
 		}),
 	}
@@ -92,12 +108,23 @@ func uncordonCommand(a *app.App) *cobra.Command {
 	var req api.UncordonRequest
 	c := &cobra.Command{
 		Use: "uncordon HOST", Short: "Let a host take new clusters again",
-		Long:    "Ends a cordon, and a maintenance that has begun: the host takes new clusters again.",
+		Long: `Lifts the operator's cordon of a host, with its drain. The cordons of maintenances and
+reboots stay, and the command lists them.
+
+If the operator has no cordon there, it calls off the maintenance or the reboot that has
+begun, and says so. It also takes a host back whose reboot has failed.`,
 		Example: app.Examples("Its disk was replaced", "vcnctl host uncordon h3 --reason 'new disk'"),
 		Args:    app.ExactArgs(1, "a HOST"), ValidArgsFunction: completeHost(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			return toHost(ctx, a, req.Validate(), func(c *client.Client) (api.Host, error) { return c.Uncordon(ctx, args[0], req) },
-				func(h api.Host) { fmt.Fprintf(a.Stdout, "Host %s takes new clusters.\n", app.Printable(h.Name)) })
+			if err := app.FlagErrors(req.Validate()); err != nil {
+				return err
+			}
+			before, err := findHost(ctx, a, args[0])
+			if err != nil {
+				return err
+			}
+			uncordon := func(c *client.Client) (api.Host, error) { return c.Uncordon(ctx, args[0], req) }
+			return app.Show(ctx, a, "the hosts", uncordon, func(h api.Host) { printUncordoned(a, before, h) })
 		}),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "what has changed, for the events")

@@ -31,8 +31,8 @@ clusters go on. A node whose disk is on its own host follows that disk. If disks
 room, the host is not drained, and --wait ends with status 1.
 
 --dry-run lists the nodes on the host and what becomes of each. Asked again, the command
-drains what has come since. --cancel leaves the rest where it is; vcnctl host uncordon
-takes the host back into service.`,
+drains what has come since. --cancel leaves the rest where it is. The host stays out of
+service until vcnctl host uncordon, also if a maintenance or a reboot ends meanwhile.`,
 		Example: app.Examples("What would happen?", "vcnctl host drain h3 --dry-run", "Do it, and see it through", "vcnctl host drain h3 --reason 'new memory' --wait",
 			"Not today", "vcnctl host drain h3 --cancel"),
 		Args: app.ExactArgs(1, "a HOST"), ValidArgsFunction: completeHost(a),

@@ -25,9 +25,10 @@ func (c *Control) Drain(ctx context.Context, who caller.Caller, host string, req
 	return problem(err)
 }
 
-// EndDrain lets the nodes that are still on a host stay there. The host stays cordoned.
+// EndDrain ends the first drain of a host, which is the operator's if there is one. The host stays cordoned.
 func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) error {
-	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Off: true, By: who.Name})
+	h, _ := c.cfg.State.View().Host(host)
+	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Off: true, By: who.Name, Maintenance: h.Drain().ID})
 	return problem(err)
 }
 
@@ -38,10 +39,10 @@ func (c *Control) DrainOf(h model.Host) api.Drain { return c.planner.DrainOf(h, 
 func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
 	hosts := v.Hosts()
 	next := Next{Rest: drainEvery, Poll: drainEvery}
-	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return !h.Drained.IsZero() }) {
+	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return h.MustBeEmpty() }) {
 		next.Poll = rehostIdle // a host that is short may yet report a node without devices
 	}
-	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return !h.Drained.IsZero() || h.Short != "" }) {
+	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return h.MustBeEmpty() || h.Short != "" }) {
 		return Next{}, nil
 	}
 	move := func(clusters []plan.Lost, why string) {

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -23,19 +24,30 @@ func (c *Control) Cordon(ctx context.Context, who caller.Caller, host string, re
 	return problem(err)
 }
 
-// Uncordon lets a host take new clusters again. It ends a maintenance that has begun.
+// Uncordon lifts the first cordon of a host, and leaves the others. That is the operator's, if there is one. Otherwise it
+// calls off the maintenance or the reboot that has kept the host out of service longest.
 func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, req api.UncordonRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if h, ok := c.cfg.State.View().Host(host); ok {
-		if m := maintenanceNow(c.cfg.State.View(), &h, c.now()); m != nil {
-			if err := c.EndMaintenance(ctx, who, host, m.ID); err != nil {
-				return err
-			}
+	v := c.cfg.State.View()
+	h, _ := v.Host(host)
+	id, due := model.OperatorsCordon, maintenancesNow(v, &h, c.now())
+	if all := h.AllCordons(); len(all) > 0 {
+		id = all[0].ID
+	} else if len(due) > 0 { // a silent host is not cordoned for it
+		id = due[0].ID
+	}
+	ofReboot := h.RebootState().UnderWay() && id == h.Reboot.ID
+	if ofReboot && h.RebootState() == api.RebootChecking {
+		return nil // its cordon ends with the check
+	}
+	if ofReboot || slices.ContainsFunc(due, func(m model.Maintenance) bool { return m.ID == id }) {
+		if _, err := c.apply(ctx, fsm.MaintenanceEnd{Host: host, ID: id, By: who.Name}); err != nil {
+			return problem(err)
 		}
 	}
-	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Off: true, Reason: req.Reason, By: who.Name})
+	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Off: true, Reason: req.Reason, By: who.Name, Maintenance: id})
 	return problem(err)
 }
 

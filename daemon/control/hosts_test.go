@@ -29,7 +29,7 @@ func TestPromisesLeaveACordonedHostAtOnce(t *testing.T) {
 		if err := r.Control.Uncordon(t.Context(), caller.Caller{Name: "op"}, host, api.UncordonRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		if h, _ := r.FSM.View().Host(host); h.Cordoned != "" {
+		if h, _ := r.FSM.View().Host(host); h.IsCordoned() {
 			t.Errorf("it is still cordoned: %+v", h)
 		}
 	})
@@ -176,24 +176,24 @@ func TestHostIsDrainedForItsMaintenanceAndComesBack(t *testing.T) {
 			return h
 		}
 		plan(2 * time.Hour)
-		if h := state(time.Hour); h.Cordoned != "" {
-			t.Errorf("an hour before it the host is cordoned: %s", h.Cordoned)
+		if h := state(time.Hour); h.IsCordoned() {
+			t.Errorf("an hour before it the host is cordoned: %s", h.WhyCordoned())
 		}
-		if h := state(40 * time.Minute); h.Drained.IsZero() || !strings.Contains(h.Cordoned, "new memory") {
-			t.Errorf("shortly before it: drained %v, cordoned %q", h.Drained, h.Cordoned)
+		if h := state(40 * time.Minute); !h.MustBeEmpty() || !strings.Contains(h.WhyCordoned(), "new memory") {
+			t.Errorf("shortly before it: drained %v, cordoned %q", h.MustBeEmpty(), h.WhyCordoned())
 		}
-		if h := state(3 * time.Hour); !h.Drained.IsZero() || h.Cordoned != "" {
-			t.Errorf("after it: drained %v, cordoned %q", h.Drained, h.Cordoned)
+		if h := state(3 * time.Hour); h.MustBeEmpty() || h.IsCordoned() {
+			t.Errorf("after it: drained %v, cordoned %q", h.MustBeEmpty(), h.WhyCordoned())
 		}
 		plan(time.Minute)
-		if h := state(5 * time.Minute); h.Drained.IsZero() {
+		if h := state(5 * time.Minute); !h.MustBeEmpty() {
 			t.Error("a maintenance that begins at once drains nothing")
 		}
 		if err := r.Control.Uncordon(t.Context(), who, host, api.UncordonRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		if h := state(5 * time.Minute); h.Cordoned != "" || len(h.Maintenance) > 1 { // the record of the first is kept for a while
-			t.Errorf("back before its time: cordoned %q, maintenance %v", h.Cordoned, h.Maintenance)
+		if h := state(5 * time.Minute); h.IsCordoned() || len(h.Maintenance) > 1 { // the record of the first is kept for a while
+			t.Errorf("back before its time: cordoned %q, maintenance %v", h.WhyCordoned(), h.Maintenance)
 		}
 	})
 }

@@ -88,29 +88,20 @@ func (c *Control) operatorReason(reason string) string {
 // although the estimate shrinks with each node that leaves.
 func drainTime(v *fsm.View, h *model.Host, m *model.Maintenance, now time.Time) time.Time {
 	earliest := m.Start.Add(-maintenanceDrainMax)
-	if id, _ := h.MaintenanceCordon(); now.Before(earliest) || id == m.ID {
+	if _, begun := h.CordonOf(m.ID); begun || now.Before(earliest) {
 		return earliest
 	}
 	return m.Start.Add(-min(max(plan.CopyTime(v, h.ID)+maintenanceMargin, maintenanceDrainMin), maintenanceDrainMax))
 }
 
-// maintenanceNow returns the maintenance for which a host is not to be used now, or nil. Of several it
-// returns the earliest.
-func maintenanceNow(v *fsm.View, h *model.Host, now time.Time) (first *model.Maintenance) {
-	for i := range h.Maintenance {
-		m := &h.Maintenance[i]
-		if m.Reboot { // see rebootTask
-			continue
-		}
-		if now.Before(m.End) && (first == nil || m.Start.Before(first.Start)) && !now.Before(drainTime(v, h, m, now)) {
-			first = m
-		}
-	}
-	return first
+// maintenancesNow returns the maintenances for which a host is not to be used now. Reboots have a task of their own.
+func maintenancesNow(v *fsm.View, h *model.Host, now time.Time) []model.Maintenance {
+	return slices.DeleteFunc(slices.Clone(h.Maintenance), func(m model.Maintenance) bool {
+		return m.Reboot || !now.Before(m.End) || now.Before(drainTime(v, h, &m, now))
+	})
 }
 
-// maintenanceTask drains the hosts whose maintenance is near, and takes them back into service when it is
-// over. A host that somebody has cordoned is left to them.
+// maintenanceTask drains the hosts whose maintenance is near, and lifts its cordon when it is over.
 type maintenanceTask struct {
 	c     *Control
 	turns []time.Time // when drains begin and maintenances end, after the last round
@@ -148,27 +139,20 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 	return next, err
 }
 
-// keepMaintenance returns the commands that a host needs now for its maintenances. Each names what it was
-// decided on, so that the state refuses it if an operator was quicker.
-func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) []fsm.Command {
-	if h.RebootState().UnderWay() {
-		return nil
-	}
-	m := maintenanceNow(v, h, now)
-	id, leaders := h.MaintenanceCordon()
-	if m == nil {
-		if leaders {
-			return []fsm.Command{fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: h.Cordoned}}
+// keepMaintenance returns the commands that give a host one cordon for each maintenance that is due, and no other. New
+// cordons come first, so that a host stays drained between two maintenances.
+func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) (cmds []fsm.Command) {
+	due := maintenancesNow(v, h, now)
+	hasRoomForCordon := v.Uses(fsm.CordonOwners) || !h.IsCordoned()
+	for _, m := range due {
+		if _, begun := h.CordonOf(m.ID); !begun && hasRoomForCordon && h.Status == model.HostAlive {
+			cmds = append(cmds, fsm.HostDrain{Host: h.ID, Reason: m.CordonReason(), By: m.By, Maintenance: m.ID})
 		}
-		return nil
 	}
-	reason := m.CordonReason()
-	drain := fsm.HostDrain{Host: h.ID, Reason: reason, By: m.By, Maintenance: m.ID}
-	switch {
-	case h.Cordoned == "" && h.Status == model.HostAlive:
-		return []fsm.Command{drain}
-	case leaders && id != m.ID: // m follows another one
-		return []fsm.Command{drain, fsm.HostCordon{Host: h.ID, Reason: reason, By: m.By, Was: h.Cordoned, Maintenance: m.ID}}
+	for _, c := range h.AllCordons() {
+		if c.Owner == api.CordonByMaintenance && !slices.ContainsFunc(due, func(m model.Maintenance) bool { return m.ID == c.ID }) {
+			cmds = append(cmds, fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: c.Reason, Maintenance: c.ID})
+		}
 	}
-	return nil
+	return cmds
 }

@@ -27,11 +27,11 @@ func announce(t *testing.T, r *controltest.Rig, in time.Duration, reason string)
 }
 
 // maintainedAfter returns the host after some time.
-func maintainedAfter(r *controltest.Rig, d time.Duration) model.Host {
+func maintainedAfter(r *controltest.Rig, d time.Duration) *model.Host {
 	time.Sleep(d)
 	synctest.Wait()
 	h, _ := r.FSM.View().Host(maintained)
-	return h
+	return &h
 }
 
 // overtake commits cmd just before the leader's next command, which is decided by then.
@@ -62,27 +62,27 @@ func TestCordonOfAnOperatorOutlastsTheMaintenanceThatEndsWithIt(t *testing.T) {
 		announce(t, r, time.Hour, "new memory")
 		maintainedAfter(r, 119*time.Minute)
 		overtake(r, fsm.HostCordon{Host: maintained, Reason: "it stays broken"})
-		if h := maintainedAfter(r, 2*time.Minute); h.Cordoned != "it stays broken" {
-			t.Errorf("the host is cordoned for %q", h.Cordoned)
+		if h := maintainedAfter(r, 2*time.Minute); h.WhyCordoned() != "it stays broken" {
+			t.Errorf("the host is cordoned for %q", h.WhyCordoned())
 		}
 	})
 }
 
-func TestMaintenanceThatFollowsAnotherTakesOverItsCordon(t *testing.T) {
+func TestMaintenanceThatFollowsAnotherHasItsOwnDrain(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		announce(t, r, 130*time.Minute, "new disks")
 		announce(t, r, time.Hour, "new memory")
-		if h := maintainedAfter(r, 110*time.Minute); !strings.HasSuffix(h.Cordoned, "new memory") {
-			t.Errorf("during the first the host is cordoned for %q", h.Cordoned)
+		if h := maintainedAfter(r, 110*time.Minute); !strings.HasSuffix(h.WhyCordoned(), "new memory") {
+			t.Errorf("during the first the host is cordoned for %q", h.WhyCordoned())
 		}
 		if err := r.Control.EndDrain(t.Context(), caller.Caller{Name: "op"}, maintained); err != nil {
 			t.Fatal(err)
 		}
-		if h := maintainedAfter(r, 11*time.Minute); !strings.HasSuffix(h.Cordoned, "new disks") || h.Drained.IsZero() {
-			t.Errorf("before the second the host is cordoned for %q, and drained since %v", h.Cordoned, h.Drained)
+		if h := maintainedAfter(r, 11*time.Minute); !strings.HasSuffix(h.WhyCordoned(), "new disks") || !h.MustBeEmpty() {
+			t.Errorf("before the second the host is cordoned for %q, and drained: %t", h.WhyCordoned(), h.MustBeEmpty())
 		}
-		if h := maintainedAfter(r, 70*time.Minute); h.Cordoned != "" {
-			t.Errorf("after both the host is cordoned for %q", h.Cordoned)
+		if h := maintainedAfter(r, 70*time.Minute); h.IsCordoned() {
+			t.Errorf("after both the host is cordoned for %q", h.WhyCordoned())
 		}
 	})
 }
@@ -137,17 +137,17 @@ func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {
 				r.Gossip.SetReads(controltest.HostID(i), format)
 			}
 			m := announce(t, r, 10*time.Minute, "new memory")
-			own, op := maintainedAfter(r, time.Minute).Cordoned, caller.Caller{Name: "op"}
+			own, op := maintainedAfter(r, time.Minute).WhyCordoned(), caller.Caller{Name: "op"}
 			if err := r.Control.EndMaintenance(t.Context(), op, maintained, m.ID); err != nil {
 				t.Fatal(err)
 			}
-			if h := maintainedAfter(r, time.Minute); own == "" || h.Cordoned != "" {
-				t.Fatalf("format %d: cordoned for %q, and after the maintenance for %q", format, own, h.Cordoned)
+			if h := maintainedAfter(r, time.Minute); own == "" || h.IsCordoned() {
+				t.Fatalf("format %d: cordoned for %q, and after the maintenance for %q", format, own, h.WhyCordoned())
 			}
 			stays := func(reason string, err error) {
 				t.Helper()
 				h := maintainedAfter(r, time.Minute)
-				if r.Apply(fsm.HostRegister{Host: h}); err != nil || !strings.EqualFold(maintainedAfter(r, time.Minute).Cordoned, reason) {
+				if r.Apply(fsm.HostRegister{Host: *h}); err != nil || !strings.EqualFold(maintainedAfter(r, time.Minute).WhyCordoned(), reason) {
 					t.Errorf("format %d: the operator's cordon %q is gone (%v)", format, reason, err)
 				}
 			}

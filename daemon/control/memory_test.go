@@ -101,7 +101,7 @@ func TestHostWithMuchMemoryIsDrainedEarlyAndStaysSo(t *testing.T) {
 			time.Sleep(after)
 			synctest.Wait()
 			h, _ := r.FSM.View().Host(node.Host)
-			return !h.Drained.IsZero()
+			return h.MustBeEmpty()
 		}
 		if drained(80*time.Minute) || !drained(10*time.Minute) {
 			t.Fatal("the drain does not begin between 100 and 90 minutes before the maintenance")

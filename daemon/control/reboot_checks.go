@@ -46,7 +46,7 @@ func (c *Control) whyUnsafe(v *fsm.View, h *model.Host) string {
 		case other.Status == model.HostForgotten:
 		case !alive && other.ID == h.ID:
 			return "it does not answer"
-		case !alive && other.Cordoned == "":
+		case !alive && !other.IsCordoned():
 			return "host " + other.Name + " is away, and is not cordoned"
 		case !alive || other.ID == h.ID:
 		case members[other.ID].Votes && c.hostFault(other.ID) == "":

@@ -126,8 +126,7 @@ func gapsOfOthers(waiting []model.Host, h *model.Host) (turns []model.RebootTurn
 
 // underOtherMaintenance reports whether a maintenance that is no reboot has, or is about to get, a host.
 func underOtherMaintenance(v *fsm.View, h *model.Host, now time.Time) bool {
-	_, cordoned := h.MaintenanceCordon()
-	return maintenanceNow(v, h, now) != nil || cordoned && !h.CordonedForReboot()
+	return len(maintenancesNow(v, h, now)) > 0
 }
 
 // nextStep returns the next command for the host that is under way, or nil.
@@ -152,7 +151,7 @@ func (t *rebootTask) stepAfterDrain(v *fsm.View, h *model.Host, waitsFor string)
 	switch {
 	case underOtherMaintenance(v, h, now):
 		return rebootTurn(h, api.RebootWaiting, model.RebootTurn{Start: now, End: now.Add(length)})
-	case h.Drained.IsZero():
+	case !h.MustBeEmpty():
 		return rebootFailure(h, "an operator has ended its drain")
 	case waitsFor == "":
 		return rebootStep(h, api.RebootRebooting)

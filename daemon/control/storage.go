@@ -175,7 +175,7 @@ func (c *Control) schedules(who caller.Caller, id string, req api.VolumeChange) 
 // moveDisks moves the disks of hosts that are drained to other stores of their class.
 func (c *Control) moveDisks(ctx context.Context, v *fsm.View) (next Next, err error) {
 	for _, h := range v.Hosts() {
-		if !h.Drained.IsZero() {
+		if h.MustBeEmpty() {
 			next = Next{Rest: drainEvery, Poll: rehostIdle}
 		}
 		moves, turns := plan.DrainMoves(v, &h)

@@ -23,7 +23,7 @@ func (e *exam) findFailedReboot() {
 			continue
 		}
 		remedy := "mend the cause"
-		if h.Cordoned != "" {
+		if h.IsCordoned() {
 			remedy += ", and run vcnctl host uncordon " + h.Name
 		}
 		if len(left) > 0 {

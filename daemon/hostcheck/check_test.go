@@ -298,7 +298,7 @@ func TestANewClustersNetworkIsProbedBetweenItsHostsUntilItPasses(t *testing.T) {
 		if f := s.NetworkFaults(); len(f) != 1 || !strings.Contains(f[0].Problem, want) || len(events) != 1 {
 			t.Errorf("findings %+v, events %+v", f, events)
 		}
-		if slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Cordoned != "" }) || s.Hosts["h1"].Probed.Load() > 0 || slices.Contains(v.FreeVLANs(), r.VLAN) {
+		if slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.IsCordoned() }) || s.Hosts["h1"].Probed.Load() > 0 || slices.Contains(v.FreeVLANs(), r.VLAN) {
 			t.Error("a host was cordoned, h1 was probed, or the VLAN counts as free")
 		}
 		s.Hosts["h2"].Blocked.Store(0)

@@ -102,7 +102,7 @@ func (r *run) checkWorkers(ctx context.Context, hosts []model.Host) (rest []mode
 	for _, h := range hosts {
 		if len(batch) == workersMax {
 			rest = append(rest, h)
-		} else if h.Cordoned != "" {
+		} else if h.IsCordoned() {
 			r.skip(h, "the worker: the host is cordoned")
 		} else if _, err := r.reserve(ctx, append(batch, h), true); err == nil {
 			batch = append(batch, h)

@@ -43,7 +43,7 @@ func (r *run) checkPortals(ctx context.Context, able []model.Host) bool {
 		if !r.covers(store) {
 			from = r.checked(from)
 		}
-		if r.covers(store) || store.Cordoned == "" {
+		if r.covers(store) || !store.IsCordoned() {
 			ok = r.checkPortal(ctx, store, from) && ok
 		}
 	}

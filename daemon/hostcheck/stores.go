@@ -12,10 +12,10 @@ import (
 func (r *run) checkStores(ctx context.Context, able []model.Host) bool {
 	r.say("writing to the stores")
 	stores := only(able, func(h model.Host) bool {
-		return h.Storage != "" && h.Cordoned == "" || r.covers(h) && (h.Storage != "" || h.StorageBytes > 0)
+		return h.Storage != "" && !h.IsCordoned() || r.covers(h) && (h.Storage != "" || h.StorageBytes > 0)
 	})
 	for h := range r.State.View().SharedStores() {
-		if h.Status != model.HostForgotten && h.Cordoned == "" {
+		if h.Status != model.HostForgotten && !h.IsCordoned() {
 			stores = append(stores, *h)
 		}
 	}

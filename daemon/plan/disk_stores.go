@@ -46,7 +46,7 @@ func MakesBackups(v *fsm.View) bool {
 // counts: a refusal is better than one copy where people expect more.
 func safestClass(v *fsm.View) string {
 	for h := range v.SharedStores() {
-		if h.DiskCopies() > 1 && h.Cordoned == "" && h.Status != model.HostForgotten {
+		if h.DiskCopies() > 1 && !h.IsCordoned() && h.Status != model.HostForgotten {
 			return h.Class()
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -18,16 +19,31 @@ func placeHosts(v *fsm.View) []placement.Host {
 	var out []placement.Host
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
+		unfit := cmp.Or(oddNetwork(h, common), besideSharedStore(v, &h), withoutKVM(v, &h))
+		_, planned := h.BackAt()
 		out = append(out, placement.Host{
 			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(), Paravirtual: h.Paravirtual(),
 			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
 			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
-			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h), withoutKVM(v, &h)), NoDisks: storeFull(h),
+			Unusable: cmp.Or(unusable(h), unfit), Returns: planned && unfit == "" && v.Uses(fsm.CordonOwners), NoDisks: storeFull(h),
 		})
 	}
 	return out
+}
+
+// returnMargin is how long after the planned end of a maintenance or a reboot a slot may count on its host.
+const returnMargin = time.Hour
+
+// lastReturn returns the latest planned end of the cordons of hosts that are expected back.
+func lastReturn(v *fsm.View) (last time.Time) {
+	for _, h := range v.Hosts() {
+		if back, planned := h.BackAt(); planned {
+			last = latest(last, back)
+		}
+	}
+	return last
 }
 
 // holders returns the IDs of some hosts and of their stocks.
@@ -82,8 +98,8 @@ func withoutKVM(v *fsm.View, h *model.Host) string {
 // unusable returns why nothing new may go to a host, or "".
 func unusable(h model.Host) string {
 	switch {
-	case h.Cordoned != "":
-		return "cordoned: " + h.Cordoned
+	case h.IsCordoned():
+		return "cordoned: " + h.WhyCordoned()
 	case h.Status != model.HostAlive:
 		return h.Status
 	}

@@ -27,11 +27,11 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
 	var stays map[nodeRef]string
 	var restarts map[nodeRef]bool
-	if h.Drained.IsZero() {
+	if !h.MustBeEmpty() {
 		stays, restarts = p.withoutRoom(h.ID, stuck, now)
 	}
 	switch {
-	case h.Drained.IsZero():
+	case !h.MustBeEmpty():
 	case len(out.Disks) > 0:
 		out.State, out.Blocked = api.DrainRunning, !slices.ContainsFunc(out.Disks, func(d api.DrainDisks) bool { return d.Moves })
 	default:
@@ -41,7 +41,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(stays[nodeRef{r.ID, n.Name}], v.EvictRefused(r, n))}
 		if stays[nodeRef{r.ID, n.Name}] == "" && leavesAfterDisks(v, stuck, r, n) {
 			d.Moves, d.Live, d.Why = true, v.MovesLive(n), "its disks move first"
-		} else if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
+		} else if d.Moves = d.Why == "" && (!h.MustBeEmpty() || n.Evict); d.Moves {
 			d.Why = n.Message
 			d.Seconds = bootSeconds(r)
 			if d.Live = v.MovesLive(n); d.Live {
@@ -61,7 +61,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 		switch {
 		case !d.Moves:
 			out.Stay++
-		case !h.Drained.IsZero():
+		case h.MustBeEmpty():
 			out.State, out.Blocked = api.DrainRunning, false
 		}
 		out.Nodes = append(out.Nodes, d)
@@ -152,7 +152,7 @@ func bootSeconds(r *model.Reservation) int {
 func Evicted(v *fsm.View) []Lost {
 	var out []Lost
 	for _, h := range v.Hosts() {
-		if h.Drained.IsZero() {
+		if !h.MustBeEmpty() {
 			continue
 		}
 		turns := migrationsMax

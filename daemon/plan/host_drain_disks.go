@@ -28,8 +28,9 @@ type diskToMove struct {
 
 // disksToMove returns the disks on a host that are not about to be deleted. A reboot moves only some of them.
 func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
+	drain := h.Drain()
 	for _, owner := range v.OwnersOn(h.ID) {
-		l := diskToMove{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
+		l := diskToMove{owner: owner, move: fsm.DiskMove{Rate: drain.Rate, Drain: true, By: drain.By}}
 		if !v.ChangesDisks() {
 			l.stays = "disks move once all hosts run this version"
 		}
@@ -50,7 +51,7 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 			}
 		}
 	}
-	if h.RebootState().UnderWay() && !h.Reboot.KeepsDrain {
+	if h.DrainsOnlyForReboot() {
 		return disksForReboot(v, h, out)
 	}
 	return out
@@ -58,7 +59,7 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 
 // DrainMoves returns the moves that may begin now on a host that is drained, and how many of them at most.
 func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
-	if h.Drained.IsZero() || h.Status != model.HostAlive {
+	if !h.MustBeEmpty() || h.Status != model.HostAlive {
 		return nil, 0
 	}
 	turns = movesMax

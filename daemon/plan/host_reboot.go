@@ -120,8 +120,8 @@ func (o *RebootOutlook) addUses(uses []hostUse) {
 // drainingForReboot returns a host as it is just before the drain for its reboot.
 func drainingForReboot(h model.Host) model.Host {
 	h.Reboot = new(*h.Reboot)
-	h.Reboot.State, h.Reboot.KeepsDrain = api.RebootDraining, false
-	h.Drained = time.Time{}
+	h.Reboot.State = api.RebootDraining
+	h.KeepCordonsOf(&model.Host{})
 	return h
 }
 

@@ -18,6 +18,7 @@ type inventory struct {
 	index   uint64 // of the state that the timelines are of
 	hosts   uint64 // of the state that the hosts are of
 	pools   int
+	returns time.Time          // see lastReturn
 	known   map[string]bool    // hosts
 	overrun []calendar.Booking // laid over now
 	closed  []calendar.Booking // of closures, laid over now
@@ -75,6 +76,7 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 		i.closed = closureBookings(v, closures(v))
 	}
 	changed := i.setHosts(v)
+	i.inv.SetReturn(latest(i.returns, v.Clock()).Add(returnMargin)) // a host may be late
 	if !fresh {
 		for _, host := range hosts {
 			i.inv.SetSteps(host, v.Steps(host))
@@ -159,7 +161,7 @@ func (i *inventory) setHosts(v *fsm.View) map[string]bool {
 			changed[id] = true
 		}
 	}
-	i.hosts, i.pools, i.known = v.HostsIndex(), clusters, known
+	i.hosts, i.pools, i.known, i.returns = v.HostsIndex(), clusters, known, lastReturn(v)
 	return changed
 }
 

@@ -86,7 +86,7 @@ func endangered(v *fsm.View, r *model.Reservation, bad map[string]model.Host, no
 				}
 				continue
 			}
-			dead := h.Status != model.HostAlive && h.Status != model.HostForgotten && h.Cordoned == ""
+			dead := h.Status != model.HostAlive && !h.KnownOff() && !h.IsCordoned()
 			if !dead || now.Sub(h.StatusSince) >= reseatAfter || r.Provision.Sub(now) <= reseatSoon {
 				return true
 			}

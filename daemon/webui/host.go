@@ -64,6 +64,16 @@ func (b hostBody) Drains() bool {
 	return b.Drain.State == api.DrainRunning || b.Drain.State == api.DrainDone
 }
 
+// OperatorsCordon reports whether the operator has a cordon of the host. A vcnd before 0.6 names no owners.
+func (b hostBody) OperatorsCordon() bool {
+	return b.Cordon != nil && (len(b.Cordons) == 0 || b.Cordons[0].Owner == api.CordonByOperator)
+}
+
+// MayCordon reports whether a cordon would say something new.
+func (b hostBody) MayCordon() bool {
+	return !b.OperatorsCordon() || b.Status != "alive" && !b.KnownOff
+}
+
 // ToMove counts the nodes that a drain has still to move.
 func (b hostBody) ToMove() int { return len(b.Drain.Nodes) - b.Drain.Stay }
 

@@ -75,13 +75,17 @@ type Host struct {
 	Registered  time.Time
 	Status      string // alive, dead, left (by the leader's hostwatch)
 	StatusSince time.Time
+	// These six are the one cordon of states before log format 9. Later the first three repeat the first of Cordons,
+	// for the audit trail. See host_single_cordon.go.
 	Cordoned    string      // reason; empty if not
 	CordonedBy  string      `json:",omitempty"`
 	CordonedAt  time.Time   `json:",omitzero"`
-	CordonCause CordonCause `json:",omitzero"` // read it with MaintenanceCordon
-	// Drained is when it was last asked to be drained; zero if it is not.
-	Drained   time.Time `json:",omitzero"`
-	DrainRate int64     `json:",omitzero"` // Transfer.Rate of the moves of that drain
+	CordonCause CordonCause `json:",omitzero"`
+	Drained     time.Time   `json:",omitzero"` // when it was last asked to be drained; zero if it is not
+	DrainRate   int64       `json:",omitzero"`
+	// Cordons say who keeps it out of service, and SaidOff that an operator has called it switched off. See host_service.go.
+	Cordons []Cordon `json:",omitempty"`
+	SaidOff bool     `json:",omitzero"`
 	// Maintenance has the times in which it is not to be used.
 	Maintenance []Maintenance `json:",omitempty"`
 	// Away is until when the host's nodes keep running and using their networks although its vcnd was
@@ -303,9 +307,3 @@ const (
 	ImageReady    = "ready"
 	ImageFailed   = "failed"
 )
-
-// CordonCause says whose a cordon is. It is zero for one from before log format 7.
-type CordonCause struct {
-	Operator    bool   `json:",omitzero"`
-	Maintenance string `json:",omitempty"` // id of the maintenance for which the leader has set it
-}

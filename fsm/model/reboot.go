@@ -9,6 +9,9 @@ import (
 // KindReboot is the kind of the object by which a host reports on a RebootOrder.
 const KindReboot = "reboot"
 
+// RebootReason is the reason of a reboot's maintenance and cordon.
+const RebootReason = "the host reboots"
+
 // Boot is what a host says about its present boot.
 type Boot struct {
 	ID     string // the kernel draws a new one at each boot
@@ -48,7 +51,7 @@ type Reboot struct {
 	Message string    `json:",omitempty"`
 	Since   time.Time // of its last step
 	Index   uint64    // Raft index of that step
-	// KeepsDrain says that an operator had drained the host before.
+	// KeepsDrain says that the host was drained before. It is false from log format 9 on, where each drain has its owner.
 	KeepsDrain bool `json:",omitempty"`
 	// BootID, Accel and Devices are what the host had when it got its order.
 	BootID  string      `json:",omitempty"`
@@ -70,22 +73,6 @@ func (h *Host) RebootOrder() RebootOrder {
 		return RebootOrder{}
 	}
 	return RebootOrder{ID: h.Reboot.ID, BootID: h.Reboot.BootID}
-}
-
-// CordonedForReboot reports whether the host's cordon ends with its reboot.
-func (h *Host) CordonedForReboot() bool {
-	return h.RebootState().UnderWay() && h.CordonCause.Maintenance == h.Reboot.ID
-}
-
-// BackInTimeFor reports whether the host is cordoned only for a maintenance or a reboot that ends before a booking needs it.
-func (h *Host) BackInTimeFor(r *Reservation) bool {
-	id, _ := h.MaintenanceCordon()
-	for _, m := range h.Maintenance {
-		if m.ID == id && (m.Reboot || m.SparesLater) {
-			return h.Meeting(r) == nil && !r.Provision.Before(m.End)
-		}
-	}
-	return false
 }
 
 // KeepsOff reports whether a node that is off to leave this host stays off if it cannot, until the host has rebooted.

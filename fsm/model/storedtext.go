@@ -87,21 +87,9 @@ func OperatorReason(reason string) string {
 	return reason
 }
 
-// MaintenanceCordon reports whether the leader has cordoned a host for a maintenance. id may be empty if that
-// is no longer planned.
-func (h *Host) MaintenanceCordon() (id string, ok bool) {
-	if c := h.CordonCause; c != (CordonCause{}) {
-		return c.Maintenance, !c.Operator
-	}
-	head, _, more := strings.Cut(h.Cordoned, ": ")
+// endInCordonReason returns the end of the maintenance that a reason from CordonReason names.
+func endInCordonReason(reason string) (time.Time, bool) {
+	head, _, more := strings.Cut(reason, ": ")
 	end, err := time.Parse(storedCordon+time.RFC3339, head)
-	if err != nil || !more {
-		return "", false
-	}
-	for _, m := range h.Maintenance {
-		if m.End.Unix() == end.Unix() {
-			return m.ID, true
-		}
-	}
-	return "", true
+	return end, err == nil && more
 }

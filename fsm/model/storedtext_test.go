@@ -24,7 +24,7 @@ func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 		t.Error("a lost volume is not missing")
 	}
 	h := Host{Cordoned: "under maintenance until 2030-01-08T10:00:00Z: fans", Maintenance: []Maintenance{{ID: "m", End: time.Date(2030, 1, 8, 10, 0, 0, 5, time.UTC), Reason: "fans"}}}
-	if id, ok := h.MaintenanceCordon(); id != "m" || !ok || h.Maintenance[0].CordonReason() != h.Cordoned {
+	if id, ok := h.MaintenanceCordon(); id != "m" || !ok || h.Maintenance[0].CordonReason() != h.WhyCordoned() {
 		t.Errorf("the leader's cordon is for %q, %v, and is written as %q", id, ok, h.Maintenance[0].CordonReason())
 	}
 	if !FailedWaiting(&api.Reservation{State: api.StateFailed, Message: "nothing came free in time: no room"}) {

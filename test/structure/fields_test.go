@@ -28,7 +28,21 @@ var fieldHomes = []struct {
 	{"Node.Storage", []string{"fsm/model/location.go"}, "Node.Location, Node.Seat or Node.Sit"},
 	{"Seat.Storage", []string{"fsm/model/location.go"}, "Seat.Location"},
 	{"Disk.Host", []string{"fsm/model/location.go", "fsm/model/disk_json.go"}, "Disk.Location"},
+	{"Host.Cordons", serviceFiles, "Host.AllCordons, or a question such as Host.TakesNewWork"},
+	{"Host.SaidOff", serviceFiles, "Host.KnownOff"},
+	{"Host.Cordoned", singleCordonFiles, "Host.IsCordoned or Host.WhyCordoned"},
+	{"Host.CordonedBy", singleCordonFiles, "Host.AllCordons"},
+	{"Host.CordonedAt", singleCordonFiles, "Host.AllCordons"},
+	{"Host.CordonCause", singleCordonFiles, "Host.CordonOf"},
+	{"Host.Drained", singleCordonFiles, "Host.MustBeEmpty"},
+	{"Host.DrainRate", singleCordonFiles, "Host.Drain"},
+	{"Reboot.KeepsDrain", singleCordonFiles, "Host.DrainsOnlyForReboot"},
 }
+
+var (
+	serviceFiles      = []string{"fsm/model/host_service.go", "fsm/model/host_single_cordon.go"}
+	singleCordonFiles = append([]string{"fsm/host_single_cordon.go"}, serviceFiles...)
+)
 
 // lifeFields lists the fields that only named transitions assign, by the file that has these.
 var lifeFields = map[string]string{

@@ -31,6 +31,8 @@ type host struct {
 	bootTime time.Duration
 	proc     *process // nil while vcnd does not run
 
+	cordonAsked time.Time // when an operator last asked to cordon or drain it
+
 	revision       int // index into revisions
 	otherProcessor bool
 

@@ -71,7 +71,7 @@ func (w *World) follow(h *host, m api.Maintenance) {
 	case 2:
 		at(when, "cordon", func() {
 			w.operator("cordon "+h.id, func(ctx context.Context, c *control.Control) error {
-				return c.Cordon(ctx, operator(), h.id, api.CordonRequest{Reason: "it stays broken"})
+				return h.cordon(ctx, c, "it stays broken")
 			})
 		})
 	case 3:
@@ -113,10 +113,11 @@ func checkCordons(before, v *fsm.View, e *entry) error {
 			ahead += plan.CopyTime(before, h.ID)
 		}
 		near := slices.ContainsFunc(h.Maintenance, func(m model.Maintenance) bool { return m.Start.Sub(v.Clock()) <= ahead })
-		switch {
-		case old.Cordoned != "" && !strings.HasPrefix(old.Cordoned, underMaintenance) && h.Cordoned != old.Cordoned:
-			return fmt.Errorf("an operator has cordoned %s (%s), and the leader makes that %q", h.ID, old.Cordoned, h.Cordoned)
-		case h.Drained.After(old.Drained) && !near:
+		had, _ := old.CordonOf(model.OperatorsCordon)
+		switch has, _ := h.CordonOf(model.OperatorsCordon); {
+		case has.Reason != had.Reason:
+			return fmt.Errorf("the operator's cordon of %s is %q, and the leader makes that %q", h.ID, had.Reason, has.Reason)
+		case h.MustBeEmpty() && !old.MustBeEmpty() && !near:
 			return fmt.Errorf("%s is drained, and no maintenance of it is near", h.ID)
 		}
 	}
@@ -154,21 +155,30 @@ func coresIn(v *fsm.View, id, host string, m *model.Maintenance) (cores int) {
 	return cores
 }
 
-// maintenanceDebts lists what the leader owes to the hosts that are to be maintained, or were.
+// maintenanceDebts lists what the leader owes to the hosts that are to be maintained, or were. It goes by the reasons
+// that operators read.
 func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 	for _, h := range v.Hosts() {
-		named := false
+		var shown []string
+		for _, c := range h.AllCordons() {
+			if strings.HasPrefix(c.Reason, underMaintenance) {
+				shown = append(shown, c.Reason)
+			}
+		}
+		waitsForOtherCordon := v.Format() < formatCordonOwners && h.IsCordoned() // a known fault of releases up to 0.5
 		for _, m := range h.Maintenance {
 			if !now.Before(m.End) || m.Reboot { // see rebootsLeft
 				continue
 			}
-			named = named || strings.HasPrefix(h.Cordoned, underMaintenance+m.End.Format(time.RFC3339))
-			if m.Start.Sub(now) <= drainAhead && h.Status == model.HostAlive && h.Cordoned == "" {
-				out = append(out, debt{h.ID + " is in service, and its maintenance is near", examineEvery})
+			i := slices.Index(shown, underMaintenance+m.End.Format(time.RFC3339)+": "+m.Reason)
+			if i >= 0 {
+				shown = slices.Delete(shown, i, i+1)
+			} else if m.Start.Sub(now) <= drainAhead && h.Status == model.HostAlive && !waitsForOtherCordon {
+				out = append(out, debt{h.ID + " is not drained, and its maintenance is near", examineEvery})
 			}
 		}
-		if strings.HasPrefix(h.Cordoned, underMaintenance) && !named && h.Status != model.HostForgotten {
-			out = append(out, debt{fmt.Sprintf("%s is %s, and has no such maintenance to come", h.ID, h.Cordoned), examineEvery})
+		if len(shown) > 0 && h.Status != model.HostForgotten {
+			out = append(out, debt{fmt.Sprintf("%s is %s, and has no such maintenance to come", h.ID, shown[0]), examineEvery})
 		}
 	}
 	return out

@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -30,9 +29,9 @@ func (p *people) operate(ctx context.Context, c *control.Control) {
 	what, err := "", error(nil)
 	switch w.rng.IntN(7) {
 	case 0:
-		what, err = "cordon "+host, c.Cordon(ctx, who, host, api.CordonRequest{Reason: "why"})
+		what, err = "cordon "+host, w.host(host).cordon(ctx, c, "why")
 	case 1:
-		what, err = "drain "+host, c.Drain(ctx, who, host, api.DrainRequest{Reason: "why"})
+		what, err = "drain "+host, w.host(host).drain(ctx, c, "why")
 	case 2:
 		what, err = "end the drain of "+host, c.EndDrain(ctx, who, host)
 	case 3:
@@ -52,7 +51,7 @@ func (w *World) upkeep(during time.Duration) {
 	host := w.hosts[w.rng.IntN(len(w.hosts))].id
 	who := operator()
 	w.operator("drain "+host, func(ctx context.Context, c *control.Control) error {
-		return c.Drain(ctx, who, host, api.DrainRequest{Reason: "upkeep"})
+		return w.host(host).drain(ctx, c, "upkeep")
 	})
 	w.sched.after(w.some(10*time.Minute), "upkeep is over", func() {
 		w.operator("end the drain of "+host, func(ctx context.Context, c *control.Control) error { return c.EndDrain(ctx, who, host) })
@@ -80,8 +79,10 @@ func (w *World) openAll(ctx context.Context) {
 
 func (w *World) uncordonAll(ctx context.Context) {
 	for _, h := range w.log.view.Hosts() {
-		if w.leader != nil && h.Cordoned != "" && !strings.HasPrefix(h.Cordoned, underMaintenance) {
-			_ = w.leader.proc.control.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
+		for _, c := range h.AllCordons() {
+			if w.leader != nil && c.Owner != api.CordonByMaintenance {
+				_ = w.leader.proc.control.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
+			}
 		}
 	}
 }

@@ -142,7 +142,7 @@ func (s *script) reserve(length string) {
 func (s *script) cordon(hosts ...*host) {
 	for _, h := range hosts {
 		s.ask("cordon", func(ctx context.Context, c *control.Control) error {
-			return c.Cordon(ctx, operator(), h.id, api.CordonRequest{Reason: "nothing new goes here"})
+			return h.cordon(ctx, c, "nothing new goes here")
 		})
 	}
 }
@@ -266,7 +266,7 @@ func (s *script) rollBack()     { s.addPackages(-1) }
 func (s *script) drain() bool {
 	s.wish.notHost = s.node().Host
 	return s.ask("drain", func(ctx context.Context, c *control.Control) error {
-		return c.Drain(ctx, operator(), s.wish.notHost, api.DrainRequest{Reason: "a fan is loud"})
+		return s.host(s.wish.notHost).drain(ctx, c, "a fan is loud")
 	})
 }
 

@@ -155,7 +155,7 @@ var plants = map[string]tamper{
 	},
 	"a host is drained as soon as its maintenance is announced": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
 		for _, h := range v.Hosts() {
-			if len(h.Maintenance) > 0 && h.Cordoned == "" {
+			if len(h.Maintenance) > 0 && !h.IsCordoned() {
 				_ = c.Drain(ctx, operator(), h.ID, api.DrainRequest{Reason: "soon"})
 			}
 		}
@@ -170,7 +170,7 @@ var plants = map[string]tamper{
 	}),
 	"every cordon ends with a maintenance": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
 		for _, h := range v.Hosts() {
-			if h.Cordoned != "" && len(h.Maintenance) > 0 && h.Maintenance[0].End.Before(time.Now()) {
+			if h.IsCordoned() && len(h.Maintenance) > 0 && h.Maintenance[0].End.Before(time.Now()) {
 				_ = c.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
 			}
 		}

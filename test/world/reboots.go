@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -172,7 +173,7 @@ func (w *World) rebootsLeft() error {
 		switch state := h.Reboot.State; {
 		case state.Pending():
 			return fmt.Errorf("the reboot of %s is %s", h.ID, state)
-		case h.CordonCause.Maintenance == h.Reboot.ID:
+		case slices.ContainsFunc(h.AllCordons(), func(c model.Cordon) bool { return c.Reason == "the host reboots" }):
 			return fmt.Errorf("the reboot of %s is %s, and its cordon stays", h.ID, state)
 		case state == api.RebootFailed:
 			w.cancelReboots()

@@ -164,7 +164,7 @@ func TestFirstFailureStopsTheReboots(t *testing.T) {
 				found, _ := s.findings()
 				s.require(slices.ContainsFunc(found, func(f api.Finding) bool { return strings.Contains(f.Problem, want) }), "the doctor finds %+v", found)
 				hadOrder := failed.Reboot.BootID != ""
-				s.require((failed.Cordoned != "") == hadOrder, "the host is cordoned for %q", failed.Cordoned)
+				s.require(failed.IsCordoned() == hadOrder, "the host is cordoned for %q", failed.WhyCordoned())
 			})
 		})
 	}
@@ -194,5 +194,25 @@ func TestRestoredStateRepeatsNoReboot(t *testing.T) {
 		s.fixSite()
 		s.completeReboots()
 		s.wantBoots(1, s.stores...)
+	})
+}
+
+func TestRebootTodayRefusesNoBookingForJuly(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		gateway := s.hosts[1]
+		s.cordon(s.hosts[2]) // the other gateway
+		gateway.boot.takes = 15 * time.Minute
+		s.scheduleReboots(api.RebootRequest{}, gateway)
+		s.awaitReboot(api.RebootRebooting)
+		s.run(5 * time.Minute)
+		s.require(!s.ask("reserve now", func(ctx context.Context, c *control.Control) error {
+			return errOf(c.Reserve(ctx, somebody(), labWith()))
+		}), "a cluster begins on a host that is off")
+		july := labWith()
+		july.Slot.Start = startIn(180 * 24 * time.Hour)
+		s.bookCluster(july)
+		s.completeReboots()
+		s.require(s.gateway() == gateway, "the frontend is booked on %s", s.gateway().id)
+		s.wantNoEvent("reservation.missing_resources")
 	})
 }

@@ -122,7 +122,7 @@ func checkNodesStay(before, v *fsm.View) error {
 // checkGuestsOff returns an error if a node runs on its host, unless an operator has said that this host is off.
 func (w *World) checkGuestsOff(v *fsm.View) error {
 	for _, h := range w.hosts {
-		if known, _ := v.Host(h.id); known.Status != model.HostAlive && known.Cordoned != "" {
+		if h.wasCalledOff(v) {
 			continue
 		}
 		for d := range h.machine.Active {

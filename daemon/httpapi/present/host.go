@@ -71,7 +71,8 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: pr.v.Used(h.ID)[calendar.Storage],
 			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
-			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
+			Cordon: Cordon(h), Cordons: cordonsOf(h), KnownOff: h.KnownOff(),
+			Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
 			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel, PeerBar: pr.peerBar(&h),
 		})
 		pr.devices(&out[len(out)-1], &h)
@@ -110,12 +111,23 @@ func showProgram(h *api.Host, m Member) {
 	h.HostProgram = api.HostProgram{Ready: m.Status == model.HostAlive && !m.Blind, Started: timeOrNil(m.Program.Started), Newer: m.Program.Newer, NewerForTarget: m.Program.NewerTarget}
 }
 
-// Cordon returns why a host takes nothing new, or nil.
+// Cordon returns the first reason why a host takes nothing new, or nil.
 func Cordon(h model.Host) *api.Cordon {
-	if h.Cordoned == "" {
-		return nil
+	if all := cordonsOf(h); len(all) > 0 {
+		return &api.Cordon{Reason: all[0].Reason, By: all[0].By, Since: all[0].Since}
 	}
-	return &api.Cordon{Reason: h.Cordoned, By: h.CordonedBy, Since: h.CordonedAt}
+	return nil
+}
+
+func cordonsOf(h model.Host) (out []api.HostCordon) {
+	for _, c := range h.AllCordons() {
+		shown := api.HostCordon{Owner: c.Owner, Maintenance: c.ID, Reason: c.Reason, By: c.By, Since: c.Since, Drains: c.Drains}
+		if i := slices.IndexFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == c.ID }); i >= 0 {
+			shown.Until = h.Maintenance[i].End
+		}
+		out = append(out, shown)
+	}
+	return out
 }
 
 func maintenanceOf(h model.Host) []api.Maintenance {

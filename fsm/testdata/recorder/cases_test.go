@@ -4,6 +4,7 @@
 package fsm
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -314,4 +315,23 @@ func TestCaseHomesAreKeptAfterTheWarningOfTheEnd(t *testing.T) {
 	w.work(4, abc...)
 	w.pass(7 * time.Hour)
 	w.change(func(c *ReservationChange) { c.Spec.AtEnd, c.Nodes[0].HomeBytes = &api.AtEnd{KeepHomes: "thesis"}, 0 })
+}
+
+func TestCaseCordonForAMaintenance(t *testing.T) {
+	w, _ := running(t)
+	w.check = false
+	m := model.Maintenance{ID: "m", Start: w.now, End: w.now.Add(time.Hour), Reason: "95% full"}
+	if err := json.Unmarshal([]byte(`{"SparesLater": true}`), &m); err != nil { // release 0.4 lacks the field
+		t.Fatal(err)
+	}
+	w.must(MaintenanceSet{Host: "c", Maintenance: m})
+	w.must(HostDrain{Host: "c", Reason: "under maintenance", Maintenance: "m"})
+	w.do(w.create(want{name: "later", front: "a", workers: []string{"c"}, disks: []string{"a"}, in: 9 * day, so: time.Hour}))
+}
+
+func TestCaseCordonOutlastsARaise(t *testing.T) {
+	w := formed(t).inFormat(FormatFor(FormatReads - 1))
+	w.must(HostCordon{Host: "c", Reason: "a fan is loud"})
+	w.format = 0
+	w.must(FormatRaise{})
 }

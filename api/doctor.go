@@ -19,6 +19,7 @@ const (
 	FindingImage    = "image"    // an image could not be built, or gets no updates
 	FindingRoll     = "roll"     // clusters have a roll with a known leak
 	FindingStill    = "still"    // a reservation does not go on
+	FindingStranded = "stranded" // a frontend cannot leave its lost host, or has taken the room of workers
 	FindingLate     = "late"     // a cluster is not ready at its start, or a node does not boot
 	FindingBehind   = "behind"   // nodes have long lacked the latest change of their cluster
 	FindingJobs     = "jobs"     // workers are ready, and their scheduler gives them no jobs

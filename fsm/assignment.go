@@ -196,7 +196,7 @@ func (w *work) nodes(r *model.Reservation) {
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "", UEFI: n.UEFI,
-			Off: n.Power.Off || mustHalt(r, n), Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
+			Off: n.Power.Off || n.Loan != "" || mustHalt(r, n), Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
 			Devices: n.Devices, Limits: n.Limits,
 		}
 		vol, ok := first[model.Volume](w.reader, tabVolumes, "id", key(n.Volume))
@@ -215,6 +215,9 @@ func (w *work) nodes(r *model.Reservation) {
 		if work.Frontend {
 			w.data(r, &work)
 			w.serves(r, &work)
+			if work.Run && r.AwaitsLenders() {
+				work.Run, work.Wait = false, awaitsLenders
+			}
 		} else if r.WorkersWait && work.Run {
 			work.Run, work.Wait = false, "the frontend starts first"
 		}

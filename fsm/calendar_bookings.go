@@ -42,7 +42,7 @@ func bookingsOf(r *model.Reservation) []*Booking {
 	default:
 		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.Provision, model.StorageUntil(r), !r.Spec.KeepAddress)
 	}
-	out = withBookings(out, append(extraBookings(r), heldNetworkBookings(r)...))
+	out = withBookings(out, slices.Concat(extraBookings(r), heldNetworkBookings(r), formerRoomBookings(r)))
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {
 			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: model.HeldUntil(r)})
@@ -102,9 +102,13 @@ func promised(owner string, nodes []model.Node, from, until, storageFrom, storag
 	}
 	for i := range nodes {
 		n := &nodes[i]
-		needs, disk, rates := n.Needs(), n.DiskNeeds(), n.DiskRates()
+		disk, rates := n.DiskNeeds(), n.DiskRates()
 		for _, host := range [...]string{n.Host, n.Destination()} {
 			if host != "" && from.Before(until) {
+				needs := n.Needs()
+				if n.Role == api.RoleFrontend && host == n.Host {
+					needs = n.NeedsBeyond(model.Lenders(nodes))
+				}
 				of(host, from, until).Add(&needs)
 				for _, c := range n.Kinds() {
 					of(c.Kind.StockOf(host), from, until).Add(new(c.Amounts()))

@@ -291,6 +291,28 @@ func (h *history) move(*rapid.T) {
 	h.do(c)
 }
 
+// borrow has a frontend take the room of a worker.
+func (h *history) borrow(*rapid.T) {
+	r, ok := h.pick("borrows", func(r *model.Reservation) bool { return len(r.Nodes) > 1 && r.Nodes[0].State == model.NodeLost })
+	if !ok {
+		return
+	}
+	n := rapid.SampledFrom(r.Nodes[1:]).Draw(h.rt, "lender")
+	move := NodeMove{Node: r.Nodes[0].Name, Host: n.Host, User: fmt.Sprint("user-", h.f.Index()), Secret: "0123456789abcdef"}
+	h.do(RoomBorrow{Reservation: r.ID, Modified: r.Modified, Move: move, Lenders: []string{n.Name}})
+}
+
+// returnRoom has a lender or its frontend move.
+func (h *history) returnRoom(*rapid.T) {
+	r, ok := h.pick("returns", (*model.Reservation).Borrows)
+	if !ok {
+		return
+	}
+	n := rapid.SampledFrom(append(model.Lenders(r.Nodes), &r.Nodes[0])).Draw(h.rt, "node")
+	move := NodeMove{Node: n.Name, Host: h.host(), User: fmt.Sprint("user-", h.f.Index()), Secret: "0123456789abcdef"}
+	h.do(RoomReturn{Reservation: r.ID, Modified: r.Modified, Moves: []NodeMove{move}})
+}
+
 // confirmFence lets a cluster go on without the hosts that are fenced.
 func (h *history) confirmFence(*rapid.T) {
 	if r, ok := h.pick("fenced", func(r *model.Reservation) bool { return len(h.f.View().FencedHosts(r, h.now)) > 0 }); ok {

@@ -349,6 +349,9 @@ func (v *View) checkStates() error {
 			if n.Renews() && (n.Leaving || misplaced || !r.Running() && r.State != api.StateEnding) {
 				bad = fmt.Sprintf("%s is to get a new disk", n.Name)
 			}
+			if n.Loan != "" && r.Running() && !r.Halted() && !n.Power.Off {
+				bad = fmt.Sprintf("%s has lent its room, and is to run", n.Name)
+			}
 			if n.Evict && (n.Leaving || n.Renews()) || n.Leaving && n.Queued != nil {
 				bad = fmt.Sprintf("%s has operations that exclude each other", n.Name)
 			}

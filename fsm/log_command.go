@@ -127,6 +127,8 @@ const (
 	TypePersonRemove       Type = 118
 	TypePersonAdmit        Type = 119
 	TypeFenceConfirm       Type = 124
+	TypeRoomBorrow         Type = 125
+	TypeRoomReturn         Type = 126
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

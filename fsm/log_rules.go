@@ -159,6 +159,7 @@ const (
 
 	KeyFileCA          // vcnd restore reads a key file that names CAs
 	PeerProofs         // hosts believe only those Raft peers that prove it
+	RoomLoans          // a frontend can borrow the room of its workers
 	RunsWithoutWorkers // a run can have a frontend alone
 	SessionACR         // a session records the acr of its login
 	SixthReleaseRolls  // hosts have the rolls of release 0.6

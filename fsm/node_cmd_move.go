@@ -112,6 +112,18 @@ func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why strin
 	if no := t.MoveRefused(r, n, t.now); no != "" {
 		return fmt.Errorf("%s: %w", no, ErrState)
 	}
+	if err := t.checkDestination(n, m); err != nil {
+		return err
+	}
+	if t.AwaitsDestination(n) {
+		return t.beginMigration(r, n, m, why)
+	}
+	t.handOver(r, n, m, why)
+	return nil
+}
+
+// checkDestination returns an error if a node cannot go to a host with the disk that it has.
+func (t *tx) checkDestination(n *model.Node, m NodeMove) error {
 	if err := t.checkHost(m.Host, n.Class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
@@ -120,15 +132,15 @@ func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why strin
 		return invalid("node %s on host %q with volume %q: new host %q, user %q, secret of %d characters: want another host, a user, and 12-64 characters",
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
-	if t.AwaitsDestination(n) {
-		if no := t.MigrationRefused(n, m.Host); no != "" {
-			return fmt.Errorf("node %s cannot migrate: %s: %w", n.Name, no, ErrState)
-		}
-		n.BeginMigration(m.Host, m.User, m.Secret, t.index)
-		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
-		return nil
+	return nil
+}
+
+func (t *tx) beginMigration(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
+	if no := t.MigrationRefused(n, m.Host); no != "" {
+		return fmt.Errorf("node %s cannot migrate: %s: %w", n.Name, no, ErrState)
 	}
-	t.handOver(r, n, m, why)
+	n.BeginMigration(m.Host, m.User, m.Secret, t.index)
+	t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
 	return nil
 }
 

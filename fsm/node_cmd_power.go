@@ -104,6 +104,8 @@ func powerRefused(rules ruleSet, r *model.Reservation, n *model.Node, action str
 		return haltMessage + ": the nodes of " + r.Name + " cannot start before that is over"
 	case by == model.OpLeave, n.LeftIndex != 0, n.Leaving && !rules.has(stopEndsDrain):
 		return busyWith(r, n, model.OpLeave)
+	case n.Loan != "" && next != model.OpStop:
+		return n.Name + " waits for room, because it has lent its own to the frontend"
 	case next == model.OpStop && r.State == api.StateProvisioning:
 		return fmt.Sprintf("%s is provisioning: its nodes can be stopped when all are ready", r.Name)
 	case by == model.OpNone:

@@ -114,6 +114,8 @@ func (e *edit) advanceMigrations() {
 		case !reported || rep.Applied < m.Index || !has: // the host speaks of an earlier try
 		case o.State == model.ObjArrived:
 			e.switchOver(n)
+		case o.State == model.ObjFailed && !n.Evict: // it was to give room back
+			e.abortMigration(n, true, o.Message+"; it stays")
 		case o.State == model.ObjFailed:
 			e.abortMigration(n, true, o.Message+"; it restarts on another host instead")
 		}
@@ -123,12 +125,13 @@ func (e *edit) advanceMigrations() {
 // hindrance says why a migration cannot go on. It is empty if it can.
 func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) string {
 	m := n.Migration
+	mustMove := n.Evict || n.Role == api.RoleFrontend && r.Borrows()
 	switch err := t.checkHost(m.To, n.Class()); {
 	case !r.Running():
 		return "its cluster ends"
 	case r.Halted():
 		return haltMessage
-	case !n.Evict || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
+	case !mustMove || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
 		return "it need not move any more"
 	case state != model.NodeReady:
 		return "it is " + state

@@ -263,7 +263,7 @@ func (t *tx) owe(was, r *model.Reservation) {
 		switch n := &r.Nodes[i]; {
 		case r.Halted() && (r.Running() || r.InGrace()):
 			n.Owed = Forever
-		case !r.Running() && !r.InGrace(), n.Power.Off && n.Power.OffCause() != model.OffEvicted, n.State == model.NodeReady, n.State == model.NodeDraining:
+		case !r.Running() && !r.InGrace(), n.Power.Off && !n.Power.OffForSite(), n.State == model.NodeReady, n.State == model.NodeDraining:
 			n.Owed = time.Time{}
 		case n.Owed.Equal(Forever) && n.State != model.NodeBooting: // it stays so, and atFault is dear for a thousand nodes
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
@@ -280,7 +280,7 @@ func (t *tx) owe(was, r *model.Reservation) {
 }
 
 // atFault reports whether vcn is known to keep a node from being ready: a host of it or of its disks is
-// lost, or it is moved. A guest itself can make its node off, paused or failing, so these prove nothing.
+// lost, it is moved, or it has lent its room. A guest itself can make its node off, paused or failing, so these prove nothing.
 func (t *tx) atFault(r *model.Reservation, n *model.Node) bool {
-	return n.State == model.NodeLost || n.Power.OffCause() == model.OffEvicted || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
+	return n.State == model.NodeLost || n.Power.OffForSite() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
 }

@@ -162,7 +162,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
 	r.Bound, r.VLAN, r.Subnet, r.Secrets, r.HeldNetwork = false, 0, "", nil, nil
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
-	r.Reprieve, r.Run = model.Reprieve{}, model.Run{}
+	r.Reprieve, r.Run, r.FormerRoom = model.Reprieve{}, model.Run{}, model.FormerRoom{}
 	r.Plugs, r.Waiting, r.Idle = nil, api.Waiting{}, api.Idle{}
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil

@@ -405,6 +405,9 @@ func (c ReservationChange) reinstall(t *tx, r *model.Reservation) error {
 		if n.Leaving || n.Extra() {
 			return fmt.Errorf("node %s is leaving, or is an extra worker: %w", n.Name, ErrState)
 		}
+		if n.Loan != "" {
+			return fmt.Errorf("node %s waits for room, so the cluster could not become ready: %w", n.Name, ErrState)
+		}
 		t.deleteDisk(n.Volume, api.CauseReplaced)
 		n.Reprovision(t.now)
 	}

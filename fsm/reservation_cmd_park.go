@@ -123,7 +123,7 @@ func (t *tx) parked(r *model.Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	t.leaseHeldNetwork(r)
-	r.FormerAddress = ""
+	r.FormerAddress, r.FormerRoom = "", model.FormerRoom{}
 	until := r.AskedUntil()
 	if model.Resumed(r) { // it was not to be parked now, or not yet
 		until = keptUntil(r, t.now)

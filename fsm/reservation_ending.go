@@ -97,6 +97,7 @@ func (e *edit) settleEnding() {
 				e.updateNodeState(i, e.t.nodeState)
 			}
 		}
+		e.noteLendersOff()
 		e.advanceLeaves()
 		return
 	}

@@ -138,6 +138,7 @@ func (e *edit) observeNodes() {
 		}
 	}
 	e.confirmPowerCommands()
+	e.noteLendersOff()
 	e.clearFailoverReasons()
 }
 
@@ -164,12 +165,13 @@ func (e *edit) stillDraining(n *model.Node) bool {
 }
 
 // advanceOperations takes each node's operation as far as it can go. Joins come before the leaves that wait
-// for them. Evictions come last, because they yield to all others.
+// for them. Evictions come last, because they yield to all others. Loans then undo any start of a lender.
 func (e *edit) advanceOperations() {
 	e.completeJoins()
 	e.advanceLeaves()
 	e.advanceRenewals()
 	e.advanceEvictions()
+	e.advanceLoans()
 }
 
 // advanceProvisioning makes the cluster ready once its frontend and enough workers are, and watches the nodes that still boot.

@@ -36,7 +36,7 @@ func (t *tx) inShutdown() bool { return t.state.Shutdown != nil }
 
 // refusedInShutdown reports whether a command would start a cluster, or take nodes from their hosts.
 func refusedInShutdown(cmd Command) bool {
-	return slices.Contains([]Type{TypeNodesMove, TypeReservationBind, TypeRebootsPlan}, typeOf(cmd))
+	return slices.Contains([]Type{TypeNodesMove, TypeRoomBorrow, TypeRoomReturn, TypeReservationBind, TypeRebootsPlan}, typeOf(cmd))
 }
 
 func (t *tx) putShutdown(s *model.Shutdown) {

@@ -167,6 +167,7 @@ var _ = registerTable(tabReservations, schema[model.Reservation]{
 		{"name", reservationByName},
 		{"ending", reservationByEnding},
 		{"placed", reservationByPlaced},
+		{"borrows", reservationIfBorrows},
 		{"heldNetwork", reservationIfHoldsNetwork},
 		{"bind", reservationByBind},
 		{"waiting", reservationByWait},

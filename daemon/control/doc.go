@@ -16,7 +16,7 @@
 //	   runs         a run has finished                ──▶ RunEnd
 //	   openings     an opening or access to files is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
-//	   rehost       nodes of lost hosts               ──▶ NodesMove, FenceConfirm
+//	   rehost       nodes of lost hosts               ──▶ NodesMove, RoomBorrow, RoomReturn, FenceConfirm
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove

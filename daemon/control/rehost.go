@@ -28,7 +28,8 @@ const (
 // rehost starts the nodes of lost hosts on other hosts. Clusters that have lost their frontend come
 // first. Nodes that cannot move say why, and are tried again when the state has changed.
 func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
-	if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Status != model.HostAlive }) {
+	borrowers := v.Borrowers()
+	if len(borrowers) == 0 && !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Status != model.HostAlive }) {
 		return Next{}, nil
 	}
 	next := Next{Poll: rehostIdle}
@@ -41,7 +42,19 @@ func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
 			next.Poll = rehostEvery
 		}
 	}
+	for _, r := range borrowers {
+		next.Rest = rehostEvery
+		c.returnRoom(ctx, r.ID)
+	}
 	return next, nil
+}
+
+// returnRoom looks for room for the workers that have lent theirs to their frontend.
+func (c *Control) returnRoom(ctx context.Context, id string) {
+	_, err := c.commitAsk(ctx, request{}, &plan.ReturnRoom{ID: id})
+	if err != nil && !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil {
+		c.cfg.Log.Warn("cannot give workers their room back; it is tried again", "reservation", id, "err", err)
+	}
 }
 
 // confirmFences lets workers leave, and clusters be parked, without the reports of hosts that are fenced. It returns

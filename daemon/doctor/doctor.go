@@ -102,6 +102,7 @@ func Examine(s Sight) Report {
 	e.objects()
 	e.unknownVolumes()
 	e.reservations()
+	e.stranded()
 	e.bookings()
 	e.findRunsWithoutPerson()
 	e.behind()

@@ -56,9 +56,17 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
+	front := &was.Nodes[0]
+	rescues := a.Unasked && slices.Contains(m.nodes, front.Name) && front.Power.OffCause() != model.OffByOwner
 	booked, err := m.place()
 	if err != nil {
 		return nil, err
+	}
+	if _, stays := m.stays[front.Name]; stays && rescues {
+		if p, err := r.borrowRoom(&was); p != nil || err != nil {
+			return p, err
+		}
+		m.stays[front.Name] += frontendWants(front)
 	}
 	cmd, err := m.command(a.Why)
 	if err != nil {
@@ -133,6 +141,9 @@ func (m *moving) try(inv *placement.Inventory, names []string) (placement.Plan, 
 			continue
 		}
 		n.Full = needsFullMachine(&m.r.Nodes[i]) || m.migrates(&m.r.Nodes[i]) // only a full machine can go on from its memory
+		if n.Frontend {
+			n.Needs = m.r.Nodes[i].Needs() // it borrows no room on another host
+		}
 		if extra := &m.r.Nodes[i]; extra.Extra() {
 			whole := nodeRequest(extra)
 			if n.Needs, n.Kinds, n.DiskClass = whole.Needs, whole.Kinds, whole.DiskClass; m.disks[n.Name] {

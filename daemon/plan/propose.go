@@ -125,7 +125,8 @@ type site struct {
 	v *fsm.View
 	// inv has the moves that make room, and leaves out held.
 	inv *placement.Inventory
-	// held is what the owner of the plan holds until its command is applied, without its extra workers.
+	// held is what the owner of the plan holds until its command is applied, without its extra workers and
+	// the former room of its frontend.
 	held []calendar.Booking
 }
 
@@ -136,8 +137,8 @@ func (p *Planner) site(owner string, m relocations) (site, error) {
 	if err := m.lay(v, s.inv); err != nil {
 		return s, err
 	}
-	if r, ok := v.Reservation(owner); ok && r.HasExtras() {
-		s.held = calendar.Beyond(s.held, fsm.ExtraBookings(&r))
+	if r, ok := v.Reservation(owner); ok && (r.HasExtras() || r.Borrows()) {
+		s.held = calendar.Beyond(s.held, append(fsm.ExtraBookings(&r), fsm.FormerRoomBookings(&r)...))
 	}
 	s.inv.Remove(s.held...)
 	return s, nil

@@ -223,6 +223,9 @@ func nodeRequests(nodes []model.Node, pinned bool) []placement.NodeRequest {
 		}
 		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
+			if n.Role == api.RoleFrontend {
+				out[i].Needs = n.NeedsBeyond(model.Lenders(nodes))
+			}
 		}
 	}
 	return out

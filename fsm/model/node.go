@@ -75,6 +75,8 @@ type Node struct {
 	// See fsm/node_migration.go.
 	Migration *Migration `json:",omitempty"`
 	Cold      bool       `json:",omitempty"`
+	// Loan is set while the frontend has the worker's room; see fsm/node_room.go.
+	Loan Loan `json:",omitempty"`
 	// Rehosted is when the node last had to leave lost hosts, the latest first. Stays says why it does
 	// not leave the lost host that it is on.
 	Rehosted [RehostedMax]time.Time `json:",omitzero"`
@@ -188,6 +190,9 @@ type Power struct {
 	// does not count as lost.
 	BackBy time.Time `json:",omitzero"`
 }
+
+// OffForSite reports whether the node is off for a reason that is not its owner's.
+func (p *Power) OffForSite() bool { return p.OffCause() == OffEvicted || p.OffCause() == OffLent }
 
 // stallsMax is the stall at which vcn gives up.
 const stallsMax = 3

@@ -201,6 +201,25 @@ func (n *Node) NoteFailover(now time.Time) {
 	n.Rehosted[0] = now
 }
 
+// SetLoan records how far the worker has given its room to its frontend.
+func (n *Node) SetLoan(stage Loan) { n.Loan = stage }
+
+// StayOffForLoan powers a lender off. Nobody waits for its boot then.
+func (n *Node) StayOffForLoan(index uint64) {
+	n.ShutDown(OffLent, index)
+	n.Renewed = false
+}
+
+// EndLoan gives a worker its room back. It starts again, with that text, if it was off for the loan.
+func (n *Node) EndLoan(text string, index uint64) {
+	if n.Loan = ""; n.Power.OffCause() == OffLent {
+		n.Restart(text, index)
+	}
+}
+
+// ForgetFailedReturn lets a frontend migrate again that has failed to leave the room of its workers that way.
+func (n *Node) ForgetFailedReturn() { n.Cold = n.Cold && n.Evict }
+
 // BeginMigration has another host fetch the node's memory.
 func (n *Node) BeginMigration(to, user, secret string, index uint64) {
 	n.Migration = &Migration{From: n.Host, To: to, Index: index, Generation: n.Generation + 1, User: user, Secret: secret}
@@ -218,7 +237,7 @@ func (n *Node) EndMigration(failed bool) { n.Migration, n.Cold = nil, n.Cold || 
 
 // EndOperations is for a node whose cluster runs no more. It keeps whether the node was leaving or joining.
 func (n *Node) EndOperations() {
-	n.Power, n.Renewal, n.Renewed, n.Queued = Power{}, nil, false, nil
+	n.Power, n.Renewal, n.Renewed, n.Queued, n.Loan = Power{}, nil, false, nil, ""
 	n.Evict, n.Migration, n.Cold, n.Fenced = false, nil, false, false
 }
 

@@ -66,6 +66,8 @@ type Reservation struct {
 	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do. A booking with any does not begin.
 	Vacated []Vacated `json:",omitempty"`
+	// FormerRoom is set while the frontend borrows room.
+	FormerRoom FormerRoom `json:",omitzero"`
 	// HeldNetwork is set while lost hosts may carry the network that it had before it was parked.
 	HeldNetwork *HeldNetwork `json:",omitempty"`
 	// EndIndex is the Raft index at which the present stage of ending began. A host counts as clean

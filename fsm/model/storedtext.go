@@ -13,6 +13,7 @@ import (
 const (
 	storedDrained  = "shut down after it was drained"
 	storedEvicted  = "stopped to start on another host"
+	storedLent     = "powered off to make room for the frontend, and waits for room"
 	storedHeldBack = "; held back: "
 	storedNoDisk   = "volume "
 	storedCordon   = "under maintenance until "
@@ -31,9 +32,10 @@ const (
 	OffByOwner          // a power command
 	OffDrained          // it leaves its cluster, or gets a new disk
 	OffEvicted          // it leaves its host
+	OffLent             // its frontend has its room
 )
 
-var storedOffCauses = [...]string{OffDrained: storedDrained, OffEvicted: storedEvicted}
+var storedOffCauses = [...]string{OffDrained: storedDrained, OffEvicted: storedEvicted, OffLent: storedLent}
 
 // OffCause returns why the node is to be off.
 func (p *Power) OffCause() OffCause {
@@ -44,6 +46,8 @@ func (p *Power) OffCause() OffCause {
 		return OffDrained
 	case p.Last == storedEvicted:
 		return OffEvicted
+	case p.Last == storedLent:
+		return OffLent
 	}
 	return OffByOwner
 }

@@ -9,9 +9,10 @@ import (
 
 func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 	for last, want := range map[string]OffCause{
-		"shut down after it was drained":   OffDrained,
-		"stopped to start on another host": OffEvicted,
-		"stopped by an operator":           OffByOwner,
+		"shut down after it was drained":                                OffDrained,
+		"stopped to start on another host":                              OffEvicted,
+		"stopped by an operator":                                        OffByOwner,
+		"powered off to make room for the frontend, and waits for room": OffLent,
 	} {
 		if got := (&Power{Off: true, Last: last}).OffCause(); got != want {
 			t.Errorf("%q has the cause %d, want %d", last, got, want)

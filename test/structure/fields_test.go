@@ -47,7 +47,7 @@ var (
 // lifeFields lists the fields that only named transitions assign, by the file that has these.
 var lifeFields = map[string]string{
 	"fsm/model/node_transition.go": `Node.State Node.Since Node.Message Node.Generation Node.Joining Node.Stalls
-		Node.Leaving Node.LeaveBy Node.LeaveDue Node.LeaveIndex Node.LeftIndex Node.Fenced
+		Node.Leaving Node.LeaveBy Node.LeaveDue Node.LeaveIndex Node.LeftIndex Node.Fenced Node.Loan
 		Node.Renewal Node.Renewed Node.Queued Node.Successor Node.Unrenewed
 		Node.Evict Node.Migration Node.Cold Node.Rehosted Node.Stays Migration.Switched
 		Node.Power Power.Off Power.Restarts Power.Cut Power.Last Power.Index Power.BackBy`,

@@ -89,11 +89,13 @@ func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool)
 	}
 }
 
-func mustBeOwed(n *model.Node) bool { return n.State == model.NodeLost && !n.Power.Off }
+func mustBeOwed(n *model.Node) bool {
+	return n.State == model.NodeLost && !n.Power.Off || n.Power.OffCause() == model.OffLent
+}
 
 func mayBeOwed(n *model.Node) bool {
 	evicted := n.Evict || n.Leaving && n.Power.OffCause() == model.OffEvicted
-	return n.State != model.NodeReady && (!n.Power.Off || evicted)
+	return n.State != model.NodeReady && (!n.Power.Off || evicted || n.Power.OffCause() == model.OffLent)
 }
 
 // ranOf sums the periods of a reservation. An open one counts no further than its slot and grace.

@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"slices"
 	"testing"
 	"time"
 
@@ -112,8 +111,7 @@ func TestClusterIsParkedAfterAFailoverWhileTheHostIsStillLost(t *testing.T) {
 		s.awaitFailover(old)
 		s.wantClusterRunning()
 		s.parkSoon()
-		found, _ := s.findings()
-		s.require(slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingHeld }), "the doctor finds %+v", found)
+		s.wantFinding(api.FindingHeld, "lab was parked")
 		reconnect()
 		s.wantSoon("free identifiers", func() bool { return len(s.log.view.Leases()) == 0 })
 	})

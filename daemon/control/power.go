@@ -42,6 +42,9 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
 			return nil, err
 		}
+		if err := scratchProblem(r, req); err != nil {
+			return nil, err
+		}
 		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
 		if req.Deadline != "" {
 			d, _ := api.ParseDuration(req.Deadline) // it was validated

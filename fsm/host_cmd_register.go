@@ -53,7 +53,7 @@ func (c HostRegister) apply(t *tx) error {
 		if old.Status == model.HostLeft { // the host has come back by itself
 			h.SetStatus(model.HostAlive, t.now)
 		}
-		h.Short = t.short(&h)
+		h.Short, h.Restarted = t.short(&h), t.restartTime(old, &h)
 	}
 	if !known || !sameHost(old, &h) { // hosts register every minute
 		t.put(tabHosts, &h)

@@ -75,6 +75,7 @@ func samples() []Command {
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1, Reboot: true, SparesLater: true}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
 	turn := model.RebootTurn{Start: at, End: at.Add(time.Hour), Reserved: true, Restarts: true}
+	host.Restarted = at
 	host.Boot = model.Boot{ID: "b2", Kernel: "6.1", PendingKernel: "6.2", CanReboot: true}
 	host.Reboot = &model.Reboot{ID: "m", By: "op", Deadline: at, Disks: api.RebootDisksPause, Turn: turn, State: api.RebootFailed, Message: "why",
 		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}

@@ -153,6 +153,7 @@ const (
 	projectUIDs        // an account has one uid in its project
 	runsByID           // events name a run by its id, also those that warn of its volume's expiry
 	schedulerWork      // a frontend's host is told of downtimes, and drains no worker that is to migrate
+	startCauses        // a degraded cluster says that a node starts after the restart or the loss of its host
 	stopEndsDrain      // a leaving worker can be stopped, and a stopped one leaves without the scheduler's word
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.

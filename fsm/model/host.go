@@ -96,6 +96,8 @@ type Host struct {
 	Short string
 	// Check is the result of its last check.
 	Check *api.HostCheck `json:",omitempty"`
+	// Restarted is when it last registered with another boot than before.
+	Restarted time.Time `json:",omitzero"`
 	// Boot is zero if its vcnd does not say. Reboot is its part in the latest plan of reboots, if it has one.
 	Boot   Boot    `json:",omitzero"`
 	Reboot *Reboot `json:",omitempty"`

@@ -116,3 +116,15 @@ func TestClusterIsParkedAfterAFailoverWhileTheHostIsStillLost(t *testing.T) {
 		s.wantSoon("free identifiers", func() bool { return len(s.log.view.Leases()) == 0 })
 	})
 }
+
+func TestOwnerIsToldThatANodeStartsAfterAShortPowerCut(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		gateway := s.gateway()
+		s.stir()
+		gateway.powerOff()
+		gateway.powerOn(false)
+		s.wantClusterRunning()
+		s.wantEvent("reservation.degraded", "after a restart of its host")
+	})
+}

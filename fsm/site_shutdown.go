@@ -11,7 +11,7 @@ import (
 
 // ClockAdvance takes a shutdown of the site through its stages:
 //
-//	planned    the planner gives out no new slot that meets it
+//	planned    the planner gives out no new slot that starts in it, and no short one that meets it
 //	stopping   from Start on: clusters halt (reservation_halt.go), transfers wait, no node moves, and no data expires
 //	off        nothing holds it up any more (site_shutdown_waits.go), so the power may go
 //	starting   from End on: all stays so until each host has reported, or HostsReturnMax is over

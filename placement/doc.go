@@ -18,6 +18,8 @@
 // A node may also need kinds that the site has named, such as two a100. Then it must fit into the host's
 // stock of each kind, too (kinds.go).
 //
+// A long slot goes on across a short pause of all hosts (pause.go).
+//
 // The package is pure: it reads no clock, no random numbers and no files. Equal inventories and
 // requests give equal answers.
 //

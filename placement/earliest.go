@@ -23,12 +23,8 @@ func (e *Undecided) Error() string {
 
 func (e *Undecided) Unwrap() error { return e.NoFit }
 
-// Earliest returns the first start, not before r.From and not after last, at which r fits with its
-// length kept. The candidates are r.From and the instants at which a booking on a usable host ends.
-// The result is the first of them at which Plan succeeds. If there is none, the error is the *NoFit
-// of r.From. The error is *Undecided where the call has reached its limits. It wraps ErrInvalid
-// where that of Plan would, and if last is before r.From.
-func (inv *Inventory) Earliest(r Request, last time.Time) (time.Time, Plan, error) {
+// firstFree is Earliest, for which a pause is a booking like others.
+func (inv *Inventory) firstFree(r Request, last time.Time) (time.Time, Plan, error) {
 	if err := r.check(); err != nil {
 		return time.Time{}, Plan{}, fmt.Errorf("earliest: %w", err)
 	}

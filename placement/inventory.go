@@ -10,12 +10,13 @@ import (
 )
 
 // Inventory is a list of hosts with what is booked on them. Many goroutines may ask it at once, but
-// none while another calls Add, Remove, SetHosts, SetPolicy, SetReturn or SetSteps. A Clone is another inventory.
+// none while another calls Add, Remove, SetHosts, SetPauses, SetPolicy, SetReturn or SetSteps. A Clone is another inventory.
 type Inventory struct {
 	*fleet
 	policy   Policy                  // of requests that name none
 	returnAt time.Time               // see SetReturn
 	lines    []calendar.Line         // by host
+	pauses   []Pause                 // whose bookings the lines have
 	shared   atomic.Bool             // another inventory has the same slice of lines
 	last     atomic.Pointer[lodging] // free amounts of the slots that were planned last
 }
@@ -166,7 +167,7 @@ func (inv *Inventory) SetSteps(host string, steps []Step) {
 // other. Both share everything until one is changed, which then copies 40 bytes a host.
 func (inv *Inventory) Clone() *Inventory {
 	inv.shared.Store(true)
-	c := &Inventory{fleet: inv.fleet, policy: inv.policy, returnAt: inv.returnAt, lines: inv.lines}
+	c := &Inventory{fleet: inv.fleet, policy: inv.policy, returnAt: inv.returnAt, lines: inv.lines, pauses: inv.pauses}
 	c.shared.Store(true)
 	c.last.Store(inv.last.Load())
 	return c
@@ -192,6 +193,18 @@ func (inv *Inventory) Without(ids []string) *Inventory {
 	for _, id := range ids {
 		if i, ok := inv.index[id]; ok {
 			hosts[i].Unusable, hosts[i].Returns = cmp.Or(hosts[i].Unusable, "excluded"), false
+		}
+	}
+	c.SetHosts(hosts)
+	return c
+}
+
+// With returns a Clone in which some hosts are usable.
+func (inv *Inventory) With(ids []string) *Inventory {
+	c, hosts := inv.Clone(), slices.Clone(inv.hosts)
+	for i := range hosts {
+		if holder, _ := calendar.HolderOf(hosts[i].ID); slices.Contains(ids, holder) {
+			hosts[i].Unusable = ""
 		}
 	}
 	c.SetHosts(hosts)

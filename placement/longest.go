@@ -14,16 +14,8 @@ import (
 // the rest.
 const EndsTriedMax = 64
 
-// Longest returns the latest end, at most r.Until and at least r.From+min, for which r fits from
-// r.From on. The only candidates are r.Until and the instants at which a booking begins.
-//
-// It is exact for requests of one shape per class. For mixed shapes it plans the EndsTriedMax
-// latest ends for which there is enough in total. If all of them fail it bisects the rest, and may
-// miss a later end.
-//
-// If r.From+min does not fit either, the error is the *NoFit of that slot. The error wraps
-// ErrInvalid where that of Plan would, and if min is longer than the slot or not positive.
-func (inv *Inventory) Longest(r Request, min time.Duration) (time.Time, Plan, error) {
+// longest is Longest on an inventory whose pauses are lifted already.
+func (inv *Inventory) longest(r Request, min time.Duration) (time.Time, Plan, error) {
 	if err := r.check(); err != nil {
 		return time.Time{}, Plan{}, fmt.Errorf("longest: %w", err)
 	}

@@ -30,7 +30,7 @@ func (inv *Inventory) Plan(r Request) (Plan, error) {
 	if err := r.check(); err != nil {
 		return Plan{}, fmt.Errorf("plan: %w", err)
 	}
-	inv = inv.from(r.From)
+	inv = inv.Across(r).from(r.From)
 	if r.Brief {
 		if a := inv.placeBriefly(&r); a != nil {
 			return a.plan(), nil

@@ -79,7 +79,8 @@ type NodeRequest struct {
 
 // Request is all nodes of one reservation. They are placed together or not at all.
 type Request struct {
-	From, Until time.Time // within the years 1700-2200
+	From, Until time.Time     // within the years 1700-2200
+	Lead        time.Duration // from From to the start of the slot, which may not fall into a Pause
 	Nodes       []NodeRequest
 	Policy      Policy
 	Full        bool // as if each node had it

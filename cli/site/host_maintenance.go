@@ -40,9 +40,10 @@ earlier if its nodes need longer to migrate. Afterwards it takes new clusters ag
 
 Without a time it lists what is planned, of one host or of each.
 
---all plans a shutdown of the whole site instead, or shows how far it is. No new slot may
-meet its time, and owners are told. At its start workers stop, and then frontends. --wait
-returns when the power may go. After its end the clusters go on, once the hosts are back.
+--all plans a shutdown of the whole site instead, or shows how far it is. Owners are told.
+A new slot may meet its time only if it starts before, and is ten times as long. At its
+start workers stop, and then frontends. --wait returns when the power may go. After its end
+the clusters go on, once the hosts are back.
 
 --all --now is for a UPS. It stops the clusters at once for 15 minutes, and returns when the
 power may go, or fails after 3 minutes. Several hosts may run it at the same time.`,

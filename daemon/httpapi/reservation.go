@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -80,6 +81,15 @@ func (s *Server) warnOfAccounts(r *model.Reservation, asked []api.User) Warned {
 	return Warned{s.cfg.State.View().AccountWarning(r, asked)}
 }
 
+// warnOfShutdowns adds the shutdowns of the site that would interrupt some slots.
+func (w *Warned) warnOfShutdowns(v *fsm.View, slots ...fsm.Slot) {
+	text := v.ShutdownWarning(slots...)
+	if w.Warning != "" && text != "" {
+		w.Warning += "; "
+	}
+	w.Warning += text
+}
+
 type reserveOut struct {
 	Status int
 	Indexed
@@ -119,11 +129,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	} else {
 		r, err = s.control.Reserve(ctx, who.WithKey(in.Key), spec)
 	}
-	out, err := s.created(r, err)
-	if err == nil {
-		out.Warned = s.warnOfAccounts(r, spec.Users)
-	}
-	return out, err
+	return s.created(r, spec.Users, err)
 }
 
 // check refuses parameters that mean nothing beside each other, rather than
@@ -143,12 +149,14 @@ func oneWrong(field, value, want string) error {
 	return api.Invalid("one field is wrong", []api.FieldError{{Field: field, Value: value, Want: want}})
 }
 
-func (s bookingRoutes) created(r *model.Reservation, err error) (*reserveOut, error) {
+func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error) (*reserveOut, error) {
 	if err != nil {
 		return nil, err
 	}
 	index, body := s.shown(r)
-	return &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Body: body}, nil
+	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
+	out.warnOfShutdowns(s.cfg.State.View(), fsm.SlotOf(r))
+	return out, nil
 }
 
 func (s bookingRoutes) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
@@ -169,7 +177,8 @@ func (s bookingRoutes) takeOffer(ctx context.Context, in *reserveIn) (*reserveOu
 		return nil, err
 	}
 	who.Project = project // an operator's token has none of its own
-	return s.created(s.control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name))
+	r, err := s.control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name)
+	return s.created(r, nil, err)
 }
 
 // projectOfKey is the project for which this token has used a key: its own, or,
@@ -203,15 +212,20 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	if series == nil {
-		return &reserveOut{Status: http.StatusOK, Indexed: at(v.Index()), Body: res}, nil
+	out := &reserveOut{Status: http.StatusOK, Indexed: at(v.Index())}
+	if series != nil {
+		res.Series = new(s.presenter(v).Series(*series))
+		out.Status, out.Location = http.StatusCreated, api.PathSeries+"/"+series.ID
+		if dates := v.Dates(series.ID); len(dates) > 0 {
+			out.Warned = s.warnOfAccounts(dates[0], spec.Users)
+		}
 	}
-	shown := s.presenter(v).Series(*series)
-	res.Series = &shown
-	out := &reserveOut{Status: http.StatusCreated, Indexed: at(v.Index()), Location: api.PathSeries + "/" + series.ID, Body: res}
-	if dates := v.Dates(series.ID); len(dates) > 0 {
-		out.Warned = s.warnOfAccounts(dates[0], spec.Users)
+	var slots []fsm.Slot
+	for _, date := range res.Booked {
+		slots = append(slots, fsm.Slot{Start: date.Start, End: date.End})
 	}
+	out.warnOfShutdowns(v, slots...)
+	out.Body = res
 	return out, nil
 }
 

@@ -79,6 +79,9 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 	out, err := s.changed(now, err)
 	if err == nil {
 		out.Warned = s.warnOfAccounts(now, ch.Users)
+		if ch.MovesSlot() {
+			out.warnOfShutdowns(v, fsm.SlotOf(now))
+		}
 	}
 	return out, err
 }
@@ -181,7 +184,11 @@ func (s changeRoutes) resume(ctx context.Context, in *resumeIn, slot api.Slot) (
 		return &anyOut{Indexed: at(v.Index()), Body: plan}, err
 	}
 	done, err := s.control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
-	return s.changed(done, err)
+	out, err := s.changed(done, err)
+	if err == nil {
+		out.warnOfShutdowns(v, fsm.SlotOf(done))
+	}
+	return out, err
 }
 
 func (s changeRoutes) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanation], error) {

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
@@ -42,13 +43,28 @@ type keyedIn struct {
 	BodyIn
 }
 
-func (s bookingRoutes) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*oneOf[api.OfferList], error) {
+type offersOut struct {
+	Indexed
+	Warned
+	Body api.OfferList
+}
+
+func (s bookingRoutes) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*offersOut, error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
 	list, err := s.control.Offers(ctx, who.WithKey(in.Key), req)
-	return answerOf(s, list, err)
+	v := s.cfg.State.View()
+	var slots []fsm.Slot
+	for _, o := range list.Items {
+		for _, part := range o.Parts {
+			slots = append(slots, fsm.Slot{Start: part.Start, End: part.End})
+		}
+	}
+	out := &offersOut{Indexed: at(v.Index()), Body: list}
+	out.warnOfShutdowns(v, slots...)
+	return out, err
 }
 
 // offerID is the form of an offer's id: that of its hold, and a number.

@@ -33,7 +33,7 @@ func (s shutdownRoutes) registerShutdowns() {
 			return listAt(s.cfg.State.View().Index(), s.control.Shutdowns()), nil
 		})
 	addRequest(s, repeats(always, operation("planShutdown", http.MethodPost, api.PathShutdowns, "Plan a shutdown of the whole site",
-		"No new slot may meet its time. Clusters stop at its start, and go on after its end. With the start asap it begins at once, or joins the one under way. "+
+		"A new slot may meet its time only if it starts before, and is ten times as long. Clusters stop at its start, and go on after its end. With the start asap it begins at once, or joins the one under way. "+
 			"409: bookings were to begin then, or it overlaps a planned one. With dryRun nothing is changed.", 200, caller.ManageHosts, http.StatusConflict)),
 		func(ctx context.Context, in *planShutdownIn, req api.ShutdownRequest) (*oneOf[api.Shutdown], error) {
 			shutdown, err := s.control.PlanShutdown(ctx, callerOf(ctx), req, in.DryRun)

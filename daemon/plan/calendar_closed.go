@@ -40,25 +40,21 @@ func closureBookings(v *fsm.View, list []model.Maintenance) (out []calendar.Book
 	return out
 }
 
-// liftedClosures returns the bookings of the closures that do not bind a reservation: all for a cluster that runs, and
-// for a promise those that it meets already.
-func liftedClosures(v *fsm.View, r *model.Reservation) []calendar.Booking {
-	switch {
-	case r.Running():
-		return closureBookings(v, closures(v))
-	case r.State == api.StateBooked:
-		return closureBookings(v, closuresWithin(closures(v), r.Provision, model.HeldUntil(r)))
+// pauses returns the closures as placement knows them. It lets a long slot go on across a short one.
+func pauses(v *fsm.View) (out []placement.Pause) {
+	for _, m := range closures(v) {
+		out = append(out, placement.Pause{From: m.Start, Until: m.End, Bookings: closureBookings(v, []model.Maintenance{m})})
 	}
-	return nil
+	return out
 }
 
-// withoutClosures returns the inventory without the closures that do not bind a reservation. It does not change inv.
-func withoutClosures(v *fsm.View, inv *placement.Inventory, r *model.Reservation) *placement.Inventory {
-	if lifted := liftedClosures(v, r); len(lifted) > 0 {
-		inv = inv.Clone()
-		inv.Remove(lifted...)
-	}
-	return inv
+// withoutClosures returns the inventory without the closures that do not bind a reservation: all for a cluster that runs,
+// and for a promise those that it meets already. It does not change inv.
+func withoutClosures(inv *placement.Inventory, r *model.Reservation) *placement.Inventory {
+	return inv.Lift(func(p placement.Pause) bool {
+		meets := p.From.Before(model.HeldUntil(r)) && r.Provision.Before(p.Until)
+		return r.Running() || r.State == api.StateBooked && meets
+	})
 }
 
 // closureCauses names the closures at whose time hosts are short.

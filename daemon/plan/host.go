@@ -62,7 +62,7 @@ func holders(hosts []placement.Host) []string {
 // the hosts' reserves may use them, so that all which was possible for it stays so.
 func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.Inventory {
 	r, _ := v.Reservation(owner)
-	inv = withoutClosures(v, inv, &r)
+	inv = withoutClosures(inv, &r)
 	if r.MayUseReserve() {
 		return inv.WithReserves()
 	}

@@ -36,7 +36,7 @@ func (p *Planner) Maintenance(host model.Host, start, end, now time.Time) (moves
 		inv.Remove(held...)
 		q := placeRequest(nodeRequests(r.Nodes, true), timesOf(r))
 		q.From = latest(q.From, now)
-		open := withoutClosures(v, inv, r).Clone()
+		open := withoutClosures(inv, r).Clone()
 		if !r.Kept {
 			open.Add(closedFor(v, r)...)
 		}

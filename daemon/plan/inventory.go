@@ -74,6 +74,7 @@ func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 	if newClosures {
 		i.inv.Remove(i.closed...)
 		i.closed = closureBookings(v, closures(v))
+		i.inv.SetPauses(pauses(v))
 	}
 	changed := i.setHosts(v)
 	i.inv.SetReturn(latest(i.returns, v.Clock()).Add(returnMargin)) // a host may be late

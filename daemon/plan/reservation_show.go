@@ -70,7 +70,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 func warningOf(v *fsm.View, r *model.Reservation, asked []api.User) string {
 	_, all := r.Spec.CheckUserData()
 	all = slices.Concat(all, storeWarnings(v, r), api.RuleWarnings(r.Spec.Reach), api.RuleWarnings(r.Spec.ReachFrom))
-	all = append(all, r.Spec.FrontendWarning(), v.AccountWarning(r, asked))
+	all = append(all, r.Spec.FrontendWarning(), v.AccountWarning(r, asked), v.ShutdownWarning(fsm.SlotOf(r)))
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 }
 

@@ -124,7 +124,7 @@ func rounded(inv *placement.Inventory, d *draft, at slotsAt, start time.Time, pl
 
 // placeRequest returns what nodes need of placement for a slot.
 func placeRequest(nodes []placement.NodeRequest, s slotTimes) placement.Request {
-	q := placement.Request{From: s.provision, Until: s.until(), Nodes: nodes, Clusters: 1, KeepStorage: s.parkFor, Full: !s.paravirtual}
+	q := placement.Request{From: s.provision, Until: s.until(), Lead: max(s.start.Sub(s.provision), 0), Nodes: nodes, Clusters: 1, KeepStorage: s.parkFor, Full: !s.paravirtual}
 	if s.keepsAddress { // the state checks the pools for the whole time of the address
 		q.Clusters = 0
 	}

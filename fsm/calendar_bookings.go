@@ -104,7 +104,7 @@ func promised(owner string, nodes []model.Node, from, until, storageFrom, storag
 		n := &nodes[i]
 		disk, rates := n.DiskNeeds(), n.DiskRates()
 		for _, host := range [...]string{n.Host, n.Destination()} {
-			if host != "" && from.Before(until) {
+			if until := n.HoldsUntil(host, until); host != "" && from.Before(until) {
 				needs := n.Needs()
 				if n.Role == api.RoleFrontend && host == n.Host {
 					needs = n.NeedsBeyond(model.Lenders(nodes))

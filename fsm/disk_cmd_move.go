@@ -18,6 +18,8 @@ type DiskMove struct {
 	Rate              int64 `json:",omitzero"`
 	Drain             bool  `json:",omitempty"` // it ends with the drain of the disk's host
 	By                string
+	// GiveWay moves the promises that are in the way on the target; see reservation_give_way.go.
+	GiveWay []Move `json:",omitempty"`
 }
 
 var _ = register[DiskMove](TypeDiskMove)
@@ -54,7 +56,15 @@ func (c DiskMove) apply(t *tx) error {
 	}
 	what := t.reworded("it is moved", "it is being moved")
 	t.transferEvent(&x, "moving", "%s from host %s to %s", by(what, c.By), from.Name, t.hostName(c.To))
-	return t.beginTransfer(x)
+	way, err := t.beginGivingWay(c.GiveWay)
+	if err != nil {
+		return err
+	}
+	way.left = []string{x.From}
+	if err := t.beginTransfer(x); err != nil {
+		return err
+	}
+	return t.finishGivingWay(way)
 }
 
 // switchDisks makes the copies of a move the disks. It changes nothing if the target has no room for them any more.

@@ -158,6 +158,7 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
+	GivingWay          // promises give way to the move of a node or a disk
 	KeyFileCA          // vcnd restore reads a key file that names CAs
 	PeerProofs         // hosts believe only those Raft peers that prove it
 	RoomLoans          // a frontend can borrow the room of its workers

@@ -23,6 +23,8 @@ type NodesMove struct {
 	Why   string // in the event of the move
 	// Restarts says of nodes that await a destination why they are drained and restarted instead.
 	Restarts []NodeStay `json:",omitempty"`
+	// GiveWay moves the promises that are in the way of Moves; see reservation_give_way.go.
+	GiveWay []Move `json:",omitempty"`
 }
 
 // NodeMove is the new host of a node, with the credentials that it gets for the node's disk. Storage and
@@ -62,19 +64,20 @@ func (c NodesMove) apply(t *tx) error {
 		return invalid("no node of reservation %s is named", r.ID)
 	}
 	t.touchAll(r.ID) // also the hosts that lose a node
+	way, err := t.beginGivingWay(c.GiveWay)
+	if err != nil {
+		return err
+	}
 	for _, m := range c.Moves {
 		n, err := named(m.Node)
 		if err != nil {
 			return err
 		}
-		if m.Storage != "" || n.LocalDisk {
-			err = t.replaceDisk(r, n, m)
-		} else {
-			err = t.moveNode(r, n, m, c.Why)
-		}
-		if err != nil {
+		way.left = append(way.left, n.Host)
+		if err := t.moveNode(r, n, m, c.Why); err != nil {
 			return err
 		}
+		way.cedeSource(n)
 	}
 	for _, s := range c.Stays {
 		n, err := named(s.Node)
@@ -100,6 +103,9 @@ func (c NodesMove) apply(t *tx) error {
 		}
 		t.touchAll(r.ID)
 	}
+	if err := t.finishGivingWay(way); err != nil {
+		return err
+	}
 	t.save(r)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
@@ -109,6 +115,9 @@ func (c NodesMove) apply(t *tx) error {
 // moveNode gives a node its new host. Data volumes follow their frontend when the reservation is
 // settled: see attach.
 func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
+	if m.Storage != "" || n.LocalDisk {
+		return t.replaceDisk(r, n, m)
+	}
 	if no := t.MoveRefused(r, n, t.now); no != "" {
 		return fmt.Errorf("%s: %w", no, ErrState)
 	}

@@ -26,21 +26,9 @@ type Move struct {
 var _ = register[ReservationReseat](TypeReservationReseat)
 
 func (c ReservationReseat) apply(t *tx) error {
-	if len(c.Moves) == 0 || len(c.Moves) > model.MovesMax {
-		return invalid("%d moves: want 1-%d", len(c.Moves), model.MovesMax)
-	}
-	// All leave before the first one sits down: they may swap.
-	var moved []*model.Reservation
-	var had [][]*Booking
-	for _, m := range c.Moves {
-		r, err := t.unchanged(m.ID, m.Modified)
-		if err != nil {
-			return err
-		}
-		if r.State != api.StateBooked || slices.ContainsFunc(moved, func(o *model.Reservation) bool { return o.ID == r.ID }) {
-			return fmt.Errorf("reservation %q is %s, or moved twice: %w", m.ID, r.State, ErrState)
-		}
-		moved, had = append(moved, r), append(had, t.unbookAll(r.ID))
+	moved, had, err := t.unseat(c.Moves)
+	if err != nil {
+		return err
 	}
 	if len(moved) > 1 {
 		had = make([][]*Booking, len(moved)) // another may have taken what one had
@@ -50,14 +38,41 @@ func (c ReservationReseat) apply(t *tx) error {
 		if err := t.sit(r, c.Moves[i].Seats); err != nil {
 			return err
 		}
-		if err := t.admit(bookingsOf(r), had[i]); err != nil {
+		if err := t.bookMoved(r, had[i], c.Why, from); err != nil {
 			return err
 		}
-		e := &edit{t: t, r: r}
-		e.settleBooked()
-		e.setCondition(model.CondChanged, clip(fmt.Sprintf("%s: %s", c.Why, t.fewHosts(from))))
-		t.save(r)
 	}
+	return nil
+}
+
+// unseat takes the bookings of some promises away, and returns the promises with what each had. All leave before the
+// first one sits down, so they may swap.
+func (t *tx) unseat(moves []Move) (moved []*model.Reservation, had [][]*Booking, err error) {
+	if len(moves) == 0 || len(moves) > model.MovesMax {
+		return nil, nil, invalid("%d moves: want 1-%d", len(moves), model.MovesMax)
+	}
+	for _, m := range moves {
+		r, err := t.unchanged(m.ID, m.Modified)
+		if err != nil {
+			return nil, nil, err
+		}
+		if r.State != api.StateBooked || slices.ContainsFunc(moved, func(o *model.Reservation) bool { return o.ID == r.ID }) {
+			return nil, nil, fmt.Errorf("reservation %q is %s, or moved twice: %w", m.ID, r.State, ErrState)
+		}
+		moved, had = append(moved, r), append(had, t.unbookAll(r.ID))
+	}
+	return moved, had, nil
+}
+
+// bookMoved books a promise on its new seats, and tells its owner which hosts it has left.
+func (t *tx) bookMoved(r *model.Reservation, had []*Booking, why string, from []string) error {
+	if err := t.admit(bookingsOf(r), had); err != nil {
+		return err
+	}
+	e := &edit{t: t, r: r}
+	e.settleBooked()
+	e.setCondition(model.CondChanged, clip(fmt.Sprintf("%s: %s", why, t.fewHosts(from))))
+	t.save(r)
 	return nil
 }
 

@@ -60,6 +60,7 @@ func (t *tx) save(r *model.Reservation) {
 	}
 	t.updatePeriods(r)
 	t.meter(&was, r)
+	t.noteReclaimed(&was, r)
 	endCodes(r)
 	if !r.Running() {
 		r.ForgetBoot()

@@ -29,6 +29,7 @@ type tx struct {
 	illegal   error // see setState
 	moved     []hostChange
 	eased     []string               // hosts of which less is booked than before
+	reclaimed []string               // hosts whose room a node has taken back without asking
 	hosts     map[string]*model.Host // looked up already; nil again when one is written
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -246,58 +245,4 @@ func noRoomFor(what string, err error) error {
 		p.Detail, p.Next = "no store has room for "+what, advice{wording.See("storage list", "shows what is free")}
 	}
 	return err
-}
-
-// DiskMove asks that a data volume moves, or the own disk of a node. Without To it goes to the store of its class
-// that has most room.
-type DiskMove struct {
-	fsm.DiskMove
-}
-
-func (a *DiskMove) propose(r *round) (*Proposal, error) {
-	cmd := a.DiskMove
-	id, err := newDataID()
-	if err != nil {
-		return nil, err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	v := r.state.View()
-	b, err := placeMove(v, r.inv.sync(v), cmd, r.now)
-	if err != nil {
-		return nil, err
-	}
-	cmd.ID, cmd.To = id, b.Host
-	return r.keep(nil, landsAs(id, b)).with(cmd), nil
-}
-
-// placeMove chooses the target of a move, and returns the booking there.
-func placeMove(v *fsm.View, inv *placement.Inventory, cmd fsm.DiskMove, now time.Time) (b calendar.Booking, err error) {
-	var from model.Location
-	var name string
-	b.From = now
-	if d, ok := v.DataVolume(cmd.Volume); ok {
-		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, model.DiskNeeds(d.SizeBytes), underWay(v, &d)
-	} else if r, ok := v.Reservation(cmd.Reservation); ok {
-		for i := range r.Nodes {
-			if n := &r.Nodes[i]; n.Name == cmd.Node {
-				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(model.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
-			}
-		}
-	}
-	source, ok := v.Host(from.Server())
-	switch {
-	case err != nil:
-		return b, err
-	case !ok || !b.Until.After(now):
-		return b, &Refusal{Code: api.CodeConflict, Detail: "the disk is gone, or is about to be deleted"}
-	case cmd.To == source.ID:
-		return b, &Refusal{Code: api.CodeConflict, Detail: name + " is on " + source.Name + " already"}
-	}
-	where := storeFilter{host: cmd.To}
-	if cmd.To == "" {
-		where = storeFilter{class: source.Class(), not: source.ID}
-	}
-	b.Host, err = roomiest(v, inv, b, where)
-	return b, noRoomFor(name, err)
 }

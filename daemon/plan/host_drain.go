@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -25,11 +26,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	v, inv := p.snapshot()
 	disks, stuck := disksOn(v, inv, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
-	var stays map[nodeRef]string
-	var restarts map[nodeRef]bool
-	if !h.MustBeEmpty() {
-		stays, restarts = p.withoutRoom(h.ID, stuck, now)
-	}
+	placed := p.placeDrained(&h, stuck, now)
 	switch {
 	case !h.MustBeEmpty():
 	case len(out.Disks) > 0:
@@ -38,8 +35,9 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 		out.State = api.DrainDone
 	}
 	for r, n := range nodesOn(v, h.ID) {
-		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(stays[nodeRef{r.ID, n.Name}], v.EvictRefused(r, n))}
-		if stays[nodeRef{r.ID, n.Name}] == "" && leavesAfterDisks(v, stuck, r, n) {
+		ref := nodeRef{r.ID, n.Name}
+		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(placed.stays[ref], v.EvictRefused(r, n))}
+		if placed.stays[ref] == "" && leavesAfterDisks(v, stuck, r, n) {
 			d.Moves, d.Live, d.Why = true, v.MovesLive(n), "its disks move first"
 		} else if d.Moves = d.Why == "" && (!h.MustBeEmpty() || n.Evict); d.Moves {
 			d.Why = n.Message
@@ -55,8 +53,11 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 		} else if d.Why == "" {
 			d.Why = "no other host had room for it, or it came later"
 		}
-		if restarts[nodeRef{r.ID, n.Name}] {
+		if d.Moves && placed.restarts[ref] {
 			d.Live, d.Seconds, d.Why = false, bootSeconds(r), fittingHostsFull
+		}
+		if swap := placed.swaps[ref]; d.Moves && swap != "" {
+			d.Why = strings.TrimPrefix(d.Why+"; "+swap, "; ")
 		}
 		switch {
 		case !d.Moves:
@@ -89,45 +90,90 @@ func disksLeave(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *mode
 // nodeRef names a node of a reservation.
 type nodeRef struct{ reservation, node string }
 
-// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns why each node that finds no room stays,
-// and the nodes that find room only by a restart.
-func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) (stays map[nodeRef]string, restarts map[nodeRef]bool) {
-	v, inv := p.snapshot()
-	meta, _ := v.Meta()
-	hosts := append(placeHosts(v), poolHost(meta.Pools))
-	for i := range hosts {
-		if hosts[i].ID == host {
-			hosts[i].Unusable = "drained"
-		}
-	}
-	inv.SetHosts(hosts)
-	var moves []*moving
-	for r, n := range nodesOn(v, host) {
-		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
-			moves = append(moves, &moving{r: r, now: now, dryRun: true, stays: map[string]string{}})
-		}
-		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || leavesAfterDisks(v, stuck, r, n) {
-			m.nodes = append(m.nodes, n.Name)
-		}
-	}
-	stays, restarts = map[nodeRef]string{}, map[nodeRef]bool{}
-	for _, m := range moves {
-		held := v.BookingsOf(m.r.ID)
-		inv.Remove(held...)
-		m.site = site{v: v, inv: forOwner(v, inv, m.r.ID)}
-		if booked, _ := m.place(); booked != nil { // after an error, such as a slot that is over, nothing moves
-			held = booked
-		}
-		inv.Add(held...)
-		for node, why := range m.stays {
-			stays[nodeRef{m.r.ID, node}] = why
-		}
-		for _, node := range m.restarts {
-			restarts[nodeRef{m.r.ID, node}] = true
-		}
-	}
-	return stays, restarts
+// drainOutcome is what placement makes of the nodes of a drained host.
+type drainOutcome struct {
+	stays    map[nodeRef]string // why a node finds no room
+	restarts map[nodeRef]bool   // it finds room only by a restart
+	swaps    map[nodeRef]string // names a booking that takes the room which the node leaves
 }
+
+// placeDrained places the nodes of a host elsewhere, as a drain would. If the host is drained already, it places those
+// that have stayed.
+func (p *Planner) placeDrained(h *model.Host, stuck []fsm.DiskMove, now time.Time) drainOutcome {
+	v, inv := p.snapshot()
+	out := drainOutcome{map[nodeRef]string{}, map[nodeRef]bool{}, map[nodeRef]string{}}
+	moves := movesOfDrain(v, h, stuck, now)
+	if len(moves) == 0 {
+		return out
+	}
+	inv = inv.Without([]string{h.ID})
+	way := &givingWay{}
+	if way.leave(v, h, now); !h.MustBeEmpty() {
+		way.vacate(v, inv.Clone(), h, now)
+	}
+	held := map[string][]calendar.Booking{} // by reservation, after its moves so far
+	for _, m := range moves {
+		if held[m.r.ID] == nil {
+			held[m.r.ID] = heldWithoutExtras(v, m.r.ID)
+		}
+		inv.Remove(held[m.r.ID]...)
+		m.way, m.inv = way, forOwner(v, inv, m.r.ID).Clone()
+		way.relocations().book(m.inv)
+		if booked, _ := m.place(); booked != nil { // after an error, such as a slot that is over, nothing moves
+			held[m.r.ID] = booked
+			for _, name := range m.nodes {
+				m.node(name).Sit(model.Seat{Host: m.to[name].Host, Storage: m.to[name].Storage})
+			}
+		}
+		inv.Add(held[m.r.ID]...)
+		out.add(m)
+	}
+	return out
+}
+
+// movesOfDrain returns the nodes for placeDrained, cluster by cluster. Those that wait for their disks come last. The
+// moves of one cluster share a copy of its record.
+func movesOfDrain(v *fsm.View, h *model.Host, stuck []fsm.DiskMove, now time.Time) []*moving {
+	var first, afterDisks []*moving
+	copies := map[string]*model.Reservation{}
+	for r, n := range nodesOn(v, h.ID) {
+		list := &first
+		switch refused := v.EvictRefused(r, n) != ""; {
+		case h.MustBeEmpty() && (n.Evict || refused):
+			continue
+		case leavesAfterDisks(v, stuck, r, n):
+			list = &afterDisks
+		case refused:
+			continue
+		}
+		if copies[r.ID] == nil {
+			copies[r.ID] = new(*r)
+			copies[r.ID].Nodes = slices.Clone(r.Nodes)
+		}
+		if len(*list) == 0 || (*list)[len(*list)-1].r.ID != r.ID {
+			m := newMoving(v, copies[r.ID], now)
+			m.dryRun, m.sees = true, seesAll
+			*list = append(*list, m)
+		}
+		(*list)[len(*list)-1].add(n)
+	}
+	return append(first, afterDisks...)
+}
+
+func (o *drainOutcome) add(m *moving) {
+	for node, why := range m.stays {
+		o.stays[nodeRef{m.r.ID, node}] = why
+	}
+	for _, node := range m.restarts {
+		o.restarts[nodeRef{m.r.ID, node}] = true
+	}
+	for node, r := range m.swaps {
+		o.swaps[nodeRef{m.r.ID, node}] = "the booking " + refOf(r) + " takes its place, and needs this host back by " + minuteText(r.Provision, Zone(r.Zone))
+	}
+}
+
+// seesAll is for texts that only operators read.
+func seesAll(string) bool { return true }
 
 // bootSeconds returns how long the nodes of a cluster took from their start until all were ready; 0 if
 // that is not known.

@@ -74,16 +74,20 @@ func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
 	return moves, turns
 }
 
-// disksOn returns the disks and data volumes of a host, and what a drain does to them. It books their moves in inv.
+// disksOn returns the disks and data volumes of a host, and what a drain does to them.
 // stuck has the moves that cannot be made.
 func disksOn(v *fsm.View, inv *placement.Inventory, h *model.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
-	all := disksToMove(v, h)
+	all, way := disksToMove(v, h), &givingWay{}
+	inv = inv.Without([]string{h.ID})
+	if way.leave(v, h, now); len(all) > 0 && !h.MustBeEmpty() {
+		way.vacate(v, inv, h, now)
+	}
 	for i, l := range all {
 		if i == 0 || all[i-1].owner != l.owner {
 			out = append(out, disksOf(v, l.owner, h.ID))
 		}
 		d := &out[len(out)-1]
-		if moves, why := l.fate(v, inv, now); moves {
+		if moves, why := l.fate(v, inv, way, now); moves {
 			d.Moves, d.Why = true, cmp.Or(why, d.Why)
 		} else {
 			d.Stays, stuck = cmp.Or(d.Stays, why), append(stuck, l.move)
@@ -113,14 +117,14 @@ func arrivals(v *fsm.View, h *model.Host) (out []api.DrainDisks) {
 }
 
 // fate reports whether a disk moves. why is the progress of its move, or the reason that it stays.
-func (l *diskToMove) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (moves bool, why string) {
+func (l *diskToMove) fate(v *fsm.View, inv *placement.Inventory, way *givingWay, now time.Time) (moves bool, why string) {
 	switch x := &l.last; {
 	case l.stays != "":
 		return false, l.stays
 	case x.ID != "" && (x.Active() || x.Kind == model.TransferMove && x.Failed != ""):
 		return x.Active(), v.ShowTransfer(x).Text()
 	}
-	b, err := placeMove(v, inv, l.move, now)
+	b, err := placeMove(v, inv, way, l.move, now)
 	if p, ok := errors.AsType[*Refusal](err); ok {
 		d, isData := v.DataVolume(l.move.Volume)
 		return p.Code != api.CodeNoFit && (!isData || v.DataLost(d) == ""), strings.Join(append([]string{p.Detail}, wording.Reasons(p.Causes)...), "; ")

@@ -35,6 +35,7 @@ func (m *moving) place() ([]calendar.Booking, error) {
 		if err != nil {
 			return nil, err
 		}
+		left = slices.DeleteFunc(left, m.awaitsMigrations)
 		switch {
 		case len(g.unfit) == 0:
 			m.noteStays(left, noRoomElsewhere)
@@ -44,6 +45,7 @@ func (m *moving) place() ([]calendar.Booking, error) {
 			crowdedOut = append(crowdedOut, left...)
 		}
 	}
+	m.gaveWay = m.way.relocations() // a node that restarts is placed again once it is off
 	m.restarts = crowdedOut
 	left, err := m.placeGroup(moveGroup{nodes: crowdedOut})
 	m.noteStays(left, noRoomElsewhere)
@@ -54,7 +56,14 @@ func (m *moving) place() ([]calendar.Booking, error) {
 func (m *moving) noteStays(names []string, why string) {
 	for _, name := range names {
 		m.stays[name] = why
+		if o, ok := m.obstacles[name]; ok {
+			m.stays[name] += " until its end: " + o.text(m.v, m.sees, Zone(m.r.Zone))
+		}
 	}
+}
+
+func (m *moving) node(name string) *model.Node {
+	return &m.r.Nodes[slices.IndexFunc(m.r.Nodes, func(n model.Node) bool { return n.Name == name })]
 }
 
 // migrates reports whether a node is to go on from its memory.
@@ -69,7 +78,7 @@ func (m *moving) migrates(n *model.Node) bool {
 func (m *moving) groupByFit() (groups []moveGroup) {
 	hosts := m.v.Hosts()
 	for _, name := range m.nodes {
-		n := &m.r.Nodes[slices.IndexFunc(m.r.Nodes, func(n model.Node) bool { return n.Name == name })]
+		n := m.node(name)
 		var unfit []string
 		if m.migrates(n) {
 			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" || m.mayDamageDisk(h, n) })
@@ -137,17 +146,23 @@ func (m *moving) placeGroup(g moveGroup) (left []string, err error) {
 		}
 	}
 	m.nodes = slices.Concat(earlier, fit)
-	return left, nil
+	return m.placeInsteadOfPromises(left, g.unfit), nil
 }
 
 // addNodes finds hosts for all of some more nodes, or changes nothing.
 func (m *moving) addNodes(inv *placement.Inventory, names ...string) error {
-	plan, q, err := m.try(inv, names)
+	q, kept, err := m.request(names)
+	if err != nil {
+		return err
+	}
+	inv = inv.Clone()
+	inv.Add(kept...)
+	plan, err := inv.Plan(q)
 	if err != nil {
 		return err
 	}
 	m.take(plan)
 	m.nodes = slices.Concat(m.nodes, names)
-	m.booked = plan.Bookings(q)
+	m.booked = append(kept, plan.Bookings(q)...)
 	return nil
 }

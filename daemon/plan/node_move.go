@@ -31,7 +31,7 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 	if !ok || !was.Running() {
 		return nil, ErrNothingToDo
 	}
-	m := &moving{site: site{v: v}, r: &was, now: r.now, stays: map[string]string{}, disks: map[string]bool{}}
+	m := newMoving(v, &was, r.now)
 	if a.Unasked {
 		m.together = v.LostTogether()
 	}
@@ -76,7 +76,7 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 	if len(cmd.Moves) > 0 {
 		f = changePending(&was, calendar.Beyond(booked, m.held))
 	}
-	return r.keep(nil, f).with(cmd), nil
+	return r.keepGivingWay(m.gaveWay, f).with(cmd), nil
 }
 
 // moving finds new hosts for some nodes of one reservation.
@@ -92,6 +92,20 @@ type moving struct {
 	restarts []string           // nodes that have room only on hosts to which they cannot migrate
 	booked   []calendar.Booking // by the reservation after the moves
 	dryRun   bool               // their host is not drained yet
+	way      *givingWay
+	gaveWay  relocations // the part of way that is for nodes which move now
+	// sees says which projects a reason in stays may name.
+	sees func(project string) bool
+	// obstacles has the later booking in the way of each node that another host could take for now.
+	obstacles map[string]obstacle
+	// swaps has for some nodes the first promise that comes to their host instead.
+	swaps map[string]*model.Reservation
+}
+
+// newMoving returns a moving whose reasons are for the reservation's own project.
+func newMoving(v *fsm.View, r *model.Reservation, now time.Time) *moving {
+	return &moving{site: site{v: v}, r: r, now: now, way: &givingWay{}, sees: func(project string) bool { return project == r.Project },
+		stays: map[string]string{}, disks: map[string]bool{}, obstacles: map[string]obstacle{}, swaps: map[string]*model.Reservation{}}
 }
 
 // choose notes whether a node can move at all.
@@ -99,8 +113,7 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	refused, away := m.v.MoveRefused(m.r, n, m.now), m.v.DisksAway(m.r, n)
 	switch {
 	case m.v.DiskLost(n):
-		m.disks[n.Name] = true
-		m.nodes = append(m.nodes, n.Name)
+		m.add(n)
 	case refused != "":
 		m.stays[n.Name] = refused + ": it waits for that host"
 	case away != "" && n.Evict && hostIsOffForReboot(m.v): // to stay would end its eviction, and the store is soon back
@@ -111,9 +124,14 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	case a.Unasked && n.RehostedOften(m.now):
 		m.stays[n.Name] = fmt.Sprintf("it has left %d lost hosts within an hour: it waits for this one", model.RehostedMax)
 	case a.Most == 0 || len(m.nodes) < a.Most:
-		m.disks[n.Name] = n.LocalDisk
-		m.nodes = append(m.nodes, n.Name)
+		m.add(n)
 	}
+}
+
+// add notes a node that can move.
+func (m *moving) add(n *model.Node) {
+	m.disks[n.Name] = n.LocalDisk || m.v.DiskLost(n)
+	m.nodes = append(m.nodes, n.Name)
 }
 
 // hostIsOffForReboot reports whether a host is away because vcn reboots it.
@@ -123,15 +141,15 @@ func hostIsOffForReboot(v *fsm.View) bool {
 	})
 }
 
-// try places the reservation with new hosts for some nodes. Those in m.nodes keep the hosts that were found for
-// them. All other nodes, and all disks, stay.
-func (m *moving) try(inv *placement.Inventory, names []string) (placement.Plan, placement.Request, error) {
+// request asks for new hosts for some nodes. Those in m.nodes keep the hosts that were found for them. All other
+// nodes, and all disks, stay. They keep their room even on a host that is overbooked, so it is not asked for: kept has it.
+func (m *moving) request(names []string) (q placement.Request, kept []calendar.Booking, err error) {
 	times := timesOf(m.r)
 	times.provision = m.now
-	q := placeRequest(nodeRequests(m.r.Nodes, true), times)
-	q.Stay = true
+	q = placeRequest(nodeRequests(m.r.Nodes, true), times)
+	q.Stay, q.Clusters = true, 0
 	if !q.From.Before(q.Until) {
-		return placement.Plan{}, q, ErrNothingToDo // its slot is over
+		return q, nil, ErrNothingToDo // its slot is over
 	}
 	last := m.now.Add(model.Turnaround) // until when the nodes that move need their new hosts
 	for i := range q.Nodes {
@@ -165,11 +183,33 @@ func (m *moving) try(inv *placement.Inventory, names []string) (placement.Plan, 
 		}
 		n.Host = ""
 	}
+	kept = m.takeOutKept(q)
 	if last.Before(q.Until) {
 		q.Until, q.KeepStorage = last, 0
 	}
-	plan, err := inv.Plan(q)
-	return plan, q, err
+	return q, kept, nil
+}
+
+// takeOutKept clears the needs of the nodes and disks that stay on their hosts, and returns them as bookings. These
+// include the destinations of migrations that are under way.
+func (m *moving) takeOutKept(q placement.Request) []calendar.Booking {
+	kept := q
+	kept.Nodes = nil
+	for i := range q.Nodes {
+		n, now := &q.Nodes[i], &m.r.Nodes[i]
+		part := placement.NodeRequest{Host: now.Host, Storage: now.Location().Server(), Local: n.Local}
+		if to := now.Destination(); to != "" && n.Host == part.Host && !now.Extra() {
+			kept.Nodes = append(kept.Nodes, placement.NodeRequest{Host: to, Storage: to, Needs: now.Needs(), Kinds: n.Kinds})
+		}
+		if n.Host == part.Host {
+			part.Needs, part.Kinds, n.Needs, n.Kinds = n.Needs, n.Kinds, calendar.Amounts{}, nil
+		}
+		if n.Storage == part.Storage {
+			part.Disk, n.Disk = n.Disk, calendar.Amounts{}
+		}
+		kept.Nodes = append(kept.Nodes, part)
+	}
+	return sameSeats(kept.Nodes).Bookings(kept)
 }
 
 func (m *moving) take(p placement.Plan) {
@@ -181,7 +221,7 @@ func (m *moving) take(p placement.Plan) {
 
 // command returns what changes. The error is ErrNothingToDo if that is nothing.
 func (m *moving) command(why string) (fsm.NodesMove, error) {
-	cmd := fsm.NodesMove{Reservation: m.r.ID, Modified: m.r.Modified, Why: why}
+	cmd := fsm.NodesMove{Reservation: m.r.ID, Modified: m.r.Modified, Why: why, GiveWay: m.gaveWay.moves()}
 	for i := range m.r.Nodes {
 		n := &m.r.Nodes[i]
 		if why, stays := m.stays[n.Name]; stays {

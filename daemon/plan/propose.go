@@ -97,6 +97,19 @@ func (r *round) keep(m relocations, f *pending) *Proposal {
 	return p
 }
 
+// keepGivingWay is keep for a command that moves the promises m itself.
+func (r *round) keepGivingWay(m relocations, f *pending) *Proposal {
+	p := r.keep(nil, f)
+	p.Moved = len(m)
+	for _, moved := range m.pending() {
+		p.Steps[0].pending = append(p.Steps[0].pending, moved)
+		if !r.dry {
+			r.inv.add(moved)
+		}
+	}
+	return p
+}
+
 // with sets the last command of a proposal.
 func (p *Proposal) with(cmd fsm.Command) *Proposal {
 	p.Steps[len(p.Steps)-1].Command = cmd
@@ -133,15 +146,21 @@ type site struct {
 // site returns the latest state for the owner of some bookings, after the moves m.
 func (p *Planner) site(owner string, m relocations) (site, error) {
 	v := p.state.View()
-	s := site{v: v, inv: forOwner(v, p.inv.sync(v).Clone(), owner), held: v.BookingsOf(owner)}
+	s := site{v: v, inv: forOwner(v, p.inv.sync(v).Clone(), owner), held: heldWithoutExtras(v, owner)}
 	if err := m.lay(v, s.inv); err != nil {
 		return s, err
 	}
-	if r, ok := v.Reservation(owner); ok && (r.HasExtras() || r.Borrows()) {
-		s.held = calendar.Beyond(s.held, append(fsm.ExtraBookings(&r), fsm.FormerRoomBookings(&r)...))
-	}
 	s.inv.Remove(s.held...)
 	return s, nil
+}
+
+// heldWithoutExtras returns the bookings of an owner, except those of its extra workers and its frontend's former room.
+func heldWithoutExtras(v *fsm.View, owner string) []calendar.Booking {
+	held := v.BookingsOf(owner)
+	if r, ok := v.Reservation(owner); ok && (r.HasExtras() || r.Borrows()) {
+		return calendar.Beyond(held, append(fsm.ExtraBookings(&r), fsm.FormerRoomBookings(&r)...))
+	}
+	return held
 }
 
 // checkUnchanged returns fsm.ErrChanged if a reservation is not what a plan was made for.

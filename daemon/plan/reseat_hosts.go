@@ -61,7 +61,7 @@ func (s *moveSearch) pinnedNeeds(q placement.Request) map[string][]need {
 
 // choose returns the promises that have to leave a host so that needs fit there. If they fit already,
 // it returns none. It goes from instant to instant, and takes the promises that free most of the lack.
-// ok is false if that is not enough, or if it takes more than MovesMax promises.
+// ok is false if that is not enough, or if it takes too many promises.
 func (s *moveSearch) choose(inv *placement.Inventory, host string, needs []need) (out []*movable, ok bool) {
 	if !slices.ContainsFunc(needs, func(n need) bool { return !none(n.lack(inv, host)) }) {
 		return nil, true
@@ -76,16 +76,22 @@ func (s *moveSearch) choose(inv *placement.Inventory, host string, needs []need)
 			}
 		}
 		lack := now.lack(inv, host)
-		for _, p := range out {
-			lack = lack.Minus(holds(here, p, at[i]))
+		if none(lack) {
+			continue
+		}
+		held := heldAt(here, at[i])
+		for _, b := range held {
+			if slices.Contains(out, b.promise) {
+				lack = lack.Minus(b.Amounts)
+			}
 		}
 		for !none(lack) {
-			p := relief(here, out, at[i], lack)
-			if p == nil || len(out) == MovesMax {
+			p := relief(held, out, lack)
+			if p == nil || len(out) == s.limits.moves {
 				return nil, false
 			}
 			out = append(out, p)
-			lack = lack.Minus(holds(here, p, at[i]))
+			lack = lack.Minus(holds(held, p))
 		}
 	}
 	return out, true
@@ -111,30 +117,39 @@ func instants(needs []need, here []movableBooking) []time.Time {
 	return slices.CompactFunc(out, time.Time.Equal)
 }
 
-// holds returns the amounts that a promise holds of a host at an instant.
-func holds(here []movableBooking, p *movable, at time.Time) calendar.Amounts {
-	var sum calendar.Amounts
+// heldAt returns those of some bookings that hold something at an instant.
+func heldAt(here []movableBooking, at time.Time) (held []*movableBooking) {
 	for i := range here {
-		if b := &here[i]; b.promise == p && !b.From.After(at) && b.Until.After(at) {
+		if b := &here[i]; !b.From.After(at) && b.Until.After(at) {
+			held = append(held, b)
+		}
+	}
+	return held
+}
+
+// holds returns a promise's part of some bookings.
+func holds(held []*movableBooking, p *movable) calendar.Amounts {
+	var sum calendar.Amounts
+	for _, b := range held {
+		if b.promise == p {
 			sum = sum.Plus(b.Amounts)
 		}
 	}
 	return sum
 }
 
-// relief returns the promise that frees most of the lack at an instant. If several free as much, it
+// relief returns the promise whose bookings free most of a lack. If several free as much, it
 // returns the promise that stays longest, then the smallest. It leaves out the promises in out.
-func relief(here []movableBooking, out []*movable, at time.Time, lack calendar.Amounts) *movable {
+func relief(held []*movableBooking, out []*movable, lack calendar.Amounts) *movable {
 	var best *movable
 	var most float64
 	var until time.Time
-	for i := range here {
-		b := &here[i]
-		if b.From.After(at) || !b.Until.After(at) || slices.Contains(out, b.promise) {
+	for _, b := range held {
+		if slices.Contains(out, b.promise) {
 			continue
 		}
 		freed := 0.0 // sum of the freed shares of the lack
-		has := holds(here, b.promise, at)
+		has := holds(held, b.promise)
 		for r := range calendar.Resources {
 			if short := lack[r]; short > 0 {
 				freed += float64(min(has[r], short)) / float64(short)
@@ -173,7 +188,7 @@ func (s *moveSearch) near(inv *placement.Inventory, q placement.Request, short p
 	out := make([]nearHost, 0, len(s.hosts))
 	for i := range s.hosts {
 		h := &s.hosts[i]
-		if h.Unusable != "" || !serves(h, short.Class) {
+		if !inv.Usable(h.ID) || !serves(h, short.Class) {
 			continue
 		}
 		id, capacity := h.ID, h.Capacity

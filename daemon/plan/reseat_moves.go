@@ -35,6 +35,9 @@ const (
 	MoveWhy = "other hosts keep its promise, to make room"
 )
 
+// searchLimits bounds the promises that move, and those that a search takes off their hosts in all its attempts.
+type searchLimits struct{ moves, tries int }
+
 // relocation moves one promise to other seats.
 type relocation struct {
 	promise *movable
@@ -55,12 +58,7 @@ func (m relocations) lay(v *fsm.View, inv *placement.Inventory) error {
 		inv.Remove(x.promise.held...)
 	}
 	for _, x := range m {
-		q := x.promise.request
-		q.Nodes = slices.Clone(q.Nodes)
-		for i, a := range x.plan.Nodes {
-			q.Nodes[i].Host, q.Nodes[i].Storage = a.Host, a.Storage
-		}
-		if _, err := inv.Plan(q); err != nil {
+		if _, err := inv.Plan(pinnedTo(x.promise.request, x.plan)); err != nil {
 			return errMovesGone
 		}
 		inv.Add(x.booked...)
@@ -68,16 +66,44 @@ func (m relocations) lay(v *fsm.View, inv *placement.Inventory) error {
 	return nil
 }
 
+// pinnedTo returns a request that is pinned to the hosts of its plan.
+func pinnedTo(q placement.Request, plan placement.Plan) placement.Request {
+	q.Nodes = slices.Clone(q.Nodes)
+	for i, a := range plan.Nodes {
+		q.Nodes[i].Host, q.Nodes[i].Storage = a.Host, a.Storage
+	}
+	return q
+}
+
 // step returns the step of a proposal that makes the moves.
 func (m relocations) step() Step {
-	cmd := fsm.ReservationReseat{Why: MoveWhy}
-	var s Step
+	return Step{Command: fsm.ReservationReseat{Why: MoveWhy, Moves: m.moves()}, pending: m.pending()}
+}
+
+// moves returns the moves as commands have them.
+func (m relocations) moves() (out []fsm.Move) {
 	for _, x := range m {
-		cmd.Moves = append(cmd.Moves, fsm.Move{ID: x.promise.r.ID, Modified: x.promise.r.Modified, Seats: seats(x.plan)})
-		s.pending = append(s.pending, changePending(&x.promise.r, calendar.Beyond(x.booked, x.promise.held)))
+		out = append(out, fsm.Move{ID: x.promise.r.ID, Modified: x.promise.r.Modified, Seats: seats(x.plan)})
 	}
-	s.Command = cmd
-	return s
+	return out
+}
+
+// pending returns what the promises will hold beyond what they hold now.
+func (m relocations) pending() (out []*pending) {
+	for _, x := range m {
+		out = append(out, changePending(&x.promise.r, calendar.Beyond(x.booked, x.promise.held)))
+	}
+	return out
+}
+
+// book replaces the promises' old bookings in an inventory by their new ones.
+func (m relocations) book(inv *placement.Inventory) {
+	var old, now []calendar.Booking
+	for _, x := range m {
+		old, now = append(old, x.promise.held...), append(now, x.booked...)
+	}
+	inv.Remove(old...)
+	inv.Add(now...)
 }
 
 // note describes the moves in the dry run of a change.

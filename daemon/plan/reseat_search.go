@@ -19,7 +19,7 @@ type wanted struct {
 	id       string             // the reservation, which does not move itself
 	held     []calendar.Booking // its bookings until its own command is applied
 	requests []placement.Request
-	bridge   []calendar.Booking // storage that it needs until the request begins
+	bridge   []calendar.Booking // storage that it needs until the request begins; a disk that moves needs only that
 }
 
 // place places a request on an inventory without held. It returns its bookings and the bridge.
@@ -28,6 +28,9 @@ func (w *wanted) place(inv *placement.Inventory, q placement.Request) ([]calenda
 		if free, _ := inv.Free(b.Host, b.From, b.Until); !calendar.Fits(b.Amounts, free) {
 			return nil, &placement.NoFit{}
 		}
+	}
+	if len(q.Nodes) == 0 {
+		return w.bridge, nil
 	}
 	plan, err := inv.Plan(q)
 	if err != nil {
@@ -42,6 +45,7 @@ type movable struct {
 	r       model.Reservation
 	held    []calendar.Booking
 	request placement.Request // pinned to its seats
+	before  *movable          // the promise as the state has it, if this plan has moved it already
 }
 
 func (p *movable) load(v *fsm.View) {
@@ -66,6 +70,8 @@ type moveSearch struct {
 	now    time.Time
 	from   time.Time // only bookings within [from, until) may be in the way
 	until  time.Time
+	limits searchLimits
+	way    *givingWay // nil unless the search is for the move of a node or a disk
 
 	known     map[string]*movable         // by id; nil if the reservation may not move
 	bookings  map[string][]movableBooking // by host
@@ -83,7 +89,7 @@ type movableBooking struct {
 }
 
 func newMoveSearch(v *fsm.View, inv *placement.Inventory, w wanted, now time.Time) *moveSearch {
-	s := &moveSearch{v: v, inv: inv, others: inv.Clone(), want: w, now: now,
+	s := &moveSearch{v: v, inv: inv, others: inv.Clone(), want: w, now: now, limits: searchLimits{MovesMax, moveTriesMax},
 		known: map[string]*movable{}, bookings: map[string][]movableBooking{}, stuck: map[*movable]bool{}}
 	s.others.Remove(w.held...)
 	for i, q := range w.requests {
@@ -112,7 +118,7 @@ func (s *moveSearch) find() (relocations, bool) {
 // search displaces promises until the request fits, and finds them other seats around it. A
 // promise without other seats stays where it is, and the search begins again.
 func (s *moveSearch) search(q placement.Request) (relocations, bool) {
-	for s.tries < moveTriesMax {
+	for s.tries < s.limits.tries {
 		displaced, booked := s.displace(q)
 		if booked == nil {
 			return nil, false
@@ -123,10 +129,7 @@ func (s *moveSearch) search(q placement.Request) (relocations, bool) {
 			continue
 		}
 		inv := s.others.Clone()
-		for _, x := range m {
-			inv.Remove(x.promise.held...)
-			inv.Add(x.booked...)
-		}
+		m.book(inv)
 		if _, err := s.want.place(inv, q); err != nil { // after the moves, hosts are tried in another order
 			return nil, false
 		}
@@ -139,16 +142,16 @@ func (s *moveSearch) search(q placement.Request) (relocations, bool) {
 // bookings, which are nil if the request never fits.
 func (s *moveSearch) displace(q placement.Request) (displaced []*movable, booked []calendar.Booking) {
 	s.displaced = map[*movable]bool{}
-	inv := s.others.Clone()
+	inv := s.others.Across(q).Clone()
 	leave := func(list []*movable) bool {
 		s.tries += len(list) * (1 + len(q.Nodes)/moveTryNodes)
 		for _, p := range list {
 			p.load(s.v)
 			s.displaced[p] = true
 			displaced = append(displaced, p)
-			inv.Remove(p.held...)
 		}
-		return len(displaced) <= MovesMax && s.tries <= moveTriesMax
+		inv.Remove(heldBy(list)...)
+		return len(displaced) <= s.limits.moves && s.tries <= s.limits.tries
 	}
 	needs := s.pinnedNeeds(q)
 	for _, host := range slices.Sorted(maps.Keys(needs)) {
@@ -159,7 +162,8 @@ func (s *moveSearch) displace(q placement.Request) (displaced []*movable, booked
 	}
 	for round := 0; ; round++ {
 		booked, err := s.want.place(inv, q)
-		if err == nil && round == 0 { // all of them were on hosts that the request is pinned to
+		// In round 0 all of them were on hosts that the request is pinned to. To spare one of many is not worth its time.
+		if err == nil && (round == 0 || len(displaced) > MovesMax) {
 			return displaced, booked
 		} else if err == nil {
 			return s.spare(inv, q, displaced, booked)
@@ -196,33 +200,74 @@ func (s *moveSearch) spare(inv *placement.Inventory, q placement.Request, displa
 // free. Then the others choose, in the order in which they were booked. stuck is a promise that
 // finds no seats.
 func (s *moveSearch) seat(displaced []*movable, booked []calendar.Booking) (m relocations, stuck *movable) {
-	inv := s.inv.Clone()
-	for _, p := range displaced {
-		inv.Remove(p.held...)
-	}
-	inv.Add(withoutIdentifiers(calendar.Beyond(booked, s.want.held))...)
+	seated := seating{base: s.inv.Clone(), seats: map[*movable][]calendar.Booking{}}
+	seated.base.Remove(heldBy(displaced)...)
+	seated.base.Add(withoutIdentifiers(calendar.Beyond(booked, s.want.held))...)
 	displaced = slices.SortedFunc(slices.Values(displaced), byRank)
 	displaced = slices.DeleteFunc(displaced, func(p *movable) bool {
-		_, same := unpinFull(inv, p.request)
+		_, same := unpinFull(seated.around(p), p.request)
 		if same {
-			inv.Add(p.held...)
+			seated.seats[p] = p.held
 		}
 		return same
 	})
 	for _, p := range displaced {
+		inv := seated.around(p)
 		q, _ := unpinFull(inv, p.request)
-		plan, err := inv.Plan(q)
-		if err != nil {
-			plan, err = inv.Plan(unpinned(q, false))
-		}
+		plan, err := s.planPromise(inv, q)
 		if err != nil {
 			return nil, p
 		}
-		own := plan.Bookings(q)
-		inv.Add(own...)
-		m = append(m, relocation{promise: p, plan: plan, booked: own})
+		seated.seats[p] = plan.Bookings(q)
+		m = append(m, relocation{promise: p, plan: plan, booked: seated.seats[p]})
 	}
 	return m, nil
+}
+
+func heldBy(promises []*movable) (held []calendar.Booking) {
+	for _, p := range promises {
+		held = append(held, p.held...)
+	}
+	return held
+}
+
+// seating has the bookings of some promises apart from an inventory. To add each to it would copy whole timelines.
+type seating struct {
+	base  *placement.Inventory
+	seats map[*movable][]calendar.Booking
+}
+
+// around returns the inventory with all promises but one. It may be asked only about that one's time.
+func (s *seating) around(p *movable) *placement.Inventory {
+	from, until := p.request.From, p.request.Until.Add(p.request.KeepStorage)
+	var meanwhile []calendar.Booking
+	for other, bookings := range s.seats {
+		if q := &other.request; other != p && q.From.Before(until) && from.Before(q.Until.Add(q.KeepStorage)) {
+			meanwhile = append(meanwhile, bookings...)
+		}
+	}
+	if len(meanwhile) == 0 {
+		return s.base
+	}
+	inv := s.base.Clone()
+	inv.AddDuring(from, until, meanwhile...)
+	return inv
+}
+
+func (s *moveSearch) planPromise(inv *placement.Inventory, q placement.Request) (placement.Plan, error) {
+	if s.way != nil {
+		return s.way.planPromise(inv, q)
+	}
+	return planNear(inv, q)
+}
+
+// planNear places a promise on the hosts that it is pinned to, or else anywhere.
+func planNear(inv *placement.Inventory, q placement.Request) (placement.Plan, error) {
+	q.Brief = true
+	if plan, err := inv.Plan(q); err == nil {
+		return plan, nil
+	}
+	return inv.Plan(unpinned(q, false))
 }
 
 // unpinFull returns a request without its pins to hosts that have no room for it. same is true if
@@ -288,9 +333,12 @@ func (s *moveSearch) bookingsOn(host string) []movableBooking {
 		return list
 	}
 	for _, b := range s.v.BookingsOn(host, s.from, s.until) {
-		if p := s.movable(b.Owner); p != nil {
+		if p := s.movable(b.Owner); p != nil && p.before == nil {
 			list = append(list, movableBooking{p, b})
 		}
+	}
+	if s.way != nil {
+		list = append(list, s.way.bookingsOn(host, s.from, s.until)...)
 	}
 	slices.SortFunc(list, func(a, b movableBooking) int {
 		return cmp.Or(byRank(a.promise, b.promise), a.From.Compare(b.From), a.Until.Compare(b.Until))

@@ -26,7 +26,11 @@ func (x *explainer) say(format string, args ...any) {
 	x.out.Lines = append(x.out.Lines, fmt.Sprintf(format, args...))
 }
 
-func (x *explainer) clock(t time.Time) string { return t.In(x.zone).Format("2006-01-02T15:04Z07:00") }
+func (x *explainer) clock(t time.Time) string { return minuteText(t, x.zone) }
+
+func minuteText(t time.Time, zone *time.Location) string {
+	return t.In(zone).Format("2006-01-02T15:04Z07:00")
+}
 
 // state explains what the reservation's state means for it.
 func (x *explainer) state() {
@@ -57,6 +61,10 @@ func (x *explainer) state() {
 		} else {
 			x.say("it was ready %s after its start; %s had been expected", api.FormatDuration(-d), api.FormatDuration(r.Lead))
 		}
+	}
+	mayRun := r.Running() || r.State == api.StateBooked || r.State == api.StateWaitlisted
+	if text := x.v.ShutdownWarning(fsm.SlotOf(&r)); text != "" && mayRun {
+		x.say("%s", text)
 	}
 	for _, cond := range r.Conditions {
 		x.say("%s since %s: %s", cond.Type, x.clock(cond.Since), cond.Message)
@@ -128,6 +136,9 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	}
 	if !r.Live() || r.State == api.StateWaitlisted || r.State == api.StateParked || r.State == api.StateEnding {
 		return e, nil
+	}
+	if r.Running() {
+		x.blockedMoves(inv, sees)
 	}
 	w := &changePlan{round: round, v: v, r: r, sees: sees, times: timesOf(&r)}
 	longest := w.longest(inv, held, r.Start.Add(api.SlotLengthMax))

@@ -144,6 +144,17 @@ func (n *Node) Destination() string {
 	return ""
 }
 
+// HasCededHost reports whether the node is still on a host whose later room it has given to others.
+func (n *Node) HasCededHost() bool { return n.Destination() != "" && !n.Migration.Ceded.IsZero() }
+
+// HoldsUntil returns until when the node holds its host or its destination, if its slot is held until a time.
+func (n *Node) HoldsUntil(host string, until time.Time) time.Time {
+	if host == n.Host && n.HasCededHost() {
+		return Earliest(until, n.Migration.Ceded)
+	}
+	return until
+}
+
 // Class returns the class that a host needs to carry the node.
 func (n *Node) Class() api.Class {
 	if n.Role == api.RoleFrontend {
@@ -273,6 +284,8 @@ type Migration struct {
 	Generation   uint64 // that the node has on the new host
 	User, Secret string // CHAP, of that generation
 	Switched     bool   `json:",omitempty"`
+	// Ceded is from when on the node's room on its old host is promised to others. Zero: the node keeps it until the switch.
+	Ceded time.Time `json:",omitzero"`
 }
 
 // Queued is a new disk for a worker whose turn has not come.

@@ -225,6 +225,13 @@ func (n *Node) BeginMigration(to, user, secret string, index uint64) {
 	n.Migration = &Migration{From: n.Host, To: to, Index: index, Generation: n.Generation + 1, User: user, Secret: secret}
 }
 
+// CedeHost has a node that migrates give up its room on its old host from a time on.
+func (n *Node) CedeHost(from time.Time) {
+	m := *n.Migration
+	m.Ceded = from
+	n.Migration = &m
+}
+
 // SwitchMigration records that the node belongs to its new host.
 func (n *Node) SwitchMigration(now time.Time) {
 	m := *n.Migration

@@ -67,7 +67,7 @@ func planFaults(seed uint64, only ...string) []fault {
 		out = append(out, planRestore(rng, "late restore", 7*oneDay))
 	}
 	if len(only) == 0 {
-		out = append(out, planShutdowns(seed)...)
+		out = slices.Concat(out, planShutdowns(seed), planPowerLosses(seed))
 	}
 	slices.SortStableFunc(out, compareSteps)
 	return out

@@ -45,7 +45,7 @@ func (w *World) misplaced() error {
 			return fmt.Errorf("%s is %s from %s to %s: %s", r.Name, r.State, r.Start.Sub(w.began), r.End.Sub(w.began), bad)
 		}
 	}
-	return w.stuck()
+	return cmp.Or(w.stuck(), w.bookingWithoutRoom())
 }
 
 // behind says why a reservation is not where its time wants it, or returns "".
@@ -200,6 +200,7 @@ func (w *World) live() {
 			}
 		})
 	}
+	w.beginFullSite()
 	w.queues.begin()
 	w.idling.begin()
 	w.runs.begin()

@@ -90,6 +90,7 @@ func (a applier) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 		return nil, 0, errNotLeader
 	}
 	w.checkFormat(cmd[0])
+	w.must("a proposal", w.checkStays(cmd))
 	e := &entry{cmd: cmd, by: actorOf(ctx).name}
 	w.log.pending = append(w.log.pending, e)
 	if w.tamper.hasty {

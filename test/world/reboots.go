@@ -38,9 +38,9 @@ func (h *host) votes() bool {
 	return !h.gone && before < 3
 }
 
-// beginPatchDays has operators reboot hosts, in one world of nine.
+// beginPatchDays has operators reboot hosts, in one world of nine, and on full sites.
 func (w *World) beginPatchDays() {
-	if w.seed%9 != 7 {
+	if w.seed%9 != 7 && !bookedUp(w.seed) {
 		return
 	}
 	for at := w.some(2 * time.Hour); at < busyFor; at += time.Duration(w.rng.Int64N(int64(2 * time.Hour))) {

@@ -209,9 +209,12 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
 	w.maintains, w.crowded, w.mail = w.rng.IntN(7) == 0, w.rng.IntN(14) == 0, mail{used: w.rng.IntN(8) == 0}
-	for _, classes := range [][]api.Class{
-		{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
-	}[:3+w.rng.IntN(2)] {
+	all := []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
+	site := [][]api.Class{all, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage}}[:3+w.rng.IntN(2)]
+	if bookedUp(seed) {
+		site = [][]api.Class{all, all, all}
+	}
+	for _, classes := range site {
 		w.addHost(dir, 2*time.Second, classes...)
 	}
 	w.varyHosts()
@@ -252,9 +255,13 @@ func (w *World) found() {
 	if err != nil {
 		panic(err) // the world's own
 	}
+	lastVLAN := 101 + w.rng.IntN(4)
+	if bookedUp(w.seed) {
+		lastVLAN = 109
+	}
 	w.mustApply(fsm.ClusterInit{Token: model.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: w.began.Add(10 * 365 * 24 * time.Hour)},
 		Meta: fsm.Meta{ClusterID: "world", Name: "world", CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: []byte("gossip"), Expect: 3,
-			Pools: fsm.Pools{VLANFirst: 100, VLANLast: 101 + w.rng.IntN(4), Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
+			Pools: fsm.Pools{VLANFirst: 100, VLANLast: lastVLAN, Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
 				PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}}}, at)
 	for _, h := range w.keepers() {
 		w.mustApply(fsm.HostRegister{Host: h.describe()}, at)

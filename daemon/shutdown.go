@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/cluster"
+	"vcn/daemon/agent"
 	"vcn/daemon/process"
 	"vcn/daemon/target"
 	"vcn/internal/pause"
@@ -14,7 +15,7 @@ import (
 const (
 	// shutdownTimeMax is enough for workers and frontends that all use up their time, and are slow to kill.
 	// TimeoutStopSec in deploy/vcnd.service must be longer.
-	shutdownTimeMax = 4 * time.Minute
+	shutdownTimeMax = agent.ShutdownTimeMax + 2*time.Minute
 	// longLeaseEndsIn is how long a vcnd must run until the leader has ended the long lease of the one before.
 	// That lease would delay the failover by ten minutes.
 	longLeaseEndsIn = 30 * time.Second

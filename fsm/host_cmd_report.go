@@ -83,7 +83,7 @@ func (s *survey) merge(objects []model.Object) {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
 		o.ShareTrouble = clip(o.ShareTrouble)
-		o.Repair = clip(o.Repair)
+		o.Repair, o.CutOff = clip(o.Repair), clip(o.CutOff)
 		o.Output = clipOutput(o.Output)
 		o.Run.Message, o.Run.Log = clip(o.Run.Message), clipOutput(o.Run.Log)
 		if len(o.Queue) > queueBytesMax {
@@ -244,6 +244,7 @@ func (s *survey) changed(old, now *objectRow) {
 		}
 	case model.KindNode:
 		t.tellRepair(old, now)
+		t.tellCutOff(old, now)
 	case model.KindImage:
 		s.images = true
 		learned := t.learnImage(s.host, o.ID)

@@ -68,6 +68,16 @@ func (t *tx) tellRepair(old, now *objectRow) {
 	}
 }
 
+// tellCutOff writes an event if a host reports that it has cut off a node once more. Either report may be nil.
+func (t *tx) tellCutOff(old, now *objectRow) {
+	if now == nil || now.CutOff == "" {
+		return
+	}
+	if old == nil || old.CutOff != now.CutOff {
+		t.event(now.Reservation, now.Host, "node.cut_off", "%s on %s was cut off %s. Files that it wrote last may be incomplete", now.Node, t.hostName(now.Host), now.CutOff)
+	}
+}
+
 // nodeList names nodes in a text.
 func (t *tx) nodeList(names []string) string {
 	if !t.has(groupedNodeEvents) || len(names) <= 4 {

@@ -153,9 +153,11 @@ type Domains interface {
 	// one that stopped on an I/O error goes on, unless its mirrors are ready; an older generation is
 	// destroyed first, a newer one is ErrStale.
 	Ensure(ctx context.Context, s DomainSpec) error
-	// Stop asks the guest to power off and destroys it after grace. The
-	// definition stays.
-	Stop(ctx context.Context, reservation, node string, grace time.Duration) error
+	// Shutdown asks the guest to power off, and waits that long while it runs. It returns the state in which it
+	// leaves the machine; one that is absent is DomainOff. A paused guest cannot be asked.
+	Shutdown(ctx context.Context, reservation, node string, wait time.Duration) (DomainState, error)
+	// Stop cuts the machine's power. The definition stays.
+	Stop(ctx context.Context, reservation, node string) error
 	// Send writes the memory of a machine while it runs, and pauses it for the last part. Then it stays
 	// paused until Resume or Remove. After an error it may be paused, too. ErrNotFound: it does not run.
 	// Both streams lead to Receive on another host. The caller ends them afterwards, and with ctx.

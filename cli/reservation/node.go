@@ -63,7 +63,8 @@ func nodeRestartCommand(a *app.App) *cobra.Command {
 	return powerCommand(a, api.PowerRestart, &cobra.Command{
 		Short: "Restart nodes",
 		Long: `Powers nodes off and starts them again, with the same disks. Each is asked to power
-off, and is cut off if it has not done so after a minute. Jobs that run on a worker
+off, and is cut off if it has not done so after a minute. While it still writes, it
+gets up to five minutes. Jobs that run on a worker
 end with it. A node that was stopped is started.
 
 Without its frontend a cluster cannot be logged in to, and its workers have neither

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
-	"time"
 
 	"vcn/fsm/model"
 	"vcn/hostops"
@@ -263,7 +262,7 @@ func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.Clust
 	spec = hostops.DomainSpec{
 		Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
 		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
-		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
+		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: kernelCmdline(n, image),
 		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend && !n.Imported, ReadyPort: readyPort, UEFI: n.UEFI,
 		NICs:    []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
 		Devices: s.stock.functionsOf(n), Dedicated: hostops.Topology(c.Topologies[n.Node]), Limits: diskLimits(n),
@@ -291,16 +290,12 @@ func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.Clust
 	return spec, a.keepRestarts(dir, n, s)
 }
 
-// stopGrace is how long a node may take to power off: to end its jobs, write
-// what it holds and unmount.
-const stopGrace = 60 * time.Second
-
-func stopNode(reservation, node string) runFunc {
+func stopNode(n model.NodeWork) runFunc {
 	return func(ctx context.Context, a *Agent, p func(string)) error {
-		if err := a.cfg.Domains.Stop(ctx, reservation, node, stopGrace); err != nil {
-			return fmt.Errorf("stop node %s: %w", node, err)
+		if err := powerOff(n, stopGrace, stopTimeMax)(ctx, a, p); err != nil {
+			return err
 		}
-		return removeNode(reservation, node)(ctx, a, p)
+		return removeNode(n.Reservation, n.Node)(ctx, a, p)
 	}
 }
 

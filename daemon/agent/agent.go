@@ -98,7 +98,7 @@ type Config struct {
 	Guests hostops.Guests
 	// Serials are the consoles of nodes; only Terminal needs them.
 	Serials hostops.Serials
-	// Meters tells what nodes use; without it nobody is told.
+	// Meters tells what nodes use; without it nobody is told, and no node that powers off is known to write.
 	Meters hostops.Meters
 	// BootID names the present boot of the host, and Reboot ends it. Without a BootID no order to reboot is followed.
 	BootID string
@@ -182,6 +182,7 @@ type Agent struct {
 	bars        bars
 	drift       drift
 	shutdown    shutdown
+	cutOffs     cutOffs
 
 	rebootBegun string // id of the order for which Config.Reboot has succeeded
 
@@ -264,6 +265,7 @@ func New(cfg Config) (*Agent, error) {
 	if err := a.loadTransfers(); err != nil {
 		return nil, err
 	}
+	a.loadCutOffs()
 	if kept.Host == cfg.HostID {
 		if a.assign, a.restored = kept, !isOriginal(a.cfg.Files, a.assignmentPath()); a.restored {
 			cfg.Log.Info("the kept assignment may be from a backup: no node starts until a Raft peer has answered")
@@ -400,6 +402,9 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	}
 	if !holds && !as.Census { // a recovery asks which nodes run
 		a.drift.amendReport(objects, now)
+	}
+	if live {
+		a.reportCutOffs(objects)
 	}
 	a.mu.Unlock()
 	if !live {

@@ -244,7 +244,7 @@ func diffStart(in diffInput, n model.NodeWork, act action) action {
 	if up(d) && (n.Devices != "" || nodeWaits(in, n) != "") {
 		// An older generation may hold what this one waits for: its devices, or the shared store, which bars
 		// this host while it runs one.
-		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
+		act.what, act.run, act.pool = "end older generation", cutPower(n), stopSteps
 		return act
 	}
 	if diffShares(in, n, &act) || diffDevices(in, n, &act) {
@@ -290,7 +290,7 @@ func diffStop(in diffInput, n model.NodeWork, act action) action {
 	}
 	act.removes, act.object.State, act.object.Message = true, model.ObjStopping, "powering off"
 	if in.live {
-		act.what, act.run, act.pool = "stop node", afterFarewell(in, in.seen.domains[key], stopNode(n.Reservation, n.Node)), stopSteps
+		act.what, act.run, act.pool = "stop node", afterFarewell(in, in.seen.domains[key], stopNode(n)), stopSteps
 	}
 	return act
 }

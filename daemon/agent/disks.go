@@ -116,7 +116,7 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpe
 	ended := slices.ContainsFunc(remote, func(d *hostops.Disk) bool { return s.attached[d.ISCSI.IQN].Path == "" })
 	var stopped error
 	if have && (dom.Generation < spec.Generation || ended && dom.State == hostops.DomainPaused) {
-		stopped = a.cfg.Domains.Stop(ctx, spec.Reservation, spec.Node, 0)
+		stopped = a.cfg.Domains.Stop(ctx, spec.Reservation, spec.Node)
 	}
 	for _, d := range remote {
 		// A killed hypervisor may wait for I/O that only the end of its session ends:

@@ -115,7 +115,7 @@ func TestANodeIsRestartedOnceWhenItsNewPortalAnswers(t *testing.T) {
 		r.host.CutStorage(true)
 		r.peer.set(as)
 		r.wantNodeAfter(5*time.Minute, model.ObjPaused, "it restarts when its host can reach 192.0.2.6:3260", "")
-		if r.calls("Domains.Stop") > 0 {
+		if r.calls("Domains.Shutdown")+r.calls("Domains.Stop") > 0 {
 			t.Fatal("it was powered off although it cannot start")
 		}
 		r.host.CutStorage(false)

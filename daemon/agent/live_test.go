@@ -335,8 +335,8 @@ func TestStopPowersOffCleanlyAndLeavesTheVolume(t *testing.T) {
 					t.Errorf("files of nodes are left: %v", left)
 				}
 				pass(10 * time.Minute)
-				if o := r.node(); o.State != model.ObjOff || r.calls("Domains.Stop") != 1 {
-					t.Errorf("later: %+v, stopped %d times", o, r.calls("Domains.Stop"))
+				if o := r.node(); o.State != model.ObjOff || r.calls("Domains.Shutdown") != 1 {
+					t.Errorf("later: %+v, stopped %d times", o, r.calls("Domains.Shutdown"))
 				}
 				r.peer.set(r.cluster(3, 2)) // it comes back
 				r.await("the node to be ready", func() bool { o := r.node(); return o.State == model.ObjReady && o.Generation == 2 })

@@ -323,7 +323,7 @@ func (a *Agent) letGo(ctx context.Context, n model.NodeWork, m *mirrorState) err
 		return errors.Join(err, a.writeMirror(n, m))
 	case time.Since(m.Ending) > mirrorStuckMax:
 		a.log.Warn("restart a node that waits for the lost host of a copy", "reservation", n.Reservation, "node", n.Node)
-		return a.cfg.Domains.Stop(ctx, n.Reservation, n.Node, 0)
+		return a.cfg.Domains.Stop(ctx, n.Reservation, n.Node)
 	}
 	return err
 }
@@ -338,7 +338,7 @@ func endMirror(n model.NodeWork, s seen) runFunc {
 			return err
 		case m.Generation != n.Generation: // that machine must never go on
 			if d := s.domains[nodeKey(n.Reservation, n.Node)]; d.Generation == m.Generation {
-				err = a.cfg.Domains.Stop(ctx, n.Reservation, n.Node, 0)
+				err = a.cfg.Domains.Stop(ctx, n.Reservation, n.Node)
 			}
 		case m.Done && len(m.Serials) > 0:
 			err = a.endMove(ctx, n, m, s)
@@ -372,7 +372,7 @@ func (a *Agent) endMove(ctx context.Context, n model.NodeWork, m *mirrorState, s
 	err := a.cfg.Mirrors.Pivot(ctx, n.Reservation, n.Node, to)
 	if errors.Is(err, hostops.ErrStale) { // it must not write to the original any more
 		a.log.Warn("restarting a node that cannot go on with its moved disk", "reservation", n.Reservation, "node", n.Node, "err", err)
-		err = a.cfg.Domains.Stop(ctx, n.Reservation, n.Node, 0)
+		err = a.cfg.Domains.Stop(ctx, n.Reservation, n.Node)
 	}
 	if err == nil {
 		err = a.letGo(ctx, n, m)

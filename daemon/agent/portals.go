@@ -108,18 +108,18 @@ func diffPortals(in diffInput, n model.NodeWork, act action) action {
 
 func powerOffForPortal(n model.NodeWork, sessions []session, why string) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
-		grace := portalStopGrace
+		stop := powerOff(n, portalStopGrace, stopTimeMax)
 		for _, s := range sessions {
 			if a.cfg.Connections.PortalFaults(ctx, []netip.AddrPort{s.assigned})[s.assigned] != nil {
 				return fmt.Errorf("%s; it restarts when its host can reach %s", why, s.assigned)
 			}
 			if s.outdated() && s.volume == n.Volume {
-				grace = 0
+				stop = cutPower(n)
 			}
 		}
-		err := powerOff(n, grace)(ctx, a, progress)
+		err := stop(ctx, a, progress)
 		if err != nil { // a killed hypervisor may wait for I/O that only the end of its session ends
-			err = errors.Join(a.detachOutdated(ctx, sessions), powerOff(n, 0)(ctx, a, progress))
+			err = errors.Join(a.detachOutdated(ctx, sessions), cutPower(n)(ctx, a, progress))
 		}
 		if err == nil {
 			a.noteRepair(n, "it was restarted, because "+why)

@@ -2,10 +2,7 @@ package agent
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"strconv"
-	"time"
 
 	"vcn/fsm/model"
 	"vcn/hostops"
@@ -36,21 +33,11 @@ func diffPower(in diffInput, n model.NodeWork, act *action) bool {
 	}
 	// A start that waits for a disk, or a guest that is silent, is no reason to wait.
 	act.overtakes, act.pool = true, stopSteps
-	act.what, act.run = "power off node", powerOff(n, stopGrace)
+	act.what, act.run = "power off node", powerOff(n, stopGrace, stopTimeMax)
 	if n.Cut {
-		act.what, act.run = "cut off node", powerOff(n, 0)
+		act.what, act.run = "cut off node", cutPower(n)
 	}
 	return true
-}
-
-// powerOff keeps the node's definition and files, so that it can be started again.
-func powerOff(n model.NodeWork, grace time.Duration) runFunc {
-	return func(ctx context.Context, a *Agent, _ func(string)) error {
-		if err := a.cfg.Domains.Stop(ctx, n.Reservation, n.Node, grace); err != nil {
-			return fmt.Errorf("power off node %s: %w", n.Node, err)
-		}
-		return nil
-	}
 }
 
 func restartsWord(n model.NodeWork) string { return strconv.FormatUint(n.Restarts, 10) }

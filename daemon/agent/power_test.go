@@ -45,8 +45,8 @@ func TestNodeIsRestartedOnceForEachTimeThatItIsAskedFor(t *testing.T) {
 			return r.domain().Started.After(first) && r.peer.stateOf(model.KindNode) == model.ObjReady
 		})
 		second := r.domain().Started
-		if r.calls("Domains.Stop") != 1 || r.domain().Generation != 1 {
-			t.Errorf("it is %+v and was stopped %d times", r.domain(), r.calls("Domains.Stop"))
+		if r.calls("Domains.Shutdown") != 1 || r.domain().Generation != 1 {
+			t.Errorf("it is %+v and was stopped %d times", r.domain(), r.calls("Domains.Shutdown"))
 		}
 		r.end() // vcnd restarts: what was done is not done again
 		r.start()
@@ -60,7 +60,7 @@ func TestNodeIsRestartedOnceForEachTimeThatItIsAskedFor(t *testing.T) {
 }
 
 func TestRestartThatTheAgentDidNotFinishIsFinishedByTheNext(t *testing.T) {
-	for name, broken := range map[string]string{"while it powers off": "Domains.Stop", "before it starts": "Domains.Ensure"} {
+	for name, broken := range map[string]string{"while it powers off": "Domains.Shutdown", "before it starts": "Domains.Ensure"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := readyRig(t)
@@ -110,7 +110,7 @@ func TestStoppedNodeStaysOffWhateverRestarts(t *testing.T) {
 		stays("with peers again")
 		r.peer.set(r.powered(3, restarts(1)))
 		r.awaitNode(model.ObjReady)
-		if n := r.calls("Domains.Stop"); n != 1 {
+		if n := r.calls("Domains.Shutdown"); n != 1 {
 			t.Errorf("it was stopped %d times, want once", n)
 		}
 	})

@@ -39,6 +39,8 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 				o.State = model.ObjStopping
 			case s.running && o.State == model.ObjWorking && s.object.Message != "":
 				o.Message = s.object.Message
+			case s.running && o.State == model.ObjStopping && s.what == act.what:
+				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
 				o.Message, o.Lasting, o.Output = s.failed, s.lasting, s.output
 				if o.State != model.ObjReady && !o.Blocked {

@@ -19,6 +19,11 @@ import (
 const (
 	shutdownNoticeID = "host-shutdown"
 	shutdownNotice   = "The host of this node shuts down. This node is about to be powered off, and will be started again."
+
+	// haltWorkerMax stands for stopTimeMax, because the frontends of all clusters wait for each worker, perhaps on a battery.
+	haltWorkerMax = 2 * time.Minute
+	// ShutdownTimeMax is how long nodes can keep the channel of BeginShutdown open.
+	ShutdownTimeMax = haltWorkerMax + stopTimeMax
 )
 
 // shutdown is the progress of the host's shutdown.
@@ -90,8 +95,10 @@ func (a *Agent) diffShutdown(domains []hostops.Domain) []action {
 		switch {
 		case answers && showsNotices(n) && !a.shutdown.warned[key]:
 			act.what, act.run = "warn users of the shutdown", warnOfShutdown(n, a.assign.Clusters[n.Reservation].Notices)
-		case !n.Frontend || !workersAreUp:
-			act.what, act.run = "shut down node", powerOff(n, stopGrace)
+		case !n.Frontend:
+			act.what, act.run = "shut down node", powerOff(n, stopGrace, haltWorkerMax)
+		case !workersAreUp:
+			act.what, act.run = "shut down node", powerOff(n, stopGrace, stopTimeMax)
 		}
 		acts = append(acts, act)
 	}

@@ -64,7 +64,7 @@ func (r *rig) shutDown() time.Duration {
 }
 
 func TestShutdownStopsAllWorkersAtOnceAndThenTheFrontend(t *testing.T) {
-	withNodesToShutDown(t, poolLimits[stopSteps].running+1, func(t *testing.T, r *rig) {
+	withNodesToShutDown(t, 33, func(t *testing.T, r *rig) {
 		r.agent.BeginShutdown()
 		time.Sleep(time.Second)
 		if now, told := r.host.Notices(res, "frontend"); len(now) != 1 || len(told) != 2 {
@@ -89,7 +89,7 @@ func TestShutdownNeedsNoLeaderNoStoreAndNoAnswerOfAGuest(t *testing.T) {
 		r.peer.silence(errors.New("no leader"))
 		r.host.Fail("Volumes.List", -1, hostops.ErrBusy)
 		r.host.Hang("Guests.Run", -1)
-		r.host.Fail("Domains.Stop", 1, hostops.ErrBusy)
+		r.host.Fail("Domains.Shutdown", 1, hostops.ErrBusy)
 		if took := r.shutDown(); took > 2*guestStopsIn+time.Second {
 			t.Errorf("it took %s", took)
 		}

@@ -43,14 +43,14 @@ var poolLimits = [poolsEnd]struct {
 	buildSteps:  {1, 60 * time.Minute},
 	guestSteps:  {8, 3 * time.Minute},
 	askSteps:    {8, time.Minute},
-	stopSteps:   {32, 5 * time.Minute},
+	stopSteps:   {256, stopStepMax},
 	moveSteps:   {2, 6 * time.Hour},  // a terabyte takes three hours at 1 Gbit/s
 	deviceSteps: {16, 5 * time.Hour}, // each check has a bound of its own
 	copySteps:   {4, copyTimeMax},
 	holdSteps:   {256, copyTimeMax},
 	backupSteps: {2, copyTimeMax},
 	labelSteps:  {4, time.Minute},
-	haltSteps:   {1024, 5 * time.Minute},
+	haltSteps:   {1024, stopStepMax},
 }
 
 // copyTimeMax is enough for the largest volume at 10 MiB a second.

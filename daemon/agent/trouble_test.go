@@ -202,7 +202,7 @@ func TestSeedIsMadeOnceForEachGeneration(t *testing.T) {
 		if err := os.WriteFile(seeds[0], []byte("of an older vcnd"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.host.Domains().Stop(t.Context(), "res-1", "frontend", 0); err != nil {
+		if err := r.host.Domains().Stop(t.Context(), "res-1", "frontend"); err != nil {
 			t.Fatal(err)
 		}
 		r.await("the node to run again", func() bool {

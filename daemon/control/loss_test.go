@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -75,6 +76,30 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 		}
 		if !slices.Equal(lost["node.disk_lost"], []int{len(disks)}) || !slices.Equal(lost["volume.lost"], []int{1}) {
 			t.Errorf("the owner was told of these losses: %v, want one message of %d disks and one of the volume", lost, len(disks))
+		}
+	})
+}
+
+func TestOwnerIsToldOnceOfNodesThatAHostHasCutOff(t *testing.T) {
+	m := newMailbox()
+	lead(t, controltest.Options{Hosts: 1, Notifier: m}, func(t *testing.T, r *controltest.Rig) {
+		spec := controltest.Spec("lab", 2)
+		spec.Notify = &api.Notify{Mail: "alice@example.org"}
+		reserve(t, r, spec)
+		r.Settle()
+		for i, why := range []string{"at noon", "at noon", "at night"} {
+			r.ReportNodes(func(o *model.Object) { o.CutOff, o.Message = why, fmt.Sprint("report ", i) })
+		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		var nodes []int // that each message names
+		for _, x := range m.got {
+			if x.Kind == "node.cut_off" {
+				nodes = append(nodes, strings.Count(x.Text, " was cut off at n"))
+			}
+		}
+		if !slices.Equal(nodes, []int{3, 3}) {
+			t.Errorf("the owner's messages name %v nodes, want all three for each of two occasions", nodes)
 		}
 	})
 }

@@ -48,7 +48,10 @@ const (
 	tellPace = time.Second
 )
 
-const diskLost = "node.disk_lost"
+const (
+	diskLost = "node.disk_lost"
+	cutOff   = "node.cut_off"
+)
 
 // told has the kinds of events that owners are told about.
 var told = map[string]bool{
@@ -60,7 +63,7 @@ var told = map[string]bool{
 	"reservation.disk_full": true, "reservation.disk_full.cleared": true, "reservation.address_changed": true, "reservation.host_shutting_down": true,
 	"node.room_lent": true, "node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
-	diskLost: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
+	diskLost: true, cutOff: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
 }
@@ -159,17 +162,24 @@ func wanted(v *fsm.View, e model.Event) *model.Reservation {
 	return &r
 }
 
-// joinLosses makes one event of those about the disks that a cluster has lost together. A cluster
-// may lose hundreds with one host.
+// joinLosses makes one event of those about the disks that a cluster has lost together, and one of those about
+// the nodes that a host has cut off together. There may be hundreds.
 func joinLosses(page []model.Event) (out []model.Event) {
 	for _, e := range page {
-		if n := len(out) - 1; n >= 0 && e.Kind == diskLost && out[n].Kind == diskLost && out[n].Index == e.Index && out[n].Reservation == e.Reservation {
+		if n := len(out) - 1; n >= 0 && sameLoss(out[n], e) {
 			out[n].Message += "\n" + e.Message
 			continue
 		}
 		out = append(out, e)
 	}
 	return out
+}
+
+func sameLoss(a, b model.Event) bool {
+	if a.Kind != diskLost && a.Kind != cutOff {
+		return false
+	}
+	return a.Kind == b.Kind && a.Index == b.Index && a.Reservation == b.Reservation
 }
 
 func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }

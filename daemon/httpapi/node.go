@@ -43,7 +43,7 @@ type ConsoleQuery struct {
 func (s nodeRoutes) registerNodes() {
 	one := api.PathReservations + "/{id}"
 	addRequest(s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
-		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute. "+
+		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute in which they write nothing, or after five minutes. "+
 			"A node that is stopped keeps its place, and stays off until it is started, or its cluster is parked. "+
 			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), onNodes(s, s.control.Power))
 	addRequest(s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",

@@ -75,6 +75,8 @@ type Object struct {
 	BlockedBy string `json:",omitempty"`
 	// Repair says what the host last repaired of a running node, and when. Each new text is an event.
 	Repair string `json:",omitempty"`
+	// CutOff says when and why the host last cut the power of a node that it had asked to power off. Each new text is an event.
+	CutOff string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it

@@ -22,7 +22,8 @@ type domain struct {
 	boot    int     // the run with which its kernel started
 	frozen  *memory // while Send or Receive has left it paused
 	ready   *time.Timer
-	devices []int // which attachment each disk was when it started; 0: none
+	asked   time.Time // when it was first asked to power off
+	devices []int     // which attachment each disk was when it started; 0: none
 	used    hostops.Meter
 	cpu     CPU // that it has booted with, and the QEMU that it runs in
 	mirrors []*mirror
@@ -209,38 +210,73 @@ func (h *Host) bootTimer(k string, d *domain) {
 	d.ready = t
 }
 
-func (f domains) Stop(ctx context.Context, reservation, node string, grace time.Duration) error {
+func (f domains) Shutdown(ctx context.Context, reservation, node string, wait time.Duration) (hostops.DomainState, error) {
 	k := key(reservation, node)
-	if err := f.h.enter(ctx, "Domains", "Stop", k); err != nil {
-		return err
+	if err := f.h.enter(ctx, "Domains", "Shutdown", k); err != nil {
+		return "", err
 	}
 	h := f.h
 	h.mu.Lock()
 	d := h.domains[k]
-	if d == nil || !d.up() {
+	switch {
+	case d == nil:
 		h.mu.Unlock()
-		return nil
-	}
-	if d.foreign {
+		return hostops.DomainOff, nil
+	case d.foreign:
 		h.mu.Unlock()
-		return fmt.Errorf("stop domain %s: %w", k, hostops.ErrForeign)
+		return "", fmt.Errorf("shut down domain %s: %w", k, hostops.ErrForeign)
+	case d.seen.State != hostops.DomainRunning:
+		defer h.mu.Unlock()
+		return d.seen.State, nil
 	}
-	wait, why := h.cfg.StopAfter, "powered off"
-	if wait < 0 || wait > grace || d.seen.State == hostops.DomainPaused {
-		wait, why = grace, "destroyed"
+	if d.asked.IsZero() {
+		d.asked = time.Now()
 	}
+	left := h.cfg.StopAfter - time.Since(d.asked)
+	obeys := h.cfg.StopAfter >= 0 && left <= wait
 	h.mu.Unlock()
+	if obeys {
+		wait = max(left, 0)
+	}
 	if !pause.For(ctx, wait) {
-		return fmt.Errorf("stop domain %s: %w", k, ctx.Err())
+		return "", fmt.Errorf("shut down domain %s: %w", k, ctx.Err())
+	}
+	if obeys {
+		h.powerDown(k, d, "powered off")
 	}
 	h.mu.Lock()
-	if h.domains[k] == d && d.up() {
+	defer h.mu.Unlock()
+	return d.seen.State, nil
+}
+
+func (f domains) Stop(ctx context.Context, reservation, node string) error {
+	k := key(reservation, node)
+	if err := f.h.enter(ctx, "Domains", "Stop", k); err != nil {
+		return err
+	}
+	f.h.mu.Lock()
+	d := f.h.domains[k]
+	f.h.mu.Unlock()
+	if d != nil && d.foreign {
+		return fmt.Errorf("stop domain %s: %w", k, hostops.ErrForeign)
+	} else if d != nil {
+		f.h.powerDown(k, d, "destroyed")
+	}
+	return nil
+}
+
+// powerDown ends a guest and its sessions, if it is up and still the guest of that name.
+func (h *Host) powerDown(k string, d *domain, why string) {
+	h.mu.Lock()
+	ends := h.domains[k] == d && d.up()
+	if ends {
 		d.off(hostops.DomainOff, why)
 		h.changed()
 	}
 	h.mu.Unlock()
-	h.cfg.Fabric.logout(d.spec)
-	return nil
+	if ends {
+		h.cfg.Fabric.logout(d.spec)
+	}
 }
 
 func (f domains) Remove(ctx context.Context, reservation, node string) error {

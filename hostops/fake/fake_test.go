@@ -30,7 +30,7 @@ func spec(node string, generation uint64) hostops.DomainSpec {
 func TestConformance(t *testing.T) {
 	t.Run("Domains", func(t *testing.T) {
 		hosttest.TestDomains(t, func(t *testing.T) hosttest.DomainsEnv {
-			h := newHost(t, Config{ReadyAfter: 50 * time.Millisecond})
+			h := newHost(t, Config{ReadyAfter: 50 * time.Millisecond, StopAfter: time.Hour})
 			return hosttest.DomainsEnv{
 				Domains: h.Domains(), Mirrors: h.Mirrors(), Spec: spec, Readies: true,
 				Other:   func(t *testing.T) hostops.Domains { return newHost(t, Config{}).Domains() },
@@ -162,8 +162,10 @@ func TestReadyInVirtualTime(t *testing.T) {
 			t.Errorf("ready after %v", took)
 		}
 		began = time.Now()
-		if err := d.Stop(ctx, "r-1", "frontend", 5*time.Minute); err != nil {
-			t.Fatal(err)
+		for _, want := range []hostops.DomainState{hostops.DomainRunning, hostops.DomainOff} {
+			if state, err := d.Shutdown(ctx, "r-1", "frontend", 40*time.Second); err != nil || state != want {
+				t.Fatalf("it is %s, want %s: %v", state, want, err)
+			}
 		}
 		if took := time.Since(began); took != time.Minute {
 			t.Errorf("stopped after %v", took)

@@ -78,7 +78,7 @@ func TestGuestOnAnAttachedDisk(t *testing.T) {
 	if err := h.Domains().Ensure(t.Context(), s); err != nil || state() != hostops.DomainPaused {
 		t.Errorf("%v, %s: its hypervisor holds the old device", err, state())
 	}
-	if err := h.Domains().Stop(t.Context(), s.Reservation, s.Node, 0); err != nil {
+	if err := h.Domains().Stop(t.Context(), s.Reservation, s.Node); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.Domains().Ensure(t.Context(), s); err != nil || state() != hostops.DomainRunning {

@@ -48,6 +48,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"ensure starts, and again changes nothing", domainEnsure},
 		{"a newer generation replaces, an older is refused", domainGenerations},
 		{"stop keeps the definition", domainStop},
+		{"a guest that is asked to power off is never cut off", domainShutdown},
 		{"a migration leaves two paused copies, of which either can go on", unlessParavirtual(domainMigrate, send)},
 		{"remove forgets", domainRemove},
 		{"what is absent can be stopped and removed", domainAbsent},
@@ -138,18 +139,41 @@ func domainGenerations(t *testing.T, ctx context.Context, e DomainsEnv) {
 func domainStop(t *testing.T, ctx context.Context, e DomainsEnv) {
 	s := e.Spec("compute-0", 1)
 	first := ensureDomain(t, ctx, e, s)
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, 300*time.Millisecond); err != nil {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
 		t.Fatalf("Stop: %v", err)
 	}
 	d := domain(t, ctx, e, s)
 	if d == nil || d.State != hostops.DomainOff || d.Ready || d.Detail == "" {
 		t.Fatalf("after Stop: %+v", d)
 	}
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
 		t.Fatalf("second Stop: %v", err)
 	}
 	if again := ensureDomain(t, ctx, e, s); !again.Started.After(first.Started) {
 		t.Errorf("started again at %v, first at %v", again.Started, first.Started)
+	}
+}
+
+// domainShutdown relies on guests that take longer than a moment to power off, if they ever do.
+func domainShutdown(t *testing.T, ctx context.Context, e DomainsEnv) {
+	s := e.Spec("compute-0", 1)
+	first := ensureDomain(t, ctx, e, s)
+	for range 2 {
+		wantShutdown(t, ctx, e, s, time.Millisecond, hostops.DomainRunning)
+	}
+	if d := domain(t, ctx, e, s); d == nil || d.State != hostops.DomainRunning || !d.Started.Equal(first.Started) {
+		t.Fatalf("after Shutdown: %+v", d)
+	}
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
+		t.Fatalf("Stop: %v", err)
+	}
+	wantShutdown(t, ctx, e, s, Patience, hostops.DomainOff)
+}
+
+func wantShutdown(t *testing.T, ctx context.Context, e DomainsEnv, s hostops.DomainSpec, wait time.Duration, want hostops.DomainState) {
+	t.Helper()
+	if got, err := e.Domains.Shutdown(ctx, s.Reservation, s.Node, wait); err != nil || got != want {
+		t.Fatalf("Shutdown: %q, %v; want %q", got, err, want)
 	}
 }
 
@@ -174,9 +198,10 @@ func domainRemove(t *testing.T, ctx context.Context, e DomainsEnv) {
 
 func domainAbsent(t *testing.T, ctx context.Context, e DomainsEnv) {
 	s := e.Spec("compute-7", 1)
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, time.Second); err != nil {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
 		t.Errorf("Stop: %v", err)
 	}
+	wantShutdown(t, ctx, e, s, Patience, hostops.DomainOff)
 	if err := e.Domains.Remove(ctx, s.Reservation, s.Node); err != nil {
 		t.Errorf("Remove: %v", err)
 	}
@@ -188,8 +213,11 @@ func domainForeign(t *testing.T, ctx context.Context, e DomainsEnv) {
 	if err := e.Domains.Ensure(ctx, s); !errors.Is(err, hostops.ErrForeign) {
 		t.Errorf("Ensure: %v, want ErrForeign", err)
 	}
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, 0); !errors.Is(err, hostops.ErrForeign) {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); !errors.Is(err, hostops.ErrForeign) {
 		t.Errorf("Stop: %v, want ErrForeign", err)
+	}
+	if _, err := e.Domains.Shutdown(ctx, s.Reservation, s.Node, 0); !errors.Is(err, hostops.ErrForeign) {
+		t.Errorf("Shutdown: %v, want ErrForeign", err)
 	}
 	if err := e.Domains.Remove(ctx, s.Reservation, s.Node); !errors.Is(err, hostops.ErrForeign) {
 		t.Errorf("Remove: %v, want ErrForeign", err)
@@ -343,7 +371,7 @@ func domainReady(t *testing.T, ctx context.Context, e DomainsEnv) {
 	for d := domain(t, ctx, e, s); d == nil || !d.Ready; d = domain(t, ctx, e, s) {
 		told(t, ctx, w, "readiness")
 	}
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
 		t.Fatal(err)
 	}
 	if d := domain(t, ctx, e, s); d == nil || d.Ready {

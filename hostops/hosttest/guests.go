@@ -159,7 +159,7 @@ func guestSilent(t *testing.T, ctx context.Context, e GuestsEnv) {
 }
 
 func guestOff(t *testing.T, ctx context.Context, e GuestsEnv) {
-	if err := e.Domains.Stop(ctx, e.Node.Reservation, e.Node.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, e.Node.Reservation, e.Node.Node); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := runGuest(ctx, e, nil, e.Cat...); !errors.Is(err, hostops.ErrNotFound) {

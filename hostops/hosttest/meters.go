@@ -80,7 +80,7 @@ func meterOurs(t *testing.T, ctx context.Context, e MetersEnv) {
 	e.Foreign(t, foreign)
 	ensureDomain(t, ctx, e.DomainsEnv, off)
 	ensureDomain(t, ctx, e.DomainsEnv, on)
-	if err := e.Domains.Stop(ctx, off.Reservation, off.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, off.Reservation, off.Node); err != nil {
 		t.Fatal(err)
 	}
 	computed(t, ctx, e, on, 0)

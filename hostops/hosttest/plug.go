@@ -42,7 +42,7 @@ func domainPlug(t *testing.T, ctx context.Context, e DomainsEnv) {
 	} else { // these guests stay in their firmware, which releases nothing
 		ends("Unplug", e.Domains.Unplug(ctx, s.Reservation, s.Node, 2, "first"), hostops.ErrBusy, "first", "late")
 	}
-	ends("Stop", e.Domains.Stop(ctx, s.Reservation, s.Node, 0), nil)
+	ends("Stop", e.Domains.Stop(ctx, s.Reservation, s.Node), nil)
 	ends("Plug into a machine that is off", e.Domains.Plug(ctx, s.Reservation, s.Node, 2, late), hostops.ErrNotFound)
 	ends("a start, which gives it the disks of its specification", e.Domains.Ensure(ctx, s), nil, "first")
 }

@@ -59,7 +59,7 @@ func serialEnds(t *testing.T, ctx context.Context, e SerialsEnv) {
 	if n, err := port.Write([]byte("x\r")); n != 2 || err != nil {
 		t.Errorf("it takes %d of 2 bytes: %v", n, err)
 	}
-	if err := e.Domains.Stop(ctx, s.Reservation, s.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, s.Reservation, s.Node); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -89,7 +89,7 @@ func serialAgain(t *testing.T, ctx context.Context, e SerialsEnv) {
 func serialOurs(t *testing.T, ctx context.Context, e SerialsEnv) {
 	off, foreign := e.Spec("compute-0", 1), e.Spec("compute-1", 1)
 	ensureDomain(t, ctx, e.DomainsEnv, off)
-	if err := e.Domains.Stop(ctx, off.Reservation, off.Node, 0); err != nil {
+	if err := e.Domains.Stop(ctx, off.Reservation, off.Node); err != nil {
 		t.Fatal(err)
 	}
 	e.Foreign(t, foreign)

@@ -20,6 +20,7 @@ import (
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/internal/claims"
+	"vcn/internal/pause"
 	"vcn/internal/vcpu"
 )
 
@@ -334,34 +335,43 @@ func (c *conn) destroy(dom golibvirt.Domain) error {
 	return fmt.Errorf("destroy: %w", err)
 }
 
-// Stop is hostops.Domains. A paused guest cannot power off, and is destroyed
-// at once.
-func (d *Driver) Stop(ctx context.Context, reservation, node string, grace time.Duration) error {
+// Stop is hostops.Domains.
+func (d *Driver) Stop(ctx context.Context, reservation, node string) error {
 	return d.on(ctx, "stop", reservation, node, func(c *conn) error {
 		have, err := c.find(reservation, node)
 		if err != nil || have == nil || !have.active {
 			return err
 		}
-		if grace > 0 && have.seen.State == hostops.DomainRunning {
-			off, err := d.powerOff(ctx, c, have, grace)
-			if err != nil || off {
-				return err
-			}
-		}
 		return c.destroy(have.dom)
 	})
 }
 
-// powerOff asks the guest, through its agent if it has one and by the power
-// button in any case, and waits until it is off or grace is over.
-func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.Duration) (off bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, grace)
-	defer cancel()
+// Shutdown is hostops.Domains.
+func (d *Driver) Shutdown(ctx context.Context, reservation, node string, wait time.Duration) (hostops.DomainState, error) {
+	state := hostops.DomainOff
+	err := d.on(ctx, "shut down", reservation, node, func(c *conn) error {
+		have, err := c.find(reservation, node)
+		if err != nil || have == nil {
+			return err
+		}
+		if state = have.seen.State; state == hostops.DomainRunning {
+			ctx, cancel := context.WithCancel(ctx) // a late request must not reach the machine's next start
+			defer cancel()
+			d.askToPowerOff(ctx, c, have)
+			state, err = c.awaitPowerOff(ctx, have.dom, wait)
+		}
+		return err
+	})
+	return state, err
+}
+
+// askToPowerOff asks the guest through its agent if it has one, and by the power button in any case.
+func (d *Driver) askToPowerOff(ctx context.Context, c *conn, have *found) {
 	if have.seen.Ready && !have.noAgent && !d.xen() {
 		d.wg.Go(func() {
 			// The call waits for the agent's answer, so it has a connection of
 			// its own; the answer does not matter.
-			ctx, cancel := context.WithTimeout(ctx, min(grace, agentPatience))
+			ctx, cancel := context.WithTimeout(ctx, agentPatience)
 			defer cancel()
 			err := d.with(ctx, func(c *conn) error {
 				return c.DomainShutdownFlags(have.dom, golibvirt.DomainShutdownGuestAgent)
@@ -369,31 +379,27 @@ func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.
 			d.log.Debug("asked the guest agent to power off", "domain", have.dom.Name, "err", err)
 		})
 	}
-	if err := c.pressPowerButton(have.dom); err != nil {
-		if is(err, golibvirt.ErrOperationInvalid, golibvirt.ErrNoDomain) {
-			return true, nil
-		}
+	if err := c.pressPowerButton(have.dom); err != nil && !is(err, golibvirt.ErrOperationInvalid, golibvirt.ErrNoDomain) {
 		d.log.Warn("power button failed", "domain", have.dom.Name, "err", err)
 	}
-	tick := time.NewTicker(stopPoll)
-	defer tick.Stop()
-	for {
-		state, _, err := c.DomainGetState(have.dom, 0)
-		switch {
-		case is(err, golibvirt.ErrNoDomain):
-			return true, nil
-		case err != nil:
-			return false, err
-		case golibvirt.DomainState(state) == golibvirt.DomainShutoff:
-			return true, nil
+}
+
+// awaitPowerOff returns the state of a machine as soon as it has no process, or after wait. A guest that is paused
+// meanwhile may be on its way off.
+func (c *conn) awaitPowerOff(ctx context.Context, dom golibvirt.Domain, wait time.Duration) (hostops.DomainState, error) {
+	for end := time.Now().Add(wait); ; {
+		number, reason, err := c.DomainGetState(dom, 0)
+		if is(err, golibvirt.ErrNoDomain) {
+			return hostops.DomainOff, nil
+		} else if err != nil {
+			return "", err
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return false, nil // grace is over; the caller's own end shows in its next call
-			}
-			return false, ctx.Err()
+		state, _, active := readState(golibvirt.DomainState(number), reason)
+		if !active || time.Now().After(end) {
+			return state, nil
+		}
+		if !pause.For(ctx, stopPoll) {
+			return "", ctx.Err()
 		}
 	}
 }

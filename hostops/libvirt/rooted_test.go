@@ -222,7 +222,7 @@ func otherCluster(t *testing.T, h *host) {
 		t.Errorf("the other cluster's domains are listed: %+v, %v", all, err)
 	}
 	for verb, err := range map[string]error{
-		"Ensure": ours.Ensure(ctx, s), "Stop": ours.Stop(ctx, s.Reservation, s.Node, 0), "Remove": ours.Remove(ctx, s.Reservation, s.Node),
+		"Ensure": ours.Ensure(ctx, s), "Stop": ours.Stop(ctx, s.Reservation, s.Node), "Remove": ours.Remove(ctx, s.Reservation, s.Node),
 	} {
 		if !errors.Is(err, hostops.ErrForeign) {
 			t.Errorf("%s: %v, want ErrForeign", verb, err)

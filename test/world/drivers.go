@@ -69,8 +69,16 @@ func (d domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	})
 }
 
-func (d domains) Stop(ctx context.Context, reservation, node string, grace time.Duration) error {
-	return d.p.do(ctx, "stop domain", func() error { return d.Domains.Stop(ctx, reservation, node, grace) })
+func (d domains) Shutdown(ctx context.Context, reservation, node string, wait time.Duration) (state hostops.DomainState, err error) {
+	err = d.p.do(ctx, "stop domain", func() (err error) {
+		state, err = d.Domains.Shutdown(ctx, reservation, node, wait)
+		return err
+	})
+	return state, err
+}
+
+func (d domains) Stop(ctx context.Context, reservation, node string) error {
+	return d.p.do(ctx, "stop domain", func() error { return d.Domains.Stop(ctx, reservation, node) })
 }
 
 func (d domains) Remove(ctx context.Context, reservation, node string) error {

@@ -78,7 +78,7 @@ func TestDeadHostHoldsUpTheShutdownUntilItIsCordoned(t *testing.T) {
 func TestFrontendStopsInTimeAlthoughAWorkerDoesNot(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.startCluster(labWith())
-		s.hosts[0].machine.Fail("Domains.Stop", -1, errDriver)
+		s.hosts[0].machine.Fail("Domains.Shutdown", -1, errDriver)
 		s.shutDown()
 		s.run(api.ShutdownWithin/2 - time.Second)
 		s.wantShutdownHeldBy("frontend of studio/lab waits for its workers")

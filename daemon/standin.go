@@ -18,7 +18,7 @@ func init() {
 	standIn = func(c *agent.Config) {
 		h := fake.New(fake.Config{ReadyAfter: time.Millisecond})
 		c.Domains, c.Guests, c.Serials, c.Meters = h.Domains(), loggedGuests{h.Guests(), c.Log}, h.Serials(), h.Meters()
-		c.Connections = h.Connections()
+		c.Connections, c.TestGuests = h.Connections(), h.TestGuests()
 		c.Mirrors, c.SpaceEvery, c.InUseEvery, c.CompareEvery = h.Mirrors(), 0, 0, 0
 	}
 }

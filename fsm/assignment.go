@@ -28,7 +28,7 @@ func (v *View) AssignmentFor(host string) model.Assignment {
 		return a
 	}
 	if h, err := v.host(host); err == nil {
-		a.Reboot = h.RebootOrder()
+		a.Reboot, a.TestGuest = h.RebootOrder(), h.TestGuest()
 	}
 	w := &work{View: v, a: &a, self: host, images: map[string]*model.ImageWork{}}
 	placed := w.placed()

@@ -189,6 +189,13 @@ type Domains interface {
 	Close() error
 }
 
+// TestGuests proves that a host can run guests.
+type TestGuests interface {
+	// RunTestGuest starts a tiny machine, waits until that has executed code, and removes it. It needs no image,
+	// disk or network. Domains never lists the machine, and it does not outlast a caller that dies.
+	RunTestGuest(ctx context.Context) error
+}
+
 // GuestCommand is a program to run inside a node, as root.
 type GuestCommand struct {
 	Args  []string // absolute path first

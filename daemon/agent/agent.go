@@ -103,6 +103,8 @@ type Config struct {
 	// BootID names the present boot of the host, and Reboot ends it. Without a BootID no order to reboot is followed.
 	BootID string
 	Reboot func(context.Context) error
+	// TestGuests proves after a reboot that guests run; without it the host gives no such proof.
+	TestGuests hostops.TestGuests
 	// SpaceEvery is how often Run asks a frontend how full its disks are; 0 asks no node.
 	SpaceEvery time.Duration
 	// InUseEvery is how often Run asks a node without load whether it is in use; 0 asks no node.
@@ -185,6 +187,7 @@ type Agent struct {
 	cutOffs     cutOffs
 
 	rebootBegun string // id of the order for which Config.Reboot has succeeded
+	testGuest   testGuestResult
 
 	beginning sync.Mutex // see beginCopy
 	binding   sync.Mutex // see bindCards
@@ -380,7 +383,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, runs: a.runs, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
-		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons,
+		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons, testsGuests: a.cfg.TestGuests != nil, testGuest: a.testGuest,
 	})
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {

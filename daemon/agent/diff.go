@@ -66,6 +66,8 @@ type diffInput struct {
 	drifts      map[hostops.LeasedNode]nodeDrift
 	bootID      string
 	rebootBegun string
+	testsGuests bool
+	testGuest   testGuestResult
 }
 
 // diff compares what is assigned with what is seen and returns one action for
@@ -76,7 +78,7 @@ func diff(in diffInput) []action {
 	if in.storage {
 		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
 	}
-	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffDrift(in), diffReboot(in))
+	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffDrift(in), diffReboot(in), diffTestGuest(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -35,5 +36,44 @@ func rebootHost(order model.RebootOrder) runFunc {
 		defer a.mu.Unlock()
 		a.rebootBegun = order.ID
 		return nil
+	}
+}
+
+// testGuestResult is how the last test guest has fared.
+type testGuestResult struct {
+	reboot string // after which it ran
+	err    error
+}
+
+// diffTestGuest proves that the host can run a guest after its reboot. A failure is reported also while the next try runs.
+func diffTestGuest(in diffInput) []action {
+	reboot, last := in.assign.TestGuest, in.testGuest
+	if !in.live || reboot == "" || !in.testsGuests {
+		return nil
+	}
+	act := action{key: model.KindTestGuest + "/" + reboot, object: model.Object{Kind: model.KindTestGuest, ID: reboot}}
+	switch {
+	case last.reboot != reboot:
+		act.object.State, act.object.Message = model.ObjWorking, "it is starting a test guest"
+	case last.err != nil:
+		act.object.State, act.object.Message = model.ObjFailed, last.err.Error()
+	default:
+		act.object.State = model.ObjReady
+		return []action{act}
+	}
+	act.what, act.run = "run test guest", runTestGuest(reboot)
+	return []action{act}
+}
+
+func runTestGuest(reboot string) runFunc {
+	return func(ctx context.Context, a *Agent, _ func(string)) error {
+		err := a.cfg.TestGuests.RunTestGuest(ctx)
+		if err != nil {
+			err = fmt.Errorf("its test guest fails: %w", err)
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.testGuest = testGuestResult{reboot, err}
+		return err
 	}
 }

@@ -112,6 +112,9 @@ func (c *Control) whyUnhealthy(v *fsm.View, h *model.Host) string {
 		if o.State == model.ObjFailed && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {
 			return o.Kind + " " + o.ID + ": " + o.Message
 		}
+		if o.Kind == model.KindTestGuest && o.State != model.ObjReady {
+			return o.Message
+		}
 	}
 	return c.hostFault(h.ID)
 }

@@ -87,7 +87,9 @@ func (e *exam) objects() {
 	kept := map[string][]string{}
 	for _, o := range v.ObjectsIn(model.ObjKept, model.ObjFailed) {
 		what := o.Kind + " " + o.ID
-		if r, ok := v.Reservation(o.Reservation); ok {
+		if o.Kind == model.KindTestGuest {
+			what = "after its reboot"
+		} else if r, ok := v.Reservation(o.Reservation); ok {
 			what += " of " + r.Name
 		}
 		if o.State == model.ObjKept && o.Kind == model.KindVolume && model.IsDataID(o.ID) && v.KeepsDeleted() {

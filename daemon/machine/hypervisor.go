@@ -25,7 +25,7 @@ type hypervisor struct {
 
 // WatchHypervisor keeps the record's QEMU and CPU flags up to date.
 func (m *Machine) WatchHypervisor(ctx context.Context, log *slog.Logger) error {
-	if m.record.Paravirtual() || !m.record.CarriesNodes() {
+	if !m.runsQEMU() {
 		return nil
 	}
 	readFacts := func(ctx context.Context) (hostops.Facts, error) {
@@ -42,6 +42,16 @@ func (m *Machine) WatchHypervisor(ctx context.Context, log *slog.Logger) error {
 	}
 	return nil
 }
+
+// TestGuests returns nil if the host runs no nodes, or runs them under Xen, where a guest needs an image's kernel.
+func (m *Machine) TestGuests() hostops.TestGuests {
+	if !m.runsQEMU() {
+		return nil
+	}
+	return m.Domains
+}
+
+func (m *Machine) runsQEMU() bool { return m.record.CarriesNodes() && !m.record.Paravirtual() }
 
 // readHypervisor asks for the offer, and reads the facts anew if it has changed.
 func (m *Machine) readHypervisor(ctx context.Context, readOffer func(context.Context) (vcpu.Offer, error), readFacts func(context.Context) (hostops.Facts, error)) error {

@@ -43,6 +43,8 @@ type Assignment struct {
 	Transfers []TransferWork `json:",omitempty"`
 	Clients   []ClientWork   `json:",omitempty"` // of a shared store
 	Reboot    RebootOrder    `json:",omitzero"`
+	// TestGuest is the id of a reboot after which the host has to prove that it can run a guest.
+	TestGuest string `json:",omitempty"`
 	// Records are as of Index. Unlike the other fields, they may differ between two assignments of one version.
 	Records Records `json:",omitzero"`
 	// SameVolumes is set only in the result of VolumesSince.

@@ -12,6 +12,10 @@ const KindReboot = "reboot"
 // RebootReason is the reason of a reboot's maintenance and cordon.
 const RebootReason = "the host reboots"
 
+// KindTestGuest is the kind of the object by which a host answers Assignment.TestGuest. It is ready or failed once
+// the guest has run. A host that cannot make this test has no such object.
+const KindTestGuest = "testguest"
+
 // Boot is what a host says about its present boot.
 type Boot struct {
 	ID     string // the kernel draws a new one at each boot
@@ -65,6 +69,14 @@ func (h *Host) RebootState() api.RebootState {
 		return ""
 	}
 	return h.Reboot.State
+}
+
+// TestGuest returns Assignment.TestGuest.
+func (h *Host) TestGuest() string {
+	if h.RebootState() != api.RebootChecking {
+		return ""
+	}
+	return h.Reboot.ID
 }
 
 // RebootOrder returns the order that the host has to follow; zero if there is none.

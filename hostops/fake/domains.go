@@ -353,6 +353,16 @@ func (f domains) Close() error {
 	return nil
 }
 
+// testGuests fails only by the host's faults.
+type testGuests struct{ h *Host }
+
+// TestGuests returns the driver that proves that the host can run guests.
+func (h *Host) TestGuests() hostops.TestGuests { return testGuests{h} }
+
+func (f testGuests) RunTestGuest(ctx context.Context) error {
+	return f.h.enter(ctx, "TestGuests", "RunTestGuest", "")
+}
+
 // PowerOff lets a guest switch itself off.
 func (h *Host) PowerOff(reservation, node string) {
 	h.end(reservation, node, hostops.DomainOff, "powered off by the guest")

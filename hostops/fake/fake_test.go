@@ -55,6 +55,16 @@ func TestConformance(t *testing.T) {
 			}
 		})
 	})
+	t.Run("TestGuests", func(t *testing.T) {
+		hosttest.TestTestGuests(t, func(t *testing.T) hosttest.TestGuestsEnv {
+			h := newHost(t, Config{})
+			return hosttest.TestGuestsEnv{
+				TestGuests: h.TestGuests(),
+				Machines:   func(*testing.T) int { return len(h.domains) },
+				Break:      func(*testing.T) { h.Fail("TestGuests.*", -1, hostops.ErrBusy) },
+			}
+		})
+	})
 	t.Run("Meters", func(t *testing.T) {
 		hosttest.TestMeters(t, func(t *testing.T) hosttest.MetersEnv {
 			h := newHost(t, Config{ReadyAfter: 50 * time.Millisecond})

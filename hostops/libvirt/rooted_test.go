@@ -190,6 +190,7 @@ func TestLibvirt(t *testing.T) {
 			}}
 		})
 	})
+	t.Run("test guests", func(t *testing.T) { testGuests(t, h) })
 	t.Run("another cluster's domain is foreign", func(t *testing.T) { otherCluster(t, h) })
 	t.Run("tap held by another process", func(t *testing.T) { tapHeld(t, h) })
 	t.Run("a machine whose taps cannot be guarded is ended", func(t *testing.T) { unguarded(t, h) })

@@ -42,11 +42,14 @@ var parts = []func(*libvirtxml.Domain, input) error{
 }
 
 func buildXML(in input) (string, error) {
-	d := &libvirtxml.Domain{Devices: &libvirtxml.DomainDeviceList{}}
-	all := parts
 	if in.accel == facts.Xen {
-		all = xenParts
+		return buildFrom(xenParts, in)
 	}
+	return buildFrom(parts, in)
+}
+
+func buildFrom(all []func(*libvirtxml.Domain, input) error, in input) (string, error) {
+	d := &libvirtxml.Domain{Devices: &libvirtxml.DomainDeviceList{}}
 	for _, part := range all {
 		if err := part(d, in); err != nil {
 			return "", fmt.Errorf("build domain: %w", err)

@@ -133,6 +133,9 @@ func (h *host) start() {
 	if c.Volumes = (volumes{h.machine.Volumes(), p}); h.has(api.ClassStorage) {
 		c.Targets = targets{h.machine.Targets(), p}
 	}
+	if h.testsGuests() {
+		c.TestGuests = testGuests{h.machine.TestGuests(), p}
+	}
 	if w.equipped {
 		c.Devices = devices{h.machine.Devices(), p}
 	}

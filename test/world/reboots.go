@@ -10,6 +10,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/hostops"
 )
 
 // bootTime is how long a sound host stays off at most when it reboots.
@@ -23,6 +24,8 @@ type bootState struct {
 	down     bool          // by that order, or on its way
 	takes    time.Duration // for a script: how long it stays off
 	fails    error         // for a script: what its rebootCommand returns
+	ranGuest bool          // a test guest has run since the last order
+	oldVcnd  bool          // for a script: its vcnd knows no test guests
 }
 
 func (h *host) bootID() string { return fmt.Sprint("boot-", h.boot.count) }
@@ -93,6 +96,7 @@ func (p *process) reboot(ctx context.Context) error {
 	}
 	w.must("an order to reboot", h.checkReboot())
 	h.boot.down, h.boot.followed = true, h.boot.order
+	h.boot.ranGuest = false
 	takes, count := h.boot.takes, h.boot.count
 	if takes == 0 {
 		takes = w.some(bootTime)
@@ -117,6 +121,25 @@ func (p *process) reboot(ctx context.Context) error {
 		})
 	})
 	return nil
+}
+
+func (h *host) testsGuests() bool {
+	return !h.boot.oldVcnd && (h.has(api.ClassCompute) || h.has(api.ClassGateway))
+}
+
+type testGuests struct {
+	hostops.TestGuests
+	p *process
+}
+
+func (g testGuests) RunTestGuest(ctx context.Context) error {
+	return g.p.do(ctx, "run test guest", func() error {
+		err := g.TestGuests.RunTestGuest(ctx)
+		if err == nil {
+			g.p.h.boot.ranGuest = true
+		}
+		return err
+	})
 }
 
 // checkReboot returns an error if the host must not go down now.
@@ -144,9 +167,22 @@ func (w *World) checkReboots(before, v *fsm.View) error {
 			if err := w.checkJobsKept(before, v, h.ID); err != nil {
 				return err
 			}
-		case state == api.RebootDone && old.RebootState() != state && w.host(h.ID).bootID() == h.Reboot.BootID:
-			return fmt.Errorf("%s is done, and has not rebooted", h.ID)
+		case state == api.RebootDone && old.RebootState() != state:
+			if err := w.host(h.ID).checkRebootDone(h.Reboot.BootID); err != nil {
+				return err
+			}
 		}
+	}
+	return nil
+}
+
+// checkRebootDone returns an error if the plan must not go on from this host, which had a boot at its order.
+func (h *host) checkRebootDone(bootID string) error {
+	if h.bootID() == bootID {
+		return fmt.Errorf("%s is done, and has not rebooted", h.id)
+	}
+	if h.testsGuests() && !h.boot.ranGuest {
+		return fmt.Errorf("%s is done, and has run no guest since its reboot", h.id)
 	}
 	return nil
 }

@@ -170,6 +170,34 @@ func TestFirstFailureStopsTheReboots(t *testing.T) {
 	}
 }
 
+func TestHostThatCannotRunAGuestAfterItsBootStopsTheReboots(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.makeHostsAlike()
+		for _, h := range s.hosts { // each has the same bad update
+			h.machine.Fail("TestGuests.*", -1, errors.New("QEMU lacks a library"))
+		}
+		s.scheduleReboots(api.RebootRequest{})
+		failed := s.awaitReboot(api.RebootFailed)
+		s.require(strings.Contains(failed.Reboot.Message, "QEMU lacks a library"), "its reboot has failed with %q", failed.Reboot.Message)
+		s.run(2 * time.Hour)
+		boots := 0
+		for _, h := range s.hosts {
+			boots += h.boot.count
+		}
+		s.require(boots == 1, "%d hosts have rebooted", boots)
+	})
+}
+
+func TestHostWithAnOlderVcndIsDoneWithoutATestGuest(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.hosts[0].boot.oldVcnd = true
+		s.scheduleReboots(api.RebootRequest{}, s.hosts[0])
+		s.completeReboots()
+		s.wantBoots(1, s.hosts[0])
+		s.wantNoEvent("host.reboot.failed")
+	})
+}
+
 func TestNoVoterRebootsWhileTheMajorityNeedsIt(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.scheduleReboots(api.RebootRequest{}, s.stores[0], s.hosts[1])

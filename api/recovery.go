@@ -12,6 +12,7 @@ type Recovery struct {
 
 	Awaited []string `json:"awaited,omitempty" doc:"hosts that are up and have not answered yet; nothing is merged before they have"`
 	Absent  []string `json:"absent,omitempty" doc:"hosts that are down; doctor --fix goes on without them, so they must be switched off"`
+	Causes  []string `json:"causes,omitempty" doc:"why some of these hosts cannot answer, each as HOST: CAUSE"`
 
 	Differences     []Difference `json:"differences,omitempty"`
 	MoreDifferences int          `json:"moreDifferences,omitempty" doc:"how many are left out"`

@@ -42,6 +42,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		if files := snapshots.ListBeforeRestore(d.cfg.DataDir); !slices.Equal(files, d.node.LocalAdvert().Vitals.BeforeRestore) {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.BeforeRestore = files })
 		}
+		if why := d.agent.Unobserved(); why != d.node.LocalAdvert().Vitals.Unobserved {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.Unobserved = why })
+		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
 			d.log.Warn("cannot advertise", "err", err)
 		}
@@ -59,6 +62,12 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func (d *Daemon) gossipSilentTarget(silent bool) {
+	if silent != d.node.LocalAdvert().Vitals.SilentTarget {
+		d.node.SetVitals(func(v *vitals.Vitals) { v.SilentTarget = silent })
+	}
 }
 
 func (d *Daemon) advert(ctx context.Context) cluster.Advert {

@@ -123,7 +123,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	}
 	if d.machine.Targets != nil {
 		part("target process", func(ctx context.Context) error {
-			return target.Keep(ctx, d.cfg, d.confPath, d.machine.Targets, d.log)
+			return target.Keep(ctx, d.cfg, d.confPath, d.machine.Targets, d.gossipSilentTarget, d.log)
 		})
 	}
 	if d.cfg.DNS.Zone != "" {

@@ -74,6 +74,8 @@ func awaitRecovery(ctx context.Context, a *app.App, wait time.Duration, enough f
 
 func recoveryWait(r *api.Recovery) string {
 	switch {
+	case len(r.Causes) > 0:
+		return app.Printable("waiting for hosts that cannot answer: " + strings.Join(r.Causes, "; "))
 	case len(r.Awaited) > 0:
 		return "waiting for the answer of " + strings.Join(r.Awaited, ", ")
 	case r.Problem == "" && len(r.Absent) > 0:
@@ -93,6 +95,9 @@ func recoveryText(r *api.Recovery) string {
 	}
 	if len(r.Absent) > 0 {
 		fmt.Fprintf(&b, "The merge goes on without these hosts, which must be switched off: %s\n", strings.Join(r.Absent, ", "))
+	}
+	if len(r.Causes) > 0 {
+		fmt.Fprintf(&b, "These hosts are up and cannot answer; nodes may still run on them:\n    %s\n", strings.Join(r.Causes, "\n    "))
 	}
 	return app.Printable(b.String())
 }

@@ -133,8 +133,6 @@ const (
 	// aloneAfter is how long a host that has started waits for a peer's word, before it goes by the
 	// copy that it keeps. What that names may run elsewhere by now, or be over.
 	aloneAfter = 10 * time.Second
-	// blindAfter is how long a host that cannot be observed may hope.
-	blindAfter = 2 * time.Minute
 
 	assignmentRetryMax = 5 * time.Second
 )
@@ -161,7 +159,7 @@ type Agent struct {
 	restored bool
 	// vouched is when this host last told another one that it still has a volume.
 	vouched map[string]time.Time
-	sawAt   time.Time               // when the host was last observed; at first, the start
+	sight   sight
 	slots   [poolsEnd]chan struct{} // taken by steps while they run
 	sums    map[string]string       // the clusterSum of each cluster of assign
 	drains  map[string]*drainState  // by reservation, for frontends here
@@ -233,7 +231,7 @@ func New(cfg Config) (*Agent, error) {
 	a := &Agent{
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
-		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
+		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sight: sight{at: time.Now()}, drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
 		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
@@ -352,7 +350,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	octx, cancel := context.WithTimeout(ctx, observeTimeMax)
 	a.bindCards(octx)
 	a.throttle(octx, as)
-	seen, err := a.readHost(octx, as)
+	seen, err := a.look(octx, as, holds || as.Census)
 	cancel()
 	if err != nil {
 		if ctx.Err() == nil {
@@ -362,7 +360,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	}
 	now := time.Now()
 	a.mu.Lock()
-	a.sawAt, a.lostShares = now, lostShares(seen)
+	a.lostShares = lostShares(seen)
 	a.hideScratch(seen)
 	a.sawNodes(seen)
 	alone := !live && !holds
@@ -375,7 +373,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 	}
 	a.updateDrift(as, seen, now)
 	kept := a.keptNow(as, seen)
-	acts := diff(diffInput{
+	input := diffInput{
 		assign: as, live: live || holds, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
@@ -384,7 +382,8 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
 		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons, testsGuests: a.cfg.TestGuests != nil, testGuest: a.testGuest,
-	})
+	}
+	acts := diff(input)
 	if live {
 		if err := a.keepBack(as, kept, acts); err != nil {
 			a.mu.Unlock()
@@ -400,15 +399,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		next = resyncIdle
 	}
 	objects := describe(acts, a.steps, ranBefore)
-	if a.hold.active() && as.Version == a.assign.Version {
-		a.answerHold(as, seen, objects)
-	}
-	if !holds && !as.Census { // a recovery asks which nodes run
-		a.drift.amendReport(objects, now)
-	}
-	if live {
-		a.reportCutOffs(objects)
-	}
+	a.completeReport(objects, input, holds)
 	a.mu.Unlock()
 	if !live {
 		return model.HostReport{}, next
@@ -464,13 +455,4 @@ func (a *Agent) dispatch(ctx context.Context, acts []action, now time.Time) time
 		}
 	}
 	return next
-}
-
-// Blind says whether this host has not been able to see what it runs for a
-// while: its hypervisor or its store is gone. What it last reported is no
-// longer true then, and it should get no work.
-func (a *Agent) Blind() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return time.Since(a.sawAt) > blindAfter
 }

@@ -78,6 +78,9 @@ func diff(in diffInput) []action {
 	if in.storage {
 		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
 	}
+	if in.seen.staleExports {
+		suspendSteps(volumes)
+	}
 	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in), diffDrift(in), diffReboot(in), diffTestGuest(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts

@@ -31,9 +31,11 @@ type seen struct {
 	taps     map[hostops.LeasedNode][]brokenTap
 	stock    stock
 	shares   sharing
+	// staleExports says that the target does not answer, and that exports are those of its last answer.
+	staleExports bool
 }
 
-// readHost is observe, with the parts that depend on the assignment.
+// readHost is observe, with the parts that depend on the assignment, and the store.
 func (a *Agent) readHost(ctx context.Context, as model.Assignment) (seen, error) {
 	s, err := observe(ctx, a.cfg, a.nodesDir())
 	if err != nil {
@@ -42,8 +44,10 @@ func (a *Agent) readHost(ctx context.Context, as model.Assignment) (seen, error)
 	if s.shares, err = readSharing(ctx, a.cfg.Shares, as); err != nil {
 		return s, err
 	}
-	s.taps, err = a.readTaps(ctx, as, s)
-	return s, err
+	if s.taps, err = a.readTaps(ctx, as, s); err != nil {
+		return s, err
+	}
+	return s, s.store(ctx, a.cfg) // last, so that all else is read if the target fails
 }
 
 // observe reads the host. Any part that cannot be read whole makes the round
@@ -59,7 +63,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 	}
 	domains, err := c.Domains.List(ctx)
 	if err != nil {
-		return s, fmt.Errorf("list domains: %w", err)
+		return s, err // it names the operation, and people read it in the doctor's findings
 	}
 	for _, d := range domains {
 		key := nodeKey(d.Reservation, d.Node)
@@ -106,7 +110,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 			s.recipes[im.Recipe] = im.Digest
 		}
 	}
-	return s, s.store(ctx, c)
+	return s, nil
 }
 
 // store reads the host's volumes and exports.
@@ -124,7 +128,7 @@ func (s *seen) store(ctx context.Context, c Config) error {
 	if c.Targets == nil {
 		return nil
 	}
-	exports, err := c.Targets.List(ctx)
+	exports, err := listExports(ctx, c)
 	if err != nil {
 		return fmt.Errorf("list exports: %w", err)
 	}
@@ -132,6 +136,20 @@ func (s *seen) store(ctx context.Context, c Config) error {
 		s.exports[e.Volume] = e
 	}
 	return nil
+}
+
+// listExports returns errTarget if the host's iSCSI target fails. A shared store has none, and may be slow.
+func listExports(ctx context.Context, c Config) ([]hostops.ExportStatus, error) {
+	if c.Bars != nil {
+		return c.Targets.List(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, targetAnswerMax)
+	defer cancel()
+	exports, err := c.Targets.List(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errTarget, err)
+	}
+	return exports, nil
 }
 
 // nodeDir reads what a node's files say of it.

@@ -67,6 +67,22 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 	return out
 }
 
+// completeReport adds to the objects of a look what its actions do not know. The caller holds a.mu.
+func (a *Agent) completeReport(objects []model.Object, in diffInput, holds bool) {
+	if in.seen.staleExports {
+		a.sight.withholdNews(objects)
+	} else if a.hold.active() && in.assign.Version == a.assign.Version {
+		a.answerHold(in.assign, in.seen, objects)
+	}
+	if !holds && !in.assign.Census { // a recovery asks which nodes run
+		a.drift.amendReport(objects, in.now)
+	}
+	if in.live && !holds {
+		a.reportCutOffs(objects)
+	}
+	a.sight.objects = objects
+}
+
 // running lists the objects that steps work on now. The caller holds a.mu.
 func (a *Agent) running() []model.Object {
 	var out []model.Object

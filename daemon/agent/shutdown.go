@@ -65,7 +65,7 @@ func (a *Agent) advanceShutdown(ctx context.Context) time.Duration {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.sawAt = time.Now()
+	a.sight.at = time.Now()
 	if !busy && !a.shutdown.stopped && !slices.ContainsFunc(domains, up) {
 		a.shutdown.stopped = true
 		close(a.shutdown.done)

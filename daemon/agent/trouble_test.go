@@ -172,9 +172,12 @@ func TestHostThatCannotBeSeenSaysSo(t *testing.T) {
 		if !r.agent.Blind() {
 			t.Error("a host without its hypervisor is not blind")
 		}
+		if why := r.agent.Unobserved(); !strings.Contains(why, "no libvirtd") {
+			t.Errorf("it gives the cause %q", why)
+		}
 		r.host.Heal("*")
 		time.Sleep(time.Minute)
-		if r.agent.Blind() {
+		if r.agent.Blind() || r.agent.Unobserved() != "" {
 			t.Error("it is still blind")
 		}
 	})

@@ -69,7 +69,7 @@ func Examine(s Sight) Report {
 	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Machines(), func(h model.Host) bool { return h.Status == model.HostForgotten })}
 	slices.SortFunc(e.hosts, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
 	e.leader()
-	recovery, inRecovery := s.View.Recovery()
+	recovery, inRecovery := Recovery(s.View, s.Members)
 	if inRecovery {
 		e.recovery(recovery)
 	}

@@ -186,6 +186,7 @@ func TestHealthOfOneHost(t *testing.T) {
 	}{
 		{name: "well"},
 		{name: "full", own: vitals.Vitals{Unwritable: "no space"}, fault: "cannot write"},
+		{name: "its target hangs", own: vitals.Vitals{SilentTarget: true}, fault: "iSCSI target does not answer"},
 		{name: "nearly full", own: vitals.Vitals{Room: &vitals.Room{FreeBytes: 1 << 20, SizeBytes: 1 << 30}}, warning: "1MiB of 1GiB free"},
 		{name: "it lags", lead: vitals.Vitals{Lagging: []string{id(1)}}, fault: "does not follow the log"},
 		{name: "another one lags", lead: vitals.Vitals{Lagging: []string{id(2)}}},

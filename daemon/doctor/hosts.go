@@ -32,7 +32,7 @@ func (e *exam) host(h *model.Host) {
 	start := "start it; journalctl -u vcnd there says why it stopped. If it is lost for good: vcnctl host forget " + h.Name
 	switch {
 	case m.Blind && !m.Away:
-		e.alarm(about("it cannot see its nodes and disks", "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
+		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
 		return
 	case h.Status != model.HostAlive && h.RebootState() == api.RebootRebooting:
 		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: vcnctl host reboot --wait"))
@@ -82,15 +82,27 @@ func (e *exam) host(h *model.Host) {
 	}
 }
 
+// unobserved says that a host cannot read its nodes and disks, and why. Hosts of release 0.5 give no reason.
+func unobserved(v vitals.Vitals) string {
+	if v.Unobserved == "" {
+		return "it cannot see its nodes and disks"
+	}
+	return "it cannot see its nodes and disks: " + v.Unobserved
+}
+
 // own returns what keeps a host from its work, and what soon will. lags says that the leader misses it
 // in the log.
 func own(v vitals.Vitals, lags bool) (faults, warnings []api.Finding) {
 	switch {
 	case v.Unwritable != "":
 		faults = append(faults, api.Finding{Problem: "it cannot write to its data directory: " + v.Unwritable,
-			Remedy: "make room there, or mend the disk. Until then it cannot follow changes, and a spare votes in its place if there is one"})
+			Remedy: "make room there, or mend the disk. Until then it can do little but give up volumes, and a spare votes in its place if there is one"})
 	case lags:
 		faults = append(faults, api.Finding{Problem: "it answers gossip, and does not follow the log", Remedy: remedyNetwork})
+	}
+	if v.SilentTarget {
+		faults = append(faults, api.Finding{Problem: "its iSCSI target does not answer, so nodes with disks there may stand still",
+			Remedy: "vcnd replaces the target within a minute. If this lasts, look at the disks of the store, and at journalctl -u vcnd -u vcnd-target there"})
 	}
 	if v.Unreported != "" {
 		faults = append(faults, api.Finding{Problem: "its reports do not reach the state: " + v.Unreported, Remedy: remedyNetwork})

@@ -2,12 +2,32 @@ package doctor
 
 import (
 	"cmp"
+	"slices"
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/fsm"
 )
 
 const troubleRecovery = "in recovery"
+
+// Recovery returns the recovery that is under way, if any, with the causes that the hosts gossip.
+func Recovery(v *fsm.View, members map[string]Member) (api.Recovery, bool) {
+	r, ok := v.Recovery()
+	if !ok {
+		return r, false
+	}
+	for _, h := range v.Machines() {
+		m := members[h.ID]
+		lacks := slices.Contains(r.Awaited, h.Name) || slices.Contains(r.Absent, h.Name)
+		cannotSee := m.Blind || m.Vitals.Unobserved != ""
+		if lacks && cannotSee && !m.Away {
+			r.Causes = append(r.Causes, h.Name+": "+unobserved(m.Vitals))
+		}
+	}
+	slices.Sort(r.Causes)
+	return r, true
+}
 
 // recovery tells of a restored state that is not merged yet: whom it waits for, what differs, and what --fix will do.
 func (e *exam) recovery(r api.Recovery) {
@@ -18,9 +38,13 @@ func (e *exam) recovery(r api.Recovery) {
 	if r.Problem != "" {
 		e.find(api.Finding{Kind: api.FindingRecovery, Problem: r.Problem, Remedy: "mend the cause, or save a bug report: vcnctl doctor --report FILE"})
 	}
+	if len(r.Causes) > 0 {
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Causes, Problem: wording.Count(len(r.Causes), "host") + " cannot answer the recovery",
+			Remedy: "mend the cause there; the host then answers by itself. Else switch the machine off, because nodes may still run on it"})
+	}
 	if len(r.Awaited) > 0 {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Awaited, Problem: "the recovery waits for the answer of " + wording.Count(len(r.Awaited), "host"),
-			Remedy: "that takes some seconds. A host with an older release never answers: upgrade it. Else read its log, or switch it off"})
+			Remedy: "that takes some seconds, unless a host cannot answer. A host with an older release never answers: upgrade it. Else read its log, or switch it off"})
 	}
 	if len(r.Absent) > 0 {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Absent, Problem: "the recovery lacks the answer of " + wording.Count(len(r.Absent), "host") + " that cannot be reached",

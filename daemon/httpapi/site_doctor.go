@@ -215,7 +215,7 @@ func (s doctorRoutes) plainStatus(v *fsm.View) api.Status {
 
 // recoveryFor returns what a caller may know of a recovery, or nil outside one. The differences name other projects.
 func (s doctorRoutes) recoveryFor(who caller.Caller) *api.Recovery {
-	r, ok := s.cfg.State.View().Recovery()
+	r, ok := doctor.Recovery(s.cfg.State.View(), s.examined())
 	switch {
 	case !ok:
 		return nil

@@ -2,6 +2,7 @@ package target
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -18,7 +19,7 @@ import (
 
 const (
 	checkEvery = 2 * time.Second // a look at its lock
-	askEvery   = 30 * time.Second
+	askEvery   = 10 * time.Second
 	// AnswerMax is how long a target process that runs may take to answer.
 	AnswerMax = 3 * time.Second
 	// startMax is long: a target process waits for its disks, and publishes all
@@ -26,56 +27,69 @@ const (
 	startMax = time.Minute
 )
 
+// errStuck says that a target process hangs, and does not end although it was killed.
+var errStuck = errors.New("the one before was killed, and still waits in the kernel, mostly for a disk")
+
 // Keep starts the target process where none runs, and again when it is
 // lost, until ctx ends. A running one, whoever started it, is left alone, also
 // at our end: restarting vcnd never stops a disk. Where systemd keeps one too
 // (vcnd-target.service), whichever comes second waits for the first to end.
-// Only a process that listens at another portal than the configured one is restarted.
-func Keep(ctx context.Context, c config.Config, confPath string, t *targetd.Client, log *slog.Logger) error {
-	if answers(ctx, t) {
-		log.Info("target process answers")
-	} else if err := start(ctx, c, confPath, t, log); err != nil && ctx.Err() == nil {
-		return err
+// Only a process that hangs, or listens at another portal than the configured one, is replaced.
+// Keep calls silent when the process has left two questions unanswered, and when it answers again.
+func Keep(ctx context.Context, c config.Config, confPath string, t *targetd.Client, silent func(bool), log *slog.Logger) error {
+	ensure := func() error {
+		if answers(ctx, t) {
+			return nil
+		}
+		return start(ctx, c, confPath, t, func() { silent(true) }, log)
 	}
-	followPortal(ctx, c, confPath, t, log)
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
-	asked := time.Now()
+	var asked time.Time
 	for {
+		// The lock goes with the process. One that hangs is found by asking.
+		if held, err := targetd.Held(c.TargetState()); !held || err != nil || time.Since(asked) >= askEvery {
+			switch err := ensure(); {
+			case ctx.Err() != nil:
+			case err == nil:
+				silent(false)
+				followPortal(ctx, c, confPath, t, log) // a process that has waited to take over has the settings of its start
+			case asked.IsZero() && !errors.Is(err, errStuck):
+				return err
+			default:
+				log.Error("cannot restart target process", "err", err)
+			}
+			asked = time.Now()
+		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
 		}
-		// The lock goes with the process. One that hangs is found by asking.
-		if held, err := targetd.Held(c.TargetState()); held && err == nil && time.Since(asked) < askEvery {
-			continue
-		}
-		asked = time.Now()
-		if ctx.Err() == nil && !answers(ctx, t) {
-			if err := start(ctx, c, confPath, t, log); err != nil && ctx.Err() == nil {
-				log.Error("cannot restart target process", "err", err)
-			}
-		}
-		followPortal(ctx, c, confPath, t, log) // a process that has waited to take over has the settings of its start
 	}
 }
 
-func answers(ctx context.Context, t hostops.Targets) bool {
+// ask has the process list its exports and sessions. Unlike a connection, the kernel cannot do that for it.
+func ask(ctx context.Context, t hostops.Targets) error {
 	ctx, cancel := context.WithTimeout(ctx, AnswerMax)
 	defer cancel()
 	_, err := t.List(ctx)
-	return err == nil
+	return err
 }
+
+func answers(ctx context.Context, t hostops.Targets) bool { return ask(ctx, t) == nil }
 
 // start starts "vcnd target" detached, unless one starts or drains
 // already, and waits until one answers. While one runs, no second one is
 // started: it would wait behind the first, and each look would add another.
-func start(ctx context.Context, c config.Config, confPath string, t hostops.Targets, log *slog.Logger) error {
+// It calls unanswered after each question in vain.
+func start(ctx context.Context, c config.Config, confPath string, t *targetd.Client, unanswered func(), log *slog.Logger) error {
 	var spawned time.Time // one that ends early is started again
 	var lives atomic.Bool // on a slow host it may not have taken its lock yet
+	var hang hangWatch
+	defer hang.forget()
 	deadline := time.Now().Add(startMax)
-	for { // answers takes its time where nobody does: look for a process first
+	for { // ask takes its time where nobody answers: look for a process first
 		if time.Since(spawned) > checkEvery && !lives.Load() {
 			held, err := targetd.Held(c.TargetState())
 			if err == nil && !held {
@@ -85,16 +99,24 @@ func start(ctx context.Context, c config.Config, confPath string, t hostops.Targ
 				return fmt.Errorf("start target process: %w", err)
 			}
 		}
-		if answers(ctx, t) {
-			return nil
-		}
-		if ctx.Err() != nil {
+		err := ask(ctx, t)
+		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if time.Now().After(deadline) {
+		unanswered()
+		if errors.Is(err, context.DeadlineExceeded) {
+			hang.timedOut(ctx, t, log)
+		} else {
+			hang.forget()
+		}
+		switch {
+		case time.Now().Before(deadline):
+			time.Sleep(20 * time.Millisecond)
+		case hang.killed():
+			return fmt.Errorf("start target process: %w", errStuck)
+		default:
 			return fmt.Errorf("start target process: it does not answer at %s; see %s, or journalctl -u vcnd-target", c.TargetSocket(), logPath(c))
 		}
-		time.Sleep(20 * time.Millisecond)
 	}
 }
 

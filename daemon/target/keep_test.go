@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -50,13 +51,16 @@ func (s *started) pids(t *testing.T) (pids []int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for d := json.NewDecoder(bytes.NewReader(s.buf.Bytes())); ; {
-		var line struct{ PID int }
+		var line struct {
+			Msg string
+			PID int
+		}
 		if err := d.Decode(&line); err == io.EOF {
 			return pids
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if line.PID != 0 {
+		if line.Msg == "started target process" {
 			pids = append(pids, line.PID)
 		}
 	}
@@ -71,7 +75,7 @@ func await(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-func TestTargetIsStartedOnceAndAgainWhenLost(t *testing.T) {
+func TestTargetIsStartedOnceAndAgainWhenLostOrHung(t *testing.T) {
 	t.Parallel()                             // it mostly waits
 	dir, err := os.MkdirTemp("/tmp", "vcnd") // short: a socket path has at most 107 bytes
 	if err != nil {
@@ -114,13 +118,14 @@ func TestTargetIsStartedOnceAndAgainWhenLost(t *testing.T) {
 	seen := &started{}
 	log := slog.New(slog.NewJSONHandler(seen, nil))
 	short, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	if err := start(short, c, conf, client, log); err == nil {
+	if err := start(short, c, conf, client, func() {}, log); err == nil {
 		t.Error("a target that nobody serves was found")
 	}
 	cancel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	ended := make(chan error, 1)
+	var silent atomic.Bool
 	t.Cleanup(func() {
 		for _, pid := range seen.pids(t) {
 			syscall.Kill(pid, syscall.SIGKILL)
@@ -132,7 +137,7 @@ func TestTargetIsStartedOnceAndAgainWhenLost(t *testing.T) {
 	if err := lock.Close(); err != nil { // it has ended without a word
 		t.Fatal(err)
 	}
-	go func() { ended <- Keep(ctx, c, conf, client, log) }()
+	go func() { ended <- Keep(ctx, c, conf, client, silent.Store, log) }()
 	await(t, "the first target", func() bool { return answers(ctx, client) })
 	pids := seen.pids(t)
 	if len(pids) != 1 {
@@ -142,6 +147,23 @@ func TestTargetIsStartedOnceAndAgainWhenLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "the second target", func() bool { return len(seen.pids(t)) == 2 && answers(ctx, client) })
+
+	hung := seen.pids(t)[1]
+	if err := syscall.Kill(hung, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	var watch hangWatch // that of Keep takes half a minute
+	defer watch.forget()
+	for missed := range hungProbes {
+		if err := syscall.Kill(hung, 0); err != nil || watch.killed() {
+			t.Fatalf("it was killed after %d questions: %v", missed, err)
+		}
+		watch.timedOut(ctx, client, log)
+	}
+	await(t, "the third target", func() bool { return len(seen.pids(t)) == 3 && answers(ctx, client) && !silent.Load() })
+	if err := syscall.Kill(hung, 0); err != syscall.ESRCH || len(seen.pids(t)) != 3 {
+		t.Errorf("%v were started, and a signal to the one that hung gives %v", seen.pids(t), err)
+	}
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)

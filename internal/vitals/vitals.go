@@ -12,6 +12,10 @@ type Vitals struct {
 	Narrow []Path `json:"narrow,omitempty"`
 	// Unreported says why the host's reports have long failed although a host leads.
 	Unreported string `json:"unreported,omitempty"`
+	// Unobserved says why the host's last look at its nodes and disks has failed.
+	Unobserved string `json:"unobserved,omitempty"`
+	// SilentTarget says that the host's iSCSI target does not answer.
+	SilentTarget bool `json:"silentTarget,omitempty"`
 	// Stalled says that the host leads, and that entries of its log have long waited for a majority.
 	Stalled bool `json:"stalled,omitempty"`
 	// Lagging lists, at the leader, the ids of living Raft peers that have long not followed the log.

@@ -100,6 +100,23 @@ func TestRestartedStoreRespectsEarlierVouches(t *testing.T) {
 	})
 }
 
+func TestFailoverWaitsForATargetThatDoesNotAnswer(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		old, store := s.gateway(), s.storeOf(s.homes())
+		store.machine.Fail("Targets.*", -1, errDriver)
+		s.run(5 * time.Minute)
+		s.cutFromLeader(old)
+		s.awaitFailover(old)
+		s.run(5 * time.Minute)
+		for d := range s.gateway().machine.Active {
+			s.require(d.Node != s.node().Name, "the frontend has started without a fence")
+		}
+		store.machine.Heal("Targets.*")
+		s.wantClusterRunning()
+	})
+}
+
 func TestReplacedNodeStaysSilentWhenItsHostReturns(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.startCluster(labWith())

@@ -79,6 +79,7 @@ func (s *sealStore) StoreLog(e *raft.Log) error { return s.StoreLogs([]*raft.Log
 func (s *sealStore) StoreLogs(logs []*raft.Log) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	s.disk.reserveRoom()
 	if s.key == nil {
 		return s.db.StoreLogs(logs)
 	}

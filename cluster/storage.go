@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+	"golang.org/x/sys/unix"
 
 	"vcn/internal/durable"
 )
@@ -76,6 +77,33 @@ func (f files) Open() (RaftStores, error) {
 		return RaftStores{}, err
 	}
 	return RaftStores{Log: s, Stable: s, Snapshots: s, Closer: s, Seal: s.Seal}, nil
+}
+
+// logRoomMax is the room that the log keeps ahead of its end; a small file system gives a sixteenth of its size.
+const logRoomMax = 32 << 20
+
+// reserveRoom lets the log grow after volumes have filled the file system, because room is made only by commands that
+// pass through the log. The blocks belong to the log's own file: those of a ballast would go to the guests that write.
+// File systems that copy on write cannot keep this promise.
+func (f files) reserveRoom() {
+	path := filepath.Join(f.dir, "raft.db")
+	var file unix.Stat_t
+	var disk unix.Statfs_t
+	if unix.Stat(path, &file) != nil || unix.Statfs(path, &disk) != nil {
+		return // the write that follows tells
+	}
+	room := min(logRoomMax, int64(disk.Blocks)*disk.Bsize/16)
+	lacks := file.Size + room - file.Blocks*512
+	if lacks <= 0 || int64(disk.Bavail)*disk.Bsize < lacks+room { // other files need the last blocks
+		return
+	}
+	db, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err == nil {
+		err = errors.Join(unix.Fallocate(int(db.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, file.Size+room), db.Close())
+	}
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		f.log.Debug("cannot reserve room for the log", "err", err)
+	}
 }
 
 func (f files) SetAside() error {

@@ -67,14 +67,14 @@ func (d *Daemon) dialFrontend(ctx context.Context, reservation string) (net.Conn
 	}
 	conn, err := (&net.Dialer{Timeout: frontendDialTimeMax}).DialContext(ctx, "tcp", net.JoinHostPort(address, "22"))
 	if err != nil {
-		return nil, frontendProblem(d.cfg.Name, address, err)
+		return nil, frontendProblem(d.cfg.Name, address, d.agent.FrontendTrouble(reservation), err)
 	}
 	return conn, nil
 }
 
-// frontendProblem says to people why a host does not reach a frontend. A route that a firewall blocks looks
-// the same as a frontend that is down.
-func frontendProblem(host, address string, err error) *api.Problem {
+// frontendProblem says to people why a host does not reach a frontend. trouble is what the host knows to be wrong
+// with it. Without any, a route that a firewall blocks looks the same as a frontend that hangs.
+func frontendProblem(host, address, trouble string, err error) *api.Problem {
 	remedy := "an operator has to give host " + host + " a route to port 22 of the public network: see \"Public network\" in docs/howto/install.md"
 	p := &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict}
 	switch {
@@ -82,6 +82,8 @@ func frontendProblem(host, address string, err error) *api.Problem {
 		p.Detail, p.Next = "host "+host+" has no route to the frontend's address "+address, remedy
 	case errors.Is(err, syscall.ECONNREFUSED):
 		p.Detail, p.Next = "the frontend takes no ssh connections now", "it may be starting; try again in a moment"
+	case trouble != "":
+		p.Detail, p.Next = "the frontend does not answer: "+trouble, "vcnctl show and vcnctl events say more; try again when it is ready"
 	default:
 		p.Detail, p.Next = "the frontend does not answer at "+address, "it may be starting; try again in a moment. If ssh reaches it from elsewhere, "+remedy
 	}

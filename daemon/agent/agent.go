@@ -226,7 +226,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Files == nil {
-		cfg.Files = hostFiles{}
+		cfg.Files = hostFiles{cfg.DataDir}
 	}
 	a := &Agent{
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),

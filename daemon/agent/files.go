@@ -31,14 +31,18 @@ type Files interface {
 }
 
 // hostFiles are Files on the host's disk.
-type hostFiles struct{}
+type hostFiles struct{ dataDir string }
 
 func (hostFiles) Read(path string) ([]byte, error) { return os.ReadFile(path) }
 
-// Write lets a host whose disks have filled the file system learn which of them are to move or to go.
-func (hostFiles) Write(path string, data []byte) error {
-	if name := filepath.Base(path); name == AssignmentFile || name == AssignmentFile+stampSuffix {
+// Write lets a host whose disks have filled the file system learn which of them are to move or to go, and move those
+// of its own nodes.
+func (f hostFiles) Write(path string, data []byte) error {
+	switch filepath.Base(path) {
+	case AssignmentFile, AssignmentFile + stampSuffix:
 		return durable.WriteWithBallast(path, data, 0o600)
+	case mirrorFile, volumeFile:
+		return durable.WriteWithBallastOf(filepath.Join(f.dataDir, AssignmentFile), path, data, 0o600)
 	}
 	return durable.WriteFile(path, data, 0o600)
 }

@@ -30,5 +30,8 @@ func TestFileWithBallastChangesOnAFullFileSystem(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, strconv.Itoa(i)), make([]byte, 1<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
 			t.Fatalf("fill the file system: %v", err)
 		}
+		if err := durable.WriteWithBallastOf(path, filepath.Join(dir, "new-"+strconv.Itoa(i)), []byte("small"), 0o600); err != nil {
+			t.Fatalf("new file %d: %v", i, err)
+		}
 	}
 }

@@ -43,7 +43,8 @@ type bed struct {
 	bin, dir string
 }
 
-func up(t *testing.T) *bed {
+// up starts four hosts with these classes, each on a file system of that size.
+func up(t *testing.T, size string, classes ...api.Class) *bed {
 	bin, err := filepath.Abs(cmp.Or(os.Getenv("VCN_BIN"), "../../build"))
 	b := &bed{t: t, bin: bin}
 	b.must(err)
@@ -51,7 +52,7 @@ func up(t *testing.T) *bed {
 	b.must(err)
 	t.Cleanup(func() { os.RemoveAll(b.dir) })
 	b.must(os.Chmod(b.dir, 0o711))
-	host := testbed.HostConfig{Classes: []api.Class{api.ClassCompute}, CPUs: 2, Memory: 4 << 30}
+	host := testbed.HostConfig{Classes: classes, CPUs: 2, Memory: 4 << 30}
 	b.Testbed, err = testbed.New(testbed.Config{
 		Name: bedName, Subnet: bedSubnet, Dir: filepath.Join(b.dir, "bed"), Bin: bin, Hosts: slices.Repeat([]testbed.HostConfig{host}, 4),
 		Configure: func(c *config.Config) { c.DataDir, c.Storage.Reserve = filepath.Join(b.dir, c.Name), 1 }, // the default would leave no room
@@ -59,7 +60,7 @@ func up(t *testing.T) *bed {
 	b.must(err)
 	for _, h := range b.Hosts {
 		b.must(os.Mkdir(b.data(h), 0o711))
-		b.must(syscall.Mount("tmpfs", b.data(h), "tmpfs", 0, "size=16m,mode=711"))
+		b.must(syscall.Mount("tmpfs", b.data(h), "tmpfs", 0, "mode=711,size="+size))
 		t.Cleanup(func() { b.must(syscall.Unmount(b.data(h), syscall.MNT_DETACH)) })
 	}
 	_, err = b.Up(t.Context())
@@ -166,7 +167,7 @@ func (b *bed) rewrite(h *testbed.Host, path string, oldNew ...string) {
 }
 
 func TestBadDaysAreTold(t *testing.T) {
-	b := up(t)
+	b := up(t, "16m", api.ClassCompute)
 	b.wrongMTU()
 	b.fullDisk()
 	b.copied()

@@ -114,7 +114,10 @@ func (t *tellTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	}
 	if t.page == nil {
 		events := v.Events(t.seen, tellPage, "")
-		t.page = &tellings{last: events[len(events)-1].Index, all: t.c.messagesOf(v, events), until: time.Now().Add(tellWait)}
+		if awaitsReseating(v, events, t.c.now()) {
+			return Next{Rest: tellPace}, nil
+		}
+		t.page = &tellings{last: events[len(events)-1].Index, all: spareMails(v, t.c.messagesOf(v, events)), until: time.Now().Add(tellWait)}
 	}
 	p, again := t.page, Next{Rest: tellPace}
 	pending := func(m Telling) bool { return t.c.cfg.Notifier.Pending(m.ID) }

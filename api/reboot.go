@@ -42,7 +42,13 @@ type RebootRequest struct {
 	All      bool        `json:"all,omitempty" doc:"all living hosts, in place of hosts"`
 	Deadline string      `json:"deadline,omitempty" doc:"when all hosts must be done, as a time with a zone. Nodes that cannot migrate restart if their host has no gap between two slots before then"`
 	Disks    RebootDisks `json:"disks,omitempty" doc:"move (the default): disks in use move to other stores first; pause: their nodes stand still until the host is back"`
+	Start    string      `json:"start,omitempty" doc:"when the first host may begin: now, or a time with a zone. Without it, hosts on which no node restarts begin at once, and the others a day after their owners were told"`
+	Hours    DailyHours  `json:"hours,omitempty" doc:"the hours of each day in which hosts reboot, such as 22:00-06:00"`
+	Zone     string      `json:"zone,omitempty" doc:"the zone of hours, such as Europe/Berlin; UTC by default"`
 }
+
+// RebootStartNow is the Start of a plan that gives owners no notice.
+const RebootStartNow = "now"
 
 // Validate checks the request, but not whether its hosts exist and its deadline can be met.
 func (r RebootRequest) Validate() []FieldError {
@@ -58,7 +64,27 @@ func (r RebootRequest) Validate() []FieldError {
 	if r.Deadline != "" && r.DeadlineTime().IsZero() {
 		c.bad("deadline", r.Deadline, wantTime)
 	}
+	if _, err := ParseTime(r.Start); err != nil && r.Start != "" && r.Start != RebootStartNow {
+		c.bad("start", r.Start, "now, or "+wantTime)
+	}
+	if !r.Hours.Valid() {
+		c.bad("hours", string(r.Hours), wantDailyHours)
+	}
+	if _, err := LoadZone(r.Zone); err != nil && r.Zone != "" {
+		c.bad("zone", r.Zone, "a time zone, such as Europe/Berlin")
+	}
 	return c.errs
+}
+
+// StartTime returns the start of a valid request; zero if it has none.
+func (r RebootRequest) StartTime(now time.Time) time.Time {
+	if r.Start == "" {
+		return time.Time{}
+	}
+	if start, err := ParseTime(r.Start); err == nil && start.After(now) {
+		return start
+	}
+	return now
 }
 
 // DeadlineTime returns the deadline of a valid request; zero if it has none.
@@ -75,6 +101,9 @@ type RebootPlan struct {
 	Hosts    []HostReboot `json:"hosts" doc:"ordered by their start"`
 	Deadline time.Time    `json:"deadline,omitzero"`
 	Disks    RebootDisks  `json:"disks,omitempty"`
+	Start    time.Time    `json:"start,omitzero" doc:"no host begins earlier"`
+	Hours    DailyHours   `json:"hours,omitempty" doc:"the hours of each day in which hosts reboot"`
+	Zone     string       `json:"zone,omitempty" doc:"of hours"`
 	By       string       `json:"by,omitempty" doc:"who planned it"`
 	Warnings []string     `json:"warnings,omitempty"`
 }

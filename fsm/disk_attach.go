@@ -151,8 +151,8 @@ func (t *tx) dataDead(r *model.Reservation) (bad []string) {
 		}
 		if t.has(lossReports) && t.locationGone(v.Location()) {
 			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
-		} else if h, out := t.Outage(v.Location()); out {
-			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)
+		} else if h, out := t.Outage(v.Location()); out && t.misses(r, h) {
+			bad = append(bad, "data volume "+v.Name+": "+t.statusText(h))
 		}
 	}
 	return bad

@@ -29,6 +29,8 @@ type HostDrain struct {
 	Maintenance string `json:",omitempty"`
 	// Rate bounds the bytes a second of each disk that the leader moves away; 0 does not.
 	Rate int64 `json:",omitzero"`
+	// Staying are nodes that are left alone, because the leader sees no room for them.
+	Staying []model.NodeName `json:",omitempty"`
 }
 
 var _ = register[HostDrain](TypeHostDrain)
@@ -74,6 +76,7 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
 		}
 		cordon.Reason, cordon.By, cordon.Drains, cordon.Rate = c.Reason, clip(c.By), true, c.Rate
 		setCordon(h, cordon)
+		h.SetStaying(c.Staying)
 	} else {
 		t.beginSingleDrain(h, c)
 	}

@@ -54,6 +54,7 @@ func (c MaintenanceSet) apply(t *tx) error {
 	h.Maintenance = append(slices.Clone(old.Maintenance), m)
 	t.put(tabHosts, &h)
 	t.book(m.Booking(h.ID))
+	t.touchSchedulersOn(h.ID)
 	t.event("", h.ID, "host.maintenance", "host %s: %s: %s", h.Name, by("maintenance "+m.Span()+" planned", m.By), m.Reason)
 	reason := m.Reason
 	if t.has(plainReasons) { // earlier entries have used it as a format
@@ -80,6 +81,7 @@ func (c MaintenanceEnd) apply(t *tx) error {
 	h.Maintenance = slices.Delete(slices.Clone(old.Maintenance), i, i+1)
 	t.put(tabHosts, &h)
 	t.unbookAll(m.Owner())
+	t.touchSchedulersOn(h.ID)
 	t.event("", h.ID, "host.maintenance.cancelled", "host %s: %s", h.Name, by("maintenance "+m.Span()+" cancelled", c.By))
 	t.tellMaintenance(&h, &m, "%s runs on host %s, and its maintenance "+m.Span()+" is cancelled")
 	t.hostMoved(h.ID)
@@ -111,6 +113,7 @@ func (t *tx) pastMaintenance(h *model.Host) {
 		over := !m.End.After(t.now) && !m.Reboot
 		if over {
 			t.unbookAll(m.Owner())
+			t.touchSchedulersOn(h.ID)
 		}
 		return over
 	})

@@ -16,12 +16,14 @@ type RebootsPlan struct {
 	Deadline time.Time
 	Disks    api.RebootDisks
 	By       string
+	model.RebootTimes
 }
 
 // PlannedReboot is one host of a RebootsPlan.
 type PlannedReboot struct {
-	Host, ID string
-	Turn     model.RebootTurn
+	Host, ID  string
+	Turn      model.RebootTurn
+	Announced []model.NodeName `json:",omitempty"` // the nodes that restart then
 }
 
 // RebootStep takes the reboot of a host to another state, or lets it wait for another turn.
@@ -31,6 +33,8 @@ type RebootStep struct {
 	To      api.RebootState
 	Turn    model.RebootTurn // for waiting and draining
 	Message string           // for done and failed
+	// Announced is for waiting: the nodes that restart at Turn. Staying is HostDrain.Staying, for draining.
+	Announced, Staying []model.NodeName `json:",omitempty"`
 }
 
 // RebootStopNodes evicts the nodes that cannot leave a draining host. They shut down as for a restart elsewhere, and
@@ -82,7 +86,8 @@ func (c RebootsPlan) apply(t *tx) error {
 			return err
 		}
 		names = append(names, h.Name)
-		t.storeReboot(new(*h), model.Reboot{ID: planned.ID, By: clip(c.By), Deadline: c.Deadline.UTC(), Disks: c.Disks, Turn: planned.Turn, State: api.RebootWaiting})
+		t.storeReboot(new(*h), model.Reboot{ID: planned.ID, By: clip(c.By), Deadline: c.Deadline.UTC(), Disks: c.Disks, Turn: planned.Turn,
+			RebootTimes: c.RebootTimes, Announced: planned.Announced, State: api.RebootWaiting})
 	}
 	t.event("", "", "host.reboot.planned", "the reboot of %s is %s", clip(hostlist.Fold(names)), by("planned", c.By))
 	return nil
@@ -117,9 +122,9 @@ func (c RebootStep) apply(t *tx) error {
 	}
 	switch c.To {
 	case api.RebootWaiting:
-		return t.postponeReboot(h, c.Turn)
+		return t.postponeReboot(h, c.Turn, c.Announced)
 	case api.RebootDraining:
-		return t.drainForReboot(h, c.Turn)
+		return t.drainForReboot(h, c.Turn, c.Staying)
 	case api.RebootRebooting:
 		return t.orderReboot(h)
 	case api.RebootChecking:
@@ -133,18 +138,18 @@ func (c RebootStep) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) postponeReboot(h *model.Host, turn model.RebootTurn) error {
+func (t *tx) postponeReboot(h *model.Host, turn model.RebootTurn, announced []model.NodeName) error {
 	if err := t.checkRebootTurn(turn); err != nil {
 		return err
 	}
 	reboot := *h.Reboot
-	reboot.State, reboot.Turn = api.RebootWaiting, turn
+	reboot.State, reboot.Turn, reboot.Announced = api.RebootWaiting, turn, announced
 	t.event("", h.ID, "host.reboot.postponed", "the reboot of host %s is postponed until %s", h.Name, turn.Start.UTC().Format(time.RFC3339))
 	t.returnToService(h, reboot)
 	return nil
 }
 
-func (t *tx) drainForReboot(h *model.Host, turn model.RebootTurn) error {
+func (t *tx) drainForReboot(h *model.Host, turn model.RebootTurn, staying []model.NodeName) error {
 	if err := t.checkRebootTurn(turn); err != nil {
 		return err
 	}
@@ -153,9 +158,12 @@ func (t *tx) drainForReboot(h *model.Host, turn model.RebootTurn) error {
 			return fmt.Errorf("host %s is %s: %w", other.Name, other.Reboot.State, ErrChanged)
 		}
 	}
+	if len(h.Reboot.Announced) > 0 && turn.Restarts && t.now.Before(h.Reboot.Turn.Start) {
+		return fmt.Errorf("the restarts on host %s are announced for %s: %w", h.Name, h.Reboot.Turn.Start.Format(time.RFC3339), ErrChanged)
+	}
 	reboot := *h.Reboot
 	reboot.State, reboot.Turn = api.RebootDraining, turn
-	drain := HostDrain{Host: h.ID, Reason: model.RebootReason, By: reboot.By, Maintenance: reboot.ID}
+	drain := HostDrain{Host: h.ID, Reason: model.RebootReason, By: reboot.By, Maintenance: reboot.ID, Staying: staying}
 	shareSingleCordon(h, &reboot, &drain)
 	t.storeReboot(h, reboot)
 	if err := drain.apply(t); err != nil {
@@ -232,7 +240,7 @@ func (c RebootStopNodes) apply(t *tx) error {
 func (t *tx) stopForReboot(r *model.Reservation, h *model.Host) {
 	var names []string
 	for i := range r.Nodes {
-		if n := &r.Nodes[i]; n.Host == h.ID && MayStopForReboot(n) {
+		if n := &r.Nodes[i]; n.Host == h.ID && MayStopForReboot(n) && h.Reboot.MayStop(r.NameOf(n)) {
 			n.BeginColdEviction(t.index)
 			names = append(names, n.Name)
 		}

@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/fsm/model"
+import (
+	"vcn/api"
+	"vcn/fsm/model"
+)
 
 // HostShutdownNote records that a host has begun to reboot or to power off. It changes nothing but the events:
 // the host gets one, and so does each running cluster with a node or a disk there.
@@ -17,6 +20,9 @@ func (c HostShutdownNote) apply(t *tx) error {
 	}
 	t.event("", h.ID, "host.shutting_down", "host %s shuts down", h.Name)
 	if t.inShutdown() { // owners know that, and no node will move
+		return nil
+	}
+	if h.RebootState() == api.RebootRebooting && h.Reboot.Announces { // owners were told, too
 		return nil
 	}
 	for _, r := range t.clustersUsing(h.ID) {

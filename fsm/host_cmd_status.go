@@ -47,7 +47,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	many := len(t.LostTogether()) > 0 || t.inShutdown() // then it is no news
 	h.SetStatus(c.Status, t.now)
 	t.put(tabHosts, &h)
-	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
+	t.event("", h.ID, "host."+h.Status, "%s", t.statusText(&h))
 	t.keepImports()
 	t.hostMoved(h.ID)
 	if lost := t.LostTogether(); len(lost) > 0 && !many && t.has(manyLostEvent) {

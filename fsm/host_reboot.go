@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -102,10 +103,23 @@ func (r reader) WhyNotEmpty(h *model.Host) string {
 	return ""
 }
 
+// JobsBeforeReboot returns the latest time limit of the jobs for which a host's announced restarts wait, and the cluster
+// that has that job. The time is zero if there is none.
+func (r reader) JobsBeforeReboot(h *model.Host) (until time.Time, cluster string) {
+	for res, n := range r.NodesUsing(h.ID) {
+		waits := n.Host == h.ID && slices.Contains(h.Reboot.PendingRestarts(), res.NameOf(n))
+		if end := r.JobsUntil(res, n); waits && end.After(until) {
+			until, cluster = end, res.Project+"/"+res.Name
+		}
+	}
+	return until, cluster
+}
+
 // storeReboot saves a host with a changed reboot, and makes its maintenance agree.
 func (t *tx) storeReboot(h *model.Host, reboot model.Reboot) {
 	reboot.Since, reboot.Index, reboot.Message = t.now, t.index, clip(reboot.Message)
 	reboot.Turn.Start, reboot.Turn.End = reboot.Turn.Start.UTC(), reboot.Turn.End.UTC()
+	was := h.Reboot
 	h.Reboot = &reboot
 	m := model.Maintenance{ID: reboot.ID, Start: reboot.Turn.Start, End: reboot.Turn.End, Reason: model.RebootReason, By: reboot.By, Reboot: true}
 	t.unbookAll(m.Owner())
@@ -125,6 +139,7 @@ func (t *tx) storeReboot(h *model.Host, reboot model.Reboot) {
 	h.Maintenance = maintenances
 	t.put(tabHosts, new(*h))
 	t.touch(h.ID)
+	t.tellRestarts(h, was, &reboot)
 	t.hostMoved(h.ID)
 }
 

@@ -76,8 +76,12 @@ func samples() []Command {
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
 	turn := model.RebootTurn{Start: at, End: at.Add(time.Hour), Reserved: true, Restarts: true}
 	host.Restarted = at
+	nodes := []model.NodeName{{Reservation: "r1", Node: "frontend"}}
+	rebootTimes := model.RebootTimes{NotBefore: at, Hours: "22-6", Zone: "UTC", Announces: true, Notice: time.Hour}
+	host.Staying = nodes
 	host.Boot = model.Boot{ID: "b2", Kernel: "6.1", PendingKernel: "6.2", CanReboot: true}
 	host.Reboot = &model.Reboot{ID: "m", By: "op", Deadline: at, Disks: api.RebootDisksPause, Turn: turn, State: api.RebootFailed, Message: "why",
+		RebootTimes: rebootTimes, Announced: nodes,
 		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	init := sampleInit()
@@ -156,11 +160,11 @@ func samples() []Command {
 		PersonAdmit{Person: "p", By: "op"},
 		HostPeerSet{Host: "a", Allow: true, Reason: "why", By: "op"},
 		HostCordon{Maintenance: "m", Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
-		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
+		HostDrain{Staying: nodes, Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
 		MaintenanceSet{Host: "a", Maintenance: upkeep},
 		MaintenanceEnd{Host: "a", ID: "m", By: "op"},
-		RebootsPlan{Hosts: []PlannedReboot{{Host: "a", ID: "m", Turn: turn}}, Deadline: at, Disks: api.RebootDisksPause, By: "op"},
-		RebootStep{Host: "a", Index: 1, To: api.RebootFailed, Turn: turn, Message: "why"},
+		RebootsPlan{Hosts: []PlannedReboot{{Host: "a", ID: "m", Turn: turn, Announced: nodes}}, Deadline: at, Disks: api.RebootDisksPause, By: "op", RebootTimes: rebootTimes},
+		RebootStep{Host: "a", Index: 1, To: api.RebootFailed, Turn: turn, Message: "why", Announced: nodes, Staying: nodes},
 		RebootStopNodes{Host: "a", Index: 1},
 		RebootsCancel{By: "op"},
 		ShutdownSet{Maintenance: upkeep, Within: time.Minute},

@@ -145,11 +145,13 @@ const (
 
 	CordonOwners       // the operator, each maintenance and each reboot have their own cordon of a host
 	fenceBeforeRemoval // a node on a lost host is fenced when it leaves, or its cluster is parked
+	evictionCaveats    // owners are told that a node which is to migrate may restart
 	FileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
 	PersonalHomes      // a home records its person, and those of earlier releases get theirs
 	plainReasons       // the reason of a maintenance reaches owners as it was typed
+	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead
 	projectUIDs        // an account has one uid in its project
 	runsByID           // events name a run by its id, also those that warn of its volume's expiry
 	schedulerWork      // a frontend's host is told of downtimes, and drains no worker that is to migrate

@@ -28,14 +28,16 @@ func (t *tx) evictLate(r *model.Reservation, n *model.Node) {
 
 // markEvicted marks the nodes that can leave a host, or only one, and tells owner and users. It returns false if none can.
 func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, reason string) bool {
-	var live, restart, renew []string
+	var liveOrStay, live, restart, renew []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if only != nil && n != only || n.Host != h.ID || n.Evict || t.EvictRefused(r, n) != "" {
+		if only != nil && n != only || n.Host != h.ID || n.Evict || t.EvictRefused(r, n) != "" || h.LeavesAlone(r.NameOf(n)) {
 			continue
 		}
 		n.BeginEviction(t.index)
 		switch {
+		case !h.MayRestart(r.NameOf(n)):
+			liveOrStay = append(liveOrStay, n.Name)
 		case t.MovesLive(n):
 			live = append(live, n.Name)
 		case n.LocalDisk:
@@ -45,8 +47,11 @@ func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, 
 		}
 	}
 	var texts []string
+	if len(liveOrStay) > 0 {
+		texts = append(texts, "these nodes move to other hosts while they run, if they can, and none restarts without further notice: "+t.nodeList(liveOrStay))
+	}
 	if len(live) > 0 {
-		texts = append(texts, "these nodes move to other hosts while they run, nothing in them ends: "+t.nodeList(live))
+		texts = append(texts, t.migrationText()+t.nodeList(live))
 	}
 	if len(restart) > 0 {
 		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+t.nodeList(restart))
@@ -62,6 +67,13 @@ func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, 
 	t.notice(r, text)
 	t.touchAll(r.ID)
 	return true
+}
+
+func (t *tx) migrationText() string {
+	if !t.has(evictionCaveats) {
+		return "these nodes move to other hosts while they run, nothing in them ends: "
+	}
+	return "these nodes move to other hosts while they run, if there is room. If that fails they restart, workers when no job runs on them: "
 }
 
 // EvictRefused says why a node cannot leave its host for another one. It is empty if it can.
@@ -110,7 +122,7 @@ func (e *edit) advanceEvictions() {
 	}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if !n.Evict || n.Power.Off || !n.Admits(model.OpEvict) || e.t.MovesLive(n) {
+		if !n.Evict || n.Power.Off || !n.Admits(model.OpEvict) || e.t.MovesLive(n) || !e.t.mayRestart(e.r, n) {
 			continue
 		}
 		why := ""
@@ -123,6 +135,12 @@ func (e *edit) advanceEvictions() {
 			e.shutDown(i, model.OffEvicted, fmt.Sprintf("%s: %s is stopped to start on another host: %s", e.r.Name, n.Name, why))
 		}
 	}
+}
+
+// mayRestart reports whether the drain of a node's host may power it off.
+func (r reader) mayRestart(res *model.Reservation, n *model.Node) bool {
+	h, err := r.host(n.Host)
+	return err != nil || h.MayRestart(res.NameOf(n))
 }
 
 // holdsUpFrontend reports whether a worker has yet to leave its host, or to stop for that host's reboot.

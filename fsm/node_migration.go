@@ -23,12 +23,10 @@ import (
 
 // MovesLive reports whether a node migrates if its host is drained now.
 func (r reader) MovesLive(n *model.Node) bool {
-	usesHardware := n.Devices != "" || n.Dedicated
-	usesFiles := n.LocalDisk || n.Shares != ""
 	switch {
 	case n.Migration != nil:
 		return true
-	case n.Cold || usesHardware || usesFiles:
+	case n.Cold || n.IsTiedToHost():
 		return false
 	}
 	return n.State == model.NodeReady && r.hasFittingHost(n)
@@ -116,6 +114,8 @@ func (e *edit) advanceMigrations() {
 			e.switchOver(n)
 		case o.State == model.ObjFailed && !n.Evict: // it was to give room back
 			e.abortMigration(n, true, o.Message+"; it stays")
+		case o.State == model.ObjFailed && !t.mayRestart(r, n):
+			e.abortMigration(n, true, o.Message)
 		case o.State == model.ObjFailed:
 			e.abortMigration(n, true, o.Message+"; it restarts on another host instead")
 		}
@@ -192,6 +192,10 @@ func (t *tx) forgoMigration(r *model.Reservation, n *model.Node, why string) err
 	}
 	n.EndMigration(true)
 	n.DrainFrom(t.index)
+	if !t.mayRestart(r, n) {
+		t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate, because %s", r.Name, n.Name, clip(why))
+		return nil
+	}
 	text := fmt.Sprintf("%s: %s restarts on another host, because %s", r.Name, n.Name, clip(why))
 	t.event(r.ID, n.Host, "reservation.maintenance", "%s", text)
 	t.notice(r, text)

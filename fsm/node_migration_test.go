@@ -43,7 +43,7 @@ func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
 	if a := access(); len(a) != 2 || a[0].Next || !a[1].Next || w.workerOn("a").Run || w.workerOn("a").Secret != a[1].Secret {
 		t.Fatalf("its disk admits %+v, and its new host is told %+v", a, w.workerOn("a"))
 	}
-	if r := w.get(id); !strings.Contains(r.Notices[0].Text, "nothing in them ends") || len(w.f.View().AssignmentFor("a").Clusters[id].Drain) > 0 {
+	if r := w.get(id); !strings.Contains(r.Notices[0].Text, "move to other hosts while they run") || len(w.f.View().AssignmentFor("a").Clusters[id].Drain) > 0 {
 		t.Errorf("it is drained, or its users are told %+v", r.Notices)
 	}
 	w.work(1, "b", "c")

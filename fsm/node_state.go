@@ -98,7 +98,7 @@ func (t *tx) lost(n *model.Node) string {
 		return err.Error()
 	}
 	if h.Status != model.HostAlive {
-		return strings.TrimSuffix("host "+h.Name+" is "+h.Status+"; "+n.Stays, "; ")
+		return strings.TrimSuffix(t.statusText(h)+"; "+n.Stays, "; ")
 	}
 	if n.State != model.NodeLost {
 		return ""

@@ -95,7 +95,7 @@ func (t *tx) storageDead(n *model.Node) string {
 		return "the disk of " + n.Name + " was on host " + t.locationName(v.Location()) + ", which is gone for good"
 	}
 	if h, out := t.Outage(v.Location()); out {
-		return "disk of " + n.Name + ": host " + h.Name + " is " + h.Status
+		return "disk of " + n.Name + ": " + t.statusText(h)
 	}
 	return ""
 }
@@ -118,7 +118,7 @@ func (e *edit) settleBooked() {
 			bad = append(bad, err.Error())
 		case h.BackInTimeFor(e.r) && h.Short == "":
 		case h.Status != model.HostAlive:
-			bad = append(bad, "host "+h.Name+" is "+h.Status)
+			bad = append(bad, e.t.statusText(h))
 		case h.IsCordoned():
 			bad = append(bad, "host "+h.Name+" is cordoned: "+h.WhyCordoned())
 		case h.Meeting(e.r) != nil:
@@ -137,7 +137,11 @@ func (e *edit) settleParked() {
 	}
 	var bad []string
 	for i := range e.r.Nodes {
-		if why := e.t.storageDead(&e.r.Nodes[i]); why != "" {
+		n := &e.r.Nodes[i]
+		if h, out := e.t.Outage(n.Location()); out && !e.t.misses(e.r, h) {
+			continue
+		}
+		if why := e.t.storageDead(n); why != "" {
 			bad = append(bad, why)
 		}
 	}

@@ -13,12 +13,19 @@ func (v *View) Downtimes(res *model.Reservation) (out []model.Downtime) {
 			out = append(out, model.Downtime{Start: s.Start, End: s.End, Reason: "the site is shut down: " + s.Reason})
 		}
 	}
-	return out
+	return append(out, v.hostDowntimes(res)...)
 }
 
 // touchScheduler says that a cluster's downtimes, or the workers that its scheduler is to drain, may have changed.
 func (t *tx) touchScheduler(res *model.Reservation) {
 	if res.Running() && t.has(schedulerWork) {
 		t.touch(res.Nodes[0].Host)
+	}
+}
+
+// touchSchedulersOn calls touchScheduler for the clusters that use a host.
+func (t *tx) touchSchedulersOn(host string) {
+	for _, res := range t.clustersUsing(host) {
+		t.touchScheduler(res)
 	}
 }

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,8 +21,8 @@ const siteDownMax = 30 * time.Minute
 
 // rebootFlags are those of vcnctl host reboot.
 type rebootFlags struct {
-	by, disks                 string
-	all, dryRun, wait, cancel bool
+	by, start, hours, zone, disks string
+	all, dryRun, wait, cancel     bool
 }
 
 func rebootCommand(a *app.App) *cobra.Command {
@@ -34,6 +35,9 @@ plan out by themselves, so this command need not keep running.
 
 A host whose nodes cannot migrate reboots between two slots. If it has no such gap before
 --by, these nodes restart: a worker when no job runs on it, a frontend after those workers.
+Their owners are told a day before, or half way to the deadline, and Slurm keeps the time
+free. --start chooses that time instead, and --hours keeps all reboots to a part of the day.
+Without --by no node restarts: a migration that fails stops the plan.
 
 Disks that are in use move to other stores first. With --disks pause they stay, and their
 nodes stand still until the host is back.
@@ -42,6 +46,7 @@ Without hosts the command shows the progress of the latest plan. --wait ends wit
 if that fails or is cancelled.`,
 		Example: app.Examples("When would each host be done, and who would notice?", "vcnctl host reboot --all --dry-run",
 			"All hosts, before the 1st of December", "vcnctl host reboot --all --by 2030-12-01",
+			"At night, from the 28th on", "vcnctl host reboot --all --by 2030-12-01 --start 2030-11-28 --hours 22:00-06:00",
 			"A storage host, without copying its disks", "vcnctl host reboot s1 --disks pause --wait",
 			"How far is it?", "vcnctl host reboot", "Stop after the host that is rebooting", "vcnctl host reboot --cancel"),
 		Args: cobra.ArbitraryArgs, ValidArgsFunction: completeHost(a),
@@ -50,6 +55,9 @@ if that fails or is cancelled.`,
 	fl := c.Flags()
 	fl.BoolVar(&f.all, "all", false, "reboot all living hosts")
 	fl.StringVar(&f.by, "by", "", "when all hosts must be done, such as 2030-12-01T18:00 in your zone; a date means its beginning")
+	fl.StringVar(&f.start, "start", "", "when the first host may begin: now, or a time as for --by (default: at once, but restarts after a notice)")
+	fl.StringVar(&f.hours, "hours", "", "the hours of each day in which hosts reboot, such as 22:00-06:00")
+	fl.StringVar(&f.zone, "zone", "", "the zone of these times, such as Europe/Berlin (default: yours)")
 	fl.StringVar(&f.disks, "disks", "", "move or pause: disks in use move to other stores, or their nodes stand still (default move)")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "show what would happen, and change nothing")
 	fl.BoolVar(&f.wait, "wait", false, "wait until all hosts are done, with progress")
@@ -60,7 +68,7 @@ if that fails or is cancelled.`,
 
 func runReboot(ctx context.Context, a *app.App, hosts []string, f rebootFlags) error {
 	plans := f.all || len(hosts) > 0
-	needsHosts := f.by != "" || f.disks != "" || f.dryRun
+	needsHosts := cmp.Or(f.by, f.start, f.hours, f.disks) != "" || f.dryRun
 	switch {
 	case f.all && len(hosts) > 0:
 		return app.Usage("--all and names of hosts exclude each other", "Give one of them")
@@ -86,7 +94,7 @@ func runReboot(ctx context.Context, a *app.App, hosts []string, f rebootFlags) e
 		return err
 	}
 	for _, warning := range plan.Warnings {
-		a.Note("%s", app.Printable(warning))
+		a.Note("%s", a.InReaderZone(app.Printable(warning)))
 	}
 	if f.wait {
 		if plan, err = awaitReboots(ctx, a); err != nil {
@@ -100,15 +108,34 @@ func runReboot(ctx context.Context, a *app.App, hosts []string, f rebootFlags) e
 }
 
 func (f rebootFlags) request(a *app.App, hosts []string) (req api.RebootRequest, err error) {
-	req = api.RebootRequest{Hosts: hosts, All: f.all, Disks: api.RebootDisks(f.disks)}
-	if f.by != "" {
-		deadline, err := app.Moment("--by", f.by, a.Zone)
-		if err != nil {
+	req = api.RebootRequest{Hosts: hosts, All: f.all, Disks: api.RebootDisks(f.disks), Start: f.start, Hours: api.DailyHours(f.hours)}
+	zone, err := a.NamedZone(f.zone)
+	if err != nil {
+		return req, err
+	}
+	if req.Deadline, err = momentText("--by", f.by, zone); err != nil {
+		return req, err
+	}
+	if f.start != api.RebootStartNow {
+		if req.Start, err = momentText("--start", f.start, zone); err != nil {
 			return req, err
 		}
-		req.Deadline = deadline.Format(time.RFC3339)
+	}
+	if f.hours != "" {
+		if req.Zone = cmp.Or(f.zone, a.ZoneName()); req.Zone == "" {
+			return req, app.Usage("--hours needs a time zone, and yours has no name", "Add --zone, such as --zone Europe/Berlin")
+		}
 	}
 	return req, app.FlagErrors(req.Validate())
+}
+
+// momentText returns the time of a flag with its offset, or "".
+func momentText(flag, text string, zone *time.Location) (string, error) {
+	at, err := app.Moment(flag, text, zone)
+	if err != nil || at.IsZero() {
+		return "", err
+	}
+	return at.Format(time.RFC3339), nil
 }
 
 // awaitReboots waits until the plan is over, and says what changes.
@@ -129,7 +156,7 @@ func awaitReboots(ctx context.Context, a *app.App) (api.RebootPlan, error) {
 			return plan, err
 		default:
 			answered = time.Now()
-			note("%s", rebootProgress(plan))
+			note("%s", a.InReaderZone(rebootProgress(plan)))
 		}
 	}
 	a.Note("the reboots go on; vcnctl host reboot --cancel ends them")
@@ -140,6 +167,9 @@ func awaitReboots(ctx context.Context, a *app.App) (api.RebootPlan, error) {
 func rebootProgress(plan api.RebootPlan) string {
 	i := slices.IndexFunc(plan.Hosts, func(h api.HostReboot) bool { return h.State.Pending() })
 	h := plan.Hosts[i]
+	if h.State == api.RebootWaiting && h.Message == "" && time.Until(h.Start) > time.Minute {
+		h.Message = "its turn is at " + h.Start.UTC().Format(time.RFC3339)
+	}
 	return strings.TrimSuffix(fmt.Sprintf("%s (%d of %d) is %s: %s", h.Host, i+1, len(plan.Hosts), h.State, h.Message), ": ")
 }
 
@@ -170,7 +200,7 @@ func printReboots(a *app.App, plan api.RebootPlan, dryRun bool) {
 		} else if h.End.After(last) {
 			last = h.End
 		}
-		rows = append(rows, []string{h.Host, string(h.State), start, end, wording.RebootNotes(h)})
+		rows = append(rows, []string{h.Host, string(h.State), start, end, a.InReaderZone(wording.RebootNotes(h))})
 	}
 	fmt.Fprint(a.Stdout, app.RenderTable([]string{"HOST", "STATE", "START", "DONE", "NOTES"}, rows))
 	switch {

@@ -123,7 +123,7 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 				t.turns = append(t.turns, drainTime(v, &h, &m, now), m.End)
 			}
 		}
-		for _, cmd := range keepMaintenance(v, &h, now) {
+		for _, cmd := range t.c.keepMaintenance(v, &h, now) {
 			if _, failed := t.c.apply(ctx, cmd); failed != nil {
 				if !plan.Stale(failed) { // else an operator has changed the host, which wakes the task
 					err = errors.Join(err, fmt.Errorf("host %s: %w", h.Name, failed))
@@ -141,17 +141,18 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 
 // keepMaintenance returns the commands that give a host one cordon for each maintenance that is due, and no other. New
 // cordons come first, so that a host stays drained between two maintenances.
-func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) (cmds []fsm.Command) {
+func (c *Control) keepMaintenance(v *fsm.View, h *model.Host, now time.Time) (cmds []fsm.Command) {
 	due := maintenancesNow(v, h, now)
 	hasRoomForCordon := v.Uses(fsm.CordonOwners) || !h.IsCordoned()
 	for _, m := range due {
 		if _, begun := h.CordonOf(m.ID); !begun && hasRoomForCordon && h.Status == model.HostAlive {
-			cmds = append(cmds, fsm.HostDrain{Host: h.ID, Reason: m.CordonReason(), By: m.By, Maintenance: m.ID})
+			cmds = append(cmds, fsm.HostDrain{Host: h.ID, Reason: m.CordonReason(), By: m.By, Maintenance: m.ID, Staying: c.planner.StayingOn(*h, now)})
 		}
 	}
-	for _, c := range h.AllCordons() {
-		if c.Owner == api.CordonByMaintenance && !slices.ContainsFunc(due, func(m model.Maintenance) bool { return m.ID == c.ID }) {
-			cmds = append(cmds, fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: c.Reason, Maintenance: c.ID})
+	for _, cordon := range h.AllCordons() {
+		isDue := slices.ContainsFunc(due, func(m model.Maintenance) bool { return m.ID == cordon.ID })
+		if cordon.Owner == api.CordonByMaintenance && !isDue {
+			cmds = append(cmds, fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: cordon.Reason, Maintenance: cordon.ID})
 		}
 	}
 	return cmds

@@ -28,12 +28,11 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		return api.RebootPlan{}, err
 	}
 	cmd := fsm.RebootsPlan{Deadline: req.DeadlineTime(), Disks: cmp.Or(req.Disks, api.RebootDisksMove), By: who.Name}
-	for i := range hosts {
-		hosts[i].Reboot = &model.Reboot{Deadline: cmd.Deadline, Disks: cmd.Disks, State: api.RebootWaiting}
-	}
-	c.sortForReboot(hosts, now)
-	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Warnings: append(warnings, c.majorityWarnings(hosts)...)}
-	for i, outlook := range c.scheduleReboots(hosts, now) {
+	cmd.RebootTimes = rebootTimes(v, req, now)
+	outlooks := c.scheduleWithNotice(hosts, &cmd, now)
+	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Start: cmd.NotBefore, Hours: cmd.Hours, Zone: cmd.Zone,
+		Warnings: slices.Concat(warnings, c.majorityWarnings(hosts), restartWarnings(hosts, outlooks, now))}
+	for i, outlook := range outlooks {
 		h := &hosts[i]
 		if err := c.checkRebootPossible(v, h, outlook); err != nil {
 			return api.RebootPlan{}, err
@@ -42,7 +41,11 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		if err != nil {
 			return api.RebootPlan{}, fmt.Errorf("make id: %w", err)
 		}
-		cmd.Hosts = append(cmd.Hosts, fsm.PlannedReboot{Host: h.ID, ID: id.String(), Turn: outlook.Turn})
+		planned := fsm.PlannedReboot{Host: h.ID, ID: id.String(), Turn: outlook.Turn}
+		if cmd.Announces {
+			planned.Announced = outlook.Announce
+		}
+		cmd.Hosts = append(cmd.Hosts, planned)
 		out.Hosts = append(out.Hosts, showOutlook(h, outlook))
 	}
 	sortByStart(out.Hosts)
@@ -68,6 +71,7 @@ func (c *Control) Reboots() api.RebootPlan {
 	for _, h := range v.RebootHosts() {
 		r := h.Reboot
 		out.Deadline, out.Disks, out.By = r.Deadline, r.Disks, r.By
+		out.Start, out.Hours, out.Zone = r.NotBefore, r.Hours, r.Zone
 		row := api.HostReboot{Host: h.Name, State: r.State, Start: r.Turn.Start, End: r.Turn.End, Message: r.Message}
 		switch {
 		case r.State == api.RebootWaiting:
@@ -75,7 +79,7 @@ func (c *Control) Reboots() api.RebootPlan {
 		case r.State == api.RebootCancelled:
 			cancelled = append(cancelled, row)
 		case r.State.UnderWay():
-			row.End, row.Message = model.Latest(row.End, now), c.rebootWaitsFor(v, &h)
+			row.End, row.Message = expectedEnd(v, &h, now), c.rebootWaitsFor(v, &h)
 			from, underWay = row.End, true
 			out.Hosts = append(out.Hosts, row)
 		default:
@@ -99,8 +103,14 @@ func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now tim
 	if deadline := req.DeadlineTime(); !deadline.IsZero() && !deadline.After(now) {
 		errs = append(errs, api.FieldError{Field: "deadline", Value: req.Deadline, Want: "a time in the future"})
 	}
+	if deadline := req.DeadlineTime(); deadline.After(now) && !req.StartTime(now).Before(deadline) {
+		errs = append(errs, api.FieldError{Field: "start", Value: req.Start, Want: "a time before the deadline"})
+	}
 	if len(errs) > 0 {
 		return api.Invalid("", errs)
+	}
+	if choosesTimes := req.StartTime(now).After(now) || req.Hours != ""; choosesTimes && !v.Uses(fsm.CordonOwners) {
+		return c.formatProblem(fmt.Errorf("a start or hours for reboots: %w", fsm.ErrFormat))
 	}
 	if !v.Uses(fsm.RollingReboots) {
 		return c.formatProblem(fmt.Errorf("reboots of hosts: %w", fsm.ErrFormat))
@@ -135,41 +145,6 @@ func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warn
 		}
 	}
 	return hosts, warnings, nil
-}
-
-// sortForReboot puts storage hosts first, because a node that migrates to the host of its disk cannot leave without that
-// disk. Hosts that wait for the end of jobs come last, so that they hold up no other.
-func (c *Control) sortForReboot(hosts []model.Host, now time.Time) {
-	const storage, other, waitsForJobs = 0, 1, 2
-	rank := map[string]int{}
-	for _, h := range hosts {
-		switch {
-		case c.planner.RebootOutlook(h, now, nil, now).Turn.Restarts:
-			rank[h.ID] = waitsForJobs
-		case slices.Contains(h.Classes, api.ClassStorage):
-			rank[h.ID] = storage
-		default:
-			rank[h.ID] = other
-		}
-	}
-	slices.SortFunc(hosts, func(a, b model.Host) int {
-		return cmp.Or(cmp.Compare(rank[a.ID], rank[b.ID]), cmp.Compare(a.Name, b.Name))
-	})
-}
-
-// scheduleReboots returns the outlook of each waiting host, if they take their turns in this order from a time on.
-func (c *Control) scheduleReboots(hosts []model.Host, from time.Time) (outlooks []plan.RebootOutlook) {
-	var reserved []model.RebootTurn
-	for _, h := range hosts {
-		outlook := c.planner.RebootOutlook(h, from, reserved, c.now())
-		if outlook.Turn.Reserved {
-			reserved = append(reserved, outlook.Turn)
-		} else {
-			from = outlook.Turn.End
-		}
-		outlooks = append(outlooks, outlook)
-	}
-	return outlooks
 }
 
 // checkRebootPossible refuses a plan that would fail at a host.
@@ -208,10 +183,13 @@ func (c *Control) majorityWarnings(hosts []model.Host) (warnings []string) {
 }
 
 func showOutlook(h *model.Host, o plan.RebootOutlook) api.HostReboot {
-	row := api.HostReboot{Host: h.Name, State: api.RebootWaiting, Start: o.Turn.Start, End: o.Turn.End, Message: o.Unsettled,
+	row := api.HostReboot{Host: h.Name, State: api.RebootWaiting, Start: o.Turn.Start, End: o.End(), Message: o.Unsettled,
 		Migrates: o.Migrates, Pauses: o.Pauses, Restarts: o.Restarts}
 	if o.Turn.Reserved {
 		row.Message = "between two slots: " + o.Waits
+	}
+	if !o.JobsUntil.IsZero() {
+		row.Message = "it waits for jobs, which may run until " + o.JobsUntil.UTC().Format(time.RFC3339)
 	}
 	return row
 }

@@ -82,11 +82,11 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 	t.unsafeSince = time.Time{}
 	for i := range waiting {
 		h := &waiting[i]
-		reserved := gapsOfOthers(waiting, h)
-		outlook := t.c.planner.RebootOutlook(*h, now, reserved, now)
+		fixed := fixedTurnsOfOthers(waiting, h)
+		outlook := t.c.planner.RebootOutlook(*h, now, fixed, now)
 		had, turn := h.Reboot.Turn, outlook.Turn
 		hasGap := had.Reserved && now.Before(had.Start.Add(model.Turnaround))
-		inOwnGap := had.Reserved && !now.Before(had.Start)
+		inOwnTurn := h.Reboot.HasFixedTurn() && !now.Before(had.Start)
 		switch {
 		case !h.Reboot.Deadline.IsZero() && now.After(h.Reboot.Deadline):
 			return rebootFailure(h, "its turn has not come before the deadline")
@@ -95,16 +95,20 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 		case turn.Reserved && missesDeadline(h, turn):
 			return rebootFailure(h, "it cannot be emptied before the deadline: "+outlook.Waits)
 		case turn.Reserved:
-			return rebootTurn(h, api.RebootWaiting, turn)
-		case outlook.Unsettled != "" || underOtherMaintenance(v, h, now):
+			return rebootLater(h, turn, nil)
+		case ownersNeedNews(h.Reboot, outlook, now):
+			return rebootLater(h, turn, outlook.Announce)
+		case turn.Start.After(now), outlook.Unsettled != "", underOtherMaintenance(v, h, now):
 			continue
-		case !inOwnGap && slices.ContainsFunc(reserved, turn.Overlaps):
+		case !inOwnTurn && slices.ContainsFunc(fixed, turn.Overlaps):
 			continue
 		}
 		why := t.c.whyUnsafe(v, h)
 		if why == "" {
 			t.unsafeSince = time.Time{}
-			return rebootTurn(h, api.RebootDraining, turn)
+			step := rebootStep(h, api.RebootDraining)
+			step.Turn, step.Staying = turn, t.c.planner.StayingForReboot(*h, now)
+			return step
 		}
 		if now.Sub(unsafeSince) > rebootUnsafeMax {
 			return rebootFailure(h, "it could not begin: "+why)
@@ -114,10 +118,22 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 	return nil
 }
 
-// gapsOfOthers returns the turns that the calendar keeps free for the other hosts.
-func gapsOfOthers(waiting []model.Host, h *model.Host) (turns []model.RebootTurn) {
+// ownersNeedNews reports whether other nodes restart than were announced, or at a later time.
+func ownersNeedNews(reboot *model.Reboot, outlook plan.RebootOutlook, now time.Time) bool {
+	if !reboot.Announces {
+		return false
+	}
+	if len(outlook.Announce) == 0 {
+		return len(reboot.Announced) > 0 // they have gone, and the turn is no longer fixed
+	}
+	more := slices.ContainsFunc(outlook.Announce, func(node model.NodeName) bool { return !reboot.MayStop(node) })
+	return more || outlook.Turn.Start.After(model.Latest(reboot.Turn.Start, now))
+}
+
+// fixedTurnsOfOthers returns the gaps that the calendar keeps free for the other hosts, and their announced turns.
+func fixedTurnsOfOthers(waiting []model.Host, h *model.Host) (turns []model.RebootTurn) {
 	for _, other := range waiting {
-		if other.ID != h.ID && other.Reboot.Turn.Reserved {
+		if other.ID != h.ID && other.Reboot.HasFixedTurn() {
 			turns = append(turns, other.Reboot.Turn)
 		}
 	}
@@ -148,9 +164,10 @@ func (t *rebootTask) stepAfterDrain(v *fsm.View, h *model.Host, waitsFor string)
 	if turn.Restarts { // jobs may take their time
 		limit = h.Reboot.Deadline
 	}
+	afterHours := h.Reboot.Hours.Next(now, 0, plan.Zone(h.Reboot.Zone)).After(now)
 	switch {
-	case underOtherMaintenance(v, h, now):
-		return rebootTurn(h, api.RebootWaiting, model.RebootTurn{Start: now, End: now.Add(length)})
+	case underOtherMaintenance(v, h, now), turn.Restarts && afterHours && waitsFor != "":
+		return rebootLater(h, model.RebootTurn{Start: now, End: now.Add(length), Restarts: turn.Restarts}, h.Reboot.Announced)
 	case !h.MustBeEmpty():
 		return rebootFailure(h, "an operator has ended its drain")
 	case waitsFor == "":
@@ -160,7 +177,30 @@ func (t *rebootTask) stepAfterDrain(v *fsm.View, h *model.Host, waitsFor string)
 	case turn.Restarts && t.c.planner.OnlyStopsAreLeft(*h, now):
 		return fsm.RebootStopNodes{Host: h.ID, Index: h.Reboot.Index}
 	}
-	return nil
+	return t.stepForStranded(h)
+}
+
+// stepForStranded returns the step for nodes that have not migrated as expected, or nil. With a deadline their restart is
+// announced. Without one they must not restart, so a failed migration ends the plan.
+func (t *rebootTask) stepForStranded(h *model.Host) fsm.Command {
+	now, reboot := t.c.now(), h.Reboot
+	stranded := t.c.planner.StrandedOn(*h, now)
+	if len(stranded) == 0 {
+		return nil
+	}
+	if reboot.Deadline.IsZero() {
+		if i := slices.IndexFunc(stranded, func(s plan.Stranded) bool { return s.Failed }); i >= 0 {
+			return rebootFailure(h, stranded[i].Text+" could not migrate, and goes on where it is; only a plan with a deadline restarts nodes")
+		}
+		return nil
+	}
+	announced := slices.Clone(reboot.Announced)
+	for _, s := range stranded {
+		announced = append(announced, s.Node)
+	}
+	length := reboot.Turn.End.Sub(reboot.Turn.Start)
+	start := reboot.Hours.Next(now.Add(plan.LateNotice(reboot, now)), length, plan.Zone(reboot.Zone))
+	return rebootLater(h, model.RebootTurn{Start: start, End: start.Add(length), Restarts: true}, announced)
 }
 
 func (t *rebootTask) stepAfterOrder(v *fsm.View, h *model.Host, waitsFor string) fsm.Command {
@@ -207,9 +247,10 @@ func rebootStep(h *model.Host, to api.RebootState) fsm.RebootStep {
 	return fsm.RebootStep{Host: h.ID, Index: h.Reboot.Index, To: to}
 }
 
-func rebootTurn(h *model.Host, to api.RebootState, turn model.RebootTurn) fsm.RebootStep {
-	step := rebootStep(h, to)
-	step.Turn = turn
+// rebootLater lets a host wait for another turn, in which some nodes restart.
+func rebootLater(h *model.Host, turn model.RebootTurn, announced []model.NodeName) fsm.RebootStep {
+	step := rebootStep(h, api.RebootWaiting)
+	step.Turn, step.Announced = turn, announced
 	return step
 }
 

@@ -108,6 +108,7 @@ func Examine(s Sight) Report {
 	e.behind()
 	e.findNodesWithoutJobs()
 	e.findFailedReboot()
+	e.findRebootsBehindJobs()
 	e.findPendingKernels()
 	e.findStatesBeforeRestore()
 	return e.Report

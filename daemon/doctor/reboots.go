@@ -35,6 +35,17 @@ func (e *exam) findFailedReboot() {
 	}
 }
 
+// findRebootsBehindJobs finds the hosts that may miss the deadline of their reboot, because a job may run longer.
+func (e *exam) findRebootsBehindJobs() {
+	for _, h := range e.View.RebootHosts() {
+		if until, cluster := e.View.JobsBeforeReboot(&h); until.After(h.Reboot.Deadline) {
+			e.warn(api.Finding{Kind: api.FindingReboot, Host: h.Name,
+				Problem: "its reboot waits for a job of " + cluster + ", which may run until " + utc(until) + "; the deadline is " + utc(h.Reboot.Deadline),
+				Remedy:  "ask the cluster's owner to requeue or cancel the job, or end the plan: vcnctl host reboot --cancel"})
+		}
+	}
+}
+
 // findPendingKernels finds the hosts that need a reboot, unless one is planned.
 func (e *exam) findPendingKernels() {
 	var names, things []string

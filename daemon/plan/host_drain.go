@@ -134,15 +134,15 @@ func (p *Planner) placeDrained(h *model.Host, stuck []fsm.DiskMove, now time.Tim
 // movesOfDrain returns the nodes for placeDrained, cluster by cluster. Those that wait for their disks come last. The
 // moves of one cluster share a copy of its record.
 func movesOfDrain(v *fsm.View, h *model.Host, stuck []fsm.DiskMove, now time.Time) []*moving {
-	var first, afterDisks []*moving
+	var lists [2 * claimsOnRoom][]*moving
 	copies := map[string]*model.Reservation{}
 	for r, n := range nodesOn(v, h.ID) {
-		list := &first
+		turn := 2 * claimOnRoom(h, r, n)
 		switch refused := v.EvictRefused(r, n) != ""; {
 		case h.MustBeEmpty() && (n.Evict || refused):
 			continue
 		case leavesAfterDisks(v, stuck, r, n):
-			list = &afterDisks
+			turn++
 		case refused:
 			continue
 		}
@@ -150,6 +150,7 @@ func movesOfDrain(v *fsm.View, h *model.Host, stuck []fsm.DiskMove, now time.Tim
 			copies[r.ID] = new(*r)
 			copies[r.ID].Nodes = slices.Clone(r.Nodes)
 		}
+		list := &lists[turn]
 		if len(*list) == 0 || (*list)[len(*list)-1].r.ID != r.ID {
 			m := newMoving(v, copies[r.ID], now)
 			m.dryRun, m.sees = true, seesAll
@@ -157,7 +158,28 @@ func movesOfDrain(v *fsm.View, h *model.Host, stuck []fsm.DiskMove, now time.Tim
 		}
 		(*list)[len(*list)-1].add(n)
 	}
-	return append(first, afterDisks...)
+	return slices.Concat(lists[:]...)
+}
+
+// When a reboot restarts the nodes that find no room, they get room in this order.
+const (
+	frontendsClaim = iota
+	workersClaim
+	announcedClaim // their owners expect a restart
+	claimsOnRoom
+)
+
+// claimOnRoom returns a node's place in that order. In other drains all nodes are alike.
+func claimOnRoom(h *model.Host, r *model.Reservation, n *model.Node) int {
+	switch {
+	case !h.DrainsOnlyForReboot() || !h.Reboot.Announces || h.Reboot.Deadline.IsZero():
+		return workersClaim
+	case h.Reboot.MayStop(r.NameOf(n)):
+		return announcedClaim
+	case n.Role == api.RoleFrontend:
+		return frontendsClaim
+	}
+	return workersClaim
 }
 
 func (o *drainOutcome) add(m *moving) {

@@ -31,14 +31,26 @@ type RebootOutlook struct {
 	Unsettled string
 	// StuckDisks says that the host waits for disks that cannot move.
 	StuckDisks bool
+	// Announce are the nodes that may be powered off in the turn.
+	Announce []model.NodeName
+	// JobsUntil is the time limit of a job on one of them, if that is after the start of the turn.
+	JobsUntil time.Time
+}
+
+// End returns when the host is expected to be done.
+func (o *RebootOutlook) End() time.Time {
+	return latest(o.Turn.Start, o.JobsUntil).Add(o.Turn.End.Sub(o.Turn.Start))
 }
 
 // hostUse is what a reboot does to one node that uses the host.
 type hostUse struct {
-	cluster string
-	effect  rebootEffect
-	why     string
-	until   time.Time // when the node is gone
+	cluster   string
+	node      model.NodeName
+	here      bool // the node itself runs on the host
+	jobsUntil time.Time
+	effect    rebootEffect
+	why       string
+	until     time.Time // when the node is gone
 }
 
 type rebootEffect int
@@ -51,19 +63,20 @@ const (
 	effectStuckDisk
 )
 
-// RebootOutlook finds the first turn of a host from a time on. h.Reboot has the operator's choices, and reserved are
-// the gaps that other hosts have. The turn may miss the deadline.
-func (p *Planner) RebootOutlook(h model.Host, from time.Time, reserved []model.RebootTurn, now time.Time) RebootOutlook {
+// RebootOutlook finds the first turn of a host from a time on. h.Reboot has the operator's choices, and fixed are
+// the turns of other hosts that it must keep clear of. The turn may miss the deadline.
+func (p *Planner) RebootOutlook(h model.Host, from time.Time, fixed []model.RebootTurn, now time.Time) RebootOutlook {
 	v, _ := p.snapshot()
 	h = drainingForReboot(h)
 	uses := p.usesOf(h, now)
 	length := (RebootExpected + rebootCopyTime(v, &h)).Round(time.Minute)
-	soon := model.RebootTurn{Start: from, End: from.Add(length)}
+	from = latest(from, h.Reboot.NotBefore)
+	soon := firstTurn(h.Reboot, from, length, nil)
 
 	var out RebootOutlook
-	free := from
+	free := soon.Start
 	for _, use := range uses {
-		if use.effect >= effectRestarts && use.until.After(from) {
+		if use.effect >= effectRestarts && use.until.After(soon.Start) {
 			out.StuckDisks = out.StuckDisks || use.effect == effectStuckDisk
 			if use.until.After(free) {
 				free, out.Waits = use.until, use.why
@@ -71,18 +84,35 @@ func (p *Planner) RebootOutlook(h model.Host, from time.Time, reserved []model.R
 		}
 	}
 	maintenances := otherMaintenances(&h)
-	startsSoon := p.whyNotNow(h, soon, maintenances, now)
 	out.Turn = soon
-	if out.Waits = cmp.Or(out.Waits, startsSoon); out.Waits != "" {
-		out.Turn = firstGap(free, length+rebootSlack, slices.Concat(reserved, maintenances, bookedSlots(v, h.ID)))
+	if out.Waits = cmp.Or(out.Waits, p.whyNotNow(h, soon, maintenances, now)); out.Waits != "" {
+		out.Turn = firstTurn(h.Reboot, free, length+rebootSlack, slices.Concat(fixed, maintenances, bookedSlots(v, h.ID)))
+		out.Turn.Reserved = true
 	}
-	tooLate := !h.Reboot.Deadline.IsZero() && out.Turn.End.After(h.Reboot.Deadline)
-	if tooLate && out.Turn.Reserved && !out.StuckDisks {
-		out.Turn, out.Waits, out.Unsettled = soon, "", startsSoon
-		out.Turn.Restarts = true
+	restarts := restartPlan{h: &h, uses: uses, from: from, now: now, length: length, fixed: fixed}
+	gapIsTooLate := out.Turn.Reserved && !h.Reboot.Deadline.IsZero() && out.Turn.End.After(h.Reboot.Deadline)
+	switch {
+	case out.StuckDisks:
+	case len(restarts.announced()) > 0:
+		p.useRestartTurn(&out, restarts, restarts.announcedTurn())
+	case gapIsTooLate:
+		p.useRestartTurn(&out, restarts, restarts.newTurn())
 	}
 	out.addUses(uses)
 	return out
+}
+
+func (p *Planner) useRestartTurn(out *RebootOutlook, restarts restartPlan, turn model.RebootTurn) {
+	out.Turn, out.Waits = turn, ""
+	out.Turn.Restarts = true
+	out.Unsettled = p.whyNotNow(*restarts.h, turn, otherMaintenances(restarts.h), restarts.now)
+	uses := restarts.restarting(turn.Start)
+	for _, use := range uses {
+		out.Announce = append(out.Announce, use.node)
+	}
+	if end := lastJobEnd(uses); end.After(turn.Start) {
+		out.JobsUntil = end
+	}
 }
 
 // whyNotNow names a maintenance in a turn, or a booking that begins in it and has no room on other hosts.
@@ -103,18 +133,19 @@ func (o *RebootOutlook) addUses(uses []hostUse) {
 			continue
 		}
 		clusters := &o.Migrates
-		switch use.effect {
-		case effectPauses:
-			clusters = &o.Pauses
-		case effectRestarts:
+		switch {
+		case use.effect == effectRestarts, slices.Contains(o.Announce, use.node):
 			clusters = &o.Restarts
-		case effectUnsettled:
+		case use.effect == effectPauses:
+			clusters = &o.Pauses
+		case use.effect == effectUnsettled:
 			o.Unsettled = use.why
 		}
 		if !slices.Contains(*clusters, use.cluster) {
 			*clusters = append(*clusters, use.cluster)
 		}
 	}
+	o.Migrates = slices.DeleteFunc(o.Migrates, func(cluster string) bool { return slices.Contains(o.Restarts, cluster) })
 }
 
 // drainingForReboot returns a host as it is just before the drain for its reboot.
@@ -129,14 +160,12 @@ func drainingForReboot(h model.Host) model.Host {
 func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
 	v, inv := p.snapshot()
 	_, stuck := disksOn(v, inv, &h, now)
-	fates := map[nodeRef]api.DrainNode{}
-	for _, n := range p.DrainOf(h, now).Nodes {
-		fates[nodeRef{n.Cluster, n.Node}] = n
-	}
+	fates := p.fatesOn(h, now)
 	for r, n := range v.NodesUsing(h.ID) {
 		use := hostUse{cluster: refOf(r), until: latest(cmp.Or(n.Until, r.End.Add(r.Grace)), now).Add(model.Turnaround)}
 		node, fate := n.Name+" of "+use.cluster, fates[nodeRef{use.cluster, n.Name}]
 		elsewhere := n.Host != h.ID
+		use.node, use.here, use.jobsUntil = r.NameOf(n), !elsewhere && r.Running(), v.JobsUntil(r, n)
 		switch {
 		case !r.Running():
 			use.effect, use.why = effectUnsettled, use.cluster+" is ending"
@@ -157,6 +186,15 @@ func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
 		uses = append(uses, use)
 	}
 	return uses
+}
+
+// fatesOn returns what a drain does to each node of a host, by the cluster's PROJECT/NAME.
+func (p *Planner) fatesOn(h model.Host, now time.Time) map[nodeRef]api.DrainNode {
+	fates := map[nodeRef]api.DrainNode{}
+	for _, n := range p.DrainOf(h, now).Nodes {
+		fates[nodeRef{n.Cluster, n.Node}] = n
+	}
+	return fates
 }
 
 // migratesOnceSettled reports whether a node has lately begun to boot or stop, and could migrate if it were ready.
@@ -192,7 +230,7 @@ func disksForReboot(v *fsm.View, h *model.Host, disks []diskToMove) []diskToMove
 	leave := map[nodeRef]bool{}
 	for r, n := range v.NodesUsing(h.ID) {
 		if n.Host == h.ID {
-			leave[nodeRef{r.ID, n.Name}] = !n.Evict && !n.LocalDisk && v.EvictRefusedAfterDisks(n) == ""
+			leave[nodeRef{r.ID, n.Name}] = mayFollowItsDisks(v, n) && !h.LeavesAlone(r.NameOf(n))
 		} else {
 			leave[nodeRef{r.ID, n.Name}] = h.Reboot.Disks == api.RebootDisksMove
 		}
@@ -205,6 +243,10 @@ func disksForReboot(v *fsm.View, h *model.Host, disks []diskToMove) []diskToMove
 	})
 }
 
+func mayFollowItsDisks(v *fsm.View, n *model.Node) bool {
+	return !n.Evict && !n.LocalDisk && v.EvictRefusedAfterDisks(n) == ""
+}
+
 // OnlyStopsAreLeft reports whether a draining host has nodes that RebootStopNodes would stop, and all else has moved.
 // A frontend that stopped earlier could not say when its other workers are idle.
 func (p *Planner) OnlyStopsAreLeft(h model.Host, now time.Time) bool {
@@ -215,7 +257,7 @@ func (p *Planner) OnlyStopsAreLeft(h model.Host, now time.Time) bool {
 		case n.Host != h.ID && h.Reboot.Disks == api.RebootDisksMove:
 			return false
 		case n.Host != h.ID:
-		case r.Running() && fsm.MayStopForReboot(n):
+		case r.Running() && fsm.MayStopForReboot(n) && h.Reboot.MayStop(r.NameOf(n)):
 			stops = true
 		case !n.Evict || v.MovesLive(n):
 			return false
@@ -243,16 +285,4 @@ func bookedSlots(v *fsm.View, host string) (times []model.RebootTurn) {
 		}
 	}
 	return times
-}
-
-// firstGap returns the first time of a length that overlaps none of the taken ones. It sorts these.
-func firstGap(from time.Time, length time.Duration, taken []model.RebootTurn) model.RebootTurn {
-	slices.SortFunc(taken, func(a, b model.RebootTurn) int { return a.Start.Compare(b.Start) })
-	gap := model.RebootTurn{Start: from, End: from.Add(length), Reserved: true}
-	for _, other := range taken {
-		if gap.Overlaps(other) {
-			gap.Start, gap.End = other.End, other.End.Add(length)
-		}
-	}
-	return gap
 }

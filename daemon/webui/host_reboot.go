@@ -33,6 +33,12 @@ func (b rebootsBody) Command() string {
 	if !b.Plan.Deadline.IsZero() {
 		words = append(words, "--by", b.Plan.Deadline.UTC().Format("2006-01-02T15:04Z"))
 	}
+	if !b.Plan.Start.IsZero() {
+		words = append(words, "--start", b.Plan.Start.UTC().Format("2006-01-02T15:04Z"))
+	}
+	if b.Plan.Hours != "" {
+		words = append(words, "--hours", string(b.Plan.Hours), "--zone", b.Plan.Zone)
+	}
 	return command(words...)
 }
 
@@ -74,15 +80,28 @@ func loadReboots(r *http.Request, v *visit) (b rebootsBody, err error) {
 	return b, err
 }
 
-// rebootRequestOf reads a form whose deadline is in the visitor's zone.
+// rebootRequestOf reads a form whose times are in the visitor's zone.
 func rebootRequestOf(form url.Values, v *visit) (req api.RebootRequest, err error) {
 	req = api.RebootRequest{Hosts: form["host"], Disks: api.RebootDisks(form.Get("disks"))}
-	if text := form.Get("deadline"); text != "" {
-		deadline, err := api.ParseTimeIn(text, v.Zone)
-		if err != nil {
-			return req, api.Invalid("", []api.FieldError{{Field: "deadline", Value: text, Want: "a date and a time of day"}})
-		}
-		req.Deadline = deadline.Format(time.RFC3339)
+	if hours := form.Get("hours"); hours != "" {
+		req.Hours, req.Zone = api.DailyHours(hours), v.Zone.String()
 	}
-	return req, nil
+	if req.Deadline, err = formMoment(form, "deadline", v.Zone); err != nil {
+		return req, err
+	}
+	req.Start, err = formMoment(form, "start", v.Zone)
+	return req, err
+}
+
+// formMoment returns the time of a field with its offset, or "".
+func formMoment(form url.Values, field string, zone *time.Location) (string, error) {
+	text := form.Get(field)
+	if text == "" {
+		return "", nil
+	}
+	at, err := api.ParseTimeIn(text, zone)
+	if err != nil {
+		return "", api.Invalid("", []api.FieldError{{Field: field, Value: text, Want: "a date and a time of day"}})
+	}
+	return at.Format(time.RFC3339), nil
 }

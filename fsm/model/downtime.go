@@ -16,3 +16,10 @@ type Downtime struct {
 func (d Downtime) Covers(node string) bool {
 	return len(d.Nodes) == 0 || slices.Contains(d.Nodes, node)
 }
+
+// IsTiedToHost reports whether a node uses hardware or files of its host, and so can never migrate.
+func (n *Node) IsTiedToHost() bool {
+	usesHardware := n.Devices != "" || n.Dedicated
+	usesFiles := n.LocalDisk || n.Shares != ""
+	return usesHardware || usesFiles
+}

@@ -86,6 +86,8 @@ type Host struct {
 	// Cordons say who keeps it out of service, and SaidOff that an operator has called it switched off. See host_service.go.
 	Cordons []Cordon `json:",omitempty"`
 	SaidOff bool     `json:",omitzero"`
+	// Staying are the nodes that its drain leaves alone, because no other host had room for them.
+	Staying []NodeName `json:",omitempty"`
 	// Maintenance has the times in which it is not to be used.
 	Maintenance []Maintenance `json:",omitempty"`
 	// Away is until when the host's nodes keep running and using their networks although its vcnd was

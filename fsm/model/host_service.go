@@ -75,6 +75,34 @@ func (h *Host) DrainsOnlyForReboot() bool {
 	return !slices.ContainsFunc(h.Cordons, func(c Cordon) bool { return c.Drains && c.Owner != api.CordonByReboot })
 }
 
+// MayRestart reports whether the host's drain may power a node off. That of a reboot needs an announcement.
+func (h *Host) MayRestart(node NodeName) bool {
+	return !h.DrainsOnlyForReboot() || h.Reboot.MayStop(node)
+}
+
+// LeavesAlone reports whether the host's drain does not try to move a node.
+func (h *Host) LeavesAlone(node NodeName) bool { return slices.Contains(h.Staying, node) }
+
+// SetStaying sets the nodes that the present drain leaves alone.
+func (h *Host) SetStaying(nodes []NodeName) { h.Staying = nodes }
+
+// PlannedAbsence names the reboot or the maintenance for which a silent host has gone off. It is empty if there is none.
+func (h *Host) PlannedAbsence() string {
+	if h.Status == HostAlive || h.Status == HostForgotten {
+		return ""
+	}
+	// A host registers its new boot a moment before it counts as alive.
+	if state := h.RebootState(); state == api.RebootRebooting || state == api.RebootChecking && h.StatusSince.Before(h.Reboot.Since) {
+		return "its reboot"
+	}
+	for _, m := range h.Maintenance {
+		if c, has := h.CordonOf(m.ID); has && c.Owner == api.CordonByMaintenance && !h.StatusSince.Before(m.Start) {
+			return "maintenance"
+		}
+	}
+	return ""
+}
+
 // KnownOff reports whether an operator has said that the host is switched off, and it has not been heard since.
 func (h *Host) KnownOff() bool {
 	if h.Status == HostAlive {
@@ -126,6 +154,9 @@ func (h *Host) storeCordons(all []Cordon) {
 	if len(all) > 0 {
 		h.Cordons, h.Cordoned, h.CordonedBy, h.CordonedAt = all, all[0].Reason, all[0].By, all[0].Since
 	}
+	if !h.MustBeEmpty() {
+		h.Staying = nil
+	}
 }
 
 // LiftCordon removes the cordon with an ID. With their own cordon operators take back that the host is off.
@@ -150,7 +181,7 @@ func (h *Host) SetStatus(status string, now time.Time) {
 
 // KeepCordonsOf gives a host's new record the cordons of its old one. What a host says about them does not count.
 func (h *Host) KeepCordonsOf(old *Host) {
-	h.Cordons, h.SaidOff = old.Cordons, old.SaidOff
+	h.Cordons, h.SaidOff, h.Staying = old.Cordons, old.SaidOff, old.Staying
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = old.Cordoned, old.CordonedBy, old.CordonedAt, old.CordonCause
 	h.Drained, h.DrainRate = old.Drained, old.DrainRate
 }

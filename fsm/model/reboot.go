@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -43,6 +44,31 @@ func (t RebootTurn) Overlaps(other RebootTurn) bool {
 	return t.Start.Before(other.End) && other.Start.Before(t.End)
 }
 
+// RebootTimes is what a plan of reboots knows about times, beside its deadline. It is zero for one before log format 9.
+type RebootTimes struct {
+	NotBefore time.Time      `json:",omitzero"`
+	Hours     api.DailyHours `json:",omitempty"`
+	Zone      string         `json:",omitempty"` // of Hours
+	// Announces says that only announced nodes restart, and Notice how long before that their owners are told.
+	Announces bool          `json:",omitzero"`
+	Notice    time.Duration `json:",omitzero"`
+}
+
+// NodeName names a node of any cluster.
+type NodeName struct{ Reservation, Node string }
+
+// NameOf returns the name of one of the reservation's nodes.
+func (r *Reservation) NameOf(n *Node) NodeName { return NodeName{r.ID, n.Name} }
+
+// ReservationsOf returns the IDs of the reservations of some nodes, sorted.
+func ReservationsOf(nodes []NodeName) (ids []string) {
+	for _, n := range nodes {
+		ids = append(ids, n.Reservation)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
 // Reboot is the part of a host in the latest plan of reboots; see fsm/host_reboot.go.
 type Reboot struct {
 	ID       string // also that of its maintenance
@@ -50,6 +76,9 @@ type Reboot struct {
 	Deadline time.Time `json:",omitzero"`
 	Disks    api.RebootDisks
 	Turn     RebootTurn
+	RebootTimes
+	// Announced are the nodes whose owners know that they restart at Turn.
+	Announced []NodeName `json:",omitempty"`
 
 	State   api.RebootState
 	Message string    `json:",omitempty"`
@@ -62,6 +91,22 @@ type Reboot struct {
 	Accel   string      `json:",omitempty"`
 	Devices api.Devices `json:",omitempty"`
 }
+
+// PendingRestarts returns the announced nodes of a reboot that is not over. The reboot may be nil.
+func (r *Reboot) PendingRestarts() []NodeName {
+	if r == nil || !r.State.Pending() {
+		return nil
+	}
+	return r.Announced
+}
+
+// MayStop reports whether a node may be powered off for the reboot.
+func (r *Reboot) MayStop(node NodeName) bool {
+	return !r.Announces || slices.Contains(r.Announced, node)
+}
+
+// HasFixedTurn reports whether other hosts have to keep clear of the reboot's turn.
+func (r *Reboot) HasFixedTurn() bool { return r.Turn.Reserved || len(r.Announced) > 0 }
 
 // RebootState returns the state of the host's reboot, or "" if the latest plan does not have the host.
 func (h *Host) RebootState() api.RebootState {

@@ -131,7 +131,7 @@ func (b *bed) rebootByVcnctl(t *testing.T, l *login) {
 	b.say("both jobs run")
 	// The worker cannot migrate to an emulating host. Without a deadline the server would wait for the end of the slot.
 	by := time.Now().Add(2 * time.Hour).Format(time.RFC3339)
-	out, err := b.vcnctl(bounded(t, rebootMax), "host", "reboot", serverName, "--by", by, "--disks", "pause", "--wait")
+	out, err := b.vcnctl(bounded(t, rebootMax), "host", "reboot", serverName, "--by", by, "--start", "now", "--disks", "pause", "--wait")
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -29,6 +29,7 @@ var fieldHomes = []struct {
 	{"Seat.Storage", []string{"fsm/model/location.go"}, "Seat.Location"},
 	{"Disk.Host", []string{"fsm/model/location.go", "fsm/model/disk_json.go"}, "Disk.Location"},
 	{"Host.Cordons", serviceFiles, "Host.AllCordons, or a question such as Host.TakesNewWork"},
+	{"Host.Staying", serviceFiles, "Host.LeavesAlone"},
 	{"Host.SaidOff", serviceFiles, "Host.KnownOff"},
 	{"Host.Cordoned", singleCordonFiles, "Host.IsCordoned or Host.WhyCordoned"},
 	{"Host.CordonedBy", singleCordonFiles, "Host.AllCordons"},

@@ -65,7 +65,7 @@ var hostOperations = []hostOperation{
 func beginSlowReboot(s *scenario, h *host) (end func()) {
 	h.boot.takes = 15 * time.Minute
 	s.ask("plan a reboot", func(ctx context.Context, c *control.Control) error {
-		return errOf(c.PlanReboots(ctx, operator(), api.RebootRequest{Hosts: []string{h.id}, Deadline: deadlineIn(time.Hour)}, false))
+		return errOf(c.PlanReboots(ctx, operator(), api.RebootRequest{Hosts: []string{h.id}, Start: api.RebootStartNow, Deadline: deadlineIn(time.Hour)}, false))
 	})
 	s.run(2 * time.Minute)
 	if !h.boot.down {

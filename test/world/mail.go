@@ -16,6 +16,7 @@ import (
 type mail struct {
 	used bool          // owners of this world want to be told
 	owed []model.Event // not delivered yet, oldest first
+	read []control.Telling // for a script: the mails that were delivered
 }
 
 // mailed has kinds of events that an owner must hear of. Owners are told of more.
@@ -67,6 +68,9 @@ func (o *outbox) Tell(m control.Telling) error {
 	o.pending[m.ID] = true
 	w.sched.after(w.some(time.Second), "deliver "+m.Kind, func() {
 		if delete(o.pending, m.ID); !o.p.over {
+			if w.calm && m.Mail != "" {
+				w.mail.read = append(w.mail.read, m)
+			}
 			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool { return messageID(e) == m.ID })
 		}
 	})

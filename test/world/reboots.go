@@ -1,9 +1,12 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -11,6 +14,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/internal/hostlist"
 )
 
 // bootTime is how long a sound host stays off at most when it reboots.
@@ -164,7 +168,7 @@ func (w *World) checkReboots(before, v *fsm.View) error {
 		old, _ := before.Host(h.ID)
 		switch state := h.Reboot.State; {
 		case state == api.RebootDraining:
-			if err := w.checkJobsKept(before, v, h.ID); err != nil {
+			if err := cmp.Or(w.checkJobsKept(before, v, h.ID), checkRestartsTold(before, v, &h)); err != nil {
 				return err
 			}
 		case state == api.RebootDone && old.RebootState() != state:
@@ -198,6 +202,38 @@ func (w *World) checkJobsKept(before, v *fsm.View, host string) error {
 			if n.Name == was.Name && n.Host == host && n.Power.OffCause() == model.OffEvicted {
 				return fmt.Errorf("%s of %s is shut down under a job, for the reboot of %s", n.Name, r.Name, host)
 			}
+		}
+	}
+	return nil
+}
+
+// restartNotice matches the mail that announces restarts, with their time and their nodes.
+var restartNotice = regexp.MustCompile(`at (\S+) or later, these nodes are powered off for the reboot of their host, unless they can migrate then: (.*?)\. `)
+
+// checkRestartsTold returns an error if a host's reboot has just shut down a node whose owner has not read of it, or has
+// read of a later time.
+func checkRestartsTold(before, v *fsm.View, h *model.Host) error {
+	othersDrain := slices.ContainsFunc(h.AllCordons(), func(c model.Cordon) bool { return c.Drains && c.Owner != api.CordonByReboot })
+	if othersDrain || !h.Reboot.Announces { // releases up to 0.5 give no notice
+		return nil
+	}
+	for r, was := range before.NodesUsing(h.ID) {
+		now, _ := v.Reservation(r.ID)
+		stops := func(n model.Node) bool { return n.Name == was.Name && n.Host == h.ID && n.Power.OffCause() == model.OffEvicted }
+		if was.Power.Off || !slices.ContainsFunc(now.Nodes, stops) {
+			continue
+		}
+		told := v.LastEvents(1, func(e *model.Event) bool {
+			return e.Reservation == r.ID && e.Host == h.ID && restartNotice.MatchString(e.Message)
+		})
+		if len(told) == 0 {
+			return fmt.Errorf("%s of %s is shut down for the reboot of %s without notice", was.Name, r.Name, h.ID)
+		}
+		read := restartNotice.FindStringSubmatch(told[0].Message)
+		at, err := time.Parse(time.RFC3339, read[1])
+		names, _ := hostlist.Expand(strings.ReplaceAll(read[2], "; ", ","), model.NodesMax)
+		if err != nil || at.After(v.Clock()) || !slices.Contains(names, was.Name) {
+			return fmt.Errorf("%s of %s is shut down at %s, and its owner has read: %s", was.Name, r.Name, v.Clock(), told[0].Message)
 		}
 	}
 	return nil

@@ -242,7 +242,7 @@ func (s *scenario) checkCluster() error {
 func (s *scenario) countHeardGuests(node string) (heard int) {
 	for _, h := range s.hosts {
 		for _, d := range h.machine.Inventory().Domains {
-			runs := d.Node == node && d.State == hostops.DomainRunning
+			runs := d.Reservation == s.id && d.Node == node && d.State == hostops.DomainRunning
 			if runs && h.machine.Speaks(leasedNode(&d)) {
 				heard++
 			}

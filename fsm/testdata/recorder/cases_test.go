@@ -335,3 +335,11 @@ func TestCaseCordonOutlastsARaise(t *testing.T) {
 	w.format = 0
 	w.must(FormatRaise{})
 }
+
+func TestCaseHostGoesOffForItsMaintenance(t *testing.T) {
+	w, _ := running(t)
+	w.check = false
+	w.must(MaintenanceSet{Host: "c", Maintenance: model.Maintenance{ID: "m", Start: w.now, End: w.now.Add(time.Hour), Reason: "a new fan"}})
+	w.must(HostDrain{Host: "c", Reason: "under maintenance", Maintenance: "m"})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+}

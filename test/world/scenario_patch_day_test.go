@@ -1,0 +1,236 @@
+package world
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control"
+	"vcn/fsm/model"
+)
+
+// sendMails gives the hosts a mail server.
+func (s *scenario) sendMails() {
+	s.mail.used = true
+	for _, h := range s.hosts {
+		s.inflict("crash", h)()
+	}
+	s.run(time.Minute)
+}
+
+func mailedLab(name string) api.Spec {
+	spec := labWith()
+	spec.Name, spec.Slot.For, spec.Notify = name, "365d", &api.Notify{Mail: "alice@example.org"}
+	return spec
+}
+
+// mailsWith returns the mails that have a text.
+func (s *scenario) mailsWith(text string) (mails []control.Telling) {
+	s.run(time.Minute)
+	return slices.DeleteFunc(slices.Clone(s.mail.read), func(m control.Telling) bool { return !strings.Contains(m.Text, text) })
+}
+
+func (s *scenario) wantMails(count int, text string) {
+	mails := s.mailsWith(text)
+	s.require(len(mails) == count, "%d mails say %q, want %d: %+v", len(mails), text, count, mails)
+}
+
+const restartMail = "are powered off for the reboot of their host"
+
+func TestOwnersAreToldADayBeforeARestartWithinTheHours(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		s.startCluster(mailedLab("lab"))
+		planned, workers := time.Now(), s.hosts[0]
+		turn := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay), Hours: "22-6", Zone: "Asia/Tokyo"}, workers).Hosts[0]
+		hour := turn.Start.UTC().Hour()
+		s.require(turn.Start.Sub(planned) >= oneDay && hour >= 13 && hour < 21, "its turn is %+v", turn)
+		s.wantMails(1, "at "+turn.Start.UTC().Format(time.RFC3339)+" or later")
+		down := s.log.view.Downtimes(s.cluster())
+		s.require(len(down) == 1 && down[0].Start.Equal(turn.Start) && down[0].Covers("compute-0"), "the scheduler is told of %+v", down)
+		s.run(time.Until(turn.Start) - time.Minute)
+		s.wantNoEvent("node.stop", "host.drain")
+		s.completeReboots()
+		s.wantBoots(1, workers)
+		s.wantClusterRunning()
+		s.wantMails(1, restartMail)
+		for _, untrue := range []string{"dead", "nothing in them ends", "called off", "shuts down"} {
+			s.wantMails(0, untrue)
+		}
+	})
+}
+
+func TestShortDeadlineShortensTheNoticeAndSaysSo(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		plan := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(16 * time.Minute)}, s.hosts[0])
+		s.require(slices.Equal(plan.Warnings, []string{"owners are told only 3m before their nodes restart"}), "the plan is %+v", plan)
+		s.completeReboots()
+	})
+}
+
+func TestNoHostRebootsBeforeTheOperatorsStart(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.scheduleReboots(api.RebootRequest{Start: startIn(3 * time.Hour)}, s.stores...)
+		s.run(179 * time.Minute)
+		s.wantNoEvent("host.drain")
+		s.completeReboots()
+		s.wantBoots(1, s.stores...)
+	})
+}
+
+func TestOwnersHearThatARestartIsCalledOff(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		s.startCluster(mailedLab("lab"))
+		s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay)}, s.hosts[0])
+		s.cancelReboots()
+		s.wantMails(1, "the restart of compute-0 is called off")
+		s.require(len(s.log.view.Downtimes(s.cluster())) == 0, "the scheduler keeps the time free")
+	})
+}
+
+func TestClusterThatBeginsBeforeAnAnnouncedTurnGetsItsOwnNotice(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		s.startCluster(mailedLab("lab"))
+		turn := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay)}, s.hosts[0]).Hosts[0]
+		s.run(time.Until(turn.Start) - 30*time.Minute)
+		s.startCluster(mailedLab("late"))
+		s.run(45 * time.Minute)
+		s.wantNoEvent("node.stop")
+		s.completeReboots()
+		s.wantClusterRunning()
+		s.wantMails(3, restartMail)
+	})
+}
+
+func (s *scenario) failMigrations() {
+	for _, h := range s.hosts {
+		h.machine.Fail("Domains.Receive", -1, errDriver)
+	}
+}
+
+func TestFailedMigrationStopsAPlanWithoutDeadline(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.makeHostsAlike()
+		s.startCluster(labWith())
+		s.failMigrations()
+		s.scheduleReboots(api.RebootRequest{}, s.gateway())
+		failed := s.awaitReboot(api.RebootFailed)
+		s.require(strings.Contains(failed.Reboot.Message, "frontend of studio/lab could not migrate"), "it fails with %q", failed.Reboot.Message)
+		s.wantClusterRunning()
+		s.wantNoEvent("node.stop")
+	})
+}
+
+func TestFailedMigrationIsAnnouncedAsARestartByTheDeadline(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.makeHostsAlike()
+		s.startCluster(labWith())
+		s.failMigrations()
+		h := s.gateway()
+		s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(oneDay)}, h)
+		s.run(55 * time.Minute)
+		s.wantEvent("reservation.maintenance", restartMail)
+		s.wantNoEvent("node.stop")
+		s.completeReboots()
+		s.wantBoots(1, h)
+		s.wantClusterRunning()
+	})
+}
+
+func TestDrainStopsNoFrontendThatHasNoRoomElsewhere(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		for _, name := range []string{"first", "second"} {
+			spec := labWith()
+			spec.Name, spec.Frontend.CPUs = name, 6
+			s.startCluster(spec)
+		}
+		s.do("drain", func(ctx context.Context, c *control.Control) error { return s.gateway().drain(ctx, c, "a fan is loud") })
+		s.run(10 * time.Minute)
+		s.wantNoEvent("node.stop", "reservation.maintenance")
+	})
+}
+
+func TestPlannedRebootIsNoNewsForAParkedCluster(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.startCluster(labWith())
+		s.park()
+		s.await("a parked cluster", func() bool { return s.cluster().State == api.StateParked })
+		for _, h := range s.stores {
+			h.boot.takes = 10 * time.Minute
+		}
+		s.scheduleReboots(api.RebootRequest{}, s.stores...)
+		s.completeReboots()
+		s.wantNoEvent("reservation.degraded")
+		s.wantEvent("host.dead", "is off for its reboot")
+	})
+}
+
+func TestSeriesGetsOneMailWhenItsHostGoes(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		course := mailedLab("course")
+		course.Slot = api.Slot{Start: startIn(oneDay), For: "2h", Zone: "UTC", Repeat: "FREQ=WEEKLY;COUNT=5"}
+		s.do("book a series", func(ctx context.Context, c *control.Control) error {
+			_, _, err := c.ReserveSeries(ctx, somebody(), course, false, false)
+			return err
+		})
+		s.cordon(s.hosts[1]) // the other gateway takes its dates at once
+		s.wantMails(0, "cordoned")
+		s.wantMails(0, "no longer")
+		s.cordon(s.hosts[0]) // no other host takes workers
+		s.wantMails(1, "cordoned")
+		s.wantMails(1, "5 dates of its series")
+		s.uncordon(s.hosts[0])
+		s.wantMails(1, "no longer")
+	})
+}
+
+// The site has three hosts of all classes that are four fifths full for a year, and forty later bookings.
+func TestFullSiteIsPatchedAsItsOwnersWereTold(t *testing.T) {
+	all := []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
+	playScenarioOn(t, formatCordonOwners, [][]api.Class{all, all, all}, func(s *scenario) {
+		s.platform = "alike"
+		for _, h := range s.hosts {
+			h.machine.SetCPU(h.cpu())
+		}
+		s.sendMails()
+		s.cordon(s.stores...)
+		addresses := map[string]string{} // by reservation
+		for i, cores := range []int{3, 3, 2} {
+			spec := mailedLab(fmt.Sprint("year-", i))
+			spec.Frontend.CPUs, spec.Workers[0].Count, spec.Workers[0].CPUs = 1, 2, cores
+			s.startCluster(spec)
+			addresses[s.id] = s.address
+		}
+		for i := range 40 {
+			spec := mailedLab(fmt.Sprint("later-", i))
+			spec.Slot = api.Slot{Start: startIn(time.Duration(10+8*i) * oneDay), For: "2h"}
+			s.bookCluster(spec)
+		}
+		s.run(5 * time.Minute)
+		s.mail.read = nil
+		plan := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(4 * time.Hour)}, s.hosts[:3]...)
+		s.run(time.Until(plan.Hosts[0].Start))
+		s.within(4*time.Hour, func() bool {
+			return !slices.ContainsFunc(s.log.view.RebootHosts(), func(h model.Host) bool { return h.Reboot.State.Pending() })
+		})
+		s.completeReboots()
+		s.wantBoots(1, s.hosts[:3]...)
+		for _, s.id = range slices.Sorted(maps.Keys(addresses)) {
+			s.address = addresses[s.id]
+			s.wantClusterRunning()
+		}
+		s.wantMails(0, "dead")
+		for _, m := range s.mail.read {
+			s.require(m.Kind != "reservation.missing_resources", "a later booking gets the mail %q", m.Text)
+		}
+	})
+}

@@ -79,16 +79,17 @@ func TestPatchDay(t *testing.T) {
 	alice.newJobOnEachWorker(t, r.Name)
 }
 
-// patchAllHosts installs a kernel on each host, and has vcn reboot them.
-func patchAllHosts(t *testing.T) {
+// patchAllHosts installs a kernel on each host, and has vcn reboot them with some more flags.
+func patchAllHosts(t *testing.T, flags ...string) {
+	reboot := append([]string{"host", "reboot", "--all"}, flags...)
 	for _, h := range bed.Hosts {
 		if err := h.InstallKernel(patchedKernel); err != nil {
 			t.Fatal(err)
 		}
 	}
-	t.Log(ctl(t, "host", "reboot", "--all", "--dry-run"))
+	t.Log(ctl(t, append(reboot, "--dry-run")...))
 	began := time.Now()
-	out, err := bed.Vcnctl(bounded(t, patchDayMax), "host", "reboot", "--all", "--wait")
+	out, err := bed.Vcnctl(bounded(t, patchDayMax), append(reboot, "--wait")...)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

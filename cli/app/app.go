@@ -32,14 +32,17 @@ type App struct {
 	Version        string // of vcnctl
 
 	// Tests set these; see cli.Main for what they are otherwise.
-	Now           func() time.Time
-	Zone          *time.Location
-	PollEvery     time.Duration     // between looks at what has no long poll
-	BeatEvery     time.Duration     // between plain lines when nothing changes
-	PatienceAfter time.Duration     // silence before a request is said to be slow
-	AtTerminal    func() bool       // somebody can be asked
-	Direct        client.Dial       // connects to hosts where there is no proxy; nil: TCP
-	Transport     http.RoundTripper // answers requests instead of the hosts; usually nil
+	Now       func() time.Time
+	Zone      *time.Location
+	PollEvery time.Duration // between looks at what has no long poll
+
+	// ExpectsAbsentHosts says that a host which does not answer is not worth a note.
+	ExpectsAbsentHosts bool
+	BeatEvery          time.Duration     // between plain lines when nothing changes
+	PatienceAfter      time.Duration     // silence before a request is said to be slow
+	AtTerminal         func() bool       // somebody can be asked
+	Direct             client.Dial       // connects to hosts where there is no proxy; nil: TCP
+	Transport          http.RoundTripper // answers requests instead of the hosts; usually nil
 
 	Flags   GlobalFlags
 	running bool     // a command's own code has begun: errors are no longer usage errors

@@ -226,6 +226,9 @@ func (a *App) NewClient(hosts []string, ca []byte, token string) (*client.Client
 	noteRetry := func(host string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
+		if a.ExpectsAbsentHosts {
+			return
+		}
 		if !told[host] && !(len(hosts) == 1 && errors.Is(err, client.ErrWrongCluster)) {
 			told[host] = true
 			first, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), host+": "), "\n")

@@ -140,6 +140,7 @@ func momentText(flag, text string, zone *time.Location) (string, error) {
 
 // awaitReboots waits until the plan is over, and says what changes.
 func awaitReboots(ctx context.Context, a *app.App) (api.RebootPlan, error) {
+	a.ExpectsAbsentHosts = true
 	c, err := a.Connect(ctx)
 	if err != nil {
 		return api.RebootPlan{}, err

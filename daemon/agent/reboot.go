@@ -20,7 +20,7 @@ func diffReboot(in diffInput) []action {
 	switch {
 	case in.rebootBegun == order.ID:
 	case slices.ContainsFunc(slices.Collect(maps.Values(in.seen.domains)), up):
-		act.object.State, act.object.Message = model.ObjWaiting, "a node still runs on it"
+		act.object.State, act.object.Message = model.ObjWaiting, "it waits until its last guests are removed"
 	default:
 		act.what, act.run = "reboot host", rebootHost(order)
 	}

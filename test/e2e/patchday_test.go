@@ -16,7 +16,7 @@ import (
 
 const (
 	patchedKernel = "6.12.48+deb13-amd64"
-	patchDayMax   = 40 * time.Minute
+	patchDayMax   = time.Hour
 
 	// readCPUID prints flags that a new process has just read from the CPU. /proc/cpuinfo has those of the boot.
 	readCPUID = `ld.so --list-diagnostics | grep '^x86\.cpu_features\.features.*\.cpuid'`

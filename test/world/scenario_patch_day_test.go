@@ -74,6 +74,41 @@ func TestShortDeadlineShortensTheNoticeAndSaysSo(t *testing.T) {
 	})
 }
 
+// startClusterWithJob starts a cluster whose scheduler says that a job may run on its worker until some time.
+func (s *scenario) startClusterWithJob(until time.Time) {
+	s.tamper.report = func(_ *host, r *model.HostReport) {
+		r.Objects = slices.Clone(r.Objects)
+		for i := range r.Objects {
+			if o := &r.Objects[i]; o.Kind == model.KindNode && o.Node == api.FrontendName {
+				o.Workers = fmt.Sprintln("until", until.Unix(), "compute-0")
+			}
+		}
+	}
+	s.startCluster(mailedLab("lab"))
+	s.run(5 * time.Minute)
+}
+
+func TestRestartIsPlannedAfterTheJobsThatRun(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		jobEnd := time.Now().Add(3 * oneDay)
+		s.startClusterWithJob(jobEnd)
+		plan := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay)}, s.hosts[0])
+		wait := plan.Hosts[0].Start.Sub(jobEnd)
+		s.require(wait >= 0 && wait <= 10*time.Minute && len(plan.Warnings) == 0, "the plan is %+v", plan)
+	})
+}
+
+func TestOperatorIsWarnedOfAJobThatMayOutlastTheDeadline(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		jobEnd := time.Now().Add(100 * oneDay)
+		s.startClusterWithJob(jobEnd)
+		plan := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay)}, s.hosts[0])
+		warns := len(plan.Warnings) == 1 && strings.Contains(plan.Warnings[0], "the plan fails unless they end")
+		s.require(warns && plan.Hosts[0].End.After(jobEnd), "the plan is %+v", plan)
+		s.wantFinding(api.FindingReboot, "waits for a job of studio/lab")
+	})
+}
+
 func TestNoHostRebootsBeforeTheOperatorsStart(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.scheduleReboots(api.RebootRequest{Start: startIn(3 * time.Hour)}, s.stores...)

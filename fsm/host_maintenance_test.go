@@ -56,7 +56,7 @@ func TestMaintenanceUnderWayTakesNoHostFromLaterDates(t *testing.T) {
 	if r := w.state(later, api.StateBooked); r.Lacks() != "" {
 		t.Errorf("during the maintenance: %s", r.Lacks())
 	}
-	w.must(HostCordon{Host: "c", Off: true})
+	w.must(HostCordon{Host: "c", Off: true, Maintenance: m.ID})
 	if r := w.state(later, api.StateBooked); !strings.Contains(r.Lacks(), "is dead") {
 		t.Errorf("the host is not back after its maintenance, and the booking lacks %q", r.Lacks())
 	}

@@ -90,6 +90,9 @@ func (s scheduled) plannedShutdown(t *testing.T) {
 	s.await(t, "squeue -h -n open -O StateCompact:2,admin_comment:40", "R runs until the slot ends")
 	t.Log(s.sh(t, "squeue -o '%j %T %l %r'; scontrol show reservations"))
 	s.await(t, "squeue -h -n long -o %T", "PENDING")
+	if list := events(t, "lab"); count(list, "reservation.grown") > 0 {
+		t.Errorf("a job that has to wait has got an extra worker: %+v", list)
+	}
 	s.sh(t, "scancel -n open")
 	ctl(t, "host", "maintenance", "--all", "--cancel")
 	s.await(t, reservations, "0")

@@ -244,7 +244,9 @@ func (l login) run(t *testing.T, limit time.Duration, cluster, node, script stri
 func (l login) newJobOnEachWorker(t *testing.T, cluster string) {
 	t.Helper()
 	awaitWhole(t, cluster)
-	l.srun(t, must[api.Reservation](t, "show", cluster))
+	r := must[api.Reservation](t, "show", cluster)
+	r.Nodes = slices.DeleteFunc(r.Nodes, func(n api.Node) bool { return !n.Until.IsZero() }) // an extra worker may leave at any time
+	l.srun(t, r)
 }
 
 // srun logs in, runs a job on all the workers and checks who did it.
@@ -257,7 +259,7 @@ func (l login) srun(t *testing.T, r api.Reservation) {
 		}
 	}
 	const why = "sinfo -N -o '%N %T %E'; squeue -t all; sudo tail -n 60 /var/log/slurm/slurmctld.log"
-	script := fmt.Sprintf("timeout %.0f srun -N%d hostname </dev/null || { %s; exit 1; }\n", convergeMax.Seconds(), len(want), why)
+	script := fmt.Sprintf("timeout %.0f srun -N%d -w %s hostname </dev/null || { %s; exit 1; }\n", convergeMax.Seconds(), len(want), strings.Join(want, ","), why)
 	out := l.anew().run(t, convergeMax+askMax, r.Name, api.FrontendName, script)
 	got := strings.Fields(out)
 	slices.Sort(got)

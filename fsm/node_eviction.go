@@ -131,7 +131,12 @@ func (e *edit) advanceEvictions() {
 		} else if !slices.ContainsFunc(e.r.Nodes[1:], e.t.holdsUpFrontend) {
 			why = "no worker waits for it"
 		}
-		if why != "" {
+		switch {
+		case why == "":
+		case e.t.stopsForReboot(e.r, n):
+			e.change(n).ShutDownForReboot(e.t.index)
+			e.tellShutDown(i, fmt.Sprintf("%s: %s is stopped for the reboot of its host: %s", e.r.Name, n.Name, why))
+		default:
 			e.shutDown(i, model.OffEvicted, fmt.Sprintf("%s: %s is stopped to start on another host: %s", e.r.Name, n.Name, why))
 		}
 	}
@@ -141,6 +146,12 @@ func (e *edit) advanceEvictions() {
 func (r reader) mayRestart(res *model.Reservation, n *model.Node) bool {
 	h, err := r.host(n.Host)
 	return err != nil || h.MayRestart(res.NameOf(n))
+}
+
+// stopsForReboot reports whether an evicted node restarts as the reboot of its host has announced.
+func (r reader) stopsForReboot(res *model.Reservation, n *model.Node) bool {
+	h, err := r.host(n.Host)
+	return err == nil && h.DrainsOnlyForReboot() && slices.Contains(h.Reboot.Announced, res.NameOf(n))
 }
 
 // holdsUpFrontend reports whether a worker has yet to leave its host, or to stop for that host's reboot.

@@ -28,8 +28,13 @@ func (e *edit) retire(i int, why string) bool {
 
 // shutDown powers a node off for its operation, with the text of an event.
 func (e *edit) shutDown(i int, cause model.OffCause, text string) {
-	n := e.change(&e.r.Nodes[i])
-	n.ShutDown(cause, e.t.index)
+	e.change(&e.r.Nodes[i]).ShutDown(cause, e.t.index)
+	e.tellShutDown(i, text)
+}
+
+// tellShutDown tells a node's host and its owner that it is to be off.
+func (e *edit) tellShutDown(i int, text string) {
+	n := &e.r.Nodes[i]
 	e.t.touch(n.Host)
 	e.t.event(e.r.ID, n.Host, "node.stop", "%s", text)
 	e.updateNodeState(i, e.t.nodeState)

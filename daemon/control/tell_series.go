@@ -16,6 +16,7 @@ import (
 const (
 	lacksResources = "reservation." + model.CondMissing
 	hasResources   = lacksResources + ".cleared"
+	hasOtherHosts  = "reservation." + model.CondChanged
 	// lackSettles is how long the leader has to find other hosts, before owners are told.
 	lackSettles = 20 * time.Second
 )
@@ -45,12 +46,12 @@ func spareMails(v *fsm.View, all []Telling) []Telling {
 	mailed := map[subject]bool{}
 	for i := range all {
 		m := &all[i]
-		if m.Mail == "" || m.Kind != lacksResources && m.Kind != hasResources {
+		if m.Mail == "" || !slices.Contains([]string{lacksResources, hasResources, hasOtherHosts}, m.Kind) {
 			continue
 		}
 		if r, _ := v.Reservation(m.Reservation); r.Series != "" {
 			about := subject{r.Series, m.Kind, m.Mail}
-			if mailed[about] || !speakForSeries(m, lackingDates(v, &r)) {
+			if mailed[about] || !speakForSeries(v, m, &r) {
 				m.Mail = ""
 				continue
 			}
@@ -73,9 +74,14 @@ func lackingDates(v *fsm.View, date *model.Reservation) (out []api.Condition) {
 	return out
 }
 
-// speakForSeries makes a message that of its whole series. It returns false unless the message is about the first date that
-// lacks resources, or the last that has them again.
-func speakForSeries(m *Telling, others []api.Condition) bool {
+// speakForSeries makes a message about a date that of its whole series. It returns false if the message is not about the
+// first date that lacks resources, or not about the last that has them again.
+func speakForSeries(v *fsm.View, m *Telling, date *model.Reservation) bool {
+	if m.Kind == hasOtherHosts {
+		m.Text += "\nOther dates of its series may have moved with it. Their times stay."
+		return true
+	}
+	others := lackingDates(v, date)
 	if m.Kind == hasResources {
 		if len(others) == 0 {
 			m.Text += "\nNo other date of its series lacks any."

@@ -155,6 +155,12 @@ func (n *Node) Succeed(now time.Time) { n.Successor, n.Power.BackBy = true, now.
 // EndNewDisk lets nobody wait for the node's boot from its new disk any more.
 func (n *Node) EndNewDisk() { n.Renewed = false }
 
+// ShutDownForReboot is ShutDown for an evicted node that may as well start again on its own host.
+func (n *Node) ShutDownForReboot(index uint64) {
+	n.ShutDown(OffEvicted, index)
+	n.Power.Last = storedForReboot
+}
+
 // BeginEviction marks a node that is to leave its host.
 func (n *Node) BeginEviction(index uint64) { n.Evict, n.LeaveIndex = true, index }
 

@@ -11,12 +11,13 @@ import (
 // Released formats store some facts only as sentences. This file alone reads them. Its texts are part of those
 // formats, and never change; a test pins them.
 const (
-	storedDrained  = "shut down after it was drained"
-	storedEvicted  = "stopped to start on another host"
-	storedLent     = "powered off to make room for the frontend, and waits for room"
-	storedHeldBack = "; held back: "
-	storedNoDisk   = "volume "
-	storedCordon   = "under maintenance until "
+	storedDrained   = "shut down after it was drained"
+	storedEvicted   = "stopped to start on another host"
+	storedForReboot = "stopped for the reboot of its host"
+	storedLent      = "powered off to make room for the frontend, and waits for room"
+	storedHeldBack  = "; held back: "
+	storedNoDisk    = "volume "
+	storedCordon    = "under maintenance until "
 	// WaitedInVain begins the message of a reservation that has failed on the waitlist.
 	WaitedInVain = "nothing came free in time: "
 	// DataGone is a host's message about a volume that it had made, and does not find any more.
@@ -44,7 +45,7 @@ func (p *Power) OffCause() OffCause {
 		return NotOff
 	case p.Last == storedDrained:
 		return OffDrained
-	case p.Last == storedEvicted:
+	case p.Last == storedEvicted, p.Last == storedForReboot:
 		return OffEvicted
 	case p.Last == storedLent:
 		return OffLent

@@ -59,6 +59,7 @@ func TestOwnersAreToldADayBeforeARestartWithinTheHours(t *testing.T) {
 		s.wantBoots(1, workers)
 		s.wantClusterRunning()
 		s.wantMails(1, restartMail)
+		s.wantEvent("node.stop", "compute-0 is stopped for the reboot of its host")
 		for _, untrue := range []string{"dead", "nothing in them ends", "called off", "shuts down"} {
 			s.wantMails(0, untrue)
 		}
@@ -220,6 +221,7 @@ func TestSeriesGetsOneMailWhenItsHostGoes(t *testing.T) {
 		s.cordon(s.hosts[1]) // the other gateway takes its dates at once
 		s.wantMails(0, "cordoned")
 		s.wantMails(0, "no longer")
+		s.wantMails(1, "h1")
 		s.cordon(s.hosts[0]) // no other host takes workers
 		s.wantMails(1, "cordoned")
 		s.wantMails(1, "5 dates of its series")

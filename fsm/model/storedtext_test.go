@@ -11,6 +11,7 @@ func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 	for last, want := range map[string]OffCause{
 		"shut down after it was drained":                                OffDrained,
 		"stopped to start on another host":                              OffEvicted,
+		"stopped for the reboot of its host":                            OffEvicted,
 		"stopped by an operator":                                        OffByOwner,
 		"powered off to make room for the frontend, and waits for room": OffLent,
 	} {
@@ -25,8 +26,8 @@ func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 		t.Error("a lost volume is not missing")
 	}
 	h := Host{Cordoned: "under maintenance until 2030-01-08T10:00:00Z: fans", Maintenance: []Maintenance{{ID: "m", End: time.Date(2030, 1, 8, 10, 0, 0, 5, time.UTC), Reason: "fans"}}}
-	if id, ok := h.MaintenanceCordon(); id != "m" || !ok || h.Maintenance[0].CordonReason() != h.WhyCordoned() {
-		t.Errorf("the leader's cordon is for %q, %v, and is written as %q", id, ok, h.Maintenance[0].CordonReason())
+	if c, ok := h.CordonOf("m"); !ok || c.Owner != api.CordonByMaintenance || h.Maintenance[0].CordonReason() != h.WhyCordoned() {
+		t.Errorf("the leader's cordon is %+v, and is written as %q", c, h.Maintenance[0].CordonReason())
 	}
 	if !FailedWaiting(&api.Reservation{State: api.StateFailed, Message: "nothing came free in time: no room"}) {
 		t.Error("a reservation has not waited in vain")

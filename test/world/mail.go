@@ -14,8 +14,8 @@ import (
 
 // mail follows the messages to owners, from their events to their delivery.
 type mail struct {
-	used bool          // owners of this world want to be told
-	owed []model.Event // not delivered yet, oldest first
+	used bool              // owners of this world want to be told
+	owed []model.Event     // not delivered yet, oldest first
 	read []control.Telling // for a script: the mails that were delivered
 }
 

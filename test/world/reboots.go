@@ -219,7 +219,9 @@ func checkRestartsTold(before, v *fsm.View, h *model.Host) error {
 	}
 	for r, was := range before.NodesUsing(h.ID) {
 		now, _ := v.Reservation(r.ID)
-		stops := func(n model.Node) bool { return n.Name == was.Name && n.Host == h.ID && n.Power.OffCause() == model.OffEvicted }
+		stops := func(n model.Node) bool {
+			return n.Name == was.Name && n.Host == h.ID && n.Power.OffCause() == model.OffEvicted
+		}
 		if was.Power.Off || !slices.ContainsFunc(now.Nodes, stops) {
 			continue
 		}

@@ -149,7 +149,7 @@ func samples() []Command {
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
 		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1, Firmware: api.FirmwareBoth},
 		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
-		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, GiveWay: []Move{{"q", 9, seats}}, Why: "w"},
+		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, GiveWay: []Move{{"q", 9, seats}}, CrossesMaintenance: true, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},

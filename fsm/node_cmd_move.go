@@ -25,6 +25,8 @@ type NodesMove struct {
 	Restarts []NodeStay `json:",omitempty"`
 	// GiveWay moves the promises that are in the way of Moves; see reservation_give_way.go.
 	GiveWay []Move `json:",omitempty"`
+	// CrossesMaintenance says that the nodes may go to hosts whose maintenances are still to come.
+	CrossesMaintenance bool `json:",omitzero"`
 }
 
 // NodeMove is the new host of a node, with the credentials that it gets for the node's disk. Storage and
@@ -98,7 +100,7 @@ func (c NodesMove) apply(t *tx) error {
 		}
 	}
 	if len(c.Moves) > 0 {
-		if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
+		if err := c.rebook(t, r); err != nil {
 			return err
 		}
 		t.touchAll(r.ID)
@@ -110,6 +112,30 @@ func (c NodesMove) apply(t *tx) error {
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// rebook books the cluster on its new hosts. Its owner is told of each maintenance that it crosses there.
+func (c NodesMove) rebook(t *tx, r *model.Reservation) error {
+	var crossed []*Booking
+	for _, move := range c.Moves {
+		h, err := t.host(move.Host)
+		if err != nil || !c.CrossesMaintenance {
+			continue
+		}
+		for _, m := range h.MaintenancesAfter(t.now) {
+			held := t.unbookAll(m.Owner())
+			if crossed = append(crossed, held...); len(held) > 0 && m.Meets(r) {
+				t.event(r.ID, h.ID, "reservation.maintenance", "%s gets a node on host %s, which is under maintenance %s: %s", r.Name, h.Name, m.Span(), m.Reason)
+			}
+		}
+	}
+	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
+		return err
+	}
+	for _, b := range crossed {
+		t.book(b)
+	}
+	return nil
 }
 
 // moveNode gives a node its new host. Data volumes follow their frontend when the reservation is

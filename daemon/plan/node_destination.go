@@ -146,7 +146,26 @@ func (m *moving) placeGroup(g moveGroup) (left []string, err error) {
 		}
 	}
 	m.nodes = slices.Concat(earlier, fit)
-	return m.placeInsteadOfPromises(left, g.unfit), nil
+	return m.placeAcrossMaintenances(m.placeInsteadOfPromises(left, g.unfit), g.unfit), nil
+}
+
+// placeAcrossMaintenances gives nodes of lost hosts a host whose maintenance is still to come. That drains them again, but
+// until then they run. It returns the nodes without room.
+func (m *moving) placeAcrossMaintenances(names, unfit []string) (left []string) {
+	if len(names) == 0 || !m.v.Uses(fsm.GivingWay) {
+		return names
+	}
+	inv := m.inv.Without(unfit)
+	for _, h := range m.v.Hosts() {
+		for _, planned := range h.MaintenancesAfter(m.now) {
+			inv.Remove(*planned.Booking(h.ID))
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		placed := !m.onLivingHost(name) && m.addNodes(inv, name) == nil
+		m.crossesMaintenance = m.crossesMaintenance || placed
+		return placed
+	})
 }
 
 // addNodes finds hosts for all of some more nodes, or changes nothing.

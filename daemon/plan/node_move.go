@@ -94,6 +94,8 @@ type moving struct {
 	dryRun   bool               // their host is not drained yet
 	way      *givingWay
 	gaveWay  relocations // the part of way that is for nodes which move now
+	// crossesMaintenance says that a node has room only because a later maintenance is left out of account.
+	crossesMaintenance bool
 	// sees says which projects a reason in stays may name.
 	sees func(project string) bool
 	// obstacles has the later booking in the way of each node that another host could take for now.
@@ -221,7 +223,7 @@ func (m *moving) take(p placement.Plan) {
 
 // command returns what changes. The error is ErrNothingToDo if that is nothing.
 func (m *moving) command(why string) (fsm.NodesMove, error) {
-	cmd := fsm.NodesMove{Reservation: m.r.ID, Modified: m.r.Modified, Why: why, GiveWay: m.gaveWay.moves()}
+	cmd := fsm.NodesMove{Reservation: m.r.ID, Modified: m.r.Modified, Why: why, GiveWay: m.gaveWay.moves(), CrossesMaintenance: m.crossesMaintenance}
 	for i := range m.r.Nodes {
 		n := &m.r.Nodes[i]
 		if why, stays := m.stays[n.Name]; stays {

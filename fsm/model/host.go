@@ -115,6 +115,11 @@ func (h *Host) Meeting(r *Reservation) *Maintenance {
 	return nil
 }
 
+// MaintenancesAfter returns the host's maintenances that begin after a time, without that of its reboot.
+func (h *Host) MaintenancesAfter(at time.Time) []Maintenance {
+	return slices.DeleteFunc(slices.Clone(h.Maintenance), func(m Maintenance) bool { return m.Reboot || !m.Start.After(at) })
+}
+
 // Stocks returns what the host has of each kind, sorted. A pool whose devices are all out of service has 0.
 func (h *Host) Stocks() (out []calendar.Count) {
 	for pool, n := range h.Pools().All() {

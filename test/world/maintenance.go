@@ -125,13 +125,13 @@ func checkCordons(before, v *fsm.View, e *entry) error {
 }
 
 // checkClosed returns an error if a node has got a seat on a host for the time of a maintenance that was
-// announced before.
+// announced before. A cluster with nodes on a lost host may get one, since these would not run at all.
 func checkClosed(before, v *fsm.View) error {
 	for _, h := range before.Hosts() {
 		for i := range h.Maintenance {
 			m := &h.Maintenance[i]
 			for _, id := range v.OwnersOn(h.ID) {
-				if coresIn(v, id, h.ID, m) > coresIn(before, id, h.ID, m) && m.End.After(v.Clock()) {
+				if coresIn(v, id, h.ID, m) > coresIn(before, id, h.ID, m) && m.End.After(v.Clock()) && !hasLostNodes(before, id) {
 					r, _ := v.Reservation(id)
 					return fmt.Errorf("%s gets more of %s, which is under maintenance from %s on", r.Name, h.ID, m.Start)
 				}
@@ -139,6 +139,11 @@ func checkClosed(before, v *fsm.View) error {
 		}
 	}
 	return nil
+}
+
+func hasLostNodes(v *fsm.View, id string) bool {
+	r, _ := v.Reservation(id)
+	return r.Running() && slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.State == model.NodeLost })
 }
 
 // coresIn counts the cores of a reservation's nodes that are on a host at some time of a maintenance.

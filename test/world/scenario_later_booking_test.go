@@ -38,3 +38,23 @@ func TestLaterBookingChangesPlacesWithALostFrontend(t *testing.T) {
 		s.require(s.node().State == model.NodeReady, "beside it the frontend is %s", s.node().State)
 	})
 }
+
+func TestLaterMaintenanceOfTheOnlyFreeHostDoesNotBlockAFailover(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		lab := labWith()
+		lab.Slot.For = "90d"
+		s.startCluster(lab)
+		lost, free := s.gateway(), s.hosts[1]
+		if free == lost {
+			free = s.hosts[2]
+		}
+		planned := s.maintain(free, oneDay, "a new fan")
+		powerIsBack := s.inflict("power", lost)
+		s.require(s.within(time.Minute, func() bool { return s.gateway() == free }), "the frontend waits: %s", s.node().Message)
+		s.wantEvent("reservation.maintenance", "which is under maintenance")
+		powerIsBack()
+		s.run(time.Until(planned.Start))
+		s.require(s.gateway() == lost, "the frontend is on %s when its maintenance begins", s.gateway().id)
+		s.wantClusterRunning()
+	})
+}

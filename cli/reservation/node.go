@@ -131,7 +131,7 @@ func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.Po
 		}
 	}
 	return sendToNodes(ctx, a, f, ref, nodeRequest{
-		nodes: req.Nodes, does: words.does, did: words.did,
+		nodes: req.Nodes, does: words.does, did: words.did, mayLeave: req.Action == api.PowerStop,
 		send: func(c *client.Client) (api.Reservation, error) { return c.Power(ctx, ref, req, client.NewKey()) },
 		done: func(n api.Node) bool { return wording.NodeState(n) == words.state },
 	})
@@ -142,6 +142,7 @@ type nodeRequest struct {
 	nodes     []string
 	does, did string // "Stopping", "Stopped"
 	when      string // ends the sentence with does, if they do not begin at once
+	mayLeave  bool   // a node that leaves its cluster meanwhile is done
 	send      func(*client.Client) (api.Reservation, error)
 	done      func(api.Node) bool
 	failure   func(api.Reservation) error // judges the cluster once all are done; may be nil
@@ -172,7 +173,7 @@ func sendToNodes(ctx context.Context, a *app.App, f powerFlags, ref string, req 
 			fmt.Fprintf(a.Stdout, "%s %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", req.does, nodes, r.Name, r.ID, req.when, r.Name)
 		})
 	}
-	r, err = waitNodes(ctx, a, c, r, time.Duration(f.waitMax), req.nodes, req.done, "done with "+strings.ToLower(req.does)+" "+nodes)
+	r, err = waitNodes(ctx, a, c, r, time.Duration(f.waitMax), req, "done with "+strings.ToLower(req.does)+" "+nodes)
 	if err == nil && req.failure != nil {
 		err = req.failure(r)
 	}
@@ -206,8 +207,9 @@ func frontendQuestion(ref, action string) string {
 	return fmt.Sprintf("The frontend is the way into %s. Until %s, nobody can log in, and the workers\nhave neither their home nor the scheduler. %s it?", app.OneLine(ref), until, powerText[action].will)
 }
 
-// waitNodes shows the named nodes until there is true of each, or their cluster is over.
-func waitNodes(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, waitMax time.Duration, names []string, there func(api.Node) bool, what string) (api.Reservation, error) {
+// waitNodes shows the nodes of a request until each is done, or their cluster is over.
+func waitNodes(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, waitMax time.Duration, req nodeRequest, what string) (api.Reservation, error) {
+	names := req.nodes
 	only := func(r api.Reservation) api.Reservation {
 		r.Nodes = slices.DeleteFunc(slices.Clone(r.Nodes), func(n api.Node) bool { return !slices.Contains(names, n.Name) })
 		r.Phases, r.ReadyAt = nil, nil
@@ -215,11 +217,11 @@ func waitNodes(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	}
 	ended := func(r api.Reservation) bool { return app.IsOver(r.State) || r.State == api.StateParked }
 	r, err := progress.WaitIn(ctx, a, c, r, waitMax, progress.PartView{View: progress.NewView(a, a.Stderr), Shown: only}, func(r api.Reservation) bool {
-		return ended(r) || !slices.ContainsFunc(only(r).Nodes, func(n api.Node) bool { return !there(n) })
+		return ended(r) || !slices.ContainsFunc(only(r).Nodes, func(n api.Node) bool { return !req.done(n) })
 	}, what)
 	if err == nil && ended(r) {
 		err = &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is %s meanwhile%s", r.Name, r.State, app.Dash(r.Message))}
-	} else if err == nil && len(only(r).Nodes) < len(names) {
+	} else if err == nil && !req.mayLeave && len(only(r).Nodes) < len(names) {
 		err = &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("not all of %s are nodes of %s any more", progress.SomeNodes(names), r.Name)}
 	}
 	return r, err

@@ -92,6 +92,9 @@ func (m *merger) writeHosts() {
 		if held := c.Reservation.HeldNetwork; held != nil {
 			named = append(named, held.Hosts...)
 		}
+		if former := c.Reservation.FormerRoom.Host; former != "" {
+			named = append(named, former)
+		}
 	}
 	for i := range out.DataVolumes {
 		v := &out.DataVolumes[i]

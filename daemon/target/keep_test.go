@@ -127,6 +127,10 @@ func TestTargetIsStartedOnceAndAgainWhenLostOrHung(t *testing.T) {
 	ended := make(chan error, 1)
 	var silent atomic.Bool
 	t.Cleanup(func() {
+		if t.Failed() {
+			text, _ := os.ReadFile(logPath(c))
+			t.Logf("the targets %v have logged:\n%s", seen.pids(t), text)
+		}
 		for _, pid := range seen.pids(t) {
 			syscall.Kill(pid, syscall.SIGKILL)
 		}

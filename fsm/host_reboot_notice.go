@@ -26,7 +26,7 @@ func (t *tx) tellRestarts(h *model.Host, was, now *model.Reboot) {
 			}
 		case now.State != api.RebootWaiting:
 		case !slices.Equal(before, after), now.Turn.Start.After(t.now) && !now.Turn.Start.Equal(was.Turn.Start):
-			t.announceReboot(clone(r), h, t.restartText(after, now.Turn))
+			t.announceReboot(clone(r), h, t.restartText(after, now))
 		}
 	}
 }
@@ -41,12 +41,13 @@ func nodesOnHost(r *model.Reservation, h *model.Host, nodes []model.NodeName) (n
 	return names
 }
 
-func (t *tx) restartText(nodes []string, turn model.RebootTurn) string {
+func (t *tx) restartText(nodes []string, reboot *model.Reboot) string {
+	turn := reboot.Turn
 	text := fmt.Sprintf("at %s or later, these nodes are powered off for the reboot of their host, unless they can migrate then: %s. The reboot takes about %s",
 		turn.Start.UTC().Truncate(time.Second).Format(time.RFC3339), t.nodeList(nodes), api.FormatDuration(turn.End.Sub(turn.Start).Round(time.Minute)))
 	hasFrontend := nodes[0] == api.FrontendName
 	if !hasFrontend || len(nodes) > 1 {
-		text += ". A worker stops only when no job runs on it"
+		text += ". A worker stops only when no job runs on it, so see that jobs there end by " + reboot.Deadline.Add(turn.Start.Sub(turn.End)).Format(time.RFC3339)
 	}
 	if hasFrontend {
 		text += ". All that runs on the frontend ends, with interactive jobs; batch jobs wait for it"

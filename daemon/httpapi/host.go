@@ -43,7 +43,8 @@ func (s hostRoutes) registerHosts() {
 			return toHost(ctx, s, in, req, s.control.Cordon)
 		})
 	addRequest(s, repeats(always, operation("uncordonHost", http.MethodPost, one+"/uncordon", "Let a host take new clusters again",
-		"It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
+		"It lifts the first of the host's cordons, which is the operator's if there is one. Otherwise it calls off the maintenance or the reboot "+
+			"that has that cordon. It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn, req api.UncordonRequest) (*oneOf[api.Host], error) {
 			return toHost(ctx, s, in, req, s.control.Uncordon)
 		})

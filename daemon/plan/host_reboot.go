@@ -175,7 +175,7 @@ func (p *Planner) usesOf(h model.Host, now time.Time) (uses []hostUse) {
 			use.effect, use.why = effectStuckDisk, "a disk of "+node+" cannot move to another store"
 		case elsewhere, fate.Moves && fate.Live:
 			use.effect = effectMigrates
-		case migratesOnceSettled(v, n, now):
+		case migratesOnceSettled(v, n, now) && !lacksRoom(v, n, fate):
 			use.effect, use.why = effectUnsettled, node+" is "+n.State
 		default:
 			use.effect, use.why = effectRestarts, node+" cannot migrate"
@@ -195,6 +195,11 @@ func (p *Planner) fatesOn(h model.Host, now time.Time) map[nodeRef]api.DrainNode
 		fates[nodeRef{n.Cluster, n.Node}] = n
 	}
 	return fates
+}
+
+// lacksRoom reports whether a node with this fate stays although nothing about itself keeps it from leaving.
+func lacksRoom(v *fsm.View, n *model.Node, fate api.DrainNode) bool {
+	return !fate.Moves && v.EvictRefusedAfterDisks(n) == ""
 }
 
 // migratesOnceSettled reports whether a node has lately begun to boot or stop, and could migrate if it were ready.

@@ -132,7 +132,7 @@ func (p *Planner) StayingOn(h model.Host, now time.Time) (out []model.NodeName) 
 	h.KeepCordonsOf(&model.Host{})
 	fates := p.fatesOn(h, now)
 	for r, n := range nodesOn(v, h.ID) {
-		hasNoRoom := !fates[nodeRef{refOf(r), n.Name}].Moves && v.EvictRefusedAfterDisks(n) == ""
+		hasNoRoom := lacksRoom(v, n, fates[nodeRef{refOf(r), n.Name}])
 		announced := h.RebootState().UnderWay() && slices.Contains(h.Reboot.Announced, r.NameOf(n))
 		if hasNoRoom && (announced || n.State == model.NodeReady && !v.MovesLive(n)) {
 			out = append(out, r.NameOf(n))

@@ -194,6 +194,18 @@ func TestDrainStopsNoFrontendThatHasNoRoomElsewhere(t *testing.T) {
 	})
 }
 
+func TestRebootPromisesNoMigrationToABootingNodeWithoutRoom(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.makeHostsAlike()
+		spec := labWith()
+		spec.Frontend.CPUs, spec.Workers[0].Count, spec.Workers[0].CPUs = 8, 4, 8
+		s.bookCluster(spec)
+		s.awaitNode(model.NodeBooting)
+		turn := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(time.Hour)}, s.gateway()).Hosts[0]
+		s.require(slices.Equal(turn.Restarts, []string{"studio/lab"}), "its turn is %+v", turn)
+	})
+}
+
 func TestPlannedRebootIsNoNewsForAParkedCluster(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		s.startCluster(labWith())

@@ -60,13 +60,19 @@ func (r CordonRequest) Validate() []FieldError {
 
 // UncordonRequest lets a host take new clusters again.
 type UncordonRequest struct {
-	Reason string `json:"reason,omitempty" doc:"what has changed, for the events; at most 200 bytes"`
+	Reason string      `json:"reason,omitempty" doc:"what has changed, for the events; at most 200 bytes"`
+	Owner  CordonOwner `json:"owner,omitempty" doc:"lifts the first cordon of this owner, so that a repeated request lifts no other owner's: operator, maintenance or reboot"`
 }
 
 // Validate checks the request.
 func (r UncordonRequest) Validate() []FieldError {
 	var c checker
 	c.reason("reason", r.Reason, true)
+	switch r.Owner {
+	case "", CordonByOperator, CordonByMaintenance, CordonByReboot:
+	default:
+		c.bad("owner", string(r.Owner), "operator, maintenance or reboot")
+	}
 	return c.errs
 }
 

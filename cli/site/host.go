@@ -123,6 +123,9 @@ begun, and says so. It also takes a host back whose reboot has failed.`,
 			if err != nil {
 				return err
 			}
+			if len(before.Cordons) > 1 { // the client may have to repeat the request
+				req.Owner = before.Cordons[0].Owner
+			}
 			uncordon := func(c *client.Client) (api.Host, error) { return c.Uncordon(ctx, args[0], req) }
 			return app.Show(ctx, a, "the hosts", uncordon, func(h api.Host) { printUncordoned(a, before, h) })
 		}),

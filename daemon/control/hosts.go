@@ -25,7 +25,7 @@ func (c *Control) Cordon(ctx context.Context, who caller.Caller, host string, re
 }
 
 // Uncordon lifts the first cordon of a host, and leaves the others. That is the operator's, if there is one. Otherwise it
-// calls off the maintenance or the reboot that has kept the host out of service longest.
+// calls off the maintenance or the reboot that has kept the host out of service longest. The request may name the owner.
 func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, req api.UncordonRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
@@ -33,8 +33,11 @@ func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, 
 	v := c.cfg.State.View()
 	h, _ := v.Host(host)
 	id, due := model.OperatorsCordon, maintenancesNow(v, &h, c.now())
-	if all := h.AllCordons(); len(all) > 0 {
-		id = all[0].ID
+	meant := func(c model.Cordon) bool { return req.Owner == "" || c.Owner == req.Owner }
+	if i := slices.IndexFunc(h.AllCordons(), meant); i >= 0 {
+		id = h.AllCordons()[i].ID
+	} else if req.Owner != "" && h.ID != "" {
+		return nil
 	} else if len(due) > 0 { // a silent host is not cordoned for it
 		id = due[0].ID
 	}

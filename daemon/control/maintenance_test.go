@@ -162,3 +162,19 @@ func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {
 		})
 	}
 }
+
+func TestRepeatedUncordonOfTheOperatorLeavesTheMaintenance(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		r.Apply(fsm.HostCordon{Host: maintained, Reason: "a fan is loud"})
+		announce(t, r, 24*time.Minute, "new memory")
+		maintainedAfter(r, time.Minute)
+		for range 2 {
+			if err := r.Control.Uncordon(t.Context(), caller.Caller{Name: "op"}, maintained, api.UncordonRequest{Owner: api.CordonByOperator}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if h := maintainedAfter(r, time.Minute); !h.MustBeEmpty() || !strings.HasSuffix(h.WhyCordoned(), "new memory") {
+			t.Errorf("the host has the cordons %+v", h.AllCordons())
+		}
+	})
+}

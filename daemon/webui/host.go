@@ -91,7 +91,7 @@ func (s *Server) hostRoutes(mux *http.ServeMux) {
 		return hostAddress(r), err
 	})
 	p.form("/hosts/{id}/uncordon", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-		_, err := v.Uncordon(r.Context(), r.PathValue("id"), api.UncordonRequest{Reason: typedIn(r, "reason")})
+		_, err := v.Uncordon(r.Context(), r.PathValue("id"), api.UncordonRequest{Reason: typedIn(r, "reason"), Owner: api.CordonOwner(r.FormValue("owner"))})
 		return hostAddress(r), err
 	})
 	p.form("/hosts/{id}/peer/bar", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {

@@ -38,13 +38,21 @@ func newPool(ctx context.Context, dir, netns string) (*pool, error) {
 			return nil, err
 		}
 	}
+	// apt keeps its locks beside this empty file, and makes its cache anew if that is written.
+	status, err := os.OpenFile(filepath.Join(dir, "status"), os.O_CREATE, 0o644)
+	if err == nil {
+		err = status.Close()
+	}
+	if err != nil {
+		return nil, err
+	}
 	dump, err := exec.CommandContext(ctx, "apt-config", "dump").Output()
 	if err != nil {
 		return nil, fmt.Errorf("read the host's apt configuration: %w", err)
 	}
 	conf := fetchOptions(string(dump)) + fmt.Sprintf(`
 Dir::Etc::parts "%[1]s/empty"; Dir::Etc::main "/dev/null";
-Dir::State "%[1]s"; Dir::State::lists "%[1]s/lists"; Dir::State::status "/dev/null";
+Dir::State "%[1]s"; Dir::State::lists "%[1]s/lists"; Dir::State::status "%[1]s/status";
 Dir::Cache "%[1]s"; Dir::Cache::archives "%[1]s/archives";
 Acquire::Languages "none"; Acquire::Retries "3";
 APT::Update::Error-Mode "any";

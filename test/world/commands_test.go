@@ -37,7 +37,6 @@ var neverCommitted = map[string]string{
 
 // rarelyCommitted lists the commands that fewer than rareBelow worlds commit. Any change can make that none.
 var rarelyCommitted = map[string]string{
-	"FenceConfirm":    "a cluster seldom shrinks or is parked while a host of it is lost",
 	"RemovalsAllow":   "a merge seldom leaves an unknown disk of a node",
 	"ReservationFail": "the build of an image seldom fails for good",
 	"RoomBorrow":      "a lost frontend seldom lacks room where one of its workers could give some",

@@ -43,8 +43,9 @@ func (r MaintenanceRequest) Validate() []FieldError {
 
 // MaintenancePlan is what a maintenance does to reservations.
 type MaintenancePlan struct {
-	Maintenance Maintenance `json:"maintenance"`
-	Moves       []string    `json:"moves" doc:"reservations that move to other hosts, as PROJECT/NAME"`
-	Stays       []string    `json:"stays" doc:"booked reservations without room elsewhere, as PROJECT/NAME"`
-	Runs        []string    `json:"runs" doc:"clusters that run on the host now and will then, as PROJECT/NAME; their owners are told"`
+	Maintenance     Maintenance `json:"maintenance"`
+	Moves           []string    `json:"moves" doc:"reservations that move to other hosts, as PROJECT/NAME"`
+	Stays           []string    `json:"stays" doc:"booked reservations without room elsewhere, as PROJECT/NAME"`
+	Runs            []string    `json:"runs" doc:"clusters that run on the host now and will then, as PROJECT/NAME; their owners are told"`
+	DisplacesReboot bool        `json:"displacesReboot,omitempty" doc:"the host's planned reboot has to wait. Its plan fails if that takes it past its deadline"`
 }

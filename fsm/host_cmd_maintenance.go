@@ -56,11 +56,7 @@ func (c MaintenanceSet) apply(t *tx) error {
 	t.book(m.Booking(h.ID))
 	t.touchSchedulersOn(h.ID)
 	t.event("", h.ID, "host.maintenance", "host %s: %s: %s", h.Name, by("maintenance "+m.Span()+" planned", m.By), m.Reason)
-	reason := m.Reason
-	if t.has(plainReasons) { // earlier entries have used it as a format
-		reason = strings.ReplaceAll(reason, "%", "%%")
-	}
-	t.tellMaintenance(&h, &m, "%s runs on host %s, which is under maintenance "+m.Span()+": "+reason)
+	t.tellMaintenance(&h, &m, "which is under maintenance "+m.Span()+": "+m.Reason)
 	t.hostMoved(h.ID)
 	return nil
 }
@@ -83,7 +79,7 @@ func (c MaintenanceEnd) apply(t *tx) error {
 	t.unbookAll(m.Owner())
 	t.touchSchedulersOn(h.ID)
 	t.event("", h.ID, "host.maintenance.cancelled", "host %s: %s", h.Name, by("maintenance "+m.Span()+" cancelled", c.By))
-	t.tellMaintenance(&h, &m, "%s runs on host %s, and its maintenance "+m.Span()+" is cancelled")
+	t.tellMaintenance(&h, &m, "and its maintenance "+m.Span()+" is cancelled")
 	t.hostMoved(h.ID)
 	return nil
 }
@@ -91,16 +87,19 @@ func (c MaintenanceEnd) apply(t *tx) error {
 // IsMaintenance reports whether a booking is for the maintenance of a host.
 func IsMaintenance(b *Booking) bool { return strings.HasPrefix(b.Owner, model.MaintenanceOwner) }
 
-// tellMaintenance tells the owners of the clusters that run on a host, and will at the time of a
-// maintenance.
-func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, format string) {
+// tellMaintenance tells the owners of the clusters that use a host, and will at the time of a
+// maintenance. news ends the sentence.
+func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, news string) {
 	for _, id := range t.ownersOn(h.ID) {
 		old, err := t.reservation(id)
 		if err != nil || !old.Running() || !m.Meets(old) {
 			continue
 		}
 		r := clone(old)
-		text := fmt.Sprintf(format, r.Name, h.Name)
+		text := fmt.Sprintf("%s has nodes or disks on host %s, %s", r.Name, h.Name, news)
+		if !t.has(plainReasons) { // these entries use the operator's reason as a format
+			text = fmt.Sprintf("%s runs on host %s, "+news, r.Name, h.Name)
+		}
 		t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
 		t.notice(r, text)
 		t.save(r)

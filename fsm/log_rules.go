@@ -150,7 +150,7 @@ const (
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
 	PersonalHomes      // a home records its person, and those of earlier releases get theirs
-	plainReasons       // the reason of a maintenance reaches owners as it was typed
+	plainReasons       // the reason of a maintenance reaches owners as it was typed, and their disks count as well as their nodes
 	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead
 	projectUIDs        // an account has one uid in its project
 	runsByID           // events name a run by its id, also those that warn of its volume's expiry

@@ -106,6 +106,9 @@ func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanc
 		}
 		fmt.Fprintf(a.Stdout, "Host %s %s under maintenance from %s to %s.\n", app.Printable(p.Maintenance.Host), verb, a.ClockTime(p.Maintenance.Start), a.ClockTime(p.Maintenance.End))
 		a.Pairs("Move to other hosts", strings.Join(p.Moves, ", "), "Have no room elsewhere", strings.Join(p.Stays, ", "), "Run there then", strings.Join(p.Runs, ", "))
+		if p.DisplacesReboot {
+			fmt.Fprintln(a.Stdout, "Its planned reboot has to wait, and fails if that takes it past its deadline: see vcnctl host reboot.")
+		}
 	})
 }
 

@@ -13,6 +13,8 @@ import (
 // the same request has failed again.
 const unblockedAfter = 10 * time.Second
 
+const runsBetweenTries = "; it runs whenever its host tries again, and programs that need no disk go on then"
+
 // block is the last I/O error of a node.
 type block struct {
 	disk, why string
@@ -28,7 +30,7 @@ func (b *boots) blockOf(n model.NodeWork, d hostops.Domain, now time.Time) (bloc
 	last, had := b.blocks[leasedNode(n)]
 	switch {
 	case d.Blocked && d.Generation == n.Generation:
-		last = block{disk: last.disk, why: d.Detail, started: d.Started}
+		last = block{disk: last.disk, why: d.Detail + runsBetweenTries, started: d.Started}
 		if len(d.FailedDisks) > 0 {
 			last.disk = cmp.Or(d.FailedDisks[0], n.Volume)
 		}

@@ -42,6 +42,7 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 	out.Maintenance = api.Maintenance{ID: m.ID, Host: h.Name, Start: start, End: end, Reason: m.Reason, By: m.By}
 	moves, stays, runs := c.planner.Maintenance(h, start, end, c.now())
 	out.Moves, out.Stays, out.Runs = append([]string{}, moves...), append([]string{}, stays...), append([]string{}, runs...)
+	out.DisplacesReboot = h.RebootState() == api.RebootWaiting && h.Reboot.Turn.Overlaps(model.RebootTurn{Start: start.Add(-maintenanceDrainMin), End: end})
 	switch {
 	case dryRun:
 		return out, nil

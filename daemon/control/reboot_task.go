@@ -94,6 +94,8 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 			continue
 		case turn.Reserved && missesDeadline(h, turn):
 			return rebootFailure(h, "it cannot be emptied before the deadline: "+outlook.Waits)
+		case turn.Restarts && turn.Start.After(h.Reboot.Deadline):
+			return rebootFailure(h, "a maintenance, or the hours of the day, leave it no turn before the deadline")
 		case turn.Reserved:
 			return rebootLater(h, turn, nil)
 		case ownersNeedNews(h.Reboot, outlook, now):

@@ -98,7 +98,7 @@ type drainOutcome struct {
 }
 
 // placeDrained places the nodes of a host elsewhere, as a drain would. If the host is drained already, it places those
-// that have stayed.
+// that have stayed, or wait for their disks.
 func (p *Planner) placeDrained(h *model.Host, stuck []fsm.DiskMove, now time.Time) drainOutcome {
 	v, inv := p.snapshot()
 	out := drainOutcome{map[nodeRef]string{}, map[nodeRef]bool{}, map[nodeRef]string{}}
@@ -139,7 +139,7 @@ func movesOfDrain(v *fsm.View, h *model.Host, stuck []fsm.DiskMove, now time.Tim
 	for r, n := range nodesOn(v, h.ID) {
 		turn := 2 * claimOnRoom(h, r, n)
 		switch refused := v.EvictRefused(r, n) != ""; {
-		case h.MustBeEmpty() && (n.Evict || refused):
+		case h.MustBeEmpty() && n.Evict:
 			continue
 		case leavesAfterDisks(v, stuck, r, n):
 			turn++

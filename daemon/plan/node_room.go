@@ -64,7 +64,7 @@ type loan []*model.Node
 func (s roomSearch) harm(n *model.Node) int {
 	othersNeedIt := n.Appliance == api.LoginAppliance || s.r.KeepsScratch(n)
 	switch {
-	case n.Power.Off:
+	case n.Power.Off, s.v.DisksAway(s.r, n) != "": // without its disk it can start nothing
 		return 0
 	case othersNeedIt && n.Quiet:
 		return 3

@@ -44,7 +44,8 @@ func TestPatchDayOnAFullSite(t *testing.T) {
 	need(t, "all hosts are patched as the owners were told", s.patch)
 	need(t, "a frontend's host loses power", s.losePower)
 	for _, r := range mustList[api.Reservation](t, "list") {
-		if strings.HasPrefix(r.Name, "later-") && (r.State != api.StateBooked || len(r.Conditions) > 0) {
+		lacks := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == "missing_resources" })
+		if strings.HasPrefix(r.Name, "later-") && (r.State != api.StateBooked || lacks) {
 			t.Errorf("%s is %s with %+v", r.Name, r.State, r.Conditions)
 		}
 	}

@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -143,6 +144,47 @@ func TestClusterThatBeginsBeforeAnAnnouncedTurnGetsItsOwnNotice(t *testing.T) {
 		s.completeReboots()
 		s.wantClusterRunning()
 		s.wantMails(3, restartMail)
+	})
+}
+
+func TestMaintenanceThatPushesARestartPastItsDeadlineEndsThePlan(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		s.startCluster(mailedLab("lab"))
+		s.scheduleReboots(api.RebootRequest{Start: startIn(time.Hour), Deadline: deadlineIn(2 * time.Hour)}, s.hosts[0])
+		s.do("plan a maintenance", func(ctx context.Context, c *control.Control) error {
+			req := api.MaintenanceRequest{Slot: api.Slot{Start: startIn(time.Hour), For: "2h"}, Reason: "a new fan"}
+			plan, err := c.Maintain(ctx, operator(), s.hosts[0].id, req, false)
+			if err == nil && !plan.DisplacesReboot {
+				return errors.New("the operator does not hear of the reboot")
+			}
+			return err
+		})
+		s.wantMails(1, "the restart of compute-0 is called off")
+		s.wantMails(1, restartMail)
+		s.wantFinding(api.FindingReboot, "no turn before the deadline")
+	})
+}
+
+func TestRunningDrainPromisesNoMoveToANodeThatWaitsForItsDiskAndHasNoRoom(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.makeHostsAlike()
+		spec := labWith()
+		spec.Frontend.CPUs, spec.Workers[0].Count, spec.Workers[0].CPUs = 8, 4, 8
+		s.startCluster(spec)
+		s.hold()
+		for _, h := range s.hosts {
+			s.do("drain", func(ctx context.Context, c *control.Control) error {
+				err := h.drain(ctx, c, "a fan is loud")
+				known, _ := s.log.view.Host(h.id)
+				for _, n := range c.DrainOf(known).Nodes {
+					if n.Why == "its disks move first" {
+						return fmt.Errorf("%s is to move", n.Node)
+					}
+				}
+				return errors.Join(err, c.Uncordon(ctx, operator(), h.id, api.UncordonRequest{}))
+			})
+		}
 	})
 }
 

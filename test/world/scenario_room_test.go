@@ -131,6 +131,23 @@ func TestFrontendTakesTheRoomOfAStoppedWorkerWhichStaysStopped(t *testing.T) {
 	})
 }
 
+func TestFrontendTakesTheRoomOfAWorkerThatHasLostItsStore(t *testing.T) {
+	playFullSite(t, 4, 4, func(s fullSite) {
+		useless := s.cluster().Nodes[1] // the last to be chosen otherwise
+		kept := slices.DeleteFunc(slices.Clone(s.stores), func(h *host) bool { return useless.Location().On(h.id) })[0]
+		for _, n := range s.cluster().Nodes {
+			if n.Name != useless.Name && !n.Location().On(kept.id) {
+				s.mustApply(fsm.DiskMove{ID: "move-" + n.Name, Reservation: s.id, Node: n.Name, To: kept.id}, time.Now())
+			}
+		}
+		s.run(10 * time.Minute)
+		s.switchOff(s.host(useless.Location().Server()))
+		s.run(10 * time.Minute)
+		s.loseFrontend()
+		s.wantEvent("node.room_lent", "in the room of "+useless.Name+".")
+	})
+}
+
 func (s fullSite) makeHomeAGateway() {
 	s.home.classes = []api.Class{api.ClassGateway}
 	s.registerAll()

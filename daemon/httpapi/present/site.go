@@ -56,7 +56,11 @@ func (pr *Presenter) Status(members []Member) api.Status {
 		}
 	}
 	for _, s := range pr.v.Shutdowns() {
-		out.OutOfService = append(out.OutOfService, s.Text())
+		text := s.Text()
+		if s.Stage == api.ShutdownPlanned {
+			text = "not yet; " + text
+		}
+		out.OutOfService = append(out.OutOfService, text)
 	}
 	if lost := pr.v.LostTogether(); len(lost) > 0 && pr.v.Shutdown() == nil {
 		out.Warnings = append(out.Warnings, fsm.ManyLost(lost))

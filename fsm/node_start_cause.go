@@ -18,14 +18,14 @@ func (t *tx) restartTime(old, h *model.Host) time.Time {
 	return old.Restarted
 }
 
-// startCause returns the end of a sentence about a node that is not ready: what has happened to its host. It is empty if
-// nothing has.
-func (t *tx) startCause(n *model.Node) string {
+// startCause returns the end of a sentence about a node that starts: what has happened to its host since its cluster
+// began. It is empty if nothing has.
+func (t *tx) startCause(r *model.Reservation, n *model.Node) string {
 	h, err := t.host(n.Host)
-	if err != nil {
+	if err != nil || n.State == model.NodeDraining || n.State == model.NodeStopping {
 		return ""
 	}
-	recent, failover := n.Since.Add(-causeLasts), n.Rehosted[0]
+	recent, failover := later(n.Since.Add(-causeLasts), r.Provision), n.Rehosted[0]
 	switch {
 	case h.Restarted.After(recent) && h.Restarted.After(failover):
 		return " after a restart of its host " + h.Name

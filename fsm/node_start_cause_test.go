@@ -46,3 +46,14 @@ func TestNodeSaysThatItStartsAfterTheLossOfItsHost(t *testing.T) {
 		w.wantDegraded("compute-1 is starting" + cause)
 	}
 }
+
+func TestDrainIsNotBlamedOnARestartOfItsHost(t *testing.T) {
+	w := threeHosts(t)
+	for _, boot := range []string{"first", "second"} {
+		c := testHost("c", api.ClassCompute)
+		c.Boot.ID = boot
+		w.must(HostRegister{Host: c})
+	}
+	w.must(drainC)
+	w.wantDegraded("compute-1 is draining")
+}

@@ -56,7 +56,7 @@ func (e *edit) updateDegraded() {
 			bad = append(bad, n.Name+" is "+n.Message)
 		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
 		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
-			bad = append(bad, n.Name+" is "+n.State+e.t.startCause(n))
+			bad = append(bad, n.Name+" is "+n.State+e.t.startCause(e.r, n))
 		case !well[n.Location()]:
 			if why := e.t.storageDead(n); why != "" {
 				bad = append(bad, why)

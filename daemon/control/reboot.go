@@ -103,6 +103,10 @@ func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now tim
 	if deadline := req.DeadlineTime(); !deadline.IsZero() && !deadline.After(now) {
 		errs = append(errs, api.FieldError{Field: "deadline", Value: req.Deadline, Want: "a time in the future"})
 	}
+	// A mistyped date must not take the owners' notice away.
+	if start, err := api.ParseTime(req.Start); err == nil && now.Sub(start) > 5*time.Minute {
+		errs = append(errs, api.FieldError{Field: "start", Value: req.Start, Want: "a time in the future, or now"})
+	}
 	if deadline := req.DeadlineTime(); deadline.After(now) && !req.StartTime(now).Before(deadline) {
 		errs = append(errs, api.FieldError{Field: "start", Value: req.Start, Want: "a time before the deadline"})
 	}

@@ -42,6 +42,18 @@ func newComparedRig(t *testing.T) *comparedRig {
 	return r
 }
 
+func (r *comparedRig) timesAsked() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.asked
+}
+
+func (r *comparedRig) lastTold() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return strings.Join(r.told, "; ")
+}
+
 func (r *comparedRig) say(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -61,9 +73,9 @@ func TestIdleSchedulerIsAskedOnceAMinuteAndIsNoNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newComparedRig(t)
 		defer r.end()
-		asked, lifts := r.asked, r.lifts()
+		asked, lifts := r.timesAsked(), r.lifts()
 		r.wantReport(time.Hour, "")
-		if n := r.asked - asked; n < 50 || n > 60 || r.lifts() != lifts {
+		if n := r.timesAsked() - asked; n < 50 || n > 60 || r.lifts() != lifts {
 			t.Errorf("in an hour it was asked %d times, and told %d times to lift drains", n, r.lifts()-lifts)
 		}
 	})
@@ -162,8 +174,8 @@ func TestSchedulerIsToldAtOnceOfTheDowntimesOfWorkers(t *testing.T) {
 			c.Downtimes = []model.Downtime{{Start: start, End: start.Add(time.Hour), Nodes: strings.Fields(step.nodes)}}
 			as.Clusters[res] = c
 			r.peer.set(as)
-			if pass(6 * time.Second); strings.Join(r.told, "; ") != step.want {
-				t.Errorf("of a downtime of %q it is told %q, want %q", step.nodes, r.told, step.want)
+			if pass(6 * time.Second); r.lastTold() != step.want {
+				t.Errorf("of a downtime of %q it is told %q, want %q", step.nodes, r.lastTold(), step.want)
 			}
 		}
 	})

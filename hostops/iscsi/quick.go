@@ -47,7 +47,7 @@ func (c *conn) quick(p *pdu, n int) bool {
 	c.taskMu.Lock()
 	_, dup := c.tasks[p.itt()]
 	c.taskMu.Unlock()
-	if dup || c.queued() >= maxTasks || !c.cold.ask() {
+	if dup || !c.cold.ask() {
 		return false
 	}
 	held := int64(inMax)

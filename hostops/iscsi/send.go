@@ -74,8 +74,20 @@ func (c *conn) queued() int {
 
 // maxSaid is how many answers of the reader's own may be unsent; then it waits.
 // Otherwise an initiator that asks and never listens could have any amount of
-// memory. Answers of tasks are bounded by the tasks.
+// memory.
 const maxSaid = 16
+
+// waitForRoom keeps the reader from the next command while maxTasks answers are
+// unsent. The table of tasks does not bound them: a task leaves it when its
+// answer is queued.
+func (c *conn) waitForRoom() error {
+	for c.queued() >= maxTasks {
+		if err := c.flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // say queues an answer of the reader, which the next pump sends.
 func (c *conn) say(p *pdu) {

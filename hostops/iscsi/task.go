@@ -48,6 +48,9 @@ func (t *task) out() []byte {
 
 // command takes a command PDU with n bytes of immediate data.
 func (c *conn) command(p *pdu, n int) error {
+	if err := c.waitForRoom(); err != nil {
+		return err
+	}
 	if c.quick(p, n) {
 		return nil
 	}

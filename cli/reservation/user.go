@@ -164,6 +164,9 @@ vcnctl user add CLUSTER NAME --codes.`,
 		f.adminGiven = fl.Changed("admin")
 		return addUsers(ctx, a, f, args)
 	})
+	app.GroupFlags(c, app.CommonFlags("key", "admin", "users", "links", "codes", "members", "series", "dry-run"),
+		app.FlagGroup{Title: "More people", Flags: []string{"all-members", "new-codes", "column", "header"}},
+		app.FlagGroup{Title: "When", Flags: []string{"from", "wait", "no-wait", "wait-timeout"}})
 	return c
 }
 

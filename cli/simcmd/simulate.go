@@ -107,6 +107,9 @@ func Command(a *app.App) *cobra.Command {
 	fl.StringVar(&f.zone, "zone", "", "IANA time zone of times without an offset (default: TZ, or this machine's)")
 	fl.BoolVar(&f.days, "days", false, "show the use of each day too")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return run(ctx, a, f, fl) })
+	app.GroupFlags(c, app.CommonFlags("trace", "scale", "add", "hosts", "policy", "wait", "lead", "compare", "days"),
+		app.FlagGroup{Title: "Jobs of a trace", Flags: []string{"clusters", "cpus-per-worker", "memory", "jobs"}},
+		app.FlagGroup{Title: "Time", Flags: []string{"from", "until", "zone"}})
 	return c
 }
 

@@ -63,6 +63,9 @@ The command shows what happens until the machine is a host. Ctrl-C leaves the or
 	fl.BoolVar(&f.list, "list", false, "list the machines that install themselves, with their disks")
 	fl.BoolVar(&f.cancel, "cancel", false, "take the order back")
 	c.MarkFlagsMutuallyExclusive("list", "cancel", "no-wait")
+	app.GroupFlags(c, app.CommonFlags("name", "classes", "disk", "erase", "key", "list", "cancel"),
+		app.FlagGroup{Title: "Network", Flags: []string{"address", "gateway", "public", "underlay"}},
+		app.FlagGroup{Title: "The installation", Flags: []string{"kernel", "from", "wait", "no-wait"}})
 	return c
 }
 

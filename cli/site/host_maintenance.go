@@ -69,6 +69,8 @@ power may go, or fails after 3 minutes. Several hosts may run it at the same tim
 	c.MarkFlagsMutuallyExclusive("now", "start")
 	c.MarkFlagsMutuallyExclusive("now", "cancel")
 	c.MarkFlagsMutuallyExclusive("wait", "dry-run")
+	app.GroupFlags(c, app.CommonFlags("start", "for", "end", "zone", "reason", "anyway", "cancel", "dry-run"),
+		app.FlagGroup{Title: "A shutdown of the site", Flags: []string{"all", "now", "within", "wait", "no-wait", "yes"}})
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		plans := f.plans()
 		switch {

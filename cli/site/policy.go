@@ -94,6 +94,10 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.StringVar(&given.NewPeers, "new-peers", "", "whether hosts that join may become Raft peers: allowed or barred")
 	app.LengthVar(fl, &given.LapseAfter, "lapse-after", "", "time without a login after which a person's roles lapse until the next one, 30d-2y; 0s: never")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
+	app.GroupFlags(c, app.FlagGroup{Title: "New clusters", Flags: []string{"os", "limits", "placement", "fresh-images"}},
+		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "idle-after", "lapse-after"}},
+		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
+		app.FlagGroup{Title: "Hosts", Flags: []string{"new-peers"}})
 	return c
 }
 

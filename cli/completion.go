@@ -11,9 +11,10 @@ import (
 	"vcn/cli/app"
 )
 
-// completeFlags lets the shell complete --project and --rolls, of a command and of those below it.
+// completeFlags lets the shell complete --project, --rolls and --at-end, of a command and of those below it.
 func completeFlags(a *app.App, c *cobra.Command) {
-	for name, complete := range map[string]cobra.CompletionFunc{"project": completeProject(a), "rolls": completeRolls(a)} {
+	atEnd := cobra.FixedCompletions([]string{api.EndRelease, api.EndPark}, cobra.ShellCompDirectiveNoFileComp)
+	for name, complete := range map[string]cobra.CompletionFunc{"project": completeProject(a), "rolls": completeRolls(a), "at-end": atEnd} {
 		if c.Flags().Lookup(name) != nil || c.PersistentFlags().Lookup(name) != nil {
 			_ = c.RegisterFlagCompletionFunc(name, complete) // a command's own function stays
 		}

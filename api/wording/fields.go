@@ -7,38 +7,25 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/option"
 	"vcn/internal/lazyregexp"
 )
 
-// fieldWords names the fields of requests, by their paths without indexes.
+// fieldWords names the fields of requests that are no option of a cluster, by their paths without indexes.
 var fieldWords = map[string]string{
-	"name": "Name", "title": "Title", "project": "Project",
-	"slot": "Time", "slot.start": "Start", "slot.latest": "Latest start", "slot.end": "End", "slot.for": "Length", "slot.zone": "Time zone",
-	"slot.repeat": "Dates", "slot.except": "Dates left out", "for": "Length", "waitFor": "Time to wait", "expires": "Kept until",
-	"frontend.cpus": "Cores of the frontend", "frontend.memory": "Memory of the frontend", "frontend.disk": "Disk of the frontend",
-	"workers": "Workers", "workers.name": "Name of the workers", "workers.count": "Workers", "workers.upTo": "Most workers while jobs wait",
-	"workers.extraOnly": "Workers only while jobs wait", "workers.cpus": "Cores of a worker",
-	"workers.memory": "Memory of a worker", "workers.disk": "Disk of a worker", "workers.appliance": "Kind of worker", "workers.boot": "How workers boot",
-	"workers.disks": "Where workers have their disks", "minWorkers": "Workers with which it is ready",
-	"workers.devices": "Devices of a worker", "workers.needs": "Labels of the workers' hosts", "workers.dedicated": "Dedicated cores", "placement": "How workers are placed",
+	"name": "Name", "slot": "Time", "for": "Length", "waitFor": "Time to wait", "expires": "Kept until",
+	"workers": "Workers", "workers.name": "Name of the workers", "workers.extraOnly": "Workers only while jobs wait", "workers.appliance": "Kind of worker",
 	"workers.limits.iops": "Disk requests of a worker", "workers.limits.diskRate": "Disk rate of a worker", "workers.limits.netRate": "Network rate of a worker",
 	"frontend.limits.iops": "Disk requests of the frontend", "frontend.limits.diskRate": "Disk rate of the frontend", "frontend.limits.netRate": "Network rate of the frontend",
-	"storage": "Class of storage", "homeStorage": "Class of storage for the homes",
-	"os": "System", "rolls": "Software", "packages": "More packages", "image": "Imported image", "userData": "User data",
 	"run.command": "Command", "run.user": "Account of the command", "run.dir": "Directory of the command", "run.fetch": "Results", "run.upload": "Upload",
 	"run.variables": "Variables of the command", "run.ignoreFailedJobs": "Ignore failed jobs",
-	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
-	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "volumes.readOnly": "Read-only", "expose": "Open ports",
-	"reach": "May reach", "reachFrom": "Reached from", "shares": "Shares", "shares.name": "Share", "shares.mount": "Directory of the share",
-	"users": "People", "users.name": "Account", "users.keys": "Public key", "users.admin": "Administrator", "users.link": "Personal link",
+	"volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "volumes.readOnly": "Read-only",
+	"shares.name": "Share", "shares.mount": "Directory of the share",
+	"users": "People", "users.link": "Personal link",
 	"users.member": "Member", "users.ownKeys": "Keys apart from the profile", "users.person.name": "Name of a person", "users.person.login": "Login of a person",
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",
-	"keys": "Public key", "list": "List of people", "allMembers": "All members", "keepAddress": "Keep the address",
-	"atEnd.action": "At the end", "atEnd.grace": "Time to save work", "atEnd.parkFor": "Time to keep the disks", "atEnd.warn": "Warnings before the end",
-	"homeSnapshots": "Snapshots of the homes", "homeSnapshots.every": "A snapshot of the homes every", "homeSnapshots.keep": "Snapshots that stay",
-	"homeBackups": "Backups of the homes", "homeBackups.every": "A backup of the homes every", "homeBackups.keep": "Backups that stay",
-	"homeQuota": "Quota of a home", "atEnd.keepHomes": "Keep the homes as the volume",
-	"notify.webhook": "Webhook", "notify.mail": "Mail address for notices",
+	"keys": "Public key", "list": "List of people",
+	"homeSnapshots": "Snapshots of the homes", "homeBackups": "Backups of the homes",
 }
 
 var (
@@ -52,6 +39,11 @@ func KnownField(path string) string {
 	path = strings.TrimPrefix(pathIndex.ReplaceAllString(path, ""), "spec.")
 	if rest, ok := strings.CutPrefix(path, "each"); ok {
 		path = "users" + rest
+	}
+	for _, o := range option.All() {
+		if o.Path != "" && strings.ReplaceAll(o.Path, "[0]", "") == path {
+			return o.Label
+		}
 	}
 	return fieldWords[path]
 }

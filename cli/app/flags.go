@@ -204,8 +204,35 @@ func (l *ListValue) Set(s string) error {
 // rulesValue is a flag of firewall rules.
 type rulesValue struct{ *ListValue }
 
-// ReachFlags makes the flags --reach and --reach-from.
-func ReachFlags(fl *pflag.FlagSet, reach, from *[]string, of, note string) {
-	fl.Var(rulesValue{(*ListValue)(reach)}, "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp"+note)
-	fl.Var(rulesValue{(*ListValue)(from)}, "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22"+note)
+// RulesVar makes a flag of firewall rules.
+func RulesVar(fl *pflag.FlagSet, to *[]string, name, usage string) {
+	fl.Var(rulesValue{(*ListValue)(to)}, name, usage)
+}
+
+// ReachFlags makes the flags --reach and --reach-from of projects.
+func ReachFlags(fl *pflag.FlagSet, reach, from *[]string, of string) {
+	RulesVar(fl, reach, "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp")
+	RulesVar(fl, from, "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22")
+}
+
+// sliceFunc is a flag of strings that hands its list on after each value.
+type sliceFunc struct {
+	pflag.Value
+	pflag.SliceValue
+	take func([]string)
+}
+
+func (s sliceFunc) Set(text string) error {
+	if err := s.Value.Set(text); err != nil {
+		return err
+	}
+	s.take(s.GetSlice())
+	return nil
+}
+
+// StringSliceFunc is StringSliceVar for a list that is converted. take gets all entries that were given so far.
+func StringSliceFunc(fl *pflag.FlagSet, name, usage string, take func([]string)) {
+	fl.StringSlice(name, nil, usage)
+	f := fl.Lookup(name)
+	f.Value, f.DefValue = sliceFunc{f.Value, f.Value.(pflag.SliceValue), take}, ""
 }

@@ -17,7 +17,7 @@ run loses a share that is taken back; one that runs must be parked or released f
 
 // accessFlags make the rules and grants of a project. A list stays nil if its flag is not given.
 func accessFlags(fl *pflag.FlagSet, to *api.ProjectSpec) {
-	app.ReachFlags(fl, &to.Reach, &to.ReachFrom, "its clusters", "")
+	app.ReachFlags(fl, &to.Reach, &to.ReachFrom, "its clusters")
 	fl.Var((*app.ListValue)(&to.Shares), "shares", "all shares that its clusters may read, with commas, or none")
 }
 

@@ -45,6 +45,9 @@ func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
 	fl.StringVar(&t.Until, "until", "", "with --period: the first date after it (UTC)")
 	fl.StringVar(&t.RemovePeriod, "remove-period", "", "name of a period to remove")
 	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
+	app.GroupFlags(c, app.CommonFlags("cores", "memory", "storage", "clusters", "devices", "budget", "longest", "ahead", "description"),
+		app.FlagGroup{Title: "Other limits for a period", Flags: []string{"period", "from", "until", "remove-period"}},
+		app.FlagGroup{Title: "Network and shares", Flags: []string{"reach", "reach-from", "shares"}})
 }
 
 // withFlags returns limits as the flags change them.
@@ -163,7 +166,7 @@ token names it for the first time. Projects that exist keep their limits.
 		Args: app.ExactArgs(0, "no arguments"),
 	}
 	limitFlags(a, c, &text)
-	app.ReachFlags(c.Flags(), &reach, &reachFrom, "their clusters", "")
+	app.ReachFlags(c.Flags(), &reach, &reachFrom, "their clusters")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
 		onlyShows := reflect.ValueOf(text).IsZero() && reach == nil && reachFrom == nil
 		return app.Show(ctx, a, "the limits", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Limits, error) {

@@ -72,11 +72,14 @@ func ApplyCommand(a *app.App) *cobra.Command {
 	listFlag(fl, &spec.people, &spec.layout)
 	fl.BoolVar(&spec.links, "links", false, "with --users: "+linksFlagText)
 	fl.BoolVar(&spec.codes, "codes", false, "with --users: "+codesFlagText)
-	fl.StringVar(&spec.project, "project", "", "project that pays (default: the specification's, or the token's)")
+	fl.StringVar(&spec.given.Project, "project", "", "project that pays (default: the specification's, or the token's)")
 	fl.StringVar(&spec.slot.Zone, "zone", "", "IANA time zone of times without an offset (default: the specification's, TZ, or this machine's)")
 	app.LengthVar(fl, &how.deadline, "deadline", "", "stop workers that leave after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 	how.registerHow(fl)
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return apply(ctx, a, spec, how, fl) })
+	app.GroupFlags(c, app.CommonFlags("file", "project", "zone", "wait", "dry-run"),
+		app.FlagGroup{Title: "Accounts", Flags: []string{"users", "links", "codes", "column", "header"}},
+		changingGroup)
 	return c
 }
 
@@ -176,7 +179,7 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec 
 	}
 	if errs := ch.Validate(); len(errs) > 0 {
 		for i, e := range errs {
-			errs[i].Field = changeFlag(e.Field)
+			errs[i].Field = flagOfChangeField(e.Field)
 		}
 		return app.UsageIf("invalid change", errs)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/option"
 	"vcn/cli/app"
-	"vcn/cli/volume"
 )
 
 // howToChange adds to a refusal for the sake of a taken name the command that makes
@@ -63,6 +63,7 @@ func changeArgs(ch api.Change) []string {
 		}
 	}
 	if ch.Title != nil {
+		ch.Title = nil // a shell would take it apart
 		out = append(out, "--title TEXT")
 	}
 	text("start", ch.Start)
@@ -80,59 +81,64 @@ func changeArgs(ch api.Change) []string {
 	counts("--workers", ch.Workers)
 	counts("--up-to", ch.UpTo)
 	for _, g := range slices.Sorted(maps.Keys(ch.Shapes)) {
-		out = append(out, "--shape "+g+":"+strings.Join(shapeArgs(ch.Shapes[g], "", "="), ","))
+		out = append(out, "--shape "+g+":"+strings.Join(shapeArgs(ch.Shapes[g]), ","))
 	}
-	out = append(out, plugArgs(ch)...)
-	if ch.Frontend != nil {
-		out = append(out, shapeArgs(*ch.Frontend, "--frontend-", " ")...)
-	}
-	list := func(flag string, items *[]string) {
-		if items != nil {
-			out = append(out, flag+" "+cmp.Or(strings.Join(*items, ","), "''"))
-		}
-	}
-	list("--rolls", ch.Rolls)
-	list("--packages", ch.Packages)
-	list("--expose", ch.Expose)
-	list("--reach", ch.Reach)
-	list("--reach-from", ch.ReachFrom)
-	if ch.Home != nil {
-		out = append(out, "--home "+ch.Home.String())
-	}
-	if ch.HomeQuota != nil {
-		out = append(out, "--home-quota "+ch.HomeQuota.String())
-	}
-	out = slices.Concat(out, volume.ScheduleArgs("--home-snapshots", ch.HomeSnapshots), volume.ScheduleArgs("--home-backups", ch.HomeBackups))
-	if e := ch.AtEnd; e != nil {
-		out = append(out, "--at-end "+e.Action, "--grace "+e.Grace, "--warn "+strings.Join(e.Warn, ","))
-		if e.ParkFor != "" {
-			out = append(out, "--park-for "+e.ParkFor)
-		}
-		if e.KeepHomes != "" {
-			out = append(out, "--keep-homes-as "+e.KeepHomes)
-		}
-	}
+	out = slices.Concat(out, plugArgs(ch), optionArgs(ch))
 	if ch.Notify != nil {
 		out = append(out, "--webhook URL --mail ADDRESS")
 	}
 	return out
 }
 
-// shapeArgs are the parts of a shape that are given.
-func shapeArgs(n api.NodeShape, before, between string) []string {
+// optionArgs are the flags for the options of the table that a change has.
+func optionArgs(ch api.Change) (out []string) {
+	next := api.Spec{Frontend: *cmp.Or(ch.Frontend, &api.NodeShape{}), HomeSnapshots: ch.HomeSnapshots, HomeBackups: ch.HomeBackups, AtEnd: ch.AtEnd}
+	for _, o := range option.All() {
+		if o.Value == nil {
+			continue
+		}
+		isOwnField := o.Value.FromChange(&next, ch)
+		if words := o.Value.Words(next); len(words) > 0 {
+			out = append(out, "--"+o.Flag+valueArg(o, words))
+		} else if isOwnField {
+			out = append(out, "--"+o.Flag+zeroArg(o))
+		}
+	}
+	return out
+}
+
+// valueArg returns what follows an option's flag to give it a value.
+func valueArg(o option.Option, words []string) string {
+	if _, isSwitch := o.Value.(option.Field[bool]); isSwitch {
+		return ""
+	}
+	return " " + strings.Join(words, ",")
+}
+
+// zeroArg returns what follows an option's flag to empty it.
+func zeroArg(o option.Option) string {
+	switch o.Value.(type) {
+	case option.Field[bool]:
+		return "=false"
+	case option.Field[int], option.Field[api.Quantity]:
+		return " 0"
+	}
+	return " ''"
+}
+
+// shapeArgs are the parts of a shape that are given, as --shape takes them.
+func shapeArgs(n api.NodeShape) []string {
 	var out []string
 	if n.CPUs > 0 {
-		out = append(out, fmt.Sprintf("%scpus%s%d", before, between, n.CPUs))
+		out = append(out, fmt.Sprintf("cpus=%d", n.CPUs))
 	}
 	if n.Memory > 0 {
-		out = append(out, before+"memory"+between+n.Memory.String())
+		out = append(out, "memory="+n.Memory.String())
 	}
 	if n.Disk > 0 {
-		out = append(out, before+"disk"+between+n.Disk.String())
+		out = append(out, "disk="+n.Disk.String())
 	}
-	if rates := n.Limits.String(); rates != "" && before != "" {
-		out = append(out, before+"limits"+between+rates)
-	} else if rates != "" {
+	if rates := n.Limits.String(); rates != "" {
 		out = append(out, rates)
 	}
 	return out

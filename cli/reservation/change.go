@@ -1,10 +1,10 @@
 package reservation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/option"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/volume"
@@ -47,21 +48,15 @@ ends the waiting, not the change.`
 
 // changeFlags are those of change and of its short forms.
 type changeFlags struct {
+	given           api.Spec // the values of the options of the table
 	slot            SlotFlags
 	extend, shorten string
 	timeOfDay       string // a series' start
 	workers, upTo   []string
 	remove          []string
 	deadline        string
-	shape, frontend api.NodeShape
 	shapes          []string
-	rolls, packages []string
-	expose          portsValue
-	reach, from     []string
-	home, homeQuota api.Quantity
-	schedules       volume.HomeSchedules
-	rename, title   string
-	end             endFlags
+	rename          string
 	plug            plugFlags
 	allow           string
 	dryRun          bool
@@ -70,11 +65,7 @@ type changeFlags struct {
 	grow, shrinkOnly bool      // the short forms go in one direction
 }
 
-const titleChangeText = "what people call it; empty: its name"
-
-// changes are the flags that change something, as against how it is done.
-var changes = append([]string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "reach", "reach-from", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}, volume.HomeScheduleFlags...)
+var changingGroup = app.FlagGroup{Title: "How it is changed", Flags: []string{"allow-data-loss", "deadline", "no-wait", "wait-timeout"}}
 
 func ChangeCommand(a *app.App) *cobra.Command {
 	var f changeFlags
@@ -101,57 +92,48 @@ func ChangeCommand(a *app.App) *cobra.Command {
 	}
 	fl := c.Flags()
 	f.registerSlot(fl)
-	f.registerNodes(fl)
-	f.end.register(c, false)
+	f.registerLeaving(fl)
+	f.registerOptions(fl)
 	f.registerHow(fl)
-	fl.StringVar(&f.rename, "rename", "", "its new name")
-	fl.StringVar(&f.title, "title", "", titleChangeText)
+	fl.StringVar(&f.rename, "rename", "", changeHelpOf("rename"))
+	groupFlags(c, app.CommonFlags("extend", "for", "workers", "cpus", "memory", "rolls", "packages", "expose", "wait", "dry-run"), changingGroup)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error { return change(ctx, a, f, args[0], fl) })
 	return c
 }
 
 func (f *changeFlags) registerSlot(fl *pflag.FlagSet) {
-	fl.StringVar(&f.slot.Start, "start", "", "move it to this start; before provisioning only")
-	fl.StringVar(&f.slot.End, "end", "", "its new end")
+	fl.StringVar(&f.slot.Start, "start", "", changeHelpOf("start"))
+	fl.StringVar(&f.slot.End, "end", "", changeHelpOf("end"))
 	fl.StringVar(&f.slot.Zone, "zone", "", "IANA time zone of times without an offset (default: TZ, or this machine's)")
 	f.registerLength(fl)
 }
 
 func (f *changeFlags) registerLength(fl *pflag.FlagSet) {
-	app.LengthVar(fl, &f.slot.Length, "for", "", "its new length, the whole of it")
-	app.LengthVar(fl, &f.extend, "extend", "", "how much longer, such as 2h")
-	app.LengthVar(fl, &f.shorten, "shorten", "", "how much shorter")
+	app.LengthVar(fl, &f.slot.Length, "for", "", changeHelpOf("for"))
+	app.LengthVar(fl, &f.extend, "extend", "", changeHelpOf("extend"))
+	app.LengthVar(fl, &f.shorten, "shorten", "", changeHelpOf("shorten"))
 }
 
 func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.workers, "workers", nil, "new number of workers: N, or GROUP=N, with commas")
+	fl.StringSliceVar(&f.workers, "workers", nil, changeHelpOf("workers"))
 }
 
 func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by name or as compute-[4-7], with commas, instead of the last ones")
+	fl.StringSliceVar(&f.remove, "remove", nil, changeHelpOf("remove"))
 	app.LengthVar(fl, &f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 }
 
-func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.upTo, "up-to", nil, "most workers while jobs wait: N, or GROUP=N, with commas; 0: no autoscaling")
-	shapeFlagSet(fl, &f.shape, "", "each worker, where there is one group", false)
-	fl.StringArrayVar(&f.shapes, "shape", nil, "new shape of the workers of a group, as GROUP:cpus=8,memory=16GiB,disk=40GiB; may be repeated")
+// registerOptions makes the flags that change a cluster, apart from its name and its slot.
+func (f *changeFlags) registerOptions(fl *pflag.FlagSet) {
+	f.registerWorkers(fl)
+	fl.StringSliceVar(&f.upTo, "up-to", nil, changeHelpOf("up-to"))
+	fl.StringArrayVar(&f.shapes, "shape", nil, changeHelpOf("shape"))
 	f.plug.register(fl)
-	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", false)
-	fl.StringSliceVar(&f.rolls, "rolls", nil, "all rolls it shall have, with commas")
-	fl.StringSliceVar(&f.packages, "packages", nil, "all Debian packages it shall have beside those of its rolls, with commas")
-	fl.Var((*app.QuantityValue)(&f.home), "home", "new size of the homes; once their disk exists it can only grow")
-	fl.Var((*app.QuantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home; 0: no limit")
-	f.schedules.Register(fl)
-	exposeFlag(fl, &f.expose, "all ports of the frontend that shall be open to the public beside ssh ('' for none)")
-	app.ReachFlags(fl, &f.reach, &f.from, "the cluster", " ('' for the project's rules)")
+	addOptionFlags(fl, &f.given, changeHelpOf)
 }
 
-func (f *changeFlags) registerNodes(fl *pflag.FlagSet) {
-	f.registerWorkers(fl)
-	f.registerLeaving(fl)
-	f.registerShapes(fl)
-}
+// workerShape returns what --cpus and its like say.
+func (f changeFlags) workerShape() api.NodeShape { return option.FirstGroup(&f.given).NodeShape }
 
 func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, field by field, and change nothing")
@@ -166,9 +148,7 @@ func (f *changeFlags) registerSeries(c *cobra.Command) {
 	fl := c.Flags()
 	fl.StringVar(&f.timeOfDay, "start", "", "move each date to this time of day, such as 09:30, in the series' zone")
 	f.registerLength(fl)
-	f.registerWorkers(fl)
-	f.registerShapes(fl)
-	f.end.register(c, false)
+	f.registerOptions(fl)
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say which dates could be changed, and change nothing")
 }
 
@@ -188,16 +168,17 @@ func (f *changeFlags) check(a *app.App, set *pflag.FlagSet) error {
 	if len(lengths) > 1 {
 		return app.Usage(strings.Join(lengths, " and ")+" exclude each other", "Give one of them")
 	}
-	if !slices.ContainsFunc(changes, set.Changed) {
+	if !slices.ContainsFunc(optionsIn(set), func(o option.Option) bool { return o.ChangeHelp != "" }) {
 		return app.Usage("nothing is to be changed", "Say what: --extend 2h, --workers 8, …")
 	}
 	var errs []api.FieldError
-	for name, n := range map[string]int{"cpus": f.shape.CPUs, "frontend-cpus": f.frontend.CPUs} {
+	worker, frontend := f.workerShape(), f.given.Frontend
+	for name, n := range map[string]int{"cpus": worker.CPUs, "frontend-cpus": frontend.CPUs} {
 		if set.Changed(name) && (n < 1 || n > api.CPUsMax) {
 			errs = append(errs, api.FieldError{Field: "--" + name, Value: strconv.Itoa(n), Want: fmt.Sprintf("1 to %d", api.CPUsMax)})
 		}
 	}
-	for name, q := range map[string]api.Quantity{"memory": f.shape.Memory, "frontend-memory": f.frontend.Memory, "disk": f.shape.Disk, "frontend-disk": f.frontend.Disk} {
+	for name, q := range map[string]api.Quantity{"memory": worker.Memory, "frontend-memory": frontend.Memory, "disk": worker.Disk, "frontend-disk": frontend.Disk} {
 		lo, hi := api.MemoryMin, api.MemoryMax
 		if strings.HasSuffix(name, "disk") {
 			lo, hi = api.DiskMin, api.DiskMax
@@ -229,26 +210,13 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 		from string
 	}{
 		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, f.slot.Length}, "extend": {&ch.Extend, f.extend},
-		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
+		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename},
 	} {
 		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
 			*to.to = &to.from
 		}
 	}
-	ch.Rolls, ch.Reach, ch.ReachFrom = listOfFlag(set, "rolls", f.rolls), listOfFlag(set, "reach", f.reach), listOfFlag(set, "reach-from", f.from)
-	if set.Changed("packages") {
-		ch.Packages = new(app.NamesIn(f.packages))
-	}
-	if set.Changed("expose") {
-		ch.Expose = (*[]string)(&f.expose)
-	}
-	if set.Changed("home") {
-		ch.Home = &f.home
-	}
-	if set.Changed("home-quota") {
-		ch.HomeQuota = &f.homeQuota
-	}
-	ch.HomeSnapshots, ch.HomeBackups = f.schedules.Given()
+	f.addOptions(&ch, spec, optionsIn(set))
 	if len(f.remove) > 0 { // the flag has cut ranges at their commas
 		if ch.Remove, err = progress.ExpandNodes("--remove", []string{strings.Join(f.remove, ",")}); err != nil {
 			return ch, err
@@ -257,7 +225,6 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	if err := f.plug.addTo(&ch); err != nil {
 		return ch, err
 	}
-	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)
 	if ch.Workers, err = f.counts(a, spec, "--workers", f.workers); err != nil {
 		return ch, err
 	}
@@ -267,45 +234,36 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	if err := f.addShapes(a, &ch, spec, set); err != nil {
 		return ch, err
 	}
-	if f.frontend != (api.NodeShape{}) {
-		ch.Frontend = &f.frontend
-	}
 	if ch.AtEnd != nil && ch.AtEnd.Action == api.EndRelease && !set.Changed("park-for") {
 		ch.AtEnd.ParkFor = "" // what was said of parking says nothing now
 	}
 	errs := ch.Validate()
 	for i, e := range errs {
-		errs[i].Field = changeFlag(e.Field)
+		errs[i].Field = flagOfChangeField(e.Field)
 	}
 	return ch, app.UsageIf("invalid change", errs)
 }
 
-// changeFlag is the flag that a wrong field of a change came from.
-func changeFlag(field string) string {
-	if n := FlagOfField(field); n != "" {
-		return n
+// addOptions puts the options of the table into a change. A change replaces AtEnd and Notify whole, so these
+// begin as the cluster has them now.
+func (f changeFlags) addOptions(ch *api.Change, now api.Spec, options givenOptions) {
+	var next api.Spec
+	if options.under("atEnd") {
+		next.AtEnd = new(*cmp.Or(now.AtEnd, &api.AtEnd{}))
 	}
-	first, _, _ := strings.Cut(strings.ReplaceAll(field, "[", "."), ".")
-	switch first {
-	case "name":
-		return "--rename"
-	case "shapes":
-		if strings.Contains(field, ".limits.") {
-			return "--limits " + path.Ext(field)[1:]
+	if options.under("notify") {
+		next.Notify = new(*cmp.Or(now.Notify, &api.Notify{}))
+	}
+	options.overlay(&next, f.given)
+	for _, o := range options {
+		if o.Value != nil {
+			o.Value.ToChange(ch, next)
 		}
-		return "--shape"
-	case "upTo":
-		return "--up-to"
-	case "addGroups":
-		return strings.TrimSpace("--add-group " + strings.TrimPrefix(path.Ext(field), "."))
-	case "addVolumes":
-		return "--add-volume"
-	case "removeVolumes":
-		return "--remove-volume"
-	case "frontend":
-		return "--" + strings.Replace(strings.Replace(field, ".", "-", 1), ".", " ", 1)
 	}
-	return "--" + first
+	ch.AtEnd, ch.Notify, ch.HomeSnapshots, ch.HomeBackups = next.AtEnd, next.Notify, next.HomeSnapshots, next.HomeBackups
+	if next.Frontend != (api.NodeShape{}) {
+		ch.Frontend = &next.Frontend
+	}
 }
 
 // groupNames are for messages.
@@ -420,8 +378,7 @@ func asFarAsItGoes(a *app.App, err error, ref string) error {
 // readAndChange reads what is there only if the change builds on it.
 func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
 	var r api.Reservation
-	builds := []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "frontend-limits", "shape", "at-end", "grace", "park-for", "keep-homes-as", "warn", "webhook", "mail", "add-volume"}
-	if slices.ContainsFunc(append(builds, volume.HomeScheduleFlags...), set.Changed) {
+	if optionsIn(set).under("workers[0]", "shapes", "frontend.limits", "addVolumes", "homeSnapshots", "homeBackups", "atEnd", "notify") {
 		var err error
 		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil {
 			return api.Change{}, err
@@ -433,12 +390,4 @@ func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFl
 		volume.WarnOfSurplus(ctx, a, c, r, ch)
 	}
 	return ch, err
-}
-
-// listOfFlag returns the list of a flag, or nil if the flag is not given.
-func listOfFlag(set *pflag.FlagSet, name string, list []string) *[]string {
-	if !set.Changed(name) {
-		return nil
-	}
-	return &list
 }

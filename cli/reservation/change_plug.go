@@ -20,9 +20,9 @@ type plugFlags struct {
 }
 
 func (f *plugFlags) register(fl *pflag.FlagSet) {
-	fl.StringArrayVar(&f.groups, "add-group", nil, "new worker group, as NAME:count=4,cpus=8,memory=16GiB,disk=40GiB,appliance=login,boot=network,disks=local,devices=a100:2+ib,needs=fast,dedicated=true,iops=5000; all but NAME may be left out; may be repeated")
-	fl.Var(&f.addVolumes, "add-volume", "data volume of the project that it gets, and where it is mounted, such as results:/data, or results:/data:ro for reading only; may be repeated")
-	fl.StringSliceVar(&f.removeVolumes, "remove-volume", nil, "data volumes that it gives back, by name, with commas; their files stay on them")
+	fl.StringArrayVar(&f.groups, "add-group", nil, changeHelpOf("add-group"))
+	fl.Var(&f.addVolumes, "add-volume", changeHelpOf("add-volume"))
+	fl.StringSliceVar(&f.removeVolumes, "remove-volume", nil, changeHelpOf("remove-volume"))
 }
 
 // addTo puts the flags into a change.
@@ -75,7 +75,7 @@ func parseGroup(text string) (g api.WorkerGroup, ok bool) {
 // plugArgs returns the flags for the groups and data volumes of a change.
 func plugArgs(ch api.Change) (out []string) {
 	for _, g := range ch.AddGroups {
-		parts := append([]string{"count=" + strconv.Itoa(g.Count)}, shapeArgs(g.NodeShape, "", "=")...)
+		parts := append([]string{"count=" + strconv.Itoa(g.Count)}, shapeArgs(g.NodeShape)...)
 		if g.UpTo > 0 {
 			parts = append(parts, "upTo="+strconv.Itoa(g.UpTo))
 		}

@@ -22,12 +22,12 @@ func (f *changeFlags) addShapes(a *app.App, ch *api.Change, spec api.Spec, set *
 		a.NoteOnce("--limits removes rates only where there is one worker group; use --shape GROUP:iops=0")
 		removed = nil
 	}
-	if f.shape != (api.NodeShape{}) || len(removed) > 0 {
+	if f.workerShape() != (api.NodeShape{}) || len(removed) > 0 {
 		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
 		if err != nil {
 			return err
 		}
-		parts[group] = shapeArgs(f.shape, "", "=")
+		parts[group] = shapeArgs(f.workerShape())
 		for _, rate := range removed {
 			parts[group] = append(parts[group], rate+"=0")
 		}

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/option"
 	"vcn/api/wording"
 	"vcn/cli/app"
 )
@@ -52,14 +53,16 @@ func WhenCommand(a *app.App) *cobra.Command {
 	}
 	c.RunE = a.Run(func(ctx context.Context, args []string) error { return when(ctx, a, f, args, c.Flags()) })
 	fl := c.Flags()
-	f.register(c)
-	fl.StringVar(&f.slot.End, "end", "", "end of the slot, a time as for --start")
+	fl.StringVar(&f.slot.End, "end", "", helpOf("end"))
 	app.LengthVar(fl, &f.slot.Length, "for", "", "length of the slot, such as 8h, or the shortest and the wanted one, such as 4h..8h")
 	fl.Var(&f.workersRange, "workers", "number of workers, such as 16, or the fewest and the wanted one, such as 8..16")
+	f.register(c)
 	fl.IntVar(&f.workersMin, "workers-min", 0, "fewest workers that would do, in all groups together; with --file")
 	fl.StringArrayVar(&f.shapes, "shape", nil, "another worker shape that would do, as cpus=4,memory=8GiB,disk=40GiB; may be repeated, 8 at most")
 	fl.BoolVar(&f.split, "split", false, "two slots that are as long together would do")
 	app.LengthVar(fl, &f.hold, "hold", "10m", "how long to hold the offers, up to 1h; 0s: not at all")
+	groupFlags(c, app.CommonFlags("workers", "cpus", "memory", "device", "for", "start", "latest", "blueprint", "file", "hold"),
+		app.FlagGroup{Title: "What else would do", Flags: []string{"shape", "split", "workers-min"}})
 	return c
 }
 
@@ -102,7 +105,7 @@ func offerRequest(ctx context.Context, a *app.App, f whenFlags, args []string, s
 	if err != nil {
 		return api.OfferRequest{}, app.Usage("invalid request", "Try: vcnctl when --help", err.(api.FieldError))
 	}
-	f.slot.Length, f.workers = length, f.workersRange.hi
+	f.slot.Length, option.FirstGroup(&f.given).Count = length, f.workersRange.hi
 	if len(args) == 0 && f.file == "" && f.blueprint == "" {
 		args = []string{unnamed}
 	}

@@ -3,7 +3,6 @@ package reservation
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/option"
 	"vcn/cli/app"
 	"vcn/cli/progress"
 )
@@ -87,14 +87,14 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 		return err
 	}
 	var wrong []api.FieldError
-	for _, e := range toFlags((api.Spec{Slot: slot}).Validate()) {
+	for _, e := range (api.Spec{Slot: slot}).Validate() {
 		// Of a specification that is nothing but a slot, only that is looked at.
-		if strings.HasPrefix(e.Field, "--") && flagIsOfSlot(e.Field) {
+		if o, ok := option.OfField(e.Field); ok && o.Under("slot") {
 			wrong = append(wrong, e)
 		}
 	}
 	if len(wrong) > 0 {
-		return app.Usage("invalid slot", "Try: vcnctl resume --help", wrong...)
+		return app.Usage("invalid slot", "Try: vcnctl resume --help", toFlags(wrong)...)
 	}
 	if f.dryRun {
 		ask := func(c *client.Client) (api.Plan, error) { return c.PlanResume(ctx, ref, slot) }
@@ -120,14 +120,6 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 	}
 	a.Note("%s", bookedLine(a, r))
 	return waitReady(ctx, a, c, r, time.Duration(f.waitMax), began)
-}
-
-func flagIsOfSlot(flag string) bool {
-	switch flag {
-	case "--start", "--latest", "--end", "--for", "--zone":
-		return true
-	}
-	return false
 }
 
 func KeepCommand(a *app.App) *cobra.Command {

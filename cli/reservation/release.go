@@ -129,7 +129,7 @@ show says. Data volumes, snapshots and backups stay, and a copy under way is fin
 	}
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
 	c.Flags().BoolVar(&series, "series", false, "NAME is a series: end all its reservations, also those that run")
-	c.Flags().StringVar(&f.keepHomes, "keep-homes-as", "", keepHomesText)
+	c.Flags().StringVar(&f.keepHomes, "keep-homes-as", "", helpOf("keep-homes-as"))
 	c.Flags().BoolVar(&f.purge, "purge", false, "delete the homes for good, and make no last copy")
 	c.MarkFlagsMutuallyExclusive("purge", "keep-homes-as")
 	c.MarkFlagsMutuallyExclusive("series", "keep-homes-as")

@@ -101,8 +101,13 @@ func ReserveCommand(a *app.App) *cobra.Command {
 	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
 	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
 	waitFlags(fl, &f.wait, &f.waitMax)
+	groupFlags(c, app.CommonFlags("workers", "cpus", "memory", "for", "start", "rolls", "blueprint", "file", "wait", "dry-run"), bookingGroup)
 	return c
 }
+
+var bookingGroup = app.FlagGroup{Title: "Booking", Flags: []string{
+	"blueprint", "file", "offer", "wait-for", "ask-approval", "partial", "those-that-fit", "no-wait", "wait-timeout",
+}}
 
 // registerBooking makes the flags that reserve and run share.
 func (f *reserveFlags) registerBooking(c *cobra.Command) {
@@ -110,7 +115,6 @@ func (f *reserveFlags) registerBooking(c *cobra.Command) {
 	f.register(c)
 	f.slot.RegisterEnd(fl)
 	f.slot.registerRepeat(fl)
-	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000; with --up-to, or for a run, also 0")
 	fl.BoolVar(&f.partial, "partial", false, "of a series: book those dates that fit, and say which do not")
 	fl.Var((*app.QuantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")
 	app.LengthVar(fl, &f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")

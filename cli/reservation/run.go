@@ -107,6 +107,9 @@ func RunCommand(a *app.App) *cobra.Command {
 	fl.BoolVar(&f.ignoreFailedJobs, "ignore-failed-jobs", false, "let the command's status alone decide, for a workflow that retries its jobs")
 	fl.StringArrayVar(&f.env, "env", nil, "environment variable for the command, as KEY=VALUE, or as KEY for its value here; may be repeated")
 	fl.StringArrayVar(&f.envFiles, "env-file", nil, "file of such variables, such as .env; may be repeated")
+	groupFlags(c, app.CommonFlags("workers", "cpus", "memory", "for", "rolls", "dir", "fetch", "env", "detach", "dry-run"),
+		app.FlagGroup{Title: "The run", Flags: []string{"attach", "list-files", "env-file", "ignore-failed-jobs", "identity", "via", "wait", "no-wait"}},
+		bookingGroup)
 	return c
 }
 

@@ -174,8 +174,8 @@ them refuses, none is changed.`,
 		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
 	}
 	f.registerSeries(c)
-	c.Flags().StringVar(&f.title, "title", "", titleChangeText)
 	c.Flags().StringVar(&from, "from", "", fromFlagText)
+	groupFlags(c, app.CommonFlags("from", "start", "extend", "for", "workers", "cpus", "memory", "rolls", "packages", "dry-run"))
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		return seriesChange(ctx, a, f, args[0], from, c.Flags())
 	})

@@ -5,37 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"vcn/api"
-	"vcn/cli/app"
 )
-
-// hardwareFlags say what workers ask of their hosts beside cores and memory.
-type hardwareFlags struct {
-	devices              app.DevicesValue
-	needs                []string
-	dedicated            bool
-	placement            string
-	storage, homeStorage string
-}
-
-func (f *hardwareFlags) register(fl *pflag.FlagSet) {
-	fl.Var(&f.devices, "device", "devices of each worker, such as a100=2; may be repeated. vcnctl calendar shows the pools")
-	fl.StringSliceVar(&f.needs, "needs", nil, "labels that the workers' hosts must have, such as ib, with commas")
-	fl.BoolVar(&f.dedicated, "dedicated", false, "give each worker whole cores to itself, and huge pages; --cpus must be even")
-	fl.StringVar(&f.placement, "placement", "", "spread workers over hosts and racks, or pack them into few (default spread)")
-	fl.StringVar(&f.storage, "storage", "", "class of storage for all disks; see vcnctl storage list (default: any)")
-	fl.StringVar(&f.homeStorage, "home-storage", "", "class of storage for the homes and the frontend's disk (default: that of --storage, or the safest)")
-}
-
-// addTo puts the flags into a specification with one group of workers. No blueprint has an opinion on them.
-func (f hardwareFlags) addTo(spec *api.Spec) {
-	g := &spec.Workers[0]
-	g.Devices, spec.Placement = cmp.Or(api.Devices(f.devices), g.Devices), cmp.Or(f.placement, spec.Placement) // a blueprint may have them
-	g.Needs, g.Dedicated = api.ParseLabels(strings.Join(f.needs, ",")), f.dedicated
-	spec.Storage, spec.HomeStorage = f.storage, f.homeStorage
-}
 
 // hardwareArgs returns the parts of --add-group that name hardware.
 func hardwareArgs(g api.WorkerGroup) (parts []string) {
@@ -101,10 +72,6 @@ func (l *portsValue) Set(s string) error {
 		*l = append(*l, p.String())
 	}
 	return nil
-}
-
-func exposeFlag(fl *pflag.FlagSet, l *portsValue, text string) {
-	fl.Var(l, "expose", text+", as 443, 8443/tcp or 60000-60010/udp, with commas")
 }
 
 // sharesValue is the flag --share.

@@ -25,8 +25,6 @@ import (
 	"vcn/internal/lazyregexp"
 )
 
-const usersFlagText = "list of people who get accounts: a table (.xlsx, CSV) or lines, with names or logins and ssh keys; - for stdin"
-
 // listed is a person of a list, with the account that the list's reader gave.
 type listed struct {
 	Person  string   `json:"person"`
@@ -86,7 +84,7 @@ func (l *userList) AddTo(answer any) any {
 }
 
 func listFlag(fl *pflag.FlagSet, to *string, layout *people.Layout) {
-	fl.StringVar(to, "users", "", usersFlagText)
+	fl.StringVar(to, "users", "", helpOf("users"))
 	layoutFlags(fl, layout)
 }
 
@@ -303,7 +301,8 @@ func ownAccount(a *app.App, f specFlags) ([]api.User, error) {
 		own.Admin = f.admin
 		return []api.User{own}, nil
 	}
-	if (f.people+f.each != "" || f.members.given()) && f.user == "" && len(f.keys) == 0 && access.DefaultKey(a) == "" {
+	forOthers := f.people+f.each != "" || f.members.given() || f.given.AllMembers
+	if forOthers && f.user == "" && len(f.keys) == 0 && access.DefaultKey(a) == "" {
 		a.Note("you get no account of your own, as there is no ssh public key in ~/.ssh; give one with --key FILE")
 		return nil, nil
 	}

@@ -16,8 +16,8 @@ type memberFlags struct {
 }
 
 func (f *memberFlags) register(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.names, "members", nil, "members of the project who get an account, by the account names of their profiles, with commas")
-	fl.BoolVar(&f.all, "all-members", false, "all members of the project get an account, also those who join later")
+	fl.StringSliceVar(&f.names, "members", nil, helpOf("members"))
+	fl.BoolVar(&f.all, "all-members", false, helpOf("all-members"))
 }
 
 func (f memberFlags) given() bool { return len(f.names) > 0 || f.all }

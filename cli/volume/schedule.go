@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -21,30 +20,21 @@ var wantKeep = fmt.Sprintf("1 to %d", api.ScheduleKeepMax)
 
 func validKeep(n int) bool { return n >= 1 && n <= api.ScheduleKeepMax }
 
-// keepValue is the flag for how many copies stay. It refuses 0, which the API reads as "not given".
-type keepValue int
+// KeepValue is the flag for how many copies stay. It refuses 0, which the API reads as "not given".
+type KeepValue int
 
-func (k *keepValue) String() string { return strconv.Itoa(int(*k)) }
-func (k *keepValue) Type() string   { return "int" }
-func (k *keepValue) Set(s string) error {
+func (k *KeepValue) String() string { return strconv.Itoa(int(*k)) }
+func (k *KeepValue) Type() string   { return "int" }
+func (k *KeepValue) Set(s string) error {
 	n, err := strconv.Atoi(s)
 	if err != nil || !validKeep(n) {
 		return api.FieldError{Value: s, Want: wantKeep}
 	}
-	*k = keepValue(n)
+	*k = KeepValue(n)
 	return nil
 }
 
 var keepHelp = fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault)
-
-func everyFlag(fl *pflag.FlagSet, s *api.Schedule, name, what string) {
-	app.LengthVar(fl, &s.Every, name, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
-}
-
-func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, every, keep, what string) {
-	everyFlag(fl, s, every, what)
-	fl.Var((*keepValue)(&s.Keep), keep, keepHelp)
-}
 
 // errNoSchedule says that --keep was given without --every, for a volume that has no schedule.
 var errNoSchedule = errors.New("no schedule")
@@ -54,7 +44,7 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	var given api.Schedule
 	var yes bool
 	fl := c.Flags()
-	everyFlag(fl, &given, "every", string(kind))
+	app.LengthVar(fl, &given.Every, "every", "", "make "+string(kind)+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
 	fl.IntVar(&given.Keep, "keep", 0, keepHelp)
 	fl.BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE
@@ -148,38 +138,6 @@ func scheduleHomes(ctx context.Context, a *app.App, cluster api.Spec, kind copie
 		}
 		return c.Change(ctx, r.ID, ch, "")
 	}, func(r api.Reservation) { a.Pairs("Name", r.Name, "Homes", HomesText(r)) })
-}
-
-// HomeSchedules are the flags of reserve and change for copies of the homes.
-type HomeSchedules struct{ snapshots, backups api.Schedule }
-
-var HomeScheduleFlags = []string{"home-snapshots", "home-snapshots-keep", "home-backups", "home-backups-keep"}
-
-func (f *HomeSchedules) Register(fl *pflag.FlagSet) {
-	scheduleFlags(fl, &f.snapshots, "home-snapshots", "home-snapshots-keep", "snapshots of the homes")
-	scheduleFlags(fl, &f.backups, "home-backups", "home-backups-keep", "backups of the homes")
-}
-
-// Given returns nil for a schedule that no flag names.
-func (f HomeSchedules) Given() (snapshots, backups *api.Schedule) {
-	if f.snapshots != (api.Schedule{}) {
-		snapshots = &f.snapshots
-	}
-	if f.backups != (api.Schedule{}) {
-		backups = &f.backups
-	}
-	return snapshots, backups
-}
-
-// ScheduleArgs returns the flags for a schedule of the homes.
-func ScheduleArgs(flag string, s *api.Schedule) (out []string) {
-	if s != nil && s.Every != "" {
-		out = append(out, flag+" "+s.Every)
-	}
-	if s != nil && s.Keep != 0 {
-		out = append(out, flag+"-keep "+strconv.Itoa(s.Keep))
-	}
-	return out
 }
 
 // WarnOfSurplus says how many copies of the homes a change deletes.

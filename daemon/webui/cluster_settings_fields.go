@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/option"
 )
 
 // settingsSection is a part of the form of settings.
@@ -46,24 +47,44 @@ func orCopy[T any](p **T, now T) *T {
 	return *p
 }
 
+// optionSetting returns the field of an option that is a field of its own in a change. An empty one resets it.
+func optionSetting(now api.Spec, flag, hint string) setting {
+	o := option.Named(flag)
+	set := func(r *formReader, field string, ch *api.Change) {
+		var next api.Spec
+		if list, isList := o.Value.(option.Field[[]string]); isList {
+			*list.InSpec(&next) = append([]string{}, r.words(field)...) // null would mean "as it is"
+		} else {
+			bindOption(o).read(r, field, &next)
+		}
+		o.Value.ToChange(ch, next)
+	}
+	return setting{o.Input, o.Label, hint, strings.Join(o.Value.Words(now), " "), set}
+}
+
+func (s setting) labelled(label string) setting {
+	s.Label = label
+	return s
+}
+
 func settingsOf(c api.Reservation) []settingsSection {
-	s, words := c.Spec, func(list []string) string { return strings.Join(list, " ") }
+	s := c.Spec
 	sections := []settingsSection{{"Software", "Workers get it when their jobs are done. A frontend that runs gets it when you renew it.", []setting{
-		{"packages", "Debian packages", "such as python3-sklearn r-base-core", words(s.Packages), setWords(func(ch *api.Change) *[]string { return orNew(&ch.Packages) })},
-		{"rolls", "Rolls", "", words(s.Rolls), setWords(func(ch *api.Change) *[]string { return orNew(&ch.Rolls) })},
+		optionSetting(s, "packages", "such as python3-sklearn r-base-core").labelled("Debian packages"),
+		optionSetting(s, "rolls", "").labelled("Rolls"),
 		{"deadline", "Wait for jobs at most", "such as 2h; empty: until they end", "", setLength(func(ch *api.Change) *string { return orNew(&ch.Deadline) })},
 	}}, {"Frontend", "Its size can change before it starts, and while the cluster is parked.", shapeSettings(api.FrontendName, s.Frontend)}}
 	for _, g := range s.Workers {
 		sections = append(sections, settingsSection{"Each worker of " + g.Name, "", shapeSettings(g.Name, g.NodeShape)})
 	}
 	return append(sections, settingsSection{"Names", "", []setting{
-		{"title", "Title", "", s.Title, setText(func(ch *api.Change) *string { return orNew(&ch.Title) })},
+		optionSetting(s, "title", ""),
 		{"name", "Name", "for vcnctl and DNS", c.Name, setText(func(ch *api.Change) *string { return orNew(&ch.Name) })},
 		{"zone", "Time zone", "such as Europe/Berlin", c.Zone, setText(func(ch *api.Change) *string { return orNew(&ch.Zone) })},
 	}}, settingsSection{"Network", "", []setting{
-		{"expose", "Open ports", "such as 443 60000-60010/udp", words(s.Expose), setWords(func(ch *api.Change) *[]string { return orNew(&ch.Expose) })},
-		{"reach", "May reach", "all, none, or addresses; empty: all that the project may", words(s.Reach), setWords(func(ch *api.Change) *[]string { return orNew(&ch.Reach) })},
-		{"reachfrom", "Reached from", "written in the same way", words(s.ReachFrom), setWords(func(ch *api.Change) *[]string { return orNew(&ch.ReachFrom) })},
+		optionSetting(s, "expose", "such as 443 60000-60010/udp"),
+		optionSetting(s, "reach", "all, none, or addresses; empty: all that the project may"),
+		optionSetting(s, "reach-from", "written in the same way"),
 	}}, settingsSection{"Copies of the homes", "", slices.Concat(
 		scheduleSettings("snapshot", *orNew(&s.HomeSnapshots), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeSnapshots) }),
 		scheduleSettings("backup", *orNew(&s.HomeBackups), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeBackups) }),

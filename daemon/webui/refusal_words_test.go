@@ -14,7 +14,7 @@ import (
 func TestEachFieldOfASpecificationHasWords(t *testing.T) {
 	for _, path := range specPaths(reflect.TypeFor[api.Spec](), "") {
 		if wording.KnownField(path) == "" {
-			t.Errorf("fieldWords has no words for %s", path)
+			t.Errorf("%s has no label, in api/option or in fieldWords", path)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/option"
 )
 
 // formField is one field of the form. pages/reserve.html says where it stands.
@@ -25,61 +26,52 @@ type binding struct {
 	flags  func(wanted) []string                          // the same for "vcnctl reserve"; nil for none
 }
 
-// formFields has every field of the form, in the order of their flags.
-var formFields = []formField{
-	{"name", "Name", []string{"name"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.Name = r.text(field) }}},
-	{"title", "Title", []string{"title"}, false, bindText("title", func(s *api.Spec) *string { return &s.Title })},
-	{"project", "Project", []string{"project"}, false, bindText("project", func(s *api.Spec) *string { return &s.Project })},
-	{"workers", "Workers", []string{"workers[0].count"}, true, bindWorkers()},
-	{"upto", "Most workers while jobs wait", []string{"workers[0].upTo"}, true, bindNumber("up-to", func(s *api.Spec) *int { return &s.Workers[0].UpTo })},
-	{"cpus", "Cores of a worker", []string{"workers[0].cpus"}, true, bindNumber("cpus", func(s *api.Spec) *int { return &s.Workers[0].CPUs })},
-	{"memory", "Memory of a worker", []string{"workers[0].memory"}, true, bindSize("memory", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory })},
-	{"disk", "Disk of a worker", []string{"workers[0].disk"}, true, bindSize("disk", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk })},
-	{"disks", "Where workers have their disks", []string{"workers[0].disks"}, true, bindText("disks", func(s *api.Spec) *string { return &s.Workers[0].Disks })},
-	{"devices", "Devices of a worker", []string{"workers[0].devices"}, true, bindParsed("device", func(s *api.Spec) *api.Devices { return &s.Workers[0].Devices }, api.ParseDevices)},
-	{"needs", "Labels of the workers' hosts", []string{"workers[0].needs"}, false,
-		bindValue("needs", func(s *api.Spec) *api.Labels { return &s.Workers[0].Needs }, func(r *formReader, field string) api.Labels { return api.ParseLabels(r.text(field)) })},
-	{"dedicated", "Dedicated cores", []string{"workers[0].dedicated"}, false, bindSwitch("dedicated", func(s *api.Spec) *bool { return &s.Workers[0].Dedicated })},
-	{"placement", "How workers are placed", []string{"placement"}, true, bindText("placement", func(s *api.Spec) *string { return &s.Placement })},
-	{"storage", "Class of storage", []string{"storage"}, false, bindText("storage", func(s *api.Spec) *string { return &s.Storage })},
-	{"homestorage", "Class of storage for the homes", []string{"homeStorage"}, false, bindText("home-storage", func(s *api.Spec) *string { return &s.HomeStorage })},
-	{"limits", "Rates of a worker", []string{"workers[0].limits"}, false, bindParsed("limits", func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, parseRates)},
-	{"flimits", "Rates of the frontend", []string{"frontend.limits"}, false, bindParsed("frontend-limits", func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, parseRates)},
-	{"minworkers", "Workers with which it is ready", []string{"minWorkers"}, true, bindNumber("min-workers", func(s *api.Spec) *int { return &s.MinWorkers })},
-	{"fcpus", "Cores of the frontend", []string{"frontend.cpus"}, true, bindNumber("frontend-cpus", func(s *api.Spec) *int { return &s.Frontend.CPUs })},
-	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
-	{"fdisk", "Disk of the frontend", []string{"frontend.disk"}, true, bindSize("frontend-disk", func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk })},
-	{"start", "Start", []string{"slot", "slot.start", "slot.zone"}, false, binding{flags: startFlags}},
-	{"for", "Length", []string{"slot.for"}, true, bindLength("for", func(s *api.Spec) *string { return &s.Slot.For })},
-	{"repeat", "Repeat", []string{"slot.repeat"}, false, binding{flags: func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }}},
-	{"times", "How many times", nil, false, binding{}},
-	{"os", "System", []string{"os"}, true, bindText("os", func(s *api.Spec) *string { return &s.OS })},
-	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
-	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
-	{"image", "Imported image", []string{"image"}, false, bindText("image", func(s *api.Spec) *string { return &s.Image })},
-	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
-	{"quota", "Quota of a home", []string{"homeQuota"}, false, bindSize("home-quota", func(s *api.Spec) *api.Quantity { return &s.HomeQuota })},
-	{"snapshots", "A snapshot of the homes every", []string{"homeSnapshots", "homeSnapshots.every"}, false, bindLength("home-snapshots", func(s *api.Spec) *string { return &orNew(&s.HomeSnapshots).Every })},
-	{"snapshotskeep", "Snapshots that stay", []string{"homeSnapshots.keep"}, false, bindNumber("home-snapshots-keep", func(s *api.Spec) *int { return &orNew(&s.HomeSnapshots).Keep })},
-	{"backups", "A backup of the homes every", []string{"homeBackups", "homeBackups.every"}, false, bindLength("home-backups", func(s *api.Spec) *string { return &orNew(&s.HomeBackups).Every })},
-	{"backupskeep", "Backups that stay", []string{"homeBackups.keep"}, false, bindNumber("home-backups-keep", func(s *api.Spec) *int { return &orNew(&s.HomeBackups).Keep })},
-	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},
-	{"over", "Data nodes for scratch", []string{"scratch.over"}, false, bindNumber("scratch-over", func(s *api.Spec) *int { return &orNew(&s.Scratch).Over })},
-	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
-	{"keephomes", "Keep the homes", nil, false, binding{}},
-	{"expose", "Open ports", []string{"expose"}, false, bindWords("expose", func(s *api.Spec) *[]string { return &s.Expose })},
-	{"reach", "May reach", []string{"reach"}, false, bindWords("reach", func(s *api.Spec) *[]string { return &s.Reach })},
-	{"reachfrom", "Reached from", []string{"reachFrom"}, false, bindWords("reach-from", func(s *api.Spec) *[]string { return &s.ReachFrom })},
-	{"shares", "Shares", []string{"shares"}, false, bindShares()},
-	{"keepaddress", "Keep the address", []string{"keepAddress"}, false, bindSwitch("keep-address", func(s *api.Spec) *bool { return &s.KeepAddress })},
-	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
-	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindLength("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
-	{"keepas", "Keep the homes as the volume", []string{"atEnd.keepHomes"}, false, bindText("keep-homes-as", func(s *api.Spec) *string { return &orNew(&s.AtEnd).KeepHomes })},
-	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
-	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
-	{"members", "Members", []string{"users[0].member"}, false, binding{flags: func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }}},
-	{"allmembers", "All members", []string{"allMembers"}, false, bindSwitch("all-members", func(s *api.Spec) *bool { return &s.AllMembers })},
-	{"people", "List of people", []string{"users", "each"}, false, binding{flags: peopleFlags}},
+// formFields has every field of the form, in the order of their flags: the name, the options of the table, and
+// what only modifies other fields.
+var formFields = slices.Concat(
+	[]formField{{name: "name", label: "Name", paths: []string{"name"}, binding: binding{read: readName}}},
+	optionFields(),
+	[]formField{{name: "times", label: "How many times"}, {name: "keephomes", label: "Keep the homes"}},
+)
+
+func readName(r *formReader, field string, s *api.Spec) { s.Name = r.text(field) }
+
+// optionFields returns a field for each option that the form has.
+func optionFields() (fields []formField) {
+	for _, o := range option.All() {
+		if o.Input == "" {
+			continue
+		}
+		f := formField{name: o.Input, label: o.Label, preset: o.Preset, binding: bindOption(o)}
+		f.paths = slices.DeleteFunc([]string{o.Path, o.Parent}, func(path string) bool { return path == "" })
+		fields = append(fields, adapted(f))
+	}
+	return fields
+}
+
+// adapted completes the fields that the form reads in its own way.
+func adapted(f formField) formField {
+	switch f.name {
+	case "workers":
+		f.binding = withZeroWorkers(f.binding)
+	case "start":
+		f.paths, f.flags = append(f.paths, "slot.zone"), startFlags
+	case "for":
+		f.binding = bindValue("for", option.Field[string]{InSpec: func(s *api.Spec) *string { return &s.Slot.For }}, readLength)
+	case "repeat":
+		f.label, f.flags = "Repeat", func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }
+	case "volumes":
+		f.flags = volumeFlags
+	case "key":
+		f.label = "Your ssh public key" // it has no flag: vcnctl finds the key by itself
+	case "user":
+		f.label, f.flags = "Your account", func(w wanted) []string { return flagWith("user", w.Own) }
+	case "members":
+		f.paths, f.flags = []string{"users[0].member"}, func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }
+	case "people":
+		f.paths, f.flags = []string{"users", "each"}, peopleFlags
+	}
+	return f
 }
 
 // partOfField matches the path of a pool or of a rate, which share a field with their like.
@@ -104,53 +96,84 @@ func fieldOfPath(path string) string {
 	}
 }
 
-// bindValue binds a field with one value. An empty field leaves the specification alone, and the zero
-// value is an empty field.
-func bindValue[T comparable](flag string, at func(*api.Spec) *T, parse func(*formReader, string) T) binding {
-	text := func(s api.Spec) string {
-		var zero T
-		if v := *at(&s); v != zero {
-			return fmt.Sprint(v)
+// bindOption binds an option by the type of its value.
+func bindOption(o option.Option) binding {
+	switch v := o.Value.(type) {
+	case nil:
+		return binding{}
+	case option.Field[string]:
+		if o.Syntax == option.Length {
+			return bindValue(o.Flag, v, readLength)
 		}
-		return ""
+		return bindValue(o.Flag, v, (*formReader).text)
+	case option.Field[[]string]:
+		if o.Syntax == option.Choices {
+			return bindChoices(o.Flag, v)
+		}
+		return bindValue(o.Flag, v, (*formReader).words)
+	case option.Field[int]:
+		return bindValue(o.Flag, v, (*formReader).number)
+	case option.Field[bool]:
+		return bindSwitch(o.Flag, v)
+	case option.Field[api.Quantity]:
+		return bindValue(o.Flag, v, (*formReader).size)
+	case option.Field[api.NodeLimits]:
+		return bindValue(o.Flag, v, readWith(parseRates))
+	case option.Field[api.Devices]:
+		return bindValue(o.Flag, v, readWith(api.ParseDevices))
+	case option.Field[api.Labels]:
+		return bindValue(o.Flag, v, func(r *formReader, field string) api.Labels { return api.ParseLabels(r.text(field)) })
+	case option.Field[[]api.VolumeMount]:
+		return bindValue(o.Flag, v, readEachWith(api.ParseVolumeMount))
+	case option.Field[[]api.ShareMount]:
+		return bindValue(o.Flag, v, readEachWith(api.ParseShareMount))
 	}
+	panic(fmt.Sprintf("%s: no field of a form takes %T", o.Input, o.Value))
+}
+
+// bindValue binds a field of text. An empty field leaves the specification alone, and the zero value is an
+// empty field.
+func bindValue[T any](flag string, at option.Field[T], read func(*formReader, string) T) binding {
 	return binding{
 		read: func(r *formReader, field string, s *api.Spec) {
-			if r.Any(field) {
-				*at(s) = parse(r, field)
+			if strings.TrimSpace(strings.Join(r.Values[field], "")) != "" {
+				*at.InSpec(s) = read(r, field)
 			}
 		},
-		values: func(s api.Spec) []string { return []string{text(s)} },
-		flags:  func(w wanted) []string { return flagWith(flag, text(w.Spec)) },
+		values: func(s api.Spec) []string { return []string{strings.Join(at.Words(s), " ")} },
+		flags:  func(w wanted) []string { return flagWith(flag, strings.Join(at.Words(w.Spec), ",")) },
 	}
 }
 
-// bindParsed binds a value that has a parser of its own.
-func bindParsed[T comparable](flag string, at func(*api.Spec) *T, parse func(string) (T, error)) binding {
-	return bindValue(flag, at, func(r *formReader, field string) T {
+func readLength(r *formReader, field string) string { return api.NormalLength(r.text(field)) }
+
+// readWith reads a value that has a parser of its own.
+func readWith[T any](parse func(string) (T, error)) func(*formReader, string) T {
+	return func(r *formReader, field string) T {
 		v, err := parse(r.text(field))
 		if err != nil {
 			r.bad(field, r.text(field), err)
 		}
 		return v
-	})
+	}
 }
 
-func bindText(flag string, at func(*api.Spec) *string) binding {
-	return bindValue(flag, at, (*formReader).text)
+// readEachWith reads a list whose words have a parser of their own.
+func readEachWith[T any](parse func(string) (T, error)) func(*formReader, string) []T {
+	return func(r *formReader, field string) (list []T) {
+		for _, text := range r.words(field) {
+			v, err := parse(text)
+			if err != nil {
+				r.bad(field, text, err)
+			}
+			list = append(list, v)
+		}
+		return list
+	}
 }
 
-func bindLength(flag string, at func(*api.Spec) *string) binding {
-	return bindValue(flag, at, func(r *formReader, field string) string { return api.NormalLength(r.text(field)) })
-}
-
-func bindNumber(flag string, at func(*api.Spec) *int) binding {
-	return bindValue(flag, at, (*formReader).number)
-}
-
-// bindWorkers binds the number of workers. For a group that follows the queue, 0 is no empty field.
-func bindWorkers() binding {
-	plain := bindNumber("workers", func(s *api.Spec) *int { return &s.Workers[0].Count })
+// withZeroWorkers adapts the binding of the number of workers. For a group that follows the queue, 0 is no empty field.
+func withZeroWorkers(plain binding) binding {
 	orZero := func(s api.Spec, otherwise []string, words ...string) []string {
 		if g := s.Workers[0]; g.Count == 0 && g.UpTo > 0 {
 			return append(words, "0")
@@ -164,39 +187,25 @@ func bindWorkers() binding {
 	}
 }
 
-func bindSize(flag string, at func(*api.Spec) *api.Quantity) binding {
-	return bindValue(flag, at, (*formReader).size)
-}
-
 // bindSwitch binds a check box.
-func bindSwitch(flag string, at func(*api.Spec) *bool) binding {
+func bindSwitch(flag string, at option.Field[bool]) binding {
 	ifSet := func(s api.Spec, word string) []string {
-		if *at(&s) {
+		if *at.InSpec(&s) {
 			return []string{word}
 		}
 		return nil
 	}
 	return binding{
-		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.Any(field) },
+		read:   func(r *formReader, field string, s *api.Spec) { *at.InSpec(s) = r.Any(field) },
 		values: func(s api.Spec) []string { return ifSet(s, "yes") },
 		flags:  func(w wanted) []string { return ifSet(w.Spec, "--"+flag) },
 	}
 }
 
 // bindChoices binds a list to the check boxes and radio buttons of one name.
-func bindChoices(flag string, at func(*api.Spec) *[]string) binding {
-	return binding{
-		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.chosen(field) },
-		values: func(s api.Spec) []string { return *at(&s) },
-		flags:  func(w wanted) []string { return flagWith(flag, strings.Join(*at(&w.Spec), ",")) },
-	}
-}
-
-// bindWords binds a list to the words of one field.
-func bindWords(flag string, at func(*api.Spec) *[]string) binding {
-	b := bindChoices(flag, at)
-	b.read = func(r *formReader, field string, s *api.Spec) { *at(s) = r.words(field) }
-	b.values = func(s api.Spec) []string { return []string{strings.Join(*at(&s), " ")} }
+func bindChoices(flag string, at option.Field[[]string]) binding {
+	b := bindValue(flag, at, (*formReader).chosen)
+	b.values = at.Words
 	return b
 }
 
@@ -221,38 +230,6 @@ func startFlags(w wanted) []string {
 		return nil
 	}
 	return append(flagWith("start", w.Slot.Start), flagWith("zone", w.Slot.Zone)...)
-}
-
-func bindShares() binding {
-	b := bindWords("share", func(s *api.Spec) *[]string { return new(s.ShareTexts()) })
-	b.read = func(r *formReader, field string, s *api.Spec) {
-		for _, text := range r.words(field) {
-			m, err := api.ParseShareMount(text)
-			if err != nil {
-				r.bad(field, text, err)
-			}
-			s.Shares = append(s.Shares, m)
-		}
-	}
-	return b
-}
-
-func readVolumes(r *formReader, field string, s *api.Spec) {
-	for _, text := range r.words(field) {
-		m, err := api.ParseVolumeMount(text)
-		if err != nil {
-			r.bad(field, text, err)
-		}
-		s.Volumes = append(s.Volumes, m)
-	}
-}
-
-func volumeValues(s api.Spec) []string {
-	var words []string
-	for _, m := range s.Volumes {
-		words = append(words, m.Text())
-	}
-	return []string{strings.Join(words, " ")}
 }
 
 func volumeFlags(w wanted) (out []string) {

@@ -39,7 +39,7 @@ func TestEachFieldOfASpecificationIsInTheFormOrLeftOutOnPurpose(t *testing.T) {
 		name := fieldOfPath(path)
 		inForm := slices.ContainsFunc(formFields, func(f formField) bool { return f.name == name })
 		if inForm == slices.Contains(notInForm, path) {
-			t.Errorf("%s must be either in formFields or in notInForm", path)
+			t.Errorf("%s must either have an Input in api/option, or be in notInForm", path)
 		}
 	}
 }

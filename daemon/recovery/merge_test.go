@@ -221,6 +221,25 @@ func TestMovedVolumeIsFoundByWhateverItsStoreHasLeft(t *testing.T) {
 	}
 }
 
+func TestCopyOfAMoveStaysWhileTheHostThatWroteToItIsAbsent(t *testing.T) {
+	writer, source, target := controltest.HostID(0), controltest.HostID(1), controltest.HostID(2)
+	for _, writerAnswers := range []bool{true, false} {
+		s := newSite(t)
+		s.Apply(fsm.VolumeCreate{ID: "dv-1", Name: "thesis", Project: "studio", Host: source, SizeBytes: 1 << 30})
+		s.Settle()
+		saved := s.FSM.View()
+		held := slices.DeleteFunc(s.Holdings(), func(h model.Holdings) bool { return h.Host == writer && !writerAnswers })
+		receiver := &held[slices.IndexFunc(held, func(h model.Holdings) bool { return h.Host == target })]
+		receiver.Disks = append(receiver.Disks, model.StoredDisk{ID: "dv-1", SizeBytes: 1 << 30})
+		receiver.Assignment.Transfers = []model.TransferWork{{Kind: model.TransferMove, From: source, To: target, User: model.DiskUser{Host: writer},
+			Copies: []model.CopyWork{{Source: "dv-1", Target: model.VolumeWork{ID: "dv-1"}}}}}
+		s.Restore(saved)
+		if discarded := slices.Contains(s.Merge(held).Discard[target], "dv-1"); discarded != writerAnswers {
+			t.Errorf("the writer answers: %t; the copy is discarded: %t", writerAnswers, discarded)
+		}
+	}
+}
+
 func TestBookingGetsItsKeptHomesBackAndItsOwnerIsAskedToCheckIt(t *testing.T) {
 	s := newSite(t)
 	spec := controltest.Spec("lab", 1)

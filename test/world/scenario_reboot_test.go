@@ -140,6 +140,19 @@ func TestDisksLeaveARebootingStoreOnlyIfThatIsChosen(t *testing.T) {
 	}
 }
 
+func TestRebootIsNotDoneBeforeTheHostHasReportedOnItsDisks(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.scheduleReboots(api.RebootRequest{}, s.stores...)
+		s.awaitReboot(api.RebootChecking)
+		s.hold()
+		s.run(2 * time.Hour)
+		s.wantFinding(api.FindingReboot, "it has not reported on its nodes and disks")
+		s.wantBoots(1, s.stores[0])
+		s.wantBoots(0, s.stores[1])
+		s.goOn()
+	})
+}
+
 func TestFirstFailureStopsTheReboots(t *testing.T) {
 	for want, cause := range map[string]func(*scenario, *host){
 		"it is not back after 20m": func(_ *scenario, h *host) { h.boot.takes = time.Hour },

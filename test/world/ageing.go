@@ -58,8 +58,12 @@ func checkImages(before, v *fsm.View, e *entry) error {
 		if _, old := before.Image(img.Recipe); old {
 			continue
 		}
-		first, _ := before.Image(img.First)
-		for _, earlier := range append(before.Editions(img.First), first) {
+		// The first edition counts only while it is the only one. It is built again whenever a disk needs just that.
+		editions := before.Editions(img.First)
+		if first, _ := before.Image(img.First); len(editions) == 0 {
+			editions = []model.Image{first}
+		}
+		for _, earlier := range editions {
 			// An operator may have asked for an edition in the same moment.
 			if age := img.Wanted.Sub(earlier.Wanted); m.Policy.FreshImages == 0 || age+early < m.Policy.FreshImages && age > time.Minute {
 				return fmt.Errorf("the image of %s is built anew at the age of %s, and the policy says %s", img.Appliance, age, m.Policy.FreshImages)

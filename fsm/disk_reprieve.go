@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,8 +11,12 @@ import (
 
 // After a long outage, a shutdown of the site or a restore, owners get time to act: the reprieve. It moves the expiries in the rows, so that
 // whatever shows, books or warns of an expiry needs no rule of its own. It asks neither for room nor for quota.
+// Data that nobody can reach gets one, too: see disk_cmd_reprieve.go.
 
 const reprieveCause = "the site was out of service"
+
+// reprieveText returns what owners are told of a model.Reprieve's cause.
+func reprieveText(cause string) string { return cmp.Or(cause, reprieveCause) }
 
 // postponeExpiries lets nothing that exists now expire for model.ReprieveLength.
 func (t *tx) postponeExpiries() {
@@ -19,7 +24,7 @@ func (t *tx) postponeExpiries() {
 	t.state.Reprieve = model.Reprieve{From: t.now, Until: until}
 	for _, r := range all(scan(t.reader, tabReservations, "name", "")) {
 		if losesDisksBefore(r, until, t.now) {
-			t.reprieveCluster(clone(r), until)
+			t.reprieveCluster(clone(r), until, "")
 		}
 	}
 	// Volumes come second, because they are booked for as long as the clusters that name them.
@@ -28,16 +33,21 @@ func (t *tx) postponeExpiries() {
 		case v.Recoverable():
 			t.reprieveDeleted(v, until)
 		case v.Named() && !v.Expires.IsZero():
-			t.reprieveVolume(v, until)
+			t.reprieveVolume(v, until, "")
 		}
 	}
+	t.noteOverbooking()
+	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
+}
+
+// noteOverbooking notes the stores and the pools of addresses that a reprieve has overbooked.
+func (t *tx) noteOverbooking() {
 	for _, h := range all(scan(t.reader, tabHosts, "id", "")) {
 		if slices.Contains(h.Classes, api.ClassStorage) {
 			t.noteShort(h.ID)
 		}
 	}
 	t.notePoolShortage()
-	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
 }
 
 // reprieveEnd returns the end of a reprieve that begins now. The days count from the end of a shutdown, and no reprieve
@@ -74,26 +84,21 @@ func handsHomesOn(r *model.Reservation) bool {
 }
 
 // reprieveCluster keeps the disks of a cluster until a time, and tells its owner and its users.
-func (t *tx) reprieveCluster(r *model.Reservation, until time.Time) {
+func (t *tx) reprieveCluster(r *model.Reservation, until time.Time, cause string) {
+	renewed := r.Reprieve.Renews(cause, t.now)
 	mayParkAgain := r.Kept || model.Resumed(r)
 	if r.State == api.StateParked || mayParkAgain && keptUntil(r, t.now).Before(until) {
-		r.Reprieve = r.Reprieve.Extended(r.ParkedUntil, until)
+		r.Reprieve = r.Reprieve.Extended(r.ParkedUntil, until, cause)
 		r.ParkedUntil = until
 	} else {
-		r.Reprieve = model.Reprieve{From: r.AskedUntil(), Until: until}
+		r.Reprieve = model.Reprieve{From: r.AskedUntil(), Until: until, Cause: cause}
 	}
 	if r.InGrace() {
 		r.Outcome = api.StateParked
-		t.noticeGrace(r)
-	} else if r.Running() && wasWarned(r) && r.End.After(t.now) {
-		_, notice := t.endTexts(r)
-		t.notice(r, notice)
 	}
-	what := "its disks are kept"
-	if r.Reprieved() {
-		what = "the end of its slot parks it, and its disks are kept"
+	if !renewed {
+		t.announceReprieve(r)
 	}
-	t.event(r.ID, "", "reservation.reprieved", "%s: %s at least until %s, because %s", r.Name, what, until.Format(time.RFC3339), reprieveCause)
 	t.rehold(r)
 	t.save(r)
 	t.touchAll(r.ID)
@@ -103,21 +108,46 @@ func (t *tx) reprieveCluster(r *model.Reservation, until time.Time) {
 	}
 }
 
+// announceReprieve tells the owner and the users of a cluster until when its disks are kept.
+func (t *tx) announceReprieve(r *model.Reservation) {
+	if r.InGrace() {
+		t.noticeGrace(r)
+	} else if r.Running() && wasWarned(r) && r.End.After(t.now) {
+		_, notice := t.endTexts(r)
+		t.notice(r, notice)
+	}
+	what := "its disks are kept"
+	if r.Reprieved() {
+		what = "the end of its slot parks it, and its disks are kept"
+	}
+	t.event(r.ID, "", "reservation.reprieved", "%s: %s at least until %s, because %s", r.Name, what,
+		r.Reprieve.Until.Format(time.RFC3339), reprieveText(r.Reprieve.Cause))
+}
+
 // reprieveVolume keeps a data volume until a time at least, and tells its owner.
-func (t *tx) reprieveVolume(v model.DataVolume, until time.Time) {
+func (t *tx) reprieveVolume(v model.DataVolume, until time.Time, cause string) {
 	postponed := v.Expires.Before(until)
 	if postponed {
 		v.Expires, v.Warned, v.Overdue = until, passedExpiryWarnings(until, t.now), false
-		t.warnOfExpiry(v, "its expiry is postponed, because "+reprieveCause+": ")
+	}
+	if postponed && !v.Reprieve.Renews(cause, t.now) {
+		t.warnOfExpiry(v, postponementPreface(cause))
 	}
 	if booked := t.keepUntil(&v); booked.After(v.Until) {
-		v.Reprieve = v.Reprieve.Extended(v.Until, booked)
+		v.Reprieve = v.Reprieve.Extended(v.Until, booked, cause)
 		v.Until = booked
 	} else if !postponed {
 		return
 	}
 	t.holdData(v)
 	t.touchDisk(v.Location())
+}
+
+func postponementPreface(cause string) string {
+	if cause == "" {
+		return "its expiry is postponed, because " + reprieveCause + ": "
+	}
+	return "its expiry is postponed, because " + cause + ", and moves on while nobody can reach it. Otherwise "
 }
 
 // reprieveDeleted lets a deleted volume be taken back until a time, unless its time was over already.

@@ -129,6 +129,7 @@ const (
 	TypeFenceConfirm       Type = 124
 	TypeRoomBorrow         Type = 125
 	TypeRoomReturn         Type = 126
+	TypeDataReprieve       Type = 127
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -38,7 +38,7 @@ func samples() []Command {
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at},
+		Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run:   model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true},
 		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t", Zone: "UTC"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
@@ -156,6 +156,7 @@ func samples() []Command {
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
 		RoomReturn{Reservation: "r", Modified: 9, Moves: []NodeMove{{"n", "b", "u", "0123456789ab", "c", "v"}}},
+		DataReprieve{Until: time.Date(2027, 1, 12, 8, 0, 0, 0, time.UTC), Clusters: []Unreachable{{"r", "why"}}, Volumes: []Unreachable{{"dv-1", "why"}}},
 		FenceConfirm{Reservation: "r", Modified: 9, Hosts: []string{"a"}},
 		PersonAdmit{Person: "p", By: "op"},
 		HostPeerSet{Host: "a", Allow: true, Reason: "why", By: "op"},

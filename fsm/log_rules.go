@@ -160,7 +160,9 @@ const (
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
+	AuditedBookings    // the audit trail says what a command has booked, and a merge tells of lost bookings and runs
 	GivingWay          // promises give way to the move of a node or a disk
+	HostReprieves      // data that nobody can reach does not expire
 	KeyFileCA          // vcnd restore reads a key file that names CAs
 	PeerProofs         // hosts believe only those Raft peers that prove it
 	RoomLoans          // a frontend can borrow the room of its workers

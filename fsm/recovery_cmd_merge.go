@@ -21,6 +21,9 @@ var _ = register[RecoveryMerge](TypeRecoveryMerge)
 
 const mergePartBytes = 256 << 10
 
+// EventBookingLost is about a reservation that a restore has lost. The state has no row of it.
+const EventBookingLost = "reservation.lost"
+
 // MergeCommands returns the commands that apply a merge, in their order.
 func MergeCommands(m *model.Merge) ([]RecoveryMerge, error) {
 	text, err := json.Marshal(m, jsonOptions)
@@ -95,7 +98,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.keepImports()
 	t.settleAll()
 	for _, e := range m.Events {
-		t.eventOf(e.Project, e.Reservation, "", e.Kind, "%s", clip(e.Message))
+		t.addEvent(model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}, "%s", clip(e.Message))
 	}
 	return nil
 }
@@ -127,7 +130,7 @@ func (t *tx) clearForMerge(m *model.Merge) {
 	t.forgetNodeDisks()
 	for _, r := range all(scan[model.Reservation](t.reader, tabReservations, "name", "")) {
 		if why, ended := m.Ended[r.ID]; ended {
-			t.closeEnded(clone(r), why)
+			t.closeEnded(clone(r), why, slices.Contains(m.Ran, r.ID))
 			continue
 		}
 		t.unlease(r.ID, "")
@@ -137,8 +140,11 @@ func (t *tx) clearForMerge(m *model.Merge) {
 }
 
 // closeEnded closes a reservation that has ended at an unknown time since the restored state.
-func (t *tx) closeEnded(r *model.Reservation, why string) {
+func (t *tx) closeEnded(r *model.Reservation, why string, ran bool) {
 	r.Outcome, r.Message = api.StateCancelled, clip(why)
+	if ran { // so that its results can be fetched
+		r.Run.Status.Started = model.Earliest(r.Start, t.now)
+	}
 	if r.Placed() {
 		t.markEnding(r, api.StateEnded, r.Message)
 	}

@@ -74,7 +74,7 @@ func (t *tx) elapse(r *model.Reservation) {
 		t.save(r)
 		t.settle(r.ID)
 	case r.State == api.StateParked && r.ParkedUntil.Equal(r.Reprieve.Until):
-		t.end(r, api.StateEnded, "it was kept for seven days after "+reprieveCause)
+		t.end(r, api.StateEnded, "it was kept for seven days after "+reprieveText(r.Reprieve.Cause))
 	case r.State == api.StateParked:
 		t.end(r, api.StateEnded, "it was parked for as long as was asked for")
 	case over && (model.Parks(r) || r.Reprieved()):

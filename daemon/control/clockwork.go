@@ -53,11 +53,18 @@ func (k *clockwork) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	if k.repeats++; !at.Equal(k.due) {
 		k.due, k.repeats = at, 0
 	}
-	if _, err = k.c.apply(ctx, fsm.ClockAdvance{}); err != nil {
-		err = fmt.Errorf("advance the clock: %w", err)
-	}
-	if err != nil || k.repeats >= clockSpinMax {
+	if err = k.advanceClock(ctx, v); err != nil || k.repeats >= clockSpinMax {
 		next.Rest = clockRetryEvery
 	}
 	return next, err
+}
+
+func (k *clockwork) advanceClock(ctx context.Context, v *fsm.View) error {
+	if _, err := k.c.reprieveUnreachable(ctx, v); err != nil {
+		return err
+	}
+	if _, err := k.c.apply(ctx, fsm.ClockAdvance{}); err != nil {
+		return fmt.Errorf("advance the clock: %w", err)
+	}
+	return nil
 }

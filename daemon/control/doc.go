@@ -24,6 +24,7 @@
 //	   schedules    snapshots and backups are due     ──▶ VolumeCreate, VolumeBackup, VolumeDelete
 //	   backups      backups are surplus or missing    ──▶ BackupsNote
 //	   purges       deleted volumes are in the way    ──▶ VolumeDelete
+//	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow

@@ -50,6 +50,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},
 		{Name: "backups", wakes: backups.wakes, round: backups.round},
 		{Name: "purges", wakes: purges.wakes, round: purges.round},
+		{Name: "reprieves", wakes: onHosts, round: c.reprieveUnreachable},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},

@@ -49,6 +49,7 @@ type AuditedCommand struct {
 	// Requested is false for what vcn has done by itself.
 	Requested bool
 	Access    []AccessChange
+	Bookings  *AuditedBookings // nil if it has neither booked nor ended a reservation
 	// Partial says that Access may lack something, as in entries of release 0.4 and earlier.
 	Partial bool
 }

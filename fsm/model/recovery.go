@@ -76,6 +76,8 @@ type Merge struct {
 	Rolls []AddedRoll
 	// Ended and Parked say why a reservation is closed, or gives up its slot.
 	Ended, Parked map[string]string
+	// Ran has the runs in Ended that have had their volume, although the restored state has them as bookings.
+	Ran []string `json:",omitempty"`
 	// Reports are of the hosts that have answered. Discard has, by host, the kept volumes in them that may go.
 	Reports []HostReport
 	Discard map[string][]string

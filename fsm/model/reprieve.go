@@ -16,14 +16,23 @@ const (
 )
 
 // Reprieve is a time in which data is kept beyond its expiry, free of charge. See fsm/disk_reprieve.go.
-type Reprieve struct{ From, Until time.Time }
+type Reprieve struct {
+	From, Until time.Time
+	// Cause says why nobody could reach the data. It is empty if the whole site was out of service.
+	Cause string `json:",omitempty"`
+}
+
+// Renews reports whether a reprieve for unreachable data only continues this one, of which the owner has been told.
+func (p Reprieve) Renews(cause string, now time.Time) bool {
+	return cause != "" && p.Cause != "" && p.Until.After(now)
+}
 
 // Extended returns the reprieve of data whose end moves from end to until. A reprieve that lasted until that end goes on.
-func (p Reprieve) Extended(end, until time.Time) Reprieve {
+func (p Reprieve) Extended(end, until time.Time, cause string) Reprieve {
 	if p.Until.Equal(end) {
-		return Reprieve{p.From, until}
+		return Reprieve{p.From, until, cause}
 	}
-	return Reprieve{end, until}
+	return Reprieve{end, until, cause}
 }
 
 // AskedUntil returns until when the slot and the specification keep the disks.

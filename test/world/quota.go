@@ -164,7 +164,7 @@ func heldAt(all []stay, at time.Time, resource int) (sum int64) {
 }
 
 // check returns an error if the last entry has left the project with more than it had, and more than its quota.
-func (q *quotas) check(before, v *fsm.View) error {
+func (q *quotas) check(before, v *fsm.View, e *entry) error {
 	if q.meant == nil {
 		return nil
 	}
@@ -186,7 +186,7 @@ func (q *quotas) check(before, v *fsm.View) error {
 		for i, name := range holdingNames {
 			n := heldAt(has, at, i)
 			exceeded := !at.Before(v.Clock()) && n > most[i] && n > heldAt(had, at, i)
-			reprieved := wasOutage(before, v) || shutdownGrew(before, v) || shutdownPassed(before, v)
+			reprieved := wasOutage(before, v) || shutdownGrew(before, v) || shutdownPassed(before, v) || typeOf(e.cmd) == fsm.TypeDataReprieve
 			if exceeded && !q.w.excuseIf(i == holdingStorage && reprieved, postponedExpiry) {
 				return fmt.Errorf("the quota is exceeded at %s: %d %s of %d", at.Sub(q.w.began), n, name, most[i])
 			}

@@ -238,7 +238,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}
-	w.must("a commit", cmp.Or(w.quotas.check(before, v), w.custody.check(before, v), w.uids.check(v)))
+	w.must("a commit", cmp.Or(w.quotas.check(before, v, e), w.custody.check(before, v), w.uids.check(v)))
 }
 
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong

@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -65,7 +66,8 @@ func (w *World) checkOpenings(before, v *fsm.View, e *entry) error {
 	for old := range before.Openings() {
 		hasLeft := old.IsFileAccess() && (len(old.Spec.Users) == 0 || v.RoleIn(old.Project, old.Files.Asker) == "")
 		inUse := !w.idling.forsaken[old.ID] && old.Nodes[0].State != model.NodeStopped && !hasLeft
-		if r, _ := v.Reservation(old.ID); e.by == "openings" && !r.Running() && inUse {
+		r, _ := v.Reservation(old.ID)
+		if e.by == "openings" && !r.Running() && inUse && !w.excuseIf(slices.Contains(w.gaps.doubted, r.ID), unknownLastUse) {
 			return fmt.Errorf("%s is in use, and is ended", r.Name)
 		}
 	}

@@ -17,6 +17,7 @@ const (
 	postponedExpiry excuse = "expiry beyond the quota"
 	idleDenial      excuse = "revocation without effect"
 	earlierStep     excuse = "removal under way"
+	unknownLastUse  excuse = "sudo on a volume whose store did not tell"
 )
 
 var excuseReasons = map[excuse]string{
@@ -32,6 +33,7 @@ var excuseReasons = map[excuse]string{
 	postponedExpiry: "an outage postpones it, whatever the quota is",
 	idleDenial:      "it changed nothing after one restore, so no trail has it for the next",
 	earlierStep:     "a restore calls back no step that a host has begun",
+	unknownLastUse:  "a cluster without that right may have had the volume since, and a restore widens no access",
 }
 
 // excuseIf notes that the world needs an excuse if it applies, and reports whether it does. A check asks last, when it

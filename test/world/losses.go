@@ -125,10 +125,25 @@ func (w *World) endRecovery() {
 	w.guests = slices.DeleteFunc(w.guests, func(g guest) bool {
 		return w.excuseIf(!g.restsIn(r.survivor(g.Reservation)), lostChange)
 	})
+	w.noteDoubtedAccess(r)
 	w.runs.noteRestore(r.saved)
 	w.excuseIf(len(w.books) > 0, lostUsage)
 	clear(w.books)
 	clear(w.budgets.ran)
+}
+
+// noteDoubtedAccess fills gaps.doubted at the end of a recovery.
+func (w *World) noteDoubtedAccess(r *recovery) {
+	for o := range w.log.view.Openings() {
+		if !o.IsFileAccess() || !slices.ContainsFunc(o.Spec.Users, func(u api.User) bool { return u.Admin }) {
+			continue
+		}
+		for _, m := range o.Spec.Volumes {
+			if d, ok := w.log.view.DataVolumeByName(o.Project, m.Name); ok && r.answers[w.host(d.Location().Server())] == nil {
+				w.gaps.doubted = append(w.gaps.doubted, o.ID)
+			}
+		}
+	}
 }
 
 // movedToAbsentStore reports whether the state lacks a volume that has moved to a store which did not answer. The

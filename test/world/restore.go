@@ -26,6 +26,8 @@ type gaps struct {
 	unmade map[string]bool
 	// plugged has the reservations and data volumes that came together in a gap.
 	plugged map[[2]string]bool
+	// doubted has the accesses to files that had sudo on a volume whose store has given a recovery no assignment.
+	doubted []string
 }
 
 // saveState takes a snapshot of the control state, and returns a function that restores it on this host.

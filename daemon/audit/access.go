@@ -17,7 +17,9 @@ type storedEntry struct {
 	api.AuditEntry
 	// Access is a list of model.AccessChange. Unlike Changes it is never cut.
 	Access json.RawMessage `json:"access,omitempty"`
-	// MAC shows that a Raft peer has written Access. After a restore any host may hand in entries, and none
+	// Bookings is a model.AuditedBookings.
+	Bookings json.RawMessage `json:"bookings,omitempty"`
+	// MAC shows that a Raft peer has written both. After a restore any host may hand in entries, and none
 	// must be able to choose the key that snapshots are sealed to.
 	MAC []byte `json:"mac,omitempty"`
 }
@@ -29,6 +31,9 @@ func CommandOf(a fsm.Applied, v *fsm.View) (model.AuditedCommand, bool) {
 	if !a.RepeatsLostChanges() {
 		c.Access = a.AccessChanges()
 	}
+	if v.Uses(fsm.AuditedBookings) { // earlier releases would take the MAC for wrong
+		c.Bookings = bookingsOf(a)
+	}
 	return c, ok
 }
 
@@ -37,13 +42,16 @@ func storedCommand(c model.AuditedCommand, keys model.SiteKeys) storedEntry {
 	if len(c.Access) > 0 {
 		e.Access, _ = json.Marshal(c.Access) // of strings, numbers and a time after 1970: it cannot fail
 	}
+	if c.Bookings != nil {
+		e.Bookings, _ = json.Marshal(c.Bookings) // of the same kinds of values
+	}
 	e.MAC = e.macBy(keys)
 	return e
 }
 
 func (e *storedEntry) macBy(keys model.SiteKeys) []byte {
 	mac := hmac.New(sha256.New, keys.CAKey)
-	fmt.Fprintf(mac, "vcn audit %d %d %s", e.Index, e.Time.UnixNano(), e.Access)
+	fmt.Fprintf(mac, "vcn audit %d %d %s%s", e.Index, e.Time.UnixNano(), e.Access, e.Bookings)
 	return mac.Sum(nil)[:16]
 }
 
@@ -55,6 +63,9 @@ func (e *storedEntry) signedBy(keys model.SiteKeys) bool {
 func (e *storedEntry) command(keys model.Keyring) model.AuditedCommand {
 	c := model.AuditedCommand{Entry: e.AuditEntry, Requested: e.Who != whoItself}
 	signed := e.signedBy(keys.Used) || e.signedBy(keys.Other)
+	if signed && json.Unmarshal(e.Bookings, &c.Bookings) != nil {
+		c.Bookings = nil // most entries have none
+	}
 	if signed && (e.Access == nil || json.Unmarshal(e.Access, &c.Access) == nil) {
 		return c
 	}

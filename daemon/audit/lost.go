@@ -95,14 +95,14 @@ func (q lostQuery) selects(r record) bool {
 	return err == nil && q.Log.Has(e.Index) && bytes.Compare(r.Key, q.After) > 0
 }
 
-// CommandsAfter returns the commands after a time that somebody has requested, or that have changed access.
+// CommandsAfter returns the commands after a time that somebody has requested, or that have changed access or bookings.
 func (t *Trail) CommandsAfter(from time.Time) (commands []model.AuditedCommand, err error) {
 	if err := t.flush(); err != nil {
 		return nil, err
 	}
 	keys := t.cfg.State().Keyring()
 	err = t.store.eachCommand(keyAt(from), func(_ record, e *storedEntry) bool {
-		if c := e.command(keys); c.Requested || len(c.Access) > 0 {
+		if c := e.command(keys); c.Requested || len(c.Access) > 0 || c.Bookings != nil {
 			commands = append(commands, c)
 		}
 		return true

@@ -191,6 +191,13 @@ func (c *Control) commitMerge(ctx context.Context, m *model.Merge) error {
 	}
 	v := c.cfg.State.View()
 	m.LeasesEnd = v.Gap().To.Add(awayLasts + awayMargin)
+	audited, err := c.commandsAfter(v.LostLog().From())
+	if err != nil {
+		return fmt.Errorf("read the audit trail: %w", err)
+	}
+	if v.Uses(fsm.AuditedBookings) {
+		m.Events = append(m.Events, recovery.LostBookings(v, m, audited, c.now())...)
+	}
 	commands, err := fsm.MergeCommands(m)
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ type Trail interface {
 	// FetchLost adds the lost commands in a host's trail. It reports whether that host has a trail from before the
 	// last restore.
 	FetchLost(ctx context.Context, host string, log model.LostLog) (survived bool, err error)
-	// CommandsAfter returns the commands after a time that somebody has requested, or that have changed access.
+	// CommandsAfter returns the commands after a time that somebody has requested, or that have changed access or bookings.
 	CommandsAfter(from time.Time) ([]model.AuditedCommand, error)
 }
 

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -193,10 +194,24 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		if m, ok := c.lapseMessage(v, e); ok {
 			out = append(out, m)
 		}
+		if m, ok := lostBookingMessage(v, e); ok {
+			out = append(out, m)
+		}
 		if r := wanted(v, e); r != nil {
 			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
 				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
 		}
 	}
 	return out
+}
+
+// lostBookingMessage returns the mail about a booking that a restore has lost. Without an address in the booking, it goes
+// to the person who made it.
+func lostBookingMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
+	if e.Kind != fsm.EventBookingLost {
+		return m, false
+	}
+	p, _ := v.Person(e.Person)
+	m = Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Project: fsm.ProjectName(e.Project), Text: e.Message, Mail: cmp.Or(e.Mail, addressOf(&p))}
+	return m, m.Mail != ""
 }

@@ -41,6 +41,22 @@ func (m *merger) followKeptHomes(c *cluster) {
 	}
 }
 
+// followRunVolume ends a booked run whose volume it has had and given back since. Otherwise its command would start again.
+func (m *merger) followRunVolume(c *cluster) {
+	r := &c.Reservation
+	if r.Spec.Run == nil || model.Parks(r) || !m.state.Uses(fsm.AuditedBookings) {
+		return
+	}
+	used := m.volume(func(v *volume) bool { return v.Project == r.Project && v.Last == r.ID && v.Reservation != r.ID })
+	if used == nil {
+		return
+	}
+	if restored, _ := m.state.DataVolume(used.ID); restored.Last != r.ID {
+		c.ended = "it has begun and ended in the time that the restored control state has missed, and its outcome is lost"
+		m.out.Ran = append(m.out.Ran, r.ID)
+	}
+}
+
 // awaitAbsentStores holds a booking back that may have begun on a store which has not answered. It would get blank homes
 // in place of those that are there.
 func (m *merger) awaitAbsentStores(c *cluster) {

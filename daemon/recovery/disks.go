@@ -26,6 +26,7 @@ func (m *merger) locateDisks() {
 			m.locateNodeDisks(c)
 		} else {
 			m.followKeptHomes(c)
+			m.followRunVolume(c)
 			m.awaitAbsentStores(c)
 		}
 		m.matchHomes(c)

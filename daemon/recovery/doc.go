@@ -5,6 +5,7 @@
 //	                ├──▶ disks.go     where each disk is, and which are gone
 //	Holdings ───────┘    conflicts.go of two rows that claim one name or address, the older yields
 //	                     bookings.go  what had not begun in the restored state
+//	                     lost_bookings.go  what only the audit trail knows
 //	                     nodes.go     a node restarts if a host may know a later generation
 //	                     compare.go   what operators and owners are told
 //

@@ -338,3 +338,22 @@ func TestDiskThatMayHaveMovedWaitsForItsAbsentStore(t *testing.T) {
 		s.wantClusterRunning()
 	})
 }
+
+func TestOwnerIsToldOfABookingThatARestoreHasLost(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		restore := s.saveState()
+		s.startCluster(mailedLab("running"))
+		for _, name := range []string{"lost", "cancelled"} {
+			spec := mailedLab(name)
+			spec.Slot = api.Slot{Start: startIn(2 * oneDay), For: "8h"}
+			s.bookCluster(spec)
+		}
+		s.do("cancel", s.releaseOfCluster())
+		restore()
+		s.fixSite()
+		s.run(10 * time.Minute)
+		s.wantMails(1, "the control state was restored from before that booking")
+		s.wantMails(1, "lost, booked at")
+	})
+}

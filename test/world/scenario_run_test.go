@@ -105,3 +105,28 @@ func TestOnlyARestoreThatForgetsARunExcusesItsSecondStart(t *testing.T) {
 		s.require(s.excused[forgottenRun] == (starts > 1), "the command has started %d times, and the excuses are %v", starts, s.excused)
 	})
 }
+
+func TestResultsOfARunThatARestoreHasMissedCanBeFetched(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.runs.equipFrontends()
+		s.createVolume(api.VolumeRequest{Name: "results", Project: "studio", Size: api.GiB, For: "15d"})
+		spec := labWithRun(10*time.Minute, 0)
+		spec.Slot.Start, spec.Volumes = startIn(time.Hour), []api.VolumeMount{{Name: "results", Mount: api.HomeMount}}
+		s.bookCluster(spec)
+		restore := s.saveState()
+		s.wantOutcome(api.RunSucceeded, 0)
+		s.waitFor("the end of the cluster", func() bool { return !s.cluster().Live() })
+		run := s.id
+		s.startAndReleaseOtherCluster() // so that no host has a record of the run any more
+		for _, name := range []string{"one", "two", "three"} {
+			s.createVolume(api.VolumeRequest{Name: name, Project: "studio", Size: 50 * api.GiB})
+		}
+		s.run(time.Minute)
+		s.id = run
+		restore()
+		s.fixSite()
+		s.run(time.Hour)
+		s.require(!s.cluster().Live() && s.cluster().ReadyAt.IsZero(), "the cluster has started again, and is %s", s.cluster().State)
+		s.wantEvent("run.finished", "its outcome is lost. To fetch its results: vcnctl run --attach "+s.id)
+	})
+}

@@ -13,10 +13,10 @@ import (
 
 // auditCommand is the state's witness. It keeps what a restore needs of the audit trail.
 func (l *log) auditCommand(a fsm.Applied) {
-	if len(a.AccessChanges()) == 0 {
+	if len(a.AccessChanges()) == 0 && a.Reservation == nil {
 		return
 	}
-	if c, ok := audit.CommandOf(a, l.state.View()); ok {
+	if c, ok := audit.CommandOf(a, l.state.View()); ok && (len(a.AccessChanges()) > 0 || c.Bookings != nil) {
 		l.audited = append(l.audited, c)
 	}
 }
@@ -32,7 +32,7 @@ func (t trail) FetchLost(_ context.Context, id string, _ model.LostLog) (survive
 	return true, nil
 }
 
-// CommandsAfter returns the commands after a time that have changed access.
+// CommandsAfter returns the commands after a time that have changed access or bookings.
 func (t trail) CommandsAfter(from time.Time) ([]model.AuditedCommand, error) {
 	earlier := func(c model.AuditedCommand) bool { return !c.Entry.Time.After(from) }
 	return slices.DeleteFunc(slices.Clone(t.h.w.log.audited), earlier), nil

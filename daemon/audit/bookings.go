@@ -1,0 +1,54 @@
+package audit
+
+import (
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// bookingsOf returns the reservations that a command has made or ended, or nil. It leaves out those that only give
+// access to files.
+func bookingsOf(a fsm.Applied) *model.AuditedBookings {
+	var out model.AuditedBookings
+	var made []*model.Reservation
+	for _, row := range a.Rows() {
+		before, _ := row.Before.(*model.Reservation)
+		after, _ := row.After.(*model.Reservation)
+		switch {
+		case after == nil || after.Opens != "" || after.IsFileAccess():
+		case before == nil:
+			made = append(made, after)
+		case !isOver(before) && isOver(after):
+			out.Ended = append(out.Ended, after.ID)
+		}
+	}
+	if len(made) > 0 {
+		out.Made = describeBooking(made)
+	}
+	if out.Made == nil && out.Ended == nil {
+		return nil
+	}
+	return &out
+}
+
+func isOver(r *model.Reservation) bool {
+	return !r.Live() || r.State == api.StateEnding && r.Outcome != api.StateParked
+}
+
+func describeBooking(made []*model.Reservation) *model.AuditedBooking {
+	last, b := made[0], model.AuditedBooking{Count: len(made), Start: made[0].Start}
+	for _, r := range made {
+		if r.Start.After(last.Start) {
+			last = r
+		}
+		b.Start, b.End = model.Earliest(b.Start, r.Start), model.Latest(b.End, r.End)
+		if r.Wait != nil {
+			b.End = model.Latest(b.End, r.Wait.Latest.Add(r.Wait.Length))
+		}
+	}
+	b.ID, b.Name, b.Project = last.ID, last.Name, last.Project
+	if last.Spec.Notify != nil {
+		b.Mail = last.Spec.Notify.Mail
+	}
+	return &b
+}

@@ -1,0 +1,47 @@
+package recovery
+
+import (
+	"fmt"
+	"time"
+
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// LostBookings returns an event for each booking in the audit trail that a merge does not bring back. It leaves out
+// those that were ended since, and those whose slots are over.
+func LostBookings(state *fsm.View, m *model.Merge, commands []model.AuditedCommand, now time.Time) (events []model.Event) {
+	settled := map[string]bool{}
+	for i := range m.Clusters {
+		settled[m.Clusters[i].Reservation.ID] = true
+	}
+	for id := range m.Ended {
+		settled[id] = true
+	}
+	for _, c := range commands {
+		if c.Bookings != nil {
+			for _, id := range c.Bookings.Ended {
+				settled[id] = true
+			}
+		}
+	}
+	for _, c := range commands {
+		if c.Bookings == nil || c.Bookings.Made == nil || !state.LostLog().Last().Has(c.Entry.Index) {
+			continue
+		}
+		if b := c.Bookings.Made; !settled[b.ID] && b.End.After(now) {
+			events = append(events, model.Event{Project: b.Project, Person: c.Entry.Person, Mail: b.Mail, Kind: fsm.EventBookingLost,
+				Message: lostBookingText(b, c.Entry.Time)})
+		}
+	}
+	return events
+}
+
+func lostBookingText(b *model.AuditedBooking, booked time.Time) string {
+	what := "this reservation"
+	if b.Count > 1 {
+		what = fmt.Sprintf("those of these %d reservations that do not run now", b.Count)
+	}
+	return fmt.Sprintf("%s, booked at %s for %s to %s: the control state was restored from before that booking. vcn has lost %s, "+
+		"and nothing will start. Book again if you still need it", b.Name, utc(booked), utc(b.Start), utc(b.End), what)
+}

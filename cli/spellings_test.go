@@ -8,7 +8,7 @@ import (
 )
 
 // spellingExceptions has the input whose old result was wrong or unsafe, or that two releases read differently.
-// docs/howto/upgrade.md tells users of each.
+// docs/reference/compatibility.md tells users of each.
 var spellingExceptions = []spellings.Exception{
 	{
 		Releases:   "0.4",

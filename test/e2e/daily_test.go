@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/test/browser"
+	"vcn/test/tutorial"
 )
 
 const emptyNotebook = `{"nbformat": 4, "nbformat_minor": 4, "metadata": {"kernelspec": {"name": "python3", "display_name": "Python 3"}},
@@ -160,6 +161,10 @@ func TestFirstVisitInFirefox(t *testing.T) {
 	b.NewNotebook()
 	if got := b.RunInNotebook("print(open('answer').read())"); !strings.Contains(got, "6042") {
 		t.Errorf("the cell prints %q", got)
+	}
+	tutorialPage := tutorial.Read(t, "notebook.md")
+	if got := b.RunInNotebook(tutorialPage.Block(t, "Draw a plot", 0)); !strings.Contains(got, strings.TrimSpace(tutorialPage.Block(t, "Draw a plot", 1))) {
+		t.Errorf("the tutorial's cell prints %q", got)
 	}
 	ctl(t, "change", "notebook", "--end", time.Now().Add(59*time.Minute).UTC().Format(time.RFC3339))
 	b.Until(`document.querySelector("#vcn-notices a")`)

@@ -1,5 +1,6 @@
 // Package tutorial reads the blocks of code in docs/tutorial, so that tests do what a reader does.
 //
+//	notebook.md       TestFirstVisitInFirefox in test/e2e
 //	mpi.md            TestFarm in test/e2e
 //	course.md         TestCourseInABrowser in test/e2e
 //	three-servers.md  test/labguest, with two servers

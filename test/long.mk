@@ -25,6 +25,8 @@ TestFirstVisitInFirefox: firefox-deps
 firefox-deps: test-deps
 	@deploy/install-deps firefox
 
+TestManualAnswersUsersQuestions: docs
+
 TestMonitoring: monitoring-deps
 monitoring-deps: test-deps docs
 	@deploy/install-deps monitoring

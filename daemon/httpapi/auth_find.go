@@ -84,6 +84,14 @@ type findKeyedIn struct {
 	BodyIn
 }
 
+// findBookingIn is the input of a route that books another slot for an object.
+type findBookingIn struct {
+	FindIn
+	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	DryRun bool   `query:"dryRun" doc:"only say what would be booked"`
+	BodyIn
+}
+
 type findAccountIn struct {
 	FindIn
 	Account string `path:"account" maxLength:"100"`

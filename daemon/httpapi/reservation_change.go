@@ -163,14 +163,7 @@ func (s changeRoutes) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservat
 	return s.toReservation(ctx, *in, s.control.Keep)
 }
 
-type resumeIn struct {
-	FindIn
-	DryRun bool   `query:"dryRun" doc:"only say what would be booked"`
-	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	BodyIn
-}
-
-func (s changeRoutes) resume(ctx context.Context, in *resumeIn, slot api.Slot) (*anyOut, error) {
+func (s changeRoutes) resume(ctx context.Context, in *findBookingIn, slot api.Slot) (*anyOut, error) {
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {

@@ -111,14 +111,7 @@ func (s seriesRoutes) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[ap
 	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).Series(x)}, nil
 }
 
-type addDateIn struct {
-	FindIn
-	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	DryRun bool   `query:"dryRun" doc:"only say what would be booked"`
-	BodyIn
-}
-
-func (s seriesRoutes) addDate(ctx context.Context, in *addDateIn, when api.DateRequest) (*reserveOut, error) {
+func (s seriesRoutes) addDate(ctx context.Context, in *findBookingIn, when api.DateRequest) (*reserveOut, error) {
 	v := s.cfg.State.View()
 	x, err := ownedSeries.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {

@@ -72,7 +72,7 @@ type LedgerReport struct {
 	By    []string    `json:"by"`
 	Rows  []LedgerRow `json:"rows" doc:"in the order of time, then those that booked the most core time first"`
 	Total LedgerTally `json:"total"`
-	Note  string      `json:"note,omitempty" doc:"says which of these days the ledger has only in sums"`
+	Note  string      `json:"note,omitempty" doc:"says which of these days the ledger has only in sums, or that there is no such project"`
 
 	Currencies []string `json:"currencies,omitempty" doc:"of all the site's prices, the earliest first"`
 }

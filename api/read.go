@@ -165,6 +165,8 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 			want := wantList(shown, plainText(v))
 			if line, isText := v.(string); isText && rule.line {
 				want = wantCommandList(line)
+			} else if isText && rule.takesForEmptyList(line) {
+				want = "an empty list: []"
 			}
 			w.bad(path, shown, want)
 			return nil

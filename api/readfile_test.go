@@ -18,6 +18,8 @@ func TestAProjectsFileIsReadAsItIsMeant(t *testing.T) {
 		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: it is missing",
 		"members: [{subject: a, mail: b}]":      "members[0].mail: want a known field",
 		"description: >\n  a\n  b\n":            `"description":"a b"`,
+		"shares: none":                          "want an empty list: []",
+		"shares: []":                            `"shares":[]`,
 		"budgets: unlimited":                    `"budgets":[]`,
 		"quota: {cores: unlimited, memory: 8 GB, longest: 2 days}":                                                             `"quota":{"memory":"8GiB","longest":"2d"}`,
 		"quota: {periods: [{until: 2031-03-01 08:00Z, memory: unlimited}]}":                                                    `"2031-03-01T08:00:00Z","memory":"1048576TiB"`,

@@ -220,6 +220,12 @@ func wantList(shown, plain string) string {
 	return "a list: [" + plain + "]"
 }
 
+// takesForEmptyList reports whether a text in place of a list was meant as an empty one. Not so of lengths, where an
+// empty list is the default.
+func (r fieldRule) takesForEmptyList(text string) bool {
+	return strings.EqualFold(text, "none") && !r.length
+}
+
 // wantNumber says what is right where a number should be and something else is.
 func wantNumber(v any) string {
 	if s, ok := v.(string); ok {

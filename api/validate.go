@@ -97,7 +97,9 @@ var (
 	rollShape    = lazyregexp.New(`^[a-z][a-z0-9-]{0,39}$`)
 	versionShape = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+~-]{0,39}$`)
 	packageShape = lazyregexp.New(`^[a-z0-9][a-z0-9+.-]{1,99}$`)
-	userShape    = lazyregexp.New(`^[a-z][a-z0-9_-]{0,30}$`)
+	// architectureShape is what dpkg prints after the name of a package.
+	architectureShape = lazyregexp.New(`^:(amd64|arm64|i386|all|any|native)(=.*)?$`)
+	userShape         = lazyregexp.New(`^[a-z][a-z0-9_-]{0,30}$`)
 )
 
 const (
@@ -287,7 +289,10 @@ func (c *checker) packages(field string, packages []string) {
 	for i, p := range packages {
 		at := fmt.Sprintf("%s[%d]", field, i)
 		name, _, versioned := strings.Cut(p, "=")
+		plain, _, hasArchitecture := strings.Cut(p, ":")
 		switch {
+		case hasArchitecture && packageShape.MatchString(plain) && architectureShape.MatchString(p[len(plain):]):
+			c.bad(at, p, plain+": no architecture can be chosen, as an image takes the package for that of its nodes")
 		case versioned && packageShape.MatchString(name):
 			c.bad(at, p, name+": no version can be chosen, as an image takes the one that the host's package sources have when it is built")
 		case !packageShape.MatchString(p):

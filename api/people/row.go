@@ -144,6 +144,7 @@ func (r *reader) readRow(t table, x row) {
 		r.skipRow(x, isTotal)
 	case p.Label() != "":
 		r.add(p)
+		r.noteLinesOfName(x, v, p)
 		t.markUnused(x, p)
 	case keyCells == x.filled():
 		r.addKeys(x.line, p.Keys)
@@ -151,6 +152,14 @@ func (r *reader) readRow(t table, x row) {
 		r.bad(x.line, "", "the name, the login or the address of the key's owner in its column")
 	default:
 		r.skipRow(x, cmp.Or(nobodyIn(first), isNobody))
+	}
+}
+
+// noteLinesOfName notes a name that a cell has on several lines. That may be a long name, or two people.
+func (r *reader) noteLinesOfName(x row, v *values, p Person) {
+	cells := slices.Concat(v[given].cells, v[family].cells, v[whole].cells, v[identifier].cells)
+	if p.Name != "" && slices.ContainsFunc(cells, func(c string) bool { return strings.ContainsAny(c, "\n\r") }) {
+		r.note("line %d: a cell has several lines, and %q is read as one person; for several people, give each a row", x.line, shorten(p.Name))
 	}
 }
 

@@ -60,11 +60,7 @@ func showUsage(ctx context.Context, a *app.App, q api.LedgerRequest, format stri
 		return err
 	}
 	if format != "" {
-		text, err := app.Ask(ctx, a, "the report", func(c *client.Client) (string, error) { return c.ExportLedger(ctx, q, format) })
-		if err == nil {
-			_, err = io.WriteString(a.Stdout, text)
-		}
-		return err
+		return exportUsage(ctx, a, q, format)
 	}
 	ask := func(c *client.Client) (api.LedgerReport, error) { return c.Ledger(ctx, q) }
 	return app.Show(ctx, a, "the report", ask, func(r api.LedgerReport) {
@@ -73,6 +69,21 @@ func showUsage(ctx context.Context, a *app.App, q api.LedgerRequest, format stri
 			a.Note("%s", app.Printable(r.Note))
 		}
 	})
+}
+
+func exportUsage(ctx context.Context, a *app.App, q api.LedgerRequest, format string) error {
+	text, err := app.Ask(ctx, a, "the report", func(c *client.Client) (string, error) { return c.ExportLedger(ctx, q, format) })
+	if err != nil {
+		return err
+	}
+	if onlyTitles := strings.Count(text, "\n") == 1; onlyTitles && q.Project != "" { // a file has no place for the reason
+		r, err := app.Ask(ctx, a, "the report", func(c *client.Client) (api.LedgerReport, error) { return c.Ledger(ctx, q) })
+		if err == nil && r.Note != "" {
+			a.Note("%s", app.Printable(r.Note))
+		}
+	}
+	_, err = io.WriteString(a.Stdout, text)
+	return err
 }
 
 func usageTable(r api.LedgerReport) string {

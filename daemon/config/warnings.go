@@ -26,6 +26,11 @@ func (c Config) Warnings() (all []string) {
 			}
 		}
 	}
+	for _, entry := range n.NoProxy {
+		if _, err := netip.ParsePrefix(entry); err != nil && strings.Contains(entry, "/") {
+			all = append(all, fmt.Sprintf("nodes.noProxy: %q is no network, and exempts nothing from the proxy; write an IPv4 address and a length of 0 to 32, such as 10.0.0.0/8", entry))
+		}
+	}
 	return all
 }
 

@@ -12,3 +12,13 @@ func TestServersOfNodesOnLoopbackGetAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAnImpossibleNetworkInNoProxyGetsAWarningWithOneThatWorks(t *testing.T) {
+	for entry, warnings := range map[string]int{"10.0.0.0/88": 1, "example.org/24": 1, "10.0.0.0/8": 0, ".example.org": 0, "192.0.2.7": 0} {
+		n := Nodes{Proxy: "http://192.0.2.8:3128", NoProxy: []string{entry}}
+		n.checkProxy(func(field string, _ any, want string) { t.Errorf("%s is refused: %s: %s", entry, field, want) })
+		if got := (Config{Nodes: n}).Warnings(); len(got) != warnings {
+			t.Errorf("%s gets %q", entry, got)
+		}
+	}
+}

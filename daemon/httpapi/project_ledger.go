@@ -17,6 +17,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/spelling"
 )
 
 type wasteRoutes group[wasteControl]
@@ -84,10 +85,31 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest, byPrices 
 	projects := slices.DeleteFunc(v.LedgerProjects(), func(p string) bool {
 		return !who.Reaches(p) || !slices.Contains([]string{"", p, fsm.ProjectName(p)}, q.Project)
 	})
+	if len(projects) == 0 && q.Project != "" {
+		report.Note = cmp.Or(unknownProjectNote(v, who, q.Project), report.Note)
+	}
 	if !present.FillLedger(&report, v, who, projects, from, until, now, byPrices) {
 		return report, tooLongReport()
 	}
 	return report, nil
+}
+
+// unknownProjectNote says that the empty report of a project is empty because there is no such project. It is "" if there is.
+func unknownProjectNote(v *fsm.View, who caller.Caller, name string) string {
+	var names []string
+	for _, p := range v.Projects() {
+		if who.Reaches(p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	if slices.Contains(names, name) {
+		return ""
+	}
+	note := fmt.Sprintf("there is no project %q, and the ledger has nothing of that name", name)
+	if near := spelling.Nearest(name, names); near != "" {
+		return note + "; did you mean " + near + "?"
+	}
+	return note
 }
 
 func tooLongReport() error {

@@ -80,11 +80,11 @@ var editors = []struct {
 	{"member add", "ana --project studio", "member list --project studio", "", "--project --issuer", []edit{
 		{"--role manager", "role|added", "--role member"}, {"--budget 5h/week", "budgets", "--budget unlimited"}}},
 	{"profile set", "", "profile", "", "", []edit{{"--account ben", "account", "--account="}, {"--add-key KEY", "keys", "--key="}}},
-	{"volume snapshot", "data", "volume show data", volumeFields, "--project --yes --no-wait --for --expires", []edit{
+	{"volume snapshot", "data", "volume show data", volumeFields, "--project --yes --wait --no-wait --for --expires", []edit{
 		{"--every 1day --keep 30", "snapshots", "--every never"}, {"--every 12h", "every", "--every 1d"}, {"--keep 60", "keep", "--keep 30"}}},
-	{"volume backup", "data", "volume show data", volumeFields, "--project --yes --no-wait", []edit{{"--every 1day", "backups", "--every never"}, {"--keep 60", "keep", "--keep 7"}}},
+	{"volume backup", "data", "volume show data", volumeFields, "--project --yes --wait --no-wait", []edit{{"--every 1day", "backups", "--every never"}, {"--keep 60", "keep", "--keep 7"}}},
 	{"volume keep", "data", "volume show data", volumeFields, "--project", []edit{{"--for 30days", "expires", "--expires never"}}},
-	{"volume resize", "data", "volume show data", volumeFields, "--project --no-wait --wait-timeout", []edit{{"--size 2GB", "size", final}}},
+	{"volume resize", "data", "volume show data", volumeFields, "--project --wait --no-wait --wait-timeout", []edit{{"--size 2GB", "size", final}}},
 }
 
 const (
@@ -99,7 +99,7 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	files collect, files copy, files download, files hand-out, files rename, host pprof, host peer allow, host peer bar, host peer only, job cancel, job list, job output, job start,
 	image build, image import, image packages, image remove, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
 	node console, node reinstall, node restart, node start, node stop, open, package search, park, person remove, pool add, pool remove, pool retire, pool set, price set,
-	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series open, shrink, simulate,
+	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series cancel, series open, shrink, simulate,
 	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,
 	volume adopt, volume backups, volume cancel, volume clone, volume create, volume delete, volume discard, volume erase, volume list, volume move,
 	volume hand-over, volume open, volume restore, volume share, volume show, volume undelete, volume unshare, waste, when`, ",")

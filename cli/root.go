@@ -67,10 +67,11 @@ func rootWith(a *app.App, tasks []task) *cobra.Command {
 	f.BoolVar(&a.Flags.SystemRoots, "system-roots", false, "also send the token to a --host whose certificate this machine trusts, such as a reverse proxy (or VCN_SYSTEM_ROOTS=1)")
 	f.StringVar(&a.Flags.Project, "project", "", "project to work in, if you are in several (default: that of the context)")
 	f.StringVarP(&a.Flags.Output, "output", "o", app.OutputTable, "output form: table, json or yaml")
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return app.FlagError(cmd.CommandPath(), err) })
+	root.SetFlagErrorFunc(app.FlagError)
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
 	addCommands(a, root, tasks)
+	usualSpellings(root)
 	strictFlags(root)
 	completeFlags(a, root)
 	return root
@@ -134,6 +135,17 @@ func addCommands(a *app.App, root *cobra.Command, tasks []task) {
 	}
 	root.SetHelpCommandGroupID(setUp)
 	root.SetCompletionCommandGroupID(setUp)
+}
+
+// usualSpellings gives a command and those below it ls for list, and both --wait and --no-wait where there is one.
+func usualSpellings(c *cobra.Command) {
+	if c.Name() == "list" {
+		c.Aliases = append(c.Aliases, "ls")
+	}
+	app.PairWaitFlags(c)
+	for _, sub := range c.Commands() {
+		usualSpellings(sub)
+	}
 }
 
 // strictFlags makes whole numbers decimal, and watches for repeated values, in the flags of a command and of

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"sync/atomic"
@@ -85,6 +86,9 @@ func (a *App) Run(f func(ctx context.Context, args []string) error) func(*cobra.
 			}
 		})
 		a.running = true
-		return f(cmd.Context(), args)
+		if err := f(cmd.Context(), args); !errors.Is(err, errDryRunDone) {
+			return err
+		}
+		return nil
 	}
 }

@@ -64,21 +64,6 @@ func Group(use, short, long, example string, subs ...*cobra.Command) *cobra.Comm
 	return c
 }
 
-func UnknownCommand(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	near := ""
-	for distance := 1; distance <= 2 && near == ""; distance++ {
-		cmd.SuggestionsMinimumDistance = distance
-		if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
-			slices.Sort(s)
-			near = "; did you mean " + strings.Join(s, " or ") + "?"
-		}
-	}
-	return Usage(fmt.Sprintf("unknown command %q for %q%s", args[0], cmd.CommandPath(), near), "Try: "+cmd.CommandPath()+" --help")
-}
-
 // ExactArgs wants n arguments and says what they are.
 func ExactArgs(n int, what string) cobra.PositionalArgs { return argsBetween(n, n, what) }
 
@@ -91,8 +76,12 @@ func MaxArgs(n int, what string) cobra.PositionalArgs { return argsBetween(0, n,
 func argsBetween(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
-			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, wording.Count(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
+			return Usage(wrongCount(cmd, what, args), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil
 	}
+}
+
+func wrongCount(cmd *cobra.Command, what string, args []string) string {
+	return fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, wording.Count(len(args), "argument"))
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"vcn/api"
@@ -39,8 +40,14 @@ func asUsage(err error) error {
 }
 
 // FlagError makes a usage problem that names the flag.
-func FlagError(path string, err error) error {
-	next := "Try: " + path + " --help"
+func FlagError(cmd *cobra.Command, err error) error {
+	next := "Try: " + cmd.CommandPath() + " --help"
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // the flag is of a command that was guessed
+			return UnknownCommand(cmd, words)
+		}
+		return Usage(err.Error(), strings.TrimSpace(guessFlag(cmd, unknown.GetSpecifiedName())+"\n"+next))
+	}
 	var invalid *pflag.InvalidValueError
 	if !errors.As(err, &invalid) {
 		return Usage(err.Error(), next)

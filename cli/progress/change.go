@@ -33,7 +33,7 @@ func (f *WaitFlags) Register(fl *pflag.FlagSet, waitMaxDefault string) {
 }
 
 func (f *WaitFlags) Check(set *pflag.FlagSet, dryRun bool) error {
-	if set.Changed("wait") && !f.Wait {
+	if wait, _ := set.GetBool("wait"); set.Changed("wait") && !wait {
 		f.NoWait = true
 	}
 	switch {

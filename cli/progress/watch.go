@@ -204,6 +204,8 @@ func WaitIn(ctx context.Context, a *app.App, c *client.Client, r api.Reservation
 		last = r
 	}
 	switch {
+	case waiting.Err() != nil && last.State == api.StateEnding:
+		return last, stillEnding(ctx, last, waitMax)
 	case ctx.Err() != nil:
 		return last, app.Interrupted(fmt.Sprintf("interrupted; the reservation %s goes on", last.Name), goesOn(last.Name))
 	case waiting.Err() != nil:
@@ -211,6 +213,15 @@ func WaitIn(ctx context.Context, a *app.App, c *client.Client, r api.Reservation
 			Detail: fmt.Sprintf("%s is not %s after %s; it is %s, and the reservation goes on", last.Name, what, wording.Elapsed(waitMax), last.State), Next: goesOn(last.Name)}
 	}
 	return last, err
+}
+
+// stillEnding is the error of a wait that was interrupted, or took too long, while a reservation ends.
+func stillEnding(ctx context.Context, r api.Reservation, waitMax time.Duration) error {
+	next := "Watch it: vcnctl watch " + r.Name
+	if ctx.Err() != nil {
+		return app.Interrupted(fmt.Sprintf("interrupted; %s is still ending", r.Name), next)
+	}
+	return &api.Problem{Status: 504, Code: api.CodeInternal, Detail: fmt.Sprintf("%s is still ending after %s", r.Name, wording.Elapsed(waitMax)), Next: next}
 }
 
 func goesOn(name string) string {

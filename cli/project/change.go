@@ -290,7 +290,7 @@ func projectResumeCommand(a *app.App) *cobra.Command {
 }
 
 func projectRemoveCommand(a *app.App) *cobra.Command {
-	var yes bool
+	var consent app.Consent
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a project with its members and tokens (operators)",
 		Long: `Removes a project that has no reservations, volumes or rolls. Its members leave, and its
@@ -300,17 +300,15 @@ and homes are purged, and cannot be taken back. At a terminal it names them and 
 		Example: app.Examples("The course is over", "vcnctl project remove course"),
 		Args:    app.ExactArgs(1, "the project's name"),
 	}
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	consent.Register(c.Flags())
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		name := args[0]
 		p, err := app.Ask(ctx, a, "the project", func(c *client.Client) (api.ProjectDetail, error) { return c.Project(ctx, name) })
 		if err != nil {
 			return err
 		}
-		if !yes && a.HasTerminal() {
-			if err := a.Confirm(ctx, "Remove project "+name+"? Its members leave, and its tokens end."+purgeNote(p), name+" was not removed"); err != nil {
-				return err
-			}
+		if err := consent.Obtain(ctx, a, p, "Remove project "+name+"? Its members leave, and its tokens end."+purgeNote(p), name+" was not removed"); err != nil {
+			return err
 		}
 		return app.Show(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
 			return p, c.RemoveProject(ctx, name)

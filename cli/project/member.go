@@ -115,9 +115,9 @@ bookings, and the access that vcn cannot end. At a terminal the command asks fir
 	}
 	c.Flags().StringVar(&project, "project", "", projectFlagText)
 	c.Flags().StringVar(&issuer, "issuer", "", "issuer of the subject, where several members have it")
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		if !yes && a.HasTerminal() {
+		if !yes && a.AtTerminal() {
 			if err := a.Confirm(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now; homes stay.", args[0]), "nobody was removed"); err != nil {
 				return err
 			}
@@ -163,9 +163,9 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Somebody has added you by mistake", "vcnctl member leave physics"),
 		Args:    app.ExactArgs(1, "the PROJECT that you leave"),
 	}
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		if !yes && a.HasTerminal() {
+		if !yes && a.AtTerminal() {
 			if err := a.Confirm(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now; homes stay.", args[0]), "you have not left"); err != nil {
 				return err
 			}

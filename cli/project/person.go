@@ -141,7 +141,7 @@ It shows all this first, and asks. A script needs --yes.
 		Args:    app.ExactArgs(1, "the PERSON who leaves"), ValidArgsFunction: completePerson(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return removePerson(ctx, a, args[0], yes, dryRun) }),
 	}
-	c.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "say what would end and what would be left, and change nothing")
 	return c
 }

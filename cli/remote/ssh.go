@@ -54,7 +54,7 @@ the others of its manual. They stand before the command.`,
 		}),
 	}
 	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		err = app.FlagError(cmd.CommandPath(), err)
+		err = app.FlagError(cmd, err)
 		var p *api.Problem
 		if errors.As(err, &p) {
 			p.Next = strings.TrimSpace("Put -- before a command to run there: vcnctl ssh CLUSTER -- COMMAND\n" + p.Next)

@@ -103,7 +103,7 @@ func powerCommand(a *app.App, action string, c *cobra.Command) *cobra.Command {
 	fl := c.Flags()
 	if action != api.PowerStart {
 		fl.BoolVar(&f.now, "now", false, "cut the power, without asking the node; what it has not written is lost")
-		fl.BoolVar(&f.yes, "yes", false, "do not ask before the frontend goes off")
+		app.YesFlag(fl, &f.yes, "do not ask before the frontend goes off")
 	}
 	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are "+powerText[action].state+", with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")

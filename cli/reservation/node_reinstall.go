@@ -44,7 +44,7 @@ stopped by vcnctl node stop gets its new disk at once.
 	fl.BoolVar(&all, "all", false, "all workers")
 	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
 	app.LengthVar(fl, &req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
-	fl.BoolVar(&f.yes, "yes", false, "do not ask before disks are deleted")
+	app.YesFlag(fl, &f.yes, "do not ask before disks are deleted")
 	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {

@@ -17,6 +17,8 @@ import (
 
 func ParkCommand(a *app.App) *cobra.Command {
 	var req api.ParkRequest
+	var wait bool
+	var waitMax app.SpanValue
 	c := &cobra.Command{
 		Use: "park NAME", Short: "End a slot now and keep its disks",
 		Long: `Ends a reservation's slot now: its nodes stop, and its volumes are kept for a
@@ -25,29 +27,47 @@ slot; vcnctl release deletes the volumes before their time.
 
 From then on it is parked at the end of each slot, so that its disks are not lost
 unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
-		Example: app.Examples("Until next month", "vcnctl park mine --for 30d", "And see it go", "vcnctl park mine && vcnctl watch mine"),
+		Example: app.Examples("Until next month", "vcnctl park mine --for 30d", "And see it go", "vcnctl park mine --wait"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
-		RunE: a.Run(func(ctx context.Context, args []string) error {
-			if errs := req.Defaults().Validate(); len(errs) > 0 {
-				errs[0].Field = "--for"
-				return app.Usage("invalid request", "Try: vcnctl park --help", errs...)
+	}
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if err := progress.CheckWait(c.Flags(), wait, false); err != nil {
+			return err
+		}
+		if errs := req.Defaults().Validate(); len(errs) > 0 {
+			errs[0].Field = "--for"
+			return app.Usage("invalid request", "Try: vcnctl park --help", errs...)
+		}
+		r, err := app.Ask(ctx, a, "the parking", func(c *client.Client) (api.Reservation, error) { return c.Park(ctx, args[0], req) })
+		if err != nil {
+			if ctx.Err() != nil {
+				a.Note("whether %s was parked is not known; see: vcnctl show %s", args[0], args[0])
 			}
-			r, err := app.Ask(ctx, a, "the parking", func(c *client.Client) (api.Reservation, error) { return c.Park(ctx, args[0], req) })
-			if err != nil {
-				if ctx.Err() != nil {
-					a.Note("whether %s was parked is not known; see: vcnctl show %s", args[0], args[0])
-				}
+			return err
+		}
+		if wait {
+			if r, err = awaitParked(ctx, a, r, time.Duration(waitMax)); err != nil {
 				return err
 			}
-			return a.Print(r, func() {
-				fmt.Fprintf(a.Stdout, "Parked %s (%s): %s%s.\n", r.Name, r.ID, r.State, progress.KeptText(a, r))
-				fmt.Fprintf(a.Stdout, "Bring it back: vcnctl resume %s --for 8h\n", r.Name)
-				fmt.Fprintf(a.Stdout, "At the end of later slots it is parked, too. To undo that after resuming: vcnctl change %s --at-end release\n", r.Name)
-			})
-		}),
-	}
+		}
+		return a.Print(r, func() {
+			fmt.Fprintf(a.Stdout, "Parked %s (%s): %s%s.\n", r.Name, r.ID, r.State, progress.KeptText(a, r))
+			fmt.Fprintf(a.Stdout, "Bring it back: vcnctl resume %s --for 8h\n", r.Name)
+			fmt.Fprintf(a.Stdout, "At the end of later slots it is parked, too. To undo that after resuming: vcnctl change %s --at-end release\n", r.Name)
+		})
+	})
+	endWaitFlags(c.Flags(), &wait, &waitMax, "is parked, and can be resumed")
 	app.LengthVar(c.Flags(), &req.For, "for", "", "how long its volumes are kept, 1h-1y (default: its --park-for, or 30d)")
 	return c
+}
+
+// awaitParked fails if the slot ends in another way, as when somebody releases the reservation meanwhile.
+func awaitParked(ctx context.Context, a *app.App, r api.Reservation, waitMax time.Duration) (api.Reservation, error) {
+	r, err := awaitEnd(ctx, a, r, waitMax)
+	if err == nil && app.IsOver(r.State) {
+		err = app.Conflict(fmt.Sprintf("%s is %s, and not parked%s", r.Name, r.State, app.Dash(r.Message)), "See what happened: vcnctl events "+r.ID)
+	}
+	return r, err
 }
 
 // resumeFlags are those of resume.

@@ -8,30 +8,37 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/api/copies"
 	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/cli/progress"
 	"vcn/cli/volume"
 )
 
-// keepHomes makes the homes of a reservation a data volume, and returns the reservation's id.
-func keepHomes(ctx context.Context, a *app.App, ref, name string) (string, error) {
+// keepHomes makes the homes of a reservation a data volume.
+func keepHomes(ctx context.Context, a *app.App, ref, name string) error {
 	var r api.Reservation
 	_, err := app.Ask(ctx, a, "the change", app.Updating(ctx, func(ctx context.Context, c *client.Client) (_ api.Reservation, err error) {
 		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil || r.Spec.KeptHomes() == name {
 			return r, err
 		}
-		end := *cmp.Or(r.Spec.AtEnd, &api.AtEnd{})
-		end.KeepHomes = name
-		return c.Change(ctx, r.ID, api.Change{AtEnd: &end}, "")
+		return c.Change(ctx, r.ID, api.Change{AtEnd: keepingHomes(r, name)}, "")
 	}))
 	if err == nil && r.Spec.KeptHomes() != name && (r.Held || r.ParkedUntil != nil) {
 		a.Note("The homes of %s are the data volume %s now. A new cluster gets them with --volume %s:/home.", r.Name, name, name)
 	}
-	return r.ID, err
+	return err
+}
+
+// keepingHomes returns the end of a reservation whose homes stay as a data volume.
+func keepingHomes(r api.Reservation, name string) *api.AtEnd {
+	end := *cmp.Or(r.Spec.AtEnd, &api.AtEnd{})
+	end.KeepHomes = name
+	return &end
 }
 
 // releaseQuestion asks whether a reservation shall go, and names what its owner loses.
@@ -78,9 +85,11 @@ func releaseQuestion(a *app.App, r api.Reservation, f releaseFlags) string {
 }
 
 type releaseFlags struct {
-	yes, purge bool
-	keepHomes  string
-	keep       time.Duration // how long the homes can be taken back
+	app.Consent
+	purge, wait bool
+	waitMax     app.SpanValue
+	keepHomes   string
+	keep        time.Duration // how long the homes can be taken back
 }
 
 func (f releaseFlags) release(ctx context.Context, c *client.Client, id string) (api.Reservation, error) {
@@ -109,25 +118,29 @@ unless --yes is given; a script is not asked.
 
 vcnctl volume undelete NAME.homes takes the homes back for as long as vcnctl policy
 show says. Data volumes, snapshots and backups stay, and a copy under way is finished.`,
-		Example: app.Examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes && vcnctl watch mine",
+		Example: app.Examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes --wait",
 			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
 			"Nobody is to get the homes back", "vcnctl release mine --purge",
 			"All clusters of a class", "vcnctl release lab --series"),
 		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
-		RunE: a.Run(func(ctx context.Context, args []string) error {
-			if !f.purge {
-				var err error
-				if f.keep, err = volume.KeepDeleted(ctx, a); err != nil {
-					return err
-				}
-			}
-			if series {
-				return releaseSeries(ctx, a, args[0], f)
-			}
-			return release(ctx, a, args[0], f)
-		}),
 	}
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if err := progress.CheckWait(c.Flags(), f.wait, f.DryRun); err != nil {
+			return err
+		}
+		if !f.purge {
+			var err error
+			if f.keep, err = volume.KeepDeleted(ctx, a); err != nil {
+				return err
+			}
+		}
+		if series {
+			return releaseSeries(ctx, a, args[0], f)
+		}
+		return release(ctx, a, args[0], f)
+	})
+	f.Consent.Register(c.Flags())
+	endWaitFlags(c.Flags(), &f.wait, &f.waitMax, "has ended, and its name is free")
 	c.Flags().BoolVar(&series, "series", false, "NAME is a series: end all its reservations, also those that run")
 	c.Flags().StringVar(&f.keepHomes, "keep-homes-as", "", helpOf("keep-homes-as"))
 	c.Flags().BoolVar(&f.purge, "purge", false, "delete the homes for good, and make no last copy")
@@ -136,25 +149,52 @@ show says. Data volumes, snapshots and backups stay, and a copy under way is fin
 	return c
 }
 
-func release(ctx context.Context, a *app.App, ref string, f releaseFlags) (err error) {
-	if f.keepHomes != "" {
-		if ref, err = keepHomes(ctx, a, ref, f.keepHomes); err != nil {
-			return err
-		}
+// endWaitFlags makes the flags of a command that ends a slot. until completes the help of --wait.
+func endWaitFlags(fl *pflag.FlagSet, wait *bool, waitMax *app.SpanValue, until string) {
+	waitFlags(fl, wait, waitMax)
+	fl.Lookup("wait").Usage = "wait until it " + until
+}
+
+// awaitEnd follows a reservation until it is no longer ending.
+func awaitEnd(ctx context.Context, a *app.App, r api.Reservation, waitMax time.Duration) (api.Reservation, error) {
+	if r.State != api.StateEnding {
+		return r, nil
 	}
+	last := r
+	err := a.WithClient(ctx, func(c *client.Client) (err error) {
+		last, err = progress.WaitUntil(ctx, a, c, r, waitMax, func(r api.Reservation) bool { return r.State != api.StateEnding }, "over")
+		return err
+	})
+	return last, err
+}
+
+func release(ctx context.Context, a *app.App, ref string, f releaseFlags) error {
 	was, err := a.Reservation(ctx, ref)
 	if err != nil {
 		return err
 	}
-	if question := releaseQuestion(a, was, f); question != "" && !f.yes && a.AtTerminal() {
-		if err := a.Confirm(ctx, question, was.Name+" was not released"); err != nil {
+	asked := was
+	if f.keepHomes != "" {
+		asked.Spec.AtEnd = keepingHomes(was, f.keepHomes)
+	}
+	if err := f.Obtain(ctx, a, was, releaseQuestion(a, asked, f), was.Name+" was not released"); err != nil {
+		return err
+	}
+	if f.keepHomes != "" {
+		if err := keepHomes(ctx, a, was.ID, f.keepHomes); err != nil {
 			return err
 		}
 	}
-	ask := func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) }
-	return app.Show(ctx, a, "the release", ask, func(r api.Reservation) {
+	r, err := app.Ask(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) })
+	if err == nil && f.wait {
+		r, err = awaitEnd(ctx, a, r, time.Duration(f.waitMax))
+	}
+	if err != nil {
+		return err
+	}
+	return a.Print(r, func() {
 		fmt.Fprintf(a.Stdout, "Released %s (%s): %s.\n", r.Name, r.ID, r.State)
-		if text := f.homesStay(was); text != "" && !app.IsOver(was.State) { // an earlier release may have purged them
+		if text := f.homesStay(asked); text != "" && !app.IsOver(was.State) { // an earlier release may have purged them
 			a.Note("%s: vcnctl volume undelete %s", text, api.HomesName(r.Name))
 		}
 	})

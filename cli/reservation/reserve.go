@@ -73,7 +73,7 @@ type reserveFlags struct {
 }
 
 // offerFlags are the only ones that go with --offer: all else is the offer's.
-var offerFlags = []string{"offer", "dry-run", "wait", "wait-timeout", "context", "config", "host", "token", "output"}
+var offerFlags = []string{"offer", "dry-run", "wait", "no-wait", "wait-timeout", "context", "config", "host", "token", "output"}
 
 func ReserveCommand(a *app.App) *cobra.Command {
 	var f reserveFlags

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -115,12 +116,13 @@ func releaseSeries(ctx context.Context, a *app.App, ref string, f releaseFlags) 
 	s.Reservations = slices.DeleteFunc(s.Reservations, func(r api.Reservation) bool { return app.IsOver(r.State) || r.State == api.StateEnding })
 	all := len(s.Reservations)
 	stay := f.homesStay(s.Reservations...)
-	if !f.yes && a.AtTerminal() && all > 0 {
-		question := fmt.Sprintf("Release all %d reservations of %s? Whoever is logged in is cut off, and their disks, with all data on them, are deleted; %s.", all, s.Name,
+	question := ""
+	if all > 0 {
+		question = fmt.Sprintf("Release all %d reservations of %s? Whoever is logged in is cut off, and their disks, with all data on them, are deleted; %s.", all, s.Name,
 			cmp.Or(stay, "only data volumes and backups stay"))
-		if err := a.Confirm(ctx, question, s.Name+" was not released"); err != nil {
-			return err
-		}
+	}
+	if err := f.Obtain(ctx, a, s, question, s.Name+" was not released"); err != nil {
+		return err
 	}
 	for i := range s.Reservations {
 		r := &s.Reservations[i]
@@ -131,10 +133,29 @@ func releaseSeries(ctx context.Context, a *app.App, ref string, f releaseFlags) 
 		}
 		*r = now
 	}
+	if f.wait {
+		if err := awaitEnds(ctx, a, s.Reservations, time.Duration(f.waitMax)); err != nil {
+			return err
+		}
+	}
 	return a.Print(s, func() {
 		fmt.Fprintf(a.Stdout, "Released %s of %s (%s).\n", wording.Count(all, "reservation"), app.OneLine(s.Name), s.ID)
 		if stay != "" {
 			a.Note("%s: vcnctl volume list --deleted", stay)
 		}
 	})
+}
+
+// awaitEnds is awaitEnd for several reservations, which share waitMax. It brings them up to date.
+func awaitEnds(ctx context.Context, a *app.App, all []api.Reservation, waitMax time.Duration) (err error) {
+	deadline := time.Now().Add(waitMax)
+	for i := range all {
+		if waitMax > 0 {
+			waitMax = max(time.Until(deadline), time.Second)
+		}
+		if all[i], err = awaitEnd(ctx, a, all[i], waitMax); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -50,7 +50,7 @@ type runFlags struct {
 }
 
 // attachFlags are the only ones that go with --attach.
-var attachFlags = []string{"attach", "dir", "fetch", "detach", "identity", "via", "project", "env", "env-file"}
+var attachFlags = []string{"attach", "dir", "fetch", "detach", "wait", "no-wait", "identity", "via", "project", "env", "env-file"}
 
 func RunCommand(a *app.App) *cobra.Command {
 	var f runFlags
@@ -77,6 +77,9 @@ func RunCommand(a *app.App) *cobra.Command {
 	}
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		names, command := splitAtDash(c, args)
+		if f.wait, _ = c.Flags().GetBool("wait"); f.wait && c.Flags().Changed("detach") {
+			return app.Usage("--wait and --detach exclude each other", "Give one of them")
+		}
 		if err := f.checkDir(); err != nil {
 			return err
 		}
@@ -103,6 +106,7 @@ func RunCommand(a *app.App) *cobra.Command {
 	f.RunOptions.Register(c)
 	_, _ = fl.MarkHidden("image"), fl.MarkHidden("user-data") // they get a refusal that says why
 	fl.BoolVar(&f.attach, "attach", false, "follow the run NAME, or fetch its results; NAME may be its id")
+	fl.BoolVar(&f.Detach, "no-wait", false, "the same as --detach")
 	fl.BoolVar(&f.listFiles, "list-files", false, "list the files that would be sent, and book nothing")
 	fl.BoolVar(&f.ignoreFailedJobs, "ignore-failed-jobs", false, "let the command's status alone decide, for a workflow that retries its jobs")
 	fl.StringArrayVar(&f.env, "env", nil, "environment variable for the command, as KEY=VALUE, or as KEY for its value here; may be repeated")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/volume"
 )
@@ -129,33 +131,59 @@ func keptAddress(s api.Series) string {
 }
 
 func seriesCancelCommand(a *app.App) *cobra.Command {
-	return &cobra.Command{
+	var consent app.Consent
+	c := &cobra.Command{
 		Use: "cancel NAME", Short: "Cancel what has not begun of a series",
-		Long:    "Cancels all reservations of a series, by name or id, that have not begun. One that runs goes on; end it with vcnctl release.",
+		Long: `Cancels all reservations of a series, by name or id, that have not begun. One that runs
+goes on; end it with vcnctl release. At a terminal it asks before, unless --yes is given;
+a script is not asked.`,
 		Example: app.Examples("No more of it", "vcnctl series cancel course"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
-		RunE: a.Run(func(ctx context.Context, args []string) error {
-			s, err := app.Ask(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) {
-				s, err := c.Series(ctx, args[0])
-				if err != nil {
-					return s, err
-				}
-				return c.CancelSeries(ctx, s.ID)
-			})
-			if err != nil {
-				return seriesGone(err)
-			}
-			return a.Print(s, func() {
-				going := 0
-				for _, r := range s.Reservations {
-					if !app.IsOver(r.State) && r.State != api.StateParked {
-						going++
-					}
-				}
-				fmt.Fprintf(a.Stdout, "Cancelled what had not begun of %s (%s); %d of %d reservations go on.\n", s.Name, s.ID, going, len(s.Reservations))
-			})
-		}),
+		RunE: a.Run(func(ctx context.Context, args []string) error { return cancelSeries(ctx, a, args[0], consent) }),
 	}
+	consent.Register(c.Flags())
+	return c
+}
+
+func cancelSeries(ctx context.Context, a *app.App, ref string, consent app.Consent) error {
+	s, err := app.Ask(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, ref) })
+	if err != nil {
+		return seriesGone(err)
+	}
+	if err := consent.Obtain(ctx, a, s, cancelQuestion(a, s), s.Name+" was not cancelled"); err != nil {
+		return err
+	}
+	s, err = app.Ask(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) { return c.CancelSeries(ctx, s.ID) })
+	if err != nil {
+		return seriesGone(err)
+	}
+	return a.Print(s, func() {
+		going := 0
+		for _, r := range s.Reservations {
+			if !app.IsOver(r.State) && r.State != api.StateParked {
+				going++
+			}
+		}
+		fmt.Fprintf(a.Stdout, "Cancelled what had not begun of %s (%s); %d of %d reservations go on.\n", s.Name, s.ID, going, len(s.Reservations))
+	})
+}
+
+// cancelQuestion names what the cancellation of a series ends. It is empty if all has begun.
+func cancelQuestion(a *app.App, s api.Series) string {
+	waiting := slices.DeleteFunc(slices.Clone(s.Reservations), func(r api.Reservation) bool {
+		return r.State != api.StateBooked && r.State != api.StateWaitlisted
+	})
+	if len(waiting) == 0 {
+		return ""
+	}
+	first := slices.MinFunc(waiting, func(x, y api.Reservation) int { return x.Start.Compare(y.Start) })
+	last := slices.MaxFunc(waiting, func(x, y api.Reservation) int { return x.End.Compare(y.End) })
+	question := fmt.Sprintf("Cancel %s of %s, from %s to %s? Others may then take that time.",
+		wording.Count(len(waiting), "reservation"), s.Name, a.ClockTime(first.Start), a.ClockTime(last.End))
+	if i := slices.IndexFunc(waiting, func(r api.Reservation) bool { return r.ParkedUntil != nil }); i >= 0 {
+		question += " The parked disks of " + waiting[i].Name + ", with all data on them, are deleted."
+	}
+	return question
 }
 
 func seriesChangeCommand(a *app.App) *cobra.Command {

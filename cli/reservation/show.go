@@ -24,7 +24,7 @@ func ListCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List reservations", Long: "Lists the reservations that the token may see.",
 		Example: app.Examples("Live ones", "vcnctl list", "Those that are over too, of one project", "vcnctl list --all --project studio", "Those with a text in their name", "vcnctl list --search render"),
-		Args:    app.ExactArgs(0, "no arguments"),
+		Args:    app.NoArgsBut("show"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			return app.ShowList(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
 				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Brief: a.Flags.Output == "table"})

@@ -353,7 +353,7 @@ the code ends.`,
 	}
 	c.Flags().BoolVar(&f.members.all, "all-members", false, "end the rule that all members of the project have an account; only the NAMEs lose theirs")
 	f.register(c.Flags())
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &f.yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		names := strings.Join(args[1:], ", ")
 		if names != "" && !f.yes && !f.dryRun && a.HasTerminal() {

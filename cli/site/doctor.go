@@ -51,7 +51,7 @@ checks, and recent events and logs. It has no secret, and no name of a person, p
 		}),
 	}
 	c.Flags().BoolVar(&fix, "fix", false, "end a recovery, or remove unknown disks of nodes; it asks first")
-	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask")
+	app.YesFlag(c.Flags(), &yes, "with --fix: do not ask")
 	c.Flags().StringVar(&report, "report", "", "save an archive for a bug report as `FILE`; - is stdout")
 	c.MarkFlagsMutuallyExclusive("fix", "report")
 	return c

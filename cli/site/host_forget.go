@@ -34,7 +34,7 @@ At a terminal the command shows what is lost, and asks. A script needs --yes.
 		RunE: a.Run(func(ctx context.Context, args []string) error { return forget(ctx, a, args[0], req, yes, dryRun) }),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "why, for the events and for the host itself")
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be lost, and change nothing")
 	return c
 }

@@ -20,6 +20,7 @@ type maintenanceFlags struct {
 	req            api.MaintenanceRequest
 	cancel, dryRun bool
 	all, now, wait bool
+	noWait, yes    bool
 	within         string
 }
 
@@ -43,7 +44,8 @@ Without a time it lists what is planned, of one host or of each.
 --all plans a shutdown of the whole site instead, or shows how far it is. Owners are told.
 A new slot may meet its time only if it starts before, and is ten times as long. At its
 start workers stop, and then frontends. --wait returns when the power may go. After its end
-the clusters go on, once the hosts are back.
+the clusters go on, once the hosts are back. At a terminal it asks before, unless --yes is
+given; a script is not asked.
 
 --all --now is for a UPS. It stops the clusters at once for 15 minutes, and returns when the
 power may go, or fails after 3 minutes. Several hosts may run it at the same time.`,
@@ -65,10 +67,13 @@ power may go, or fails after 3 minutes. Several hosts may run it at the same tim
 	fl.BoolVar(&f.all, "all", false, "shut the whole site down")
 	fl.BoolVar(&f.now, "now", false, "with --all: begin at once whatever is booked, and wait until the power may go")
 	fl.BoolVar(&f.wait, "wait", false, "with --all: wait until the power may go; with --cancel, until the clusters go on")
+	fl.BoolVar(&f.noWait, "no-wait", false, "with --now: return as soon as the shutdown has begun")
+	app.YesFlag(fl, &f.yes, "with --all: do not ask")
 	app.LengthVar(fl, &f.within, "within", "", "with --all: the time for stopping, of which workers get half (default: 10m, with --now 3m)")
 	c.MarkFlagsMutuallyExclusive("now", "start")
 	c.MarkFlagsMutuallyExclusive("now", "cancel")
 	c.MarkFlagsMutuallyExclusive("wait", "dry-run")
+	c.MarkFlagsMutuallyExclusive("wait", "no-wait")
 	app.GroupFlags(c, app.CommonFlags("start", "for", "end", "zone", "reason", "anyway", "cancel", "dry-run"),
 		app.FlagGroup{Title: "A shutdown of the site", Flags: []string{"all", "now", "within", "wait", "no-wait", "yes"}})
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {

@@ -88,8 +88,11 @@ func planShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 	if err != nil {
 		return err
 	}
+	if err := confirmShutdown(ctx, a, f, req); err != nil {
+		return err
+	}
 	if f.now && !f.dryRun {
-		return shutDownNow(ctx, a, req)
+		return shutDownNow(ctx, a, req, !f.noWait)
 	}
 	s, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Shutdown, error) { return c.PlanShutdown(ctx, req, f.dryRun) })
 	switch {
@@ -103,11 +106,43 @@ func planShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 	return a.Print(s, func() { printShutdown(a, s, "is") })
 }
 
-// shutDownNow begins a shutdown and waits for it, all within the request's time.
-func shutDownNow(ctx context.Context, a *app.App, req api.ShutdownRequest) error {
+// confirmShutdown asks at a terminal. For --now it asks no host first, because none may lead.
+func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req api.ShutdownRequest) error {
+	const declined = "the site is not shut down"
+	if f.dryRun || f.yes || !a.AtTerminal() {
+		return nil
+	}
+	if f.now {
+		return a.Confirm(ctx, "Shut the whole site down now? Every cluster stops, with its jobs and logins.", declined)
+	}
+	s, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Shutdown, error) { return c.PlanShutdown(ctx, req, true) })
+	if err != nil {
+		return explainOlderHosts(err)
+	}
+	question := fmt.Sprintf("Shut the whole site down from %s to %s? Every cluster that runs then stops, with its jobs and logins.", a.ClockTime(s.Start), a.ClockTime(s.End))
+	effects := shutdownEffects(s)
+	for i := 0; i < len(effects); i += 2 {
+		if effects[i+1] != "" {
+			question += "\n  " + effects[i] + ": " + effects[i+1]
+		}
+	}
+	return a.Confirm(ctx, question, declined)
+}
+
+// shutdownEffects returns pairs of what happens and the clusters to which it does.
+func shutdownEffects(s api.Shutdown) []string {
+	return []string{"Stop and go on", strings.Join(s.Stops, ", "), "End meanwhile", strings.Join(s.Ends, ", "),
+		"Begin late", strings.Join(s.Delays, ", "), "Lose their slot", strings.Join(s.Lapses, ", ")}
+}
+
+// shutDownNow begins a shutdown and, with wait, waits for it, all within the request's time.
+func shutDownNow(ctx context.Context, a *app.App, req api.ShutdownRequest, wait bool) error {
 	ctx, cancel := context.WithTimeout(ctx, req.StopTime())
 	defer cancel()
 	s, err := beginShutdown(ctx, a, req)
+	if err == nil && !wait {
+		return a.Print(s, func() { printShutdown(a, s, "is") })
+	}
 	if err == nil {
 		err = awaitPowerOff(ctx, a, s)
 	}
@@ -231,8 +266,7 @@ func endShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 
 func printShutdown(a *app.App, s api.Shutdown, verb string) {
 	fmt.Fprintf(a.Stdout, "The site %s shut down from %s to %s: %s\n", verb, a.ClockTime(s.Start), a.ClockTime(s.End), app.OneLine(s.Reason))
-	pairs := []string{"Stop and go on", strings.Join(s.Stops, ", "), "End meanwhile", strings.Join(s.Ends, ", "),
-		"Begin late", strings.Join(s.Delays, ", "), "Lose their slot", strings.Join(s.Lapses, ", ")}
+	pairs := shutdownEffects(s)
 	for _, text := range s.WaitsFor {
 		pairs = append(pairs, "Held up", text)
 	}

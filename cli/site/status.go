@@ -17,7 +17,7 @@ func StatusCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the cluster of hosts at a glance", Long: "Shows the cluster of hosts at a glance: who leads, how many hosts live.",
 		Example: app.Examples("At a glance", "vcnctl status", "Is there a leader?", "vcnctl status -o json | jq -r .leader"),
-		Args:    app.ExactArgs(0, "no arguments"),
+		Args:    app.NoArgsBut("show"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) (api.Status, error) { return c.Status(ctx) }
 			return app.Show(ctx, a, "the status", ask, func(s api.Status) {

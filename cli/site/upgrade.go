@@ -76,6 +76,7 @@ daemons are done. Guests with a disk there pause for a moment.`,
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the steps, and restart nothing")
 	c.Flags().BoolVar(&targets, "targets", false, "restart the processes that serve disks too")
 	c.Flags().Var((*app.DurationValue)(&timeout), "timeout", "longest time until a host is well again")
+	app.AlwaysWaits(c)
 	return c
 }
 

@@ -42,6 +42,7 @@ of data together. Ctrl-C leaves nothing behind. Clusters of such an image have n
 		RunE: a.Run(func(ctx context.Context, args []string) error { return imageImport(ctx, a, args[0], req) }),
 	}
 	c.Flags().StringVar(&req.Name, "name", "", "what specifications call it (default: made of the file's name)")
+	app.AlwaysWaits(c)
 	imageOwnerFlags(c, &req)
 	return c
 }

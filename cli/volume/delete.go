@@ -20,8 +20,9 @@ import (
 const UnlessRoom = ", unless the store needs the room"
 
 type deleteFlags struct {
-	project             string
-	yes, purge, deleted bool
+	app.Consent
+	project        string
+	purge, deleted bool
 }
 
 func volumeDeleteCommand(a *app.App) *cobra.Command {
@@ -37,7 +38,7 @@ One that a reservation names is refused: release that first. At a terminal it as
 		RunE: a.Run(func(ctx context.Context, args []string) error { return deleteVolume(ctx, a, f, args[0]) }),
 	}
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	f.Consent.Register(c.Flags())
 	c.Flags().BoolVar(&f.purge, "purge", false, "delete it for good, and make no last copy")
 	c.Flags().BoolVar(&f.deleted, "deleted", false, "with --purge: NAME is one of vcnctl volume list --deleted")
 	return c
@@ -68,11 +69,9 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 	if cluster, homes := api.HomesOf(v.Name); homes && v.Deleted == nil {
 		return app.NotFound(v.Name+" is no data volume of its own", "The homes go with their cluster: vcnctl release "+cluster)
 	}
-	if !f.yes && a.AtTerminal() {
-		question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, whichVolume(a, v), fate, copies.AfterDeletion(v))
-		if err := a.Confirm(ctx, question, v.Name+" was not deleted"); err != nil {
-			return err
-		}
+	question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, whichVolume(a, v), fate, copies.AfterDeletion(v))
+	if err := f.Obtain(ctx, a, v, question, v.Name+" was not deleted"); err != nil {
+		return err
 	}
 	v, err = app.Ask(ctx, a, "the deletion", func(c *client.Client) (api.Volume, error) {
 		switch {

@@ -33,7 +33,7 @@ It needs the role manager, unless the volume is your own home.`,
 		RunE: a.Run(func(ctx context.Context, args []string) error { return eraseVolume(ctx, a, f, args[0]) }),
 	}
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &f.yes, "do not ask")
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "say what would be removed, and change nothing")
 	return c
 }

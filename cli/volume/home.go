@@ -73,7 +73,7 @@ the files from the directory of the account that wrote them.`,
 	c.Flags().StringVar(&f.To, "to", "", "a member or manager, by name, mail address, account name or id; see vcnctl member list")
 	c.Flags().BoolVar(&f.ToProject, "to-project", false, "make it a volume of the project")
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &f.yes, "do not ask")
 	return c
 }
 

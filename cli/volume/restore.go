@@ -51,7 +51,7 @@ At a terminal the command asks before that.`,
 	f.registerWait(c)
 	registerNewVolume(c, &f.req, "its size (default: that of SOURCE)")
 	c.Flags().BoolVar(&f.inPlace, "in-place", false, "replace the content of the volume NAME")
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	app.YesFlag(c.Flags(), &f.yes, "do not ask")
 	return c
 }
 

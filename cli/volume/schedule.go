@@ -46,7 +46,7 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	fl := c.Flags()
 	app.LengthVar(fl, &given.Every, "every", "", "make "+string(kind)+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
 	fl.IntVar(&given.Keep, "keep", 0, keepHelp)
-	fl.BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
+	app.YesFlag(fl, &yes, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE
 	schedule := a.Run(func(ctx context.Context, args []string) error {
 		if given.Every != api.ScheduleNever && fl.Changed("keep") && !validKeep(given.Keep) {

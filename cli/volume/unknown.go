@@ -87,19 +87,19 @@ ID is its id or that name.`,
 
 func volumeDiscardCommand(a *app.App) *cobra.Command {
 	var store string
-	var yes bool
+	var consent app.Consent
 	c := &cobra.Command{
 		Use: "discard ID", Short: "Remove an unknown volume for good (operators)",
 		Long:    "Removes one of vcnctl volume list --unknown for good, by id or name. At a terminal it asks. A script needs --yes.",
 		Example: app.Examples("Nobody needs it", "vcnctl volume discard course"),
 		Args:    app.ExactArgs(1, "an ID"),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			if !yes && !a.AtTerminal() {
+			if !consent.Yes && !consent.DryRun && !a.AtTerminal() {
 				return app.Usage("there is nobody to ask", "Look at vcnctl volume list --unknown, and repeat with --yes")
 			}
 			u, err := unknownVolume(ctx, a, args[0], store)
-			if err == nil && !yes {
-				err = a.Confirm(ctx, "Discard "+unknownText(u)+"? It may be the only copy. All data on it is lost for good.", u.ID+" was not discarded")
+			if err == nil {
+				err = consent.Obtain(ctx, a, u, "Discard "+unknownText(u)+"? It may be the only copy. All data on it is lost for good.", u.ID+" was not discarded")
 			}
 			if err == nil {
 				u, err = app.Ask(ctx, a, "the removal", func(c *client.Client) (api.UnknownVolume, error) { return u, c.DiscardVolume(ctx, u.Host, u.ID) })
@@ -111,6 +111,6 @@ func volumeDiscardCommand(a *app.App) *cobra.Command {
 		}),
 	}
 	c.Flags().StringVar(&store, "store", "", whichStore)
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	consent.Register(c.Flags())
 	return c
 }

@@ -35,6 +35,7 @@ frontend mounts it and shares it with the workers.`,
 
 func volumeCreateCommand(a *app.App) *cobra.Command {
 	var req api.VolumeRequest
+	var wait bool
 	c := &cobra.Command{
 		Use: "create NAME --size SIZE", Short: "Make a data volume",
 		Long: `Makes an empty data volume on a storage host with room. It is kept until --for or --expires, or until it is deleted.
@@ -45,6 +46,9 @@ It belongs to the project, and every member can mount and delete it. With --home
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.Name = args[0]
 			v, err := makeVolume(ctx, a, req, "create")
+			if err == nil && wait {
+				v, err = awaitCreation(ctx, a, v)
+			}
 			if err != nil {
 				return err
 			}
@@ -59,7 +63,22 @@ It belongs to the project, and every member can mount and delete it. With --home
 	}
 	registerNewVolume(c, &req, "its size, 256MiB-16TiB")
 	c.Flags().BoolVar(&req.Home, "home", false, "it is your private home; this needs a login as a person")
+	c.Flags().BoolVar(&wait, "wait", false, "wait until its host has made it; Ctrl-C ends only the waiting")
 	return c
+}
+
+// awaitCreation returns a new data volume once it can be used.
+func awaitCreation(ctx context.Context, a *app.App, made api.Volume) (api.Volume, error) {
+	for range app.Poll(ctx, a.PollEvery) {
+		v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, made.ID, "") })
+		switch {
+		case err != nil || v.State == api.VolumeFree || v.State == api.VolumeUsed:
+			return v, err
+		case v.State != api.VolumeCreating:
+			return v, app.Conflict("the data volume "+v.Name+" is "+volumeState(v), "See why: vcnctl volume show "+v.Name)
+		}
+	}
+	return made, app.Interrupted("interrupted; the data volume "+made.Name+" is still being made", "See how far it is: vcnctl volume show "+made.Name)
 }
 
 func registerNewVolume(c *cobra.Command, req *api.VolumeRequest, size string) {

@@ -31,6 +31,7 @@ const (
 	FindingSnapshot = "snapshot" // copies of the control state
 	FindingStore    = "store"    // a store is down, nearly full or short of replicas, or a host cannot use it
 	FindingBackup   = "backup"   // a schedule is not kept, or backups are missing
+	FindingSole     = "sole"     // data has no second copy
 	FindingUnknown  = "unknown"  // a store has data volumes that the control state does not know
 	FindingBooking  = "booking"  // a booking cannot be kept
 	FindingReboot   = "reboot"   // a host needs a reboot, or its reboot has failed

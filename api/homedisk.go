@@ -86,6 +86,9 @@ func (c *checker) homeSchedule(field string, s Spec, schedule *Schedule) {
 // changedSchedule returns the change between two valid schedules, or nil. A number that is left out stays.
 func changedSchedule(now, wanted *Schedule) *Schedule {
 	never := &Schedule{Every: ScheduleNever}
+	if now == nil && wanted.Declines() { // the site's schedule may hold
+		return never
+	}
 	now = now.Over(nil)
 	wanted = cmp.Or(wanted, never).Over(now)
 	if now == wanted || now != nil && wanted != nil && now.Keep == wanted.Keep && mustDuration(now.Every) == mustDuration(wanted.Every) {

@@ -30,6 +30,7 @@ type ProjectSpec struct {
 	Reach       []string    `json:"reach,omitzero" doc:"what its clusters may connect to: none, all, or addresses and networks such as 192.0.2.7:27000. Left out: the rules stay"`
 	ReachFrom   []string    `json:"reachFrom,omitzero" doc:"who may connect to its frontends, written as reach. Left out: the rules stay"`
 	Shares      []string    `json:"shares,omitzero" doc:"all directories of the site that its clusters may read, by name. Left out: the grants stay"`
+	SiteBackups string      `json:"siteBackups,omitempty" doc:"off: the site's default schedule makes no backups of its data. on: it does, the default. Left out: it stays"`
 }
 
 // ProjectDetail is a project with its limits.
@@ -48,6 +49,7 @@ type ProjectDetail struct {
 	Reach       []string    `json:"reach,omitempty" doc:"only of a closed project: what its clusters may connect to"`
 	ReachFrom   []string    `json:"reachFrom,omitempty" doc:"only of a closed project: who may connect to its frontends"`
 	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
+	SiteBackups string      `json:"siteBackups,omitempty" doc:"off if the site's default schedule makes no backups of its data"`
 	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
 	DeletedVolumes []string `json:"deletedVolumes,omitempty" doc:"names of its deleted volumes and homes that can be taken back; removing the project purges them"`
@@ -71,6 +73,9 @@ func (p ProjectSpec) Validate() []FieldError {
 	c.projectReach("reach", p.Reach)
 	c.projectReach("reachFrom", p.ReachFrom)
 	c.grants(p.Shares)
+	if p.SiteBackups != "" && p.SiteBackups != SiteBackupsOn && p.SiteBackups != SiteBackupsOff {
+		c.bad("siteBackups", p.SiteBackups, SiteBackupsOn+" or "+SiteBackupsOff)
+	}
 	return c.errs
 }
 

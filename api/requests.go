@@ -224,6 +224,7 @@ func (p Policy) Validate() []FieldError {
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)
 	c.lapseAfter(p.LapseAfter)
+	c.siteSchedules(p)
 	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {
 		c.bad("placement", p.Placement, PlacementSpread+" or "+PlacementPack)
 	}

@@ -72,6 +72,7 @@ type Store struct {
 	Room         RoomLevel `json:"room,omitempty" doc:"enough, low or full, by what its file system or pool has left; none: it has not measured"`
 	LeftBytes    int64     `json:"leftBytes,omitempty" doc:"what its file system or pool has left"`
 	DeletedBytes int64     `json:"deletedBytes,omitempty" doc:"size of the deleted volumes that it keeps until it needs their room"`
+	SoleBytes    int64     `json:"soleBytes,omitempty" doc:"size of the data volumes and homes that would be lost with it: it keeps one copy, and they have no recent backup"`
 	Warning      string    `json:"warning,omitempty" doc:"what is wrong with it, such as missing replicas"`
 }
 
@@ -99,6 +100,9 @@ type ClusterData struct {
 
 	ReadOnly bool   `json:"readOnly,omitempty"`
 	Note     string `json:"note,omitempty" doc:"why it can have neither snapshot nor backup"`
+
+	Snapshots *VolumeSchedule `json:"snapshots,omitempty" doc:"the schedule of its snapshots"`
+	Backups   *VolumeSchedule `json:"backups,omitempty" doc:"the schedule of its backups"`
 }
 
 // Transfer is a copy of a disk in the making, or one that has failed in the last minutes.
@@ -126,9 +130,10 @@ func (t Transfer) Text() string {
 
 // VolumeSchedule says how often snapshots or backups are made.
 type VolumeSchedule struct {
-	Every  string `json:"every" doc:"15m-1y, such as 1d, or never; empty: as it is"`
+	Every  string `json:"every" doc:"15m-1y, such as 1d, never, or site for the site's default; empty: as it is"`
 	Keep   int    `json:"keep,omitempty" doc:"how many snapshots or backups stay, 1-400; older ones are deleted; default: as it is, or 7"`
 	Missed string `json:"missed,omitempty" doc:"only in answers: why the last one was not made"`
+	Site   bool   `json:"site,omitempty" doc:"only in answers: it is the site's default, which holds until the owner sets a schedule or never"`
 }
 
 // Schedule is a VolumeSchedule in a specification.

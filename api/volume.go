@@ -152,8 +152,8 @@ func (r VolumeChange) Validate() []FieldError {
 	if r == (VolumeChange{}) {
 		c.bad("", "", "size, for, expires, snapshots or backups")
 	}
-	c.schedule("snapshots", r.Snapshots.Schedule())
-	c.schedule("backups", r.Backups.Schedule())
+	c.volumeSchedule("snapshots", r.Snapshots)
+	c.volumeSchedule("backups", r.Backups)
 	if r.Size != nil {
 		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeMax)
 	}

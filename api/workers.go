@@ -28,7 +28,7 @@ type WorkerGroup struct {
 	NodeShape `json:",inline"`
 	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
-	Disks     string `json:"disks,omitempty" change:"never" doc:"shared: each disk is on a storage host, and follows its node to another host. local: it is on the node's own host, and a node that has to leave its host gets a new one; default shared"`
+	Disks     string `json:"disks,omitempty" change:"never" doc:"shared: each disk is on a storage host, and follows its node to another host. A plain worker gets a new one if that store is lost for ten minutes. kept: as shared, but the worker waits for its store. local: it is on the node's own host, and a node that has to leave its host gets a new one; default shared"`
 
 	Devices   Devices `json:"devices,omitempty" change:"never" doc:"devices of each worker by pool, such as {a100: 2}, at most 16; default: none"`
 	Needs     Labels  `json:"needs,omitempty" change:"never" doc:"labels that the workers' hosts must have, such as [ib]; default: none"`
@@ -48,6 +48,7 @@ const (
 // Where workers have their disks.
 const (
 	DisksShared = "shared"
+	DisksKept   = "kept"
 	DisksLocal  = "local"
 )
 
@@ -141,8 +142,8 @@ func (s Spec) RemainingGroups() (left []WorkerGroup) {
 // disks checks where a group has its disks.
 func (c *checker) disks(at string, g WorkerGroup) {
 	switch {
-	case g.Disks != "" && g.Disks != DisksShared && !g.LocalDisks():
-		c.bad(at+".disks", g.Disks, DisksShared+" or "+DisksLocal)
+	case g.Disks != "" && g.Disks != DisksShared && g.Disks != DisksKept && !g.LocalDisks():
+		c.bad(at+".disks", g.Disks, DisksShared+", "+DisksKept+" or "+DisksLocal)
 	case g.LocalDisks() && g.Appliance == DataAppliance:
 		c.bad(at+".disks", g.Disks, DisksShared+": data nodes must keep their files when they change hosts")
 	}

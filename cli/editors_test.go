@@ -60,8 +60,9 @@ var editors = []struct {
 	how             string // flags that set nothing
 	edits           []edit
 }{
-	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares)`, "", append([]edit{{"--description D", "description", "--description="},
-		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"}}, limitEdits...)},
+	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares|siteBackups)`, "", append([]edit{{"--description D", "description", "--description="},
+		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"},
+		{"--site-backups off", "siteBackups", "--site-backups on"}}, limitEdits...)},
 	{"project default", "", "project default", "", "", append([]edit{
 		{"--reach none", "reach", "--reach all"}, {"--reach-from none", "reachFrom", "--reach-from all"}}, limitEdits...)},
 	{"policy set", "", "policy show", "", "", []edit{
@@ -70,7 +71,9 @@ var editors = []struct {
 		{"--data-bytes 1TB", "dataBytes", "--data-bytes 0"}, {"--fresh-images 1week", "freshImages", "--fresh-images 0"}, {"--os debian-13", "os", "--os debian-12"},
 		{"--limits iops=500", "iops", "--limits="}, {"--limits diskRate=1GB", "diskRate", "--limits diskRate=0"},
 		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},
-		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}, {"--lapse-after 180d", "lapseAfter", "--lapse-after 0"}}},
+		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}, {"--lapse-after 180d", "lapseAfter", "--lapse-after 0"},
+		{"--backups 1d --backups-keep 3", "backups", "--backups never"}, {"--snapshots 1d --snapshots-keep 3", "snapshots", "--snapshots never"},
+		{"--schedule-after 7d", "scheduleAfter", "--schedule-after 3d"}}},
 	{"change", "mine", "show mine", specFields, "--zone --deadline --remove --dry-run --allow-data-loss --wait --no-wait --wait-timeout", append([]edit{
 		{"--start 2026-12-01T10:00", "start|end", "--start 2026-12-01T09:00"}, {"--for 9h", "end", "--end 2026-12-01T18:00"}}, dateEdits...)},
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--keep-homes-as kept", "keepHomes", "--keep-homes-as="}}},

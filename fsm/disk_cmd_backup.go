@@ -26,9 +26,13 @@ func (c VolumeBackup) apply(t *tx) error {
 	if !validDataID(c.ID) || v.disk(c.ID).ID != "" {
 		return invalid("copy %q: want a new id of a data volume", c.ID)
 	}
-	if err := underWay(v.TransferOf(&d)); err != nil {
+	if err := t.makeWay(v.TransferOf(&d)); err != nil {
 		return err
 	}
-	return t.beginTransfer(model.Transfer{ID: c.ID, Kind: model.TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
-		HeldBytes: d.SizeBytes, Until: t.now.Add(model.BackupHeld), Automatic: c.Scheduled, By: c.By})
+	x := model.Transfer{ID: c.ID, Kind: model.TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
+		HeldBytes: d.SizeBytes, Until: t.now.Add(model.BackupHeld), Automatic: c.Scheduled, By: c.By}
+	if c.Scheduled && d.Backups.Site {
+		x.Spare, x.HeldBytes = true, 0
+	}
+	return t.beginTransfer(x)
 }

@@ -28,6 +28,12 @@ func (c VolumeChange) apply(t *tx) error {
 	case old.Modified != c.Modified:
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrChanged)
 	}
+	if old.GivesWay() {
+		if err := t.claimSnapshot(old); err != nil {
+			return err
+		}
+		old, _ = t.dataVolume(old.Project, old.Name)
+	}
 	v := *old
 	if err := t.sizeData(&v, c.SizeBytes, c.Expires); err != nil {
 		return err

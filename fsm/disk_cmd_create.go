@@ -73,7 +73,7 @@ func (c VolumeCreate) apply(t *tx) error {
 		}
 	}
 	if c.Scheduled {
-		v.Origin = c.From
+		v.Origin, v.Spare = c.From, fill != nil && fill.Spare
 	}
 	if fill != nil {
 		v.From, v.Filling, v.HomesKnown = "", true, false // a cluster that runs has not recorded its own
@@ -114,13 +114,14 @@ func (t *tx) filling(c VolumeCreate) (*model.Transfer, error) {
 	if !fits || !t.has(copyByTransfer) || !readable(&from, c.Scheduled) {
 		return nil, t.checkCopy(c)
 	}
-	if err := underWay(v.TransferOf(&from)); err != nil {
+	if err := t.makeWay(v.TransferOf(&from)); err != nil {
 		return nil, err
 	}
 	if from.Reservation == "" && from.Of == "" && from.Location().On(c.Host) && !c.Scheduled && c.Replaces == "" {
 		return nil, t.checkCopy(c)
 	}
 	x.Kind, x.Volume, x.From = model.TransferSnapshot, from.ID, from.Location().Server()
+	x.Spare = c.Scheduled && from.Snapshots.Site
 	return x, nil
 }
 
@@ -182,12 +183,12 @@ func (r reader) dataQuota(v *model.DataVolume, size int64) error {
 		return err
 	}
 	limit := m.Policy.OrDefault().DataBytes
-	if limit == 0 || size <= v.SizeBytes || v.Replaces != "" {
+	if limit == 0 || size <= v.SizeBytes || v.Replaces != "" || v.GivesWay() {
 		return nil
 	}
 	sum := size
 	for o := range scan[model.DataVolume](r, tabDataVolumes, "name", key(v.Project)) {
-		if o.ID != v.ID {
+		if o.ID != v.ID && !o.GivesWay() {
 			sum += o.SizeBytes
 		}
 	}

@@ -40,6 +40,7 @@ func (c VolumeDelete) apply(t *tx) error {
 	case c.Cause == "":
 		d.Cause = api.CauseAsked
 	case c.Cause == api.CauseSurplus && t.surplus(v) && !t.state.reprieves(v.Created):
+	case v.GivesWay() && (c.Cause == api.CauseRoom || c.Cause == api.CauseSurplus):
 	case c.Cause == api.CauseRoom && v.Deleted != nil:
 		d.Why = "host " + t.locationName(v.Location()) + " needs its room"
 	case c.Cause == api.CauseExpired && v.Deleted != nil && t.mayStopWaiting(v):

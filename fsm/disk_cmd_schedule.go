@@ -17,6 +17,14 @@ func ScheduleOf(s *api.Schedule) model.Schedule {
 	return model.Schedule{Every: every, Keep: s.Keep}
 }
 
+// validSchedule reports whether a command may set a schedule.
+func validSchedule(s model.Schedule) bool {
+	if s == (model.Schedule{Declined: s.Declined}) {
+		return true
+	}
+	return !s.Site && !s.Declined && s.Every >= api.ScheduleEveryMin && s.Keep >= 1 && s.Keep <= api.ScheduleKeepMax
+}
+
 // missed notes why a schedule was not kept. An empty text says that it was.
 func (t *tx) missed(volume, kind, why string) {
 	if d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(volume)); ok && d.Schedule(kind).Every != 0 && d.Schedule(kind).Missed != why {
@@ -44,11 +52,13 @@ func (c VolumeSchedule) apply(t *tx) error {
 	about := &model.Transfer{Volume: d.ID}
 	if c.Missed != "" {
 		t.missed(d.ID, c.Kind, c.Missed)
-		t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
+		if !d.Schedule(c.Kind).Site {
+			t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
+		}
 		return nil
 	}
 	for _, s := range []*model.Schedule{c.Snapshots, c.Backups} {
-		if s != nil && *s != (model.Schedule{}) && (s.Every < api.ScheduleEveryMin || s.Keep < 1 || s.Keep > api.ScheduleKeepMax) {
+		if s != nil && !validSchedule(*s) {
 			return invalid("schedule %s: want at least %s, and 1-%d", s, api.ScheduleEveryMin, api.ScheduleKeepMax)
 		}
 	}
@@ -124,4 +134,24 @@ func (v *View) HasSchedules() bool {
 // ScheduledSnapshots returns the snapshots that the schedule of a data volume has made, the oldest first.
 func (v *View) ScheduledSnapshots(d *model.DataVolume) []model.DataVolume {
 	return list(scan[model.DataVolume](v.reader, tabDataVolumes, "origin", key(d.ID)))
+}
+
+func dataVolumeIfSpare(v *model.DataVolume) string {
+	if !v.Present() || !v.GivesWay() {
+		return ""
+	}
+	return key(v.Created, v.ID)
+}
+
+// SpareSnapshots returns the snapshots that give way, the oldest first.
+func (v *View) SpareSnapshots() []model.DataVolume {
+	return list(scan[model.DataVolume](v.reader, tabDataVolumes, "spare", ""))
+}
+
+// HasSpareSnapshots reports whether there is any such snapshot.
+func (v *View) HasSpareSnapshots() bool {
+	for range scan[model.DataVolume](v.reader, tabDataVolumes, "spare", "") {
+		return true
+	}
+	return false
 }

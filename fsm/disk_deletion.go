@@ -78,7 +78,7 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	}
 	row, keep := *v, t.keepDeleted()
 	d.At, d.Index, d.Of, d.Why = t.now, t.index, v.Of, clip(d.Why)
-	if d.Purge = d.Purge || d.Cause == api.CauseEmpty || !v.Made || t.locationGone(v.Location()); d.Purge {
+	if d.Purge = d.Purge || d.Cause == api.CauseEmpty || !v.Made || v.GivesWay() || t.locationGone(v.Location()); d.Purge {
 		keep = 0
 	} else {
 		d.Owes = lastCopies(v, d.Cause)
@@ -116,10 +116,10 @@ func undeleteAdvice(v *model.DataVolume) string {
 // lastCopies returns the kinds of copies that the schedules make of a volume that is deleted. An owner who deletes a
 // volume wants its quota back, and so gets no snapshot.
 func lastCopies(v *model.DataVolume, cause api.DeletionCause) (kinds []string) {
-	if !v.Unused && v.Backups.Every > 0 {
+	if !v.Unused && v.Backups.Every > 0 && !v.Backups.Site {
 		kinds = append(kinds, model.TransferBackup)
 	}
-	if !v.Unused && v.Snapshots.Every > 0 && cause != api.CauseAsked {
+	if !v.Unused && v.Snapshots.Every > 0 && !v.Snapshots.Site && cause != api.CauseAsked {
 		kinds = append(kinds, model.TransferSnapshot)
 	}
 	return kinds
@@ -177,7 +177,7 @@ func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 	keep := time.Duration(v.Snapshots.Keep)
 	expires := t.now.Add(max(min(v.Snapshots.Every, api.VolumeLifeMax/keep)*keep, orphansKeptMin))
 	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(v.ID))) {
-		if s.Expires.IsZero() {
+		if s.Expires.IsZero() && !s.GivesWay() {
 			s.Expires, s.Warned = expires, 0
 			s.Until = t.keepUntil(&s)
 			t.dataEvent(t.holdData(s), "kept", "its original is deleted: kept %s", keptText(expires))

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -51,7 +52,7 @@ func (t *tx) checkReplace(c VolumeCreate) error {
 	if old.Project != c.Project || c.From+c.Backup == "" || c.From == old.ID || c.Scheduled {
 		return invalid("restore of data volume %s: want its project, and a backup or another volume", old.Name)
 	}
-	return underWay(v.TransferOf(&old))
+	return t.makeWay(v.TransferOf(&old))
 }
 
 // filled puts a data volume to use whose content is whole. note ends the sentence of its event.
@@ -63,6 +64,7 @@ func (t *tx) filled(v model.DataVolume, note string) {
 	}
 	t.dataEvent(t.putData(v), "ready", "it is ready on host %s%s", t.locationName(v.Location()), note)
 	t.missed(v.Origin, model.TransferSnapshot, "")
+	t.noteSiteSnapshot(&v)
 	t.touchAll(v.Reservation)
 	t.settle(v.Reservation)
 }
@@ -72,6 +74,7 @@ func (t *tx) replaceData(restored model.DataVolume) {
 	old, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(restored.Replaces))
 	v, note := old, ""
 	v.Disk, v.ServedBytes, v.From, v.Filling, v.Unused, v.Origin, v.Original = restored.Disk, 0, "", false, false, "", api.Original{}
+	v.Rests = time.Time{}
 	v.Homes, v.HomesKnown = mergeHomes(old.Homes, restored.Homes), false
 	if old.LastUse != nil || restored.LastUse != nil {
 		v.LastUse = usedBefore(&old).Restored(restored.LastUse)

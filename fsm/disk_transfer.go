@@ -119,11 +119,15 @@ func (t *tx) forgetFailed(match func(*model.Transfer) bool) {
 	}
 }
 
-// underWay returns an error if a transfer is at work on a disk.
-func underWay(x model.Transfer, found bool) error {
-	if found && x.Active() {
+// makeWay returns an error if a transfer is at work on a disk that another one needs. One of the site's is cancelled.
+func (t *tx) makeWay(x model.Transfer, found bool) error {
+	if !found || !x.Active() {
+		return nil
+	}
+	if !x.Spare {
 		return fmt.Errorf("a %s of it is under way: %w", x.Kind, ErrState)
 	}
+	t.cancelTransfer(x, "it has given way to another copy")
 	return nil
 }
 

@@ -242,7 +242,9 @@ func (t *tx) failTransfer(x *model.Transfer, why string) {
 		x.Try.User = model.DiskUser{} // it has let go of the node, and another transfer may have it
 	}
 	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, model.StageReleasing
-	t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
+	if !x.Spare {
+		t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
+	}
 	t.abandonRestore(x)
 	if x.Automatic && x.Kind != model.TransferMove {
 		t.missed(x.Volume, x.Kind, why)

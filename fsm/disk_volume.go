@@ -38,6 +38,7 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 		{"scheduled", dataVolumeScheduled},
 		{"erasure", dataVolumeByErasure},
 		{"origin", dataVolumeByOrigin},
+		{"spare", dataVolumeIfSpare},
 		{"deleted", dataVolumeByDeletion},
 		{"going", dataVolumeIfGoing},
 		{"replaces", dataVolumeByReplaced},
@@ -96,7 +97,7 @@ func dataVolumeByReservation(v *model.DataVolume) string {
 
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *model.DataVolume) (out []*Booking) {
-	if v.Of != "" || v.Deleted != nil {
+	if v.Of != "" || v.Deleted != nil || v.GivesWay() {
 		return nil
 	}
 	for host := range v.Location().Hosts() {
@@ -112,6 +113,7 @@ func (r reader) dataVolume(project, name string) (*model.DataVolume, bool) {
 // putData writes a changed copy of a data volume.
 func (t *tx) putData(v model.DataVolume) *model.DataVolume {
 	v.Modified = t.index
+	t.noteRest(&v)
 	t.meterData(&v)
 	t.put(tabDataVolumes, &v)
 	return &v
@@ -129,7 +131,7 @@ func (t *tx) holdData(row model.DataVolume) *model.DataVolume {
 
 // dataEvent records something about a data volume. Its project sees it.
 func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
-	if v.Of != "" || v.Replaces != "" {
+	if v.Of != "" || v.Replaces != "" || v.GivesWay() {
 		return
 	}
 	about := v.Reservation
@@ -231,7 +233,11 @@ func (t *tx) takeVolumes(r *model.Reservation) error {
 	}
 	for _, m := range r.Mounts() {
 		v, _ := t.dataVolume(r.Project, m.Name)
-		if now := t.keepUntil(v); !now.Equal(v.Until) {
+		if v.GivesWay() {
+			if err := t.claimSnapshot(v); err != nil {
+				return err
+			}
+		} else if now := t.keepUntil(v); !now.Equal(v.Until) {
 			had := t.unbookAll(v.ID)
 			row := *v
 			row.Until = now

@@ -130,6 +130,7 @@ const (
 	TypeRoomBorrow         Type = 125
 	TypeRoomReturn         Type = 126
 	TypeDataReprieve       Type = 127
+	TypeVolumeInherit      Type = 133
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -73,7 +73,8 @@ var dispensable = []string{
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
 	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once
 
-	"fsm.VolumeCreate.BackupOf", // no volume has a person or a last cluster yet
+	"fsm.Reservation.ReplacesDisks", // its workers wait for their stores, as that release has promised
+	"fsm.VolumeCreate.BackupOf",     // no volume has a person or a last cluster yet
 }
 
 // hostFields are what hosts say about themselves. No newer field of them is ever refused: the older

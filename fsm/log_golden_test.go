@@ -38,7 +38,7 @@ func samples() []Command {
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
+		ReplacesDisks: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run:   model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true},
 		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t", Zone: "UTC"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
@@ -84,8 +84,9 @@ func samples() []Command {
 		RebootTimes: rebootTimes, Announced: nodes,
 		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
+	schedule := model.Schedule{Every: time.Hour, Keep: 7, Missed: "why", Declined: true, Site: true, Since: at, Latest: at}
 	init := sampleInit()
-	init.Meta.Policy = Policy{LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
@@ -125,7 +126,7 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &model.Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}, Home: true}, Hold: model.Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []model.Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []model.Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &model.Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
@@ -133,7 +134,7 @@ func samples() []Command {
 		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op", GiveWay: []Move{{"q", 9, seats}}},
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
-		VolumeSchedule{ID: "d", Snapshots: &model.Schedule{Every: time.Hour, Keep: 7, Missed: "why"}, Backups: &model.Schedule{Every: time.Hour, Keep: 7, Missed: "why"}, Kind: model.TransferBackup, Missed: "why", By: "op"},
+		VolumeSchedule{ID: "d", Snapshots: &schedule, Backups: &schedule, Kind: model.TransferBackup, Missed: "why", By: "op"},
 		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
 			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
 		IdleStep{ID: "r", Longer: time.Hour},
@@ -149,12 +150,13 @@ func samples() []Command {
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
 		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1, Firmware: api.FirmwareBoth},
 		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
-		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, GiveWay: []Move{{"q", 9, seats}}, CrossesMaintenance: true, Why: "w"},
+		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Restarts: []NodeStay{{"m", "w"}}, GiveWay: []Move{{"q", 9, seats}}, CrossesMaintenance: true, Abandons: []string{"n"}, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
+		VolumeInherit{ID: "d", Snapshots: &schedule, Backups: &schedule},
 		RoomReturn{Reservation: "r", Modified: 9, Moves: []NodeMove{{"n", "b", "u", "0123456789ab", "c", "v"}}},
 		DataReprieve{Until: time.Date(2027, 1, 12, 8, 0, 0, 0, time.UTC), Clusters: []Unreachable{{"r", "why"}}, Volumes: []Unreachable{{"dv-1", "why"}}},
 		FenceConfirm{Reservation: "r", Modified: 9, Hosts: []string{"a"}},
@@ -192,7 +194,7 @@ func samples() []Command {
 		OpeningEnd{ID: "r", End: at, Why: "w"},
 		HostPinSet{Host: "a", Key: "k", Has: 2},
 		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{CACert: []byte("c"), CAKey: []byte("k"), GossipKey: []byte("g")}, Link: []byte("l"), By: "op"},
-		ProjectSet{Project: model.Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
+		ProjectSet{Project: model.Project{Name: "studio", NoSiteBackups: true, Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Reach: []string{"none"}, ReachFrom: []string{"all"}, Shares: []string{"genomes"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},

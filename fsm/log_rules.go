@@ -168,6 +168,8 @@ const (
 	RoomLoans          // a frontend can borrow the room of its workers
 	RunsWithoutWorkers // a run can have a frontend alone
 	SessionACR         // a session records the acr of its login
+	SilentStores       // a node can give up a disk whose store does not answer
+	SiteSchedules      // the site has default schedules, which an owner can decline
 	SixthReleaseRolls  // hosts have the rolls of release 0.6
 )
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -27,10 +28,12 @@ type NodesMove struct {
 	GiveWay []Move `json:",omitempty"`
 	// CrossesMaintenance says that the nodes may go to hosts whose maintenances are still to come.
 	CrossesMaintenance bool `json:",omitzero"`
+	// Abandons names the workers among Moves that give up a disk on a silent store; see AbandonRefused.
+	Abandons []string `json:",omitempty"`
 }
 
 // NodeMove is the new host of a node, with the credentials that it gets for the node's disk. Storage and
-// Volume are for a worker that gets a new disk (DiskLost, LocalDisk). Then the host may be the old one.
+// Volume are for a worker that gets a new disk (DiskLost, LocalDisk, Abandons). Then the host may be the old one.
 type NodeMove struct {
 	Node, Host, User, Secret string
 	Storage                  string `json:",omitempty"`
@@ -65,6 +68,9 @@ func (c NodesMove) apply(t *tx) error {
 	if len(c.Moves)+len(c.Stays)+len(c.Restarts) == 0 {
 		return invalid("no node of reservation %s is named", r.ID)
 	}
+	if err := c.checkAbandoned(t, r); err != nil {
+		return err
+	}
 	t.touchAll(r.ID) // also the hosts that lose a node
 	way, err := t.beginGivingWay(c.GiveWay)
 	if err != nil {
@@ -76,7 +82,7 @@ func (c NodesMove) apply(t *tx) error {
 			return err
 		}
 		way.left = append(way.left, n.Host)
-		if err := t.moveNode(r, n, m, c.Why); err != nil {
+		if err := c.move(t, r, n, m); err != nil {
 			return err
 		}
 		way.cedeSource(n)
@@ -114,6 +120,13 @@ func (c NodesMove) apply(t *tx) error {
 	return err
 }
 
+func (c NodesMove) move(t *tx, r *model.Reservation, n *model.Node, m NodeMove) error {
+	if slices.Contains(c.Abandons, n.Name) {
+		return t.replaceDisk(r, n, m, true)
+	}
+	return t.moveNode(r, n, m, c.Why)
+}
+
 // rebook books the cluster on its new hosts. Its owner is told of each maintenance that it crosses there.
 func (c NodesMove) rebook(t *tx, r *model.Reservation) error {
 	var crossed []*Booking
@@ -142,7 +155,7 @@ func (c NodesMove) rebook(t *tx, r *model.Reservation) error {
 // settled: see attach.
 func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
 	if m.Storage != "" || n.LocalDisk {
-		return t.replaceDisk(r, n, m)
+		return t.replaceDisk(r, n, m, false)
 	}
 	if no := t.MoveRefused(r, n, t.now); no != "" {
 		return fmt.Errorf("%s: %w", no, ErrState)

@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -13,13 +15,62 @@ func (r reader) DiskLost(n *model.Node) bool {
 	return n.Role == api.RoleWorker && r.locationGone(n.Location()) && n.Admits(model.OpNewDisk)
 }
 
+// AbandonRefused says why a node cannot give up a disk whose store is silent, and may return. It is empty if it can.
+//
+// That store cannot shut the old node out. So the node stays on its host, which removes it before it starts the next
+// generation. A silent host may still run a node whose disk it has or reaches, because that needs no lease of the leader.
+func (r reader) AbandonRefused(n *model.Node) string {
+	store, silent := r.Outage(n.Location())
+	h, err := r.host(n.Host)
+	switch {
+	case !silent || store.Status == model.HostForgotten:
+		return "the store of " + n.Name + " is not silent"
+	case err != nil || h.Status != model.HostAlive:
+		return "the host of " + n.Name + " does not answer either, so nothing shows that the node is off"
+	case !n.Admits(model.OpNewDisk):
+		return n.Name + " is leaving"
+	}
+	return ""
+}
+
+// AwaitsNewDisk reports whether a node has given up its disk, and no store has made the next one yet.
+func (r reader) AwaitsNewDisk(n *model.Node) bool { return n.Renewed && !r.disk(n.Volume).Made }
+
+// checkAbandoned returns an error unless the moves of some workers are new disks in place of those on silent stores.
+// It tells the owner of the disks that had content.
+func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
+	var names, stores []string
+	for _, name := range c.Abandons {
+		n, ok := nodeNamed(r, name)
+		if !ok || n.Role != api.RoleWorker {
+			return invalid("%q is no worker of reservation %s", name, r.ID)
+		}
+		if no := t.AbandonRefused(n); no != "" {
+			return fmt.Errorf("%s: %w", no, ErrState)
+		}
+		if !slices.ContainsFunc(c.Moves, func(m NodeMove) bool { return m.Node == name && m.Host == n.Host && m.Storage != "" }) {
+			return invalid("node %s: want a new disk, and the host that it has", name)
+		}
+		if t.disk(n.Volume).Made {
+			names, stores = append(names, name), append(stores, t.locationName(n.Location()))
+		}
+	}
+	if slices.Sort(stores); len(names) > 0 {
+		t.event(r.ID, "", "node.disk_replaced", "%s: new disks for %s, because the store %s does not answer. Jobs on these workers have ended, and "+
+			"files on their own disks are lost. Homes and data volumes are not touched", r.Name, t.nodeList(names), strings.Join(slices.Compact(stores), " or "))
+	}
+	return nil
+}
+
 // replaceDisk gives a worker that has lost its disk a new one, and another host if its own is lost, too.
 // A local disk is lost whenever its worker leaves its host. No storage host shuts the old worker out then:
 // it is off, or its lease of the network has run out.
-func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error {
+func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove, abandons bool) error {
 	why := "the host of the old one is gone for good"
 	switch no := t.MoveRefused(r, n, t.now); {
 	case t.DiskLost(n):
+	case abandons:
+		why = "the store " + t.locationName(n.Location()) + " does not answer"
 	case !n.LocalDisk || m.Host == n.Host:
 		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Location().Server())
 	case no != "":

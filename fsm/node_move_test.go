@@ -274,3 +274,33 @@ func TestNodesStayWhileTheirHostIsAwayOnPurpose(t *testing.T) {
 		t.Errorf("it is back, and away until %s", h.Away)
 	}
 }
+
+func TestDiskOnASilentStoreIsGivenUpOnlyOnTheNodesLivingHost(t *testing.T) {
+	w := formed(t)
+	w.must(w.create(want{name: "lab", front: "a", workers: []string{"b", "c"}, disks: []string{"a", "a", "b"}, so: 8 * time.Hour}))
+	w.work(3, abc...)
+	abandon := func(host string) error {
+		c := w.moves("compute-1", host)
+		c.Moves[0].Storage, c.Moves[0].Volume, c.Abandons = "a", "new-disk", []string{"compute-1"}
+		return w.do(c).Err
+	}
+	if err := abandon("c"); !errors.Is(err, ErrState) {
+		t.Errorf("while its store answers: %v", err)
+	}
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	if err := abandon("a"); !errors.Is(err, ErrInvalid) {
+		t.Errorf("on another host: %v", err)
+	}
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	if err := abandon("c"); !errors.Is(err, ErrState) {
+		t.Errorf("while its host is silent too: %v", err)
+	}
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+	if err := abandon("c"); err != nil {
+		t.Fatal(err)
+	}
+	w.work(3, "a", "c")
+	if n := w.nodeIs("compute-1", model.NodeReady); n.Volume != "new-disk" || n.Generation != 2 {
+		t.Errorf("it is %+v", n)
+	}
+}

@@ -120,7 +120,7 @@ func later(a, b time.Time) time.Time {
 }
 
 func volumeAccrued(v *model.DataVolume, now time.Time, give func(Span)) {
-	if !v.Present() {
+	if !v.Present() || v.GivesWay() {
 		return
 	}
 	size := SumOf(model.DiskNeeds(v.SizeBytes), 1)

@@ -343,7 +343,11 @@ func (s *survey) unscheduled(o *objectRow) {
 	}
 	v, _ := get[model.DataVolume](s.t.reader, tabDataVolumes, key(o.ID))
 	if v.Named() && o.Label.LeftSchedule(v.Origin != "") {
+		unbooked := v.GivesWay()
 		v.Original, v.Origin = api.Original{}, ""
+		if unbooked {
+			s.t.holdData(v)
+		}
 		s.t.touchDisk(v.Location())
 		s.t.dataEvent(s.t.putData(v), "kept", "no schedule deletes it: it was changed or mounted for writing in the time that the restored state has missed")
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -53,6 +54,9 @@ type Policy struct {
 	BarNewPeers bool `json:",omitzero"`
 	// LapseAfter is how long roles count without a login; 0 is for ever.
 	LapseAfter time.Duration `json:",omitzero"`
+	// Snapshots and Backups are the default schedules of volumes and homes that live longer than ScheduleAfter.
+	Snapshots, Backups model.Schedule `json:",omitzero"`
+	ScheduleAfter      time.Duration  `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

@@ -32,7 +32,8 @@ var DefaultPolicy = Policy{
 // freshImagesDefault is the age at which a new site builds its images anew.
 const freshImagesDefault = 30 * 24 * time.Hour
 
-// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system and its images, and keeps no deleted volumes.
+// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system and its images, keeps no deleted
+// volumes, and has no default schedules.
 func NewSitePolicy() Policy {
 	p := DefaultPolicy
 	if defaultOS.in(FormatReads) { // see formatLimit
@@ -42,8 +43,18 @@ func NewSitePolicy() Policy {
 	if deferredDeletion.in(FormatReads) {
 		p.KeepDeleted = api.KeepDeletedDefault
 	}
+	if SiteSchedules.in(FormatReads) {
+		const day = 24 * time.Hour
+		p.Snapshots, p.Backups, p.ScheduleAfter = model.Schedule{Every: day, Keep: 3}, model.Schedule{Every: day, Keep: 7}, ScheduleAfterDefault
+	}
 	return p
 }
+
+// ScheduleAfterDefault is Policy.ScheduleAfter of a site that has never had a default schedule.
+const ScheduleAfterDefault = 3 * 24 * time.Hour
+
+// HasSchedules reports whether the site has a default schedule.
+func (p Policy) HasSchedules() bool { return p.Snapshots.Every > 0 || p.Backups.Every > 0 }
 
 // OrDefault is the policy, or the default one where none was set.
 func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
@@ -89,6 +100,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("lapseAfter %s: want 0s or %s-%s", p.LapseAfter, api.LapseAfterMin, api.LapseAfterMax)
 	case p.KeepDeleted < 0 || p.KeepDeleted > api.KeepDeletedMax:
 		return invalid("keepDeleted %s: want 0s-%s", p.KeepDeleted, api.KeepDeletedMax)
+	case !validSchedule(p.Snapshots) || !validSchedule(p.Backups) || p.ScheduleAfter < 0:
+		return invalid("default schedules %s and %s, after %s", p.Snapshots, p.Backups, p.ScheduleAfter)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
@@ -135,6 +148,9 @@ func (p Policy) changes(now Policy) string {
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
 	note("lapseAfter", api.FormatDuration(p.LapseAfter), api.FormatDuration(now.LapseAfter))
 	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
+	note("snapshots", p.Snapshots.String(), now.Snapshots.String())
+	note("backups", p.Backups.String(), now.Backups.String())
+	note("scheduleAfter", api.FormatDuration(p.ScheduleAfter), api.FormatDuration(now.ScheduleAfter))
 	note("placement", p.Placement(), now.Placement())
 	note("newPeers", p.NewPeers(), now.NewPeers())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))

@@ -99,7 +99,10 @@ func checkRenewed(v *View, before, after *model.Reservation) error {
 		report, _ := v.HostStatus(front.Host)
 		overdue := o.LeaveDue || !o.LeaveBy.IsZero() && !o.LeaveBy.After(v.Clock())
 		known := said && (drain.State == model.ObjReady || drain.State == model.ObjWorking && overdue) && front.State == model.NodeReady && report.Applied >= o.LeaveIndex
-		if !o.Power.Off && (o.Renewal == nil || !known) { // one that is off has no jobs, and loses it at once
+		store, _ := v.Host(o.Storage)
+		host, _ := v.Host(o.Host)
+		stranded := store.Status != model.HostAlive && host.Status == model.HostAlive && n.Host == o.Host // it has no disk to run from
+		if !o.Power.Off && !stranded && (o.Renewal == nil || !known) {                                    // one that is off has no jobs, and loses it at once
 			return fmt.Errorf("worker %s of %s lost its disk: frontend %s says %+v of it", n.Name, after.ID, front.State, drain)
 		}
 		if _, ok := v.Volume(o.Volume); ok || n.Generation <= o.Generation || n.PrivateIP != o.PrivateIP || n.PrivateMAC != o.PrivateMAC {

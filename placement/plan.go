@@ -279,6 +279,7 @@ func (inv *Inventory) attempt(r *Request, rooms []room, p Policy, only int, brie
 		}
 		a.lay(t)
 	}
+	a.drawToHomes()
 	return a
 }
 

@@ -84,6 +84,9 @@ type Request struct {
 	Nodes       []NodeRequest
 	Policy      Policy
 	Full        bool // as if each node had it
+	// HomeStore is the ID of the host with the cluster's homes, if they are not part of the request. The volume
+	// of a frontend goes there too if there is room.
+	HomeStore string
 	// KeepStorage is how much longer than Until the volumes are held. Volumes may be kept when the
 	// nodes are gone. It is 0 to some years.
 	KeepStorage time.Duration

@@ -77,6 +77,9 @@ func (a *attempt) explain(t task, on string) (why string, passed []string) {
 	if t.pin != "" {
 		return fmt.Sprintf("%s is on host %s because it is bound to it", thing, label), passed
 	}
+	if t.class == storage && on == a.r.HomeStore && a.r.Nodes[t.nodes[0]].Frontend {
+		return fmt.Sprintf("%s is on host %s, which has the homes", thing, label), passed
+	}
 	ranks, extreme := "emptiest", "spread"
 	if a.packs() {
 		ranks, extreme = "fullest", "pack"

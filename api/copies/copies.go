@@ -31,7 +31,7 @@ func (k Kind) Schedule(v api.Volume) *api.Schedule {
 func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule) (int, error) {
 	old := k.Schedule(v)
 	next := change.Over(old)
-	if next == nil || old != nil && next.Keep >= old.Keep {
+	if next == nil || next.Every == api.ScheduleSite || old != nil && next.Keep >= old.Keep {
 		return 0, nil
 	}
 	if k == Snapshots {

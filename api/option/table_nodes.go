@@ -51,7 +51,7 @@ var workersOptions = inGroup(Workers, []Option{
 	},
 	{
 		Flag: "disks", Path: "workers[0].disks", Label: "Where workers have their disks", Input: "disks", Preset: true,
-		Help:  "where workers have their disks: shared, on storage hosts, or local, on their own hosts, with which the disks are lost (default shared)",
+		Help:  "where workers have their disks: shared, on storage hosts; kept, likewise, but never replaced when such a host is lost; or local, on their own hosts, with which the disks are lost (default shared)",
 		Value: inSpec(func(s *api.Spec) *string { return &FirstGroup(s).Disks }),
 	},
 	{

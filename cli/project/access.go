@@ -19,11 +19,13 @@ run loses a share that is taken back; one that runs must be parked or released f
 func accessFlags(fl *pflag.FlagSet, to *api.ProjectSpec) {
 	app.ReachFlags(fl, &to.Reach, &to.ReachFrom, "its clusters")
 	fl.Var((*app.ListValue)(&to.Shares), "shares", "all shares that its clusters may read, with commas, or none")
+	fl.StringVar(&to.SiteBackups, "site-backups", "", "whether the site's default schedule backs up its data: on or off")
 }
 
 // withAccess returns a project with the rules and grants of the flags.
 func withAccess(flags, p api.ProjectSpec) api.ProjectSpec {
 	p.Reach, p.ReachFrom, p.Shares = flags.Reach, flags.ReachFrom, flags.Shares
+	p.SiteBackups = flags.SiteBackups
 	if slices.Equal(p.Shares, []string{"none"}) {
 		p.Shares = []string{}
 	}

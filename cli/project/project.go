@@ -82,7 +82,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
 	pairs = append(pairs, reachPairs(p.Reach, p.ReachFrom)...)
-	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "))
+	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "), "Site backups", p.SiteBackups)
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
 	showBalances(a, "BUDGET", p.Balances)

@@ -2,6 +2,7 @@ package site
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -58,11 +59,21 @@ func showPolicy(a *app.App, p api.Policy) {
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
-		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse)
+		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse,
+		"Default snapshots", scheduleText(p.Snapshots, p.ScheduleAfter), "Default backups", scheduleText(p.Backups, p.ScheduleAfter))
+}
+
+// scheduleText is empty if the host is too old to know default schedules.
+func scheduleText(s api.Schedule, after string) string {
+	if s.Every == "" || s.Declines() {
+		return s.Every
+	}
+	return fmt.Sprintf("every %s, %d stay; of data that lives longer than %s", s.Every, s.Keep, after)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after",
+	"snapshots.every": "snapshots", "snapshots.keep": "snapshots-keep", "backups.every": "backups", "backups.keep": "backups-keep", "scheduleAfter": "schedule-after"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -73,6 +84,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
 			"People who have not logged in for half a year lose their roles", "vcnctl policy set --lapse-after 180d",
 			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
+			"Back up each day what has no schedule of its own", "vcnctl policy set --backups 1d --backups-keep 14",
 			"Fill few hosts, so that others are free for a reboot", "vcnctl policy set --placement pack",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: app.ExactArgs(0, "no arguments"),
@@ -93,12 +105,20 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
 	fl.StringVar(&given.NewPeers, "new-peers", "", "whether hosts that join may become Raft peers: allowed or barred")
 	app.LengthVar(fl, &given.LapseAfter, "lapse-after", "", "time without a login after which a person's roles lapse until the next one, 30d-2y; 0s: never")
+	scheduleFlags(fl, &given.Snapshots, "snapshots")
+	scheduleFlags(fl, &given.Backups, "backups")
+	app.LengthVar(fl, &given.ScheduleAfter, "schedule-after", "", "only homes and volumes that live longer than this get those snapshots and backups, 0s-1y")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	app.GroupFlags(c, app.FlagGroup{Title: "New clusters", Flags: []string{"os", "limits", "placement", "fresh-images"}},
 		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "idle-after", "lapse-after"}},
 		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
 		app.FlagGroup{Title: "Hosts", Flags: []string{"new-peers"}})
 	return c
+}
+
+func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, kind string) {
+	app.LengthVar(fl, &s.Every, kind, "", "interval of the "+kind+" of homes and volumes whose owners set no schedule, 15m-1y, or never")
+	fl.IntVar(&s.Keep, kind+"-keep", 0, "how many of these "+kind+" stay, 1-400; a lower number deletes the older ones")
 }
 
 func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.FlagSet) error {
@@ -109,7 +129,7 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after")
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "snapshots", "backups", "schedule-after")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
@@ -130,21 +150,26 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 // policyOver is a policy with what was given in its place.
 func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 	for name, put := range map[string]func(){
-		"hold-max":     func() { p.HoldMax = given.HoldMax },
-		"holds-max":    func() { p.HoldsMax = given.HoldsMax },
-		"park-max":     func() { p.ParkMax = given.ParkMax },
-		"park-bytes":   func() { p.ParkBytes = given.ParkBytes },
-		"series-max":   func() { p.SeriesMax = given.SeriesMax },
-		"wait-max":     func() { p.WaitMax = given.WaitMax },
-		"data-bytes":   func() { p.DataBytes = given.DataBytes },
-		"fresh-images": func() { p.FreshImages = given.FreshImages },
-		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
-		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
-		"placement":    func() { p.Placement = given.Placement },
-		"new-peers":    func() { p.NewPeers = given.NewPeers },
-		"lapse-after":  func() { p.LapseAfter = given.LapseAfter },
-		"os":           func() { p.OS = given.OS },
-		"limits":       func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
+		"hold-max":       func() { p.HoldMax = given.HoldMax },
+		"holds-max":      func() { p.HoldsMax = given.HoldsMax },
+		"park-max":       func() { p.ParkMax = given.ParkMax },
+		"park-bytes":     func() { p.ParkBytes = given.ParkBytes },
+		"series-max":     func() { p.SeriesMax = given.SeriesMax },
+		"wait-max":       func() { p.WaitMax = given.WaitMax },
+		"data-bytes":     func() { p.DataBytes = given.DataBytes },
+		"fresh-images":   func() { p.FreshImages = given.FreshImages },
+		"idle-after":     func() { p.IdleAfter = given.IdleAfter },
+		"keep-deleted":   func() { p.KeepDeleted = given.KeepDeleted },
+		"placement":      func() { p.Placement = given.Placement },
+		"new-peers":      func() { p.NewPeers = given.NewPeers },
+		"lapse-after":    func() { p.LapseAfter = given.LapseAfter },
+		"snapshots":      func() { p.Snapshots = given.Snapshots },
+		"snapshots-keep": func() { p.Snapshots = given.Snapshots },
+		"backups":        func() { p.Backups = given.Backups },
+		"backups-keep":   func() { p.Backups = given.Backups },
+		"schedule-after": func() { p.ScheduleAfter = given.ScheduleAfter },
+		"os":             func() { p.OS = given.OS },
+		"limits":         func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {
 		if set.Changed(name) {
 			put()
@@ -157,6 +182,9 @@ func wrongPolicy(p api.Policy) error {
 	errs := p.Validate()
 	for i, e := range errs {
 		field, part, _ := strings.Cut(e.Field, ".")
+		if _, hasFlag := policyFlags[e.Field]; hasFlag {
+			field, part = e.Field, ""
+		}
 		errs[i].Field = strings.TrimSpace("--" + policyFlags[field] + " " + part)
 	}
 	if len(errs) == 0 {

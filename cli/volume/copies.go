@@ -231,7 +231,8 @@ func StorageCommand(a *app.App) *cobra.Command {
 		&cobra.Command{
 			Use: "list", Short: "List the stores", Long: "Lists the stores with their classes. A disk in a store with one copy is lost with its host.\n" +
 				"FREE can be booked. LEFT is what the file system or pool really has left, and ROOM judges that:\n" +
-				"a full store takes no new disks. DELETED volumes give way when their room is needed.",
+				"a full store takes no new disks. DELETED volumes give way when their room is needed.\n" +
+				"NOTE says how much data has no second copy, neither in its store nor in a recent backup.",
 			Example: app.Examples("All of them", "vcnctl storage list"), Args: app.ExactArgs(0, "no arguments"),
 			RunE: a.Run(func(ctx context.Context, _ []string) error {
 				ask := func(c *client.Client) ([]api.Store, error) { return c.Stores(ctx) }
@@ -241,10 +242,17 @@ func StorageCommand(a *app.App) *cobra.Command {
 						left = api.Quantity(s.LeftBytes).Short()
 					}
 					return []string{s.Name, s.Class, s.Driver, strconv.Itoa(s.Copies), map[bool]string{true: "instant", false: "copied"}[s.Instant], s.Size.Short(), s.Free.Short(),
-						left, string(s.Room), api.Quantity(s.DeletedBytes).Short(), joinNotes(s.Unusable, s.Warning)}
+						left, string(s.Room), api.Quantity(s.DeletedBytes).Short(), joinNotes(s.Unusable, s.Warning, soleText(s))}
 				})
 			}),
 		})
+}
+
+func soleText(s api.Store) string {
+	if s.SoleBytes == 0 {
+		return ""
+	}
+	return api.Quantity(s.SoleBytes).Short() + " without a second copy"
 }
 
 // copiesText is empty if a host does not say.
@@ -282,6 +290,9 @@ func scheduleText(s *api.VolumeSchedule) string {
 		return ""
 	}
 	text := fmt.Sprintf("every %s, %d stay", s.Every, s.Keep)
+	if s.Site {
+		text += " (the site's default)"
+	}
 	if s.Missed != "" {
 		text += "; the last one was not made: " + s.Missed
 	}
@@ -291,7 +302,7 @@ func scheduleText(s *api.VolumeSchedule) string {
 // DataTable says what the homes and the data volumes of a cluster survive.
 func DataTable(a *app.App, data []api.ClusterData) string {
 	header := []string{"DATA", "AT", "COPIES", "BACKED UP"}
-	if slices.ContainsFunc(data, func(d api.ClusterData) bool { return d.Note != "" }) {
+	if slices.ContainsFunc(data, func(d api.ClusterData) bool { return dataNote(d) != "" }) {
 		header = append(header, "NOTE")
 	}
 	rows := make([][]string, len(data))
@@ -299,7 +310,21 @@ func DataTable(a *app.App, data []api.ClusterData) string {
 		if d.ReadOnly {
 			d.Mount += ":ro"
 		}
-		rows[i] = []string{d.Name, d.Mount, copiesText(d.Copies), savedText(a, d.Safety), d.Note}[:len(header)]
+		rows[i] = []string{d.Name, d.Mount, copiesText(d.Copies), savedText(a, d.Safety), dataNote(d)}[:len(header)]
 	}
 	return app.RenderTable(header, rows)
+}
+
+// dataNote says which schedules hold, or why none can.
+func dataNote(d api.ClusterData) string {
+	named := func(kind copies.Kind, s *api.VolumeSchedule) string {
+		switch {
+		case s == nil:
+			return ""
+		case s.Site:
+			return fmt.Sprintf("%s every %s (the site's default)", kind, s.Every)
+		}
+		return fmt.Sprintf("%s every %s", kind, s.Every)
+	}
+	return joinNotes(d.Note, named(copies.Snapshots, d.Snapshots), named(copies.Backups, d.Backups))
 }

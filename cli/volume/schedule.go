@@ -44,7 +44,7 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	var given api.Schedule
 	var yes bool
 	fl := c.Flags()
-	app.LengthVar(fl, &given.Every, "every", "", "make "+string(kind)+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
+	app.LengthVar(fl, &given.Every, "every", "", "make "+string(kind)+" at this interval, 15m-1y, such as 1d; never ends the schedule, and site restores the site's default")
 	fl.IntVar(&given.Keep, "keep", 0, keepHelp)
 	app.YesFlag(fl, &yes, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE

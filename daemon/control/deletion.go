@@ -129,7 +129,7 @@ func (c *Control) DiscardVolume(ctx context.Context, who caller.Caller, host, id
 // remeasureTime is how long a store gets to measure its room after a volume is gone.
 const remeasureTime = 45 * time.Second
 
-// purgeTask purges the deleted volumes whose room is needed.
+// purgeTask removes the deleted volumes and the site's copies whose room is needed.
 type purgeTask struct {
 	c    *Control
 	last map[string]purged // by store
@@ -161,12 +161,22 @@ func (t *purgeTask) round(ctx context.Context, v *fsm.View) (next Next, err erro
 			err = errors.Join(err, failed)
 		}
 	}
-	if v.HasDeleted() {
+	for _, cmd := range plan.BackupsInTheWay(v) {
+		if _, failed := t.c.apply(ctx, cmd); !errors.Is(failed, fsm.ErrNotFound) {
+			err = errors.Join(err, failed)
+		}
+	}
+	if mayPurge(v) {
 		next = Next{Rest: drainEvery, Poll: idleEvery}
 	}
 	return next, err
 }
 
 func (*purgeTask) wakes(v *fsm.View, last lastRound) time.Duration {
-	return nowIf(v.Index() != last.index && v.HasDeleted())
+	return nowIf(v.Index() != last.index && mayPurge(v))
+}
+
+func mayPurge(v *fsm.View) bool {
+	m, _ := v.Meta()
+	return v.HasDeleted() || v.HasSpareSnapshots() || m.Policy.HasSchedules()
 }

@@ -21,10 +21,10 @@
 //	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove
 //	   disks        disks on hosts that are drained   ──▶ DiskMove
-//	   schedules    snapshots and backups are due     ──▶ VolumeCreate, VolumeBackup, VolumeDelete
+//	   schedules    snapshots and backups are due     ──▶ VolumeInherit, VolumeCreate, VolumeBackup, VolumeDelete
 //	   backups      backups are surplus or missing    ──▶ BackupsNote
-//	   purges       deleted volumes are in the way    ──▶ VolumeDelete
 //	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
+//	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow

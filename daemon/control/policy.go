@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -17,7 +19,45 @@ func (c *Control) Policy() api.Policy {
 	return api.Policy{HoldMax: api.FormatDuration(p.HoldMax), HoldsMax: p.HoldsMax, ParkMax: api.FormatDuration(p.ParkMax),
 		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages),
 		OS: cmp.Or(p.OS, api.OSDebian12), Limits: p.Limits, IdleAfter: api.FormatDuration(p.IdleAfter), KeepDeleted: api.FormatDuration(p.KeepDeleted),
-		Placement: p.Placement(), NewPeers: p.NewPeers(), LapseAfter: api.FormatDuration(p.LapseAfter)}
+		Placement: p.Placement(), NewPeers: p.NewPeers(), LapseAfter: api.FormatDuration(p.LapseAfter),
+		Snapshots: defaultSchedule(p.Snapshots), Backups: defaultSchedule(p.Backups), ScheduleAfter: api.FormatDuration(scheduleAfter(p))}
+}
+
+func defaultSchedule(s model.Schedule) api.Schedule {
+	return *cmp.Or(s.Spec(), &api.Schedule{Every: api.ScheduleNever})
+}
+
+// scheduleAfter returns the life beyond which volumes get the site's schedules, or would get them.
+func scheduleAfter(p fsm.Policy) time.Duration {
+	if p.HasSchedules() {
+		return p.ScheduleAfter
+	}
+	return cmp.Or(p.ScheduleAfter, fsm.ScheduleAfterDefault)
+}
+
+// setSchedules gives a new policy the default schedules that are asked for. What is left out stays.
+func (c *Control) setSchedules(to *fsm.Policy, asked api.Policy) error {
+	m, _ := c.cfg.State.View().Meta()
+	var errs []api.FieldError
+	over := func(field string, s api.Schedule, old model.Schedule) model.Schedule {
+		staysOff := old.Every == 0 && (s.Every == "" || s.Declines())
+		if staysOff && s.Keep != 0 {
+			errs = append(errs, api.FieldError{Field: field + ".every", Want: "how often, such as 1d: the site has no such schedule yet"})
+		}
+		if staysOff {
+			return old
+		}
+		return fsm.ScheduleOf(s.Over(old.Spec()))
+	}
+	to.Snapshots, to.Backups = over("snapshots", asked.Snapshots, m.Policy.Snapshots), over("backups", asked.Backups, m.Policy.Backups)
+	if len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	to.ScheduleAfter, _ = api.ParseDuration(cmp.Or(asked.ScheduleAfter, c.Policy().ScheduleAfter))
+	if !to.HasSchedules() && to.ScheduleAfter == fsm.ScheduleAfterDefault {
+		to.ScheduleAfter = 0 // hosts of earlier releases do not know the field
+	}
+	return nil
 }
 
 // SetPolicy replaces the operator's policy.
@@ -37,8 +77,12 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	lapse, _ := api.ParseDuration(cmp.Or(p.LapseAfter, c.Policy().LapseAfter))
 	pack := cmp.Or(p.Placement, c.Policy().Placement) == api.PlacementPack
 	barNew := cmp.Or(p.NewPeers, c.Policy().NewPeers) == api.NewPeersBarred
-	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack, BarNewPeers: barNew, LapseAfter: lapse,
-		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS, Limits: p.Limits, IdleAfter: idle, KeepDeleted: keep}, By: who.Name})
+	policy := fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack, BarNewPeers: barNew, LapseAfter: lapse,
+		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS, Limits: p.Limits, IdleAfter: idle, KeepDeleted: keep}
+	if err := c.setSchedules(&policy, p); err != nil {
+		return err
+	}
+	_, err := c.apply(ctx, fsm.PolicySet{Policy: policy, By: who.Name})
 	if errors.Is(err, fsm.ErrInvalid) {
 		return api.Invalid(reasonOf(err), nil)
 	}

@@ -39,6 +39,9 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		reach, from := p.Perimeter().Texts()
 		p.Reach, p.ReachFrom = unlessAll(reach), unlessAll(from)
 		p.Shares = slices.Sorted(slices.Values(replaced(p.Shares, spec.Shares)))
+		if spec.SiteBackups != "" {
+			p.NoSiteBackups = spec.SiteBackups == api.SiteBackupsOff
+		}
 		return c.applyMembers(v, cmd, spec.Members)
 	})
 }

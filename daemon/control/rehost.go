@@ -36,7 +36,7 @@ func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
 	if c.confirmFences(ctx, v) {
 		next.Poll = rehostEvery
 	}
-	if lost := plan.LostNodes(v); len(lost) > 0 {
+	if lost := plan.LostNodes(v, c.now()); len(lost) > 0 {
 		next.Rest = rehostEvery
 		if c.moveLost(ctx, v, lost) {
 			next.Poll = rehostEvery

@@ -159,11 +159,17 @@ func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.Vo
 
 // schedules returns the command that sets the schedules that a change names. What a schedule leaves out stays.
 func (c *Control) schedules(who caller.Caller, id string, req api.VolumeChange) (cmd fsm.VolumeSchedule, err error) {
-	d, _ := c.cfg.State.View().DataVolume(id)
+	v := c.cfg.State.View()
+	d, _ := v.DataVolume(id)
 	over := func(field string, s *api.VolumeSchedule, old model.Schedule) *model.Schedule {
-		if s == nil {
+		switch {
+		case s == nil, s.Inherits() && old.Site:
 			return nil
-		} else if s.Every == "" && old.Every == 0 {
+		case s.Inherits():
+			return &model.Schedule{}
+		case s.Every == api.ScheduleNever:
+			return &model.Schedule{Declined: v.Uses(fsm.SiteSchedules)}
+		case s.Every == "" && old.Every == 0:
 			err = api.Invalid("", []api.FieldError{{Field: field + ".every", Want: "how often, such as 1d: the volume has no such schedule yet"}})
 		}
 		return new(fsm.ScheduleOf(s.Schedule().Over(old.Spec())))

@@ -94,7 +94,7 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 			return err
 		}
 	}
-	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.HasRepository() {
+	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !req.Backups.Inherits() && !c.HasRepository() {
 		return noRepository()
 	}
 	schedules, err := c.schedules(who, id, req)

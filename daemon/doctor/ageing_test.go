@@ -3,6 +3,7 @@ package doctor_test
 import (
 	"testing"
 
+	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
 	"vcn/internal/caller"
@@ -13,7 +14,7 @@ func TestOldImagesInUseAreFoundUnlessThePolicyAllowsTheirAge(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	operator := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
 	spec := controltest.Spec("lab", 1)
-	spec.Slot.For = "200d"
+	spec.Slot.For, spec.HomeBackups = "200d", &api.Schedule{Every: api.ScheduleNever}
 	if _, err := rig.Control.Reserve(t.Context(), operator, spec); err != nil {
 		t.Fatal(err)
 	}

@@ -94,6 +94,7 @@ func Examine(s Sight) Report {
 		return e.Report
 	}
 	e.backups()
+	e.findSoleCopies()
 	e.images()
 	e.findSourceFaults()
 	e.findUnconfinedBuilds()

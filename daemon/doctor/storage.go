@@ -69,7 +69,7 @@ func (e *exam) unknownVolumes() {
 	}
 }
 
-// backups finds schedules that are not kept, and backups that the repository has lost.
+// backups finds owners' schedules that are not kept, and backups that the repository has lost.
 func (e *exam) backups() {
 	before := len(e.Findings)
 	for _, d := range e.View.Scheduled() {
@@ -77,11 +77,12 @@ func (e *exam) backups() {
 		if d.Deleted != nil {
 			name, f.Remedy = name+" (deleted)", "see vcnctl volume list --deleted"
 		}
-		if late := d.Backups.Every > 0 && !d.Saved.IsZero() && e.Now.Sub(d.Saved) > 2*d.Backups.Every; late || d.Backups.Missed != "" {
+		late := !d.Saved.IsZero() && !d.HasRecentBackup(e.Now)
+		if d.Backups.Every > 0 && !d.Backups.Site && (late || d.Backups.Missed != "") {
 			f.Problem = "the backups of " + name + " are behind: " + e.age(&d) + "; " + cmp.Or(d.Backups.Missed, "the next one is not done yet")
 			e.find(f)
 		}
-		if d.Snapshots.Missed != "" {
+		if d.Snapshots.Missed != "" && !d.Snapshots.Site {
 			f.Problem = "the last snapshot of " + name + " was not made: " + d.Snapshots.Missed
 			e.find(f)
 		}

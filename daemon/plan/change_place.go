@@ -91,6 +91,7 @@ func (w *changePlan) placePromise(s site) error {
 		return err
 	}
 	q := placeRequest(nodeRequests(w.cmd.Nodes, true), w.times)
+	q.HomeStore = homeStore(s.v, &w.cmd.Spec)
 	if err := w.quota().check(w.demand(w.cmd.Nodes, w.times.end)); err != nil {
 		return w.searchLater(s, err, q)
 	}

@@ -23,9 +23,10 @@ func deletedBytes(v *fsm.View) map[string]int64 {
 
 // Purges returns the deleted volumes that have to go now. They give way to what their store has promised, the oldest
 // first, and those that owe a last copy after all others. Nobody knows how much a thin one takes. So a store that is full
-// loses one at a time, and only if measured says that it has measured since it lost the last.
+// loses one at a time, and only if measured says that it has measured since it lost the last. The site's snapshots go before them.
 func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []fsm.VolumeDelete) {
-	all, kept, eased := v.DeletedVolumes(""), deletedBytes(v), map[string]bool{}
+	out, eased := sparePurges(v, measured)
+	all, kept := v.DeletedVolumes(""), deletedBytes(v)
 	slices.SortStableFunc(all, func(a, b model.DataVolume) int { return min(len(a.Deleted.Owes), 1) - min(len(b.Deleted.Owes), 1) })
 	for _, d := range all {
 		h, _ := v.Host(d.Location().Server())
@@ -59,7 +60,7 @@ func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNo
 		if b.Site != m.ClusterID || b.VolumeID != d.ID && !slices.Contains(d.Former, b.VolumeID) {
 			continue
 		}
-		if note.Saved, note.SavedAs = b.Time, b.ID; b.Scheduled {
+		if note.Saved, note.SavedAs = b.Time, b.ID; b.Scheduled && !b.Time.Before(d.Backups.Since.Truncate(time.Second)) {
 			scheduled = append(scheduled, b)
 		}
 	}

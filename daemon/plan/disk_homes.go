@@ -31,6 +31,16 @@ func layOut(spec api.Spec, ownHomes bool) []model.Node {
 	return fsm.LayOut(spec)
 }
 
+// homeStore returns the store of the data volume that a cluster has at /home, or "". The frontend cannot run without
+// that store, so its own disk is best there too.
+func homeStore(v *fsm.View, spec *api.Spec) string {
+	if spec.HomeVolume() == "" {
+		return ""
+	}
+	d, _ := v.DataVolumeByName(spec.Project, spec.HomeVolume())
+	return d.Location().Server()
+}
+
 // needsHomeDisk reports whether a specification asks for something that only homes with a disk of their own can have.
 func needsHomeDisk(spec api.Spec) bool {
 	return spec.HomeQuota != 0 || spec.KeptHomes() != "" || spec.HomeSnapshots.Over(nil) != nil || spec.HomeBackups.Over(nil) != nil
@@ -127,8 +137,8 @@ func (w *changePlan) homes() error {
 	w.cmd.Nodes[0].HomeBytes = w.layOut()[0].HomeBytes
 	w.note("home", sizeOrNone(old.Home), sizeOrNone(now.Home), api.HowInPlace, "")
 	w.note("homeQuota", sizeOrNone(old.HomeQuota), sizeOrNone(now.HomeQuota), api.HowInPlace, "whoever has more keeps it, and can add nothing")
-	w.schedule("homeSnapshots", old.HomeSnapshots, w.withSchedules(old).HomeSnapshots, &w.cmd.Spec.HomeSnapshots)
-	w.schedule("homeBackups", old.HomeBackups, w.withSchedules(old).HomeBackups, &w.cmd.Spec.HomeBackups)
+	w.schedule("homeSnapshots", w.ch.HomeSnapshots, old.HomeSnapshots, w.withSchedules(old).HomeSnapshots, &w.cmd.Spec.HomeSnapshots)
+	w.schedule("homeBackups", w.ch.HomeBackups, old.HomeBackups, w.withSchedules(old).HomeBackups, &w.cmd.Spec.HomeBackups)
 	how, note := api.HowInPlace, "the homes are this data volume from now on, and it stays after the end"
 	if now.KeptHomes() == "" {
 		if note = "the data volume " + w.r.HomeVolume + " is deleted at the end, with all homes"; w.r.Placed() {
@@ -153,11 +163,18 @@ func (w *changePlan) withSchedules(spec api.Spec) api.Spec {
 }
 
 // schedule notes the change of a schedule. To end one that only the disk has, the specification has to say never.
-func (w *changePlan) schedule(field string, specified, present *api.Schedule, wanted **api.Schedule) {
-	if specified == nil && present != nil && *wanted == nil {
+// So it has to keep the site's away.
+func (w *changePlan) schedule(field string, asked, specified, present *api.Schedule, wanted **api.Schedule) {
+	m, _ := w.v.Meta()
+	declines := asked.Declines() && (m.Policy.HasSchedules() || specified.Declines())
+	if declines || specified == nil && present != nil && *wanted == nil {
 		*wanted = &api.Schedule{Every: api.ScheduleNever}
 	}
-	w.note(field, fsm.ScheduleOf(present).String(), fsm.ScheduleOf(*wanted).String(), api.HowInPlace, "")
+	was := fsm.ScheduleOf(present).String()
+	if declines && specified == nil && present == nil {
+		was = "as the site says"
+	}
+	w.note(field, was, fsm.ScheduleOf(*wanted).String(), api.HowInPlace, "")
 }
 
 func sizeOrNone(q api.Quantity) string {

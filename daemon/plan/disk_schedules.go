@@ -19,10 +19,18 @@ func DueCopies(v *fsm.View, d *model.DataVolume, now time.Time) (kinds []string)
 	if all := v.ScheduledSnapshots(d); len(all) > 0 {
 		snapped = all[len(all)-1].Created
 	}
-	if d.Backups.Every > 0 && !d.Unused && !d.Saved.Add(d.Backups.Every).After(now) {
+	backup := d.Backups.Every > 0 && !d.Unused && !d.Saved.Add(d.Backups.Every).After(now)
+	if d.Backups.Site {
+		backup = siteCopyDue(d, d.Backups, d.Saved, now)
+	}
+	snapshot := d.Snapshots.Every > 0 && (!d.Unused || d.Reservation == "") && !snapped.Add(d.Snapshots.Every).After(now)
+	if d.Snapshots.Site {
+		snapshot = siteCopyDue(d, d.Snapshots, d.Snapshots.Latest, now)
+	}
+	if backup {
 		kinds = append(kinds, model.TransferBackup)
 	}
-	if d.Snapshots.Every > 0 && (!d.Unused || d.Reservation == "") && !snapped.Add(d.Snapshots.Every).After(now) {
+	if snapshot {
 		kinds = append(kinds, model.TransferSnapshot)
 	}
 	if d.Deleted != nil {
@@ -39,7 +47,7 @@ func SurplusSnapshots(v *fsm.View, d *model.DataVolume) []model.DataVolume {
 	}
 	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s model.DataVolume) bool {
 		// Before log format 7 a snapshot had no Original, and stayed in its schedule when a cluster wrote to it.
-		return !s.Made || s.Original.ID == "" && s.Last != ""
+		return !s.Made || s.Original.ID == "" && s.Last != "" || s.Created.Before(d.Snapshots.Since)
 	})
 	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s model.DataVolume) bool {
 		if v.Reprieves(s.Created) {

@@ -24,13 +24,16 @@ func stores(v *fsm.View) []model.Host {
 
 // Stores returns the places for disks, by name.
 func Stores(v *fsm.View) (out []api.Store) {
-	deleted := deletedBytes(v)
+	deleted, sole := deletedBytes(v), map[string]int64{}
+	for _, d := range v.WithoutSecondCopy(v.Clock()) {
+		sole[d.Location().Server()] += d.SizeBytes
+	}
 	for _, h := range stores(v) {
 		size := h.Capacity()[calendar.Storage]
 		free := h.Room.Bound(max(size-v.Used(h.ID)[calendar.Storage], 0))
 		out = append(out, api.Store{Name: h.Name, Class: h.Class(), Driver: h.VolumeDriver, Copies: h.DiskCopies(), Instant: h.SharesBlocks,
 			Size: api.Quantity(size), SizeBytes: size, Free: api.Quantity(free), FreeBytes: free, Unusable: cmp.Or(unusable(h), storeFull(h)),
-			Room: h.Room.Level, LeftBytes: h.Room.FreeBytes, DeletedBytes: deleted[h.ID], Warning: h.Room.Warning})
+			Room: h.Room.Level, LeftBytes: h.Room.FreeBytes, DeletedBytes: deleted[h.ID], SoleBytes: sole[h.ID], Warning: h.Room.Warning})
 	}
 	slices.SortFunc(out, func(a, b api.Store) int { return cmp.Compare(a.Name, b.Name) })
 	return out
@@ -99,6 +102,7 @@ func (w storeFilter) refuses(h model.Host) string {
 // roomiest returns the store that has most room during the whole time of a booking.
 func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w storeFilter) (string, error) {
 	best, most, deleted := "", int64(0), deletedBytes(v)
+	spare := spareBytes(v, allSnapshots)
 	var reasons []string
 	for _, h := range stores(v) {
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
@@ -109,8 +113,9 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 			continue
 		}
 		free, _ := inv.Free(h.ID, b.From, b.Until)
-		if !w.exists { // deleted volumes give way
-			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-deleted[h.ID]) + deleted[h.ID]
+		if !w.exists {
+			givesWay := deleted[h.ID] + spare[h.ID]
+			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-givesWay) + givesWay
 		}
 		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
 			best, most = h.ID, free[calendar.Storage]
@@ -176,9 +181,9 @@ func VolumeByName(v *fsm.View, project, name string) (model.DataVolume, bool) {
 	return v.HomesOf(&r)
 }
 
-// transferring refuses a second transfer of a disk.
+// transferring refuses a second transfer of a disk. One of the site's gives way.
 func transferring(v *fsm.View, d *model.DataVolume) error {
-	if x, ok := v.TransferOf(d); ok && x.Active() {
+	if x, ok := v.TransferOf(d); ok && x.Active() && !x.Spare {
 		name := v.DataName(d)
 		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: advice{wording.Run("try again when that is done", "volume show "+name)}}
 	}

@@ -87,6 +87,7 @@ type moving struct {
 	together []model.Host    // hosts that are waited for, because too many vanished together
 	nodes    []string        // that can move
 	disks    map[string]bool // those of them that get new disks, because their old ones are lost or local
+	abandons []string        // those of them that give up a disk on a silent store
 	to       map[string]placement.Assigned
 	stays    map[string]string  // why a node cannot move
 	restarts []string           // nodes that have room only on hosts to which they cannot migrate
@@ -116,6 +117,13 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	switch {
 	case m.v.DiskLost(n):
 		m.add(n)
+	case a.Unasked && abandonsDisk(m.v, m.r, n, m.now):
+		if a.Most == 0 || len(m.nodes) < a.Most {
+			m.add(n)
+			m.disks[n.Name], m.abandons = true, append(m.abandons, n.Name)
+		}
+	case refused != "" && m.v.AwaitsNewDisk(n) && n.Location().On(n.Host):
+		m.stays[n.Name] = "the old node may still run there: it gets its new disk when that host is back, or is forgotten"
 	case refused != "":
 		m.stays[n.Name] = refused + ": it waits for that host"
 	case away != "" && n.Evict && hostIsOffForReboot(m.v): // to stay would end its eviction, and the store is soon back
@@ -255,6 +263,9 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 		if m.disks[n.Name] {
 			move.Storage, move.Volume = to.Storage, v.ID
 		}
+		if slices.Contains(m.abandons, n.Name) {
+			cmd.Abandons = append(cmd.Abandons, n.Name)
+		}
 		cmd.Moves = append(cmd.Moves, move)
 	}
 	if len(cmd.Moves)+len(cmd.Stays)+len(cmd.Restarts) == 0 {
@@ -271,8 +282,8 @@ type Lost struct {
 }
 
 // LostNodes lists the clusters that run and have nodes on lost hosts, or workers whose disks are gone for
-// good. Those that have lost their frontend come first, then those that were booked first.
-func LostNodes(v *fsm.View) []Lost {
+// good or are to be given up. Those that have lost their frontend come first, then those that were booked first.
+func LostNodes(v *fsm.View, now time.Time) []Lost {
 	type ranked struct {
 		Lost
 		rank string
@@ -294,7 +305,7 @@ func LostNodes(v *fsm.View) []Lost {
 			seen[id] = true
 			l := ranked{Lost{ID: id}, Rank(&r)}
 			for i := range r.Nodes {
-				if gone[r.Nodes[i].Host] || v.DiskLost(&r.Nodes[i]) {
+				if n := &r.Nodes[i]; gone[n.Host] || v.DiskLost(n) || abandonsDisk(v, &r, n, now) {
 					l.Nodes = append(l.Nodes, r.Nodes[i].Name)
 					l.Frontend = l.Frontend || i == 0
 				}

@@ -52,7 +52,7 @@ func (p *movable) load(v *fsm.View) {
 	if p.held == nil {
 		p.held = withoutIdentifiers(v.BookingsOf(p.r.ID))
 		p.request = placeRequest(nodeRequests(p.r.Nodes, true), timesOf(&p.r))
-		p.request.Clusters = 0
+		p.request.Clusters, p.request.HomeStore = 0, homeStore(v, &p.r.Spec)
 	}
 }
 

@@ -75,7 +75,7 @@ func (r *round) moveSeats(b *model.Reservation) (placement.Plan, *pending, error
 		return placement.Plan{}, nil, err
 	}
 	q := placeRequest(nodeRequests(b.Nodes, true), timesOf(b))
-	q.From = latest(q.From, r.now)
+	q.From, q.HomeStore = latest(q.From, r.now), homeStore(s.v, &b.Spec)
 	if !q.Until.After(q.From) {
 		return placement.Plan{}, nil, fmt.Errorf("move %s: its slot is over", b.Name)
 	}

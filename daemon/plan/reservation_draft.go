@@ -35,6 +35,7 @@ type draft struct {
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
 	pinStorage bool
 	ownHomes   bool   // the homes get a disk of their own
+	homeStore  string // see homeStore
 	brief      bool   // a refusal needs no reasons
 	quota      *quota // by the state that it is planned on; see round.limit
 	exempt     bool   // the limits of its project do not bind it
@@ -72,7 +73,7 @@ func (d *draft) request(s slotTimes) placement.Request {
 		d.wants = nodeRequests(d.nodes, d.pinStorage)
 	}
 	q := placeRequest(d.wants, s)
-	q.Brief = d.brief
+	q.Brief, q.HomeStore = d.brief, d.homeStore
 	return q
 }
 
@@ -107,6 +108,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 		return nil, err
 	}
 	d := &draft{spec: spec, owner: owner, asked: asked, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
+	d.homeStore = homeStore(r.state.View(), &spec)
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
 	}
@@ -247,7 +249,7 @@ func (d *draft) record(s slotTimes, plan placement.Plan) model.Reservation {
 		ID: d.id, Name: d.spec.Name, Project: d.spec.Project, Owner: d.owner, State: api.StateBooked,
 		Start: s.start, End: s.end, Provision: s.provision, Lead: s.lead, Asap: d.window.Asap, Grace: s.grace, Zone: d.spec.Slot.Zone,
 		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{}, Opens: d.opens, ByStaff: d.byStaff,
-		Files: d.files,
+		Files: d.files, ReplacesDisks: true,
 	}
 	for a, rec := range d.recipes {
 		r.Recipes[a] = rec.digest

@@ -87,6 +87,7 @@ func (x *explainer) waiting() {
 func (x *explainer) nodes(inv *placement.Inventory) {
 	r := x.r
 	q := placeRequest(nodeRequests(r.Nodes, false), timesOf(&r))
+	q.HomeStore = homeStore(x.v, &r.Spec)
 	if q.From.Before(x.now) {
 		q.From = x.now
 	}

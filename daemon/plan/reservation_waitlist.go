@@ -67,6 +67,7 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 		return nil, ErrNothingToDo // the clock will fail it
 	}
 	r.limit(v, d)
+	d.homeStore = homeStore(v, &d.spec)
 	ahead := d.behind(v, waitlist(v.Waitlist()).aheadOf(w.ID))
 	times, _, err := findSlot(inv, d, r.leadOf(v, d, r.now), r.now, ahead)
 	var m relocations

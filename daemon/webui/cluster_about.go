@@ -60,6 +60,9 @@ func (b clusterBody) WorkerSizes() []string {
 		if g.Netboot() {
 			text += ", installed from the frontend"
 		}
+		if g.Disks == api.DisksKept {
+			text += ", with disks that are not replaced when their store is lost"
+		}
 		if g.LocalDisks() {
 			text += ", with disks that are lost when a worker leaves its host"
 		}

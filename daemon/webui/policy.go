@@ -30,6 +30,13 @@ func policyFields(p *api.Policy) policyBody {
 	size := func(name, label string, at *api.Quantity) policyField {
 		return policyField{name, label, "0: no limit", at.String(), func(r *formReader) { *at = r.size(name) }}
 	}
+	every := func(name, label string, at *api.Schedule) policyField {
+		read := func(r *formReader) { at.Every = cmp.Or(api.NormalLength(r.text(name)), api.ScheduleNever) }
+		return policyField{name, label, "unless its owner decides; such as 1d, or never", at.Every, read}
+	}
+	keep := func(name, label string, at *api.Schedule) policyField {
+		return policyField{name, label, "", strconv.Itoa(cmp.Or(at.Keep, api.ScheduleKeepDefault)), func(r *formReader) { at.Keep = r.number(name) }}
+	}
 	readLimits := func(r *formReader) {
 		var err error
 		if p.Limits, err = parseRates(cmp.Or(r.text("limits"), "none")); err != nil {
@@ -39,6 +46,11 @@ func policyFields(p *api.Policy) policyBody {
 	return policyBody{
 		length("idleAfter", "Warn idle clusters after", "they are parked later; 0s: never", &p.IdleAfter),
 		length("keepDeleted", "Keep deleted data for", "up to 90d", &p.KeepDeleted),
+		every("snapshots", "A snapshot of data every", &p.Snapshots),
+		keep("snapshotsKeep", "Snapshots that stay", &p.Snapshots),
+		every("backups", "A backup of data every", &p.Backups),
+		keep("backupsKeep", "Backups that stay", &p.Backups),
+		length("scheduleAfter", "Both for data that lives longer than", "up to 1y", &p.ScheduleAfter),
 		length("lapseAfter", "Let roles lapse after", "without a login, 30d to 2y; 0s: never", &p.LapseAfter),
 		length("freshImages", "Build images anew after", "0s: never", &p.FreshImages),
 		length("parkMax", "Longest parking", "up to 1y", &p.ParkMax),

@@ -14,7 +14,8 @@ import (
 // accessFields returns the rules and grants of a project as the fields of a form.
 func accessFields(p api.ProjectDetail) url.Values {
 	return url.Values{"reach": {cmp.Or(strings.Join(p.Reach, " "), api.ReachAll)},
-		"reachfrom": {cmp.Or(strings.Join(p.ReachFrom, " "), api.ReachAll)}, "shares": {strings.Join(p.Shares, " ")}}
+		"reachfrom": {cmp.Or(strings.Join(p.ReachFrom, " "), api.ReachAll)}, "shares": {strings.Join(p.Shares, " ")},
+		"sitebackups": {cmp.Or(p.SiteBackups, api.SiteBackupsOn)}}
 }
 
 // accessForm returns what that form is filled with. After a refusal it has what was typed.
@@ -39,7 +40,7 @@ func changeAccess(r *http.Request, v *visit, name string) error {
 		}
 		if err == nil {
 			_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description,
-				Reach: typedWords(r, "reach"), ReachFrom: typedWords(r, "reachfrom"), Shares: typedWords(r, "shares")})
+				Reach: typedWords(r, "reach"), ReachFrom: typedWords(r, "reachfrom"), Shares: typedWords(r, "shares"), SiteBackups: typedIn(r, "sitebackups")})
 		}
 		return err
 	})

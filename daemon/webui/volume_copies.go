@@ -120,7 +120,7 @@ func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*
 	}
 	next := typed.Over(had)
 	switch {
-	case next == nil && had != nil:
+	case next == nil && (had != nil || typedIn(r, field) == api.ScheduleNever):
 		return &api.VolumeSchedule{Every: api.ScheduleNever}, nil
 	case next == nil || had != nil && *next == *had:
 		return nil, nil

@@ -81,7 +81,17 @@ type Schedule struct {
 	Keep  int
 	// Missed says why the last copy that was due was not made.
 	Missed string `json:",omitempty"`
+	// Declined says that the owner wants none, so that the site's does not hold.
+	Declined bool `json:",omitzero"`
+	// Site says that it is the site's default, which the volume has had from Since on. Earlier copies are not its own.
+	// Latest is the time of its last whole snapshot. See fsm/disk_cmd_inherit.go.
+	Site   bool      `json:",omitzero"`
+	Since  time.Time `json:",omitzero"`
+	Latest time.Time `json:",omitzero"`
 }
+
+// ByOwner reports whether the volume's owner has set the schedule, or has declined any.
+func (s Schedule) ByOwner() bool { return s.Declined || s.Every > 0 && !s.Site }
 
 // Spec is the inverse of ScheduleOf.
 func (s Schedule) Spec() *api.Schedule {
@@ -141,6 +151,10 @@ type DataVolume struct {
 	// Origin is the data volume whose schedule has made it, and will delete it.
 	Origin             string   `json:",omitempty"`
 	Snapshots, Backups Schedule `json:",omitzero"`
+	// Spare says that the site's schedule has made it; see GivesWay.
+	Spare bool `json:",omitzero"`
+	// Rests is since when no cluster has had it. It is known only while it has a schedule of the site.
+	Rests time.Time `json:",omitzero"`
 	// Saved is the instant that its latest backup shows, and SavedAs the id of that backup.
 	Saved   time.Time `json:",omitzero"`
 	SavedAs string    `json:",omitempty"`
@@ -182,6 +196,28 @@ func (v *DataVolume) Schedule(kind string) *Schedule {
 		return &v.Backups
 	}
 	return &v.Snapshots
+}
+
+// GivesWay reports whether it is a snapshot by the site's schedule that nobody has claimed. It books no room, and its
+// project neither counts it nor pays for it.
+func (v *DataVolume) GivesWay() bool { return v.Spare && v.Origin != "" }
+
+// UnchangedSince reports whether it is known that no cluster has had the volume since a time.
+func (v *DataVolume) UnchangedSince(at time.Time) bool {
+	return !v.Rests.IsZero() && !at.Before(v.Rests)
+}
+
+// BackupLasts returns for how long a backup of the volume counts as recent.
+func (v *DataVolume) BackupLasts() time.Duration {
+	if v.Backups.Every > 0 {
+		return 2 * v.Backups.Every
+	}
+	return 7 * 24 * time.Hour
+}
+
+// HasRecentBackup reports whether the volume's latest backup is recent, or still shows what it has.
+func (v *DataVolume) HasRecentBackup(now time.Time) bool {
+	return !v.Saved.IsZero() && (now.Sub(v.Saved) <= v.BackupLasts() || v.UnchangedSince(v.Saved))
 }
 
 // Private reports whether the volume is a home that its person has not shared.

@@ -20,7 +20,9 @@ type Project struct {
 	Reach       []string        `json:",omitempty"`
 	ReachFrom   []string        `json:",omitempty"`
 	Shares      []string        `json:",omitempty"`
-	Created     time.Time
+	// NoSiteBackups keeps the site's default schedule of backups from its volumes.
+	NoSiteBackups bool `json:",omitzero"`
+	Created       time.Time
 	// Modified is the Raft index of the last change to this record.
 	Modified uint64
 }

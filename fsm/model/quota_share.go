@@ -231,7 +231,7 @@ func (h *Hold) Share() (most Share) {
 }
 
 func (v *DataVolume) Share() Share {
-	if !v.Named() {
+	if !v.Named() || v.GivesWay() {
 		return Share{}
 	}
 	until := v.Until

@@ -62,6 +62,8 @@ type Reservation struct {
 	// Freed lists the clean hosts of an ending reservation while others are not clean yet. Nothing is
 	// booked on them any more.
 	Freed []string
+	// ReplacesDisks says that its plain workers do not wait long for a silent store. Those of earlier releases do.
+	ReplacesDisks bool `json:",omitzero"`
 	// Plugs are the data volumes that come or go while it runs; see fsm/disk_hotplug.go.
 	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do. A booking with any does not begin.

@@ -44,6 +44,7 @@ type Transfer struct {
 	From, To  string // host IDs
 	Rate      int64  `json:",omitzero"`  // bytes a second; 0: no bound
 	Automatic bool   `json:",omitempty"` // a drain or a schedule has asked for it
+	Spare     bool   `json:",omitzero"`  // a schedule of the site has, so it books no room
 	By        string
 	// HeldBytes are booked on To from Began until Until. A copy that is a data volume books its own room.
 	Began, Until time.Time

@@ -40,6 +40,7 @@ var rarelyCommitted = map[string]string{
 	"RemovalsAllow":   "a merge seldom leaves an unknown disk of a node",
 	"ReservationFail": "the build of an image seldom fails for good",
 	"RoomBorrow":      "a lost frontend seldom lacks room where one of its workers could give some",
+	"VolumeInherit":   "operators set no default schedules; scenarios do",
 	"RoomReturn":      "it follows RoomBorrow",
 	"VolumeAdopt":     "a merge seldom leaves an unknown volume",
 	"VolumeDiscard":   "a merge seldom leaves an unknown volume",

@@ -94,11 +94,11 @@ func (h *host) longOutOfOrder() bool {
 	return h.proc == nil || h.mute || h.deaf || h.full || w.leader != nil && h.unheardBy == w.leader
 }
 
-// alarmed returns a finding of the doctor. An image that failed stays one for a day.
+// alarmed returns a finding of the doctor. An image that failed stays one for a day, and most owners make no backups.
 func (w *World) alarmed() error {
 	found, _ := w.findings()
 	for _, f := range found {
-		if f.Kind != api.FindingImage {
+		if f.Kind != api.FindingImage && f.Kind != api.FindingSole {
 			return fmt.Errorf("the doctor finds %+v", f)
 		}
 	}

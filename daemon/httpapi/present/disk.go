@@ -65,6 +65,9 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	if d.BackupMissing != "" && out.Message == "" {
 		out.Message = fmt.Sprintf("its backup %.8s is not in the repository any more", d.BackupMissing)
 	}
+	if d.GivesWay() && out.Message == "" {
+		out.Message = "the site's: it counts for no quota, and goes when room is needed"
+	}
 	if d.Overdue && d.Deleted == nil && out.Message == "" {
 		out.Message = "it has expired, and is deleted when no reservation names it any more"
 	}
@@ -84,13 +87,15 @@ func (pr *Presenter) data(r *model.Reservation) (out []api.ClusterData) {
 		return nil
 	}
 	if d, ok := pr.v.HomeDisk(r); ok && d.Of != "" {
-		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: pr.safety(&d)})
+		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: pr.safety(&d),
+			Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)})
 	} else if r.Placed() && !r.HomesApart() {
 		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: api.Safety{Copies: pr.copies(r.Nodes[0].Location())}, Note: HomesOnFrontend})
 	}
 	for _, m := range r.Mounts() {
 		if d, ok := pr.v.DataVolumeByName(r.Project, m.Name); ok {
-			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(&d)})
+			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(&d),
+				Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)})
 		}
 	}
 	return out
@@ -100,7 +105,7 @@ func showSchedule(s model.Schedule) *api.VolumeSchedule {
 	if s.Every == 0 {
 		return nil
 	}
-	return &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed}
+	return &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed, Site: s.Site}
 }
 
 // UnknownVolumes returns the data that stores have, and that the state does not know.

@@ -19,6 +19,9 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	d.Balances, d.Later = v.Balances(p.Name, time.Now()), v.LaterBalances(p.Name, time.Now())
 	d.Created = timeOrNil(p.Created)
 	d.Reach, d.ReachFrom, d.Shares = p.Reach, p.ReachFrom, p.Shares
+	if p.NoSiteBackups {
+		d.SiteBackups = api.SiteBackupsOff
+	}
 	for _, deleted := range v.DeletedVolumes(p.Name) {
 		d.DeletedVolumes = append(d.DeletedVolumes, deleted.Name)
 	}

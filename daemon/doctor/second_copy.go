@@ -1,0 +1,84 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/fsm/model"
+)
+
+// soleCopiesNamed bounds the volumes that the finding lists.
+const soleCopiesNamed = 10
+
+// findSoleCopies says how much data would be lost with one host, once some of it is old enough to have had a backup.
+// Data that somebody wants without backups is no fault, and nor is a single host without a repository.
+func (e *exam) findSoleCopies() {
+	hasRepository := slices.ContainsFunc(e.hosts, func(h model.Host) bool { return slices.Contains(h.Classes, api.ClassStorage) && !h.NoBackups })
+	if len(e.hosts) == 1 && !hasRepository {
+		return
+	}
+	var allBytes, overdueBytes int64
+	var overdue []model.DataVolume
+	for _, d := range e.View.WithoutSecondCopy(e.Now) {
+		allBytes += d.SizeBytes
+		if e.lacksBackup(&d) {
+			overdue, overdueBytes = append(overdue, d), overdueBytes+d.SizeBytes
+		}
+	}
+	if len(overdue) == 0 {
+		return
+	}
+	f := api.Finding{Kind: api.FindingSole, Remedy: e.backupRemedy(hasRepository),
+		Problem: fmt.Sprintf("%s of volumes and homes have no second copy, neither in Ceph nor in a recent backup; %s with %s should have one by now",
+			api.Quantity(allBytes).Short(), wording.Count(len(overdue), "volume"), api.Quantity(overdueBytes).Short())}
+	slices.SortStableFunc(overdue, func(a, b model.DataVolume) int { return cmp.Compare(b.SizeBytes, a.SizeBytes) })
+	for _, d := range overdue[:min(len(overdue), soleCopiesNamed)] {
+		f.Things = append(f.Things, e.soleCopy(&d))
+	}
+	if more := len(overdue) - soleCopiesNamed; more > 0 {
+		f.Things = append(f.Things, fmt.Sprintf("and %d more", more))
+	}
+	e.find(f)
+}
+
+// lacksBackup reports whether a volume without a recent backup is a fault that no other finding names.
+func (e *exam) lacksBackup(d *model.DataVolume) bool {
+	if p, _ := e.View.Project(d.Project); p.NoSiteBackups || d.Backups.ByOwner() {
+		return false
+	}
+	if r, ok := e.View.Reservation(d.Of); ok && r.Spec.HomeBackups.Declines() {
+		return false
+	}
+	if m, _ := e.View.Meta(); !d.Backups.Site && e.Now.Sub(d.Created) <= m.Policy.ScheduleAfter {
+		return false
+	}
+	return e.Now.Sub(d.Created) > d.BackupLasts()
+}
+
+func (e *exam) soleCopy(d *model.DataVolume) string {
+	text := fmt.Sprintf("%s/%s on %s, %s", d.Project, e.View.DataName(d), e.name(d.Location().Server()), api.Quantity(d.SizeBytes).Short())
+	if !d.Saved.IsZero() {
+		text += "; " + e.age(d)
+	}
+	if d.Backups.Missed != "" {
+		text += "; " + d.Backups.Missed
+	}
+	return text
+}
+
+func (e *exam) backupRemedy(hasRepository bool) string {
+	const schedule = "vcnctl policy set --backups 1d"
+	m, _ := e.View.Meta()
+	switch scheduled := m.Policy.Backups.Every > 0; {
+	case !hasRepository && scheduled:
+		return "give the storage hosts a repository of backups, as docs/howto/backups.md shows; the site's schedule then begins"
+	case !hasRepository:
+		return "give the storage hosts a repository of backups, as docs/howto/backups.md shows, and run " + schedule
+	case !scheduled:
+		return "let the site back up what lives long: " + schedule
+	}
+	return "the site's schedule has yet to reach them, or lacks room: see vcnctl storage list; vcnctl volume backup NAME makes one now"
+}

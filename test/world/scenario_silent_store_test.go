@@ -1,0 +1,154 @@
+package world
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// stranded is a cluster with a worker whose disk is on the store that has neither its frontend's disk nor its homes.
+type stranded struct {
+	*scenario
+	worker model.Node // as it was at first
+	store  *host
+}
+
+func strandWorker(s *scenario, disks string) stranded {
+	spec := mailedLab("lab")
+	spec.Workers[0].Count, spec.Workers[0].Disks = 4, disks
+	s.sendMails()
+	s.startCluster(spec)
+	nodes := s.cluster().Nodes
+	i := slices.IndexFunc(nodes, func(n model.Node) bool { return n.Location() != nodes[0].Location() })
+	s.require(i > 0, "all disks are on one store")
+	return stranded{s, nodes[i], s.storeOf(nodes[i].Volume)}
+}
+
+func (s stranded) now() model.Node {
+	nodes := s.cluster().Nodes
+	return nodes[slices.IndexFunc(nodes, func(n model.Node) bool { return n.Name == s.worker.Name })]
+}
+
+func (s stranded) isBack() bool {
+	s.require(s.countHeardGuests(s.worker.Name) <= 1, "%s runs twice", s.worker.Name)
+	n := s.now()
+	return n.State == model.NodeReady && n.Volume != s.worker.Volume
+}
+
+func (s stranded) wantDiskKeptFor(d time.Duration) {
+	s.run(d)
+	s.require(s.now().Volume == s.worker.Volume, "%s has lost its disk within %s", s.worker.Name, d)
+}
+
+func (s stranded) storeHasOldDisk() bool {
+	return slices.Contains(s.store.machine.Inventory().Volumes, s.worker.Volume)
+}
+
+func (s stranded) reinstall() {
+	s.do("reinstall", func(ctx context.Context, c *control.Control) error {
+		_, err := c.Reinstall(ctx, somebody(), s.id, api.ReinstallRequest{Nodes: []string{s.worker.Name}})
+		return err
+	})
+}
+
+func TestWorkerOfALostStoreGetsANewDiskAfterTenMinutes(t *testing.T) {
+	playScenario(t, func(site *scenario) {
+		s := strandWorker(site, "")
+		powerOn := s.inflict("power", s.store)
+		s.wantDiskKeptFor(9 * time.Minute)
+		s.require(s.within(5*time.Minute, s.isBack), "the worker is %+v", s.now())
+		s.wantMails(1, "because the store "+s.store.describe().Name+" does not answer")
+		s.wantFilesKept(s.homes())
+		powerOn()
+		s.wantSoon("the removal of the old disk", func() bool { return !s.storeHasOldDisk() })
+	})
+}
+
+func TestWorkerWaitsForItsLostStore(t *testing.T) {
+	for name, c := range map[string]struct {
+		format byte
+		disks  string
+		lose   func(stranded) (end func())
+	}{
+		"its disks are kept": {fsm.FormatReads, api.DisksKept, func(s stranded) func() { return s.inflict("power", s.store) }},
+		"it was booked by an earlier release": {8, "", func(s stranded) func() {
+			for _, h := range s.hosts {
+				s.inflict("upgrade", h)()
+			}
+			s.waitFor("the newest format", func() bool { return s.log.view.Uses(fsm.SilentStores) })
+			s.run(time.Minute)
+			return s.inflict("power", s.store)
+		}},
+		"the store still serves it": {fsm.FormatReads, "", func(s stranded) func() { return s.inflict("crash", s.store) }},
+		"the homes are away too": {fsm.FormatReads, "", func(s stranded) func() {
+			s.moveVolume(s.homes())
+			return s.inflict("power", s.store)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playScenarioInFormat(t, c.format, func(site *scenario) {
+				s := strandWorker(site, c.disks)
+				end := c.lose(s)
+				s.wantDiskKeptFor(time.Hour)
+				end()
+				s.wantClusterRunning()
+			})
+		})
+	}
+}
+
+func TestReinstallGivesAWorkerOfALostStoreADiskElsewhere(t *testing.T) {
+	playScenario(t, func(site *scenario) {
+		s := strandWorker(site, api.DisksKept)
+		s.inflict("power", s.store)
+		s.run(2 * time.Minute)
+		s.reinstall()
+		s.wantSoon("the worker with a new disk", s.isBack)
+	})
+}
+
+func TestWorkerThatMayStillRunOnItsLostHostIsNotStartedAgain(t *testing.T) {
+	all := []api.Class{api.ClassCompute, api.ClassStorage}
+	playScenarioOn(t, fsm.FormatReads, [][]api.Class{{api.ClassGateway}, all, all}, func(site *scenario) {
+		spec := mailedLab("lab")
+		spec.Workers[0].Count = 8
+		site.startCluster(spec)
+		nodes := site.cluster().Nodes
+		i := slices.IndexFunc(nodes, func(n model.Node) bool { return n.Location().On(n.Host) && n.Location() != nodes[0].Location() })
+		site.require(i > 0, "no worker has its disk on its own host: %+v", nodes)
+		s := stranded{site, nodes[i], site.host(nodes[i].Host)}
+		reconnect := s.inflict("cut", s.store)
+		s.wantDiskKeptFor(time.Hour)
+		s.reinstall()
+		s.require(!s.within(time.Hour, s.isBack), "it was started beside the old one")
+		s.require(s.now().Stays == "the old node may still run there: it gets its new disk when that host is back, or is forgotten", "its owner reads %q", s.now().Message)
+		reconnect()
+		s.wantSoon("the worker with a new disk", s.isBack)
+	})
+}
+
+func TestSiteKeepsCopiesOfHomesForDaysWithoutAMail(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.sendMails()
+		s.do("set the policy", func(ctx context.Context, c *control.Control) error {
+			p := c.Policy()
+			p.Snapshots, p.Backups = api.Schedule{Every: "1d", Keep: 2}, api.Schedule{Every: "1d", Keep: 2}
+			return c.SetPolicy(ctx, operator(), p)
+		})
+		s.startCluster(mailedLab("lab"))
+		s.custody.schedule(series{s.homes(), model.TransferSnapshot}, 2)
+		s.custody.schedule(series{s.homes(), model.TransferBackup}, 2)
+		mails := len(s.mailsWith(""))
+		s.run(3*oneDay + 6*time.Hour)
+		homes, _ := s.log.view.DataVolume(s.homes())
+		s.require(len(s.log.view.ScheduledSnapshots(&homes)) == 2 && time.Since(homes.Saved) < oneDay, "the homes are %+v", homes)
+		s.wantMails(mails, "")
+		s.wantClusterRunning()
+	})
+}

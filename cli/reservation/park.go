@@ -51,7 +51,11 @@ unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 			}
 		}
 		return a.Print(r, func() {
-			fmt.Fprintf(a.Stdout, "Parked %s (%s): %s%s.\n", r.Name, r.ID, r.State, progress.KeptText(a, r))
+			done := "Parked"
+			if r.State == api.StateEnding {
+				done = "Parking"
+			}
+			fmt.Fprintf(a.Stdout, "%s %s (%s): %s%s.\n", done, r.Name, r.ID, r.State, progress.KeptText(a, r))
 			fmt.Fprintf(a.Stdout, "Bring it back: vcnctl resume %s --for 8h\n", r.Name)
 			fmt.Fprintf(a.Stdout, "At the end of later slots it is parked, too. To undo that after resuming: vcnctl change %s --at-end release\n", r.Name)
 		})

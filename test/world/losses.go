@@ -139,7 +139,10 @@ func (w *World) noteDoubtedAccess(r *recovery) {
 			continue
 		}
 		for _, m := range o.Spec.Volumes {
-			if d, ok := w.log.view.DataVolumeByName(o.Project, m.Name); ok && r.answers[w.host(d.Location().Server())] == nil {
+			d, _ := w.log.view.DataVolumeByName(o.Project, m.Name)
+			store := w.host(d.Location().Server())
+			isShared := store == w.store // any leader may have failed to store its last assignment there
+			if store != nil && (r.answers[store] == nil || isShared) {
 				w.gaps.doubted = append(w.gaps.doubted, o.ID)
 			}
 		}

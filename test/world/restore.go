@@ -26,7 +26,7 @@ type gaps struct {
 	unmade map[string]bool
 	// plugged has the reservations and data volumes that came together in a gap.
 	plugged map[[2]string]bool
-	// doubted has the accesses to files that had sudo on a volume whose store has given a recovery no assignment.
+	// doubted has the accesses to files that had sudo on a volume whose store could not vouch for its last assignment.
 	doubted []string
 }
 

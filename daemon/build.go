@@ -48,7 +48,7 @@ func (d *Daemon) build() error {
 		Trail: d.trail, Notifier: notifier{d.tell}, Site: d.cfg.PagesURL(), MailLink: linkMailer(d.cfg.Notify, d.tell),
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
 		Verify: d.node.VerifyLeader, Backups: d.backupLister(), ForgetBackups: d.repository().Forget, Issuer: d.cfg.Login.Provider.Issuer,
-		LiveHosts: true, HostFault: controlMembers{d.node}.hostFault,
+		LiveHosts: true, HostFault: controlMembers{d.node}.hostFault, AskCeph: d.askCeph(),
 		PruneBackups: d.repository().Prune, PruneBackupsFully: d.pruneFully, BuildAhead: d.entriesToBuild(),
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
@@ -102,6 +102,14 @@ func (d *Daemon) build() error {
 	return d.buildAgent()
 }
 
+// askCeph returns control.Config.AskCeph.
+func (d *Daemon) askCeph() func(context.Context, []string) (string, error) {
+	if d.machine.Ceph == nil {
+		return nil
+	}
+	return d.machine.Ceph.WhyNotStop
+}
+
 // standIn does nothing, unless the build tag of that name is set.
 var standIn = func(*agent.Config) {}
 
@@ -127,8 +135,8 @@ func (d *Daemon) buildAgent() (err error) {
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets
 	}
-	if d.machine.Ceph != nil {
-		conf.Shared = d.machine.Ceph
+	if d.machine.CephAccess != nil {
+		conf.Shared = d.machine.CephAccess
 	}
 	standIn(&conf)
 	d.pool = &sharedstore.Keeper{Pool: d.machine.Ceph, Class: d.cfg.Ceph.Class, State: d.state, Leader: d.ctl, Leads: clusterView{d.node, d.state}.Barrier,

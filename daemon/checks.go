@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,7 +15,7 @@ func (d *Daemon) checkServer() hostcheck.Server {
 	return hostcheck.Server{
 		Probes: d.machine.Networks, Neighbours: d.machine.Networks, PublicBridge: d.cfg.Network.PublicBridge, Address: d.cfg.Address,
 		Program: filepath.Join(filepath.Dir(vcnd), "vcn-measure"), InFrontend: d.agent.InFrontend,
-		Warnings: d.machine.Networks.RenewWarnings, Dial: new(net.Dialer).DialContext,
+		Warnings: d.machine.Networks.RenewWarnings, Dial: new(net.Dialer).DialContext, Fence: d.checkFence,
 		Store: func(id string) hostcheck.Store {
 			if id == d.id.HostID {
 				return d.agent
@@ -24,4 +25,11 @@ func (d *Daemon) checkServer() hostcheck.Server {
 			return nil
 		},
 	}
+}
+
+func (d *Daemon) checkFence(ctx context.Context) error {
+	if d.machine.CephAccess == nil {
+		return nil
+	}
+	return d.machine.CephAccess.CheckFenceAhead(ctx)
 }

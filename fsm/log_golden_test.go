@@ -72,6 +72,7 @@ func samples() []Command {
 		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	host.NeverPeer = true
+	host.NoFence, host.CephDaemons = "two sources", []string{"osd.0"}
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1, Reboot: true, SparesLater: true}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
 	turn := model.RebootTurn{Start: at, End: at.Add(time.Hour), Reserved: true, Restarts: true}

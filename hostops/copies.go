@@ -49,6 +49,8 @@ type SharedStore interface {
 	Disk(volume string, generation uint64, user, secret string) Disk
 	// Barred reports whether the store keeps this host away. It may ask as the user of a published disk.
 	Barred(ctx context.Context, disk Disk) (bool, error)
+	// CheckFence returns an error unless a bar of this host would shut out whoever opens a published disk now.
+	CheckFence(ctx context.Context, disk Disk) error
 }
 
 // Bars keeps lost hosts away from a shared store.

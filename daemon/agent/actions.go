@@ -273,7 +273,7 @@ func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.Clust
 		}
 		spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: a.cfg.PublicBridge})
 	}
-	if spec.Disk, spec.Data, err = a.nodeDisks(n, s); err != nil {
+	if spec.Disk, spec.Data, err = a.nodeDisks(ctx, n, s); err != nil {
 		return spec, err
 	}
 	if err := a.netboot(ctx, dir, n, c, &spec); err != nil {

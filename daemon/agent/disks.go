@@ -71,13 +71,25 @@ func (a *Agent) diskOf(w model.DiskWork, s seen) (hostops.Disk, error) {
 	}}, nil
 }
 
+// diskToOpen is diskOf for a disk that the hypervisor has yet to open. It refuses one that could not be fenced.
+func (a *Agent) diskToOpen(ctx context.Context, w model.DiskWork, s seen) (hostops.Disk, error) {
+	d, err := a.diskOf(w, s)
+	if err != nil || w.Shared == 0 {
+		return d, err
+	}
+	if err := a.cfg.Shared.CheckFence(ctx, d); err != nil {
+		return hostops.Disk{}, fmt.Errorf("this host does not open volume %s: %w", w.Volume, err)
+	}
+	return d, nil
+}
+
 // nodeDisks returns a node's own disk and its data volumes.
-func (a *Agent) nodeDisks(n model.NodeWork, s seen) (own hostops.Disk, data []hostops.DataDisk, err error) {
-	if own, err = a.diskOf(n.DiskWork, s); err != nil {
+func (a *Agent) nodeDisks(ctx context.Context, n model.NodeWork, s seen) (own hostops.Disk, data []hostops.DataDisk, err error) {
+	if own, err = a.diskToOpen(ctx, n.DiskWork, s); err != nil {
 		return own, nil, err
 	}
 	for _, w := range n.Data {
-		d, err := a.diskOf(w, s)
+		d, err := a.diskToOpen(ctx, w, s)
 		if err != nil {
 			return own, nil, err
 		}

@@ -235,7 +235,7 @@ func (a *Agent) fillCopies(ctx context.Context, x model.TransferWork, n model.No
 	}
 	var to []hostops.DataDisk
 	for _, c := range x.Copies {
-		d, err := a.diskOf(c.Open, s)
+		d, err := a.diskToOpen(ctx, c.Open, s)
 		if err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@ func (a *Agent) plugDisks(ctx context.Context, n model.NodeWork, s seen) (failed
 	}
 	come, _ := diskChanges(n, s)
 	for _, w := range come {
-		d, err := a.diskOf(w, s)
+		d, err := a.diskToOpen(ctx, w, s)
 		if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
 			d.Path, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI)
 			d.ISCSI = nil

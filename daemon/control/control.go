@@ -99,6 +99,9 @@ type Config struct {
 	Verify func(ctx context.Context) error
 	// HostFault says what keeps a living host from its work, or returns "". Without it no host has a fault.
 	HostFault func(id string) string
+	// AskCeph says why Ceph cannot spare some of its daemons now, or returns "". The error says why this host may not
+	// ask. It is nil on a host without Ceph.
+	AskCeph func(ctx context.Context, daemons []string) (refusal string, err error)
 	// Now is the wall clock; default time.Now.
 	Now func() time.Time
 	// LiveHosts says that real hosts report every minute, so that any long gap in the log is an outage.
@@ -140,6 +143,7 @@ type Control struct {
 	leases       leases
 	answers      answers
 	deviceLogins deviceLogins
+	cephAnswers  cephAnswers
 
 	pruneFailure atomic.Pointer[error]
 	erasures     erasurePrunes

@@ -49,6 +49,7 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		out.Hosts = append(out.Hosts, showOutlook(h, outlook))
 	}
 	sortByStart(out.Hosts)
+	out.Warnings = append(out.Warnings, c.cephWarnings(ctx, hosts)...)
 	if !dryRun {
 		_, err = c.apply(ctx, cmd)
 	}
@@ -73,13 +74,16 @@ func (c *Control) Reboots() api.RebootPlan {
 		out.Deadline, out.Disks, out.By = r.Deadline, r.Disks, r.By
 		out.Start, out.Hours, out.Zone = r.NotBefore, r.Hours, r.Zone
 		row := api.HostReboot{Host: h.Name, State: r.State, Start: r.Turn.Start, End: r.Turn.End, Message: r.Message}
+		if warning := c.cephAnswers.last(&h).warning; warning != "" {
+			out.Warnings = []string{warning}
+		}
 		switch {
 		case r.State == api.RebootWaiting:
 			waiting = append(waiting, h)
 		case r.State == api.RebootCancelled:
 			cancelled = append(cancelled, row)
 		case r.State.UnderWay():
-			row.End, row.Message = expectedEnd(v, &h, now), c.rebootWaitsFor(v, &h)
+			row.End, row.Message = expectedEnd(v, &h, now), cmp.Or(c.cephAnswers.last(&h).refusal, c.rebootWaitsFor(v, &h))
 			from, underWay = row.End, true
 			out.Hosts = append(out.Hosts, row)
 		default:
@@ -89,7 +93,7 @@ func (c *Control) Reboots() api.RebootPlan {
 	for i, outlook := range c.scheduleReboots(waiting, from) {
 		row := showOutlook(&waiting[i], outlook)
 		if !underWay {
-			row.Message = cmp.Or(c.whyUnsafe(v, &waiting[i]), row.Message)
+			row.Message = cmp.Or(c.whyUnsafe(v, &waiting[i]), c.cephAnswers.last(&waiting[i]).refusal, row.Message)
 		}
 		out.Hosts = append(out.Hosts, row)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -60,9 +61,9 @@ func (t *rebootTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	i := slices.IndexFunc(pending, func(h model.Host) bool { return h.Reboot.State.UnderWay() })
 	t.underWay, t.firstTurn = i >= 0, pending[0].Reboot.Turn.Start
 	if t.underWay {
-		cmd = t.nextStep(v, &pending[i])
+		cmd = t.nextStep(ctx, v, &pending[i])
 	} else {
-		cmd = t.nextTurn(v, pending)
+		cmd = t.nextTurn(ctx, v, pending)
 	}
 	if cmd == nil {
 		return next, nil
@@ -76,7 +77,7 @@ func (t *rebootTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 
 // nextTurn returns the command that begins or moves the turn of a waiting host, or nil. A host does not wait for its gap if
 // it has become free earlier.
-func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
+func (t *rebootTask) nextTurn(ctx context.Context, v *fsm.View, waiting []model.Host) fsm.Command {
 	now := t.c.now()
 	unsafeSince := cmp.Or(t.unsafeSince, now)
 	t.unsafeSince = time.Time{}
@@ -89,7 +90,7 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 		inOwnTurn := h.Reboot.HasFixedTurn() && !now.Before(had.Start)
 		switch {
 		case !h.Reboot.Deadline.IsZero() && now.After(h.Reboot.Deadline):
-			return rebootFailure(h, "its turn has not come before the deadline")
+			return rebootFailure(h, strings.TrimSuffix("its turn has not come before the deadline: "+t.c.cephAnswers.last(h).refusal, ": "))
 		case hasGap && (turn.Reserved || turn.Restarts):
 			continue
 		case turn.Reserved && missesDeadline(h, turn):
@@ -106,6 +107,12 @@ func (t *rebootTask) nextTurn(v *fsm.View, waiting []model.Host) fsm.Command {
 			continue
 		}
 		why := t.c.whyUnsafe(v, h)
+		if why == "" {
+			why = t.c.whyCephNeeds(ctx, h)
+			if why != "" && !h.Reboot.Deadline.IsZero() {
+				continue // Ceph may copy for hours, and the host is in service meanwhile
+			}
+		}
 		if why == "" {
 			t.unsafeSince = time.Time{}
 			step := rebootStep(h, api.RebootDraining)
@@ -148,18 +155,18 @@ func underOtherMaintenance(v *fsm.View, h *model.Host, now time.Time) bool {
 }
 
 // nextStep returns the next command for the host that is under way, or nil.
-func (t *rebootTask) nextStep(v *fsm.View, h *model.Host) fsm.Command {
+func (t *rebootTask) nextStep(ctx context.Context, v *fsm.View, h *model.Host) fsm.Command {
 	waitsFor := t.c.rebootWaitsFor(v, h)
 	switch h.Reboot.State {
 	case api.RebootDraining:
-		return t.stepAfterDrain(v, h, waitsFor)
+		return t.stepAfterDrain(ctx, v, h, waitsFor)
 	case api.RebootRebooting:
 		return t.stepAfterOrder(v, h, waitsFor)
 	}
 	return t.stepAfterCheck(h, waitsFor)
 }
 
-func (t *rebootTask) stepAfterDrain(v *fsm.View, h *model.Host, waitsFor string) fsm.Command {
+func (t *rebootTask) stepAfterDrain(ctx context.Context, v *fsm.View, h *model.Host, waitsFor string) fsm.Command {
 	now, turn := t.c.now(), h.Reboot.Turn
 	length := turn.End.Sub(turn.Start)
 	limit := turn.Start.Add(rebootDrainFactor * length)
@@ -173,13 +180,28 @@ func (t *rebootTask) stepAfterDrain(v *fsm.View, h *model.Host, waitsFor string)
 	case !h.MustBeEmpty():
 		return rebootFailure(h, "an operator has ended its drain")
 	case waitsFor == "":
-		return rebootStep(h, api.RebootRebooting)
+		return t.ifCephAgrees(ctx, h, limit, rebootStep(h, api.RebootRebooting))
 	case t.isOver(limit):
 		return rebootFailure(h, "it was not ready to reboot in time: "+waitsFor)
 	case turn.Restarts && t.c.planner.OnlyStopsAreLeft(*h, now):
-		return fsm.RebootStopNodes{Host: h.ID, Index: h.Reboot.Index}
+		return t.ifCephAgrees(ctx, h, limit, fsm.RebootStopNodes{Host: h.ID, Index: h.Reboot.Index})
 	}
 	return t.stepForStranded(h)
+}
+
+// ifCephAgrees returns a step of a drained host if Ceph can spare its daemons now. Nodes may be off meanwhile, so a
+// deadline does not lengthen this wait.
+func (t *rebootTask) ifCephAgrees(ctx context.Context, h *model.Host, limit time.Time, step fsm.Command) fsm.Command {
+	why := t.c.whyCephNeeds(ctx, h)
+	if why == "" {
+		t.unsafeSince = time.Time{}
+		return step
+	}
+	t.unsafeSince = cmp.Or(t.unsafeSince, t.c.now())
+	if t.isOver(model.Earliest(limit, t.unsafeSince.Add(rebootUnsafeMax))) {
+		return rebootFailure(h, "it was not ready to reboot in time: "+why)
+	}
+	return nil
 }
 
 // stepForStranded returns the step for nodes that have not migrated as expected, or nil. With a deadline their restart is

@@ -31,6 +31,10 @@ func (e *exam) stores() {
 		if h.Status == model.HostAlive {
 			e.room(&h)
 		}
+		if h.NoFence != "" {
+			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it opens no disk in Ceph, and gets no new nodes: " + h.NoFence,
+				Remedy: "give all its routes to the monitors one source address; see docs/howto/ceph.md#one-source-address"})
+		}
 		if h.NoStoreKey && e.Members[h.ID].Votes {
 			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads",
 				Remedy: "give it ceph.keyring, or keep it out of the Raft group: vcnctl host peer bar " + h.Name})

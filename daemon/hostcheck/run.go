@@ -39,6 +39,7 @@ func (r *run) check(ctx context.Context) {
 	}
 	networks := r.checkNetworks(ctx, able)
 	r.checkSetup(ctx, able)
+	r.checkFences(ctx, able)
 	r.checkRouters(ctx, able)
 	stores := r.checkStores(ctx, able)
 	portals := r.checkPortals(ctx, able)

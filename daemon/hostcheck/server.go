@@ -28,6 +28,7 @@ var (
 	callProbe   = call[hostops.Probe, hostops.ProbeResult]{"probe", callTimeMax}
 	callRouter  = call[netip.Addr, none]{"router", callTimeMax}
 	callStore   = call[string, none]{"store", callTimeMax}
+	callFence   = call[none, none]{"fence", callTimeMax}
 	callSetup   = call[none, []string]{"setup", callTimeMax}
 	callPortal  = call[portal, none]{"portal", callTimeMax}
 	callPing    = call[ping, none]{"ping", callTimeMax}
@@ -62,7 +63,9 @@ type Server struct {
 	InFrontend func(ctx context.Context, reservation string, stdin []byte, args ...string) (string, error)
 	// Warnings tries this host's firewall and links, and returns what is wrong with them.
 	Warnings func() ([]string, error)
-	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	// Fence returns an error if a bar in the shared store would not hold all clients of this host.
+	Fence func(context.Context) error
+	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Register adds the internal routes.
@@ -73,6 +76,7 @@ func (s Server) Register(mux *hostroute.Mux) {
 	callRouter.serve(mux, s.askRouter)
 	callStore.serve(mux, s.writeStore)
 	callSetup.serve(mux, func(context.Context, none) ([]string, error) { return s.Warnings() })
+	callFence.serve(mux, func(ctx context.Context, _ none) (none, error) { return none{}, s.Fence(ctx) })
 	callPortal.serve(mux, s.dialPortal)
 	callPing.serve(mux, s.pingRouter)
 	callJob.serve(mux, s.runJob)

@@ -39,6 +39,7 @@ type Machine struct {
 	Shares     *virtiofs.Driver
 	Devices    hostops.Devices // nil without pools
 	Ceph       *rbd.Client     // nil without a pool
+	CephAccess *rbd.Access     // nil without a pool
 	Backups    hostops.Backups // nil without a repository
 	// Changed gets a value when Record has news that cannot wait.
 	Changed chan struct{}
@@ -193,6 +194,12 @@ func (m *Machine) Record(ctx context.Context) model.Host {
 	h.Shares, _ = m.ShareHealth()
 	h.Boot = m.Boot()
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
+	h.CephDaemons = m.CephDaemons()
+	if m.CephAccess != nil {
+		if err := m.CephAccess.CheckRoutes(); err != nil {
+			h.NoFence = err.Error()
+		}
+	}
 	if h.Devices = m.listDevices(ctx); m.Targets == nil {
 		return h
 	}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -104,19 +104,26 @@ func (m *Machine) openServices(c config.Config) error {
 		return nil
 	}
 	m.Ceph = &rbd.Client{Monitors: c.Ceph.Addresses(), Pool: c.Ceph.Pool, User: c.Ceph.User, Keyring: c.Ceph.Keyring, KeyType: rbd.KeyType(c.Ceph.KeyType)}
-	return errors.Join(m.noteStoreAddr(m.Ceph.Addr), needs("rbd", "ceph-common", "ceph"))
+	return errors.Join(m.noteStoreAddr(rbd.NewAccess(*m.Ceph)), needs("rbd", "ceph-common", "ceph"))
 }
 
 // noteStoreAddr puts the address from which this host reaches Ceph into its record. vcnd must not start without it:
 // once a route appeared, nodes would write from an address that no fence bars.
-func (m *Machine) noteStoreAddr(find func() (netip.Addr, error)) error {
-	addr, err := find()
+func (m *Machine) noteStoreAddr(access *rbd.Access, err error) error {
 	if err != nil {
 		return fmt.Errorf("%w; vcnd does not start without it, because a lost host is fenced by its address on that route: "+
 			"add a route to the first of ceph.monitors, or put one first that has a route", err)
 	}
-	m.record.StoreAddr = addr.String()
+	m.CephAccess, m.record.StoreAddr = access, access.Addr().String()
 	return nil
+}
+
+// CephDaemons returns the monitors and OSDs that run on this host. It is empty without the section ceph.
+func (m *Machine) CephDaemons() []string {
+	if m.Ceph == nil {
+		return nil
+	}
+	return rbd.Daemons(os.DirFS("/proc"))
 }
 
 // roomEvery is how often the store is asked for its room: with LVM that takes

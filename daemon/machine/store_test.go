@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -108,7 +107,7 @@ func TestABrokenStoreIsSaidInHealth(t *testing.T) {
 }
 
 func TestAHostWithoutARouteToCephSaysWhyItDoesNotStart(t *testing.T) {
-	err := new(Machine).noteStoreAddr(func() (netip.Addr, error) { return netip.Addr{}, syscall.ENETUNREACH })
+	err := new(Machine).noteStoreAddr(nil, syscall.ENETUNREACH)
 	if !errors.Is(err, syscall.ENETUNREACH) || !strings.Contains(err.Error(), "fenced") || !strings.Contains(err.Error(), "ceph.monitors") {
 		t.Errorf("the error is %v", err)
 	}

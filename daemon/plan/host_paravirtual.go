@@ -28,8 +28,12 @@ func needsFullMachine(n *model.Node) bool { return n.LocalDisk || !n.DiskRates()
 // besideSharedStore returns why a host may carry no nodes, or "". Any disk may come to lie in the shared store.
 func besideSharedStore(v *fsm.View, h *model.Host) string {
 	for store := range v.SharedStores() {
-		if h.Paravirtual() && store.Status != model.HostForgotten {
+		switch {
+		case store.Status == model.HostForgotten:
+		case h.Paravirtual():
 			return "its paravirtual machines cannot open disks of the shared store " + store.Name
+		case h.NoFence != "":
+			return "it could not be fenced off from the shared store " + store.Name
 		}
 	}
 	return ""

@@ -36,6 +36,10 @@ type Host struct {
 	Shared    bool   `json:",omitempty"`
 	Copies    int    `json:",omitempty"`
 	StoreAddr string `json:",omitempty"`
+	// NoFence says why a bar of StoreAddr would not hold all of a machine's clients. It opens no disk of that store then.
+	NoFence string `json:",omitempty"`
+	// CephDaemons names the monitors and OSDs that run on it, such as osd.0.
+	CephDaemons []string `json:",omitempty"`
 	// Room is what its store has really left. NoBackups says that it cannot reach the repository of backups, and
 	// NoStoreKey that it cannot do the work of the shared store.
 	Room                  StoreRoom `json:",omitzero"`

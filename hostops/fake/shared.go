@@ -36,6 +36,9 @@ func (s sharedStore) Barred(context.Context, hostops.Disk) (bool, error) {
 	return s.store.barred[s.from()], nil
 }
 
+// CheckFence finds no fault, because a fake host has one address.
+func (sharedStore) CheckFence(context.Context, hostops.Disk) error { return nil }
+
 // plainSpec turns the disks of a shared store into iSCSI units, which are all that the fabric knows.
 func (h *Host) plainSpec(s hostops.DomainSpec) hostops.DomainSpec {
 	plain := func(d hostops.Disk) hostops.Disk {

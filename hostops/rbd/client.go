@@ -8,11 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -36,25 +34,13 @@ type Client struct {
 	key []byte // of a disk, in place of Keyring
 }
 
-var _ hostops.SharedStore = Client{}
-
 // HasKey reports whether this host has the administrator's key, which a Store needs.
 func (c Client) HasKey() bool {
 	keyring, err := os.ReadFile(c.Keyring)
 	return err == nil && bytes.Contains(keyring, []byte("client."+c.User))
 }
 
-// Addr returns the address from which this host reaches the monitors. It sends nothing.
-func (c Client) Addr() (netip.Addr, error) {
-	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(c.Monitors[0]))
-	if err != nil {
-		return netip.Addr{}, fmt.Errorf("find the route to Ceph: %w", err)
-	}
-	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), nil
-}
-
-// Disk is hostops.SharedStore.
+// Disk says how a hypervisor opens a volume.
 func (c Client) Disk(volume string, generation uint64, _, secret string) hostops.Disk {
 	user, key := c.credentials(volume, generation, secret)
 	return hostops.Disk{RBD: &hostops.RBDDisk{Monitors: c.Monitors, Pool: c.Pool, Image: volumePrefix + volume, User: user, Key: key}}
@@ -62,19 +48,6 @@ func (c Client) Disk(volume string, generation uint64, _, secret string) hostops
 
 // userPrefix tells the keys of this pool from those of another installation in the same Ceph. libvirt takes no dot in a user's name.
 func (c Client) userPrefix() string { return hostops.Mark + "_" + c.Pool + "_" }
-
-// Barred is hostops.SharedStore. The key of any disk may read the blocklist.
-func (c Client) Barred(ctx context.Context, disk hostops.Disk) (bool, error) {
-	if !c.HasKey() {
-		c.User, c.Keyring, c.key = disk.RBD.User, os.DevNull, disk.RBD.Key
-	}
-	addr, err := c.Addr()
-	if err != nil {
-		return false, err
-	}
-	barred, err := c.barred(ctx)
-	return slices.Contains(barred, addr), err
-}
 
 // barred returns the addresses of which all clients are on the blocklist.
 func (c Client) barred(ctx context.Context) (out []netip.Addr, err error) {

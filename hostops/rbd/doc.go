@@ -1,6 +1,7 @@
 // Package rbd keeps volumes in a pool of Ceph. It runs the programs ceph, rbd and rados, and QEMU does the I/O.
 //
-//	Client   each host     how its hypervisors open a volume, and whether the host is barred; it needs no key of its own
+//	Client   each host     the pool, and the programs that reach it
+//	Access   each host     how its hypervisors open a volume, and whether a bar holds them; it needs no key of its own
 //	Store    the leader    hostops.Volumes, Targets and Bars
 //
 // A volume is the image vcn.v.ID, and an image of nodes is vcn.i.DIGEST. To publish a volume is to make a key for

@@ -203,12 +203,19 @@ func (p pool) keyless(t *testing.T) {
 	if host.Keyring += ".missing"; host.HasKey() || !p.client.HasKey() {
 		t.Error("HasKey is wrong")
 	}
+	access, err := NewAccess(host)
+	if err == nil {
+		err = access.CheckFence(t.Context(), hostops.Disk{RBD: &disk})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, want := range []bool{true, false} {
 		lists := map[bool][]netip.Addr{want: {here}}
 		if err := p.Bar(t.Context(), lists[true], lists[false]); err != nil {
 			t.Fatal(err)
 		}
-		if barred, err := host.Barred(t.Context(), hostops.Disk{RBD: &disk}); barred != want || err != nil {
+		if barred, err := access.Barred(t.Context(), hostops.Disk{RBD: &disk}); barred != want || err != nil {
 			t.Errorf("barred: %v, want %v: %v", barred, want, err)
 		}
 	}

@@ -58,6 +58,7 @@ func New(t testing.TB, state *fsm.FSM, control hostcheck.Control) *Site {
 			Store:      func(string) hostcheck.Store { return h },
 			InFrontend: func(context.Context, string, []byte, ...string) (string, error) { return NodeSpeeds, nil },
 			Warnings:   func() ([]string, error) { return nil, nil },
+			Fence:      func(context.Context) error { return nil },
 			Dial:       dialAnything}
 		s.Hosts[row.Name], byID[row.ID] = h, h
 	}

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"vcn/cluster"
@@ -44,6 +45,7 @@ func (d *Daemon) shutDownWithHost(ctx context.Context) {
 	defer cancel()
 	d.log.Info("the host shuts down: powering off its workers, then its frontends")
 	d.gossipShutdown(vitals.StoppingNodes)
+	began := time.Now()
 	pause.For(ctx, longLeaseEndsIn-time.Since(d.started))
 	select {
 	case <-d.agent.BeginShutdown():
@@ -56,6 +58,12 @@ func (d *Daemon) shutDownWithHost(ctx context.Context) {
 	if err := d.agent.DetachDisks(ctx); err != nil {
 		d.log.Warn("detach the disks of other hosts", "err", err)
 	}
+	if len(d.machine.CephDaemons()) > 0 {
+		d.log.Info("keeping Ceph's daemons until the nodes of other hosts that shut down are off")
+		if !awaitOthersNodes(ctx, began, d.node.Members) {
+			d.log.Warn("nodes of other hosts still run, and may lose their disks in Ceph")
+		}
+	}
 	if d.machine.Targets != nil {
 		d.log.Info("waiting for other hosts to close their disks")
 		if err := target.AwaitSessions(ctx, d.machine.Targets, d.hostsShuttingDown); err != nil {
@@ -63,6 +71,20 @@ func (d *Daemon) shutDownWithHost(ctx context.Context) {
 		}
 	}
 	pause.For(ctx, gossipSpreadsIn)
+}
+
+// awaitOthersNodes waits until no host is stopping its nodes, and reports whether ctx has lasted. Ceph stands still once
+// two of three hosts are off. Other hosts may begin their shutdown somewhat later than this one began.
+func awaitOthersNodes(ctx context.Context, began time.Time, members func() []cluster.Member) bool {
+	stopsNodes := func(m cluster.Member) bool {
+		return m.Status != cluster.StatusDead && m.Vitals.Shutdown == vitals.StoppingNodes
+	}
+	for time.Since(began) < target.OthersFollowWithin || slices.ContainsFunc(members(), stopsNodes) {
+		if !pause.For(ctx, time.Second) {
+			return false
+		}
+	}
+	return true
 }
 
 func (d *Daemon) gossipShutdown(phase vitals.Shutdown) {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// othersFollowWithin is how much later other hosts may begin their shutdown, as when a UPS tells one after the other.
-	othersFollowWithin = 30 * time.Second
+	// OthersFollowWithin is how much later other hosts may begin their shutdown, as when a UPS tells one after the other.
+	OthersFollowWithin = 30 * time.Second
 	sessionsEvery      = time.Second
 )
 
 // AwaitSessions waits, at this host's shutdown, until no other host uses its disks. It waits until ctx ends for hosts that
-// shut down too, whose ids shuttingDown returns. Other hosts will keep their sessions, and get only othersFollowWithin.
+// shut down too, whose ids shuttingDown returns. Other hosts will keep their sessions, and get only OthersFollowWithin.
 // The error names the addresses of the sessions that are left.
 func AwaitSessions(ctx context.Context, t hostops.Targets, shuttingDown func() []string) error {
 	began := time.Now()
@@ -38,7 +38,7 @@ func AwaitSessions(ctx context.Context, t hostops.Targets, shuttingDown func() [
 			return nil
 		}
 		hasSession := func(host string) bool { return slices.Contains(initiators, hostops.InitiatorIQN(host)) }
-		mayEnd := time.Since(began) < othersFollowWithin || slices.ContainsFunc(shuttingDown(), hasSession)
+		mayEnd := time.Since(began) < OthersFollowWithin || slices.ContainsFunc(shuttingDown(), hasSession)
 		if !mayEnd || !pause.For(ctx, sessionsEvery) {
 			slices.Sort(addresses)
 			return fmt.Errorf("disks are still in use from %s", strings.Join(slices.Compact(addresses), ", "))

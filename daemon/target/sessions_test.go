@@ -33,7 +33,7 @@ func TestShutdownWaitsForSessionsThatMayEnd(t *testing.T) {
 	}{
 		"no session":                     {"h2", 0, 0},
 		"a host that says nothing":       {"h3", 10 * time.Second, 10 * time.Second},
-		"a host that stays up":           {"h3", time.Hour, othersFollowWithin},
+		"a host that stays up":           {"h3", time.Hour, OthersFollowWithin},
 		"a host that shuts down":         {"h2", 2 * time.Minute, 2 * time.Minute},
 		"a host whose shutdown is stuck": {"h2", time.Hour, bound},
 	} {

@@ -266,6 +266,9 @@ func (w *work) builds() {
 		if img.Imported != nil && slices.Contains(img.Imported.Keepers, w.self) {
 			w.need(img.Recipe, false)
 		}
+		if img.Digest != "" && !img.Retired && slices.Contains(img.Keepers, w.self) {
+			w.need(img.Recipe, false)
+		}
 		if img.Retired {
 			w.a.Retired = append(w.a.Retired, img.Recipe)
 		}

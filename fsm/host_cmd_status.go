@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/fsm/model"
@@ -85,7 +86,7 @@ func (t *tx) touchFetchers(recipe, source string) {
 		t.touchUsers(recipe)
 		return
 	}
-	var hosts []string
+	hosts := slices.DeleteFunc(slices.Clone(img.Keepers), t.forgotten)
 	if img.Imported != nil {
 		hosts = append(hosts, img.Imported.Keepers...)
 	}
@@ -101,6 +102,7 @@ func (t *tx) touchFetchers(recipe, source string) {
 
 // touchUsers touches every host that has to have the image.
 func (t *tx) touchUsers(recipe string) {
+	t.touchImageKeepers(recipe)
 	for _, r := range t.ImageUsers(recipe) {
 		t.touchAll(r)
 	}

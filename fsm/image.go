@@ -220,6 +220,7 @@ func (t *tx) keepImage(recipe string) {
 
 // imageChanged touches and settles every reservation that uses the recipe.
 func (t *tx) imageChanged(recipe string) {
+	t.touchImageKeepers(recipe)
 	for _, r := range t.ImageUsers(recipe) {
 		t.touchAll(r)
 		t.settle(r)

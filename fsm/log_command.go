@@ -131,6 +131,7 @@ const (
 	TypeRoomReturn         Type = 126
 	TypeDataReprieve       Type = 127
 	TypeVolumeInherit      Type = 133
+	TypeImageKeep          Type = 139
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

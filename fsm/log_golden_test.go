@@ -112,6 +112,7 @@ func samples() []Command {
 		want,
 		ImageAssign{"rec", "b"},
 		ImageRetire{"rec"},
+		ImageKeep{"rec", []string{"a", "b"}},
 		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
 		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at},

@@ -57,7 +57,7 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 			continue
 		}
 		if img.State == model.ImageReady {
-			out = append(out, g.revive(v, img, load, now)...)
+			out = slices.Concat(out, g.revive(v, img, load, now), keepImage(v, img))
 			continue
 		}
 		if img.Lasting {

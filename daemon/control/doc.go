@@ -25,7 +25,7 @@
 //	   backups      backups are surplus or missing    ──▶ BackupsNote
 //	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
-//	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
+//	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow
 //	   tell         events that owners want to know   ──▶ Notifier, NotifyDone

@@ -30,6 +30,7 @@ type Image struct {
 	TriedBy   []string `json:",omitempty"` // projects that asked for it without a reservation, sorted
 	Trial     bool     `json:",omitzero"`  // it was built for such a project, and no operator has asked for it
 	Output    string   `json:",omitempty"` // what the scripts of its last build printed
+	Keepers   []string `json:",omitempty"` // hosts that keep it for disks in a shared store; see fsm.ImageKeep
 	SizeBytes int64
 	Wanted    time.Time
 	Imported  *Imported `json:",omitempty"` // nil for an image that hosts build

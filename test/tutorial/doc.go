@@ -1,9 +1,10 @@
 // Package tutorial reads the blocks of code in docs/tutorial, so that tests do what a reader does.
 //
-//	notebook.md       TestFirstVisitInFirefox in test/e2e
-//	mpi.md            TestFarm in test/e2e
-//	course.md         TestCourseInABrowser in test/e2e
-//	three-servers.md  test/labguest, with two servers
+//	notebook.md               TestFirstVisitInFirefox in test/e2e
+//	mpi.md                    TestFarm in test/e2e
+//	course.md                 TestCourseInABrowser in test/e2e
+//	three-servers.md          test/labguest, with two servers
+//	ceph-on-three-servers.md  startHostsWithCeph in test/e2e
 //
 // These take long, so the tests of vcnctl and vcnd also parse each command. [Programs] does a like job for
 // the commands that all pages show inside a cluster. Only tests import this package.

@@ -11,7 +11,7 @@ import (
 )
 
 // elsewhere has the pages whose commands run on hosts or on the reader's machine, unless vcnctl ssh takes them along.
-var elsewhere = strings.Fields(`api builtin-rolls ceph checklists cli encrypt-hosts host-storage install networks offer-gpus outage personal-links
+var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers checklists cli encrypt-hosts host-storage install networks offer-gpus outage personal-links
 	recover three-servers upgrade usage workflows write-a-roll xen`)
 
 // clients run on the reader's machine. Some need a program on the nodes.

@@ -128,7 +128,7 @@ func (w *work) volumes(r *model.Reservation) {
 		work.ImageDigest, _ = w.imageFor(vol.ID)
 		work.MayOverlay = !work.Made && w.Uses(overlayDisks)
 		w.a.Volumes = append(w.a.Volumes, work)
-		if r.State != api.StateEnding && !r.Kept && !work.Empty {
+		if makesDisks := !r.Kept || r.Rebuilding; makesDisks && r.State != api.StateEnding && !work.Empty {
 			w.need(vol.Recipe, false)
 		}
 	}
@@ -137,7 +137,7 @@ func (w *work) volumes(r *model.Reservation) {
 // dataVolumes adds the data volumes of this host.
 func (w *work) dataVolumes() {
 	for v := range scan[model.DataVolume](w.reader, tabDataVolumes, "host", key(w.self)) {
-		if v.GoneIndex == 0 && v.Of == "" && !v.Filling {
+		if v.GoneIndex == 0 && v.Of == "" && !v.Filling && v.Loss == nil {
 			w.serveData(v)
 		}
 	}

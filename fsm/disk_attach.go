@@ -120,6 +120,8 @@ func (r reader) diskWait(res *model.Reservation, m mounted) string {
 	switch {
 	case v == nil:
 		return "data volume " + m.Name + " does not exist"
+	case v.Loss != nil:
+		return m.title() + " is lost"
 	case v.Filling:
 		return "data volume " + m.Name + " has no content yet"
 	case v.Reservation != res.ID && v.Reservation != "":
@@ -146,7 +148,7 @@ func (r reader) diskWait(res *model.Reservation, m mounted) string {
 func (t *tx) dataDead(r *model.Reservation) (bad []string) {
 	for _, m := range r.Mounts() {
 		v, ok := t.dataVolume(r.Project, m.Name)
-		if !ok {
+		if !ok || v.Loss != nil { // see lossTexts
 			continue
 		}
 		if t.has(lossReports) && t.locationGone(v.Location()) {

@@ -119,7 +119,7 @@ func dataVolumeByOrigin(v *model.DataVolume) string {
 func (v *View) Scheduled() []model.DataVolume {
 	return slices.DeleteFunc(list(scan[model.DataVolume](v.reader, tabDataVolumes, "scheduled", "")), func(d model.DataVolume) bool {
 		r, err := v.reservation(d.Of)
-		return err == nil && !r.KeepsDisks()
+		return d.Loss != nil || err == nil && !r.KeepsDisks()
 	})
 }
 

@@ -263,7 +263,7 @@ func (r reader) otherUser(v *model.DataVolume, id string) (*model.Reservation, b
 
 // homeDisk adds the cluster's disk of the homes, if this host keeps it.
 func (w *work) homeDisk(r *model.Reservation) {
-	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) {
+	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) && v.Loss == nil {
 		// A restored state does not look for the homes of a cluster that ends. Blank ones would hide those on another store.
 		homes := *v
 		homes.Made = v.Made || w.tookCensus() && !v.Unused && !r.KeepsDisks()

@@ -11,7 +11,7 @@ func (t *tx) homesStay(r *model.Reservation) bool {
 	if !ok || !t.has(deferredDeletion) {
 		return false
 	}
-	if v.Unused || t.locationGone(v.Location()) {
+	if v.Unused || v.Loss != nil || t.locationGone(v.Location()) {
 		return false
 	}
 	return t.BeingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(lastCopies(v, api.CauseEnded)) > 0)

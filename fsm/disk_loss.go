@@ -1,16 +1,96 @@
 package fsm
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
 )
 
+// A data volume whose host is forgotten gets a Loss, and so do the homes of a cluster. It keeps its row, with its name,
+// its owner and its schedules, and costs nothing. Clusters wait for it. VolumeRefill ends the loss, and so does a
+// restore in place. The leader decides what happens without a choice, and records its plans by LossNote.
+
+// LostVolumes returns the data volumes and homes whose hosts were forgotten. Those of older log formats have no Loss.
+func (v *View) LostVolumes() (out []model.DataVolume) {
+	if v.count(tabForgotten) == 0 {
+		return nil
+	}
+	for d := range scan(v.reader, tabDataVolumes, "id", "") {
+		own, err := v.reservation(d.Of)
+		if lost := d.Loss != nil || v.locationGone(d.Location()); lost && d.Present() && (err != nil || own.KeepsDisks()) {
+			out = append(out, *d)
+		}
+	}
+	return out
+}
+
+// WaitsFor returns the running cluster that needs a data volume.
+func (r reader) WaitsFor(d *model.DataVolume) (*model.Reservation, bool) {
+	users := r.holders(d)
+	if i := slices.IndexFunc(users, (*model.Reservation).Running); i >= 0 {
+		return users[i], true
+	}
+	return nil, false
+}
+
+// NothingToLose reports whether a lost volume can be made again without a choice: no cluster has written to it, or
+// it has the homes of an access to files, which go with that anyway.
+func (r reader) NothingToLose(d *model.DataVolume) bool {
+	own, err := r.reservation(d.Of)
+	return d.Unused && d.SavedAs == "" || err == nil && own.IsFileAccess()
+}
+
+// LossText says why a volume with a Loss is lost, what is left of it, and what happens next.
+func (v *View) LossText(d *model.DataVolume) string { return v.lossText(d) }
+
+func (r reader) lossText(d *model.DataVolume) string {
+	l, name := d.Loss, r.DataName(d)
+	text, waits := r.dataLost(d)+". ", ""
+	if l.Waits != "" {
+		waits = " That has to wait: " + l.Waits
+	}
+	if x, ok := (&View{reader: r}).TransferOf(d); ok && x.Active() && (x.Into == d.ID || x.Replaces == d.ID) {
+		return text + "It is being restored"
+	}
+	restore := name
+	switch {
+	case r.NothingToLose(d) && l.Backup == "":
+		return text + "vcn makes it again, empty." + waits
+	case l.Restore:
+		return text + "vcn restores " + l.BackupText() + "." + waits
+	case l.Backup == "" && len(l.Failed) > 0:
+		text += "No backup of it could be read. To try again: vcnctl volume restore " + name + ". "
+	case l.Backup == "":
+		text += "It has no backup. "
+	case len(l.Failed) > 0:
+		restore = fmt.Sprintf("%.8s %s", l.Backup, name)
+		fallthrough
+	default:
+		text += "To restore " + l.BackupText() + ": vcnctl volume restore " + restore + ". "
+	}
+	text += "To start empty: vcnctl volume restore " + name + " --empty."
+	if user, ok := r.WaitsFor(d); ok && !l.ChooseBy.IsZero() {
+		then := "restores it"
+		if l.Backup == "" {
+			then = "makes it empty"
+		}
+		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice vcn %s at %s.", user.Name, then, l.ChooseBy.UTC().Format(time.RFC3339))
+	}
+	return text + waits
+}
+
 // DataLost says why the content of a data volume is lost. It is empty if it is not.
 func (v *View) DataLost(d model.DataVolume) string { return v.dataLost(&d) }
 
 func (r reader) dataLost(d *model.DataVolume) string {
+	if d.Loss != nil {
+		h, _ := get(r, tabForgotten, key(d.Loss.Host))
+		return "it was on host " + cmp.Or(h.Name, d.Loss.Host) + ", which is gone for good"
+	}
 	if r.locationGone(d.Location()) {
 		return "it was on host " + r.locationName(d.Location()) + ", which is gone for good"
 	}

@@ -73,15 +73,15 @@ func (t *tx) filled(v model.DataVolume, note string) {
 func (t *tx) replaceData(restored model.DataVolume) {
 	old, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(restored.Replaces))
 	v, note := old, ""
+	takeRecords(&v, &restored)
 	v.Disk, v.ServedBytes, v.From, v.Filling, v.Unused, v.Origin, v.Original = restored.Disk, 0, "", false, false, "", api.Original{}
-	v.Rests = time.Time{}
-	v.Homes, v.HomesKnown = mergeHomes(old.Homes, restored.Homes), false
-	if old.LastUse != nil || restored.LastUse != nil {
-		v.LastUse = usedBefore(&old).Restored(restored.LastUse)
-	}
+	v.Rests, v.Loss = time.Time{}, nil
 	v.Former = slices.Concat(old.Former[max(len(old.Former)+1-formerMax, 0):], []string{old.ID})
 	if v.Reservation != "" {
-		v.Disk, note = v.HandedTo(0, old.User, old.Secret), "; a frontend that ran with the lost disk needs vcnctl node restart"
+		v.Disk = v.HandedTo(0, old.User, old.Secret)
+	}
+	if v.Reservation != "" && old.Loss == nil {
+		note = "; a frontend that ran with the lost disk needs vcnctl node restart"
 	}
 	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(old.ID))) {
 		s.Origin = v.ID
@@ -92,7 +92,18 @@ func (t *tx) replaceData(restored model.DataVolume) {
 	t.deleteData(&old, model.Deletion{Cause: api.CauseReplaced, Why: "a restore has replaced this content"})
 	t.dataEvent(t.holdData(v), "restored", "it is restored on host %s%s", t.locationName(v.Location()), note)
 	t.noteShort(v.Location().Server())
+	if old.Loss != nil {
+		t.restartUser(&v)
+	}
 	t.settleUsers(v.ID)
+}
+
+// takeRecords adds what is known of the homes and the clusters of some content to the volume that gets it.
+func takeRecords(v, content *model.DataVolume) {
+	if v.LastUse != nil || content.LastUse != nil {
+		v.LastUse = usedBefore(v).Restored(content.LastUse)
+	}
+	v.Homes, v.HomesKnown = mergeHomes(v.Homes, content.Homes), false
 }
 
 // abandonRestore deletes the disk of a restore in place that has failed.

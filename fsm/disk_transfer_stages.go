@@ -165,7 +165,11 @@ func (t *tx) arrived(x *model.Transfer) {
 		x.Unfrozen = t.unfrozen(x)
 	case model.TransferSnapshot, model.TransferRestore:
 		d, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(x.Into))
-		t.filled(d, t.unfrozen(x))
+		if d.Loss != nil {
+			t.refillArrived(x, d)
+		} else {
+			t.filled(d, t.unfrozen(x))
+		}
 		t.copyMade(x)
 	}
 	x.Stage, x.Copied = model.StageReleasing, t.now
@@ -241,7 +245,11 @@ func (t *tx) failTransfer(x *model.Transfer, why string) {
 	if x.Stage == model.StageSaving && t.has(failedBackupFreesNode) {
 		x.Try.User = model.DiskUser{} // it has let go of the node, and another transfer may have it
 	}
+	stepFailed := slices.ContainsFunc(t.stepReports(x), func(o *objectRow) bool { return o != nil && o.State == model.ObjFailed })
 	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, model.StageReleasing
+	if t.refillFailed(x, stepFailed) {
+		return
+	}
 	if !x.Spare {
 		t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
 	}

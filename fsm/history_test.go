@@ -426,3 +426,14 @@ func (h *history) imported(*rapid.T) {
 	}
 	h.do(rocky(rapid.SampledFrom([]string{"i1", "i2"}).Draw(h.rt, "image"), ""))
 }
+
+// rebuild gives a frontend a new disk, or a lost volume its content.
+func (h *history) rebuild(*rapid.T) {
+	v, id := h.f.View(), fmt.Sprint("new-", h.f.Index())
+	if r, ok := h.pick("rebuilds", v.FrontendDiskLost); ok && v.FrontendDiskLost(&r) {
+		h.do(FrontendRebuild{Reservation: r.ID, Modified: r.Modified, Storage: h.host(), Volume: id, User: "u", Secret: "0123456789abcdef"})
+	} else if lost := v.LostVolumes(); len(lost) > 0 {
+		d := rapid.SampledFrom(lost).Draw(h.rt, "lost")
+		h.do(VolumeRefill{Volume: d.ID, Host: h.host(), Transfer: id, Backup: rapid.SampledFrom([]string{"", "0123abcd"}).Draw(h.rt, "backup")})
+	}
+}

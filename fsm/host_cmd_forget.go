@@ -18,6 +18,10 @@ type HostForget struct {
 	Reason string
 	By     string
 	Notice string // signed by the CA, for hosts without the replicated state
+	// KeepsClusters says that no reservation ends with its disks; see disk_loss.go. Restore has the leader restore what
+	// has a backup. Backups has the latest ones that the leader has found.
+	KeepsClusters, Restore bool           `json:",omitempty"`
+	Backups                []LatestBackup `json:",omitempty"`
 }
 
 const tabForgotten table[model.Forgotten] = "forgotten"
@@ -62,7 +66,9 @@ func (c HostForget) apply(t *tx) error {
 		text += ": " + c.Reason
 	}
 	t.event("", h.ID, "host.forgotten", "host %s %s", h.Name, text)
-	if t.has(lossReports) {
+	if c.KeepsClusters {
+		c.markLosses(t, &h, old.StatusSince)
+	} else if t.has(lossReports) {
 		t.tellLosses(&h)
 	}
 	t.liftPeerBar(h.ID)
@@ -76,7 +82,7 @@ func (c HostForget) apply(t *tx) error {
 	}
 	for _, id := range t.ownersOn(h.ID) {
 		if r, err := t.reservation(id); err == nil {
-			t.loseDisks(clone(r), &h)
+			c.loseDisks(t, clone(r), &h)
 		}
 		for _, r := range t.concerned(id) {
 			t.settle(r)
@@ -122,13 +128,13 @@ func (r reader) ownersOn(host string) []string {
 	return slices.Compact(out)
 }
 
-// loseDisks tells a reservation that its disks on a forgotten host are lost. Without the frontend's
-// disk there is no cluster. A worker of a parked cluster gets a new disk when that comes back.
-func (t *tx) loseDisks(r *model.Reservation, h *model.Host) {
+// loseDisks tells a reservation that its disks on a forgotten host are lost. A worker of a parked
+// cluster gets a new disk when that comes back.
+func (c HostForget) loseDisks(t *tx, r *model.Reservation, h *model.Host) {
 	if !r.Placed() || len(r.Nodes) == 0 {
 		return
 	}
-	if r.Nodes[0].Location().On(h.ID) {
+	if r.Nodes[0].Location().On(h.ID) && !c.KeepsClusters {
 		why := fmt.Sprintf("the disk of its frontend was on host %s, which is gone for good", h.Name)
 		if r.State != api.StateEnding {
 			t.end(r, api.StateFailed, why)

@@ -130,6 +130,9 @@ const (
 	TypeRoomBorrow         Type = 125
 	TypeRoomReturn         Type = 126
 	TypeDataReprieve       Type = 127
+	TypeFrontendRebuild    Type = 129
+	TypeVolumeRefill       Type = 130
+	TypeLossNote           Type = 131
 	TypeVolumeInherit      Type = 133
 	TypeImageKeep          Type = 139
 )

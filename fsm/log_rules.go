@@ -166,6 +166,7 @@ const (
 	ImageKeepers       // several hosts keep the images of disks in a shared store
 	KeyFileCA          // vcnd restore reads a key file that names CAs
 	PeerProofs         // hosts believe only those Raft peers that prove it
+	Rebuilds           // a cluster outlives the loss of its disks
 	RoomLoans          // a frontend can borrow the room of its workers
 	RunsWithoutWorkers // a run can have a frontend alone
 	SessionACR         // a session records the acr of its login

@@ -28,7 +28,7 @@ func (e *edit) trackBoot() {
 		return
 	}
 	started := r.Nodes[0].State == model.NodeBooting || r.Nodes[0].State == model.NodeReady
-	if wait := r.State == api.StateProvisioning && !started; wait != r.WorkersWait {
+	if wait := r.Rebuilding || r.State == api.StateProvisioning && !started; wait != r.WorkersWait {
 		r.WorkersWait, e.dirty = wait, true
 		t.touchAll(r.ID)
 	}

@@ -229,7 +229,7 @@ func (r reader) MoveRefused(res *model.Reservation, n *model.Node, now time.Time
 	}
 	if n.Role == api.RoleFrontend {
 		for _, m := range res.Mounts() {
-			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) {
+			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) && d.Loss == nil {
 				return "data volume " + d.Name + " is on host " + h.Name
 			}
 		}

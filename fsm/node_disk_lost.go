@@ -10,7 +10,7 @@ import (
 )
 
 // DiskLost reports whether a worker of a cluster that runs needs a new disk, because the host of its old
-// one is gone for good. The frontend's disk cannot be replaced: the homes are lost with its host.
+// one is gone for good. For the frontend see FrontendRebuild.
 func (r reader) DiskLost(n *model.Node) bool {
 	return n.Role == api.RoleWorker && r.locationGone(n.Location()) && n.Admits(model.OpNewDisk)
 }

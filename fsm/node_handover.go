@@ -90,6 +90,14 @@ func (e *edit) keepsDisk(why string) {
 // succeed gives the frontend its new disk.
 func (e *edit) succeed(why string) {
 	t, r, n := e.t, e.r, &e.r.Nodes[0]
+	t.serveRollout(r)
+	e.renew(0, why)
+	t.attachDataVolumes(r)
+	n.Succeed(t.now)
+}
+
+// serveRollout has a frontend that gets a new disk serve the images of the rollout.
+func (t *tx) serveRollout(r *model.Reservation) {
 	if r.Rollout != nil && t.unbuilt(r) == nil {
 		next := *r.Rollout
 		next.Served = maps.Clone(r.Recipes)
@@ -99,7 +107,4 @@ func (e *edit) succeed(why string) {
 		}
 		r.Rollout = &next
 	}
-	e.renew(0, why)
-	t.attachDataVolumes(r)
-	n.Succeed(t.now)
 }

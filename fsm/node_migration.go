@@ -166,7 +166,9 @@ func (r reader) disksOf(res *model.Reservation, n *model.Node) (out []*model.Dis
 	}
 	if n.Role == api.RoleFrontend {
 		for v := range scan[model.DataVolume](r, tabDataVolumes, "reservation", key(res.ID)) {
-			out = append(out, &v.Disk)
+			if v.Loss == nil { // no store has it
+				out = append(out, &v.Disk)
+			}
 		}
 	}
 	return out

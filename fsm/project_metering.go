@@ -120,7 +120,7 @@ func later(a, b time.Time) time.Time {
 }
 
 func volumeAccrued(v *model.DataVolume, now time.Time, give func(Span)) {
-	if !v.Present() || v.GivesWay() {
+	if !v.Present() || v.GivesWay() || v.Lost() {
 		return
 	}
 	size := SumOf(model.DiskNeeds(v.SizeBytes), 1)
@@ -185,7 +185,11 @@ func (r metered) accrued(now time.Time, give func(Span)) {
 		}
 		kept := steady(since, until, second)
 		give(kept)
-		give(kept.refund(r.Reprieve.From, r.Reprieve.Until))
+		if r.Rebuilding {
+			give(kept.refund(since, until))
+		} else {
+			give(kept.refund(r.Reprieve.From, r.Reprieve.Until))
+		}
 	}
 }
 
@@ -280,7 +284,11 @@ func (t *tx) owe(was, r *model.Reservation) {
 }
 
 // atFault reports whether vcn is known to keep a node from being ready: a host of it or of its disks is
-// lost, it is moved, or it has lent its room. A guest itself can make its node off, paused or failing, so these prove nothing.
+// lost, it is moved, it has lent its room, or its cluster has lost disks.
+// A guest itself can make its node off, paused or failing, so these prove nothing.
 func (t *tx) atFault(r *model.Reservation, n *model.Node) bool {
+	if r.Rebuilding || n.Role == api.RoleFrontend && len(t.lostData(r)) > 0 {
+		return true
+	}
 	return n.State == model.NodeLost || n.Power.OffForSite() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
 }

@@ -36,7 +36,7 @@ func (e *edit) setCondition(kind, message string) {
 // updateDegraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
 // While provisioning, only lost nodes and disks count, and changes that nodes do not take.
 func (e *edit) updateDegraded() {
-	bad, well := lasting(e.r), map[model.Location]bool{}
+	bad, well := append(e.t.lossTexts(e.r), lasting(e.r)...), map[model.Location]bool{}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		getsNewDisk := n.Renewal != nil || n.Renewed && i > 0
@@ -104,13 +104,14 @@ func (t *tx) storageDead(n *model.Node) string {
 // host of it cannot be used now.
 func (e *edit) settleBooked() {
 	e.releaseVacatedHosts()
+	e.trackRebuild()
 	if s := e.t.state.Shutdown; s != nil { // hosts that are off now are expected back
 		if s.Meets(e.r) {
 			e.setCondition(model.CondMissing, s.Text())
 		}
 		return
 	}
-	var bad []string
+	bad := e.t.lossTexts(e.r)
 	for _, id := range e.t.involved(e.r.ID) {
 		h, err := e.t.host(id)
 		switch {
@@ -135,7 +136,8 @@ func (e *edit) settleParked() {
 	if e.t.inShutdown() {
 		return
 	}
-	var bad []string
+	e.trackRebuild()
+	bad := e.t.lossTexts(e.r)
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		if h, out := e.t.Outage(n.Location()); out && !e.t.misses(e.r, h) {

@@ -186,6 +186,7 @@ func (e *edit) advanceProvisioning() {
 			e.updateRolloutProgress()
 		}
 	}
+	e.trackRebuild()
 	e.trackBoot()
 }
 

@@ -179,6 +179,8 @@ type DataVolume struct {
 	Former   []string `json:",omitempty"`
 	// BackupMissing is a backup that the repository has lost. The next backup clears it.
 	BackupMissing string `json:",omitempty"`
+	// Loss is set from when its host is forgotten until it has content again. No store has it meanwhile.
+	Loss *Loss `json:",omitempty"`
 	// Metered is up to when the ledger has the volume. It is zero while the ledger has nothing of it.
 	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.

@@ -56,6 +56,8 @@ type Reservation struct {
 	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See fsm/node_boot.go.
 	WorkersWait bool      `json:",omitempty"`
 	StallAt     time.Time `json:",omitzero"`
+	// Rebuilding says that it has lost disks, and is not whole yet; see fsm/node_cmd_rebuild.go.
+	Rebuilding bool `json:",omitempty"`
 	// NodesGone is set while ending, once no host holds a node any more. Volumes and networks go
 	// only then.
 	NodesGone bool

@@ -89,6 +89,8 @@ func (c *checker) reason(field, text string, optional bool) {
 // ForgetRequest removes a host for good.
 type ForgetRequest struct {
 	Reason string `json:"reason,omitempty" doc:"why, for the events and for the host itself, should it come back; at most 200 bytes"`
+
+	Restore bool `json:"restore,omitempty" doc:"the leader restores each lost volume that has a backup, in place; also for a host that is forgotten already"`
 }
 
 // Validate checks the request.
@@ -105,6 +107,20 @@ type HostLoss struct {
 	Reservations []ReservationLoss `json:"reservations" doc:"those that have something on the host"`
 	Volumes      []string          `json:"volumes" doc:"data volumes that are lost, as PROJECT/NAME"`
 	Deleted      []string          `json:"deleted,omitempty" doc:"deleted volumes that cannot be taken back then, as PROJECT/NAME"`
+
+	Forgotten bool       `json:"forgotten,omitempty" doc:"the host was forgotten before, and data has what is still lost"`
+	Data      []DataLoss `json:"data,omitempty" doc:"the data volumes and the homes of clusters that are lost, with their backups"`
+	Unlisted  bool       `json:"unlisted,omitempty" doc:"the repository of backups cannot be read, so data has the backups that the state knows of"`
+}
+
+// DataLoss is what becomes of one data volume, or of the homes of a cluster.
+type DataLoss struct {
+	ID       string     `json:"id"`
+	Name     string     `json:"name"`
+	Project  string     `json:"project"`
+	Saved    *time.Time `json:"saved,omitempty" doc:"the time that its latest backup shows; none: it has no backup"`
+	Restores bool       `json:"restores" doc:"the leader restores that backup"`
+	Effect   string     `json:"effect" doc:"what happens, for people"`
 }
 
 // ReservationLoss is what becomes of one reservation.
@@ -115,5 +131,5 @@ type ReservationLoss struct {
 	State   State    `json:"state"`
 	Disks   []string `json:"disks" doc:"nodes whose disks are lost"`
 	Effect  string   `json:"effect" doc:"what happens, for people"`
-	Fails   bool     `json:"fails" doc:"the disk of its frontend is lost, and with it the cluster"`
+	Fails   bool     `json:"fails" doc:"the cluster is lost with the disk of its frontend; only while a host runs a release before 0.6"`
 }

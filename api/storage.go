@@ -103,6 +103,8 @@ type ClusterData struct {
 
 	Snapshots *VolumeSchedule `json:"snapshots,omitempty" doc:"the schedule of its snapshots"`
 	Backups   *VolumeSchedule `json:"backups,omitempty" doc:"the schedule of its backups"`
+	Lost      string          `json:"lost,omitempty" doc:"set while it is lost with a forgotten host: why, and what happens next. The route that restores a volume takes the choice"`
+	ChooseBy  *time.Time      `json:"chooseBy,omitempty" doc:"when vcn restores it unasked, or makes it empty if it has no backup"`
 }
 
 // Transfer is a copy of a disk in the making, or one that has failed in the last minutes.
@@ -227,12 +229,17 @@ type VolumeRestore struct {
 	Backup  string `json:"backup,omitempty" doc:"id of the backup"`
 	From    string `json:"from,omitempty" doc:"name of the snapshot, instead of backup"`
 	Storage string `json:"storage,omitempty" doc:"class of storage; default: the one that it has"`
+
+	Empty bool `json:"empty,omitempty" doc:"instead of backup: a volume that was lost with a forgotten host starts empty"`
 }
 
 // Validate checks what can be checked without the data volume.
 func (r VolumeRestore) Validate() []FieldError {
 	var c checker
-	if r.Backup+r.From == "" {
+	if r.Empty && r.Backup+r.From != "" {
+		c.bad("empty", "true", "false, or neither backup nor from")
+	}
+	if !r.Empty && r.Backup+r.From == "" {
 		c.bad("backup", "", "the id of a backup, or a snapshot in from")
 	}
 	c.source(r.From, r.Backup)

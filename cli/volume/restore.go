@@ -19,29 +19,45 @@ import (
 
 type restoreFlags struct {
 	copyFlags
-	req api.VolumeRequest
-	yes bool
+	req        api.VolumeRequest
+	yes, empty bool
 }
 
 func volumeRestoreCommand(a *app.App) *cobra.Command {
 	var f restoreFlags
 	c := &cobra.Command{
-		Use: "restore SOURCE NAME", Short: "Restore a backup or a snapshot",
+		Use: "restore [SOURCE] NAME", Short: "Restore a backup or a snapshot",
 		Long: `Makes the data volume NAME with all that SOURCE has. SOURCE is the id of a backup, the name of
 a volume, which means its latest backup, or a snapshot. The command says which one it takes.
 An operator can also restore what another installation has saved in the same repository.
 
 If NAME is a lost volume, or with --in-place, NAME is restored in place: its reservations and
 schedules go on, and its old content becomes a deleted volume. No cluster may have it now.
-At a terminal the command asks before that.`,
+At a terminal the command asks before that.
+
+For a lost volume NAME alone takes its latest backup, and --empty starts without one. The
+lost homes of a cluster are named CLUSTER.homes. A cluster that waits for it then starts again.`,
 		Example: app.Examples("The latest backup, as a new volume", "vcnctl volume restore course course-restored",
 			"An earlier one", "vcnctl volume backups course\n  vcnctl volume restore 4f2a91c7 course-monday --for 7d",
-			"Its host is lost", "vcnctl volume restore course course",
+			"Its host is lost", "vcnctl volume restore course",
+			"The homes of a cluster are lost, and have no backup", "vcnctl volume restore lab.homes --empty",
 			"Back to a snapshot", "vcnctl volume restore course-20301008-091500 course --in-place"),
-		Args: app.ExactArgs(2, "a SOURCE and a NAME"), ValidArgsFunction: completeVolume(a),
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return nil
+			}
+			return app.ExactArgs(2, "a SOURCE and a NAME")(c, args)
+		},
+		ValidArgsFunction: completeVolume(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			f.req.Name = args[1]
-			v, err := restore(ctx, a, f, args[0])
+			f.req.Name = args[len(args)-1]
+			do := restore
+			if len(args) == 1 {
+				do = restoreLost
+			} else if f.empty {
+				return app.Usage("--empty takes no SOURCE", "vcnctl volume restore "+f.req.Name+" --empty")
+			}
+			v, err := do(ctx, a, f, args[0])
 			if err != nil {
 				return err
 			}
@@ -51,6 +67,7 @@ At a terminal the command asks before that.`,
 	f.registerWait(c)
 	registerNewVolume(c, &f.req, "its size (default: that of SOURCE)")
 	c.Flags().BoolVar(&f.inPlace, "in-place", false, "replace the content of the volume NAME")
+	c.Flags().BoolVar(&f.empty, "empty", false, "let the lost volume NAME start empty")
 	app.YesFlag(c.Flags(), &f.yes, "do not ask")
 	return c
 }
@@ -63,6 +80,32 @@ type restoreSource struct {
 	named   bool   // it was not given by its id
 	guessed bool   // the volume that has this name has not made it
 	others  int    // backups of other volumes of this name
+}
+
+// restoreLost gives a lost volume its latest backup, or lets it start empty.
+func restoreLost(ctx context.Context, a *app.App, f restoreFlags, name string) (api.Volume, error) {
+	v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, name, f.req.Project) })
+	switch {
+	case err != nil:
+		return v, err
+	case !v.Lost:
+		return v, app.Usage(name+" is not lost, so the command needs a SOURCE and a NAME", "vcnctl volume restore "+name+" NEW-NAME")
+	case !f.empty:
+		f.req.Project, f.req.Name = v.Project, v.Name
+		return restore(ctx, a, f, v.Name)
+	}
+	if !f.yes && a.AtTerminal() {
+		question := fmt.Sprintf("Let %s of project %s start empty?", v.Name, v.Project)
+		if v.Saved != nil {
+			question += " It has a backup of " + a.ClockTime(*v.Saved) + ", which a schedule replaces in time."
+		}
+		if err := a.Confirm(ctx, question, v.Name+" stays lost"); err != nil {
+			return v, err
+		}
+	}
+	return app.Ask(ctx, a, "the restore", func(c *client.Client) (api.Volume, error) {
+		return c.RestoreVolume(ctx, v.ID, "", api.VolumeRestore{Empty: true, Storage: f.req.Storage})
+	})
 }
 
 func restore(ctx context.Context, a *app.App, f restoreFlags, ref string) (api.Volume, error) {
@@ -188,6 +231,7 @@ func restoreInPlace(ctx context.Context, a *app.App, f restoreFlags, from restor
 	}
 	switch {
 	case err != nil || f.noWait:
+	case old.Lost && !v.Lost: // the homes of a cluster keep their id
 	case !slices.Contains(v.FormerIDs, old.ID):
 		err = app.Conflict(old.Name+" was not restored", "vcnctl events says why.")
 	case keep > 0 && !old.Lost && !old.Blank:

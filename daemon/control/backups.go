@@ -125,7 +125,7 @@ func (c *Control) MissingBackups(ctx context.Context) (volumes []string, err err
 	return volumes, nil
 }
 
-// RestoreVolume begins to give a data volume the content of a backup or of a snapshot.
+// RestoreVolume begins to give a data volume the content of a backup or of a snapshot. A lost one can also start empty.
 func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
@@ -152,6 +152,9 @@ func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id strin
 		a := &plan.Restore{Volume: id, Source: source, Asked: q.Requested, By: who.Name}
 		if source.Backup != "" {
 			a.BackupOf = content.ID
+		}
+		if req.Empty || d.Of != "" && d.Lost() {
+			return c.carryOut(ctx, (*plan.Refill)(a))
 		}
 		return c.carryOut(ctx, a)
 	})

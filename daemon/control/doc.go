@@ -16,13 +16,13 @@
 //	   runs         a run has finished                ──▶ RunEnd
 //	   openings     an opening or access to files is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
-//	   rehost       nodes of lost hosts               ──▶ NodesMove, RoomBorrow, RoomReturn, FenceConfirm
+//	   rehost       nodes of lost hosts               ──▶ FrontendRebuild, NodesMove, RoomBorrow, RoomReturn, FenceConfirm
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
-//	   drain        nodes that may leave their hosts  ──▶ NodesMove
-//	   disks        disks on hosts that are drained   ──▶ DiskMove
+//	   drain, disks nodes and disks of drained hosts  ──▶ NodesMove, DiskMove
 //	   schedules    snapshots and backups are due     ──▶ VolumeInherit, VolumeCreate, VolumeBackup, VolumeDelete
 //	   backups      backups are surplus or missing    ──▶ BackupsNote
+//	   losses       volumes of forgotten hosts        ──▶ VolumeRefill, LossNote
 //	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail

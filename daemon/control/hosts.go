@@ -60,14 +60,44 @@ func (c *Control) SetStoreStatus(ctx context.Context, id, status string) error {
 	return err
 }
 
-// Loss returns what would be lost if a host was forgotten now. The host may be alive.
-func (c *Control) Loss(host string) (api.HostLoss, error) {
+// Loss returns what would be lost if a host was forgotten now. The host may be alive. Of one that is forgotten it
+// returns what is still lost.
+func (c *Control) Loss(ctx context.Context, host string, req api.ForgetRequest) (api.HostLoss, error) {
+	loss, _, err := c.lossOf(ctx, host, req.Restore)
+	return loss, err
+}
+
+// lossOf also returns the latest backup of each volume.
+func (c *Control) lossOf(ctx context.Context, host string, restore bool) (api.HostLoss, []fsm.LatestBackup, error) {
 	v := c.cfg.State.View()
 	h, ok := v.Host(host)
-	if !ok {
-		return api.HostLoss{}, noHost(host)
+	if f, was := v.ForgottenHost(host); was {
+		h = model.Host{ID: f.ID, Name: f.Name, Status: model.HostForgotten}
+	} else if !ok {
+		return api.HostLoss{}, nil, noHost(host)
 	}
-	return plan.LossOf(v, h), nil
+	if restore && !v.Uses(fsm.Rebuilds) {
+		return api.HostLoss{}, nil, refuse(api.CodeConflict, "restore needs release 0.6 on all living hosts",
+			"upgrade them first: until then a cluster also fails with the disk of its frontend")
+	}
+	var all []api.Backup
+	var unlisted error
+	if len(v.LostWith(h.ID)) > 0 {
+		all, unlisted = c.allBackups(ctx)
+		v = c.cfg.State.View()
+	}
+	var backups []fsm.LatestBackup
+	for _, d := range v.LostWith(h.ID) {
+		found := fsm.LatestBackup{Volume: d.ID, Backup: d.SavedAs, Saved: d.Saved}
+		if unlisted == nil {
+			b := plan.LatestBackup(v, &d, all, nil)
+			found.Backup, found.Saved = b.ID, b.Time.UTC()
+		}
+		backups = append(backups, found)
+	}
+	loss := plan.LossOf(v, h, backups, restore)
+	loss.Unlisted = unlisted != nil && c.HasRepository()
+	return loss, backups, nil
 }
 
 func noHost(host string) error {
@@ -81,16 +111,27 @@ func (c *Control) Forget(ctx context.Context, who caller.Caller, host string, re
 		return api.HostLoss{}, api.Invalid("", errs)
 	}
 	h, err := c.forgettable(host)
-	if err != nil {
+	_, done := c.cfg.State.View().ForgottenHost(host)
+	if err != nil && !done {
 		return api.HostLoss{}, err
 	}
+	loss, backups, err := c.lossOf(ctx, host, req.Restore)
+	switch {
+	case err != nil, done && !req.Restore:
+		return loss, err
+	case done:
+		return loss, c.restoreLost(ctx, host, backups)
+	}
 	v := c.cfg.State.View()
-	loss := plan.LossOf(v, h)
 	notice, err := HostsCA(v).Expel(pki.Expulsion{HostID: h.ID, Name: h.Name, Time: c.now(), By: who.Name, Reason: req.Reason})
 	if err != nil {
 		return api.HostLoss{}, err
 	}
-	_, err = c.apply(ctx, fsm.HostForget{Host: h.ID, Reason: req.Reason, By: who.Name, Notice: notice})
+	cmd := fsm.HostForget{Host: h.ID, Reason: req.Reason, By: who.Name, Notice: notice}
+	if v.Uses(fsm.Rebuilds) {
+		cmd.KeepsClusters, cmd.Restore, cmd.Backups = true, req.Restore, backups
+	}
+	_, err = c.apply(ctx, cmd)
 	return loss, problem(err)
 }
 

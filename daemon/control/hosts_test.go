@@ -39,7 +39,7 @@ func TestForgottenHostCannotComeBack(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	host, who := controltest.HostID(2), caller.Caller{Name: "an operator"}
 	problem(t, second(r.Control.Forget(t.Context(), who, host, api.ForgetRequest{})), api.CodeConflict) // it is alive
-	problem(t, second(r.Control.Loss("nobody")), api.CodeNotFound)
+	problem(t, second(r.Control.Loss(t.Context(), "nobody", api.ForgetRequest{})), api.CodeNotFound)
 	csr, key, err := pki.NewCSR(host, "h2")
 	if err != nil {
 		t.Fatal(err)

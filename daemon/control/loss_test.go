@@ -57,7 +57,7 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 		if d.State == api.DrainDone || !d.Blocked || len(d.Disks) != 2 || d.Disks[0].Name != "course" || !slices.Equal(d.Disks[1].Nodes, disks) || d.Disks[1].Until.Before(res.End) {
 			t.Errorf("the drain says %+v", d)
 		}
-		if loss, err := r.Control.Loss(h.ID); err != nil || !loss.Alive || len(loss.Volumes) != 1 || !slices.Equal(loss.Reservations[0].Disks, disks) {
+		if loss, err := r.Control.Loss(t.Context(), h.ID, api.ForgetRequest{}); err != nil || !loss.Alive || len(loss.Volumes) != 1 || !slices.Equal(loss.Reservations[0].Disks, disks) {
 			t.Errorf("of the living host would be lost %+v, %v", loss, err)
 		}
 

@@ -36,6 +36,8 @@ func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
 	if c.confirmFences(ctx, v) {
 		next.Poll = rehostEvery
 	}
+	c.rebuildFrontends(ctx, v)
+	v = c.cfg.State.View()
 	if lost := plan.LostNodes(v, c.now()); len(lost) > 0 {
 		next.Rest = rehostEvery
 		if c.moveLost(ctx, v, lost) {

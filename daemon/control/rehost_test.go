@@ -306,6 +306,13 @@ func TestNobodyBooksADataVolumeWhoseHostWasForgotten(t *testing.T) {
 		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: "course", Project: "studio", Size: api.GiB}); err != nil {
 			t.Fatal(err)
 		}
+		spec := controltest.Spec("lab", 1)
+		spec.Volumes = []api.VolumeMount{{Name: "course", Mount: "/home"}}
+		reserve(t, r, spec) // a blank volume would be made again
+		for range 3 {
+			time.Sleep(30 * time.Second)
+			r.Settle()
+		}
 		d, _ := r.FSM.View().DataVolumeByName("studio", "course")
 		r.Gossip.Set(d.Host, "dead")
 		time.Sleep(20 * time.Second)
@@ -313,8 +320,7 @@ func TestNobodyBooksADataVolumeWhoseHostWasForgotten(t *testing.T) {
 		if _, err := r.Control.Forget(t.Context(), op, d.Host, api.ForgetRequest{Reason: "burnt"}); err != nil {
 			t.Fatal(err)
 		}
-		spec := controltest.Spec("lab", 1)
-		spec.Volumes = []api.VolumeMount{{Name: "course", Mount: "/home"}}
+		spec.Name = "next"
 		problem(t, second(r.Control.Reserve(t.Context(), op, spec)), api.CodeConflict)
 	})
 }

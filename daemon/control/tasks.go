@@ -26,6 +26,7 @@ func (c *Control) tasks() []*Task {
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
 	backups := &backupTask{c: c, told: map[string]bool{}}
+	losses := &lossTask{c: c}
 	purges := &purgeTask{c: c, last: map[string]purged{}}
 	links := &linkMailTask{c: c}
 	autoscale := &autoscaleTask{c: c}
@@ -49,6 +50,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "disks", wakes: onHostsOrWork, round: c.moveDisks},
 		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},
 		{Name: "backups", wakes: backups.wakes, round: backups.round},
+		{Name: "losses", wakes: losses.wakes, round: losses.round},
 		{Name: "purges", wakes: purges.wakes, round: purges.round},
 		{Name: "reprieves", wakes: onHosts, round: c.reprieveUnreachable},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},

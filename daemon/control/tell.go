@@ -65,6 +65,7 @@ var told = map[string]bool{
 	"node.room_lent": true, "node.disk_replaced": true, "node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
 	diskLost: true, cutOff: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
+	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
 }

@@ -35,6 +35,7 @@ func (w *waitlistTask) wakes(v *fsm.View, last lastRound) time.Duration {
 
 func (w *waitlistTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
 	if w.served.due(v, w.c.now()) {
+		w.c.serveLostFirst(ctx, v)
 		err = w.c.serveWaitlist(ctx)
 	}
 	if w.served.waiting > 0 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -26,7 +27,7 @@ type hostControl interface {
 	Drain(ctx context.Context, who caller.Caller, host string, req api.DrainRequest) error
 	EndDrain(ctx context.Context, who caller.Caller, host string) error
 	DrainOf(h model.Host) api.Drain
-	Loss(host string) (api.HostLoss, error)
+	Loss(ctx context.Context, host string, req api.ForgetRequest) (api.HostLoss, error)
 	Forget(ctx context.Context, who caller.Caller, host string, req api.ForgetRequest) (api.HostLoss, error)
 }
 
@@ -61,6 +62,7 @@ func (s hostRoutes) registerHosts() {
 		})
 	addRequest(s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+
+			"No reservation ends. With restore the leader brings back what has a backup. "+
 			"409: it is alive. With dryRun nothing is changed, and it may be alive.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
 	addRequest(s, repeats(never, operation("planMaintenance", http.MethodPost, one+"/maintenance", "Plan a maintenance of a host",
 		"Nothing new is booked there for this time, and reservations that are booked then move to other hosts. Owners of clusters that run there and will then are told. "+
@@ -76,23 +78,36 @@ type dryHostIn struct {
 }
 
 func (s hostRoutes) forgetHost(ctx context.Context, in *dryHostIn, req api.ForgetRequest) (*oneOf[api.HostLoss], error) {
-	v := s.cfg.State.View()
-	h, err := findHost(v, in.ID)
+	id, err := findHostToForget(s.cfg.State.View(), in.ID, req.Restore)
 	if err != nil {
-		for _, f := range v.Forgotten() { // a repeated request finds it done
-			if f.ID == in.ID || f.Name == in.ID {
-				return &oneOf[api.HostLoss]{at(v.Index()), api.HostLoss{Host: f.Name, Reservations: []api.ReservationLoss{}, Volumes: []string{}}}, nil
-			}
-		}
 		return nil, err
 	}
 	var loss api.HostLoss
 	if in.DryRun {
-		loss, err = s.control.Loss(h.ID)
+		loss, err = s.control.Loss(ctx, id, req)
 	} else {
-		loss, err = s.control.Forget(ctx, callerOf(ctx), h.ID, req)
+		loss, err = s.control.Forget(ctx, callerOf(ctx), id, req)
 	}
 	return answerOf(s, loss, err)
+}
+
+// findHostToForget also finds a host that is forgotten: a repeated request finds it done, or restores its volumes. A new
+// server may have its name by now. While that one lives and volumes are still lost, a restore means the old one.
+func findHostToForget(v *fsm.View, ref string, restore bool) (id string, err error) {
+	h, err := findHost(v, ref)
+	forgotten := v.Forgotten()
+	slices.SortFunc(forgotten, func(a, b model.Forgotten) int { return b.Time.Compare(a.Time) })
+	forgotten = slices.DeleteFunc(forgotten, func(f model.Forgotten) bool { return f.ID != ref && f.Name != ref })
+	for _, f := range forgotten {
+		hasLosses := len(v.LostWith(f.ID)) > 0
+		if restore && hasLosses && (err != nil || h.Status == model.HostAlive) {
+			return f.ID, nil
+		}
+	}
+	if err != nil && len(forgotten) > 0 {
+		return forgotten[0].ID, nil
+	}
+	return h.ID, err
 }
 
 type hostIn struct {

@@ -157,12 +157,13 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 	var errs []api.FieldError
 	for i, m := range spec.Volumes {
 		if d, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
-			if h, lost := v.ForgottenHost(d.Location().Server()); lost {
+			// A cluster that has it already may still be changed.
+			hasIt := slices.ContainsFunc(v.DataUsers(d), func(r model.Reservation) bool { return r.Name == spec.Name })
+			if h, lost := v.ForgottenHost(LossOfVolume(v, &d).Host); lost && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
 					Next: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
 			}
-			// A cluster that has it already may still be changed.
-			if x, _ := v.TransferOf(&d); d.Filling && x.Failed != "" && !slices.ContainsFunc(v.DataUsers(d), func(r model.Reservation) bool { return r.Name == spec.Name }) {
+			if x, _ := v.TransferOf(&d); d.Filling && x.Failed != "" && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s has no content, because its %s has failed: %s", d.Name, x.Purpose(), x.Failed),
 					Next: advice{wording.Do("delete it and make it again, or name another data volume")}}
 			}

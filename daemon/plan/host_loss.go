@@ -1,7 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -9,14 +12,34 @@ import (
 )
 
 // LossOf returns what is lost if a host is forgotten now, and what becomes of the rest.
-func LossOf(v *fsm.View, host model.Host) api.HostLoss {
+// backups has the latest one of each volume.
+func LossOf(v *fsm.View, host model.Host, backups []fsm.LatestBackup, restore bool) api.HostLoss {
 	out := api.HostLoss{Host: host.Name, Alive: host.Status == model.HostAlive, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
-	for _, owner := range v.OwnersOn(host.ID) {
+	concerned, data := v.OwnersOn(host.ID), map[string][]api.DataLoss{}
+	for _, b := range backups {
+		d, _ := v.DataVolume(b.Volume)
+		l := dataLossOf(v, &d, b, restore)
+		out.Data = append(out.Data, l)
+		users := []string{d.Of}
+		for _, r := range v.DataUsers(d) {
+			users = append(users, r.ID)
+		}
+		for _, id := range users {
+			concerned, data[id] = append(concerned, id), append(data[id], l)
+		}
+	}
+	slices.SortFunc(out.Data, func(a, b api.DataLoss) int { return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name)) })
+	out.Forgotten = host.Status == model.HostForgotten
+	if out.Forgotten { // its reservations were told of then
+		return out
+	}
+	slices.Sort(concerned)
+	for _, owner := range slices.Compact(concerned) {
 		if d, ok := v.DataVolume(owner); ok && d.Present() {
 			out.Volumes = append(out.Volumes, d.Project+"/"+d.Name)
 		}
 		if r, ok := v.Reservation(owner); ok {
-			out.Reservations = append(out.Reservations, lossOf(&r, host.ID))
+			out.Reservations = append(out.Reservations, lossOf(v, &r, host.ID, data[r.ID]))
 		}
 	}
 	for _, d := range v.DeletedVolumes("") {
@@ -27,25 +50,74 @@ func LossOf(v *fsm.View, host model.Host) api.HostLoss {
 	return out
 }
 
-func lossOf(r *model.Reservation, host string) api.ReservationLoss {
+func dataLossOf(v *fsm.View, d *model.DataVolume, b fsm.LatestBackup, restore bool) api.DataLoss {
+	l := api.DataLoss{ID: d.ID, Name: v.DataName(d), Project: d.Project}
+	if b.Backup != "" {
+		l.Saved, l.Restores = &b.Saved, restore || d.Loss != nil && d.Loss.Restore
+	}
+	switch {
+	case !v.Uses(fsm.Rebuilds):
+		l.Effect = "it is lost"
+	case l.Restores:
+		l.Effect = "vcn restores it from that backup"
+	case l.Saved != nil:
+		l.Effect = "it is lost until somebody restores it"
+	case v.GoesWithHost(d):
+		l.Effect = "this snapshot is lost, and is deleted"
+	case v.NothingToLose(d):
+		l.Effect = "vcn makes it again, empty"
+	default:
+		l.Effect = "it is lost, with all that was on it"
+	}
+	return l
+}
+
+// rebuildText says what becomes of a cluster that loses the disk of its frontend, or data.
+func rebuildText(r *model.Reservation, frontend bool, data []api.DataLoss) string {
+	steps := []string{"it keeps its slot"}
+	if r.State == api.StateParked || r.State == api.StateEnding {
+		steps[0] = "it stays parked"
+	} else if r.State == api.StateWaitlisted {
+		steps[0] = "it stays in the waitlist"
+	}
+	switch {
+	case frontend && !r.HomesApart():
+		steps = append(steps, "its frontend gets a new disk with empty homes")
+	case frontend:
+		steps = append(steps, "its frontend gets a new disk")
+	}
+	for _, d := range data {
+		if d.Restores {
+			steps = append(steps, "it waits for the restore of "+d.Name)
+		} else {
+			steps = append(steps, "it waits for "+d.Name)
+		}
+	}
+	return strings.Join(steps, "; ")
+}
+
+func lossOf(v *fsm.View, r *model.Reservation, host string, data []api.DataLoss) api.ReservationLoss {
 	l := api.ReservationLoss{ID: r.ID, Name: r.Name, Project: r.Project, State: r.State, Disks: []string{}}
-	carried := 0
+	carried, frontend := 0, false
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if n.Location().On(host) && n.Volume != "" && r.Placed() {
 			l.Disks = append(l.Disks, n.Name)
-			l.Fails = l.Fails || i == 0
+			frontend = frontend || i == 0
 		} else if n.Host == host {
 			carried++
 		}
 	}
-	l.Fails = l.Fails && (r.State != api.StateEnding || r.Outcome == api.StateParked)
+	goesOn := r.State != api.StateEnding || r.Outcome == api.StateParked
+	l.Fails = frontend && goesOn && !v.Uses(fsm.Rebuilds)
 	switch {
 	case l.Fails:
 		l.Effect = "it fails: the disk of its frontend is lost"
 		if r.Nodes[0].HomeBytes > 0 {
 			l.Effect += ", and so are the homes"
 		}
+	case goesOn && (frontend || len(data) > 0):
+		l.Effect = rebuildText(r, frontend, data)
 	case r.State == api.StateEnding:
 		l.Effect = "it ends without waiting for the host"
 	case r.State == api.StateBooked && !r.Kept:

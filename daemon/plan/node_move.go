@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -117,6 +118,8 @@ func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	switch {
 	case m.v.DiskLost(n):
 		m.add(n)
+	case n.Role == api.RoleFrontend && m.v.FrontendDiskLost(m.r):
+		m.stays[n.Name] = "it waits for a new disk"
 	case a.Unasked && abandonsDisk(m.v, m.r, n, m.now):
 		if a.Most == 0 || len(m.nodes) < a.Most {
 			m.add(n)

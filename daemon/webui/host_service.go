@@ -24,6 +24,8 @@ func (s *Server) hostServiceRoutes(mux *http.ServeMux) {
 		return hostAddress(r), err
 	})
 
+	s.hostForgetRoutes(mux)
+
 	plan := formPage[maintenanceBody]{s, mux, "host-maintenance", "hosts", func(b maintenanceBody) string { return "Maintenance of " + b.Name }, previewMaintenance}
 	plan.serve("/hosts/{id}/maintenance")
 	plan.form("/hosts/{id}/maintenance", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {

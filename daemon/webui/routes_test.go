@@ -31,7 +31,6 @@ var withoutPage = map[string]string{
 	"GET /v1/calendar.ics":               "calendar programs ask it",
 	"GET /v1/deleted-volumes/{id}":       "the list has all that a page shows of one",
 	"GET /v1/hosts/{id}/pprof":           "only Go's tools read a profile",
-	"POST /v1/hosts/{id}/forget":         "it cannot be undone, and needs a shell first, to stop vcnd on that host",
 	"POST /v1/hosts/{id}/restart":        "it is a step of vcnctl upgrade, which keeps the order of hosts",
 	"POST /v1/installs":                  "an installation erases a machine, and is ordered with vcnctl; the page of the hosts shows how far it is",
 	"DELETE /v1/installs/{mac}":          "an installation erases a machine, and is ordered with vcnctl; the page of the hosts shows how far it is",

@@ -25,9 +25,9 @@ func (b volumeBody) OfCluster() bool {
 	return is
 }
 
-// InPlace reports whether a backup's volume can be restored in place. The homes of a cluster cannot.
+// InPlace reports whether a backup's volume can be restored in place. The homes of a cluster must be lost.
 func (backupsBody) InPlace(b copies.Listed) bool {
-	return b.Of != nil && !volumeBody{Volume: *b.Of}.OfCluster()
+	return b.Of != nil && (b.Of.Lost || !volumeBody{Volume: *b.Of}.OfCluster())
 }
 
 type backupsBody struct {

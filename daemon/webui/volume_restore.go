@@ -57,7 +57,7 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 }
 
 func restoreVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-	req := api.VolumeRestore{From: typedIn(r, "source"), Storage: typedIn(r, "storage")}
+	req := api.VolumeRestore{From: typedIn(r, "source"), Storage: typedIn(r, "storage"), Empty: typedIn(r, "empty") != ""}
 	if id, is := strings.CutPrefix(req.From, backupSource); is {
 		req.From, req.Backup = "", id
 	}

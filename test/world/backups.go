@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -40,7 +41,17 @@ func (r repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 	})
 }
 
+func (r repository) Load(ctx context.Context, id string, to io.WriterAt) error {
+	if id == r.w.damagedBackup {
+		return errors.New("a pack of the backup is damaged")
+	}
+	return r.Repository.Load(ctx, id, to)
+}
+
 func (w *World) listBackups(ctx context.Context, project string) (out []api.Backup, err error) {
+	if w.repositoryAway {
+		return nil, errors.New("the repository does not answer")
+	}
 	all, err := w.repository.List(ctx, project)
 	for _, b := range all {
 		out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), Time: b.Time, Site: b.Site,

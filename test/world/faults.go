@@ -241,8 +241,13 @@ func (w *World) forgetGone() {
 		return
 	}
 	if w.leader != nil {
+		if w.log.view.Format() >= firstFormatWithRebuilds && !w.forgetsKindly {
+			w.forgetsKindly = true
+			w.sched.after(10*time.Minute, "choose for lost volumes", w.chooseForLost)
+		}
+		req := api.ForgetRequest{Reason: "burnt", Restore: w.forgetsKindly && w.seed%3 > 0}
 		w.sched.begin(w.people.life.ctx, w.people.life, "forget "+id, func(ctx context.Context) {
-			_, err := w.leader.proc.control.Forget(ctx, caller.Caller{Token: "op", Name: "operator"}, id, api.ForgetRequest{Reason: "burnt"})
+			_, err := w.leader.proc.control.Forget(ctx, caller.Caller{Token: "op", Name: "operator"}, id, req)
 			w.people.hears("forget "+id, nil, err)
 		})
 	}

@@ -38,13 +38,14 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 
 // remove is told before a volume is removed, with the state that has ordered it.
 func (d *disks) remove(h *host, id string, v *fsm.View) {
+	beginsRestore := d.lost[id] && slices.Contains(h.incoming, id)
 	if h.hasLast(id) {
 		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
 	}
 	if disk := diskOf(v, id); h.hasLast(id) && (disk.ID == "" || disk.Made || d.used[id]) {
 		d.lost[id] = true // a node that is ending may still have it
 	}
-	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && !data.Filling && data.Location().On(h.id) {
+	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && !data.Filling && !beginsRestore && data.Location().On(h.id) {
 		if r, own := v.Reservation(data.Of); !own {
 			d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
 		} else if r.State != api.StateEnding || r.Outcome == api.StateParked {
@@ -225,7 +226,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
 	w.followShutdown(before, v)
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
-	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v)))
+	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v), w.checkLosses(before, v)))
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}

@@ -60,7 +60,8 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 			}
 			was, _ := before.Volume(o.Volume)
 			there, _ := v.DiskReport(&was.Disk)
-			if o.Role == api.RoleFrontend && !o.Renewed && !w.packed[packing{r.ID, o.Generation}] && !there.Missing() {
+			burnt := w.host(was.Location().Server()) != nil && w.host(was.Location().Server()).gone
+			if o.Role == api.RoleFrontend && !o.Renewed && !w.packed[packing{r.ID, o.Generation}] && !there.Missing() && !burnt {
 				return fmt.Errorf("the frontend of %s has lost its disk, and had not packed", r.Name)
 			}
 			disk, _ := v.Volume(r.Nodes[i].Volume)

@@ -34,32 +34,36 @@ type World struct {
 	hosts      []*host
 	store      *host // the shared store, or nil; see storage.go
 	repository fake.Repository
-	copying    bool           // people move, copy and back up their data
-	copied     map[string]int // transfers that were done, by kind and way
-	copies     []*host        // of data directories, that were not refused
-	log        *log
-	disks      disks
-	custody    custody
-	gaps       gaps
-	recovery   *recovery // nil unless a restore is under way
-	guests     []guest   // that ran before the last restore, and were not heard since
-	downtimes  []downtime
-	excused    map[excuse]bool
-	access     access
-	villagers  villagers
-	people     people
-	quotas     quotas
-	budgets    budgets
-	queues     queues
-	idling     idling
-	visits     visits
-	runs       runs
-	mail       mail
-	books      books
-	uids       uids
-	packed     map[packing]bool
-	faults     []fault // to come
-	began      time.Time
+	// repositoryAway keeps the leader from listing backups, and no host can read damagedBackup.
+	repositoryAway bool
+	damagedBackup  string
+	forgetsKindly  bool           // all hosts were upgraded when the operator first tried to forget one
+	copying        bool           // people move, copy and back up their data
+	copied         map[string]int // transfers that were done, by kind and way
+	copies         []*host        // of data directories, that were not refused
+	log            *log
+	disks          disks
+	custody        custody
+	gaps           gaps
+	recovery       *recovery // nil unless a restore is under way
+	guests         []guest   // that ran before the last restore, and were not heard since
+	downtimes      []downtime
+	excused        map[excuse]bool
+	access         access
+	villagers      villagers
+	people         people
+	quotas         quotas
+	budgets        budgets
+	queues         queues
+	idling         idling
+	visits         visits
+	runs           runs
+	mail           mail
+	books          books
+	uids           uids
+	packed         map[packing]bool
+	faults         []fault // to come
+	began          time.Time
 
 	leader    *host // nil while there is none
 	term      int

@@ -47,6 +47,8 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	switch lost := pr.v.DataLost(d); {
 	case !d.Present():
 		out.State = api.VolumeDeleting
+	case d.Lost():
+		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+pr.v.LossText(&d)
 	case lost != "":
 		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
 	case down:
@@ -87,16 +89,23 @@ func (pr *Presenter) data(r *model.Reservation) (out []api.ClusterData) {
 		return nil
 	}
 	if d, ok := pr.v.HomeDisk(r); ok && d.Of != "" {
-		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: pr.safety(&d),
-			Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)})
+		out = append(out, pr.clusterData(&d, api.VolumeMount{Name: api.HomesName(r.Name), Mount: api.HomeMount}))
 	} else if r.Placed() && !r.HomesApart() {
 		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: api.Safety{Copies: pr.copies(r.Nodes[0].Location())}, Note: HomesOnFrontend})
 	}
 	for _, m := range r.Mounts() {
 		if d, ok := pr.v.DataVolumeByName(r.Project, m.Name); ok {
-			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(&d),
-				Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)})
+			out = append(out, pr.clusterData(&d, m))
 		}
+	}
+	return out
+}
+
+func (pr *Presenter) clusterData(d *model.DataVolume, m api.VolumeMount) api.ClusterData {
+	out := api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(d),
+		Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)}
+	if d.Lost() {
+		out.Lost, out.ChooseBy = pr.v.LossText(d), timeOrNil(d.Loss.ChooseBy)
 	}
 	return out
 }

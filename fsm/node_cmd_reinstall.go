@@ -22,7 +22,9 @@ type NodeReinstall struct {
 	// for their turn. Then Patience counts, from each one's turn on, instead of Deadline.
 	AtOnce   int           `json:",omitempty"`
 	Patience time.Duration `json:",omitempty"`
-	By       string
+	// Storage is for a frontend whose store is silent, and which is named alone; see FrontendAbandonRefused.
+	Storage string `json:",omitempty"`
+	By      string
 }
 
 var _ = register[NodeReinstall](TypeNodeReinstall)
@@ -43,7 +45,21 @@ func (c NodeReinstall) apply(t *tx) error {
 	case c.Deadline.After(t.now.Add(model.HorizonMax)):
 		return invalid("deadline %s: want at most %s from now", c.Deadline, model.HorizonMax)
 	}
-	r := clone(old)
+	r, begin := clone(old), c.beginRenewals
+	if c.Storage != "" {
+		begin = c.abandonFrontendDisk
+	}
+	if err := begin(t, r); err != nil {
+		return err
+	}
+	t.remember(r.Project, c.Requested, r.ID)
+	t.save(r)
+	t.settle(r.ID)
+	t.result, err = t.reservation(r.ID)
+	return err
+}
+
+func (c NodeReinstall) beginRenewals(t *tx, r *model.Reservation) error {
 	have := make(map[string]*model.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		have[r.Nodes[i].Name] = &r.Nodes[i]
@@ -79,11 +95,7 @@ func (c NodeReinstall) apply(t *tx) error {
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
 	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), t.nodeList(names))
-	t.remember(r.Project, c.Requested, r.ID)
-	t.save(r)
-	t.settle(r.ID)
-	t.result, err = t.reservation(r.ID)
-	return err
+	return nil
 }
 
 // checkNewVolume checks what a leader gives of a volume that is to be made.

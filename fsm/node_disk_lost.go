@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,6 +32,56 @@ func (r reader) AbandonRefused(n *model.Node) string {
 		return n.Name + " is leaving"
 	}
 	return ""
+}
+
+// FrontendAbandonRefused is AbandonRefused for a frontend. Its homes must not go with its disk.
+func (r reader) FrontendAbandonRefused(res *model.Reservation) string {
+	n := &res.Nodes[0]
+	if !res.Running() || res.State == api.StateProvisioning {
+		return res.Name + " is " + string(res.State)
+	}
+	if why := r.AbandonRefused(n); why != "" {
+		return why
+	}
+	if !res.HomesApart() || n.HomeBytes > 0 {
+		return "the homes are in the same store, which does not answer"
+	}
+	for _, m := range r.mounted(res) {
+		if m.data == nil {
+			continue
+		}
+		if h, silent := r.Outage(m.data.Location()); silent {
+			return m.title() + " is on host " + h.Name + ", which is " + h.Status
+		}
+	}
+	if n.Power.OffCause() != model.OffByOwner { // who asks for a renewal counts on its handover
+		return "the state of its services, such as the queue of jobs, would be lost with the old disk. If it may be, stop it first: vcnctl node stop " +
+			res.Name + " " + n.Name + " --now"
+	}
+	return ""
+}
+
+// abandonFrontendDisk gives a frontend a disk in another store at once, without the state of its services.
+func (c NodeReinstall) abandonFrontendDisk(t *tx, r *model.Reservation) error {
+	n, disk := &r.Nodes[0], c.Volumes[0]
+	if len(c.Volumes) != 1 || disk.Node != n.Name {
+		return invalid("a store for %d nodes: want the frontend alone", len(c.Volumes))
+	}
+	if why := t.FrontendAbandonRefused(r); why != "" {
+		return fmt.Errorf("%s: %w", why, ErrState)
+	}
+	if err := cmp.Or(t.checkNewVolume(&disk, map[string]bool{}), t.checkLocation(model.LocationOn(c.Storage))); err != nil {
+		return err
+	}
+	why := "the store " + t.locationName(n.Location()) + " does not answer"
+	t.event(r.ID, n.Host, "node.disk_replaced", "%s: %s, because %s. The state of its services is lost, such as the queue of jobs. Homes and data volumes are not touched",
+		r.Name, by("a new disk for "+n.Name+" was asked for", c.By), why)
+	n.Sit(model.Seat{Host: n.Host, Storage: c.Storage})
+	n.CancelMoves()
+	n.BeginRenewal(&model.Volume{Disk: model.Disk{ID: disk.ID, User: disk.User, Secret: disk.Secret}}, t.index)
+	(&edit{t: t, r: r}).succeed(why)
+	t.approved = true // its project has had this room all along
+	return t.rebook(r.ID, bookingsOf(r))
 }
 
 // AwaitsNewDisk reports whether a node has given up its disk, and no store has made the next one yet.

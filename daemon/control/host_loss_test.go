@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -162,6 +163,62 @@ func TestOnlyDisposableDisksAreReplacedUnasked(t *testing.T) {
 				if now := nodeOf(get(t, r, id), was.Name); (now.Volume != was.Volume) != c.replaced {
 					t.Errorf("it had disk %s, and is %+v", was.Volume, now)
 				}
+			})
+		})
+	}
+}
+
+func TestFrontendOfASilentStoreIsReinstalledOnlyIfItsHomesAreElsewhere(t *testing.T) {
+	for name, homesElsewhere := range map[string]bool{"own homes": false, "homes in another store": true} {
+		t.Run(name, func(t *testing.T) {
+			lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+				must := func(err error) {
+					t.Helper()
+					if err != nil {
+						t.Fatal(err)
+					}
+				}
+				spec := controltest.Spec("lab", 1)
+				if homesElsewhere {
+					spec.AtEnd = &api.AtEnd{KeepHomes: "kept"}
+				}
+				id := reserve(t, r, spec).ID
+				passWithout(r, "", 6*time.Minute)
+				was := get(t, r, id).Nodes[0]
+				store, other := was.Location().Server(), "h1"
+				if store == controltest.HostID(1) {
+					other = "h2"
+				}
+				if kept, ok := r.FSM.View().DataVolumeByName("studio", "kept"); ok {
+					must(r.Control.MoveVolume(t.Context(), op, kept.ID, api.VolumeMove{To: other}))
+					passWithout(r, "", 10*time.Minute)
+				}
+				reinstall := func() error {
+					_, err := r.Control.Reinstall(t.Context(), op, id, api.ReinstallRequest{Nodes: []string{api.FrontendName}})
+					return err
+				}
+				r.Gossip.Set(store, model.HostDead)
+				passWithout(r, store, 5*time.Minute)
+				problem(t, reinstall(), api.CodeConflict)
+				passWithout(r, store, 30*time.Minute)
+				if !homesElsewhere {
+					if p := problem(t, reinstall(), api.CodeConflict); !strings.Contains(p.Detail, "the homes are in the same store") {
+						t.Errorf("it is refused with %q", p.Detail)
+					}
+					return
+				}
+				if p := problem(t, reinstall(), api.CodeConflict); !strings.Contains(p.Detail, "vcnctl node stop lab frontend --now") {
+					t.Errorf("it is refused with %q", p.Detail)
+				}
+				_, err := r.Control.Power(t.Context(), op, id, api.PowerRequest{Action: api.PowerStop, Nodes: []string{api.FrontendName}, Now: true})
+				must(err)
+				must(reinstall())
+				passWithout(r, store, 5*time.Minute)
+				homes, _ := r.FSM.View().DataVolumeByName("studio", "kept")
+				if now := get(t, r, id).Nodes[0]; now.State != model.NodeReady || now.Location() != homes.Location() || homes.Node != now.Generation {
+					t.Errorf("the frontend is %+v, and its homes are %+v", now, homes)
+				}
+				must(fsm.CheckInvariants(r.FSM.View()))
 			})
 		})
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,11 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		Reinstall api.ReinstallRequest
 	}{id, req}
 	return c.commandNodes(ctx, who, id, asked, func(r *model.Reservation, q model.Requested) (_ fsm.Command, err error) {
+		if slices.Equal(req.Nodes, []string{api.FrontendName}) && plan.FrontendStranded(c.cfg.State.View(), r) {
+			if cmd, err := c.reinstallStranded(r, q, who); err == nil || !r.Nodes[0].Renews() { // a renewal may always be repeated
+				return cmd, err
+			}
+		}
 		if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
 			return nil, err
 		}
@@ -57,6 +63,19 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		cmd.Volumes, err = plan.NewDisks(id, req.Nodes)
 		return cmd, err
 	})
+}
+
+// reinstallStranded returns the command for a frontend whose store is silent.
+func (c *Control) reinstallStranded(r *model.Reservation, q model.Requested, who caller.Caller) (_ fsm.Command, err error) {
+	if why := c.planner.FrontendStays(c.cfg.State.View(), r); why != "" {
+		return nil, refuse(api.CodeConflict, api.FrontendName+" cannot get a new disk: "+why, "")
+	}
+	cmd := fsm.NodeReinstall{ID: r.ID, Requested: q, By: who.Name}
+	if cmd.Storage, err = c.planner.StoreForStrandedFrontend(r, c.now()); err != nil {
+		return nil, err
+	}
+	cmd.Volumes, err = plan.NewDisks(r.ID, []string{api.FrontendName})
+	return cmd, err
 }
 
 // reinstallRefused says why a node cannot get a new disk, or is empty.

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/calendar"
 )
 
 // storePatience is how long a plain worker waits for a silent store before it gets a new disk.
@@ -32,7 +33,16 @@ func abandonsDisk(v *fsm.View, r *model.Reservation, n *model.Node, now time.Tim
 	}
 	// A store that only the leader cannot hear may still serve its nodes. Without its frontend a worker is of no use.
 	standsStill := n.State != model.NodeReady && !n.Power.Off
-	return standsStill && v.DisksAway(r, &r.Nodes[0]) == "" && hasDisposableDisk(r, n)
+	return standsStill && v.DisksAway(r, &r.Nodes[0]) == "" && hasDisposableDisk(r, n) && imageIsAtHand(v, r, n)
+}
+
+// imageIsAtHand reports whether a living host has the image of a node's next disk. If none has, that disk would wait
+// for the silent store as the old one does.
+func imageIsAtHand(v *fsm.View, r *model.Reservation, n *model.Node) bool {
+	return slices.ContainsFunc(v.ImageHosts(v.LatestImage(r.Recipes[n.Appliance])), func(id string) bool {
+		h, _ := v.Host(id)
+		return h.Status == model.HostAlive
+	})
 }
 
 // hasDisposableDisk reports whether a worker's disk may be given up unasked. Earlier releases promised to keep it.
@@ -42,4 +52,38 @@ func hasDisposableDisk(r *model.Reservation, n *model.Node) bool {
 	}
 	group, _ := r.Group(n.Group)
 	return group.Disks != api.DisksKept && (r.ReplacesDisks || n.Extra())
+}
+
+// FrontendStranded reports whether a frontend stands still because the store of its own disk is silent.
+func FrontendStranded(v *fsm.View, r *model.Reservation) bool {
+	front := &r.Nodes[0]
+	store, silent := v.Outage(front.Location())
+	isDown := r.Running() && front.State != model.NodeReady
+	return isDown && silent && store.Status != model.HostForgotten && v.Uses(fsm.SilentStores)
+}
+
+// StoreForStrandedFrontend returns the store for the new disk of such a frontend: that of its homes, if it has room.
+// The state of its services is lost with the old disk, so it gets none while the store may soon be back.
+func (p *Planner) StoreForStrandedFrontend(r *model.Reservation, now time.Time) (string, error) {
+	v, inv := p.snapshot()
+	front := &r.Nodes[0]
+	why := v.FrontendAbandonRefused(r)
+	switch store, _ := v.Outage(front.Location()); {
+	case !imageIsAtHand(v, r, front):
+		why = "no host that answers has its image"
+	case why != "":
+	case store.PlannedAbsence() != "":
+		why = "its store " + store.Name + " is off for " + store.PlannedAbsence()
+	case now.Sub(store.StatusSince) < storePatience:
+		why = "its store " + store.Name + " has been silent for less than ten minutes, and has the only copy of the state of its services"
+	}
+	if why != "" {
+		return "", &Refusal{Code: api.CodeConflict, Detail: front.Name + " cannot get a new disk now: " + why}
+	}
+	b := calendar.Booking{From: now, Until: r.DisksUntil().Add(model.Turnaround), Amounts: front.DiskNeeds().Plus(front.DiskRates())}
+	store, err := roomiest(v, inv, b, storeFilter{host: homeStore(v, &r.Spec), class: front.DiskClass})
+	if err != nil {
+		store, err = roomiest(v, inv, b, storeFilter{class: front.DiskClass})
+	}
+	return store, noRoomFor("the new disk of "+front.Name, err)
 }

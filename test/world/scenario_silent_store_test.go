@@ -12,11 +12,11 @@ import (
 	"vcn/fsm/model"
 )
 
-// stranded is a cluster with a worker whose disk is on the store that has neither its frontend's disk nor its homes.
+// stranded is a cluster with a node whose disk is on a store without its homes.
 type stranded struct {
 	*scenario
-	worker model.Node // as it was at first
-	store  *host
+	first model.Node // the node as it was at first
+	store *host
 }
 
 func strandWorker(s *scenario, disks string) stranded {
@@ -32,27 +32,27 @@ func strandWorker(s *scenario, disks string) stranded {
 
 func (s stranded) now() model.Node {
 	nodes := s.cluster().Nodes
-	return nodes[slices.IndexFunc(nodes, func(n model.Node) bool { return n.Name == s.worker.Name })]
+	return nodes[slices.IndexFunc(nodes, func(n model.Node) bool { return n.Name == s.first.Name })]
 }
 
 func (s stranded) isBack() bool {
-	s.require(s.countHeardGuests(s.worker.Name) <= 1, "%s runs twice", s.worker.Name)
+	s.require(s.countHeardGuests(s.first.Name) <= 1, "%s runs twice", s.first.Name)
 	n := s.now()
-	return n.State == model.NodeReady && n.Volume != s.worker.Volume
+	return n.State == model.NodeReady && n.Volume != s.first.Volume
 }
 
 func (s stranded) wantDiskKeptFor(d time.Duration) {
 	s.run(d)
-	s.require(s.now().Volume == s.worker.Volume, "%s has lost its disk within %s", s.worker.Name, d)
+	s.require(s.now().Volume == s.first.Volume, "%s has lost its disk within %s", s.first.Name, d)
 }
 
 func (s stranded) storeHasOldDisk() bool {
-	return slices.Contains(s.store.machine.Inventory().Volumes, s.worker.Volume)
+	return slices.Contains(s.store.machine.Inventory().Volumes, s.first.Volume)
 }
 
 func (s stranded) reinstall() {
 	s.do("reinstall", func(ctx context.Context, c *control.Control) error {
-		_, err := c.Reinstall(ctx, somebody(), s.id, api.ReinstallRequest{Nodes: []string{s.worker.Name}})
+		_, err := c.Reinstall(ctx, somebody(), s.id, api.ReinstallRequest{Nodes: []string{s.first.Name}})
 		return err
 	})
 }
@@ -110,6 +110,35 @@ func TestReinstallGivesAWorkerOfALostStoreADiskElsewhere(t *testing.T) {
 		s.run(2 * time.Minute)
 		s.reinstall()
 		s.wantSoon("the worker with a new disk", s.isBack)
+	})
+}
+
+func TestReinstallBringsAFrontendBackWhoseStoreIsLost(t *testing.T) {
+	playScenario(t, func(site *scenario) {
+		spec := mailedLab("lab")
+		spec.AtEnd = &api.AtEnd{KeepHomes: "kept"}
+		site.sendMails()
+		site.startCluster(spec)
+		site.moveVolume(site.homes())
+		for _, name := range []string{"second", "third", "fourth"} { // so that both stores have the image of frontends
+			site.do("reserve", func(ctx context.Context, c *control.Control) error {
+				other := labWith()
+				other.Name = name
+				_, err := c.Reserve(ctx, somebody(), other)
+				return err
+			})
+		}
+		site.run(10 * time.Minute)
+		s := stranded{site, site.cluster().Nodes[0], site.storeOf(site.node().Volume)}
+		powerOn := s.inflict("power", s.store)
+		s.wantDiskKeptFor(time.Hour)
+		s.powerNode(api.PowerRequest{Action: api.PowerStop, Nodes: []string{api.FrontendName}, Now: true})
+		s.reinstall()
+		s.wantSoon("the frontend with a new disk", s.isBack)
+		s.wantMails(1, "The state of its services is lost")
+		s.wantClusterRunning()
+		powerOn()
+		s.wantSoon("the removal of the old disk", func() bool { return !s.storeHasOldDisk() })
 	})
 }
 

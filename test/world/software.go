@@ -59,6 +59,9 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 				continue
 			}
 			was, _ := before.Volume(o.Volume)
+			if store, _ := before.Host(was.Location().Server()); o.Role == api.RoleFrontend && o.Power.OffCause() == model.OffByOwner && store.Status == model.HostDead {
+				continue // by the stop its owner has given up what is on it
+			}
 			there, _ := v.DiskReport(&was.Disk)
 			burnt := w.host(was.Location().Server()) != nil && w.host(was.Location().Server()).gone
 			if o.Role == api.RoleFrontend && !o.Renewed && !w.packed[packing{r.ID, o.Generation}] && !there.Missing() && !burnt {

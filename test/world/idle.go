@@ -101,6 +101,7 @@ func (i *idling) debts(v *fsm.View, now time.Time) (out []debt) {
 	for r := range v.EachReservation() {
 		switch idle := r.Idle; {
 		case idle.Since.IsZero() || r.End.Before(now.Add(2*idleAfter+time.Hour)):
+		case idle.ParkAt.IsZero() && homesKeptUntil(r).After(now.Add(api.ParkMax)): // no parking could keep its disks for so long
 		case idle.ParkAt.IsZero() && now.Sub(idle.Since) > idleAfter:
 			out = append(out, debt{r.Name + " is idle, and its owner is not warned", examineEvery})
 		case !idle.ParkAt.IsZero() && now.After(idle.ParkAt):

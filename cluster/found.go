@@ -78,7 +78,7 @@ func ReadRemains(c Config) (r Remains, err error) {
 	return r, r.replay(stores, newOnceFSM(c.FSM))
 }
 
-// openExisting opens and locks the Raft data of a stopped host. Errors: ErrNoRemains, ErrRuns.
+// openExisting opens and locks the Raft data of a stopped host. Errors: ErrNoRemains, ErrRuns, ErrDamaged.
 func (f files) openExisting() (RaftStores, error) {
 	switch some, err := f.Exists(); {
 	case err != nil:
@@ -177,6 +177,7 @@ func Found(c Config, era uint64, sign func([]byte) ([]byte, error)) (Succession,
 	if err := errors.Join(os.RemoveAll(dir+".making"), os.RemoveAll(dir+".new")); err != nil {
 		return s, fmt.Errorf("found raft group: %w", err)
 	}
+	damaged := old.damaged()
 	if err := writeFounding(c, files{dir: dir + ".making", keyFile: old.keyFile, log: c.Log}, id, s); err != nil {
 		return s, errors.Join(err, os.RemoveAll(dir+".making"))
 	}
@@ -187,7 +188,12 @@ func Found(c Config, era uint64, sign func([]byte) ([]byte, error)) (Succession,
 	if err != nil {
 		return s, fmt.Errorf("found raft group: %w", err)
 	}
-	if err := old.SetAside(); err != nil {
+	if damaged {
+		_, err = old.keepDamaged()
+	} else {
+		err = old.SetAside()
+	}
+	if err != nil {
 		return s, err
 	}
 	return s, old.takeNew()

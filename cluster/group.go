@@ -70,6 +70,8 @@ func (n *Node) resume() error {
 		case errors.Is(err, errOutdated):
 			n.log.Warn("setting the data of a raft group aside that was given up", "follows", n.follows.Load().Group)
 			return n.storage.SetAside()
+		case errors.Is(err, ErrDamaged):
+			return fmt.Errorf("%w; run vcnd resync, which keeps the file, and then start vcnd again", err)
 		case !errors.Is(err, errNoState):
 			return err
 		}
@@ -322,6 +324,7 @@ func (n *Node) keepUp(ctx context.Context) {
 	changed := n.WatchMembers(ctx)
 	t := time.NewTicker(mendEvery)
 	defer t.Stop()
+	var servers []Server
 	for {
 		select {
 		case _, open := <-changed:
@@ -334,6 +337,7 @@ func (n *Node) keepUp(ctx context.Context) {
 			n.refreshRole()
 		}
 		n.rememberPeers()
+		servers = n.rememberServers(servers)
 		// News comes the more often the more hosts there are, and each round reads them all.
 		pause.For(ctx, min(mendEvery, time.Duration(n.gossip.aliveCount())*10*time.Millisecond))
 	}

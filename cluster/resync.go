@@ -25,32 +25,46 @@ type verifyReply struct {
 	Diverged bool `json:"diverged"`
 }
 
+// Resynced is what Resync has done.
+type Resynced struct {
+	Leader string // its id, once it is found
+	Kept   string // the directory that has the old data now
+}
+
 // Resync sets the Raft data of a stopped host aside, so that the host gets the leader's state after its
-// next start. It looks for the leader among hosts, and returns its id once it is found.
+// next start. It looks for the leader among hosts. The data may be damaged.
 //
 // It changes nothing unless the leader commits an entry without this host, and is not in a minority
 // itself. The host cannot vote twice afterwards: see reconciler.amnesia.
 // Errors: ErrRuns, ErrNoRemains, ErrNoLeader, ErrLeaderDiverged.
-func Resync(ctx context.Context, c Config, hosts []Server) (leaderID string, err error) {
+func Resync(ctx context.Context, c Config, hosts []Server) (done Resynced, err error) {
 	if err := c.check(); err != nil {
-		return "", err
+		return done, err
 	}
 	disk := c.files()
-	stores, err := disk.openExisting() // its lock keeps Raft from starting meanwhile
-	if err != nil {
-		return "", err
+	stores, err := disk.openExisting() // its lock keeps Raft from starting meanwhile, and so does damage
+	damaged := errors.Is(err, ErrDamaged)
+	if err == nil {
+		defer func() { err = errors.Join(err, stores.Closer.Close()) }()
+	} else if !damaged {
+		return done, err
 	}
-	defer func() { err = errors.Join(err, stores.Closer.Close()) }()
 	ctx, cancel := context.WithTimeout(ctx, resyncTimeMax)
 	defer cancel()
 	leader, err := awaitLeader(ctx, c, hosts)
 	if err != nil {
-		return "", err
+		return done, err
 	}
+	done.Leader = leader.HostID
 	if err := verifyLeaderState(ctx, c, leader); err != nil {
-		return leader.HostID, fmt.Errorf("verify the leader's state: %w", err)
+		return done, fmt.Errorf("verify the leader's state: %w", err)
 	}
-	return leader.HostID, disk.SetAside()
+	if damaged {
+		done.Kept, err = disk.keepDamaged()
+		return done, err
+	}
+	done.Kept = disk.dir + ".old"
+	return done, disk.SetAside()
 }
 
 // awaitLeader returns the host that leads with a majority of the voters.

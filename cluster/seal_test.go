@@ -131,7 +131,11 @@ func plainFiles(t *testing.T) files {
 		t.Fatal(err)
 	}
 	logs := []*raft.Log{{Index: 1, Term: 1, Data: []byte("secret")}, {Index: 5, Term: 2, Data: []byte("secret")}}
-	if err := errors.Join(s.Log.StoreLogs(logs), s.Stable.SetUint64([]byte("CurrentTerm"), 2), s.Closer.Close()); err != nil {
+	snapshot, err := s.Snapshots.Create(raft.SnapshotVersionMax, 4, 2, raft.Configuration{}, 0, nil) // it covers the gap
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(snapshot.Close(), s.Log.StoreLogs(logs), s.Stable.SetUint64([]byte("CurrentTerm"), 2), s.Closer.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return disk

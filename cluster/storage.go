@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
+	"vcn/internal/boltguard"
 	"vcn/internal/durable"
 )
 
@@ -23,6 +24,7 @@ import (
 //	raft/raft.db           log, term and vote, group id
 //	raft/snapshots/…       the last two
 //	raft.old               the data set aside last, for a post-mortem
+//	raft.damaged-TIME      data that could not be read; only an operator removes it
 type files struct {
 	dir     string
 	keyFile string // of the seal
@@ -33,15 +35,20 @@ func (c *Config) files() files {
 	return files{dir: filepath.Join(c.DataDir, "raft"), keyFile: cmp.Or(c.KeyFile, filepath.Join(c.DataDir, "seal.key")), log: c.Log}
 }
 
+// lockWait is how long a host waits for the lock of its log.
+const lockWait = 5 * time.Second
+
+func (f files) dbPath() string { return filepath.Join(f.dir, "raft.db") }
+
 func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	return raftboltdb.New(raftboltdb.Options{
 		Path: path, MsgpackUseNewTimeFormat: true,
-		BoltOptions: &bbolt.Options{Timeout: 5 * time.Second}, // of waiting for the file's lock
+		BoltOptions: &bbolt.Options{Timeout: lockWait},
 	})
 }
 
 func (f files) Exists() (bool, error) {
-	db := filepath.Join(f.dir, "raft.db")
+	db := f.dbPath()
 	_, err := os.Stat(db)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := f.takeNew(); err != nil { // the host died while it founded a group
@@ -62,8 +69,14 @@ func (f files) Open() (RaftStores, error) {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return RaftStores{}, fmt.Errorf("open raft data: %w", err)
 	}
-	db, err := openBolt(filepath.Join(f.dir, "raft.db"))
-	if err != nil {
+	var db *raftboltdb.BoltStore
+	err := boltguard.Verify(f.dbPath(), lockWait)
+	if err == nil {
+		db, err = openBolt(f.dbPath())
+	}
+	if errors.Is(err, ErrDamaged) {
+		return RaftStores{}, err
+	} else if err != nil {
 		return RaftStores{}, fmt.Errorf("open raft data in %s (is another process using it?): %w", f.dir, err)
 	}
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(f.dir, snapshotsRetained, raftLogger(f.log, "snapshot"))
@@ -72,7 +85,10 @@ func (f files) Open() (RaftStores, error) {
 		return RaftStores{}, fmt.Errorf("open raft snapshots: %w", err)
 	}
 	s := &sealStore{disk: f, db: db, snaps: snaps}
-	if err := s.loadKey(); err != nil {
+	if err = s.loadKey(); err == nil {
+		err = boltguard.Use(f.dbPath(), s.verify)
+	}
+	if err != nil {
 		db.Close()
 		return RaftStores{}, err
 	}
@@ -86,7 +102,7 @@ const logRoomMax = 32 << 20
 // pass through the log. The blocks belong to the log's own file: those of a ballast would go to the guests that write.
 // File systems that copy on write cannot keep this promise.
 func (f files) reserveRoom() {
-	path := filepath.Join(f.dir, "raft.db")
+	path := f.dbPath()
 	var file unix.Stat_t
 	var disk unix.Statfs_t
 	if unix.Stat(path, &file) != nil || unix.Statfs(path, &disk) != nil {

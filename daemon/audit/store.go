@@ -10,15 +10,17 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/boltguard"
 )
 
 // The buckets of the file.
@@ -79,9 +81,11 @@ type store struct {
 	mu     sync.Mutex
 	db     *bbolt.DB
 	closed bool
+	// unreadable says that a reader has met a damaged entry.
+	unreadable atomic.Bool
 }
 
-// open returns the file; nil if there is none and none is to be made. A file that is no database is set
+// open returns the file; nil if there is none and none is to be made. A damaged file is set
 // aside, and the peers fill the new one.
 func (s *store) open(create bool) (*bbolt.DB, error) {
 	s.mu.Lock()
@@ -95,15 +99,48 @@ func (s *store) open(create bool) (*bbolt.DB, error) {
 	if _, err := os.Stat(s.path); !create && errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	db, err := bbolt.Open(s.path, 0o600, &bbolt.Options{Timeout: time.Second})
-	if errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
-		err = errors.Join(err, os.Rename(s.path, s.path+".damaged"))
-	}
-	if err != nil {
+	db, err := boltguard.Open(s.path, time.Second)
+	if errors.Is(err, boltguard.ErrDamaged) {
+		return nil, errors.Join(err, s.setAside())
+	} else if err != nil {
 		return nil, fmt.Errorf("open %s: %w", s.path, err)
 	}
 	s.db = db
 	return db, nil
+}
+
+// setAside keeps the damaged file under another name. The caller holds mu.
+func (s *store) setAside() error {
+	s.unreadable.Store(false)
+	return os.Rename(s.path, boltguard.AsideName(s.path))
+}
+
+// guard calls use, and sets the file aside if that meets damage.
+func (s *store) guard(db *bbolt.DB, use func() error) error {
+	err := boltguard.Use(s.path, use)
+	if !errors.Is(err, boltguard.ErrDamaged) {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.db != db { // another caller has met it too
+		return err
+	}
+	s.db = nil
+	go db.Close() // it waits for the other transactions
+	return errors.Join(err, s.setAside())
+}
+
+// damageWarning says what is or was damaged, until an operator has removed the files. It is empty if nothing was.
+func (s *store) damageWarning() string {
+	if s.unreadable.Load() {
+		return fmt.Sprintf("its copy of the audit trail, %s, has an entry that cannot be read; see docs/howto/verify.md", s.path)
+	}
+	aside, _ := filepath.Glob(boltguard.AsidePattern(s.path)) // an odd path finds nothing
+	if len(aside) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("its copy of the audit trail was damaged, and is now %s; the other hosts of the Raft group, if any, fill a new one. Move that file away to end this warning", aside[len(aside)-1])
 }
 
 func (s *store) close() error {
@@ -121,12 +158,13 @@ func (s *store) view(read func(entries, hours *bbolt.Bucket) error) error {
 	if db == nil {
 		return err
 	}
-	return db.View(func(tx *bbolt.Tx) error {
+	inTx := func(tx *bbolt.Tx) error {
 		if tx.Bucket(entriesBucket) == nil {
 			return nil
 		}
 		return read(tx.Bucket(entriesBucket), tx.Bucket(hoursBucket))
-	})
+	}
+	return s.guard(db, func() error { return db.View(inTx) })
 }
 
 func (s *store) update(write func(entries, hours *bbolt.Bucket) error) error {
@@ -134,7 +172,7 @@ func (s *store) update(write func(entries, hours *bbolt.Bucket) error) error {
 	if err != nil {
 		return err
 	}
-	return db.Update(func(tx *bbolt.Tx) error {
+	inTx := func(tx *bbolt.Tx) error {
 		entries, err1 := tx.CreateBucketIfNotExists(entriesBucket)
 		hours, err2 := tx.CreateBucketIfNotExists(hoursBucket)
 		if err := errors.Join(err1, err2); err != nil {
@@ -142,7 +180,8 @@ func (s *store) update(write func(entries, hours *bbolt.Bucket) error) error {
 		}
 		entries.FillPercent = 0.95 // keys come nearly in order
 		return write(entries, hours)
-	})
+	}
+	return s.guard(db, func() error { return db.Update(inTx) })
 }
 
 // add stores the records that are neither here nor trimmed.
@@ -189,6 +228,10 @@ func (s *store) records(h hour, after []byte, bytesMax int) (out []record, err e
 	err = s.view(func(entries, _ *bbolt.Bucket) error {
 		c := entries.Cursor()
 		for k, v := c.Seek([]byte(max(string(h.key()), string(after)+"\x00"))); k != nil && hourOf(k) == h.Start && bytesMax > 0; k, v = c.Next() {
+			if _, text, _ := bytes.Cut(v, []byte{0}); !json.Valid(text) { // no peer must get it
+				s.unreadable.Store(true)
+				continue
+			}
 			out, bytesMax = append(out, record{bytes.Clone(k), bytes.Clone(v)}), bytesMax-len(v)
 		}
 		return nil
@@ -204,8 +247,9 @@ func (s *store) eachCommand(after []byte, visit func(record, *storedEntry) bool)
 		for k, v := c.Seek([]byte(string(after) + "\x00")); k != nil; k, v = c.Next() {
 			r := record{k, v}
 			e, err := r.entry()
-			if err != nil {
-				return err
+			if err != nil { // it may have revoked access, so it cannot be left out
+				s.unreadable.Store(true)
+				return fmt.Errorf("%s: %w", s.path, err)
 			}
 			if e.Index != 0 && !visit(r, &e) {
 				break
@@ -274,8 +318,9 @@ func (s *store) read(q api.AuditQuery, lost model.LostLog, reaches func(project 
 				continue
 			}
 			var e api.AuditEntry
-			if err := json.Unmarshal(text, &e); err != nil {
-				return fmt.Errorf("read entry %x: %w", k, err)
+			if json.Unmarshal(text, &e) != nil {
+				s.unreadable.Store(true)
+				continue
 			}
 			if q.Lost && (!lost.Has(e.Index) || e.Who == whoItself) {
 				continue

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/boltguard"
 	"vcn/internal/caller"
 	"vcn/internal/pause"
 	"vcn/internal/plaintext"
@@ -155,12 +156,12 @@ func (t *Trail) flush() error {
 	return err
 }
 
-// Warning says why this host cannot write the trail; "" if it can.
+// Warning says why this host cannot write the trail, or what of it is damaged; "" if all is well.
 func (t *Trail) Warning() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.failure == nil {
-		return ""
+	if t.failure == nil || errors.Is(t.failure, boltguard.ErrDamaged) {
+		return t.store.damageWarning()
 	}
 	return fmt.Sprintf("it cannot write its copy of the audit trail (%v); free space on that disk", t.failure)
 }

@@ -215,7 +215,7 @@ func TestEntriesWaitWhileTheFileCannotBeWritten(t *testing.T) {
 	if p.note("a"); p.Warning() == "" {
 		t.Error("there is no warning")
 	}
-	if got := p.whats(api.AuditQuery{}); got != "a" || p.Warning() != "" {
+	if got := p.whats(api.AuditQuery{}); got != "a" || !strings.Contains(p.Warning(), "was damaged") {
 		t.Errorf("the new file has %q, and the warning is %q", got, p.Warning())
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -30,11 +29,13 @@ func (r *Plan) findNewerCopies(ctx context.Context, path string, answers []clust
 	own := &Plan{state: fsm.New(quiet), conf: r.conf}
 	own.conf.FSM = own.state
 	var logs []hostLog
-	left, err := readDamagedRemains(own.conf)
+	left, err := cluster.ReadRemains(own.conf)
 	switch v := own.state.View(); {
 	case errors.Is(err, cluster.ErrRuns):
 		return errStopFirst
 	case errors.Is(err, cluster.ErrNoRemains):
+	case errors.Is(err, cluster.ErrDamaged):
+		r.addWarning("this host's Raft log cannot be read, and may be newer than the snapshot: %v\nIt is kept as %s.", err, filepath.Join(r.conf.DataDir, "raft.damaged-TIME"))
 	case err != nil:
 		r.addWarning("this host's Raft log cannot be read, and may be newer than the snapshot: %v\nIt moves to %s.", err, filepath.Join(r.conf.DataDir, "raft.old"))
 	case v.Index() > r.state.View().Index():
@@ -69,17 +70,6 @@ func (r *Plan) findNewerCopies(ctx context.Context, path string, answers []clust
 	r.warnOfNewerFile(append(r.findSnapshots(ctx, answers), snapshotsIn(filepath.Dir(path), filepath.Ext(path))...))
 	r.warnOfNewerLogs(logs)
 	return nil
-}
-
-// readDamagedRemains is cluster.ReadRemains for a database that may be corrupt. bbolt panics or faults on such a file.
-func readDamagedRemains(c cluster.Config) (left cluster.Remains, err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if why := recover(); why != nil {
-			err = fmt.Errorf("it is damaged: %v", why)
-		}
-	}()
-	return cluster.ReadRemains(c)
 }
 
 // planOwnCopy has Do save this host's newer state. The file lies outside the directory of snapshots, where it

@@ -33,6 +33,9 @@ func PlanRecovery(ctx context.Context, c config.Config, o RecoverOptions) (*Plan
 	if errors.Is(err, cluster.ErrRuns) {
 		return nil, errStopFirst
 	}
+	if errors.Is(err, cluster.ErrDamaged) {
+		return nil, fmt.Errorf("%w: run this on another host that voted, or vcnd resync here", err)
+	}
 	if err != nil {
 		return nil, err
 	}

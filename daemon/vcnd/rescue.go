@@ -80,8 +80,9 @@ func resyncCommand(conf *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "resync",
 		Short: "replace this host's copy of the control state with the leader's",
-		Long: `Repairs a host whose control state differs from that of the others, as "vcnctl doctor" reports it.
-It moves this host's copy to raft.old in the data directory. Stop vcnd here first, and start it
+		Long: `Repairs a host whose control state differs from that of the others, as "vcnctl doctor" reports it,
+or whose vcnd does not start because its Raft data is damaged. It moves this host's copy to raft.old
+in the data directory, or to raft.damaged-TIME. Stop vcnd here first, and start it
 straight afterwards, also after a refusal. Guests, their networks and their disks go on meanwhile.
 
 It refuses if the other voters have no majority without this host, and if the leader's own state

@@ -32,6 +32,7 @@ var messageReaders = map[string]string{
 	"hostops/images/disk.go":            "it reads what the tools of a build print",
 	"hostops/images/failure.go":         "it reads what the tools of a build print",
 	"rolls/guest/jobs/output.go":        "it reads what scontrol prints",
+	"internal/boltguard/boltguard.go":   "bbolt's error for a short file has no type",
 	"hostops/restic/locks.go":           "it reads what restic prints",
 	"daemon/bugreport/findings.go":      "it redacts messages, and decides nothing else",
 	"hostops/libvirt/driver.go":         "it reads libvirt's messages",

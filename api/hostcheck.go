@@ -11,7 +11,7 @@ const PathHostChecks = "/v1/host-checks"
 // HostCheckRequest asks for a check of hosts.
 type HostCheckRequest struct {
 	Hosts     []string `json:"hosts,omitempty" doc:"ids or names; default: all hosts"`
-	Quick     bool     `json:"quick,omitempty" doc:"check only networks and stores, and book no cluster"`
+	Quick     bool     `json:"quick,omitempty" doc:"check only networks, stores and images, and book no cluster"`
 	CPUs      int      `json:"cpus,omitempty" doc:"cores of each worker; default 1, or 2 if dedicated"`
 	Memory    Quantity `json:"memory,omitempty" doc:"of each worker; default: 512MiB for each core, and 2GiB more for each device"`
 	Dedicated bool     `json:"dedicated,omitempty" doc:"each worker has whole cores to itself, and huge pages"`

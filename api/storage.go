@@ -217,6 +217,7 @@ type Backup struct {
 	Time      time.Time `json:"time"`
 	Scheduled bool      `json:"scheduled,omitempty" doc:"a schedule has made it, and will delete it"`
 	Site      string    `json:"site" doc:"id of the installation that made it"`
+	Damaged   bool      `json:"damaged,omitempty" doc:"it needs damaged data of the repository, so a restore is likely to fail"`
 
 	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 0.3 have none"`
 

@@ -72,3 +72,29 @@ func TestCtrlCOnTheWayBackLosesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestStorageCheckNamesTheDamageAndARestoreTakesTheLatestSoundBackup(t *testing.T) {
+	o := withBackups(
+		api.Backup{ID: strings.Repeat("a", 64), Project: "studio", Volume: "course", Site: "c1", Size: api.GiB, Time: testNow.AddDate(0, 0, -1)},
+		api.Backup{ID: strings.Repeat("b", 64), Project: "studio", Volume: "course", Site: "c1", Size: api.GiB, Time: testNow})
+	o.CheckBackups = func(context.Context, int, int, []string) (*model.RepositoryDamage, error) {
+		return &model.RepositoryDamage{Cause: "Pack ID does not match", Packs: []string{"73dca33a"}, Backups: []string{"bbbbbbbb"}, Volumes: []string{"studio/course"}}, nil
+	}
+	inVirtualTimeWith(t, o, network{}, func(t *testing.T, h *realHost) {
+		for _, step := range []struct {
+			line, says string
+			fails      bool
+		}{
+			{"storage check --last", "No part of the repository was read yet.", false},
+			{"storage check", "Damaged packs: 73dca33a", true},
+			{"doctor", "backups of these need the damaged data: studio/course", true},
+			{"volume backups", "it needs damaged data", false},
+			{"volume restore course again --no-wait", "taking backup aaaaaaaa", false},
+		} {
+			code, stdout, stderr := h.vcnctl(t.Context(), argsOf(step.line)...)
+			if code != 0 != step.fails || !strings.Contains(stdout+stderr, step.says) {
+				t.Errorf("%s ends with %d, and lacks %q:\n%s%s", step.line, code, step.says, stdout, stderr)
+			}
+		}
+	})
+}

@@ -132,7 +132,8 @@ func (v controlMembers) Members() []control.Member {
 			status = "blind" // control counts a status that it does not know as dead
 		}
 		votes := m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown})
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown,
+			DamagedImages: m.Vitals.DamagedImages})
 	}
 	return out
 }

@@ -39,6 +39,9 @@ func (d *Daemon) advertise(ctx context.Context) error {
 		if faults := d.machine.Images.SandboxFaults(); faults != d.node.LocalAdvert().Vitals.Sandbox {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.Sandbox = faults })
 		}
+		if damaged := d.machine.Images.Damaged(); !slices.Equal(damaged, d.node.LocalAdvert().Vitals.DamagedImages) {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.DamagedImages = damaged })
+		}
 		if files := snapshots.ListBeforeRestore(d.cfg.DataDir); !slices.Equal(files, d.node.LocalAdvert().Vitals.BeforeRestore) {
 			d.node.SetVitals(func(v *vitals.Vitals) { v.BeforeRestore = files })
 		}

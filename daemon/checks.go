@@ -16,6 +16,7 @@ func (d *Daemon) checkServer() hostcheck.Server {
 		Probes: d.machine.Networks, Neighbours: d.machine.Networks, PublicBridge: d.cfg.Network.PublicBridge, Address: d.cfg.Address,
 		Program: filepath.Join(filepath.Dir(vcnd), "vcn-measure"), InFrontend: d.agent.InFrontend,
 		Warnings: d.machine.Networks.RenewWarnings, Dial: new(net.Dialer).DialContext, Fence: d.checkFence,
+		VerifyImages: d.machine.Images.Verify,
 		Store: func(id string) hostcheck.Store {
 			if id == d.id.HostID {
 				return d.agent

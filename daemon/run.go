@@ -149,6 +149,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
+	part("scrub", d.machine.Images.Scrub)
 	part("audit", d.trail.Run)
 	part("agent", d.agent.Run)
 	d.log.Info("vcnd runs", "id", d.id.HostID, "cluster", d.id.ClusterID, "api", d.cfg.API.Listen, "version", Version)

@@ -80,3 +80,12 @@ func (d *Daemon) pruneFully(ctx context.Context) error {
 	}
 	return err
 }
+
+// checkBackups is control's way to hostops.Backups.Check.
+func (d *Daemon) checkBackups(ctx context.Context, part, parts int, suspects []string) (*model.RepositoryDamage, error) {
+	found, err := d.repository().Check(ctx, hostops.CheckSpec{Part: part, Parts: parts, Suspects: suspects})
+	if err != nil || found.Cause == "" {
+		return nil, err
+	}
+	return new(model.RepositoryDamage(found)), nil
+}

@@ -13,7 +13,7 @@ type BackupsNote struct {
 	// Surplus are the backups that the leader is about to forget, because the schedule keeps only Keep.
 	Surplus []string `json:",omitempty"`
 	Keep    int      `json:",omitempty"`
-	// Missing is the latest backup, if the repository lacks it. Saved and SavedAs are the latest one that it has.
+	// Missing is the latest backup, if the repository lacks it or has it damaged. Saved and SavedAs are the latest sound one.
 	Missing, SavedAs string    `json:",omitempty"`
 	Saved            time.Time `json:",omitzero"`
 }
@@ -34,6 +34,6 @@ func (c BackupsNote) apply(t *tx) error {
 	}
 	d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
 	t.putData(d)
-	t.transferTrouble(&model.Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
+	t.transferTrouble(&model.Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s %s; %s", c.Missing, t.BackupFault(c.Missing), left))
 	return nil
 }

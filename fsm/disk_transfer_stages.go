@@ -116,17 +116,19 @@ func (r reader) stepReports(x *model.Transfer) (out []*objectRow) {
 
 // stepDone reports whether hosts have done the stage. It gives up a transfer at which they fail for too long.
 func (t *tx) stepDone(x *model.Transfer) bool {
-	done, failure := true, ""
+	done, failure, hopeless := true, "", false
 	for _, o := range t.stepReports(x) {
 		done = done && o != nil && o.State == model.ObjReady
 		if o != nil && o.State == model.ObjFailed {
-			failure = "host " + t.hostName(o.Host) + ": " + o.Message
+			failure, hopeless = "host "+t.hostName(o.Host)+": "+o.Message, o.Damaged
 		}
 	}
 	switch {
 	case done:
 		x.Since = time.Time{}
 	case failure == "":
+	case hopeless:
+		t.failTransfer(x, failure)
 	case x.Since.IsZero():
 		x.Since = t.now
 	case t.now.Sub(x.Since) >= model.FailingMax:

@@ -97,11 +97,14 @@ func samples() []Command {
 	init.Meta.NewProjects = &api.Limits{}
 	init.Meta.SnapshotKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 	init.Meta.SnapshotKeyCA = "ca"
+	checked := time.Unix(1900000000, 0).UTC()
+	damage := &model.RepositoryDamage{Cause: "c", Packs: []string{"p"}, Backups: []string{"b"}, Volumes: []string{"p/v"}, States: true, Partial: true}
+	init.Meta.Repository = &model.RepositoryCheck{Asked: checked, AskedAll: true, Tried: checked, Failure: "away", Read: checked, Part: 1, Parts: 2, Damage: damage}
 	return []Command{
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Repair: "its tap is back", CutOff: "at noon: it was paused", Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", ShareTrouble: "s", Outdated: true, Quiet: true, Transferring: true, Queue: "q", Workers: "w",
 			Run: model.RunReport{State: api.RunFailed, Message: "m", Log: "l", ExitCode: 3, Started: true, Attached: true}}}},
 		TokenCreate{Token: token, By: "op"},
@@ -159,6 +162,9 @@ func samples() []Command {
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
 		VolumeInherit{ID: "d", Snapshots: &schedule, Backups: &schedule},
+		ImageDamageNote{Host: "a", Recipe: "r", Digest: "d", File: "root.img", Found: checked, Disks: []string{"v"}},
+		RepositoryCheckAsk{All: true, By: "ada"},
+		RepositoryCheckNote{Asked: checked, Part: 1, Parts: 2, Failure: "away", Damage: damage},
 		RoomReturn{Reservation: "r", Modified: 9, Moves: []NodeMove{{"n", "b", "u", "0123456789ab", "c", "v"}}},
 		DataReprieve{Until: time.Date(2027, 1, 12, 8, 0, 0, 0, time.UTC), Clusters: []Unreachable{{"r", "why"}}, Volumes: []Unreachable{{"dv-1", "why"}}},
 		FrontendRebuild{Reservation: "r", Modified: 9, Storage: "c", Volume: "v", User: "u", Secret: "0123456789ab"},

@@ -135,6 +135,7 @@ const (
 	DeepMounts       // volumes and shares can be mounted below the second level
 	GuestProgram     // hosts have vcn-guest, and the rolls of release 0.5
 	OutageNotes      // a leader records an outage of the site
+	StorageChecks    // the leader checks the repository of backups, and records damaged images
 	OverlayMigration // a node can migrate to the host that stores its overlay
 	RollingReboots   // hosts follow an order to reboot
 )

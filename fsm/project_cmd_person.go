@@ -84,6 +84,11 @@ func (c PersonAdmit) apply(t *tx) error {
 	return nil
 }
 
+// Operators returns the people who are operators.
+func (v *View) Operators() []model.Person {
+	return slices.DeleteFunc(list(scan(v.reader, tabPeople, "id", "")), func(p model.Person) bool { return !p.Operator })
+}
+
 // hasOperator reports whether some person or valid token has all rights of an operator.
 func (t *tx) hasOperator() bool {
 	for k := range scan(t.reader, tabTokens, "id", "") {

@@ -26,6 +26,8 @@ type Meta struct {
 	SnapshotKey string `json:",omitempty"`
 	// SnapshotKeyCA is the fingerprint of the CA that the operator's file of that key names. Only the doctor reads it.
 	SnapshotKeyCA string `json:",omitempty"`
+	// Repository is nil until a check of the repository of backups is asked for, or has ended.
+	Repository *model.RepositoryCheck `json:",omitempty"`
 }
 
 // Policy has the operator's settings for all projects. The zero value means

@@ -82,6 +82,25 @@ type StateBackup struct {
 // ErrNoPrune says that the operator prunes a repository.
 var ErrNoPrune = errors.New("vcnd.yaml says noPrune")
 
+// ErrDamaged says that a backup cannot be read, however often that is tried.
+var ErrDamaged = errors.New("needs damaged data of the repository")
+
+// CheckSpec says which data a check of a repository reads.
+type CheckSpec struct {
+	Part, Parts int      // Part counts from 1. With 0 Parts, only Suspects are read
+	Suspects    []string // packs that an earlier check has found damaged
+}
+
+// Damage is what a check has found in a repository. It is zero if nothing is wrong.
+type Damage struct {
+	Cause   string   // in the words of the repository's program
+	Packs   []string // damaged or missing files whose data a new backup would take for stored
+	Backups []string // beginnings of the IDs of the backups that need damaged data
+	Volumes []string // PROJECT/NAME of their volumes
+	States  bool     // snapshots of the control state are among them
+	Partial bool     // further backups may be hit
+}
+
 // Backups is a repository that several hosts use at a time.
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
@@ -96,8 +115,13 @@ type Backups interface {
 	PruneFully(ctx context.Context) error
 	// List returns the backups of a project, or all, the oldest first.
 	List(ctx context.Context, project string) ([]Backup, error)
-	// Load writes the content of a backup. It fails unless it has written all of it.
+	// Load writes the content of a backup. It fails unless it has written all of it. The error may be ErrDamaged.
 	Load(ctx context.Context, id string, w io.WriterAt) error
+	// Check verifies the structure of the repository and some of its data. It changes nothing, and nothing waits for it.
+	// An error says that it has come to no result.
+	Check(ctx context.Context, s CheckSpec) (Damage, error)
+	// Needs reports whether a backup has data in one of some packs.
+	Needs(ctx context.Context, id string, packs []string) (bool, error)
 	// SaveState stores the file of a snapshot, and returns its ID. List and Load never see it; Forget removes it.
 	SaveState(ctx context.Context, b StateBackup, file []byte) (id string, err error)
 	// ListStates returns the snapshots of a site, in any order.

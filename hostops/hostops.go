@@ -300,6 +300,9 @@ type Image struct {
 	SizeBytes int64   // allocated bytes of Root
 	DiskBytes int64   // size of Root
 	Loaders   Loaders // only TakeDisk sets them
+	// CloneKey replaces Digest in VolumeSpec.Image once this host has found a copy of the image damaged. A store keeps
+	// its own copy under that name, and may have made it from the damaged one.
+	CloneKey string
 }
 
 // Images builds and keeps images.

@@ -38,3 +38,13 @@ func (c *Client) CancelTransfer(ctx context.Context, ref, project string) (api.V
 func (c *Client) RestoreVolume(ctx context.Context, ref, project string, r api.VolumeRestore) (api.Volume, error) {
 	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: volumePath(ref) + "/restore", query: ofProject(project), body: r, key: NewKey(), repeatable: true})
 }
+
+// BackupCheck returns what the checks of the repository of backups have found.
+func (c *Client) BackupCheck(ctx context.Context) (api.BackupCheck, error) {
+	return ask[api.BackupCheck](ctx, c, call{method: http.MethodGet, path: api.PathBackupCheck, repeatable: true})
+}
+
+// CheckBackups asks for a check of the repository of backups now. BackupCheck has Asked until it has ended.
+func (c *Client) CheckBackups(ctx context.Context, req api.BackupCheckRequest) (api.BackupCheck, error) {
+	return ask[api.BackupCheck](ctx, c, call{method: http.MethodPost, path: api.PathBackupCheck, body: req, repeatable: true})
+}

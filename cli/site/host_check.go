@@ -61,7 +61,7 @@ host's problems until its next check. The exit status is 1 unless all hosts have
 	}
 	fl := c.Flags()
 	fl.BoolVar(&all, "all", false, "check all hosts")
-	fl.BoolVar(&req.Quick, "quick", false, "check only networks and stores, and book no cluster")
+	fl.BoolVar(&req.Quick, "quick", false, "check only networks, stores and images, and book no cluster")
 	fl.IntVar(&req.CPUs, "cpus", 0, "cores of each worker (default 1, or 2 with --dedicated)")
 	fl.Var((*app.QuantityValue)(&req.Memory), "memory", "memory of each worker (default: 512MiB for each core, and 2GiB more for each device)")
 	fl.BoolVar(&req.Dedicated, "dedicated", false, "give each worker whole cores to itself, and huge pages")

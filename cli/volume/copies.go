@@ -206,6 +206,9 @@ func volumeBackupsCommand(a *app.App) *cobra.Command {
 				} else if b.Namesake {
 					notes[b.ID] = "of an earlier volume of this name"
 				}
+				if b.Damaged {
+					notes[b.ID] = joinNotes("it needs damaged data", notes[b.ID])
+				}
 			}
 			return app.PrintList(a, list, []string{"ID", "PROJECT", "VOLUME", "SIZE", "TIME", "BY", "VOLUME ID", "NOTE"}, func(b api.Backup) []string {
 				return []string{b.ID[:min(len(b.ID), backupIDShown)], b.Project, b.Volume, b.Size.Short(), a.ClockTime(b.Time), map[bool]string{true: "schedule", false: "hand"}[b.Scheduled], b.VolumeID, notes[b.ID]}
@@ -228,6 +231,7 @@ func volumeCancelCommand(a *app.App) *cobra.Command {
 func StorageCommand(a *app.App) *cobra.Command {
 	return app.Group("storage", "See where disks can be", "A store is a storage host, or a pool of Ceph. Specifications and data volumes ask for a class of stores.",
 		app.Examples("The classes, and how many copies each keeps", "vcnctl storage list"),
+		storageCheckCommand(a),
 		&cobra.Command{
 			Use: "list", Short: "List the stores", Long: "Lists the stores with their classes. A disk in a store with one copy is lost with its host.\n" +
 				"FREE can be booked. LEFT is what the file system or pool really has left, and ROOM judges that:\n" +

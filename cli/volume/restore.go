@@ -187,14 +187,25 @@ func findSource(ctx context.Context, a *app.App, c *client.Client, f restoreFlag
 	return backupSource(a, all[0], here.ClusterID), nil
 }
 
-// latestBackup picks among the backups under one name. Those of v, which has the name now, come first.
+// latestBackup picks among the backups under one name. Those of v, which has the name now, come first, and then sound ones.
 func latestBackup(a *app.App, named []copies.Listed, v api.Volume, live bool, site string) restoreSource {
 	own := slices.DeleteFunc(slices.Clone(named), func(b copies.Listed) bool { return !live || b.Site != site || !copies.IsBackup(b.Backup, v) })
 	guessed := live && len(own) == 0
 	if last := named[len(named)-1]; len(own) == 0 {
 		own = slices.DeleteFunc(slices.Clone(named), func(b copies.Listed) bool { return b.VolumeID != last.VolumeID })
 	}
-	from := backupSource(a, own[len(own)-1].Backup, site)
+	latest := len(own) - 1
+	sound := latest
+	for sound >= 0 && own[sound].Damaged {
+		sound--
+	}
+	if sound < 0 {
+		sound = latest
+	}
+	from := backupSource(a, own[sound].Backup, site)
+	if sound < latest {
+		from.text += " (the later ones need damaged data of the repository)"
+	}
 	from.named, from.guessed, from.others = true, guessed, len(named)-len(own)
 	return from
 }

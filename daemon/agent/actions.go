@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,9 +50,10 @@ func removeNetwork(vlan int) runFunc {
 
 // makeVolume makes or grows a volume and, in the same step, serves it: the next round would
 // find nothing else to do between the two.
-func makeVolume(v model.VolumeWork, base string) runFunc {
+func makeVolume(v model.VolumeWork, from hostops.Image) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
-		got, err := a.cfg.Volumes.Ensure(ctx, hostops.VolumeSpec{ID: v.ID, SizeBytes: v.SizeBytes, Base: base, Image: v.ImageDigest, Copy: v.Copy, MayOverlay: v.MayOverlay})
+		got, err := a.cfg.Volumes.Ensure(ctx, hostops.VolumeSpec{ID: v.ID, SizeBytes: v.SizeBytes, Base: from.Root, Image: cmp.Or(from.CloneKey, v.ImageDigest),
+			Copy: v.Copy, MayOverlay: v.MayOverlay})
 		if err != nil {
 			return fmt.Errorf("make volume %s: %w", v.ID, err)
 		}

@@ -211,6 +211,7 @@ type step struct {
 	next    time.Time // not before
 	failed  string
 	lasting bool   // failed is a lasting failure of a build
+	damaged bool   // it has failed at damaged data of the repository
 	output  string // of the scripts of a build that has failed
 	what    string
 	// unanswered says that it has failed because a node gave no answer.

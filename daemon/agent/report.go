@@ -42,7 +42,7 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 			case s.running && o.State == model.ObjStopping && s.what == act.what:
 				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
-				o.Message, o.Lasting, o.Output = s.failed, s.lasting, s.output
+				o.Message, o.Lasting, o.Damaged, o.Output = s.failed, s.lasting, s.damaged, s.output
 				if o.State != model.ObjReady && !o.Blocked {
 					o.State = model.ObjFailed
 				}

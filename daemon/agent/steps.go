@@ -75,7 +75,7 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 			err = a.carryOut(sctx, s, act)
 		}
 		a.mu.Lock()
-		s.running, s.lasting, s.output = false, false, ""
+		s.running, s.lasting, s.damaged, s.output = false, false, false, ""
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):
 			s.tries, s.failed, s.next = 0, "", time.Time{}
@@ -102,6 +102,9 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 func (s *step) fail(err error) {
 	s.failed = err.Error()
 	s.retry()
+	if s.damaged = errors.Is(err, hostops.ErrDamaged); s.damaged {
+		s.next = time.Now().Add(retryLasting)
+	}
 	if build, ok := errors.AsType[*hostops.BuildError](err); ok {
 		if s.failed, s.lasting, s.output = build.Cause, build.Lasting, build.Output; s.lasting {
 			s.next = time.Now().Add(retryLasting)

@@ -335,6 +335,9 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {
 			return a.cfg.Volumes.Read(ctx, v.ID, paced(ctx, w, 0, v.SizeBytes, "saving", progress))
 		})
+		if err == nil {
+			err = a.refuseDamaged(ctx, x.Try, id)
+		}
 		if err != nil {
 			return err
 		}
@@ -343,4 +346,32 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 		a.transfers.saved[v.ID] = saved{id, added}
 		return nil
 	}
+}
+
+// refuseDamaged returns an error if a new backup shares data that is known to be damaged, and forgets the backup then.
+// The damage may have been found while the backup was being saved, so it asks the latest assignment.
+func (a *Agent) refuseDamaged(ctx context.Context, try uint64, id string) error {
+	var packs []string
+	a.mu.Lock()
+	for _, x := range a.assign.Transfers {
+		if x.Try == try && len(x.DamagedPacks) > 0 {
+			packs = x.DamagedPacks
+		}
+	}
+	a.mu.Unlock()
+	if len(packs) == 0 {
+		return nil
+	}
+	needs, unknown := a.cfg.Backups.Needs(ctx, id, packs)
+	if !needs && unknown == nil {
+		return nil
+	}
+	if err := a.cfg.Backups.Forget(ctx, []string{id}); err != nil { // the next check marks it
+		a.log.Warn("cannot forget a backup that may need damaged data", "backup", id, "err", err)
+	}
+	const remedy = "an operator must repair the repository first"
+	if !needs {
+		return fmt.Errorf("it is not known whether the new backup %w; %s: %w", hostops.ErrDamaged, remedy, unknown)
+	}
+	return fmt.Errorf("the new backup %w, and could not be restored; %s", hostops.ErrDamaged, remedy)
 }

@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/hostops"
 )
 
 const cloneVolume = "make volume" // of a node, from its image
@@ -93,7 +94,7 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 	case !have && served:
 		act.object.State, act.object.Message = model.ObjWaiting, "what it becomes a copy of is still served"
 	case v.Blank && (!have || got.SizeBytes < v.SizeBytes):
-		act.what, act.run = "make data volume", makeVolume(v, "")
+		act.what, act.run = "make data volume", makeVolume(v, hostops.Image{})
 		if !have { // else it is ready all the time: a message would say that it is damaged
 			act.object.State, act.object.Message = model.ObjWorking, "the disk is being created"
 			if v.Copy != "" {
@@ -104,14 +105,14 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 		act.object.State, act.object.Message = model.ObjWaiting, "the image is being built"
 	case v.Empty && (!have || got.SizeBytes < v.SizeBytes):
 		v.ImageDigest = "" // it shares no blocks with the image
-		act.what, act.run = "make empty volume", makeVolume(v, "")
+		act.what, act.run = "make empty volume", makeVolume(v, hostops.Image{})
 		act.object.State, act.object.Message = model.ObjWorking, "the disk is being created"
 	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w model.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
 		act.object.State, act.object.Message = model.ObjWaiting, noSource
 	case !have && (!haveImage || image.Root == ""):
 		act.object.State, act.object.Message = model.ObjWaiting, "the image is being fetched"
 	case !have || got.SizeBytes < v.SizeBytes:
-		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image.Root), longSteps
+		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image), longSteps
 		act.object.State, act.object.Message = model.ObjWorking, "cloning the image"
 	default:
 		return diffExport(in, v, act)

@@ -18,6 +18,9 @@ type Notify struct {
 	MailCommand []string `json:"mailCommand,omitempty"`
 	MailFrom    string   `json:"mailFrom,omitempty"`    // sender of mails; needed with mailCommand
 	MailTimeout string   `json:"mailTimeout,omitempty"` // time for one mail, 1s-5m; default 30s
+	// OperatorMail is an address that gets the mails to operators, such as that of a damaged repository of backups.
+	// People who are operators get them too; default: only they do.
+	OperatorMail string `json:"operatorMail,omitempty"`
 	// WebhookAllow is what webhooks may reach although it is not public: names,
 	// *.example.com, addresses, CIDRs; default: nothing.
 	WebhookAllow    []string `json:"webhookAllow,omitempty"`
@@ -42,6 +45,9 @@ func (c *Config) checkNotify(bad func(field string, value any, want string)) {
 		if notify.CheckMail(n.MailFrom) != nil {
 			bad("notify.mailFrom", n.MailFrom, "an address, because there is a mailCommand")
 		}
+	}
+	if n.OperatorMail != "" && (len(n.MailCommand) == 0 || notify.CheckMail(n.OperatorMail) != nil) {
+		bad("notify.operatorMail", n.OperatorMail, "one address, and a notify.mailCommand that sends to it")
 	}
 	for _, f := range []struct {
 		name, value string

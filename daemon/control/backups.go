@@ -21,7 +21,8 @@ const (
 	repositoryTimeMax = 10 * time.Minute
 )
 
-// backupTask forgets the backups that schedules keep no more, frees their room, and notices those that the repository has lost.
+// backupTask forgets the backups that schedules keep no more, frees their room, checks the repository, and notices
+// the backups that it has lost.
 type backupTask struct {
 	c       *Control
 	audited time.Time
@@ -38,6 +39,9 @@ type thinning struct {
 }
 
 func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
+	if due, ok := t.c.dueCheck(v); ok { // in this task, so that none of its forgets and prunes runs beside the check
+		return Next{Rest: drainEvery, Poll: drainEvery}, t.check(ctx, v, due)
+	}
 	volumes, now, next := v.BackedUp(), map[string]thinning{}, Next{Rest: drainEvery, Poll: idleEvery}
 	if len(volumes) == 0 || !t.c.HasRepository() || !v.KeepsDeleted() {
 		return Next{}, nil
@@ -99,7 +103,7 @@ func (t *backupTask) forget(ctx context.Context, ids []string) error {
 }
 
 func (*backupTask) wakes(v *fsm.View, last lastRound) time.Duration {
-	return nowIf(v.Index() != last.index && v.HasSchedules())
+	return nowIf(v.Index() != last.index && (v.HasSchedules() || !v.RepositoryCheck().Asked.IsZero()))
 }
 
 // HasRepository reports whether any store can make backups.

@@ -96,7 +96,7 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 // it.
 func (g *buildTask) revive(v *fsm.View, img model.Image, load map[string]int, now time.Time) []fsm.Command {
 	have := v.ImageHosts(img.Recipe)
-	if slices.ContainsFunc(have, func(id string) bool { return !builderGone(v, id) }) || len(waiting(v, img.Recipe)) == 0 {
+	if slices.ContainsFunc(have, func(id string) bool { return !builderGone(v, id) }) || !needed(v, img) {
 		delete(g.missed, img.Recipe)
 		return nil
 	}
@@ -115,6 +115,12 @@ func (g *buildTask) revive(v *fsm.View, img model.Image, load map[string]int, no
 	load[next]++
 	delete(g.missed, img.Recipe)
 	return []fsm.Command{fsm.ImageAssign{Recipe: img.Recipe, Builder: next}}
+}
+
+// needed reports whether anything waits for an image. After damage, that may be the new disk of a cluster that runs.
+func needed(v *fsm.View, img model.Image) bool {
+	unmade := func(d model.Volume) bool { return !d.Made }
+	return len(waiting(v, img.Recipe)) > 0 || len(img.Damages) > 0 && slices.ContainsFunc(v.DisksOfImage(img.Recipe), unmade)
 }
 
 // waiting lists the reservations that cannot be provisioned without the image.
@@ -198,6 +204,7 @@ func builderGone(v *fsm.View, id string) bool {
 }
 
 func (g *buildTask) round(ctx context.Context, v *fsm.View) (Next, error) {
+	g.c.applyToImages(ctx, imageDamages(v, g.c.cfg.Members.Members()))
 	g.c.applyToImages(ctx, g.look(v, g.c.cfg.Now()))
 	next := Next{Rest: buildsEvery}
 	if len(g.watched)+len(g.missed) > 0 {

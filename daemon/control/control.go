@@ -54,6 +54,8 @@ type Member struct {
 	Copies []vitals.Copy
 	// Shutdown is what the host last said of its reboot or power-off. It may be of the boot before.
 	Shutdown vitals.Shutdown
+	// DamagedImages are the latest that the host has set aside.
+	DamagedImages []vitals.DamagedImage
 }
 
 // Errors tells the errors of an Applier apart. They belong to the cluster engine, so this package
@@ -117,7 +119,11 @@ type Config struct {
 	PruneBackups func(ctx context.Context) error
 	// PruneBackupsFully leaves none of their data. It may be nil.
 	PruneBackupsFully func(ctx context.Context) error
-	Log               *slog.Logger
+	// CheckBackups may be nil.
+	CheckBackups RepositoryChecker
+	// OperatorMail gets the mails to operators, beside the people who are operators. It may be empty.
+	OperatorMail string
+	Log          *slog.Logger
 }
 
 // Control does what only the leader may do. Many goroutines may use it.

@@ -115,6 +115,7 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 		if _, known := owners[b.VolumeID]; !known || b.VolumeID == "" {
 			owners[b.VolumeID] = plan.OwnerOfBackup(v, b)
 		}
+		all[i].Damaged = v.RepositoryCheck().Damage.Hits(b.ID)
 		all[i].Person, all[i].Shared = owners[b.VolumeID].Person, owners[b.VolumeID].Shared
 	}
 	return all, nil

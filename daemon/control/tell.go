@@ -68,6 +68,7 @@ var told = map[string]bool{
 	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
+	"node.image_damaged": true,
 }
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves
@@ -198,6 +199,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		if m, ok := lostBookingMessage(v, e); ok {
 			out = append(out, m)
 		}
+		out = append(out, c.operatorMessages(v, e)...)
 		if r := wanted(v, e); r != nil {
 			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
 				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})

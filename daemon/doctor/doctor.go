@@ -86,6 +86,7 @@ func Examine(s Sight) Report {
 	e.copies()
 	e.findDifferentACR()
 	e.findPeerBars()
+	e.findMissingVoters()
 	e.stores()
 	if inRecovery { // what the state says of the hosts' work is out of date
 		return e.Report
@@ -93,9 +94,11 @@ func Examine(s Sight) Report {
 	if shutdown != nil { // no work is to go on
 		return e.Report
 	}
+	e.findRepositoryFaults()
 	e.backups()
 	e.findSoleCopies()
 	e.images()
+	e.findNodesOfDamagedImages()
 	e.findSourceFaults()
 	e.findUnconfinedBuilds()
 	e.findOldImages()

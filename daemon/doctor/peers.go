@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"fmt"
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm/model"
 )
 
@@ -26,4 +28,34 @@ func (e *exam) findPeerBars() {
 				Remedy: "if you have removed the line: vcnctl host peer allow " + h.Name + ". Otherwise find out who has, and confirm the bar: vcnctl host peer bar " + h.Name})
 		}
 	}
+}
+
+// findMissingVoters finds a Raft group that has fewer voters than the site was set up with. A voter that is merely
+// down keeps its seat, and has its own finding.
+func (e *exam) findMissingVoters() {
+	meta, _ := e.View.Meta()
+	if !meta.Formed || e.Trouble == troubleChanges {
+		return
+	}
+	voters := 0
+	for _, h := range e.hosts {
+		if e.Members[h.ID].Votes {
+			voters++
+		}
+	}
+	want := meta.Expect
+	if voters == 2 { // two hosts have one voter, so this site has had three, whatever it began with
+		want = max(want, 3)
+	}
+	if voters == 0 || voters >= want {
+		return
+	}
+	risk := "nothing can be changed while one more is down"
+	if spare := (voters - 1) / 2; spare > 0 {
+		risk = "only " + wording.Count(spare, "more voter") + " may fail"
+	} else if voters == 1 {
+		risk = "nothing can be changed while that one is down"
+	}
+	e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site has %d of its %d voters, so %s", voters, want, risk),
+		Remedy: "let another host join: vcnctl token create --kind join. A host that has just joined or was resynced votes within a minute, unless it is barred"})
 }

@@ -7,6 +7,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestABarredHostThatGoesOnVotingIsFound(t *testing.T) {
@@ -32,4 +33,19 @@ func TestAHostThatHasDroppedNeverPeerIsFoundUntilAnOperatorDecides(t *testing.T)
 		rig.Apply(fsm.HostPeerSet{Host: h.ID, Allow: allow})
 		wants(t, doctor.Examine(well(rig)))
 	}
+}
+
+func TestAForgottenVoterIsMissedAndASmallSiteMissesNone(t *testing.T) {
+	rig := controltest.New(t, controltest.Options{})
+	rig.Apply(fsm.HostStatusSet{Host: id(2), Status: model.HostDead})
+	rig.Apply(fsm.HostForget{Host: id(2), Notice: "gone"})
+	wants(t, doctor.Examine(well(rig)), "the site has 2 of its 3 voters, so nothing can be changed while one more is down")
+
+	small := controltest.New(t, controltest.Options{Hosts: 1})
+	wants(t, doctor.Examine(well(small)))
+	second, _ := rig.FSM.View().Host(id(1))
+	small.Apply(fsm.HostRegister{Host: second})
+	s := well(small)
+	s.Members[id(1)] = doctor.Member{}
+	wants(t, doctor.Examine(s))
 }

@@ -102,8 +102,11 @@ func (e *exam) backups() {
 }
 
 func missingBackup(v *fsm.View, d *model.DataVolume, id string) api.Finding {
-	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s is not in the repository any more", id, d.Project, v.DataName(d)),
-		Remedy: "make a new one: vcnctl volume backup " + v.DataName(d)}
+	remedy := "make a new one: vcnctl volume backup " + v.DataName(d)
+	if v.RepositoryCheck().Damage.Hits(id) {
+		remedy = "repair the repository, and then " + remedy
+	}
+	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s %s", id, d.Project, v.DataName(d), v.BackupFault(id)), Remedy: remedy}
 }
 
 // Repository returns the findings of a look at the repository of backups: its error, or the volumes whose latest backup it lacks.

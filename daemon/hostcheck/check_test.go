@@ -18,6 +18,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/vitals"
 )
 
 type site struct {
@@ -308,5 +309,14 @@ func TestANewClustersNetworkIsProbedBetweenItsHostsUntilItPasses(t *testing.T) {
 		if f := s.NetworkFaults(); len(f) > 0 || s.Hosts["h2"].Probed.Load() != probes {
 			t.Errorf("it is still probed: %+v", f)
 		}
+	})
+}
+
+func TestAQuickCheckReadsTheImages(t *testing.T) {
+	inVirtualTime(t, controltest.Options{Hosts: 1}, func(t *testing.T, s *site) {
+		s.Hosts["h0"].VerifyImages = func(context.Context) (int, []vitals.DamagedImage, error) {
+			return 1, []vitals.DamagedImage{{Digest: "0123456789abcdef", File: "root.img"}}, nil
+		}
+		wantSaid(t, s.check(api.HostCheckRequest{Quick: true}), "h0 failed: root.img of its image 0123456789ab was damaged")
 	})
 }

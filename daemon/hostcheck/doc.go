@@ -4,6 +4,7 @@
 //	  network.go   frames over each VLAN, routers       hostops.Probes, hostops.Neighbours
 //	  stores.go    a write to each store                a scratch volume of the agent
 //	  portals.go   a connection to each store
+//	  images.go    the digests of images                images.Store.Verify
 //	  public.go    firewalls, a ping of the router      vcn-measure in the frontend
 //	  cluster.go   a worker on each host
 //	  figures.go   a job, and the same on the host      vcn-measure

@@ -43,6 +43,7 @@ func (r *run) check(ctx context.Context) {
 	r.checkRouters(ctx, able)
 	stores := r.checkStores(ctx, able)
 	portals := r.checkPortals(ctx, able)
+	r.checkImages(ctx, able)
 	var compute []model.Host
 	for _, h := range r.checked(able) {
 		switch {

@@ -20,6 +20,7 @@ import (
 	"vcn/api"
 	"vcn/hostops"
 	"vcn/internal/hostroute"
+	"vcn/internal/vitals"
 )
 
 var (
@@ -61,6 +62,8 @@ type Server struct {
 	// Store returns this host's store or the shared one, by its id as a host. It is nil if this host does not keep it.
 	Store      func(id string) Store
 	InFrontend func(ctx context.Context, reservation string, stdin []byte, args ...string) (string, error)
+	// VerifyImages is images.Store.Verify. It may be nil.
+	VerifyImages func(context.Context) (sound int, damaged []vitals.DamagedImage, err error)
 	// Warnings tries this host's firewall and links, and returns what is wrong with them.
 	Warnings func() ([]string, error)
 	// Fence returns an error if a bar in the shared store would not hold all clients of this host.
@@ -77,6 +80,7 @@ func (s Server) Register(mux *hostroute.Mux) {
 	callStore.serve(mux, s.writeStore)
 	callSetup.serve(mux, func(context.Context, none) ([]string, error) { return s.Warnings() })
 	callFence.serve(mux, func(ctx context.Context, _ none) (none, error) { return none{}, s.Fence(ctx) })
+	callImages.serve(mux, s.verifyImages)
 	callPortal.serve(mux, s.dialPortal)
 	callPing.serve(mux, s.pingRouter)
 	callJob.serve(mux, s.runJob)

@@ -202,6 +202,8 @@ var calls = map[string][]call{
 	"DELETE /v1/series/{id}": {{by: owners, path: "/v1/series/{series}", status: 202, foreign: 404}},
 
 	"GET /v1/stores":                   {{by: owners, path: "/v1/stores", status: 200}},
+	"GET /v1/backups/check":            {{by: operators, path: "/v1/backups/check", status: 200}},
+	"POST /v1/backups/check":           {{by: operators, path: "/v1/backups/check", body: "{}", status: 409}},
 	"GET /v1/backups":                  {{by: owners, path: "/v1/backups?project={project}", status: 409, foreign: 403}},
 	"POST /v1/volumes/{id}/open":       {{by: owners, path: "/v1/volumes/{volume}/open", status: 409, foreign: 404, shows: "no person"}},
 	"POST /v1/volumes/{id}/backup":     {{by: owners, path: "/v1/volumes/{volume}/backup", status: 409, foreign: 404}},

@@ -23,6 +23,7 @@ func (s volumeRoutes) registerStorage() {
 		})
 	add(s, operation("listBackups", http.MethodGet, api.PathBackups, "The backups in the site's repository, the oldest first",
 		"A backup outlives its data volume. Operators also see those of other installations.", 200, caller.Read, http.StatusConflict), s.listBackups)
+	s.registerBackupCheck()
 	addRequest(s, repeats(always, operation("moveVolume", http.MethodPost, one+"/move", "Move a data volume to another store",
 		"A cluster that has it goes on. The volume's transfer says how far it is. Repeating it changes nothing.", 202, caller.ManageHosts, refusals...)),
 		onVolume(s, s.control.MoveVolume))

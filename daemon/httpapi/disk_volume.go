@@ -20,6 +20,7 @@ type volumeControl interface {
 	BackUpVolume(ctx context.Context, who caller.Caller, id string) error
 	CancelTransfer(ctx context.Context, who caller.Caller, id string) error
 	Stores() []api.Store
+	CheckRepository(ctx context.Context, who caller.Caller, req api.BackupCheckRequest) error
 	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
 	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
 	ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error

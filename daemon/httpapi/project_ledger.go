@@ -23,6 +23,7 @@ import (
 type wasteRoutes group[wasteControl]
 
 type wasteControl interface {
+	HasRepository() bool
 	Waste(weeks int) api.Waste
 	SetPrices(ctx context.Context, who caller.Caller, change api.PriceList) error
 }

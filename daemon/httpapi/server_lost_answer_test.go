@@ -166,6 +166,8 @@ var sentAgain = map[string]string{
 	"GET /v1/courses":                                 "always",
 	"GET /v1/courses/{id}":                            "always",
 	"GET /v1/stores":                                  "always",
+	"GET /v1/backups/check":                           "always",
+	"POST /v1/backups/check":                          "always",
 	"GET /v1/backups":                                 "always",
 	"GET /v1/deleted-volumes":                         "always",
 	"GET /v1/deleted-volumes/{id}":                    "always",

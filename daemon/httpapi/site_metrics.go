@@ -153,6 +153,9 @@ var (
 	poolFree       = gauge("vcn_pool_free", "Identifiers that no cluster has.", "kind")
 	provisioning   = gauge("vcn_provisioning_seconds", "Time from the start of provisioning until a cluster was ready, of the last 50 clusters, by quantile.", "quantile")
 
+	backupsDamaged = gauge("vcn_backup_repository_damaged", "1 while the repository of backups is known to be damaged. Absent without a repository.")
+	backupsUnread  = gauge("vcn_backup_repository_unread_seconds", "Time since a check last read a part of the repository of backups, or since the site was made.")
+
 	weekBooked  = gauge("vcn_week_booked_hours", "Hours of a resource that were booked since Monday (UTC): cores, memory in GiB, or device:POOL.", "resource")
 	weekUsed    = gauge("vcn_week_used_hours", "The part of the booked hours in which nodes had a login, a job or load.", "resource")
 	weekRefused = gauge("vcn_week_refused_hours", "Hours that the requests asked for which were refused since Monday for lack of room.", "resource")
@@ -210,7 +213,19 @@ func (s wasteRoutes) hostFamilies() families {
 		out.add(weekRefused, w.Refused, w.Resource)
 	}
 	out.provisioning(v.LastReady(readyLooked))
+	if s.control.HasRepository() {
+		out.repository(v)
+	}
 	return out
+}
+
+func (f *families) repository(v *fsm.View) {
+	damaged := 0.0
+	if v.RepositoryCheck().Damage != nil {
+		damaged = 1
+	}
+	f.add(backupsDamaged, damaged)
+	f.add(backupsUnread, max(time.Since(v.RepositoryReadSince()).Seconds(), 0))
 }
 
 func (f *families) provisioning(ready []model.Reservation) {

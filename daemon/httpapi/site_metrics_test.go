@@ -1,6 +1,7 @@
 package httpapi_test
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -162,7 +163,7 @@ var (
 // TestMetricsPageIsFresh writes the page from what hosts answer, and checks the names in the
 // alert rules and in docs/howto/monitor.md.
 func TestMetricsPageIsFresh(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1)
+	w := newWorld(t, controltest.Options{Backups: func(context.Context, string) ([]api.Backup, error) { return nil, nil }}, 1)
 	r, _ := lab(w)
 	metered(w, r)
 	project := w.token(api.TokenProject, "studio").Secret

@@ -48,12 +48,16 @@ func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []
 }
 
 // BackupsOf compares a data volume with all backups in the repository, the oldest first. A backup without the id of a
-// volume may be a namesake's, so it is never surplus.
+// volume may be a namesake's, so it is never surplus. A damaged one counts as missing, so it displaces no sound one.
 func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNote {
 	m, _ := v.Meta()
 	note := fsm.BackupsNote{Volume: d.ID, Keep: d.Backups.Keep, Missing: d.SavedAs}
 	var scheduled []api.Backup
+	damage := v.RepositoryCheck().Damage
 	for _, b := range all {
+		if damage.Hits(b.ID) {
+			continue
+		}
 		if strings.HasPrefix(b.ID, d.SavedAs) { // restic may name a new one by the beginning of its id
 			note.Missing = ""
 		}

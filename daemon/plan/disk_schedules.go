@@ -33,6 +33,10 @@ func DueCopies(v *fsm.View, d *model.DataVolume, now time.Time) (kinds []string)
 	if snapshot {
 		kinds = append(kinds, model.TransferSnapshot)
 	}
+	if damage := v.RepositoryCheck().Damage; damage.Hits(d.BackupMissing) && len(damage.Packs) > 0 {
+		// A new backup would share the damaged data. Each try would read the whole volume, fail, and send a mail.
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind == model.TransferBackup })
+	}
 	if d.Deleted != nil {
 		kinds = slices.Clone(d.Deleted.Owes)
 	}

@@ -32,6 +32,7 @@ type Backups interface {
 	Forget(ctx context.Context, ids []string) error
 	Prune(ctx context.Context) error
 	PruneFully(ctx context.Context) error
+	Check(ctx context.Context, s hostops.CheckSpec) (hostops.Damage, error)
 	SaveState(ctx context.Context, b hostops.StateBackup, file []byte) (id string, err error)
 	ListStates(ctx context.Context, site string) ([]hostops.StateBackup, error)
 }

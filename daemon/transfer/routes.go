@@ -14,6 +14,7 @@ func (s Server) Register(mux *hostroute.Mux) {
 	}
 	mux.Handle("POST "+pathPrune, hostroute.Leader, s.needRepository(s.servePrune))
 	mux.Handle("POST "+pathPruneFully, hostroute.Leader, s.needRepository(s.servePruneFully))
+	mux.Handle("POST "+pathCheckBackups, hostroute.Leader, s.needRepository(s.serveCheckBackups))
 	mux.Handle("GET "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveListStates))
 	mux.Handle("POST "+pathStateBackups, hostroute.Leader, s.needRepository(s.serveSaveState))
 }

@@ -35,6 +35,8 @@ type backupsBody struct {
 	Volume  string
 	// None says why there is no list.
 	None *api.Problem
+	// Check is set for operators of a site with a repository.
+	Check *api.BackupCheck
 }
 
 func (s *Server) volumeCopyRoutes(one formPage[volumeBody]) {
@@ -54,6 +56,10 @@ func (s *Server) volumeCopyRoutes(one formPage[volumeBody]) {
 	restore.form("/volumes/{id}/restore", restoreVolume)
 	backups := formPage[backupsBody]{s, one.mux, "backups", "volumes", titled[backupsBody]("Backups"), loadBackups}
 	backups.serve("/backups")
+	backups.form("/backups/check", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.CheckBackups(r.Context(), api.BackupCheckRequest{All: typedIn(r, "all") != ""})
+		return "/backups", err
+	})
 	backups.form("/backups", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Backup: typedIn(r, "backup")}
 		return volumeAddress(v.CreateVolume(r.Context(), req, typedIn(r, "key")))
@@ -140,6 +146,10 @@ func loadBackups(r *http.Request, v *visit) (b backupsBody, err error) {
 	b.Backups, err = copies.List(r.Context(), v.Client, r.URL.Query().Get("project"), b.Volume)
 	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeConflict {
 		b.None, err = p, nil
+	}
+	if err == nil && b.None == nil && v.Operator() {
+		b.Check = new(api.BackupCheck)
+		*b.Check, err = v.BackupCheck(r.Context())
 	}
 	slices.Reverse(b.Backups)
 	b.Backups = b.Backups[:min(len(b.Backups), backupsShown)]

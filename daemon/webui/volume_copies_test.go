@@ -37,6 +37,9 @@ func TestAVolumeIsSavedMovedAndRestoredOnItsPages(t *testing.T) {
 	operator.post(path+"/move", to).wants(t, "Move to")
 	operator.post(path+"/cancel", nil).wants(t, "cancelled")
 
+	v.post("/backups/check", nil).refused(t, 403)
+	operator.get("/backups").wants(t, "No part was read yet", "Check all now")
+	operator.post("/backups/check", url.Values{"all": {"yes"}}).wants(t, "has not ended yet")
 	v.get("/backups?volume=course").wants(t, "4f2a91c7")
 	v.post("/backups", url.Values{"name": {"again"}, "project": {"studio"}, "backup": {"4f2a91c7"}}).wants(t, "<h1>again</h1>")
 }

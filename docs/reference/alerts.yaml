@@ -21,6 +21,15 @@ groups:
         for: 10m
         annotations:
           summary: Less than a tenth of the storage of {{ $labels.host }} is free. Add storage, or run vcnctl volume move.
+      - alert: BackupsDamaged
+        expr: vcn_backup_repository_damaged == 1
+        annotations:
+          summary: The repository of backups is damaged. Run vcnctl storage check --last.
+      - alert: BackupsUnchecked
+        expr: vcn_backup_repository_unread_seconds > 14 * 86400
+        for: 1h
+        annotations:
+          summary: No part of the repository of backups was read for two weeks. Run vcnctl doctor.
       - alert: HypervisorSilent
         expr: vcn_meters_up == 0
         for: 5m

@@ -177,7 +177,7 @@ type DataVolume struct {
 	// it has taken. See fsm/disk_restore.go.
 	Replaces string   `json:",omitempty"`
 	Former   []string `json:",omitempty"`
-	// BackupMissing is a backup that the repository has lost. The next backup clears it.
+	// BackupMissing is a backup that the repository has lost, or has damaged. The next backup clears it.
 	BackupMissing string `json:",omitempty"`
 	// Loss is set from when its host is forgotten until it has content again. No store has it meanwhile.
 	Loss *Loss `json:",omitempty"`

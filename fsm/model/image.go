@@ -34,6 +34,20 @@ type Image struct {
 	SizeBytes int64
 	Wanted    time.Time
 	Imported  *Imported `json:",omitempty"` // nil for an image that hosts build
+	// Damages are the latest findings of hosts whose copy was damaged.
+	Damages []ImageDamage `json:",omitempty"`
+}
+
+// ImageDamage is a host's damaged copy of an image, with the ids of the disks that may have the damage.
+type ImageDamage struct {
+	Host  string
+	Found time.Time
+	Disks []string `json:",omitempty"`
+}
+
+// KnowsDamage reports whether a host's finding is recorded.
+func (i *Image) KnowsDamage(host string, found time.Time) bool {
+	return slices.ContainsFunc(i.Damages, func(d ImageDamage) bool { return d.Host == host && d.Found.Equal(found) })
 }
 
 // Cause returns in one line why the last build of a failed image has failed.

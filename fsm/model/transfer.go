@@ -132,6 +132,8 @@ type TransferWork struct {
 	Backup string    `json:",omitempty"`
 	Save   SaveWork  `json:",omitzero"`
 	Copied time.Time `json:",omitzero"`
+	// DamagedPacks are files of the repository that the new backup must not need.
+	DamagedPacks []string `json:",omitempty"`
 }
 
 // CopyWork is one disk of a transfer.

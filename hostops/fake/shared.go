@@ -93,6 +93,7 @@ func (h *Host) survives(e hostops.Export, s hostops.Session) bool {
 
 // Repository is hostops.Backups in memory.
 type Repository struct {
+	damaged     string // name of a volume
 	mu          sync.Mutex
 	backups     []hostops.Backup
 	content     map[string]first
@@ -139,15 +140,52 @@ func (r *Repository) List(_ context.Context, project string) ([]hostops.Backup, 
 }
 
 // Load is hostops.Backups.
-func (r *Repository) Load(_ context.Context, id string, w io.WriterAt) error {
+func (r *Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	r.mu.Lock()
 	data, there := r.content[id], slices.ContainsFunc(r.backups, func(b hostops.Backup) bool { return b.ID == id })
 	r.mu.Unlock()
 	if !there {
 		return fmt.Errorf("backup %s: %w", id, hostops.ErrNotFound)
 	}
+	if damaged, _ := r.Needs(ctx, id, []string{fakePack}); damaged {
+		return fmt.Errorf("backup %.8s %w", id, hostops.ErrDamaged)
+	}
 	_, err := w.WriteAt(data[:], 0)
 	return err
+}
+
+// fakePack is the one pack that can be damaged.
+const fakePack = "bad"
+
+// Damage damages the data that all backups of a volume share, also later ones. The empty name repairs it.
+func (r *Repository) Damage(volume string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.damaged = volume
+}
+
+// Check is hostops.Backups. Each part has all data.
+func (r *Repository) Check(context.Context, hostops.CheckSpec) (d hostops.Damage, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.damaged == "" {
+		return d, nil
+	}
+	d.Cause, d.Packs = "a pack does not have its digest", []string{fakePack}
+	for _, b := range r.backups {
+		if b.Volume == r.damaged {
+			d.Backups, d.Volumes = append(d.Backups, b.ID[:8]), []string{b.Project + "/" + b.Volume}
+		}
+	}
+	return d, nil
+}
+
+// Needs is hostops.Backups.
+func (r *Repository) Needs(_ context.Context, id string, packs []string) (bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	hit := slices.ContainsFunc(r.backups, func(b hostops.Backup) bool { return b.ID == id && b.Volume == r.damaged })
+	return r.damaged != "" && hit && slices.Contains(packs, fakePack), nil
 }
 
 // SaveState is hostops.Backups. It drops the file, which only an operator reads back.

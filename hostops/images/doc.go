@@ -15,6 +15,7 @@
 //
 //	Dir/<digest>/{manifest.json lock.json contents.json root.img kernel initrd}
 //	Dir/.build-*, Dir/.import-*    not finished; never listed
+//	Dir/.damaged-<digest>/         files that have lost their digest, and when that was found
 //	Dir/.sources-<release>.json    why the last build could not read its package sources
 //	CacheDir/{lock apt*/ names*/ base-<digest>/ work-*/}
 //

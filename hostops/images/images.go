@@ -177,7 +177,7 @@ func (s *Store) open(digest string) (im hostops.Image, err error) {
 	if m.Digest != digest {
 		return im, fmt.Errorf("%w: %s says %q", ErrCorrupt, filepath.Join(dir, manifestName), m.Digest)
 	}
-	im = hostops.Image{Recipe: m.Recipe, Digest: digest, Appliance: m.Appliance, Dir: dir, Manifest: m}
+	im = hostops.Image{Recipe: m.Recipe, Digest: digest, Appliance: m.Appliance, Dir: dir, Manifest: m, CloneKey: s.cloneKey(digest)}
 	root := filepath.Join(dir, rootName)
 	needed := []string{root}
 	if !m.Imported {
@@ -239,7 +239,7 @@ func (s *Store) Remove(ctx context.Context, digest string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.drop(digest); err != nil {
+	if err := errors.Join(s.drop(digest), os.RemoveAll(s.damagedDir(digest))); err != nil {
 		return fmt.Errorf("remove image %.12s: %w", digest, err)
 	}
 	return nil

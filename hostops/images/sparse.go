@@ -13,6 +13,9 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
+
+	"vcn/internal/pause"
 )
 
 const (
@@ -136,6 +139,11 @@ func describeFile(ctx context.Context, name string) (c ContentFile, err error) {
 		return c, err
 	}
 	defer f.Close()
+	return describeOpen(ctx, f, 0)
+}
+
+// describeOpen reads at most rate bytes a second. A rate of 0 is no bound.
+func describeOpen(ctx context.Context, f *os.File, rate int64) (c ContentFile, err error) {
 	fi, err := f.Stat()
 	if err != nil {
 		return c, err
@@ -143,9 +151,12 @@ func describeFile(ctx context.Context, name string) (c ContentFile, err error) {
 	d := newBlockDigest(fi.Size())
 	err = eachChunk(ctx, f, fi.Size(), func(off int64, b []byte) error {
 		d.add(off, b)
-		return nil
+		if rate > 0 {
+			pause.For(ctx, time.Duration(len(b))*time.Second/time.Duration(rate))
+		}
+		return ctx.Err()
 	})
-	return ContentFile{filepath.Base(name), fi.Size(), d.sum()}, err
+	return ContentFile{filepath.Base(f.Name()), fi.Size(), d.sum()}, err
 }
 
 // writeSparse writes b at off, leaving out blocks of zeros.

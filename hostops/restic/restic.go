@@ -108,8 +108,19 @@ func explain(cmd *exec.Cmd, err error) error {
 	if len(said) == 0 {
 		return fmt.Errorf("restic %s: %w", cmd.Args[1], err)
 	}
-	return fmt.Errorf("restic %s: %w: %s", cmd.Args[1], err, strings.Join(said[:min(len(said), 40)], " "))
+	return &failure{command: cmd.Args[1], err: err, said: strings.Join(said[:min(len(said), 40)], " "), stderr: text.String()}
 }
+
+// failure is the error of a restic that has said something.
+type failure struct {
+	command string
+	err     error
+	said    string // the beginning of stderr, in one line and without noise
+	stderr  string
+}
+
+func (f *failure) Error() string { return fmt.Sprintf("restic %s: %v: %s", f.command, f.err, f.said) }
+func (f *failure) Unwrap() error { return f.err }
 
 // output is run without probes.
 func (r Repository) output(ctx context.Context, args ...string) ([]byte, error) {
@@ -119,7 +130,7 @@ func (r Repository) output(ctx context.Context, args ...string) ([]byte, error) 
 	}
 	var out bytes.Buffer
 	cmd.Stdout = &out
-	if args[0] == "prune" {
+	if args[0] == "prune" || args[0] == "check" {
 		err = start(cmd)
 	} else {
 		err = cmd.Start() // it is short, and somebody waits for it
@@ -271,6 +282,7 @@ type snapshot struct {
 	ID   string    `json:"id"`
 	Time time.Time `json:"time"`
 	Tags []string  `json:"tags"`
+	Tree string    `json:"tree"`
 }
 
 // tagValues returns the tags NAME=VALUE by name.
@@ -334,5 +346,9 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	if err = extents.Sparsify(ctx, w, image, found[0].SizeBytes); err != nil {
 		cancel()
 	}
-	return errors.Join(err, explain(cmd, cmd.Wait()))
+	ended := explain(cmd, cmd.Wait())
+	if failed, ok := errors.AsType[*failure](ended); ok && saysUnreadable.MatchString(failed.stderr) {
+		return fmt.Errorf("backup %.8s %w; restore another one, and tell an operator. restic says: %s", id, hostops.ErrDamaged, failed.said)
+	}
+	return errors.Join(err, ended)
 }

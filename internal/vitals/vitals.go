@@ -1,5 +1,7 @@
 package vitals
 
+import "time"
+
 // Vitals are the observations of one host. A host that is well sets only MTU and ACR.
 type Vitals struct {
 	// Unwritable says why the host cannot write to its data directory.
@@ -36,7 +38,23 @@ type Vitals struct {
 	ACR []string `json:"acr,omitempty"`
 	// BeforeRestore has the paths of the first few states that restores have saved in the data directory.
 	BeforeRestore []string `json:"beforeRestore,omitempty"`
+	// DamagedImages are the latest few images that the host has set aside.
+	DamagedImages []DamagedImage `json:"damagedImages,omitempty"`
 }
+
+// DamagedImagesMax bounds Vitals.DamagedImages.
+const DamagedImagesMax = 4
+
+// DamagedImage is an image of which a file has lost its digest.
+type DamagedImage struct {
+	Recipe string    `json:"recipe"`
+	Digest string    `json:"digest"`
+	File   string    `json:"file"`
+	Found  time.Time `json:"found"`
+}
+
+// HitsDisks reports whether disks that were made from the image may have the damage.
+func (d DamagedImage) HitsDisks() bool { return d.File != "kernel" && d.File != "initrd" }
 
 // Share is a share that has a fault, or one that a running node has lost.
 type Share struct {

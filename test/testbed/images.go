@@ -27,7 +27,7 @@ func (t *Testbed) giveImages() error {
 		if t.cfg.FetchImages && !slices.Contains(h.Classes, api.ClassStorage) {
 			continue
 		}
-		store := t.imagesOf(i)
+		store := t.ImagesOf(i)
 		// Guests' hypervisors pass through to kernels and initial RAM disks.
 		if err := errors.Join(qemupath.Mkdir(t.cfg.Images), qemupath.Mkdir(store)); err != nil {
 			return fmt.Errorf("give golden images: %w", err)
@@ -67,7 +67,7 @@ func linkDir(from, into string) error {
 	return os.Rename(half, to)
 }
 
-// imagesOf is where host i keeps its images.
-func (t *Testbed) imagesOf(i int) string {
+// ImagesOf is where host i keeps its images.
+func (t *Testbed) ImagesOf(i int) string {
 	return filepath.Join(t.cfg.Images, fmt.Sprintf("h%d", i+1))
 }

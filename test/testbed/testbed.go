@@ -203,7 +203,7 @@ func (t *Testbed) writeConfig(i int) error {
 		c.Nodes = t.cfg.Nodes(t.PublicAddress())
 	}
 	if t.cfg.Images != "" {
-		c.Images.Dir = t.imagesOf(i)
+		c.Images.Dir = t.ImagesOf(i)
 	}
 	if h.Gateway {
 		c.Network.PublicBridge = "br-pub"

@@ -63,6 +63,14 @@ func (w *World) listBackups(ctx context.Context, project string) (out []api.Back
 	return out, err
 }
 
+func (w *World) checkRepository(ctx context.Context, part, parts int, suspects []string) (*model.RepositoryDamage, error) {
+	found, err := w.repository.Check(ctx, hostops.CheckSpec{Part: part, Parts: parts, Suspects: suspects})
+	if found.Cause == "" {
+		return nil, err
+	}
+	return new(model.RepositoryDamage(found)), err
+}
+
 func (w *World) sourceOf(b hostops.Backup) string {
 	return w.disks.sources[backupKey{b.Project, b.Volume, b.Time.UnixNano()}]
 }

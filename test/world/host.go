@@ -60,6 +60,8 @@ type host struct {
 	kernel    kernel
 	boot      bootState
 
+	damagedImages []vitals.DamagedImage // as gossip has them
+
 	// alone has the networks that it made while nobody answered, by what it knew. They may be of
 	// clusters that are over.
 	alone    map[int]string
@@ -154,6 +156,7 @@ func (h *host) start() {
 	}
 	if p.control, err = control.New(control.Config{
 		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall, Notifier: notifier, Site: worldSite, MailLink: w.mailLink, Backups: w.listBackups, ForgetBackups: w.forgetBackups,
+		CheckBackups: w.checkRepository, OperatorMail: "operators@example.org",
 		Trail: trail{h}, Errors: control.Errors{NotLeader: is(errNotLeader), Unknown: is(errUnknown)}, Log: c.Log,
 	}); err != nil {
 		w.fail("start the control of %s: %v", h.id, err)
@@ -450,7 +453,8 @@ func (m members) Members() []control.Member {
 		if m.w.tamper.forward {
 			reads = m.reads
 		}
-		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Votes: h.votes(), Gossip: h.id + ":7946", Wall: wall, Reads: reads, Shutdown: h.shutdown})
+		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Votes: h.votes(), Gossip: h.id + ":7946", Wall: wall, Reads: reads, Shutdown: h.shutdown,
+			DamagedImages: h.damagedImages})
 		if h.proc != nil {
 			out[len(out)-1].Copies = h.proc.refused
 		}

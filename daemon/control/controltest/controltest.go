@@ -61,6 +61,7 @@ type Options struct {
 	PruneBackups      func(ctx context.Context) error
 	PruneBackupsFully func(ctx context.Context) error
 	AskCeph           func(ctx context.Context, daemons []string) (refusal string, err error)
+	CheckBackups      control.RepositoryChecker
 	// BuildAhead are the entries of the catalogue whose images the leader asks for.
 	BuildAhead []api.CatalogueEntry
 	// LiveHosts makes each long gap in the log an outage.
@@ -238,7 +239,8 @@ func New(tb testing.TB, o Options) *Rig {
 	}
 	r.config = control.Config{BuildAhead: o.BuildAhead, LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups,
-		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, AskCeph: o.AskCeph, Log: o.Log}
+		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, AskCeph: o.AskCeph,
+		CheckBackups: o.CheckBackups, OperatorMail: "operators@example.org", Log: o.Log}
 	r.Restart()
 	return r
 }

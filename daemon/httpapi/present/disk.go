@@ -65,7 +65,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.Message = "it is being copied to " + to.Name
 	}
 	if d.BackupMissing != "" && out.Message == "" {
-		out.Message = fmt.Sprintf("its backup %.8s is not in the repository any more", d.BackupMissing)
+		out.Message = fmt.Sprintf("its backup %.8s %s", d.BackupMissing, pr.v.BackupFault(d.BackupMissing))
 	}
 	if d.GivesWay() && out.Message == "" {
 		out.Message = "the site's: it counts for no quota, and goes when room is needed"
@@ -156,4 +156,13 @@ func otherMounts(r *model.Reservation, snapshots []api.HomesSnapshot) []api.Volu
 	return slices.DeleteFunc(slices.Clone(r.Spec.Volumes), func(m api.VolumeMount) bool {
 		return m.Mount == api.HomeMount || slices.ContainsFunc(snapshots, func(s api.HomesSnapshot) bool { return s.Name == m.Name })
 	})
+}
+
+// BackupCheck returns what the checks of the repository of backups have found.
+func BackupCheck(c model.RepositoryCheck) api.BackupCheck {
+	out := api.BackupCheck{Asked: timeOrNil(c.Asked), Tried: timeOrNil(c.Tried), Failure: c.Failure, Read: timeOrNil(c.Read), Part: c.Part, Parts: c.Parts}
+	if d := c.Damage; d != nil {
+		out.Damage = &api.BackupDamage{Summary: d.Summary(), Cause: d.Cause, Packs: d.Packs, Backups: d.Backups, Volumes: d.Volumes}
+	}
+	return out
 }

@@ -71,6 +71,7 @@ login:
 notify:
   mailCommand: [/usr/sbin/sendmail, -t, -i, -f, vcn@example.org]
   mailFrom: vcn@example.org
+  operatorMail: hpc-admins@example.org
   mailTimeout: 20s
   webhookAllow: [chat.internal.example.org, 10.1.0.0/16]
   webhookDisabled: true

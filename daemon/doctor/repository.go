@@ -1,0 +1,33 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// unreadMax is how long no part of the repository may be read. One is due each week, and may take days.
+const unreadMax = 14 * 24 * time.Hour
+
+// findRepositoryFaults repeats what the checks of the repository of backups have found.
+func (e *exam) findRepositoryFaults() {
+	if !slices.ContainsFunc(e.hosts, func(h model.Host) bool { return !h.NoBackups }) { // what is known is of a former repository
+		return
+	}
+	check := e.View.RepositoryCheck()
+	if check.Damage != nil {
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups is damaged; " + check.Damage.Summary(),
+			Remedy: "vcnctl storage check --last names the packs and backups; repair it as docs/howto/verify.md says"})
+		e.summarize("the repository of backups is damaged")
+	}
+	switch {
+	case check.Failure != "":
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the check of the repository of backups has failed, at " + utc(check.Tried) + ": " + check.Failure,
+			Remedy: "try restic snapshots on a storage host, and then vcnctl storage check; vcn tries again each hour"})
+	case !check.Read.IsZero() && e.Now.Sub(check.Read) > unreadMax:
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "no check of the repository of backups has ended since " + utc(check.Read),
+			Remedy: "a check begins anew with each leader; look at journalctl -u vcnd on the host that leads"})
+	}
+}

@@ -1,0 +1,75 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/fsm/model"
+)
+
+// damagesMax bounds Image.Damages.
+const damagesMax = 32
+
+// ImageDamageNote records that a host has found its copy of an image damaged, and has set it aside.
+type ImageDamageNote struct {
+	Host, Recipe, Digest string
+	File                 string
+	Found                time.Time // by the host's clock; it tells two findings apart
+	// Disks are the disks of nodes that may have the damage.
+	Disks []string `json:",omitempty"`
+}
+
+var _ = register[ImageDamageNote](TypeImageDamageNote)
+
+func (c ImageDamageNote) apply(t *tx) error {
+	img, ok := get[model.Image](t.reader, tabImages, key(c.Recipe))
+	if !ok {
+		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
+	}
+	if img.KnowsDamage(c.Host, c.Found) {
+		return nil
+	}
+	damage := model.ImageDamage{Host: c.Host, Found: c.Found, Disks: c.Disks}
+	img.Damages = append(slices.Clone(img.Damages[max(len(img.Damages)+1-damagesMax, 0):]), damage)
+	t.put(tabImages, &img)
+	host := t.hostName(c.Host)
+	t.event("", c.Host, "image.damaged", "host %s has set its copy of the image %.12s aside, because %s is damaged", host, c.Digest, clip(c.File))
+	for _, hit := range (&View{reader: t.reader}).NodesWithDamage(damage) {
+		t.event(hit.Reservation, c.Host, "node.image_damaged", "%s: the disks of these nodes come from an image that host %s has found damaged, so programs in them may fail: %s. "+
+			"Give each a new disk: vcnctl node reinstall %s NODE", hit.Cluster, host, strings.Join(hit.Nodes, ", "), hit.Cluster)
+	}
+	return nil
+}
+
+// DamagedNodes are those of one cluster whose disks may have the damage of an image.
+type DamagedNodes struct {
+	Reservation, Project, Cluster string
+	Nodes                         []string
+}
+
+// NodesWithDamage returns the nodes that still have one of the disks of a damaged image.
+func (v *View) NodesWithDamage(d model.ImageDamage) (out []DamagedNodes) {
+	for _, id := range d.Disks {
+		disk, ok := v.Volume(id)
+		r, err := v.reservation(disk.Reservation)
+		if !ok || err != nil || !r.KeepsDisks() {
+			continue
+		}
+		if n, ok := nodeNamed(r, disk.Node); !ok || n.Volume != id {
+			continue
+		}
+		i := slices.IndexFunc(out, func(o DamagedNodes) bool { return o.Reservation == r.ID })
+		if i < 0 {
+			i, out = len(out), append(out, DamagedNodes{Reservation: r.ID, Project: r.Project, Cluster: r.Name})
+		}
+		out[i].Nodes = append(out[i].Nodes, disk.Node)
+	}
+	return out
+}
+
+// DisksOfImage returns the disks of nodes that were made from an image of a recipe.
+func (v *View) DisksOfImage(recipe string) []model.Volume {
+	return list(scan[model.Volume](v.reader, tabVolumes, "recipe", key(recipe)))
+}

@@ -32,6 +32,7 @@ const (
 	FindingStore    = "store"    // a store is down, nearly full or short of replicas, or a host cannot use it
 	FindingBackup   = "backup"   // a schedule is not kept, or backups are missing
 	FindingSole     = "sole"     // data has no second copy
+	FindingLost     = "lost"     // data volumes and homes that were lost with a forgotten host
 	FindingUnknown  = "unknown"  // a store has data volumes that the control state does not know
 	FindingBooking  = "booking"  // a booking cannot be kept
 	FindingReboot   = "reboot"   // a host needs a reboot, or its reboot has failed

@@ -36,7 +36,7 @@ func TestBookingWithALostVolumeIsAFinding(t *testing.T) {
 		t.Fatal(err)
 	}
 	rig.Apply(fsm.HostForget{Host: id(2), Notice: "gone"})
-	wants(t, doctor.Examine(well(rig)), "2 of its 3 voters", "1 booking cannot be kept as things are: data volume course is lost")
+	wants(t, doctor.Examine(well(rig)), "2 of its 3 voters", "lost h2: the site has lost 1 volume with it", "1 booking cannot be kept as things are: data volume course is lost")
 }
 
 func TestUnknownVolumeIsNothingToFix(t *testing.T) {

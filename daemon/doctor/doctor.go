@@ -94,6 +94,7 @@ func Examine(s Sight) Report {
 	if shutdown != nil { // no work is to go on
 		return e.Report
 	}
+	e.findLostVolumes()
 	e.findRepositoryFaults()
 	e.backups()
 	e.findSoleCopies()

@@ -175,7 +175,7 @@ func TestAForgottenHostIsNotToBeStarted(t *testing.T) {
 	if _, err := rig.Control.Forget(t.Context(), who, d.Host, api.ForgetRequest{Reason: "burnt"}); err != nil {
 		t.Fatal(err)
 	}
-	wants(t, doctor.Examine(well(rig)), "the site has 2 of its 3 voters")
+	wants(t, doctor.Examine(well(rig)), "the site has 2 of its 3 voters", "the site has lost 1 volume with it")
 }
 
 func TestHealthOfOneHost(t *testing.T) {

@@ -178,14 +178,25 @@ func refillable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 // LatestBackup returns the latest backup of a volume in a list of the whole repository, leaving out some.
 func LatestBackup(v *fsm.View, d *model.DataVolume, all []api.Backup, but []string) (latest api.Backup) {
 	m, _ := v.Meta()
+	damage := v.RepositoryCheck().Damage
+	var sound api.Backup
 	for _, b := range all {
 		own := b.VolumeID == d.ID || slices.Contains(d.Former, b.VolumeID) || isEarlyBackup(v, b, d)
 		left := slices.ContainsFunc(but, func(id string) bool { return strings.HasPrefix(b.ID, id) })
-		if own && b.Site == m.ClusterID && !left && !b.Time.Before(latest.Time) {
+		if !own || b.Site != m.ClusterID || left {
+			continue
+		}
+		if !b.Time.Before(latest.Time) {
 			latest = b
 		}
+		if !b.Time.Before(sound.Time) && !damage.Hits(b.ID) {
+			sound = b
+		}
 	}
-	return latest
+	if sound.ID != "" {
+		return sound
+	}
+	return latest // it may need only sound parts of a damaged pack
 }
 
 // LossOfVolume returns the record of a lost volume, or a first one if its host was forgotten by an older release.

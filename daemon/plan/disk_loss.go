@@ -175,7 +175,8 @@ func refillable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	return transferring(v, d)
 }
 
-// LatestBackup returns the latest backup of a volume in a list of the whole repository, leaving out some.
+// LatestBackup returns the latest backup of a volume in a list of the whole repository, leaving out some. One that
+// needs damaged data comes after all sound ones.
 func LatestBackup(v *fsm.View, d *model.DataVolume, all []api.Backup, but []string) (latest api.Backup) {
 	m, _ := v.Meta()
 	damage := v.RepositoryCheck().Damage

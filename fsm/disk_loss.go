@@ -127,7 +127,9 @@ func (t *tx) tellLosses(h *model.Host) {
 // tellGone records the loss of a volume that its host does not find any more.
 func (t *tx) tellGone(host, volume string) {
 	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) && (d.Made || !t.tookCensus()) {
-		if r, err := t.reservation(d.Of); err == nil {
+		if r, err := t.reservation(d.Of); t.has(lossesNameBackups) {
+			t.tellHolders(d, "lost", "it is lost: "+missingOn(t.hostName(host))+". "+t.whatIsLeft(d))
+		} else if err == nil {
 			t.tellDiskLost(r, "the homes", host, missingOn(t.hostName(host)))
 		} else {
 			t.tellDataLost(d)
@@ -138,6 +140,18 @@ func (t *tx) tellGone(host, volume string) {
 			t.tellDiskLost(r, v.Node, host, missingOn(t.hostName(host)))
 		}
 	}
+}
+
+// whatIsLeft names the backup of a volume that its living host has lost.
+func (t *tx) whatIsLeft(d *model.DataVolume) string {
+	if d.SavedAs == "" {
+		return "It has no backup"
+	}
+	name := t.DataName(d)
+	if d.Of != "" { // they can be restored in place only when their host is forgotten
+		name += " NEW-NAME"
+	}
+	return "To restore " + (&model.Loss{Since: t.now, Saved: d.Saved}).BackupText() + ": vcnctl volume restore " + name
 }
 
 func (t *tx) tellDiskLost(r *model.Reservation, node, host, why string) {

@@ -58,3 +58,17 @@ func TestVolumesThatTheirHostDoesNotFindAreToldAsLost(t *testing.T) {
 		t.Error("the data volume does not count as lost")
 	}
 }
+
+func TestOwnerOfAMissingVolumeIsToldOfItsBackup(t *testing.T) {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib})
+	w.work(2, "b")
+	w.must(VolumeBackup{ID: "copy", Volume: "d", Host: "b"})
+	for _, kind := range []string{model.KindOutgoing, model.KindIncoming, model.KindBackup} {
+		x, _ := w.f.View().Transfer("copy")
+		id := map[string]string{model.KindOutgoing: "d", model.KindIncoming: "copy", model.KindBackup: "copy"}[kind]
+		w.reportWith("b", model.Object{Kind: kind, ID: id, State: model.ObjReady, Migration: x.Try.Index, SizeBytes: gib, Digest: "4f2a91c7"})
+	}
+	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "d", Generation: 1, State: model.ObjFailed, Message: model.DataGone})
+	w.wantEvent("volume.lost", "before the loss: vcnctl volume restore course")
+}

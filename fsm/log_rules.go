@@ -150,6 +150,7 @@ const (
 	FileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
+	lossesNameBackups  // the owners of a volume that its store misses are told of its backup
 	PersonalHomes      // a home records its person, and those of earlier releases get theirs
 	plainReasons       // the reason of a maintenance reaches owners as it was typed, and their disks count as well as their nodes
 	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead

@@ -40,6 +40,7 @@ func (c VolumeRefill) apply(t *tx) error {
 		return err
 	}
 	t.approved = true // its project has had this room all along
+	t.dropPendingCopies(&d)
 	relocate(&d.Disk, model.LocationOn(c.Host))
 	d.ServedBytes, d.From, d.Filling = 0, "", false
 	t.forgetFailed(func(x *model.Transfer) bool { return x.Into == d.ID })
@@ -63,6 +64,15 @@ func (t *tx) checkStoreOfLost(d *model.DataVolume, host string) error {
 		return nil
 	}
 	return t.checkLocation(model.LocationOn(host))
+}
+
+// dropPendingCopies ends the copies that the lost store was making of a volume. They stay lost.
+func (t *tx) dropPendingCopies(d *model.DataVolume) {
+	for pending, ok := t.copyOf(d); ok; pending, ok = t.copyOf(d) {
+		row := *pending
+		row.From = ""
+		t.putData(row)
+	}
 }
 
 // relocate makes a lost disk one that another store has yet to make. It is newer than any copy that may turn up.

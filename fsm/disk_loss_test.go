@@ -72,3 +72,16 @@ func TestOwnerOfAMissingVolumeIsToldOfItsBackup(t *testing.T) {
 	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "d", Generation: 1, State: model.ObjFailed, Message: model.DataGone})
 	w.wantEvent("volume.lost", "before the loss: vcnctl volume restore course")
 }
+
+func TestLostVolumeIsRefilledAlthoughItsStoreWasCopyingIt(t *testing.T) {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib})
+	w.work(2, "b")
+	w.must(VolumeCreate{ID: "e", Name: "copy", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib, From: "d"})
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	w.must(HostForget{Host: "b", Notice: "signed", KeepsClusters: true})
+	w.must(VolumeRefill{Volume: "d", Host: "a"})
+	if lost := w.f.View().LostVolumes(); len(lost) != 1 || lost[0].Name != "copy" {
+		t.Errorf("lost are %+v, want the copy", lost)
+	}
+}

@@ -154,6 +154,7 @@ func (x *visits) check(v *fsm.View) error {
 			return fmt.Errorf("%s is a second access to files of %s", r.Name, atticMembers[asker])
 		case slices.ContainsFunc(r.Spec.Users, isForeign), len(r.Nodes) > 1, len(r.Spec.Expose) > 0:
 			return fmt.Errorf("%s of %s has the accounts %+v, %d nodes and the ports %v", r.Name, atticMembers[asker], r.Spec.Users, len(r.Nodes), r.Spec.Expose)
+		case x.w.host(r.Nodes[0].Host).gone: // it runs nowhere, and no rules are sent there
 		case x.wardFiles[r.Files.Volume] && (closed == nil || len(closed.Reach)+len(closed.From) > 0):
 			return fmt.Errorf("%s has the files of a closed cluster, and the rules %+v", r.Name, closed)
 		}

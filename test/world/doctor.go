@@ -94,11 +94,23 @@ func (h *host) longOutOfOrder() bool {
 	return h.proc == nil || h.mute || h.deaf || h.full || w.leader != nil && h.unheardBy == w.leader
 }
 
+// outlastsFaults reports whether a finding is the true result of forgotten hosts. No world's operator replaces them,
+// and not each owner restores or deletes a lost volume.
+func (w *World) outlastsFaults(f api.Finding) bool {
+	left := 0
+	for _, h := range w.hosts {
+		if known, member := w.log.view.Host(h.id); member && known.Status != model.HostForgotten {
+			left++
+		}
+	}
+	return f.Kind == api.FindingPeer && left < 3 || f.Kind == api.FindingLost && left < len(w.hosts)
+}
+
 // alarmed returns a finding of the doctor. An image that failed stays one for a day, and most owners make no backups.
 func (w *World) alarmed() error {
 	found, _ := w.findings()
 	for _, f := range found {
-		if f.Kind != api.FindingImage && f.Kind != api.FindingSole {
+		if f.Kind != api.FindingImage && f.Kind != api.FindingSole && !w.outlastsFaults(f) {
 			return fmt.Errorf("the doctor finds %+v", f)
 		}
 	}

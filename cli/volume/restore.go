@@ -88,13 +88,13 @@ func restoreLost(ctx context.Context, a *app.App, f restoreFlags, name string) (
 	switch {
 	case err != nil:
 		return v, err
-	case !v.Lost:
+	case !v.Lost && !f.empty:
 		return v, app.Usage(name+" is not lost, so the command needs a SOURCE and a NAME", "vcnctl volume restore "+name+" NEW-NAME")
 	case !f.empty:
 		f.req.Project, f.req.Name = v.Project, v.Name
 		return restore(ctx, a, f, v.Name)
 	}
-	if !f.yes && a.AtTerminal() {
+	if v.Lost && !f.yes && a.AtTerminal() { // the leader refuses any other
 		question := fmt.Sprintf("Let %s of project %s start empty?", v.Name, v.Project)
 		if v.Saved != nil {
 			question += " It has a backup of " + a.ClockTime(*v.Saved) + ", which a schedule replaces in time."

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/fsm"
@@ -18,20 +19,29 @@ func LostBookings(state *fsm.View, m *model.Merge, commands []model.AuditedComma
 	for id := range m.Ended {
 		settled[id] = true
 	}
+	changed := map[string]model.AuditedBooking{}
+	commands = slices.DeleteFunc(slices.Clone(commands), func(c model.AuditedCommand) bool { return c.Bookings == nil })
 	for _, c := range commands {
-		if c.Bookings != nil {
-			for _, id := range c.Bookings.Ended {
-				settled[id] = true
-			}
+		for _, id := range c.Bookings.Ended {
+			settled[id] = true
+		}
+		for _, b := range c.Bookings.Changed {
+			changed[b.ID] = b
 		}
 	}
 	for _, c := range commands {
-		if c.Bookings == nil || c.Bookings.Made == nil || !state.LostLog().Last().Has(c.Entry.Index) {
+		if c.Bookings.Made == nil || !state.LostLog().Last().Has(c.Entry.Index) {
 			continue
 		}
-		if b := c.Bookings.Made; !settled[b.ID] && b.End.After(now) {
+		b := *c.Bookings.Made
+		if latest, ok := changed[b.ID]; ok && b.Count == 1 {
+			b = latest
+		} else if ok {
+			b.End, b.Mail = latest.End, latest.Mail
+		}
+		if !settled[b.ID] && b.End.After(now) {
 			events = append(events, model.Event{Project: b.Project, Person: c.Entry.Person, Mail: b.Mail, Kind: fsm.EventBookingLost,
-				Message: lostBookingText(b, c.Entry.Time)})
+				Message: lostBookingText(&b, c.Entry.Time)})
 		}
 	}
 	return events

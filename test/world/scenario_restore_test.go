@@ -350,10 +350,15 @@ func TestOwnerIsToldOfABookingThatARestoreHasLost(t *testing.T) {
 			s.bookCluster(spec)
 		}
 		s.do("cancel", s.releaseOfCluster())
+		s.do("change", func(ctx context.Context, c *control.Control) error {
+			lost, _ := s.log.view.ReservationByName("studio", "lost")
+			return errOf(c.Change(ctx, somebody(), lost.ID, api.Change{Notify: &api.Notify{Mail: "bob@example.org"}}, ""))
+		})
 		restore()
 		s.fixSite()
 		s.run(10 * time.Minute)
 		s.wantMails(1, "the control state was restored from before that booking")
-		s.wantMails(1, "lost, booked at")
+		mails := s.mailsWith("lost, booked at")
+		s.require(len(mails) == 1 && mails[0].Mail == "bob@example.org", "the mails are %+v", mails)
 	})
 }

@@ -47,7 +47,7 @@ func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
 	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
 	app.GroupFlags(c, app.CommonFlags("cores", "memory", "storage", "clusters", "devices", "budget", "longest", "ahead", "description"),
 		app.FlagGroup{Title: "Other limits for a period", Flags: []string{"period", "from", "until", "remove-period"}},
-		app.FlagGroup{Title: "Network and shares", Flags: []string{"reach", "reach-from", "shares"}})
+		app.FlagGroup{Title: "Network and data", Flags: []string{"reach", "reach-from", "shares", "site-backups"}})
 }
 
 // withFlags returns limits as the flags change them.

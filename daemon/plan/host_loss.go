@@ -28,7 +28,9 @@ func LossOf(v *fsm.View, host model.Host, backups []fsm.LatestBackup, restore bo
 			concerned, data[id] = append(concerned, id), append(data[id], l)
 		}
 	}
-	slices.SortFunc(out.Data, func(a, b api.DataLoss) int { return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(out.Data, func(a, b api.DataLoss) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
 	out.Forgotten = host.Status == model.HostForgotten
 	if out.Forgotten { // its reservations were told of then
 		return out

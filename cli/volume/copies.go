@@ -32,6 +32,17 @@ func (f *copyFlags) registerWait(c *cobra.Command) {
 	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return once the copying has begun; vcnctl volume show says how far it is")
 }
 
+// leftOfFailedTransfer says what a person has after a transfer of v has failed.
+func (f *copyFlags) leftOfFailedTransfer(v api.Volume) string {
+	switch {
+	case v.Lost:
+		return v.Name + " is still lost. vcnctl volume show " + v.Name + " has the choices."
+	case v.Transfer.Kind == "restore" && !f.inPlace && v.State == api.VolumeUnavailable:
+		return v.Name + " has no content. To remove it: vcnctl volume delete " + v.Name
+	}
+	return "The original is as it was."
+}
+
 // awaitTransfer follows the transfer of a data volume until it is over, and returns the volume as it is then.
 // Ctrl-C gives the transfer up, unless the command has only joined that of a schedule or a drain.
 func awaitTransfer(ctx context.Context, a *app.App, f *copyFlags, v api.Volume) (api.Volume, error) {
@@ -50,7 +61,7 @@ func awaitTransfer(ctx context.Context, a *app.App, f *copyFlags, v api.Volume) 
 			}
 		}
 		if v.Transfer.Failed {
-			return v, app.Conflict(v.Name+": its "+v.Transfer.Text(), "The original is as it was.")
+			return v, app.Conflict(v.Name+": its "+v.Transfer.Text(), f.leftOfFailedTransfer(v))
 		}
 		note("%s: %s", v.Name, v.Transfer.Text())
 	}

@@ -60,7 +60,7 @@ func (s *Store) verifyOlder(ctx context.Context, age time.Duration, rate int64) 
 			err = errors.Join(err, fmt.Errorf("verify image %.12s: %w", im.Digest, failed))
 		case found != nil:
 			damaged = append(damaged, *found)
-		default:
+		case im.Root != "": // boot files alone are no image
 			sound++
 		}
 	}

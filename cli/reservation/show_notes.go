@@ -71,7 +71,7 @@ func waitLine(a *app.App, r api.Reservation) string {
 // atEndText says what happens at the end, if it is not all deleted at once.
 func atEndText(a *app.App, r api.Reservation) string {
 	if !r.ParksUntil.IsZero() {
-		return "park until " + a.ClockTime(r.ParksUntil) + ", because the site was out of service"
+		return "park until " + a.ClockTime(r.ParksUntil) + ", because its files were out of reach for some time"
 	}
 	e := r.Spec.AtEnd
 	if e == nil || e.Action != api.EndPark && (e.Grace == "" || e.Grace == "0s") {

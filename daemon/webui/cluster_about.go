@@ -100,7 +100,7 @@ func (b clusterBody) Homes() string {
 	case b.State == api.StateParked:
 		return on + ", which is kept while the cluster is parked."
 	case !b.ParksUntil.IsZero():
-		return on + ". The cluster is parked at its end, because the site was out of service."
+		return on + ". The cluster is parked at its end, because its files were out of reach for some time."
 	case b.Spec.AtEnd != nil && b.Spec.AtEnd.Action == api.EndPark:
 		return on + ", which is kept after the end for " + wording.Span(b.Spec.ParkFor()) + "."
 	}

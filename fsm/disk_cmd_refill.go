@@ -22,6 +22,9 @@ type VolumeRefill struct {
 	By                               string
 }
 
+// EventBackupUnreadable tells operators that the restore of a lost volume has failed on its backup.
+const EventBackupUnreadable = "repository.backup_unreadable"
+
 var _ = register[VolumeRefill](TypeVolumeRefill)
 
 func (c VolumeRefill) apply(t *tx) error {
@@ -150,6 +153,8 @@ func (t *tx) refillFailed(x *model.Transfer, unreadable bool) bool {
 		loss.Restore = false
 		if unreadable && x.Backup != "" {
 			loss.Failed = append(slices.Clip(loss.Failed), x.Backup)
+			t.event("", x.To, EventBackupUnreadable, "%s/%s is still lost, because its backup %.8s cannot be read: %s", d.Project, t.DataName(&d), x.Backup, x.Failed)
+			t.askForCheck(true, "vcn")
 		}
 	}
 	t.tellHolders(t.putData(d), "restore_failed", "its restore has failed: "+x.Failed)

@@ -23,14 +23,19 @@ type RepositoryCheckAsk struct {
 var _ = register[RepositoryCheckAsk](TypeRepositoryCheckAsk)
 
 func (c RepositoryCheckAsk) apply(t *tx) error {
-	check := t.RepositoryCheck()
-	if !check.Asked.IsZero() && (check.AskedAll || !c.All) {
-		return nil
-	}
-	check.Asked, check.AskedAll = t.now, c.All
-	t.putRepositoryCheck(check)
-	t.event("", "", "repository.check_asked", "%s", by("a check of the repository of backups was asked for", c.By))
+	t.askForCheck(c.All, c.By)
 	return nil
+}
+
+// askForCheck has the leader check the repository, unless such a check is asked for already.
+func (t *tx) askForCheck(all bool, who string) {
+	check := t.RepositoryCheck()
+	if !check.Asked.IsZero() && (check.AskedAll || !all) {
+		return
+	}
+	check.Asked, check.AskedAll = t.now, all
+	t.putRepositoryCheck(check)
+	t.event("", "", "repository.check_asked", "%s", by("a check of the repository of backups was asked for", who))
 }
 
 // RepositoryCheckNote records the end of a check of the repository of backups.

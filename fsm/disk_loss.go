@@ -78,7 +78,11 @@ func (r reader) lossText(d *model.DataVolume) string {
 		if l.Backup == "" {
 			then = "makes it empty"
 		}
-		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice vcn %s at %s.", user.Name, then, l.ChooseBy.UTC().Format(time.RFC3339))
+		then = "vcn " + then + " at " + l.ChooseBy.UTC().Format(time.RFC3339)
+		if !l.ChooseBy.Before(user.End) {
+			then = user.Name + " waits until its slot ends"
+		}
+		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice %s.", user.Name, then)
 	}
 	return text + waits
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -135,6 +136,15 @@ func (r reader) lostData(res *model.Reservation) (lost []mounted) {
 		}
 	}
 	return lost
+}
+
+// LostDataText says for which lost disks a cluster cannot start. It is empty if there are none.
+func (v *View) LostDataText(r *model.Reservation) string {
+	var texts []string
+	for _, m := range v.lostData(r) {
+		texts = append(texts, m.title()+" is lost: "+v.lossText(m.data))
+	}
+	return strings.Join(texts, " ")
 }
 
 // lossTexts returns what the condition of a cluster says of its lost disks.

@@ -55,6 +55,8 @@ func (e *edit) updateDegraded() {
 		case n.State == model.NodeStarting && e.t.Blocked(e.r, n) != "":
 			bad = append(bad, n.Name+" is "+n.Message)
 		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
+		case n.State != model.NodeReady && e.r.Rebuilding && i > 0:
+			bad = append(bad, n.Name+" waits for the frontend")
 		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
 			bad = append(bad, n.Name+" is "+n.State+e.t.startCause(e.r, n))
 		case !well[n.Location()]:

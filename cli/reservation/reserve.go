@@ -371,6 +371,11 @@ func showBooked(a *app.App, r api.Reservation) {
 	}
 	showAddress(a, r)
 	showRules(a, r, false)
+	if r.Expected == nil && r.ReadyAt == nil {
+		for _, c := range r.Conditions {
+			a.Note("warning: %s", app.Printable(c.Message))
+		}
+	}
 	if r.State != api.StateActive {
 		fmt.Fprintf(a.Stdout, "Watch it come up: vcnctl watch %s\n", r.Name)
 	}

@@ -178,6 +178,9 @@ func findSource(ctx context.Context, a *app.App, c *client.Client, f restoreFlag
 	} else if len(named) > 0 {
 		return latestBackup(a, named, v, live, here.ClusterID), nil
 	}
+	if live && v.Lost {
+		return restoreSource{}, app.Conflict(v.Name+" has no backup", "To go on without its files: vcnctl volume restore "+v.Name+" --empty")
+	}
 	all, err := c.Backups(ctx, "", "")
 	all = slices.DeleteFunc(all, func(b api.Backup) bool { return len(ref) < backupIDShown || !strings.HasPrefix(b.ID, ref) })
 	if len(all) != 1 {

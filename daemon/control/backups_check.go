@@ -95,7 +95,9 @@ func (c *Control) CheckRepository(ctx context.Context, who caller.Caller, req ap
 var operatorAdvice = map[string]string{
 	fsm.EventRepositoryDamaged:     "A new backup fails if it would need the damaged data. To repair the repository, see docs/howto/verify.md.",
 	fsm.EventRepositoryCheckFailed: "vcn tries again each hour. vcnctl doctor says whether it still fails.",
-	fsm.EventRepositoryRepaired:    "Nothing is left to do.",
+	fsm.EventRepositoryRepaired:    "vcn repeats no restore that has failed on the damage. vcnctl doctor lists the volumes that are still lost.",
+	fsm.EventBackupUnreadable: "vcn now checks the whole repository; vcnctl storage check --last has the result. " +
+		"Repair it as docs/howto/verify.md says, and run vcnctl host forget HOST --restore again.",
 }
 
 // operatorMessages returns the mails to operators about an event.

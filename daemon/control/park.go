@@ -59,5 +59,11 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 
 // PlanResume returns what Resume would book, and books nothing.
 func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error) {
-	return c.show(ctx, &plan.Resume{ID: id, Slot: slot})
+	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
+	v := c.cfg.State.View()
+	r, _ := v.Reservation(id)
+	if lost := v.LostDataText(&r); err == nil && lost != "" {
+		shown.Warning = "it does not start yet, because " + lost
+	}
+	return shown, err
 }

@@ -31,12 +31,16 @@ func (e *exam) describeLoss(d *model.DataVolume) (host, text string) {
 		return d.Location().Server(), "it has a backup of " + utc(d.Saved)
 	case l == nil:
 		return d.Location().Server(), "no backup of it is known"
+	case l.Backup == "" && len(l.Failed) > 0:
+		return l.Host, "its restore has failed, because no backup could be read; see vcnctl storage check --last, and repair the repository first"
 	case l.Backup == "":
 		return l.Host, "no backup of it is known"
 	case l.Restore && l.Waits != "":
 		return l.Host, "its restore has to wait: " + l.Waits
 	case l.Restore:
 		return l.Host, "vcn restores " + l.BackupText()
+	case len(l.Failed) > 0:
+		return l.Host, "its restore has failed, because a later backup could not be read; it also has " + l.BackupText()
 	default:
 		return l.Host, "it has " + l.BackupText()
 	}

@@ -60,6 +60,10 @@ func dataLossOf(v *fsm.View, d *model.DataVolume, b fsm.LatestBackup, restore bo
 	switch {
 	case !v.Uses(fsm.Rebuilds):
 		l.Effect = "it is lost"
+	case restoreHasFailed(d, b.Backup):
+		l.Effect = "its restore from that backup has failed; --restore tries it again"
+	case v.RepositoryCheck().Damage.Hits(b.Backup):
+		l.Effect = "that backup needs damaged data, so a restore may fail; see vcnctl storage check --last"
 	case l.Restores:
 		l.Effect = "vcn restores it from that backup"
 	case l.Saved != nil:
@@ -72,6 +76,14 @@ func dataLossOf(v *fsm.View, d *model.DataVolume, b fsm.LatestBackup, restore bo
 		l.Effect = "it is lost, with all that was on it"
 	}
 	return l
+}
+
+// restoreHasFailed reports whether a backup of a lost volume could not be read, and nobody has asked again.
+func restoreHasFailed(d *model.DataVolume, backup string) bool {
+	if d.Loss == nil || d.Loss.Restore {
+		return false
+	}
+	return slices.ContainsFunc(d.Loss.Failed, func(id string) bool { return strings.HasPrefix(backup, id) })
 }
 
 // rebuildText says what becomes of a cluster that loses the disk of its frontend, or data.

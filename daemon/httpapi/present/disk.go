@@ -80,6 +80,9 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 func (pr *Presenter) copies(l model.Location) int { return pr.host(l.Server()).copies }
 
 func (pr *Presenter) safety(d *model.DataVolume) api.Safety {
+	if d.Lost() { // it may have its new place already
+		return api.Safety{Saved: timeOrNil(d.Saved)}
+	}
 	return api.Safety{Copies: pr.copies(d.Location()), Saved: timeOrNil(d.Saved)}
 }
 

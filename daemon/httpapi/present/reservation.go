@@ -143,7 +143,9 @@ func (pr *Presenter) times(out *api.Reservation, r *model.Reservation) {
 		early := int64(r.Start.Sub(r.ReadyAt) / time.Second)
 		out.Early = &early
 	case r.State == api.StateBooked || r.State == api.StateProvisioning:
-		out.Expected = new(r.Expected(Now(pr.v)))
+		if pr.v.LostDataText(r) == "" { // otherwise that is up to its owner
+			out.Expected = new(r.Expected(Now(pr.v)))
+		}
 	case r.State == api.StateWaitlisted:
 		w := &api.Wait{Earliest: r.Wait.Earliest, Latest: r.Wait.Latest, Passed: r.Wait.Passed, Message: r.Wait.Message}
 		if pr.waiting == nil {

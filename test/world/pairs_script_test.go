@@ -360,5 +360,9 @@ func (s *script) release() bool {
 
 func (s *script) endSlot() bool {
 	s.wish.ended = true
-	return s.within(time.Hour, func() bool { return !s.cluster().Running() })
+	over := s.within(time.Hour, func() bool { return !s.cluster().Running() })
+	if r := s.cluster(); r.Outcome == api.StateParked && !s.host(r.Nodes[0].Host).inOrder() { // nobody could save their files
+		s.wish.ended, s.wish.parked = false, true
+	}
+	return over
 }

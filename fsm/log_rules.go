@@ -145,6 +145,7 @@ const (
 	_ Rule = formatSixthRelease
 
 	CordonOwners       // the operator, each maintenance and each reboot have their own cordon of a host
+	degradedUntilBoot  // a degraded cluster stays so until the workers with new disks are ready
 	fenceBeforeRemoval // a node on a lost host is fenced when it leaves, or its cluster is parked
 	evictionCaveats    // owners are told that a node which is to migrate may restart
 	FileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings

@@ -304,3 +304,18 @@ func TestDiskOnASilentStoreIsGivenUpOnlyOnTheNodesLivingHost(t *testing.T) {
 		t.Errorf("it is %+v", n)
 	}
 }
+
+func TestClusterStaysDegradedUntilItsWorkerRunsFromTheNewDisk(t *testing.T) {
+	w := formed(t)
+	w.must(w.create(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"a", "b"}, so: 8 * time.Hour}))
+	w.work(3, abc...)
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	c := w.moves("compute-0", "c")
+	c.Moves[0].Storage, c.Moves[0].Volume, c.Abandons = "a", "new-disk", []string{"compute-0"}
+	w.must(c)
+	w.wantDegraded("compute-0 starts from a new disk")
+	w.work(3, "a", "c")
+	if r, _ := w.f.View().Reservation(c.Reservation); len(r.Conditions) > 0 {
+		t.Errorf("it is ready, and its conditions are %+v", r.Conditions)
+	}
+}

@@ -43,6 +43,8 @@ func (e *edit) updateDegraded() {
 		switch {
 		case n.DoesNotBoot() && !n.Leaving:
 			bad = append(bad, n.Name+" does not boot")
+		case n.Renewed && i > 0 && !n.Leaving && e.isDegraded() && e.t.has(degradedUntilBoot):
+			bad = append(bad, n.Name+" starts from a new disk")
 		case n.Leaving || n.Joining || getsNewDisk:
 		case n.State == model.NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
@@ -69,6 +71,10 @@ func (e *edit) updateDegraded() {
 	}
 	bad = append(bad, e.t.dataDead(e.r)...)
 	e.setCondition(model.CondDegraded, fewOf(append(bad, e.t.shareTroubles(e.r)...)))
+}
+
+func (e *edit) isDegraded() bool {
+	return slices.ContainsFunc(e.r.Conditions, func(c api.Condition) bool { return c.Type == model.CondDegraded })
 }
 
 // shareTroubles returns a text for each ready node that cannot read one of its shares.

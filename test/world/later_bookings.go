@@ -204,7 +204,7 @@ func (w *World) bookingWithoutRoom() error {
 		for o := range v.EachReservation() {
 			runsThen := (o.Running() || o.State == api.StateBooked) && !o.Start.After(r.Start) && o.End.After(r.Start)
 			for _, n := range o.Nodes {
-				if runsThen && !n.Extra() {
+				if runsThen && !n.Extra() && n.Loan == "" { // a lender is off until it has room of its own
 					cores[n.Host] += n.CPUs
 				}
 			}

@@ -18,9 +18,12 @@ func (e *exam) findLostVolumes() {
 		lost[host] = append(lost[host], d.Project+"/"+e.View.DataName(&d)+": "+text)
 	}
 	for _, host := range hosts {
-		name := e.name(host)
+		name, ref := e.name(host), e.name(host)
+		if _, taken := e.View.HostByName(name); taken { // by a new server, which must not be forgotten in its place
+			name, ref = "the former "+name, host
+		}
 		e.find(api.Finding{Kind: api.FindingLost, Host: name, Things: lost[host], Problem: "the site has lost " + wording.Count(len(lost[host]), "volume") + " with it",
-			Remedy: "vcnctl host forget " + name + " --restore brings back those with a backup. Owners delete the others, or go on without their files: vcnctl volume restore NAME --empty"})
+			Remedy: "vcnctl host forget " + ref + " --restore brings back those with a backup. Owners give the others up, or go on without their files: vcnctl volume restore NAME --empty"})
 	}
 }
 

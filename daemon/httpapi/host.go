@@ -93,15 +93,20 @@ func (s hostRoutes) forgetHost(ctx context.Context, in *dryHostIn, req api.Forge
 
 // findHostToForget also finds a host that is forgotten: a repeated request finds it done, or restores its volumes. A new
 // server may have its name by now. While that one lives and volumes are still lost, a restore means the old one.
+// While it is down the name could mean either, and the wrong choice would give up its disks.
 func findHostToForget(v *fsm.View, ref string, restore bool) (id string, err error) {
 	h, err := findHost(v, ref)
 	forgotten := v.Forgotten()
 	slices.SortFunc(forgotten, func(a, b model.Forgotten) int { return b.Time.Compare(a.Time) })
 	forgotten = slices.DeleteFunc(forgotten, func(f model.Forgotten) bool { return f.ID != ref && f.Name != ref })
 	for _, f := range forgotten {
-		hasLosses := len(v.LostWith(f.ID)) > 0
-		if restore && hasLosses && (err != nil || h.Status == model.HostAlive) {
+		switch {
+		case !restore || len(v.LostWith(f.ID)) == 0:
+		case err != nil || h.ID == f.ID || h.Status == model.HostAlive:
 			return f.ID, nil
+		default:
+			return "", newProblem(http.StatusConflict, api.CodeConflict, "two hosts have had the name "+ref+", and the present one is "+h.Status,
+				fmt.Sprintf("to restore what was lost with the former one: vcnctl host forget %s --restore. To give up the present one: vcnctl host forget %s --restore", f.ID, h.ID))
 		}
 	}
 	if err != nil && len(forgotten) > 0 {

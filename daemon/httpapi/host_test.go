@@ -46,3 +46,23 @@ func TestForgettingTellsWhatIsLost(t *testing.T) {
 	}
 	decode[api.Problem](t, w.op("POST", api.PathHosts+"/nobody/forget", api.ForgetRequest{}), 404)
 }
+
+func TestRestoreDoesNotForgetANewHostInPlaceOfItsNamesake(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	old, _ := w.rig.FSM.View().HostByName("h2")
+	w.rig.Apply(fsm.VolumeCreate{ID: "dv-1", Name: "thesis", Project: "studio", Host: old.ID, SizeBytes: 1 << 30})
+	w.rig.Apply(fsm.HostStatusSet{Host: old.ID, Status: model.HostDead})
+	decode[api.HostLoss](t, w.op("POST", api.PathHosts+"/h2/forget", api.ForgetRequest{}), 200)
+	successor := old
+	successor.ID = "successor"
+	w.rig.Apply(fsm.HostRegister{Host: successor})
+	w.rig.Apply(fsm.HostStatusSet{Host: successor.ID, Status: model.HostDead})
+	p := decode[api.Problem](t, w.op("POST", api.PathHosts+"/h2/forget", api.ForgetRequest{Restore: true}), 409)
+	if !strings.Contains(p.Next, old.ID) || !strings.Contains(p.Next, successor.ID) {
+		t.Errorf("the advice is %q", p.Next)
+	}
+	decode[api.HostLoss](t, w.op("POST", api.PathHosts+"/"+old.ID+"/forget", api.ForgetRequest{Restore: true}), 200)
+	if h, _ := w.rig.FSM.View().Host(successor.ID); h.Status != model.HostDead {
+		t.Errorf("the new host is %s", h.Status)
+	}
+}

@@ -209,7 +209,27 @@ func (t *tx) settleHolders(d *model.DataVolume) {
 func (t *tx) tellHolders(d *model.DataVolume, kind, text string) {
 	if own, err := t.reservation(d.Of); err == nil {
 		t.event(own.ID, d.Location().Server(), "volume."+kind, "%s, the disk of the homes of %s: %s", api.HomesName(own.Name), own.Name, text)
+	} else if d.Private() {
+		t.tellPerson(*d, kind, text)
 	} else {
 		t.tellOwners(d, kind, text)
+	}
+}
+
+// tellPerson tells the person of a private home, and the clusters that wait for it. A colleague whose cluster had it
+// last has no choice to make.
+func (t *tx) tellPerson(home model.DataVolume, kind, text string) {
+	users := t.usersOf(&home)
+	if last, err := t.reservation(home.Last); err == nil && last.Owner == home.Person {
+		users = append(users, last)
+	} else {
+		home.Last = ""
+	}
+	if len(users) > 0 {
+		t.tellOwners(&home, kind, text)
+	}
+	reachesPerson := func(r *model.Reservation) bool { return r.Owner == home.Person && r.Spec.Notify != nil }
+	if !slices.ContainsFunc(users, reachesPerson) {
+		t.addEvent(model.Event{Project: home.Project, Person: home.Person, Kind: "volume." + kind}, "data volume %s: %s", home.Name, text)
 	}
 }

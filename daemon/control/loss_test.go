@@ -103,3 +103,32 @@ func TestOwnerIsToldOnceOfNodesThatAHostHasCutOff(t *testing.T) {
 		}
 	})
 }
+
+func TestLossOfAPrivateHomeIsToldToItsPersonAndNotToItsLastCluster(t *testing.T) {
+	m := newMailbox()
+	inAttic(t, controltest.Options{Notifier: m}, func(t *testing.T, s *attic) {
+		home := granted(s.Control.CreateVolume(t.Context(), s.ana, api.VolumeRequest{Name: "home-ana", Size: api.GiB, Home: true}))(t)
+		s.pass(time.Minute)
+		spec := controltest.Spec("lab", 1)
+		spec.Notify, spec.Volumes = &api.Notify{Mail: "bob@example.org"}, []api.VolumeMount{{Name: "home-ana", Mount: "/data"}}
+		lab := granted(s.Control.Reserve(t.Context(), op, spec))(t)
+		s.pass(5 * time.Minute)
+		granted(s.Control.Release(t.Context(), op, lab.ID))(t)
+		s.pass(5 * time.Minute)
+		store := home.Location().Server()
+		s.Gossip.Set(store, model.HostDead)
+		time.Sleep(time.Minute)
+		granted(s.Control.Forget(t.Context(), op, store, api.ForgetRequest{}))(t)
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		var receivers []string
+		for _, x := range m.got {
+			if x.Kind == "volume.lost" {
+				receivers = append(receivers, x.Mail)
+			}
+		}
+		if !slices.Equal(receivers, []string{"ana@example.org"}) {
+			t.Errorf("the loss is told to %q", receivers)
+		}
+	})
+}

@@ -196,7 +196,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		if m, ok := c.lapseMessage(v, e); ok {
 			out = append(out, m)
 		}
-		if m, ok := lostBookingMessage(v, e); ok {
+		if m, ok := lossMessage(v, e); ok {
 			out = append(out, m)
 		}
 		out = append(out, c.operatorMessages(v, e)...)
@@ -208,10 +208,11 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 	return out
 }
 
-// lostBookingMessage returns the mail about a booking that a restore has lost. Without an address in the booking, it goes
-// to the person who made it.
-func lostBookingMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
-	if e.Kind != fsm.EventBookingLost {
+// lossMessage returns the mail about a loss of which no reservation tells: a booking that a restore has lost, or a
+// private home. Without an address in the event, it goes to its person.
+func lossMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
+	aboutHome := e.Person != "" && strings.HasPrefix(e.Kind, "volume.") && told[e.Kind]
+	if e.Kind != fsm.EventBookingLost && !aboutHome {
 		return m, false
 	}
 	p, _ := v.Person(e.Person)

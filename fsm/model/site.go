@@ -28,7 +28,7 @@ type Event struct {
 	Project     string `json:",omitempty"` // of a data volume; else that of the reservation
 	Reservation string
 	Host        string
-	Person      string `json:",omitempty"` // of the events "person.…", and who had made a lost booking
+	Person      string `json:",omitempty"` // of the events "person.…", and whose booking or home is lost
 	Mail        string `json:",omitempty"` // where the owner of a lost booking wanted to be told
 	Kind        string
 	Message     string

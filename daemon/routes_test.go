@@ -90,6 +90,7 @@ var routesBetweenHosts = map[string]routeEntry{
 	"POST /internal/check/setup":         onlyLeader,
 	"POST /internal/check/portal":        onlyLeader,
 	"POST /internal/check/images":        onlyLeader,
+	"POST /internal/check/fence":         onlyLeader,
 	"POST /internal/check/ping":          onlyLeader,
 	"POST /internal/check/job":           onlyLeader,
 	"POST /internal/check/sink":          onlyLeader,

@@ -48,7 +48,9 @@ func TestResumeSaysThatAClusterWaitsForItsLostHomes(t *testing.T) {
 			return err
 		})
 		s.require(strings.Contains(plan.Warning, "vcnctl volume restore lab.homes --empty"), "the plan warns of %q", plan.Warning)
-		s.do("resume", func(ctx context.Context, c *control.Control) error { return errOf(c.Resume(ctx, somebody(), s.id, slot)) })
+		s.do("resume", func(ctx context.Context, c *control.Control) error {
+			return errOf(c.Resume(ctx, somebody(), s.id, slot))
+		})
 		s.run(10 * time.Minute)
 		s.wantCondition("Without a choice lab waits until its slot ends")
 	})

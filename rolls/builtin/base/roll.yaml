@@ -1,5 +1,5 @@
 name: base
-version: "1.5"
+version: "1.6"
 description: kernel, init, ssh, firewall and names; what every node has
 secrets:
   - {name: hostkey, kind: ssh-ed25519, per: node}

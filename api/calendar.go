@@ -319,4 +319,8 @@ type Policy struct {
 	Snapshots     Schedule `json:"snapshots,omitzero" doc:"default schedule of snapshots, for homes and data volumes whose owners set none. These snapshots use only spare room, and count for no quota. A new site has 1d and keeps 3, an upgraded one never; left out: it stays"`
 	Backups       Schedule `json:"backups,omitzero" doc:"default schedule of backups, likewise. It begins once there is a repository. A new site has 1d and keeps 7, an upgraded one never; left out: it stays"`
 	ScheduleAfter string   `json:"scheduleAfter,omitempty" doc:"only homes and volumes that live longer than this get the default schedules, 0s-1y; default 3d; left out: it stays"`
+
+	ExtraFor    string `json:"extraFor,omitempty" doc:"how far ahead extra workers are booked, and so the longest time limit of a job on them, 10m-1y; 0s: until their slots end. A new site has 2d, an upgraded one 0s; left out: it stays"`
+	KeepFree    string `json:"keepFree,omitempty" doc:"part of the site's cores and memory that extra workers leave free, 0%-90%. A new site has 10%, an upgraded one 0%; left out: it stays"`
+	PatchWithin string `json:"patchWithin,omitempty" doc:"running nodes get Debian's updates within this time, 10m-1y; 0s: only when their owners renew them, the default; left out: it stays"`
 }

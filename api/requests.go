@@ -225,6 +225,7 @@ func (p Policy) Validate() []FieldError {
 	c.idleAfter(p.IdleAfter)
 	c.lapseAfter(p.LapseAfter)
 	c.siteSchedules(p)
+	c.standingPolicies(p)
 	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {
 		c.bad("placement", p.Placement, PlacementSpread+" or "+PlacementPack)
 	}

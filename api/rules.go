@@ -31,7 +31,7 @@ type fieldRule struct {
 
 // lengthFields are the JSON names of texts that are lengths of time, in any type.
 var lengthFields = strings.Fields(`for extend shorten deadline grace parkFor warn every hold lengthMin longest ahead weekly after
-	holdMax parkMax freshImages idleAfter lapseAfter scheduleAfter keepDeleted keep sessionFor groupsFor mailTimeout webhookTimeout`)
+	holdMax parkMax freshImages idleAfter lapseAfter scheduleAfter extraFor patchWithin keepDeleted keep sessionFor groupsFor mailTimeout webhookTimeout`)
 
 func ruleOf(t reflect.Type, name string) fieldRule {
 	r := fieldRules[t][name]

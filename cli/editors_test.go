@@ -73,7 +73,8 @@ var editors = []struct {
 		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},
 		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}, {"--lapse-after 180d", "lapseAfter", "--lapse-after 0"},
 		{"--backups 1d --backups-keep 3", "backups", "--backups never"}, {"--snapshots 1d --snapshots-keep 3", "snapshots", "--snapshots never"},
-		{"--schedule-after 7d", "scheduleAfter", "--schedule-after 3d"}}},
+		{"--schedule-after 7d", "scheduleAfter", "--schedule-after 3d"},
+		{"--extra-for 7d", "extraFor", "--extra-for 0"}, {"--keep-free 20%", "keepFree", "--keep-free 0"}, {"--patch-within 14d", "patchWithin", "--patch-within 0"}}},
 	{"change", "mine", "show mine", specFields, "--zone --deadline --remove --dry-run --allow-data-loss --wait --no-wait --wait-timeout", append([]edit{
 		{"--start 2026-12-01T10:00", "start|end", "--start 2026-12-01T09:00"}, {"--for 9h", "end", "--end 2026-12-01T18:00"}}, dateEdits...)},
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--keep-homes-as kept", "keepHomes", "--keep-homes-as="}}},

@@ -175,6 +175,7 @@ const (
 	SessionACR         // a session records the acr of its login
 	SilentStores       // a node can give up a disk whose store does not answer
 	SiteSchedules      // the site has default schedules, which an owner can decline
+	StandingQueues     // the site bounds its extra workers, and shares them among projects
 	SixthReleaseRolls  // hosts have the rolls of release 0.6
 )
 

@@ -59,6 +59,12 @@ type Policy struct {
 	// Snapshots and Backups are the default schedules of volumes and homes that live longer than ScheduleAfter.
 	Snapshots, Backups model.Schedule `json:",omitzero"`
 	ScheduleAfter      time.Duration  `json:",omitzero"`
+	// ExtraFor bounds how far ahead extra workers are booked; 0 is until their slots end.
+	ExtraFor time.Duration `json:",omitzero"`
+	// KeepFree is the percentage of the site's cores and memory that extra workers do not take.
+	KeepFree int `json:",omitzero"`
+	// PatchWithin is how soon running nodes get updates; 0 leaves that to their owners.
+	PatchWithin time.Duration `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

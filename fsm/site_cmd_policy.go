@@ -33,7 +33,7 @@ var DefaultPolicy = Policy{
 const freshImagesDefault = 30 * 24 * time.Hour
 
 // NewSitePolicy returns the policy of a new site. An upgraded site keeps its system and its images, keeps no deleted
-// volumes, and has no default schedules.
+// volumes, and has no default schedules and no bounds for extra workers.
 func NewSitePolicy() Policy {
 	p := DefaultPolicy
 	if defaultOS.in(FormatReads) { // see formatLimit
@@ -47,8 +47,17 @@ func NewSitePolicy() Policy {
 		const day = 24 * time.Hour
 		p.Snapshots, p.Backups, p.ScheduleAfter = model.Schedule{Every: day, Keep: 3}, model.Schedule{Every: day, Keep: 7}, ScheduleAfterDefault
 	}
+	if StandingQueues.in(FormatReads) {
+		p.ExtraFor, p.KeepFree = ExtraForDefault, KeepFreeDefault
+	}
 	return p
 }
+
+// The bounds of a new site's extra workers.
+const (
+	ExtraForDefault = 2 * 24 * time.Hour
+	KeepFreeDefault = 10
+)
 
 // ScheduleAfterDefault is Policy.ScheduleAfter of a site that has never had a default schedule.
 const ScheduleAfterDefault = 3 * 24 * time.Hour
@@ -102,6 +111,12 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("keepDeleted %s: want 0s-%s", p.KeepDeleted, api.KeepDeletedMax)
 	case !validSchedule(p.Snapshots) || !validSchedule(p.Backups) || p.ScheduleAfter < 0:
 		return invalid("default schedules %s and %s, after %s", p.Snapshots, p.Backups, p.ScheduleAfter)
+	case !zeroOrWithin(p.ExtraFor, api.ExtraForMin, api.ExtraForMax):
+		return invalid("extraFor %s: want 0s or %s-%s", p.ExtraFor, api.ExtraForMin, api.ExtraForMax)
+	case p.KeepFree < 0 || p.KeepFree > api.KeepFreeMax:
+		return invalid("keepFree %d: want 0-%d", p.KeepFree, api.KeepFreeMax)
+	case !zeroOrWithin(p.PatchWithin, api.PatchWithinMin, api.PatchWithinMax):
+		return invalid("patchWithin %s: want 0s or %s-%s", p.PatchWithin, api.PatchWithinMin, api.PatchWithinMax)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
@@ -129,6 +144,8 @@ func (c PolicySet) apply(t *tx) error {
 	return nil
 }
 
+func zeroOrWithin(d, least, most time.Duration) bool { return d == 0 || d >= least && d <= most }
+
 // changes names the fields in which another policy differs, with both values.
 func (p Policy) changes(now Policy) string {
 	var out []string
@@ -151,6 +168,9 @@ func (p Policy) changes(now Policy) string {
 	note("snapshots", p.Snapshots.String(), now.Snapshots.String())
 	note("backups", p.Backups.String(), now.Backups.String())
 	note("scheduleAfter", api.FormatDuration(p.ScheduleAfter), api.FormatDuration(now.ScheduleAfter))
+	note("extraFor", api.FormatDuration(p.ExtraFor), api.FormatDuration(now.ExtraFor))
+	note("keepFree", api.FormatPercent(p.KeepFree), api.FormatPercent(now.KeepFree))
+	note("patchWithin", api.FormatDuration(p.PatchWithin), api.FormatDuration(now.PatchWithin))
 	note("placement", p.Placement(), now.Placement())
 	note("newPeers", p.NewPeers(), now.NewPeers())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))

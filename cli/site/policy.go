@@ -40,27 +40,25 @@ func showPolicy(a *app.App, p api.Policy) {
 	if p.DataBytes > 0 {
 		data = p.DataBytes.Short()
 	}
-	fresh := "never"
-	if d, err := api.ParseDuration(p.FreshImages); err == nil && d > 0 {
-		fresh = "when they are " + p.FreshImages + " old"
-	}
-	idle := "never"
-	if d, err := api.ParseDuration(p.IdleAfter); err == nil && d > 0 {
-		idle = "warned after " + p.IdleAfter
-	}
-	deleted := "not at all"
-	if d, err := api.ParseDuration(p.KeepDeleted); err == nil && d > 0 {
-		deleted = p.KeepDeleted
-	}
-	lapse := "never"
-	if d, err := api.ParseDuration(p.LapseAfter); err == nil && d > 0 {
-		lapse = "after " + p.LapseAfter
-	}
+	fresh := lengthText(p.FreshImages, "when they are %s old", "never")
+	idle := lengthText(p.IdleAfter, "warned after %s", "never")
+	deleted := lengthText(p.KeepDeleted, "%s", "not at all")
+	lapse := lengthText(p.LapseAfter, "after %s", "never")
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
 		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse,
-		"Default snapshots", scheduleText(p.Snapshots, p.ScheduleAfter), "Default backups", scheduleText(p.Backups, p.ScheduleAfter))
+		"Default snapshots", scheduleText(p.Snapshots, p.ScheduleAfter), "Default backups", scheduleText(p.Backups, p.ScheduleAfter),
+		"Extra workers are booked", lengthText(p.ExtraFor, "at most %s ahead", "until their slots end"), "Extra workers leave free", p.KeepFree,
+		"Running nodes get updates", lengthText(p.PatchWithin, "within %s", "when their owners renew them"))
+}
+
+// lengthText puts a length into a format, or returns off if it is zero or unknown.
+func lengthText(length, format, off string) string {
+	if d, err := api.ParseDuration(length); err != nil || d == 0 {
+		return off
+	}
+	return fmt.Sprintf(format, length)
 }
 
 // scheduleText is empty if the host is too old to know default schedules.
@@ -73,7 +71,8 @@ func scheduleText(s api.Schedule, after string) string {
 
 // policyFlags are the fields of a policy by flag.
 var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after",
-	"snapshots.every": "snapshots", "snapshots.keep": "snapshots-keep", "backups.every": "backups", "backups.keep": "backups-keep", "scheduleAfter": "schedule-after"}
+	"snapshots.every": "snapshots", "snapshots.keep": "snapshots-keep", "backups.every": "backups", "backups.keep": "backups-keep", "scheduleAfter": "schedule-after",
+	"extraFor": "extra-for", "keepFree": "keep-free", "patchWithin": "patch-within"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -85,6 +84,8 @@ func policySetCommand(a *app.App) *cobra.Command {
 			"People who have not logged in for half a year lose their roles", "vcnctl policy set --lapse-after 180d",
 			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
 			"Back up each day what has no schedule of its own", "vcnctl policy set --backups 1d --backups-keep 14",
+			"Jobs of up to a week get extra workers, but never the last fifth of the site", "vcnctl policy set --extra-for 7d --keep-free 20%",
+			"Running clusters get Debian's updates within two weeks", "vcnctl policy set --patch-within 14d",
 			"Fill few hosts, so that others are free for a reboot", "vcnctl policy set --placement pack",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: app.ExactArgs(0, "no arguments"),
@@ -108,9 +109,13 @@ func policySetCommand(a *app.App) *cobra.Command {
 	scheduleFlags(fl, &given.Snapshots, "snapshots")
 	scheduleFlags(fl, &given.Backups, "backups")
 	app.LengthVar(fl, &given.ScheduleAfter, "schedule-after", "", "only homes and volumes that live longer than this get those snapshots and backups, 0s-1y")
+	app.LengthVar(fl, &given.ExtraFor, "extra-for", "", "how far ahead extra workers are booked, and so the longest time limit of a job on them, 10m-1y; 0s: until their slots end")
+	fl.StringVar(&given.KeepFree, "keep-free", "", "part of the site's cores and memory that extra workers leave free, 0%-90%")
+	app.LengthVar(fl, &given.PatchWithin, "patch-within", "", "time within which running nodes get Debian's updates, 10m-1y; 0s: only when their owners renew them")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	app.GroupFlags(c, app.FlagGroup{Title: "New clusters", Flags: []string{"os", "limits", "placement", "fresh-images"}},
 		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "idle-after", "lapse-after"}},
+		app.FlagGroup{Title: "Running clusters", Flags: []string{"extra-for", "keep-free", "patch-within"}},
 		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
 		app.FlagGroup{Title: "Default schedules", Flags: []string{"snapshots", "snapshots-keep", "backups", "backups-keep", "schedule-after"}},
 		app.FlagGroup{Title: "Hosts", Flags: []string{"new-peers"}})
@@ -130,7 +135,8 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "snapshots", "backups", "schedule-after")
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "snapshots", "backups", "schedule-after",
+		"extra-for", "keep-free", "patch-within")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
@@ -169,6 +175,9 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"backups":        func() { p.Backups = given.Backups },
 		"backups-keep":   func() { p.Backups = given.Backups },
 		"schedule-after": func() { p.ScheduleAfter = given.ScheduleAfter },
+		"extra-for":      func() { p.ExtraFor = given.ExtraFor },
+		"keep-free":      func() { p.KeepFree = given.KeepFree },
+		"patch-within":   func() { p.PatchWithin = given.PatchWithin },
 		"os":             func() { p.OS = given.OS },
 		"limits":         func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {

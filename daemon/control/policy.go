@@ -20,7 +20,8 @@ func (c *Control) Policy() api.Policy {
 		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages),
 		OS: cmp.Or(p.OS, api.OSDebian12), Limits: p.Limits, IdleAfter: api.FormatDuration(p.IdleAfter), KeepDeleted: api.FormatDuration(p.KeepDeleted),
 		Placement: p.Placement(), NewPeers: p.NewPeers(), LapseAfter: api.FormatDuration(p.LapseAfter),
-		Snapshots: defaultSchedule(p.Snapshots), Backups: defaultSchedule(p.Backups), ScheduleAfter: api.FormatDuration(scheduleAfter(p))}
+		Snapshots: defaultSchedule(p.Snapshots), Backups: defaultSchedule(p.Backups), ScheduleAfter: api.FormatDuration(scheduleAfter(p)),
+		ExtraFor: api.FormatDuration(p.ExtraFor), KeepFree: api.FormatPercent(p.KeepFree), PatchWithin: api.FormatDuration(p.PatchWithin)}
 }
 
 func defaultSchedule(s model.Schedule) api.Schedule {
@@ -79,6 +80,9 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	barNew := cmp.Or(p.NewPeers, c.Policy().NewPeers) == api.NewPeersBarred
 	policy := fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park, Pack: pack, BarNewPeers: barNew, LapseAfter: lapse,
 		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS, Limits: p.Limits, IdleAfter: idle, KeepDeleted: keep}
+	policy.ExtraFor, _ = api.ParseDuration(cmp.Or(p.ExtraFor, c.Policy().ExtraFor))
+	policy.KeepFree, _ = api.ParsePercent(cmp.Or(p.KeepFree, c.Policy().KeepFree))
+	policy.PatchWithin, _ = api.ParseDuration(cmp.Or(p.PatchWithin, c.Policy().PatchWithin))
 	if err := c.setSchedules(&policy, p); err != nil {
 		return err
 	}

@@ -23,6 +23,9 @@ func (w *work) cluster(r *model.Reservation) {
 			c.Nodes[i].StripPlacement()
 		}
 	}
+	if !c.Imported {
+		c.PatchWithin = m.Policy.PatchWithin
+	}
 	w.hardware(r, &c)
 	w.elastic(r, &c)
 	if r.Spec.HasNoWorkers() {

@@ -129,6 +129,9 @@ func (c PolicySet) apply(t *tx) error {
 	if t.put(tabMeta, &m); p.IdleAfter != old.Policy.IdleAfter {
 		t.withdrawIdleWarnings()
 	}
+	if p.PatchWithin != old.Policy.PatchWithin {
+		t.touchHosts() // frontends and login nodes update themselves by it
+	}
 	if p.LapseAfter != old.Policy.LapseAfter {
 		t.restartLapses()
 	}

@@ -148,6 +148,8 @@ type Cluster struct {
 	AbsentUIDs map[string]int `json:",omitempty"`
 	// MinWorkers is the number of workers with which the cluster is ready; 0: all.
 	MinWorkers int `json:",omitempty"`
+	// PatchWithin is the time within which the site wants nodes to have updates; 0: it has no such policy.
+	PatchWithin time.Duration `json:",omitempty"`
 	// Spare are the extra workers that it may still get. They have no addresses.
 	Spare   []Node `json:",omitempty"`
 	Site    Site

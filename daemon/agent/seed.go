@@ -142,7 +142,7 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		}
 		out.Users = append(out.Users, rolls.User{Name: u.Name, UID: u.UID, Keys: u.Keys, Admin: u.Admin})
 	}
-	out.AbsentUIDs = c.AbsentUIDs
+	out.AbsentUIDs, out.PatchWithin = c.AbsentUIDs, c.PatchWithin
 	for _, m := range c.Mounts {
 		out.Mounts = append(out.Mounts, rolls.Mount{Volume: m.Volume, Name: m.Name, Path: m.Path, FrontendOnly: m.FrontendOnly, SizeBytes: m.SizeBytes, ReadOnly: m.ReadOnly})
 	}

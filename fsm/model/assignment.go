@@ -238,6 +238,8 @@ type ClusterWork struct {
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	MinWorkers        int         `json:",omitzero"`
+	// PatchWithin is the site's policy. It is zero for an imported image.
+	PatchWithin time.Duration `json:",omitzero"`
 	// Closed is nil for an open cluster. Each node has all Shares.
 	Closed *api.Perimeter   `json:",omitzero"`
 	Shares []api.ShareMount `json:",omitempty"`

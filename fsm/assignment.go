@@ -197,7 +197,7 @@ func (w *work) nodes(r *model.Reservation) {
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "", UEFI: n.UEFI,
 			Off: n.Power.Off || n.Loan != "" || mustHalt(r, n), Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
-			Devices: n.Devices, Limits: n.Limits,
+			Devices: n.Devices, Limits: n.Limits, Inventory: w.inventory(n).Work,
 		}
 		vol, ok := first[model.Volume](w.reader, tabVolumes, "id", key(n.Volume))
 		if !ok { // it is deleted already

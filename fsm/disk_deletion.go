@@ -256,6 +256,7 @@ func (t *tx) forgetData(v *model.DataVolume) {
 func (t *tx) forgetNodeDisks() {
 	for _, v := range all(scan[model.Volume](t.reader, tabVolumes, "id", "")) {
 		t.del(tabVolumes, v)
+		t.forgetInventory(v.ID)
 	}
 }
 
@@ -266,6 +267,7 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 		return
 	}
 	t.del(tabVolumes, v)
+	t.forgetInventory(id)
 	r, err := t.reservation(v.Reservation)
 	if err != nil || !t.has(deletionCauses) {
 		return

@@ -166,6 +166,7 @@ func (h *history) reinstall(*rapid.T) {
 	if rapid.Bool().Draw(h.rt, "deadline") {
 		c.Deadline = h.now.Add(h.minutes("until", 0, 60))
 	}
+	h.do(InventoryAsk{Reservation: r.ID, Nodes: []string{r.Nodes[len(r.Nodes)-1].Name}})
 	h.do(c)
 }
 

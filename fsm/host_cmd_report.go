@@ -84,7 +84,7 @@ func (s *survey) merge(objects []model.Object) {
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
 		o.ShareTrouble = clip(o.ShareTrouble)
 		o.Repair, o.CutOff = clip(o.Repair), clip(o.CutOff)
-		o.Output = clipOutput(o.Output)
+		o.Output, o.Inventory = clipOutput(o.Output), boundInventory(o.Inventory)
 		o.Run.Message, o.Run.Log = clip(o.Run.Message), clipOutput(o.Run.Log)
 		if len(o.Queue) > queueBytesMax {
 			o.Queue = ""

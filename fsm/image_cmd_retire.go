@@ -19,6 +19,7 @@ func (c ImageRetire) apply(t *tx) error {
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
 	}
+	t.forgetUpdates(c.Recipe)
 	if t.has(unwantedImagesDropped) && t.unwanted(old) {
 		t.del(tabImages, old)
 		if old.Builder != "" {

@@ -44,7 +44,8 @@ func originOf(entry []byte) (o caller.Origin) {
 var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone}
 
 // sideTables are written by the way, and tell a witness nothing about a command.
-var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name()}
+var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name(),
+	tabImageUpdates.name(), tabInventories.name()}
 
 // Applied is a command that the state has accepted.
 type Applied struct {

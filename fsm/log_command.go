@@ -138,6 +138,8 @@ const (
 	TypeRepositoryCheckNote Type = 137
 	TypeImageDamageNote     Type = 138
 	TypeImageKeep           Type = 139
+	TypeImageUpdatesNote    Type = 144
+	TypeInventoryAsk        Type = 145
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

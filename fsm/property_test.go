@@ -225,6 +225,7 @@ func (h *history) register(*rapid.T) {
 
 func (h *history) image(*rapid.T) {
 	recipe := rapid.SampledFrom([]string{"rec-f", "rec-w"}).Draw(h.rt, "recipe")
+	h.do(ImageUpdatesNote{model.ImageUpdates{Recipe: recipe, Digest: "old", Against: h.f.View().latestEdition(recipe).Digest}})
 	h.do(ImageKeep{Recipe: recipe, Keepers: []string{h.host()}})
 	h.do(ImageAssign{Recipe: recipe, Builder: h.host()})
 }

@@ -141,6 +141,7 @@ func (e *edit) observeNodes() {
 	e.confirmPowerCommands()
 	e.noteLendersOff()
 	e.clearFailoverReasons()
+	e.takeInventories()
 }
 
 // needsStateUpdate reports whether node i takes its state from its host's report. A node that is being

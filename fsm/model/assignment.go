@@ -145,7 +145,8 @@ type NodeWork struct {
 	Restarts uint64 `json:",omitempty"`
 	Cut      bool   `json:",omitempty"`
 	// Migration is set on both hosts of a node that migrates.
-	Migration *Migration `json:",omitempty"`
+	Migration *Migration    `json:",omitempty"`
+	Inventory InventoryWork `json:",omitzero"`
 }
 
 // Disks returns all disks of the node, its own first.

@@ -67,6 +67,8 @@ type Object struct {
 	Queue string `json:",omitempty"`
 	// Workers is the jobqueue.Workers of a frontend.
 	Workers string `json:",omitempty"`
+	// Inventory is set for a ready node whose last answer the state lacks; see InventoryWork.
+	Inventory InventoryReport `json:",omitzero"`
 	// Run is set for a frontend that has answered for its run.
 	Run RunReport `json:",omitzero"`
 	// Label is set for a volume in the state ObjKept, which also has SizeBytes. Release 0.4 also sets it if it contradicts a restored state.

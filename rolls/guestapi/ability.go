@@ -17,6 +17,7 @@ const (
 	Envs      Ability = "envs"
 	Homes     Ability = "homes"
 	InUse     Ability = "in-use"
+	Inventory Ability = "inventory"
 	Live      Ability = "live"
 	Material  Ability = "material"
 	Owners    Ability = "owners"

@@ -21,6 +21,8 @@ var neverCommitted = map[string]string{
 	"HostCheckNote":      "the check of a host boots a real guest",
 	"HostPeerSet":        "worlds elect their leader without a Raft group",
 	"HostPinSet":         "simulated hosts have no certificates",
+	"InventoryAsk":       "simulated nodes have no inventories",
+	"ImageUpdatesNote":   "simulated images have no packages",
 	"InvitationAccept":   "nobody is invited",
 	"InvitationSet":      "managers add members directly",
 	"LinkUsed":           "links are opened through the pages, which worlds lack",

@@ -118,10 +118,20 @@ type Manifest struct {
 	Groups    map[string]int    `json:"groups"`
 	Kernel    string            `json:"kernel"`  // release
 	Cmdline   string            `json:"cmdline"` // what the image wants; the host adds its own
+	// Sources has the source of each package whose source has another name or version. Release 0.5 did not record them.
+	Sources map[string]SourcePackage `json:"sources,omitempty"`
+	// StaleSources says that the builder could not read the package sources, and has used the lists that it had.
+	StaleSources bool `json:"staleSources,omitempty"`
 	// Output is the end of what the scripts of added rolls have printed, without control sequences.
 	Output string `json:"output,omitempty"`
 	// Imported says that the disk is a stranger's and boots by its own loader. Only Recipe and Digest are set then.
 	Imported bool `json:"imported,omitempty"`
+}
+
+// SourcePackage is what Debian has built a package from.
+type SourcePackage struct {
+	Name    string `json:"name"`
+	Version string `json:"version"`
 }
 
 // ID is a user's numbers.

@@ -45,6 +45,10 @@ func printSBOM(ctx context.Context, a *app.App, ref string) error {
 	if err != nil {
 		return err
 	}
+	if bom.LacksSources() {
+		a.Note("warning: an image of this cluster is from release 0.5 or earlier, and names no source packages. A scanner will miss most advisories, " +
+			"among them those of the kernel, glibc and OpenSSH. Disks from a fresh edition have them")
+	}
 	text, err := app.Encode(app.OutputJSON, bom)
 	if err == nil {
 		_, err = a.Stdout.Write(text)

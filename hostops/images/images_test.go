@@ -347,12 +347,15 @@ func TestPruneBasesKeepsThoseUsedLast(t *testing.T) {
 }
 
 func TestParseManifest(t *testing.T) {
-	m, err := parseManifest("apt 2.6\nbash 5.2\n\nroot:x:0:0:root:/root:/bin/bash\nmunge:x:101:102::/:/bin/false\n\nroot:x:0:\nmunge:x:102:\n\n6.1.0-56-cloud-amd64\n")
+	m, err := parseManifest("apt 2.6 apt 2.6\nbash 5.2 bash 5.2\nlibc6 2.41+b1 glibc 2.41\n\nroot:x:0:0:root:/root:/bin/bash\nmunge:x:101:102::/:/bin/false\n\nroot:x:0:\nmunge:x:102:\n\n6.1.0-56-cloud-amd64\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if m.Packages["bash"] != "5.2" || m.Users["munge"] != (rolls.ID{UID: 101, GID: 102}) || m.Groups["munge"] != 102 || m.Kernel != "6.1.0-56-cloud-amd64" {
 		t.Errorf("%+v", m)
+	}
+	if len(m.Sources) != 1 || m.Sources["libc6"] != (rolls.SourcePackage{Name: "glibc", Version: "2.41"}) {
+		t.Errorf("sources: %+v", m.Sources)
 	}
 	for _, bad := range []string{"", "apt 1\n\nroot:x:0\n\nroot:x:0:\n\nk", "apt 1\n\nroot:x:0:0:r:/:/s\n\nroot:x:0:\n\nk1\nk2", "apt 1\n\nroot:x:no:0:r:/:/s\n\nroot:x:0:\n\nk"} {
 		if _, err := parseManifest(bad); !errors.Is(err, ErrBuild) {

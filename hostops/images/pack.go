@@ -15,7 +15,7 @@ import (
 
 // describeScript prints what the manifest wants, in sections.
 const describeScript = `set -eu
-dpkg-query -W -f '${Package} ${Version}\n'; echo
+dpkg-query -W -f '${Package} ${Version} ${source:Package} ${source:Version}\n'; echo
 cat /etc/passwd; echo
 cat /etc/group; echo
 ls /usr/lib/modules
@@ -33,7 +33,7 @@ func (b *builder) describe(ctx context.Context) error {
 	}
 	b.man.Recipe, b.man.Appliance, b.man.Rolls = b.recipe.Digest(), b.recipe.Appliance, b.recipe.Names()
 	b.man.Edition, b.man.System = b.recipe.Edition, b.recipe.System
-	b.man.Cmdline = cmdline
+	b.man.Cmdline, b.man.StaleSources = cmdline, b.pool.stale != nil
 	return nil
 }
 
@@ -51,11 +51,8 @@ func parseManifest(out string) (m rolls.Manifest, err error) {
 	if len(parts) != 4 {
 		return m, fmt.Errorf("%w: describe: %d sections of 4", ErrBuild, len(parts))
 	}
-	m.Packages, m.Users, m.Groups = map[string]string{}, map[string]rolls.ID{}, map[string]int{}
-	for _, line := range strings.Split(parts[0], "\n") {
-		name, version, _ := strings.Cut(line, " ")
-		m.Packages[name] = version
-	}
+	m.Packages, m.Sources = parsePackages(parts[0])
+	m.Users, m.Groups = map[string]rolls.ID{}, map[string]int{}
 	for _, line := range strings.Split(parts[1], "\n") {
 		f := strings.Split(line, ":")
 		if len(f) != 7 {
@@ -85,6 +82,19 @@ func parseManifest(out string) (m rolls.Manifest, err error) {
 	}
 	m.Kernel = kernels[0]
 	return m, nil
+}
+
+// parsePackages reads lines of "NAME VERSION SOURCE SOURCE-VERSION".
+func parsePackages(text string) (versions map[string]string, sources map[string]rolls.SourcePackage) {
+	versions, sources = map[string]string{}, map[string]rolls.SourcePackage{}
+	for line := range strings.Lines(text) {
+		var own, source rolls.SourcePackage
+		_, err := fmt.Sscan(line, &own.Name, &own.Version, &source.Name, &source.Version)
+		if versions[own.Name] = own.Version; err == nil && source != own {
+			sources[own.Name] = source
+		}
+	}
+	return versions, sources
 }
 
 // bootFiles takes the kernel out of the tree and packs the initrd.

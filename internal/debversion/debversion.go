@@ -7,12 +7,13 @@ import (
 
 // Compare returns -1, 0 or 1 as version a is older than, the same as or newer than b. It orders any two texts.
 func Compare(a, b string) int {
-	epochA, upstreamA, revisionA := split(a)
-	epochB, upstreamB, revisionB := split(b)
+	epochA, upstreamA, revisionA := Split(a)
+	epochB, upstreamB, revisionB := Split(b)
 	return cmp.Or(comparePart(epochA, epochB), comparePart(upstreamA, upstreamB), comparePart(revisionA, revisionB))
 }
 
-func split(version string) (epoch, upstream, revision string) {
+// Split returns the parts of a version. Those that it lacks are empty.
+func Split(version string) (epoch, upstream, revision string) {
 	epoch, upstream, hasEpoch := strings.Cut(version, ":")
 	if !hasEpoch {
 		epoch, upstream = "", version

@@ -159,5 +159,15 @@ func (d *Daemon) reportPart(lines int) (bugreport.HostPart, error) {
 func (d *Daemon) imagePackages(ctx context.Context, digest string) (api.ImagePackages, error) {
 	image, err := d.machine.Images.Get(ctx, digest)
 	m := image.Manifest
-	return api.ImagePackages{Digest: m.Digest, Appliance: m.Appliance, OS: m.System.String(), Rolls: m.Rolls, Packages: m.Packages}, err
+	sources := map[string]api.SourcePackage{}
+	for name, source := range m.Sources {
+		sources[name] = api.SourcePackage(source)
+	}
+	return api.ImagePackages{Digest: m.Digest, Appliance: m.Appliance, OS: m.System.String(), Rolls: m.Rolls, Packages: m.Packages,
+		Sources: sources, Kernel: m.Kernel, StaleSources: m.StaleSources}, err
+}
+
+// packagesOnHosts is the leader's way to the packages of an image. The API server is made after the leader.
+func (d *Daemon) packagesOnHosts(ctx context.Context, digest string, hosts []string) (api.ImagePackages, error) {
+	return d.web.AskPackages(ctx, d.state.View(), digest, hosts)
 }

@@ -94,6 +94,8 @@ type Config struct {
 	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Sizes returns how many bytes the packages of each recipe take. Without it nobody is told.
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
+	// ImagePackages tells which updates nodes lack. Without it that is not known.
+	ImagePackages PackageLister
 	// Changed receives, or is closed, when members may have changed. Without it the leader polls.
 	Changed <-chan struct{}
 	// Verify returns nil if a majority of the voters confirms that this host leads. Without it that is

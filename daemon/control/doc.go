@@ -26,6 +26,7 @@
 //	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
+//	   updates      disks have a later edition        ──▶ ImageUpdatesNote
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow
 //	   tell         events that owners want to know   ──▶ Notifier, NotifyDone

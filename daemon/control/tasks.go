@@ -32,6 +32,7 @@ func (c *Control) tasks() []*Task {
 	autoscale := &autoscaleTask{c: c}
 	idle := &idleTask{c: c}
 	openings := &openingTask{c: c}
+	updates := &updatesTask{c: c, next: map[comparison]time.Time{}}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
@@ -54,6 +55,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "purges", wakes: purges.wakes, round: purges.round},
 		{Name: "reprieves", wakes: onHosts, round: c.reprieveUnreachable},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
+		{Name: "updates", wakes: onAnyChange, round: updates.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},

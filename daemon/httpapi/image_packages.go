@@ -59,7 +59,7 @@ func (s *Server) clusterPackages(ctx context.Context, v *fsm.View, in FindIn) (n
 		return "", nil, err
 	}
 	for _, digest := range slices.Sorted(maps.Keys(used)) {
-		image, err := s.askPackages(ctx, v, digest, used[digest].hosts)
+		image, err := s.AskPackages(ctx, v, digest, used[digest].hosts)
 		if err != nil {
 			return "", nil, err
 		}
@@ -102,8 +102,8 @@ func usedImages(v *fsm.View, r *model.Reservation) (map[string]usedImage, error)
 	return used, nil
 }
 
-// askPackages asks living hosts for the packages of an image, until one answers.
-func (s *Server) askPackages(ctx context.Context, v *fsm.View, digest string, hosts []string) (image api.ImagePackages, err error) {
+// AskPackages asks living hosts for the packages of an image, until one answers.
+func (s *Server) AskPackages(ctx context.Context, v *fsm.View, digest string, hosts []string) (image api.ImagePackages, err error) {
 	if image, err = s.ownImagePackages(ctx, digest); err == nil {
 		return image, nil
 	}

@@ -129,6 +129,16 @@ func (f images) Get(ctx context.Context, digest string) (hostops.Image, error) {
 	return f.h.seenImage(digest, i), nil
 }
 
+// Manifest returns that of an image which the host has. Unlike Get it meets no fault and no delay.
+func (h *Host) Manifest(digest string) (rolls.Manifest, bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if i := h.images[digest]; i != nil {
+		return i.Manifest, true
+	}
+	return rolls.Manifest{}, false
+}
+
 func (f images) List(ctx context.Context) ([]hostops.Image, error) {
 	if err := f.h.enter(ctx, "Images", "List", ""); err != nil {
 		return nil, err

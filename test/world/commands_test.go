@@ -22,7 +22,6 @@ var neverCommitted = map[string]string{
 	"HostPeerSet":        "worlds elect their leader without a Raft group",
 	"HostPinSet":         "simulated hosts have no certificates",
 	"InventoryAsk":       "simulated nodes have no inventories",
-	"ImageUpdatesNote":   "simulated images have no packages",
 	"InvitationAccept":   "nobody is invited",
 	"InvitationSet":      "managers add members directly",
 	"LinkUsed":           "links are opened through the pages, which worlds lack",

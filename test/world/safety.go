@@ -225,7 +225,7 @@ func (w *World) checkState() {
 func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
 	w.followShutdown(before, v)
-	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
+	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.checkUpdates(v, e), w.mail.check(before, v)))
 	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v), w.checkLosses(before, v)))
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))

@@ -51,6 +51,8 @@ type Options struct {
 	Trail    control.Trail
 	MailLink control.LinkMailer
 	Packages plan.Packages // default: none, so that packages are not checked
+	// ImagePackages lists the packages of images. By default nobody knows.
+	ImagePackages control.PackageLister
 	// Sizes tells what the packages of recipes take. By default nobody knows.
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
 	// Installed tells what the packages of an image take. By default nobody knows.
@@ -239,7 +241,7 @@ func New(tb testing.TB, o Options) *Rig {
 	}
 	r.config = control.Config{BuildAhead: o.BuildAhead, LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups,
-		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, AskCeph: o.AskCeph,
+		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, AskCeph: o.AskCeph, ImagePackages: o.ImagePackages,
 		CheckBackups: o.CheckBackups, OperatorMail: "operators@example.org", Log: o.Log}
 	r.Restart()
 	return r

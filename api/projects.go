@@ -17,6 +17,8 @@ const (
 	DescriptionMax = 200
 	// BudgetsMax bounds the budgets of one project or member.
 	BudgetsMax = 16
+	// WeightMax bounds the weight of a project.
+	WeightMax = 10_000
 )
 
 // ProjectSpec is everything that an operator sets for a project.
@@ -31,6 +33,7 @@ type ProjectSpec struct {
 	ReachFrom   []string    `json:"reachFrom,omitzero" doc:"who may connect to its frontends, written as reach. Left out: the rules stay"`
 	Shares      []string    `json:"shares,omitzero" doc:"all directories of the site that its clusters may read, by name. Left out: the grants stay"`
 	SiteBackups string      `json:"siteBackups,omitempty" doc:"off: the site's default schedule makes no backups of its data. on: it does, the default. Left out: it stays"`
+	Weight      *int        `json:"weight,omitempty" doc:"1-10000: projects that compete for extra workers share them in proportion to their weights. Left out: a new project gets 1, and another keeps its weight"`
 }
 
 // ProjectDetail is a project with its limits.
@@ -50,6 +53,7 @@ type ProjectDetail struct {
 	ReachFrom   []string    `json:"reachFrom,omitempty" doc:"only of a closed project: who may connect to its frontends"`
 	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
 	SiteBackups string      `json:"siteBackups,omitempty" doc:"off if the site's default schedule makes no backups of its data"`
+	Weight      int         `json:"weight,omitempty" doc:"projects that compete for extra workers share them in proportion to their weights"`
 	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
 	DeletedVolumes []string `json:"deletedVolumes,omitempty" doc:"names of its deleted volumes and homes that can be taken back; removing the project purges them"`
@@ -75,6 +79,9 @@ func (p ProjectSpec) Validate() []FieldError {
 	c.grants(p.Shares)
 	if p.SiteBackups != "" && p.SiteBackups != SiteBackupsOn && p.SiteBackups != SiteBackupsOff {
 		c.bad("siteBackups", p.SiteBackups, SiteBackupsOn+" or "+SiteBackupsOff)
+	}
+	if p.Weight != nil {
+		c.number("weight", *p.Weight, 1, WeightMax)
 	}
 	return c.errs
 }

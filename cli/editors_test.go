@@ -60,9 +60,9 @@ var editors = []struct {
 	how             string // flags that set nothing
 	edits           []edit
 }{
-	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares|siteBackups)`, "", append([]edit{{"--description D", "description", "--description="},
+	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares|siteBackups|weight)`, "", append([]edit{{"--description D", "description", "--description="},
 		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"},
-		{"--site-backups off", "siteBackups", "--site-backups on"}}, limitEdits...)},
+		{"--site-backups off", "siteBackups", "--site-backups on"}, {"--weight 3", "weight", "--weight 1"}}, limitEdits...)},
 	{"project default", "", "project default", "", "", append([]edit{
 		{"--reach none", "reach", "--reach all"}, {"--reach-from none", "reachFrom", "--reach-from all"}}, limitEdits...)},
 	{"policy set", "", "policy show", "", "", []edit{

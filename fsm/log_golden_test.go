@@ -209,7 +209,7 @@ func samples() []Command {
 		OpeningEnd{ID: "r", End: at, Why: "w"},
 		HostPinSet{Host: "a", Key: "k", Has: 2},
 		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{CACert: []byte("c"), CAKey: []byte("k"), GossipKey: []byte("g")}, Link: []byte("l"), By: "op"},
-		ProjectSet{Project: model.Project{Name: "studio", NoSiteBackups: true, Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
+		ProjectSet{Project: model.Project{Name: "studio", NoSiteBackups: true, Weight: 3, Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Reach: []string{"none"}, ReachFrom: []string{"all"}, Shares: []string{"genomes"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},

@@ -23,7 +23,7 @@ var _ = register[ProjectSet](TypeProjectSet)
 func (c ProjectSet) apply(t *tx) error {
 	p := c.Project
 	spec := api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &p.Quota, Budgets: p.Budgets, Groups: p.Groups,
-		Reach: p.Reach, ReachFrom: p.ReachFrom, Shares: p.Shares}
+		Reach: p.Reach, ReachFrom: p.ReachFrom, Shares: p.Shares, Weight: new(p.FairWeight())}
 	if errs := spec.Validate(); len(errs) > 0 {
 		return invalid("%s", errs[0])
 	}

@@ -45,7 +45,7 @@ func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
 	fl.StringVar(&t.Until, "until", "", "with --period: the first date after it (UTC)")
 	fl.StringVar(&t.RemovePeriod, "remove-period", "", "name of a period to remove")
 	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
-	app.GroupFlags(c, app.CommonFlags("cores", "memory", "storage", "clusters", "devices", "budget", "longest", "ahead", "description"),
+	app.GroupFlags(c, app.CommonFlags("cores", "memory", "storage", "clusters", "devices", "budget", "longest", "ahead", "weight", "description"),
 		app.FlagGroup{Title: "Other limits for a period", Flags: []string{"period", "from", "until", "remove-period"}},
 		app.FlagGroup{Title: "Network and data", Flags: []string{"reach", "reach-from", "shares", "site-backups"}})
 }
@@ -120,6 +120,7 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 		Long: "Changes a project. What is left out stays. What the project has booked stays too, also\nabove a lower limit.\n\n" + accessLong + limitsLong,
 		Example: app.Examples("More cores, and no limit of length", "vcnctl project change physics --cores 128 --longest unlimited",
 			"Only a licence server, and only from the campus", "vcnctl project change physics --reach 192.0.2.7:27000 --reach-from 198.51.100.0/24",
+			"Twice as many extra workers as others", "vcnctl project change physics --weight 2",
 			"Grant two shares", "vcnctl project change physics --shares genomes,software",
 			"More cores in March", "vcnctl project change physics --period exams --from 2031-03-01 --until 2031-04-01 --cores 256"),
 		Args: app.ExactArgs(1, "the project's name"),

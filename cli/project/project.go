@@ -83,6 +83,9 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	pairs = append(pairs, memberPairs(p)...)
 	pairs = append(pairs, reachPairs(p.Reach, p.ReachFrom)...)
 	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "), "Site backups", p.SiteBackups)
+	if p.Weight > 0 { // older servers have none
+		pairs = append(pairs, "Weight", strconv.Itoa(p.Weight))
+	}
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
 	showBalances(a, "BUDGET", p.Balances)

@@ -42,6 +42,9 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		if spec.SiteBackups != "" {
 			p.NoSiteBackups = spec.SiteBackups == api.SiteBackupsOff
 		}
+		if spec.Weight != nil {
+			p.SetWeight(*spec.Weight)
+		}
 		return c.applyMembers(v, cmd, spec.Members)
 	})
 }

@@ -2,8 +2,10 @@ package webui
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"vcn/api"
@@ -48,6 +50,7 @@ func (s *Server) projectRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /projects/{name}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showProject(w, r, v, nil) }))
 	mux.HandleFunc("POST /projects/{name}/limits", s.projectForm(changeLimits))
 	mux.HandleFunc("POST /projects/{name}/access", s.projectForm(changeAccess))
+	mux.HandleFunc("POST /projects/{name}/weight", s.projectForm(changeWeight))
 	mux.HandleFunc("POST /projects/{name}/suspend", s.projectForm(func(r *http.Request, v *visit, name string) error {
 		_, err := v.SuspendProject(r.Context(), name, api.SuspendRequest{Reason: typedIn(r, "reason")})
 		return err
@@ -210,6 +213,21 @@ func changeLimits(r *http.Request, v *visit, name string) error {
 			p.Description = typedIn(r, "description")
 		}
 		_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
+		return err
+	})
+}
+
+func changeWeight(r *http.Request, v *visit, name string) error {
+	typed := typedIn(r, "weight")
+	weight, err := strconv.Atoi(typed)
+	if err != nil {
+		return api.Invalid("invalid project", []api.FieldError{{Field: "weight", Value: typed, Want: fmt.Sprintf("a whole number from 1 to %d", api.WeightMax)}})
+	}
+	return client.Update(r.Context(), func(ctx context.Context) error {
+		p, err := v.Project(ctx, name)
+		if err == nil {
+			_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description, Weight: &weight})
+		}
 		return err
 	})
 }

@@ -22,7 +22,9 @@ type Project struct {
 	Shares      []string        `json:",omitempty"`
 	// NoSiteBackups keeps the site's default schedule of backups from its volumes.
 	NoSiteBackups bool `json:",omitzero"`
-	Created       time.Time
+	// Weight is zero for the default, so that older hosts can follow such a row. Readers call FairWeight.
+	Weight  int `json:",omitzero"`
+	Created time.Time
 	// Modified is the Raft index of the last change to this record.
 	Modified uint64
 }
@@ -31,6 +33,16 @@ type Project struct {
 func (p Project) Normal() Project {
 	p.Quota.Periods, p.Budgets, p.Groups = nilIfEmpty(p.Quota.Periods), nilIfEmpty(p.Budgets), nilIfEmpty(p.Groups)
 	return p
+}
+
+// FairWeight returns the project's weight among those that compete for extra workers.
+func (p Project) FairWeight() int { return cmp.Or(p.Weight, 1) }
+
+// SetWeight sets what FairWeight returns.
+func (p *Project) SetWeight(weight int) {
+	if p.Weight = weight; weight == 1 {
+		p.Weight = 0
+	}
 }
 
 // RuleFor returns the rule that gives a person the highest role.

@@ -17,7 +17,7 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
 	d.Members = Members(v, who, p.Name)
 	d.Balances, d.Later = v.Balances(p.Name, time.Now()), v.LaterBalances(p.Name, time.Now())
-	d.Created = timeOrNil(p.Created)
+	d.Created, d.Weight = timeOrNil(p.Created), p.FairWeight()
 	d.Reach, d.ReachFrom, d.Shares = p.Reach, p.ReachFrom, p.Shares
 	if p.NoSiteBackups {
 		d.SiteBackups = api.SiteBackupsOff

@@ -138,6 +138,7 @@ const (
 	TypeRepositoryCheckNote Type = 137
 	TypeImageDamageNote     Type = 138
 	TypeImageKeep           Type = 139
+	TypeWorkersProlong      Type = 142
 	TypeImageUpdatesNote    Type = 144
 	TypeInventoryAsk        Type = 145
 )

@@ -143,6 +143,7 @@ func samples() []Command {
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
 		VolumeSchedule{ID: "d", Snapshots: &schedule, Backups: &schedule, Kind: model.TransferBackup, Missed: "why", By: "op"},
+		WorkersProlong{ID: "r", Modified: 9, Ends: []WorkerEnd{{"compute-2", at}}},
 		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
 			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
 		IdleStep{ID: "r", Longer: time.Hour},

@@ -13,7 +13,7 @@ import (
 // A group with upTo gets extra workers while jobs wait. An extra worker is a node with an end of its own:
 //
 //	booked     hosts, quota and budget hold it until Node.Until, and not until the end of the slot
-//	prolonged  Until only ever rises
+//	prolonged  Until only ever rises, also while the worker is drained
 //	given back the leader has it drained when it is idle, as any worker that leaves
 //	due        at Until it stops, whatever the scheduler says: its host may be promised to others then
 //
@@ -118,6 +118,9 @@ func (w *work) elastic(r *model.Reservation, c *model.ClusterWork) {
 	}
 	if r.Nodes[0].Host != w.self && r.Nodes[0].Destination() != w.self {
 		return
+	}
+	if m, _ := w.Meta(); len(c.Elastic) > 0 {
+		c.ExtraFor = m.Policy.ExtraFor
 	}
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Extra() && n.LeftIndex == 0 {

@@ -132,6 +132,9 @@ func (c PolicySet) apply(t *tx) error {
 	if p.PatchWithin != old.Policy.PatchWithin {
 		t.touchHosts() // frontends and login nodes update themselves by it
 	}
+	if p.ExtraFor != old.Policy.ExtraFor {
+		t.touchHosts() // schedulers give time limits by it
+	}
 	if p.LapseAfter != old.Policy.LapseAfter {
 		t.restartLapses()
 	}

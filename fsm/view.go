@@ -143,6 +143,17 @@ func (v *View) EachReservation() iter.Seq[*model.Reservation] {
 	return scan[model.Reservation](v.reader, tabReservations, "id", "")
 }
 
+// EachRunning yields the reservations whose nodes run, without copying them. They must not be changed.
+func (v *View) EachRunning() iter.Seq[*model.Reservation] {
+	return func(yield func(*model.Reservation) bool) {
+		for r := range scan[model.Reservation](v.reader, tabReservations, "placed", "") {
+			if r.Running() && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
 // ReservationCount returns the number of live reservations.
 func (v *View) ReservationCount() int {
 	n := 0

@@ -30,7 +30,8 @@ type Group struct {
 // ClusterInfo is what templates see as .Cluster: no secrets.
 type ClusterInfo struct {
 	ID, Name, Project, Subnet string
-	End                       time.Time // of its slot, on the frontend
+	End                       time.Time     // of its slot, on the frontend
+	ExtraFor                  time.Duration // the bound of its extra workers, on the frontend; 0: none
 }
 
 // Data is what templates see.

@@ -3,6 +3,7 @@ package rolls
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"vcn/rolls/guestapi"
 )
@@ -36,4 +37,17 @@ func (d Data) withoutExtras() Data {
 		d.Groups = groups(d.Workers)
 	}
 	return d
+}
+
+// ExtraForMinutes returns how far ahead the cluster's extra workers are booked.
+func (c ClusterInfo) ExtraForMinutes() int { return int(c.ExtraFor / time.Minute) }
+
+// OpenJobMinutes returns the time limit with which a job waits that has asked for none.
+func (c ClusterInfo) OpenJobMinutes() int {
+	return int(guestapi.OpenJobLimit(c.ExtraFor) / time.Minute)
+}
+
+// OpenJobSureMinutes returns how much of that limit the job is sure of.
+func (c ClusterInfo) OpenJobSureMinutes() int {
+	return c.OpenJobMinutes() - int(guestapi.OpenJobMargin/time.Minute)
 }

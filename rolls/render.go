@@ -158,7 +158,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		}
 	}
 	x.data = Data{
-		Cluster:    ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End},
+		Cluster:    ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End, c.ExtraFor},
 		Node:       x.node,
 		Frontend:   c.Nodes[0],
 		Workers:    workers,

@@ -160,6 +160,8 @@ type Cluster struct {
 	MinWorkers int `json:",omitempty"`
 	// PatchWithin is the time within which the site wants nodes to have updates; 0: it has no such policy.
 	PatchWithin time.Duration `json:",omitempty"`
+	// ExtraFor bounds how far ahead its extra workers are booked; 0: no bound. Only the frontend is sure to be told.
+	ExtraFor time.Duration `json:",omitempty"`
 	// Spare are the extra workers that it may still get. They have no addresses.
 	Spare   []Node `json:",omitempty"`
 	Site    Site

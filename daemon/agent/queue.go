@@ -152,8 +152,12 @@ func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time)
 		cores += g.UpTo * g.CPUs
 	}
 	slices.Sort(said.Busy)
+	slices.Sort(said.Open)
 	for _, n := range c.Nodes {
 		cores += n.CPUs
+		if _, open := slices.BinarySearch(said.Open, n.Name); open && n.Extra() {
+			q.Open = append(q.Open, n.Name)
+		}
 		switch _, busy := slices.BinarySearch(said.Busy, n.Name); {
 		case busy && (len(q.Jobs) > 0 || n.Extra()):
 			q.Busy = append(q.Busy, n.Name)

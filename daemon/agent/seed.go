@@ -134,7 +134,7 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		}
 		out.Nodes = append(out.Nodes, node)
 	}
-	out.Spare = spareNodes(c)
+	out.Spare, out.ExtraFor = spareNodes(c), c.ExtraFor
 	for _, u := range c.Users {
 		if u.Gone {
 			out.Gone = append(out.Gone, u.Name)

@@ -11,7 +11,7 @@
 //	   reseat       promises on hosts out of use      ──▶ ReservationReseat
 //	   binder       provisioning has to begin         ──▶ ReservationBind
 //	   waitlist     something was booked or freed     ──▶ ReservationClaim
-//	   autoscale    jobs wait, or workers are idle    ──▶ WorkersFollow
+//	   autoscale    jobs wait, or workers are idle    ──▶ WorkersFollow, WorkersProlong
 //	   idle         a cluster is idle for too long    ──▶ IdleStep
 //	   runs         a run has finished                ──▶ RunEnd
 //	   openings     an opening or access to files is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow

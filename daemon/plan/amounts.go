@@ -102,3 +102,8 @@ func fillStep(out *api.OverviewStep, room placement.Room, use calendar.Use) {
 	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(room.Least.Only(use))
 	out.CPUsMean, out.MemoryBytesMean, out.StorageBytesMean = apiAmounts(mean.Only(use))
 }
+
+// smallestNode returns what a node of the default size takes of its host.
+func smallestNode() calendar.Amounts {
+	return guestNeeds(resized(model.Node{}, api.NodeShape{CPUs: api.DefaultCPUs, Memory: api.DefaultMemory}))
+}

@@ -28,11 +28,15 @@ type autoscaler struct {
 	*round
 	v     *fsm.View
 	r     *model.Reservation
-	inv   *placement.Inventory // with all that the cluster holds
+	inv   *placement.Inventory // with all that the cluster holds; in decide also with the room of keepFree
 	quota *quota
 	ahead waitlist      // reservations that go first
 	boot  time.Duration // until a new worker takes jobs
 	lasts map[fsm.WorkerEnd]bool
+
+	bounds       extraBound
+	freeRoom     freeRoom
+	seatsForLong bool // open-ended jobs wait
 }
 
 func (a *Autoscale) propose(r *round) (*Proposal, error) {
@@ -42,6 +46,9 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 		return nil, ErrNothingToDo
 	}
 	queue, cmd := v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
+	if p, err := r.prolongOpenEnded(v, &was, queue); p != nil || err != nil {
+		return p, err
+	}
 	switch {
 	case len(queue.Jobs) == 0:
 	case a.Stuck:
@@ -49,7 +56,7 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 	case suspended(v, was.Project):
 		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
 	}
-	f := &autoscaler{round: r, r: &was, lasts: map[fsm.WorkerEnd]bool{}}
+	f := &autoscaler{round: r, r: &was, bounds: r.boundsOf(v, &was), lasts: map[fsm.WorkerEnd]bool{}}
 	p, err := f.decide(queue, &cmd)
 	if err != nil {
 		return nil, err
@@ -60,22 +67,32 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 	return r.finish(p, cmd, err)
 }
 
-// decide fills in cmd and reserves its capacity. The caller adds the binding.
-func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+// load reads the latest state. The planner's lock is held.
+func (f *autoscaler) load() error {
 	f.v = f.state.View()
 	if err := checkUnchanged(f.v, f.r); err != nil {
-		return nil, err
+		return err
 	}
 	f.inv = f.Planner.inv.sync(f.v)
 	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
 	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
 	f.boot = f.lead.of(f.v, &draft{recipes: digests(f.r.Recipes), nodes: f.r.Nodes[:1]}, f.now)
-	ro := newRoster(f.r, queue.Busy, f.now)
+	return nil
+}
+
+// decide fills in cmd and reserves its capacity. The caller adds the binding.
+func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.load(); err != nil {
+		return nil, err
+	}
+	f.freeRoom = findFreeRoom(f.v, f.inv, f.now)
+	f.inv, f.seatsForLong = f.freeRoom.bookedIn(f.inv, f.now), f.bounds.hasOpenEnded(queue.Jobs)
+	ro := f.drainSurplus(newRoster(f.r, queue.Busy, f.now), cmd)
 	ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
 	var left []jobqueue.Need
-	for _, jobs := range queue.Jobs {
+	for _, jobs := range f.bounds.fit(queue.Jobs) {
 		var served int
 		if ro, served = f.serve(ro, jobs); served < jobs.Count {
 			if left = append(left, jobs.Need); cmd.Waiting.Reason == "" {
@@ -83,6 +100,7 @@ func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Prop
 			}
 		}
 	}
+	f.bounds.explain(&cmd.Waiting, queue.Jobs)
 	for _, need := range left { // so that the next job starts as soon as one ends
 		limit := f.limit(need)
 		ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.whole.takes(need) > 0 }, f.end(limit+startWithin), f.end(limit+max(limit/2, 5*startWithin)))
@@ -150,7 +168,8 @@ func (f *autoscaler) assign(ro roster, need jobqueue.Need, count int, g api.Work
 
 // prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
 func (f *autoscaler) prolong(ro roster, chosen func(*worker) bool, least, until time.Time) roster {
-	longer := ro.clone()
+	longer, until := ro.clone(), earliest(until, f.horizon())
+	least = earliest(least, until)
 	for i := range longer.workers {
 		if w := &longer.workers[i]; w.node.Extra() && w.until.Before(least) && chosen(w) && f.canLast(&w.node, until) {
 			w.until = until
@@ -203,7 +222,7 @@ func (f *autoscaler) book(ro roster) (booked []calendar.Booking, err error) {
 		if err := f.ahead.before(slotTimes{provision: q.From, end: s.until}); err != nil {
 			return nil, err
 		}
-		plan, err := inv.Plan(q)
+		plan, err := f.planSeats(inv, s, q)
 		if err != nil {
 			return nil, err
 		}
@@ -234,6 +253,7 @@ func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 			w.Reason = "a reservation on the waitlist goes first"
 		default:
 			w.From, w.Reason = f.roomFrom(ro, with, need)
+			w.Reason = f.explainKeptFree(w.Reason, with)
 		}
 		return w
 	}

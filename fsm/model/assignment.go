@@ -254,9 +254,10 @@ type ClusterWork struct {
 	Elastic []api.WorkerGroup `json:",omitempty"`
 	// EmptyGroup is that of a run without workers.
 	EmptyGroup *api.WorkerGroup `json:",omitzero"`
-	// End, Ends, Drain and Downtimes are for the frontend's host alone; zero elsewhere.
+	// End, Ends, ExtraFor, Drain and Downtimes are for the frontend's host alone; zero elsewhere.
 	End       time.Time            // of the slot
 	Ends      map[string]time.Time `json:",omitempty"` // of extra workers
+	ExtraFor  time.Duration        `json:",omitzero"`  // the site's policy, if the cluster may get extra workers
 	Drain     []DrainWork
 	Downtimes []Downtime `json:",omitempty"`
 	// AbsentUIDs is for that host too. It has the uids of accounts that the cluster lacks, and that may have files on its data volumes.

@@ -136,6 +136,12 @@ func (n *Node) AwaitsEnd() bool {
 	return n.Extra() && n.LeftIndex == 0 && !(n.Leaving && n.LeaveDue && n.LeaveBy.Equal(n.Until))
 }
 
+// CanBeProlonged reports whether the node is an extra worker that may still run jobs. It may be draining.
+func (n *Node) CanBeProlonged(now time.Time) bool {
+	stops := n.Leaving && (n.LeftIndex != 0 || n.Power.Off)
+	return n.Until.After(now) && !stops
+}
+
 // Destination returns the host to which the node's memory is being copied, or nothing.
 func (n *Node) Destination() string {
 	if m := n.Migration; m != nil && !m.Switched {

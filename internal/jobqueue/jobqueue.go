@@ -26,7 +26,7 @@ type Need struct {
 	Workers int
 	// Cores, MemoryMiB and GPUs are of each of its workers. No cores mean the whole worker.
 	Cores, MemoryMiB, GPUs int
-	Seconds                int    // its time limit; 0: until the slot ends
+	Seconds                int    // its time limit; 0: it has none
 	Pool                   string // of its GPUs; empty: any
 }
 
@@ -41,6 +41,7 @@ type Queue struct {
 	Jobs []Jobs   // that wait for workers, the most urgent first
 	Busy []string // workers that have a job, or take none
 	Idle []string // extra workers that have been without a job for IdleAfter
+	Open []string // workers with a job whose time limit follows their end
 }
 
 var rePool = lazyregexp.New(`^[a-z][a-z0-9_-]{0,39}$`)
@@ -56,6 +57,8 @@ func Parse(text string) (q Queue) {
 			q.Busy = addNames(q.Busy, f[1])
 		case len(f) == 2 && f[0] == "idle":
 			q.Idle = addNames(q.Idle, f[1])
+		case len(f) == 2 && f[0] == "open":
+			q.Open = addNames(q.Open, f[1])
 		case (len(f) == 7 || len(f) == 8) && f[0] == "jobs":
 			if j, ok := parseJobs(f[1:]); ok {
 				q.Add(j)
@@ -107,6 +110,9 @@ func (q Queue) String() string {
 	}
 	if len(q.Idle) > 0 {
 		fmt.Fprintln(&b, "idle", hostlist.Fold(q.Idle))
+	}
+	if len(q.Open) > 0 {
+		fmt.Fprintln(&b, "open", hostlist.Fold(q.Open))
 	}
 	return b.String()
 }

@@ -38,7 +38,8 @@ NodeName=compute-1 NodeAddr=127.0.0.3 CPUs=16 State=FUTURE
 PartitionName=all Nodes=ALL Default=YES MaxTime=100-0
 `
 
-// slurmStart starts the daemons, and reaps the processes of jobs. The resolver answers only if there is an address beside 127.0.0.1.
+// slurmStart starts the daemons, starts the controller again when it ends, and reaps the processes of jobs.
+// The resolver answers only if there is an address beside 127.0.0.1.
 const slurmStart = `exec >log 2>&1
 ip link set lo up
 ip address add 127.0.0.2/8 dev lo
@@ -47,7 +48,7 @@ for name in null random urandom; do touch dev/$name; mount --bind /dev/$name dev
 mount -t proc proc proc
 mount -t sysfs -o ro sysfs sys
 mkdir -p run/munge var/spool/slurmd var/lib/vcn
-exec chroot . sh -ec 'mungekey -cf; munged --force; slurmd -N compute-0; slurmctld -D & wait'
+exec chroot . sh -ec 'mungekey -cf; munged --force; slurmd -N compute-0; while :; do slurmctld -D; done'
 `
 
 // slurm is the real Slurm of the cached images, without guests. It has its own network and process ids.

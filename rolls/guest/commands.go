@@ -54,6 +54,7 @@ var commands = []command{
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.Material, "", "keep each student's copy of /home/Material up to date",
 		func(n node.Node, _ []string) error { return material.Watch(n) }},
+	{guestapi.OpenJobs, "", "let the limits of jobs without one follow their extra workers", followOpenJobs},
 	{guestapi.Owners, "convert DIR", "give the files of the data volume at DIR to their accounts",
 		func(n node.Node, args []string) error { return owners.Convert(n, args[1]) }},
 	{guestapi.Owners, "check-list", "fail if the volume whose list is on standard input needs that",

@@ -33,3 +33,9 @@ func serveApp(_ node.Node, args []string) error {
 	defer stop()
 	return jobs.Serve(ctx, os.Getenv("USER"), args[1], args[2])
 }
+
+func followOpenJobs(n node.Node, _ []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
+	return jobs.FollowOpenJobs(ctx, n)
+}

@@ -7,6 +7,7 @@
 //	                              run order            package run
 //	hooks of rolls ─────────────▶ accounts, homes      package accounts
 //	                              broadcast            package node
+//	                              open-jobs            package jobs
 //	                              owners               package owners
 //	systemd ────────────────────▶ slices watch         package limits
 //	                              app-guard            package appguard

@@ -20,6 +20,7 @@ const (
 	Inventory Ability = "inventory"
 	Live      Ability = "live"
 	Material  Ability = "material"
+	OpenJobs  Ability = "open-jobs"
 	Owners    Ability = "owners"
 	QueueWait Ability = "queue-wait"
 	Run       Ability = "run"
@@ -31,7 +32,7 @@ const (
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
 }
 
 // Path returns where a node has the command.

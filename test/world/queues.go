@@ -228,7 +228,7 @@ func coresAt(v *fsm.View, host string, at time.Time) (cores int) {
 func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 	for r := range v.Elastic() {
 		if p, err := q.w.planner().Preview(context.Background(), &plan.Autoscale{ID: r.ID}, now); err == nil {
-			if cmd := p.Steps[len(p.Steps)-1].Command.(fsm.WorkersFollow); len(cmd.Join)+len(cmd.Leave) > 0 {
+			if cmd, follows := p.Steps[len(p.Steps)-1].Command.(fsm.WorkersFollow); !follows || len(cmd.Join)+len(cmd.Leave) > 0 {
 				out = append(out, debt{fmt.Sprintf("the workers of %s do not follow its queue since entry %d", r.Name, r.Modified), 3 * examineEvery})
 			}
 		}

@@ -1,5 +1,5 @@
 -- Says at once why a job would wait or be refused; and marks the jobs that go on until the
--- cluster's slot ends, for slurm-slot and for vcn's comparison.
+-- cluster's slot ends, for slurm-slot, open-jobs and vcn's comparison.
 local function sends_mail()
 	for line in io.lines("/etc/slurm/accounting.conf") do
 		if line:match("^%s*[Mm]ail[Pp]rog%s*=%s*/bin/true%s*$") then return false end
@@ -20,6 +20,30 @@ local function contents(name) return read("/etc/slurm/" .. name) end
 -- downtimes returns what the frontend's host has announced: lines "down START END WORKERS", and "fitting TIME" for
 -- a time shortly before the next of them.
 local function downtimes() return read("/var/lib/slurm/slurmctld/vcn-downtimes") end
+
+-- number returns a field of a job, or the default if the job leaves it unset.
+local function number(value, default)
+	if not value or value == 0 or value == slurm.NO_VAL16 or value == slurm.NO_VAL then return default end
+	return value
+end
+
+local function touch(name)
+	local file = io.open("/var/lib/slurm/slurmctld/" .. name, "w")
+	if file then file:close() end
+end
+
+-- bound returns minutes: how far ahead extra workers are booked, the limit with which a job without one waits, and
+-- how much of that it is sure of. It returns nil if the cluster has no such bound.
+local function bound()
+	local longest, limit, sure = contents("extra-for"):match("(%d+) (%d+) (%d+)")
+	return tonumber(longest or ""), tonumber(limit or ""), tonumber(sure or "")
+end
+
+-- takes_advice is false if a program may read what sbatch says; see /usr/local/bin/sbatch.
+local function takes_advice(job) return job.script and job.environment.SLURM_VCN_ADVICE end
+
+-- minutes_left returns the rest of the slot.
+local function minutes_left() return ((tonumber(contents("slot-end")) or 0) - os.time()) / 60 end
 
 -- partition_of returns the partition that a job asks for, or nil if it names several.
 local function partition_of(job, partitions)
@@ -54,28 +78,59 @@ local function warn_of_downtime(job, minutes)
 	end
 end
 
-local function time_limit(job, partition)
-	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
-	if job.time_limit == slurm.NO_VAL then
-		if partition.default_time ~= slurm.NO_VAL then return warn_of_downtime(job, partition.default_time) end
+-- open_end gives a job without a limit a short one, with which it fits into a gap. Once it runs, open-jobs raises that.
+local function open_end(job)
+	local longest, limit, sure = bound()
+	local least = number(job.time_min, 0)
+	job.time_limit = math.max(limit, least + limit - sure)
+	job.admin_comment = string.format("no time limit; vcn has set %d minutes", job.time_limit)
+	touch("vcn-open-jobs")
+	if least > 0 or not takes_advice(job) then return end
+	slurm.log_user("this job has no time limit. On an extra worker it is sure of %d minutes, unless the slot ends first. " ..
+		"It goes on while that worker can stay, and %s. To be sure of more, ask for --time, up to %d minutes",
+		sure, job.requeue == 0 and "then it ends" or "is then requeued", longest)
+end
+
+-- warn_of_bound says what to do with a job that is too long for extra workers.
+local function warn_of_bound(job, minutes)
+	local longest = bound()
+	if not longest or minutes <= longest or longest >= minutes_left() then return end
+	if job.script and not takes_advice(job) then return end
+	slurm.log_user("this job gets no extra workers: it asks for %d minutes, and they are booked for at most %d (extraFor). " ..
+		"It waits for a fixed worker, if the cluster has any. Ask for --time=%d or less, or for no limit", minutes, longest, longest)
+end
+
+-- no_limit is for a job that names no time limit.
+local function no_limit(job, partition)
+	local longest, limit = bound()
+	local given = partition.default_time
+	if longest and given == slurm.NO_VAL and partition.max_time + 5 < minutes_left() then given = partition.max_time end
+	if given ~= slurm.NO_VAL then
+		warn_of_bound(job, given)
+		return warn_of_downtime(job, given)
+	end
+	if longest and math.max(limit, number(job.time_min, 0) + 5) + 2 <= minutes_left() then
+		open_end(job)
+		warn_of_bound(job, job.time_limit)
+	else
 		job.admin_comment = "runs until the slot ends"
 		shorten(job, partition)
-		return warn_of_downtime(job, math.min(job.time_limit, partition.max_time))
 	end
+	warn_of_downtime(job, math.min(job.time_limit, partition.max_time))
+end
+
+local function time_limit(job, partition)
+	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
+	if job.time_limit == slurm.NO_VAL then return no_limit(job, partition) end
 	local least = job.time_min
 	if least == 0 or least == slurm.NO_VAL then least = job.time_limit end
 	if least > partition.max_time then
 		slurm.log_user("this job waits: it asks for %d minutes, and a job may run for %d minutes now (PartitionTimeLimit)",
 			least, partition.max_time)
 	else
+		warn_of_bound(job, job.time_limit)
 		warn_of_downtime(job, least)
 	end
-end
-
--- number returns a field of a job, or the default if the job leaves it unset.
-local function number(value, default)
-	if not value or value == 0 or value == slurm.NO_VAL16 or value == slurm.NO_VAL then return default end
-	return value
 end
 
 -- begin warns of a job whose --begin leaves it too little of the slot.
@@ -201,10 +256,7 @@ local function report_to_run(job)
 end
 
 -- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
-local function announce()
-	local file = io.open("/var/lib/slurm/slurmctld/vcn-submitted", "w")
-	if file then file:close() end
-end
+local function announce() touch("vcn-submitted") end
 
 function slurm_job_submit(job, partitions, uid)
 	if not array_fits(job) then return slurm.ERROR end

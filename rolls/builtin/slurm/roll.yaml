@@ -8,9 +8,10 @@ apply:
   "*":
     packages: [munge, slurm-client, slurm-wlm-basic-plugins]
     packagesOn: {debian-12: [libpmix2], debian-13: [libpmix2t64]}
-    abilities: [seff, user-jobs]
+    abilities: [open-jobs, seff, user-jobs]
     files:
       - {path: /usr/lib/vcn/needs-accounting, source: needs-accounting, mode: "0755"}
+      - {path: /usr/local/bin/sbatch, source: sbatch, mode: "0755"}
       - {path: /etc/slurm, dir: true}
       - {path: /etc/slurm/accounting.conf, source: accounting.conf}
       - {path: /etc/slurm/slot.conf, source: slot.conf}
@@ -42,6 +43,7 @@ apply:
     seed:
       - {path: /etc/slurm/cluster-id, source: cluster-id}
       - {path: /etc/slurm/worker-ends, source: worker-ends, live: true}
+      - {path: /etc/slurm/extra-for, source: extra-for, live: true}
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
     keep: [/var/lib/slurm/slurmctld]

@@ -6,5 +6,7 @@
 //
 // Both sockets are in directories that only the account can enter. No port is open, and there is no password.
 //
-// Decisions: docs/design/apps.md.
+// Only FollowOpenJobs runs as root. It sets the limits of jobs that have asked for none.
+//
+// Decisions: docs/design/apps.md and docs/design/elastic.md.
 package jobs

@@ -56,8 +56,10 @@ type servedState struct {
 func (s *servedState) due(v *fsm.View, now time.Time) bool {
 	list := v.Waitlist()
 	moved := v.HostsIndex() != s.hosts || len(list) != s.waiting || now.Sub(s.at) >= waitlistIdle || now.Before(s.at)
-	hosts, known := v.ChangedHosts(s.index)
-	moved = moved || !known || len(hosts) > 0
+	if !moved { // a task's first round would read the whole log of changes
+		hosts, known := v.ChangedHosts(s.index)
+		moved = !known || len(hosts) > 0
+	}
 	for i := range list {
 		moved = moved || list[i].Modified > s.index
 	}

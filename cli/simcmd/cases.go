@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -21,6 +22,10 @@ type simulateCase struct {
 	add    []simulate.Host
 	policy simulate.Policy
 	mode   simulate.Clusters
+
+	extraFor time.Duration
+	keepFree int // percent
+	weights  map[string]int
 }
 
 // allHosts returns the hosts of a case, scaled, and those it adds.
@@ -70,7 +75,7 @@ func (f *simulateFlags) wrong(set *pflag.FlagSet) (errs []api.FieldError) {
 		errs = append(errs, api.FieldError{Field: "--" + flag, Value: value, Want: want})
 	}
 	if f.trace == "" {
-		for _, name := range []string{"cpus-per-worker", "memory", "jobs"} {
+		for _, name := range []string{"cpus-per-worker", "memory", "jobs", "weights", "extra-for", "keep-free"} {
 			if set.Changed(name) {
 				bad(name, set.Lookup(name).Value.String(), "--trace beside it")
 			}
@@ -106,7 +111,8 @@ func readCases(a *app.App, f simulateFlags) (cases []simulateCase, errs []api.Fi
 	if f.clusters != string(simulate.ClustersPerJob) {
 		base.name += ";clusters=" + f.clusters
 	}
-	terms := []string{fmt.Sprintf("scale=%v", f.scale), "policy=" + f.policy, "clusters=" + f.clusters}
+	terms := []string{fmt.Sprintf("scale=%v", f.scale), "policy=" + f.policy, "clusters=" + f.clusters,
+		"weights=" + f.weights, "extra-for=" + f.extraFor, "keep-free=" + f.keepFree}
 	if f.hosts != "" {
 		terms = append(terms, "hosts="+f.hosts)
 	}
@@ -158,8 +164,23 @@ func readTerm(a *app.App, c *simulateCase, term string) (wrong *api.FieldError, 
 		}
 	case "clusters":
 		if c.mode = simulate.Clusters(value); !slices.Contains(simulate.ClusterModes, c.mode) {
-			return bad("job, fixed or elastic")
+			return bad(simulate.ClusterModesText)
 		}
+	case "weights":
+		var ok bool
+		if c.weights, ok = parseWeights(value); !ok {
+			return bad(fmt.Sprintf("groups with whole numbers from 1 to %d, each once, such as group-6=3,group-75=2", api.WeightMax))
+		}
+	case "extra-for":
+		if want := wantOfPolicy(func(p *api.Policy) { p.ExtraFor = value }); want != "" {
+			return bad(want)
+		}
+		c.extraFor, _ = api.ParseDuration(value) // empty: no bound
+	case "keep-free":
+		if want := wantOfPolicy(func(p *api.Policy) { p.KeepFree = value }); want != "" {
+			return bad(want)
+		}
+		c.keepFree, _ = api.ParsePercent(value) // empty: nothing
 	case "scale":
 		n, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 		if err != nil || !(n > 0 && n <= simulate.ScaleMax) {
@@ -176,7 +197,32 @@ func readTerm(a *app.App, c *simulateCase, term string) (wrong *api.FieldError, 
 		c.hosts, err = readHosts(a, value)
 		return nil, err
 	default:
-		return &api.FieldError{Value: term, Want: "policy=, clusters=, scale=, hosts=, add= or name=, with semicolons between"}, nil
+		return &api.FieldError{Value: term, Want: "policy=, clusters=, weights=, extra-for=, keep-free=, scale=, hosts=, add= or name=, with semicolons between"}, nil
 	}
 	return nil, nil
+}
+
+// wantOfPolicy returns what a site would want in place of a changed field of its policy, or nothing if it is right.
+func wantOfPolicy(change func(*api.Policy)) string {
+	p := api.DefaultPolicy()
+	change(&p)
+	if errs := p.Validate(); len(errs) > 0 {
+		return errs[0].Want
+	}
+	return ""
+}
+
+// parseWeights reads a list such as group-6=3,group-75=2, which may be empty.
+func parseWeights(text string) (weights map[string]int, ok bool) {
+	weights = map[string]int{}
+	for item := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
+		name, number, _ := strings.Cut(item, "=")
+		name = strings.TrimSpace(name)
+		weight, _ := strconv.Atoi(strings.TrimSpace(number)) // no number gives 0
+		if inRange := weight >= 1 && weight <= api.WeightMax; !inRange || weights[name] != 0 {
+			return nil, false
+		}
+		weights[name] = weight
+	}
+	return weights, true
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,13 @@ as the largest of them, and is released after the last. With --clusters elastic 
 workers autoscale up to that size. Both count jobs, and print the core hours
 that were booked beside those that jobs used.
 
+With --clusters standing each group has one cluster for the whole trace, whose extra
+workers may fill the site. Groups share them by --weights, within --extra-for and
+--keep-free. With --clusters split each group has a fixed part of the site instead,
+chosen with knowledge of the whole trace so that jobs wait little. A job that is wider
+than that part runs on it for longer, which counts as waiting. Both also print the
+waits and the core hours of each group.
+
 The hosts are those there are, or those of --hosts, a file such as
   hosts:
   - {name: big, count: 20, classes: [compute], cpus: 64, memory: 256GiB}
@@ -46,15 +54,16 @@ Policies: book asks once and takes no for an answer; wait books the first start
 within --wait, or joins the waitlist; when takes the earliest offer within --wait.
 
 --compare shows one more case beside the first, and may be repeated: it is made of
-policy=, clusters=, scale=, hosts=, add= and name=, with semicolons, and is otherwise
-as the flags say. A cluster that is held still runs until its job ends or its slot
-does; one of the calendar until its slot does. Waiting is what comes on top of
-provisioning, but for a job in a shared cluster.`
+policy=, clusters=, weights=, extra-for=, keep-free=, scale=, hosts=, add= and name=,
+with semicolons, and is otherwise as the flags say. A cluster that is held still runs
+until its job ends or its slot does; one of the calendar until its slot does. Waiting
+is what comes on top of provisioning, but for a job in a shared cluster.`
 
 // simulateFlags are the flags of vcnctl simulate.
 type simulateFlags struct {
 	trace, hosts, policy string
-	clusters             string
+	clusters, weights    string
+	extraFor, keepFree   string
 	scale                float64
 	add, compare         []string
 	wait, lead           time.Duration
@@ -86,6 +95,7 @@ func Command(a *app.App) *cobra.Command {
 			"Ten more machines, or a waitlist of two days", "vcnctl simulate --compare 'add=10:cpus=64,memory=256GiB,classes=compute' --compare policy=wait --wait 2d",
 			"A trace on hosts that one might buy, offline", "vcnctl simulate --trace centre.swf.gz --hosts hosts.yaml --cpus-per-worker 16 --policy wait",
 			"What autoscaling would save", "vcnctl simulate --trace centre.swf --hosts hosts.yaml --policy wait --clusters fixed --compare clusters=elastic",
+			"A standing queue for each group, or a fixed part of the hosts", "vcnctl simulate --trace centre.swf --hosts hosts.yaml --clusters standing --compare clusters=split",
 			"For a program", "vcnctl simulate --trace centre.swf --hosts hosts.yaml -o json | jq '.items[0].acceptance'"),
 		Args: app.ExactArgs(0, "no arguments"),
 	}
@@ -95,7 +105,10 @@ func Command(a *app.App) *cobra.Command {
 	fl.Float64Var(&f.scale, "scale", 1, "so many times the hosts of each set of classes")
 	fl.StringArrayVar(&f.add, "add", nil, "more hosts, as 10:cpus=64,memory=256GiB,classes=compute+storage,storage=4TiB; may be repeated")
 	fl.StringVar(&f.policy, "policy", "book", "how requests are asked: book, wait or when")
-	fl.StringVar(&f.clusters, "clusters", string(simulate.ClustersPerJob), "clusters for a trace: job, one for each; fixed or elastic, one for each group and day")
+	fl.StringVar(&f.clusters, "clusters", string(simulate.ClustersPerJob), "clusters for a trace: job, one for each; fixed or elastic, one for each group and day; standing or split, one for each group")
+	fl.StringVar(&f.weights, "weights", "", "weights of groups that compete for extra workers, as group-6=3,group-75=2 (default: all alike)")
+	app.LengthVar(fl, &f.extraFor, "extra-for", api.FormatDuration(simulate.ExtraForDefault), "the site's policy: how far ahead extra workers are booked, 10m-1y; 0s: until their slots end")
+	fl.StringVar(&f.keepFree, "keep-free", api.FormatPercent(simulate.KeepFreeDefault), "the site's policy: part of the cores and memory that extra workers leave free, 0%-90%")
 	fl.Var((*app.SpanValue)(&f.wait), "wait", "how long after its best start each request may begin, up to 1y")
 	fl.Var((*app.SpanValue)(&f.lead), "lead", "lead time of every reservation (default 2m of a trace's, else by size)")
 	fl.StringArrayVar(&f.compare, "compare", nil, "one more case, as 'scale=1.5;policy=wait'; may be repeated")
@@ -109,6 +122,7 @@ func Command(a *app.App) *cobra.Command {
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return run(ctx, a, f, fl) })
 	app.GroupFlags(c, app.CommonFlags("trace", "scale", "add", "hosts", "policy", "wait", "lead", "compare", "days"),
 		app.FlagGroup{Title: "Jobs of a trace", Flags: []string{"clusters", "cpus-per-worker", "memory", "jobs"}},
+		app.FlagGroup{Title: "Extra workers", Flags: []string{"weights", "extra-for", "keep-free"}},
 		app.FlagGroup{Title: "Time", Flags: []string{"from", "until", "zone"}})
 	return c
 }
@@ -141,6 +155,12 @@ func run(ctx context.Context, a *app.App, f simulateFlags, set *pflag.FlagSet) e
 			header = append(header, app.OneLine(c.name))
 		}
 		fmt.Fprint(a.Stdout, app.RenderTable(header, reportRows(a, reports)))
+		if slices.ContainsFunc(cases, func(c simulateCase) bool { return c.mode.Stand() }) {
+			header[0] = "WAIT: MEDIAN, MEAN, 95%"
+			fmt.Fprint(a.Stdout, "\n"+app.RenderTable(header, groupRows(reports, groupWaitText)))
+			header[0] = "CORE HOURS USED"
+			fmt.Fprint(a.Stdout, "\n"+app.RenderTable(header, groupRows(reports, groupUseText)))
+		}
 		if f.days {
 			header[0] = "USE OF CORES"
 			fmt.Fprint(a.Stdout, "\n"+app.RenderTable(header, dayRows(reports)))
@@ -158,7 +178,8 @@ func play(ctx context.Context, a *app.App, cases []simulateCase, requests []simu
 		if err != nil {
 			return nil, err
 		}
-		s := simulate.Scenario{Name: c.name, Hosts: hosts, Lead: lead, Policy: c.policy, Mode: c.mode, Requests: requests}
+		s := simulate.Scenario{Name: c.name, Hosts: hosts, Lead: lead, Policy: c.policy, Mode: c.mode, Requests: requests,
+			ExtraFor: c.extraFor, KeepFree: c.keepFree, Weights: c.weights}
 		report, err := simulate.Run(ctx, s, func(p simulate.Progress) { tell(i+1, p) })
 		if err != nil {
 			return nil, err

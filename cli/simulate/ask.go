@@ -55,6 +55,8 @@ const (
 	ClassFull        = "waitlist"    // the project has too many in the waitlist
 	ClassInvalid     = "impossible"  // no cluster can be like this
 	ClassSlot        = "slot"        // the slot of its shared cluster ended before it could run
+	ClassExtraFor    = "extraFor"    // its time limit is longer than extra workers are booked
+	ClassNoWorkers   = "workers"     // its standing cluster got too few workers, even on an idle site
 )
 
 // classify is the class of a refusal; false of an error that is none.

@@ -13,6 +13,9 @@
 //	                                                           │
 //	                                          tally ──▶ Report ◀┘
 //
+// If jobs share clusters, sharing plays instead: its hosts run nodes, and each cluster has a scheduler. The clusters are
+// those of a day (daysOf), or stand for the whole trace (bookStanding, splitSite).
+//
 // The same scenario gives the same Report, byte for byte. Guests are not simulated.
 //
 // Bounds: RequestsMax, HostsMax, NodesKeptMax (it keeps memory within some gigabytes),

@@ -39,6 +39,11 @@ type Report struct {
 	NodeHours NodeHours `json:"nodeHours"`
 	// CoreHours is set if jobs share clusters. Requests, waits and refusals are those of jobs then.
 	CoreHours *CoreHours `json:"coreHours,omitempty"`
+	// Groups has the jobs of each project, if jobs share clusters. The project with the most core hours asked for is first.
+	Groups []Group `json:"groups,omitempty"`
+	// Narrowed counts the jobs that were wider than their project's part of a split. They ran on that part for longer,
+	// and the added time counts as their wait.
+	Narrowed int `json:"narrowed,omitempty"`
 	// OnceRefused counts the requests that the real hosts have refused, and NowServed those of them that are accepted here.
 	OnceRefused int `json:"onceRefused,omitempty"`
 	NowServed   int `json:"nowServed,omitempty"`
@@ -96,6 +101,19 @@ type CoreHours struct {
 	Booked float64 `json:"booked"`
 	Used   float64 `json:"used"`
 	Idle   float64 `json:"idle"`
+	// UsedInTrace is the part of Used before the last job came. It is lower if work has piled up.
+	UsedInTrace float64 `json:"usedInTrace"`
+}
+
+// Group describes the jobs of one project. Its core hours are as in CoreHours.
+type Group struct {
+	Name        string  `json:"name"`
+	Workers     int     `json:"workers,omitempty"` // its part of a split
+	Jobs        int     `json:"jobs"`
+	Refused     int     `json:"refused"`
+	WaitSeconds Spread  `json:"waitSeconds"`
+	Used        float64 `json:"coreHoursUsed"`
+	UsedInTrace float64 `json:"coreHoursUsedInTrace"`
 }
 
 func bytesOf(n int64) api.Quantity { return api.Quantity(n) }

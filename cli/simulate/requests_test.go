@@ -44,13 +44,13 @@ func TestJobsBecomeFrontendsWithWorkers(t *testing.T) {
 	shape := func(memory api.Quantity) api.NodeShape { return api.NodeShape{CPUs: 4, Memory: memory} }
 	wants := []Request{
 		// 1 asked for 20 minutes and a gibibyte a processor; 2 was cancelled before it ran.
-		{At: start, Length: 22 * m, Runs: 10 * m, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
+		{At: start, Length: 22 * m, Limit: 20 * m, Runs: 10 * m, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
 		// 3 ran for less than half a second, and says no memory.
-		{At: start.Add(61 * time.Second), Length: 3 * m, Runs: time.Second, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
-		{At: start.Add(time.Hour), Length: 122 * m, Runs: 2 * time.Hour, Workers: 4, Shape: shape(4 * api.GiB), Project: "group-2", Wait: time.Hour},
+		{At: start.Add(61 * time.Second), Length: 3 * m, Limit: m, Runs: time.Second, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
+		{At: start.Add(time.Hour), Length: 122 * m, Limit: 120 * m, Runs: 2 * time.Hour, Workers: 4, Shape: shape(4 * api.GiB), Project: "group-2", Wait: time.Hour},
 		// 5 had three processors and asked for none.
-		{At: start.Add(3601 * time.Second), Length: 3 * m, Runs: 30 * time.Second, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-2", Wait: time.Hour},
-		{At: start.Add(9000 * time.Second), Length: 4 * m, Runs: m, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
+		{At: start.Add(3601 * time.Second), Length: 3 * m, Limit: m, Runs: 30 * time.Second, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-2", Wait: time.Hour},
+		{At: start.Add(9000 * time.Second), Length: 4 * m, Limit: 2 * m, Runs: m, Workers: 1, Shape: shape(4 * api.GiB), Project: "group-1", Wait: time.Hour},
 	}
 	if got.Skipped != 2 || len(got.Requests) != len(wants) {
 		t.Fatalf("%d requests, %d skipped", len(got.Requests), got.Skipped)

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -51,8 +52,10 @@ func (members) Voters() int { return 3 }
 func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*rig, error) {
 	log := slog.New(slog.DiscardHandler)
 	r := &rig{now: start, fsm: fsm.New(log)}
-	catalog, err := rolls.NewCatalog(&rolls.Roll{Name: scheduler, Version: "1", Apply: map[string]rolls.Apply{api.FrontendName: {
-		Files: []rolls.FileSpec{{Path: guestapi.QueueProgram}, {Path: guestapi.QueueHooks + scheduler}}}}})
+	catalog, err := rolls.NewCatalog(&rolls.Roll{Name: scheduler, Version: "1", Apply: map[string]rolls.Apply{
+		api.FrontendName:   {Files: []rolls.FileSpec{{Path: guestapi.QueueProgram}, {Path: guestapi.QueueHooks + scheduler}}},
+		rolls.AnyAppliance: {Abilities: []guestapi.Ability{guestapi.OpenJobs}}, // extraFor binds only such schedulers
+	}})
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +74,8 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 	setup := []fsm.Command{
 		fsm.ClusterInit{Meta: fsm.Meta{ClusterID: "simulation", Name: "simulation", Expect: 1, Pools: pools(clusters)},
 			Token: model.Token{ID: "simulation", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: start.AddDate(19, 0, 0)}},
-		fsm.PolicySet{Policy: fsm.Policy{HoldMax: model.HoldMax, HoldsMax: model.HoldsMax, ParkMax: model.ParkMax, SeriesMax: model.SeriesMax, WaitMax: waitMax}},
+		fsm.PolicySet{Policy: fsm.Policy{HoldMax: model.HoldMax, HoldsMax: model.HoldsMax, ParkMax: model.ParkMax, SeriesMax: model.SeriesMax, WaitMax: waitMax,
+			ExtraFor: s.ExtraFor, KeepFree: s.KeepFree}},
 		fsm.Formed{},
 	}
 	for i, h := range hosts {
@@ -82,7 +86,25 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 			return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 		}
 	}
+	if err := r.setWeights(ctx, s); err != nil {
+		return nil, err
+	}
 	return r, r.buildImages(ctx, catalog)
+}
+
+// setWeights creates the projects that have a weight.
+func (r *rig) setWeights(ctx context.Context, s *Scenario) error {
+	for _, name := range slices.Sorted(maps.Keys(s.Weights)) {
+		if !slices.ContainsFunc(s.Requests, func(q Request) bool { return q.project() == name }) {
+			return invalid("a weight for %q: want a group that has jobs, such as %s", name, s.Requests[0].project())
+		}
+		project := model.Project{Name: name}
+		project.SetWeight(s.Weights[name])
+		if err := r.apply(ctx, fsm.ProjectSet{Project: project}); err != nil {
+			return invalid("the weight of %s: %v", name, err)
+		}
+	}
+	return nil
 }
 
 // record returns the n-th host as it would register itself.

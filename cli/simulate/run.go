@@ -35,7 +35,7 @@ func Run(ctx context.Context, s Scenario, progress func(Progress)) (Report, erro
 		return Report{}, err
 	}
 	play := p.play
-	if s.Mode == ClustersFixed || s.Mode == ClustersElastic {
+	if s.Mode != "" && s.Mode != ClustersPerJob {
 		play = newSharing(p).play
 	}
 	if err := play(ctx, progress); err != nil {
@@ -313,6 +313,14 @@ func (p *player) push(e event) {
 
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// sooner returns the earlier of two times. The zero time stands for never.
+func sooner(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}
 	return a

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -48,15 +49,30 @@ var Policies = []Policy{PolicyBook, PolicyWait, PolicyWhen}
 // Clusters says how the jobs of a trace get their clusters.
 type Clusters string
 
-// With ClustersFixed and ClustersElastic the jobs of a project and a day share a cluster; see daysOf.
+// With ClustersFixed and ClustersElastic the jobs of a project and a day share a cluster; see daysOf. With
+// ClustersStanding and ClustersSplit all jobs of a project do; see bookStanding.
 const (
-	ClustersPerJob  Clusters = "job"     // each job is a reservation
-	ClustersFixed   Clusters = "fixed"   // it has as many workers as its largest job needs
-	ClustersElastic Clusters = "elastic" // it has none, and that number is its upTo
+	ClustersPerJob   Clusters = "job"      // each job is a reservation
+	ClustersFixed    Clusters = "fixed"    // it has as many workers as its largest job needs
+	ClustersElastic  Clusters = "elastic"  // it has none, and that number is its upTo
+	ClustersStanding Clusters = "standing" // it has no workers, and may get all of the site
+	ClustersSplit    Clusters = "split"    // it has a fixed part of the site; see splitSite
 )
 
 // ClusterModes lists them.
-var ClusterModes = []Clusters{ClustersPerJob, ClustersFixed, ClustersElastic}
+var ClusterModes = []Clusters{ClustersPerJob, ClustersFixed, ClustersElastic, ClustersStanding, ClustersSplit}
+
+// ClusterModesText lists them for people.
+const ClusterModesText = "job, fixed, elastic, standing or split"
+
+// Stand reports whether each project has one cluster from the first job of the trace to the last.
+func (c Clusters) Stand() bool { return c == ClustersStanding || c == ClustersSplit }
+
+// The policies of a new site.
+const (
+	ExtraForDefault = fsm.ExtraForDefault
+	KeepFreeDefault = fsm.KeepFreeDefault
+)
 
 // ErrInvalid says that a scenario cannot be run.
 var ErrInvalid = errors.New("invalid scenario")
@@ -85,6 +101,7 @@ type Request struct {
 	Earliest  time.Time     // earliest start; zero: at once
 	Length    time.Duration // of the slot asked for, 1m-5y
 	Runs      time.Duration // how long it is used, from when it is usable; zero: until the slot ends
+	Limit     time.Duration // its time limit as a job in a shared cluster; zero: Length
 	Frontend  api.NodeShape // zero fields: the API's defaults
 	Home      api.Quantity  // zero: the API's default
 	Workers   int           // of Shape, up to 1000
@@ -142,6 +159,12 @@ type Scenario struct {
 	Policy   Policy
 	Mode     Clusters  // empty: ClustersPerJob
 	Requests []Request // in any order; those of one second in this order
+
+	// ExtraFor and KeepFree are the site's policies for extra workers. Zero switches each off.
+	ExtraFor time.Duration
+	KeepFree int // percent
+	// Weights are those of projects by name. Other projects have the default.
+	Weights map[string]int
 }
 
 // amounts are cores and bytes.
@@ -184,7 +207,7 @@ func (s *Scenario) check(hosts []Host) error {
 	case !slices.Contains(Policies, s.Policy):
 		return invalid("policy %q: want book, wait or when", s.Policy)
 	case s.Mode != "" && !slices.Contains(ClusterModes, s.Mode):
-		return invalid("clusters %q: want job, fixed or elastic", s.Mode)
+		return invalid("clusters %q: want %s", s.Mode, ClusterModesText)
 	case len(hosts) == 0:
 		return invalid("there are no hosts")
 	case len(s.Requests) == 0:
@@ -229,6 +252,8 @@ func (r *Request) check() error {
 		return invalid("it comes at %s: want a time of 1970-%d", r.At.Format(time.RFC3339), yearMax)
 	case r.Length < 0 || r.Length > model.SlotMax || r.Runs < 0:
 		return invalid("its length is %s, of which it runs %s", r.Length, r.Runs)
+	case r.Limit < 0 || r.Limit > model.SlotMax:
+		return invalid("its time limit is %s", r.Limit)
 	case r.Wait < 0 || r.Wait > WaitMax:
 		return invalid("it waits for %s: want 0s-1y", r.Wait)
 	case r.Workers < 0 || r.Workers > math.MaxInt32 || len(r.More) > api.WorkersMax:

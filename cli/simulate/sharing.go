@@ -15,7 +15,7 @@ import (
 )
 
 // sharing plays jobs that share clusters. Unlike the player's, its hosts run nodes: each is ready a lead time after
-// its start. Each cluster's scheduler starts the first waiting jobs that fit.
+// its start. Each cluster has a scheduler.
 type sharing struct {
 	*player
 	of       map[*Request]*sharedCluster
@@ -26,7 +26,10 @@ type sharing struct {
 	due      time.Time            // of the next event but a job's coming
 	clusters int
 
-	usedCoreHours, usedNodeHours float64
+	lastComes     time.Time         // when the last job comes
+	lastWork      time.Time         // the latest end of the jobs that have started, or lastComes
+	groups        map[string]*group // by project
+	usedNodeHours float64
 }
 
 const (
@@ -41,10 +44,17 @@ const (
 )
 
 func newSharing(p *player) *sharing {
-	return &sharing{player: p, of: daysOf(p.s.Requests, p.coming, p.s.Mode), readyAt: map[string]time.Time{}, reported: map[string]uint64{}, news: map[string]time.Time{}}
+	last := p.comes(len(p.coming) - 1)
+	return &sharing{player: p, readyAt: map[string]time.Time{}, reported: map[string]uint64{}, news: map[string]time.Time{},
+		lastComes: last, lastWork: last, groups: groupsOf(p.s.Requests, p.coming)}
 }
 
 func (c *sharing) play(ctx context.Context, progress func(Progress)) error {
+	if !c.s.Mode.Stand() {
+		c.of = daysOf(c.s.Requests, c.coming, c.s.Mode)
+	} else if err := c.bookStanding(ctx); err != nil {
+		return err
+	}
 	for done := 0; done < len(c.coming) || len(c.live) > 0; {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -61,17 +71,25 @@ func (c *sharing) play(ctx context.Context, progress func(Progress)) error {
 				return err
 			}
 		}
-		for round, index := 0, uint64(0); index != c.rig.index; round++ {
-			if index = c.rig.index; round == roundsMax {
-				return fmt.Errorf("the state does not come to rest in %d rounds", roundsMax)
-			}
-			if err := c.round(ctx); err != nil {
-				return err
-			}
+		if err := c.settle(ctx); err != nil {
+			return err
 		}
 		c.due = later(c.due, c.rig.now.Add(time.Second))
 	}
 	c.sum()
+	return nil
+}
+
+// settle plays rounds until nothing changes any more at this instant.
+func (c *sharing) settle(ctx context.Context) error {
+	for round, index := 0, uint64(0); index != c.rig.index; round++ {
+		if index = c.rig.index; round == roundsMax {
+			return fmt.Errorf("the state does not come to rest in %d rounds", roundsMax)
+		}
+		if err := c.round(ctx); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -80,13 +98,7 @@ func (c *sharing) submit(ctx context.Context, j *Request) error {
 	c.tally.asked(j)
 	cl := c.of[j]
 	if cl.id == "" && cl.refused == "" {
-		c.clusters++
-		r, err := c.book(ctx, c.clusters, &cl.req)
-		if err == nil {
-			cl.id, c.live = r.ID, append(c.live, cl)
-		} else if class, known := classify(err); known && ctx.Err() == nil {
-			cl.refused = class
-		} else {
+		if err := c.bookCluster(ctx, cl); err != nil {
 			return err
 		}
 	}
@@ -94,14 +106,31 @@ func (c *sharing) submit(ctx context.Context, j *Request) error {
 		c.tally.refuse(cl.refused)
 		return nil
 	}
-	cl.queue = append(cl.queue, j)
+	cl.queue = append(cl.queue, queued(j).within(c.groups[j.project()].part))
 	c.tally.happened(event{kind: evQueue}, c.rig.now)
+	return nil
+}
+
+// bookCluster asks for a cluster, and notes its id or the class of its refusal.
+func (c *sharing) bookCluster(ctx context.Context, cl *sharedCluster) error {
+	c.clusters++
+	r, err := c.book(ctx, c.clusters, &cl.req)
+	if err == nil {
+		cl.id, c.live = r.ID, append(c.live, cl)
+		return nil
+	}
+	class, known := classify(err)
+	if !known || ctx.Err() != nil {
+		return err
+	}
+	cl.refused = class
 	return nil
 }
 
 // round lets schedulers, hosts and the leader each do their due work once.
 func (c *sharing) round(ctx context.Context) error {
 	c.due = time.Time{}
+	over := c.s.Mode.Stand() && c.endStanding()
 	var held amounts
 	live := c.live[:0]
 	for _, cl := range c.live {
@@ -115,13 +144,13 @@ func (c *sharing) round(ctx context.Context) error {
 			held = held.plus(amounts{int(size[calendar.Cores]), size[calendar.Memory], size[calendar.Storage]})
 		}
 		if r.State == api.StateActive {
-			if err := c.schedule(ctx, cl, &r); err != nil {
+			if err := c.schedule(ctx, cl, &r, over); err != nil {
 				return err
 			}
 		}
 	}
 	c.live = live
-	c.tally.change(c.rig.now, held)
+	c.tally.change(later(c.rig.now, c.tally.rep.From), held) // standing clusters begin before the trace
 	if err := c.runHosts(ctx); err != nil {
 		return err
 	}
@@ -130,15 +159,19 @@ func (c *sharing) round(ctx context.Context) error {
 	return err
 }
 
-// schedule ends and starts the jobs of a cluster, and releases it after the last one.
-func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Reservation) error {
+// schedule ends and starts the jobs of a cluster, and releases it after the last one. A standing cluster stays until
+// the work of all is over.
+func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Reservation, over bool) error {
 	now, had := c.rig.now, len(cl.running)
 	cl.running = slices.DeleteFunc(cl.running, func(j *runningJob) bool { return !j.end.After(now) })
 	c.tally.rep.Cut += cl.follow(r, now)
 	cl.left -= had - len(cl.running)
 	waited := len(cl.queue)
-	cl.queue = slices.DeleteFunc(cl.queue, func(j *Request) bool { return c.tooLate(cl, r, j) || c.start(cl, r, j) })
-	if cl.left == 0 {
+	cl.queue = slices.DeleteFunc(cl.queue, func(j *queuedJob) bool { return c.tooLate(cl, r, j) })
+	for _, j := range cl.startJobs(r, now) {
+		c.countStart(j)
+	}
+	if over || cl.left == 0 && !c.s.Mode.Stand() {
 		_, err := c.rig.control.Release(ctx, caller.Caller{}, cl.id)
 		return err
 	}
@@ -146,7 +179,7 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Rese
 		c.due = sooner(c.due, j.end)
 	}
 	if n := len(cl.queue); n > 0 {
-		c.due = sooner(c.due, now.Add(max(retryEvery, (now.Sub(cl.queue[n-1].At)-longWait)/100)))
+		c.due = sooner(c.due, now.Add(max(retryEvery, (now.Sub(cl.queue[n-1].req.At)-longWait)/100)))
 	}
 	if r.Spec.Elastic() {
 		text, next := cl.report(r, now)
@@ -158,36 +191,38 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Rese
 }
 
 // tooLate refuses a job whose time limit is longer than the rest of the slot, if it would keep its cluster for months.
-func (c *sharing) tooLate(cl *sharedCluster, r *model.Reservation, j *Request) bool {
-	late := j.Length > longWait && c.rig.now.Add(j.Length).After(r.End)
+func (c *sharing) tooLate(cl *sharedCluster, r *model.Reservation, j *queuedJob) bool {
+	late := j.limit > longWait && c.rig.now.Add(j.limit).After(r.End)
 	if late {
-		cl.left--
-		c.tally.leave(c.rig.now)
-		c.tally.refuse(ClassSlot)
+		c.drop(cl, j, ClassSlot)
 	}
 	return late
 }
 
-// start starts a job if enough workers are free for its time limit.
-func (c *sharing) start(cl *sharedCluster, r *model.Reservation, j *Request) bool {
-	now := c.rig.now
-	if len(cl.free) < j.Workers || now.Add(j.Length).After(r.End) {
-		return false
-	}
-	workers := cl.usable(r, now.Add(j.Length))
-	if len(workers) < j.Workers {
-		return false
-	}
-	run := &runningJob{workers: workers[:j.Workers], end: now.Add(max(j.Runs.Truncate(time.Second), time.Second))}
-	for _, w := range run.workers {
-		delete(cl.free, w)
-	}
-	cl.running = append(cl.running, run)
+// drop counts a waiting job as refused. The caller takes it out of the queue.
+func (c *sharing) drop(cl *sharedCluster, j *queuedJob, class string) {
+	cl.left--
+	c.tally.leave(c.rig.now)
+	c.tally.refuse(class)
+}
+
+// countStart counts a job that starts now.
+func (c *sharing) countStart(j *queuedJob) {
+	now, asked := c.rig.now, j.req.runTime()
+	wait := now.Sub(j.req.At.Truncate(time.Second)) + j.runs - asked
 	c.tally.leave(now)
-	c.tally.accept(&job{req: j, usable: now, end: run.end}, now.Sub(j.At.Truncate(time.Second)), 0, false)
-	c.usedNodeHours += float64(j.Workers) * run.end.Sub(now).Hours()
-	c.usedCoreHours += float64(j.Workers*max(j.Shape.CPUs, 1)) * run.end.Sub(now).Hours()
-	return true
+	c.tally.accept(&job{req: j.req, usable: now, end: now.Add(asked)}, wait, 0, false)
+	if j.workers < j.req.Workers {
+		c.tally.rep.Narrowed++
+	}
+	c.usedNodeHours += float64(j.req.Workers) * asked.Hours()
+	c.lastWork = later(c.lastWork, now.Add(j.runs))
+
+	g, used := c.groups[j.req.project()], j.req.coresOfJob()*asked.Hours()
+	inTrace := min(max(c.lastComes.Sub(now), 0), j.runs)
+	g.waits = append(g.waits, wait.Seconds())
+	g.used += used
+	g.usedInTrace += used * inTrace.Seconds() / j.runs.Seconds()
 }
 
 // closed counts the jobs that a cluster has not run, and whether it was ready later than promised.
@@ -197,9 +232,8 @@ func (c *sharing) closed(cl *sharedCluster, r *model.Reservation) {
 	} else if r.ReadyAt.Sub(r.Due()) >= time.Second {
 		c.tally.rep.Broken++
 	}
-	for range cl.queue {
-		c.tally.leave(c.rig.now)
-		c.tally.refuse(cl.refused)
+	for _, j := range cl.queue {
+		c.drop(cl, j, cl.refused)
 	}
 }
 
@@ -268,7 +302,7 @@ func (c *sharing) nodeState(host string, n model.NodeWork) string {
 	return model.ObjBooting
 }
 
-// sum reads the booked hours from the ledger.
+// sum adds up the hours that jobs have used, and reads the booked ones from the ledger.
 func (c *sharing) sum() {
 	v, booked := c.rig.fsm.View(), fsm.Sum{}
 	for _, project := range v.LedgerProjects() {
@@ -277,6 +311,11 @@ func (c *sharing) sum() {
 		}
 	}
 	hours := float64(booked.Of(calendar.Cores)) / 3600
-	c.tally.rep.CoreHours = &CoreHours{Booked: round(hours, 2), Used: round(c.usedCoreHours, 2), Idle: round(hours-c.usedCoreHours, 2)}
+	var used, inTrace float64
+	for _, g := range largestFirst(c.groups) {
+		used, inTrace = used+g.used, inTrace+g.usedInTrace
+		c.tally.rep.Groups = append(c.tally.rep.Groups, g.report())
+	}
+	c.tally.rep.CoreHours = &CoreHours{Booked: round(hours, 2), Used: round(used, 2), Idle: round(hours-used, 2), UsedInTrace: round(inTrace, 2)}
 	c.tally.rep.NodeHours.Used, c.tally.rep.NodeHours.Held = c.usedNodeHours, float64(booked[fsm.SumNodes])/3600
 }

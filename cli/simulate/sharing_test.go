@@ -39,7 +39,7 @@ func TestAJobThatNoSlotHoldsDoesNotKeepItsCluster(t *testing.T) {
 		if r := play(t, s); r.Refused > 0 || r.CoreHours.Booked > 6 {
 			t.Errorf("%s, without a limit: %d refused, and %+v", mode, r.Refused, r.CoreHours)
 		}
-		s.Requests[0].Length = api.SlotLengthMax
+		s.Requests[0].Length, s.Requests[0].Limit = api.SlotLengthMax, api.SlotLengthMax
 		if r := play(t, s); r.CoreHours.Booked > 6 {
 			t.Errorf("%s, with the longest limit: %+v", mode, r.CoreHours)
 		}

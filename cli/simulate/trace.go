@@ -143,14 +143,16 @@ func (o *TraceOptions) request(j *swf.Job, at time.Time) (Request, bool) {
 	if procs <= 0 || asked <= 0 && j.Run == swf.Unknown || j.Status == swf.StatusCanceled && j.Run <= 0 {
 		return Request{}, false
 	}
-	length := max(asked, ran) + o.Lead
-	if rest := length % time.Minute; rest > 0 {
-		length += time.Minute - rest
-	}
+	limit := max(asked, ran)
 	per := int64(o.CPUsPerWorker)
-	q := Request{At: at, Length: min(length, api.SlotLengthMax), Runs: ran, Wait: o.Wait, Project: projectOf(j),
+	q := Request{At: at, Length: slotLength(limit + o.Lead), Limit: slotLength(limit), Runs: ran, Wait: o.Wait, Project: projectOf(j),
 		Workers: int(min((procs+per-1)/per, math.MaxInt32)), Shape: api.NodeShape{CPUs: o.CPUsPerWorker, Memory: o.memory(j)}}
 	return q, true
+}
+
+// slotLength rounds a time up to whole minutes, and cuts it to the longest slot.
+func slotLength(d time.Duration) time.Duration {
+	return min((d + time.Minute - 1).Truncate(time.Minute), api.SlotLengthMax)
 }
 
 func projectOf(j *swf.Job) string {

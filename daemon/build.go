@@ -129,7 +129,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Connections: d.machine.Networks,
 		Volumes:     d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
-		Log: d.log.With("component", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery, CompareEvery: agent.CompareEvery, RivalsEvery: agent.RivalsEvery,
+		Log: d.log.With("component", "agent"), SpaceEvery: agent.SpaceEvery, InventoryEvery: agent.InventoryEvery, InUseEvery: agent.InUseEvery, CompareEvery: agent.CompareEvery, RivalsEvery: agent.RivalsEvery,
 		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot, TestGuests: d.machine.TestGuests(),
 	}
 	if d.machine.Targets != nil {

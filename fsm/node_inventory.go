@@ -143,7 +143,11 @@ func (r reader) Additions(n *model.Node) api.NodeAdditions {
 	out := api.NodeAdditions{Known: row.Work.Digest != "" && said.Failure == "", Pending: row.Work.Asked != 0, Answered: row.Answered, Failure: said.Failure, More: said.More}
 	disk, _ := get(r, tabVolumes, key(n.Volume))
 	known, _ := get(r, tabImageUpdates, key(disk.Recipe, disk.ImageDigest))
+	res, _ := get(r, tabReservations, key(disk.Reservation))
 	for _, a := range said.Additions {
+		if a.Kind == api.AdditionPackage && slices.Contains(res.Spec.Packages, a.Name) {
+			continue // the next image has it
+		}
 		if !slices.ContainsFunc(known.Packages, func(p model.UpdatedPackage) bool { return supersedes(p, a) }) {
 			out.Items = append(out.Items, a)
 		}

@@ -107,6 +107,8 @@ type Config struct {
 	TestGuests hostops.TestGuests
 	// SpaceEvery is how often Run asks a frontend how full its disks are; 0 asks no node.
 	SpaceEvery time.Duration
+	// InventoryEvery is how often Run asks a node how it differs from its image; 0: only when the state wants a fresh answer.
+	InventoryEvery time.Duration
 	// InUseEvery is how often Run asks a node without load whether it is in use; 0 asks no node.
 	InUseEvery time.Duration
 	// CompareEvery is how often Run compares a frontend's scheduler with the assignment; 0: never.
@@ -176,6 +178,7 @@ type Agent struct {
 	traffic traffic
 
 	comparisons map[hostops.LeasedNode]*comparison
+	inventories map[hostops.LeasedNode]inventoryState
 	loadDays    map[string]api.LoadHistory // by reservation
 	transfers   transfers
 	lostShares  []vitals.Share
@@ -234,7 +237,7 @@ func New(cfg Config) (*Agent, error) {
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sight: sight{at: time.Now()}, drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
-		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{},
+		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{}, inventories: map[hostops.LeasedNode]inventoryState{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
 	}
@@ -382,7 +385,7 @@ func (a *Agent) reconcileHost(ctx context.Context) (model.HostReport, time.Durat
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, runs: a.runs, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.RivalsEvery > 0 && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars, kept: kept, bootID: a.cfg.BootID, rebootBegun: a.rebootBegun,
-		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons, testsGuests: a.cfg.TestGuests != nil, testGuest: a.testGuest,
+		drifts: a.drift.nodes, traffic: a.traffic, comparisons: a.comparisons, inventories: a.inventories, testsGuests: a.cfg.TestGuests != nil, testGuest: a.testGuest,
 	}
 	acts := diff(input)
 	if live {

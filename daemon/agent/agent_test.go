@@ -56,6 +56,7 @@ type rig struct {
 	agent   *Agent // of the last start
 	// initiators is nil where the hypervisor's own initiator is used.
 	initiators                           hostops.Initiators
+	inventoryEvery                       time.Duration
 	spaceEvery, inUseEvery, compareEvery time.Duration
 }
 
@@ -86,7 +87,7 @@ func (r *rig) start() {
 		HostID: "h1", DataDir: r.dir, PublicBridge: "br-pub", GuestMTU: 1450, Source: r.peer, Catalog: r.catalog,
 		Domains: r.host.Domains(), Networks: r.host.Networks(), Volumes: r.host.Volumes(),
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
-		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InUseEvery: r.inUseEvery, CompareEvery: r.compareEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(), RivalsEvery: RivalsEvery,
+		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InventoryEvery: r.inventoryEvery, InUseEvery: r.inUseEvery, CompareEvery: r.compareEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(), RivalsEvery: RivalsEvery,
 		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Shares: r.host.Shares(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
 		Connections: r.host.Connections(),
 	})

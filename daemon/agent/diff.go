@@ -55,6 +55,7 @@ type diffInput struct {
 	vouched     map[string]time.Time        // when this host last vouched for a volume
 	offers      map[string]*offer           // by ticket
 	spaces      map[hostops.LeasedNode]space
+	inventories map[hostops.LeasedNode]inventoryState
 	queues      map[hostops.LeasedNode]queueState
 	comparisons map[hostops.LeasedNode]*comparison // diff adds to it, and removes from it
 	runs        map[hostops.LeasedNode]runState
@@ -201,6 +202,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 		switch d.State {
 		case hostops.DomainRunning:
 			act.object.State, act.object.Message = model.ObjBooting, in.boots.message(n, in.seen.waits[key])
+			act.object.Inventory = in.inventoryOf(n, d.Ready)
 			if d.Ready {
 				act.object.State = model.ObjReady
 				act.object.Message, act.object.ShareTrouble = in.rivalMessage(n), in.shareTrouble(n)

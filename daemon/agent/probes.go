@@ -25,6 +25,9 @@ func (a *Agent) runProbes(ctx context.Context) {
 	if a.cfg.Guests != nil && a.cfg.SpaceEvery > 0 {
 		probe(a.cfg.SpaceEvery, func() time.Duration { return a.probeSpace(ctx) })
 	}
+	if a.cfg.Guests != nil {
+		probe(inventoryPoll, func() time.Duration { return a.probeInventories(ctx, running.Go) })
+	}
 	if a.cfg.Clocks != nil && a.cfg.PublicBridge != "" {
 		probe(clocksEvery, func() time.Duration { return a.setClocks(ctx) })
 	}

@@ -67,7 +67,7 @@ type Object struct {
 	Queue string `json:",omitempty"`
 	// Workers is the jobqueue.Workers of a frontend.
 	Workers string `json:",omitempty"`
-	// Inventory is set for a ready node whose last answer the state lacks; see InventoryWork.
+	// Inventory is set for a running node whose last answer the state lacks; see InventoryWork.
 	Inventory InventoryReport `json:",omitzero"`
 	// Run is set for a frontend that has answered for its run.
 	Run RunReport `json:",omitzero"`

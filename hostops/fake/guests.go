@@ -31,7 +31,7 @@ type guest struct {
 }
 
 // Guests is the host's driver for commands in nodes. Its guests have the programs
-// of roll base that vcn calls (live, notices, drain), cat, and whatever Handle
+// of roll base that vcn calls (live, notices, drain, inventory), cat, and whatever Handle
 // adds.
 func (h *Host) Guests() hostops.Guests { return guests{h} }
 
@@ -174,6 +174,9 @@ func (h *Host) builtinPrograms() map[string]GuestHandler {
 	return map[string]GuestHandler{
 		"/bin/cat": func(_ context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
 			return hostops.GuestResult{Stdout: c.Stdin}
+		},
+		"/usr/lib/vcn/inventory": func(context.Context, string, string, hostops.GuestCommand) hostops.GuestResult {
+			return hostops.GuestResult{Stdout: []byte("{}\n")}
 		},
 		"/usr/lib/vcn/live":    h.live,
 		"/usr/lib/vcn/notices": h.notices,

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"slices"
 
 	"vcn/rolls"
 	"vcn/rolls/guestapi"
@@ -35,5 +36,19 @@ for ability; do ln -s "$program" "$ability"; done`
 		args = append(args, string(ability))
 	}
 	_, err := b.tree.inside(ctx, step{name: "install " + guestapi.ProgramName, args: args, stdin: bytes.NewReader(b.guestProgram)})
+	return err
+}
+
+// takesInventory reports whether nodes of the image compare themselves with a record of it.
+func (b *builder) takesInventory() bool {
+	return slices.Contains(b.recipe.Abilities(), guestapi.Inventory)
+}
+
+// recordInventory writes that record. The machine that applies a project's rolls writes it again.
+func (b *builder) recordInventory(ctx context.Context) error {
+	if !b.takesInventory() {
+		return nil
+	}
+	_, err := b.tree.inside(ctx, step{name: "record the inventory", args: []string{guestapi.Inventory.Path(), "record"}})
 	return err
 }

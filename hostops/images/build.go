@@ -209,7 +209,7 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		return im, err
 	}
 	defer os.RemoveAll(b.out) // nothing there after publish
-	for _, f := range []func(context.Context) error{b.install, b.writeSources, b.installGuestProgram, b.rolls, b.strip, b.describe, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
+	for _, f := range []func(context.Context) error{b.install, b.writeSources, b.installGuestProgram, b.rolls, b.strip, b.describe, b.recordInventory, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
 		if err := f(ctx); err != nil {
 			return im, err
 		}

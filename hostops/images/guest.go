@@ -15,6 +15,7 @@ import (
 	"vcn/internal/shellquote"
 	"vcn/internal/tame"
 	"vcn/rolls"
+	"vcn/rolls/guestapi"
 )
 
 // What a project's roll does to an image, its root file system sees in a machine that is made for
@@ -107,6 +108,9 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 		for _, u := range b.units(r) {
 			steps.WriteString(strings.Join(u, " ") + "\n")
 		}
+	}
+	if b.takesInventory() {
+		steps.WriteString(guestapi.Inventory.Path() + " record\n")
 	}
 	files["steps"] = []byte(steps.String())
 	var buf bytes.Buffer

@@ -3,6 +3,7 @@
 //	host's agent ─ guest agent ─▶ live                 package live
 //	                              in-use, queue-wait   package activity
 //	                              slices usage, end    package limits
+//	                              inventory            package inventory
 //	                              space                package node
 //	                              run order            package run
 //	hooks of rolls ─────────────▶ accounts, homes      package accounts

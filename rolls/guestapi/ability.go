@@ -32,7 +32,7 @@ const (
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
 }
 
 // Path returns where a node has the command.

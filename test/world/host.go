@@ -82,6 +82,7 @@ type process struct {
 	looks   *task // of the agent at its host
 	leases  *task // likewise, at those of its nodes
 	queues  *task // and at the queues of its frontends
+	surveys *task // and at the inventories that the state waits for
 	runs    *task
 	leased  bool // the leader granted the last lease that was asked for
 	dying   bool
@@ -166,6 +167,7 @@ func (h *host) start() {
 	p.looks = &task{w: w, life: p.life, name: "look at " + h.id, look: p.look}
 	p.leases = &task{w: w, life: p.life, name: "look at leases of " + h.id, look: p.lookAtLeases}
 	p.queues = &task{w: w, life: p.life, name: "look at queues of " + h.id, look: p.lookAtQueues}
+	p.surveys = &task{w: w, life: p.life, name: "look at inventories of " + h.id, look: p.lookAtInventories}
 	p.runs = &task{w: w, life: p.life, name: "look at runs of " + h.id, look: p.lookAtRuns}
 	h.poke(0)
 	if w.term > 0 && h != w.store {
@@ -353,6 +355,9 @@ func (p *process) poll() {
 		}
 		if len(as.Runs) > 0 {
 			p.runs.soon(w.some(20 * time.Second))
+		}
+		if awaitsInventory(as) {
+			p.surveys.soon(w.some(2 * time.Second))
 		}
 		if w.queues.used {
 			p.queues.soon(w.some(20 * time.Second))

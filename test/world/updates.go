@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -76,4 +77,18 @@ func (w *World) updateDebts(v *fsm.View) (out []debt) {
 		}
 	}
 	return out
+}
+
+func awaitsInventory(as model.Assignment) bool {
+	return slices.ContainsFunc(as.Nodes, func(n model.NodeWork) bool { return n.Inventory.Asked != 0 && n.Run && !n.Off })
+}
+
+// lookAtInventories asks the nodes of the host, as the agent's loop does.
+func (p *process) lookAtInventories(ctx context.Context) (next time.Duration) {
+	p.agent.LookAtInventories(ctx)
+	p.h.poke(0)
+	if awaitsInventory(p.h.w.log.view.AssignmentFor(p.h.id)) {
+		return time.Minute
+	}
+	return 0
 }

@@ -36,7 +36,7 @@ apply:
       - xauth
       - xenstore-utils
     packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
-    abilities: [live, in-use, space]
+    abilities: [live, in-use, inventory, space]
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}

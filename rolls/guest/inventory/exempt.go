@@ -1,0 +1,119 @@
+package inventory
+
+import (
+	"context"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/rolls/guest/node"
+	"vcn/rolls/guestapi"
+)
+
+// roots are the directories in which owners install and configure. New entries of / are looked at, too.
+var roots = []string{"/etc", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/var/local", crontabDir, "/var/www"}
+
+const (
+	crontabDir = "/var/spool/cron/crontabs"
+	keepList   = "/etc/vcn/keep"
+	// keepHooks print further paths that a handover keeps.
+	keepHooks       = guestapi.Dir + "keep.d"
+	keepHookTimeMax = 10 * time.Second
+	// copiedList has the files that the roll files has copied from the frontend.
+	copiedList = "/var/lib/vcn/files/names0"
+	// generatedDir has lists like generated, of other rolls.
+	generatedDir = guestapi.Dir + "generated.d"
+	// generatedMark begins a file that the roll slurm writes until the owner removes this line.
+	generatedMark = "# Written at each start of slurmd."
+)
+
+// generated are the files that programs write by themselves, as patterns of path.Match.
+var generated = []string{
+	"/etc/.pwd.lock", "/etc/.updated", "/etc/group-", "/etc/gshadow", "/etc/gshadow-", "/etc/passwd-", "/etc/shadow-", "/etc/sub[gu]id-",
+	"/etc/ld.so.cache", "/etc/machine-id", "/etc/mtab", "/etc/ssh/ssh_host_ecdsa_key*", "/etc/ssh/ssh_host_rsa_key*",
+	"/etc/vcn/*.lock", "/etc/motd.d/vcn", "/etc/slurm/slot.conf", "/etc/condor/config.d/40-drained.config", "/etc/mfs/mfshdd.cfg",
+	"/root/.*_history", "/root/.Xauthority", "/root/.cache", "/root/.config/procps", "/root/.lesshst", "/root/.local/share/nano",
+	"/root/.selected_editor", "/root/.ssh/known_hosts*", "/root/.sudo_as_admin_successful", "/root/.viminfo", "/root/.wget-hsts",
+}
+
+// leftoverSuffixes end the names of files that an update brings and does not use, or that are about to be renamed.
+var leftoverSuffixes = []string{".dpkg-dist", ".dpkg-new", ".dpkg-tmp", ".ucf-dist", ".ucf-new", ".vcn-new"}
+
+// exemptions are the paths in which no change is an addition, with all that is below them.
+type exemptions struct {
+	// away has what is not on the node's disk, and what the next disk gets as it is.
+	away     map[string]bool
+	patterns []string
+	// ownersPaths are kept as well, but for the files of rolls: the seeded ones, and imageFiles.
+	ownersPaths, imageFiles map[string]bool
+}
+
+func readExemptions(n node.Node) exemptions {
+	e := exemptions{away: map[string]bool{}, patterns: slices.Clone(generated), ownersPaths: map[string]bool{}, imageFiles: map[string]bool{}}
+	// Not even the top of a mount may be touched: its server may be away.
+	for line := range strings.Lines(n.Text("/proc/self/mounts")) {
+		if words := strings.Fields(line); len(words) > 1 {
+			e.away[strings.ReplaceAll(words[1], `\040`, " ")] = true
+		}
+	}
+	for line := range strings.Lines(n.Text(keepList)) {
+		switch kind, rest, _ := strings.Cut(strings.TrimSpace(line), " "); kind {
+		case "path":
+			_, kept, _ := strings.Cut(rest, " ")
+			e.away[kept] = true
+		case "owner":
+			e.ownersPaths[rest] = true
+		case "image":
+			e.imageFiles[rest] = true
+		}
+	}
+	for _, hook := range n.Names(keepHooks) {
+		ctx, cancel := context.WithTimeout(context.Background(), keepHookTimeMax)
+		out, _ := exec.CommandContext(ctx, n.Path(keepHooks+"/"+hook)).Output() // what it has not named is not kept
+		cancel()
+		for kept := range strings.SplitSeq(string(out), "\n") {
+			e.away[kept] = true
+		}
+	}
+	for _, list := range n.Names(generatedDir) {
+		e.patterns = append(e.patterns, strings.Fields(n.Text(generatedDir+"/"+list))...)
+	}
+	return e
+}
+
+// copiedFiles returns the files that the next disk gets from the frontend.
+func copiedFiles(n node.Node) map[string]bool {
+	copied := map[string]bool{}
+	for name := range strings.SplitSeq(n.Text(copiedList), "\x00") {
+		copied[strings.TrimPrefix(name, ".")] = true
+	}
+	return copied
+}
+
+// skips reports whether a path itself is exempt.
+func (e exemptions) skips(name string) bool {
+	matches := func(pattern string) bool {
+		matched, _ := path.Match(pattern, name)
+		return matched
+	}
+	return e.away[name] || slices.Contains(leftoverSuffixes, path.Ext(name)) || slices.ContainsFunc(e.patterns, matches)
+}
+
+// exempt reports whether a path or a directory above it is exempt.
+func (e exemptions) exempt(name string) bool { return atOrAbove(name, e.skips) }
+
+// keptForOwner reports whether the specification has the next disk get a file that is not seeded.
+func (e exemptions) keptForOwner(name string) bool {
+	return !e.imageFiles[name] && atOrAbove(name, func(dir string) bool { return e.ownersPaths[dir] })
+}
+
+func atOrAbove(name string, is func(string) bool) bool {
+	for ; name != "/"; name = path.Dir(name) {
+		if is(name) {
+			return true
+		}
+	}
+	return false
+}

@@ -138,7 +138,7 @@ func TestARollIsAddedFromItsFolderAndRemoved(t *testing.T) {
 	v.uploadFiles("/rolls", "folder", "motd/roll.yaml", greetingRoll).refused(t, 422, "texts/greeting")
 	added := v.uploadFiles("/rolls", "folder", "motd/roll.yaml", greetingRoll, "motd/texts/greeting", "Hello", "motd/.git/HEAD", "x")
 	added.wants(t, "studio-motd 1", "/etc/greeting", "Greets &lt;b&gt;people", "Remove it")
-	v.get("/rolls").wants(t, "studio-motd 1", `also <a href="/rolls/base@1.4">`)
+	v.get("/rolls").wants(t, "studio-motd 1", `also <a href="/rolls/base@1.5">`)
 	if page := v.get("/rolls/slurm"); !page.has("slurmctld") || page.has("Remove it") {
 		t.Errorf("a roll of vcn must show what it brings, and cannot be removed:\n%s", page.text)
 	}

@@ -66,6 +66,11 @@ func (c *Cluster) check(m Manifest) error {
 	if err := c.checkExposed(); err != nil {
 		return err
 	}
+	for i, p := range c.KeepPaths {
+		if !reOwnersPath.MatchString(p) {
+			return bad(fmt.Sprintf("keepPaths[%d]", i), p, "an absolute path of letters, digits and ._@+-")
+		}
+	}
 	return c.checkUsers(m)
 }
 

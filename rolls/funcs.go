@@ -32,6 +32,7 @@ type ClusterInfo struct {
 	ID, Name, Project, Subnet string
 	End                       time.Time     // of its slot, on the frontend
 	ExtraFor                  time.Duration // the bound of its extra workers, on the frontend; 0: none
+	PatchWithin               time.Duration // the site's policy; 0: none
 }
 
 // Data is what templates see.
@@ -49,10 +50,12 @@ type Data struct {
 	AbsentUIDs map[string]int // of accounts that the cluster lacks, and that may have files on its volumes
 	Mounts     []Mount        // data volumes
 	Shares     []Share
-	HomeQuota  int64   // of each account, in KiB; 0: none
-	Exposed    []Ports // of the frontend, to the public
-	Kept       []Kept  // on the frontend
-	Apps       []App   // of added rolls
+	HomeQuota  int64    // of each account, in KiB; 0: none
+	Exposed    []Ports  // of the frontend, to the public
+	Kept       []Kept   // on the frontend
+	KeepPaths  []string // what the owner keeps there
+	NotKept    []string // the files of the image within KeepPaths
+	Apps       []App    // of added rolls
 	Site       Site
 	OS         string // such as debian-13
 	User       *User  // with forEach: user; else nil, and using it is an error

@@ -12,6 +12,12 @@ import (
 // handoverProgram packs what rolls keep on a frontend that gets a new disk, and unpacks it on the new one.
 const handoverProgram = "/usr/lib/vcn/handover"
 
+// extrasProgram does that for the paths that the cluster's owner names.
+const extrasProgram = "/usr/lib/vcn/handover-extras"
+
+// reOwnersPath is a path that means itself in a shell.
+var reOwnersPath = lazyregexp.New(`^(/[A-Za-z0-9._@+-]+)+$`)
+
 // reKept is a path below a top directory that means itself in a shell.
 var reKept = lazyregexp.New(`^(/[A-Za-z0-9._][A-Za-z0-9._@+-]*){2,}$`)
 
@@ -50,6 +56,31 @@ func (r Recipe) Kept() []Kept {
 // versions of the roll base cannot.
 func (r Recipe) HandsOver() bool {
 	return slices.ContainsFunc(r.Files(), func(f File) bool { return f.Path == handoverProgram })
+}
+
+// KeepsOwnersPaths reports whether a frontend of this recipe also hands over the paths that its owner names.
+func (r Recipe) KeepsOwnersPaths() bool {
+	return slices.ContainsFunc(r.Files(), func(f File) bool { return f.Path == extrasProgram })
+}
+
+// RollOfFile returns the roll that writes a file into the image or the seed, or nil.
+func (r Recipe) RollOfFile(name string) *Roll {
+	for _, f := range slices.Concat(r.Files(), r.Seed()) {
+		if f.Path == name && !f.Dir {
+			return f.Roll
+		}
+	}
+	return nil
+}
+
+// filesWithin returns the files of the image that are at or below some paths.
+func (r Recipe) filesWithin(paths []string) (names []string) {
+	for _, f := range r.Files() {
+		if !f.Dir && slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(f.Path+"/", p+"/") }) {
+			names = append(names, f.Path)
+		}
+	}
+	return names
 }
 
 // Keeps reports whether the roll keeps something when the frontend gets a new disk.

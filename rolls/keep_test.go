@@ -1,6 +1,7 @@
 package rolls
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,14 +78,18 @@ func frontendDisk(t *testing.T, homes string) *shell {
 	s := newShell(t)
 	s.write("etc/vcn/keep", "path queue /var/lib/queue\npath queue /var/lib/absent\nunit queue queue.service\nunit queue idle.timer\n")
 	s.write("var/lib/vcn/seed", "x")
-	script, err := os.ReadFile("builtin/base/handover")
-	s.write("usr/lib/vcn/handover", string(script))
-	for _, err := range []error{err, os.Chmod(filepath.Join(s.root, "usr/lib/vcn/handover"), 0o755),
-		os.MkdirAll(filepath.Join(homes, ".vcn"), 0o700), os.Symlink(homes, filepath.Join(s.root, "home"))} {
-		if err != nil {
-			t.Fatal(err)
-		}
+	s.write("etc/machine-id", filepath.Base(s.root))
+	errs := []error{os.MkdirAll(filepath.Join(homes, ".vcn"), 0o700), os.Symlink(homes, filepath.Join(s.root, "home"))}
+	for _, name := range []string{"handover", "handover-extras"} {
+		script, err := os.ReadFile("builtin/base/" + name)
+		s.write("usr/lib/vcn/"+name, string(script))
+		errs = append(errs, err, os.Chmod(filepath.Join(s.root, "usr/lib/vcn", name), 0o755))
 	}
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	s.stub("journalctl", ":")
+	s.stub("dpkg-query", `if [ $# = 1 ]; then echo hello 1; else cat $VCN_ROOT/conffiles; fi`)
 	s.env = append(s.env, "VCN_SCHEDULERS="+t.TempDir())
 	s.stub("sync", ":")
 	s.stub("systemd-run", `shift 3; exec "$@"`)

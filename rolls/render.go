@@ -158,7 +158,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		}
 	}
 	x.data = Data{
-		Cluster:    ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End, c.ExtraFor},
+		Cluster:    ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End, c.ExtraFor, c.PatchWithin},
 		Node:       x.node,
 		Frontend:   c.Nodes[0],
 		Workers:    workers,
@@ -171,11 +171,12 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		AbsentUIDs: c.AbsentUIDs,
 		Mounts:     c.Mounts,
 		HomeQuota:  c.HomeQuota >> 10, Shares: c.Shares,
-		Exposed: c.Exposed,
-		Kept:    r.Kept(),
-		Apps:    r.addedApps(),
-		Site:    c.Site,
-		OS:      r.System.String(),
+		Exposed:   c.Exposed,
+		Kept:      r.Kept(),
+		KeepPaths: c.KeepPaths, NotKept: r.filesWithin(c.KeepPaths),
+		Apps: r.addedApps(),
+		Site: c.Site,
+		OS:   r.System.String(),
 	}
 	x.data.Site.PackageSources = SourcesFor(c.Site.PackageSources, r.System)
 	return x, nil

@@ -154,6 +154,7 @@ type Cluster struct {
 	Shares    []Share  `json:",omitempty"`
 	Exposed   []Ports  `json:",omitempty"`
 	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
+	KeepPaths []string `json:",omitempty"` // of the owner, which the frontend takes along to a new disk
 	// AbsentUIDs has the uids of accounts that it lacks, and that may have files on its volumes. Only the frontend is sure to be told.
 	AbsentUIDs map[string]int `json:",omitempty"`
 	// MinWorkers is the number of workers with which the cluster is ready; 0: all.

@@ -23,6 +23,7 @@ import (
 	"vcn/rolls/guest/node"
 	"vcn/rolls/guest/owners"
 	"vcn/rolls/guest/seff"
+	"vcn/rolls/guest/upkeep"
 	"vcn/rolls/guestapi"
 )
 
@@ -79,6 +80,10 @@ var commands = []command{
 	{guestapi.Slices, "end NAME", "end all programs of an account",
 		func(n node.Node, args []string) error { return limits.Open(n).EndPrograms(args[1]) }},
 	{guestapi.Space, "", "print how full the file systems of this node are", printSpace},
+	{guestapi.Upkeep, "update", "install Debian's updates, and restart the services that need it", untilSignal(upkeep.Update)},
+	{guestapi.Upkeep, "watch", "do that as often as the site's policy asks", untilSignal(upkeep.Watch)},
+	{guestapi.Upkeep, "clean-tmp", "remove old temporary files that no running program has made",
+		func(n node.Node, _ []string) error { return upkeep.CleanTemporary(n) }},
 	{guestapi.UserJobs, "ask", "carry out the request about jobs on standard input; for any account", answerAboutJobs},
 	{guestapi.UserJobs, "serve APP COMMAND", "run a web application in a job", serveApp},
 }

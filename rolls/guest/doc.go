@@ -14,6 +14,7 @@
 //	                              app-guard            package appguard
 //	                              run supervise        package run
 //	                              material             package material
+//	                              upkeep               package upkeep
 //	host ─ ssh, as an account ──▶ user-jobs            package jobs
 //
 // vcn-init shares the packages edits and passwd, and hosts share guestapi. The program imports nothing

@@ -27,12 +27,13 @@ const (
 	Seff      Ability = "seff"
 	Slices    Ability = "slices"
 	Space     Ability = "space"
+	Upkeep    Ability = "upkeep"
 	UserJobs  Ability = "user-jobs"
 )
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, Upkeep, UserJobs}
 }
 
 // Path returns where a node has the command.

@@ -18,6 +18,7 @@ apply:
       - kmod
       - less
       - linux-image-cloud-amd64
+      - logrotate
       - man-db
       - netbase
       - nftables
@@ -36,12 +37,14 @@ apply:
       - xauth
       - xenstore-utils
     packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
-    abilities: [live, in-use, inventory, space]
+    abilities: [live, in-use, inventory, space, upkeep]
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}
       - {path: /etc/systemd/system/ssh.service.d/vcn.conf, source: ssh.service.conf}
       - {path: /etc/systemd/journald.conf.d/vcn.conf, source: journald.conf}
+      - {path: /etc/systemd/system/systemd-tmpfiles-clean.service.d/vcn.conf, source: tmpfiles-clean.conf}
+      - {path: /etc/logrotate.d/vcn, source: logrotate}
       - {path: /etc/systemd/system.conf.d/vcn.conf, source: system.conf}
       - {path: /etc/sysctl.d/40-vcn.conf, source: neighbours.sysctl}
       - {path: /etc/security/limits.d/vcn.conf, source: limits.conf}
@@ -96,13 +99,19 @@ apply:
       - {path: /usr/lib/vcn/queue, source: queue, mode: "0755"}
       - {path: /usr/lib/vcn/handover, source: handover, mode: "0755"}
       - {path: /etc/systemd/system/vcn-handover.service, source: vcn-handover.service}
+      - {path: /usr/lib/vcn/handover-extras, source: handover-extras, mode: "0755"}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
+      - {path: /etc/systemd/journald.conf.d/vcn_kept.conf, source: journald-kept.conf}
+      - {path: /etc/systemd/system/vcn-update.service, source: vcn-update.service}
+      - {path: /etc/vcn/restart.d/00-base, source: restarts}
     seed:
+      - {path: /etc/vcn/patch-within, source: patch-within, live: true}
       - {path: /etc/vcn/data-nodes, source: data-nodes, live: true}
-      - {path: /etc/vcn/keep, source: keep}
+      - {path: /etc/vcn/keep, source: keep, live: true}
       - {path: /etc/systemd/system/sysinit.target.d/vcn.conf, source: successor.conf}
       - {path: /etc/resolv.upstream, source: resolv.upstream, live: true}
       - {path: /etc/nftables.d/exposed.nft, source: exposed.nft, live: true}
+    scripts: [restarts.sh]
     enable: [nftables.service, dnsmasq.service]
     ready: ["{{if .Node.Successor}}/usr/lib/vcn/handover taken{{else}}:{{end}}"]
     reload:
@@ -111,8 +120,16 @@ apply:
       # It reads /etc/hosts and its servers anew. As a job of systemd that would take 5 s: the
       # service waits until there are no jobs, and so for itself.
       - systemctl kill --kill-whom=main --signal=HUP dnsmasq.service || systemctl --no-block start dnsmasq.service
+      - &update "[ ! -s /etc/vcn/patch-within ] || systemctl --no-block start vcn-update.service || :"
   login:
     abilities: [broadcast]
     files:
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
+      - {path: /etc/systemd/journald.conf.d/vcn_kept.conf, source: journald-kept.conf}
+      - {path: /etc/systemd/system/vcn-update.service, source: vcn-update.service}
+      - {path: /etc/vcn/restart.d/00-base, source: restarts}
+    seed:
+      - {path: /etc/vcn/patch-within, source: patch-within, live: true}
+    scripts: [restarts.sh]
+    reload: [*update]
   data: {}

@@ -15,7 +15,7 @@ unwant() { t=$1; shift; mkdir -p "$units/$t.wants"; for u in "$@"; do ln -sf /de
 ln -sf /lib/systemd/system/multi-user.target $units/default.target
 
 mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer \
-	e2scrub_reap.service man-db.timer systemd-tmpfiles-clean.timer
+	e2scrub_reap.service man-db.timer
 mask modprobe@configfs.service modprobe@dm_mod.service modprobe@drm.service \
 	modprobe@efi_pstore.service modprobe@fuse.service modprobe@loop.service
 mask dev-hugepages.mount proc-sys-fs-binfmt_misc.automount sys-fs-fuse-connections.mount \
@@ -51,7 +51,7 @@ done
 unwant sysinit.target dev-mqueue.mount systemd-udevd.service systemd-udev-trigger.service
 unwant sockets.target systemd-udevd-kernel.socket systemd-udevd-control.socket
 unwant multi-user.target systemd-logind.service dbus.service chrony.service
-unwant timers.target fstrim.timer
+unwant timers.target fstrim.timer logrotate.timer systemd-tmpfiles-clean.timer
 systemctl -q disable rsync.service # rsync over ssh needs no daemon
 
 # Credentials that nobody passes to these cost a file system each.

@@ -78,6 +78,7 @@ type Change struct {
 	Shapes    map[string]NodeShape `json:"shapes,omitempty" doc:"new shape by worker group"`
 	Rolls     *[]string            `json:"rolls,omitempty" doc:"all rolls it shall have"`
 	Packages  *[]string            `json:"packages,omitempty" doc:"all Debian packages it shall have beside those of its rolls"`
+	KeepPaths *[]string            `json:"keepPaths,omitempty" doc:"all files and directories that the frontend shall take along to a new disk, beside those of its rolls"`
 	Home      *Quantity            `json:"home,omitempty" doc:"new size of the homes; once their disk exists it can only grow. 0: as large as the frontend's disk"`
 	HomeQuota *Quantity            `json:"homeQuota,omitempty" doc:"how much each account may have in /home; 0: no limit"`
 	Expose    *[]string            `json:"expose,omitempty" doc:"all ports of the frontend that shall be open to the public; ssh always is"`

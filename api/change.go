@@ -67,6 +67,7 @@ func (c Change) Validate() []FieldError {
 	if c.Packages != nil {
 		k.packages("packages", *c.Packages)
 	}
+	k.keepPaths(Spec{KeepPaths: orZero(c.KeepPaths)})
 	if c.Expose != nil {
 		k.expose("expose", *c.Expose)
 	}
@@ -233,6 +234,9 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	}
 	if c.Packages != nil {
 		spec.Packages = slices.Clone(*c.Packages)
+	}
+	if c.KeepPaths != nil {
+		spec.KeepPaths = slices.Clone(*c.KeepPaths)
 	}
 	if c.Expose != nil {
 		spec.Expose = slices.Clone(*c.Expose)

@@ -31,6 +31,7 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	changeVolumes(&c, &k, now.Volumes, spec.Volumes)
 	c.Rolls = changedList(now.Rolls, spec.Rolls)
 	c.Packages = changedList(now.Packages, spec.Packages)
+	c.KeepPaths = changedList(now.KeepPaths, spec.KeepPaths)
 	c.Expose = changedList(normalPorts(now.Expose), normalPorts(spec.Expose))
 	c.Reach = changedList(normalRules(now.Reach), normalRules(spec.Reach))
 	c.ReachFrom = changedList(normalRules(now.ReachFrom), normalRules(spec.ReachFrom))

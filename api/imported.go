@@ -109,6 +109,7 @@ func (c *checker) imported(s Spec) {
 	without(s.OS != "", "os", s.OS, "it brings its own system")
 	without(len(s.Rolls) > 0, "rolls", strings.Join(s.Rolls, " "), "rolls are applied only to images that vcn builds")
 	without(len(s.Packages) > 0, "packages", strings.Join(s.Packages, " "), "name them in the user data")
+	without(len(s.KeepPaths) > 0, "keepPaths", strings.Join(s.KeepPaths, " "), "the roll base carries them")
 	without(s.Home != 0, "home", s.Home.String(), "shared homes need the roll home")
 	without(s.HomeQuota != 0, "homeQuota", s.HomeQuota.String(), "quotas need the roll home")
 	without(len(s.Shares) > 0, "shares", strings.Join(s.ShareTexts(), " "), "the roll base mounts them")

@@ -52,6 +52,7 @@ type Spec struct {
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"rolling" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"rolling" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
+	KeepPaths   []string      `json:"keepPaths,omitempty" change:"in place" doc:"files and directories that the frontend takes along to a new disk, such as /var/spool/cron or /etc/sudoers.d, at most 50. Files of rolls in them, and unedited ones of packages, come from the new disk; default: only what its rolls keep"`
 	Image       string        `json:"image,omitempty" change:"never" doc:"name of an imported image (vcnctl image import), which all nodes boot instead of a system with rolls and packages; default: none"`
 	UserData    string        `json:"userData,omitempty" change:"never" doc:"for cloud-init on each node of an imported image: a cloud-config or a script, at most 16KiB. Only those who may change the reservation see it; default: none"`
 	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`

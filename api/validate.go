@@ -177,6 +177,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
 	c.packages("packages", s.Packages)
+	c.keepPaths(s)
 	c.imported(s)
 	c.homeSizes(s.Home, s.HomeQuota)
 	c.homeSchedule("homeSnapshots", s, s.HomeSnapshots)

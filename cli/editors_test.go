@@ -44,6 +44,7 @@ var dateEdits = []edit{
 	{"--frontend-cpus 2", "frontend.cpus", "--frontend-cpus 1"}, {"--frontend-memory 1GB", "frontend.memory", "--frontend-memory 512m"},
 	{"--frontend-disk 9GB", "frontend.disk", "--frontend-disk 4GB"}, {"--frontend-limits iops=500", "frontend.limits", "--frontend-limits="},
 	{"--rolls slurm,openmpi", "rolls", "--rolls slurm"}, {"--packages gfortran", "packages", "--packages="}, {"--expose 443", "expose", "--expose="},
+	{"--keep-paths /opt", "keepPaths", "--keep-paths="},
 	{"--reach none", "reach", "--reach="}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from="},
 	{"--home 8GB", "home", "--home 0"}, {"--home-quota 1GB", "homeQuota", "--home-quota 0"},
 	{"--home-snapshots 1day", "homeSnapshots", "--home-snapshots never"}, {"--home-snapshots-keep 9", "homeSnapshots.keep", "--home-snapshots-keep 7"},

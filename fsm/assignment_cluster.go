@@ -13,7 +13,7 @@ func (w *work) cluster(r *model.Reservation) {
 	c := model.ClusterWork{
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
 		Nodes: seedNodes(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
-		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
+		Expose: r.Spec.Expose, KeepPaths: r.Spec.KeptPaths(), HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "", FileAccess: r.IsFileAccess(),
 		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
 	}

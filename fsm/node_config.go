@@ -42,7 +42,8 @@ func changedFor(old, r *model.Reservation) []model.Node {
 	case !slices.EqualFunc(old.Nodes, r.Nodes, func(a, b model.Node) bool { return a.Limits == b.Limits }),
 		(old.Spec.Elastic() || r.Spec.Elastic()) && !slices.Equal(old.Spec.Workers, r.Spec.Workers):
 		return r.Nodes
-	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose), old.Spec.HomeQuota != r.Spec.HomeQuota:
+	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose), old.Spec.HomeQuota != r.Spec.HomeQuota,
+		!slices.Equal(old.Spec.KeepPaths, r.Spec.KeepPaths):
 		return r.Nodes[:1]
 	}
 	return nil

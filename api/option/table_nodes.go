@@ -152,6 +152,13 @@ var softwareOptions = inGroup(Software, []Option{
 			inChange(func(c *api.Change) **[]string { return &c.Packages }),
 	},
 	{
+		Flag: "keep-paths", Path: "keepPaths", Label: "Paths that the frontend keeps", Input: "keeppaths", Syntax: Names,
+		Help:       "files and directories that the frontend takes along to a new disk, such as /var/spool/cron,/etc/sudoers.d",
+		ChangeHelp: "all files and directories that the frontend shall take along to a new disk, with commas ('' for none)",
+		Value: inSpec(func(s *api.Spec) *[]string { return &s.KeepPaths }).
+			inChange(func(c *api.Change) **[]string { return &c.KeepPaths }),
+	},
+	{
 		Flag: "image", Path: "image", Label: "Imported image", Input: "image",
 		Help:  "imported image that all nodes boot, instead of a system with rolls; see: vcnctl image import",
 		Value: inSpec(func(s *api.Spec) *string { return &s.Image }),

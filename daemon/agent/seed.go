@@ -111,7 +111,7 @@ func (a *Agent) render(ctx context.Context, n model.NodeWork, c model.ClusterWor
 // what seeds are rendered from. The frontend is every worker's gateway.
 func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 	site.Resolvers = reachableResolvers(site.Resolvers, c.Closed)
-	out := rolls.Cluster{ID: c.ID, Name: c.Name, Project: c.Project, Subnet: c.Subnet, End: c.End, Secrets: c.Secrets, Site: site, HomeQuota: c.HomeQuota, MinWorkers: c.MinWorkers}
+	out := rolls.Cluster{ID: c.ID, Name: c.Name, Project: c.Project, Subnet: c.Subnet, End: c.End, Secrets: c.Secrets, Site: site, HomeQuota: c.HomeQuota, KeepPaths: c.KeepPaths, MinWorkers: c.MinWorkers}
 	subnet, err := netip.ParsePrefix(c.Subnet)
 	if err != nil {
 		return out, fmt.Errorf("read subnet: %w", err)

@@ -98,6 +98,7 @@ var specFields = map[string][]setter{
 	"homeBackups":      optional(func(s *api.Spec) **api.Schedule { return &s.HomeBackups }, &api.Schedule{Every: "1d", Keep: 30}),
 	"volumes.mount":    optional(func(s *api.Spec) *[]api.VolumeMount { return &s.Volumes }, []api.VolumeMount{{Name: "a", Mount: "/a"}}, []api.VolumeMount{{Name: "a", Mount: "/gpfs/data"}}),
 	"expose":           optional(func(s *api.Spec) *[]string { return &s.Expose }, []string{"8080"}, []string{"443", "8080/tcp"}, []string{"8080", "443/tcp"}),
+	"keepPaths":        optional(func(s *api.Spec) *[]string { return &s.KeepPaths }, []string{"/opt"}, []string{"/srv", "/var/spool/cron"}),
 	"reach":            optional(func(s *api.Spec) *[]string { return &s.Reach }, []string{"none"}, []string{"192.0.2.7:27000", "198.51.100.0/24"}),
 	"reachFrom":        optional(func(s *api.Spec) *[]string { return &s.ReachFrom }, []string{"none"}, []string{"all"}),
 	"shares":           optional(func(s *api.Spec) *[]api.ShareMount { return &s.Shares }, []api.ShareMount{{Name: "genomes", Mount: "/genomes"}}),

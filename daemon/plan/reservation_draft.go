@@ -203,7 +203,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		return invalid("its rolls cannot open ports to the public", []api.FieldError{{
 			Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "a version of the roll base that opens ports: leave its version out"}})
 	}
-	return cmp.Or(d.checkShareRolls(), d.checkMounts(), d.checkRunRolls())
+	return cmp.Or(d.checkShareRolls(), d.checkMounts(), d.checkRunRolls(), checkKeepPaths(d.spec, d.recipes[api.FrontendName].recipe))
 }
 
 // noAppliance refuses an appliance that the rolls do not know, and names those that they know

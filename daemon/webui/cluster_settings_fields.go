@@ -72,6 +72,7 @@ func settingsOf(c api.Reservation) []settingsSection {
 	sections := []settingsSection{{"Software", "Workers get it when their jobs are done. A frontend that runs gets it when you renew it.", []setting{
 		optionSetting(s, "packages", "such as python3-sklearn r-base-core").labelled("Debian packages"),
 		optionSetting(s, "rolls", "").labelled("Rolls"),
+		optionSetting(s, "keep-paths", "on a new disk, such as /var/spool/cron /etc/sudoers.d"),
 		{"deadline", "Wait for jobs at most", "such as 2h; empty: until they end", "", setLength(func(ch *api.Change) *string { return orNew(&ch.Deadline) })},
 	}}, {"Frontend", "Its size can change before it starts, and while the cluster is parked.", shapeSettings(api.FrontendName, s.Frontend)}}
 	for _, g := range s.Workers {

@@ -237,6 +237,7 @@ type ClusterWork struct {
 	Secrets           map[string][]byte
 	Mounts            []MountWork `json:",omitempty"`
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
+	KeepPaths         []string    `json:",omitempty"` // of the owner, on the frontend
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	MinWorkers        int         `json:",omitzero"`
 	// PatchWithin is the site's policy. It is zero for an imported image.

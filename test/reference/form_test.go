@@ -42,7 +42,7 @@ func TestCommandOfTheFormBooksTheSame(t *testing.T) {
 	for name, form := range map[string]url.Values{
 		"first": {"workers": {"2"}, "for": {"8h"}, "rolls": {"slurm"}},
 		"sizes": {"workers": {"1"}, "title": {"Sizes & more"}, "for": {"1:30"}, "rolls": {"slurm", "python"}, "cpus": {"2"}, "memory": {"1GiB"}, "disk": {"5GiB"}, "fcpus": {"2"}, "fmemory": {"2 GB"}, "fdisk": {"12GiB"},
-			"snapshots": {"6 hours"}, "snapshotskeep": {"3"}, "home": {"2GiB"}, "os": {"debian-12"}, "packages": {"gfortran r-base-core"}, "expose": {"443 8000-8010"}, "reach": {"192.0.2.7:27000 192.0.2.8"}, "reachfrom": {"none"}, "keepaddress": {"yes"}, "atend": {"park"}, "grace": {"10m"}, "user": {"bob"}, "start": {start}},
+			"snapshots": {"6 hours"}, "snapshotskeep": {"3"}, "home": {"2GiB"}, "os": {"debian-12"}, "packages": {"gfortran r-base-core"}, "expose": {"443 8000-8010"}, "keeppaths": {"/opt /var/spool/cron"}, "reach": {"192.0.2.7:27000 192.0.2.8"}, "reachfrom": {"none"}, "keepaddress": {"yes"}, "atend": {"park"}, "grace": {"10m"}, "user": {"bob"}, "start": {start}},
 		"weekly": {"workers": {"1"}, "for": {"2h"}, "rolls": {"slurm"}, "start": {start}, "repeat": {"FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR"}, "times": {"3"}, "partial": {"yes"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -24,7 +24,7 @@ var flagSamples = strings.Fields(`mine 2 4 500 8GiB 10m 2d 2030-12-01T09:00 2030
 	iops=500 netRate=1GiB compute=2 compute=4 cpus=2 memory=8GiB compute:cpus=2 compute:memory=8GiB compute:iops=500 compute:diskRate=1GiB
 	2:memory=8GiB,cpus=2 2:cpus=2,memory=8GiB scale=2 wait=2d 500h/month memory=500h/week 2..4 1.500h..4h compute-0 compute-[0-1] data:/data
 	8000-8010/udp 100-199 192.0.2.1 192.0.2.0/24 192.0.2.10-192.0.2.20 ana@example.org https://example.org/hook FREQ=WEEKLY;COUNT=3
-	debian-12 1 192.0.2.5/24 52:54:00:00:00:02 farm pack A=login serial,8GiB . 180d 22:00-06:00`)
+	debian-12 1 192.0.2.5/24 52:54:00:00:00:02 farm pack A=login serial,8GiB . 180d 22:00-06:00 /opt`)
 
 // anyText is accepted only by flags and fields that check nothing.
 const anyText = "Any text: 1.000!"

@@ -19,6 +19,7 @@ homeSnapshots: {every: 6h, keep: 8}
 homeBackups: {every: 1d, keep: 30}
 scratch: {size: 200GiB, over: 4}
 volumes: [{name: results, mount: /data, readOnly: true}]
+keepPaths: [/var/spool/cron, /etc/sudoers.d]
 expose: [443/tcp, 60000-60010/udp]
 reach: [192.0.2.7:27000]
 reachFrom: [198.51.100.0/24]

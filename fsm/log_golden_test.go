@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/jobqueue"
 	"vcn/internal/kept"
 	"vcn/internal/vcpu"
 )
@@ -36,7 +37,9 @@ func samples() []Command {
 	vol := model.Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
 		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1, MovedFrom: "a", Awaits: "c"}}
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
-	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
+	contest := model.Contest{Short: []string{"a100"}, Stuck: true,
+		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
+	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		ReplacesDisks: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run:   model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true},
@@ -145,7 +148,7 @@ func samples() []Command {
 		VolumeSchedule{ID: "d", Snapshots: &schedule, Backups: &schedule, Kind: model.TransferBackup, Missed: "why", By: "op"},
 		WorkersProlong{ID: "r", Modified: 9, Ends: []WorkerEnd{{"compute-2", at}}},
 		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
-			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
+			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}, Contest: contest},
 		IdleStep{ID: "r", Longer: time.Hour},
 		ReservationKeep{ID: "r", By: "op"},
 		RefusalNote{api.RefusedRequest{Time: at, Project: "studio", Name: "lab", Start: at, Seconds: 60, Frontend: api.NodeShape{CPUs: 1}, Workers: []api.WorkerGroup{{Count: 1, UpTo: 2}}, Waited: true}},

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
+	"vcn/internal/jobqueue"
 )
 
 // WorkersFollow books, prolongs and gives back extra workers of an active cluster: all of it, or nothing.
@@ -18,6 +19,7 @@ type WorkersFollow struct {
 	Prolong  []WorkerEnd
 	Leave    []string
 	Waiting  api.Waiting
+	Contest  model.Contest `json:",omitzero"`
 }
 
 // WorkerEnd is the new end of an extra worker.
@@ -35,6 +37,9 @@ func (c WorkersFollow) apply(t *tx) error {
 	}
 	if r.State != api.StateActive {
 		return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
+	}
+	if err := checkContest(r, c.Contest); err != nil {
+		return err
 	}
 	for _, name := range c.Leave {
 		n, err := stayingExtra(r, name)
@@ -56,10 +61,24 @@ func (c WorkersFollow) apply(t *tx) error {
 		t.touchAll(r.ID)
 	}
 	r.Waiting = api.Waiting{Workers: c.Waiting.Workers, From: c.Waiting.From.UTC(), Reason: clip(c.Waiting.Reason)}
+	r.Contest = c.Contest
 	t.save(r)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// checkContest refuses room that is held for more workers or jobs than a cluster can have.
+func checkContest(r *model.Reservation, c model.Contest) error {
+	if len(c.Held) > jobqueue.KindsMax || len(c.Short) > len(r.Spec.Workers) {
+		return invalid("reservation %s holds room for %d jobs, and is short of %d pools: too many", r.ID, len(c.Held), len(c.Short))
+	}
+	for _, h := range c.Held {
+		if g, _ := r.Group(h.Group); len(h.Hosts) == 0 || len(h.Hosts) > g.UpTo {
+			return invalid("room for %d workers of group %q: want 1 to its upTo of %d", len(h.Hosts), h.Group, g.UpTo)
+		}
+	}
+	return nil
 }
 
 // stayingExtra returns an extra worker that is not leaving.

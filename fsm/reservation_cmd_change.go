@@ -413,7 +413,7 @@ func (c ReservationChange) reinstall(t *tx, r *model.Reservation) error {
 	}
 	t.setState(r, api.StateProvisioning)
 	r.Message, r.ReadyAt = "being installed anew", time.Time{}
-	r.Phases, r.Waiting = firstPhases(t.now), api.Waiting{}
+	r.Phases, r.Waiting, r.Contest = firstPhases(t.now), api.Waiting{}, model.Contest{}
 	r.ParkedAt, r.ParkedUntil = time.Time{}, time.Time{} // those disks are no more
 	return nil
 }

@@ -147,6 +147,9 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 	} else if r.Spec.HasNoWorkers() {
 		pairs = append(pairs, "Workers", "none")
 	}
+	if r.FairShare != nil {
+		pairs = append(pairs, "Fair share", r.FairShare.Text())
+	}
 	if r.Waiting != nil {
 		pairs = append(pairs, "Waiting", r.Waiting.Text(a.ClockTime))
 	}

@@ -48,7 +48,7 @@ func (*autoscaleTask) wakes(v *fsm.View, last lastRound) time.Duration {
 }
 
 func (t *autoscaleTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
-	seen := map[string]queueSeen{}
+	seen, planned := map[string]queueSeen{}, false
 	for r := range v.Elastic() {
 		if r.State != api.StateActive {
 			continue
@@ -59,16 +59,34 @@ func (t *autoscaleTask) round(ctx context.Context, v *fsm.View) (next Next, err 
 		}
 		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= autoscaleAgain {
 			ask := &plan.Autoscale{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}
-			f.at, f.modified, f.text = now, r.Modified, text
+			f.at, f.modified, f.text, planned = now, r.Modified, text, true
 			if failed := t.scale(ctx, ask); failed != nil {
 				f.modified, next.Poll, err = 0, autoscaleAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 			}
 		}
 		seen[r.ID] = f
 	}
-	t.seen = seen
+	if t.seen = seen; planned {
+		err = errors.Join(err, t.handOver(ctx))
+	}
 	return next, err
 }
+
+// handOver plans the clusters whose shares the plans of others have changed. It takes two passes, because workers are
+// drained only for a job whose room the state holds.
+func (t *autoscaleTask) handOver(ctx context.Context) (err error) {
+	for range 2 {
+		for _, id := range t.c.planner.DueForShares(t.c.now()) {
+			if failed := t.scale(ctx, &plan.Autoscale{ID: id, Stuck: t.c.now().Before(t.seen[id].stuckUntil)}); failed != nil {
+				err = errors.Join(err, fmt.Errorf("%s: %w", id, failed))
+			}
+		}
+	}
+	return err
+}
+
+// FairShares returns the shares of the projects that have an active cluster with upTo. Callers must not change them.
+func (c *Control) FairShares() map[string]api.FairShare { return c.planner.FairShares(c.now()) }
 
 func (t *autoscaleTask) scale(ctx context.Context, ask *plan.Autoscale) error {
 	if _, err := t.c.commitAsk(ctx, request{}, ask); !errors.Is(err, plan.ErrNothingToDo) {
@@ -83,7 +101,7 @@ func (f *queueSeen) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time)
 		f.jobs, f.spurned, f.stuckUntil = q.Jobs, time.Time{}, time.Time{}
 	}
 	switch {
-	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Joining }):
+	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Joining }), gathers(r, q):
 		f.spurned = time.Time{}
 	case f.spurned.IsZero(), now.Sub(f.at).Abs() > stuckAfter/2: // nobody saw them wait while the cluster's time jumped
 		f.spurned = now
@@ -91,4 +109,12 @@ func (f *queueSeen) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time)
 		f.stuckUntil = now.Add(stuckFor)
 	}
 	return now.Before(f.stuckUntil)
+}
+
+// gathers reports whether a scheduler has a reason to keep workers idle: a wide job waits for more of them, and the
+// cluster can get no others now.
+func gathers(r *model.Reservation, q jobqueue.Queue) bool {
+	wide := slices.ContainsFunc(q.Jobs, func(j jobqueue.Jobs) bool { return j.Workers > len(q.Idle) })
+	competes := len(r.Contest.Short) > 0
+	return wide && competes && len(q.Busy)+len(r.Contest.Held) > 0
 }

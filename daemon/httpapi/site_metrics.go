@@ -156,6 +156,9 @@ var (
 	backupsDamaged = gauge("vcn_backup_repository_damaged", "1 while the repository of backups is known to be damaged. Absent without a repository.")
 	backupsUnread  = gauge("vcn_backup_repository_unread_seconds", "Time since a check last read a part of the repository of backups, or since the site was made.")
 
+	shareDue = gauge("vcn_project_extra_share", "What a project's extra workers can have now: cores, memory and storage in bytes, or device:POOL.", "project", "resource")
+	shareHas = gauge("vcn_project_extra_used", "What a project's extra workers have, in the units of vcn_project_extra_share.", "project", "resource")
+
 	weekBooked  = gauge("vcn_week_booked_hours", "Hours of a resource that were booked since Monday (UTC): cores, memory in GiB, or device:POOL.", "resource")
 	weekUsed    = gauge("vcn_week_used_hours", "The part of the booked hours in which nodes had a login, a job or load.", "resource")
 	weekRefused = gauge("vcn_week_refused_hours", "Hours that the requests asked for which were refused since Monday for lack of room.", "resource")
@@ -211,6 +214,12 @@ func (s wasteRoutes) hostFamilies() families {
 		out.add(weekBooked, w.Booked, w.Resource)
 		out.add(weekUsed, w.Used, w.Resource)
 		out.add(weekRefused, w.Refused, w.Resource)
+	}
+	for project, share := range s.source.FairShares() {
+		for _, r := range share.Resources {
+			out.add(shareDue, r.Share, project, r.Resource)
+			out.add(shareHas, float64(r.Has), project, r.Resource)
+		}
 	}
 	out.provisioning(v.LastReady(readyLooked))
 	if s.control.HasRepository() {

@@ -18,7 +18,7 @@
 //
 // planner.go and propose.go have that loop, and amounts.go converts resources. Other files begin with their subject:
 //
-//	reservation  new and resumed ones, series, waitlist   node       autoscaling, hardware, moves
+//	reservation  new and resumed ones, series, waitlist   node       autoscaling, fair shares, hardware, moves
 //	change       changes of a reservation                 disk       data volumes, homes, stores
 //	offer        alternatives and their holds             image      recipes, packages, builds
 //	reseat       moves of promises                        host       drain, maintenance, loss

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,6 +38,18 @@ type autoscaler struct {
 	bounds       extraBound
 	freeRoom     freeRoom
 	seatsForLong bool // open-ended jobs wait
+
+	verdict       *verdict             // nil unless clusters compete
+	withoutExtras *placement.Inventory // likewise
+}
+
+func (r *round) newAutoscaler(v *fsm.View, res *model.Reservation) *autoscaler {
+	return &autoscaler{round: r, r: res, bounds: r.boundsOf(v, res), lasts: map[fsm.WorkerEnd]bool{}}
+}
+
+// bootOf returns how long a new worker of a cluster needs until it takes jobs. The planner's lock is held.
+func (r *round) bootOf(v *fsm.View, res *model.Reservation) time.Duration {
+	return r.lead.of(v, &draft{recipes: digests(res.Recipes), nodes: res.Nodes[:1]}, r.now)
 }
 
 func (a *Autoscale) propose(r *round) (*Proposal, error) {
@@ -52,12 +65,12 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 	switch {
 	case len(queue.Jobs) == 0:
 	case a.Stuck:
+		cmd.Contest.Stuck = v.Uses(fsm.StandingQueues)
 		queue.Jobs, cmd.Waiting.Reason = nil, "the scheduler does not start the waiting jobs on idle workers; they get none for an hour, or until the queue changes"
 	case suspended(v, was.Project):
 		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
 	}
-	f := &autoscaler{round: r, r: &was, bounds: r.boundsOf(v, &was), lasts: map[fsm.WorkerEnd]bool{}}
-	p, err := f.decide(queue, &cmd)
+	p, err := r.newAutoscaler(v, &was).decide(queue, &cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +89,7 @@ func (f *autoscaler) load() error {
 	f.inv = f.Planner.inv.sync(f.v)
 	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
 	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
-	f.boot = f.lead.of(f.v, &draft{recipes: digests(f.r.Recipes), nodes: f.r.Nodes[:1]}, f.now)
+	f.boot = f.bootOf(f.v, f.r)
 	return nil
 }
 
@@ -89,15 +102,19 @@ func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Prop
 	}
 	f.freeRoom = findFreeRoom(f.v, f.inv, f.now)
 	f.inv, f.seatsForLong = f.freeRoom.bookedIn(f.inv, f.now), f.bounds.hasOpenEnded(queue.Jobs)
-	ro := f.drainSurplus(newRoster(f.r, queue.Busy, f.now), cmd)
+	ro := f.followShares(f.drainSurplus(newRoster(f.r, queue.Busy, f.now), cmd), cmd)
 	ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
 	var left []jobqueue.Need
-	for _, jobs := range f.bounds.fit(queue.Jobs) {
+	fitting := f.bounds.fit(queue.Jobs)
+	for _, jobs := range fitting {
 		var served int
 		if ro, served = f.serve(ro, jobs); served < jobs.Count {
 			if left = append(left, jobs.Need); cmd.Waiting.Reason == "" {
 				cmd.Waiting = f.why(ro, jobs.Need)
 			}
+		}
+		if served == 0 {
+			ro = f.prepareWideJob(ro, jobs.Need, fitting)
 		}
 	}
 	f.bounds.explain(&cmd.Waiting, queue.Jobs)
@@ -109,7 +126,8 @@ func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Prop
 	if err != nil {
 		return nil, err
 	}
-	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && cmd.Waiting == f.r.Waiting {
+	sameWords := cmd.Waiting == f.r.Waiting && cmd.Contest.Equal(f.r.Contest)
+	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && sameWords {
 		return nil, ErrNothingToDo
 	}
 	return f.keep(nil, changePending(f.r, booked)), nil
@@ -141,6 +159,7 @@ func (f *autoscaler) ends(need jobqueue.Need) (least, granted time.Time) {
 func (f *autoscaler) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
 	served := 0
 	for _, g := range append([]api.WorkerGroup{{}}, groupsFor(f.r, jobs.Need)...) { // first without new workers
+		g = f.verdict.allowing(ro, jobs.Need, g)
 		most, n := f.assign(ro, jobs.Need, jobs.Count-served, g)
 		if _, err := f.book(most); err != nil {
 			n = sort.Search(n-1, func(fewer int) bool {
@@ -183,6 +202,9 @@ func (f *autoscaler) prolong(ro roster, chosen func(*worker) bool, least, until 
 
 // canLast reports whether the hosts of an extra worker have room for it until a later end.
 func (f *autoscaler) canLast(n *model.Node, until time.Time) bool {
+	if f.verdict.mustYield(n.Name) {
+		return false
+	}
 	k := fsm.WorkerEnd{Node: n.Name, Until: until}
 	if _, known := f.lasts[k]; !known {
 		_, err := f.inv.Plan(f.request([]*model.Node{n}, n.Until, until))
@@ -251,6 +273,8 @@ func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 			w.Reason = "the project's " + limit.limit.Limit + " has no room for its time limit"
 		case errors.As(err, &behind):
 			w.Reason = "a reservation on the waitlist goes first"
+		case f.verdict.explain(need) != "":
+			w.Reason = f.verdict.explain(need)
 		default:
 			w.From, w.Reason = f.roomFrom(ro, with, need)
 			w.Reason = f.explainKeptFree(w.Reason, with)
@@ -262,13 +286,15 @@ func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 		return api.Waiting{Reason: "a job needs other workers than those that follow the queue"}
 	case f.now.Add(f.boot + startWithin).After(f.r.End):
 		return api.Waiting{Reason: "the slot ends before an extra worker would be ready"}
+	case need.Workers <= groups[0].UpTo && f.givesBack(groups[0]):
+		return api.Waiting{Reason: hasItsShare}
 	}
 	return api.Waiting{Reason: fmt.Sprintf("jobs wait for workers, and %s may have no more than %d (upTo)", groups[0].Name, groups[0].UpTo)}
 }
 
 // roomFrom returns when hosts have room for the workers that one roster has more than another.
 func (f *autoscaler) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, string) {
-	inv := f.inv.Clone()
+	inv := cmp.Or(f.withoutExtras, f.inv).Clone() // while clusters compete, the ends of extra workers change all the time
 	if booked, err := f.book(ro); err == nil {
 		inv.Add(booked...)
 	}

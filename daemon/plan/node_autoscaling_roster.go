@@ -25,6 +25,7 @@ type worker struct {
 	isNew       bool
 	until       time.Time // its end in this plan; zero if it is no extra worker
 	busy        bool      // it takes no waiting job now
+	kept        bool      // for a wide job that waits for further workers
 	whole, free workerSize
 }
 
@@ -117,9 +118,7 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 	names, done := model.FreeNames(g.Name, nodes, model.Room(g, nodes)), 0
 	for done < count && len(free)+len(names) >= need.Workers {
 		for ; len(free) < need.Workers; names = names[1:] {
-			n := model.WorkerOf(g, ro.r.Spec.Storage, names[0])
-			n.Shares = ro.r.Nodes[0].Shares
-			n.SetOverhead()
+			n := newWorker(ro.r, g, names[0])
 			free, ro.workers = append(free, len(ro.workers)), append(ro.workers, worker{node: n, isNew: true, until: granted, whole: sizeOfWorker(&n), free: sizeOfWorker(&n)})
 		}
 		jobs := count - done
@@ -136,6 +135,20 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 		free = slices.DeleteFunc(free, func(i int) bool { return ro.workers[i].free.takes(need) == 0 })
 	}
 	return ro, done
+}
+
+// newWorker returns a worker of a cluster's group, without seat and end.
+func newWorker(r *model.Reservation, g api.WorkerGroup, name string) model.Node {
+	n := model.WorkerOf(g, r.Spec.Storage, name)
+	n.Shares = r.Nodes[0].Shares
+	n.SetOverhead()
+	return n
+}
+
+// allowing returns a group whose upTo leaves room for at most some more workers.
+func (ro roster) allowing(g api.WorkerGroup, more int) api.WorkerGroup {
+	g.UpTo -= max(model.Room(g, ro.nodes())-more, 0)
+	return g
 }
 
 // nodes returns all nodes that the cluster would have, with their ends.
@@ -186,12 +199,13 @@ func (ro roster) changes(idle []string, cmd *fsm.WorkersFollow) {
 	}
 	for _, w := range ro.workers {
 		g, _ := ro.r.Group(w.node.Group)
+		wanted := w.free.shared || w.kept
 		switch {
 		case w.isNew:
 			w.node.Until = w.until
 			cmd.Join = append(cmd.Join, w.node)
 		case !w.node.Extra():
-		case staying[g.Name] >= g.UpTo, w.node.DoesNotBoot(), !w.free.shared && slices.Contains(idle, w.node.Name):
+		case staying[g.Name] >= g.UpTo, w.node.DoesNotBoot(), !wanted && slices.Contains(idle, w.node.Name):
 			cmd.Leave = append(cmd.Leave, w.node.Name)
 		case w.until.After(w.node.Until):
 			cmd.Prolong = append(cmd.Prolong, fsm.WorkerEnd{Node: w.node.Name, Until: w.until})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
@@ -39,9 +40,12 @@ type Planner struct {
 	packages   Packages
 	installed  func(context.Context, rolls.Recipe) (int64, error)
 
-	mu   sync.Mutex // of the fields below
-	inv  inventory
-	lead leads
+	mu       sync.Mutex // of the fields below
+	inv      inventory
+	lead     leads
+	division *division
+
+	shown atomic.Pointer[shownShares]
 }
 
 // New returns a Planner.
@@ -58,7 +62,7 @@ func (p *Planner) On(state State) *Planner {
 func (p *Planner) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.inv = inventory{}
+	p.inv, p.division = inventory{}, nil
 }
 
 // snapshot returns the state and a copy of the inventory, to be read without the lock.

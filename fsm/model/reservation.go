@@ -101,6 +101,7 @@ type Reservation struct {
 	Waiting api.Waiting `json:",omitzero"`
 	Idle    api.Idle    `json:",omitzero"`
 	Run     Run         `json:",omitzero"`
+	Contest Contest     `json:",omitzero"`
 	// Opens is the course of an opening, and ByStaff says that a teacher has asked for it. Access and LingersUntil
 	// are of dates. See fsm/reservation_course.go.
 	Opens        string    `json:",omitempty"`

@@ -16,6 +16,8 @@ type Source interface {
 	Apps(r model.Reservation) []api.RollApp
 	// ShowsJobs reports whether its frontend answers requests about jobs.
 	ShowsJobs(r model.Reservation) bool
+	// FairShares returns the shares of the projects that have an active cluster with upTo.
+	FairShares() map[string]api.FairShare
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
 	HostKey(r model.Reservation, node string) string
 }

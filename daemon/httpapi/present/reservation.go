@@ -75,6 +75,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	if r.Waiting.Reason != "" {
 		out.Waiting = &r.Waiting
 	}
+	out.FairShare = pr.fairShare(&r)
 	if !r.Idle.Since.IsZero() {
 		out.Idle = &r.Idle
 	}
@@ -84,6 +85,16 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	out.Jobs, out.Files = pr.source.ShowsJobs(r), pr.fileAccess(&r)
 	pr.restrict(&out, &r)
 	return out
+}
+
+func (pr *Presenter) fairShare(r *model.Reservation) *api.FairShare {
+	if follows := r.Spec.Elastic() && r.Opens == ""; !follows || r.State != api.StateActive {
+		return nil
+	}
+	if share, ok := pr.source.FairShares()[r.Project]; ok {
+		return &share
+	}
+	return nil
 }
 
 // hideSecrets leaves out of the specification what only those may read who can change it.

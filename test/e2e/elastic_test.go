@@ -30,10 +30,10 @@ func TestWorkersFollowTheQueue(t *testing.T) {
 			if slices.Sort(got); !slices.Equal(got, []string{"compute-0", "compute-1"}) {
 				t.Errorf("without a worker of its own, a job ran on %q", got)
 			}
-			// A job without a limit needs a worker until the slot ends.
+			// A job without a limit needs a worker for an hour.
 			l.run(t, changeMax, "alpha", api.FrontendName, "timeout 300 srun -Q true </dev/null || { scontrol show res; squeue; exit 1; }\n")
-			if r = must[api.Reservation](t, "show", "alpha"); !slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Until.Equal(r.End) }) {
-				t.Errorf("no worker lasts until %s: %+v", r.End, r.Nodes)
+			if r = must[api.Reservation](t, "show", "alpha"); !slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return time.Until(n.Until) > 50*time.Minute }) {
+				t.Errorf("no worker lasts for an hour: %+v", r.Nodes)
 			}
 			l.run(t, askMax, "alpha", api.FrontendName, "sbatch -Q --array 1-4 --exclusive -t 5 --wrap 'sleep 200'\n")
 			until(t, convergeMax, "show to say why the job waits", func(context.Context) (bool, string) {

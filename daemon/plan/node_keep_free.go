@@ -20,7 +20,7 @@ import (
 // freeRoom is where the room of keepFree is to be.
 type freeRoom struct {
 	percent int
-	hosts   []*roomHost // those with a piece
+	hosts   []*roomHost // those on which something is kept
 }
 
 // roomHost is a host on which extra workers could run. Its amounts are cores and memory.
@@ -32,7 +32,8 @@ type roomHost struct {
 	leaving   calendar.Amounts // held by extra workers that are being drained
 	spare     calendar.Amounts // free or held by extra workers, now
 	lasting   calendar.Amounts // the same for the length of an opening
-	kept      calendar.Amounts
+	kept      calendar.Amounts // its piece
+	standIn   calendar.Amounts // is kept here while a piece elsewhere is not free yet
 }
 
 // roomForExtras returns the inventory as extra workers see it.
@@ -42,7 +43,7 @@ func roomForExtras(v *fsm.View, inv *placement.Inventory, now time.Time) *placem
 
 func (room freeRoom) bookings(now time.Time) (out []calendar.Booking) {
 	for _, h := range room.hosts {
-		out = append(out, calendar.Booking{Host: h.id, From: now, Until: fsm.Forever, Amounts: h.kept})
+		out = append(out, calendar.Booking{Host: h.id, From: now, Until: fsm.Forever, Amounts: h.kept.Plus(h.standIn)})
 	}
 	return out
 }
@@ -64,7 +65,11 @@ func findFreeRoom(v *fsm.View, inv *placement.Inventory, now time.Time) freeRoom
 		return room
 	}
 	hosts, total, largest := roomHosts(v, inv, now)
-	left := fractionOf(total, int64(room.percent), 100)
+	whole, smallest := fractionOf(total, int64(room.percent), 100), smallestNode()
+	if !whole.Covers(&smallest) {
+		return room
+	}
+	left := whole
 	frontend := markFrontends(v, hosts, left)
 	// With two halves, one outlives any host. If a half is too small, the whole avoids the hosts of frontends.
 	piece, halved := left, false
@@ -75,7 +80,6 @@ func findFreeRoom(v *fsm.View, inv *placement.Inventory, now time.Time) freeRoom
 	slices.SortStableFunc(hosts, func(a, b *roomHost) int {
 		return slices.Compare(a.rank(piece, frontend, halved), b.rank(piece, frontend, halved))
 	})
-	smallest := smallestNode()
 	for range 2 { // a host gets a second piece only if no other host can take it
 		for _, h := range hosts {
 			take := piece.Min(left).Min(h.spare.Minus(h.kept))
@@ -84,8 +88,21 @@ func findFreeRoom(v *fsm.View, inv *placement.Inventory, now time.Time) freeRoom
 			}
 		}
 	}
-	room.hosts = slices.DeleteFunc(hosts, func(h *roomHost) bool { return h.kept.IsZero() })
+	keepStandIns(hosts, whole)
+	room.hosts = slices.DeleteFunc(hosts, func(h *roomHost) bool { return h.kept.IsZero() && h.standIn.IsZero() })
 	return room
+}
+
+// keepStandIns keeps as much of any free room as the pieces lack. A drain may take days.
+func keepStandIns(hosts []*roomHost, whole calendar.Amounts) {
+	lack := whole
+	for _, h := range hosts {
+		lack = lack.Minus(h.kept.Min(h.free))
+	}
+	for _, h := range hosts {
+		h.standIn = lack.Min(h.free.Minus(h.kept).Max(calendar.Amounts{}))
+		lack = lack.Minus(h.standIn)
+	}
 }
 
 // rank orders hosts by how well they suit a piece. Among those that have it free, the fullest comes first, so that

@@ -16,7 +16,6 @@ var commandsFlag = flag.Bool("commands", false, "compare the commands that no wo
 
 // neverCommitted lists the commands that the state takes in none of the worlds of make test-world, each with its reason.
 var neverCommitted = map[string]string{
-	"WorkersProlong":     "no world bounds extra workers",
 	"AccountKeysSet":     "no user changes the keys of an account",
 	"CodesChange":        "no owner hands out codes for accounts",
 	"HostCheckNote":      "the check of a host boots a real guest",

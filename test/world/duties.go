@@ -52,6 +52,9 @@ func (u *duty) round(ctx context.Context) time.Duration {
 	poll := u.w.idleMax
 	if next.Poll > 0 {
 		poll = max(next.Poll, u.backOff())
+		if u.name == "autoscale" && u.w.queues.hasOpenJob() { // time alone makes its worker due
+			poll = min(poll, time.Minute)
+		}
 	}
 	return max(min(u.of.Due(u.w.log.view), poll), 200*time.Millisecond)
 }

@@ -202,6 +202,7 @@ func (w *World) live() {
 	}
 	w.beginFullSite()
 	w.queues.begin()
+	w.bounds.begin()
 	w.idling.begin()
 	w.runs.begin()
 	w.planRenumbering()

@@ -109,6 +109,11 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
 	"nothing keeps members out of the homes of others": {unguarded: true},
+	"a host does not tell of jobs without a limit": {report: func(_ *host, r *model.HostReport) {
+		for i := range r.Objects {
+			r.Objects[i].Queue, _, _ = strings.Cut(r.Objects[i].Queue, "open ")
+		}
+	}},
 	"each node seems to have the oldest CPU model": {report: func(_ *host, r *model.HostReport) {
 		for i := range r.Objects {
 			r.Objects[i].CPU = vcpu.Guest{Model: vcpu.Offer{Flags: "avx rtm"}.Model()}

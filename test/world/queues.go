@@ -27,6 +27,7 @@ type job struct {
 	workers int
 	limit   time.Duration // 0: until the slot ends
 	on      []string
+	open    bool // it runs, and its limit follows its workers
 }
 
 // begin has people submit jobs, in one world of 14.
@@ -49,6 +50,7 @@ func (q *queues) wantExtras(spec *api.Spec) {
 		if g.UpTo = g.Count + 1 + q.w.rng.IntN(5); spec.MinWorkers == 0 && !q.w.crowded {
 			g.Count, g.CPUs = g.Count-q.w.rng.IntN(2), 1+q.w.rng.IntN(4)
 		}
+		q.w.bounds.addRoll(spec)
 	}
 }
 
@@ -61,7 +63,11 @@ func (q *queues) submit() {
 		for range 1 + w.rng.IntN(3) {
 			j := &job{cluster: r.ID, workers: 1 + w.rng.IntN(4), limit: time.Duration(w.rng.IntN(8)) * 5 * time.Minute}
 			q.jobs = append(q.jobs, j)
-			w.sched.after(time.Duration(w.rng.Int64N(int64(time.Hour))), "cancel a job", func() { q.end(j) })
+			patience := time.Duration(w.rng.Int64N(int64(time.Hour)))
+			if w.bounds.used && w.rng.IntN(3) == 0 { // long enough for its workers to be prolonged
+				j.limit, patience = 0, 3*patience
+			}
+			w.sched.after(patience, "cancel a job", func() { q.end(j) })
 		}
 		q.stirred(r.ID)
 	}
@@ -99,6 +105,7 @@ func (q *queues) answer(_ context.Context, cluster, _ string, _ hostops.GuestCom
 	var said jobqueue.Queue
 	for _, j := range q.jobs {
 		if j.cluster == cluster {
+			q.requeue(j, &r)
 			said.Busy = append(said.Busy, j.on...)
 		}
 	}
@@ -111,14 +118,22 @@ func (q *queues) answer(_ context.Context, cluster, _ string, _ hostops.GuestCom
 		}
 		said.Busy = append(said.Busy, j.on...)
 	}
+	for _, j := range q.jobs {
+		if j.cluster == cluster && j.open {
+			said.Open = append(said.Open, j.on...)
+		}
+	}
 	return hostops.GuestResult{Stdout: []byte(said.String())}
 }
 
 // start starts a job if enough workers are free until its limit.
 func (q *queues) start(j *job, r *model.Reservation, busy []string) {
-	end := r.End
-	if j.limit > 0 && time.Now().Add(j.limit).Before(end) {
-		end = time.Now().Add(j.limit)
+	end, limit := r.End, j.limit
+	if limit == 0 {
+		limit = min(65*time.Minute, extraFor(q.w.log.view, r))
+	}
+	if limit > 0 && time.Now().Add(limit).Before(end) {
+		end = time.Now().Add(limit)
 	}
 	var free []string
 	for _, n := range r.Nodes {
@@ -130,6 +145,9 @@ func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 		j.on = free[:j.workers]
 		q.mark(j, "job")
 		q.w.note(fmt.Sprint("a job of ", r.Name, " starts on ", j.on))
+		if j.open = limit != j.limit; j.open {
+			return // it runs until it is cancelled
+		}
 		q.w.sched.after(time.Until(end)/time.Duration(1+q.w.rng.IntN(2)), "a job ends", func() { q.end(j) })
 	}
 }

@@ -230,7 +230,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}
-	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e)))
+	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e), w.bounds.check(before, v, e)))
 	w.must("a commit", w.checkReboots(before, v))
 	w.must("a commit", checkBookingsKept(before, v, e))
 	if w.renumbers() {

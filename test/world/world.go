@@ -55,6 +55,7 @@ type World struct {
 	quotas         quotas
 	budgets        budgets
 	queues         queues
+	bounds         bounds
 	idling         idling
 	visits         visits
 	runs           runs
@@ -203,7 +204,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
-	w.books = books{}
+	w.books, w.bounds = books{}, bounds{w: w}
 	return w
 }
 

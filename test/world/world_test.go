@@ -63,7 +63,8 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 	}
 	home := &rolls.Roll{Name: "home", Version: "2", Description: "gives the homes a disk", Apply: map[string]rolls.Apply{"*": {}}}
 	runner := &rolls.Roll{Name: runnerRoll, Version: "1", Description: "starts runs", Apply: map[string]rolls.Apply{"frontend": {Abilities: []guestapi.Ability{guestapi.Run}}}}
-	c, err := rolls.NewCatalog(r, home, runner)
+	follower := &rolls.Roll{Name: followerRoll, Version: "1", Description: "lets limits follow workers", Apply: map[string]rolls.Apply{"*": {Abilities: []guestapi.Ability{guestapi.OpenJobs}}}}
+	c, err := rolls.NewCatalog(r, home, follower, runner)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,11 @@ func (c *Client) PassiveFindings(ctx context.Context) ([]api.Finding, error) {
 	return list[api.Finding](ctx, c, api.PathDoctor, url.Values{"passive": {"true"}})
 }
 
+// Advice returns what an operator may want to change although nothing is wrong. Older hosts refuse it.
+func (c *Client) Advice(ctx context.Context) ([]api.Finding, error) {
+	return list[api.Finding](ctx, c, api.PathDoctor, url.Values{"advice": {"true"}})
+}
+
 // Fix has done what can be done about findings, and returns those.
 func (c *Client) Fix(ctx context.Context) ([]api.Finding, error) {
 	return askList[api.Finding](ctx, c, call{method: http.MethodPost, path: api.PathDoctor + "/fix", repeatable: true})

@@ -26,7 +26,8 @@ data directories, reservations that stand still, images, disks and networks that
 things that no reservation names, stores that are nearly full, copies of the control state that
 are too old.
 
-The exit status is 0 if all is well, and 1 if not. After a restore of the control state, the doctor
+The exit status is 0 if all is well, and 1 if not. Advice, such as a policy that autoscaling lacks,
+does not change it. After a restore of the control state, the doctor
 lists what the hosts know beyond that state, and --fix merges the two. Later, --fix removes the
 disks of nodes that no reservation names. It never removes a data volume or homes: see
 vcnctl volume list --unknown.
@@ -47,7 +48,7 @@ checks, and recent events and logs. It has no secret, and no name of a person, p
 			if err != nil {
 				return err
 			}
-			return showFindings(a, found)
+			return showFindings(a, found, askAdvice(ctx, a, found))
 		}),
 	}
 	c.Flags().BoolVar(&fix, "fix", false, "end a recovery, or remove unknown disks of nodes; it asks first")
@@ -57,18 +58,34 @@ checks, and recent events and logs. It has no secret, and no name of a person, p
 	return c
 }
 
-// showFindings prints them, and is the exit status 1 if there are any.
-func showFindings(a *app.App, found []api.Finding) error {
+// askAdvice returns nothing while no host leads, or if the leader is too old to advise.
+func askAdvice(ctx context.Context, a *app.App, found []api.Finding) []api.Finding {
+	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingLeader }) {
+		return nil
+	}
+	advice, _ := app.Ask(ctx, a, "advice", func(c *client.Client) ([]api.Finding, error) { return c.Advice(ctx) })
+	return advice
+}
+
+// diagnosis is what the doctor prints.
+type diagnosis struct {
+	Items  []api.Finding `json:"items"`
+	Advice []api.Finding `json:"advice,omitempty"`
+}
+
+// showFindings prints them, and is the exit status 1 if there are any. Advice does not count.
+func showFindings(a *app.App, found, advice []api.Finding) error {
 	if found == nil {
 		found = []api.Finding{}
 	}
-	err := a.Print(api.List[api.Finding]{Items: found}, func() {
+	err := a.Print(diagnosis{found, advice}, func() {
 		if len(found) == 0 {
 			fmt.Fprintln(a.Stdout, "All is well.")
 		}
-		for i, f := range found {
+		all := slices.Concat(found, advice)
+		for i, f := range all {
 			fmt.Fprint(a.Stdout, app.Printable(findingText(f)))
-			if f.Manual != "" && !slices.ContainsFunc(found[:i], func(o api.Finding) bool { return o.Manual == f.Manual }) {
+			if f.Manual != "" && !slices.ContainsFunc(all[:i], func(o api.Finding) bool { return o.Manual == f.Manual }) {
 				fmt.Fprintln(a.Stdout, "  Manual: "+app.Printable(f.Manual))
 			}
 		}
@@ -84,6 +101,9 @@ func findingText(f api.Finding) string {
 	if f.Host != "" {
 		text = f.Host + ": " + text
 	}
+	if f.Kind == api.FindingAdvice {
+		text = "Advice: " + text
+	}
 	text += "\n"
 	for _, t := range f.Things {
 		text += "    " + t + "\n"
@@ -98,7 +118,7 @@ func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool)
 	can := slices.DeleteFunc(slices.Clone(found), func(f api.Finding) bool { return !f.Fixable })
 	if len(can) == 0 {
 		a.Note("there is nothing that --fix can do")
-		return showFindings(a, found)
+		return showFindings(a, found, nil)
 	}
 	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingRecovery }) {
 		return fixRecovery(ctx, a, yes)

@@ -101,3 +101,8 @@ func (c *Control) SetPrices(ctx context.Context, who caller.Caller, change api.P
 	}
 	return problem(err)
 }
+
+// FollowsExtraFor reports whether that policy binds a cluster's extra workers.
+func (c *Control) FollowsExtraFor(r *model.Reservation) bool {
+	return c.planner.FollowsExtraFor(c.cfg.State.View(), r)
+}

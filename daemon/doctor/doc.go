@@ -14,6 +14,8 @@
 //	                                    ├─ workers.go  workers that take no jobs
 //	                                    └─ work.go     images, objects and reservations
 //
+// Advise returns what is no fault, such as the policies that autoscaling lacks.
+//
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever
 // it can. Every limit of time is long enough for a machine that is merely busy.
 //

@@ -24,6 +24,7 @@ type doctorControl interface {
 	CA() api.CA
 	MissingBackups(ctx context.Context) (volumes []string, err error)
 	PruneFailure() error
+	FollowsExtraFor(r *model.Reservation) bool
 	// Health says why what it does cannot go well on this host; nil for nothing.
 	Health() error
 }
@@ -39,12 +40,16 @@ const (
 
 type findingsQuery struct {
 	Passive bool `query:"passive" doc:"write no trial entry to the log; for callers that poll. A log that cannot commit is then found only when changes wait"`
+	Advice  bool `query:"advice" doc:"answer with advice instead: what an operator may want to change although nothing is wrong"`
 }
 
 func (s doctorRoutes) registerDoctor() {
 	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, caller.ReadHosts),
 		func(ctx context.Context, in *findingsQuery) (*listOf[api.Finding], error) {
 			index := s.cfg.State.View().Index()
+			if in.Advice {
+				return listAt(index, withManual(doctor.Advise(s.cfg.State.View(), s.control.FollowsExtraFor))), nil
+			}
 			return listAt(index, s.findings(ctx, !in.Passive && s.stalled(ctx))), nil
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
@@ -76,10 +81,14 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
 	}
 	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
-	for i := range out {
-		out[i].Manual = "docs/howto/doctor.md#" + out[i].Kind
+	return withManual(out)
+}
+
+func withManual(found []api.Finding) []api.Finding {
+	for i := range found {
+		found[i].Manual = "docs/howto/doctor.md#" + found[i].Kind
 	}
-	return out
+	return found
 }
 
 func (s doctorRoutes) repositoryFindings(ctx context.Context, v *fsm.View) []api.Finding {

@@ -32,6 +32,7 @@ type hostsBody struct {
 	Status   api.Status
 	Verdict  string
 	Troubles []trouble
+	Advice   []api.Finding
 	Hosts    []api.Host
 	More     int // hosts that are not shown
 	Scarce   []scarceMoment
@@ -109,6 +110,10 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 			return nil
 		}
 		return err
+	})
+	ask.Go(func() error {
+		b.Advice, _ = v.Advice(ctx) // an older leader gives none
+		return nil
 	})
 	ask.Go(func() error {
 		projects, err := v.ListProjects(ctx)

@@ -10,7 +10,7 @@ import (
 func all(t *testing.T) []Blueprint {
 	t.Helper()
 	list, err := All()
-	if err != nil || len(list) != 6 {
+	if err != nil || len(list) != 7 {
 		t.Fatalf("%d blueprints, %v", len(list), err)
 	}
 	return list

@@ -10,10 +10,22 @@ import (
 // CourseEntry is the name of the catalogue's entry for courses.
 const CourseEntry = "course"
 
+// QueueEntry is the name of the catalogue's entry for a group's standing queue.
+const QueueEntry = "standing-queue"
+
+// EntryName returns the present name of an entry. Until 0.5 the place of the standing queue had the blueprint
+// "autoscaling", which still books a day: a year may be more than a project may have.
+func EntryName(name string) string {
+	if name == "autoscaling" {
+		return QueueEntry
+	}
+	return name
+}
+
 // Catalogue returns the entries that come with vcn.
 func Catalogue() (all []api.CatalogueEntry) {
-	for _, title := range []string{"Notebook", "GPU", "MPI", "Autoscaling"} {
-		name := strings.ToLower(title)
+	for _, title := range []string{"Notebook", "GPU", "MPI", "Standing queue"} {
+		name := strings.ReplaceAll(strings.ToLower(title), " ", "-")
 		text, _ := files.ReadFile(name + ".yaml") // it is embedded
 		all = append(all, api.CatalogueEntry{Name: name, Title: title, Description: descriptionOf(string(text)), Text: string(text)})
 	}

@@ -19,7 +19,7 @@ type Catalogue struct {
 	// Add lists the files of the site's own blueprints. Each is a specification without users, whose first
 	// comment describes it; default: none.
 	Add  []string `json:"add,omitempty"`
-	Hide []string `json:"hide,omitempty"` // some of notebook, gpu, mpi, autoscaling and course; default: none
+	Hide []string `json:"hide,omitempty"` // some of notebook, gpu, mpi, standing-queue and course; default: none
 	// BuildImages has the images of all entries built ahead, and kept; default: the first booking builds them.
 	BuildImages bool `json:"buildImages,omitempty"`
 }
@@ -31,8 +31,8 @@ func (c Catalogue) check(bad func(field string, value any, want string)) {
 		}
 	}
 	for i, name := range c.Hide {
-		if !slices.ContainsFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return e.Name == name }) {
-			bad(fmt.Sprintf("catalogue.hide[%d]", i), name, "notebook, gpu, mpi, autoscaling or course")
+		if !slices.ContainsFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return e.Name == blueprint.EntryName(name) }) {
+			bad(fmt.Sprintf("catalogue.hide[%d]", i), name, "notebook, gpu, mpi, standing-queue or course")
 		}
 	}
 }
@@ -48,7 +48,9 @@ func (c Catalogue) Entries() ([]api.CatalogueEntry, error) {
 			all = append(all, e)
 		}
 	}
-	shown := slices.DeleteFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return slices.Contains(c.Hide, e.Name) })
+	shown := slices.DeleteFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool {
+		return slices.ContainsFunc(c.Hide, func(name string) bool { return blueprint.EntryName(name) == e.Name })
+	})
 	return append(all, shown...), errors.Join(failures...)
 }
 

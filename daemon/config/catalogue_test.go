@@ -9,7 +9,7 @@ import (
 
 func TestAWrongBlueprintIsNamedAndTheOthersAreOffered(t *testing.T) {
 	const rest = "\r\nslot: {start: asap, for: 2h}\r\nworkers: [{count: 1}]\r\n"
-	c := Catalogue{Hide: []string{"gpu", "course"}}
+	c := Catalogue{Hide: []string{"gpu", "course", "autoscaling"}} // the former name of standing-queue
 	for _, text := range []string{"\ufeff# R with Slurm.\r\nname: stats\r\ntitle: Statistics", "name: stats", "name: farm", "name: own\nproject: lab", "name: typo\nrols: []"} {
 		file := filepath.Join(t.TempDir(), "blueprint.yaml")
 		if err := os.WriteFile(file, []byte(text+rest), 0o600); err != nil {
@@ -18,7 +18,7 @@ func TestAWrongBlueprintIsNamedAndTheOthersAreOffered(t *testing.T) {
 		c.Add = append(c.Add, file)
 	}
 	all, err := c.Entries()
-	if len(all) != 4 || all[0].Title != "Statistics" || all[0].Description != "R with Slurm" {
+	if len(all) != 3 || all[0].Title != "Statistics" || all[0].Description != "R with Slurm" {
 		t.Errorf("the entries are %+v", all)
 	}
 	for _, want := range []string{`"stats" is taken`, `"farm" is taken`, "project: want nothing", "rols"} {

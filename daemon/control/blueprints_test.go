@@ -29,7 +29,7 @@ func TestBlueprintsResolveAgainstTheBuiltInRolls(t *testing.T) {
 	}
 	wants := map[string][]string{
 		"farm":     {"slurm", "accounting", "openmpi", "devel", "modules"},
-		"notebook": {"jupyter"}, "gpu": {"slurm", "nvidia"}, "mpi": {"slurm", "openmpi"}, "autoscaling": {"slurm"},
+		"notebook": {"jupyter"}, "gpu": {"slurm", "nvidia"}, "mpi": {"slurm", "openmpi"}, "autoscaling": {"slurm"}, "standing-queue": {"slurm", "accounting"},
 		"class": {"slurm", "python", "devel"},
 	}
 	for _, b := range blueprints(t) {

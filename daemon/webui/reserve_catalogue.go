@@ -55,7 +55,7 @@ func shortForms(ctx context.Context, v *visit) (all []shortForm, err error) {
 
 func shortFormNamed(ctx context.Context, v *visit, name string) (shortForm, error) {
 	all, err := shortForms(ctx, v)
-	if i := slices.IndexFunc(all, func(s shortForm) bool { return s.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(all, func(s shortForm) bool { return blueprint.EntryName(s.Name) == blueprint.EntryName(name) }); i >= 0 {
 		return all[i], nil
 	}
 	return shortForm{}, cmp.Or[error](err, &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound,
@@ -104,6 +104,9 @@ func (f reserveForm) Short() *shortForm {
 	}
 	return &shortForm{CatalogueEntry: api.CatalogueEntry{Name: f.Get("kind"), Title: "Reserve"}, Asks: f.Get("asks")}
 }
+
+// isForGroup reports whether the form is that of a standing queue, whose files do not belong into one person's home.
+func (f reserveForm) isForGroup() bool { return f.Get("kind") == blueprint.QueueEntry }
 
 // Hidden returns the values that a short form carries without showing them.
 func (f reserveForm) Hidden() url.Values {
@@ -171,7 +174,9 @@ func (b reserveBody) suggest(ctx context.Context) error {
 	for _, d := range b.Volumes {
 		taken[d.Name] = true
 	}
-	if home := v.ownHome(b.Volumes); home != nil {
+	if f.isForGroup() {
+		f.Set("files", newHomes)
+	} else if home := v.ownHome(b.Volumes); home != nil {
 		f.Set("files", home.Name+":"+api.HomeMount)
 	} else {
 		f.Set("files", newHomes)

@@ -89,6 +89,17 @@ func fileChoices(v *visit, volumes []api.Volume) []choice {
 	return append(homes, data...)
 }
 
+// groupFileChoices is fileChoices for a cluster that is nobody's own.
+func groupFileChoices(v *visit, volumes []api.Volume) []choice {
+	homes := []choice{{newHomes, "Keep them, on a new volume of the project"}, {"", "Empty homes, deleted at the end"}}
+	for _, d := range v.readable(volumes) {
+		if canBeMounted(d) && d.Person == "" {
+			homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + volumeWords(d)})
+		}
+	}
+	return homes
+}
+
 func volumeWords(d api.Volume) string {
 	if d.Reservation != "" {
 		return d.Name + " (in use now)"
@@ -102,7 +113,7 @@ func (b reserveBody) Mountable() []api.Volume { return b.visit.readable(b.Volume
 // FilesHint says who can read what the field "files" offers.
 func (b reserveBody) FilesHint() string {
 	const stays = " A volume stays until somebody deletes it, and serves one cluster at a time."
-	if !b.visit.person().CanOwnHomes {
+	if !b.visit.person().CanOwnHomes || b.Form.isForGroup() {
 		return "All members of the project, and the site's operators, can read them." + stays
 	}
 	const others = " All members can read a volume of the project, and homes that are deleted at the end."
@@ -151,6 +162,9 @@ func (b reserveBody) Select(name, hint string) formInput {
 		in.Label, all = "GPUs", b.Hardware.Devices(false)
 	case "files":
 		in.Label, all = "Your files", fileChoices(b.visit, b.Volumes)
+		if b.Form.isForGroup() {
+			in.Label, all = "The group's files", groupFileChoices(b.visit, b.Volumes)
+		}
 	case "size":
 		in.Label, in.Value, all = "Cores and memory", b.Form.nodeSize().Value, b.Hardware.sizes(*form)
 		if !hasChoice(all, in.Value) {

@@ -86,7 +86,7 @@ func TestATeachersSevenEntriesLeadToEveryPage(t *testing.T) {
 }
 
 func TestEachShortFormHasAtMostSixFieldsAndBooksAsItIs(t *testing.T) {
-	for kind, flags := range map[string]string{"notebook": "--rolls slurm,accounting,python,devel,jupyter", "gpu": "--device a100=1", "mpi": "--placement pack", "autoscaling": "--workers 0 --up-to 8"} {
+	for kind, flags := range map[string]string{"notebook": "--rolls slurm,accounting,python,devel,jupyter", "gpu": "--device a100=1", "mpi": "--placement pack", "standing-queue": "--workers 0 --up-to 32"} {
 		s := newStage(t, controltest.Options{})
 		s.changeHost(1, twoGPUs)
 		for own, v := range map[string]*visitor{"-rita-lind": s.newcomer(t, api.RoleMember), "": s.visitor(s.Operator)} {
@@ -98,9 +98,28 @@ func TestEachShortFormHasAtMostSixFieldsAndBooksAsItIs(t *testing.T) {
 				t.Errorf("%s has the fields %v", kind, fields)
 			}
 			form := shortFormOf(t, page)
+			if kind == "standing-queue" {
+				form.Set("for", "7d") // a frontend for a year is beyond the project's budget
+			}
 			v.post("/reserve/answer", form).wants(t, "It fits", flags)
 			v.post("/reserve/"+kind, form).wants(t, "<dd>"+kind+own+", in project studio")
 		}
+	}
+}
+
+func TestStandingQueueHasTheGroupsOwnHomesAndAlsoItsFormerAddress(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.newcomer(t, api.RoleManager)
+	page := v.get("/reserve/autoscaling?project=studio")
+	page.wants(t, "Standing queue")
+	form := shortFormOf(t, page)
+	if form.Get("for") != "1y" {
+		t.Errorf("it lasts for %s", form.Get("for"))
+	}
+	form.Set("for", "7d")
+	v.post("/reserve/autoscaling", form).wants(t, "<dd>standing-queue-rita-lind, in project studio")
+	if homes, ok := s.FSM.View().DataVolumeByName("studio", "standing-queue-rita-lind"); !ok || homes.Person != "" {
+		t.Errorf("the homes are not the project's: %+v", homes)
 	}
 }
 

@@ -70,6 +70,9 @@ func (c *rival) newClaim(need jobqueue.Need, g api.WorkerGroup, workers int) *cl
 	return &claim{jobKind: jobKind{need, g.Name}, by: c, like: &like, workers: workers, since: c.now.Truncate(time.Minute).UTC()}
 }
 
+// hasBegun reports whether a claim that is not decided yet was held by an earlier division.
+func (cl *claim) hasBegun() bool { return len(cl.hosts) > 0 }
+
 // heldClaims returns the claims whose room an earlier division has begun to free, if their jobs still wait.
 func (c *rival) heldClaims() (out []*claim) {
 	for _, h := range c.r.Contest.Held {

@@ -118,7 +118,7 @@ func (h *handover) seatAgain() bool {
 	for i, host := range h.cl.hosts {
 		q.Nodes[i].Host = host
 	}
-	return len(q.Nodes) > 0 && h.seat(q)
+	return h.cl.hasBegun() && h.seat(q)
 }
 
 // seat places some of the claim's workers, if they fit.
@@ -333,7 +333,7 @@ func (h *handover) mayTake(w *incumbent, taken []*incumbent) bool {
 	ofTaker, ofHolder := h.measures(w)
 	takerHas, holderHas := room.part(taker.has, ofTaker), room.part(holder.has, ofHolder)
 	behind := compareLevels(takerHas/taker.weight, holderHas/holder.weight) < 0
-	if !behind && !cl.borrows {
+	if mayPass := cl.borrows || cl.hasBegun(); !behind && !mayPass {
 		return false
 	}
 	holderKeeps := room.part(holder.less(taken).plus(w.Node, -w.loss(taken)), ofHolder)
@@ -380,12 +380,14 @@ func (w *incumbent) width(workers int) int {
 }
 
 // dismiss makes the workers of a handover go. They are drained only once the state holds the claim's room, or their
-// own cluster would take it back. One that was just started for a turn or a wide job first gets that job.
+// own cluster would take it back. None is drained while it boots, so no mistake here can make workers come
+// and go without end. One that was just started for a turn or a wide job first gets that job.
 func (d *divider) dismiss(h *handover) {
 	for _, w := range h.taken {
 		c := w.of
-		fresh := !w.busy && (w.Joining || d.now.Sub(w.Since) < model.StallAfter)
-		waits := fresh && (len(h.turns) > 0 || w.width(c.workers[w.Group]) > 1)
+		fresh := !w.busy && d.now.Sub(w.Since) < model.StallAfter
+		forTurn := len(h.turns) > 0 || w.width(c.workers[w.Group]) > 1
+		waits := w.Joining || fresh && forTurn
 		c.verdict.yields[w.Name] = h.cl.by.r.Contest.Holds(h.cl.need) && !waits && !w.Leaving
 	}
 	for _, w := range h.taken {

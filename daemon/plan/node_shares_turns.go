@@ -47,6 +47,8 @@ func (d *divider) isTurn(cl *claim, k turnKey) bool {
 	lead := min(turnLead.Hours()*min(pace(takerDue, takerWants), pace(holderDue, holderWants)), turnLeadMax.Hours())
 	if cl.borrows {
 		lead /= -4
+	} else if cl.hasBegun() { // a handover that is given up has drained workers for nothing
+		lead = 0
 	}
 	return d.served(holder, k.pool, days, holderDue, holderWants)-d.served(taker, k.pool, days, takerDue, takerWants) > lead
 }

@@ -189,10 +189,10 @@ func (v *verdict) explain(need jobqueue.Need) string {
 	switch {
 	case v.contest.Holds(need):
 		return "room is held for it, and comes free as the jobs on other extra workers end"
-	case v.gathers.need == need:
-		return "the cluster's own workers are kept for it as their jobs end"
 	case denied && slices.Contains(v.hasShare, pool):
 		return hasItsShare
+	case v.gathers.need == need:
+		return "the cluster's own workers are kept for it as their jobs end"
 	case denied:
 		return "other extra workers have the room that it needs, and it waits for its turn"
 	}

@@ -56,6 +56,7 @@ func TestTheQueueIsReportedWithoutWhatCannotMatter(t *testing.T) {
 		}{
 			{"busy compute-[0-9],stranger\njobs 5000 1 1 0 0 60\nidle compute-0\nhello", 5 * time.Second, "jobs 7 1 1 0 0 60\nbusy compute-[0-1]\n"},
 			{"fail", time.Minute, "jobs 7 1 1 0 0 60\nbusy compute-[0-1]\n"},
+			{"busy compute-[0-1]\nopen compute-[0-9]", 15 * time.Second, "busy compute-1\nopen compute-1\n"},
 			{"busy compute-0", 50 * time.Second, ""},
 			{"busy compute-0", 20 * time.Second, "idle compute-1\n"},
 			{"fail", 3 * time.Minute, ""},

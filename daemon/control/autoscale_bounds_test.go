@@ -302,3 +302,37 @@ func TestASmallSiteKeepsNothingThatNoNodeCouldUse(t *testing.T) {
 		})
 	}
 }
+
+func TestTheStateProlongsOnlyExtraWorkersThatHaveRoom(t *testing.T) {
+	boundedQueue(t, func(t *testing.T, w *watched) {
+		w.setBounds(2*oneDay, 0)
+		end := w.wantExtras(endlessQueue, 22)[0].Until
+		course := reserve(t, w.Rig, specAt("course", 21, at(oneDay, "2h")))
+		for name, ends := range map[string]fsm.WorkerEnd{
+			"a fixed worker": {Node: "compute-0", Until: end.Add(time.Hour)},
+			"an earlier end": {Node: "compute-1", Until: end.Add(-time.Minute)},
+			"a promise":      {Node: "compute-1", Until: course.End},
+			"no worker":      {Node: "gpu-0", Until: end.Add(time.Hour)},
+		} {
+			cmd := fsm.WorkersProlong{ID: w.id, Modified: w.now().Modified, Ends: []fsm.WorkerEnd{ends}}
+			if w.FSM.View().DryRun().Apply(cmd, time.Now()) == nil {
+				t.Errorf("the state takes %s", name)
+			}
+		}
+	})
+}
+
+func TestOtherRoomStaysFreeWhileAGatewayIsDrained(t *testing.T) {
+	boundedQueue(t, func(t *testing.T, w *watched) {
+		w.setBounds(2*oneDay, 0)
+		w.wantExtras(endlessQueue, 22)
+		h, _ := w.FSM.View().Host(controltest.HostID(2))
+		h.CPUs, h.Classes = h.CPUs+6, []api.Class{api.ClassCompute, api.ClassStorage}
+		w.setBounds(2*oneDay, 20)
+		w.Apply(fsm.HostRegister{Host: h})
+		w.keepBusy(time.Minute, 10*time.Second)
+		if w.wantFreeCores(0, 0, 6); len(w.draining()) != 3 { // the other half is free already
+			t.Errorf("%v drain, want three workers", w.draining())
+		}
+	})
+}

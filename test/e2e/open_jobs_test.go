@@ -35,9 +35,9 @@ func TestJobWithoutALimitFollowsItsWorker(t *testing.T) {
 scontrol show job; scontrol show res; cat /etc/slurm/worker-ends open.out; sudo journalctl -n 30 -u vcn-slurm-slot; exit 1
 `, int(limit.Seconds()/10), script, want))
 	}
-	await(convergeMax, "the frontend to learn the policy", "sbatch --test-only --wrap true", "sure of 5 minutes")
+	await(convergeMax, "the frontend to learn the policy", "sbatch --test-only --wrap true >/dev/null", "sure of 5 minutes")
 
-	said := l.run(t, askMax, "lab", api.FrontendName, `cd; sbatch -J long -t 11 --wrap true 2>advice >/dev/null; cat advice
+	said := l.run(t, askMax, "lab", api.FrontendName, `cd; sbatch -J long -t 60 --wrap true 2>advice >/dev/null; cat advice
 sbatch -J open -o open.out --wrap 'echo begins; sleep 5000' 2>&1 | tail -n +2`)
 	if !strings.Contains(said, "Ask for --time=10 or less") || strings.Contains(said, "Submitted") {
 		t.Errorf("sbatch says %q", said)

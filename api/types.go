@@ -225,6 +225,9 @@ type Node struct {
 	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
 	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
 
+	NextCPUs   int      `json:"nextCpus,omitempty" doc:"only of a running frontend whose size was changed: its cores from its next restart on"`
+	NextMemory Quantity `json:"nextMemory,omitempty" doc:"its memory from that restart on"`
+
 	Devices   Devices    `json:"devices,omitempty" doc:"by pool"`
 	Dedicated bool       `json:"dedicated,omitempty" doc:"it has whole cores to itself"`
 	Limits    NodeLimits `json:"limits,omitzero"`

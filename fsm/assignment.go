@@ -193,7 +193,7 @@ func (w *work) nodes(r *model.Reservation) {
 		mine = true
 		work := model.NodeWork{
 			Reservation: r.ID, Node: n.Name, Generation: n.Generation,
-			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
+			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, Resizes: n.Resizes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "", UEFI: n.UEFI,
 			Off: n.Power.Off || n.Loan != "" || mustHalt(r, n), Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,

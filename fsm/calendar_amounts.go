@@ -36,6 +36,11 @@ func hostSizeText(h *model.Host) string {
 	return fmt.Sprintf("%d cores, %d MiB memory, %d GiB storage", h.CPUs, h.OfferedMemory()>>20, h.StorageBytes>>30)
 }
 
+// guestSizeText returns the size of a guest, for events.
+func (t *tx) guestSizeText(s model.GuestSize) string {
+	return t.countText(s.CPUs, "core") + " and " + api.Quantity(s.MemoryBytes).String()
+}
+
 // Capacity returns what the pseudo host Identifiers has: a unit for each cluster that may exist at once.
 func (p Pools) Capacity() Amounts { return Amounts{calendar.Units: int64(p.Clusters())} }
 

@@ -63,7 +63,9 @@ func (h *history) change(*rapid.T) {
 		return
 	}
 	c := unchanged(&r)
-	switch rapid.IntRange(0, 12).Draw(h.rt, "what") {
+	switch rapid.IntRange(0, 14).Draw(h.rt, "what") {
+	case 13, 14:
+		c.Nodes[0].NextSize = model.GuestSize{CPUs: rapid.IntRange(1, 3).Draw(h.rt, "cores"), MemoryBytes: gib}
 	case 11, 12:
 		h.replug(&c)
 	case 0, 1:
@@ -301,6 +303,13 @@ func (h *history) borrow(*rapid.T) {
 	n := rapid.SampledFrom(r.Nodes[1:]).Draw(h.rt, "lender")
 	move := NodeMove{Node: r.Nodes[0].Name, Host: n.Host, User: fmt.Sprint("user-", h.f.Index()), Secret: "0123456789abcdef"}
 	h.do(RoomBorrow{Reservation: r.ID, Modified: r.Modified, Move: move, Lenders: []string{n.Name}})
+}
+
+// cancelResize takes back the next size of a frontend.
+func (h *history) cancelResize(*rapid.T) {
+	if r, ok := h.pick("awaits a size", func(r *model.Reservation) bool { return r.Nodes[0].AwaitsResize() }); ok {
+		h.do(ResizeCancel{Reservation: r.ID, Modified: r.Modified})
+	}
 }
 
 // returnRoom has a lender or its frontend move.

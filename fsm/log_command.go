@@ -141,6 +141,7 @@ const (
 	TypeWorkersProlong      Type = 142
 	TypeImageUpdatesNote    Type = 144
 	TypeInventoryAsk        Type = 145
+	TypeResizeCancel        Type = 152
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -31,6 +31,7 @@ func samples() []Command {
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, Fenced: true, Loan: model.LoanOff, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: model.NodeWaiting, Since: at, Message: "m",
 		Lag: model.Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
+		NextSize: model.GuestSize{CPUs: 2, MemoryBytes: gib, OverheadBytes: 1}, FormerSize: model.GuestSize{CPUs: 3, MemoryBytes: gib, OverheadBytes: 1}, Resizes: 1,
 		Power:   model.Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &model.Volume{Disk: model.Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [model.RehostedMax]time.Time{at, at, at}, Stays: "s",
 		Migration: &model.Migration{From: "a", To: "b", Index: 9, Generation: 2, User: "u", Secret: "0123456789ab", Switched: true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &model.Queued{ID: "x", User: "u", Secret: "0123456789ab", AtOnce: 1, Patience: time.Hour}}
@@ -168,6 +169,7 @@ func samples() []Command {
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
+		ResizeCancel{Reservation: "r", Modified: 9},
 		VolumeInherit{ID: "d", Snapshots: &schedule, Backups: &schedule},
 		ImageDamageNote{Host: "a", Recipe: "r", Digest: "d", File: "root.img", Found: checked, Disks: []string{"v"}},
 		RepositoryCheckAsk{All: true, By: "ada"},

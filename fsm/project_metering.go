@@ -136,8 +136,11 @@ func (s Span) refund(from, until time.Time) Span {
 	return part
 }
 
-// rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
-func (r metered) rateOf(i int) Sum {
+// rateOf returns what one booked second of the i-th node comes to.
+func (r metered) rateOf(i int) Sum { return r.rateAt(i, r.Nodes[i].BookedSize()) }
+
+// rateAt returns what one second of the i-th node comes to at a size. The frontend stands for the cluster.
+func (r metered) rateAt(i int, size model.GuestSize) Sum {
 	n := &r.Nodes[i]
 	if n.LeftIndex != 0 || n.Extra() && !model.Earliest(n.Until, r.End).After(r.at) {
 		return Sum{}
@@ -145,7 +148,7 @@ func (r metered) rateOf(i int) Sum {
 		count, _ := n.Devices.Of(r.pool)
 		return SumOf(Amounts{calendar.Units: int64(count)}, 1)
 	}
-	needs := n.Guest().Plus(n.DiskNeeds())
+	needs := size.Guest().Plus(n.DiskNeeds())
 	if i == 0 {
 		needs = needs.Plus(model.ClusterNeeds())
 	}

@@ -249,7 +249,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"change": h.change, "change too": h.change, "change again": h.change, "park": h.park, "resume": h.resume,
 		"reseat": h.reseat, "hold": h.hold, "take": h.take, "enlist": h.enlist, "claim": h.claim, "series": h.series, "policy": h.policy,
 		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "shut down": h.shutDown, "drain": h.drain, "drain too": h.drain,
-		"move": h.move, "move too": h.move, "confirm fence": h.confirmFence, "borrow": h.borrow,
+		"move": h.move, "move too": h.move, "confirm fence": h.confirmFence, "borrow": h.borrow, "cancel resize": h.cancelResize,
 		"rebuild": h.rebuild, "return room": h.returnRoom, "bar": h.barPeer,
 		"codes": h.codes, "roll": h.roll, "imported": h.imported, "volume": h.volume, "volume too": h.volume,
 		"login": h.login, "found": h.found, "pools": h.pools, "renumber": h.renumber, "quota": h.limit,

@@ -11,8 +11,8 @@ import (
 
 // ReservationChange replaces what an owner may change of a reservation, all of
 // it or nothing: slot, nodes, rolls, what happens at the end. Of one that runs,
-// new workers join and others leave; the start and the shapes of nodes that
-// exist stay.
+// new workers join and others leave, and the frontend may get a NextSize; the
+// start and the shapes of nodes that exist stay.
 type ReservationChange struct {
 	ID       string
 	Modified uint64
@@ -323,6 +323,9 @@ func (c ReservationChange) join(t *tx, r *model.Reservation) error {
 				return fmt.Errorf("node %s runs, its shape cannot be changed: %w", n.Name, ErrState)
 			}
 			o.Limits = n.Limits
+			if err := planSize(o, n.NextSize); err != nil {
+				return err
+			}
 			delete(have, n.Name)
 			continue
 		}

@@ -35,7 +35,7 @@ func periodPast(p *model.Period, r *model.Reservation) Span {
 func (r metered) running() (sum Sum) {
 	for i := range r.Nodes {
 		if !r.Nodes[i].Joining {
-			sum = sum.Plus(r.rateOf(i), 1)
+			sum = sum.Plus(r.rateAt(i, r.Nodes[i].Size()), 1)
 		}
 	}
 	return sum
@@ -45,7 +45,7 @@ func (r metered) running() (sum Sum) {
 func (r metered) quiet() (sum Sum) {
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Quiet && !n.Joining {
-			sum = sum.Plus(r.rateOf(i), 1)
+			sum = sum.Plus(r.rateAt(i, n.Size()), 1)
 		}
 	}
 	return sum

@@ -61,6 +61,7 @@ func (t *tx) save(r *model.Reservation) {
 	t.updatePeriods(r)
 	t.meter(&was, r)
 	t.noteReclaimed(&was, r)
+	t.noteResize(&was, r)
 	endCodes(r)
 	if !r.Running() {
 		r.ForgetBoot()
@@ -139,6 +140,7 @@ func (e *edit) observeNodes() {
 		}
 	}
 	e.confirmPowerCommands()
+	e.advanceResize()
 	e.noteLendersOff()
 	e.clearFailoverReasons()
 	e.takeInventories()

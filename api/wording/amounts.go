@@ -49,6 +49,24 @@ func Shape(s api.NodeShape, size func(api.Quantity) string) string {
 	return fmt.Sprintf("%s, %s, %s disk", Count(s.CPUs, "core"), size(s.Memory), size(s.Disk))
 }
 
+// Guest describes a shape without its disk.
+func Guest(s api.NodeShape) string { return Count(s.CPUs, "core") + " and " + s.Memory.Short() }
+
+// NextSize says which size the frontend of a cluster gets at its next restart. It is empty if it keeps its size.
+func NextSize(r api.Reservation) string {
+	if len(r.Nodes) == 0 || r.Nodes[0].NextCPUs == 0 {
+		return ""
+	}
+	n := r.Nodes[0]
+	return fmt.Sprintf("the frontend gets %s at its next restart, and has %s until then",
+		Guest(api.NodeShape{CPUs: n.NextCPUs, Memory: n.NextMemory}), Guest(api.NodeShape{CPUs: n.CPUs, Memory: n.Memory}))
+}
+
+// RestartFrontend returns the command that restarts the frontend of a cluster.
+func RestartFrontend(cluster string) string {
+	return "vcnctl node restart " + cluster + " " + api.FrontendName
+}
+
 // NodeState returns a node's state as one word.
 func NodeState(n api.Node) string {
 	if n.Stopped {

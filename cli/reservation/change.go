@@ -35,6 +35,9 @@ workers are drained and get new disks, one after the other. The frontend follows
 with vcnctl node reinstall NAME frontend. With --allow-data-loss all nodes get new
 disks at once instead, and jobs are lost.
 
+A frontend that runs gets other cores and memory at its next restart, which jobs
+outlast. The change books the room, and restarts nothing.
+
 Workers that leave are drained in the scheduler first. One that still runs jobs
 is waited for, for ever or until --deadline; one whose jobs are not known is
 never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.
@@ -78,6 +81,7 @@ func ChangeCommand(a *app.App) *cobra.Command {
 			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
 			"Up to 20 workers while jobs wait, and none else", "vcnctl change mine --workers 0 --up-to 20",
 			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
+			"A larger frontend, from its next restart on", "vcnctl change mine --frontend-cpus 4 --frontend-memory 8GiB",
 			"Faster disks, while they run", "vcnctl change mine --limits iops=5000,diskRate=200MiB",
 			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
 			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",

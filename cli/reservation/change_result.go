@@ -82,12 +82,24 @@ func showChanged(a *app.App, r api.Reservation) {
 		fmt.Fprintf(a.Stdout, "Left to do: %s\n", progress.RolloutText(r.Rollout))
 	case updating > 0:
 		fmt.Fprintf(a.Stdout, "Going on: %d of %d nodes have yet to take the change\nFollow it with: vcnctl show %s\n", updating, len(r.Nodes), r.Name)
+	case wording.NextSize(r) != "":
 	case progress.Runs(r) && len(progress.NodesIn(r, api.ConfigCurrent)) == len(r.Nodes):
 		fmt.Fprintln(a.Stdout, "Every node has the change.")
+	}
+	if text := nextSizeText(r); text != "" {
+		fmt.Fprintf(a.Stdout, "Pending: %s\n", text)
 	}
 	if command := progress.RenewCommand(r.Rollout); command != "" {
 		fmt.Fprintf(a.Stdout, "Renew the frontend with: %s\n", command)
 	}
+}
+
+// nextSizeText says which size the frontend waits for, and how to have it now.
+func nextSizeText(r api.Reservation) string {
+	if text := wording.NextSize(r); text != "" {
+		return text + "; to restart it now: " + wording.RestartFrontend(r.Name)
+	}
+	return ""
 }
 
 // showAccounts prints what the owners of accounts need to log in.

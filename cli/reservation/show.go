@@ -135,7 +135,7 @@ func showReservation(a *app.App, r api.Reservation) {
 		"Slot", a.ClockTime(r.Start) + " to " + a.ClockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", usableLine(a, r), "Hosts", heldText(a, r),
 		"Waitlist", waitLine(a, r), "At end", atEndText(a, r), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),
-		"Software", progress.RolloutText(r.Rollout), "Renew frontend", progress.RenewCommand(r.Rollout),
+		"Pending", nextSizeText(r), "Software", progress.RolloutText(r.Rollout), "Renew frontend", progress.RenewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volume.VolumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
 		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
 		"Open ports", openPorts(r.Spec), "Kept paths", strings.Join(r.Spec.KeepPaths, " "), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)

@@ -101,7 +101,7 @@ func receiving(t *testing.T, memory string) *rig {
 	return r
 }
 
-const wholeMemory = `{"Node": "res-1/frontend", "Ready": true}`
+const wholeMemory = `{"Node": "res-1/frontend", "Ready": true, "Size": [1, 536870912]}`
 
 func TestCopyGoesOnAfterTheSwitchAndTheFence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -19,12 +19,12 @@ import (
 )
 
 // keepSeed returns the path of a node's seed ISO, and makes it if it is not there.
-// A seed is made once for each generation: one that another version of vcnd
+// A seed is made once for each generation and size: one that another version of vcnd
 // renders differently would undo what the node's owner has changed since. Only the seed of a node
 // that has migrated here is made again, because its first boot here would apply it. So is that of a frontend with a new gateway.
 func (a *Agent) keepSeed(ctx context.Context, dir string, n model.NodeWork, c model.ClusterWork, s seen) (string, error) {
 	key, image := nodeKey(n.Reservation, n.Node), s.images[n.ImageDigest]
-	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
+	path := filepath.Join(dir, seedName(n))
 	arrived := s.lives[key] != nil && s.lives[key].Arrived
 	outdated := s.domains[key].State != hostops.DomainPaused && (arrived || a.seedHasOldGateway(path, n, c))
 	if err := a.cfg.Files.Find(path); !outdated && !errors.Is(err, fs.ErrNotExist) {
@@ -46,6 +46,14 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n model.NodeWork, c mo
 		return "", err
 	}
 	return path, a.cfg.Files.Write(path, iso)
+}
+
+// seedName returns the name of a node's seed. Rolls derive settings from the node's size, so a resize changes it.
+func seedName(n model.NodeWork) string {
+	if n.Resizes == 0 {
+		return fmt.Sprintf("seed-%d.iso", n.Generation)
+	}
+	return fmt.Sprintf("seed-%d-%d.iso", n.Generation, n.Resizes)
 }
 
 // seedHasOldGateway reports whether a frontend's seed names another gateway than its assignment. It looks for the

@@ -41,3 +41,21 @@ func TestARestartGivesAFrontendANewSeedOnlyForANewGateway(t *testing.T) {
 		}
 	})
 }
+
+func TestARestartWithAnotherSizeBootsFromASeedForThatSize(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := readyRig(t)
+		defer r.end()
+		started := r.domain().Started
+		time.Sleep(time.Second)
+		as := r.powered(2, restarts(1))
+		as.Nodes[0].CPUs, as.Nodes[0].Resizes = 3, 1
+		r.peer.set(as)
+		r.await("the restart", func() bool { return r.domain().Started.After(started) })
+		for _, spec := range r.host.Active {
+			if spec.CPUs != 3 || filepath.Base(spec.SeedPath) == "seed-1.iso" {
+				t.Errorf("it has %d cores and the seed %s", spec.CPUs, spec.SeedPath)
+			}
+		}
+	})
+}

@@ -87,7 +87,7 @@ func essenceOf(r model.Reservation) essence {
 	s.Volumes = slices.SortedFunc(slices.Values(s.Volumes), func(a, b api.VolumeMount) int { return cmp.Compare(a.Name, b.Name) })
 	s.Notify = new(*made(&s.Notify))
 	for _, n := range r.Nodes {
-		if !n.Leaving {
+		if n := n.Restarted(); !n.Leaving { // a frontend that runs has its size from its next start on
 			e.Nodes = append(e.Nodes, fmt.Sprint(n.Group, n.Appliance, n.Netboot, n.CPUs, n.MemoryBytes, n.DiskBytes))
 		}
 	}

@@ -100,8 +100,8 @@ func TestWhatEachChangeDoesInEachState_NoRace(t *testing.T) {
 	want := map[string][]string{
 		"waitlisted":   {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
 		"booked":       {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
-		"provisioning": {in, no, in, in, no, no, no, no, no, repl, in, in, no, ""},
-		"active":       {in, no, in, in, roll, roll, roll, no, no, roll, in, in, roll, ""},
+		"provisioning": {in, no, in, in, no, no, no, in, no, repl, in, in, no, ""},
+		"active":       {in, no, in, in, roll, roll, roll, in, no, roll, in, in, roll, ""},
 		"parked":       {in, no, no, no, in, in, in, repl, no, roll, in, in, repl, ""},
 		"kept":         {in, in, in, in, in, in, in, repl, no, roll, in, in, repl, ""},
 	}

@@ -16,7 +16,7 @@
 //	   runs         a run has finished                ──▶ RunEnd
 //	   openings     an opening or access to files is idle, or ends soon  ──▶ OpeningEnd, ReservationChange, AccountsFollow
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
-//	   rehost       nodes of lost hosts               ──▶ FrontendRebuild, NodesMove, RoomBorrow, RoomReturn, FenceConfirm
+//	   rehost       nodes of lost hosts               ──▶ FrontendRebuild, NodesMove, ResizeCancel, RoomBorrow, RoomReturn, FenceConfirm
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
 //	   drain, disks nodes and disks of drained hosts  ──▶ NodesMove, DiskMove

@@ -68,7 +68,7 @@ var told = map[string]bool{
 	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
-	"node.image_damaged": true,
+	"node.image_damaged": true, "node.resize_cancelled": true,
 }
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"vcn/api"
-	"vcn/api/wording"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
@@ -32,11 +31,6 @@ func resized(n model.Node, s api.NodeShape) *model.Node {
 	return &n
 }
 
-// guestText describes a shape without its disk.
-func guestText(s api.NodeShape) string {
-	return wording.Count(s.CPUs, "core") + " and " + s.Memory.Short()
-}
-
 // amountText returns an amount with the name of its resource.
 func amountText(of calendar.Info, n int64) string {
 	if of.Bytes {
@@ -59,6 +53,7 @@ func numberText(of calendar.Info, n int64) string {
 func fillNode(out *api.Node, n *model.Node) {
 	out.CPUs, out.MemoryBytes, out.DiskBytes = n.CPUs, n.MemoryBytes, n.DiskBytes
 	out.Memory, out.Disk = api.Quantity(n.MemoryBytes), api.Quantity(n.DiskBytes)
+	out.NextCPUs, out.NextMemory = n.NextSize.CPUs, api.Quantity(n.NextSize.MemoryBytes)
 	out.Devices, out.Dedicated, out.Limits = n.Devices, n.Dedicated, n.Limits
 }
 

@@ -21,6 +21,8 @@ func (w *changePlan) refused(err error) error {
 	switch {
 	case no == nil:
 		return err
+	case !w.frontendGrowth().IsZero():
+		return w.refusedGrowth(no)
 	case !w.times.end.After(w.r.End) || !w.times.start.Equal(w.r.Start) || w.nodesDiffer():
 		return w.nearest(no)
 	}

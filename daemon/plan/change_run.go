@@ -17,8 +17,8 @@ import (
 
 // runningNodes works out which workers of a running cluster join and which leave.
 func (w *changePlan) runningNodes() error {
-	if w.cmd.Spec.Frontend.Size() != w.r.Spec.Frontend.Size() {
-		return w.conflict("its frontend runs", wording.Do("park it, change the frontend's cores and memory, and resume it"))
+	if err := w.resizeFrontend(); err != nil {
+		return err
 	}
 	w.newLimits()
 	leaving, err := w.chooseLeaving()

@@ -64,10 +64,13 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	if _, stays := m.stays[front.Name]; stays && rescues {
-		if p, err := r.borrowRoom(&was); p != nil || err != nil {
+		if p, err := r.cancelGrowth(&was); p != nil || err != nil {
 			return p, err
 		}
-		m.stays[front.Name] += frontendWants(front)
+		if p, err := r.borrowRoom(withFrontend(&was, front.Restarted())); p != nil || err != nil {
+			return p, err
+		}
+		m.stays[front.Name] += frontendWants(front.Restarted())
 	}
 	cmd, err := m.command(a.Why)
 	if err != nil {
@@ -173,7 +176,7 @@ func (m *moving) request(names []string) (q placement.Request, kept []calendar.B
 		}
 		n.Full = needsFullMachine(&m.r.Nodes[i]) || m.migrates(&m.r.Nodes[i]) // only a full machine can go on from its memory
 		if n.Frontend {
-			n.Needs = m.r.Nodes[i].Needs() // it borrows no room on another host
+			n.Needs = m.needsElsewhere(&m.r.Nodes[i])
 		}
 		if extra := &m.r.Nodes[i]; extra.Extra() {
 			whole := nodeRequest(extra)
@@ -201,6 +204,14 @@ func (m *moving) request(names []string) (q placement.Request, kept []calendar.B
 		q.Until, q.KeepStorage = last, 0
 	}
 	return q, kept, nil
+}
+
+// needsElsewhere returns what a frontend needs of another host. It borrows no room there.
+func (m *moving) needsElsewhere(front *model.Node) calendar.Amounts {
+	if m.migrates(front) {
+		return front.Needs()
+	}
+	return front.Restarted().Needs()
 }
 
 // takeOutKept clears the needs of the nodes and disks that stay on their hosts, and returns them as bookings. These

@@ -22,7 +22,7 @@ func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []pl
 	}
 	o.Summary = summary(o, d.window.Zone)
 	if d.spec.Frontend != a.d.spec.Frontend {
-		o.Summary += ", with a frontend of " + guestText(d.spec.Frontend)
+		o.Summary += ", with a frontend of " + wording.Guest(d.spec.Frontend)
 	}
 	a.out = append(a.out, candidate{o, d, times, plans})
 }
@@ -45,7 +45,7 @@ func summary(o api.Offer, zone *time.Location) string {
 	if zone == nil {
 		zone = time.UTC
 	}
-	text := fmt.Sprintf("%s of %s", wording.Count(o.Workers, "worker"), guestText(o.Shape))
+	text := fmt.Sprintf("%s of %s", wording.Count(o.Workers, "worker"), wording.Guest(o.Shape))
 	if o.Devices != "" {
 		text += " with " + o.Devices.Text()
 	}

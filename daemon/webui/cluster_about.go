@@ -34,7 +34,15 @@ func (b clusterBody) Software() string {
 }
 
 // FrontendSize describes the frontend.
-func (b clusterBody) FrontendSize() string { return shapeWords(b.Spec.Frontend) }
+func (b clusterBody) FrontendSize() string {
+	if b.NextSize() != "" {
+		return shapeWords(b.Spec.Frontend) + ", from its next restart on"
+	}
+	return shapeWords(b.Spec.Frontend)
+}
+
+// NextSize says which size the frontend waits for, if any.
+func (b clusterBody) NextSize() string { return wording.NextSize(b.Reservation) }
 
 // WorkerSizes describes each group of workers.
 func (b clusterBody) WorkerSizes() []string {

@@ -74,7 +74,7 @@ func settingsOf(c api.Reservation) []settingsSection {
 		optionSetting(s, "rolls", "").labelled("Rolls"),
 		optionSetting(s, "keep-paths", "on a new disk, such as /var/spool/cron /etc/sudoers.d"),
 		{"deadline", "Wait for jobs at most", "such as 2h; empty: until they end", "", setLength(func(ch *api.Change) *string { return orNew(&ch.Deadline) })},
-	}}, {"Frontend", "Its size can change before it starts, and while the cluster is parked.", shapeSettings(api.FrontendName, s.Frontend)}}
+	}}, {"Frontend", "A frontend that runs gets other cores and memory at its next restart. Its disk can change only before it starts.", shapeSettings(api.FrontendName, s.Frontend)}}
 	for _, g := range s.Workers {
 		sections = append(sections, settingsSection{"Each worker of " + g.Name, "", shapeSettings(g.Name, g.NodeShape)})
 	}

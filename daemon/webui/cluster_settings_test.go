@@ -124,3 +124,13 @@ func TestAClassThatOutgrowsItsFrontendIsOfferedALargerOne(t *testing.T) {
 		t.Errorf("the last date has %+v", last.Spec.Frontend)
 	}
 }
+
+func TestThePageOffersTheRestartThatGivesAFrontendItsNextSize(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	running := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	v := s.visitor(s.token("studio"))
+	v.post(page(running)+"/settings", url.Values{"cpus-frontend": {"2"}})
+	v.get(page(running)).wants(t, "the frontend gets 2 cores and 512MiB at its next restart", "/sure?do=restart&amp;of=frontend")
+	v.get(page(running)+"/sure?do=restart&of=frontend").wants(t, "Restart frontend of render?")
+}

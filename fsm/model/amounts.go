@@ -28,17 +28,57 @@ func NodeOf(s api.NodeShape) Node {
 	return Node{CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk), Limits: s.Limits, Generation: 1}
 }
 
-// Guest returns what the node's owner has asked for, without the disk.
-func (n *Node) Guest() calendar.Amounts {
-	return calendar.Amounts{calendar.Cores: int64(n.CPUs), calendar.Memory: n.MemoryBytes}
+// GuestSize is the cores and memory of a guest, and the overhead that is booked beside them.
+type GuestSize struct {
+	CPUs          int
+	MemoryBytes   int64
+	OverheadBytes int64
 }
 
+// Guest returns the size without the overhead.
+func (s GuestSize) Guest() calendar.Amounts {
+	return calendar.Amounts{calendar.Cores: int64(s.CPUs), calendar.Memory: s.MemoryBytes}
+}
+
+// Needs returns what a guest of the size takes of its host.
+func (s GuestSize) Needs() calendar.Amounts {
+	return calendar.Amounts{calendar.Cores: int64(s.CPUs), calendar.Memory: s.MemoryBytes + s.OverheadBytes}
+}
+
+// Onto returns a shape with the cores and memory of the size.
+func (s GuestSize) Onto(shape api.NodeShape) api.NodeShape {
+	shape.CPUs, shape.Memory = s.CPUs, api.Quantity(s.MemoryBytes)
+	return shape
+}
+
+// covering returns the smallest size that is as large as both.
+func (s GuestSize) covering(o GuestSize) GuestSize {
+	return GuestSize{max(s.CPUs, o.CPUs), max(s.MemoryBytes, o.MemoryBytes), max(s.OverheadBytes, o.OverheadBytes)}
+}
+
+// Size returns the size with which the node runs, or starts.
+func (n *Node) Size() GuestSize { return GuestSize{n.CPUs, n.MemoryBytes, n.OverheadBytes} }
+
+func (n *Node) setSize(s GuestSize) {
+	n.CPUs, n.MemoryBytes, n.OverheadBytes = s.CPUs, s.MemoryBytes, s.OverheadBytes
+}
+
+// BookedSize returns the size that the calendar, quotas and the bill count. It is larger than Size only during a resize.
+func (n *Node) BookedSize() GuestSize { return n.Size().covering(n.NextSize).covering(n.FormerSize) }
+
+// Guest returns the cores and memory of the node's guest.
+func (n *Node) Guest() calendar.Amounts { return n.Size().Guest() }
+
 // Overhead returns what the node's hypervisor takes beside the guest; see fsm/host_memory.go.
-func (n *Node) Overhead() calendar.Amounts { return calendar.Amounts{calendar.Memory: n.OverheadBytes} }
+func (n *Node) Overhead() calendar.Amounts {
+	return calendar.Amounts{calendar.Memory: n.BookedSize().OverheadBytes}
+}
 
 // Needs returns what the node books of its host.
 func (n *Node) Needs() calendar.Amounts {
-	return calendar.Amounts{calendar.Cores: int64(n.CPUs), calendar.Memory: n.MemoryBytes + n.OverheadBytes, calendar.NetRate: int64(n.Limits.NetRate)}
+	needs := n.BookedSize().Needs()
+	needs[calendar.NetRate] = int64(n.Limits.NetRate)
+	return needs
 }
 
 // DiskRates returns what the node books of its disk's host while it runs.
@@ -61,7 +101,8 @@ func (n *Node) SameShape(o *Node) bool {
 
 // Resize gives the node the guest, the overhead and the rates of another. Its disk stays.
 func (n *Node) Resize(like *Node) {
-	n.CPUs, n.MemoryBytes, n.OverheadBytes, n.Limits = like.CPUs, like.MemoryBytes, like.OverheadBytes, like.Limits
+	n.setSize(like.Size())
+	n.Limits = like.Limits
 }
 
 // Cover makes the maintenance hold all cores and memory of a host, so that no node fits beside it.

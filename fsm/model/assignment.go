@@ -144,6 +144,8 @@ type NodeWork struct {
 	Off      bool   `json:",omitempty"`
 	Restarts uint64 `json:",omitempty"`
 	Cut      bool   `json:",omitempty"`
+	// Resizes is Node.Resizes. Each size has a seed of its own.
+	Resizes int `json:",omitzero"`
 	// Migration is set on both hosts of a node that migrates.
 	Migration *Migration    `json:",omitempty"`
 	Inventory InventoryWork `json:",omitzero"`

@@ -21,8 +21,13 @@ type Node struct {
 	MemoryBytes int64
 	// OverheadBytes is booked beside MemoryBytes; see fsm/host_memory.go. Nodes of older releases have none.
 	OverheadBytes int64 `json:",omitzero"`
-	DiskBytes     int64
-	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see fsm/disk_homes.go
+	// NextSize is what a running frontend gets at its next start, and FormerSize what its old guest may still use after
+	// that. Resizes counts how often it has got another size. See fsm/node_resize.go.
+	NextSize   GuestSize `json:",omitzero"`
+	FormerSize GuestSize `json:",omitzero"`
+	Resizes    int       `json:",omitzero"`
+	DiskBytes  int64
+	HomeBytes  int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see fsm/disk_homes.go
 	// Devices, Labels, Dedicated, UEFI, Shares and Closed are what it needs of its host's stocks; see fsm/host_devices.go.
 	Devices    api.Devices    `json:",omitempty"`
 	Labels     api.Labels     `json:",omitempty"`
@@ -176,6 +181,17 @@ func (n *Node) Shown() (state string, stopped bool) {
 		return NodeStopping, true
 	}
 	return n.State, false
+}
+
+// AwaitsResize reports whether the node gets another size at its next start.
+func (n *Node) AwaitsResize() bool { return n.NextSize != GuestSize{} }
+
+// Restarted returns a copy of the node with the one size that it has after a start.
+func (n *Node) Restarted() *Node {
+	c := *n
+	c.TakeNextSize()
+	c.ForgetFormerSize()
+	return &c
 }
 
 // Renews reports whether the node is drained for a new disk, or boots from one.

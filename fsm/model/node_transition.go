@@ -28,6 +28,7 @@ func (n *Node) FenceForRemoval() {
 func (n *Node) Recover(beyond, index uint64) {
 	n.Fence(beyond)
 	n.Migration = nil
+	n.TakeNextSize()
 	n.PackAgain(index)
 }
 
@@ -54,6 +55,9 @@ func (n *Node) Command(action string, cut bool, text string, index uint64, now t
 		}
 		p.Off, p.Cut, p.Restarts = false, cut, p.Restarts+1
 	}
+	if !n.Power.Off {
+		n.TakeNextSize()
+	}
 	n.Power.Last, n.Power.Index, n.Owed = text, index, time.Time{}
 	return true
 }
@@ -69,7 +73,27 @@ func (n *Node) ShutDown(cause OffCause, index uint64) {
 // Restart has the node started again without a command of people.
 func (n *Node) Restart(text string, index uint64) {
 	n.Power = Power{Restarts: n.Power.Restarts + 1, Last: text, Index: index}
+	n.TakeNextSize()
 }
+
+// PlanSize sets the size for the node's next start. With zero, or with its own size, it keeps that.
+func (n *Node) PlanSize(next GuestSize) {
+	if n.NextSize = next; next.Guest() == n.Guest() {
+		n.NextSize = GuestSize{}
+	}
+}
+
+// TakeNextSize is for a node that is off, or whose guest is to start anew. The node books as much as before.
+func (n *Node) TakeNextSize() {
+	if n.AwaitsResize() {
+		n.FormerSize = n.FormerSize.covering(n.Size())
+		n.setSize(n.NextSize)
+		n.NextSize, n.Resizes = GuestSize{}, n.Resizes+1
+	}
+}
+
+// ForgetFormerSize lets the node book less, because its old guest is off or on another host.
+func (n *Node) ForgetFormerSize() { n.FormerSize = GuestSize{} }
 
 // PowerSeen records that the node's host has seen the last power command.
 func (n *Node) PowerSeen() { n.Power.Index = 0 }
@@ -144,6 +168,7 @@ func (n *Node) CancelMoves() {
 func (n *Node) TakeDisk(volume string, start bool) {
 	n.CancelMoves()
 	n.Fence(0)
+	n.TakeNextSize()
 	if n.Volume, n.Renewed, n.Full = volume, true, ""; start {
 		n.Power = Power{}
 	}
@@ -188,6 +213,10 @@ func (n *Node) endEviction() bool {
 
 // MoveTo lets the node start on another host, under a new generation.
 func (n *Node) MoveTo(host string, now time.Time) {
+	if migrates := n.Destination() == host; !migrates {
+		n.TakeNextSize()
+		n.ForgetFormerSize()
+	}
 	if n.Host, n.Stays = host, ""; n.endEviction() {
 		n.Power = Power{Restarts: n.Power.Restarts, BackBy: n.Power.BackBy}
 	}
@@ -258,6 +287,8 @@ func (n *Node) EndOperations() {
 func (n *Node) Park(now time.Time) {
 	n.CancelMoves()
 	n.EndOperations()
+	n.TakeNextSize()
+	n.ForgetFormerSize()
 	n.SetState(NodeGone, "", now)
 	n.Host, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP, n.Joining = "", "", "", "", "", false
 }
@@ -275,6 +306,7 @@ func (n *Node) forgetLife() {
 	n.endDrain()
 	n.Leaving, n.LeftIndex, n.Joining, n.Unrenewed, n.Stalls = false, 0, false, "", 0
 	n.Lag, n.Full, n.ToEnd, n.Quiet = Lag{}, "", false, false
+	n.NextSize, n.FormerSize, n.Resizes = GuestSize{}, GuestSize{}, 0
 }
 
 // Reset makes it a node of which nothing exists yet.

@@ -125,7 +125,7 @@ type Demand struct {
 // SizeOf returns the Size of a Demand for some nodes.
 func SizeOf(nodes []Node) (sum calendar.Amounts) {
 	for i := range nodes {
-		sum = sum.Plus(nodes[i].Guest()).Plus(nodes[i].DiskNeeds())
+		sum = sum.Plus(nodes[i].BookedSize().Guest()).Plus(nodes[i].DiskNeeds())
 	}
 	return sum
 }

@@ -17,8 +17,11 @@ type memory struct {
 	Boot  int    // the run with which its kernel started
 	Ready bool
 	CPU   CPU
+	Size  [2]int64 // cores and bytes
 	Data  []string // serial numbers of its data disks, sorted
 }
+
+func sizeOf(s hostops.DomainSpec) [2]int64 { return [2]int64{int64(s.CPUs), s.MemoryBytes} }
 
 func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer, _ io.Reader) error {
 	k := key(reservation, node)
@@ -32,7 +35,7 @@ func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer
 		h.mu.Unlock()
 		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
 	}
-	m := &memory{Node: k, Run: d.run, Boot: d.boot, Ready: d.seen.Ready, CPU: d.cpu, Data: slices.Sorted(slices.Values(d.seen.Data))}
+	m := &memory{Node: k, Run: d.run, Boot: d.boot, Ready: d.seen.Ready, CPU: d.cpu, Size: sizeOf(d.spec), Data: slices.Sorted(slices.Values(d.seen.Data))}
 	d.off(hostops.DomainPaused, "paused for a migration")
 	d.frozen, d.seen.Sent = m, true
 	h.changed()
@@ -54,6 +57,9 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	}
 	if !slices.Equal(m.Data, slices.Sorted(slices.Values(dataOf(s)))) {
 		return fmt.Errorf("receive domain %s: %w: the machine that is sent has other disks", k, hostops.ErrInvalid)
+	}
+	if m.Size != sizeOf(s) {
+		return fmt.Errorf("receive domain %s: %w: the machine that is sent has another size", k, hostops.ErrInvalid)
 	}
 	s = f.h.plainSpec(s)
 	if err := f.login(s); err != nil {

@@ -50,6 +50,7 @@ var lifeFields = map[string]string{
 	"fsm/model/node_transition.go": `Node.State Node.Since Node.Message Node.Generation Node.Joining Node.Stalls
 		Node.Leaving Node.LeaveBy Node.LeaveDue Node.LeaveIndex Node.LeftIndex Node.Fenced Node.Loan
 		Node.Renewal Node.Renewed Node.Queued Node.Successor Node.Unrenewed
+		Node.NextSize Node.FormerSize Node.Resizes
 		Node.Evict Node.Migration Node.Cold Node.Rehosted Node.Stays Migration.Switched
 		Node.Power Power.Off Power.Restarts Power.Cut Power.Last Power.Index Power.BackBy`,
 	"fsm/reservation_state.go": "Reservation.State",

@@ -124,7 +124,7 @@ func coreTime(count map[spender]time.Duration, v *fsm.View, from, until time.Tim
 		if ready && mayBeOwed(&r.Nodes[0]) {
 			continue
 		}
-		for _, n := range r.Nodes {
+		for _, n := range heldNodes(&r) {
 			counts := ready && r.State == api.StateActive && n.State == model.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running())
 			if !counts || n.Extra() && n.LeftIndex != 0 {
 				continue

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"vcn/api"
 )
 
 // One pair is played with -tags oracle -run 'EveryPair/worker/evict/off/leave$' -v -story.
@@ -20,6 +22,15 @@ func TestEveryPairOfOperationsComesToRest(t *testing.T) {
 	}
 	for _, p := range pairsInShutdown() {
 		t.Run(p.String(), func(t *testing.T) { p.play(t, c, p.meetShutdown) })
+	}
+}
+
+func TestEveryPairOfAFrontendEndsWithTheRightSize(t *testing.T) {
+	c := oneRoll(t)
+	for _, p := range allPairs() {
+		if p.role == api.RoleFrontend && !p.back {
+			t.Run(p.String(), func(t *testing.T) { p.withNextSize().play(t, c, p.meet) })
+		}
 	}
 }
 

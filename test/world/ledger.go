@@ -67,7 +67,7 @@ func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool)
 	if seconds <= 0 || r.State != api.StateBooked && !r.Running() && r.StopAt.IsZero() {
 		return
 	}
-	for _, n := range r.Nodes {
+	for _, n := range heldNodes(r) {
 		if n.LeftIndex != 0 {
 			continue
 		}

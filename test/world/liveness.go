@@ -67,7 +67,7 @@ func (w *World) behind(r *model.Reservation) string {
 		bad = "it is over"
 	}
 	if r.State == api.StateActive && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.State != model.NodeReady }) {
-		bad = cmp.Or(bad, w.unplugged(r))
+		bad = cmp.Or(bad, w.unplugged(r), w.lacksSize(r))
 	}
 	for _, n := range r.Nodes {
 		if r.State == api.StateActive && n.Power.Off && n.State != model.NodeStopped {

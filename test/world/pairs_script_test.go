@@ -22,11 +22,12 @@ const scriptSeed = 4
 // hosts of their own, and two spare ones each. The rest of the cluster is on the leader.
 type script struct {
 	*World
-	id, name string // of the reservation and the node
-	extra    bool   // the node is an extra worker
-	hangs    bool   // its guest does not get ready
-	wish     wishes
-	spared   []*host // are cordoned until the reboots are over
+	id, name   string // of the reservation and the node
+	extra      bool   // the node is an extra worker
+	hangs      bool   // its guest does not get ready
+	wish       wishes
+	checkAtEnd func() error // of a pair, if it is not nil
+	spared     []*host      // are cordoned until the reboots are over
 }
 
 // wishes are what people were granted, and have not taken back.

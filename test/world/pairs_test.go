@@ -170,6 +170,9 @@ func (p pair) play(t *testing.T, c *rolls.Catalog, then func(*script)) {
 			s.resume()
 			s.comeToRest()
 		}
+		if s.checkAtEnd != nil {
+			s.must("the operations", s.checkAtEnd())
+		}
 	})
 	if s.failure != "" {
 		t.Error(s.failure)

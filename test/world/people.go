@@ -268,6 +268,9 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	case pick < 5:
 		what = "extend"
 		got, err = c.Change(ctx, who, r.ID, api.Change{Extend: new(p.length()), Packages: p.otherPackages(&r)}, "")
+	case pick < 7 && r.Modified%2 == 0 && w.log.format >= formatResizes:
+		what = "resize the frontend of"
+		got, err = p.resizeFrontend(ctx, c, &r)
 	case pick < 7:
 		what = "resize"
 		got, err = c.Change(ctx, who, r.ID, api.Change{Workers: map[string]int{"compute": 1 + w.rng.IntN(3)}, Deadline: new("10m")}, "")

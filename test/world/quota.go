@@ -92,7 +92,7 @@ type stay struct {
 // stays lists what the project holds.
 func stays(v *fsm.View) (out []stay) {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: "studio"}) {
-		nodes, disks := sizes(model.Fixed(r.Nodes))
+		nodes, disks := sizes(model.Fixed(heldNodes(&r)))
 		stop := r.End.Add(r.Grace)
 		for _, n := range r.Nodes {
 			if n.Extra() && n.LeftIndex == 0 && r.Running() {

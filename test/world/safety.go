@@ -63,7 +63,7 @@ func (d *disks) remove(h *host, id string, v *fsm.View) {
 
 // moved is told after each step that changed something on a host. It checks all hosts together.
 func (w *World) moved(what string) {
-	w.must(what, cmp.Or(w.checkWriters(), w.checkAddresses(), w.checkVLANs(), w.checkDevices()))
+	w.must(what, cmp.Or(w.checkWriters(), w.checkAddresses(), w.checkVLANs(), w.checkDevices(), w.checkGuestSizes()))
 }
 
 func (w *World) must(after string, err error) {

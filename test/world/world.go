@@ -61,6 +61,7 @@ type World struct {
 	runs           runs
 	mail           mail
 	books          books
+	resizes        resizes
 	uids           uids
 	packed         map[packing]bool
 	faults         []fault // to come
@@ -205,6 +206,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
 	w.books, w.bounds = books{}, bounds{w: w}
+	w.resizes = resizes{}
 	return w
 }
 

@@ -54,6 +54,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: message,
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, TakesNoJobs: whyNoJobs[n.Name], Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
+			NextCPUs: n.NextSize.CPUs, NextMemory: api.Quantity(n.NextSize.MemoryBytes),
 			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: pr.copies(n.Location()), Until: n.Until,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {

@@ -354,6 +354,9 @@ type Token struct {
 	Person string `json:"person,omitempty" doc:"id of the person whose session it is. Kind, project and role then follow the roles of that person"`
 
 	Suspended string `json:"suspended,omitempty" doc:"only of the token that asks, if it is no session: why its project is suspended"`
+
+	ExpiresSoon bool   `json:"expiresSoon,omitempty" doc:"it is in the last sixth of its life, at most six weeks, and nobody has replaced it. A token for a week or less never is"`
+	ReplacedBy  string `json:"replacedBy,omitempty" doc:"id of the token that was made to replace it"`
 }
 
 // TokenRequest asks for a token.
@@ -364,6 +367,8 @@ type TokenRequest struct {
 	For     string    `json:"for,omitempty" doc:"life, 1m-10y; default 1h for join, 90d for project, 1y for operator"`
 
 	Role ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics; default: member. An operator's token with the role metrics may only read the site's metrics"`
+
+	Replaces string `json:"replaces,omitempty" doc:"id of a token of the same kind and project. That token stays valid, and nobody is asked to replace it any more"`
 }
 
 // Image is a bootable disk content.

@@ -142,6 +142,7 @@ const (
 	TypeImageUpdatesNote    Type = 144
 	TypeInventoryAsk        Type = 145
 	TypeResizeCancel        Type = 152
+	TypeTokensWarn          Type = 153
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -66,6 +66,7 @@ var dispensable = []string{
 	"fsm.Claims.ACR",                               // hosts check it only at the login; see SessionACR
 	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
 	"fsm.Token.Author", "fsm.Invitation.Author", // they outlast the operator who made them
+	"fsm.Token.Replaces",                              // the old token gets its warning all the same
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.Maintenance.SparesLater",                      // later bookings get a needless warning
 	"fsm.HostCordon.Maintenance",                       // the reason says it

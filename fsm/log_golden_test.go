@@ -95,7 +95,7 @@ func samples() []Command {
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
-	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p", Author: "q"}
+	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p", Author: "q", Replaces: "s", WarnedIndex: 1}
 	init.Token = token
 	session := model.Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at, ACR: "2"}
 	init.Meta.NewProjects = &api.Limits{}
@@ -169,6 +169,7 @@ func samples() []Command {
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
+		TokensWarn{IDs: []string{"t"}},
 		ResizeCancel{Reservation: "r", Modified: 9},
 		VolumeInherit{ID: "d", Snapshots: &schedule, Backups: &schedule},
 		ImageDamageNote{Host: "a", Recipe: "r", Digest: "d", File: "root.img", Found: checked, Disks: []string{"v"}},

@@ -229,6 +229,7 @@ var _ = registerTable(tabTokens, schema[model.Token]{
 		{"due", func(t *model.Token) string { return key(t.Expires.Add(model.TokenGrace), t.ID) }},
 		{"project", tokenByProject},
 		{"maker", tokenByMaker},
+		{"replaces", tokenByReplaced},
 	},
 })
 

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,14 +33,25 @@ A project's token has a role. A viewer looks, a member also books and changes, a
 manager also adds members and makes tokens. With the role metrics a token reads only
 /metrics: a project's token those of its nodes, an operator's those of the whole site.
 
-A token that a person makes ends when that person is no manager of the project any more.`,
+A token that a person makes ends when that person is no manager of the project any more.
+
+--replaces makes the successor of a token, with its rights, its note and as long a
+life. The old token works until it expires or is revoked.`,
 		Example: app.Examples("For a project", "vcnctl token create --kind project --project studio --for 90d --note 'render farm'",
 			"For a dashboard", "vcnctl token create --kind project --project studio --role viewer",
 			"For Prometheus", "vcnctl token create --kind operator --role metrics",
+			"Instead of one that expires soon", "vcnctl token create --replaces ID",
 			"For a new host", "vcnctl token create --kind join --for 1h > join.token"),
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			req.Kind, req.Role = api.TokenKind(kind), api.ProjectRole(role)
+			if req.Replaces != "" {
+				old, err := app.Ask(ctx, a, "the old token", func(c *client.Client) (api.Token, error) { return replacedToken(ctx, c, req.Replaces) })
+				if err != nil {
+					return err
+				}
+				req = old.Successor(req)
+			}
 			if errs := req.Defaults().Validate(); len(errs) > 0 {
 				for i := range errs {
 					errs[i].Field = "--" + errs[i].Field
@@ -57,26 +69,65 @@ A token that a person makes ends when that person is no manager of the project a
 	c.Flags().StringVar(&req.Project, "project", "", "project of a project token")
 	c.Flags().StringVar(&role, "role", "", "viewer, member, manager or metrics (default member for a project token)")
 	c.Flags().StringVar(&req.Note, "note", "", "what it is for")
+	c.Flags().StringVar(&req.Replaces, "replaces", "", "ID of the token whose successor it is; the other flags default to that token's")
 	app.LengthVar(c.Flags(), &req.For, "for", "", "its life, 1m-10y (default 1h for join, 90d for project, 1y for operator)")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"operator", "project", "join"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics"}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
+// replacedToken returns the token that --replaces names.
+func replacedToken(ctx context.Context, c *client.Client, ref string) (api.Token, error) {
+	id, err := tokenID(ctx, c, ref)
+	if err != nil {
+		return api.Token{}, err
+	}
+	list, err := c.ListTokens(ctx)
+	if err != nil {
+		return api.Token{}, err
+	}
+	i := slices.IndexFunc(list, func(t api.Token) bool { return t.ID == id })
+	switch {
+	case i < 0:
+		return api.Token{}, app.Usage("invalid token", "Try: vcnctl token list", api.FieldError{Field: "--replaces", Value: ref, Want: "the ID of a token that you may list"})
+	case list[i].Kind == api.TokenFeed:
+		return api.Token{}, app.Usage(ref+" is the key of a calendar feed", "Try: "+list[i].ReplaceCommand())
+	}
+	return list[i], nil
+}
+
+// expiryText says when a token expires, and whether anybody has to act.
+func expiryText(a *app.App, t api.Token) string {
+	switch at := a.ClockTime(t.Expires); {
+	case t.ReplacedBy != "" && t.Expires.After(a.Now()):
+		return at + " (replaced)"
+	case t.ExpiresSoon:
+		return at + " (soon)"
+	case !t.Expires.IsZero() && t.Expires.Before(a.Now()):
+		return at + " (expired)"
+	default:
+		return at
+	}
+}
+
 func tokenListCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List tokens", Long: "Lists tokens, without their secrets.",
+		Use: "list", Short: "List tokens", Long: "Lists tokens, without their secrets. It marks those that expire soon, and says how to replace them.",
 		Example: app.Examples("List them", "vcnctl token list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) ([]api.Token, error) { return c.ListTokens(ctx) }
-			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "KIND", "PROJECT", "ROLE", "EXPIRES", "NOTE"}, func(t api.Token) []string {
-				expires := a.ClockTime(t.Expires)
-				if !t.Expires.IsZero() && t.Expires.Before(a.Now()) {
-					expires += " (expired)"
+			var soon []api.Token
+			err := app.ShowList(ctx, a, "the list", ask, []string{"ID", "KIND", "PROJECT", "ROLE", "EXPIRES", "NOTE"}, func(t api.Token) []string {
+				if t.ExpiresSoon {
+					soon = append(soon, t)
 				}
-				return []string{t.ID, string(t.Kind), t.Project, string(t.Role), expires, t.Note}
+				return []string{t.ID, string(t.Kind), t.Project, string(t.Role), expiryText(a, t), t.Note}
 			})
+			for _, t := range soon {
+				a.Note("the %s expires soon; to replace it: %s", app.OneLine(t.Summary()), t.ReplaceCommand())
+			}
+			return err
 		}),
 	}
 }
@@ -140,7 +191,7 @@ func tokenID(ctx context.Context, c *client.Client, ref string) (string, error) 
 		return found[0].ID, nil
 	}
 	p := &api.Problem{Title: "Usage", Status: 400, Code: api.CodeInvalid, Detail: fmt.Sprintf("%d tokens begin with %s", len(found), ref),
-		Next: "Nothing was revoked. Give more of the id."}
+		Next: "Nothing was changed. Give more of the id."}
 	for _, t := range found {
 		p.Reasons = append(p.Reasons, strings.Join(strings.Fields(fmt.Sprintf("%s %s %s %s", t.ID, t.Kind, t.Project, t.Note)), " "))
 	}

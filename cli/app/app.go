@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,8 +47,9 @@ type App struct {
 	Transport          http.RoundTripper // answers requests instead of the hosts; usually nil
 
 	Flags   GlobalFlags
-	running bool     // a command's own code has begun: errors are no longer usage errors
-	printed bool     // the answer was written
+	running bool // a command's own code has begun: errors are no longer usage errors
+	printed bool // the answer was written
+	notedMu sync.Mutex
 	noted   []string // what NoteOnce has written
 	// staleNoted is the stale state that the last warning was about.
 	staleNoted atomic.Pointer[client.Stale]

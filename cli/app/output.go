@@ -134,8 +134,10 @@ func (a *App) warnOnce(text string) {
 	a.NoteOnce("warning: " + a.InReaderZone(text))
 }
 
-// NoteOnce is Note for code that may run several times in one command.
+// NoteOnce is Note for code that may run several times in one command, also at the same time.
 func (a *App) NoteOnce(text string) {
+	a.notedMu.Lock()
+	defer a.notedMu.Unlock()
 	if !slices.Contains(a.noted, text) {
 		a.noted = append(a.noted, text)
 		a.Note("%s", Printable(text))

@@ -33,7 +33,7 @@ func (c *Control) CreateToken(ctx context.Context, who caller.Caller, req api.To
 	if req.Kind == api.TokenProject {
 		req.Project = cmp.Or(req.Project, who.Project)
 	}
-	errs := req.Defaults().Validate()
+	errs := append(req.Defaults().Validate(), checkReplaced(c.cfg.State.View(), req)...)
 	var latest time.Time
 	if own, _ := c.cfg.State.View().TokenByID(who.Token); own.Kind == api.TokenProject && who.Person == "" {
 		latest = own.Expires
@@ -71,7 +71,7 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 	if err != nil {
 		return api.Token{}, err
 	}
-	row.Project, row.Note = req.Project, req.Note
+	row.Project, row.Note, row.Replaces = req.Project, req.Note, req.Replaces
 	row.Maker, row.Author = c.personBehind(who), c.authorBehind(who)
 	if req.Role != api.RoleMember { // older hosts know no roles, and their tokens are members
 		row.Role = req.Role

@@ -106,15 +106,22 @@ func (c *Control) operatorMessages(v *fsm.View, e model.Event) (out []Telling) {
 	if !ok {
 		return nil
 	}
-	addresses := []string{c.cfg.OperatorMail}
-	for _, p := range v.Operators() {
-		addresses = append(addresses, addressOf(&p))
-	}
-	slices.Sort(addresses)
-	for i, to := range slices.Compact(addresses) {
-		if to != "" {
-			out = append(out, Telling{ID: fmt.Sprintf("%s-%d", messageID(e), i), Kind: e.Kind, Time: e.Time, Text: e.Message + "\n\n" + advice, Mail: to})
-		}
+	for i, to := range c.operatorAddresses(v) {
+		out = append(out, Telling{ID: fmt.Sprintf("%s-%d", messageID(e), i), Kind: e.Kind, Time: e.Time, Text: e.Message + "\n\n" + advice, Mail: to})
 	}
 	return out
+}
+
+// operatorAddresses returns where operators get mail.
+func (c *Control) operatorAddresses(v *fsm.View) []string {
+	return addressesOf(v.Operators(), c.cfg.OperatorMail)
+}
+
+// addressesOf returns the addresses of some people and some more, sorted and each once.
+func addressesOf(people []model.Person, more ...string) []string {
+	for i := range people {
+		more = append(more, addressOf(&people[i]))
+	}
+	slices.Sort(more)
+	return slices.DeleteFunc(slices.Compact(more), func(to string) bool { return to == "" })
 }

@@ -29,7 +29,7 @@
 //	   updates      disks have a later edition        ──▶ ImageUpdatesNote
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow
-//	   tell         events that owners want to know   ──▶ Notifier, NotifyDone
+//	   tokens, tell tokens expire; people want to know ──▶ TokensWarn, Notifier, NotifyDone
 //	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its

@@ -57,6 +57,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "updates", wakes: onAnyChange, round: updates.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
+		{Name: "tokens", wakes: onNoChange, round: c.warnOfTokens},
 		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},
 		{Name: "linkmail", wakes: links.wakes, round: links.round, inShutdown: true},

@@ -200,6 +200,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 			out = append(out, m)
 		}
 		out = append(out, c.operatorMessages(v, e)...)
+		out = append(out, c.tokenMessages(v, e)...)
 		if r := wanted(v, e); r != nil {
 			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
 				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"vcn/api"
 	"vcn/internal/caller"
@@ -40,7 +41,7 @@ func (s tokenRoutes) listTokens(ctx context.Context, _ *nothing) (*listOf[api.To
 	var out []api.Token
 	for _, t := range v.Tokens() {
 		if callerOf(ctx).Reaches(t.Project) {
-			out = append(out, t.Shown())
+			out = append(out, v.ShowToken(&t, time.Now()))
 		}
 	}
 	return listAt(v.Index(), out), nil
@@ -52,7 +53,7 @@ func (s tokenRoutes) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token
 		return answerOf(s, showSession(v, who.Token), nil)
 	}
 	t, _ := v.TokenByID(callerOf(ctx).Token)
-	shown := t.Shown()
+	shown := v.ShowToken(&t, time.Now())
 	shown.Suspended = callerOf(ctx).Suspended[t.Project]
 	return &oneOf[api.Token]{at(v.Index()), shown}, nil
 }

@@ -71,10 +71,11 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	r = r.WithContext(caller.WithTrace(r.Context(), trace))
 	_, pattern := s.local.Handler(r)
 	op := s.routes[pattern]
-	warn(w, lapseWarning(s.cfg.State.View(), who))
+	v := s.cfg.State.View()
+	warn(w, strings.Trim(lapseWarning(v, who)+"; "+expiryWarning(v, who, time.Now()), "; "))
 	if op != nil && r.Method == http.MethodPost && slices.Contains(makingActions, actionOf(op)) && who.Sees(caller.Site) {
 		project, _ := s.aimOf(who, op.Path, FindIn{}, body)
-		warn(w, newProjectWarning(s.cfg.State.View(), cmp.Or(project, who.Project)))
+		warn(w, newProjectWarning(v, cmp.Or(project, who.Project)))
 	}
 	if op == nil || servedHere(op) || s.cfg.Audit == nil {
 		s.local.ServeHTTP(w, r)

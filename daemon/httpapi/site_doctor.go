@@ -80,6 +80,9 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
 	}
+	if f, found := siteTokenFinding(v, time.Now()); found {
+		out = append(out, f)
+	}
 	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
 	return withManual(out)
 }
@@ -207,6 +210,9 @@ func (s doctorRoutes) status() api.Status {
 	v := s.cfg.State.View()
 	out, found := s.plainStatus(v), s.examine(v, false)
 	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
+	if f, found := siteTokenFinding(v, time.Now()); found {
+		out.Warnings = append(out.Warnings, f.Problem)
+	}
 	out.Rotation = s.control.CA().Progress()
 	return out
 }

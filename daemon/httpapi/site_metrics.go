@@ -221,6 +221,7 @@ func (s wasteRoutes) hostFamilies() families {
 			out.add(shareHas, float64(r.Has), project, r.Resource)
 		}
 	}
+	out.tokens(v, time.Now())
 	out.provisioning(v.LastReady(readyLooked))
 	if s.control.HasRepository() {
 		out.repository(v)

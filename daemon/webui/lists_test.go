@@ -7,7 +7,9 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -202,4 +204,20 @@ func TestAProjectTriesAnImageAndReadsWhatItsScriptsPrinted(t *testing.T) {
 	img := s.FSM.View().Images()[0]
 	s.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: img.Recipe, State: model.ObjReady, Digest: "d", Output: "licence accepted"}}})
 	v.get("/images").wants(t, "What the scripts printed", "licence accepted")
+}
+
+func TestATokenThatExpiresSoonIsMarkedAndCanBeReplaced(t *testing.T) {
+	var daysAgo atomic.Int32
+	daysAgo.Store(26)
+	s := newStage(t, controltest.Options{Now: func() time.Time { return time.Now().AddDate(0, 0, -int(daysAgo.Load())) }})
+	old, err := s.api.CreateToken(t.Context(), api.TokenRequest{Kind: api.TokenProject, Project: "studio", Role: api.RoleViewer, Note: "farm", For: "30d"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, replace := s.visitor(s.Operator), "/tokens/"+old.ID+"/replace"
+	daysAgo.Store(0)
+	v.get("/tokens").wants(t, ">soon<", replace, "vcnctl token create --replaces "+old.ID)
+	if made := v.post(replace, nil); !made.has("vcn.project.") || !made.has(">replaced<") || strings.Count(made.text, "Viewer of studio") != 2 {
+		t.Errorf("after its replacement the page is:\n%s", made.text)
+	}
 }

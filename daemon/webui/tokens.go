@@ -36,6 +36,7 @@ func (s *Server) tokenRoutes(mux *http.ServeMux) {
 	p := formPage[tokensBody]{s, mux, "tokens", "tokens", titled[tokensBody]("Tokens"), loadTokens}
 	p.serve("/tokens")
 	p.form("/tokens", createToken)
+	p.form("/tokens/{id}/replace", replaceToken)
 	p.form("/tokens/{id}/revoke", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		return "/tokens", v.RevokeToken(r.Context(), r.PathValue("id"))
 	})
@@ -64,6 +65,24 @@ func createToken(w http.ResponseWriter, r *http.Request, v *visit) (string, erro
 	case req.Kind != api.TokenProject && req.Project != "":
 		return "", api.Invalid("These rights hold on the whole site. Leave the project empty, or choose a role in it.", nil)
 	}
+	return makeToken(w, r, v, req)
+}
+
+// replaceToken makes the successor of a token.
+func replaceToken(w http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	list, err := v.ListTokens(r.Context())
+	if err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(list, func(t api.Token) bool { return t.ID == r.PathValue("id") })
+	if i < 0 {
+		return "", api.Invalid("This token has been revoked. Make a new one.", nil)
+	}
+	return makeToken(w, r, v, list[i].Successor(api.TokenRequest{}))
+}
+
+// makeToken makes a token, and returns the page that shows it once.
+func makeToken(w http.ResponseWriter, r *http.Request, v *visit, req api.TokenRequest) (string, error) {
 	made, err := v.CreateToken(r.Context(), req)
 	if err != nil {
 		return "", err

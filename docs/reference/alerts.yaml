@@ -30,6 +30,10 @@ groups:
         for: 1h
         annotations:
           summary: No part of the repository of backups was read for two weeks. Run vcnctl doctor.
+      - alert: TokenExpires
+        expr: vcn_token_expiring == 1
+        annotations:
+          summary: A token of the site expires soon, or has expired. Run vcnctl token create --replaces {{ $labels.token }}, or revoke it.
       - alert: HypervisorSilent
         expr: vcn_meters_up == 0
         for: 5m

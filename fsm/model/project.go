@@ -78,6 +78,30 @@ type Token struct {
 	Maker string `json:",omitempty"`
 	// Author is that person if an operator did. The token rests on no role of theirs, and ends with their removal.
 	Author string `json:",omitempty"`
+	// Replaces is the id of the token whose successor it is.
+	Replaces string `json:",omitempty"`
+	// WarnedIndex is the Raft index of the warning of its expiry; 0 until then.
+	WarnedIndex uint64 `json:",omitzero"`
+}
+
+const (
+	// TokenWarnAheadMax is the longest time before its end at which a token gets its warning.
+	TokenWarnAheadMax = 6 * 7 * 24 * time.Hour
+	// shortTokenLife is the longest life of a token that is meant to expire: a week, and the error of a host's clock.
+	shortTokenLife = 7*24*time.Hour + time.Hour
+)
+
+// WarnAhead returns how long before its end the token's holder is warned. It is zero for a short-lived token.
+func (k *Token) WarnAhead() time.Duration {
+	if life := k.Expires.Sub(k.Created); life > shortTokenLife {
+		return min(life/6, TokenWarnAheadMax)
+	}
+	return 0
+}
+
+// ExpiresSoon reports whether the token is valid, and the time for its warning has come.
+func (k *Token) ExpiresSoon(now time.Time) bool {
+	return k.Expires.After(now) && k.Expires.Sub(now) <= k.WarnAhead()
 }
 
 // MakerRole returns the role that a person needs to make a token.

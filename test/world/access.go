@@ -135,7 +135,7 @@ func (a *access) toggleSuspension(ctx context.Context, c *control.Control) error
 }
 
 func (a *access) createToken(ctx context.Context, c *control.Control) error {
-	_, err := c.CreateToken(ctx, operator(), api.TokenRequest{Kind: api.TokenProject, Project: partner})
+	_, err := c.CreateToken(ctx, operator(), api.TokenRequest{Kind: api.TokenProject, Project: partner, For: api.FormatDuration(tokenLife)})
 	return err
 }
 

@@ -22,7 +22,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 		Reservations: pr.v.ReservationCount(), Index: pr.v.Index(), Addresses: []string{},
 	}
 	hosts := pr.Hosts(members)
-	out.Warnings = append(upgradeWarnings(hosts), tokenWarnings(pr.v, time.Now())...)
+	out.Warnings = upgradeWarnings(hosts)
 	for _, h := range hosts {
 		out.Hosts++
 		if h.Status == model.HostAlive {
@@ -104,26 +104,6 @@ func upgradeWarnings(hosts []api.Host) []string {
 		return []string{"hosts run several versions: " + strings.Join(all, "; ") + ". What is new waits until all run the newest one; install it everywhere, and then: vcnctl upgrade"}
 	}
 	return nil
-}
-
-// tokenWarnAhead is how long before the end of the last operator's token status warns.
-const tokenWarnAhead = 6 * 7 * 24 * time.Hour
-
-// tokenWarnings warns while all operators' tokens end soon.
-func tokenWarnings(v *fsm.View, now time.Time) []string {
-	var last time.Time
-	for _, t := range v.Tokens() {
-		if t.Operates() && t.Expires.After(last) {
-			last = t.Expires
-		}
-	}
-	if _, made := v.Meta(); !made || last.Sub(now) > tokenWarnAhead {
-		return nil
-	}
-	if !last.After(now) {
-		return []string{"no operator's token is valid; root on a voter makes one: vcnd token"}
-	}
-	return []string{fmt.Sprintf("the last operator's token ends at %s; make another: vcnctl token create --kind operator", last.UTC().Format(time.RFC3339))}
 }
 
 // Events returns events with the names of their hosts and clusters.

@@ -42,3 +42,4 @@
 /v1/me: {id: alice, profile: {account: alice, keys: [$KEY]}}
 /v1/courses/running: {id: running, name: running, project: studio, account: mine}
 /v1/workspaces/running_mine: {dates: [{reservation: running, name: running, usable: true}]}
+/v1/tokens: {items: [{id: mine, kind: operator, created: "2030-01-01T00:00:00Z", expires: "2031-01-01T00:00:00Z"}]}

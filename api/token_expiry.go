@@ -1,0 +1,33 @@
+package api
+
+import (
+	"cmp"
+	"time"
+)
+
+// ReplaceCommand returns the command that makes a successor of the token.
+func (t Token) ReplaceCommand() string {
+	if t.Kind == TokenFeed {
+		return "vcnctl calendar feed --project " + t.Project
+	}
+	return "vcnctl token create --replaces " + t.ID
+}
+
+// HowToReplace says who can make a successor of the token, and by which command.
+func (t Token) HowToReplace() string {
+	who := "an operator"
+	switch t.Kind {
+	case TokenFeed:
+		who = "a member"
+	case TokenProject:
+		who = "a manager who is logged in, or an operator," // a project's token makes none that outlives it
+	}
+	return who + " replaces it with: " + t.ReplaceCommand()
+}
+
+// Successor returns the request for a token that replaces this one. What given leaves out is as in this token.
+func (t Token) Successor(given TokenRequest) TokenRequest {
+	life := FormatDuration(t.Expires.Sub(t.Created).Round(time.Minute))
+	return TokenRequest{Replaces: t.ID, Kind: cmp.Or(given.Kind, t.Kind), Project: cmp.Or(given.Project, t.Project), Role: cmp.Or(given.Role, t.Role),
+		Note: cmp.Or(given.Note, t.Note), For: cmp.Or(given.For, life)}
+}

@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/api/wording"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+var tokenExpiring = gauge("vcn_token_expiring", "1 while a token of the site expires soon or has expired, and is neither replaced nor revoked.", "token")
+
+// siteTokens returns the tokens that are of no project, by their ends.
+func siteTokens(v *fsm.View) []model.Token {
+	all := slices.DeleteFunc(v.Tokens(), func(k model.Token) bool { return k.Project != "" })
+	slices.SortStableFunc(all, func(a, b model.Token) int { return a.Expires.Compare(b.Expires) })
+	return all
+}
+
+// tokens adds a sample for each token of the site that gets a warning.
+func (f *families) tokens(v *fsm.View, now time.Time) {
+	for _, k := range siteTokens(v) {
+		if v.NeedsReplacing(&k, now) {
+			f.add(tokenExpiring, 1, k.ID)
+		} else if k.WarnAhead() > 0 {
+			f.add(tokenExpiring, 0, k.ID)
+		}
+	}
+}
+
+// expiryWarning tells a caller that their token expires soon. Otherwise it is empty.
+func expiryWarning(v *fsm.View, who caller.Caller, now time.Time) string {
+	k, ok := v.TokenByID(who.Token)
+	if !ok || !k.ExpiresSoon(now) || !v.Uses(fsm.TokenWarnings) {
+		return ""
+	}
+	how := k.Shown().HowToReplace()
+	if next := v.Replacement(&k); next != "" {
+		how = "use the token " + next + ", which was made to replace it"
+	}
+	return "this token expires at " + k.Expires.Format(time.RFC3339) + "; " + how
+}
+
+// siteTokenFinding says that tokens of the site need replacing. Every project may read its problem and its remedy, so
+// only its things name tokens.
+func siteTokenFinding(v *fsm.View, now time.Time) (f api.Finding, found bool) {
+	var last time.Time
+	for _, k := range siteTokens(v) {
+		if k.Operates() {
+			last = k.Expires
+		}
+		if shown := k.Shown(); v.NeedsReplacing(&k, now) {
+			f.Things = append(f.Things, fmt.Sprintf("%s, until %s: %s", shown.Summary(), k.Expires.Format(time.RFC3339), shown.ReplaceCommand()))
+		}
+	}
+	f.Kind = api.FindingWarning
+	switch _, made := v.Meta(); {
+	case !made:
+	case !last.After(now):
+		f.Problem = "no operator's token is valid; root on a voter makes one: vcnd token"
+	case last.Sub(now) <= model.TokenWarnAheadMax:
+		f.Problem = "the last operator's token ends at " + last.Format(time.RFC3339) + "; make another: vcnctl token create --kind operator"
+	case len(f.Things) > 0:
+		f.Problem = "the site has " + wording.Count(len(f.Things), "token") + " to replace, or to revoke if unused; vcnctl doctor tells an operator which, and how"
+	}
+	return f, f.Problem != ""
+}

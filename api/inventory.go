@@ -80,6 +80,9 @@ type NodeAdditions struct {
 	More     int        `json:"more,omitempty" doc:"how many further ones are not listed"`
 }
 
+// IsCurrent reports whether the node has answered the last question.
+func (a NodeAdditions) IsCurrent() bool { return a.Known && !a.Pending }
+
 // Count returns how many additions the node has named.
 func (a NodeAdditions) Count() int { return len(a.Items) + a.More }
 

@@ -12,6 +12,7 @@ const (
 	// PathReservations/{id or name}/events: GET EventList (?after=N&wait=30s)
 	// PathReservations/{id or name}: PATCH Change (?dryRun=true answers ChangePlan; ?allowDataLoss=NAME) 200 Reservation
 	// PathReservations/{id or name}/park: POST ParkRequest 202 Reservation
+	// PathReservations/{id or name}/patch: POST PatchMoveRequest 200 Reservation
 	// PathReservations/{id or name}/keep: POST 200 Reservation
 	// PathReservations/{id or name}/resume: POST Slot (?dryRun=true answers Plan; header Idempotency-Key) 200 Reservation
 	// PathReservations/{id or name}/codes: GET List[KeyCode]; POST CodesRequest 201 List[KeyCode]; DELETE /{account} 204

@@ -144,6 +144,7 @@ type Reservation struct {
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`
 	Rollout     *Rollout       `json:"rollout,omitempty" doc:"while nodes lack its rolls or packages"`
+	Patching    *Patching      `json:"patching,omitempty" doc:"while vcn renews its nodes for updates, has announced that, or cannot"`
 	Frontend    *Frontend      `json:"frontend,omitempty" doc:"how to log in, once placed"`
 	KeptAddress string         `json:"keptAddress,omitempty" doc:"the public address that is promised to it; see spec.keepAddress"`
 	Accounts    int            `json:"accounts,omitempty" doc:"only in brief lists and for viewers, where spec.users lacks some: how many accounts it has"`

@@ -75,6 +75,7 @@ func (sc *scripted) api(_ *script.State, args []string) (string, string, error) 
 //
 //	site reports KIND END JSON  hosts report these fields of model.Object, for objects whose id has that end
 //	site mended                 undoes that
+//	site announces NAME PACKAGE  a restart of the cluster's frontend drops the package
 //	site token ID [PROJECT]     makes a project's token, or a join token
 //	site pinned                 all hosts have shown their keys
 //	site dead|alive|silent|installs HOST
@@ -94,6 +95,9 @@ func (sc *scripted) site(s *script.State, args []string) (string, string, error)
 			}
 		})
 		return "", "", json.Unmarshal([]byte(args[3]), &model.Object{})
+	case "announces":
+		r, _ := h.FSM.View().ReservationByName("studio", args[1])
+		h.AnnounceRestart(r.ID, args[2])
 	case "mended":
 		h.agents.mend()
 	case "token":

@@ -261,7 +261,7 @@ func (w *work) builds() {
 	for img := range scan[model.Image](w.reader, tabImages, "id", "") {
 		if img.Builder == w.self && img.Digest == "" {
 			work := w.need(img.Recipe, false)
-			work.Build, work.Project = true, img.Project
+			work.Build, work.Project, work.Unless = true, img.Project, img.Unless
 		}
 		if img.Imported != nil && slices.Contains(img.Imported.Keepers, w.self) {
 			w.need(img.Recipe, false)

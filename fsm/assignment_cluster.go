@@ -42,7 +42,7 @@ func (w *work) cluster(r *model.Reservation) {
 		}
 	}
 	if slices.Contains(noticeHosts(r), w.self) {
-		c.Notices = r.Notices
+		c.Notices = Notices(r)
 	}
 	if r.Nodes[0].Host == w.self || r.Nodes[0].Destination() == w.self {
 		c.End, c.AbsentUIDs = r.End, w.absentUIDs(r) // for the frontend's seed
@@ -57,6 +57,8 @@ func (w *work) cluster(r *model.Reservation) {
 			case n.Leaving && r.Relieved(n):
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "leaves the cluster"})
 			case n.Renews() && (i > 0 || n.Renewal != nil && r.Running()):
+				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "gets a new disk"})
+			case i > 0 && r.Patching.Turn(n) != nil:
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "gets a new disk"})
 			case i > 0 && w.drainsToMove(n):
 				c.Drain = append(c.Drain, model.DrainWork{Node: n.Name, Reason: "moves to another host"})

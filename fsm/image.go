@@ -38,10 +38,14 @@ func (t *tx) learnImage(host, recipe string) bool {
 	case o.whole(""):
 		img.Digest, img.SizeBytes, img.Output = o.Digest, o.SizeBytes, o.Output
 		img.State, img.Message, img.Failure, img.Builder, img.Lasting = model.ImageReady, "", "", "", false
+		img.Unless = model.Edition{}
 		if had && old.Builder != "" {
 			t.touch(old.Builder)
 		}
 	case !had || o == nil || img.Builder != host:
+		return false
+	case o.Unchanged && img.IsCheck():
+		t.dropNeedlessEdition(old)
 		return false
 	case o.State == model.ObjFailed:
 		img.State, img.Message, img.Output = model.ImageFailed, o.Message, o.Output
@@ -67,7 +71,7 @@ func (t *tx) learnImage(host, recipe string) bool {
 		return false
 	}
 	t.put(tabImages, &img)
-	if moved {
+	if quiet := img.IsCheck() && img.State == model.ImageBuilding; moved && !quiet {
 		text := img.Message
 		if img.Digest != "" {
 			text = "digest " + img.Digest

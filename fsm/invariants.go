@@ -318,6 +318,8 @@ func (v *View) checkStates() error {
 			bad = fmt.Sprintf("bound is %v, kept %v", r.Bound, r.Kept)
 		case !r.Idle.Since.IsZero() && !r.Running():
 			bad = "it is idle, and does not run"
+		case !r.Patching.IsZero() && !r.Running():
+			bad = "it is being patched, and does not run"
 		case r.Lingers() && (r.Live() || v.Course(r.Course()).Last().ID != r.ID):
 			bad = "it lingers, and is not the last date of a course that is over"
 		case (r.State == api.StateWaitlisted) != (r.Wait != nil):

@@ -141,6 +141,9 @@ const (
 	TypeWorkersProlong      Type = 142
 	TypeImageUpdatesNote    Type = 144
 	TypeInventoryAsk        Type = 145
+	TypeImageCheck          Type = 147
+	TypePatchStep           Type = 148
+	TypePatchMove           Type = 149
 	TypeResizeCancel        Type = 152
 	TypeTokensWarn          Type = 153
 )

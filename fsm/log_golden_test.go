@@ -104,11 +104,17 @@ func samples() []Command {
 	checked := time.Unix(1900000000, 0).UTC()
 	damage := &model.RepositoryDamage{Cause: "c", Packs: []string{"p"}, Backups: []string{"b"}, Volumes: []string{"p/v"}, States: true, Partial: true}
 	init.Meta.Repository = &model.RepositoryCheck{Asked: checked, AskedAll: true, Tried: checked, Failure: "away", Read: checked, Part: 1, Parts: 2, Damage: damage}
+	disks := []model.NodeDisk{{Node: "frontend", Disk: "v"}}
+	patching := model.Patching{Restart: model.PatchRestart{Nodes: disks, At: at, Latest: at, Told: at, Reminded: true},
+		Turns:    []model.PatchTurn{{NodeDisk: disks[0], Index: 5, Asked: at, Cleared: true}},
+		Drops:    []model.PatchDrop{{Nodes: disks, Items: []api.Addition{{Kind: api.AdditionPackage, Name: "htop", Version: "1"}}, More: 1, Unknown: true, Told: at, From: at}},
+		Warnings: []api.PatchWarning{{Cause: api.PatchStopped, Message: "m"}}}
+	res.Patching = patching
 	return []Command{
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Blocked: true, BlockedBy: "d", Lasting: true, Unchanged: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", ShareTrouble: "s", Outdated: true, Quiet: true, Transferring: true, Queue: "q", Workers: "w",
 			Run: model.RunReport{State: api.RunFailed, Message: "m", Log: "l", ExitCode: 3, Started: true, Attached: true}}}},
 		TokenCreate{Token: token, By: "op"},
@@ -152,6 +158,10 @@ func samples() []Command {
 			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}, Contest: contest},
 		IdleStep{ID: "r", Longer: time.Hour},
 		ReservationKeep{ID: "r", By: "op"},
+		ImageCheck{First: "rec", Recipe: "later", Edition: "2026", Builder: "a"},
+		PatchStep{ID: "r", Modified: 7, Patching: patching, Why: "it collides",
+			Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 1, Generation: 1, User: "u", Secret: "s", Made: true, Moves: 1, MovedFrom: "a", Awaits: "c"}},
+		PatchMove{ID: "r", At: at, By: "op"},
 		RefusalNote{api.RefusedRequest{Time: at, Project: "studio", Name: "lab", Start: at, Seconds: 60, Frontend: api.NodeShape{CPUs: 1}, Workers: []api.WorkerGroup{{Count: 1, UpTo: 2}}, Waited: true}},
 		VolumeChange{ID: "d", Modified: 9, SizeBytes: gib, Expires: at, By: "op"},
 		VolumeDelete{ID: "d", By: "op", Purge: true, Cause: api.CauseRoom, Modified: 9},

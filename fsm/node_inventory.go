@@ -108,6 +108,9 @@ func (r reader) Updates(n *model.Node) api.NodeUpdates {
 	}
 	latest := r.latestEdition(disk.Recipe).Digest
 	out := api.NodeUpdates{Built: img.Wanted, Checked: known.Checked, Uncompared: latest != "" && latest != known.Against, More: known.More, Since: known.MoreSince}
+	if !out.Uncompared {
+		out.Checked = later(out.Checked, r.latestEdition(disk.Recipe).Confirmed)
+	}
 	installed := r.inventory(n).Inventory.Versions
 	for _, p := range known.Packages {
 		update, lacks := missingUpdate(p, installed)

@@ -134,12 +134,24 @@ func (e *edit) cancelNeedlessRenewals() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		stopped := n.Power.OffCause() == model.OffByOwner && e.t.has(ownerStopWins) // a new disk would start it
-		if n.ForRollout() && (stopped || e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
+		if n.ForRollout() && (stopped || !e.needsRenewal(n)) {
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host)
 			e.t.evictLate(e.r, n)
 		}
 	}
+}
+
+// needsRenewal reports whether a worker is to get a new disk now, for updates or for a rollout.
+func (e *edit) needsRenewal(n *model.Node) bool {
+	if e.t.unbuilt(e.r) != nil {
+		return false
+	}
+	if e.r.Patching.Cleared(n) {
+		return true
+	}
+	outdated := e.r.Rollout != nil && e.t.outdated(e.r, n)
+	return outdated && !e.t.awaitsFrontend(e.r, n)
 }
 
 // renewNextOutdated begins with the next outdated worker, unless one is away. A worker that is not back from an earlier

@@ -226,6 +226,8 @@ func (h *history) register(*rapid.T) {
 func (h *history) image(*rapid.T) {
 	recipe := rapid.SampledFrom([]string{"rec-f", "rec-w"}).Draw(h.rt, "recipe")
 	h.do(ImageUpdatesNote{model.ImageUpdates{Recipe: recipe, Digest: "old", Against: h.f.View().latestEdition(recipe).Digest}})
+	h.serial++
+	h.do(ImageCheck{First: recipe, Recipe: fmt.Sprint("check-", h.serial), Edition: h.now.Format(time.RFC3339), Builder: h.host()})
 	h.do(ImageKeep{Recipe: recipe, Keepers: []string{h.host()}})
 	h.do(ImageAssign{Recipe: recipe, Builder: h.host()})
 }
@@ -248,7 +250,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"all obey": h.allObey, "all obey too": h.allObey, "resume too": h.resume, "park too": h.park,
 		"change": h.change, "change too": h.change, "change again": h.change, "park": h.park, "resume": h.resume,
 		"reseat": h.reseat, "hold": h.hold, "take": h.take, "enlist": h.enlist, "claim": h.claim, "series": h.series, "policy": h.policy,
-		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "shut down": h.shutDown, "drain": h.drain, "drain too": h.drain,
+		"power": h.power, "reinstall": h.reinstall, "reinstall too": h.reinstall, "patch": h.patch, "status": h.status, "register": h.register, "image": h.image, "edition": h.edition, "edition too": h.edition, "cordon": h.cordon, "forget": h.forget, "maintain": h.maintain, "shut down": h.shutDown, "drain": h.drain, "drain too": h.drain,
 		"move": h.move, "move too": h.move, "confirm fence": h.confirmFence, "borrow": h.borrow, "cancel resize": h.cancelResize,
 		"rebuild": h.rebuild, "return room": h.returnRoom, "bar": h.barPeer,
 		"codes": h.codes, "roll": h.roll, "imported": h.imported, "volume": h.volume, "volume too": h.volume,

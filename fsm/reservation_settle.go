@@ -65,6 +65,7 @@ func (t *tx) save(r *model.Reservation) {
 	endCodes(r)
 	if !r.Running() {
 		r.ForgetBoot()
+		r.Patching = model.Patching{}
 	}
 	if !r.MayHaveGuests() {
 		r.Halt = model.Halt{}

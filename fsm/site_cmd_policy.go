@@ -130,7 +130,7 @@ func (c PolicySet) apply(t *tx) error {
 		t.withdrawIdleWarnings()
 	}
 	if p.PatchWithin != old.Policy.PatchWithin {
-		t.touchHosts() // frontends and login nodes update themselves by it
+		t.followPatchPolicy(old.Policy.PatchWithin, p.PatchWithin)
 	}
 	if p.ExtraFor != old.Policy.ExtraFor {
 		t.touchHosts() // schedulers give time limits by it

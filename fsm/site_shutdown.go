@@ -165,6 +165,7 @@ func (t *tx) awaitHostsAnew() {
 
 // finishShutdown lets the clusters go on.
 func (t *tx) finishShutdown(why string) {
+	t.notePatchPause(t.state.Shutdown)
 	t.putShutdown(nil)
 	t.event("", "", "site.shutdown.ended", "the clusters go on: %s", why)
 	t.settleAll()

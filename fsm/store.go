@@ -49,6 +49,9 @@ type stateRow struct {
 	// Shutdown is under way, and PlannedShutdowns are sorted by start. Both are replaced, and never changed.
 	Shutdown         *model.Shutdown  `json:",omitempty"`
 	PlannedShutdowns []model.Shutdown `json:",omitempty"`
+	// PatchSince is PatchPace.Since. PatchPause is the last shutdown of the site under that policy.
+	PatchSince time.Time `json:",omitzero"`
+	PatchPause model.Gap `json:",omitzero"`
 	// Reprieve is the last one of the whole site; see disk_reprieve.go.
 	Reprieve model.Reprieve `json:",omitzero"`
 	// PoolShortage is set while the pools are overbooked; see network_overbooked.go.

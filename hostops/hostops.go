@@ -266,7 +266,16 @@ type Neighbours interface {
 // BuildSpec asks for one image.
 type BuildSpec struct {
 	Recipe rolls.Recipe
+	// Unless is an earlier edition, which need not be here. If the new one would have the same packages and programs,
+	// the build ends with ErrUnchanged.
+	Unless Edition
 }
+
+// Edition names an image by the digests of its recipe and of its lock.
+type Edition struct{ Recipe, Digest string }
+
+// ErrUnchanged ends a build that would give nothing new.
+var ErrUnchanged = errors.New("the package sources have nothing new")
 
 // BuildWaits is the progress of a build that has not had its turn.
 const BuildWaits = "waiting for another build to end"

@@ -97,6 +97,11 @@ func (c *Client) Keep(ctx context.Context, ref string) (api.Reservation, error) 
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: reservationPath(ref, "/keep"), repeatable: true})
 }
 
+// MovePatch moves the announced restart of a cluster for updates.
+func (c *Client) MovePatch(ctx context.Context, ref string, req api.PatchMoveRequest) (api.Reservation, error) {
+	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: reservationPath(ref, "/patch"), body: req, repeatable: true})
+}
+
 // Resume brings a parked reservation back for a new slot. key is as in Reserve.
 func (c *Client) Resume(ctx context.Context, ref string, s api.Slot, key string) (api.Reservation, error) {
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: reservationPath(ref, "/resume"), body: s, key: keyOr(key), repeatable: true})

@@ -140,6 +140,7 @@ func showReservation(a *app.App, r api.Reservation) {
 		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
 		"Open ports", openPorts(r.Spec), "Kept paths", strings.Join(r.Spec.KeepPaths, " "), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	a.Pairs(queuePairs(a, r)...)
+	a.Pairs(patchPairs(a, r)...)
 	if r.Run != nil {
 		a.Pairs("Command", r.Spec.Run.Line(), "Run", r.Run.Text())
 	}

@@ -219,6 +219,8 @@ type step struct {
 	what    string
 	// unanswered says that it has failed because a node gave no answer.
 	unanswered bool
+	// unchanged says that it is a build which has found nothing new.
+	unchanged bool
 }
 
 // New prepares an agent and reads the assignment kept from before, if any.

@@ -41,6 +41,8 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 				o.Message = s.object.Message
 			case s.running && o.State == model.ObjStopping && s.what == act.what:
 				o.Message = s.object.Message
+			case !s.running && s.unchanged:
+				o.Unchanged = true
 			case !s.running && s.failed != "" && act.run != nil:
 				o.Message, o.Lasting, o.Damaged, o.Output = s.failed, s.lasting, s.damaged, s.output
 				if o.State != model.ObjReady && !o.Blocked {

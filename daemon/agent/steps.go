@@ -76,9 +76,12 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 		}
 		a.mu.Lock()
 		s.running, s.lasting, s.damaged, s.output = false, false, false, ""
+		s.unchanged = errors.Is(err, hostops.ErrUnchanged)
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):
 			s.tries, s.failed, s.next = 0, "", time.Time{}
+		case s.unchanged:
+			s.failed, s.next = "", time.Now().Add(retryLasting)
 		case errors.Is(err, errLater):
 			s.failed, s.tries = "", min(s.tries, laterTriesMax)
 			s.retry()

@@ -26,8 +26,8 @@
 //	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
-//	   updates      disks have a later edition        ──▶ ImageUpdatesNote
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
+//	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow
 //	   tokens, tell tokens expire; people want to know ──▶ TokensWarn, Notifier, NotifyDone
 //	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
@@ -35,7 +35,5 @@
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
 // request, makes a plan.Ask or a command, and commits it; a dry run previews the same Ask.
 // The first command after an outage of the site is preceded by an OutageNote: outage.go.
-// Refusals of the planner and of the state machine become an *api.Problem in problems.go.
-//
-// docs/design/control.md has the reasons.
+// Refusals of the planner and of the state machine become an *api.Problem in problems.go. docs/design/control.md has the reasons.
 package control

@@ -33,6 +33,7 @@ func (c *Control) tasks() []*Task {
 	idle := &idleTask{c: c}
 	openings := &openingTask{c: c}
 	updates := &updatesTask{c: c, next: map[comparison]time.Time{}}
+	patching := &patchTask{c: c, refused: map[string]time.Time{}}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
@@ -58,6 +59,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "updates", wakes: onAnyChange, round: updates.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "tokens", wakes: onNoChange, round: c.warnOfTokens},
+		{Name: "patching", wakes: patching.wakes, round: patching.round},
 		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},
 		{Name: "linkmail", wakes: links.wakes, round: links.round, inShutdown: true},

@@ -68,7 +68,8 @@ var told = map[string]bool{
 	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
-	"node.image_damaged": true, "node.resize_cancelled": true,
+	"node.image_damaged": true, "node.resize_cancelled": true, fsm.EventPatchAnnounced: true, "reservation.patch.moved": true, "reservation.patch.called_off": true,
+	fsm.EventPatchDrops: true, "reservation.patch.warning": true, fsm.EventPatchStopped: true, fsm.EventPatchOverdue: true,
 }
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves
@@ -203,7 +204,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		out = append(out, c.tokenMessages(v, e)...)
 		if r := wanted(v, e); r != nil {
 			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
-				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
+				State: string(r.State), Text: fsm.MessageWithDrops(r, e), Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
 		}
 	}
 	return out

@@ -15,6 +15,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/appproxy"
 	"vcn/daemon/httpapi/sshpool"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
@@ -78,7 +79,7 @@ func (s entranceRoutes) appGrantFor(ctx context.Context, q accessRequest) (g app
 }
 
 func noticesFor(who caller.Caller, r *model.Reservation, pagesHost string) (n appproxy.Notices) {
-	for _, notice := range r.Notices {
+	for _, notice := range fsm.Notices(r) {
 		n.Texts = append(n.Texts, notice.Text)
 	}
 	mayExtend := r.Running() && who.May(caller.Change, r.Project)

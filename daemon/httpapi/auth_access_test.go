@@ -137,6 +137,7 @@ var calls = map[string][]call{
 	"GET /v1/reservations/{id}/sbom":               {{by: owners, path: "/v1/reservations/{lab}/sbom", status: 200, foreign: 404}},
 	"GET /v1/reservations/{id}/usage":              {{by: owners, path: "/v1/reservations/{lab}/usage", status: 200, foreign: 404, shows: "{lab}"}},
 	"POST /v1/reservations/{id}/park":              {{by: owners, path: "/v1/reservations/{lab}/park", body: `{}`, status: 202, foreign: 404}},
+	"POST /v1/reservations/{id}/patch":             {{by: owners, path: "/v1/reservations/{lab}/patch", body: `{"at":"now"}`, status: 409, foreign: 404, shows: "no restart"}},
 	"POST /v1/reservations/{id}/keep":              {{by: owners, path: "/v1/reservations/{lab}/keep", status: 200, foreign: 404}},
 	"POST /v1/reservations/{id}/resume":            {{by: owners, path: "/v1/reservations/{parked}/resume", body: `{"start":"asap","for":"1h"}`, status: 200, foreign: 404}},
 	"POST /v1/reservations/{id}/power":             {{by: owners, path: "/v1/reservations/{lab}/power", body: `{"action":"stop","nodes":["compute-0"]}`, status: 202, foreign: 404}},

@@ -41,6 +41,7 @@ var withPrivateHome = map[string]entry{
 	"GET /v1/reservations/{id}/usage/accounts":        openHere,
 	"GET /v1/reservations/{id}/codes":                 openHere, // without the codes themselves
 	"GET /v1/reservations/{id}/ssh":                   openHere, // sshd checks the login
+	"POST /v1/reservations/{id}/patch":                refusedHere,
 	"POST /v1/reservations/{id}/keep":                 openHere,
 	"POST /v1/reservations/{id}/resume":               refusedHere,
 	"POST /v1/reservations/{id}/power":                refusedHere,

@@ -24,6 +24,8 @@ type changeControl interface {
 	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error)
 	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error)
 	Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
+	MovePatch(ctx context.Context, who caller.Caller, id string, req api.PatchMoveRequest) (*model.Reservation, error)
+	PatchWarning(r *model.Reservation) string
 	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error)
 	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
 	Explain(who caller.Caller, id string) (api.Explanation, error)
@@ -42,6 +44,9 @@ func (s changeRoutes) registerChanges() {
 		"Repeating it changes nothing.", 202, caller.Release, byName...)), s.park).Required = false
 	add(s, repeats(always, operation("keepReservation", http.MethodPost, one+"/keep", "Keep an idle cluster from being parked",
 		"Its idle time begins anew. For a cluster that is in use it changes nothing.", 200, caller.Change, http.StatusNotFound, http.StatusConflict)), s.keep)
+	addBody[api.PatchMoveRequest](s, repeats(always, operation("movePatch", http.MethodPost, one+"/patch", "Move the announced restart for updates",
+		"It can be earlier, or as late as patching.restart.latest. What patching.drops names of its nodes is dropped then.",
+		200, caller.Reinstall, http.StatusNotFound, http.StatusConflict)), s.movePatch)
 	resume := repeats(withKey, operation("resumeReservation", http.MethodPost, one+"/resume", "Bring a parked cluster back in a new slot",
 		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, caller.Book, byName...))
 	resume.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a Plan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.Plan]())}
@@ -163,6 +168,16 @@ func (s changeRoutes) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservat
 	return s.toReservation(ctx, *in, s.control.Keep)
 }
 
+func (s changeRoutes) movePatch(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
+	var req api.PatchMoveRequest
+	if err := in.read(&req); err != nil {
+		return nil, err
+	}
+	return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+		return s.control.MovePatch(ctx, who, id, req)
+	})
+}
+
 func (s changeRoutes) resume(ctx context.Context, in *findBookingIn, slot api.Slot) (*anyOut, error) {
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
@@ -179,6 +194,7 @@ func (s changeRoutes) resume(ctx context.Context, in *findBookingIn, slot api.Sl
 	done, err := s.control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
 	out, err := s.changed(done, err)
 	if err == nil {
+		out.Warning = s.control.PatchWarning(done)
 		out.warnOfShutdowns(v, fsm.SlotOf(done))
 	}
 	return out, err

@@ -141,6 +141,7 @@ var sentAgain = map[string]string{
 	"POST /v1/prices":                                 "always",
 	"DELETE /v1/prices/{from}":                        "never",
 	"GET /v1/waste":                                   "always",
+	"POST /v1/reservations/{id}/patch":                "always",
 	"POST /v1/reservations/{id}/keep":                 "always",
 	"POST /v1/reservations/{id}/park":                 "always",
 	"POST /v1/reservations/{id}/power":                "with a key",

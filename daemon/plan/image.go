@@ -216,7 +216,9 @@ func (r *round) edition(v *fsm.View, rec resolved, want *fsm.ImageWant) {
 	if all := v.Editions(rec.digest); len(all) > 0 {
 		last := all[len(all)-1]
 		underWay := last.State != model.ImageReady && last.Builder != ""
-		if underWay || last.Edition >= rec.recipe.Edition {
+		if last.IsCheck() { // it may vanish
+			rec.recipe.Edition = r.now.UTC().Add(time.Second).Format(time.RFC3339)
+		} else if underWay || last.Edition >= rec.recipe.Edition {
 			rec.recipe.Edition = last.Edition
 		}
 	}

@@ -33,6 +33,7 @@ var done = map[string]string{
 	"leave": "The worker leaves.", "homes": "The homes are being changed.", "quit": "Your account is being removed. Its files stay.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
 	"renew":     "The frontend gets a new disk.",
+	"patch":     "The restart has its new time.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
 }
 
@@ -41,6 +42,7 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/end", s.clusterForm("end", changeEnd))
 	mux.HandleFunc("POST /clusters/{id}/workers", s.clusterForm("workers", changeWorkers))
 	mux.HandleFunc("POST /clusters/{id}/keep", s.clusterForm("keep", keepCluster))
+	mux.HandleFunc("POST /clusters/{id}/patch", s.clusterForm("patch", movePatch))
 	mux.HandleFunc("POST /clusters/{id}/homes", s.clusterForm("homes", changeHomes))
 	mux.HandleFunc("POST /clusters/{id}/group", s.clusterForm("group", addGroup))
 	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))

@@ -204,7 +204,11 @@ type ImageWork struct {
 	Project   string   `json:",omitempty"` // with Build: in whose turn
 	BootOnly  bool     // kernel and initrd suffice
 	Sources   []string // host IDs that have the whole image
+	Unless    Edition  `json:",omitzero"` // with Build: see hostops.BuildSpec
 }
+
+// Edition names an image that is built.
+type Edition struct{ Recipe, Digest string }
 
 // NoticeWork is a text to be shown to the cluster's users, once.
 type NoticeWork struct {

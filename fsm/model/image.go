@@ -34,6 +34,12 @@ type Image struct {
 	SizeBytes int64
 	Wanted    time.Time
 	Imported  *Imported `json:",omitempty"` // nil for an image that hosts build
+	// Unless is set for an edition that is built only if it differs from this earlier one. Checked is when the last such
+	// edition of a first one was asked for. See fsm/image_check.go.
+	Unless  Edition   `json:",omitzero"`
+	Checked time.Time `json:",omitzero"`
+	// Confirmed is when a check last found that the package sources have nothing newer than this edition.
+	Confirmed time.Time `json:",omitzero"`
 	// Damages are the latest findings of hosts whose copy was damaged.
 	Damages []ImageDamage `json:",omitempty"`
 }
@@ -69,6 +75,9 @@ func (i *Image) Asked(project string) bool {
 	}
 	return slices.Contains(i.TriedBy, project)
 }
+
+// IsCheck reports whether the image is an edition that may turn out to be needless.
+func (i *Image) IsCheck() bool { return i.Unless != Edition{} }
 
 // GivenUp is true of an image that no host tries to build any more.
 func (i *Image) GivenUp() bool { return i.State == ImageFailed && i.Builder == "" }

@@ -202,7 +202,7 @@ func (n *Node) Drains() bool {
 	return n.Leaving || n.Renewal != nil || n.Evict && n.Role == api.RoleWorker && !n.Power.Off
 }
 
-// ForRollout is true of a worker that is drained only because it is outdated. Its disk has no id yet.
+// ForRollout is true of a worker that is drained only because it is outdated, or lacks updates. Its disk has no id yet.
 func (n *Node) ForRollout() bool { return n.Renewal != nil && n.Renewal.ID == "" }
 
 // Power records the power commands for a node since its cluster came up.

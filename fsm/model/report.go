@@ -40,6 +40,8 @@ type Object struct {
 	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
 	Output      string `json:",omitempty"` // image, from its builder: what its scripts printed
 	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted; transfer: its try
+	// Unchanged says that an image is not built, because it would be like ImageWork.Unless.
+	Unchanged bool `json:",omitzero"`
 	// Damaged says that a backup or a restore has failed at damaged data of the repository, so that no later try helps.
 	Damaged bool `json:",omitempty"`
 	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the

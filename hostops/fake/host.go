@@ -61,6 +61,7 @@ type Host struct {
 	unreachable func(initiator string) bool
 	exports     map[string]*export
 	images      map[string]*image
+	mirror      map[string]string      // versions by package
 	attached    map[string]*attachment // by target
 	leased      map[hostops.LeasedNode]time.Time
 	dropped     map[hostops.LeasedNode]int64

@@ -28,6 +28,22 @@ type image struct {
 
 type images struct{ h *Host }
 
+// SetMirror sets the versions of the packages, by name, that all images get from now on.
+func (h *Host) SetMirror(versions map[string]string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.mirror = maps.Clone(versions)
+}
+
+func imageDigest(recipe string, packages map[string]string) string {
+	text := "fake image of " + recipe
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		text += " " + name + "=" + packages[name]
+	}
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:])
+}
+
 func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(string)) (hostops.Image, error) {
 	recipe := s.Recipe.Digest()
 	if err := f.h.enter(ctx, "Images", "Build", recipe); err != nil {
@@ -42,13 +58,17 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 	case <-ctx.Done():
 		return hostops.Image{}, fmt.Errorf("build image: %w", ctx.Err())
 	}
-	sum := sha256.Sum256([]byte("fake image of " + recipe))
-	digest := hex.EncodeToString(sum[:])
 	f.h.mu.Lock()
+	packages := map[string]string{}
+	maps.Copy(packages, f.h.mirror)
+	digest := imageDigest(recipe, packages)
 	have := f.h.images[digest]
 	f.h.mu.Unlock()
 	if have != nil && have.Root {
 		return f.h.seenImage(digest, have), nil
+	}
+	if imageDigest(s.Unless.Recipe, packages) == s.Unless.Digest {
+		return hostops.Image{}, fmt.Errorf("build image: %w", hostops.ErrUnchanged)
 	}
 	for _, step := range []string{"base tree", "packages", "file system"} {
 		if progress != nil {
@@ -64,7 +84,7 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 	}
 	made := &image{Recipe: recipe, Root: true, Manifest: rolls.Manifest{
 		Recipe: recipe, Digest: digest, Appliance: s.Recipe.Appliance, Edition: s.Recipe.Edition, System: s.Recipe.System, Rolls: names,
-		Packages: map[string]string{}, Users: map[string]rolls.ID{"root": {}}, Groups: map[string]int{"root": 0},
+		Packages: packages, Users: map[string]rolls.ID{"root": {}}, Groups: map[string]int{"root": 0},
 		Kernel: "fake",
 	}}
 	f.h.mu.Lock()
@@ -90,8 +110,7 @@ func (f images) TakeDisk(ctx context.Context, s hostops.DiskSpec) (hostops.Image
 	if err != nil {
 		return hostops.Image{}, err
 	}
-	sum := sha256.Sum256([]byte("fake image of " + s.ID))
-	digest := hex.EncodeToString(sum[:])
+	digest := imageDigest(s.ID, nil)
 	made := &image{Recipe: s.ID, Root: true, DiskBytes: int64(len(disk)), Manifest: rolls.Manifest{Recipe: s.ID, Digest: digest, Imported: true}}
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
@@ -182,8 +201,7 @@ func (f images) Import(ctx context.Context, r io.Reader) (hostops.Image, error) 
 		return hostops.Image{}, fmt.Errorf("import image: %w", err)
 	}
 	digest := in.Manifest.Digest
-	sum := sha256.Sum256([]byte("fake image of " + in.Recipe))
-	if digest != hex.EncodeToString(sum[:]) {
+	if digest != imageDigest(in.Recipe, in.Manifest.Packages) {
 		return hostops.Image{}, fmt.Errorf("import image: %q does not match its content", digest)
 	}
 	f.h.mu.Lock()

@@ -41,6 +41,11 @@ func TestImages(t *testing.T, factory func(t *testing.T) ImagesEnv) {
 	if err != nil || again.Digest != built.Digest {
 		t.Errorf("second Build: %s, %v", again.Digest, err)
 	}
+	later := hostops.BuildSpec{Recipe: e.Recipe, Unless: hostops.Edition{Recipe: built.Recipe, Digest: built.Digest}}
+	later.Recipe.Edition = "later"
+	if _, err := e.Images.Build(ctx, later, nil); !errors.Is(err, hostops.ErrUnchanged) {
+		t.Errorf("Build of an edition with the same packages: %v", err)
+	}
 	if got, err := e.Images.Get(ctx, built.Digest); err != nil || got.Root != built.Root {
 		t.Errorf("Get: %+v, %v", got, err)
 	}

@@ -43,14 +43,14 @@ func checkTools(look func(string) (string, error)) error {
 }
 
 // Build makes the image of a recipe, or returns the one that is here. One build
-// at a time; it needs root. Errors wrap a *hostops.BuildError, and ErrNotRoot, ErrTool, ErrBuild or
-// ErrCorrupt.
+// at a time; it needs root. Errors wrap a *hostops.BuildError, and ErrNotRoot, ErrTool, ErrBuild,
+// ErrCorrupt or hostops.ErrUnchanged.
 func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func(string)) (hostops.Image, error) {
 	if progress == nil {
 		progress = func(string) {}
 	}
 	var said tailBuffer
-	im, err := s.build(ctx, spec.Recipe, progress, &said)
+	im, err := s.build(ctx, spec, progress, &said)
 	if err != nil {
 		failure := explain(err)
 		failure.Output = forPeople(&said)
@@ -59,7 +59,8 @@ func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func
 	return im, nil
 }
 
-func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string), said *tailBuffer) (hostops.Image, error) {
+func (s *Store) build(ctx context.Context, spec hostops.BuildSpec, progress func(string), said *tailBuffer) (hostops.Image, error) {
+	r := spec.Recipe
 	if len(r.Rolls) == 0 {
 		return hostops.Image{}, fmt.Errorf("%w: the recipe has no rolls", ErrBuild)
 	}
@@ -89,7 +90,7 @@ func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string)
 	if err := s.clean(); err != nil {
 		return hostops.Image{}, err
 	}
-	b := &builder{store: s, recipe: r, progress: progress, said: said, started: time.Now()}
+	b := &builder{store: s, recipe: r, unless: spec.Unless, progress: progress, said: said, started: time.Now()}
 	return b.build(ctx)
 }
 
@@ -170,6 +171,7 @@ func lockDir(ctx context.Context, dir string, waiting func()) (unlock func(), er
 type builder struct {
 	store    *Store
 	recipe   rolls.Recipe
+	unless   hostops.Edition
 	progress func(string)
 	said     *tailBuffer // what the scripts of added rolls print
 	started  time.Time
@@ -199,7 +201,7 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		return im, err
 	}
 	defer func() { err = errors.Join(err, b.sandbox.close(), os.RemoveAll(b.work)) }()
-	for _, f := range []func(context.Context) error{b.confine, b.resolve, b.baseTree} {
+	for _, f := range []func(context.Context) error{b.confine, b.resolve, b.checkForNews, b.baseTree} {
 		if err := f(ctx); err != nil {
 			return im, blame(err, b.recipe)
 		}
@@ -215,6 +217,22 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		}
 	}
 	return b.finish(ctx, digest)
+}
+
+// checkForNews ends a build whose lock differs from that of the earlier edition only in the recipe. Old lists
+// prove nothing, and could give older packages than another host has built with.
+func (b *builder) checkForNews(context.Context) error {
+	earlier := b.lock
+	earlier.Recipe = b.unless.Recipe
+	switch {
+	case b.unless.Digest == "":
+		return nil
+	case b.pool.stale != nil:
+		return fmt.Errorf("read package sources: %w", b.pool.stale)
+	case earlier.Digest() == b.unless.Digest:
+		return hostops.ErrUnchanged
+	}
+	return nil
 }
 
 // finish writes the descriptions and makes the image visible.

@@ -80,6 +80,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	if !r.Idle.Since.IsZero() {
 		out.Idle = &r.Idle
 	}
+	out.Patching = pr.patching(&r)
 	pr.imageNews(&out, &r)
 	pr.times(&out, &r)
 	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)

@@ -1,0 +1,175 @@
+package plan
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/rolls/guestapi"
+)
+
+const (
+	// answerWait is how long a node has to say what was added to it.
+	answerWait = 5 * time.Minute
+	// answerLife is how long that answer counts.
+	answerLife = 10 * time.Minute
+	// buildsWait lets the images of all nodes with logins be built before a restart is announced, so that one mail names them all.
+	buildsWait = 30 * time.Minute
+	// backWithin is how long after it was asked a renewed node has to be ready again.
+	backWithin = answerWait + model.RestartMax
+)
+
+// Patch asks for the next step that brings a cluster its updates. docs/design/patching.md has the reasons.
+type Patch struct {
+	ID     string
+	Trials *Trials
+}
+
+// patcher works out one Patch.
+type patcher struct {
+	*round
+	v      *fsm.View
+	r      *model.Reservation
+	pace   model.PatchPace
+	trials *Trials
+	was    *model.Patching
+	next   model.Patching
+	behind []laggard // in the order of the nodes
+	// notBack are the nodes that have not come back from their new disks. The cluster's renewals stop for them.
+	notBack []*model.Node
+	// needsFailed says that a node needs an edition which has failed in some cluster.
+	needsFailed bool
+	why         string // see fsm.PatchStep
+}
+
+// laggard is a node that lacks updates, and whose slot lasts beyond their deadline.
+type laggard struct {
+	*model.Node
+	deadline time.Time
+	// due says that it is time to renew a worker, or to announce the restart of a node with logins.
+	due    bool
+	exempt api.PatchCause // why vcn leaves it as it is
+	image  string         // of its new disk; empty while there is none to be had
+}
+
+func (a *Patch) propose(r *round) (*Proposal, error) {
+	v := r.state.View()
+	res, ok := v.Reservation(a.ID)
+	if !ok || !Patches(v, &res) {
+		return nil, ErrNothingToDo
+	}
+	p := &patcher{round: r, v: v, r: &res, pace: v.PatchPace(), trials: a.Trials, was: &res.Patching}
+	p.findLaggards()
+	p.keepRenewals()
+	p.planRestart(p.planDrops())
+	p.planTurns()
+	slices.SortFunc(p.next.Turns, func(a, b model.PatchTurn) int { return cmp.Compare(a.Node, b.Node) })
+	p.planWarnings()
+	if reflect.DeepEqual(p.next, res.Patching) {
+		return nil, ErrNothingToDo
+	}
+	cmd := fsm.PatchStep{ID: res.ID, Modified: res.Modified, Patching: p.next, Why: p.why}
+	if front := &res.Nodes[0]; p.next.Cleared(front) && !p.was.Cleared(front) {
+		disks, err := NewDisks(res.ID, []string{front.Name})
+		if err != nil {
+			return nil, err
+		}
+		cmd.Disk = disks[0].Disk
+	}
+	return &Proposal{Steps: []Step{{Command: cmd}}}, nil
+}
+
+// Patches reports whether the policy patchWithin applies to a cluster now.
+func Patches(v *fsm.View, r *model.Reservation) bool {
+	usable := r.State == api.StateReady || r.State == api.StateActive
+	return usable && !r.OnDemand() && v.PatchPace().Within > 0
+}
+
+func (p *patcher) findLaggards() {
+	exempt, announces := p.exemptions(), false
+	for i := range p.r.Nodes {
+		n := &p.r.Nodes[i]
+		updates := p.v.Updates(n)
+		if updates.Count() == 0 || n.Leaving {
+			continue
+		}
+		l := laggard{Node: n, deadline: p.pace.Deadline(updates.Since, p.r.ReadyAt), exempt: exempt(n)}
+		if !l.deadline.Before(p.r.End) {
+			continue
+		}
+		l.due = !p.now.Before(l.deadline.Add(-p.pace.Lead()))
+		if n.HasLogins() && updates.Kernel { // all else may still arrive in place
+			announces = announces || p.now.Sub(updates.Since) >= min(p.pace.Check(), buildsWait)
+			l.due = l.due || announces
+		}
+		if image, ok := p.v.NextImage(p.r, n); ok {
+			l.image, p.needsFailed = image, p.needsFailed || p.trials.hasFailed(image)
+		}
+		p.behind = append(p.behind, l)
+	}
+}
+
+// exemptions returns a function that says why vcn does not renew a node by itself, or returns "".
+func (p *patcher) exemptions() func(*model.Node) api.PatchCause {
+	r, catalog := p.r, p.Catalog(p.r.Project)
+	return func(n *model.Node) api.PatchCause {
+		rolls, _ := p.v.Software(r, n)
+		isFrontend := n.Role == api.RoleFrontend
+		switch {
+		case !catalog.HasAbility(rolls, guestapi.Inventory):
+			return api.PatchOldRolls
+		case isFrontend && p.FrontendStays(p.v, r) != "":
+			return api.PatchFrontendStays
+		case isFrontend && r.HasOpenRun():
+			return api.PatchRun
+		case n.Netboot:
+			return api.PatchNetboot
+		case n.Power.OffCause() == model.OffByOwner || r.Nodes[0].Power.OffCause() == model.OffByOwner:
+			return api.PatchStopped
+		case r.KeepsScratch(n) && !sharesScratch(r, n):
+			return api.PatchScratch
+		}
+		return ""
+	}
+}
+
+// sharesScratch reports whether another node could take a node's files of /scratch.
+func sharesScratch(r *model.Reservation, n *model.Node) bool {
+	return slices.ContainsFunc(r.Nodes, func(o model.Node) bool {
+		stays := !o.Leaving && o.Power.OffCause() != model.OffByOwner
+		return o.Name != n.Name && stays && r.KeepsScratch(&o)
+	})
+}
+
+func (p *patcher) node(name string) *model.Node {
+	if i := slices.IndexFunc(p.r.Nodes, func(n model.Node) bool { return n.Name == name }); i >= 0 {
+		return &p.r.Nodes[i]
+	}
+	return nil
+}
+
+// isHeld reports whether the cluster has to wait because new disks have failed, here or elsewhere. Its images share their
+// packages, so one that has failed holds all nodes.
+func (p *patcher) isHeld() bool { return len(p.notBack) > 0 || p.needsFailed }
+
+// unread reports whether an interruption of the site has taken the notice of something that is announced.
+func (p *patcher) unread(told, due time.Time) bool {
+	notice := p.pace.Notice()
+	return slices.ContainsFunc(p.v.Interruptions(), func(gap model.Gap) bool {
+		if isRestore := gap.From.IsZero(); isRestore {
+			return gap.To.After(told)
+		}
+		matters := gap.To.Sub(latest(gap.From, told)) > notice/10
+		hadNotice := !gap.From.Before(told.Add(notice))
+		return gap.To.After(told) && matters && !hadNotice && due.Before(gap.To.Add(notice))
+	})
+}
+
+// afterNotice returns the earliest time of what is announced now.
+func (p *patcher) afterNotice() time.Time {
+	return p.now.Add(p.pace.Notice() + time.Second).Truncate(time.Second).UTC()
+}

@@ -1,0 +1,93 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/hostlist"
+	"vcn/rolls/guestapi"
+)
+
+// planWarnings says which nodes do not get their updates, or not in time.
+func (p *patcher) planWarnings() {
+	if p.r.Spec.Image != "" && p.pace.Deadline(p.r.ReadyAt, p.r.ReadyAt).Before(p.r.End) {
+		p.next.Warnings = []api.PatchWarning{{Cause: api.PatchImported,
+			Message: "vcn neither knows nor installs the updates of an imported image. Install them in the nodes yourself"}}
+		return
+	}
+	names := map[api.PatchCause][]string{}
+	for _, n := range p.notBack {
+		names[api.PatchNotBack] = append(names[api.PatchNotBack], n.Name)
+	}
+	for i := range p.behind {
+		l := &p.behind[i]
+		switch {
+		case !l.due:
+		case l.exempt != "":
+			names[l.exempt] = append(names[l.exempt], l.Name)
+		case p.now.After(l.deadline):
+			names[api.PatchOverdue] = append(names[api.PatchOverdue], l.Name)
+		case len(p.notBack) == 0 && p.isHeld():
+			names[api.PatchHeld] = append(names[api.PatchHeld], l.Name)
+		}
+	}
+	for _, cause := range []api.PatchCause{api.PatchNotBack, api.PatchHeld, api.PatchOverdue, api.PatchOldRolls, api.PatchFrontendStays,
+		api.PatchRun, api.PatchNetboot, api.PatchScratch, api.PatchStopped} {
+		if nodes := names[cause]; len(nodes) > 0 {
+			p.next.Warnings = append(p.next.Warnings, api.PatchWarning{Cause: cause, Message: p.warning(cause, nodes)})
+		}
+	}
+}
+
+func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
+	list, name := hostlist.Fold(nodes), p.r.Name
+	lacks := "updates are missing on " + list
+	switch cause {
+	case api.PatchNotBack:
+		return fmt.Sprintf("%s did not come back from a new disk, so vcn renews no other node of this cluster. See why: vcnctl node console %s %s", list, name, nodes[0])
+	case api.PatchHeld:
+		return lacks + ". They wait, because a node of another cluster has not come back from a new image"
+	case api.PatchOverdue:
+		return lacks + " beyond their deadline. vcn goes on, but ends no job and drops nothing without notice; vcnctl show " + name + " says what it waits for"
+	case api.PatchOldRolls:
+		return lacks + ", and the rolls there are too old to say what a new disk would drop. So vcn renews nothing by itself. To do it: vcnctl node reinstall " + name + " NODE"
+	case api.PatchFrontendStays:
+		return lacks + ", which cannot get a new disk: " + p.FrontendStays(p.v, p.r) + ". A new kernel needs a new cluster"
+	case api.PatchRun:
+		return lacks + ". vcn does not restart it, because that would end the run"
+	case api.PatchNetboot:
+		return lacks + ". Workers that boot from the network keep their cluster's first image; their script can run apt upgrade"
+	case api.PatchScratch:
+		return lacks + ". vcn does not renew it, because no other node can take the files of /scratch. If they may be lost: vcnctl node reinstall " + name + " " + nodes[0]
+	}
+	return lacks + ". vcn renews no node while it or its frontend is stopped"
+}
+
+// PatchWarning tells the owner of a cluster that comes back what the policy patchWithin will do to it. It is empty if
+// that is nothing, and the cluster lacks no known update.
+func (p *Planner) PatchWarning(v *fsm.View, r *model.Reservation, start, end time.Time) string {
+	pace := v.PatchPace()
+	if pace.Within == 0 || r.Spec.Image != "" {
+		return ""
+	}
+	var lacking []string
+	known := start
+	for i := range r.Nodes {
+		if updates := v.Updates(&r.Nodes[i]); updates.Count() > 0 {
+			lacking, known = append(lacking, r.Nodes[i].Name), earliest(known, updates.Since)
+		}
+	}
+	rolls, _ := v.Software(r, &r.Nodes[0])
+	renews := p.Catalog(r.Project).HasAbility(rolls, guestapi.Inventory) && pace.Deadline(known, start).Before(end)
+	switch {
+	case renews:
+		return fmt.Sprintf("this site gives nodes their updates within %s. Once the cluster runs, workers that lack some get new disks between jobs, "+
+			"and a restart of the frontend is announced at least %s ahead", api.FormatDuration(pace.Within), api.FormatDuration(pace.Notice()))
+	case len(lacking) > 0:
+		return "updates are missing on " + hostlist.Fold(lacking) + ", and vcn renews no node in this slot. To do it once the cluster runs: vcnctl node reinstall " + r.Name + " NODE"
+	}
+	return ""
+}

@@ -119,9 +119,6 @@ func (w *work) elastic(r *model.Reservation, c *model.ClusterWork) {
 	if r.Nodes[0].Host != w.self && r.Nodes[0].Destination() != w.self {
 		return
 	}
-	if m, _ := w.Meta(); len(c.Elastic) > 0 {
-		c.ExtraFor = m.Policy.ExtraFor
-	}
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Extra() && n.LeftIndex == 0 {
 			if c.Ends == nil {
@@ -129,5 +126,8 @@ func (w *work) elastic(r *model.Reservation, c *model.ClusterWork) {
 			}
 			c.Ends[n.Name] = n.Until
 		}
+	}
+	if m, _ := w.Meta(); len(c.Elastic)+len(c.Ends) > 0 {
+		c.ExtraFor = m.Policy.ExtraFor
 	}
 }

@@ -70,7 +70,7 @@ func (a *Agent) queuesDue() (due []model.NodeWork, some bool) {
 	defer a.mu.Unlock()
 	here := map[hostops.LeasedNode]bool{}
 	for _, n := range a.assign.Nodes {
-		if c := a.assign.Clusters[n.Reservation]; !n.Frontend || len(c.Elastic) == 0 || c.Opening {
+		if c := a.assign.Clusters[n.Reservation]; !n.Frontend || !hasQueueToFollow(c) || c.Opening {
 			continue
 		}
 		here[leasedNode(n)] = true
@@ -83,10 +83,13 @@ func (a *Agent) queuesDue() (due []model.NodeWork, some bool) {
 	return due, len(here) > 0
 }
 
+// hasQueueToFollow is also true of a cluster that has lost its upTo, while the workers of open-ended jobs need prolonging.
+func hasQueueToFollow(c model.ClusterWork) bool { return len(c.Elastic) > 0 || c.ExtraFor > 0 }
+
 // queueOf returns what a node that is ready reports of its queue. From then on it is asked.
 func (in diffInput) queueOf(n model.NodeWork) string {
 	q := in.queues[leasedNode(n)]
-	if n.Frontend && len(in.assign.Clusters[n.Reservation].Elastic) > 0 {
+	if n.Frontend && hasQueueToFollow(in.assign.Clusters[n.Reservation]) {
 		q.ready = true
 		in.queues[leasedNode(n)] = q
 	}
@@ -146,7 +149,7 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 // text is a log entry: workers of this cluster, and no more jobs than all of them could run.
 func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time) queueState {
 	now, q := queueState{answered: at, free: map[string]time.Time{}}, jobqueue.Queue{}
-	q.Jobs = slices.DeleteFunc(said.Jobs, func(j jobqueue.Jobs) bool { return awaitsDowntime(j.Need, c, at) })
+	q.Jobs = slices.DeleteFunc(said.Jobs, func(j jobqueue.Jobs) bool { return len(c.Elastic) == 0 || awaitsDowntime(j.Need, c, at) })
 	cores := 0
 	for _, g := range c.Elastic {
 		cores += g.UpTo * g.CPUs

@@ -66,6 +66,14 @@ func TestTheQueueIsReportedWithoutWhatCannotMatter(t *testing.T) {
 				t.Errorf("%s after %q the report has %q, want %q", step.after, step.says, r.node().Queue, step.want)
 			}
 		}
+		as = r.cluster(2, 1)
+		c.Elastic, c.ExtraFor = nil, time.Hour
+		as.Clusters[res] = c
+		r.peer.set(as)
+		says.Store(new("jobs 1 1 1 0 0 60\nbusy compute-1\nopen compute-1"))
+		if pass(time.Minute); r.node().Queue != "busy compute-1\nopen compute-1\n" {
+			t.Errorf("without upTo the report has %q, want the worker of the open-ended job", r.node().Queue)
+		}
 	})
 }
 

@@ -253,37 +253,51 @@ func TestRoomThatWasUsedIsMadeFreeAgainBetweenJobs(t *testing.T) {
 }
 
 func TestFrontendFindsRoomBesideAnEndlessQueueWhicheverHostDies(t *testing.T) {
-	for dead := range 3 {
-		lead(t, controltest.Options{Hosts: 4, CPUs: 10}, func(t *testing.T, r *controltest.Rig) {
-			for i := range 4 { // the last host has the disks, and no nodes
-				h, _ := r.FSM.View().Host(controltest.HostID(i))
-				if h.Classes = []api.Class{api.ClassGateway, api.ClassCompute}; i == 3 {
-					h.Classes = []api.Class{api.ClassStorage}
+	for _, c := range []struct {
+		keepFree, extras int
+		clusters         []string
+		free             []int64
+	}{
+		{15, 20, []string{"a", "b", "lab"}, []int64{0, 2, 2, 10}},
+		{10, 23, []string{"a", "lab"}, []int64{0, 0, 3, 10}}, // a half would hold no frontend
+	} {
+		for dead := range 3 {
+			lead(t, controltest.Options{Hosts: 4, CPUs: 10}, func(t *testing.T, r *controltest.Rig) {
+				w := threeGatewaysAndAStore(t, r)
+				w.setBounds(2*oneDay, c.keepFree)
+				for _, name := range c.clusters {
+					spec := controltest.Spec(name, 0)
+					spec.Frontend.CPUs, spec.Workers[0].UpTo = 2, 24
+					w.id = reserve(t, r, spec).ID
 				}
-				r.Apply(fsm.HostRegister{Host: h})
-			}
-			w := &watched{Rig: r, t: t}
-			w.setBounds(2*oneDay, 15)
-			for _, name := range []string{"a", "b", "lab"} {
-				spec := controltest.Spec(name, 0)
-				spec.Frontend.CPUs, spec.Workers[0].UpTo = 2, 24
-				w.id = reserve(t, r, spec).ID
-			}
-			w.pass(time.Minute)
-			w.wantExtras(endlessQueue, 20)
-			w.wantFreeCores(0, 2, 2, 10)
-			r.Gossip.Set(controltest.HostID(dead), model.HostDead)
-			w.keepBusy(10*time.Minute, 10*time.Second)
-			for c := range r.FSM.View().EachRunning() {
-				if n := c.Nodes[0]; n.Host == controltest.HostID(dead) || n.State != model.NodeReady {
-					t.Errorf("the frontend of %s is %s on %s: %s", c.Name, n.State, n.Host, n.Stays)
+				w.pass(time.Minute)
+				w.wantExtras(endlessQueue, c.extras)
+				w.wantFreeCores(c.free...)
+				r.Gossip.Set(controltest.HostID(dead), model.HostDead)
+				w.keepBusy(10*time.Minute, 10*time.Second)
+				for cluster := range r.FSM.View().EachRunning() {
+					if n := cluster.Nodes[0]; n.Host == controltest.HostID(dead) || n.State != model.NodeReady {
+						t.Errorf("the frontend of %s is %s on %s: %s", cluster.Name, n.State, n.Host, n.Stays)
+					}
 				}
-			}
-			if len(w.draining()) == 0 {
-				t.Error("nothing makes the room free again")
-			}
-		})
+				if len(w.draining()) == 0 {
+					t.Error("nothing makes the room free again")
+				}
+			})
+		}
 	}
+}
+
+// threeGatewaysAndAStore gives the last of four hosts the disks, and no nodes.
+func threeGatewaysAndAStore(t *testing.T, r *controltest.Rig) *watched {
+	for i := range 4 {
+		h, _ := r.FSM.View().Host(controltest.HostID(i))
+		if h.Classes = []api.Class{api.ClassGateway, api.ClassCompute}; i == 3 {
+			h.Classes = []api.Class{api.ClassStorage}
+		}
+		r.Apply(fsm.HostRegister{Host: h})
+	}
+	return &watched{Rig: r, t: t}
 }
 
 func TestASmallSiteKeepsNothingThatNoNodeCouldUse(t *testing.T) {

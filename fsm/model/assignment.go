@@ -264,7 +264,7 @@ type ClusterWork struct {
 	// End, Ends, ExtraFor, Drain and Downtimes are for the frontend's host alone; zero elsewhere.
 	End       time.Time            // of the slot
 	Ends      map[string]time.Time `json:",omitempty"` // of extra workers
-	ExtraFor  time.Duration        `json:",omitzero"`  // the site's policy, if the cluster may get extra workers
+	ExtraFor  time.Duration        `json:",omitzero"`  // the site's policy, if the cluster has or may get extra workers
 	Drain     []DrainWork
 	Downtimes []Downtime `json:",omitempty"`
 	// AbsentUIDs is for that host too. It has the uids of accounts that the cluster lacks, and that may have files on its data volumes.

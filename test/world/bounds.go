@@ -145,12 +145,25 @@ func (b *bounds) debts(v *fsm.View, now time.Time) (out []debt) {
 				continue
 			}
 			longer := fsm.WorkerEnd{Node: n.Name, Until: model.Earliest(n.Until.Add(5*time.Minute), r.End)}
+			if shutsDownAt(v, n.Until, longer.Until.Add(model.Turnaround)) {
+				continue
+			}
 			if v.DryRun().Apply(fsm.WorkersProlong{ID: r.ID, Modified: r.Modified, Ends: []fsm.WorkerEnd{longer}}, now) == nil {
 				out = append(out, debt{fmt.Sprintf("%s of %s has a job without a limit, and room beyond its end at %s", n.Name, r.Name, n.Until), examineEvery})
 			}
 		}
 	}
 	return out
+}
+
+// shutsDownAt reports whether the site is to be off at some time between two. The state books nothing for that.
+func shutsDownAt(v *fsm.View, from, until time.Time) bool {
+	for _, s := range v.Shutdowns() {
+		if s.Start.Before(until) && s.End.After(from) {
+			return true
+		}
+	}
+	return false
 }
 
 // requeue takes a job without a limit off workers that end, as the scheduler does.

@@ -33,7 +33,7 @@ const (
 	timeOutAhead = 4 * time.Minute
 	warnAhead    = 10 * time.Minute
 
-	whyNotProlonged = "its worker is promised to a reservation from then on, or the project's quota or budget has no more room"
+	whyNotProlonged = "its worker is promised to a reservation or a maintenance from then on, or the project's quota or budget has no more room"
 	openColumns     = "JobID:|,JobArrayID:|,StateCompact:|,TimeLimit:|,MinTime:|,StartTime:|,BatchFlag:|,Requeue:|,NodeList:|,admin_comment:"
 	idsPerCommand   = 100
 )

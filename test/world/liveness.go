@@ -235,6 +235,7 @@ func (w *World) live() {
 		w.watchFor(time.Hour)
 	}
 	if len(w.downtimes) > 0 && w.rng.IntN(4) == 0 {
+		w.operator("create a token", w.access.createToken) // it expires in these days
 		w.passDays(graceLasts + oneDay)
 	}
 	w.heal()

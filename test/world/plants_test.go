@@ -122,7 +122,6 @@ var plants = map[string]tamper{
 	"a guest is not held for the switch of its disk":   skip("hold"),
 	"a guest goes on with the disk that has moved":     skip("pivot"),
 	"disks stay on a host that is drained":             {asleep: "disks"},
-	"nobody is warned of a token":                      {asleep: "tokens"},
 	"no backup is made by schedule":                    {asleep: "schedules"},
 	"a copy is taken for its host":                     {trusting: true},
 	"the doctor sees only the state":                   {bookish: true},

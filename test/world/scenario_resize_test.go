@@ -11,7 +11,7 @@ import (
 )
 
 // otherSize has more cores and less memory than the default, so that the frontend grows and shrinks at once.
-var otherSize = api.NodeShape{CPUs: 2, Memory: 384 * api.MiB}
+var otherSize = api.NodeShape{CPUs: 2, Memory: 256 * api.MiB}
 
 func (s *script) resizeFrontend(size api.NodeShape) bool {
 	s.resizes[s.id] = api.NodeShape{}
@@ -24,6 +24,9 @@ func (s *script) checkSize(want api.NodeShape, bookedCores int) error {
 	guest := s.frontendGuest(r)
 	if guest == nil || guest.CPUs != want.CPUs || guest.MemoryBytes != int64(want.Memory) {
 		return fmt.Errorf("the frontend runs as %+v, want %+v", guest, want)
+	}
+	if shown := r.Nodes[0]; shown.CPUs != guest.CPUs {
+		return fmt.Errorf("the frontend runs with %d cores, and its owner is shown %d", guest.CPUs, shown.CPUs)
 	}
 	if booked := bookedForFrontend(s.log.view, r)[calendar.Cores]; booked != int64(bookedCores) {
 		return fmt.Errorf("the calendar has %d cores for the frontend, want %d", booked, bookedCores)

@@ -21,13 +21,13 @@ const formatResizes = 9
 // restart has promised since, or zero.
 type resizes map[string]api.NodeShape
 
-// resizeFrontend has an owner change the size of a frontend, and half of the time restart it soon.
+// resizeFrontend has an owner change the size of a frontend, and mostly restart it soon.
 func (p *people) resizeFrontend(ctx context.Context, c *control.Control, r *model.Reservation) (*model.Reservation, error) {
 	w := p.w
 	w.resizes[r.ID] = api.NodeShape{}
-	size := api.NodeShape{CPUs: 1 + w.rng.IntN(3), Memory: pick(w, []api.Quantity{512 * api.MiB, api.GiB})}
+	size := api.NodeShape{CPUs: 1 + w.rng.IntN(3), Memory: pick(w, []api.Quantity{256 * api.MiB, api.GiB})}
 	got, err := c.Change(ctx, somebody(), r.ID, api.Change{Frontend: &size}, "")
-	if err == nil && w.rng.IntN(2) == 0 {
+	if err == nil && w.rng.IntN(4) > 0 {
 		w.sched.spawn(p.life.ctx, p.life, w.some(10*time.Minute), "restart for a size", func(ctx context.Context) { p.restartForSize(ctx, r.ID) })
 	}
 	return got, err
@@ -88,7 +88,7 @@ func bookedForFrontend(v *fsm.View, r *model.Reservation) (booked calendar.Amoun
 	}
 	for _, n := range model.Fixed(r.Nodes)[1:] {
 		if n.Host == host && n.Loan == "" && !n.HasCededHost() {
-			booked = booked.Minus(n.Guest())
+			booked = booked.Minus(n.Needs())
 		}
 	}
 	return booked

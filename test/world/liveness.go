@@ -204,6 +204,7 @@ func (w *World) live() {
 	w.queues.begin()
 	w.bounds.begin()
 	w.idling.begin()
+	w.shares.begin()
 	w.runs.begin()
 	w.planRenumbering()
 	w.people.beginCourse()

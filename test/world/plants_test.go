@@ -133,6 +133,7 @@ var plants = map[string]tamper{
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
 	"the waitlist is not served":                       {asleep: "waitlist"},
 	"workers do not follow the queue":                  {asleep: "autoscale"},
+	"weights count for nothing":                        {weightless: true},
 	"idle clusters are not parked":                     {asleep: "idle"},
 	"clusters go on after their runs":                  {asleep: "runs"},
 	"idle openings go on":                              {asleep: "openings"},

@@ -57,6 +57,9 @@ func (q *queues) wantExtras(spec *api.Spec) {
 func (q *queues) submit() {
 	w := q.w
 	for r := range w.log.view.Elastic() {
+		if w.shares.submitsItself(r) {
+			continue
+		}
 		if r.State != api.StateActive || w.rng.IntN(3) == 0 {
 			continue
 		}
@@ -209,10 +212,11 @@ func (q *queues) checkWorker(r *model.Reservation, was model.Node, now time.Time
 		return errors.New("is gone at once")
 	}
 	n := r.Nodes[i]
+	lostItsJob := was.State == model.NodeStopped || was.Power.OffCause() == model.OffByOwner
 	switch {
 	case n.Until.Before(was.Until):
 		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)
-	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != model.NodeStopped:
+	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && !lostItsJob:
 		return fmt.Errorf("leaves %s before its end, and has a job", was.Until.Sub(now))
 	}
 	return nil

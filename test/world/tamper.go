@@ -29,6 +29,7 @@ type tamper struct {
 	trusting   bool                                                          // vcnd starts with any data directory
 	bookish    bool                                                          // the doctor sees only the replicated state
 	lavish     bool                                                          // the state does not check what the leader has planned against budgets
+	weightless bool                                                          // all projects seem to have the weight 1
 	unguarded  bool                                                          // each member may do with a home what a manager may
 }
 

@@ -57,6 +57,7 @@ type World struct {
 	queues         queues
 	bounds         bounds
 	idling         idling
+	shares         shares
 	visits         visits
 	runs           runs
 	mail           mail
@@ -204,7 +205,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.commands = map[fsm.Type]bool{}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
-	w.budgets = budgets{w: w}
+	w.budgets, w.shares = budgets{w: w}, shares{w: w}
 	w.books, w.bounds = books{}, bounds{w: w}
 	w.resizes = resizes{}
 	return w

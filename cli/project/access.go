@@ -27,7 +27,7 @@ func accessFlags(fl *pflag.FlagSet, to *api.ProjectSpec) {
 	fl.Func("weight", "its weight, a whole `number`, among projects that compete for extra workers; a new project has 1", func(text string) error {
 		weight, err := strconv.Atoi(text)
 		if err != nil {
-			return fmt.Errorf("want a whole number from 1 to %d", api.WeightMax)
+			return fmt.Errorf("a whole number from 1 to %d", api.WeightMax)
 		}
 		to.Weight = &weight
 		return nil

@@ -28,13 +28,13 @@ const (
 type farm struct {
 	*controltest.Rig
 	t      testing.TB
-	queues []*standing
+	queues []*standingQueue
 	rng    *rand.Rand
 	leads  bool // RunLeader does the work, and not Step
 }
 
-// standing is a cluster with its scheduler.
-type standing struct {
+// standingQueue is a cluster with its scheduler.
+type standingQueue struct {
 	*farm
 	id      string
 	waiting []jobqueue.Jobs
@@ -98,7 +98,7 @@ func gpuWorkers(upTo int) api.WorkerGroup {
 }
 
 // stand books a cluster for a year.
-func (f *farm) stand(project string, groups ...api.WorkerGroup) *standing {
+func (f *farm) stand(project string, groups ...api.WorkerGroup) *standingQueue {
 	f.t.Helper()
 	spec := controltest.Spec(fmt.Sprint(project, len(f.queues)), 1)
 	spec.Project, spec.Slot.For, spec.Workers = project, "1y", groups
@@ -106,7 +106,7 @@ func (f *farm) stand(project string, groups ...api.WorkerGroup) *standing {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	s := &standing{farm: f, id: r.ID, free: map[string]time.Time{}, started: map[jobqueue.Need]int{}}
+	s := &standingQueue{farm: f, id: r.ID, free: map[string]time.Time{}, started: map[jobqueue.Need]int{}}
 	f.queues = append(f.queues, s)
 	for range 4 {
 		f.report()
@@ -127,7 +127,7 @@ func (f *farm) run(d time.Duration) {
 	for range d / farmTick {
 		time.Sleep(farmTick)
 		for range 2 { // disks, and then workers
-			if slices.ContainsFunc(f.queues, (*standing).hasBooting) {
+			if slices.ContainsFunc(f.queues, (*standingQueue).hasBooting) {
 				f.report()
 			}
 		}
@@ -136,7 +136,7 @@ func (f *farm) run(d time.Duration) {
 		}
 		f.report()
 		for range 2 { // the hosts of empty workers remove them
-			if slices.ContainsFunc(f.queues, (*standing).hasEmptyLeaver) {
+			if slices.ContainsFunc(f.queues, (*standingQueue).hasEmptyLeaver) {
 				f.report()
 			}
 		}
@@ -189,46 +189,46 @@ func (f *farm) report() {
 	}
 }
 
-func (f *farm) queue(id string) *standing {
-	return f.queues[slices.IndexFunc(f.queues, func(s *standing) bool { return s.id == id })]
+func (f *farm) queue(id string) *standingQueue {
+	return f.queues[slices.IndexFunc(f.queues, func(s *standingQueue) bool { return s.id == id })]
 }
 
-func (s *standing) record() model.Reservation {
+func (s *standingQueue) record() model.Reservation {
 	r, _ := s.FSM.View().Reservation(s.id)
 	return r
 }
 
-func (s *standing) submit(jobs ...jobqueue.Jobs) { s.waiting = append(s.waiting, jobs...) }
+func (s *standingQueue) submit(jobs ...jobqueue.Jobs) { s.waiting = append(s.waiting, jobs...) }
 
-func (s *standing) extras() []model.Node {
+func (s *standingQueue) extras() []model.Node {
 	return slices.DeleteFunc(slices.Clone(s.record().Nodes), func(n model.Node) bool { return !n.Extra() || n.LeftIndex != 0 })
 }
 
 // cores returns those of the extra workers, also while they are drained.
-func (s *standing) cores() (cores int) {
+func (s *standingQueue) cores() (cores int) {
 	for _, n := range s.extras() {
 		cores += n.CPUs
 	}
 	return cores
 }
 
-func (s *standing) draining() int {
+func (s *standingQueue) draining() int {
 	return len(slices.DeleteFunc(s.extras(), func(n model.Node) bool { return !n.Leaving }))
 }
 
-func (s *standing) hasBooting() bool {
+func (s *standingQueue) hasBooting() bool {
 	return slices.ContainsFunc(s.record().Nodes, func(n model.Node) bool { return n.Joining })
 }
 
-func (s *standing) hasEmptyLeaver() bool {
+func (s *standingQueue) hasEmptyLeaver() bool {
 	return slices.ContainsFunc(s.record().Nodes, func(n model.Node) bool { return n.Leaving && !s.isBusy(n.Name) })
 }
 
-func (s *standing) isBusy(worker string) bool {
+func (s *standingQueue) isBusy(worker string) bool {
 	return s.lie != "" || slices.ContainsFunc(s.running, func(j farmJob) bool { return slices.Contains(j.on, worker) })
 }
 
-func (s *standing) says() string {
+func (s *standingQueue) says() string {
 	if s.lie != "" {
 		return s.lie
 	}
@@ -249,7 +249,7 @@ func (s *standing) says() string {
 
 // schedule ends and starts jobs. As Slurm does, it keeps workers for the first job that they could run, and skips a job
 // for which it has too few. Jobs take between three quarters of their limits and all of it.
-func (s *standing) schedule() {
+func (s *standingQueue) schedule() {
 	s.t.Helper()
 	now, extras := time.Now(), s.extras()
 	s.running = slices.DeleteFunc(s.running, func(j farmJob) bool { return !j.end.After(now) })
@@ -273,7 +273,7 @@ func (s *standing) schedule() {
 }
 
 // workersFor returns the workers that could run a job: now, or once they are empty.
-func (s *standing) workersFor(need jobqueue.Need, extras []model.Node, now bool) (names []string) {
+func (s *standingQueue) workersFor(need jobqueue.Need, extras []model.Node, now bool) (names []string) {
 	for _, n := range extras {
 		cores := n.CPUs
 		for _, j := range s.running {
@@ -291,7 +291,7 @@ func (s *standing) workersFor(need jobqueue.Need, extras []model.Node, now bool)
 	return names
 }
 
-func (s *standing) start(need jobqueue.Need, extras []model.Node) bool {
+func (s *standingQueue) start(need jobqueue.Need, extras []model.Node) bool {
 	free := s.workersFor(need, extras, true)
 	if len(free) < need.Workers {
 		return false
@@ -302,7 +302,7 @@ func (s *standing) start(need jobqueue.Need, extras []model.Node) bool {
 	return true
 }
 
-func (s *standing) meter(extras []model.Node) {
+func (s *standingQueue) meter(extras []model.Node) {
 	free := map[string]time.Time{}
 	for _, n := range extras {
 		s.hadHours += float64(n.CPUs) * farmTick.Hours()
@@ -332,7 +332,7 @@ func (f *farm) resetMeters() {
 func (f *farm) wantCores(within time.Duration, cores ...int) {
 	f.t.Helper()
 	f.until(within, fmt.Sprint("the clusters have ", cores, " cores"), func() bool {
-		return slices.EqualFunc(f.queues, cores, func(s *standing, n int) bool { return s.cores() == n && s.draining() == 0 })
+		return slices.EqualFunc(f.queues, cores, func(s *standingQueue, n int) bool { return s.cores() == n && s.draining() == 0 })
 	})
 }
 
@@ -342,13 +342,13 @@ func (f *farm) wantCalm(d time.Duration) {
 	f.run(farmTick)
 	f.resetMeters()
 	for range d / farmTick {
-		if f.run(farmTick); slices.ContainsFunc(f.queues, func(s *standing) bool { return s.draining()+s.boots > 0 }) {
+		if f.run(farmTick); slices.ContainsFunc(f.queues, func(s *standingQueue) bool { return s.draining()+s.boots > 0 }) {
 			f.t.Fatalf("workers change hands\n%s", f)
 		}
 	}
 }
 
-func (s *standing) wantReason(words string) {
+func (s *standingQueue) wantReason(words string) {
 	s.t.Helper()
 	if got := s.record().Waiting.Reason; !strings.Contains(got, words) {
 		s.t.Errorf("%s waits because %q, want %q", s.record().Name, got, words)

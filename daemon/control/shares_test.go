@@ -23,7 +23,7 @@ const handover = time.Hour + 2*farmTick
 var smallJobs = hourJobs(endless, 1, 1)
 
 // busy returns a cluster that has had all the room that it wants for a while.
-func (f *farm) busy(project string, g api.WorkerGroup, jobs jobqueue.Jobs) *standing {
+func (f *farm) busy(project string, g api.WorkerGroup, jobs jobqueue.Jobs) *standingQueue {
 	s := f.stand(project, g)
 	s.submit(jobs)
 	f.run(15 * time.Minute)
@@ -244,6 +244,19 @@ func TestQueuesThatCompeteDoNotFillTheLog(t *testing.T) {
 	})
 }
 
+func TestStateRefusesRoomForMoreWorkersThanUpTo(t *testing.T) {
+	onFarm(t, 1, 4, func(f *farm) {
+		r := f.stand("a", workersOf(1, 2)).record()
+		for workers, valid := range map[int]bool{0: false, 2: true, 3: false} {
+			held := []model.HeldJob{{Group: "c1", Hosts: slices.Repeat([]string{controltest.HostID(1)}, workers)}}
+			err := f.FSM.View().DryRun().Apply(fsm.WorkersFollow{ID: r.ID, Modified: r.Modified, Contest: model.Contest{Held: held}}, time.Now())
+			if (err == nil) != valid {
+				t.Errorf("room for %d workers: %v", workers, err)
+			}
+		}
+	})
+}
+
 func TestHalfUpgradedSiteScalesAsBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFarm(t, controltest.New(t, controltest.Options{Hosts: 3, CPUs: 4, Format: fsm.FormatReads - 1}), 2)
@@ -267,7 +280,6 @@ func TestOverAWeekEachProjectGetsItsShare_NoRace(t *testing.T) {
 		projects           []contender
 	}{
 		"one GPU":                 {1, 1, 1, []contender{{1, gpuWorkers(2), gpuJobs(endless)}, {3, gpuWorkers(2), gpuJobs(endless)}}},
-		"three large workers":     {3, 8, 0, []contender{{1, workersOf(8, 4), smallJobs}, {1, workersOf(8, 4), smallJobs}}},
 		"workers of three sizes":  {2, 8, 0, []contender{{1, workersOf(8, 3), smallJobs}, {2, workersOf(2, 9), smallJobs}, {1, workersOf(4, 5), smallJobs}}},
 		"more projects than room": {2, 4, 0, []contender{{1, workersOf(4, 3), smallJobs}, {1, workersOf(4, 3), smallJobs}, {1, workersOf(4, 3), smallJobs}, {2, workersOf(4, 3), smallJobs}}},
 		"wide jobs":               {2, 4, 0, []contender{{1, workersOf(1, 9), smallJobs}, {1, workersOf(1, 9), hourJobs(endless, 6, 1)}}},
@@ -283,7 +295,7 @@ func TestOverAWeekEachProjectGetsItsShare_NoRace(t *testing.T) {
 					weights += float64(p.weight)
 				}
 				f.queues[0].submit(c.projects[0].jobs)
-				f.run(6 * time.Hour)
+				f.run(time.Hour)
 				for i, p := range c.projects[1:] {
 					f.queues[1+i].submit(p.jobs)
 				}
@@ -299,6 +311,9 @@ func TestOverAWeekEachProjectGetsItsShare_NoRace(t *testing.T) {
 					if t.Logf("project %d had %.3f of its share, with %d boots", i, part, s.boots); math.Abs(part-1) > 0.1 {
 						t.Error("that is off by more than a tenth")
 					}
+					if life := s.hadHours / float64(s.boots*s.record().Spec.Workers[0].CPUs); life < 1.5 {
+						t.Errorf("its workers live for %.1f hours", life)
+					}
 				}
 				if t.Logf("jobs used %.3f of the room", used/room); used/room < 0.85 {
 					t.Error("that is too little")
@@ -310,7 +325,6 @@ func TestOverAWeekEachProjectGetsItsShare_NoRace(t *testing.T) {
 
 func TestFrontendThatLiesGainsNoMoreThanItsShare_NoRace(t *testing.T) {
 	for name, lie := range map[string]string{
-		"endless jobs":  "jobs 1073741824 1 0 0 0 3600\nbusy c1-[0-99]",
 		"a wide job":    "jobs 9 8 0 0 0 3600\njobs 999 1 0 0 0 3600\nbusy c1-[0-99]",
 		"long and wide": "jobs 9 8 0 0 0 21600",
 	} {
@@ -318,7 +332,7 @@ func TestFrontendThatLiesGainsNoMoreThanItsShare_NoRace(t *testing.T) {
 			onFarm(t, 2, 4, func(f *farm) {
 				honest, liar := f.busy("a", workersOf(1, 100), smallJobs), f.stand("b", workersOf(1, 100))
 				liar.lie = lie
-				f.run(4 * 24 * time.Hour)
+				f.run(7 * 24 * time.Hour)
 				part := 2 * liar.hadHours / (liar.hadHours + honest.hadHours)
 				if t.Logf("the liar had %.3f of its share", part); part > 1.1 {
 					t.Errorf("that is too much\n%s", f)

@@ -15,6 +15,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // scrape reads a host's metrics: values by name with labels.
@@ -102,6 +103,31 @@ func TestHostsOutsideTheRaftGroupAskWhoseTokenItIs(t *testing.T) {
 	}
 }
 
+// standingCluster starts a cluster of the project forge that has only extra workers.
+func standingCluster(w *world) {
+	spec := controltest.Spec("queue", 1)
+	spec.Project, spec.Workers = "forge", []api.WorkerGroup{{UpTo: 3}}
+	w.reserve(spec)
+	w.rig.Settle()
+}
+
+func TestOnlyOperatorsGetMetricsOfShares(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	standingCluster(w)
+	w.rig.ReportNodes(func(o *model.Object) { o.Queue = "jobs 2 1 0 0 0 600" })
+	if _, err := w.rig.Control.Step(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	const labels = `{project="forge",resource="cores"}`
+	_, got := w.scrape(controltest.HostID(0), w.rig.Operator)
+	if share, used := got["vcn_project_extra_share"+labels], got["vcn_project_extra_used"+labels]; share != "47" || used != "2" {
+		t.Errorf("its extra workers have %q of %q cores, want 2 of all but the frontend's", used, share)
+	}
+	if text, _ := w.scrape(controltest.HostID(0), w.token(api.TokenProject, "studio").Secret); strings.Contains(text, "forge") {
+		t.Error("another project learns of it")
+	}
+}
+
 func TestMetricsOfTheClusterOfHosts(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	r, _ := lab(w)
@@ -166,6 +192,7 @@ func TestMetricsPageIsFresh(t *testing.T) {
 	w := newWorld(t, controltest.Options{Backups: func(context.Context, string) ([]api.Backup, error) { return nil, nil }}, 1)
 	r, _ := lab(w)
 	metered(w, r)
+	standingCluster(w)
 	project := w.token(api.TokenProject, "studio").Secret
 	rows := map[string]string{}
 	for _, who := range []struct{ name, token string }{{"operators", w.rig.Operator}, {"a node's project", project}, {"anybody", ""}} {

@@ -56,3 +56,20 @@ func TestOnlyTheOperatorClosesAProject(t *testing.T) {
 		t.Errorf("a member opens the project: %d", page.status)
 	}
 }
+
+func TestOnlyTheOperatorSetsAWeight(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	v.post("/projects", url.Values{"name": {"physics"}}).wants(t, "Its weight is 1.")
+	const path = "/projects/physics/weight"
+	v.post(path, url.Values{"weight": {"3"}}).wants(t, "Its weight is 3.")
+	for _, typed := range []string{"0", "half", "10001"} {
+		if page := v.post(path, url.Values{"weight": {typed}}); page.status != 422 || !page.has("1 to 10000") {
+			t.Errorf("the weight %s gives %d:\n%s", typed, page.status, page.text)
+		}
+	}
+	v.post("/projects/physics/limits", url.Values{"cores": {"8"}}).wants(t, "Its weight is 3.")
+	if page := s.visitor(s.token("physics")).post(path, url.Values{"weight": {"9"}}); page.status != 403 {
+		t.Errorf("a member sets the weight: %d", page.status)
+	}
+}

@@ -35,7 +35,7 @@ type command struct {
 	run     func(n node.Node, args []string) error
 }
 
-// ownArgs stands for any further arguments. A command that has no others is for people, and has its own help.
+// ownArgs are those of a command for people. It reads them itself, and has its own help.
 const ownArgs = "..."
 
 var commands = []command{
@@ -54,7 +54,6 @@ var commands = []command{
 	{guestapi.InUse, "SECONDS", "print what uses this node; a login counts for SECONDS", printUse},
 	{guestapi.Inventory, "list", "print what the owner has added, and a new disk would drop", listAdditions},
 	{guestapi.Inventory, "report", "the same for a host, with the versions that differ from the image's", reportInventory},
-	{guestapi.Inventory, "adopt COMMAND " + ownArgs, "install updates, which then do not count as the owner's", adoptChanges},
 	{guestapi.Inventory, "record", "note what the image has; a build ends with this",
 		func(n node.Node, _ []string) error { return inventory.Record(n) }},
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
@@ -125,12 +124,7 @@ func Main(n node.Node, argv []string) int {
 
 func (c command) matches(name string, args []string) bool {
 	fits := func(word, arg string) bool { return word == arg || word == strings.ToUpper(word) }
-	fixed, takesMore := strings.CutSuffix(c.args, ownArgs)
-	words := strings.Fields(fixed)
-	if takesMore {
-		args = args[:min(len(args), len(words))]
-	}
-	return name == string(c.ability) && slices.EqualFunc(words, args, fits)
+	return name == string(c.ability) && (c.args == ownArgs || slices.EqualFunc(strings.Fields(c.args), args, fits))
 }
 
 func printHelp(w io.Writer) {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 
 	"vcn/rolls/guest/inventory"
@@ -25,10 +24,4 @@ func listAdditions(n node.Node, _ []string) error {
 		fmt.Println(strings.TrimSpace(fmt.Sprintf("%-8s %s %s", a.Kind, a.Name, a.Version)))
 	}
 	return err
-}
-
-func adoptChanges(n node.Node, args []string) error {
-	cmd := exec.Command(args[1], args[2:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	return inventory.Adopt(n, cmd.Run)
 }

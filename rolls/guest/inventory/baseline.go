@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"strings"
 	"time"
 
@@ -18,6 +19,8 @@ const (
 	lockFile     = "/run/vcn-inventory.lock"
 	// firstRunDir gets a file when a first-boot script has succeeded.
 	firstRunDir = "/var/lib/vcn/firstrun.done"
+	// takenFile is made when a frontend has unpacked what the one before has kept.
+	takenFile = "/var/lib/vcn/handover-taken"
 	// adoptPatience is how long Adopt waits for a report that is being made.
 	adoptPatience = 5 * time.Minute
 )
@@ -49,8 +52,10 @@ func Record(n node.Node) error {
 		b.Accounts[name] = true
 	}
 	s := &survey{node: n, baseline: b}
-	for _, name := range n.Names("/") {
-		b.Files["/"+name] = fingerprint{Mode: fs.ModeDir}
+	for _, dir := range []string{"/", stateDir} {
+		for _, name := range n.Names(dir) {
+			b.Files[path.Join(dir, name)] = fingerprint{Mode: fs.ModeDir}
+		}
 	}
 	for _, root := range roots {
 		s.walk(root, s.adoptFile)
@@ -88,6 +93,9 @@ func (s *survey) adoptFirstBoot() {
 		}
 	}
 	byThen := func(path string) bool { return !s.changeTime(path).After(end) }
+	handedOver := func(path string) bool {
+		return s.node.Exists(takenFile) && !s.changeTime(path).After(s.changeTime(takenFile))
+	}
 	for name, p := range s.packages {
 		if p.version != s.Image[name] && byThen(listFile(s.node, name)) {
 			s.Adopted[name] = p.version
@@ -96,8 +104,11 @@ func (s *survey) adoptFirstBoot() {
 	if byThen(passwdFile) {
 		s.adoptAccounts(nil)
 	}
-	for _, root := range append(s.newTopLevel(), roots...) {
+	for _, root := range append(s.newEntries("/"), roots...) {
 		s.walk(root, func(path string, info fs.FileInfo) {
+			if s.comesAlong(path) || handedOver(path) {
+				return // it is the owner's again when it is no longer kept
+			}
 			if byThen(path) && !s.matchesBaseline(path, info) {
 				s.adoptFile(path, info)
 			}

@@ -17,6 +17,7 @@ var roots = []string{"/etc", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/va
 
 const (
 	crontabDir = "/var/spool/cron/crontabs"
+	stateDir   = "/var/lib"
 	keepList   = "/etc/vcn/keep"
 	// keepHooks print further paths that a handover keeps.
 	keepHooks       = guestapi.Dir + "keep.d"
@@ -34,6 +35,7 @@ var generated = []string{
 	"/etc/.pwd.lock", "/etc/.updated", "/etc/group-", "/etc/gshadow", "/etc/gshadow-", "/etc/passwd-", "/etc/shadow-", "/etc/sub[gu]id-",
 	"/etc/ld.so.cache", "/etc/machine-id", "/etc/mtab", "/etc/ssh/ssh_host_ecdsa_key*", "/etc/ssh/ssh_host_rsa_key*",
 	"/etc/vcn/*.lock", "/etc/motd.d/vcn", "/etc/slurm/slot.conf", "/etc/condor/config.d/40-drained.config", "/etc/mfs/mfshdd.cfg",
+	"/lost+found", "/var/lib/private", "/var/lib/vcn",
 	"/root/.*_history", "/root/.Xauthority", "/root/.cache", "/root/.config/procps", "/root/.lesshst", "/root/.local/share/nano",
 	"/root/.selected_editor", "/root/.ssh/known_hosts*", "/root/.sudo_as_admin_successful", "/root/.viminfo", "/root/.wget-hsts",
 }

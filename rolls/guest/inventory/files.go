@@ -147,23 +147,28 @@ func (s *survey) explained(name string, info fs.FileInfo) bool {
 // comesAlong reports whether the next disk gets a file from the frontend, or by its handover.
 func (s *survey) comesAlong(name string) bool { return s.copied[name] || s.keptForOwner(name) }
 
-// newTopLevel returns the entries of / that the image does not have.
-func (s *survey) newTopLevel() (names []string) {
-	for _, entry := range s.node.Names("/") {
-		if _, known := s.Files["/"+entry]; !known && entry != "lost+found" {
-			names = append(names, "/"+entry)
+// newEntries returns the entries of a directory that the image does not have.
+func (s *survey) newEntries(dir string) (names []string) {
+	for _, entry := range s.node.Names(dir) {
+		if _, known := s.Files[path.Join(dir, entry)]; !known {
+			names = append(names, path.Join(dir, entry))
 		}
 	}
 	return names
 }
 
-// fileAdditions returns the files that the owner has edited, added or deleted.
-func (s *survey) fileAdditions() []guestapi.Addition {
+// fileAdditions returns the files that the owner has edited, added or deleted. The services of rolls make directories in
+// stateDir too, so new ones count only beside packages of the owner, whose databases they may be.
+func (s *survey) fileAdditions(hasOwnPackages bool) []guestapi.Addition {
 	c := &comparison{survey: s, present: map[string]bool{}, entered: map[string]bool{}}
 	for _, root := range roots {
 		c.compare(root)
 	}
-	for _, name := range s.newTopLevel() {
+	others := s.newEntries("/")
+	if hasOwnPackages {
+		others = append(others, s.newEntries(stateDir)...)
+	}
+	for _, name := range others {
 		if !slices.Contains(roots, name) {
 			c.compare(name)
 		}

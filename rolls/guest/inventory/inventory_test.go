@@ -59,15 +59,15 @@ func (m *machine) writeStatus() {
 	}
 }
 
-// booted returns a node that has got its seed, an account and a first-boot script's work.
-func booted(t *testing.T) *machine {
+// booted returns a node that has got its seed, an account and a first-boot script's work. Before that, a handover may have brought files.
+func booted(t *testing.T, handedOver ...string) *machine {
 	m := &machine{Node: node.At(t.TempDir()), t: t, packages: map[string]string{}}
 	m.install("ssh", "1", "install", "/etc/ssh/moduli", "/etc/ssh/ssh_config")
 	m.install("less", "1", "install")
 	for name, text := range map[string]string{
 		passwdFile: "root:x:0:0::/root:/bin/bash\n", groupFile: "root:x:0:\nsudo:x:27:\n", shadowFile: "root:*:1:0:9:7:::\n",
 		"/etc/fstab": "", "/etc/pam.d/common-auth": "one", "/etc/vcn/restarts": "", "/etc/skel/.bashrc": "", "/root/.bashrc": "",
-		"/usr/local/bin/quota": "", "/opt/\xff": "", "/run/x": "", "/proc/self/mounts": "frontend:/data /opt/data nfs4 rw 0 0\n",
+		"/usr/local/bin/quota": "", aptStates: "", "/opt/\xff": "", "/run/x": "", "/proc/self/mounts": "frontend:/data /opt/data nfs4 rw 0 0\n",
 	} {
 		m.write(name, text)
 	}
@@ -83,16 +83,23 @@ func booted(t *testing.T) *machine {
 	m.write(groupFile, "root:x:0:\nsudo:x:27:alice\nalice:x:2001:\n")
 	m.add(shadowFile, "alice:*:1:0:9:7:::\n")
 	m.write("/etc/machine-id", "1234")
+	for _, name := range handedOver {
+		m.write(name, "the owner's")
+		m.mark(takenFile)
+	}
 	m.write("/etc/render/licence", "of the first boot")
 	m.install("render", "1", "install")
-	m.write(firstRunDir+"/50-render", "")
-	for end := m.survey().changeTime(firstRunDir + "/50-render"); !m.survey().changeTime("/run/x").After(end); {
-		m.write("/run/x", "the clock of files is coarse")
-	}
+	m.mark(firstRunDir + "/50-render")
 	return m
 }
 
-func (m *machine) survey() *survey { return &survey{node: m.Node} }
+// mark writes a file, and waits until the coarse clock of files has moved on.
+func (m *machine) mark(name string) {
+	m.write(name, "done")
+	for s := (&survey{node: m.Node}); !s.changeTime("/run/x").After(s.changeTime(name)); {
+		m.write("/run/x", "later")
+	}
+}
 
 func (m *machine) want(additions ...string) guestapi.InventoryReport {
 	m.t.Helper()
@@ -115,6 +122,7 @@ func TestANodeThatOnlyVCNHasWrittenToReportsNothing(t *testing.T) {
 	m.write("/etc/slurm/slot.conf", "MaxTime=5")
 	m.write("/etc/gres/gres.conf", generatedMark+" Remove this line to keep changes.\n")
 	m.write("/root/.bash_history", "ls")
+	m.write("/var/lib/render/state", "of a roll's service")
 	m.write("/etc/pam.d/common-auth", "one") // saved without a change
 	m.write("/opt/data/results", "on a volume")
 	m.must(os.Mkdir(m.Path("/scratch"), 0o755))
@@ -135,7 +143,7 @@ func TestEachKindOfAdditionIsNamed(t *testing.T) {
 	m.add(groupFile, "bob:x:1000:\nlab:x:1001:alice\n")
 	m.write(shadowFile, "root:$y$secret:1:0:9:7:::\n")
 	for _, name := range []string{crontabDir + "/alice", "/etc/hosts", "/etc/ssh/ssh_config", "/etc/nginx/sites/mine", "/etc/render/licence",
-		"/usr/local/bin/tool", "/opt/matlab/bin/matlab", "/opt/matlab/lib/a.so", "/apps/one", "/root/notes"} {
+		"/usr/local/bin/tool", "/opt/matlab/bin/matlab", "/opt/matlab/lib/a.so", "/apps/one", "/root/notes", "/var/lib/nginx/data"} {
 		m.write(name, "the owner's")
 	}
 	m.must(os.Chmod(m.Path("/etc/fstab"), 0o600))
@@ -143,7 +151,7 @@ func TestEachKindOfAdditionIsNamed(t *testing.T) {
 	m.remove("/etc/slurm/slurm.conf")
 	report := m.want("package nginx 2", "held ssh", "removed less", "account bob", "crontab alice",
 		"edited /etc/fstab", "edited /etc/group", "edited /etc/hosts", "edited /etc/shadow", "edited /etc/ssh/ssh_config",
-		"added /apps/", "added /etc/nginx/", "added /etc/render/licence", "added /opt/matlab/", "added /root/notes", "added /usr/local/bin/tool",
+		"added /apps/", "added /etc/nginx/", "added /etc/render/licence", "added /opt/matlab/", "added /root/notes", "added /usr/local/bin/tool", "added /var/lib/nginx/",
 		"deleted /etc/pam.d/", "deleted /etc/slurm/slurm.conf")
 	if version, differs := report.Versions["less"]; !differs || version != "" {
 		t.Errorf("versions: %v", report.Versions)
@@ -233,4 +241,11 @@ func TestWithoutItsBaselineANodeCannotAnswerAndStillUpdates(t *testing.T) {
 	if m.must(Adopt(m.Node, func() error { installed = true; return nil })); !installed {
 		t.Error("the update was not installed")
 	}
+}
+
+func TestWhatAHandoverHasBroughtIsAnAdditionOnceItIsNoLongerKept(t *testing.T) {
+	m := booted(t, "/srv/wiki/page", "/opt/dropped-before-the-first-report/tool")
+	m.want("added /opt/dropped-before-the-first-report/")
+	m.seed(keepList, "")
+	m.want("added /opt/dropped-before-the-first-report/", "added /srv/")
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -96,4 +97,52 @@ func (a NodeAdditions) Summary(limit int) string {
 		names = append(names, fmt.Sprintf("%d more", rest))
 	}
 	return strings.Join(names, ", ")
+}
+
+// ClusterUpdates says what the nodes of a cluster run, what they lack, and what new disks would drop.
+type ClusterUpdates struct {
+	Name     string        `json:"name"`
+	State    State         `json:"state"`
+	Imported string        `json:"imported,omitempty" doc:"the imported image that its nodes run. vcn knows neither the packages nor the additions of such nodes"`
+	Groups   []UpdateGroup `json:"groups" doc:"its nodes that have disks"`
+}
+
+// UpdateGroup is nodes of a cluster that are alike.
+type UpdateGroup struct {
+	Nodes        []string      `json:"nodes"`
+	Netboot      bool          `json:"netboot,omitempty" doc:"they install themselves from the frontend, so a new disk has the image that it serves, and not the latest"`
+	BuildFailure string        `json:"buildFailure,omitempty" doc:"why the last attempt at a later edition of their image has failed"`
+	Updates      NodeUpdates   `json:"updates"`
+	Additions    NodeAdditions `json:"additions" doc:"only counted for viewers, and for members beside somebody's private home. The time is that of the oldest answer"`
+}
+
+// Pending reports whether vcn waits for a node's fresh answer.
+func (c ClusterUpdates) Pending() bool {
+	return slices.ContainsFunc(c.Groups, func(g UpdateGroup) bool { return g.Additions.Pending })
+}
+
+// Of returns the same for some of the nodes.
+func (c ClusterUpdates) Of(nodes []string) ClusterUpdates {
+	groups := []UpdateGroup{}
+	for _, g := range c.Groups {
+		if g.Nodes = slices.DeleteFunc(slices.Clone(g.Nodes), func(n string) bool { return !slices.Contains(nodes, n) }); len(g.Nodes) > 0 {
+			groups = append(groups, g)
+		}
+	}
+	c.Groups = groups
+	return c
+}
+
+// AskNodesRequest has nodes say at once what was updated and added in them.
+type AskNodesRequest struct {
+	Nodes []string `json:"nodes,omitempty" doc:"names of nodes, each once; default: all"`
+}
+
+// Validate checks the request. It cannot know whether the nodes exist.
+func (r AskNodesRequest) Validate() []FieldError {
+	var c checker
+	if len(r.Nodes) > 0 {
+		c.nodes(r.Nodes)
+	}
+	return c.errs
 }

@@ -32,7 +32,6 @@ var withoutDryRun = map[string]string{
 	"doctor":           "without --fix it is one",
 	"member leave":     "the question says all that is known before the hosts act",
 	"member remove":    "the same",
-	"node reinstall":   "the same",
 	"node restart":     "the same",
 	"node stop":        "the same",
 	"volume hand-over": "the same",

@@ -102,7 +102,7 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	ca, ca retire, ca rotate, ca status, calendar, calendar feed,
 	context add, cp, doctor, events, extend, grow, host check, host cordon, host drain, host forget, host install, host maintenance, host reboot, host uncordon,
 	files collect, files copy, files download, files hand-out, files rename, host pprof, host peer allow, host peer bar, host peer only, job cancel, job list, job output, job start,
-	image build, image import, image packages, image remove, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
+	image build, image import, image packages, image remove, image updates, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
 	node console, node reinstall, node restart, node start, node stop, open, package search, park, patch, person remove, pool add, pool remove, pool retire, pool set, price set,
 	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series cancel, series open, shrink, simulate,
 	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,

@@ -80,6 +80,8 @@ func (sc *scripted) api(_ *script.State, args []string) (string, string, error) 
 //	site pinned                 all hosts have shown their keys
 //	site dead|alive|silent|installs HOST
 //	site warns HOST TEXT
+//	site updates NAME PACKAGE   the cluster's images get an edition with a newer package
+//	site adds NODE PATH         the node has a file of its owner
 //	site full HOST              its store has 20MiB left
 //	site keeps HOST             hosts stop, and this one keeps homes and a data volume that the state does not know
 //	site restored HOST          the state is from a snapshot, and the host keeps two things
@@ -116,6 +118,11 @@ func (sc *scripted) site(s *script.State, args []string) (string, string, error)
 		h.locked(func() { h.silent = host.ID })
 	case "installs":
 		h.locked(func() { h.members[h.index(host.ID)].Installs = true })
+	case "updates":
+		r, _ := h.FSM.View().ReservationByName("studio", args[1])
+		h.BuildUpdate(r.ID, args[2])
+	case "adds":
+		h.ReportAdditions(args[1], api.Addition{Kind: api.AdditionAdded, Name: args[2]})
 	case "warns":
 		h.locked(func() { h.members[h.index(host.ID)].Warnings = args[2:3] })
 	case "full":

@@ -84,3 +84,16 @@ func (v *View) checkImageUpdates() error {
 	}
 	return nil
 }
+
+// EditionFailure says why the last edition of an image that was asked for is not built. It is empty if none has failed.
+func (v *View) EditionFailure(recipe string) string {
+	editions := v.Editions(v.origin(recipe))
+	if len(editions) == 0 {
+		return ""
+	}
+	last := editions[len(editions)-1]
+	if last.State == model.ImageFailed {
+		return last.Cause()
+	}
+	return last.Failure // it is tried again
+}

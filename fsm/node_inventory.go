@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -99,13 +100,11 @@ func (r reader) Updates(n *model.Node) api.NodeUpdates {
 	if !ok || img.Imported != nil {
 		return api.NodeUpdates{}
 	}
-	if disk.ImageDigest == "" {
+	digest := r.DigestOfDisk(&disk)
+	if digest == "" {
 		return api.NodeUpdates{}
 	}
-	known, ok := get(r, tabImageUpdates, key(disk.Recipe, disk.ImageDigest))
-	if !ok {
-		known = model.ImageUpdates{Against: disk.ImageDigest, Checked: img.Wanted}
-	}
+	known := r.knownUpdates(img, digest)
 	latest := r.latestEdition(disk.Recipe).Digest
 	out := api.NodeUpdates{Built: img.Wanted, Checked: known.Checked, Uncompared: latest != "" && latest != known.Against, More: known.More, Since: known.MoreSince}
 	if !out.Uncompared {
@@ -123,6 +122,30 @@ func (r reader) Updates(n *model.Node) api.NodeUpdates {
 		}
 	}
 	return out
+}
+
+// DigestOfDisk returns the digest of the image that a disk has. It is empty until the disk is made. The blank disk of a
+// worker that installs itself may be made before its image is built.
+func (r reader) DigestOfDisk(disk *model.Volume) string {
+	if disk.ImageDigest != "" || !disk.Made {
+		return disk.ImageDigest
+	}
+	img, _ := get(r, tabImages, key(disk.Recipe))
+	return img.Digest
+}
+
+// knownUpdates returns the last comparison of an image. One that has had none lacked nothing when it was built.
+func (r reader) knownUpdates(img *model.Image, digest string) model.ImageUpdates {
+	known, ok := get(r, tabImageUpdates, key(img.Recipe, digest))
+	if !ok {
+		known = model.ImageUpdates{Against: digest, Checked: img.Wanted}
+	}
+	return known
+}
+
+// ImageChecked returns up to when the updates of a latest edition are known. It is zero if no builder could read the package sources.
+func (v *View) ImageChecked(img *model.Image) time.Time {
+	return later(v.knownUpdates(img, img.Digest).Checked, img.Confirmed)
 }
 
 // missingUpdate returns the update of a package that a node with some installed versions lacks. The host supplies the
@@ -145,7 +168,7 @@ func (r reader) Additions(n *model.Node) api.NodeAdditions {
 	said := row.Inventory
 	out := api.NodeAdditions{Known: row.Work.Digest != "" && said.Failure == "", Pending: row.Work.Asked != 0, Answered: row.Answered, Failure: said.Failure, More: said.More}
 	disk, _ := get(r, tabVolumes, key(n.Volume))
-	known, _ := get(r, tabImageUpdates, key(disk.Recipe, disk.ImageDigest))
+	known, _ := get(r, tabImageUpdates, key(disk.Recipe, r.DigestOfDisk(&disk)))
 	res, _ := get(r, tabReservations, key(disk.Reservation))
 	for _, a := range said.Additions {
 		if a.Kind == api.AdditionPackage && slices.Contains(res.Spec.Packages, a.Name) {

@@ -4,23 +4,28 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
+	"vcn/cli/software"
 )
 
 func nodeReinstallCommand(a *app.App) *cobra.Command {
 	var req api.ReinstallRequest
 	var f powerFlags
+	var consent app.Consent
 	c := &cobra.Command{
 		Use: "reinstall CLUSTER [NODE...]", Short: "Give workers or the frontend new disks",
 		Long: `Gives nodes a new disk, from the latest image of the cluster's rolls and packages: nodes
 whose system is damaged, or that are to get newer packages. Each keeps its name, addresses
-and keys. What was on its old disk is lost.
+and keys. What was on its old disk is lost. The question and --dry-run name the packages
+and files that people have added.
 
 The frontend takes along what its rolls keep, such as the queue and the accounting. The
 homes stay. Logins end, and jobs on workers wait for their files until it is back. A
@@ -34,6 +39,7 @@ stopped by vcnctl node stop gets its new disk at once.
 --at-once 4 four are away at a time. If one does not come back, the others keep their disks.`,
 		Example: app.Examples("Make it anew, and wait until it is back", "vcnctl node reinstall mine compute-1 --wait",
 			"Bring the whole cluster up to date while it works", "vcnctl node reinstall mine --all",
+			"What would the frontend lose?", "vcnctl node reinstall mine frontend --dry-run",
 			"Renew the frontend, with its queue", "vcnctl node reinstall mine frontend --wait",
 			"Jobs may take another hour", "vcnctl node reinstall mine compute-1 compute-2 --deadline 1h",
 			"It hangs, and its jobs are lost anyway", "vcnctl node stop mine compute-1 --now && vcnctl node reinstall mine compute-1"),
@@ -44,7 +50,7 @@ stopped by vcnctl node stop gets its new disk at once.
 	fl.BoolVar(&all, "all", false, "all workers")
 	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
 	app.LengthVar(fl, &req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
-	app.YesFlag(fl, &f.yes, "do not ask before disks are deleted")
+	consent.Register(fl)
 	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
@@ -75,24 +81,18 @@ stopped by vcnctl node stop gets its new disk at once.
 				req.AtOnce = 1
 			}
 		}
-		return reinstall(ctx, a, f, args[0], req)
+		return reinstall(ctx, a, f, consent, args[0], req)
 	})
 	return c
 }
 
-func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req api.ReinstallRequest) error {
+func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consent, ref string, req api.ReinstallRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return app.Usage("invalid request", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
-	if !f.yes && a.AtTerminal() {
-		question := fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.\nGive them new disks?", app.OneLine(progress.SomeNodes(req.Nodes)), app.OneLine(ref))
-		if frontend {
-			question = "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.\n" + question
-		}
-		if err := a.Confirm(ctx, question, "nothing was done"); err != nil {
-			return err
-		}
+	if err := confirmReinstall(ctx, a, consent, ref, req.Nodes); err != nil {
+		return err
 	}
 	when := ", once no job runs there"
 	if frontend {
@@ -109,4 +109,30 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req ap
 			return nil
 		},
 	})
+}
+
+// confirmReinstall asks before disks are deleted, and names what people have added to them.
+func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref string, nodes []string) error {
+	asks := !consent.Yes && a.AtTerminal()
+	if !asks && !consent.DryRun {
+		return nil
+	}
+	var lines []string
+	if slices.Contains(nodes, api.FrontendName) {
+		lines = append(lines, "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.")
+	}
+	lines = append(lines, fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.", progress.SomeNodes(nodes), ref))
+	updates, err := software.AskNodes(ctx, a, ref, nodes)
+	switch {
+	case err == nil:
+		lines = append(lines, wording.DroppedLines(updates)...)
+	case consent.DryRun, ctx.Err() != nil:
+		return err
+	default: // a leader of release 0.5 cannot tell, and the request itself meets any other refusal
+		lines = append(lines, "What people have added to them is not known.")
+	}
+	for i := range lines {
+		lines[i] = app.OneLine(lines[i])
+	}
+	return consent.Obtain(ctx, a, updates, strings.Join(lines, "\n")+"\nGive them new disks?", "nothing was done")
 }

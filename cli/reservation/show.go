@@ -113,12 +113,20 @@ func ShowCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.Print(r, func() { showReservation(a, r) })
+			return a.Print(r, func() { showReservation(a, r, updatesOf(ctx, a, r)) })
 		}),
 	}
 }
 
-func showReservation(a *app.App, r api.Reservation) {
+// updatesOf returns what the nodes of a cluster run. The rest is shown without it, as a leader of release 0.5 has none.
+func updatesOf(ctx context.Context, a *app.App, r api.Reservation) (updates api.ClusterUpdates) {
+	if !app.IsOver(r.State) {
+		updates, _ = app.Ask(ctx, a, "the updates", func(c *client.Client) (api.ClusterUpdates, error) { return c.ClusterUpdates(ctx, r.ID) })
+	}
+	return updates
+}
+
+func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) {
 	vlan := ""
 	if r.VLAN != 0 {
 		vlan = strconv.Itoa(r.VLAN)
@@ -140,6 +148,7 @@ func showReservation(a *app.App, r api.Reservation) {
 		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
 		"Open ports", openPorts(r.Spec), "Kept paths", strings.Join(r.Spec.KeepPaths, " "), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	a.Pairs(queuePairs(a, r)...)
+	a.Pairs(software.UpdatePairs(a, updates)...)
 	a.Pairs(patchPairs(a, r)...)
 	if r.Run != nil {
 		a.Pairs("Command", r.Spec.Run.Line(), "Run", r.Run.Text())

@@ -44,7 +44,7 @@ func ImageCommand(a *app.App) *cobra.Command {
 		app.Examples("Build those of a cluster with Slurm", "vcnctl image build --rolls slurm"),
 		app.ListOf(a, "List the images", "Lists the images that are wanted, being built, or ready. A project sees its own, and those\nthat have only rolls for everybody and no other packages.", "vcnctl image list",
 			func(ctx context.Context, c *client.Client) ([]api.Image, error) { return c.ListImages(ctx) }, ImageHeader, ImageRow),
-		imageBuildCommand(a), imageImportCommand(a), imagePackagesCommand(a), imageRemoveCommand(a))
+		imageBuildCommand(a), imageImportCommand(a), imagePackagesCommand(a), imageRemoveCommand(a), imageUpdatesCommand(a))
 }
 
 func imageBuildCommand(a *app.App) *cobra.Command {

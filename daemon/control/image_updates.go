@@ -70,12 +70,13 @@ func openComparisons(v *fsm.View) (open []comparison) {
 		}
 		seen := map[string]bool{"": true} // a disk that is not made yet has no digest
 		for _, disk := range v.DisksOfImage(img.Recipe) {
-			if seen[disk.ImageDigest] {
+			digest := v.DigestOfDisk(&disk)
+			if seen[digest] {
 				continue
 			}
-			seen[disk.ImageDigest] = true
-			if known, _ := v.ImageUpdates(img.Recipe, disk.ImageDigest); known.Against != latest.Digest {
-				open = append(open, comparison{img.Recipe, disk.ImageDigest, latest.Digest})
+			seen[digest] = true
+			if known, _ := v.ImageUpdates(img.Recipe, digest); known.Against != latest.Digest {
+				open = append(open, comparison{img.Recipe, digest, latest.Digest})
 			}
 		}
 	}
@@ -123,7 +124,7 @@ func hostsOfImage(v *fsm.View, c comparison) (hosts []string) {
 		hosts = v.ImageHosts(c.recipe)
 	}
 	for _, disk := range v.DisksOfImage(c.recipe) {
-		if disk.ImageDigest != c.digest {
+		if v.DigestOfDisk(&disk) != c.digest {
 			continue
 		}
 		r, _ := v.Reservation(disk.Reservation)

@@ -141,6 +141,8 @@ var calls = map[string][]call{
 	"POST /v1/reservations/{id}/keep":              {{by: owners, path: "/v1/reservations/{lab}/keep", status: 200, foreign: 404}},
 	"POST /v1/reservations/{id}/resume":            {{by: owners, path: "/v1/reservations/{parked}/resume", body: `{"start":"asap","for":"1h"}`, status: 200, foreign: 404}},
 	"POST /v1/reservations/{id}/power":             {{by: owners, path: "/v1/reservations/{lab}/power", body: `{"action":"stop","nodes":["compute-0"]}`, status: 202, foreign: 404}},
+	"GET /v1/reservations/{id}/updates":            {{by: owners, path: "/v1/reservations/{lab}/updates", status: 200, foreign: 404}},
+	"POST /v1/reservations/{id}/updates/ask":       {{by: owners, path: "/v1/reservations/{lab}/updates/ask", body: `{}`, status: 202, foreign: 404}},
 	"POST /v1/reservations/{id}/reinstall":         {{by: owners, path: "/v1/reservations/{lab}/reinstall", body: `{"nodes":["compute-0"]}`, status: 202, foreign: 404}},
 	"GET /v1/reservations/{id}/codes":              {{by: owners, path: "/v1/reservations/{lab}/codes", status: 200, foreign: 404, shows: "{project}-guest"}},
 	"POST /v1/reservations/{id}/codes":             {{by: owners, path: "/v1/reservations/{lab}/codes", body: `{"accounts":[{"name":"ben"}]}`, status: 201, foreign: 404}},

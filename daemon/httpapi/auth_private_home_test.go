@@ -45,6 +45,8 @@ var withPrivateHome = map[string]entry{
 	"POST /v1/reservations/{id}/keep":                 openHere,
 	"POST /v1/reservations/{id}/resume":               refusedHere,
 	"POST /v1/reservations/{id}/power":                refusedHere,
+	"GET /v1/reservations/{id}/updates":               openHere, // without the names of additions
+	"POST /v1/reservations/{id}/updates/ask":          refusedHere,
 	"POST /v1/reservations/{id}/reinstall":            refusedHere,
 	"POST /v1/reservations/{id}/codes":                refusedHere,
 	"DELETE /v1/reservations/{id}/codes/{account}":    refusedHere,

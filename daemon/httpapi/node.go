@@ -21,6 +21,7 @@ type nodeRoutes group[nodeControl]
 type nodeControl interface {
 	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error)
 	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error)
+	AskNodes(ctx context.Context, id string, req api.AskNodesRequest) error
 }
 
 // pathConsole is the route on which a host hands the leader the console of a node that it
@@ -41,6 +42,7 @@ type ConsoleQuery struct {
 }
 
 func (s nodeRoutes) registerNodes() {
+	s.registerUpdates()
 	one := api.PathReservations + "/{id}"
 	addRequest(s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
 		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute in which they write nothing, or after five minutes. "+

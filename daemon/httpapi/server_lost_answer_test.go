@@ -145,6 +145,8 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/keep":                 "always",
 	"POST /v1/reservations/{id}/park":                 "always",
 	"POST /v1/reservations/{id}/power":                "with a key",
+	"GET /v1/reservations/{id}/updates":               "always",
+	"POST /v1/reservations/{id}/updates/ask":          "always",
 	"POST /v1/reservations/{id}/reinstall":            "with a key",
 	"POST /v1/reservations/{id}/resume":               "with a key",
 	"POST /v1/roll-checks":                            "always",

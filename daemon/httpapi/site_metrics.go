@@ -38,6 +38,9 @@ func (s wasteRoutes) serveMetrics(w http.ResponseWriter, r *http.Request) {
 		}
 		more := prometheus.NewRegistry()
 		more.MustRegister(s.nodeFamilies(r.Context(), who))
+		if s.cfg.Cluster.IsLeader() {
+			more.MustRegister(updateFamilies(s.cfg.State.View(), who, time.Now()))
+		}
 		if who.Reaches(caller.Site) && s.cfg.Cluster.IsLeader() {
 			more.MustRegister(s.hostFamilies())
 		}

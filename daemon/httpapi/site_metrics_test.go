@@ -173,8 +173,8 @@ collect it, and links to alert rules. Beside these there are the metrics of Go p
 | asked with | answers |
 |---|---|
 | no token | what the table marks "anybody" |
-| a project's token | also the nodes of that project on this host |
-| an operator's token | also all nodes on this host; and at the host that leads, the cluster of hosts |
+| a project's token | also the nodes of that project on this host; and at the host that leads, the updates of all its nodes |
+| an operator's token | also all nodes on this host; and at the host that leads, the cluster of hosts and the updates of all nodes |
 
 | metric | type | labels | for | |
 |---|---|---|---|---|

@@ -47,6 +47,8 @@ type clusterBody struct {
 	Done     string // what a form has just done
 
 	DeletedHomes *api.Volume // once it is over, while they can be taken back
+
+	UpdateLines, AdditionLines []string
 }
 
 // refusal is a form that the hosts have refused, as it was filled in.
@@ -81,6 +83,7 @@ func (s *Server) clusterRoutes(mux *http.ServeMux) {
 		s.live("cluster", m.data, m.follow)(w, r)
 	})
 	s.clusterChangeRoutes(mux)
+	s.clusterUpdateRoutes(mux)
 }
 
 func (s *Server) cluster(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -129,6 +132,9 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		body.Live = true
 	case api.StateFailed, api.StateEnded, api.StateCancelled:
 		body.Again, body.DeletedHomes = again(c), deletedHomes(ctx, v, c)
+	}
+	if body.Live {
+		body.noteUpdates(ctx, v)
 	}
 	if body.Live && v.Acts(c.Project) {
 		codes, err := v.Codes(ctx, c.ID)

@@ -220,6 +220,9 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err != nil {
 		return err
 	}
+	if body.Do == "reinstall" {
+		body.Lost = append(body.Lost, droppedByNewDisk(r.Context(), v, c, body.Of)...)
+	}
 	if body.Do == "release" {
 		if body.Which, err = askWhichDates(r.Context(), v, c, nil); err != nil {
 			return err

@@ -43,3 +43,13 @@ groups:
         expr: vcn_provisioning_seconds{quantile="0.9"} > 600
         annotations:
           summary: One cluster in ten needs over ten minutes to become ready. Look for the slow step in vcnctl events.
+      - alert: NodesLackUpdates
+        expr: max by (project, cluster) (vcn_node_updates_missing_seconds) > 30 * 86400
+        for: 1h
+        annotations:
+          summary: Nodes of {{ $labels.cluster }} have lacked an update for 30 days. Run vcnctl image updates {{ $labels.cluster }} --project {{ $labels.project }}.
+      - alert: UpdatesUnchecked
+        expr: max by (project, cluster) (vcn_node_updates_unchecked_seconds) > 45 * 86400
+        for: 1h
+        annotations:
+          summary: vcn has not looked for updates of {{ $labels.cluster }} for 45 days. Run vcnctl image list, and check the policy freshImages.

@@ -284,6 +284,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 		if len(r.Nodes) > 2 {
 			req = api.ReinstallRequest{Nodes: []string{"compute-0", "compute-1"}, Deadline: "5m", AtOnce: 1}
 		}
+		_ = c.AskNodes(ctx, r.ID, api.AskNodesRequest{Nodes: req.Nodes}) // as the question does; the reinstall meets the same refusals
 		got, err = c.Reinstall(ctx, who, r.ID, req)
 	}
 	p.hears(what+" "+r.Name, got, err)

@@ -70,7 +70,7 @@ func (w *World) updateDebts(v *fsm.View) (out []debt) {
 			}
 			disk, _ := v.Volume(r.Nodes[i].Volume)
 			latest, _ := v.Image(v.LatestImage(disk.Recipe))
-			_, hasOwn := w.imageOn(disk.ImageDigest, []string{r.Nodes[i].Host})
+			_, hasOwn := w.imageOn(v.DigestOfDisk(&disk), []string{r.Nodes[i].Host})
 			if _, hasLatest := w.imageOn(latest.Digest, v.ImageHosts(latest.Recipe)); hasOwn && hasLatest {
 				out = append(out, debt{r.Nodes[i].Name + " of " + r.Name + " is not compared with the edition " + latest.Edition, pollsWithin})
 			}

@@ -34,6 +34,8 @@ type Rig struct {
 	tb       testing.TB
 	format   byte
 	config   control.Config
+
+	additions *sync.Map // by node; see ReportAdditions
 }
 
 // Options say what New makes. Zero values: three hosts, formed.
@@ -215,7 +217,7 @@ func New(tb testing.TB, o Options) *Rig {
 		o.Pools = fsm.Pools{VLANFirst: 100, VLANLast: 199, Subnets: "10.64.0.0/12", SubnetBits: 24,
 			PublicFirst: "192.0.2.10", PublicLast: "192.0.2.250", PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}
 	}
-	r := &Rig{tb: tb, FSM: fsm.New(o.Log), Catalog: o.Catalog, Gossip: &Gossip{
+	r := &Rig{tb: tb, additions: new(sync.Map), FSM: fsm.New(o.Log), Catalog: o.Catalog, Gossip: &Gossip{
 		changed: make(chan struct{}, 1), voters: o.Hosts, skew: map[string]time.Duration{}, mute: map[string]bool{}, now: o.Now,
 	}}
 	r.Applier = &fsmtest.Local{FSM: r.FSM, Delay: o.Delay}
@@ -365,7 +367,8 @@ func (r *Rig) ReportObjects(host string, edit func(*model.Object)) uint64 {
 			state = model.ObjOff
 		}
 		if n.Run && !n.Stop {
-			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: state})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: state,
+				Inventory: r.answerAsk(n)})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Clusters)) {

@@ -9,12 +9,15 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/fsm/model"
+	"vcn/internal/hostlist"
 )
 
 const (
 	oneDay = 24 * time.Hour
-	// imageAgeMax is the age from which an image in use is a finding, unless the policy allows more.
-	imageAgeMax = 90 * oneDay
+	// uncheckedMax is how long vcn may not look for updates of an image in use, unless the policy allows more.
+	uncheckedMax = 90 * oneDay
+	// unpatchedMax is how long a node may lack an update on a site without the policy patchWithin.
+	unpatchedMax = 14 * oneDay
 	// rebuildMax is how long the leader and a builder get for an image that the policy wants anew.
 	rebuildMax = oneDay
 )
@@ -31,40 +34,99 @@ func (e *exam) findSourceFaults() {
 	}
 }
 
-// findOldImages finds the old images from which reservations would get new disks.
-func (e *exam) findOldImages() {
+// findUncheckedImages finds the images in use whose updates nobody knows, because no later edition is built.
+func (e *exam) findUncheckedImages() {
 	m, _ := e.View.Meta()
-	limit := max(imageAgeMax, m.Policy.FreshImages+rebuildMax)
-	var old []string
-	for recipe := range e.recipesInUse() {
-		img, _ := e.View.Image(e.View.LatestImage(recipe))
-		built := img.State == model.ImageReady && img.Imported == nil
-		if built && e.Now.Sub(img.Wanted) > limit {
-			old = append(old, fmt.Sprintf("%s (%s) of %s", img.Appliance, strings.Join(img.Rolls, " "), img.Wanted.UTC().Format(time.DateOnly)))
+	limit, counts := max(uncheckedMax, m.Policy.FreshImages+rebuildMax), (*model.Reservation).Live
+	pace := e.View.PatchPace()
+	if pace.Within > 0 { // the leader checks the images of running clusters many times within that
+		limit, counts = pace.Within, func(r *model.Reservation) bool {
+			since := slices.MaxFunc([]time.Time{pace.Since, r.Provision}, time.Time.Compare)
+			return r.Running() && e.Now.Sub(since) > pace.Within
 		}
+	}
+	var old []string
+	failure := ""
+	for recipe, checked := range e.lastChecks(counts) {
+		if e.Now.Sub(checked) <= limit {
+			continue
+		}
+		img, _ := e.View.Image(recipe)
+		when := "never"
+		if !checked.IsZero() {
+			when = "last on " + checked.UTC().Format(time.DateOnly)
+		}
+		old = append(old, fmt.Sprintf("%s (%s), %s", img.Appliance, strings.Join(img.Rolls, " "), when))
+		failure = max(failure, e.View.EditionFailure(recipe)) // any, but the same each time
 	}
 	if len(old) == 0 {
 		return
 	}
 	slices.Sort(old)
-	remedy := "have them built anew regularly: vcnctl policy set --fresh-images 30d"
-	if m.Policy.FreshImages > 0 {
-		remedy = "the leader has them built anew within an hour; if not, vcnctl image list and its log say why"
+	remedy := "the leader has them checked or built anew within an hour; if not, vcnctl image list and its log say why"
+	switch {
+	case failure != "":
+		remedy = "remove the cause, and run vcnctl image build --fresh with their rolls. The last build has failed: " + failure
+	case m.Policy.FreshImages == 0 && pace.Within == 0:
+		remedy = "have them built anew regularly: vcnctl policy set --fresh-images 30d. vcnctl image updates CLUSTER then lists what nodes lack"
 	}
 	e.find(api.Finding{Kind: api.FindingImage, Things: old, Remedy: remedy,
-		Problem: fmt.Sprintf("clusters use %s without the security updates of the last %d days", wording.Count(len(old), "image"), limit/oneDay)})
+		Problem: fmt.Sprintf("vcn has not looked for updates of %s in use for more than %s", wording.Count(len(old), "image"), wording.Span(limit))})
 }
 
-// recipesInUse returns the recipes that live reservations name.
-func (e *exam) recipesInUse() map[string]bool {
-	used := map[string]bool{}
+// lastChecks returns, for each built image that some reservations name, up to when its updates are known.
+func (e *exam) lastChecks(counts func(*model.Reservation) bool) map[string]time.Time {
+	checks := map[string]time.Time{}
 	for r := range e.View.EachReservation() {
-		if !r.Live() {
+		if !counts(r) {
 			continue
 		}
 		for _, recipe := range r.Recipes {
-			used[recipe] = true
+			img, _ := e.View.Image(e.View.LatestImage(recipe))
+			if img.State == model.ImageReady && img.Imported == nil {
+				checks[recipe] = e.View.ImageChecked(&img)
+			}
 		}
 	}
-	return used
+	return checks
+}
+
+// findUnpatchedNodes finds the running nodes that have lacked a known update for too long. Parked clusters run nothing.
+func (e *exam) findUnpatchedNodes() {
+	pace := e.View.PatchPace()
+	due := func(r *model.Reservation, known time.Time) time.Time {
+		if pace.Within == 0 {
+			return known.Add(unpatchedMax)
+		}
+		return pace.Deadline(known, r.ReadyAt)
+	}
+	var late []string
+	for r := range e.View.EachReservation() {
+		if !r.Running() {
+			continue
+		}
+		var nodes []string
+		oldest := e.Now
+		for i := range r.Nodes {
+			if since := e.View.Updates(&r.Nodes[i]).Since; !since.IsZero() && e.Now.After(due(r, since)) {
+				nodes, oldest = append(nodes, r.Nodes[i].Name), model.Earliest(oldest, since)
+			}
+		}
+		if len(nodes) > 0 {
+			late = append(late, fmt.Sprintf("%s of project %s: %s, since %s", r.Name, r.Project, hostlist.Fold(nodes), oldest.UTC().Format(time.DateOnly)))
+		}
+	}
+	if len(late) == 0 {
+		return
+	}
+	slices.Sort(late)
+	f := api.Finding{Kind: api.FindingImage, Things: late,
+		Problem: fmt.Sprintf("nodes of %s have lacked updates for more than %s", wording.Count(len(late), "cluster"), wording.Span(unpatchedMax)),
+		Remedy: "have vcn renew nodes by itself: vcnctl policy set --patch-within 14d. Clusters of release 0.5 then only get warnings; " +
+			"their owners run vcnctl node reinstall. vcnctl image updates CLUSTER lists the updates"}
+	if pace.Within > 0 {
+		f.Problem = fmt.Sprintf("nodes of %s are overdue for updates, by the policy of %s", wording.Count(len(late), "cluster"), wording.Span(pace.Within))
+		f.Remedy = "vcnctl show CLUSTER says what vcn waits for, or why it cannot renew them, and what their owner can do"
+	}
+	e.find(f)
 }

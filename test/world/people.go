@@ -97,7 +97,9 @@ func (p *people) ask(ctx context.Context) {
 		p.operate(ctx, c)
 		return
 	}
-	p.change(ctx, c, who, live[w.rng.IntN(len(live))])
+	if r := live[w.rng.IntN(len(live))]; !w.shares.spares(r.Project) {
+		p.change(ctx, c, who, r)
+	}
 }
 
 func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Caller) {

@@ -90,6 +90,11 @@ func (s *shares) submitsItself(r *model.Reservation) bool {
 	return slices.Contains(rivalProjects, r.Project)
 }
 
+// spares reports whether people leave a cluster alone this time. Otherwise few rivals would live long enough to compete.
+func (s *shares) spares(project string) bool {
+	return slices.Contains(rivalProjects, project) && s.w.rng.IntN(8) > 0
+}
+
 func (s *shares) waiting(cluster string) []*job {
 	return slices.DeleteFunc(slices.Clone(s.w.queues.jobs), func(j *job) bool { return j.cluster != cluster || j.on != nil })
 }
@@ -114,7 +119,7 @@ func (s *shares) debts(v *fsm.View, now time.Time) (out []debt) {
 		equal := weight >= otherWeight && others >= has+2
 		heavier := weight > otherWeight && others >= max(has, 2)
 		if equal || heavier {
-			out = append(out, debt{fmt.Sprintf("%s with the weight %d starves beside %s with %d", project, weight, other, otherWeight), 3 * rivalJobLimit})
+			out = append(out, debt{fmt.Sprintf("%s with the weight %d starves beside %s with %d", project, weight, other, otherWeight), 2 * rivalJobLimit})
 		}
 	}
 	return out

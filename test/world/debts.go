@@ -30,7 +30,7 @@ func (w *World) debts() []debt {
 		return slices.Concat(shutdownDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts())
 	}
 	return slices.Concat(shutdownDebts(v, now), maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), w.roomDebts(v), imageDebts(v, now), w.updateDebts(v), accountDebts(v), linkDebts(v, now), w.mail.debts(),
-		w.queues.debts(v, now), w.bounds.debts(v, now), w.shares.debts(v, now), w.idling.debts(v, now), w.runs.debts(v), openingDebts(v, w.people.clicks), fileAccessDebts(v), w.guestDebts(), w.lostNodeDebts(v), w.lossDebts(v, now))
+		w.queues.debts(v, now), w.bounds.debts(v, now), w.shares.debts(v, now), w.idling.debts(v, now), w.patching.debts(v, now), w.runs.debts(v), openingDebts(v, w.people.clicks), fileAccessDebts(v), w.guestDebts(), w.lostNodeDebts(v), w.lossDebts(v, now))
 }
 
 // planDebts lists the asks of the leader's tasks that a planner could grant now.

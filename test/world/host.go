@@ -139,6 +139,9 @@ func (h *host) start() {
 	if h.testsGuests() {
 		c.TestGuests = testGuests{h.machine.TestGuests(), p}
 	}
+	if patches(w.seed) {
+		c.InventoryEvery = agent.InventoryEvery
+	}
 	if w.equipped {
 		c.Devices = devices{h.machine.Devices(), p}
 	}

@@ -205,6 +205,7 @@ func (w *World) live() {
 	w.bounds.begin()
 	w.idling.begin()
 	w.shares.begin()
+	w.patching.begin()
 	w.runs.begin()
 	w.planRenumbering()
 	w.people.beginCourse()

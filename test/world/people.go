@@ -153,6 +153,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"
 	}
 	w.queues.wantExtras(&spec)
+	w.patching.standLong(&spec)
 	w.runs.addCommand(&spec)
 	var r *model.Reservation
 	var err error

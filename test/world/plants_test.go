@@ -108,6 +108,12 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
+	"hosts leave additions out of inventories": reports(func(_ *host, o *model.Object) bool {
+		if o.Inventory.Digest != "" {
+			o.Inventory.Body = "{}"
+		}
+		return true
+	}),
 	"nothing keeps members out of the homes of others": {unguarded: true},
 	"a host does not tell of jobs without a limit": {report: func(_ *host, r *model.HostReport) {
 		for i := range r.Objects {
@@ -138,6 +144,7 @@ var plants = map[string]tamper{
 	"clusters go on after their runs":                  {asleep: "runs"},
 	"idle openings go on":                              {asleep: "openings"},
 	"nodes are not compared with new editions":         {asleep: "updates"},
+	"nodes get no updates":                             {asleep: "patching"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
 	"no link is mailed":                                {asleep: "linkmail"},

@@ -139,7 +139,11 @@ func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 		end = time.Now().Add(limit)
 	}
 	var free []string
+	drained := q.w.host(r.Nodes[0].Host).machine.Drained(r.ID, api.FrontendName)
 	for _, n := range r.Nodes {
+		if drained[n.Name] != "" {
+			continue
+		}
 		if n.Group == "compute" && n.State == model.NodeReady && !n.Leaving && !slices.Contains(busy, n.Name) && (!n.Extra() || !n.Until.Before(end)) {
 			free = append(free, n.Name)
 		}

@@ -58,6 +58,7 @@ type World struct {
 	bounds         bounds
 	idling         idling
 	shares         shares
+	patching       patching
 	visits         visits
 	runs           runs
 	mail           mail
@@ -198,6 +199,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.ledUntil, w.excused = w.began, map[excuse]bool{}
 	w.access = access{w: w, denials: map[denial]uint64{}}
 	w.quotas.w, w.queues.w, w.idling.w, w.runs.w, w.villagers.w, w.visits.w = w, w, w, w, w, w
+	w.patching.w = w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}

@@ -64,7 +64,8 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 	home := &rolls.Roll{Name: "home", Version: "2", Description: "gives the homes a disk", Apply: map[string]rolls.Apply{"*": {}}}
 	runner := &rolls.Roll{Name: runnerRoll, Version: "1", Description: "starts runs", Apply: map[string]rolls.Apply{"frontend": {Abilities: []guestapi.Ability{guestapi.Run}}}}
 	follower := &rolls.Roll{Name: followerRoll, Version: "1", Description: "lets limits follow workers", Apply: map[string]rolls.Apply{"*": {Abilities: []guestapi.Ability{guestapi.OpenJobs}}}}
-	c, err := rolls.NewCatalog(r, home, follower, runner)
+	inventory := &rolls.Roll{Name: inventoryRoll, Version: "1", Description: "lists additions", Apply: map[string]rolls.Apply{"*": {Abilities: []guestapi.Ability{guestapi.Inventory}}}}
+	c, err := rolls.NewCatalog(r, home, follower, inventory, runner)
 	if err != nil {
 		t.Fatal(err)
 	}

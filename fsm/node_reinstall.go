@@ -32,7 +32,11 @@ func (e *edit) advanceRenewals() {
 		case n.Renewed && n.State == model.NodeReady:
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host) // whose scheduler gives it jobs again
-			e.t.event(e.r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, e.r.Name)
+			kind := "node.reinstalled"
+			if e.r.Patching.Renews(n) { // owners get no mail for each of these
+				kind = "node.patched"
+			}
+			e.t.event(e.r.ID, n.Host, kind, "%s of %s is back, with a new disk", n.Name, e.r.Name)
 			e.t.evictLate(e.r, n)
 		}
 	}

@@ -35,7 +35,7 @@ var (
 	randomNames = []string{"ID", "Owner", "Course", "Person", "Author", "Digest", "Recipe", "First"}
 	// bookkeeping are fields that say nothing to an auditor, or what others say too.
 	bookkeeping = []string{"Modified", "Created", "Since", "Phases", "Conditions", "Periods", "Notices", "Recipes", "Requested", "Offers", "Lag",
-		"LastLogin", "RolesUntil", "LapseWarned"}
+		"Patching", "LastLogin", "RolesUntil", "LapseWarned"}
 )
 
 // secretFields remembers the answers of secretNames, which is slow. Its keys are names of struct fields, so they are few.

@@ -50,8 +50,8 @@ type patchSite struct {
 	inPlace   bool                       // nodes with logins install all but kernels
 }
 
-// standing returns a cluster of a year whose owner wants mail.
-func standing(name string, workers int) api.Spec {
+// yearLong returns a cluster of a year whose owner wants mail.
+func yearLong(name string, workers int) api.Spec {
 	spec := wantsMail(name)
 	spec.Slot.For, spec.Slot.Zone, spec.Workers[0].Count = "300d", "Asia/Tokyo", workers
 	return spec

@@ -13,7 +13,7 @@ import (
 	"vcn/internal/caller"
 )
 
-func oneLab(workers int) []api.Spec { return []api.Spec{standing("lab", workers)} }
+func oneLab(workers int) []api.Spec { return []api.Spec{yearLong("lab", workers)} }
 
 func TestChecksOfAnUnchangedMirrorLeaveNothing(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
@@ -34,13 +34,15 @@ func TestTwentyWorkersWithJobsOfThreeDaysMeetTheDeadline(t *testing.T) {
 		s.policy(14 * realDay)
 		s.jobLength = 3 * realDay
 		s.publish("2", patchKernel, "openssh-server")
+		before := len(s.mail.kinds())
 		s.pass(14 * realDay)
+		if got := s.mail.kinds()[before:]; !slices.Equal(got, []string{fsm.EventPatchAnnounced, "node.reinstalled"}) {
+			t.Errorf("the mails are %v", got)
+		}
 		s.wantVersion("lab", patchKernel, "2")
 		if s.leastWork < 10 || !s.cluster("lab").Patching.IsZero() {
 			t.Errorf("at one time %d workers ran; lab has %+v", s.leastWork, s.cluster("lab").Patching)
 		}
-		s.wantMails("overdue", 0)
-		s.wantMails("called_off", 0)
 	})
 }
 
@@ -61,7 +63,7 @@ func TestIdleWorkersGoFirstAndDailyUpdatesGather(t *testing.T) {
 }
 
 func TestBusyExtraWorkersLeaveForUpdates(t *testing.T) {
-	spec := standing("lab", 0)
+	spec := yearLong("lab", 0)
 	spec.Workers[0].UpTo = 4
 	unpatched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
 		s.policy(8 * time.Hour)
@@ -76,7 +78,7 @@ func TestBusyExtraWorkersLeaveForUpdates(t *testing.T) {
 }
 
 func TestFrontendRestartsForAKernelAtTheAnnouncedQuietHour(t *testing.T) {
-	spec := standing("lab", 1)
+	spec := yearLong("lab", 1)
 	spec.Workers = append(spec.Workers, api.WorkerGroup{Name: "login", Appliance: api.LoginAppliance, Count: 1})
 	patched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
 		s.policy(7 * realDay)
@@ -197,7 +199,7 @@ func TestWorkersKeepTheirDisksUntilTheirAdditionsAreNamedWithNotice(t *testing.T
 }
 
 func TestBadEditionStopsAtOneNodeOfTheSite(t *testing.T) {
-	patched(t, []api.Spec{standing("lab", 8), standing("other", 4)}, func(t *testing.T, s *patchSite) {
+	patched(t, []api.Spec{yearLong("lab", 8), yearLong("other", 4)}, func(t *testing.T, s *patchSite) {
 		s.badKernel = "2"
 		s.publish("2", patchKernel)
 		s.pass(13 * patchDay)
@@ -256,7 +258,7 @@ func TestNewPolicyGivesOldNodesTheFullNoticeAndOffWithdrawsIt(t *testing.T) {
 }
 
 func TestClusterWhoseSlotEndsFirstIsLeftAlone(t *testing.T) {
-	spec := standing("lab", 1)
+	spec := yearLong("lab", 1)
 	spec.Slot.For = api.FormatDuration(12 * patchDay)
 	patched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)
@@ -323,18 +325,61 @@ func TestRestartGivesWayToAShutdownOfTheSite(t *testing.T) {
 	})
 }
 
+func TestRestartGivesWayToTheRebootOfItsHost(t *testing.T) {
+	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
+		s.publish("2", patchKernel)
+		at, front := s.announced(), s.node("lab/frontend")
+		turn := model.RebootTurn{Start: at, End: at.Add(20 * time.Minute), Restarts: true}
+		reboot := fsm.PlannedReboot{Host: front.Host, ID: "r", Turn: turn, Announced: []model.NodeName{s.cluster("lab").NameOf(front)}}
+		s.Apply(fsm.RebootsPlan{Hosts: []fsm.PlannedReboot{reboot}, Deadline: at.Add(realDay), Disks: api.RebootDisksMove,
+			RebootTimes: model.RebootTimes{NotBefore: at, Announces: true}})
+		s.wantMails("announced", 2, "a host of frontend reboots")
+		if again := s.announced(); !again.After(turn.End) {
+			t.Errorf("the restart moves from %s to %s", at, again)
+		}
+	})
+}
+
+func TestNodesWithScratchTakeTurnsOneByOne(t *testing.T) {
+	spec := yearLong("lab", 8)
+	spec.Rolls = append(spec.Rolls, "scratch")
+	patched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
+		s.inPlace, s.jobLength = true, patchDay/3
+		s.publish("2", "openssh-server")
+		s.await("eight new disks", 14*patchDay, func() bool {
+			if drains := s.FSM.View().AssignmentFor(s.node("lab/frontend").Host).Clusters[s.ids["lab"]].Drain; len(drains) > 1 {
+				t.Fatalf("these hand over their files at once: %v", drains)
+			}
+			return len(s.renewals) == 8
+		})
+	})
+}
+
+func TestImportedImageGetsOneWarning(t *testing.T) {
+	patched(t, nil, func(t *testing.T, s *patchSite) {
+		importImage(s.Rig, "studio", "rocky")
+		s.pass(time.Minute)
+		spec := yearLong("lab", 1)
+		spec.Image, spec.Rolls = "rocky", nil
+		s.ids["lab"] = reserve(t, s.Rig, spec).ID
+		s.pass(2 * patchDay)
+		s.wantMails("warning", 1, "imported image")
+	})
+}
+
 func TestWhatCannotBeRenewedWithoutLossGetsOneWarning(t *testing.T) {
 	for name, c := range map[string]struct {
 		edit        func(*api.Spec)
 		stays, want string
 	}{
-		"rolls of 0.5":     {func(s *api.Spec) { s.Rolls = []string{"base@1.5", "slurm@1.5"} }, "compute-0", "too old"},
-		"network boot":     {func(s *api.Spec) { s.Workers[0].Boot = api.BootNetwork }, "compute-0", "boot from the network"},
-		"only /scratch":    {func(s *api.Spec) { s.Rolls = append(s.Rolls, "scratch") }, "compute-0", "files of /scratch"},
-		"a stopped worker": {func(*api.Spec) {}, "compute-0", "stopped"},
+		"rolls of 0.5":      {func(s *api.Spec) { s.Rolls = []string{"base@1.5", "slurm@1.5"} }, "compute-0", "too old"},
+		"network boot":      {func(s *api.Spec) { s.Workers[0].Boot = api.BootNetwork }, "compute-0", "boot from the network"},
+		"only /scratch":     {func(s *api.Spec) { s.Rolls = append(s.Rolls, "scratch") }, "compute-0", "files of /scratch"},
+		"homes on its disk": {func(s *api.Spec) { s.Rolls = append(s.Rolls, "home@1.1") }, "frontend", "homes of all users"},
+		"a stopped worker":  {func(*api.Spec) {}, "compute-0", "stopped"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			spec := standing("lab", 1)
+			spec := yearLong("lab", 1)
 			c.edit(&spec)
 			unpatched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
 				s.policy(patchDay)

@@ -91,6 +91,7 @@ func Patches(v *fsm.View, r *model.Reservation) bool {
 
 func (p *patcher) findLaggards() {
 	exempt, announces := p.exemptions(), false
+	var forKernel []int
 	for i := range p.r.Nodes {
 		n := &p.r.Nodes[i]
 		updates := p.v.Updates(n)
@@ -104,12 +105,15 @@ func (p *patcher) findLaggards() {
 		l.due = !p.now.Before(l.deadline.Add(-p.pace.Lead()))
 		if n.HasLogins() && updates.Kernel { // all else may still arrive in place
 			announces = announces || p.now.Sub(updates.Since) >= min(p.pace.Check(), buildsWait)
-			l.due = l.due || announces
+			forKernel = append(forKernel, len(p.behind))
 		}
 		if image, ok := p.v.NextImage(p.r, n); ok {
 			l.image, p.needsFailed = image, p.needsFailed || p.trials.hasFailed(image)
 		}
 		p.behind = append(p.behind, l)
+	}
+	for _, i := range forKernel {
+		p.behind[i].due = p.behind[i].due || announces
 	}
 }
 

@@ -131,6 +131,11 @@ func (p *Patching) Cleared(n *Node) bool {
 	return turn != nil && turn.Cleared
 }
 
+// Renews reports whether a node is cleared, or boots from the disk that it has got since.
+func (p *Patching) Renews(n *Node) bool {
+	return slices.ContainsFunc(p.Turns, func(t PatchTurn) bool { return t.Node == n.Name && t.Cleared })
+}
+
 // RestartBegun reports whether a node of the restart has its turn.
 func (p *Patching) RestartBegun() bool {
 	return slices.ContainsFunc(p.Turns, func(t PatchTurn) bool { return slices.Contains(p.Restart.Nodes, t.NodeDisk) })

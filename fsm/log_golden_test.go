@@ -106,7 +106,7 @@ func samples() []Command {
 	init.Meta.Repository = &model.RepositoryCheck{Asked: checked, AskedAll: true, Tried: checked, Failure: "away", Read: checked, Part: 1, Parts: 2, Damage: damage}
 	disks := []model.NodeDisk{{Node: "frontend", Disk: "v"}}
 	patching := model.Patching{Restart: model.PatchRestart{Nodes: disks, At: at, Latest: at, Told: at, Reminded: true},
-		Turns:    []model.PatchTurn{{NodeDisk: disks[0], Index: 5, Asked: at, Cleared: true}},
+		Turns:    []model.PatchTurn{{NodeDisk: disks[0], Index: 5, Asked: at, Cleared: true, Booting: at}},
 		Drops:    []model.PatchDrop{{Nodes: disks, Items: []api.Addition{{Kind: api.AdditionPackage, Name: "htop", Version: "1"}}, More: 1, Unknown: true, Told: at, From: at}},
 		Warnings: []api.PatchWarning{{Cause: api.PatchStopped, Message: "m"}}}
 	res.Patching = patching

@@ -43,6 +43,7 @@ type patchSite struct {
 	says      map[string]model.Inventory // by disk
 	mute      map[string]bool            // disks whose nodes do not answer
 	badKernel string                     // does not boot
+	broken    string                     // a node that does not boot
 	packFails bool                       // frontends cannot hand over
 	disks     map[string]string          // by node
 	renewals  map[string][]time.Time     // by node
@@ -236,7 +237,8 @@ func (s *patchSite) build(work *model.Assignment, o *model.Object) {
 }
 
 func (s *patchSite) describeNode(work *model.Assignment, r *model.Reservation, n *model.Node, o *model.Object) {
-	if s.badKernel != "" && s.version(n, patchKernel) == s.badKernel {
+	hasBadKernel := s.badKernel != "" && s.version(n, patchKernel) == s.badKernel
+	if hasBadKernel || r.Name+"/"+n.Name == s.broken {
 		o.State = model.ObjBooting
 		return
 	}

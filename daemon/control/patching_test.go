@@ -221,6 +221,22 @@ func TestBadEditionStopsAtOneNodeOfTheSite(t *testing.T) {
 	})
 }
 
+func TestWorkersDoNotWaitForOneThatItsOwnerHasBroken(t *testing.T) {
+	patched(t, oneLab(3), func(t *testing.T, s *patchSite) {
+		s.Apply(fsm.NodePower{ID: s.ids["lab"], Nodes: []string{"compute-2"}, Action: api.PowerStop})
+		s.broken = "lab/compute-2"
+		if _, err := s.Control.Reinstall(t.Context(), caller.Caller{Name: "alice"}, s.ids["lab"], api.ReinstallRequest{Nodes: []string{"compute-2"}}); err != nil {
+			t.Fatal(err)
+		}
+		s.pass(time.Hour)
+		s.inPlace, s.jobLength = true, patchDay
+		s.publish("2", "openssh-server")
+		s.await("new disks for the others", 14*patchDay, func() bool {
+			return s.renewals["lab/compute-0"] != nil && s.renewals["lab/compute-1"] != nil
+		})
+	})
+}
+
 func TestFailedHandoverIsAnnouncedAgain(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)

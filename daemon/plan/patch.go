@@ -19,8 +19,8 @@ const (
 	answerLife = 10 * time.Minute
 	// buildsWait lets the images of all nodes with logins be built before a restart is announced, so that one mail names them all.
 	buildsWait = 30 * time.Minute
-	// backWithin is how long after it was asked a renewed node has to be ready again.
-	backWithin = answerWait + model.RestartMax
+	// backWithin is how long a node may take to be ready on its new disk. That allows for two restarts of a stalled boot.
+	backWithin = 3 * model.StallAfter
 )
 
 // Patch asks for the next step that brings a cluster its updates. docs/design/patching.md has the reasons.

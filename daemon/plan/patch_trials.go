@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"time"
 
 	"vcn/fsm"
@@ -27,16 +28,20 @@ func NewTrials(v *fsm.View, now time.Time) *Trials {
 			if n.State == model.NodeReady {
 				t.proven[disk.Recipe] = true
 			} else if n.Extra() && n.Joining { // it may have taken the place of one that has left for updates
-				t.note(disk.Recipe, n.Stalls > 0)
+				if n.Stalls > 0 || !isStuck(n, now) {
+					t.note(disk.Recipe, n.Stalls > 0)
+				}
 			}
 			for _, turn := range r.Patching.Turns {
 				switch {
 				case turn.Node != n.Name || turn.Asked.IsZero():
-				case turn.Disk == n.Volume:
+				case turn.Disk != n.Volume:
+					if n.Renewed {
+						t.note(disk.Recipe, isOverdue(v, &turn, now))
+					}
+				case now.Sub(turn.Asked) < backWithin:
 					next, _ := v.NextImage(r, n)
 					t.note(next, false)
-				case n.Renewed:
-					t.note(disk.Recipe, isOverdue(v, &turn, now))
 				}
 			}
 		}
@@ -49,11 +54,17 @@ func NewTrials(v *fsm.View, now time.Time) *Trials {
 
 // isOverdue reports whether a node with a new disk should be back. Time in which the site stood still does not count.
 func isOverdue(v *fsm.View, turn *model.PatchTurn, now time.Time) bool {
-	since := turn.Asked
+	since := cmp.Or(turn.Booting, now)
 	for _, gap := range v.Interruptions() {
 		since = latest(since, gap.To)
 	}
 	return now.Sub(since) > backWithin
+}
+
+// isStuck reports whether a node makes no progress with its operation. Drained workers do not wait for such a one, or they
+// would stay without jobs.
+func isStuck(n *model.Node, now time.Time) bool {
+	return n.DoesNotBoot() || now.Sub(n.Since) > backWithin
 }
 
 func (t *Trials) note(recipe string, failed bool) { t.failed[recipe] = t.failed[recipe] || failed }

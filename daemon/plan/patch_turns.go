@@ -22,6 +22,8 @@ func (p *patcher) keepRenewals() {
 			}
 		case !n.Renewed:
 			continue
+		case turn.Booting.IsZero():
+			turn.Booting = p.now.UTC()
 		case isOverdue(p.v, &turn, p.now):
 			p.notBack = append(p.notBack, n)
 			isTaken := n.Drains() || n.Queued != nil
@@ -66,10 +68,10 @@ func (p *patcher) planTurns() {
 		if !n.HasLogins() {
 			t.workers++
 		}
-		if isAway := n.Drains() || n.Renewed; isAway && p.r.KeepsScratch(n) {
+		if moves := n.Drains() || n.Renewed; moves && p.r.KeepsScratch(n) {
 			t.scratchMoves = true
 		}
-		if n.Renewed || p.next.Cleared(n) {
+		if p.isAway(n) {
 			t.away++
 		}
 	}
@@ -81,6 +83,17 @@ func (p *patcher) planTurns() {
 			t.advance(l, model.PatchTurn{NodeDisk: l.NodeDisk()})
 		}
 	}
+}
+
+// isAway reports whether a worker is about to lose its disk, or will soon be back with a new one.
+func (p *patcher) isAway(n *model.Node) bool {
+	if turn := p.next.Turn(n); turn != nil && turn.Cleared {
+		return p.now.Sub(turn.Asked) < backWithin
+	}
+	if n.Renewed && !isStuck(n, p.now) {
+		return true
+	}
+	return p.next.Renews(n)
 }
 
 // keepDrains keeps workers drained while their frontend is away, so that they take no long job when it is back.

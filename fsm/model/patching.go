@@ -88,6 +88,8 @@ type PatchTurn struct {
 	// named, and that the node gets its new disk or leaves.
 	Asked   time.Time `json:",omitzero"`
 	Cleared bool      `json:",omitempty"`
+	// Booting is when the leader first saw the node with its new disk.
+	Booting time.Time `json:",omitzero"`
 }
 
 // PatchDrop has what an owner was told that some nodes will lose.

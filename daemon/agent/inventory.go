@@ -58,6 +58,19 @@ func (in diffInput) inventoryOf(n model.NodeWork, ready bool) model.InventoryRep
 	return s.report
 }
 
+// deferInventories leaves answers out of a report that they would make too large for the log. They follow once the state
+// has the others.
+func deferInventories(objects []model.Object) {
+	left := model.InventoryBytesMax
+	for i := range objects {
+		if size := len(objects[i].Inventory.Body); size <= left {
+			left -= size
+		} else {
+			objects[i].Inventory = model.InventoryReport{}
+		}
+	}
+}
+
 // probeInventories hands start a question for each node that is due. It returns the pause before the next round.
 func (a *Agent) probeInventories(ctx context.Context, start func(ask func())) time.Duration {
 	as, due := a.inventoriesDue()

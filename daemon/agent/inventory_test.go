@@ -2,6 +2,9 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -122,5 +125,19 @@ func TestWhatANodeSaysOfItsInventoryIsBounded(t *testing.T) {
 		if readInventory(nonsense).Failure == "" {
 			t.Errorf("%q counts as an answer", nonsense)
 		}
+	}
+}
+
+func TestTheLargestAnswersOfAllNodesLeaveAReportFitForTheLog(t *testing.T) {
+	largest := model.Inventory{Versions: map[string]string{}}
+	quotes := strings.Repeat(`"`, 1000)
+	for i := range 1000 {
+		largest.Versions[fmt.Sprintf("%04d%s", i, quotes[:model.PackageTextMax-4])] = quotes[:model.PackageTextMax]
+		largest.Additions = append(largest.Additions, api.Addition{Kind: api.AdditionPackage, Name: quotes, Version: quotes})
+	}
+	objects := slices.Repeat([]model.Object{{Inventory: largest.Report(0)}}, 100)
+	deferInventories(objects)
+	if report, _ := json.Marshal(objects); len(report) > model.CommandBytesMax/8 || objects[0].Inventory.Digest == "" {
+		t.Errorf("the report has %d bytes, and its first answer %d", len(report), len(objects[0].Inventory.Body))
 	}
 }

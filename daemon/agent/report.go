@@ -82,6 +82,7 @@ func (a *Agent) completeReport(objects []model.Object, in diffInput, holds bool)
 	if in.live && !holds {
 		a.reportCutOffs(objects)
 	}
+	deferInventories(objects)
 	a.sight.objects = objects
 }
 

@@ -17,7 +17,7 @@ import (
 // contentBytesMax bounds the files that are read. A larger one counts as edited when its time changes.
 const contentBytesMax = 16 << 20
 
-// fingerprint tells whether a file has changed. Only files in /etc have a Digest, and are read if their time has changed.
+// fingerprint tells whether a file has changed. Only links and files in /etc have a Digest, and are read if their time has changed.
 type fingerprint struct {
 	Mode     fs.FileMode
 	UID, GID uint32 `json:",omitempty"`
@@ -81,7 +81,8 @@ func (s *survey) content(name string, info fs.FileInfo) ([]byte, bool) {
 // adoptFile makes a file part of the baseline.
 func (s *survey) adoptFile(name string, info fs.FileInfo) {
 	f := fingerprintOf(info)
-	if strings.HasPrefix(name, "/etc/") && !info.IsDir() {
+	inEtc := strings.HasPrefix(name, "/etc/") && !info.IsDir()
+	if inEtc || info.Mode().Type() == fs.ModeSymlink {
 		if content, ok := s.content(name, info); ok {
 			f.Digest = edits.Digest(content)
 		}

@@ -21,7 +21,6 @@ var neverCommitted = map[string]string{
 	"HostCheckNote":      "the check of a host boots a real guest",
 	"HostPeerSet":        "worlds elect their leader without a Raft group",
 	"HostPinSet":         "simulated hosts have no certificates",
-	"InventoryAsk":       "simulated nodes have no inventories",
 	"InvitationAccept":   "nobody is invited",
 	"InvitationSet":      "managers add members directly",
 	"LinkUsed":           "links are opened through the pages, which worlds lack",

@@ -136,6 +136,11 @@ func (p *patching) act() {
 			d := p.disk(n.Volume)
 			d.packages = append(d.packages, fmt.Sprintf("tool-%s-%d.", r.Name, p.stirs[r.ID]))
 			w.note(fmt.Sprint("an owner installs ", d.packages, " on ", n.Name))
+			if p.stirs[r.ID]%2 == 1 {
+				w.operator("ask the nodes of "+r.Name, func(ctx context.Context, c *control.Control) error {
+					return c.AskNodes(ctx, r.ID, api.AskNodesRequest{})
+				})
+			}
 		}
 	}
 }

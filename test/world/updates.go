@@ -58,13 +58,16 @@ func (w *World) checkUpdates(v *fsm.View, e *entry) error {
 	return nil
 }
 
-// updateDebts lists the nodes of which nobody knows what they lack, though hosts would tell.
+// updateDebts lists the nodes of which nobody knows what they lack or would lose, though hosts would tell.
 func (w *World) updateDebts(v *fsm.View) (out []debt) {
 	if !v.Uses(fsm.StandingQueues) {
 		return nil
 	}
 	for r := range v.EachReservation() {
 		for i := range r.Nodes {
+			if n := &r.Nodes[i]; v.Additions(n).Pending && n.State == model.NodeReady && !w.hurt(v, r) {
+				out = append(out, debt{n.Name + " of " + r.Name + " is ready, and has not said what was added to it", pollsWithin})
+			}
 			if !v.Updates(&r.Nodes[i]).Uncompared {
 				continue
 			}

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -104,4 +106,40 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 // PatchWarning says what the policy patchWithin will do to a cluster that is resumed, or returns "".
 func (c *Control) PatchWarning(r *model.Reservation) string {
 	return c.planner.PatchWarning(c.cfg.State.View(), r, r.Start, r.End)
+}
+
+// patchMessages returns the mails about the updates of a cluster that names no address. Nobody has asked for them, but
+// neither has anybody asked for the restart.
+func patchMessages(v *fsm.View, e model.Event) (out []Telling) {
+	if !strings.HasPrefix(e.Kind, "reservation.patch.") {
+		return nil
+	}
+	r, ok := v.Reservation(e.Reservation)
+	if hasAddress := r.Spec.Notify != nil && r.Spec.Notify.Mail != ""; !ok || hasAddress {
+		return nil
+	}
+	for i, p := range answerableFor(v, &r) {
+		m := messageAbout(&r, e)
+		m.ID, m.Mail = fmt.Sprintf("%s-owner-%d", m.ID, i), addressOf(&p)
+		if _, restricted := homeguard.Restriction(v, caller.Caller{Person: p.ID}, &r); restricted {
+			m.Text = e.Message
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// answerableFor returns the person who has booked a cluster, or whose token has, as long as they may still change it.
+// Otherwise it returns the managers of its project.
+func answerableFor(v *fsm.View, r *model.Reservation) []model.Person {
+	id := r.Owner
+	if token, ok := v.TokenByID(id); ok {
+		id = token.Maker
+	}
+	owner, _ := v.Person(id)
+	mayChange := slices.Contains([]api.ProjectRole{api.RoleMember, api.RoleManager}, v.RoleIn(r.Project, id))
+	if mayChange && addressOf(&owner) != "" {
+		return []model.Person{owner}
+	}
+	return slices.DeleteFunc(managersOf(v, r.Project), func(p model.Person) bool { return addressOf(&p) == "" })
 }

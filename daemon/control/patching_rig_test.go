@@ -38,17 +38,17 @@ type patchSite struct {
 	mirror map[string]string
 	images map[string]map[string]string // by digest
 
-	jobLength time.Duration              // of the jobs that always wait; 0: none does
-	jobs      map[string]time.Time       // their ends, by node
-	says      map[string]model.Inventory // by disk
-	mute      map[string]bool            // disks whose nodes do not answer
-	badKernel string                     // does not boot
-	broken    string                     // a node that does not boot
-	packFails bool                       // frontends cannot hand over
-	disks     map[string]string          // by node
-	renewals  map[string][]time.Time     // by node
-	leastWork int                        // the fewest workers of lab that were ready at a time
-	inPlace   bool                       // nodes with logins install all but kernels
+	jobLength time.Duration                              // of the jobs that always wait; 0: none does
+	jobs      map[string]time.Time                       // their ends, by node
+	says      map[string]model.Inventory                 // by disk
+	mute      map[string]bool                            // disks whose nodes do not answer
+	badKernel string                                     // does not boot
+	broken    func(*model.Reservation, *model.Node) bool // does not boot
+	packFails bool                                       // frontends cannot hand over
+	disks     map[string]string                          // by node
+	renewals  map[string][]time.Time                     // by node
+	leastWork int                                        // the fewest workers of lab that were ready at a time
+	inPlace   bool                                       // nodes with logins install all but kernels
 }
 
 // yearLong returns a cluster of a year whose owner wants mail.
@@ -71,7 +71,7 @@ func unpatched(t *testing.T, specs []api.Spec, test func(*testing.T, *patchSite)
 	t.Parallel()
 	s := &patchSite{mail: newMailbox(), ids: map[string]string{}, mirror: map[string]string{patchKernel: "1", "openssh-server": "1"},
 		images: map[string]map[string]string{}, jobs: map[string]time.Time{}, says: map[string]model.Inventory{}, mute: map[string]bool{},
-		disks: map[string]string{}, renewals: map[string][]time.Time{}}
+		disks: map[string]string{}, renewals: map[string][]time.Time{}, broken: func(*model.Reservation, *model.Node) bool { return false }}
 	lead(t, controltest.Options{Notifier: s.mail, ImagePackages: s.list}, func(t *testing.T, r *controltest.Rig) {
 		s.Rig, s.t = r, t
 		for _, spec := range specs {
@@ -238,7 +238,7 @@ func (s *patchSite) build(work *model.Assignment, o *model.Object) {
 
 func (s *patchSite) describeNode(work *model.Assignment, r *model.Reservation, n *model.Node, o *model.Object) {
 	hasBadKernel := s.badKernel != "" && s.version(n, patchKernel) == s.badKernel
-	if hasBadKernel || r.Name+"/"+n.Name == s.broken {
+	if hasBadKernel || s.broken(r, n) {
 		o.State = model.ObjBooting
 		return
 	}

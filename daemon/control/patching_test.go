@@ -198,7 +198,7 @@ func TestWorkersKeepTheirDisksUntilTheirAdditionsAreNamedWithNotice(t *testing.T
 	})
 }
 
-func TestBadEditionStopsAtOneNodeOfTheSite(t *testing.T) {
+func TestBadEditionStopsAtOneNodeOfAProject(t *testing.T) {
 	patched(t, []api.Spec{yearLong("lab", 8), yearLong("other", 4)}, func(t *testing.T, s *patchSite) {
 		s.badKernel = "2"
 		s.publish("2", patchKernel)
@@ -221,10 +221,75 @@ func TestBadEditionStopsAtOneNodeOfTheSite(t *testing.T) {
 	})
 }
 
+// ofProject returns a cluster of another project, with packages of its own if any are given.
+func ofProject(project, name string, packages ...string) api.Spec {
+	spec := yearLong(name, 2)
+	spec.Project, spec.Packages = project, packages
+	return spec
+}
+
+func TestOneProjectsBrokenClustersHoldUpNoOtherProject(t *testing.T) {
+	specs := []api.Spec{ofProject("rival", "same"), ofProject("rival", "own", "htop"), ofProject("rival", "third", "tmux"), yearLong("lab", 2)}
+	patched(t, specs, func(t *testing.T, s *patchSite) {
+		s.inPlace = true
+		s.broken = func(r *model.Reservation, n *model.Node) bool {
+			return r.Project == "rival" && s.version(n, "openssh-server") == "2"
+		}
+		for _, n := range s.cluster("lab").Nodes[1:] { // so the others go first
+			s.jobs["lab/"+n.Name] = time.Now().Add(9 * patchDay)
+		}
+		s.publish("2", "openssh-server")
+		s.pass(8 * patchDay)
+		if len(s.renewals) != 2 {
+			t.Errorf("the rival's new disks: %v", s.renewals)
+		}
+		s.await("new disks for lab", 2*patchDay, func() bool { return s.renewals["lab/compute-0"] != nil && s.renewals["lab/compute-1"] != nil })
+	})
+}
+
+func TestFailuresInTwoProjectsStopTheSite(t *testing.T) {
+	specs := []api.Spec{yearLong("lab", 2), ofProject("second", "b"), ofProject("third", "c", "htop"), ofProject("fourth", "d", "tmux")}
+	patched(t, specs, func(t *testing.T, s *patchSite) {
+		s.inPlace = true
+		s.broken = func(_ *model.Reservation, n *model.Node) bool { return s.version(n, "openssh-server") == "2" }
+		s.publish("2", "openssh-server")
+		if s.pass(9 * patchDay); len(s.renewals) != 2 {
+			t.Errorf("new disks: %v", s.renewals)
+		}
+	})
+}
+
+func TestWithoutAnAddressTheOwnerOrElseTheManagersAreTold(t *testing.T) {
+	patched(t, nil, func(t *testing.T, s *patchSite) {
+		spec := yearLong("lab", 1)
+		spec.Notify = nil
+		s.ids["lab"] = reserve(t, s.Rig, spec).ID
+		s.Member("studio", "mara", api.RoleManager)
+		s.Member("studio", "vic", api.RoleViewer)
+		spec.Name = "bens"
+		booked, err := s.Control.Reserve(t.Context(), caller.Caller{Person: s.Member("studio", "ben", api.RoleMember)}, spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.ids["bens"] = booked.ID
+		s.pass(10 * time.Minute)
+		s.add("bens/frontend", "htop")
+		s.publish("2", patchKernel)
+		s.pass(2 * patchDay)
+		ben, mara := s.mails("ben", "announced"), s.mails("mara", "announced")
+		if len(ben) != 1 || len(mara) != 1 || len(s.mails("", "announced")) != 2 {
+			t.Fatalf("ben is told %q, and mara %q", ben, mara)
+		}
+		if !strings.Contains(ben[0], "package htop") || !strings.HasPrefix(mara[0], "lab:") {
+			t.Errorf("ben is told %q, and mara %q", ben, mara)
+		}
+	})
+}
+
 func TestWorkersDoNotWaitForOneThatItsOwnerHasBroken(t *testing.T) {
 	patched(t, oneLab(3), func(t *testing.T, s *patchSite) {
 		s.Apply(fsm.NodePower{ID: s.ids["lab"], Nodes: []string{"compute-2"}, Action: api.PowerStop})
-		s.broken = "lab/compute-2"
+		s.broken = func(_ *model.Reservation, n *model.Node) bool { return n.Name == "compute-2" }
 		if _, err := s.Control.Reinstall(t.Context(), caller.Caller{Name: "alice"}, s.ids["lab"], api.ReinstallRequest{Nodes: []string{"compute-2"}}); err != nil {
 			t.Fatal(err)
 		}

@@ -202,12 +202,20 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		}
 		out = append(out, c.operatorMessages(v, e)...)
 		out = append(out, c.tokenMessages(v, e)...)
+		out = append(out, patchMessages(v, e)...)
 		if r := wanted(v, e); r != nil {
-			out = append(out, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
-				State: string(r.State), Text: fsm.MessageWithDrops(r, e), Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
+			m := messageAbout(r, e)
+			m.Webhook, m.Mail = r.Spec.Notify.Webhook, r.Spec.Notify.Mail
+			out = append(out, m)
 		}
 	}
 	return out
+}
+
+// messageAbout returns the message about an event of a reservation, without a receiver.
+func messageAbout(r *model.Reservation, e model.Event) Telling {
+	return Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
+		State: string(r.State), Text: fsm.MessageWithDrops(r, e), Start: r.Start, End: r.End, Zone: r.Zone}
 }
 
 // lossMessage returns the mail about a loss of which no reservation tells: a booking that a restore has lost, or a

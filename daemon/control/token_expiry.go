@@ -65,14 +65,18 @@ func (c *Control) holdersOf(v *fsm.View, k *model.Token) []string {
 	if maker, _ := v.Person(k.Maker); addressOf(&maker) != "" {
 		return []string{addressOf(&maker)}
 	}
-	var managers []model.Person
-	if k.Project != "" {
-		managers = slices.DeleteFunc(v.AllPeople(), func(p model.Person) bool { return v.RoleIn(k.Project, p.ID) != api.RoleManager })
-	}
-	if to := addressesOf(managers); len(to) > 0 {
+	if to := addressesOf(managersOf(v, k.Project)); len(to) > 0 {
 		return to
 	}
 	return c.operatorAddresses(v)
+}
+
+// managersOf returns the managers of a project. The empty name has none.
+func managersOf(v *fsm.View, project string) []model.Person {
+	if project == "" {
+		return nil
+	}
+	return slices.DeleteFunc(v.AllPeople(), func(p model.Person) bool { return v.RoleIn(project, p.ID) != api.RoleManager })
 }
 
 // tokenMail returns the mail about some tokens. Its first line is the subject.

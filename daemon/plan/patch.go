@@ -108,7 +108,7 @@ func (p *patcher) findLaggards() {
 			forKernel = append(forKernel, len(p.behind))
 		}
 		if image, ok := p.v.NextImage(p.r, n); ok {
-			l.image, p.needsFailed = image, p.needsFailed || p.trials.hasFailed(image)
+			l.image, p.needsFailed = image, p.needsFailed || p.trials.hasFailed(trial{p.r.Project, image})
 		}
 		p.behind = append(p.behind, l)
 	}

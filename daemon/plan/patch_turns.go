@@ -200,7 +200,7 @@ func (t *turnPlan) advance(l *laggard, turn model.PatchTurn) {
 	case !turn.Asked.IsZero():
 		turn.Cleared = !t.v.Additions(l.Node).Pending || t.hasWaitedForAnswer(&turn)
 		t.away++
-	case idle && t.mayGoAway(l) && t.trials.begin(l.image):
+	case idle && t.mayGoAway(l) && t.trials.begin(trial{t.r.Project, l.image}):
 		turn.Asked = t.now.UTC()
 		t.away++
 	case l.HasLogins():

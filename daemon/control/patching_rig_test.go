@@ -242,6 +242,7 @@ func (s *patchSite) describeNode(work *model.Assignment, r *model.Reservation, n
 		o.State = model.ObjBooting
 		return
 	}
+	o.Inventory = model.InventoryReport{} // the rig would answer for a mute node
 	said := s.says[n.Volume]
 	if s.inPlace && n.HasLogins() {
 		said.Versions = map[string]string{"openssh-server": s.mirror["openssh-server"]}

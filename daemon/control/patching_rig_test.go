@@ -173,6 +173,7 @@ func (s *patchSite) report() (changed bool) {
 	before := s.FSM.View()
 	changed = s.schedule(before)
 	for _, h := range before.Hosts() {
+		synctest.Wait() // or the leader could change the assignment before the rig reads it
 		work := s.FSM.View().AssignmentFor(h.ID)
 		s.ReportObjects(h.ID, func(o *model.Object) { s.describe(&work, o) })
 	}

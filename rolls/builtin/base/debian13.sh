@@ -10,5 +10,6 @@ ln -sf /dev/null /etc/systemd/system/tmp.mount
 # failed logins must not shut out the others.
 echo 'PerSourcePenalties no' >>/etc/ssh/sshd_config.d/vcn.conf
 
-# At each boot /etc/default/locale becomes a link to this file.
+# A boot would make this link, and it would then count as an edit of the owner's.
 cp locale /etc/locale.conf
+ln -sf ../locale.conf /etc/default/locale

@@ -97,6 +97,16 @@ func fetchingImages(c *testbed.Config) {
 // startHosts gives a test four new hosts, so that no test depends on another. They must leave nothing behind.
 func startHosts(tb testing.TB, options ...bedOption) {
 	tb.Helper()
+	built, cancel := context.WithTimeout(startBareHosts(tb, options...), imagesMax)
+	defer cancel()
+	if _, err := bed.Vcnctl(built, "image", "build", "--rolls", "slurm"); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// startBareHosts is startHosts without the images of Slurm. The context ends when the test is interrupted.
+func startBareHosts(tb testing.TB, options ...bedOption) context.Context {
+	tb.Helper()
 	if err := describeHosts(tb.Name(), options); err != nil {
 		tb.Fatal(err)
 	}
@@ -125,11 +135,7 @@ func startHosts(tb testing.TB, options ...bedOption) {
 		}
 	})
 	bed.LogOnFailure(tb)
-	built, cancel := context.WithTimeout(ctx, imagesMax)
-	defer cancel()
-	if _, err := bed.Vcnctl(built, "image", "build", "--rolls", "slurm"); err != nil {
-		tb.Fatal(err)
-	}
+	return ctx
 }
 
 // find settles the directories and says what is missing.

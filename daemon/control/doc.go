@@ -23,7 +23,7 @@
 //	   schedules    snapshots and backups are due     ──▶ VolumeInherit, VolumeCreate, VolumeBackup, VolumeDelete
 //	   backups      backups are surplus or missing    ──▶ BackupsNote
 //	   losses       volumes of forgotten hosts        ──▶ VolumeRefill, LossNote
-//	   reprieves    nobody can reach data that expires  ──▶ DataReprieve
+//	   reprieves    data that expires is out of reach ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire

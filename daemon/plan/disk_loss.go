@@ -101,12 +101,8 @@ func (a *Refill) propose(r *round) (*Proposal, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v, q := r.state.View(), a.Source
-	d, ok := v.DataVolume(a.Volume)
-	if !ok || !d.Present() {
-		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
-	}
-	from, err := copied(v, &q)
-	if err = cmp.Or(refillable(v, &d, q.Size), err, checkClass(v, "storage", q.Storage)); err != nil {
+	d, from, err := volumeAndSource(v, a.Volume, &q, refillable)
+	if err != nil {
 		return nil, err
 	}
 	cmd := fsm.VolumeRefill{Requested: a.Asked, Volume: d.ID, Backup: q.Backup, BackupOf: a.BackupOf, From: from.ID, By: a.By}

@@ -28,12 +28,8 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v, q := r.state.View(), a.Source
-	d, ok := v.DataVolume(a.Volume)
-	if !ok || !d.Present() {
-		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
-	}
-	from, err := copied(v, &q)
-	if err = cmp.Or(restorable(v, &d, q.Size), err, checkClass(v, "storage", q.Storage)); err != nil {
+	d, from, err := volumeAndSource(v, a.Volume, &q, restorable)
+	if err != nil {
 		return nil, err
 	} else if from.ID == d.ID {
 		return nil, invalid("", []api.FieldError{{Field: "from", Value: q.From, Want: "a snapshot of it: vcnctl volume list shows them"}})
@@ -53,6 +49,19 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 	}
 	cmd.Host = b.Host
 	return r.keep(nil, landsAsVolume(id, b)).with(cmd), nil
+}
+
+// volumeCheck says why a data volume cannot get new content of a size.
+type volumeCheck func(v *fsm.View, d *model.DataVolume, size api.Quantity) error
+
+// volumeAndSource returns the data volume that is to get new content, and the one that q copies, if any.
+func volumeAndSource(v *fsm.View, id string, q *api.VolumeRequest, check volumeCheck) (d, from model.DataVolume, err error) {
+	d, ok := v.DataVolume(id)
+	if !ok || !d.Present() {
+		return d, from, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
+	}
+	from, err = copied(v, q)
+	return d, from, cmp.Or(check(v, &d, q.Size), err, checkClass(v, "storage", q.Storage))
 }
 
 // restorable refuses a data volume that cannot take another content of this size now.

@@ -59,6 +59,9 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 		return nil, ErrNothingToDo
 	}
 	queue, cmd := v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
+	if len(queue.Jobs) == 0 && atRest(&was) {
+		return nil, ErrNothingToDo
+	}
 	if p, err := r.prolongOpenEnded(v, &was, queue); p != nil || err != nil {
 		return p, err
 	}
@@ -78,6 +81,13 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 		cmd.Binding, err = r.binding(&was, cmd.Join)
 	}
 	return r.finish(p, cmd, err)
+}
+
+// atRest reports whether a cluster has no extra worker to give back, and no word of waiting jobs to take back. Most
+// standing queues are so, and need no look at the whole site.
+func atRest(r *model.Reservation) bool {
+	silent := r.Waiting == api.Waiting{} && r.Contest.IsZero()
+	return silent && !r.HasExtras()
 }
 
 // load reads the latest state. The planner's lock is held.

@@ -157,6 +157,18 @@ func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
 	}
 }
 
+func TestOnlyAWholeCopyReplacesTheDiskOfAForgottenHost(t *testing.T) {
+	for label, whole := range map[model.DiskLabel]bool{{}: false, {Project: "studio", Name: "course", Moves: 1}: true} {
+		w := recovered(t)
+		w.reportWith("a", keptVolume("dv-1", label))
+		w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+		w.must(HostForget{Host: "b", Notice: "signed"})
+		if unknown := w.f.View().UnknownVolumes(); w.assigned("a", "dv-1") != whole || !whole && len(unknown) != 1 {
+			t.Errorf("with the label %+v it is %+v, and unknown are %+v", label, w.volume("course").Disk, unknown)
+		}
+	}
+}
+
 func TestUnknownDataWaitsForAnOperator(t *testing.T) {
 	w := restored(t, time.Hour)
 	w.pass(2 * time.Hour) // its owner may have kept it longer

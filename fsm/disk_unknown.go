@@ -95,7 +95,13 @@ func (t *tx) judgeRival(o *objectRow, d *model.Disk) {
 	missing := reported && there.Missing() || t.locationGone(d.Location())
 	served := reported && there.State == model.ObjReady
 	whole, older := o.Label != model.DiskLabel{}, o.Label.Moves < d.Moves
+	// A store that lives removes an original only after its move. Of a forgotten one nobody knows how far that was.
+	mayBeHalf := d.Made && !whole && t.locationGone(d.Location())
 	switch {
+	case mayBeHalf && t.has(halfCopies):
+		if model.IsDataID(o.ID) && !o.Disputed {
+			t.dispute(o)
+		}
 	case missing && !older, whole && !d.Made, d.Awaits == o.Host && o.Label.Moves > d.Moves:
 		t.foundDisk(o)
 	case !served || o.Disputed:
@@ -195,7 +201,7 @@ func (t *tx) failCopy(v model.DataVolume, why string) {
 	t.settleUsers(v.ID)
 }
 
-// dispute leaves a kept volume to an operator, because both it and the disk may have writes that the other lacks.
+// dispute leaves a kept volume to an operator, because it may lack writes that the disk has, or has had.
 func (t *tx) dispute(o *objectRow) {
 	row := *o
 	row.Disputed = true

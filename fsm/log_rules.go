@@ -149,6 +149,7 @@ const (
 	fenceBeforeRemoval // a node on a lost host is fenced when it leaves, or its cluster is parked
 	evictionCaveats    // owners are told that a node which is to migrate may restart
 	FileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings
+	halfCopies         // a copy that may be unfinished does not replace the disk of a forgotten host
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
 	lossesNameBackups  // the owners of a volume that its store misses are told of its backup

@@ -343,3 +343,10 @@ func TestCaseHostGoesOffForItsMaintenance(t *testing.T) {
 	w.must(HostDrain{Host: "c", Reason: "under maintenance", Maintenance: "m"})
 	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 }
+
+func TestCaseHalfACopyOutlivesItsOriginal(t *testing.T) {
+	w := recovered(t)
+	w.reportWith("a", keptVolume("dv-1", model.DiskLabel{}))
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
+	w.must(HostForget{Host: "b", Notice: "signed"})
+}

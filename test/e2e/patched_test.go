@@ -20,7 +20,8 @@ import (
 
 const (
 	patchedName = "queue"
-	patchWithin = 10 * time.Minute
+	// A frontend restarts a quarter of this before the deadline. On a busy machine its emulated renewal takes three minutes.
+	patchWithin = 16 * time.Minute
 
 	// endlessArray keeps both workers busy. Each task holds a lock in the homes, and fails if one of its writes does.
 	endlessArray = `sbatch --array=1-1000 --time=10 --no-requeue -o array.log <<'JOB'

@@ -26,6 +26,10 @@ func (w *world) provenSite() (rogue, follower *host) {
 	w.eventually("all hosts require proofs", 10*time.Second, func() bool {
 		return !slices.ContainsFunc(w.up(), func(h *host) bool { return !h.PeersAreProven() })
 	})
+	// Each broadcast misses a host by chance, and then only memberlist's full exchange brings it.
+	w.eventually("the follower has the leader's proof", 3*follower.Node.cfg.Timing.PushPull, func() bool {
+		return follower.believesRole(w.leader().cfg.HostID)
+	})
 	w.wantFollowed(follower, w.leader())
 	return rogue, follower
 }

@@ -52,7 +52,7 @@ func TestThePagesCanSendEachFieldOfAChange(t *testing.T) {
 		{"/courses/" + dates[0].Series + "/change", "from=09:00&until=12:00&count-compute=2&dates=following"},
 		{"/courses/" + dates[0].Series + "/change", "from=09:00&until=13:00&count-compute=2"},
 		{date + "/settings", "rolls=slurm,devel&packages=gfortran&cpus-frontend=2&memory-compute=1GiB&limits-compute=iops%3D500&title=Optics&zone=Europe/Berlin"},
-		{date + "/settings", "limits-compute=&expose=443&reach=all&reachfrom=all&atend=release&grace=5m"},
+		{date + "/settings", "limits-compute=&keeppaths=/opt&expose=443&reach=all&reachfrom=all&atend=release&grace=5m"},
 		{date + "/workers", "count-compute=1&upto-compute=3"},
 		{date + "/group", "name=big&count=1&cpus=1&memory=1GiB&disk=4GiB&appliance=worker"},
 		{date + "/volumes", "add=scans&mount=/data"},

@@ -128,6 +128,7 @@ func TestRefusedGrowthSaysWhatIsInTheWayAndWhereThereIsRoom(t *testing.T) {
 	if p := refusedGrowth(t, r, id, 3, api.CodeNoFit, "its host h0 has no room", "other of project studio holds it", "ask again at"); strings.Contains(p.Next, "park") {
 		t.Errorf("no other host has room, and it says %q", p.Next)
 	}
+	refusedGrowth(t, r, id, 4, api.CodeNoFit, "short of 2 cores", "ask again at") // its own core is not in its way
 	refusedGrowth(t, r, id, 5, api.CodeNoFit, "no host is that large")
 
 	r.Apply(fsm.HostCordon{Host: controltest.HostID(spare), Off: true})

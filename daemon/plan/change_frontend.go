@@ -56,7 +56,7 @@ func (w *changePlan) frontendGrowth() calendar.Amounts {
 	if !w.r.Running() {
 		return calendar.Amounts{}
 	}
-	return w.cmd.Nodes[0].BookedSize().Needs().Above(w.r.Nodes[0].BookedSize().Needs())
+	return w.cmd.Nodes[0].BookedSize().Needs().Minus(w.r.Nodes[0].BookedSize().Needs()).Max(calendar.Amounts{})
 }
 
 // whyNoGrowth says why the frontend's host can book nothing more for it, however much is free. It is empty if it can.

@@ -1,11 +1,14 @@
 package rolls
 
 import (
+	"cmp"
 	"crypto/md5"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -50,6 +53,27 @@ func TestOwnersPathsBringNoOldFileOfARollOrAPackage(t *testing.T) {
 	})
 	for name, want := range map[string]string{"my key": "old", "edited": "mine", "vcn.conf": "new", "moduli": "new", "of a later roll": "new", "keys/gone": ""} {
 		next.want("etc/ssh/"+name, want)
+	}
+}
+
+func TestKeptFilesOfAnAccountThatIsGoneGoToRoot(t *testing.T) {
+	homes := t.TempDir()
+	old := frontendDisk(t, homes)
+	old.write("etc/vcn/keep", "owner /opt/my\n")
+	old.write("opt/my", "secret")
+	const daemon = 1
+	uid := cmp.Or(os.Getuid(), daemon)
+	owner, err := user.LookupId(strconv.Itoa(uid))
+	if err := cmp.Or(err, os.Chown(filepath.Join(old.root, "opt/my"), uid, -1)); err != nil {
+		t.Fatal(err)
+	}
+	for table, want := range map[string]string{"etc/passwd": "", "etc/vcn/accounts": "", "etc/elsewhere": "-h 0 ./opt/my\n"} {
+		next := old.handOver(homes, func(next *shell) {
+			next.write(table, owner.Username+":x:7:7::/:\n")
+			next.stub("chown", `echo "$*" >>$VCN_ROOT/given`)
+		})
+		next.want("given", want)
+		old.wantDrain("")
 	}
 }
 

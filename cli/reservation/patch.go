@@ -80,7 +80,7 @@ func patchPairs(a *app.App, r api.Reservation) (pairs []string) {
 			hostlist.Fold(restart.Nodes), a.ClockTime(restart.At), a.ClockTime(restart.Latest), r.Name))
 	}
 	if len(p.Renewing) > 0 {
-		pairs = append(pairs, "Renewed for updates", hostlist.Fold(p.Renewing)+", each once no job runs on it")
+		pairs = append(pairs, "Renewed for updates", hostlist.Fold(p.Renewing)+"; a worker first finishes its jobs")
 	}
 	for _, d := range p.Drops {
 		lost := api.NodeAdditions{Items: d.Items, More: d.More}.Summary(shownAdditionsMax)

@@ -51,6 +51,17 @@ func TestLaterProjectHasItsShareWithinOneTimeLimitAndABoot(t *testing.T) {
 	}
 }
 
+func TestProjectBelowTheShareThatItIsShownIsNotToldThatItHasIt(t *testing.T) {
+	onFarm(t, 2, 8, func(f *farm) {
+		a := f.busy("a", workersOf(3, 24), smallJobs)
+		f.busy("b", workersOf(8, 5), hourJobs(1, 5, 8)) // wider than the site
+		if got := f.Control.FairShares()["a"].Text(); !strings.Contains(got, "12 of 16 cores") {
+			t.Fatalf("its share is shown as %q", got)
+		}
+		a.wantReason("extra workers have the room that it needs")
+	})
+}
+
 func TestRoomOfADrainedWorkerChangesHandsWhenItIsEmpty(t *testing.T) {
 	onFarm(t, 2, 8, func(f *farm) {
 		days := hourJobs(endless, 1, 1)

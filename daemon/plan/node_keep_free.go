@@ -36,11 +36,6 @@ type roomHost struct {
 	standIn   calendar.Amounts // is kept here while a piece elsewhere is not free yet
 }
 
-// roomForExtras returns the inventory as extra workers see it.
-func roomForExtras(v *fsm.View, inv *placement.Inventory, now time.Time) *placement.Inventory {
-	return findFreeRoom(v, inv, now).bookedIn(inv, now)
-}
-
 func (room freeRoom) bookings(now time.Time) (out []calendar.Booking) {
 	for _, h := range room.hosts {
 		out = append(out, calendar.Booking{Host: h.id, From: now, Until: fsm.Forever, Amounts: h.kept.Plus(h.standIn)})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"iter"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -254,11 +255,26 @@ func (d *divider) conclude(out *division) {
 	out.verdicts, out.empty, out.owed = map[string]*verdict{}, d.room.empty, calendar.Beyond(d.held, d.released)
 	for _, c := range d.rivals {
 		for _, g := range c.r.Spec.Workers {
-			pool := poolOf(g.Devices)
-			if compareLevels(d.room.total.part(c.of.has, measure{pool: pool}), d.due(&c.of.party, &c.of.party, pool)) >= 0 {
+			if pool := poolOf(g.Devices); d.hasShare(c.of, pool) {
 				c.verdict.hasShare = append(c.verdict.hasShare, pool)
 			}
 		}
 		out.verdicts[c.r.ID] = c.verdict
 	}
+}
+
+// hasShare reports whether a project has the share that its people are shown, which includes what others leave.
+func (d *divider) hasShare(p *rivalProject, pool string) bool {
+	all := map[string]*party{}
+	for _, o := range d.projects {
+		all[o.project] = &o.party
+	}
+	part := func(o *party) float64 { return d.room.total.part(o.has, measure{pool: pool}) }
+	share := p.shareOf(all, 1, func(o *party) float64 {
+		if o.isShort(pool) {
+			return math.Inf(1)
+		}
+		return part(o)
+	})
+	return compareLevels(part(&p.party), share) >= 0
 }

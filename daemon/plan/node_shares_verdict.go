@@ -194,7 +194,7 @@ func (v *verdict) explain(need jobqueue.Need) string {
 	case v.gathers.need == need:
 		return "the cluster's own workers are kept for it as their jobs end"
 	case denied:
-		return "other extra workers have the room that it needs, and it waits for its turn"
+		return "extra workers have the room that it needs, and it waits for its turn"
 	}
 	return ""
 }

@@ -81,7 +81,7 @@ func imageDebts(v *fsm.View, now time.Time) (out []debt) {
 			continue
 		}
 		if !img.Retired && v.LatestImage(img.Recipe) != img.Recipe && len(v.ImageUsers(img.Recipe)) == 0 {
-			out = append(out, debt{"an image of " + img.Appliance + " " + img.Edition + " is kept, and has a later edition and no disks", pollsWithin})
+			out = append(out, debt{"the image " + img.Recipe + " of " + img.Appliance + " is kept, and has a later edition and no disks", pollsWithin})
 		}
 		old := func(e model.Image) bool { return now.Sub(e.Wanted) >= m.Policy.FreshImages }
 		young := func(e model.Image) bool { return !old(e) }

@@ -216,7 +216,8 @@ func (q *queues) checkWorker(r *model.Reservation, was model.Node, now time.Time
 		return errors.New("is gone at once")
 	}
 	n := r.Nodes[i]
-	lostItsJob := was.State == model.NodeStopped || was.Power.OffCause() == model.OffByOwner
+	offWithTheSite := was.State == model.NodeStopping && q.w.log.view.Shutdown() != nil
+	lostItsJob := was.State == model.NodeStopped || was.Power.OffCause() == model.OffByOwner || offWithTheSite
 	switch {
 	case n.Until.Before(was.Until):
 		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)

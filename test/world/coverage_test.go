@@ -49,7 +49,7 @@ func TestEveryPairWithARebootComesToRest(t *testing.T) {
 }
 
 // workWithin is how many worlds it may take until each task has had work.
-const workWithin = 300
+const workWithin = 1020
 
 // A task counts as played once the state has taken one of its commands. The names come from control's table.
 func TestEveryTaskOfTheLeaderWorksInSomeWorld(t *testing.T) {

@@ -138,6 +138,9 @@ func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 	if limit > 0 && time.Now().Add(limit).Before(end) {
 		end = time.Now().Add(limit)
 	}
+	if len(r.Nodes) == 0 || r.Nodes[0].Host == "" { // a frontend may outlive its cluster on a host that is cut off
+		return
+	}
 	var free []string
 	drained := q.w.host(r.Nodes[0].Host).machine.Drained(r.ID, api.FrontendName)
 	for _, n := range r.Nodes {

@@ -2,7 +2,9 @@ package facts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +15,7 @@ import (
 // Core is one core of the host's processors.
 type Core struct {
 	Cell    int   // its NUMA node
+	Cache   int   // the first thread that shares its L3 cache; 0 if the kernel knows none
 	Threads []int // the kernel's numbers
 }
 
@@ -37,9 +40,36 @@ func Cores(sys string) ([]Core, error) {
 		if cells, _ := filepath.Glob(filepath.Join(dir, "node[0-9]*")); len(cells) > 0 { // none without NUMA in the kernel
 			core.Cell, _ = strconv.Atoi(strings.TrimPrefix(filepath.Base(cells[0]), "node"))
 		}
+		if sharers, _ := readSet(filepath.Join(dir, "cache/index3/shared_cpu_list")); len(sharers) > 0 {
+			core.Cache = sharers[0]
+		}
 		cores = append(cores, core)
 	}
 	return cores, nil
+}
+
+// CellMemory returns the bytes of each NUMA node that has cores. It is empty if the kernel knows no NUMA.
+func CellMemory(sys string, cores []Core) (map[int]int64, error) {
+	memory := map[int]int64{}
+	for _, c := range cores {
+		if _, known := memory[c.Cell]; known {
+			continue
+		}
+		bytes, err := memoryBytes(filepath.Join(cmp.Or(sys, "/sys"), "devices/system/node/node"+strconv.Itoa(c.Cell), "meminfo"))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
+		memory[c.Cell] = bytes
+	}
+	return memory, nil
+}
+
+// KeepsTimeByTSC reports whether the kernel trusts the processors' time stamp counters.
+func KeepsTimeByTSC(sys string) bool {
+	source, _ := os.ReadFile(filepath.Join(cmp.Or(sys, "/sys"), "devices/system/clocksource/clocksource0/current_clocksource"))
+	return strings.TrimSpace(string(source)) == "tsc"
 }
 
 // Arrangement returns the threads that dedicated nodes can have in all, those of one core, and those of the

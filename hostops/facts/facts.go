@@ -204,9 +204,9 @@ func memoryBytes(path string) (int64, error) {
 		return 0, fmt.Errorf("read memory size: %w", err)
 	}
 	for line := range strings.Lines(string(b)) {
-		f := strings.Fields(line)
-		if len(f) == 3 && f[0] == "MemTotal:" && f[2] == "kB" {
-			kib, err := strconv.ParseInt(f[1], 10, 64)
+		_, size, _ := strings.Cut(line, "MemTotal:") // the lines of a NUMA node begin with its number
+		if f := strings.Fields(size); len(f) == 2 && f[1] == "kB" {
+			kib, err := strconv.ParseInt(f[0], 10, 64)
 			if err != nil {
 				return 0, fmt.Errorf("read memory size: %w", err)
 			}

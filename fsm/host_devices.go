@@ -19,21 +19,33 @@ import (
 // hostDevicesMax bounds the devices of one host.
 const hostDevicesMax = 1024
 
-// topologyOn returns the arrangement of a dedicated node on the host: as few NUMA nodes as can hold it, with
-// equal parts. A node that has no such parts gets one socket, which spans NUMA nodes.
-func topologyOn(h *model.Host, n *model.Node) model.Topology {
+// topologyOn returns the arrangement of a dedicated node on the host: as few NUMA nodes as can hold its threads and
+// its memory, with equal parts. If no such parts hold the memory, it has as many as it can. A node that has no such
+// parts for its threads gets one socket, which spans NUMA nodes.
+func topologyOn(h *model.Host, r *model.Reservation, n *model.Node) model.Topology {
 	threads, all := max(h.CoreThreads, 1), int(n.Guest()[calendar.Cores])
 	if all%threads != 0 {
 		threads = 1
 	}
+	holdsMemory := func(sockets int) bool {
+		if !r.SocketsByMemory || h.CellBytes == 0 {
+			return true
+		}
+		return n.MemoryBytes/int64(sockets) <= h.CellBytes
+	}
 	cores := all / threads
+	best := model.Topology{Sockets: 1, Cores: cores, Threads: threads}
 	for sockets := 1; sockets <= cores && (sockets-1)*h.CellThreads < h.Pinnable; sockets++ {
 		t := model.Topology{Sockets: sockets, Cores: cores / sockets, Threads: threads}
-		if cores%sockets == 0 && all/sockets <= h.CellThreads && lastAPICID(t) < api.CPUsMax {
-			return t
+		holdsThreads := cores%sockets == 0 && all/sockets <= h.CellThreads
+		if !holdsThreads || lastAPICID(t) >= api.CPUsMax {
+			continue
+		}
+		if best = t; holdsMemory(sockets) {
+			break
 		}
 	}
-	return model.Topology{Sockets: 1, Cores: cores, Threads: threads}
+	return best
 }
 
 // lastAPICID returns the highest id of a processor. Socket, core and thread each have whole bits of it.
@@ -57,7 +69,7 @@ func (w *work) hardware(r *model.Reservation, c *model.ClusterWork) {
 			if c.Topologies == nil {
 				c.Topologies = map[string]model.Topology{}
 			}
-			c.Topologies[n.Name] = topologyOn(h, n)
+			c.Topologies[n.Name] = topologyOn(h, r, n)
 		}
 		for _, d := range h.Devices {
 			if _, has := n.Devices.Of(d.Pool); has && d.Card && !slices.Contains(c.Cards, d.Pool) {
@@ -69,12 +81,18 @@ func (w *work) hardware(r *model.Reservation, c *model.ClusterWork) {
 
 // sameHardware reports whether two records of a host give the same seeds and nodes.
 func sameHardware(a, b *model.Host) bool {
-	return a.EnforcesReach == b.EnforcesReach && a.CoreThreads == b.CoreThreads && a.CellThreads == b.CellThreads && slices.Equal(a.Devices, b.Devices)
+	sameCells := a.CellThreads == b.CellThreads && a.CellBytes == b.CellBytes
+	sameProcessors := sameCells && a.CoreThreads == b.CoreThreads
+	sameParts := sameProcessors && slices.Equal(a.Devices, b.Devices)
+	return sameParts && a.EnforcesReach == b.EnforcesReach
 }
 
 func checkHostHardware(h *model.Host) error {
 	if len(h.Devices) > hostDevicesMax || len(h.Labels) > api.PoolsMax || min(h.Pinnable, h.CoreThreads, h.CellThreads) < 0 {
 		return invalid("host %s: %d devices, %d labels, %d threads to pin", h.Name, len(h.Devices), len(h.Labels), h.Pinnable)
+	}
+	if h.CellBytes < 0 {
+		return invalid("host %s: %d bytes in a NUMA node", h.Name, h.CellBytes)
 	}
 	for i, label := range h.Labels {
 		if !api.ValidPoolName(label) || slices.Contains(h.Labels[:i], label) {

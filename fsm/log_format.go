@@ -61,6 +61,8 @@ var dispensable = []string{
 	// The cluster is active from its start on, and not as soon as it is ready.
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
+	// Only the threads of a dedicated worker count for its sockets.
+	"fsm.Reservation.SocketsByMemory",
 	"fsm.SessionBegin.Account", "fsm.InvitationAccept.Account", // the profile stays without a name
 	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
 	"fsm.Claims.ACR",                               // hosts check it only at the login; see SessionACR

@@ -264,6 +264,18 @@ func TestNodesWithoutRatesGetThoseOfThePolicy(t *testing.T) {
 	})
 }
 
+func TestDedicatedWorkerWithMoreMemoryThanANUMANodeGetsTwoSockets(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		equip(r, 1, func(h *model.Host) { h.Pinnable, h.CoreThreads, h.CellThreads, h.CellBytes = 8, 2, 4, int64(api.GiB) })
+		spec := controltest.Spec("lab", 1)
+		spec.Workers[0].Dedicated, spec.Workers[0].CPUs, spec.Workers[0].Memory = true, 4, 2*api.GiB
+		res := reserve(t, r, spec)
+		if got := r.FSM.View().AssignmentFor(controltest.HostID(1)).Clusters[res.ID].Topologies["compute-0"]; got != (model.Topology{Sockets: 2, Cores: 1, Threads: 2}) {
+			t.Errorf("the worker's topology is %+v", got)
+		}
+	})
+}
+
 func TestDedicatedWorkersTakeOnlyThreadsThatCanBePinned(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		equip(r, 1, func(h *model.Host) { h.Pinnable, h.CoreThreads, h.CellThreads = 8, 2, 4 })

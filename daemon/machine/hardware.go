@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/config"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/facts"
@@ -21,13 +22,17 @@ func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.L
 	h := &m.record
 	h.Labels, h.Rates = slices.Sorted(slices.Values(c.Labels)), c.Capacity.Rates()
 	h.UEFI = !h.Paravirtual() && (c.Has(api.ClassCompute) || c.Has(api.ClassGateway)) && libvirt.CheckFirmware() == nil
-	cores, err := facts.Cores("")
-	switch err = errors.Join(err, libvirt.CheckHugePages()); {
+	cores, err1 := facts.Cores("")
+	cells, err2 := facts.CellMemory("", cores)
+	switch err := errors.Join(err1, err2, libvirt.CheckHugePages()); {
 	case !c.Has(api.ClassCompute) || h.Paravirtual():
 	case err != nil:
 		log.Warn("this host takes no dedicated workers", "err", err)
 	default:
 		h.Pinnable, h.CoreThreads, h.CellThreads = facts.Arrangement(cores)
+		for _, bytes := range cells {
+			h.CellBytes = max(h.CellBytes, bytes-fsm.HostReserve(bytes))
+		}
 		if h.CPUs > m.facts.CPUs { // nodes share cores here, so they need one
 			h.Pinnable -= h.CoreThreads
 		}

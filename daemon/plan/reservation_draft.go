@@ -249,7 +249,7 @@ func (d *draft) record(s slotTimes, plan placement.Plan) model.Reservation {
 		ID: d.id, Name: d.spec.Name, Project: d.spec.Project, Owner: d.owner, State: api.StateBooked,
 		Start: s.start, End: s.end, Provision: s.provision, Lead: s.lead, Asap: d.window.Asap, Grace: s.grace, Zone: d.spec.Slot.Zone,
 		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{}, Opens: d.opens, ByStaff: d.byStaff,
-		Files: d.files, ReplacesDisks: true,
+		Files: d.files, ReplacesDisks: true, SocketsByMemory: true,
 	}
 	for a, rec := range d.recipes {
 		r.Recipes[a] = rec.digest

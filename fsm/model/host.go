@@ -69,6 +69,8 @@ type Host struct {
 	// Pinnable is how many threads it can give to dedicated nodes. CoreThreads and CellThreads are the
 	// threads of one core and of one NUMA node.
 	Pinnable, CoreThreads, CellThreads int `json:",omitempty"`
+	// CellBytes is the memory that one NUMA node has for guests. Zero: its vcnd does not say.
+	CellBytes int64 `json:",omitzero"`
 	// Rates are the highest rates that the host can deliver. A rate of 0 has no bound.
 	Rates   api.NodeLimits `json:",omitzero"`
 	Version string

@@ -66,6 +66,9 @@ type Reservation struct {
 	Freed []string
 	// ReplacesDisks says that its plain workers do not wait long for a silent store. Those of earlier releases do.
 	ReplacesDisks bool `json:",omitzero"`
+	// SocketsByMemory says that the memory of its dedicated workers counts for their sockets. Workers of earlier releases
+	// may be running, and their scheduler must not be told of other sockets than they have.
+	SocketsByMemory bool `json:",omitzero"`
 	// Plugs are the data volumes that come or go while it runs; see fsm/disk_hotplug.go.
 	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do. A booking with any does not begin.

@@ -88,6 +88,9 @@ func (c *Config) check() error {
 	if !slices.Contains([]string{"auto", "kvm", "tcg", "xen"}, c.Libvirt.Accel) {
 		bad("libvirt.accel", c.Libvirt.Accel, "auto, kvm, tcg or xen")
 	}
+	if !slices.Contains([]string{"", "host-model", CPUPassthrough}, c.Libvirt.CPUMode) {
+		bad("libvirt.cpuMode", c.Libvirt.CPUMode, "host-model or host-passthrough")
+	}
 	if c.Raft.Voters != 3 && c.Raft.Voters != 5 {
 		bad("raft.voters", c.Raft.Voters, "3 or 5")
 	}

@@ -169,9 +169,14 @@ type Libvirt struct {
 	Socket string `json:"socket,omitempty"` // libvirtd's socket; default /run/libvirt/libvirt-sock
 	// Accel is kvm, tcg (emulation), xen or auto, which is xen under Xen, and else kvm where the processor has it; default auto.
 	Accel string `json:"accel,omitempty"`
+	// CPUMode is host-model, or host-passthrough, with which nodes see [the host's own CPU](limits.md#processors-and-numa) and migrate only between equal hosts; default host-model.
+	CPUMode string `json:"cpuMode,omitempty"`
 	// Virtiofsd is the program that serves shares; default /usr/libexec/virtiofsd.
 	Virtiofsd string `json:"virtiofsd,omitempty"`
 }
+
+// CPUPassthrough is the Libvirt.CPUMode that gives no node a named CPU model.
+const CPUPassthrough = "host-passthrough"
 
 // Capacity overrides what the machine says it has; 0 does not.
 type Capacity struct {

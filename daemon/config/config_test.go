@@ -77,6 +77,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"applications beside the pages", good + "pages: {apps: example.org, acme: {directory: \"https://ca.test/dir\", names: [vcn.example.org, \"*.example.org\"]}}\n",
 			[]string{`pages.apps: "example.org": want a domain of its own: under vcn.example.org`}},
 		{"files and ACME", good + "pages: {certFile: /c, keyFile: /k, acme: {directory: \"https://ca.test/dir\"}}\n", []string{`pages.certFile: "/c": want nothing`, `pages.acme.names: "": want`}},
+		{"unknown CPU mode", good + "libvirt: {cpuMode: host}\n", []string{`libvirt.cpuMode: "host": want host-model or host-passthrough`}},
 		{"relative socket", good + "libvirt: {socket: libvirt-sock}\n", []string{`libvirt.socket: "libvirt-sock": want an absolute path`}},
 		{"unknown volumes", good + "storage: {driver: zfs}\n", []string{`storage.driver: "zfs": want auto, file or lvm`}},
 		{"unknown engine", good + "storage: {engine: tgt}\n", []string{`storage.engine: "tgt": want auto, embedded or lio`}},

@@ -77,6 +77,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	log.Info("chose the driver of cluster networks", "driver", driver, "why", why)
 	if m.Domains, err = libvirt.New(libvirt.Config{
 		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: m.Networks.GuardTaps, Log: log.With("component", "libvirt"),
+		PassCPU: c.Libvirt.CPUMode == config.CPUPassthrough,
 	}); err != nil {
 		return nil, fmt.Errorf("open libvirt: %w", err)
 	}

@@ -14,6 +14,8 @@ type Config struct {
 	Cluster string
 	// Accel is auto (default), kvm, tcg or xen.
 	Accel string
+	// PassCPU gives each machine that starts the host's own CPU, and none a named model.
+	PassCPU bool
 	// Plugged is called with the bridge of each card of a machine that was just started or received. If it
 	// fails, the machine is ended. It may be nil.
 	Plugged func(bridge string) error

@@ -94,20 +94,22 @@ func (d *Driver) readOffer(c *conn, earlier *vcpu.Offer) (vcpu.Offer, error) {
 	return offer, nil
 }
 
+// The machine of which libvirt is asked for the CPU.
+var cpuArch, cpuMachine = golibvirt.OptString{"x86_64"}, golibvirt.OptString{"pc"}
+
 // hostModelFlags returns vcpu.Offer.Flags. The name of the model is of no use, because libvirt's releases describe one
 // CPU by different models.
 func (c *conn) hostModelFlags(accel string) (string, error) {
-	arch, machine, kind := golibvirt.OptString{"x86_64"}, golibvirt.OptString{"pc"}, golibvirt.OptString{domainType(accel)}
-	capabilities, err := c.ConnectGetDomainCapabilities(nil, arch, machine, kind, 0)
+	host, err := c.hostModel(accel)
 	if err != nil {
 		return "", err
 	}
-	model, err := hostModel(capabilities)
+	model, err := host.Marshal()
 	if err != nil {
 		return "", err
 	}
 	const options = golibvirt.ConnectBaselineCPUExpandFeatures | golibvirt.ConnectBaselineCPUMigratable
-	expanded, err := c.ConnectBaselineHypervisorCPU(nil, arch, machine, kind, []string{model}, uint32(options))
+	expanded, err := c.ConnectBaselineHypervisorCPU(nil, cpuArch, cpuMachine, golibvirt.OptString{domainType(accel)}, []string{model}, uint32(options))
 	if err != nil {
 		return "", err
 	}
@@ -126,23 +128,27 @@ func (c *conn) hostModelFlags(accel string) (string, error) {
 	return strings.Join(flags, " "), nil
 }
 
-// hostModel returns the element cpu that host-model stands for.
-func hostModel(capabilities string) (string, error) {
+// hostModel returns the CPU that host-model stands for. It also has the flags that cannot migrate.
+func (c *conn) hostModel(accel string) (cpu libvirtxml.DomainCPU, err error) {
+	capabilities, err := c.ConnectGetDomainCapabilities(nil, cpuArch, cpuMachine, golibvirt.OptString{domainType(accel)}, 0)
+	if err != nil {
+		return cpu, err
+	}
 	caps := libvirtxml.DomainCaps{CPU: &libvirtxml.DomainCapsCPU{}}
 	if err := caps.Unmarshal(capabilities); err != nil {
-		return "", err
+		return cpu, err
 	}
 	for _, mode := range caps.CPU.Modes {
 		if mode.Name != "host-model" || len(mode.Models) == 0 {
 			continue
 		}
-		cpu := libvirtxml.DomainCPU{Model: &libvirtxml.DomainCPUModel{Value: mode.Models[0].Name}, Vendor: mode.Vendor}
+		cpu = libvirtxml.DomainCPU{Model: &libvirtxml.DomainCPUModel{Value: mode.Models[0].Name}, Vendor: mode.Vendor}
 		for _, f := range mode.Features {
 			cpu.Features = append(cpu.Features, libvirtxml.DomainCPUFeature(f))
 		}
-		return cpu.Marshal()
+		return cpu, nil
 	}
-	return "", errors.New("libvirt has no model for this host's CPU")
+	return cpu, errors.New("libvirt has no model for this host's CPU")
 }
 
 // chooseCPU notes the CPU model and the QEMU of a machine that starts.
@@ -152,7 +158,7 @@ func (d *Driver) chooseCPU(c *conn, in *input) {
 		d.log.Warn("the node gets the host's own CPU, and migrates only to equal hosts", "node", in.Node, "err", err)
 	}
 	in.meta.QEMU = offer.QEMU
-	if wantsModel(in.DomainSpec) {
+	if wantsModel(in.DomainSpec) && !d.passCPU {
 		in.meta.CPUModel = offer.Model()
 	}
 }

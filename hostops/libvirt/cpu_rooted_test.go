@@ -72,3 +72,20 @@ func TestHostRefusesAMachineWhoseFlagsWouldChange(t *testing.T) {
 		t.Errorf("the migration ends with %v", err)
 	}
 }
+
+// passedCPU is a part of TestLibvirt.
+func passedCPU(t *testing.T, h *host) {
+	d, err := New(Config{Socket: libvirtd.Socket(h.dir), Cluster: "c-1", PassCPU: true})
+	succeeds(t, err)
+	t.Cleanup(func() { d.Close() })
+	s := h.specs(t, d)("compute-0", 1)
+	succeeds(t, d.Ensure(t.Context(), s))
+	list, err := d.List(t.Context())
+	succeeds(t, err)
+	if got := list[0].CPU; got.Model != "" || got.QEMU == "" {
+		t.Errorf("the host reports %+v, so the machine would migrate to unequal hosts", got)
+	}
+	if definition := h.virsh(t, "dumpxml", "--inactive", domainName(s.Reservation, s.Node)); strings.Contains(definition, "host-model") {
+		t.Errorf("its definition is %s", definition)
+	}
+}

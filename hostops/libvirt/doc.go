@@ -3,6 +3,7 @@
 //
 //	DomainSpec ─parts─▶ domain XML (+ our metadata) ─define─ create ─▶ QEMU
 //	                    secret (CHAP, ephemeral) ───┘
+//	Start: sysfs + the machines that run ─layout─▶ pinned cores, or a NUMA node to float in
 //	List:  all domains ─live XML─▶ ours by metadata; ready = agent channel connected
 //	Run:   guest-exec ─▶ guest-exec-status, again and again ─▶ exit code, outputs
 //	Xen:   the same through libxl; the agent by a socket, readiness by XenStore (xen*.go)

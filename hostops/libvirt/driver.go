@@ -16,6 +16,7 @@ import (
 	"time"
 
 	golibvirt "github.com/digitalocean/go-libvirt"
+	"github.com/google/uuid"
 
 	"vcn/hostops"
 	"vcn/hostops/facts"
@@ -39,6 +40,7 @@ type Driver struct {
 	uri     string
 	cluster string
 	accel   string
+	passCPU bool
 	tscKHz  int64
 	log     *slog.Logger
 	plugged func(bridge string) error
@@ -60,7 +62,8 @@ type Driver struct {
 
 	sys      string       // where sysfs is
 	pins     sync.RWMutex // see arrange
-	allFloat atomic.Bool  // no machine is dedicated or confined, for sure
+	allFloat atomic.Bool  // no machine is dedicated, or kept off cores that one has had, for sure
+	starting cellClaims
 }
 
 var _ hostops.Domains = (*Driver)(nil)
@@ -86,7 +89,8 @@ func New(c Config) (*Driver, error) {
 	}
 	d := &Driver{
 		socket: c.Socket, uri: cmp.Or(c.URI, string(golibvirt.QEMUSystem)), consoles: consoles{byID: map[int32]*console{}}, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
-		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext, sysctl: "/proc/sys",
+		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext, sysctl: "/proc/sys", passCPU: c.PassCPU,
+		starting: cellClaims{byID: map[uuid.UUID]footprint{}},
 	}
 	if accel == facts.TCG {
 		d.tscKHz = facts.TSCKHz()
@@ -184,6 +188,7 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, slow bool, launch func(dom
 	}
 	d.chooseCPU(c, &in)
 	d.reserveAIO(s.Disks()...)
+	defer d.starting.forget(domainUUID(s.Reservation, s.Node))
 	done, err := d.arrange(c, &in)
 	if err != nil {
 		return err

@@ -65,6 +65,7 @@ type meta struct {
 	Console     string   `xml:"console,attr,omitempty"` // path of the log, where the driver writes it
 	CPUModel    string   `xml:"cpu,attr,omitempty"`     // vcpu.Guest.Model
 	QEMU        string   `xml:"qemu,attr,omitempty"`
+	Cell        string   `xml:"cell,attr,omitempty"` // the NUMA node of the host in which it floats; empty: all
 }
 
 func (m meta) element() (string, error) {
@@ -79,9 +80,9 @@ func (m meta) element() (string, error) {
 	fmt.Fprintf(&out, `<vcn:node xmlns:vcn="%s"`, metaNamespace)
 	for _, kv := range [][2]string{
 		{"cluster", m.Cluster}, {"reservation", m.Reservation}, {"node", m.Node}, {"generation", fmt.Sprint(m.Generation)},
-		{"digest", m.Digest}, {"started", m.Started}, {"console", m.Console}, {"cpu", m.CPUModel}, {"qemu", m.QEMU},
+		{"digest", m.Digest}, {"started", m.Started}, {"console", m.Console}, {"cpu", m.CPUModel}, {"qemu", m.QEMU}, {"cell", m.Cell},
 	} {
-		if kv[1] == "" && slices.Contains([]string{"console", "cpu", "qemu"}, kv[0]) {
+		if kv[1] == "" && slices.Contains([]string{"console", "cpu", "qemu", "cell"}, kv[0]) {
 			continue
 		}
 		v, err := attr(kv[1])

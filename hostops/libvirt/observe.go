@@ -25,10 +25,8 @@ type found struct {
 	// disks are those of the process, while active.
 	disks    []libvirtxml.DomainDisk
 	cpu      *libvirtxml.DomainCPU
-	cpus     int
 	ioThread bool
-	confined bool  // it was told which threads to use
-	pinned   []int // the host's threads that it has to itself while it runs
+	footprint
 	// Only under Xen: the path of its console's log, and its bytes of memory.
 	log    string
 	memory int64
@@ -84,10 +82,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	if !ours || m.Cluster != c.cluster {
 		return nil, nil
 	}
-	f := &found{dom: dom, ioThread: x.IOThreads > 0, pinned: pinnedThreads(&x)}
-	if x.VCPU != nil {
-		f.cpus, f.confined = int(x.VCPU.Value), x.CPUTune != nil || x.VCPU.CPUSet != ""
-	}
+	f := &found{dom: dom, ioThread: x.IOThreads > 0, footprint: footprintOf(&x, m)}
 	f.seen = hostops.Domain{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 	f.seen.State, f.seen.Detail, f.active = readState(golibvirt.DomainState(state), reason)
 	f.seen.Starting = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedStartingUp

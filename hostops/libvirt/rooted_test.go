@@ -202,6 +202,8 @@ func TestLibvirt(t *testing.T) {
 	t.Run("a read-only disk stays so when it moves", func(t *testing.T) { readOnly(t, h) })
 	t.Run("an overlay stays thin when it moves", func(t *testing.T) { thin(t, h) })
 	t.Run("every device starts", func(t *testing.T) { devices(t, h) })
+	t.Run("machines float within NUMA nodes", func(t *testing.T) { cells(t, h) })
+	t.Run("a host passes its own CPU on", func(t *testing.T) { passedCPU(t, h) })
 	t.Run("times", func(t *testing.T) { times(t, h) })
 }
 

@@ -32,9 +32,10 @@ func TestServer(t *testing.T) {
 	if accel := h.driver(t).accel; accel != facts.KVM {
 		t.Fatalf("this host has %s", accel)
 	}
+	t.Run("other machines float within a NUMA node", h.floating)
 	t.Run("dedicated memory lies beside its cores", h.dedicatedMemory)
 	t.Run("a dedicated guest sees its sockets", h.dedicatedGuest)
-	t.Run("QEMU is told of AMD's threads", h.amdThreads)
+	t.Run("QEMU is told of AMD's threads and the invariant TSC", h.amdThreads)
 	t.Run("a virtual function and a card with two functions", h.passthrough)
 	t.Run("imported for BIOS", h.importedBIOS)
 	t.Run("imported for UEFI", h.importedUEFI)
@@ -56,6 +57,22 @@ func (h *host) hugePagesOf(t *testing.T, s hostops.DomainSpec) string {
 	}
 	slices.Sort(sockets)
 	return strings.Join(sockets, ", ")
+}
+
+func (h *host) floating(t *testing.T) {
+	d := h.driver(t)
+	specs := h.specs(t, d)
+	for cell, node := range []string{"left", "right"} {
+		s := specs(node, 1)
+		s.NICs = nil
+		succeeds(t, d.Ensure(t.Context(), s))
+		if got := threadsOfProcessor(t, h, s); !slices.Equal(got, []int{cell}) {
+			t.Errorf("%s has the threads %v", node, got)
+		}
+		if got := threadsOfProcess(t, h, s); !slices.Equal(got, []int{cell}) {
+			t.Errorf("the QEMU of %s has the threads %v", node, got)
+		}
+	}
 }
 
 func (h *host) dedicatedMemory(t *testing.T) {
@@ -82,8 +99,10 @@ func (h *host) dedicatedMemory(t *testing.T) {
 		t.Errorf("%s huge pages outlive an interrupted start", got)
 	}
 	first := start("first", 1, "0: N0=16", "0")
-	if got := statusOf(t, h, floating, "Cpus_allowed_list"); got != "1" {
-		t.Errorf("beside it another machine has the threads %s", got)
+	for _, s := range []hostops.DomainSpec{floating, first} {
+		if got := statusOf(t, h, s, "Cpus_allowed_list"); got != "1" {
+			t.Errorf("beside the dedicated core, the QEMU of %s has the threads %s", s.Node, got)
+		}
 	}
 	second := start("second", 1, "0: N1=16", "0")
 	succeeds(t, d.Remove(t.Context(), first.Reservation, first.Node), d.Remove(t.Context(), second.Reservation, second.Node))
@@ -101,19 +120,24 @@ func (h *host) dedicatedGuest(t *testing.T) {
 	s.Dedicated = hostops.Topology{Sockets: 2, Cores: 1, Threads: 1}
 	h.boot(t, d, s)
 	h.prints(t, d, s, "cat /sys/devices/system/node/node*/cpulist", "0 1")
+	h.prints(t, d, s, "dmesg | grep -o KVM_HINTS_REALTIME", "KVM_HINTS_REALTIME")
+	if got := h.proc(t, s, "cmdline"); !strings.Contains(got, "host-cache-info=on") {
+		t.Errorf("QEMU's arguments are %s", got)
+	}
 	if got := h.hugePagesOf(t, s); got != "0: N0=64, 1: N1=64" {
 		t.Errorf("its sockets have the pages %q", got)
 	}
 }
 
-// amdThreads starts nothing, because an emulated processor lacks the feature.
+// amdThreads starts nothing, because an emulated processor lacks these features.
 func (h *host) amdThreads(t *testing.T) {
 	in := nodeInput(facts.KVM, hostops.DomainSpec{Reservation: "r", Node: "threads", CPUs: 2, MemoryBytes: 32 << 20})
 	in.Dedicated, in.pinning, in.quirks.topoext = hostops.Topology{Sockets: 1, Cores: 1, Threads: 2}, pinning{[]int{0, 1}, [][]int{{0}}}, true
+	in.quirks.invtsc = true
 	text, err := buildXML(in)
 	path := filepath.Join(h.dir, "threads.xml")
 	succeeds(t, err, os.WriteFile(path, []byte(text), 0o600))
-	if got := h.virsh(t, "-k0", "domxml-to-native", "qemu-argv", path); !strings.Contains(got, "topoext=on") {
+	if got := h.virsh(t, "-k0", "domxml-to-native", "qemu-argv", path); !strings.Contains(got, "topoext=on,invtsc=on") {
 		t.Errorf("QEMU's arguments are %s", got)
 	}
 }

@@ -38,7 +38,7 @@ type input struct {
 var parts = []func(*libvirtxml.Domain, input) error{
 	withIdentity, withMetadata, withSize, withCPU, withBoot, withCounters, withFirmware, withLifecycle,
 	withDisk, withSeed, withNICs, withConsole, withAgent, withSmallDevices,
-	withDevices, withQueues, withLimits, withPinning, withShares,
+	withDevices, withQueues, withLimits, withPinning, withDedicatedCPU, withShares,
 }
 
 func buildXML(in input) (string, error) {

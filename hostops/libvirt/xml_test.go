@@ -55,7 +55,7 @@ func TestGoldenXML(t *testing.T) {
 	large := nodeInput(facts.KVM, device)
 	large.Devices, large.Limits = [][]string{{"0000:3b:00.0", "0000:3b:00.1"}, {"0000:af:00.2"}}, hostops.DiskLimits{IOPS: 5000}
 	large.Dedicated, large.pinning = hostops.Topology{Sockets: 2, Cores: 1, Threads: 2}, pinning{[]int{0, 8, 4, 12}, [][]int{{0}, {1}}}
-	large.quirks = quirks{topoext: true, noThreadContext: true}
+	large.quirks = quirks{topoext: true, caches: true, invtsc: true, noThreadContext: true}
 	for name, in := range map[string]input{
 		"gpus":      large,
 		"iscsi-tcg": nodeInput(facts.TCG, nodeSpec()),

@@ -33,13 +33,18 @@
   <features>
     <acpi></acpi>
     <apic></apic>
+    <kvm>
+      <hint-dedicated state="on"></hint-dedicated>
+    </kvm>
   </features>
   <cpu mode="host-passthrough" check="none">
     <topology sockets="2" cores="1" threads="2"></topology>
+    <cache mode="passthrough"></cache>
     <maxphysaddr mode="passthrough"></maxphysaddr>
     <feature policy="disable" name="vmx"></feature>
     <feature policy="disable" name="svm"></feature>
     <feature policy="require" name="topoext"></feature>
+    <feature policy="require" name="invtsc"></feature>
     <numa>
       <cell id="0" cpus="0-1" memory="4194304" unit="KiB"></cell>
       <cell id="1" cpus="2-3" memory="4194304" unit="KiB"></cell>

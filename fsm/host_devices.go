@@ -31,7 +31,7 @@ func topologyOn(h *model.Host, r *model.Reservation, n *model.Node) model.Topolo
 		if !r.SocketsByMemory || h.CellBytes == 0 {
 			return true
 		}
-		return n.MemoryBytes/int64(sockets) <= h.CellBytes
+		return n.Guest()[calendar.Memory]/int64(sockets) <= h.CellBytes
 	}
 	cores := all / threads
 	best := model.Topology{Sockets: 1, Cores: cores, Threads: threads}

@@ -11,8 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"vcn/hostops"
 	"vcn/hostops/facts"
 )
@@ -54,9 +52,6 @@ func TestOtherMachinesLeaveTheCoreOfADedicatedOneUntilItGoes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.hasCells() {
-		t.Skip("machines float within NUMA nodes here")
-	}
 	early, alone, late := spec("early", 1), spec("alone", 1), spec("late", 1)
 	alone.Dedicated = hostops.Topology{Sockets: 1, Cores: 1, Threads: 1}
 	for _, s := range []hostops.DomainSpec{early, alone, late} {
@@ -69,12 +64,10 @@ func TestOtherMachinesLeaveTheCoreOfADedicatedOneUntilItGoes(t *testing.T) {
 	if pages := statusOf(t, h, alone, "HugetlbPages"); len(own) != 1 || pages == "0" {
 		t.Fatalf("the dedicated machine has the threads %v, and %s KiB of huge pages", own, pages)
 	}
-	others := threadsOf(slices.DeleteFunc(cores, func(c facts.Core) bool { return slices.Contains(c.Threads, own[0]) }))
-	if len(others) == 0 {
-		t.Skip("this machine has one core")
-	}
+	core := cores[slices.IndexFunc(cores, func(c facts.Core) bool { return c.Threads[0] == own[0] })]
+	onCore := func(thread int) bool { return slices.Contains(core.Threads, thread) }
 	for _, s := range []hostops.DomainSpec{early, alone, late} {
-		if got := threads(s); !slices.Equal(got, others) {
+		if got := threads(s); len(cores) > 1 && slices.ContainsFunc(got, onCore) {
 			t.Errorf("the QEMU of %s has the threads %v beside %v", s.Node, got, own)
 		}
 	}
@@ -88,11 +81,6 @@ func TestOtherMachinesLeaveTheCoreOfADedicatedOneUntilItGoes(t *testing.T) {
 
 // withTwoCells has a driver take the first two threads of this machine for two NUMA nodes.
 func withTwoCells(t *testing.T, d *Driver) *Driver {
-	var allowed unix.CPUSet
-	succeeds(t, unix.SchedGetaffinity(0, &allowed))
-	if !allowed.IsSet(0) || !allowed.IsSet(1) {
-		t.Skip("the test needs the threads 0 and 1")
-	}
 	d.sys = sysfsOf(t, []facts.Core{{Cell: 0, Threads: []int{0}}, {Cell: 1, Cache: 1, Threads: []int{1}}}, 1<<30)
 	return d
 }

@@ -137,7 +137,7 @@ func (h *host) amdThreads(t *testing.T) {
 	text, err := buildXML(in)
 	path := filepath.Join(h.dir, "threads.xml")
 	succeeds(t, err, os.WriteFile(path, []byte(text), 0o600))
-	if got := h.virsh(t, "-k0", "domxml-to-native", "qemu-argv", path); !strings.Contains(got, "topoext=on,invtsc=on") {
+	if got := h.virsh(t, "-k0", "domxml-to-native", "qemu-argv", path); !strings.Contains(got, "topoext=on") || !strings.Contains(got, "invtsc=on") {
 		t.Errorf("QEMU's arguments are %s", got)
 	}
 }

@@ -79,6 +79,8 @@ func (v *View) recordsOf(clusters []*model.Reservation, volumes []model.DataVolu
 	for i := range volumes {
 		projects = append(projects, volumes[i].Project)
 	}
+	slices.Sort(projects)
+	projects = slices.Compact(projects)
 	out.LastUIDs = v.lastUIDs(projects)
 	out.Projects, out.Series, out.Images = rowsNamed(projects, v.Project), rowsNamed(series, v.Series), rowsNamed(recipes, v.Image)
 	for i := range out.Images {

@@ -1,54 +1,87 @@
 package model
 
 import (
+	"encoding/binary"
 	"hash/fnv"
+	"maps"
 	"reflect"
+	"slices"
 )
 
 // A store may have thousands of volumes, and the record of one course takes 50 kB. So a host that can read it gets
 // only the rows that have changed.
 
-// SameVolumes says which rows of Volumes and of Records.DataVolumes are those of the earlier assignment.
+// SameVolumes says which rows of Volumes and of Records are those of the earlier assignment.
 type SameVolumes struct {
-	Work, Records []sameRows `json:",omitempty"`
-	// RecordIDs is a hash of the ids of all records. Two assignments of one version may differ in them.
-	RecordIDs uint64
+	Work, Records, Moved, Projects []sameRows `json:",omitempty"`
+	LastUIDs                       bool       `json:",omitzero"`
+	// Hash is that of the whole records. Two assignments of one version may differ in them.
+	Hash uint64
 }
 
 // sameRows says that Count rows of the earlier list, beginning with From, stand at At in the new one.
 type sameRows struct{ At, From, Count int }
 
-// VolumesSince returns the assignment without the volumes that an earlier one has. Onto undoes that.
+// VolumesSince returns the assignment without the volumes that an earlier one has, and their projects. Onto undoes that.
 func (a Assignment) VolumesSince(old Assignment) Assignment {
-	same := &SameVolumes{RecordIDs: hashIDs(a.Records.DataVolumes)}
-	a.Volumes, same.Work = changedRows(old.Volumes, a.Volumes, func(v *VolumeWork) string { return v.ID },
-		func(was, now *VolumeWork) bool { return reflect.DeepEqual(was, now) })
+	was, now := &old.Records, &a.Records
+	same := &SameVolumes{Hash: now.hash(), LastUIDs: maps.Equal(was.LastUIDs, now.LastUIDs)}
 	// The host may have got that version at an earlier index than old was computed at.
-	a.Records.DataVolumes, same.Records = changedRows(old.Records.DataVolumes, a.Records.DataVolumes, func(v *DataVolume) string { return v.ID },
-		func(was, now *DataVolume) bool { return was.Modified == now.Modified && now.Modified <= old.Version })
+	unchanged := func(x, y uint64) bool { return x == y && y <= old.Version }
+	a.Volumes, same.Work = changedRows(old.Volumes, a.Volumes, func(v *VolumeWork) string { return v.ID },
+		func(x, y *VolumeWork) bool { return reflect.DeepEqual(x, y) })
+	now.DataVolumes, same.Records = changedRows(was.DataVolumes, now.DataVolumes, func(v *DataVolume) string { return v.ID },
+		func(x, y *DataVolume) bool { return unchanged(x.Modified, y.Modified) })
+	now.Projects, same.Projects = changedRows(was.Projects, now.Projects, func(p *Project) string { return p.Name },
+		func(x, y *Project) bool { return unchanged(x.Modified, y.Modified) })
+	now.Moved, same.Moved = changedRows(was.Moved, now.Moved, func(d *MovedDisk) string { return d.ID },
+		func(x, y *MovedDisk) bool { return *x == *y })
+	if same.LastUIDs {
+		now.LastUIDs = nil
+	}
 	a.SameVolumes = same
 	return a
 }
 
 // volumesOnto undoes VolumesSince.
 func (a Assignment) volumesOnto(old Assignment) (Assignment, error) {
-	same := a.SameVolumes
+	same, was, now := a.SameVolumes, &old.Records, &a.Records
 	if same == nil {
 		return a, nil
 	}
-	work, workFits := allRows(old.Volumes, a.Volumes, same.Work)
-	records, recordsFit := allRows(old.Records.DataVolumes, a.Records.DataVolumes, same.Records)
-	if !workFits || !recordsFit || hashIDs(records) != same.RecordIDs {
+	var fits [4]bool
+	a.Volumes, fits[0] = allRows(old.Volumes, a.Volumes, same.Work)
+	now.DataVolumes, fits[1] = allRows(was.DataVolumes, now.DataVolumes, same.Records)
+	now.Projects, fits[2] = allRows(was.Projects, now.Projects, same.Projects)
+	now.Moved, fits[3] = allRows(was.Moved, now.Moved, same.Moved)
+	if same.LastUIDs {
+		now.LastUIDs = was.LastUIDs
+	}
+	if slices.Contains(fits[:], false) || now.hash() != same.Hash {
 		return Assignment{}, ErrNoBase
 	}
-	a.Volumes, a.Records.DataVolumes, a.SameVolumes = work, records, nil
+	a.SameVolumes = nil
 	return a, nil
 }
 
-func hashIDs(volumes []DataVolume) uint64 {
-	h := fnv.New64a()
-	for i := range volumes {
-		h.Write([]byte(volumes[i].ID + "\n"))
+// hash covers what VolumesSince may leave out. A row's index of change stands for its content.
+func (r *Records) hash() uint64 {
+	h, line := fnv.New64a(), []byte(nil)
+	add := func(id string, number uint64) {
+		line = binary.BigEndian.AppendUint64(append(append(line[:0], id...), 0), number)
+		h.Write(line)
+	}
+	for i := range r.DataVolumes {
+		add(r.DataVolumes[i].ID, r.DataVolumes[i].Modified)
+	}
+	for i := range r.Projects {
+		add(r.Projects[i].Name, r.Projects[i].Modified)
+	}
+	for _, d := range r.Moved {
+		add(d.ID+" "+d.To, uint64(d.Moves))
+	}
+	for _, project := range slices.Sorted(maps.Keys(r.LastUIDs)) {
+		add(project, uint64(r.LastUIDs[project]))
 	}
 	return h.Sum64()
 }

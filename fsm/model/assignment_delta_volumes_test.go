@@ -68,3 +68,34 @@ func TestHostWithOtherRecordsRefusesTheDifference(t *testing.T) {
 		}
 	}
 }
+
+func TestProjectsAndMovedDisksAreSentOnlyWhenTheyChange(t *testing.T) {
+	withProjects := func(version uint64) Assignment {
+		a := Assignment{Version: version, Records: Records{LastUIDs: map[string]int{"a": 2000, "b": 2001}}}
+		for _, name := range []string{"a", "b"} {
+			a.Records.Projects = append(a.Records.Projects, Project{Name: name, Modified: 5})
+			a.Records.Moved = append(a.Records.Moved, MovedDisk{ID: name, To: "h2", Moves: 1})
+		}
+		return a
+	}
+	old, now := withProjects(10), withProjects(11)
+	now.Records.Projects[1].Suspended, now.Records.Projects[1].Modified, now.Records.Moved[0].Moves = "unpaid", 11, 2
+	sent := now.VolumesSince(old)
+	if want := (Records{Projects: now.Records.Projects[1:], Moved: now.Records.Moved[:1]}); !reflect.DeepEqual(sent.Records, want) {
+		t.Errorf("it sends %+v", sent.Records)
+	}
+	if got, err := sent.Onto(old); err != nil || !reflect.DeepEqual(got, now) {
+		t.Errorf("the host has %+v: %v", got, err)
+	}
+	for name, differ := range map[string]func(*Records){
+		"project": func(r *Records) { r.Projects[0].Modified = 4 },
+		"move":    func(r *Records) { r.Moved[1].To = "h3" },
+		"uid":     func(r *Records) { r.LastUIDs["a"]-- },
+	} {
+		had := withProjects(10)
+		differ(&had.Records)
+		if _, err := sent.Onto(had); !errors.Is(err, ErrNoBase) {
+			t.Errorf("with another %s: got %v, want %v", name, err, ErrNoBase)
+		}
+	}
+}

@@ -197,6 +197,7 @@ type Agent struct {
 	scratch   sync.Map // ids of the volumes of WithScratch
 
 	memos     clusterMemos
+	accounts  keptAccounts
 	boots     *boots
 	builds    turns
 	consoles  chan struct{} // taken by those who read one
@@ -258,7 +259,7 @@ func New(cfg Config) (*Agent, error) {
 		}
 	}
 	a.removeEmptyDirs()
-	kept, err := loadAssignment(a.cfg.Files, a.assignmentPath())
+	kept, whole, err := loadAssignment(a.cfg.Files, a.assignmentPath(), &a.accounts)
 	if err != nil {
 		// Without it this host waits for a peer's word before it does anything.
 		cfg.Log.Error("the assignment kept from before cannot be read and is set aside", "err", err)
@@ -274,7 +275,7 @@ func New(cfg Config) (*Agent, error) {
 	}
 	a.loadCutOffs()
 	if kept.Host == cfg.HostID {
-		if a.assign, a.restored = kept, !isOriginal(a.cfg.Files, a.assignmentPath()); a.restored {
+		if a.assign, a.restored = kept, !whole || !isOriginal(a.cfg.Files, a.assignmentPath()); a.restored {
 			cfg.Log.Info("the kept assignment may be from a backup: no node starts until a Raft peer has answered")
 		}
 		_, a.sums = a.memos.keep(kept, cfg.Site)

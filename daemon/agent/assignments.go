@@ -64,7 +64,7 @@ func (a *Agent) Learn(as model.Assignment) error {
 // what is reported as seen must be what a restart would know.
 func (a *Agent) take(as model.Assignment) error {
 	clusters, sums := a.memos.keep(as, a.cfg.Site)
-	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters); err != nil {
+	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters, &a.accounts); err != nil {
 		return err
 	}
 	a.mu.Lock()

@@ -14,24 +14,27 @@ import (
 const AssignmentFile = "assignment.json"
 
 // loadAssignment reads the assignment kept on disk; a missing file is an empty
-// assignment.
-func loadAssignment(files Files, path string) (model.Assignment, error) {
-	var as model.Assignment
+// assignment. It reports false if lists of accounts are lost.
+func loadAssignment(files Files, path string, accounts *keptAccounts) (as model.Assignment, whole bool, err error) {
 	b, err := files.Read(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return as, nil
+	if err == nil {
+		err = json.Unmarshal(b, &as)
 	}
-	if err != nil {
-		return as, fmt.Errorf("read kept assignment: %w", err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		accounts.stale = true
+		return model.Assignment{}, false, fmt.Errorf("read kept assignment %s: %w", path, err)
 	}
-	if err := json.Unmarshal(b, &as); err != nil {
-		return model.Assignment{}, fmt.Errorf("read kept assignment %s: %w", path, err)
-	}
-	return as, nil
+	return accounts.restore(files, accountsPath(path), as)
 }
 
 // saveAssignment writes it whole or not at all. It holds secrets: mode 0600.
-func saveAssignment(files Files, path string, as model.Assignment, clusters map[string]*clusterMemo) error {
+func saveAssignment(files Files, path string, as model.Assignment, clusters map[string]*clusterMemo, accounts *keptAccounts) error {
+	accounts.mu.Lock()
+	defer accounts.mu.Unlock()
+	as, lists, err := accounts.fold(as)
+	if err != nil {
+		return fmt.Errorf("encode assignment: %w", err)
+	}
 	rest, err := json.Marshal(struct {
 		model.Assignment
 		Clusters struct{} `json:",omitzero"`
@@ -53,7 +56,11 @@ func saveAssignment(files Files, path string, as model.Assignment, clusters map[
 	if err != nil {
 		return err
 	}
-	return files.Write(path+stampSuffix, []byte(stamp))
+	if err := files.Write(path+stampSuffix, []byte(stamp)); err != nil {
+		return err
+	}
+	accounts.save(files, accountsPath(path), lists)
+	return nil
 }
 
 // stampSuffix names the file that has the stamp of the kept assignment.
@@ -72,7 +79,7 @@ func isOriginal(files Files, path string) bool {
 // and, like one from a backup, its stamp.
 func DistrustAssignment(dataDir string) error {
 	files, path := hostFiles{}, filepath.Join(dataDir, AssignmentFile)
-	as, err := loadAssignment(files, path)
+	as, _, err := loadAssignment(files, path, new(keptAccounts))
 	if err != nil || as.Host == "" {
 		return err
 	}

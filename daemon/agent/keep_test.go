@@ -13,7 +13,7 @@ import (
 // keepIn leaves an assignment in a data directory, as an earlier process would.
 func keepIn(dir string, as model.Assignment) error {
 	clusters, _ := new(clusterMemos).keep(as, rolls.Site{})
-	return saveAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"), as, clusters)
+	return saveAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"), as, clusters, new(keptAccounts))
 }
 
 func TestAnAssignmentIsKeptWhole(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAnAssignmentIsKeptWhole(t *testing.T) {
 		if err := keepIn(dir, as); err != nil {
 			t.Fatal(err)
 		}
-		got, err := loadAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"))
+		got, _, err := loadAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"), new(keptAccounts))
 		if d := cmp.Diff(as, got); err != nil || d != "" {
 			t.Errorf("%v\n%s", err, d)
 		}

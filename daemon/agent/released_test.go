@@ -11,7 +11,7 @@ import (
 // cluster ran on it.
 func TestAssignmentsThatReleasesKeptAreReadWhole(t *testing.T) {
 	kept.Each(t, func(t *testing.T, file string, released []byte) {
-		as, err := loadAssignment(hostFiles{}, file)
+		as, _, err := loadAssignment(hostFiles{}, file, new(keptAccounts))
 		if err != nil {
 			t.Fatal(err)
 		}

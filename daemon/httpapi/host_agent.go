@@ -104,7 +104,7 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	if !q.Has("delta") || after == 0 || before.AssignmentVersion(host) != after {
 		before = nil // this host does not know what the other has
 	}
-	body, err := s.encodeAssignment(r.Context(), host, v, before, q.Get("delta"))
+	body, err := s.encodeAssignment(r.Context(), host, v, before, q)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -153,6 +153,7 @@ func (s agentRoutes) serveHoldings(w http.ResponseWriter, r *http.Request) {
 		if in.Host != sender {
 			return nil, foreign(sender, in.Host)
 		}
+		in.Assignment, _ = in.Assignment.Unfold() // without its list, a record says that its accounts are unknown
 		return nil, s.control.TakeHoldings(ctx, in)
 	})
 }

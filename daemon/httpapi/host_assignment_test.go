@@ -47,6 +47,29 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 	}
 }
 
+func TestOnlyAHostThatAsksGetsFoldedAccounts(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	store, spec := controltest.HostID(1), controltest.Spec("course", 1)
+	w.rig.Apply(fsm.VolumeCreate{ID: "dv-homes", Name: "homes", Project: spec.Project, Host: store, SizeBytes: 1 << 30})
+	spec.Volumes = []api.VolumeMount{{Name: "homes", Mount: api.HomeMount}}
+	spec.Users = append(spec.Users, api.User{Name: "bob", Keys: []string{controltest.Key}})
+	r := w.reserve(spec)
+	w.rig.Settle()
+	w.op("DELETE", api.PathReservations+"/"+r.ID, "")
+	w.rig.Settle()
+	for param, folded := range map[string]bool{"": false, agentclient.ParamFolded: true} {
+		rec, got := httptest.NewRecorder(), model.Assignment{}
+		w.hosts[controltest.HostID(0)].server.Internal().ServeHTTP(rec,
+			httptest.NewRequestWithContext(asPeer(t.Context(), store), "GET", agentclient.PathAssignment+"?index=0&"+param, nil))
+		if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || folded != (got.Accounts != nil) {
+			t.Fatalf("with %q it gets %s: %v", param, rec.Body, err)
+		}
+		if whole, err := got.Onto(model.Assignment{}); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(store)) {
+			t.Errorf("with %q it has %+v: %v", param, whole, err)
+		}
+	}
+}
+
 func TestHostsAreListedWithTheImagesThatTheyReport(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	id := controltest.HostID(1)

@@ -30,7 +30,7 @@ type notes struct {
 }
 
 func kept(path string) bool {
-	return slices.Contains([]string{agent.IncomingFile, agent.KeptFile, agent.AssignmentFile}, filepath.Base(path))
+	return slices.Contains([]string{agent.IncomingFile, agent.KeptFile, agent.AssignmentFile, agent.AccountsFile}, filepath.Base(path))
 }
 
 func (n *notes) Read(path string) ([]byte, error) {
@@ -54,7 +54,7 @@ func (n *notes) write(name string, data []byte) error {
 	defer cancel()
 	err := n.store.WriteNote(ctx, name, data)
 	switch {
-	case name == agent.IncomingFile:
+	case name == agent.IncomingFile, name == agent.AccountsFile:
 	case err == nil:
 		delete(n.unsaved, name)
 	case errors.Is(err, hostops.ErrNoSpace):

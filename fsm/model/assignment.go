@@ -49,6 +49,8 @@ type Assignment struct {
 	Records Records `json:",omitzero"`
 	// SameVolumes is set only in the result of VolumesSince.
 	SameVolumes *SameVolumes `json:",omitempty"`
+	// Accounts is set only in the result of AccountFolder.Fold.
+	Accounts *FoldedAccounts `json:",omitempty"`
 }
 
 // Addressee returns the host that the assignment is for.

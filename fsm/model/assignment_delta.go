@@ -61,8 +61,12 @@ func (a Assignment) Since(old Assignment) Assignment {
 	return a
 }
 
-// Onto completes the result of Since and of VolumesSince. A whole assignment stays as it is.
+// Onto completes the result of Since, VolumesSince and Fold. A whole assignment stays as it is.
 func (a Assignment) Onto(old Assignment) (Assignment, error) {
+	a, whole := a.Unfold()
+	if !whole {
+		return Assignment{}, ErrNoBase
+	}
 	a.Clusters, a.Networks = maps.Clone(a.Clusters), slices.Clone(a.Networks)
 	for id, c := range a.Clusters {
 		if c.Same == nil {

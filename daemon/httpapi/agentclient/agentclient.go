@@ -110,6 +110,9 @@ type Config struct {
 // Hosts before release 0.6 send no value, and ignore it.
 const DeltaVolumes = "volumes"
 
+// ParamFolded is the parameter by which a host asks for the form of model.AccountFolder. Peers before release 0.6 ignore it.
+const ParamFolded = "folded"
+
 // Client is an agent's way to the replicated state. It may be used by many
 // goroutines.
 type Client struct {
@@ -139,7 +142,7 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment
 			a, err = c.cfg.Local.Assignment(ctx, c.cfg.Host, after, c.cfg.Wait)
 			return err
 		}
-		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String()
+		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String() + "&" + ParamFolded
 		ctx, cancel := context.WithTimeout(ctx, c.cfg.Wait+requestTimeMax)
 		defer cancel()
 		var base model.Assignment
@@ -171,6 +174,14 @@ func (c *Client) Report(ctx context.Context, r model.HostReport) error {
 
 // Holdings hands the leader of a restored state what the host has. It tries until ctx ends.
 func (c *Client) Holdings(ctx context.Context, h model.Holdings) error {
+	// A leader before release 0.6 would drop folded accounts. So only what it could not have sent is folded.
+	plain, err := json.Marshal(h.Assignment)
+	if err == nil && len(plain) > answerBytesMax {
+		h.Assignment, err = new(model.AccountFolder).Fold(h.Assignment)
+	}
+	if err != nil {
+		return fmt.Errorf("send holdings: %w", err)
+	}
 	return c.post(ctx, "send holdings", PathHoldings, h, nil)
 }
 

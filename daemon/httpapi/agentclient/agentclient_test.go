@@ -2,15 +2,19 @@ package agentclient
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -96,5 +100,27 @@ func TestLeaderWithoutLeasesStandsForOne(t *testing.T) {
 	p.answer = func(string, *http.Request) (int, string) { return 409, `{"detail":"host me is not known as alive"}` }
 	if lasts, _, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); !errors.Is(err, ErrRefused) || lasts != 0 {
 		t.Errorf("%v, %v: want it refused", lasts, err)
+	}
+}
+
+func TestHoldingsAreFoldedOnlyIfAnOlderLeaderCannotHaveSentThem(t *testing.T) {
+	homes := []api.Home{{Account: "ana"}, {Account: strings.Repeat("b", 1<<20)}}
+	for copies, folded := range map[int]bool{2: false, answerBytesMax >> 20: true} {
+		var sent, got model.Holdings
+		for i := range copies {
+			sent.Assignment.Records.DataVolumes = append(sent.Assignment.Records.DataVolumes, model.DataVolume{Disk: model.Disk{ID: strconv.Itoa(i)}, Homes: homes})
+		}
+		p := &peers{leader: "b", answer: func(_ string, r *http.Request) (int, string) {
+			if err := json.NewDecoder(r.Body).Decode(&got); err != nil {
+				t.Error(err)
+			}
+			return 204, ""
+		}}
+		if err := New(Config{Host: "me", Peers: p}).Holdings(t.Context(), sent); err != nil || folded != (got.Assignment.Accounts != nil) {
+			t.Errorf("%d copies are folded: %t, %v", copies, !folded, err)
+		}
+		if a, whole := got.Assignment.Unfold(); !whole || !reflect.DeepEqual(a, sent.Assignment) {
+			t.Errorf("of %d copies the leader gets other records", copies)
+		}
 	}
 }

@@ -176,6 +176,7 @@ const (
 	SessionACR         // a session records the acr of its login
 	SilentStores       // a node can give up a disk whose store does not answer
 	SiteSchedules      // the site has default schedules, which an owner can decline
+	sparseBackups      // a backup leaves out the holes of its disk
 	StandingQueues     // the site bounds its extra workers, and shares them among projects
 	TokenWarnings      // holders are warned before their tokens expire, and a token can replace another
 	SixthReleaseRolls  // hosts have the rolls of release 0.6

@@ -9,6 +9,7 @@ import (
 )
 
 // Content writes the data of a disk, in ascending order. What it leaves out is zero.
+// It may write no bytes, to show how far it has come while it reads zeros.
 type Content func(ctx context.Context, w io.WriterAt) error
 
 // MirrorState is how far the mirrors of a machine are.
@@ -68,6 +69,8 @@ type Backup struct {
 	SizeBytes             int64
 	Time                  time.Time
 	Scheduled             bool
+	// Sparse says that its holes are not stored. Releases up to 0.5 list such a backup, and fail to load it.
+	Sparse bool
 }
 
 // StateBackup is a snapshot of the control state in a repository.

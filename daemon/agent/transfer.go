@@ -245,7 +245,14 @@ func paced(ctx context.Context, w io.WriterAt, rate, sizeBytes int64, doing stri
 	return extents.WriterAt(func(b []byte, at int64) (int, error) {
 		if written += int64(len(b)); time.Since(told) > progressEvery {
 			told = time.Now()
-			progress(fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, written>>20))
+			text := fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, written>>20)
+			if len(b) == 0 { // a hundredth of a large disk takes minutes, and would look like a stall
+				text += fmt.Sprintf(", passing zeros at %d MiB", at>>20)
+			}
+			progress(text)
+		}
+		if len(b) == 0 {
+			return 0, nil
 		}
 		if rate > 0 {
 			if idle := time.Now().Add(-time.Second); due.Before(idle) { // a pause earns no long burst
@@ -329,7 +336,7 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 			return errNoRepository
 		}
 		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, VolumeID: c.Source,
-			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0}
+			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0, Sparse: x.Sparse}
 		progress, stop := noteStalls(progress, "saving")
 		defer stop()
 		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {

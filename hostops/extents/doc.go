@@ -1,7 +1,8 @@
 // Package extents carries the content of a sparse disk through a stream.
 //
-//	Pack, Unpack        only the data, with its places; between hosts, and to and from Ceph
-//	Flatten, Sparsify   every byte, as a raw image; to and from a repository of backups
+//	Pack, Unpack         only the data, with its places; between hosts, and to and from Ceph
+//	Archive, Unarchive   the same as a tar archive that changes little when the disk does; for backups
+//	Flatten, Sparsify    every byte, as a raw image; for backups that release 0.5 reads
 //
-// The packed form is Ceph's "rbd diff v1". It has an end mark, so a stream that breaks off is an error.
+// The packed form is Ceph's "rbd diff v1". It and the archive have an end mark, so a stream that breaks off is an error.
 package extents

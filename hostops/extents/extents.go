@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unsafe"
 
 	"vcn/hostops"
@@ -38,8 +39,12 @@ type WriterAt func(b []byte, at int64) (int, error)
 // WriteAt calls the function.
 func (f WriterAt) WriteAt(b []byte, at int64) (int, error) { return f(b, at) }
 
-// WriteData writes the runs of pieces that are not all zero.
+// WriteData writes the runs of pieces that are not all zero. If there is none, it makes an empty write; see hostops.Content.
 func WriteData(dst io.WriterAt, b []byte, at int64) error {
+	if isZero(b) {
+		_, err := dst.WriteAt(nil, at)
+		return err
+	}
 	flush := func(from, to int) error {
 		if from == to {
 			return nil
@@ -52,7 +57,7 @@ func WriteData(dst io.WriterAt, b []byte, at int64) error {
 	from := 0
 	for i := 0; i < len(b); {
 		end := min(len(b), i+PieceBytes-int((at+int64(i))%PieceBytes))
-		if bytes.Equal(b[i:end], zeros[:end-i]) {
+		if isZero(b[i:end]) {
 			if err := flush(from, i); err != nil {
 				return err
 			}
@@ -63,12 +68,24 @@ func WriteData(dst io.WriterAt, b []byte, at int64) error {
 	return flush(from, len(b))
 }
 
+func isZero(b []byte) bool {
+	for part := range slices.Chunk(b, len(zeros)) {
+		if !bytes.Equal(part, zeros[:len(part)]) {
+			return false
+		}
+	}
+	return true
+}
+
 // Pack writes the data of a disk to a stream.
 func Pack(ctx context.Context, w io.Writer, content hostops.Content) error {
 	if _, err := io.WriteString(w, header); err != nil {
 		return err
 	}
 	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
+		if len(b) == 0 {
+			return 0, nil
+		}
 		if _, err := w.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64([]byte{'w'}, uint64(at)), uint64(len(b)))); err != nil {
 			return 0, err
 		}
@@ -97,7 +114,7 @@ func Unpack(ctx context.Context, dst io.WriterAt, stream io.Reader) error {
 			err = binary.Read(r, binary.LittleEndian, &place.Bytes)
 		case kind == 'w' || kind == 'z':
 			if err = binary.Read(r, binary.LittleEndian, &place); err == nil && kind == 'w' {
-				err = copyRange(ctx, dst, r, buffer, place.At, place.Bytes)
+				err = CopyRange(ctx, dst, r, buffer, place.At, place.Bytes)
 			}
 		default:
 			err = fmt.Errorf("the stream has a record of kind %q", kind)
@@ -110,8 +127,8 @@ func Unpack(ctx context.Context, dst io.WriterAt, stream io.Reader) error {
 	}
 }
 
-// copyRange reads n bytes, and writes those that are data.
-func copyRange(ctx context.Context, dst io.WriterAt, r io.Reader, buffer []byte, at, n int64) error {
+// CopyRange reads n bytes that belong at an offset, and writes those that are data.
+func CopyRange(ctx context.Context, dst io.WriterAt, r io.Reader, buffer []byte, at, n int64) error {
 	for end := at + n; at < end; {
 		b := buffer[:min(end-at, int64(len(buffer)))]
 		_, err := io.ReadFull(r, b)
@@ -139,8 +156,8 @@ func Flatten(ctx context.Context, w io.Writer, content hostops.Content, sizeByte
 		return nil
 	}
 	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
-		if at < written || at+int64(len(b)) > sizeBytes {
-			return 0, fmt.Errorf("%d bytes at %d come after %d, of %d in all", len(b), at, written, sizeBytes)
+		if err := checkOrder(at, len(b), written, sizeBytes); err != nil {
+			return 0, err
 		}
 		if err := pad(at); err != nil {
 			return 0, err
@@ -154,9 +171,17 @@ func Flatten(ctx context.Context, w io.Writer, content hostops.Content, sizeByte
 	return pad(sizeBytes)
 }
 
+// checkOrder returns an error unless n bytes at an offset lie between what is written and the end of a disk.
+func checkOrder(at int64, n int, written, sizeBytes int64) error {
+	if at < written || at > sizeBytes-int64(n) {
+		return fmt.Errorf("%d bytes at %d come after %d, of %d in all", n, at, written, sizeBytes)
+	}
+	return nil
+}
+
 // Sparsify writes the data of a raw image of this size to a place that reads as zeroes.
 func Sparsify(ctx context.Context, dst io.WriterAt, r io.Reader, sizeBytes int64) error {
-	err := copyRange(ctx, dst, r, Buffer(BufferBytes), 0, sizeBytes)
+	err := CopyRange(ctx, dst, r, Buffer(BufferBytes), 0, sizeBytes)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("the image ends before its %d bytes", sizeBytes)
 	}

@@ -92,8 +92,10 @@ func domainMirror(t *testing.T, ctx context.Context, e DomainsEnv) {
 func TestBackups(t *testing.T, r hostops.Backups) {
 	ctx, began := t.Context(), time.Date(2030, 10, 8, 9, 0, 0, 0, time.UTC)
 	b := hostops.Backup{Site: "here", Project: "studio", Volume: "mine.homes", SizeBytes: 4 * mib, Time: began}
-	if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
-		t.Errorf("a content that breaks off: %v", err)
+	for _, b.Sparse = range []bool{true, false} {
+		if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
+			t.Errorf("a content that breaks off: %v", err)
+		}
 	}
 	var ids []string
 	for i, scheduled := range []bool{false, true, true} {
@@ -102,7 +104,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids, b.VolumeID = append(ids, id), "h-1" // the first is as release 0.3 made them
+		ids, b.VolumeID, b.Sparse = append(ids, id), "h-1", true // the first is as release 0.3 made them
 	}
 	for _, forget := range [][]string{nil, {strings.Repeat("f", 64), ids[1]}, {ids[1]}} {
 		if err := r.Forget(ctx, forget); err != nil {

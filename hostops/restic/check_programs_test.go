@@ -31,7 +31,8 @@ func diskOf(volume string) []byte {
 
 func backUp(t *testing.T, r Repository, volume string) string {
 	t.Helper()
-	id, _, err := r.Save(t.Context(), hostops.Backup{Project: "lab", Volume: volume, SizeBytes: diskBytes, Time: time.Now()}, func(_ context.Context, w io.WriterAt) error {
+	size := int64(diskBytes + len(volume)*extents.Align) // archives of one size may share their last piece
+	id, _, err := r.Save(t.Context(), hostops.Backup{Project: "lab", Volume: volume, SizeBytes: size, Time: time.Now(), Sparse: true}, func(_ context.Context, w io.WriterAt) error {
 		_, err := w.WriteAt(diskOf(volume), 0)
 		return err
 	})
@@ -76,9 +77,9 @@ func check(t *testing.T, r Repository, s hostops.CheckSpec) hostops.Damage {
 	return found
 }
 
-// followManual runs the manual's block of commands that begins with a comment.
-func followManual(t *testing.T, r Repository, comment string, words *strings.Replacer) {
-	manual, err := os.ReadFile("../../docs/howto/verify.md")
+// followManual runs a page's block of commands that begins with a comment. It returns their directory.
+func followManual(t *testing.T, r Repository, page, comment string, words *strings.Replacer) string {
+	manual, err := os.ReadFile("../../docs/howto/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,6 +93,7 @@ func followManual(t *testing.T, r Repository, comment string, words *strings.Rep
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", block, err, out)
 	}
+	return cmd.Dir
 }
 
 // repair removes a pack in the manual's way for the restic that is installed.
@@ -100,7 +102,7 @@ func repair(t *testing.T, r Repository, pack string) {
 	if version, _ := r.output(t.Context(), "version"); regexp.MustCompile(`^restic 0\.1[0-6]\.`).Match(version) {
 		comment = "any restic"
 	}
-	followManual(t, r, comment, strings.NewReplacer("PACK", pack, "/srv/backups", r.Location))
+	followManual(t, r, "verify.md", comment, strings.NewReplacer("PACK", pack, "/srv/backups", r.Location))
 }
 
 func TestTheManualCuresAFlippedBitThatTheCheckHasFound_Slow(t *testing.T) {
@@ -150,7 +152,7 @@ func TestKnownDamageIsFoundAgainOutsideThePartUntilItsBackupIsForgotten_Slow(t *
 		t.Fatalf("the check finds %+v, want pack %s and backup %s", found, pack, hit)
 	}
 	repair(t, r, pack)
-	followManual(t, r, "the backups that stay damaged", strings.NewReplacer("BACKUP", hit))
+	followManual(t, r, "verify.md", "the backups that stay damaged", strings.NewReplacer("BACKUP", hit))
 	if left := check(t, r, hostops.CheckSpec{Suspects: []string{pack}}); left.Cause != "" {
 		t.Errorf("after the cure the check finds %+v", left)
 	}

@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	fileName      = "disk.raw"
 	tagOurs       = "vcn"
 	tagScheduled  = "scheduled"
+	tagSparse     = "sparse"
 	idsPerCommand = 1000 // a command line is bounded
 	// unlockTime is how long restic may take to remove its lock when it is interrupted.
 	unlockTime = 10 * time.Second
@@ -152,12 +152,31 @@ func tagsOf(b hostops.Backup) string {
 	if b.Scheduled {
 		tags += "," + tagScheduled
 	}
+	if b.Sparse {
+		tags += "," + tagSparse
+	}
 	return tags
+}
+
+// format is how a snapshot holds a disk.
+type format struct {
+	// fileName differs between formats, so that a program which knows only another one finds no file.
+	fileName string
+	write    func(ctx context.Context, w io.Writer, content hostops.Content, sizeBytes int64) error
+	read     func(ctx context.Context, dst io.WriterAt, r io.Reader, sizeBytes int64) error
+}
+
+func formatOf(b hostops.Backup) format {
+	if b.Sparse {
+		return format{"disk.tar", extents.Archive, extents.Unarchive}
+	}
+	return format{"disk.raw", extents.Flatten, extents.Sparsify}
 }
 
 // Save is hostops.Backups.
 func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
-	return r.saveFile(ctx, fileName, b.Time, tagsOf(b), func(w io.Writer) error { return extents.Flatten(ctx, w, content, b.SizeBytes) })
+	f := formatOf(b)
+	return r.saveFile(ctx, f.fileName, b.Time, tagsOf(b), func(w io.Writer) error { return f.write(ctx, w, content, b.SizeBytes) })
 }
 
 // saveFile stores a snapshot with one file, unless write fails. It waits for a prune.
@@ -315,7 +334,7 @@ func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.B
 		tags := s.tagValues()
 		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
 			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], VolumeID: tags["id"], SizeBytes: size,
-				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled)})
+				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled), Sparse: slices.Contains(s.Tags, tagSparse)})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b hostops.Backup) int { return a.Time.Compare(b.Time) })
@@ -332,7 +351,8 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+fileName)
+	f := formatOf(found[0])
+	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+f.fileName)
 	if err != nil {
 		return err
 	}
@@ -343,7 +363,7 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	if err != nil {
 		return err
 	}
-	if err = extents.Sparsify(ctx, w, image, found[0].SizeBytes); err != nil {
+	if err = f.read(ctx, w, image, found[0].SizeBytes); err != nil {
 		cancel()
 	}
 	ended := explain(cmd, cmd.Wait())

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -103,38 +102,5 @@ func TestOnlyTheLocksOfLivingProcessesCount(t *testing.T) {
 	}
 	if all, err := r.List(ctx, ""); err != nil || len(all) != 1 || !strings.HasPrefix(all[0].ID, second) {
 		t.Errorf("it has %+v, want only %s: %v", all, second, err)
-	}
-}
-
-// BenchmarkSecondBackup changes a hundredth of a disk, in runs of some size, and reports what the next backup stores.
-func BenchmarkSecondBackup(b *testing.B) {
-	size := 1 << 30
-	if testing.Short() {
-		size = 16 << 20
-	}
-	disk, random := make([]byte, size), rand.NewChaCha8([32]byte{})
-	_, _ = random.Read(disk) // it never fails
-	r := made(b, "")
-	save := func(b *testing.B) float64 {
-		_, added, err := r.Save(b.Context(), hostops.Backup{SizeBytes: int64(size), Time: time.Now()}, func(_ context.Context, w io.WriterAt) error {
-			_, err := w.WriteAt(disk, 0)
-			return err
-		})
-		if err != nil {
-			b.Fatal(err)
-		}
-		return 100 * float64(added) / float64(size)
-	}
-	save(b)
-	for name, runs := range map[string]int{"runs=2": 2, "runs=10": 10, "runs=100": 100} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				for range runs {
-					at := rand.New(random).IntN(size - size/100)
-					_, _ = random.Read(disk[at : at+size/100/runs])
-				}
-				b.ReportMetric(save(b), "%stored")
-			}
-		})
 	}
 }

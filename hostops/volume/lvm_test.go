@@ -335,6 +335,9 @@ func (w *alignedWriter) WriteAt(p []byte, off int64) (int, error) {
 	if w.fail != nil {
 		return 0, w.fail
 	}
+	if len(p) == 0 {
+		return 0, nil
+	}
 	if off%extents.Align != 0 || len(p)%extents.Align != 0 || uintptr(unsafe.Pointer(&p[0]))%extents.Align != 0 {
 		w.t.Errorf("write of %d at %d from %p", len(p), off, p)
 	}

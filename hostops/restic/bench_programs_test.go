@@ -1,0 +1,166 @@
+//go:build programs
+
+package restic
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"vcn/hostops"
+	"vcn/hostops/extents"
+	"vcn/hostops/volume"
+)
+
+func must(b *testing.B, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+// cost is time by the clock, and that of this process and of restic on a processor.
+type cost struct{ clock, cpu float64 }
+
+func measure(b *testing.B, do func() error) cost {
+	cpu := func() (sum time.Duration) {
+		for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+			var u syscall.Rusage
+			must(b, syscall.Getrusage(who, &u))
+			sum += time.Duration(u.Utime.Nano() + u.Stime.Nano())
+		}
+		return sum
+	}
+	began, used := time.Now(), cpu()
+	must(b, do())
+	return cost{time.Since(began).Seconds(), (cpu() - used).Seconds()}
+}
+
+// BenchmarkSparseVolume saves, checks and restores 1 GiB in a volume of 1 TiB, beside the same data in one of 2 GiB.
+// The data lies in 1 024 places, which is twice the groups of metadata that ext4 spreads over 1 TiB.
+func BenchmarkSparseVolume(b *testing.B) {
+	places := int64(1024)
+	if testing.Short() {
+		places = 4
+	}
+	for b.Loop() {
+		small, large := costsOfVolume(b, places, 2*places<<20), costsOfVolume(b, places, places<<30)
+		for step, c := range large {
+			b.ReportMetric(c.clock, step+"-s")
+			b.ReportMetric(c.cpu, step+"-cpu-s")
+			b.ReportMetric(c.clock/small[step].clock, step+"-x-small")
+			b.ReportMetric(c.cpu/small[step].cpu, step+"-cpu-x-small")
+		}
+	}
+}
+
+// costsOfVolume takes a file with 1 MiB at each place through a new repository.
+func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
+	ctx, r, dir := b.Context(), made(b, ""), b.TempDir()
+	defer os.RemoveAll(r.Location)
+	defer os.RemoveAll(dir)
+	store, err := volume.NewFile(volume.FileConfig{Dir: dir, Owner: "bench"})
+	must(b, err)
+	// A store refuses a volume that is larger than its file system, so the file grows behind its back.
+	blank := func(id string) *os.File {
+		v, err := store.Ensure(ctx, hostops.VolumeSpec{ID: id, SizeBytes: 1 << 20})
+		must(b, err)
+		f, err := os.OpenFile(v.Path, os.O_WRONLY, 0)
+		must(b, errors.Join(err, f.Truncate(sizeBytes)))
+		return f
+	}
+	original, restored := blank("original"), blank("restored")
+	defer restored.Close()
+	data, random := make([]byte, 1<<20), rand.NewChaCha8([32]byte{})
+	for at := int64(0); at < sizeBytes; at += sizeBytes / places {
+		_, _ = random.Read(data) // it never fails
+		_, err := original.WriteAt(data, at)
+		must(b, err)
+	}
+	must(b, errors.Join(original.Sync(), original.Close()))
+	var id string
+	costs := map[string]cost{}
+	costs["save"] = measure(b, func() (err error) {
+		id, _, err = r.Save(ctx, hostops.Backup{SizeBytes: sizeBytes, Time: time.Now(), Sparse: true},
+			func(ctx context.Context, w io.WriterAt) error { return store.Read(ctx, "original", w) })
+		return err
+	})
+	must(b, store.Remove(ctx, "original"))
+	costs["check"] = measure(b, func() error {
+		_, err := r.Check(ctx, hostops.CheckSpec{Part: 1, Parts: 1})
+		return err
+	})
+	costs["restore"] = measure(b, func() error { return errors.Join(r.Load(ctx, id, restored), restored.Sync()) })
+	var st syscall.Stat_t
+	must(b, syscall.Stat(restored.Name(), &st))
+	b.ReportMetric(float64(st.Blocks*512)/float64(places<<20), "restored-x-data")
+	return costs
+}
+
+// BenchmarkSecondBackup writes a hundredth of a disk, in runs of some size, and reports what the next backup stores
+// as a sparse one and as a raw image. The disk is full, or has holes in which the runs become new extents.
+func BenchmarkSecondBackup(b *testing.B) {
+	size := 1 << 30
+	if testing.Short() {
+		size = 16 << 20
+	}
+	for _, layout := range []string{"full", "holes"} {
+		b.Run(layout, func(b *testing.B) {
+			disk, random := make([]byte, size), rand.NewChaCha8([32]byte{})
+			_, _ = random.Read(disk) // it never fails
+			for at := 0; layout == "holes" && at < size-8<<20; at += 8 << 20 {
+				clear(disk[at+rand.New(random).IntN(4<<20):][:4<<20])
+			}
+			benchmarkChanges(b, disk, random)
+		})
+	}
+}
+
+// packBytes returns the room that the data of a repository takes.
+func packBytes(b *testing.B, r Repository) (sum int64) {
+	packs, _ := filepath.Glob(filepath.Join(r.Location, "data", "*", "*")) // the pattern is well formed
+	for _, path := range packs {
+		info, err := os.Stat(path)
+		must(b, err)
+		sum += info.Size()
+	}
+	return sum
+}
+
+func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8) {
+	size := len(disk)
+	save := func(b *testing.B, r Repository, sparse bool) float64 {
+		before := packBytes(b, r)
+		_, _, err := r.Save(b.Context(), hostops.Backup{SizeBytes: int64(size), Time: time.Now(), Sparse: sparse},
+			func(_ context.Context, w io.WriterAt) error { return extents.WriteData(w, disk, 0) })
+		must(b, err)
+		return 100 * float64(packBytes(b, r)-before) / float64(size)
+	}
+	// restic cuts each repository's pieces in its own way, so the sparse backups go to a copy.
+	raw := made(b, "")
+	sparse := raw
+	sparse.Location, sparse.CacheDir = b.TempDir(), b.TempDir()
+	save(b, raw, false)
+	must(b, os.CopyFS(sparse.Location, os.DirFS(raw.Location)))
+	upgrade := save(b, sparse, true)
+	for _, runs := range []int{2, 10, 100} {
+		b.Run("runs="+strconv.Itoa(runs), func(b *testing.B) {
+			for b.Loop() {
+				for range runs {
+					at := rand.New(random).IntN(size - size/100)
+					_, _ = random.Read(disk[at : at+size/100/runs])
+				}
+				b.ReportMetric(save(b, sparse, true), "%stored")
+				b.ReportMetric(save(b, raw, false), "%stored-raw")
+				b.ReportMetric(upgrade, "%stored-after-raw")
+			}
+		})
+	}
+}

@@ -98,7 +98,7 @@ func flush(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// Read is hostops.Volumes. A device does not tell its holes, so all of it is read.
+// Read is hostops.Volumes. It reads all of the device unless the pool says for certain where its holes are.
 func (l *LVM) Read(ctx context.Context, id string, w io.WriterAt) error {
 	st, err := l.observe(ctx)
 	if err != nil {
@@ -118,7 +118,20 @@ func (l *LVM) Read(ctx context.Context, id string, w io.WriterAt) error {
 		return err
 	}
 	defer src.Close()
-	return extents.Sparsify(ctx, w, src, v.sizeBytes)
+	mapped, err := l.mappedBlocks(ctx, st, v)
+	if err != nil && ctx.Err() == nil {
+		l.cfg.Log.Warn("cannot find the holes of a volume, and reads all of it", "volume", id, "error", err)
+	}
+	if mapped == nil {
+		return extents.Sparsify(ctx, w, src, v.sizeBytes)
+	}
+	buffer := extents.Buffer(extents.BufferBytes)
+	for at, end := range mapped.ranges(v.sizeBytes) {
+		if err := extents.CopyRange(ctx, w, io.NewSectionReader(src, at, end-at), buffer, at, end-at); err != nil {
+			return fmt.Errorf("read volume %s at %d: %w", id, at, err)
+		}
+	}
+	return nil
 }
 
 // Flush is hostops.Volumes. It runs no command of LVM, because a guest may be paused meanwhile.

@@ -33,6 +33,8 @@ type LVM struct {
 	run    runner
 	common []string // options of every command of LVM's
 	claims claims.Set
+	// dumping is full while the pool's one snapshot of metadata is in use.
+	dumping chan struct{}
 
 	mu       sync.Mutex
 	logged   Level
@@ -59,7 +61,7 @@ func newLVM(ctx context.Context, c LVMConfig, run runner) (*LVM, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeMax)
 	defer cancel()
-	l := &LVM{cfg: c, run: run, at: func(string) {}}
+	l := &LVM{cfg: c, run: run, dumping: make(chan struct{}, 1), at: func(string) {}}
 	filter, err := readFilter(ctx, run)
 	if err == nil {
 		l.common = lvmOptions(filter)
@@ -97,6 +99,11 @@ func (l *LVM) open(ctx context.Context) error {
 	// and everything else says what is wrong with it.
 	if l.judged(st).Level == LevelBroken {
 		return nil
+	}
+	if st.status.holdsSnapshot { // a process that died in mappedBlocks has left it
+		if err := l.tellPool(ctx, releaseSnapshot); err != nil {
+			l.cfg.Log.Warn("cannot release the snapshot of the thin pool's metadata", "pool", l.poolPath(), "error", err)
+		}
 	}
 	return l.sweep(ctx, st)
 }

@@ -86,6 +86,8 @@ func (b *bounded) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+var commandEnv = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1"}
+
 // runCommand is the runner of a real host. A command that only looks dies with
 // the context. One that changes something is never killed: LVM has devices
 // suspended in between, and they would stay so, and block every guest on the
@@ -102,7 +104,7 @@ func runCommand(ctx context.Context, change bool, name string, args ...string) (
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	cmd := exec.Command(findCommand(name), args...)
-	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1"}
+	cmd.Env = commandEnv
 	// A terminal's interrupt is for us and not for it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, errs := &bounded{max: outputBytesMax}, &bounded{max: stderrBytesMax}

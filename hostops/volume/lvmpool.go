@@ -133,7 +133,7 @@ func (l *LVM) repairPool(ctx context.Context, p *lv) error {
 func (l *LVM) readStatus(ctx context.Context) (poolStatus, error) {
 	// Before its first volume the pool is a device of its own name, then one
 	// below that, and for a moment in between there is neither.
-	name := dmEscape(l.cfg.VolumeGroup) + "-" + dmEscape(l.cfg.Pool)
+	name := l.dmName(l.cfg.Pool)
 	for try := 1; ; try++ {
 		out, err := l.run(ctx, false, "dmsetup", "status", "--noflush", "--target", "thin-pool", name+"-tpool")
 		if err != nil && ctx.Err() == nil {

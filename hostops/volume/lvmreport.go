@@ -156,6 +156,7 @@ func parseLV(r row) (lv, error) {
 type poolStatus struct {
 	mode                    string // rw, ro, out_of_data_space, Fail, Error
 	needsCheck              bool
+	holdsSnapshot           bool  // of its metadata
 	dataUsed, dataTotal     int64 // blocks of chunkBytes
 	metaUsed, metaTotal     int64 // blocks of 4 KiB
 	errorsWhenFull, passing bool
@@ -192,7 +193,7 @@ func parsePoolStatus(line string) (poolStatus, error) {
 			return poolStatus{}, fmt.Errorf("read status of thin pool: %q of %q", p.text, line)
 		}
 	}
-	s.mode = f[7]
+	s.holdsSnapshot, s.mode = f[6] != "-", f[7]
 	for _, w := range f[8:] {
 		switch w {
 		case "needs_check":

@@ -1,0 +1,70 @@
+package volume
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+// thinDump is what thin_dump writes of a device with 100 blocks of 64 KiB.
+const thinDump = `<superblock uuid="" time="1" transaction="2" version="2" data_block_size="128" nr_data_blocks="0">
+  <device dev_id="7" mapped_blocks="6" transaction="1" creation_time="1" snap_time="1">
+    <single_mapping origin_block="0" data_block="9" time="0"/>
+    <range_mapping origin_begin="62" data_begin="0" length="3" time="0"/>
+    <single_mapping origin_block="65" data_block="30" time="1"/>
+    <single_mapping origin_block="99" data_block="5" time="0"/>
+  </device>
+</superblock>
+`
+
+func dumpedDevice(t *testing.T) thinDevice {
+	d, err := parseThinDevice("0 12800 thin 253:2 7\n", "0 12800 thin 768 12799\n", chunkBytes, 100*chunkBytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func TestTheMappingsOfAThinVolumeGiveItsRanges(t *testing.T) {
+	d := dumpedDevice(t)
+	m, err := parseMappings(strings.NewReader(thinDump), d)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[int64]int64{0: chunkBytes, 62 * chunkBytes: 66 * chunkBytes, 99 * chunkBytes: 100 * chunkBytes}
+	if got := maps.Collect(m.ranges(d.sizeBytes)); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestADoubtfulDumpNamesNoHoles(t *testing.T) {
+	for name, edit := range map[string][2]string{
+		"no output":            {thinDump, ""},
+		"it breaks off":        {"</superblock>", ""},
+		"a mapping is missing": {`<single_mapping origin_block="65" data_block="30" time="1"/>`, ""},
+		"another last block":   {`origin_block="99"`, `origin_block="98"`},
+		"a block twice":        {`origin_block="65"`, `origin_block="64"`},
+		"beyond the end":       {`length="3"`, `length="300"`},
+		"another device":       {`dev_id="7"`, `dev_id="8"`},
+		"other blocks":         {`data_block_size="128"`, `data_block_size="512"`},
+		"a shared subtree":     {"</device>", `<ref name="12"/></device>`},
+		"a renamed attribute":  {`origin_block="0"`, `block="0"`},
+	} {
+		if _, err := parseMappings(strings.NewReader(strings.Replace(thinDump, edit[0], edit[1], 1)), dumpedDevice(t)); err == nil {
+			t.Errorf("%s: it is believed", name)
+		}
+	}
+}
+
+func TestOnlyAPlainThinDeviceHasHoles(t *testing.T) {
+	for name, lines := range map[string][2]string{
+		"an external origin": {"0 12800 thin 253:2 7 253:9", "0 12800 thin 768 12799"},
+		"another size":       {"0 6400 thin 253:2 7", "0 6400 thin 768 6399"},
+		"two targets":        {"0 12800 thin 253:2 7\n12800 8 linear 8:0 0", "0 12800 thin 768 12799"},
+		"a failed pool":      {"0 12800 thin 253:2 7", "0 12800 thin Fail"},
+	} {
+		if _, err := parseThinDevice(lines[0], lines[1], chunkBytes, 100*chunkBytes); err == nil {
+			t.Errorf("%s: it is taken", name)
+		}
+	}
+}

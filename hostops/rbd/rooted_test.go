@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -17,6 +18,7 @@ import (
 	"testing"
 
 	"vcn/hostops"
+	"vcn/hostops/extents"
 	"vcn/hostops/hosttest"
 	"vcn/test/ceph"
 )
@@ -48,6 +50,7 @@ func TestPool(t *testing.T) {
 	t.Run("an erasure coded pool is refused", p.erasure)
 	t.Run("keys of another type are explained", p.keyTypes)
 	t.Run("volumes", func(t *testing.T) { hosttest.TestVolumes(t, p.volumes) })
+	t.Run("a clone with holes is read in order", p.sparseClone)
 	t.Run("targets", func(t *testing.T) { hosttest.TestTargets(t, p.targets) })
 	t.Run("a key opens only its own volume and writes only in its generation", p.fence)
 	t.Run("the next leader finds volumes and generations, and another installation is refused", p.reopen)
@@ -111,6 +114,22 @@ func (p pool) volumes(t *testing.T) hosttest.VolumesEnv {
 				t.Errorf("volume %s has %.40q", v.ID, got)
 			}
 		},
+	}
+}
+
+func (p pool) sparseClone(t *testing.T) {
+	const size = 256 * mib
+	p.empty(t)
+	scatter := func(v hostops.Volume) {
+		p.must(t, "rbd bench --io-type write --io-size 64K --io-total 1M --io-pattern rand "+strings.TrimPrefix(v.Path, "rbd:"))
+	}
+	scatter(p.ensure(t, hostops.VolumeSpec{ID: "original", SizeBytes: size}))
+	clone := p.ensure(t, hostops.VolumeSpec{ID: "clone", SizeBytes: size, Copy: "original"})
+	scatter(clone)
+	var image bytes.Buffer
+	err := extents.Flatten(t.Context(), &image, func(ctx context.Context, w io.WriterAt) error { return p.Read(ctx, clone.ID, w) }, size)
+	if err != nil || !bytes.Equal(image.Bytes(), p.export(t, clone)) {
+		t.Errorf("it has other bytes than rbd exports: %v", err)
 	}
 }
 

@@ -241,8 +241,9 @@ func (s *Store) Read(ctx context.Context, id string, w io.WriterAt) error {
 	r, stream := io.Pipe()
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		// One request at a time keeps the extents in order.
-		stream.CloseWithError(s.client.run(ctx, nil, stream, "rbd", "export-diff", "--no-progress", "--rbd-concurrent-management-ops", "1", volumePrefix+id, "-"))
+		// rbd asks for each object, also for those of a hole. It keeps the order, and holds 4 MiB for each request.
+		// With --whole-object it would believe the object map, and a wrong hole is lost data.
+		stream.CloseWithError(s.client.run(ctx, nil, stream, "rbd", "export-diff", "--no-progress", "--rbd-concurrent-management-ops", "16", volumePrefix+id, "-"))
 	})
 	defer wg.Wait()
 	defer r.Close()

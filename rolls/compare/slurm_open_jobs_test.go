@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/test/realslurm"
 )
 
 const twoDays = `2880 65 60\n` // /etc/slurm/extra-for of a new site
@@ -18,12 +20,12 @@ const twoDays = `2880 65 60\n` // /etc/slurm/extra-for of a new site
 func TestOpenEndedJobsWithRealSlurm(t *testing.T) {
 	s := startSlurm(t, currentRoll)
 	for from, to := range map[string]string{"slurm-ends": "usr/lib/vcn/", "queue": "usr/lib/vcn/queue.d/slurm", "sbatch": "usr/local/bin/"} {
-		output(t, exec.Command("install", filepath.Join(currentRoll, from), filepath.Join(s.root, to)))
+		realslurm.Output(t, exec.Command("install", filepath.Join(currentRoll, from), filepath.Join(s.root, to)))
 	}
 	build := exec.Command("go", "build", "-o", s.root+"/usr/lib/vcn/open-jobs", "vcn/rolls/vcnguest")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	output(t, build)
-	s.sh("ln -sfn /proc/self/fd /dev/fd")
+	realslurm.Output(t, build)
+	s.Run("ln -sfn /proc/self/fd /dev/fd")
 	for _, part := range []struct {
 		name string
 		play func()
@@ -44,7 +46,7 @@ func TestOpenEndedJobsWithRealSlurm(t *testing.T) {
 	}
 }
 
-func (s *slurm) setBound(line string) { s.sh("printf '" + line + "' >/etc/slurm/extra-for") }
+func (s *slurm) setBound(line string) { s.Run("printf '" + line + "' >/etc/slurm/extra-for") }
 
 // workerEndsIn makes the worker an extra one, or with 0 a fixed one.
 func (s *slurm) workerEndsIn(d time.Duration) {
@@ -53,13 +55,13 @@ func (s *slurm) workerEndsIn(d time.Duration) {
 	if d > 0 {
 		line = fmt.Sprintf(`%d compute-0\n`, time.Now().Add(d).Unix())
 	}
-	s.sh("printf '" + line + "' >/etc/slurm/worker-ends; /usr/lib/vcn/slurm-ends; /usr/lib/vcn/open-jobs")
+	s.Run("printf '" + line + "' >/etc/slurm/worker-ends; /usr/lib/vcn/slurm-ends; /usr/lib/vcn/open-jobs")
 }
 
 // wantEnd checks when the running jobs of a name reach their limits.
 func (s *slurm) wantEnd(name string, in time.Duration) {
 	s.t.Helper()
-	ends := strings.Fields(s.sh("SLURM_TIME_FORMAT=%s squeue -h -t R -n " + name + " -o %e"))
+	ends := strings.Fields(s.Run("SLURM_TIME_FORMAT=%s squeue -h -t R -n " + name + " -o %e"))
 	for _, text := range ends {
 		var end int64
 		if fmt.Sscan(text, &end); (time.Until(time.Unix(end, 0)) - in).Abs() > 90*time.Second {
@@ -73,13 +75,13 @@ func (s *slurm) wantEnd(name string, in time.Duration) {
 
 func (s *slurm) wantQueue(want string) {
 	s.t.Helper()
-	s.await("/usr/lib/vcn/queue.d/slurm | grep -v ^busy | cut -d' ' -f1,2,7", want)
+	s.Await("/usr/lib/vcn/queue.d/slurm | grep -v ^busy | cut -d' ' -f1,2,7", want)
 }
 
 func (s *slurm) restartController() {
-	old := s.sh("cat /run/slurmctld.pid")
-	s.sh("kill " + old)
-	s.await("test ! -e /proc/"+old+" && scontrol ping | grep -c UP", "1")
+	old := s.Run("cat /run/slurmctld.pid")
+	s.Run("kill " + old)
+	s.Await("test ! -e /proc/"+old+" && scontrol ping | grep -c UP", "1")
 }
 
 func (s *slurm) sbatchAdvisesPeopleOnly() {
@@ -94,14 +96,14 @@ func (s *slurm) sbatchAdvisesPeopleOnly() {
 		"--time-min 10 -t 10:00": "",
 	} {
 		submit := "sbatch -H " + options + " --wrap true"
-		if said := s.sh(submit + " 2>/advice >/dev/null; cat /advice"); !strings.Contains(said, want) || want == "" && said != "" {
+		if said := s.Run(submit + " 2>/advice >/dev/null; cat /advice"); !strings.Contains(said, want) || want == "" && said != "" {
 			s.t.Errorf("%s says %q, want %q", submit, said, want)
 		}
-		if said := s.sh(submit + " 2>&1 | cat"); strings.Contains(said, "\n") {
+		if said := s.Run(submit + " 2>&1 | cat"); strings.Contains(said, "\n") {
 			s.t.Errorf("a program that reads all of %s gets %q", submit, said)
 		}
 	}
-	if said := s.sh("srun echo hello 2>&1"); said != "hello" {
+	if said := s.Run("srun echo hello 2>&1"); said != "hello" {
 		s.t.Errorf("srun prints %q", said)
 	}
 }
@@ -109,47 +111,47 @@ func (s *slurm) sbatchAdvisesPeopleOnly() {
 func (s *slurm) jobFollowsItsWorker() {
 	s.workerEndsIn(time.Hour)
 	s.submit("long", "-t 3-0")
-	s.sh("sbatch -o /open.out -J open --comment rule_a --wrap 'sleep 600'")
+	s.Run("sbatch -o /open.out -J open --comment rule_a --wrap 'sleep 600'")
 	s.submit("tasks", "-a 1-9:2%2")
 	s.awaitJob("open", reserved)
 	s.wantQueue("jobs 3 0\njobs 1 259200")
 
 	s.workerEndsIn(68 * time.Minute)
 	s.awaitJob("open", runs)
-	s.await("squeue -h -n tasks -t R -o %K | sort", "1\n3")
+	s.Await("squeue -h -n tasks -t R -o %K | sort", "1\n3")
 	s.wantQueue("open compute-0\njobs 1 259200")
 	s.restartController()
 	s.workerEndsIn(48 * time.Hour)
 	s.wantEnd("open", 48*time.Hour)
 	s.wantEnd("tasks", 48*time.Hour)
-	s.await("squeue -h -n tasks -t PD -o %l", "1:05:00")
+	s.Await("squeue -h -n tasks -t PD -o %l", "1:05:00")
 
 	s.workerEndsIn(100 * time.Second)
-	s.await("squeue -h -n open -O StateCompact:3,RestartCnt:2,Comment:7", "PD 1 rule_a")
+	s.Await("squeue -h -n open -O StateCompact:3,RestartCnt:2,Comment:7", "PD 1 rule_a")
 	const why = "was requeued before .*: its worker is promised to a reservation"
-	s.await("grep -c 'vcn: this job "+why+"' /open.out", "1")
-	s.await("/usr/lib/vcn/open-jobs; squeue -h -n open,tasks -o '%T %l' | sort -u", "PENDING 1:05:00")
+	s.Await("grep -c 'vcn: this job "+why+"' /open.out", "1")
+	s.Await("/usr/lib/vcn/open-jobs; squeue -h -n open,tasks -o '%T %l' | sort -u", "PENDING 1:05:00")
 	s.workerEndsIn(3 * time.Hour)
-	s.sh("scontrol update JobId=$(squeue -h -n open -o %i) StartTime=now") // Slurm would wait for two minutes
+	s.Run("scontrol update JobId=$(squeue -h -n open -o %i) StartTime=now") // Slurm would wait for two minutes
 	s.awaitJob("open", runs)
 	s.workerEndsIn(3 * time.Hour)
 	s.wantEnd("open", 3*time.Hour)
-	s.await("squeue -h -n open -O admin_comment:300 | grep -c '"+why+"'", "1")
+	s.Await("squeue -h -n open -O admin_comment:300 | grep -c '"+why+"'", "1")
 }
 
 func (s *slurm) jobsThatCannotBeRequeuedAreWarned() {
-	s.sh("sbatch -o /once.out -J once --no-requeue --wrap 'sleep 600'")
-	s.sh("srun -J once sleep 600 >/srun.out 2>&1 & salloc -J once sleep 600 >/salloc.out 2>&1 &")
-	s.await("squeue -h -n once -t R | wc -l", "3")
+	s.Run("sbatch -o /once.out -J once --no-requeue --wrap 'sleep 600'")
+	s.Run("srun -J once sleep 600 >/srun.out 2>&1 & salloc -J once sleep 600 >/salloc.out 2>&1 &")
+	s.Await("squeue -h -n once -t R | wc -l", "3")
 	s.workerEndsIn(5 * time.Hour)
 	s.wantEnd("once", 5*time.Hour-4*time.Minute)
 	s.workerEndsIn(9 * time.Minute)
-	s.sh("/usr/lib/vcn/open-jobs")
+	s.Run("/usr/lib/vcn/open-jobs")
 	s.wantEnd("once", 5*time.Minute)
-	s.await("grep -c 'vcn: this job cannot be requeued, and ends before' /once.out /srun.out /salloc.out", "/once.out:1\n/srun.out:1\n/salloc.out:1")
+	s.Await("grep -c 'vcn: this job cannot be requeued, and ends before' /once.out /srun.out /salloc.out", "/once.out:1\n/srun.out:1\n/salloc.out:1")
 	s.workerEndsIn(5 * time.Hour) // the reservation was cancelled
 	s.wantEnd("once", 5*time.Hour-4*time.Minute)
-	s.await("squeue -h -O admin_comment:300 | grep -c cannot || :", "0")
+	s.Await("squeue -h -O admin_comment:300 | grep -c cannot || :", "0")
 }
 
 func (s *slurm) fixedWorkerGivesTheRestOfTheSlot() {
@@ -164,9 +166,9 @@ func (s *slurm) fixedWorkerGivesTheRestOfTheSlot() {
 	s.awaitJob("least", runs)
 	s.workerEndsIn(0)
 	s.wantEnd("open,lowered,least", time.Until(s.slotEnd))
-	s.sh("scontrol update JobId=$(squeue -h -n lowered -o %i) TimeLimit=30")
-	s.sh(fmt.Sprintf("echo %d >/etc/slurm/slot-end", s.slotEnd.Add(time.Hour).Unix()))
-	defer s.sh(fmt.Sprintf("echo %d >/etc/slurm/slot-end", s.slotEnd.Unix()))
+	s.Run("scontrol update JobId=$(squeue -h -n lowered -o %i) TimeLimit=30")
+	s.Run(fmt.Sprintf("echo %d >/etc/slurm/slot-end", s.slotEnd.Add(time.Hour).Unix()))
+	defer s.Run(fmt.Sprintf("echo %d >/etc/slurm/slot-end", s.slotEnd.Unix()))
 	s.workerEndsIn(0)
 	s.wantEnd("open", time.Until(s.slotEnd)+time.Hour)
 	s.wantEnd("lowered", 30*time.Minute)
@@ -182,11 +184,11 @@ func (s *slurm) jobsOutliveAChangeOfThePolicy() {
 	s.setBound(twoDays)
 	s.workerEndsIn(2 * time.Hour)
 	s.awaitJob("open", runs)
-	s.await("squeue -h -n tasks -t R -o %K | sort", "1\n3")
+	s.Await("squeue -h -n tasks -t R -o %K | sort", "1\n3")
 	s.setBound("")
 	s.workerEndsIn(30 * 24 * time.Hour)
 	s.wantEnd("open,tasks", 30*24*time.Hour)
 	s.cancelJobs()
 	s.workerEndsIn(0)
-	s.sh("test ! -e /var/lib/slurm/slurmctld/vcn-open-jobs")
+	s.Run("test ! -e /var/lib/slurm/slurmctld/vcn-open-jobs")
 }

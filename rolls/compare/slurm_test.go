@@ -34,22 +34,22 @@ func downtimeIn(d time.Duration, workers ...string) Downtime {
 
 func (s *slurm) submit(name, options string) string {
 	s.t.Helper()
-	return s.sh("sbatch -o /dev/null -J " + name + " " + options + " --wrap 'sleep 600'")
+	return s.Run("sbatch -o /dev/null -J " + name + " " + options + " --wrap 'sleep 600'")
 }
 
 func (s *slurm) awaitJob(name, want string) {
 	s.t.Helper()
-	s.await("squeue -h -n "+name+" -o '%T %r' | cut -d, -f1 | sort -u", want)
+	s.Await("squeue -h -n "+name+" -o '%T %r' | cut -d, -f1 | sort -u", want)
 }
 
 func (s *slurm) cancelJobs() {
-	s.sh("scancel -u root")
-	s.await("squeue -h", "")
+	s.Run("scancel -u root")
+	s.Await("squeue -h", "")
 }
 
 func (s *slurm) wantReservations(count string) {
 	s.t.Helper()
-	s.await("scontrol -o show reservations | grep -c vcn-down || :", count)
+	s.Await("scontrol -o show reservations | grep -c vcn-down || :", count)
 }
 
 const (
@@ -73,9 +73,9 @@ func (s *slurm) jobsKeepClearOfADowntime(tells bool) {
 	s.awaitJob("long", reserved)
 	s.awaitJob("short", runs)
 	s.awaitJob("open", runs)
-	s.await("squeue -h -n tasks -t R -o %T", "RUNNING\nRUNNING")
+	s.Await("squeue -h -n tasks -t R -o %T", "RUNNING\nRUNNING")
 	s.compare(week)
-	s.await("squeue -h -n open,tasks -t R -o %l | cut -d- -f1 | sed s/100/99/ | sort -u", "99")
+	s.Await("squeue -h -n open,tasks -t R -o %l | cut -d- -f1 | sed s/100/99/ | sort -u", "99")
 	if until := s.compare(week).Until["compute-0"]; until.Sub(s.slotEnd).Abs() > 2*time.Minute {
 		s.t.Errorf("jobs run until %s, and the slot ends at %s", until, s.slotEnd)
 	}
@@ -83,8 +83,8 @@ func (s *slurm) jobsKeepClearOfADowntime(tells bool) {
 	tomorrow := downtimeIn(24*time.Hour, "compute-0", "login-0")
 	s.compare(tomorrow)
 	s.wantReservations("1")
-	s.sh("scancel $(squeue -h -n tasks -t R -o %i)")
-	s.await("squeue -h -n tasks -t R -o %K | sort", "5\n7")
+	s.Run("scancel $(squeue -h -n tasks -t R -o %i)")
+	s.Await("squeue -h -n tasks -t R -o %K | sort", "5\n7")
 
 	s.compare()
 	s.wantReservations("0")
@@ -93,7 +93,7 @@ func (s *slurm) jobsKeepClearOfADowntime(tells bool) {
 	if answer := s.compare(); answer.String() != "" {
 		s.t.Errorf("of an idle cluster the script says %q", answer)
 	}
-	s.sh("test ! -e /var/lib/slurm/slurmctld/vcn-downtimes")
+	s.Run("test ! -e /var/lib/slurm/slurmctld/vcn-downtimes")
 }
 
 func (s *slurm) lastJobsWaitForADowntime(tells bool) {
@@ -124,24 +124,24 @@ func (s *slurm) closedWorkersAreReported(keepsOldReason bool) {
 	const restartSlurmd = `kill "$(cat /run/slurmd.pid)"; while [ -n "$(ss -Hltn sport = 6818)" ]; do sleep 0.1; done; slurmd -N compute-0`
 	s.submit("busy", "")
 	s.awaitJob("busy", runs)
-	s.sh("scontrol update NodeName=compute-0 State=DRAIN Reason='fan | loud'")
+	s.Run("scontrol update NodeName=compute-0 State=DRAIN Reason='fan | loud'")
 	s.wantClosure(jobqueue.Drained, "fan | loud")
-	s.sh("scontrol update NodeName=compute-0 State=DRAIN Reason='vcn: moves to another host'")
+	s.Run("scontrol update NodeName=compute-0 State=DRAIN Reason='vcn: moves to another host'")
 	s.wantClosure(jobqueue.Leftover, "vcn: moves to another host")
-	s.sh("/usr/lib/vcn/drain sync 'vcn: '")
-	s.await("sinfo -h -o %T", "mixed")
+	s.Run("/usr/lib/vcn/drain sync 'vcn: '")
+	s.Await("sinfo -h -o %T", "mixed")
 	s.wantClosure("", "")
 
 	reason, afterBoot := "vcn: powered off", jobqueue.Down
 	if keepsOldReason {
 		reason, afterBoot = "vcn: moves to another host", jobqueue.Leftover
 	}
-	s.sh("/usr/lib/vcn/slurm-leave")
+	s.Run("/usr/lib/vcn/slurm-leave")
 	s.wantClosure(jobqueue.Down, reason)
-	s.sh(restartSlurmd)
-	s.await("sinfo -h -O StateComplete", "idle+drain")
+	s.Run(restartSlurmd)
+	s.Await("sinfo -h -O StateComplete", "idle+drain")
 	s.wantClosure(afterBoot, reason)
-	s.sh("/usr/lib/vcn/drain sync 'vcn: '")
+	s.Run("/usr/lib/vcn/drain sync 'vcn: '")
 	s.submit("new", "")
 	s.awaitJob("new", runs)
 }

@@ -30,6 +30,7 @@ CPU Efficiency: 50.00% of 2-00:00:00 core-walltime
 Job Wall-clock time: 12:00:00
 Memory Utilized: 1.00 GB
 Memory Efficiency: 25.00% of 4.00 GB
+The memory can include the cache of files that the job has read or written. Then the job needs less.
 `, s.ability(guestapi.Seff), "7_2")
 	s.stub("sacct", "true")
 	s.says(1, "there is no job 8", s.ability(guestapi.Seff), "8")

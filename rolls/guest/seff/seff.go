@@ -99,6 +99,8 @@ func (j job) print(w io.Writer) {
 	fmt.Fprintf(w, "Job Wall-clock time: %s\n", timeText(elapsed))
 	fmt.Fprintf(w, "Memory Utilized: %s\n", sizeText(j.memoryUsed))
 	fmt.Fprintf(w, "Memory Efficiency: %.2f%% of %s\n", percent(j.memoryUsed, memory), sizeText(memory))
+	// Slurm 24.11 reports the peak of the job's control group, and has no setting that leaves the page cache out.
+	fmt.Fprintln(w, "The memory can include the cache of files that the job has read or written. Then the job needs less.")
 }
 
 // number returns 0 for a field that sacct leaves empty.

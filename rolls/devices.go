@@ -39,3 +39,9 @@ func gpusOf(n Node) (out []PoolCount) {
 	}
 	return out
 }
+
+// WorkersHaveCards reports whether the cluster has workers, and a network card is passed through to each.
+func (d Data) WorkersHaveCards() bool {
+	lacksCard := func(n Node) bool { return !slices.ContainsFunc(n.Devices, func(d Device) bool { return d.Card }) }
+	return len(d.Workers) > 0 && !slices.ContainsFunc(d.Workers, lacksCard)
+}

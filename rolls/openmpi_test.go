@@ -67,3 +67,9 @@ func TestFirstMPIProgramRunsOnTheFrontendWithoutWorkers(t *testing.T) {
 		t.Errorf("%q, want mpirun alone", got)
 	}
 }
+
+func TestFirstMPIProgramDoesNotDependOnACard(t *testing.T) {
+	s := mpiNode(t)
+	s.stub("srun", `echo "$OMPI_MCA_pml $OMPI_MCA_btl"`)
+	s.says(0, "ob1 self,vader,tcp\n", "builtin/openmpi/openmpi-ready", "2", "alice")
+}

@@ -30,6 +30,7 @@ func TestSlurmTellsOfJobsThatMoreWorkersWouldHelp(t *testing.T) {
 		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "soon",
 	} {
 		s := newShell(t)
+		s.write("etc/slurm/worker-memory", "7168 8192\n")
 		s.stub("squeue", "echo '"+line+"'")
 		s.stub("sinfo", "echo 'busy compute-[0-1]'")
 		out, code := s.run(nil, "builtin/slurm/queue")

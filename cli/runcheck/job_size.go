@@ -3,8 +3,10 @@ package runcheck
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"vcn/api"
+	"vcn/internal/jobmemory"
 )
 
 // jobSize is what a job needs, at least. Sizes are in MiB.
@@ -19,10 +21,25 @@ type jobSize struct {
 
 	pool                           string // of its GPUs; empty for any
 	gpus, gpusPerNode, gpusPerTask int
+
+	offered memoryRule // of its cluster
 }
 
-func sizeOf(o options) jobSize {
+// memoryRule returns the MiB that Slurm offers of a worker's MiB.
+type memoryRule func(workerMiB int) int
+
+// memoryRuleOf returns the rule of a run's version of Slurm's roll. If that is not known, it is the one that warns less.
+func memoryRuleOf(r Run) memoryRule {
+	oldRolls := []string{"slurm@1.1", "slurm@1.2", "slurm@1.3", "slurm@1.4", "slurm@1.5"}
+	if slices.ContainsFunc(slices.Concat(r.Rolls, r.Spec.AllRolls()), func(id string) bool { return slices.Contains(oldRolls, id) }) {
+		return jobmemory.OfferedByOldRolls
+	}
+	return jobmemory.Offered
+}
+
+func sizeOf(o options, offered memoryRule) jobSize {
 	j := jobSize{
+		offered:         offered,
 		tasks:           parseCount(o["ntasks"].value),
 		tasksPerNodeMin: 1,
 		tasksPerNodeMax: api.CPUsMax,
@@ -58,7 +75,12 @@ func sizeOf(o options) jobSize {
 }
 
 // memoryForJobs returns the MiB that Slurm offers of a worker's memory.
-func memoryForJobs(memory api.Quantity) int { return int(memory/api.MiB) * 7 / 8 }
+func (j jobSize) memoryForJobs(memory api.Quantity) int { return j.offered(int(memory / api.MiB)) }
+
+// workerMemoryFor returns the fewest whole GiB of which Slurm offers some MiB.
+func (j jobSize) workerMemoryFor(mib int) api.Quantity {
+	return api.Quantity(sort.Search(gibMax, func(gib int) bool { return j.memoryForJobs(api.Quantity(gib)*api.GiB) >= mib })) * api.GiB
+}
 
 // gpusOf counts the devices of a worker that the job may take. Only hosts know which pools are GPUs.
 func (j jobSize) gpusOf(g api.WorkerGroup) (n int) {
@@ -72,7 +94,7 @@ func (j jobSize) gpusOf(g api.WorkerGroup) (n int) {
 
 // tasksOn returns how many tasks of the job a worker can take.
 func (j jobSize) tasksOn(g api.WorkerGroup) int {
-	memory, gpus := memoryForJobs(g.Memory), j.gpusOf(g)
+	memory, gpus := j.memoryForJobs(g.Memory), j.gpusOf(g)
 	if j.memory > memory || j.disk > int(g.Disk/api.MiB) || j.gpusPerNode > gpus {
 		return 0
 	}
@@ -127,8 +149,8 @@ func (j jobSize) needsIn(g api.WorkerGroup) workerNeeds {
 	n.gpus = max(j.gpusPerNode, j.gpusPerTask*tasks, ceilDiv(j.gpus, max(workers, n.workers)))
 	// The factors are bounded so that their product cannot overflow.
 	const beyondAny = int(api.MemoryMax / api.MiB)
-	if memory := max(j.memory, min(j.memoryPerCPU, beyondAny)*min(tasks*j.cpusPerTask, api.CPUsMax)); memory > memoryForJobs(g.Memory) {
-		n.memory = wholeGiB(ceilDiv(memory*8, 7))
+	if memory := max(j.memory, min(j.memoryPerCPU, beyondAny)*min(tasks*j.cpusPerTask, api.CPUsMax)); memory > j.memoryForJobs(g.Memory) {
+		n.memory = j.workerMemoryFor(memory)
 	}
 	if j.disk <= int(g.Disk/api.MiB) {
 		n.disk = 0
@@ -136,4 +158,7 @@ func (j jobSize) needsIn(g api.WorkerGroup) workerNeeds {
 	return n
 }
 
-func wholeGiB(mib int) api.Quantity { return api.Quantity(min(ceilDiv(mib, 1<<10), 1<<30)) * api.GiB }
+// gibMax bounds the sizes that are advised, so that they cannot overflow.
+const gibMax = 1 << 30
+
+func wholeGiB(mib int) api.Quantity { return api.Quantity(min(ceilDiv(mib, 1<<10), gibMax)) * api.GiB }

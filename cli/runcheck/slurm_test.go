@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/test/refsite"
 	_ "vcn/test/seed"
 )
 
@@ -106,6 +107,21 @@ func TestATimeBeyondTheSlotIsNamed(t *testing.T) {
 	}
 }
 
+func TestReferenceSiteOffersJobsTheMemoryOfItsRoll(t *testing.T) {
+	site := func(rolls ...string) func(*Run) {
+		return func(r *Run) {
+			withWorkers(group(refsite.Workers, refsite.WorkerCPUs, api.Quantity(refsite.WorkerMemoryBytes)))(r)
+			r.Rolls = rolls
+		}
+	}
+	checkExamples(t, []example{
+		batch("#SBATCH --mem=850G", site()),
+		batch("#SBATCH --mem=850G", site("base@1.6", "slurm@1.6")),
+		batch("#SBATCH --mem=850G", site("base@1.5", "slurm@1.5"), "a worker has 806400MiB for jobs; --memory 972GiB would fit"),
+		batch("#SBATCH --mem=880G", site("base@1.6", "slurm@1.6"), "a worker has 891776MiB for jobs; --memory 910GiB would fit"),
+	})
+}
+
 func TestAJobThatIsTooLargeGetsFlagsThatFit(t *testing.T) {
 	two := withWorkers(group(2, 4, api.GiB))
 	gpu := withWorkers(api.WorkerGroup{Count: 2, Devices: "a100=1"})
@@ -197,7 +213,7 @@ func TestTheAdviceFitsEveryJob(t *testing.T) {
 		advised, err := applyAdvice(r, Warnings(r))
 		o := options{}
 		o.read("sbatch", command[1:], position{})
-		if left := Warnings(advised); err != nil || len(left) > 0 || !sizeOf(o).fits(advised.Spec.Defaults().Workers) {
+		if left := Warnings(advised); err != nil || len(left) > 0 || !sizeOf(o, memoryRuleOf(advised)).fits(advised.Spec.Defaults().Workers) {
 			t.Fatalf("%q: the advice %q leaves %q, %v", command, Warnings(r), left, err)
 		}
 	})

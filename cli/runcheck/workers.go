@@ -40,7 +40,7 @@ func (c *checker) jobGroups() []api.WorkerGroup {
 
 // checkSize warns of a job that is larger than the cluster. It advises to grow the group that lacks the fewest things.
 func (c *checker) checkSize(p process, program string, o options) {
-	job, groups := sizeOf(o), c.jobGroups()
+	job, groups := sizeOf(o, memoryRuleOf(c.Run)), c.jobGroups()
 	if job.fits(groups) {
 		return
 	}
@@ -102,7 +102,7 @@ func (j jobSize) shortagesOf(g api.WorkerGroup) (list []shortage) {
 		if j.memoryPerCPU > 0 {
 			causes = "mem-per-cpu cpus-per-task ntasks-per-node ntasks"
 		}
-		has := fmt.Sprintf("a worker has %s for jobs", api.Quantity(memoryForJobs(g.Memory))*api.MiB)
+		has := fmt.Sprintf("a worker has %s for jobs", api.Quantity(j.memoryForJobs(g.Memory))*api.MiB)
 		list = append(list, shortage{causes, has, "memory", "memory", n.memory.String(), n.memory > api.MemoryMax})
 	}
 	if n.disk > g.Disk {

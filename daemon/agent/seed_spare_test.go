@@ -29,7 +29,7 @@ func TestFrontendOfARunWithoutWorkersHasASlurmThatStarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	seed := renderWithSecrets(t, data, recipe)
-	for _, want := range []string{"\nNodeName=compute-0 CPUs=1 RealMemory=448 TmpDisk=4096 State=FUTURE\n", "\nDefMemPerCPU=448\n", "slurm-ready 0 alice", "openmpi-ready 0 alice"} {
+	for _, want := range []string{"\nNodeName=compute-0 CPUs=1 RealMemory=448 TmpDisk=4096 Sockets=1 CoresPerSocket=1 ThreadsPerCore=1 State=FUTURE\n", "\nDefMemPerCPU=448\n", "slurm-ready 0 alice", "openmpi-ready 0 alice"} {
 		if !strings.Contains(seed, want) {
 			t.Errorf("the seed lacks %q", want)
 		}

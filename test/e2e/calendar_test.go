@@ -124,7 +124,7 @@ func (l *life) replaceWorkers(t *testing.T) {
 	if s := l.run(t, askMax, "alpha", "compute-2", "nproc\n"+oneProcessor); s != "2\n" {
 		t.Errorf("the worker has %q processors, want 2", s)
 	}
-	// Seven eighths of the memory are for jobs.
+	// Of so small a worker, seven eighths of the memory are for jobs.
 	const want = "compute-2 560\n"
 	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -o '%N %m'\n"); s != want {
 		t.Errorf("the scheduler knows %q, want %q", s, want)

@@ -1,5 +1,5 @@
 name: htcondor
-version: "1.0"
+version: "1.1"
 description: the HTCondor scheduler, with its central manager and its queue on the frontend
 systems: [debian-13]
 requires: [base, home, users]

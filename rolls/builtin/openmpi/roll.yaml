@@ -1,12 +1,12 @@
 name: openmpi
-version: "1.0"
+version: "1.1"
 description: Open MPI, with mpicc on the frontend and login nodes, and mpirun over the workers
 requires: [base, devel, home]
 apply:
   "*":
     packages: [openmpi-bin]
     seed:
-      - {path: /etc/openmpi/openmpi-mca-params.conf, source: mca-params.conf}
+      - {path: /etc/openmpi/openmpi-mca-params.conf, source: mca-params.conf, live: true}
   frontend:
     packages: [libopenmpi-dev]
     files:

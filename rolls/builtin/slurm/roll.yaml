@@ -43,6 +43,7 @@ apply:
     seed:
       - {path: /etc/slurm/cluster-id, source: cluster-id}
       - {path: /etc/slurm/worker-ends, source: worker-ends, live: true}
+      - {path: /etc/slurm/worker-memory, source: worker-memory, live: true}
       - {path: /etc/slurm/extra-for, source: extra-for, live: true}
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
@@ -68,6 +69,7 @@ apply:
     seed:
       - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
       - {path: /etc/slurm/extra, source: extra}
+      - {path: /etc/systemd/system/scope.d/vcn-slurm-memory.conf, source: scope-memory.conf}
       - {path: /etc/slurm/submit-hosts, source: submit-hosts, live: true}
     scripts: [adopt.sh]
     enable: [slurmd.service, vcn-slurm-leave.service, vcn-slurm-clock.timer]

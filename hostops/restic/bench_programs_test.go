@@ -107,18 +107,18 @@ func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
 // BenchmarkSecondBackup writes a hundredth of a disk, in runs of some size, and reports what the next backup stores
 // as a sparse one and as a raw image. The disk is full, or has holes in which the runs become new extents.
 func BenchmarkSecondBackup(b *testing.B) {
-	size := 1 << 30
+	size, layouts, runs := 1<<30, []string{"full", "holes"}, []int{2, 10, 100}
 	if testing.Short() {
-		size = 16 << 20
+		size, layouts, runs = 16<<20, layouts[1:], runs[:1]
 	}
-	for _, layout := range []string{"full", "holes"} {
+	for _, layout := range layouts {
 		b.Run(layout, func(b *testing.B) {
 			disk, random := make([]byte, size), rand.NewChaCha8([32]byte{})
 			_, _ = random.Read(disk) // it never fails
 			for at := 0; layout == "holes" && at < size-8<<20; at += 8 << 20 {
 				clear(disk[at+rand.New(random).IntN(4<<20):][:4<<20])
 			}
-			benchmarkChanges(b, disk, random)
+			benchmarkChanges(b, disk, random, runs)
 		})
 	}
 }
@@ -134,7 +134,7 @@ func packBytes(b *testing.B, r Repository) (sum int64) {
 	return sum
 }
 
-func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8) {
+func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8, counts []int) {
 	size := len(disk)
 	save := func(b *testing.B, r Repository, sparse bool) float64 {
 		before := packBytes(b, r)
@@ -150,7 +150,7 @@ func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8) {
 	save(b, raw, false)
 	must(b, os.CopyFS(sparse.Location, os.DirFS(raw.Location)))
 	upgrade := save(b, sparse, true)
-	for _, runs := range []int{2, 10, 100} {
+	for _, runs := range counts {
 		b.Run("runs="+strconv.Itoa(runs), func(b *testing.B) {
 			for b.Loop() {
 				for range runs {

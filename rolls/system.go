@@ -123,42 +123,65 @@ func (c *checker) systems() {
 	}
 }
 
-// SourcesFor returns the lines of sources.list(5) for a system. Lines that name no release of Debian are
-// kept. So are those that name the system's release. If there is none, the lines of other releases
-// are rewritten for the system, because a mirror of Debian has all of them.
-func SourcesFor(lines []string, s System) []string {
-	var own, rewritten []string
-	named := false
+// SourcesFor returns the lines of sources.list(5) for a system. Lines that name no release of Debian are kept. So are
+// those that name the system's release. If there is none, the lines of other releases are rewritten for the system,
+// because a mirror of Debian has all of them. A line with an alias such as stable-security is always rewritten, unless
+// another line has the resulting suite.
+func SourcesFor(lines []string, s System) (out []string) {
+	var pockets []string // of the lines that name the system's release
 	for _, line := range lines {
-		before, release, after := cutRelease(line)
-		switch release {
-		case "", s.Codename():
-			named = named || release != ""
-			own, rewritten = append(own, line), append(rewritten, line)
-		default:
-			if line = before + s.Codename() + after; !slices.Contains(rewritten, line) {
-				rewritten = append(rewritten, line)
-			}
+		if l := parseSourceLine(line); l.release == s.Codename() {
+			pockets = append(pockets, l.pocket)
 		}
 	}
-	if named {
-		return own
+	for _, line := range lines {
+		l := parseSourceLine(line)
+		if l.release != "" && l.release != s.Codename() {
+			isNeeded := len(pockets) == 0 || slices.Contains(releaseAliases, l.release)
+			if !isNeeded || slices.Contains(pockets, l.pocket) {
+				continue
+			}
+			line = l.before + s.Codename() + l.pocket + l.after
+		}
+		if !slices.Contains(out, line) {
+			out = append(out, line)
+		}
 	}
-	return rewritten
+	return out
 }
 
-// cutRelease splits a line of sources.list(5) around the release that its suite begins with, as
-// trixie-security begins with trixie. The release is empty if it is none of Debian's.
-func cutRelease(line string) (before, release, after string) {
+// Debian's names for releases, beside the codenames of the systems.
+var (
+	laterCodenames = []string{"forky", "duke"}
+	releaseAliases = []string{"stable", "oldstable", "oldoldstable"}
+	// A site's own repository may have one of these suites too. Its line has its own key, or needs none.
+	developmentSuites = []string{"testing", "unstable", "sid", "experimental"}
+)
+
+// sourceLine is a line of sources.list(5), split around its suite. The suite trixie-security has the release trixie
+// and the pocket -security. All is empty if the release is none of Debian's.
+type sourceLine struct{ before, release, pocket, after string }
+
+func parseSourceLine(line string) sourceLine {
 	f := strings.Fields(line)
 	uri := slices.IndexFunc(f, func(word string) bool { return strings.Contains(word, ":/") })
 	if uri < 0 || uri+1 == len(f) {
-		return line, "", ""
+		return sourceLine{}
 	}
-	release, _, _ = strings.Cut(f[uri+1], "-")
-	known := slices.ContainsFunc(Systems(), func(s System) bool { return s.Codename() == release })
-	if !known && release != "stable" && release != "oldstable" {
-		return line, "", ""
+	before, suite := strings.Join(f[:uri+1], " ")+" ", f[uri+1]
+	release, _, _ := strings.Cut(suite, "-")
+	if !isRelease(release, strings.Join(f[:uri], " ")) {
+		return sourceLine{}
 	}
-	return strings.Join(f[:uri+1], " ") + " ", release, strings.Join(f[uri+1:], " ")[len(release):]
+	return sourceLine{before, release, suite[len(release):], strings.Join(f[uri+1:], " ")[len(suite):]}
+}
+
+// isRelease reports whether a name means a release of Debian, in a line with some options.
+func isRelease(name, options string) bool {
+	if slices.Contains(developmentSuites, name) {
+		ownKey := strings.Contains(options, "signed-by=") && !strings.Contains(options, "/debian-archive-")
+		return !ownKey && !strings.Contains(options, "trusted=yes")
+	}
+	isSystem := slices.ContainsFunc(Systems(), func(s System) bool { return s.Codename() == name })
+	return isSystem || slices.Contains(slices.Concat(laterCodenames, releaseAliases), name)
 }

@@ -64,7 +64,19 @@ func TestSourcesAreRewrittenForTheSystem(t *testing.T) {
 		"lines of its own": {
 			[]string{"deb http://old/ bookworm main", "deb http://new/ trixie main"},
 			[]string{"deb http://new/ trixie main"}},
-		"an alias":     {[]string{"deb http://m/ stable main", "deb http://m/ bookworm main"}, []string{"deb http://m/ trixie main"}},
+		"an alias": {[]string{"deb http://m/ stable main", "deb http://m/ bookworm main"}, []string{"deb http://m/ trixie main"}},
+		"an alias beside another suite": {
+			[]string{"deb http://m/ stable main", "deb http://s/ trixie-security main"},
+			[]string{"deb http://m/ trixie main", "deb http://s/ trixie-security main"}},
+		"a later release": {
+			[]string{"deb http://m/ forky main", "deb http://s/ testing-security main"},
+			[]string{"deb http://m/ trixie main", "deb http://s/ trixie-security main"}},
+		"later ones beside its own": {
+			[]string{"deb http://m/ trixie main", "deb http://m/ sid main", "deb http://m/ forky-backports main"},
+			[]string{"deb http://m/ trixie main"}},
+		"a site's own testing": {
+			[]string{"deb http://m/ trixie main", "deb [signed-by=/k.gpg] http://own/ testing main", "deb [trusted=yes] http://own/ unstable main"},
+			[]string{"deb http://m/ trixie main", "deb [signed-by=/k.gpg] http://own/ testing main", "deb [trusted=yes] http://own/ unstable main"}},
 		"not Debian's": {[]string{"deb http://m/bookworm nodistro main"}, []string{"deb http://m/bookworm nodistro main"}},
 	} {
 		if got := SourcesFor(tc.lines, Debian13); !slices.Equal(got, tc.want) {

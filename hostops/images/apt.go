@@ -24,7 +24,9 @@ type pool struct {
 	dir   string // such as CacheDir/apt
 	conf  string
 	netns string // Config.FetchNetns
-	stale error  // why the sources could not be read; if not nil, the lists are those of last time
+	// hostParts is the directory with the host's sources or their copy. It is empty if the pool has others.
+	hostParts string
+	stale     error // why the sources could not be read; if not nil, the lists are those of last time
 }
 
 func (p *pool) archives() string { return filepath.Join(p.dir, "archives") }
@@ -321,10 +323,13 @@ func blame(err error, r rolls.Recipe) error {
 			continue
 		}
 		for _, e := range r.Packages() {
-			if e.Name == m[1] && e.Roll == nil {
+			switch {
+			case e.Name != m[1]:
+			case e.Roll == nil:
 				return fmt.Errorf("package %s, which the reservation asks for: %w", m[1], err)
-			}
-			if e.Name == m[1] {
+			case re == noPackage:
+				return fmt.Errorf("roll %s: package %s is not in the sources of %s: %w", e.Roll.ID(), m[1], r.System, err)
+			default:
 				return fmt.Errorf("roll %s: package %s: %w", e.Roll.ID(), m[1], err)
 			}
 		}

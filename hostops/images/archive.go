@@ -42,6 +42,8 @@ type Archive struct {
 	checked map[string]verdict
 	sized   sized
 	tried   time.Time // to fetch lists
+	looked  bool      // for aliases in the host's sources
+	suite   string    // a pattern for the beginning of the lists' names; empty for all
 }
 
 // stamp names one state of the lists.
@@ -91,7 +93,7 @@ func (a *Archive) dir() string { return a.origin.dirIn(a.cache, "names") }
 func (a *Archive) newest() (stamp, error) {
 	var best stamp
 	for _, dir := range []string{filepath.Join(a.origin.dirIn(a.cache, "apt"), "lists"), cmp.Or(a.host, filepath.Join(a.fetched(), "lists"))} {
-		if lists, _ := filepath.Glob(filepath.Join(dir, "*_Packages*")); len(lists) == 0 {
+		if lists, _ := filepath.Glob(filepath.Join(dir, a.suite+"*_Packages*")); len(lists) == 0 {
 			continue
 		}
 		if fi, err := os.Stat(dir); err == nil && fi.ModTime().After(best.changed) {
@@ -104,8 +106,23 @@ func (a *Archive) newest() (stamp, error) {
 	return best, nil
 }
 
+// findAliases gives up the lists that were fetched under an alias of the release: the host's, and those of old builds.
+func (a *Archive) findAliases(ctx context.Context) error {
+	if a.looked || !a.origin.hosts() {
+		return nil
+	}
+	named, err := namedSources(ctx, a.origin.system)
+	if a.looked = err == nil; named != nil {
+		a.host, a.suite = "", "*_dists_"+a.origin.system.Codename()
+	}
+	return err
+}
+
 // follow reads the names anew if the lists have changed.
 func (a *Archive) follow(ctx context.Context) error {
+	if err := a.findAliases(ctx); err != nil {
+		return err
+	}
 	if err := a.fetch(ctx); err != nil {
 		return err
 	}
@@ -221,7 +238,9 @@ func (a *Archive) unknownOfRolls(ctx context.Context, r rolls.Recipe, output str
 	for _, e := range r.Packages() {
 		if slices.ContainsFunc(refused, func(m []string) bool { return m[1] == e.Name }) {
 			q := a.unknown(ctx, e.Name)
-			q.Roll = e.Roll
+			if q.Roll = e.Roll; e.Roll != nil {
+				q.Detail += fmt.Sprintf("; the roll %s needs it, and the sources of %s lack it", e.Roll.ID(), r.System)
+			}
 			problems = append(problems, q)
 		}
 	}

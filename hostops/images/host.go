@@ -188,7 +188,8 @@ func (b *builder) hostSystem(ctx context.Context, spec HostSpec) error {
 func (b *builder) hostSources(ctx context.Context) ([]string, error) {
 	o := b.store.cfg.origin(b.recipe.System)
 	if o.hosts() {
-		return Sources(ctx)
+		lines, err := Sources(ctx)
+		return rolls.SourcesFor(lines, o.system), err
 	}
 	lines, err := o.lines(ctx)
 	return slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, "@") || !strings.Contains(l, " http") }), err

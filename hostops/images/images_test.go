@@ -312,7 +312,7 @@ SHA256: zz
 func TestBlameNamesTheRoll(t *testing.T) {
 	for out, want := range map[string]string{
 		"E: Unable to locate package slurmd":                                               "roll slurm@1.0: package slurmd",
-		"E: Package 'openssh-server' has no installation candidate":                        "roll base@1.0: package openssh-server",
+		"E: Package 'openssh-server' has no installation candidate":                        "roll base@1.0: package openssh-server is not in the sources of debian-12",
 		"dpkg: error processing package slurmd (--configure):\n installed slurmd":          "roll slurm@1.0: package slurmd",
 		"dpkg: error processing archive /x/libc6.deb (--unpack)":                           "",
 		"dpkg: error processing package gfortran (--configure):\n installed gfortran":      "package gfortran, which the reservation asks for",

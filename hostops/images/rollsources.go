@@ -91,8 +91,8 @@ func (b *builder) ownPool(ctx context.Context) (*pool, error) {
 	}
 	// Nothing updates this pool again, so it only reads the lists that it is lent.
 	err = linkAll(filepath.Join(b.pool.dir, "lists", "*_*"), filepath.Join(p.dir, "lists"))
-	if err == nil && o.hosts() {
-		err = linkAll(filepath.Join(hostSourceParts, "*"), parts)
+	if err == nil && p.hostParts != "" {
+		err = linkAll(filepath.Join(p.hostParts, "*"), parts)
 	}
 	return p, errors.Join(err, p.configure(fmt.Sprintf("Dir::Etc::sourceparts %q;\n", parts)))
 }

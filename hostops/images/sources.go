@@ -24,23 +24,42 @@ func Sources(ctx context.Context) ([]string, error) {
 	return parseTargets(targets), err
 }
 
-// hostTargets returns a line for each index of this host's sources: URI SUITE COMPONENT [KEY].
-// apt prints an unknown value as its name, such as $(COMPONENT).
-func hostTargets(ctx context.Context) (string, error) {
+// index is one component of a target, with the place of its entry in this host's sources.
+type index struct {
+	target
+	component, place string
+}
+
+// hostIndexes returns the indexes of this host's sources. apt prints an unknown value as its name, such as $(COMPONENT).
+func hostIndexes(ctx context.Context) (all []index, _ error) {
 	// apt reads both of its formats, and says what it made of them. Without its lists,
 	// which need not be there, it answers at once.
 	out, err := exec.CommandContext(ctx, "apt-get", "indextargets", "--no-release-info", "-o", "Dir::State::lists=/nonexistent/",
 		"--format", "$(REPO_URI) $(RELEASE) $(COMPONENT) $(SOURCESENTRY)", "Created-By: Packages").Output()
 	if err != nil {
-		return "", fmt.Errorf("list package sources: %w", err)
+		return nil, fmt.Errorf("list package sources: %w", err)
 	}
-	var targets strings.Builder
 	for line := range strings.Lines(string(out)) {
 		if f := strings.SplitN(strings.TrimSpace(line), " ", 4); len(f) == 4 {
-			fmt.Fprintln(&targets, f[0], f[1], f[2], keyOf(f[3]))
+			all = append(all, index{target{f[0], f[1], keyOf(f[3])}, f[2], f[3]})
 		}
 	}
-	return targets.String(), nil
+	return all, nil
+}
+
+// hostTargets returns a line for each index of this host's sources: URI SUITE COMPONENT [KEY].
+func hostTargets(ctx context.Context) (string, error) {
+	all, err := hostIndexes(ctx)
+	_, known := HostSystem()
+	codename, debian := hostRelease()
+	var targets strings.Builder
+	for _, x := range all {
+		if debian && !known {
+			x.suite = aliasLaterRelease(x.suite, codename)
+		}
+		fmt.Fprintln(&targets, x.uri, x.suite, x.component, x.key)
+	}
+	return targets.String(), err
 }
 
 var (
@@ -49,24 +68,36 @@ var (
 	stanza   = regexp.MustCompile(`(?m)(^.*\S.*\n?)+`)
 )
 
-// keyOf returns the key that an entry of the sources names, which apt does not print. The entry is
-// FILE:N, where N counts the lines of a file in the old format, and the stanzas of one in the new.
-func keyOf(entry string) string {
-	colon := strings.LastIndex(entry, ":")
-	file := entry[:max(colon, 0)]
-	n, _ := strconv.Atoi(entry[colon+1:])
-	text, _ := os.ReadFile(file) // apt has just read it
-	entries := strings.Split(string(text), "\n")
-	if filepath.Ext(file) == ".sources" {
-		entries = stanza.FindAllString(comment.ReplaceAllString(string(text), ""), -1)
-	}
-	if n >= 1 && n <= len(entries) {
-		if m := signedBy.FindStringSubmatch(entries[n-1]); m != nil {
-			return m[1]
-		}
+// keyOf returns the key that an entry of the sources names, which apt does not print.
+func keyOf(place string) string {
+	if m := signedBy.FindStringSubmatch(entryAt(place)); m != nil {
+		return m[1]
 	}
 	return ""
 }
+
+// entryAt returns the text of an entry of the sources. Its place is FILE:N, where N counts the lines of a file in the
+// old format, and the stanzas of one in the new.
+func entryAt(place string) string {
+	file, n := splitPlace(place)
+	text, _ := os.ReadFile(file) // apt has just read it
+	entries := strings.Split(string(text), "\n")
+	if hasStanzas(file) {
+		entries = stanza.FindAllString(comment.ReplaceAllString(string(text), ""), -1)
+	}
+	if n < 1 || n > len(entries) {
+		return ""
+	}
+	return entries[n-1]
+}
+
+func splitPlace(place string) (file string, n int) {
+	colon := strings.LastIndex(place, ":")
+	n, _ = strconv.Atoi(place[colon+1:])
+	return place[:max(colon, 0)], n
+}
+
+func hasStanzas(file string) bool { return filepath.Ext(file) == ".sources" }
 
 // target is one suite of a repository. Without a key apt takes those that the host trusts.
 type target struct{ uri, suite, key string }

@@ -4,6 +4,7 @@ package images
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,5 +107,65 @@ func TestADeadMirrorIsAFaultUntilItAnswersAgain(t *testing.T) {
 	writeFile(t, index, packagesFile)
 	if err := s.retrySources(t.Context(), rolls.Debian13); err != nil || len(s.SourceFaults()) > 0 {
 		t.Errorf("the mirror is back: %v, %v", s.SourceFaults(), err)
+	}
+}
+
+func useDebian(t *testing.T, codename string) {
+	old := osRelease
+	t.Cleanup(func() { osRelease = old })
+	osRelease = filepath.Join(t.TempDir(), "os-release")
+	writeFile(t, osRelease, "VERSION_CODENAME="+codename+"\nID=debian\n")
+}
+
+func TestAHostWithALaterDebianGivesImagesAndNodesTheirOwnRelease(t *testing.T) {
+	for _, c := range []struct{ codename, suite string }{{"forky", "forky"}, {"forky", "testing"}, {"unheard", "unheard"}} {
+		useDebian(t, c.codename)
+		useSources(t, map[string]string{"a.list": fmt.Sprintf("deb http://m.example.org/ %s main\ndeb http://s.example.org/ %[1]s-security main\n", c.suite)})
+		want := []string{"deb http://m.example.org/ trixie main", "deb http://s.example.org/ trixie-security main"}
+		if got, err := Mirrors(t.Context(), rolls.Debian13); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%v: images get %q, %v", c, got, err)
+		}
+		lines, err := Sources(t.Context())
+		if got := rolls.SourcesFor(lines, rolls.Debian13); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%v: nodes get %q, %v", c, got, err)
+		}
+	}
+}
+
+// mirrorWith makes a repository in which each suite has one package, and returns its address.
+func mirrorWith(t *testing.T, packages map[string]string) string {
+	dir := t.TempDir()
+	for suite, name := range packages {
+		index := filepath.Join(dir, "dists", suite, "main", "binary-amd64")
+		if err := os.MkdirAll(index, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, filepath.Join(index, "Packages"), "Package: "+name+"\nVersion: 1\nArchitecture: all\nFilename: a.deb\nSize: 1\nDescription: d\n")
+	}
+	return "copy:" + dir
+}
+
+func TestAHostWhoseSourcesSayStableStaysWithItsRelease(t *testing.T) {
+	useDebian(t, "trixie")
+	debian := mirrorWith(t, map[string]string{"stable": "later", "trixie": "right", "stable-security": "later-fix", "trixie-security": "right-fix"})
+	vendor := mirrorWith(t, map[string]string{"stable": "vendors"})
+	for name, files := range map[string]map[string]string{
+		"lines": {"a.list": fmt.Sprintf("deb [trusted=yes] %s stable main\ndeb [trusted=yes] %[1]s stable-security main\n", debian),
+			"b.list": "deb [trusted=yes signed-by=/etc/apt/keyrings/v.asc] " + vendor + " stable main\n"},
+		"stanzas": {"a.sources": "Types: deb\nURIs: " + debian + "\nSuites: stable stable-security\nComponents: main\nTrusted: yes\n\n" +
+			"Types: deb\nURIs: " + vendor + "\nSuites: stable\nComponents: main\nTrusted: yes\nSigned-By: /etc/apt/keyrings/v.asc\n"},
+		"a vendor without a key": {"a.list": fmt.Sprintf("deb [trusted=yes] %s trixie main\ndeb [trusted=yes] %[1]s stable-security main\n", debian),
+			"b.list": "deb [trusted=yes] " + vendor + " stable main\n"},
+	} {
+		useSources(t, files)
+		a := NewArchives(Config{CacheDir: t.TempDir()})[rolls.Debian13]
+		leave, err := a.enter(t.Context())
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		leave()
+		if got := slices.Sorted(strings.FieldsSeq(a.names)); !slices.Equal(got, []string{"right", "right-fix", "vendors"}) {
+			t.Errorf("%s: images can have %q", name, got)
+		}
 	}
 }

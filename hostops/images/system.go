@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"vcn/rolls"
@@ -16,16 +15,29 @@ import (
 // ErrNoSources means that this host knows no mirror that has a system's packages.
 var ErrNoSources = errors.New("this host has no package source of Debian; images.sources in its vcnd.yaml names one")
 
-var codenameLine = regexp.MustCompile(`(?m)^VERSION_CODENAME="?([a-z]+)`)
+// osRelease is a variable for tests.
+var osRelease = "/etc/os-release"
+
+var (
+	codenameLine = regexp.MustCompile(`(?m)^VERSION_CODENAME="?([a-z]+)`)
+	debianLine   = regexp.MustCompile(`(?m)^ID="?debian"?$`)
+)
+
+// hostRelease returns the codename of this host's release, and whether that is one of Debian itself.
+func hostRelease() (codename string, debian bool) {
+	text, _ := os.ReadFile(osRelease) // a host without it is no Debian
+	if m := codenameLine.FindSubmatch(text); m != nil {
+		codename = string(m[1])
+	}
+	return codename, debianLine.Match(text)
+}
 
 // HostSystem returns the system that this host runs, if images can have it.
 func HostSystem() (rolls.System, bool) {
-	text, _ := os.ReadFile("/etc/os-release") // a host without it is no Debian
-	if m := codenameLine.FindSubmatch(text); m != nil {
-		for _, s := range rolls.Systems() {
-			if s.Codename() == string(m[1]) {
-				return s, true
-			}
+	codename, _ := hostRelease()
+	for _, s := range rolls.Systems() {
+		if s.Codename() == codename {
+			return s, true
 		}
 	}
 	return 0, false
@@ -51,7 +63,7 @@ func (o origin) dirIn(cache, name string) string {
 	return filepath.Join(cache, name)
 }
 
-// hosts reports whether the sources are the host's own, as they are, with its pins.
+// hosts reports whether the sources are all of the host's own, with its pins.
 func (o origin) hosts() bool {
 	s, known := HostSystem()
 	return known && s == o.system && len(o.configured) == 0
@@ -74,7 +86,7 @@ func (o origin) lines(ctx context.Context) ([]string, error) {
 	return lines, nil
 }
 
-var mirrorSuite = regexp.MustCompile(`^(bookworm|trixie|stable|oldstable)(-updates|-security)?$`)
+var mirrorSuite = regexp.MustCompile(`^(bookworm|trixie|stable|oldstable|oldoldstable)(-updates|-security)?$`)
 
 // mirrors returns the sources that every release of Debian has. Another system cannot use the rest.
 func mirrors(targets string) []string {
@@ -84,19 +96,19 @@ func mirrors(targets string) []string {
 // pool returns a private apt with these sources.
 func (o origin) pool(ctx context.Context, dir string) (*pool, error) {
 	p, err := newPool(ctx, dir, o.netns)
-	if err != nil || o.hosts() {
-		return p, err
+	if err != nil {
+		return nil, err
+	}
+	if o.hosts() {
+		return p, p.useHostSources(ctx, o.system)
 	}
 	lines, err := o.lines(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("find packages of %s: %w", o.system, err)
 	}
 	list := filepath.Join(dir, "sources.list")
-	text := []byte(strings.Join(lines, "\n") + "\n")
-	if old, _ := os.ReadFile(list); !slices.Equal(old, text) { // apt makes its cache anew after each write
-		if err := os.WriteFile(list, text, 0o600); err != nil {
-			return nil, err
-		}
+	if err := writeSourceFile(list, strings.Join(lines, "\n")+"\n"); err != nil {
+		return nil, err
 	}
 	return p, p.configure(fmt.Sprintf(`Dir::Etc::sourcelist %q; Dir::Etc::sourceparts "-"; Dir::Etc::preferences "/dev/null"; Dir::Etc::preferencesparts %q;`+"\n",
 		list, filepath.Join(dir, "empty")))

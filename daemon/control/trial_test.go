@@ -134,6 +134,25 @@ func TestARollsPackagesAreCheckedOnEachSystemThatItClaims(t *testing.T) {
 	}
 }
 
+func TestARollWithASourceForOneSystemIsToldToNameThatSystem(t *testing.T) {
+	r := controltest.New(t, controltest.Options{Packages: bySystem{rolls.Debian12: {"both"}, rolls.Debian13: {"both"}}})
+	const source = "sources: [{url: \"https://vendor.example\", suites: {debian-13: ./}, key: key.asc}]\n"
+	check := func(fields string) error {
+		_, err := r.Control.CheckRoll(t.Context(), op, rollWithKey(t, "studio-tools", source+fields))
+		return err
+	}
+	got := problem(t, check("apply: {worker: {packages: [driver]}}"), api.CodeInvalid).Errors[0].Want
+	if !strings.HasSuffix(got, `only for debian-13, add "systems: [debian-13]"`) {
+		t.Errorf("the refusal wants %s", got)
+	}
+	if err := check("systems: [debian-13]\napply: {worker: {packages: [driver]}}"); err != nil {
+		t.Errorf("after the advice: %v", err)
+	}
+	if err := check("apply: {worker: {packages: [both]}}"); err != nil {
+		t.Errorf("with a package that Debian 12 has itself: %v", err)
+	}
+}
+
 func TestOnlyAnOperatorsRollHasASource(t *testing.T) {
 	r := controltest.New(t, controltest.Options{Packages: &source{}})
 	const vendor = "sources: [{url: \"https://vendor.example\", suites: {debian-12: ./, debian-13: ./}, key: key.asc}]\napply: {worker: {packages: [driver]}}"

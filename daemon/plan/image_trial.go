@@ -61,8 +61,12 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 	}
 	refusal := invalid("", nil)
 	refusal.Detail = "" // the first fault gives it
+	sourced := systemsWithSource(r, systems)
 	for _, f := range faults {
-		if len(f.on) < len(systems) {
+		if len(sourced) > 0 { // the package is probably in that source
+			f.Want = fmt.Sprintf("a package that %s has, which gets no source of the roll. If the roll is only for %s, add \"systems: [%[2]s]\"",
+				strings.Join(rolls.SystemNames(f.on), " and "), strings.Join(rolls.SystemNames(sourced), ", "))
+		} else if len(f.on) < len(systems) {
 			f.Want += " (on " + strings.Join(rolls.SystemNames(f.on), " and ") + "; packagesOn names packages by system)"
 		}
 		if !r.NamesSystems() && !slices.Contains(f.on, rolls.Debian12) { // earlier releases took this roll
@@ -76,6 +80,13 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 		return nil, refusal
 	}
 	return notes, ended(request)
+}
+
+// systemsWithSource returns those of some systems on which a roll names a source of its own.
+func systemsWithSource(r *rolls.Roll, systems []rolls.System) []rolls.System {
+	return slices.DeleteFunc(slices.Clone(systems), func(s rolls.System) bool {
+		return !slices.ContainsFunc(r.Sources, func(source rolls.Source) bool { return source.On(s) != "" })
+	})
 }
 
 // addFaults adds those of a roll's packages on one system, or returns why this host cannot tell.

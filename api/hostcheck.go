@@ -41,7 +41,8 @@ type HostCheck struct {
 	Notes    []string      `json:"notes,omitempty"`
 	Threads  int           `json:"threads,omitempty" doc:"with which the figures were measured"`
 	Figures  []CheckFigure `json:"figures,omitempty"`
-	Slow     []string      `json:"slow,omitempty" doc:"figures below half of what comparable hosts reach"`
+	Link     *CheckLink    `json:"link,omitempty" doc:"absent without a worker on a second host; a note says why"`
+	Slow     []string      `json:"slow,omitempty" doc:"figures that are worse than half of what comparable hosts reach"`
 }
 
 // FigureKind is what a figure measures.
@@ -79,9 +80,67 @@ func (f CheckFigure) Label() string {
 }
 
 // Ratio returns the node's speed divided by the host's, or "-" without the latter.
-func (f CheckFigure) Ratio() string {
-	if f.Host == 0 {
+func (f CheckFigure) Ratio() string { return figureRatio(f.Node, f.Host) }
+
+func figureRatio(node, host int64) string {
+	if host == 0 {
 		return "-"
 	}
-	return strconv.FormatFloat(float64(f.Node)/float64(f.Host), 'f', 2, 64)
+	return strconv.FormatFloat(float64(node)/float64(host), 'f', 2, 64)
+}
+
+// CheckLink is the network from a host's worker to one on another host, beside that between the two hosts.
+type CheckLink struct {
+	Peer    string      `json:"peer" doc:"the other host"`
+	Streams int         `json:"streams" doc:"the TCP connections that sent at once"`
+	Workers LinkFigures `json:"workers"`
+	Hosts   LinkFigures `json:"hosts,omitzero" required:"false" doc:"between the hosts' own addresses; absent if it was not measured"`
+}
+
+// LinkFigures describe TCP between two machines.
+type LinkFigures struct {
+	LatencyNanoseconds int64 `json:"latencyNanoseconds" doc:"half of the mean round trip of one byte"`
+	MiBPerSecond       int64 `json:"mibPerSecond" doc:"of all streams together, in one direction"`
+	MTU                int64 `json:"mtu" doc:"of the sender's path, in bytes"`
+}
+
+// LatencyLabel names the link's latency and the unit of Microseconds.
+func (l CheckLink) LatencyLabel() string { return "latency to a worker on " + l.Peer + ", µs" }
+
+// BandwidthLabel names the link's bandwidth and its unit.
+func (l CheckLink) BandwidthLabel() string {
+	streams := strconv.Itoa(l.Streams) + " streams"
+	if l.Streams == 1 {
+		streams = "1 stream"
+	}
+	return streams + " to a worker on " + l.Peer + ", MiB/s"
+}
+
+// Microseconds returns a latency as the table of a check shows it.
+func Microseconds(nanoseconds int64) string {
+	return strconv.FormatFloat(float64(nanoseconds)/1e3, 'f', 1, 64)
+}
+
+// FigureRow is a row in the table of a check. A cell without a figure is "-".
+type FigureRow struct{ Label, Node, Host, Ratio string }
+
+// FigureRows returns the figures of the worker, and then those of its link.
+func (c HostCheck) FigureRows() (rows []FigureRow) {
+	whole := func(n int64) string { return strconv.FormatInt(n, 10) }
+	add := func(label string, node, host int64, format func(int64) string) {
+		row := FigureRow{label, format(node), "-", figureRatio(node, host)}
+		if host > 0 {
+			row.Host = format(host)
+		}
+		rows = append(rows, row)
+	}
+	for _, f := range c.Figures {
+		add(f.Label(), f.Node, f.Host, whole)
+	}
+	if l := c.Link; l != nil {
+		add(l.LatencyLabel(), l.Workers.LatencyNanoseconds, l.Hosts.LatencyNanoseconds, Microseconds)
+		add(l.BandwidthLabel(), l.Workers.MiBPerSecond, l.Hosts.MiBPerSecond, whole)
+		add("MTU to a worker on "+l.Peer+", bytes", l.Workers.MTU, l.Hosts.MTU, whole)
+	}
+	return rows
 }

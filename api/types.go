@@ -297,6 +297,8 @@ type Host struct {
 	System        string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
 	Kernel        string `json:"kernel,omitempty" doc:"the release that runs"`
 	PendingKernel string `json:"pendingKernel,omitempty" doc:"a newer kernel that is installed, and needs a reboot"`
+	// PendingMicrocode is never set in a virtual machine.
+	PendingMicrocode string `json:"pendingMicrocode,omitempty" doc:"a newer revision of the processor's microcode that is installed, and needs a reboot"`
 
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
 

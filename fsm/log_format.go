@@ -76,6 +76,9 @@ var dispensable = []string{
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
 	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once
 
+	"api.HostCheck.link",        // the other results of the check stay
+	"fsm.Boot.PendingMicrocode", // the host says it again once the format is raised
+
 	"fsm.Reservation.ReplacesDisks", // its workers wait for their stores, as that release has promised
 	"fsm.VolumeCreate.BackupOf",     // no volume has a person or a last cluster yet
 }

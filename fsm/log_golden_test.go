@@ -74,7 +74,8 @@ func samples() []Command {
 	host.Cordons, host.SaidOff = []model.Cordon{{Owner: api.CordonByReboot, ID: "m", Reason: "r", By: "op", Since: at, Drains: true, Rate: 1}}, true
 	host.Incarnation = 1
 	host.Check = &api.HostCheck{ID: "k", Host: "a", Time: at, State: api.CheckFailed, Problems: []api.Finding{{Kind: api.FindingCheck, Problem: "p", Remedy: "r"}},
-		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}
+		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}},
+		Link: &api.CheckLink{Peer: "b", Streams: 1, Workers: api.LinkFigures{LatencyNanoseconds: 2, MiBPerSecond: 3, MTU: 4}, Hosts: api.LinkFigures{MTU: 5}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	host.NeverPeer = true
 	host.NoFence, host.CephDaemons = "two sources", []string{"osd.0"}
@@ -85,7 +86,7 @@ func samples() []Command {
 	nodes := []model.NodeName{{Reservation: "r1", Node: "frontend"}}
 	rebootTimes := model.RebootTimes{NotBefore: at, Hours: "22-6", Zone: "UTC", Announces: true, Notice: time.Hour}
 	host.Staying = nodes
-	host.Boot = model.Boot{ID: "b2", Kernel: "6.1", PendingKernel: "6.2", CanReboot: true}
+	host.Boot = model.Boot{ID: "b2", Kernel: "6.1", PendingKernel: "6.2", PendingMicrocode: "0x2", CanReboot: true}
 	host.Reboot = &model.Reboot{ID: "m", By: "op", Deadline: at, Disks: api.RebootDisksPause, Turn: turn, State: api.RebootFailed, Message: "why",
 		RebootTimes: rebootTimes, Announced: nodes,
 		Since: at, Index: 1, KeepsDrain: true, BootID: "b1", Accel: "kvm", Devices: "gpu=1"}

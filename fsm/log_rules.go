@@ -169,6 +169,7 @@ const (
 	HostReprieves      // data that nobody can reach does not expire
 	ImageKeepers       // several hosts keep the images of disks in a shared store
 	KeyFileCA          // vcnd restore reads a key file that names CAs
+	LinkChecks         // a check of hosts measures between two workers
 	PeerProofs         // hosts believe only those Raft peers that prove it
 	Rebuilds           // a cluster outlives the loss of its disks
 	RoomLoans          // a frontend can borrow the room of its workers

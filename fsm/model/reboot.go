@@ -23,9 +23,14 @@ type Boot struct {
 	Kernel string // the release that runs
 	// PendingKernel is the newest installed kernel, if that does not run.
 	PendingKernel string `json:",omitempty"`
+	// PendingMicrocode is the revision of microcode that was installed since the boot, if it is newer than the running one.
+	PendingMicrocode string `json:",omitempty"`
 	// CanReboot says that the host has a command to reboot itself.
 	CanReboot bool `json:",omitempty"`
 }
+
+// HasUpdates reports whether something is installed that only a reboot brings into use.
+func (b Boot) HasUpdates() bool { return b.PendingKernel != "" || b.PendingMicrocode != "" }
 
 // RebootOrder tells a host to end one boot. It means nothing to any later boot.
 type RebootOrder struct{ ID, BootID string }

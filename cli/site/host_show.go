@@ -55,6 +55,9 @@ func printHost(a *app.App, h api.Host) {
 	if h.PendingKernel != "" {
 		kernel += "; " + h.PendingKernel + " is installed"
 	}
+	if h.PendingMicrocode != "" {
+		kernel += "; microcode " + h.PendingMicrocode + " is installed, and needs a reboot"
+	}
 	a.Pairs("Name", h.Name, "Status", status, "Service", service, "Classes", hostClasses(h), "Raft", h.Raft,
 		"Cores", fmt.Sprintf("%d of %d free", h.FreeCPUs, h.CPUs), "Memory", h.FreeMemory.Short()+" of "+h.Memory.Short()+" free",
 		"Storage", h.FreeStorage.Short()+" of "+h.Storage.Short()+" free", "Devices", hostDevices(h), "Labels", strings.Join(h.Labels, ", "),

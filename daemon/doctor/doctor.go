@@ -115,7 +115,7 @@ func Examine(s Sight) Report {
 	e.findNodesWithoutJobs()
 	e.findFailedReboot()
 	e.findRebootsBehindJobs()
-	e.findPendingKernels()
+	e.findPendingUpdates()
 	e.findStatesBeforeRestore()
 	return e.Report
 }

@@ -46,22 +46,36 @@ func (e *exam) findRebootsBehindJobs() {
 	}
 }
 
-// findPendingKernels finds the hosts that need a reboot, unless one is planned.
-func (e *exam) findPendingKernels() {
+// findPendingUpdates finds the hosts that need a reboot, unless one is planned.
+func (e *exam) findPendingUpdates() {
 	var names, things []string
+	var kernel, microcode bool
 	for _, h := range e.hosts {
-		if h.Boot.PendingKernel != "" && h.Status == model.HostAlive && !h.RebootState().Pending() {
+		if h.Status != model.HostAlive || h.RebootState().Pending() {
+			continue
+		}
+		if h.Boot.HasUpdates() {
 			names = append(names, h.Name)
-			things = append(things, h.Name+" runs "+h.Boot.Kernel+", and has "+h.Boot.PendingKernel)
+		}
+		if h.Boot.PendingKernel != "" {
+			kernel, things = true, append(things, h.Name+" runs "+h.Boot.Kernel+", and has "+h.Boot.PendingKernel)
+		}
+		if h.Boot.PendingMicrocode != "" {
+			microcode, things = true, append(things, h.Name+" has the newer microcode "+h.Boot.PendingMicrocode)
 		}
 	}
 	if len(names) == 0 {
 		return
 	}
-	which := strings.Join(names, " ")
+	which, what := strings.Join(names, " "), "kernel"
 	if len(names) == len(e.hosts) {
 		which = "--all"
 	}
+	if kernel && microcode {
+		what = "kernel or microcode"
+	} else if microcode {
+		what = "microcode"
+	}
 	e.find(api.Finding{Kind: api.FindingReboot, Things: things, Remedy: "vcnctl host reboot " + which,
-		Problem: "the installed kernel is not the running one on " + wording.Count(len(names), "host")})
+		Problem: "the installed " + what + " is not the running one on " + wording.Count(len(names), "host")})
 }

@@ -33,10 +33,11 @@ func rebootCommand(configured []string, root fs.FS, parentPID int) []string {
 	return nil
 }
 
-// Boot describes the present boot, and the kernel that is installed now.
+// Boot describes the present boot, and the kernel and microcode that are installed now.
 func (m *Machine) Boot() model.Boot {
 	boot := facts.ReadBoot(os.DirFS(cmp.Or(os.Getenv(bootRootVariable), "/")))
-	return model.Boot{ID: boot.ID, Kernel: boot.Kernel, PendingKernel: boot.PendingKernel, CanReboot: boot.ID != "" && len(m.rebootCommand) > 0}
+	return model.Boot{ID: boot.ID, Kernel: boot.Kernel, PendingKernel: boot.PendingKernel, PendingMicrocode: boot.PendingMicrocode,
+		CanReboot: boot.ID != "" && len(m.rebootCommand) > 0}
 }
 
 // Reboot runs the command that reboots this machine. It may return before the machine goes down.

@@ -113,7 +113,7 @@ func hostIDs(hosts []model.Host, meets func(*model.Host) bool) (ids []string) {
 
 // drainAhead reports whether a node would soon have to leave a host again.
 func (m *moving) drainAhead(h *model.Host) bool {
-	if h.Boot.PendingKernel != "" {
+	if h.Boot.HasUpdates() {
 		return true
 	}
 	return slices.ContainsFunc(h.Maintenance, func(planned model.Maintenance) bool { return planned.End.After(m.now) })

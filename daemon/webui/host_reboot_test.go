@@ -6,7 +6,23 @@ import (
 
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
+
+func TestPendingMicrocodeAsksForAReboot(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	register := func(host int, edit func(*model.Boot)) {
+		h, _ := s.FSM.View().Host(controltest.HostID(host))
+		edit(&h.Boot)
+		s.Apply(fsm.HostRegister{Host: h})
+	}
+	register(1, func(b *model.Boot) { b.PendingMicrocode = "0xa101158" })
+	v := s.visitor(s.Operator)
+	v.get("/hosts").wants(t, "the installed microcode is not the running one on 1 host", `href="/reboots"`)
+	v.get("/reboots").wants(t, `value="h1" checked`, "microcode 0xa101158 needs a reboot")
+	register(0, func(b *model.Boot) { b.PendingKernel = "6.13.1-amd64" })
+	v.get("/hosts").wants(t, "the installed kernel or microcode is not the running one on 2 hosts")
+}
 
 func TestPendingKernelLeadsToAPreviewAndAPlanOfReboots(t *testing.T) {
 	s := newStage(t, controltest.Options{})

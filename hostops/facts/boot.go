@@ -17,6 +17,8 @@ type Boot struct {
 	Kernel string // the release that runs
 	// PendingKernel is the newest installed kernel of the same flavour, unless that one runs.
 	PendingKernel string
+	// PendingMicrocode is the revision that a reboot would load, if it is newer than the running one.
+	PendingMicrocode string
 }
 
 const kernelPrefix = "boot/vmlinuz-"
@@ -27,13 +29,13 @@ var (
 	digits        = regexp.MustCompile(`[0-9]+`)
 )
 
-// ReadBoot reads /proc and /boot below a root directory.
+// ReadBoot reads /proc, /boot and the files of microcode below a root directory.
 func ReadBoot(root fs.FS) Boot {
 	read := func(name string) string {
 		text, _ := fs.ReadFile(root, "proc/sys/kernel/"+name)
 		return strings.TrimSpace(string(text))
 	}
-	boot := Boot{ID: read("random/boot_id"), Kernel: read("osrelease")}
+	boot := Boot{ID: read("random/boot_id"), Kernel: read("osrelease"), PendingMicrocode: pendingMicrocode(root)}
 	if newest := newestKernel(root, boot.Kernel); newest != boot.Kernel {
 		boot.PendingKernel = newest
 	} else if build := kernelBuild(root, newest); build != "" && !strings.Contains(build, read("version")) {

@@ -73,7 +73,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: Cordon(h), Cordons: cordonsOf(h), KnownOff: h.KnownOff(),
 			Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
-			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel, PeerBar: pr.peerBar(&h),
+			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel, PendingMicrocode: h.Boot.PendingMicrocode, PeerBar: pr.peerBar(&h),
 		})
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)

@@ -33,7 +33,8 @@ func TestHostCheckTellsItsResultsAndTheDoctorRepeatsThem(t *testing.T) {
 		says("host check --all", 1, "FAILED +VXLAN 137 does not pass between h1 and h0 or h2: let UDP.*Failed: h1\nIncomplete: h0, h2\n$")
 		says("doctor", 1, "h1: its last check has failed.*VXLAN 137.*then run vcnctl host check h1")
 		h.checks.Hosts["h1"].Blocked.Store(0)
-		says("host check h1", 0, `nodes are ready.*h1: passed.*network to h0, MiB/s +50 +100 +0.50.*Passed: h1\n$`)
+		says("host check h1", 0, `nodes are ready.*h1: passed.*network to h0, MiB/s +50 +100 +0.50\n`+
+			` +latency to a worker on h2, µs +10000.0 +5000.0 +2.00\n +1 stream to a worker on h2, MiB/s +50 +100 +0.50\n.*Passed: h1\n$`)
 		says("doctor", 0, "All is well")
 
 		if code, _, stderr := h.vcnctl(ctrlC(t), "host", "check", "--all"); code == 0 || !strings.Contains(stderr, "the check is stopped") || h.FSM.View().ReservationCount() > 0 {
@@ -41,7 +42,7 @@ func TestHostCheckTellsItsResultsAndTheDoctorRepeatsThem(t *testing.T) {
 		}
 		time.AfterFunc(stepEvery/2, func() { h.checks.Stop(h.checks.Checks()[0].ID) })
 		says("host check --all", app.ExitError, "ended without a result")
-		says("host check h1 -o json", 0, `"state": "passed".*"kind": "processor"`)
+		says("host check h1 -o json", 0, `"state": "passed".*"kind": "processor".*"link".*"latencyNanoseconds": 10000000`)
 
 		older := func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
 			writeProblem(w, http.StatusNotFound, api.CodeNotFound, "there is no "+r.URL.Path)

@@ -95,6 +95,9 @@ var routesBetweenHosts = map[string]routeEntry{
 	"POST /internal/check/job":           onlyLeader,
 	"POST /internal/check/sink":          onlyLeader,
 	"POST /internal/check/measure":       onlyLeader,
+	"POST /internal/check/link-job":      onlyLeader,
+	"POST /internal/check/answer":        onlyLeader,
+	"POST /internal/check/link":          onlyLeader,
 
 	"GET /internal/disks/{keeper}/{volume}/{try}":  {hostroute.Assigned, []hostCall{{path: "/internal/disks/VICTIM/v/1", status: 403}}},
 	"POST /internal/disks/{keeper}/{volume}/{try}": {hostroute.Assigned, []hostCall{{path: "/internal/disks/VICTIM/v/1", status: 403}}},

@@ -25,7 +25,7 @@ bench-rolls: deps build ## what each roll adds to images and boots, and five rol
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
 VCNCTL ?= vcnctl
-bench-node: ## processor, memory, disk and network of a worker beside those of its host (HOSTS=… FLAGS=…); on a site of your own
+bench-node: ## processor, memory, disk and network of a worker, and the link between two, beside those of their hosts (HOSTS=… FLAGS=…); on a site of your own
 	$(VCNCTL) host check $(or $(HOSTS),--all) $(FLAGS)
 
 # Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.

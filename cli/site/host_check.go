@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -30,9 +29,14 @@ and writes to each store. Then it books a small cluster with a worker on each co
 with that host's devices, and runs a job. It prints the speeds of the worker beside those of
 its host, and names hosts that reach less than half of what comparable ones do.
 
+It also measures latency and bandwidth from each worker to the next, and between their hosts.
+A single host gets a second worker on another one that has room. Each core of a worker sends
+one stream, up to 16, so a fast network needs --cpus.
+
 The check cordons nothing, and removes its cluster, also after Ctrl-C. The doctor repeats a
 host's problems until its next check. The exit status is 1 unless all hosts have passed.`,
 		Example: app.Examples("A new site", "vcnctl host check --all", "After a change at a switch", "vcnctl host check h3 --quick",
+			"A network of 100 Gbit/s", "vcnctl host check --all --cpus 16",
 			"A large worker with its GPUs", "vcnctl host check g1 --cpus 16 --dedicated --rolls nvidia"),
 		ValidArgsFunction: completeHost(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
@@ -161,15 +165,11 @@ func checkText(c api.HostCheck) string {
 	list("SLOW", c.Slow...)
 	list("note", c.Notes...)
 	var rows [][]string
-	for _, f := range c.Figures {
-		host := "-"
-		if f.Host > 0 {
-			host = strconv.FormatInt(f.Host, 10)
-		}
-		rows = append(rows, []string{f.Label(), strconv.FormatInt(f.Node, 10), host, f.Ratio()})
+	for _, f := range c.FigureRows() {
+		rows = append(rows, []string{f.Label, f.Node, f.Host, f.Ratio})
 	}
 	if len(rows) > 0 {
-		for line := range strings.Lines(app.RenderTable([]string{"SPEED", "NODE", "HOST", "RATIO"}, rows)) {
+		for line := range strings.Lines(app.RenderTable([]string{"FIGURE", "NODE", "HOST", "RATIO"}, rows)) {
 			b.WriteString("  " + line)
 		}
 	}

@@ -27,7 +27,7 @@ var (
 		volumeDriver targetEngine initiator images version system started newer newerForTarget devices.pool devices.address`)
 	eventTexts   = strings.Fields(`time kind host reservation`)
 	findingTexts = strings.Fields(`kind host problem manual`)
-	checkTexts   = strings.Fields(`id host time state passed slow figures.kind figures.peer problems.kind problems.host problems.remedy`)
+	checkTexts   = strings.Fields(`id host time state passed slow figures.kind figures.peer link.peer problems.kind problems.host problems.remedy`)
 	// Findings of these kinds speak of hosts, so their problem is allowed but for the names of clusters.
 	kindsOfHosts = []string{
 		api.FindingLeader, api.FindingHost, api.FindingMTU, api.FindingCopy, api.FindingSnapshot, api.FindingStore,

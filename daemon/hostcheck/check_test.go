@@ -132,8 +132,8 @@ func TestTheProgramIsSentUntilAJobHasRun(t *testing.T) {
 	inVirtualTime(t, controltest.Options{}, func(t *testing.T, s *site) {
 		var sent []bool
 		s.Hosts["h0"].InFrontend = func(_ context.Context, _ string, stdin []byte, args ...string) (string, error) {
-			if slices.Contains(args, "ping") {
-				return "", nil
+			if slices.Contains(args, "ping") || slices.Contains(args, "link") {
+				return hostchecktest.NodeSpeeds, nil
 			}
 			if sent = append(sent, len(stdin) > 0); len(sent) == 1 {
 				return "", errors.New("no answer")

@@ -115,15 +115,25 @@ func (r *run) checkWorkers(ctx context.Context, hosts []model.Host) (rest []mode
 	if len(batch) == 0 {
 		return rest
 	}
+	var partner *model.Host
+	all := batch
+	if len(batch) == 1 {
+		if h, ok := r.findPartner(ctx, batch[0]); ok {
+			partner, all = &h, []model.Host{batch[0], h}
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
 	// A booking whose answer is not awaited could outlive the check.
-	booked, err := r.reserve(context.WithoutCancel(ctx), batch, false)
+	booked, err := r.reserve(context.WithoutCancel(ctx), all, false)
 	if err != nil {
 		for _, h := range batch {
 			r.skip(h, "the worker: %s", refusal(err))
 		}
 		return rest
 	}
-	r.measureAll(ctx, *booked, batch)
+	r.measureAll(ctx, *booked, batch, partner)
 	return rest
 }
 

@@ -8,6 +8,7 @@
 //	  public.go    firewalls, a ping of the router      vcn-measure in the frontend
 //	  cluster.go   a worker on each host
 //	  figures.go   a job, and the same on the host      vcn-measure
+//	  link.go      two workers, and their two hosts     vcn-measure
 //	  leadtime.go  the VLAN of a cluster that begins
 //
 // A check lives in the leader's memory, and only its results enter the replicated state. The next leader releases the

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"slices"
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -20,31 +18,43 @@ const threadBytesMax = 128 << 20
 var figureKinds = []api.FigureKind{api.FigureProcessor, api.FigureMemory, api.FigureDiskWrite, api.FigureDiskRead, api.FigureNetwork}
 
 // measureAll measures the workers of a cluster one by one, because they share stores and the frontend.
-func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []model.Host) {
+// The worker of a partner is only the other end of a link.
+func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []model.Host, partner *model.Host) {
 	res, err := r.await(ctx, res)
 	gateway, _ := r.State.View().Host(res.Nodes[0].Host)
-	installed := false
+	var sound []worker
 	for place, h := range hosts {
 		remedy := "see vcnctl events, and journalctl -u vcnd on " + h.Name
-		switch i := slices.IndexFunc(res.Nodes, func(n model.Node) bool { return n.Group == groupName(place) && n.Host == h.ID }); {
+		switch n, found := workerOn(res, place, h); {
 		case ctx.Err() != nil:
-		case i < 0:
+		case !found:
 			r.fail(h, "its worker had to move to another host", remedy)
-		case res.Nodes[i].State != model.NodeReady:
-			r.fail(h, errors.Join(errors.New("its worker is not ready: "+stateOf(res.Nodes[i])), err).Error(), remedy)
+		case n.State != model.NodeReady:
+			r.fail(h, errors.Join(errors.New("its worker is not ready: "+stateOf(n)), err).Error(), remedy)
 		case err != nil:
 			r.fail(h, "no job can start: "+err.Error(), "see vcnctl events, and journalctl -u vcnd on "+gateway.Name)
 		default:
-			if err := r.measure(ctx, res, res.Nodes[i], h, gateway, installed); err != nil {
+			if err := r.measure(ctx, res, n, h, gateway, len(sound) > 0); err != nil {
 				r.fail(h, "the job on its worker has failed: "+err.Error(), remedy)
 			} else {
-				installed = true
+				sound = append(sound, worker{n, h})
 			}
 		}
 	}
-	if installed && ctx.Err() == nil {
+	r.measureLinks(ctx, res, sound, partner)
+	if len(sound) > 0 && ctx.Err() == nil {
 		r.checkPublicPath(ctx, res, gateway)
 	}
+}
+
+// workerOn returns the worker of a group, unless it has left the host for which it was booked.
+func workerOn(res model.Reservation, place int, h model.Host) (_ model.Node, found bool) {
+	for _, n := range res.Nodes {
+		if n.Group == groupName(place) && n.Host == h.ID {
+			return n, true
+		}
+	}
+	return model.Node{}, false
 }
 
 func stateOf(n model.Node) string { return strings.TrimSuffix(n.State+", "+n.Message, ", ") }
@@ -95,47 +105,4 @@ func (r *run) measure(ctx context.Context, res model.Reservation, n model.Node, 
 		c.Figures = append(c.Figures, api.CheckFigure{Kind: kind, Node: inside[kind], Host: outside[kind], Peer: peers[kind]})
 	}
 	return nil
-}
-
-// likeness is equal for figures that can be compared.
-type likeness struct {
-	kind     api.FigureKind
-	of       string // the host, or its worker
-	platform string
-	threads  int
-	store    string // class and driver
-	local    bool   // the other end is on the same host
-}
-
-// markSlow names the figures that are below half of the median of their like.
-func markSlow(v *fsm.View, checks []api.HostCheck) {
-	visit := func(do func(c *api.HostCheck, f api.CheckFigure, like likeness, speed int64)) {
-		for i, c := range checks {
-			h, _ := v.HostByName(c.Host)
-			for _, f := range c.Figures {
-				like := likeness{kind: f.Kind, of: "the host", platform: h.Platform, threads: c.Threads, local: f.Peer == c.Host}
-				if f.Kind == api.FigureDiskWrite || f.Kind == api.FigureDiskRead {
-					store, _ := v.HostByName(f.Peer)
-					like.store = store.Class() + " " + store.VolumeDriver
-				}
-				if f.Host > 0 {
-					do(&checks[i], f, like, f.Host)
-				}
-				like.of = "its worker"
-				do(&checks[i], f, like, f.Node)
-			}
-		}
-	}
-	all := map[likeness][]int64{}
-	visit(func(_ *api.HostCheck, _ api.CheckFigure, like likeness, speed int64) {
-		all[like] = append(all[like], speed)
-	})
-	for _, list := range all {
-		slices.Sort(list)
-	}
-	visit(func(c *api.HostCheck, f api.CheckFigure, like likeness, speed int64) {
-		if median := all[like][len(all[like])/2]; 2*speed < median {
-			add(&c.Slow, "%s: %s reaches %d, and comparable ones %d", f.Label(), like.of, speed, median)
-		}
-	})
 }

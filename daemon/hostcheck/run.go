@@ -25,6 +25,7 @@ type run struct {
 	req     api.HostCheckRequest
 	began   time.Time
 	hosts   []model.Host
+	able    []model.Host              // all that answer, by name
 	results map[string]*api.HostCheck // by id, for each of hosts
 	stop    context.CancelFunc
 	step    string // guarded by Checker.mu
@@ -32,6 +33,7 @@ type run struct {
 
 func (r *run) check(ctx context.Context) {
 	able, errs := r.greet(ctx, machines(r.State.View()))
+	r.able = able
 	for _, h := range r.hosts {
 		if err := errs[h.ID]; err != nil {
 			r.fail(h, "the leader cannot ask it: "+err.Error(), "see on it: journalctl -u vcnd")
@@ -47,7 +49,7 @@ func (r *run) check(ctx context.Context) {
 	var compute []model.Host
 	for _, h := range r.checked(able) {
 		switch {
-		case !slices.Contains(h.Classes, api.ClassCompute):
+		case !computes(h):
 		case r.req.Quick:
 			r.note(h, "a quick check starts no worker")
 		case !networks || !stores || !portals: // the cluster would hang, and blame other hosts

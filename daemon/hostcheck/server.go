@@ -36,6 +36,9 @@ var (
 	callJob     = call[job, speeds]{"job", jobTimeMax}
 	callSink    = call[none, string]{"sink", callTimeMax}
 	callMeasure = call[measurement, speeds]{"measure", callTimeMax}
+	callLinkJob = call[linkJob, api.LinkFigures]{"link-job", callTimeMax}
+	callAnswer  = call[int, string]{"answer", callTimeMax}
+	callLink    = call[exchange, api.LinkFigures]{"link", callTimeMax}
 )
 
 const (
@@ -86,6 +89,9 @@ func (s Server) Register(mux *hostroute.Mux) {
 	callJob.serve(mux, s.runJob)
 	callSink.serve(mux, s.sink)
 	callMeasure.serve(mux, s.measure)
+	callLinkJob.serve(mux, s.runLinkJob)
+	callAnswer.serve(mux, s.answer)
+	callLink.serve(mux, s.measureLink)
 }
 
 func (s Server) echo(ctx context.Context, id uint32) ([]byte, error) {
@@ -158,12 +164,13 @@ type job struct {
 
 type speeds map[api.FigureKind]int64
 
-func parseSpeeds(text string) speeds {
-	out := speeds{}
+// parseFigures returns the positive figures of some kinds that vcn-measure has printed.
+func parseFigures[Kind ~string](text string, kinds []Kind) map[Kind]int64 {
+	out := map[Kind]int64{}
 	for line := range strings.Lines(text) {
-		var kind api.FigureKind
+		var kind Kind
 		var n int64
-		if _, err := fmt.Sscan(line, &kind, &n); err == nil && n > 0 && slices.Contains(figureKinds, kind) {
+		if _, err := fmt.Sscan(line, &kind, &n); err == nil && n > 0 && slices.Contains(kinds, kind) {
 			out[kind] = n
 		}
 	}
@@ -183,13 +190,18 @@ func (s Server) runJob(ctx context.Context, j job) (speeds, error) {
 		w.Close()
 	}
 	out, err := s.InFrontend(ctx, j.Reservation, packed.Bytes(), append([]string{"/bin/sh", "-c", jobScript, "job", j.Worker, j.Sink}, j.args("/var/tmp/vcn-check")...)...)
-	return parseSpeeds(out), err
+	return parseFigures(out, figureKinds), err
 }
 
 // sink takes the traffic of a measurement until ctx ends, and returns where.
 func (s Server) sink(ctx context.Context, _ none) (string, error) {
+	return s.startListener(ctx, "sink")
+}
+
+// startListener runs vcn-measure until ctx ends, with this host's address as its last argument. It returns that address.
+func (s Server) startListener(ctx context.Context, args ...string) (string, error) {
 	address := net.JoinHostPort(s.Address, sinkPort)
-	cmd := exec.CommandContext(ctx, s.Program, "sink", address)
+	cmd := exec.CommandContext(ctx, s.Program, append(args, address)...)
 	if err := cmd.Start(); err != nil {
 		return "", err
 	}
@@ -199,11 +211,8 @@ func (s Server) sink(ctx context.Context, _ none) (string, error) {
 
 func (s Server) measure(ctx context.Context, m measurement) (got speeds, err error) {
 	run := func(_ hostops.Volumes, disk hostops.Volume) error {
-		out, err := exec.CommandContext(ctx, s.Program, m.args(disk.Path)...).Output()
-		if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
-			return errors.New(string(exit.Stderr))
-		}
-		got = parseSpeeds(string(out))
+		out, err := outputOf(exec.CommandContext(ctx, s.Program, m.args(disk.Path)...))
+		got = parseFigures(out, figureKinds)
 		return err
 	}
 	if m.Store == "" {
@@ -212,4 +221,13 @@ func (s Server) measure(ctx context.Context, m measurement) (got speeds, err err
 		err = s.withScratch(ctx, m.Store, hostops.VolumeSpec{SizeBytes: diskBytes}, run)
 	}
 	return got, err
+}
+
+// outputOf runs vcn-measure. The error is its own message, if it has printed one.
+func outputOf(cmd *exec.Cmd) (string, error) {
+	out, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
+		return "", errors.New(string(exit.Stderr))
+	}
+	return string(out), err
 }

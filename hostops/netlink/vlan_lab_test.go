@@ -85,6 +85,25 @@ func TestLabAutoTakesVLAN(t *testing.T) {
 	}
 }
 
+func TestLabJumboFramesCrossHosts(t *testing.T) {
+	for driver, underlay := range map[string]int{VLAN: 9000, VXLAN: 9050} {
+		t.Run(driver, func(t *testing.T) {
+			h := hosts(t, 2, underlay)
+			var guests []string
+			for i := range h {
+				if _, err := driverIn(t, driver, h[i], i+1, func(c *Config) { c.MTU = 9000 }).Ensure(t.Context(), specOf(20)); err != nil {
+					t.Fatal(err)
+				}
+				// libvirt gives a tap and its guest the MTU of the domain's NIC.
+				guests = append(guests, guestOn(t, h[i], "vcntjumbo", 20, fmt.Sprintf("10.0.0.%d/24", i+1)))
+				run(t, h[i], "ip link set vcntjumbo mtu 9000")
+				run(t, guests[i], "ip link set eth0 mtu 9000")
+			}
+			pings(t, guests[0], "10.0.0.2", "8972") // and 28 bytes of headers
+		})
+	}
+}
+
 // TestLabVLANNeedsNoLargerUnderlay: the tag is not counted in an MTU.
 func TestLabVLANNeedsNoLargerUnderlay(t *testing.T) {
 	h := hosts(t, 2, 1500)

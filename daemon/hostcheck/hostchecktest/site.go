@@ -24,7 +24,7 @@ import (
 )
 
 // NodeSpeeds is what a job prints. Hosts are twice as fast.
-const NodeSpeeds = "processor 50\nmemory 50\ndisk-write 50\ndisk-read 50\nnetwork 50\n"
+const NodeSpeeds = "processor 50\nmemory 50\ndisk-write 50\ndisk-read 50\nnetwork 50\nround-trips 50\nmtu 9000\n"
 
 // Site is a checker with its hosts.
 type Site struct {
@@ -48,7 +48,7 @@ type Host struct {
 // New makes a site of the hosts in the state. The first one leads once Lead is called.
 func New(t testing.TB, state *fsm.FSM, control hostcheck.Control) *Site {
 	program := filepath.Join(t.TempDir(), "vcn-measure")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\nprintf '%s 100\\n' processor memory disk-write disk-read network\n"), 0o700); err != nil {
+	if err := os.WriteFile(program, []byte("#!/bin/sh\nprintf '%s 100\\n' processor memory disk-write disk-read network round-trips\necho mtu 9000\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	s, byID := &Site{Hosts: map[string]*Host{}}, map[string]*Host{}

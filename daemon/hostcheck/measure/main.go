@@ -22,14 +22,18 @@ const (
 	readers    = 32
 	streamsMax = 8
 	dialMax    = 10 * time.Second
-	sinkLife   = 5 * time.Minute // in case that its parent dies
+	connLife   = 30 * time.Second // ends a measurement whose large packets are lost
+	sinkLife   = 5 * time.Minute
 )
 
 func main() {
 	switch args := os.Args[1:]; {
 	case len(args) == 2 && args[0] == "sink":
-		time.AfterFunc(sinkLife, func() { os.Exit(0) })
-		sink(must(net.Listen("tcp", args[1])))
+		sink(listen(args[1]))
+	case len(args) == 3 && args[0] == "answer":
+		answer(must(strconv.Atoi(args[1])), listen(args[2]))
+	case len(args) == 3 && args[0] == "link":
+		link(must(strconv.Atoi(args[1])), args[2])
 	case len(args) == 2 && args[0] == "ping":
 		must(0, ping(args[1]))
 	case len(args) == 5:
@@ -123,33 +127,42 @@ func disk(path string, size int64) {
 	rate("disk-read", readers, func(i int) { must(f.ReadAt(data[i*block:][:block], rand.Int64N(blocks)*block)) }, nil)
 }
 
-func network(streams int, address string) {
-	var conns []*net.TCPConn
-	for began := time.Now(); len(conns) < streams; {
+func dial(address string) *net.TCPConn {
+	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		conn, err := net.DialTimeout("tcp", address, dialMax)
-		if errors.Is(err, syscall.ECONNREFUSED) && time.Since(began) < dialMax { // the sink is starting
-			time.Sleep(50 * time.Millisecond)
+		if errors.Is(err, syscall.ECONNREFUSED) && time.Since(began) < dialMax { // the other end is starting
 			continue
 		}
-		conns = append(conns, must(conn, err).(*net.TCPConn))
+		must(0, must(conn, err).SetDeadline(time.Now().Add(connLife)))
+		return conn.(*net.TCPConn)
+	}
+}
+
+func network(streams int, address string) {
+	var conns []*net.TCPConn
+	for range streams {
+		conns = append(conns, dial(address))
 	}
 	data := pages(mib)
 	rate("network", streams, func(i int) { must(conns[i].Write(data)) }, func() {
 		for _, c := range conns {
 			must(0, c.CloseWrite())
-			_, _ = c.Read(data) // the sink closes when it has read everything
+			if _, err := c.Read(data); errors.Is(err, os.ErrDeadlineExceeded) { // the sink closes when it has read everything
+				must(0, err)
+			}
 		}
 	})
 }
 
 func sink(l net.Listener) {
 	for {
-		conn := must(l.Accept())
-		go func() {
-			defer conn.Close()
-			for b, err := make([]byte, mib), error(nil); err == nil; {
-				_, err = conn.Read(b)
-			}
-		}()
+		go discard(must(l.Accept()))
+	}
+}
+
+func discard(conn net.Conn) {
+	defer conn.Close()
+	for b, err := make([]byte, mib), error(nil); err == nil; {
+		_, err = conn.Read(b)
 	}
 }

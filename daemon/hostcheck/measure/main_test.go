@@ -11,6 +11,20 @@ import (
 	"vcn/api"
 )
 
+func TestALinkIsMeasuredAndItsAnswerEnds_Slow(t *testing.T) {
+	l, ended := must(net.Listen("tcp", "127.0.0.1:0")), make(chan struct{})
+	go func() { answer(3, l); close(ended) }()
+	defer func(out *os.File, args []string) { os.Stdout, os.Args = out, args }(os.Stdout, os.Args)
+	os.Stdout, os.Args = must(os.Create(filepath.Join(t.TempDir(), "out"))), []string{"vcn-measure", "link", "3", l.Addr().String()}
+	main()
+	<-ended
+	const ipPacketMax = 65535
+	want := fmt.Sprintf(`^round-trips [1-9]\d*\nmtu %d\nnetwork [1-9]\d*\n$`, min(must(net.InterfaceByName("lo")).MTU, ipPacketMax))
+	if got := must(os.ReadFile(os.Stdout.Name())); !regexp.MustCompile(want).Match(got) {
+		t.Errorf("it has printed\n%s", got)
+	}
+}
+
 func TestEachKindOfFigureIsMeasured_Slow(t *testing.T) {
 	l, dir := must(net.Listen("tcp", "127.0.0.1:0")), t.TempDir()
 	go sink(l)

@@ -3,7 +3,7 @@ name: mpi
 slot: {start: asap, for: 4h}
 frontend: {cpus: 1, memory: 2GiB, disk: 10GiB}    # the shared /home is as large as its disk
 workers:
-  - {name: compute, count: 2, cpus: 2, memory: 4GiB, disk: 8GiB}
+  - {name: compute, count: 2, cpus: 2, memory: 4GiB, disk: 8GiB}    # for speed, add "dedicated: true": whole cores and huge pages
 placement: pack
 rolls: [slurm, accounting, openmpi, devel, modules]
 

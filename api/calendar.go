@@ -158,6 +158,8 @@ type SeriesResult struct {
 	// Unchecked is that of [Reservation], for all of them.
 	Unchecked string `json:"unchecked,omitempty" doc:"why it is not known whether their packages can be installed"`
 	Cost      *Cost  `json:"cost,omitempty" doc:"of a dry run; of a change, what it adds"`
+
+	Sizes *GrownSizes `json:"sizes,omitempty" doc:"of a dry run, and only if sizes that the specification leaves out have grown beyond their least defaults"`
 }
 
 // TakingCodes returns the reservations that were booked now and need one-time codes of their own. Of

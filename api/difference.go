@@ -9,8 +9,8 @@ import (
 )
 
 // ChangeTo returns the change that turns a reservation into the one that a valid
-// specification with its defaults describes. Only sizes of the frontend may be missing: such a size stays
-// if it is the default for some number of workers. The change is empty if that is so already. The order of lists
+// specification with its defaults describes. Only sizes of the frontend and the workers' disks may be missing: such a
+// size stays if it is the default for some workers. The change is empty if that is so already. The order of lists
 // does not count, nor how a time, a length or a port is written. The errors name what no change can
 // do, such as another data volume at /home, and new data nodes.
 func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
@@ -218,6 +218,7 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 		if g.UpTo != now[j].UpTo {
 			c.UpTo[g.Name] = g.UpTo
 		}
+		g.Disk = cmp.Or(g.Disk, now[j].keptDisk())
 		if shape := g.NodeShape.unlike(now[j].NodeShape); shape != (NodeShape{}) {
 			c.Shapes[g.Name] = shape
 		}

@@ -20,4 +20,6 @@ type Plan struct {
 	Cost      *Cost     `json:"cost,omitempty"`
 	Reach     []string  `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to"`
 	ReachFrom []string  `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
+
+	Sizes *GrownSizes `json:"sizes,omitempty" doc:"only if sizes that the specification leaves out have grown beyond their least defaults"`
 }

@@ -43,7 +43,7 @@ type Spec struct {
 	Title       string        `json:"title,omitempty" change:"in place" doc:"what people call it, such as Numerical Methods, at most 100 characters; default: the name"`
 	Project     string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
 	Slot        Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
-	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory and 4GiB of disk for up to 32 workers; 2, 2GiB and 8GiB for 128; 4, 8GiB and 16GiB for 384; 8, 16GiB and 32GiB for more"`
+	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory and 4GiB of disk for up to 32 workers; 2, 2GiB and 8GiB for 128; 4, 8GiB and 16GiB for 384; 8, 16GiB and 32GiB for more. Where room and quota are to spare, the steps also come after 64, 256 and 1024 cores of workers"`
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
 	MinWorkers  int           `json:"minWorkers,omitempty" change:"never" doc:"the cluster is ready with so many workers that run jobs, or with all if it has no more. The others join when they have booted; default: all"`
 	Placement   string        `json:"placement,omitempty" change:"never" doc:"spread: workers go to the emptiest hosts, in different failure domains. pack: they go to few hosts of one failure domain, such as a rack, or of as few as have room. A site's policy can pack all clusters; default spread"`

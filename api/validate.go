@@ -47,7 +47,8 @@ const (
 )
 
 // Defaults returns the specification with every default filled in that does
-// not depend on who asks. It shares nothing that it changes.
+// not depend on who asks. Sizes get their least defaults; see DefaultsExceptSizes.
+// It shares nothing that it changes.
 func (s Spec) Defaults() Spec {
 	s = s.withScratchGroup()
 	s.Frontend = s.Frontend.or(s.DefaultFrontend())

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 )
 
@@ -55,67 +54,9 @@ const (
 // LocalDisks reports whether the group's nodes have their disks on their own hosts.
 func (g WorkerGroup) LocalDisks() bool { return g.Disks == DisksLocal }
 
-// smallestShape is the default of a worker, and of a small cluster's frontend.
-var smallestShape = NodeShape{CPUs: DefaultCPUs, Memory: DefaultMemory, Disk: DefaultDisk}
-
-// frontendShapes are the defaults of the frontend, each for up to so many workers.
-var frontendShapes = []struct {
-	workers int
-	NodeShape
-}{
-	{32, smallestShape},
-	{128, NodeShape{CPUs: 2, Memory: 2 * GiB, Disk: 8 * GiB}},
-	{384, NodeShape{CPUs: 4, Memory: 8 * GiB, Disk: 16 * GiB}},
-	{WorkersMax, NodeShape{CPUs: 8, Memory: 16 * GiB, Disk: 32 * GiB}},
-}
-
-// DefaultFrontend returns the default size of the frontend, which grows with the number of workers.
-func (s Spec) DefaultFrontend() (shape NodeShape) {
-	for _, f := range frontendShapes {
-		if shape = f.NodeShape; s.workerCount() <= f.workers {
-			break
-		}
-	}
-	return shape
-}
-
-// FrontendWarning says that the frontend has fewer cores or less memory than its workers need. It is empty
-// if it has enough.
-func (s Spec) FrontendWarning() string {
-	want := s.DefaultFrontend()
-	if want == smallestShape || s.Image != "" || s.Frontend.CPUs >= want.CPUs && s.Frontend.Memory >= want.Memory {
-		return ""
-	}
-	return fmt.Sprintf("the frontend is small for %d workers, so homes and scheduler may be slow: it has %d of the %d cores and %s of the %s that it should have",
-		s.workerCount(), s.Frontend.CPUs, want.CPUs, s.Frontend.Memory, want.Memory)
-}
-
-// keptDefaults returns the sizes of a frontend that are the default for some number of workers; the others are zero.
-func (n NodeShape) keptDefaults() (kept NodeShape) {
-	for _, f := range frontendShapes {
-		if n.CPUs == f.CPUs {
-			kept.CPUs = n.CPUs
-		}
-		if n.Memory == f.Memory {
-			kept.Memory = n.Memory
-		}
-		if n.Disk == f.Disk {
-			kept.Disk = n.Disk
-		}
-	}
-	return kept
-}
-
 // or returns the shape with the sizes of another one where it has none.
 func (n NodeShape) or(other NodeShape) NodeShape {
 	return NodeShape{CPUs: cmp.Or(n.CPUs, other.CPUs), Memory: cmp.Or(n.Memory, other.Memory), Disk: cmp.Or(n.Disk, other.Disk), Limits: n.Limits.Or(other.Limits)}
-}
-
-func (s Spec) workerCount() (n int) {
-	for _, g := range s.Workers {
-		n += g.Most()
-	}
-	return n
 }
 
 // HasNoWorkers reports whether one group runs jobs, and can have no worker. Only a run may be so.

@@ -27,3 +27,15 @@ func TestDisksAreSharedOrLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyKeepsAWorkersDiskThatIsADefault(t *testing.T) {
+	file := Spec{Name: "farm", Slot: Slot{Start: StartAsap, For: "1h"}, Workers: []WorkerGroup{{Count: 2, NodeShape: NodeShape{CPUs: 128}}}}
+	for _, c := range []struct{ has, file, want Quantity }{{4 * GiB, 0, 0}, {32 * GiB, 0, 0}, {128 * GiB, 4 * GiB, 4 * GiB}, {50 * GiB, 0, 4 * GiB}} {
+		r := Reservation{Name: "farm", Spec: file.Defaults()}
+		wanted := file.DefaultsExceptSizes()
+		r.Spec.Workers[0].Disk, wanted.Workers[0].Disk = c.has, c.file
+		if ch, errs := r.ChangeTo(wanted); ch.Shapes["compute"] != (NodeShape{Disk: c.want}) || ch.Frontend != nil || len(errs) > 0 {
+			t.Errorf("%+v: the workers change by %+v and the frontend by %+v, %v", c, ch.Shapes, ch.Frontend, errs)
+		}
+	}
+}

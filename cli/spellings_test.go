@@ -17,6 +17,12 @@ var spellingExceptions = []spellings.Exception{
 		Reason:     "an empty list of rules left the cluster open",
 	},
 	{
+		Releases:   "0.1 0.2 0.3 0.4 0.5",
+		Case:       `^(reserve|when|run) .* --cpus=(9|010|1_0)( |$)`,
+		Difference: `^lost body\.(spec\.)?workers\.0\.disk="4GiB"$`,
+		Reason:     "the leader chooses the disk of a worker with many cores, and gives it at least that",
+	},
+	{
 		Releases:   "0.3",
 		Case:       `change mine --(frontend-)?limits=(\w+=0)?$`,
 		Difference: `^new body\.removeLimits|^lost body={}`,

@@ -45,7 +45,7 @@ var workersOptions = inGroup(Workers, []Option{
 	},
 	{
 		Flag: "disk", Path: "workers[0].disk", Label: "Disk of a worker", Input: "disk", Preset: true,
-		Help:       "disk of each worker, " + diskRange + " (default 4GiB)",
+		Help:       "disk of each worker, " + diskRange + " (default 4GiB, and up to 1GiB for each core)",
 		ChangeHelp: "disk of each worker, where there is one group, " + diskRange,
 		Value:      inSpec(func(s *api.Spec) *api.Quantity { return &FirstGroup(s).Disk }),
 	},
@@ -107,19 +107,19 @@ var workersOptions = inGroup(Workers, []Option{
 var frontendOptions = inGroup(Frontend, []Option{
 	{
 		Flag: "frontend-cpus", Path: "frontend.cpus", Label: "Cores of the frontend", Input: "fcpus", Preset: true,
-		Help:       "cores of the frontend, " + cpusRange + " (default 1, and more beyond 32 workers)",
+		Help:       "cores of the frontend, " + cpusRange + " (default 1, and more for large clusters)",
 		ChangeHelp: "cores of the frontend, " + cpusRange,
 		Value:      inSpec(func(s *api.Spec) *int { return &s.Frontend.CPUs }),
 	},
 	{
 		Flag: "frontend-memory", Path: "frontend.memory", Label: "Memory of the frontend", Input: "fmemory", Preset: true,
-		Help:       "memory of the frontend, " + memoryRange + " (default 512MiB, and more beyond 32 workers)",
+		Help:       "memory of the frontend, " + memoryRange + " (default 512MiB, and more for large clusters)",
 		ChangeHelp: "memory of the frontend, " + memoryRange,
 		Value:      inSpec(func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory }),
 	},
 	{
 		Flag: "frontend-disk", Path: "frontend.disk", Label: "Disk of the frontend", Input: "fdisk", Preset: true,
-		Help:       "disk of the frontend, " + diskRange + " (default 4GiB, and more beyond 32 workers)",
+		Help:       "disk of the frontend, " + diskRange + " (default 4GiB, and more for large clusters)",
 		ChangeHelp: "disk of the frontend, " + diskRange,
 		Value:      inSpec(func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk }),
 	},

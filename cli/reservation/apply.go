@@ -126,10 +126,10 @@ func apply(ctx context.Context, a *app.App, f specFlags, how changeFlags, set *p
 	case !how.dryRun:
 		done()
 		return book(ctx, a, reserveFlags{wait: how.Wait, waitMax: how.WaitMax}, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
-			return c.Reserve(ctx, spec.Defaults(), key)
+			return c.Reserve(ctx, spec.DefaultsExceptSizes(), key)
 		})
 	}
-	plan, err := c.DryRun(ctx, spec.Defaults())
+	plan, err := c.DryRun(ctx, spec.DefaultsExceptSizes())
 	done()
 	if err != nil {
 		return err

@@ -180,7 +180,7 @@ func startRun(ctx context.Context, a *app.App, f runFlags, names, command []stri
 	if len(spec.Run.Command) == 0 {
 		return app.Usage("vcnctl run wants a command behind --", "Try: vcnctl run --help")
 	}
-	if err := cmp.Or(app.UsageIf("invalid run", spec.Validate()), f.checkWays(spec, set)); err != nil {
+	if err := cmp.Or(app.UsageIf("invalid run", spec.Defaults().Validate()), f.checkWays(spec, set)); err != nil {
 		return err
 	}
 	project, err := scanDirectory(ctx, a, f.Dir)

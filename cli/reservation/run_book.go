@@ -63,7 +63,7 @@ func (b *runBooking) planHomes(ctx context.Context) error {
 		return err
 	}
 	need := api.Quantity(b.files.DiskBytes())
-	field, room := "--home", cmp.Or(b.keepHomes, b.spec.Home, b.spec.HomeSize()+need/api.GiB*api.GiB)
+	field, room := "--home", cmp.Or(b.keepHomes, b.spec.Home, b.spec.Defaults().HomeSize()+need/api.GiB*api.GiB)
 	if name := b.spec.HomeVolume(); name != "" && b.keepHomes != 0 {
 		return app.Usage("--keep-homes makes a data volume, and the homes are on "+name+" already", "Leave it out")
 	} else if name != b.spec.KeptHomes() {
@@ -203,7 +203,7 @@ func (b *runBooking) estimate(ctx context.Context) (api.Plan, error) {
 		if err != nil || len(plan.Booked) == 0 {
 			return api.Plan{End: b.app.Now()}, err // the booking says why none fits
 		}
-		return api.Plan{End: plan.Booked[len(plan.Booked)-1].End, Cost: plan.Cost}, nil
+		return api.Plan{End: plan.Booked[len(plan.Booked)-1].End, Cost: plan.Cost, Sizes: plan.Sizes}, nil
 	}
 	plan, err := b.c.DryRun(ctx, b.spec)
 	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeNoFit && b.waitFor != "" {

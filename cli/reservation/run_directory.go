@@ -78,7 +78,7 @@ func listFiles(a *app.App, project *treecopy.Project, withPlan bool) error {
 // warnOfFaults says why the run will not work. plan is zero if the hosts have made none.
 func (b *runBooking) warnOfFaults(plan api.Plan) {
 	dir, _ := filepath.Abs(b.Dir)
-	run := runcheck.Run{Spec: b.spec, Nodes: plan.Nodes, Rolls: plan.Rolls, Dir: dir, Files: os.DirFS(dir), IsSent: b.files.Has,
+	run := runcheck.Run{Spec: b.spec.WithSizes(plan.Sizes), Nodes: plan.Nodes, Rolls: plan.Rolls, Dir: dir, Files: os.DirFS(dir), IsSent: b.files.Has,
 		KeptHomes: b.spec.HomeVolume() != "", IgnoresFailedJobs: b.spec.Run.IgnoreFailedJobs}
 	run.Spec.OS = cmp.Or(plan.OS, b.spec.OS)
 	if window, err := b.spec.ResolveWindow(b.app.Now()); err == nil {

@@ -70,7 +70,7 @@ func (f specFlags) checkFile(set *pflag.FlagSet) error {
 	return nil
 }
 
-// specOf makes the specification of file or flags, complete and valid.
+// specOf makes the specification of file or flags, valid and with its defaults. It lacks the sizes that the leader chooses.
 func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pflag.FlagSet, command string) (api.Spec, error) {
 	var spec api.Spec
 	var err error
@@ -114,7 +114,10 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	if err := f.slot.Apply(a, &spec.Slot); err != nil {
 		return spec, err
 	}
-	frontend := spec.Frontend
+	written := spec.DefaultsExceptSizes()
+	if f.applied {
+		written.Frontend = spec.Frontend // a cluster that stands keeps its default
+	}
 	spec = spec.Defaults()
 	if errs := ofList(a, append(specErrors(spec, command == runCommand), spec.ExpiredKeys(a.Now())...), spec); len(errs) > 0 {
 		if f.file == "" {
@@ -124,14 +127,12 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 		p.Next = "Nothing was changed. Correct it and try again."
 		return spec, p
 	}
-	if givenList(a).spec = spec; f.applied {
-		spec.Frontend = frontend // a cluster that stands keeps its default
-	}
+	givenList(a).spec = spec
 	if f.blueprint != "" {
 		tellBlueprint(a, f.blueprint, spec)
 	}
 	warnOfSpec(ctx, a, spec, set, command)
-	return spec, nil
+	return written, nil
 }
 
 // runCommand completes a specification with its run after specOf, and checks that itself.

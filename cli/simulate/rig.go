@@ -243,7 +243,7 @@ func (r *Request) spec(n int, now time.Time) api.Spec {
 	if spec.Elastic() {
 		spec.Rolls = []string{scheduler}
 	}
-	return spec
+	return spec.Defaults() // the sizes that the scenario counts
 }
 
 // scheduler is the roll of clusters whose workers follow the queue.

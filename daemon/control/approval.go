@@ -19,7 +19,7 @@ func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.Ap
 	if errs := req.Validate(); len(errs) > 0 {
 		return model.Approval{}, api.Invalid("", errs)
 	}
-	req.Spec = settled(req.Spec, who)
+	req.Spec = settled(req.Spec.Defaults(), who) // beyond the limits nothing is to spare for larger defaults
 	if err := c.checkMounts(who, req.Spec.Project, req.Spec.Volumes); err != nil {
 		return model.Approval{}, err
 	}

@@ -17,6 +17,7 @@ import (
 // request says, and one of them can be taken. A repeated request gets the same offers while they
 // are held.
 func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error) {
+	written := req
 	req = req.Defaults()
 	errs := req.Validate()
 	project := cmp.Or(req.Spec.Project, who.Project)
@@ -40,7 +41,7 @@ func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRe
 	}
 	defer next()
 	return commit(c, q, c.answered, func() (api.OfferList, error) {
-		a := &plan.Offers{Request: req, Project: project, Owner: who.Owner(), Asked: q.Requested}
+		a := &plan.Offers{Request: written, Project: project, Owner: who.Owner(), Asked: q.Requested}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return api.OfferList{}, err
 		}

@@ -24,7 +24,7 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
 		return nil, err
 	}
-	q, done, err := c.begin(ctx, who.Key, spec.Project, spec)
+	q, done, err := c.begin(ctx, who.Key, spec.Project, spec.Defaults())
 	if err != nil {
 		return nil, err
 	}
@@ -48,9 +48,9 @@ func (c *Control) reserve(ctx context.Context, q request, a *plan.Reserve) (*mod
 // Waste returns the booked, used and refused hours of the last weeks.
 func (c *Control) Waste(weeks int) api.Waste { return plan.Waste(c.cfg.State.View(), weeks, c.now()) }
 
-// settled returns a specification with its defaults and its project.
+// settled returns a specification with its project, and with its defaults except for the sizes that the planner chooses.
 func settled(spec api.Spec, who caller.Caller) api.Spec {
-	spec = spec.Defaults()
+	spec = spec.DefaultsExceptSizes()
 	if spec.Project == "" {
 		spec.Project = who.Project
 	}
@@ -67,7 +67,7 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 	q, done, err := c.begin(ctx, who.Key, spec.Project, struct {
 		Spec    api.Spec
 		WaitFor string
-	}{spec, waitFor})
+	}{spec.Defaults(), waitFor})
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	if err := c.checkMounts(who, spec.Project, spec.Volumes); err != nil {
 		return none, nil, err
 	}
-	q, done, err := c.begin(ctx, who.Key, spec.Project, spec)
+	q, done, err := c.begin(ctx, who.Key, spec.Project, spec.Defaults())
 	if err != nil {
 		return none, nil, err
 	}
@@ -43,7 +43,7 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 		return api.SeriesResult{Booked: []api.SeriesDate{}}, a.Joins, nil
 	case dryRun:
 		if p, err := c.preview(ctx, a); err == nil {
-			a.Dates.Cost = p.before.CostOf(p.after, c.now(), p.Booked()...)
+			a.Dates.Cost, a.Dates.Sizes = p.before.CostOf(p.after, c.now(), p.Booked()...), p.Sizes
 		} else if !a.Short {
 			return none, nil, err
 		}

@@ -83,7 +83,10 @@ func (s *Server) warnOfAccounts(r *model.Reservation, asked []api.User) Warned {
 
 // warnOfShutdowns adds the shutdowns of the site that would interrupt some slots.
 func (w *Warned) warnOfShutdowns(v *fsm.View, slots ...fsm.Slot) {
-	text := v.ShutdownWarning(slots...)
+	w.addWarning(v.ShutdownWarning(slots...))
+}
+
+func (w *Warned) addWarning(text string) {
 	if w.Warning != "" && text != "" {
 		w.Warning += "; "
 	}
@@ -155,6 +158,7 @@ func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error
 	}
 	index, body := s.shown(r)
 	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
+	out.addWarning(r.Spec.SizeWarning())
 	out.warnOfShutdowns(s.cfg.State.View(), fsm.SlotOf(r))
 	return out, nil
 }
@@ -218,7 +222,10 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 		out.Status, out.Location = http.StatusCreated, api.PathSeries+"/"+series.ID
 		if dates := v.Dates(series.ID); len(dates) > 0 {
 			out.Warned = s.warnOfAccounts(dates[0], spec.Users)
+			out.addWarning(dates[len(dates)-1].Spec.SizeWarning())
 		}
+	} else if res.Cost != nil { // a dry run that fits
+		out.addWarning(spec.WithSizes(res.Sizes).SizeWarning())
 	}
 	var slots []fsm.Slot
 	for _, date := range res.Booked {

@@ -84,6 +84,9 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 	out, err := s.changed(now, err)
 	if err == nil {
 		out.Warned = s.warnOfAccounts(now, ch.Users)
+		if len(ch.Workers)+len(ch.UpTo)+len(ch.Shapes)+len(ch.AddGroups) > 0 {
+			out.addWarning(now.Spec.SizeWarning())
+		}
 		if ch.MovesSlot() {
 			out.warnOfShutdowns(v, fsm.SlotOf(now))
 		}

@@ -19,8 +19,9 @@ const latestDefault = 30 * 24 * time.Hour
 type offerSearch struct {
 	v       *fsm.View
 	inv     *placement.Inventory
-	req     api.OfferRequest
-	oldHold string // id of the hold that these offers replace
+	req     api.OfferRequest // with its defaults
+	written []api.NodeShape  // the shapes of req without them
+	oldHold string           // id of the hold that these offers replace
 	d       *draft
 	lead    time.Duration
 	now     time.Time
@@ -59,6 +60,7 @@ func (a *Offers) propose(r *round) (*Proposal, error) {
 	if a.Answer, err = s.answer(r); err != nil {
 		return nil, err
 	}
+	s.enlargeOffers(r)
 	return s.hold(a)
 }
 
@@ -85,8 +87,8 @@ func (r *round) prepareOffers(q *Offers) (*offerSearch, error) {
 		return nil, err
 	}
 	a := r.newOfferSearch(v, inv, d)
-	a.req, a.oldHold = q.Request, had
-	window, err := q.Request.Window(r.now)
+	a.req, a.written, a.oldHold = q.Request.Defaults(), q.Request.Shapes, had
+	window, err := a.req.Window(r.now)
 	if err != nil {
 		return nil, SlotRefusal(err)
 	}

@@ -112,7 +112,7 @@ func scaleWorkers(s *api.Spec, n int) {
 
 // shapes offers other worker shapes, at the time asked for or else later.
 func (a *offerSearch) shapes() error {
-	for _, shape := range a.req.Shapes {
+	for n, shape := range a.req.Shapes {
 		d := a.variant(func(s *api.Spec) {
 			for i := range s.Workers {
 				if s.Workers[i].RunsJobs() {
@@ -121,6 +121,9 @@ func (a *offerSearch) shapes() error {
 				}
 			}
 		})
+		if a.written[n].Disk != 0 || a.d.written.Workers[0].Disk != 0 { // the shape has that disk
+			d.written.Workers = d.spec.Workers
+		}
 		times, plan, err := a.find(a.inv, a.within(d))
 		if err == nil {
 			a.offer(api.OfferShape, d, []slotTimes{times}, []placement.Plan{plan})

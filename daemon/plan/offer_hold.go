@@ -62,7 +62,7 @@ func summary(o api.Offer, zone *time.Location) string {
 // answer. The proposal is empty if nothing is to be held.
 func (a *offerSearch) hold(q *Offers) (*Proposal, error) {
 	q.Answer.Items = q.Answer.Items[:0]
-	life := q.Request.HoldFor()
+	life := a.req.HoldFor()
 	if m, ok := a.v.Meta(); ok {
 		life = min(life, m.Policy.OrDefault().HoldMax)
 	}

@@ -32,6 +32,8 @@ type Proposal struct {
 	Steps []Step
 	// Moved counts the promises of others that move to make room.
 	Moved int
+	// Sizes are those of the new reservations. They are nil unless defaults have grown.
+	Sizes *api.GrownSizes
 	// made is the reservation that is booked or comes back. recipes are its new images.
 	made    *model.Reservation
 	recipes map[string]resolved

@@ -36,7 +36,7 @@ func (a *Reserve) propose(r *round) (*Proposal, error) {
 			return nil, err
 		}
 		if a.On != nil {
-			d.wants = nodeRequests(d.nodes, false)
+			d.written, d.wants = d.spec, nodeRequests(d.nodes, false)
 			for i, n := range d.nodes {
 				d.wants[i].Host = a.On[n.Group]
 			}
@@ -84,24 +84,15 @@ func (a *Reserve) Refused(v *fsm.View, err error) (q api.RefusedRequest, ok bool
 // book proposes new reservations, which are booked together or not at all. s is the series
 // whose dates they are; nil for a single reservation.
 func (r *round) book(drafts []*draft, s *model.Series, asked model.Requested) (*Proposal, error) {
-	b, err := r.place(drafts)
+	b, err := r.placeLargest(drafts, s)
 	if err != nil && s == nil && wantsRoom(err) {
 		b, err = r.placeMoving(drafts[0], err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	cmd := fsm.ReservationBook{Requested: asked, Hold: b.hold, Images: b.images, Passed: b.passed}
-	if s != nil && s.Created.IsZero() { // else they join it
-		cmd.Series = s
-	}
-	for _, x := range b.seated {
-		made := x.draft.record(x.times, x.plan)
-		if s != nil {
-			made.Series = s.ID
-		}
-		cmd.Reservations = append(cmd.Reservations, made)
-	}
+	cmd := b.command(s)
+	cmd.Requested = asked
 	b.proposal.made, b.proposal.recipes, b.proposal.unchecked = &cmd.Reservations[0], drafts[0].recipes, drafts[0].unchecked
 	b.proposal.asked = drafts[0].asked
 	err = r.bindFirst(&cmd)
@@ -133,6 +124,23 @@ type placed struct {
 	passed   []string // ids of the waitlisted reservations whose windows these slots overlap
 	hold     string   // id of the hold that ends with the booking
 	proposal *Proposal
+}
+
+// command returns the booking of the drafts as the dates of a series, which may be nil.
+func (b placed) command(s *model.Series) fsm.ReservationBook {
+	cmd := fsm.ReservationBook{Hold: b.hold, Images: b.images, Passed: b.passed}
+	if s != nil && s.Created.IsZero() { // else they join it
+		cmd.Series = new(*s)
+		cmd.Series.Spec.Frontend, cmd.Series.Spec.Workers = b.seated[0].draft.spec.Frontend, b.seated[0].draft.spec.Workers
+	}
+	for _, x := range b.seated {
+		made := x.draft.record(x.times, x.plan)
+		if s != nil {
+			made.Series = s.ID
+		}
+		cmd.Reservations = append(cmd.Reservations, made)
+	}
+	return cmd
 }
 
 // place finds a slot for a draft that has a window, and places all drafts.

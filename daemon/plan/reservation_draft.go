@@ -22,6 +22,7 @@ import (
 // draft is the part of a reservation that needs no state. It is made without the planner's lock.
 type draft struct {
 	spec    api.Spec // with defaults and project
+	written api.Spec // without the sizes that may grow; see reservation_sizes.go
 	owner   string
 	window  api.Window
 	grace   time.Duration
@@ -80,6 +81,7 @@ func (d *draft) request(s slotTimes) placement.Request {
 // newDraft validates a specification and returns its draft. The error is a *Refusal if the
 // specification is at fault.
 func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
+	written := spec.DefaultsExceptSizes()
 	spec = spec.Defaults()
 	if err := r.validate(spec); err != nil {
 		return nil, err
@@ -107,7 +109,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := checkAccess(r.state.View(), &spec, spec.Reach, spec.ReachFrom); err != nil {
 		return nil, err
 	}
-	d := &draft{spec: spec, owner: owner, asked: asked, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
+	d := &draft{spec: spec, written: written, owner: owner, asked: asked, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
 	d.homeStore = homeStore(r.state.View(), &spec)
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)

@@ -47,7 +47,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	}
 	s := a.Joins
 	if s == nil {
-		if s, err = newSeries(a.Spec, a.Owner); err != nil {
+		if s, err = newSeries(a.Spec.Defaults(), a.Owner); err != nil {
 			return nil, err
 		}
 	}

@@ -43,7 +43,7 @@ func expected(start, provision time.Time, lead time.Duration) time.Time {
 func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
-		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
+		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved, Sizes: made.Sizes,
 		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r, made.asked)}
 	out.Reach, out.ReachFrom = v.Perimeter(r.Project, &r.Spec).Texts()
 	for i := range r.Nodes {
@@ -70,7 +70,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 func warningOf(v *fsm.View, r *model.Reservation, asked []api.User) string {
 	_, all := r.Spec.CheckUserData()
 	all = slices.Concat(all, storeWarnings(v, r), api.RuleWarnings(r.Spec.Reach), api.RuleWarnings(r.Spec.ReachFrom))
-	all = append(all, r.Spec.FrontendWarning(), v.AccountWarning(r, asked), v.ShutdownWarning(fsm.SlotOf(r)))
+	all = append(all, r.Spec.SizeWarning(), v.AccountWarning(r, asked), v.ShutdownWarning(fsm.SlotOf(r)))
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 }
 

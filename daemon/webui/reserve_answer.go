@@ -33,6 +33,7 @@ type reserveAnswer struct {
 	Notes    []string
 	Spec     string   // the same as YAML
 	Commands []string // that do the same
+	sizes    *api.GrownSizes
 }
 
 // refuses reports whether the answer says why the form cannot be booked.
@@ -111,11 +112,11 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	case spec.Several():
 		var dates api.SeriesResult
 		dates, err = v.PlanSeries(ctx, spec, true)
-		a.Dates, a.Cost = datesOf(dates), dates.Cost
+		a.Dates, a.Cost, a.sizes = datesOf(dates), dates.Cost, dates.Sizes
 	default:
 		var plan api.Plan
 		plan, err = v.DryRun(ctx, spec)
-		a.Plan, a.Cost = &plan, plan.Cost
+		a.Plan, a.Cost, a.sizes = &plan, plan.Cost, plan.Sizes
 	}
 	if a.Cost != nil && want.NewVolume != nil {
 		a.Cost.KeepsHomes = true // the hosts were asked without the volume
@@ -277,8 +278,8 @@ func (b reserveBody) Flawed(fields ...string) bool {
 // Sentence returns a note on the list as a sentence.
 func (*reserveAnswer) Sentence(note string) string { return wording.Sentence(note) }
 
-// Nodes returns the specification with its defaults, for its sizes.
-func (a *reserveAnswer) Nodes() api.Spec { return a.Want.Defaults() }
+// Nodes returns the specification with its defaults, and with the sizes that the hosts have planned.
+func (a *reserveAnswer) Nodes() api.Spec { return a.Want.WithSizes(a.sizes) }
 
 // WaitDays returns how long the reservation would wait.
 func (*reserveAnswer) WaitDays() int { return waitDays }

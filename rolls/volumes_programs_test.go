@@ -63,7 +63,7 @@ func TestNewVolumeHasNoFeatureThatOlderSystemsRefuse(t *testing.T) {
 	for _, path := range []string{"/home", "/data"} {
 		s := newFrontend(t)
 		s.write("etc/vcn/volumes", "v-1 results "+path+"\n")
-		s.write("mke2fs.conf", "[fs_types]\next4 = {\nfeatures = has_journal,extent,orphan_file\n}\nsmall = {\n}\n")
+		s.write("mke2fs.conf", "[fs_types]\next4 = {\nfeatures = has_journal,extent,orphan_file\n}\n")
 		s.env = append(s.env, "MKE2FS_CONFIG="+filepath.Join(s.root, "mke2fs.conf"))
 		if out, code := s.volumes(); code != 0 {
 			t.Fatal(out)

@@ -54,6 +54,9 @@ apply:
       - {path: /etc/systemd/system/vcn-home.service, source: vcn-home.service}
       - {path: /usr/lib/vcn/mount-home, source: mount-home, mode: "0755"}
       - {path: /usr/local/bin/quota, source: quota-client, mode: "0755"}
+    seed:
+      - {path: /etc/nfsmount.conf.d/vcn.conf, source: nfsmount.conf}
+      - {path: /etc/nfs.conf.d/vcn.conf, source: read-ahead.conf}
     enable: [vcn-home.service]
     # systemd waits for the mount, so that nothing has to ask again and again.
     ready: [systemctl start vcn-home.service]

@@ -280,8 +280,8 @@ func diffStart(in diffInput, n model.NodeWork, act action) action {
 	}
 	cluster := in.assign.Clusters[n.Reservation]
 	act.what, act.run = "start node", startNode(n, cluster, in.seen)
-	if len(n.Serves) > 0 {
-		act.pool = longSteps // images may have to be packed
+	if len(n.Serves) > 0 || n.MemoryBytes > quickStartBytes {
+		act.pool = longSteps // images may have to be packed, or huge pages gathered and cleared
 	}
 	act.object.State, act.object.Message = model.ObjWorking, "starting"
 	return act

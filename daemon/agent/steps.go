@@ -53,8 +53,11 @@ var poolLimits = [poolsEnd]struct {
 	haltSteps:   {1024, stopStepMax},
 }
 
+// quickStartBytes is the most memory that a host surely gives to a node within the time of shortSteps: at 1 GiB a second.
+const quickStartBytes = 256 << 30
+
 // copyTimeMax is enough for the largest volume at 10 MiB a second.
-const copyTimeMax = 30 * 24 * time.Hour
+const copyTimeMax = 90 * 24 * time.Hour
 
 // errLater ends a step that has to wait for other hosts. Its pause grows no more after laterTriesMax.
 var errLater = errors.New("later")

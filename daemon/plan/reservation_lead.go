@@ -22,6 +22,7 @@ import (
 // Its constants are about twice what one frontend and two workers need on a small machine without
 // KVM. leadImage is added if an image must be built, and leadInstall if workers install themselves.
 // leadAccounts is added for each hundred accounts, whose files and homes the frontend makes at its first boot.
+// The memory of the largest node adds time too; see preparingMemory.
 // The result lies within leadMin and leadMax.
 const (
 	leadBase     = 60 * time.Second
@@ -32,6 +33,12 @@ const (
 	leadAccounts = 40 * time.Second
 	leadMin      = 30 * time.Second
 	leadMax      = 2 * time.Hour
+
+	// A guest's kernel sets up bootBytesPerSecond of its memory. Before that, the host clears all memory of a dedicated
+	// node, or of one with devices, at clearBytesPerSecond. The formula covers leadMemoryBytes.
+	bootBytesPerSecond  = 16 << 30
+	clearBytesPerSecond = 4 << 30
+	leadMemoryBytes     = 64 << 30
 
 	// leadMarginPercent is added to what was measured.
 	leadMarginPercent = 20
@@ -84,7 +91,7 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 		return l.fixed
 	}
 	l.learn(v, now)
-	lead := l.estimate(d.recipeSet(), len(d.nodes)) + admitting(d.spec.Users)
+	lead := l.estimate(d.recipeSet(), len(d.nodes)) + admitting(d.spec.Users) + preparingMemory(d.nodes)
 	if !d.pinStorage && building(v, d.recipes) { // disks that exist need no image
 		lead += leadImage
 	}
@@ -96,6 +103,20 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 
 // admitting returns the time that a frontend needs for many accounts.
 func admitting(users []api.User) time.Duration { return time.Duration(len(users)/100) * leadAccounts }
+
+// preparingMemory returns the time that the slowest node needs for much memory.
+func preparingMemory(nodes []model.Node) time.Duration {
+	var most int64
+	for i := range nodes {
+		beyond := nodes[i].MemoryBytes - leadMemoryBytes
+		seconds := beyond / bootBytesPerSecond
+		if nodes[i].Dedicated || nodes[i].Devices != "" {
+			seconds += beyond / clearBytesPerSecond
+		}
+		most = max(most, seconds)
+	}
+	return time.Duration(most) * time.Second
+}
 
 // installing returns the time that workers need to install themselves from the frontend.
 func installing(nodes []model.Node) (d time.Duration) {
@@ -116,14 +137,14 @@ func (l *leads) learn(v *fsm.View, now time.Time) {
 }
 
 // samples leaves out provisionings that waited for an image build or an installation, or had many
-// accounts: leadImage, leadInstall and leadAccounts count for those.
+// accounts: leadImage, leadInstall and leadAccounts count for those. The time for much memory is taken off.
 func samples(past []model.Reservation) []leadSample {
 	var out []leadSample
 	for _, r := range past {
 		if len(r.Phases) == 0 || imagesBuilt(r) || installing(r.Nodes)+admitting(r.Spec.Users) > 0 {
 			continue
 		}
-		if took := r.ReadyAt.Sub(r.Phases[0].Start); took > 0 {
+		if took := r.ReadyAt.Sub(r.Phases[0].Start) - preparingMemory(r.Nodes); took > 0 {
 			out = append(out, leadSample{recipeSet(slices.Collect(maps.Values(r.Recipes))), len(r.Nodes), took})
 		}
 	}

@@ -55,8 +55,8 @@ type Spec struct {
 	KeepPaths   []string      `json:"keepPaths,omitempty" change:"in place" doc:"files and directories that the frontend takes along to a new disk, such as /var/spool/cron or /etc/sudoers.d, at most 50. Files of rolls in them, and unedited ones of packages, come from the new disk; default: only what its rolls keep"`
 	Image       string        `json:"image,omitempty" change:"never" doc:"name of an imported image (vcnctl image import), which all nodes boot instead of a system with rolls and packages; default: none"`
 	UserData    string        `json:"userData,omitempty" change:"never" doc:"for cloud-init on each node of an imported image: a cloud-config or a script, at most 16KiB. Only those who may change the reservation see it; default: none"`
-	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
-	HomeQuota   Quantity      `json:"homeQuota,omitempty" change:"in place" doc:"how much each account may have in /home, 1MiB-16TiB; default: no limit"`
+	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-60TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
+	HomeQuota   Quantity      `json:"homeQuota,omitempty" change:"in place" doc:"how much each account may have in /home, 1MiB-60TiB; default: no limit"`
 	Scratch     *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
 	Volumes     []VolumeMount `json:"volumes,omitempty" change:"in_place" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose      []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`

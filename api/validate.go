@@ -30,7 +30,7 @@ const (
 	DiskMin   = 4 * GiB
 	DiskMax   = 16 * TiB
 	HomeMin   = 256 * MiB
-	HomeMax   = 16 * TiB
+	HomeMax   = VolumeSizeMax
 )
 
 // Defaults of a specification.

@@ -14,7 +14,7 @@ import (
 const (
 	VolumesMax       = 8 // of one reservation
 	VolumeSizeMin    = 256 * MiB
-	VolumeSizeMax    = 16 * TiB
+	VolumeSizeMax    = 60 * TiB // ext4 has an inode for each 16 KiB, and cannot number those of 64 TiB
 	VolumeLifeMin    = time.Hour
 	VolumeLifeMax    = 10 * year
 	PolicyVolumesMax = 1024 * TiB
@@ -108,7 +108,7 @@ type VolumeRequest struct {
 	Name    string   `json:"name" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's data volumes"`
 	Project string   `json:"project,omitempty" doc:"whose it is; default: the token's project"`
 	From    string   `json:"from,omitempty" doc:"name of the project's data volume that it becomes a copy of, or CLUSTER.homes; a cluster may be using it; default: it is blank"`
-	Size    Quantity `json:"size,omitempty" doc:"256MiB-16TiB; default: that of from"`
+	Size    Quantity `json:"size,omitempty" doc:"256MiB-60TiB; default: that of from"`
 	For     string   `json:"for,omitempty" doc:"how long it is kept, 1h-10y; default: until somebody deletes it"`
 	Expires string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
 	Storage string   `json:"storage,omitempty" doc:"class of storage; default: that of from, or else the class that keeps several copies, if there is one"`

@@ -219,6 +219,9 @@ func (a *attempt) reason(s *shortage, each string) string {
 	fmt.Fprintf(&b, "%d of %d %s (%s) %s no host %s", s.short, s.of, thing, each, verb, slot)
 	if s.largest < 0 {
 		fmt.Fprintf(&b, "; there is no usable %s host", s.class)
+		if isBeyond(s.volume, a.inv.anyHolds) {
+			b.WriteString(" that can make so large a volume")
+		}
 	} else {
 		h := &a.inv.hosts[s.largest]
 		fmt.Fprintf(&b, "; largest free: host %s, %s", h.label(), s.parts.free())

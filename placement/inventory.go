@@ -32,6 +32,7 @@ type fleet struct {
 	stocks      map[calendar.Kind]stocks
 	pools       [][]int32 // by host: its stocks of devices; nil if no host has any
 	paravirtual bool      // some host is
+	anyHolds    int64     // size of the largest volume that each host can make; 0: any
 	noDisks     bool      // some host takes no new volume
 	competing   bool      // a usable host is both gateway and compute host
 	pool        int       // index of the pseudo host of identifiers; -1 without
@@ -72,6 +73,9 @@ func newFleet(hosts []Host) *fleet {
 			f.roles[i] = rolesOf(h)
 		}
 		f.paravirtual = f.paravirtual || f.hosts[i].Paravirtual
+		if h.VolumeBytesMax > 0 {
+			f.anyHolds = min(cmp.Or(f.anyHolds, h.VolumeBytesMax), h.VolumeBytesMax)
+		}
 		f.noDisks = f.noDisks || h.NoDisks != ""
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}

@@ -158,7 +158,8 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 
 // plain reports whether any order of laying r finds a place if there is one. That is so if each
 // class has nodes of one shape, and classes do not compete for hosts. Then the conditions suffice too,
-// unless a node needs kinds, a local disk, a class of storage or a full machine: such a request does not count as plain.
+// unless a node needs kinds, a local disk, a class of storage, a full machine or a volume that some host cannot
+// make: such a request does not count as plain.
 func (inv *Inventory) plain(r *Request) bool {
 	var front, work *NodeRequest
 	for i := range r.Nodes {
@@ -171,6 +172,9 @@ func (inv *Inventory) plain(r *Request) bool {
 			*of = n
 		}
 		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" || inv.noDisks || inv.paravirtual && (r.Full || n.Full) {
+			return false
+		}
+		if isBeyond(n.VolumeBytes, inv.anyHolds) {
 			return false
 		}
 	}
@@ -305,13 +309,14 @@ type task struct {
 	pin       string // host ID
 	diskClass string
 	full      bool
+	volume    int64 // see NodeRequest.VolumeBytes
 }
 
 // task returns the task of some nodes of one shape.
 func (r *Request) task(c class, nodes []int) task {
 	n := &r.Nodes[nodes[0]]
 	need, kinds := n.need(c)
-	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c), full: c != storage && (r.Full || n.Full)}
+	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c), volume: n.volume(c), full: c != storage && (r.Full || n.Full)}
 }
 
 func (n *NodeRequest) diskClass(c class) string {
@@ -321,9 +326,28 @@ func (n *NodeRequest) diskClass(c class) string {
 	return n.DiskClass
 }
 
-// suits reports whether a host has the class of storage, and the kind of machines, that a task wants.
+// volume returns the size of the largest volume that the node needs of a host of a class.
+func (n *NodeRequest) volume(c class) int64 {
+	if need, _ := n.need(c); need[calendar.Storage] == 0 {
+		return 0
+	}
+	return n.VolumeBytes
+}
+
+// isBeyond reports whether a size exceeds a limit, which is 0 if there is none.
+func isBeyond(size, limit int64) bool { return limit > 0 && size > limit }
+
+// holds reports whether a host can make volumes as large as those of a task.
+func (a *attempt) holds(t *task, host int) bool {
+	return !isBeyond(t.volume, a.inv.hosts[host].VolumeBytesMax)
+}
+
+// suits reports whether a host has the class of storage, the size of volumes and the kind of machines that a task wants.
 func (a *attempt) suits(t *task, host int) bool {
 	h := &a.inv.hosts[host]
+	if !a.holds(t, host) {
+		return false
+	}
 	return (t.diskClass == "" || t.diskClass == h.DiskClass) && !(t.full && h.Paravirtual) && (h.NoDisks == "" || t.pin != "" || t.need[calendar.Storage] == 0)
 }
 
@@ -411,7 +435,8 @@ func (a *attempt) lay(t task) {
 func (a *attempt) layPinned(t task) {
 	node := t.nodes[0]
 	i, known := a.inv.index[t.pin]
-	if known && a.mayCarry(i, t.class) && a.fits(&t, i) {
+	carries := known && a.mayCarry(i, t.class) && a.holds(&t, i)
+	if carries && a.fits(&t, i) {
 		a.put(t.class, node, i)
 		a.take(&t, i)
 		return

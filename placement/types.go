@@ -34,6 +34,7 @@ type Host struct {
 	FailureDomain             string
 	DiskClass                 string // of the volumes that it keeps
 	Paravirtual               bool   // it has no full machines
+	VolumeBytesMax            int64  // size of the largest volume that it can make; 0: any
 	// Capacity is what may be booked. The pseudo host IdentifiersHost has a unit for each cluster
 	// that may exist at once. Its Name says which identifiers bound them, such as "VLANs".
 	Capacity calendar.Amounts
@@ -67,6 +68,8 @@ type NodeRequest struct {
 	Host, Storage string
 	// DiskClass bounds the hosts that Plan chooses for the volume. Empty: any.
 	DiskClass string
+	// VolumeBytes is the size of the largest single volume among the storage that it needs.
+	VolumeBytes int64
 	// Full bounds the hosts that Plan chooses for the node to those that are not Paravirtual.
 	Full bool
 	// Apart puts the volume on a host that has none of the request's other such volumes. They share

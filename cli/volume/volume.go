@@ -61,7 +61,7 @@ It belongs to the project, and every member can mount and delete it. With --home
 			})
 		}),
 	}
-	registerNewVolume(c, &req, "its size, 256MiB-16TiB")
+	registerNewVolume(c, &req, "its size, 256MiB-60TiB")
 	c.Flags().BoolVar(&req.Home, "home", false, "it is your private home; this needs a login as a person")
 	c.Flags().BoolVar(&wait, "wait", false, "wait until its host has made it; Ctrl-C ends only the waiting")
 	return c
@@ -311,7 +311,7 @@ the new size while it runs, and the command waits for that.`,
 			fmt.Fprintf(a.Stdout, "Cluster %s sees the new size when its frontend is restarted: vcnctl node restart %[1]s frontend\n", app.Printable(v.Reservation))
 		}
 	})
-	c.Flags().Var((*app.QuantityValue)(&size), "size", "its new size, up to 16TiB")
+	c.Flags().Var((*app.QuantityValue)(&size), "size", "its new size, up to 60TiB")
 	follow.Register(c.Flags(), "3m")
 	return c
 }

@@ -126,7 +126,7 @@ func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, 
 		if req.Size != nil && slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == d.Name && m.ReadOnly }) {
 			return res, refuse(api.CodeConflict, "cluster "+r.Name+" has "+d.Name+" read-only, so its file system cannot grow", "resize it when that cluster has given it back")
 		}
-		cmd, err := plan.ChangeVolume(d, req, who.Name, c.now())
+		cmd, err := plan.ChangeVolume(c.cfg.State.View(), d, req, who.Name, c.now())
 		if err != nil {
 			return res, err
 		}

@@ -24,6 +24,7 @@ import (
 	"vcn/hostops/openiscsi"
 	"vcn/hostops/rbd"
 	"vcn/hostops/virtiofs"
+	"vcn/hostops/volume"
 	"vcn/internal/pause"
 )
 
@@ -163,6 +164,12 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 	}
 	if c.Capacity.Memory > 0 {
 		m.record.MemoryBytes, m.record.ReserveBytes = int64(c.Capacity.Memory), 0
+	}
+	if m.Volumes != nil {
+		m.record.VolumeBytesMax = int64(api.VolumeSizeMax)
+	}
+	if files, ok := m.Volumes.(*volume.File); ok {
+		m.record.VolumeBytesMax = files.LargestFile(m.record.VolumeBytesMax)
 	}
 	if m.Targets != nil {
 		m.record.Storage, m.record.VolumeDriver = c.Storage.Portal, c.VolumeDriver()

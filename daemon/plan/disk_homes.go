@@ -196,6 +196,11 @@ func (w *changePlan) checkHomes() error {
 	case exists && now.Home != old.Home && int64(now.HomeSize()) < disk.SizeBytes:
 		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
 	}
+	if exists && now.Home != old.Home {
+		if err := checkGrowth(w.v, &disk, int64(now.HomeSize())); err != nil {
+			return err
+		}
+	}
 	if err := checkHomeRolls(now, w.cmd.Rolls); err != nil {
 		return err
 	}

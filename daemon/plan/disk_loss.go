@@ -60,7 +60,7 @@ func (a *NewFrontendDisk) propose(r *round) (*Proposal, error) {
 	if was.Running() {
 		b.Amounts = b.Amounts.Plus(front.DiskRates())
 	}
-	anywhere := storeFilter{class: front.DiskClass}
+	anywhere := storeFilter{class: front.DiskClass, largestBytes: front.LargestVolume()}
 	best := anywhere
 	if homes, ok := v.HomesOf(&was); ok && homes.Of != "" {
 		best.repository = homes.SavedAs != ""

@@ -41,6 +41,7 @@ func (a *DiskMove) propose(r *round) (*Proposal, error) {
 func placeMove(v *fsm.View, inv *placement.Inventory, way *givingWay, cmd fsm.DiskMove, now time.Time) (b calendar.Booking, err error) {
 	var from model.Location
 	var name string
+	var largest int64
 	b.From = now
 	if d, ok := v.DataVolume(cmd.Volume); ok {
 		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, model.DiskNeeds(d.SizeBytes), underWay(v, &d)
@@ -48,6 +49,7 @@ func placeMove(v *fsm.View, inv *placement.Inventory, way *givingWay, cmd fsm.Di
 		for i := range r.Nodes {
 			if n := &r.Nodes[i]; n.Name == cmd.Node {
 				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(model.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
+				largest = n.LargestVolume()
 			}
 		}
 	}
@@ -60,9 +62,9 @@ func placeMove(v *fsm.View, inv *placement.Inventory, way *givingWay, cmd fsm.Di
 	case cmd.To == source.ID:
 		return b, &Refusal{Code: api.CodeConflict, Detail: name + " is on " + source.Name + " already"}
 	}
-	where := storeFilter{host: cmd.To}
+	where := storeFilter{host: cmd.To, largestBytes: largest}
 	if cmd.To == "" {
-		where = storeFilter{class: source.Class(), not: source.ID}
+		where = storeFilter{class: source.Class(), not: source.ID, largestBytes: largest}
 	}
 	b.Host, err = roomiest(v, inv, b, where)
 	if no, refused := errors.AsType[*Refusal](err); refused && cmd.Drain {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -127,7 +128,7 @@ func (a *SiteCopy) propose(r *round) (*Proposal, error) {
 
 // hasSpareRoom reports whether a store can take a copy that books nothing, beside some snapshots of the site.
 func hasSpareRoom(v *fsm.View, h *model.Host, snapshotBytes, sizeBytes int64) bool {
-	if unusable(*h) != "" || roomIsShort(h) {
+	if cmp.Or(unusable(*h), cannotHold(h, sizeBytes)) != "" || roomIsShort(h) {
 		return false
 	}
 	return h.Room.Bound(unclaimedBytes(v, h)-snapshotBytes) >= sizeBytes

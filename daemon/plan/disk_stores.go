@@ -86,6 +86,31 @@ type storeFilter struct {
 	host, class, not string
 	repository       bool // the store has to reach that of the backups
 	exists           bool // the disk is there already, so only the calendar counts
+	// largestBytes is the size of the largest volume, if the booking is not just that of one whole volume.
+	largestBytes int64
+}
+
+// cannotHold returns why a store can make no volume of a size however much is free, or "".
+func cannotHold(h *model.Host, sizeBytes int64) string {
+	most := api.Quantity(h.LargestVolume())
+	switch {
+	case sizeBytes <= int64(most):
+		return ""
+	case h.VolumeBytesMax == 0:
+		return "it makes no volume above " + most.String() + " until it and all other hosts are upgraded"
+	}
+	return fmt.Sprintf("its file system holds no file above %dGiB; larger volumes need LVM, Ceph or files on XFS", most/api.GiB)
+}
+
+// checkGrowth refuses a new size of a volume that its store cannot give it.
+func checkGrowth(v *fsm.View, d *model.DataVolume, sizeBytes int64) error {
+	h, ok := v.Host(d.Location().Server())
+	why := cannotHold(&h, sizeBytes)
+	if !ok || sizeBytes <= d.SizeBytes || why == "" {
+		return nil
+	}
+	return &Refusal{Code: api.CodeNoFit, Detail: v.DataName(d) + " cannot grow to " + api.Quantity(sizeBytes).Short() + " on its store " + h.Name,
+		Causes: wording.Plain(why), Next: advice{wording.Do("ask for less, or ask an operator to move it to another store")}}
 }
 
 // refuses returns why a store cannot take the disk whatever room the calendar has, or "".
@@ -108,7 +133,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
 			continue
 		}
-		if why := w.refuses(h); why != "" {
+		if why := cmp.Or(w.refuses(h), cannotHold(&h, cmp.Or(w.largestBytes, b.Amounts[calendar.Storage]))); why != "" {
 			reasons = append(reasons, h.Name+" cannot be used: "+why)
 			continue
 		}

@@ -270,7 +270,7 @@ func volumesTaken(v *fsm.View, r *model.Reservation, s slotTimes) error {
 }
 
 // ChangeVolume returns the command that changes a data volume.
-func ChangeVolume(d model.DataVolume, q api.VolumeChange, by string, now time.Time) (fsm.VolumeChange, error) {
+func ChangeVolume(v *fsm.View, d model.DataVolume, q api.VolumeChange, by string, now time.Time) (fsm.VolumeChange, error) {
 	cmd := fsm.VolumeChange{ID: d.ID, Modified: d.Modified, SizeBytes: d.SizeBytes, Expires: d.Expires, By: by}
 	if q.For != nil || q.Expires != nil {
 		var life, expires string
@@ -292,5 +292,5 @@ func ChangeVolume(d model.DataVolume, q api.VolumeChange, by string, now time.Ti
 	if cmd.SizeBytes < d.SizeBytes {
 		return cmd, invalid("", []api.FieldError{{Field: "size", Value: q.Size.Short(), Want: "at least " + api.Quantity(d.SizeBytes).Short() + ", which it has: a data volume cannot become smaller"}})
 	}
-	return cmd, nil
+	return cmd, checkGrowth(v, &d, cmd.SizeBytes)
 }

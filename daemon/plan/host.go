@@ -22,7 +22,7 @@ func placeHosts(v *fsm.View) []placement.Host {
 		unfit := cmp.Or(oddNetwork(h, common), besideSharedStore(v, &h), withoutKVM(v, &h))
 		_, planned := h.BackAt()
 		out = append(out, placement.Host{
-			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(), Paravirtual: h.Paravirtual(),
+			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(), Paravirtual: h.Paravirtual(), VolumeBytesMax: h.LargestVolume(),
 			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),

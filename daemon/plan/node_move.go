@@ -181,7 +181,7 @@ func (m *moving) request(names []string) (q placement.Request, kept []calendar.B
 		if extra := &m.r.Nodes[i]; extra.Extra() {
 			whole := nodeRequest(extra)
 			if n.Needs, n.Kinds, n.DiskClass = whole.Needs, whole.Kinds, whole.DiskClass; m.disks[n.Name] {
-				n.Disk = whole.Disk
+				n.Disk, n.VolumeBytes = whole.Disk, whole.VolumeBytes
 			}
 			last = latest(last, extra.Until.Add(model.Turnaround))
 		} else {

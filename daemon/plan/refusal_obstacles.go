@@ -74,8 +74,23 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) *misfit {
 			}
 			return cause(api.ClassStorage, fmt.Sprintf("%s wants a disk of %s, and no host is that large; %s", n.Name, size, why))
 		}
+		if why := whyNoStoreHolds(v, n.VolumeBytes); why != "" && !n.Local {
+			return cause(api.ClassStorage, fmt.Sprintf("%s wants a volume of %s, and no store can make one; %s", n.Name, api.Quantity(n.VolumeBytes).Short(), why))
+		}
 	}
 	return nil
+}
+
+// whyNoStoreHolds says why the first store cannot make a volume of a size. It is empty if any store can.
+func whyNoStoreHolds(v *fsm.View, sizeBytes int64) (why string) {
+	for _, h := range stores(v) {
+		own := cannotHold(&h, sizeBytes)
+		if own == "" {
+			return ""
+		}
+		why = cmp.Or(why, h.Name+": "+own)
+	}
+	return why
 }
 
 // anyOffersSome reports whether a host has at least one of each kind. Only then would a smaller node help.

@@ -238,7 +238,8 @@ func nodeRequests(nodes []model.Node, pinned bool) []placement.NodeRequest {
 // nodeRequest returns what one node needs, on any host.
 func nodeRequest(n *model.Node) placement.NodeRequest {
 	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
-		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass, Full: needsFullMachine(n)}
+		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass, Full: needsFullMachine(n),
+		VolumeBytes: n.LargestVolume()}
 	if q.Local {
 		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
 	}

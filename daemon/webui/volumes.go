@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"net/http"
 	"net/url"
@@ -123,7 +124,7 @@ func typedVolumeSize(r *http.Request) (api.Quantity, error) {
 	if bytes := n * float64(api.GiB); err == nil && bytes >= float64(api.VolumeSizeMin) && bytes <= float64(api.VolumeSizeMax) {
 		return api.Quantity(math.Ceil(bytes/float64(api.MiB))) * api.MiB, nil
 	}
-	return 0, api.Invalid("The size must be a number of GiB from 0.25 to 16384.", nil)
+	return 0, api.Invalid(fmt.Sprintf("The size must be a number of GiB from 0.25 to %d.", api.VolumeSizeMax/api.GiB), nil)
 }
 
 func createVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {

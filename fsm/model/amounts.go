@@ -89,6 +89,13 @@ func (n *Node) DiskRates() calendar.Amounts {
 // DiskNeeds returns what the node's disk books of its storage host, with that of the homes.
 func (n *Node) DiskNeeds() calendar.Amounts { return DiskNeeds(n.DiskBytes + n.HomeBytes) }
 
+// LargestVolume returns the size of the node's disk, or of the homes beside it if these are larger.
+func (n *Node) LargestVolume() int64 { return max(n.DiskBytes, n.HomeBytes) }
+
+// LargestVolume returns the size of the largest volume that the host's store can make. Release 0.5 does not say it, and
+// knew no larger one than a node's disk may be.
+func (h *Host) LargestVolume() int64 { return cmp.Or(h.VolumeBytesMax, int64(api.DiskMax)) }
+
 // DiskNeeds returns what a disk or a data volume of a size books of its storage host.
 func DiskNeeds(sizeBytes int64) calendar.Amounts {
 	return calendar.Amounts{calendar.Storage: sizeBytes}

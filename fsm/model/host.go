@@ -31,6 +31,8 @@ type Host struct {
 	StorageClass  string `json:",omitempty"` // see Class
 	// SharesBlocks says that its store copies a volume in one instant.
 	SharesBlocks bool `json:",omitempty"`
+	// VolumeBytesMax is the size of the largest volume that its store can make; see LargestVolume.
+	VolumeBytesMax int64 `json:",omitempty"`
 	// Shared says that this is a shared store, which keeps so many Copies of each disk; see fsm/host_shared_store.go.
 	// StoreAddr is the address from which a machine reaches that store.
 	Shared    bool   `json:",omitempty"`

@@ -5,10 +5,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sort"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -242,6 +244,22 @@ func (f *File) newPart(ctx context.Context, id string) (*os.File, error) {
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// LargestFile returns the size of the largest file that the store's file system can hold, in whole MiB and up to a
+// limit. On ext4 that is less than 16 TiB. It is 0 if it cannot be found out. Linux refuses to seek beyond that size, so
+// nothing is written.
+func (f *File) LargestFile(limitBytes int64) int64 {
+	part, err := f.newPart(context.Background(), "probe")
+	if err != nil {
+		return 0
+	}
+	defer os.Remove(part.Name())
+	defer part.Close()
+	return int64(sort.Search(int(limitBytes>>20), func(mib int) bool {
+		_, err := part.Seek(int64(mib+1)<<20, io.SeekStart)
+		return err != nil
+	})) << 20
 }
 
 // openBase opens the image and checks that it fits into a volume of that size.

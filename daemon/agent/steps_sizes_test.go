@@ -17,7 +17,8 @@ func timeFor(bytes, bytesPerSecond int64) time.Duration {
 
 func TestReferenceSiteStepsHaveTimeForItsSizes(t *testing.T) {
 	n := model.NodeWork{Reservation: "res-1", Node: "compute-0", Generation: 1, Run: true, Imported: true, MemoryBytes: refsite.WorkerMemoryBytes}
-	in := diffInput{now: time.Now(), ranAt: map[string]time.Time{}, seen: seen{networks: map[int]hostops.Network{0: {Healthy: true}}}}
+	in := diffInput{now: time.Now(), ranAt: map[string]time.Time{}}
+	in.seen.networks, in.seen.volumes = map[int]hostops.Network{n.VLAN: {Healthy: true}}, map[string]hostops.Volume{n.Disks()[0].Volume: {}}
 	start := diffStart(in, n, action{})
 	if need, has := timeFor(n.MemoryBytes, 1<<30), poolLimits[start.pool].timeMax; start.run == nil || has < need {
 		t.Errorf("the step %q has %s, and clearing the memory may take %s", start.what, has, need)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -34,6 +35,11 @@ func referenceSite(t *testing.T) *controltest.Rig {
 	r := controltest.New(t, controltest.Options{Hosts: refsite.Servers, CPUs: refsite.Threads})
 	editHosts(r, func(h *model.Host) { h.MemoryBytes = refsite.MemoryBytes })
 	return r
+}
+
+// onReferenceSite runs a subtest on a fake clock, so that its slots lie within one period of a budget.
+func onReferenceSite(t *testing.T, name string, f func(*testing.T, *controltest.Rig)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { f(t, referenceSite(t)) }) })
 }
 
 // largestCluster leaves out all sizes that the leader chooses.
@@ -100,7 +106,7 @@ func TestDefaultsTakeAtMostHalfOfWhatIsLeft(t *testing.T) {
 		"no core to spare":        {quota(api.Quota{Cores: new(cores)}), leastFrontend, 128 * api.GiB},
 		"thirteen cores to spare": {quota(api.Quota{Cores: new(cores + 13)}), second, 128 * api.GiB},
 		"no storage to spare":     {quota(api.Quota{Storage: new(storage)}), leastFrontend, 4 * api.GiB},
-		"1.5 TiB to spare":        {quota(api.Quota{Storage: new(storage + 1536*api.GiB)}), largestFrontend, 32 * api.GiB},
+		"1.5 TiB to spare":        {quota(api.Quota{Clusters: new(1), Storage: new(storage + 1536*api.GiB)}), largestFrontend, 32 * api.GiB},
 		"no hour to spare":        {func(r *controltest.Rig) { thrifty{r, t}.set(fmt.Sprintf("%dh/year", cores+1)) }, leastFrontend, 128 * api.GiB},
 		"full gateways": {func(r *controltest.Rig) {
 			editHosts(r, func(h *model.Host) { h.CPUs = refsite.WorkerCPUs + 1 })
@@ -112,8 +118,7 @@ func TestDefaultsTakeAtMostHalfOfWhatIsLeft(t *testing.T) {
 			r.Apply(fsm.PolicySet{Policy: p})
 		}, leastFrontend, 4 * api.GiB},
 	} {
-		t.Run(name, func(t *testing.T) {
-			r := referenceSite(t)
+		onReferenceSite(t, name, func(t *testing.T, r *controltest.Rig) {
 			c.limit(r)
 			spec := largestCluster(at(time.Hour, "1h"))
 			spec.AtEnd = &api.AtEnd{Action: api.EndPark}
@@ -122,6 +127,29 @@ func TestDefaultsTakeAtMostHalfOfWhatIsLeft(t *testing.T) {
 				t.Errorf("the offers are %+v", list)
 			}
 			wantSizes(t, reserve(t, r, spec), c.frontend, c.disk)
+		})
+	}
+}
+
+func TestDefaultsLeaveLimitsForEqualClustersThatJustFillThem(t *testing.T) {
+	const cores, storage = 5*refsite.WorkerCPUs + 1, (5 + 2) * 4 * api.GiB
+	for name, c := range map[string]struct {
+		quota  api.Quota
+		budget string
+		apart  time.Duration
+	}{
+		"cores":                     {quota: api.Quota{Cores: new(3 * cores)}},
+		"storage":                   {quota: api.Quota{Storage: new(3 * storage)}},
+		"a budget, one at any time": {api.Quota{Clusters: new(1)}, fmt.Sprintf("%dh/year", 3*cores), 2 * time.Hour},
+	} {
+		onReferenceSite(t, name, func(t *testing.T, r *controltest.Rig) {
+			setQuota(r, c.quota)
+			thrifty{r, t}.set(c.budget)
+			for i := range 3 {
+				spec := largestCluster(at(time.Hour+time.Duration(i)*c.apart, "1h"))
+				spec.Name, spec.Workers[0].Count = fmt.Sprint("lab", i), 5
+				reserve(t, r, spec)
+			}
 		})
 	}
 }

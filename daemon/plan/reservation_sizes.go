@@ -12,7 +12,10 @@ import (
 // Whether and when a cluster fits is decided with the least default sizes. Once it has its slot, the sizes that its
 // specification leaves out grow towards the preferred ones, in that slot and without moving anybody. So they cause no
 // refusal and no later start. They grow only if the increase would fit twice: they take at most half of the room,
-// quota and budget that the cluster leaves to later bookings.
+// quota and budget that the cluster leaves to later bookings. They never cost the project a further cluster like it.
+
+// furtherMax is the number of further clusters for which a quota or a budget counts as ample.
+const furtherMax = 100
 
 // largerFrontends returns s with each larger frontend that the draft may get, best first.
 func (d *draft) largerFrontends(s api.Spec) (out []api.Spec) {
@@ -78,10 +81,13 @@ func (d *draft) withSizes(s api.Spec) *draft {
 }
 
 // largestSizes returns the draft's specification with the largest default sizes for which there is room to spare. The
-// frontend comes first. fits reports whether the draft could be booked with some sizes. ok is false if none grows.
-func (r *round) largestSizes(d *draft, fits func(api.Spec) bool) (best api.Spec, ok bool) {
+// frontend comes first. fits reports whether the draft could be booked in its slots with some sizes. ok is false if none grows.
+func (r *round) largestSizes(d *draft, slots []slotTimes, fits func(api.Spec) bool) (best api.Spec, ok bool) {
 	best = d.spec
 	hasSpareRoom := func(s api.Spec) bool {
+		if d.quota != nil && !d.quota.leavesAsMany(d.share(slots), d.withSizes(s).share(slots)) {
+			return false
+		}
 		s = doubleIncrease(d.spec, s)
 		return fits(s) && r.couldAutoscale(d, s)
 	}
@@ -93,6 +99,30 @@ func (r *round) largestSizes(d *draft, fits func(api.Spec) bool) (best api.Spec,
 	}
 	return best, ok
 }
+
+// share returns what the draft holds of its project's quota in some slots.
+func (d *draft) share(slots []slotTimes) (sum model.Share) {
+	for _, s := range slots {
+		sum = sum.Plus(d.demand(s).Share())
+	}
+	return sum
+}
+
+// leavesAsMany reports whether a grown share leaves room for as many further least ones as a least one would: side by
+// side, and one after another.
+func (q *quota) leavesAsMany(least, grown model.Share) bool {
+	further := func(first model.Share, book func(*quota, model.Share) *quota) (n int) {
+		for left := book(q, first); n < furtherMax && left.checkShare(least) == nil; left = book(left, least) {
+			n++
+		}
+		return n
+	}
+	beside, after := (*quota).beside, (*quota).after
+	return further(grown, beside) >= further(least, beside) && further(grown, after) >= further(least, after)
+}
+
+// after returns what is left once a share has been paid for and has ended.
+func (q *quota) after(s model.Share) *quota { return &quota{q.left.Beside(s).Without(s), q.now} }
 
 // couldAutoscale reports whether hosts and quota could hold all extra workers of a draft with some sizes, for a moment
 // and with nothing else booked. Otherwise these sizes might keep a worker from ever starting.
@@ -120,7 +150,11 @@ func (r *round) placeLargest(drafts []*draft, s *model.Series) (placed, error) {
 	if err != nil {
 		return least, err
 	}
-	sizes, ok := r.largestSizes(drafts[0], func(sizes api.Spec) bool {
+	var slots []slotTimes
+	for _, x := range least.seated {
+		slots = append(slots, x.times)
+	}
+	sizes, ok := r.largestSizes(drafts[0], slots, func(sizes api.Spec) bool {
 		b, err := dry.placeDrafts(least.withSizes(sizes), nil)
 		// The state has limits that placement does not know, such as that of parked disks.
 		return err == nil && r.state.View().DryRun().Apply(b.command(s), r.now) == nil
@@ -152,7 +186,7 @@ func (a *offerSearch) enlargeOffers(r *round) {
 	least := a.out
 	a.out = nil
 	for _, c := range least {
-		sizes, ok := r.largestSizes(c.draft, func(sizes api.Spec) bool {
+		sizes, ok := r.largestSizes(c.draft, c.times, func(sizes api.Spec) bool {
 			_, fits := a.withSizes(r, c, sizes)
 			return fits
 		})

@@ -248,7 +248,7 @@ func TestValidateRefuses(t *testing.T) {
 		"too many packages":              {func(s *Spec) { s.Packages = make([]string, 201) }, "packages"},
 		"too many rolls":                 {func(s *Spec) { s.Rolls = make([]string, 51) }, "rolls"},
 		"too small a home":               {func(s *Spec) { s.Home = 1 * MiB }, "home"},
-		"too large a home":               {func(s *Spec) { s.Home = 17 * TiB }, "home"},
+		"too large a home":               {func(s *Spec) { s.Home = 61 * TiB }, "home"},
 		"no users":                       {func(s *Spec) { s.Users = nil }, "users"},
 		"too many users":                 {func(s *Spec) { s.Users = make([]User, AccountsMax+1) }, "users"},
 		"root":                           {func(s *Spec) { s.Users[0].Name = "root" }, "users[0].name"},

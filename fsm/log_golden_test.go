@@ -62,6 +62,7 @@ func samples() []Command {
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
 	host.System, host.NoBuilds, host.UEFI = "rocky-9.5", "no apt", true
 	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
+	host.VolumeBytesMax = 60 << 40
 	host.Labels, host.Devices = []string{"ib"}, []model.Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
 	host.EnforcesReach, host.Shares = true, []string{"genomes"}
 	host.CellBytes = 4 * gib

@@ -38,7 +38,7 @@ echo $(findmnt -no OPTIONS /home | grep -o 'rsize=[0-9]*') $(ss -Htn dport = 204
 	growsOnline = `sudo sh -e <<'END'
 disk=$(findmnt -no SOURCE /home)
 fsfreeze -f /home; cp --sparse=always $disk /dev/shm/disk; fsfreeze -u /home
-loop=$(losetup -f --show /dev/shm/disk)
+modprobe loop; loop=$(losetup -f --show /dev/shm/disk)
 mount -o noinit_itable $loop /mnt
 truncate -s SIZE /dev/shm/disk; losetup -c $loop
 began=$(date +%s); resize2fs $loop >/dev/null 2>&1

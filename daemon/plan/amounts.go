@@ -24,6 +24,20 @@ func withGuestOf(s, other api.NodeShape) api.NodeShape {
 	return s
 }
 
+// grownShape returns least with the larger sizes of preferred, where the user has written none.
+func grownShape(written, least, preferred api.NodeShape) api.NodeShape {
+	least.CPUs = grown(written.CPUs, least.CPUs, preferred.CPUs)
+	least.Memory = grown(written.Memory, least.Memory, preferred.Memory)
+	least.Disk = grown(written.Disk, least.Disk, preferred.Disk)
+	return least
+}
+
+// withTwiceTheIncrease returns s with twice what it has beyond least.
+func withTwiceTheIncrease(least, s api.NodeShape) api.NodeShape {
+	s.CPUs, s.Memory, s.Disk = 2*s.CPUs-least.CPUs, 2*s.Memory-least.Memory, 2*s.Disk-least.Disk
+	return s
+}
+
 // resized returns a copy of a node with the cores and memory of a shape.
 func resized(n model.Node, s api.NodeShape) *model.Node {
 	n.CPUs, n.MemoryBytes = s.CPUs, int64(s.Memory)

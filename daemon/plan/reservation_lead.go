@@ -108,7 +108,7 @@ func admitting(users []api.User) time.Duration { return time.Duration(len(users)
 func preparingMemory(nodes []model.Node) time.Duration {
 	var most int64
 	for i := range nodes {
-		beyond := nodes[i].MemoryBytes - leadMemoryBytes
+		beyond := int64(nodeShape(&nodes[i]).Memory) - leadMemoryBytes
 		seconds := beyond / bootBytesPerSecond
 		if nodes[i].Dedicated || nodes[i].Devices != "" {
 			seconds += beyond / clearBytesPerSecond

@@ -19,11 +19,9 @@ const furtherMax = 100
 
 // largerFrontends returns s with each larger frontend that the draft may get, best first.
 func (d *draft) largerFrontends(s api.Spec) (out []api.Spec) {
-	least, written := s.Frontend, d.written.Frontend
+	least := s.Frontend
 	for _, shape := range s.PreferredFrontends() {
-		s.Frontend.CPUs = grown(written.CPUs, least.CPUs, shape.CPUs)
-		s.Frontend.Memory = grown(written.Memory, least.Memory, shape.Memory)
-		s.Frontend.Disk = grown(written.Disk, least.Disk, shape.Disk)
+		s.Frontend = grownShape(d.written.Frontend, least, shape)
 		if s.Frontend != least {
 			out = append(out, s)
 		}
@@ -62,12 +60,10 @@ func (d *draft) mayGrow() bool {
 
 // doubleIncrease returns s with twice what it has beyond the sizes of least.
 func doubleIncrease(least, s api.Spec) api.Spec {
-	s.Frontend.CPUs += s.Frontend.CPUs - least.Frontend.CPUs
-	s.Frontend.Memory += s.Frontend.Memory - least.Frontend.Memory
-	s.Frontend.Disk += s.Frontend.Disk - least.Frontend.Disk
+	s.Frontend = withTwiceTheIncrease(least.Frontend, s.Frontend)
 	s.Workers = slices.Clone(s.Workers)
 	for i := range s.Workers {
-		s.Workers[i].Disk += s.Workers[i].Disk - least.Workers[i].Disk
+		s.Workers[i].NodeShape = withTwiceTheIncrease(least.Workers[i].NodeShape, s.Workers[i].NodeShape)
 	}
 	return s
 }

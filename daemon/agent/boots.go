@@ -12,6 +12,9 @@ import (
 const (
 	// bootTurnMax is how long a node that boots keeps others waiting. It may be waiting for one of them.
 	bootTurnMax = 90 * time.Second
+	// bootTurnExtraMax is how much longer a turn lasts while the node's disks work. If slow boots lost their turns,
+	// more would begin, and all would become slower still.
+	bootTurnExtraMax = 2 * time.Minute
 	// busyBytesPerSecond is the traffic of a node's disks that counts as progress of its boot.
 	busyBytesPerSecond = 64 << 10
 )
@@ -24,6 +27,7 @@ type boots struct {
 	busy  map[hostops.LeasedNode]int       // minutes since its start at which its disks last worked
 	taken int                              // turns that have not ended
 	next  time.Time                        // when the first of these ends at the latest
+	last  time.Time                        // when a turn was last seen to go on
 	// blocks has the nodes that an I/O error has stopped. Like those that boot, they have yet to show that they work.
 	blocks map[hostops.LeasedNode]block
 }
@@ -42,16 +46,18 @@ func (b *boots) count(in diffInput) {
 	for _, n := range in.assign.Nodes {
 		key, node := nodeKey(n.Reservation, n.Node), leasedNode(n)
 		assigned[node] = true
-		d, end := in.seen.domains[key], b.turns[node].Add(bootTurnMax)
+		d := in.seen.domains[key]
 		if d.State != hostops.DomainRunning { // its next boot counts from zero
 			delete(b.busy, node)
 		}
+		end := b.turns[node].Add(bootTurnMax + min(time.Duration(b.busy[node])*time.Minute, bootTurnExtraMax))
 		switch {
 		case !end.After(in.now):
 		case n.Off || n.Stop || d.Generation == n.Generation && (d.Ready || in.seen.waits[key] != ""):
 			b.turns[node] = time.Time{}
 		default:
-			if b.taken++; end.Before(b.next) {
+			b.taken, b.last = b.taken+1, in.now
+			if end.Before(b.next) {
 				b.next = end
 			}
 		}

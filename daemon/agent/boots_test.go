@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
 )
@@ -38,6 +39,47 @@ func TestHostBootsOnlyAsManyNodesAsItCanCarry(t *testing.T) {
 	started("a frontend comes", "0123F")
 	in.now = b.next
 	started("their turns are over", "012345F")
+}
+
+// bootingNode returns a host's only turn, which a node has just taken.
+func bootingNode() (*boots, diffInput) {
+	b, n := newBoots(1), model.NodeWork{Reservation: res, Node: "slow", Generation: 1}
+	in := diffInput{now: time.Now(), seen: seen{domains: map[string]hostops.Domain{nodeKey(res, n.Node): {Generation: 1, State: hostops.DomainRunning}}}}
+	in.assign.Nodes = []model.NodeWork{n}
+	b.admit(n, in.now)
+	return b, in
+}
+
+func TestSlowBootKeepsItsTurnWhileItsDisksWork(t *testing.T) {
+	for _, c := range []struct{ works, want time.Duration }{{0, 90 * time.Second}, {time.Minute, 150 * time.Second}, {time.Hour, 210 * time.Second}} {
+		b, in := bootingNode()
+		began := in.now
+		for b.count(in); !b.admit(model.NodeWork{Reservation: res, Node: "next"}, in.now); b.count(in) {
+			if in.now = in.now.Add(api.LoadStep); in.now.Sub(began) <= c.works {
+				b.worked(hostops.Meter{Reservation: res, Node: "slow", Generation: 1, Started: began, Read: in.now})
+			}
+		}
+		if got := in.now.Sub(began); got != c.want {
+			t.Errorf("its disks work for %v, and the next node starts after %v, want %v", c.works, got, c.want)
+		}
+	}
+}
+
+func TestFirstInventoryWaitsAWhileForTheBootsOfItsHost(t *testing.T) {
+	b, in := bootingNode()
+	a := &Agent{cfg: Config{InventoryEvery: InventoryEvery}, boots: b}
+	due := func(readyFor time.Duration) bool {
+		return a.routineDue(model.NodeWork{Reservation: res, Node: "early"}, inventoryState{ready: time.Now().Add(-readyFor)})
+	}
+	if !due(3 * time.Minute) {
+		t.Error("it is not asked on a quiet host")
+	}
+	if b.count(in); due(3 * time.Minute) {
+		t.Error("it is asked while another node boots")
+	}
+	if !due(InventoryEvery) {
+		t.Error("a host that always boots would never ask it")
+	}
 }
 
 func TestBusyDisksAreProgressOfABoot(t *testing.T) {

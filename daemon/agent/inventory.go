@@ -20,7 +20,7 @@ import (
 const (
 	// InventoryEvery is the usual Config.InventoryEvery.
 	InventoryEvery = 10 * time.Minute
-	// inventoryAfterReady leaves the processor to a node's first jobs.
+	// inventoryAfterReady leaves the processor to a node's first jobs, and to the boots of its host, which these may wait for.
 	inventoryAfterReady = 2 * time.Minute
 	inventoryPoll       = 2 * time.Second
 	inventoryRetry      = 15 * time.Second
@@ -131,7 +131,7 @@ func (a *Agent) routineDue(n model.NodeWork, s inventoryState) bool {
 	case a.cfg.InventoryEvery <= 0, time.Since(s.ready) < min(every, inventoryAfterReady):
 		return false
 	case s.began.IsZero():
-		return true
+		return time.Since(a.boots.last) >= inventoryAfterReady || time.Since(s.ready) >= every
 	case written > 0 && written == s.written:
 		return false
 	}

@@ -55,6 +55,7 @@ apply:
       - {path: /usr/lib/vcn/ready, source: ready, mode: "0755"}
       - {path: /usr/lib/vcn/paravirtual, source: paravirtual, mode: "0755"}
       - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
+      - {path: /usr/lib/vcn/await-frontend, source: await-frontend, mode: "0755"}
       - {path: /usr/lib/vcn/apt-proxy, source: apt-proxy, mode: "0755"}
       - {path: /usr/lib/vcn/shares, source: shares, mode: "0755"}
       - {path: /etc/systemd/system/vcn-shares.service, source: vcn-shares.service}

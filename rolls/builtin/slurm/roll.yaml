@@ -60,6 +60,7 @@ apply:
       - {path: /usr/lib/vcn/slurm-await-end, source: slurm-await-end, mode: "0755"}
       - {path: /etc/systemd/system/slurmd.service.d/vcn.conf, source: slurmd.conf}
       - {path: /usr/lib/vcn/slurm-ready, source: slurmd-ready, mode: "0755"}
+      - {path: /usr/lib/vcn/slurm-patient.conf, source: patient.conf}
       - {path: /usr/lib/vcn/slurm-leave, source: slurm-leave, mode: "0755"}
       - {path: /etc/systemd/system/vcn-slurm-leave.service, source: vcn-slurm-leave.service}
       - {path: /etc/systemd/system/scope.d/vcn-slurm.conf, source: scope.conf}

@@ -94,6 +94,9 @@ func BenchmarkProvision(b *testing.B) {
 		len(workers()), sum["total"].Seconds()/float64(runs), ratio, sum["bare-home"].Seconds()/float64(runs))
 	// Three guests share the machine's processors, the bare one has them alone.
 	b.ReportMetric(float64(sum["guests-cpu"])/float64(sum["bare-cpu"]), "cpu-ratio")
+	note("Its guests take %.1f s of processor, the bare one %.1f s. On %d cores that alone makes %.2f times.",
+		sum["guests-cpu"].Seconds()/float64(runs), sum["bare-cpu"].Seconds()/float64(runs), runtime.NumCPU(),
+		float64(sum["guests-cpu"])/float64(min(runtime.NumCPU(), 1+len(workers())))/float64(sum["bare-home"]))
 }
 
 // provision reserves, waits, runs a job, and returns the frontend's guest.

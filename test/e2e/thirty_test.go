@@ -4,15 +4,12 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -32,11 +29,20 @@ users: [{name: alice, admin: true, keys: [%q]}]
 // recreateJobScope starts slurmd after its scope for jobs has ended, as it does when a start fails on a busy host.
 const recreateJobScope = `sudo systemctl stop slurmd "$(hostname)_slurmstepd.scope" && sudo systemctl start slurmd`
 
+// bootProfile prints a node's phases, and the units that have run longest. An emulated guest also counts the time in which its
+// host ran others, so only the proportions mean something.
+const bootProfile = `sudo dmesg | grep -E 'vcn(-init)?: '
+systemctl show -p Id,CPUUsageNSec init.scope '*.service' |
+	awk -v RS= '{ for (i = 1; i <= NF; i++) { split($i, f, "="); v[f[1]] = f[2] }; printf "%.1f s %s\n", v["CPUUsageNSec"] / 1e9, v["Id"] }' | sort -rn | sed 10q
+`
+
 // TestThirtyWorkers boots real guests, far more than this machine has cores.
 func TestThirtyWorkers(t *testing.T) {
 	startHosts(t)
 	alice, before := newLogin(t), elections(t)
-	boot := func(name string, workers int) (nodeCost time.Duration) {
+	// A node's processor time until its cluster is ready, and until all nodes have also started their late services.
+	type cost struct{ ready, settled time.Duration }
+	boot := func(name string, workers int) (node cost) {
 		t.Run(name, func(t *testing.T) {
 			spec := filepath.Join(t.TempDir(), "spec.yaml")
 			if err := os.WriteFile(spec, fmt.Appendf(nil, thirtySpec, name, workers/2, alice.pub), 0o600); err != nil {
@@ -45,20 +51,26 @@ func TestThirtyWorkers(t *testing.T) {
 			began := time.Now()
 			ctl(t, "reserve", "-f", spec)
 			releaseLater(t, name)
-			prioritizeFrontend(t, name)
 			r := awaitState(t, name, api.StateActive, provisionMax)
-			nodeCost = guestTime(t) / time.Duration(len(r.Nodes))
-			t.Logf("ready after %v; a node has taken %v of a processor\n%s", time.Since(began).Round(time.Second), nodeCost.Round(100*time.Millisecond), ctl(t, "show", name))
+			node.ready = logGuestTimes(t, "ready", r, began)
+			const late = "sudo systemctl start vcn-late.service"
+			alice.run(t, convergeMax, name, api.FrontendName, fmt.Sprintf("%s && srun -N%d %[1]s </dev/null", late, workers))
+			node.settled = logGuestTimes(t, "late services run", r, began)
+			t.Logf("requests to the controller:\n%s", alice.run(t, askMax, name, api.FrontendName, "sdiag | grep ave_time"))
+			for _, n := range []string{api.FrontendName, "compute-0", r.Nodes[len(r.Nodes)-1].Name} {
+				t.Logf("%s:\n%s", n, alice.run(t, askMax, name, n, bootProfile))
+			}
 			alice.anew().run(t, convergeMax, name, "compute-0", recreateJobScope)
 			alice.srun(t, r)
 			if list := events(t, name); count(list, "node.restart") > 0 {
 				t.Errorf("nodes were restarted: %+v", list)
 			}
 		})
-		return nodeCost
+		return node
 	}
 	two, thirty := boot("two", 2), boot("thirty", 30)
-	t.Logf("a node of the large cluster costs %.2f times as much", thirty.Seconds()/two.Seconds())
+	t.Logf("a node of the large cluster costs %.2f times as much until it is ready, and %.2f times with its late services",
+		thirty.ready.Seconds()/two.ready.Seconds(), thirty.settled.Seconds()/two.settled.Seconds())
 	if n := elections(t) - before; n > 0 {
 		t.Errorf("%d elections", n)
 	}
@@ -98,47 +110,44 @@ func TestAWorkerThatHangsComesLater(t *testing.T) {
 	alice.srun(t, must[api.Reservation](t, "show", "hangs"))
 }
 
-// prioritizeFrontend gives a cluster's frontend about the core that it has booked. With a thirtieth of two cores,
-// it answers more slowly than its workers ask again.
-func prioritizeFrontend(t *testing.T, cluster string) {
-	const nice = -15 // the weight of 28 other guests
-	domain := hostops.Mark + "-" + hostops.ShortID(must[api.Reservation](t, "show", cluster).ID) + "-" + api.FrontendName
-	until(t, provisionMax, "the frontend's QEMU", func(context.Context) (bool, string) {
-		for pid, args := range processes() {
-			if !strings.Contains(args[0], "qemu-system") || !strings.Contains(strings.Join(args, " "), "guest="+domain) {
-				continue
-			}
-			group, err := syscall.Getpgid(pid)
-			if err == nil {
-				err = syscall.Setpriority(syscall.PRIO_PGRP, group, nice)
-			}
-			if err != nil {
-				return false, err.Error()
-			}
-			// Each QEMU has its own session. A kernel with autogroups weighs sessions, not threads.
-			err = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(strconv.Itoa(nice)), 0o644)
-			return err == nil || errors.Is(err, os.ErrNotExist), fmt.Sprint(err)
-		}
-		return false, "it has not started"
-	})
+// logGuestTimes logs the processor time that the nodes of a cluster have taken so far, and returns the mean.
+func logGuestTimes(t *testing.T, moment string, r api.Reservation, began time.Time) time.Duration {
+	t.Helper()
+	took, times := time.Since(began), guestTimes(t, r)
+	if len(times) != len(r.Nodes) {
+		t.Fatalf("%d nodes have the QEMUs %v", len(r.Nodes), times)
+	}
+	var sum time.Duration
+	var rows strings.Builder
+	for _, n := range r.Nodes {
+		sum += times[n.Name]
+		fmt.Fprintf(&rows, "\n%-10s on %s, ready after %4.0f s: %5.1f s", n.Name, n.Host, n.Since.Sub(began).Seconds(), times[n.Name].Seconds())
+	}
+	mean, frontend := sum/time.Duration(len(times)), times[api.FrontendName]
+	t.Logf("%s after %v. Processor time: a node %.1f s; the frontend %.1f s, a worker %.1f s%s",
+		moment, took.Round(time.Second), mean.Seconds(), frontend.Seconds(), (sum-frontend).Seconds()/float64(len(times)-1), &rows)
+	return mean
 }
 
-// guestTime returns the processor time that the running guests of the testbed have taken.
-func guestTime(t *testing.T) (sum time.Duration) {
+// guestTimes returns the processor time of each running node of a cluster, by its name.
+func guestTimes(t *testing.T, r api.Reservation) map[string]time.Duration {
+	times, prefix := map[string]time.Duration{}, "guest="+hostops.Mark+"-"+hostops.ShortID(r.ID)+"-"
 	for pid, args := range processes() {
-		if !strings.Contains(args[0], "qemu-system") || !slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, places.run) }) {
+		_, rest, found := strings.Cut(strings.Join(args, " "), prefix)
+		if !found || !strings.Contains(args[0], "qemu-system") {
 			continue
 		}
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if err != nil {
 			t.Fatal(err)
 		}
+		node, _, _ := strings.Cut(rest, ",")
 		for _, ticks := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')'):]))[12:14] {
 			n, _ := strconv.Atoi(ticks)
-			sum += time.Duration(n) * 10 * time.Millisecond
+			times[node] += time.Duration(n) * 10 * time.Millisecond
 		}
 	}
-	return sum
+	return times
 }
 
 // elections counts how often a host has begun to lead.

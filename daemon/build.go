@@ -124,7 +124,7 @@ func (d *Daemon) buildAgent() (err error) {
 	conf := agent.Config{
 		HostID: d.id.HostID, ClusterID: d.id.ClusterID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay, BootsMax: max(2, runtime.NumCPU()),
 		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
-		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient, HostOf: d.hostOfDisks}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
+		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient, Dial: d.node.DialContext, HostOf: d.hostOfDisks}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Clocks: d.machine.Domains, Mirrors: d.machine.Domains, Backups: d.machine.Backups,
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Connections: d.machine.Networks,

@@ -115,6 +115,8 @@ var routesBetweenHosts = map[string]routeEntry{
 	"GET /internal/images/{digest}":    {hostroute.Bearer, []hostCall{{path: "/internal/images/" + strings.Repeat("0", 64) + "?boot=true", status: 404}}},
 	"POST /internal/memories/{ticket}": {hostroute.Bearer, []hostCall{{status: 404}}},
 
+	"GET /internal/memories/{ticket}/{number}": {hostroute.Bearer, []hostCall{{path: "/internal/memories/t/0", status: 404, says: "fetches no memory"}}},
+
 	// What these give away is in docs/reference/security.md.
 	"GET /internal/name":              {hostroute.AnyHost, []hostCall{{status: 200}}},
 	"GET /internal/pages/certificate": {hostroute.AnyHost, []hostCall{{status: 200}}},

@@ -83,7 +83,7 @@ func (s *survey) merge(objects []model.Object) {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
 		o.ShareTrouble = clip(o.ShareTrouble)
-		o.Repair, o.CutOff = clip(o.Repair), clip(o.CutOff)
+		o.Repair, o.CutOff, o.Pause = clip(o.Repair), clip(o.CutOff), clip(o.Pause)
 		o.Output, o.Inventory = clipOutput(o.Output), boundInventory(o.Inventory)
 		o.Run.Message, o.Run.Log = clip(o.Run.Message), clipOutput(o.Run.Log)
 		if len(o.Queue) > queueBytesMax {
@@ -245,6 +245,7 @@ func (s *survey) changed(old, now *objectRow) {
 	case model.KindNode:
 		t.tellRepair(old, now)
 		t.tellCutOff(old, now)
+		t.tellPause(old, now)
 	case model.KindImage:
 		s.images = true
 		learned := t.learnImage(s.host, o.ID)

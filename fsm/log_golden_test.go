@@ -64,6 +64,7 @@ func samples() []Command {
 	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
 	host.VolumeBytesMax = 60 << 40
 	host.Labels, host.Devices = []string{"ib"}, []model.Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
+	host.Multifd = true
 	host.EnforcesReach, host.Shares = true, []string{"genomes"}
 	host.CellBytes = 4 * gib
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
@@ -117,7 +118,7 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Blocked: true, BlockedBy: "d", Lasting: true, Unchanged: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Pause: "for 2s from noon", Blocked: true, BlockedBy: "d", Lasting: true, Unchanged: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", ShareTrouble: "s", Outdated: true, Quiet: true, Transferring: true, Queue: "q", Workers: "w",
 			Run: model.RunReport{State: api.RunFailed, Message: "m", Log: "l", ExitCode: 3, Started: true, Attached: true}}}},
 		TokenCreate{Token: token, By: "op"},

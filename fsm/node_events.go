@@ -78,6 +78,16 @@ func (t *tx) tellCutOff(old, now *objectRow) {
 	}
 }
 
+// tellPause writes an event if a host reports a further pause of a node. Either report may be nil.
+func (t *tx) tellPause(old, now *objectRow) {
+	if now == nil || now.Pause == "" {
+		return
+	}
+	if old == nil || old.Pause != now.Pause {
+		t.event(now.Reservation, now.Host, "node.migration.paused", "a migration paused %s %s; it was resumed on %s", now.Node, now.Pause, t.hostName(now.Host))
+	}
+}
+
 // nodeList names nodes in a text.
 func (t *tx) nodeList(names []string) string {
 	if !t.has(groupedNodeEvents) || len(names) <= 4 {

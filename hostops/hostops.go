@@ -158,14 +158,16 @@ type Domains interface {
 	Shutdown(ctx context.Context, reservation, node string, wait time.Duration) (DomainState, error)
 	// Stop cuts the machine's power. The definition stays.
 	Stop(ctx context.Context, reservation, node string) error
-	// Send writes the memory of a machine while it runs, and pauses it for the last part. Then it stays
-	// paused until Resume or Remove. After an error it may be paused, too. ErrNotFound: it does not run.
-	// Both streams lead to Receive on another host. The caller ends them afterwards, and with ctx.
-	Send(ctx context.Context, reservation, node string, memory io.Writer, answers io.Reader) error
+	// Send writes the memory of a machine while it runs, and pauses it for the last part, as package precopy decides.
+	// Then it stays paused until Resume or Remove. After an error it may be paused, too. pausedAt is when the
+	// pause began; zero if there was none. ErrNotFound: it does not run. precopy.ErrTooSlow: the pause would
+	// pass link.PauseMax.
+	Send(ctx context.Context, reservation, node string, link Outgoing) (pausedAt time.Time, err error)
 	// Receive makes a paused copy of the machine that Send wrote, on a processor like the one it had. The
 	// copy opens its disks, and writes nothing before Resume. Without an error the original is paused for
-	// sure; after one there is no copy. ErrBusy: the node has a process here.
-	Receive(ctx context.Context, s DomainSpec, memory io.Reader, answers io.WriteCloser) error
+	// sure, since pausedAt if its host says so. After an error there is no copy, and the text has the
+	// reason of a Send that gave up. ErrBusy: the node has a process here.
+	Receive(ctx context.Context, s DomainSpec, link Incoming) (pausedAt time.Time, err error)
 	// Resume lets a machine go on that Send, Receive or Mirrors.Hold has left paused; Ensure does not. One that
 	// is Blocked tries again. ErrBusy: its process does not answer. A machine that runs, or is off, is left alone.
 	Resume(ctx context.Context, reservation, node string) error

@@ -31,8 +31,8 @@ type Source interface {
 	Holdings(ctx context.Context, h model.Holdings) error
 	// Image opens the image stream of a host that has it.
 	Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error)
-	// Memory opens the stream that another host's SendMemory writes, and carries the answers there.
-	Memory(ctx context.Context, host, ticket string, answers io.ReadCloser) (io.ReadCloser, error)
+	// Memory connects to the SendMemory of another host.
+	Memory(ctx context.Context, host, ticket string) (hostops.Incoming, error)
 	// Roll returns the packed files of an added roll.
 	Roll(ctx context.Context, digest string) ([]byte, error)
 	// Lease asks the leader how long, from now on, this host counts as alive whatever happens. What the
@@ -168,6 +168,7 @@ type Agent struct {
 	rivals  map[string]rivalState   // likewise
 	lease   lease
 	offers  map[string]*offer // by ticket
+	pauses  map[hostops.LeasedNode]migrationPause
 	kept    keptBack
 	hold    hold
 	spaces  map[hostops.LeasedNode]space
@@ -239,7 +240,8 @@ func New(cfg Config) (*Agent, error) {
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1), answered: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sight: sight{at: time.Now()}, drains: map[string]*drainState{}, rivals: map[string]rivalState{},
-		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
+		offers: map[string]*offer{}, pauses: map[hostops.LeasedNode]migrationPause{},
+		spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
 		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{}, inventories: map[hostops.LeasedNode]inventoryState{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
@@ -33,8 +35,8 @@ const (
 	offerEvery    = 500 * time.Millisecond
 
 	progressBytes = 64 << 20
-	// copiesMax is how many times its size a memory is copied before the migration is given up. The node
-	// is slowed down meanwhile, and with it all nodes that wait for it.
+	// copiesMax is how many times its size a host of release 0.5 may send a memory. Such a host never gives up, and
+	// slows the node down meanwhile.
 	copiesMax = 5
 )
 
@@ -43,8 +45,9 @@ var ErrNoOffer = errors.New("the host offers no such memory")
 
 // offer is a node whose memory its new host may fetch.
 type offer struct {
-	reservation, node string
-	cancel            context.CancelFunc // set once the memory is asked for
+	node     hostops.LeasedNode
+	pauseMax time.Duration
+	cancel   context.CancelFunc // set once the memory is asked for
 }
 
 // ticket names a migration, and entitles to the memory: it is made of the secret of the node's disk.
@@ -139,7 +142,7 @@ func offerNode(n model.NodeWork) runFunc {
 	return func(_ context.Context, a *Agent, _ func(string)) error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.offers[ticket(n.Migration)] = &offer{reservation: n.Reservation, node: n.Node}
+		a.offers[ticket(n.Migration)] = &offer{node: leasedNode(n), pauseMax: pauseMax(n)}
 		a.withdrawOffers()
 		return nil
 	}
@@ -158,9 +161,9 @@ func (a *Agent) withdrawOffers() {
 	}
 }
 
-// SendMemory writes the memory of a node for its new host. It calls open for the stream if it has an
+// SendMemory writes the memory of a node for its new host. It calls open for the connections if it has an
 // offer for that ticket; a write must not wait for longer than the context that open gets.
-func (a *Agent) SendMemory(ctx context.Context, ticket string, answers io.Reader, open func(context.Context) io.Writer) error {
+func (a *Agent) SendMemory(ctx context.Context, ticket string, open func(context.Context) hostops.Outgoing) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	a.mu.Lock()
@@ -172,7 +175,11 @@ func (a *Agent) SendMemory(ctx context.Context, ticket string, answers io.Reader
 	o.cancel = cancel
 	a.mu.Unlock()
 	defer a.poke()
-	return a.cfg.Domains.Send(ctx, o.reservation, o.node, open(ctx), answers)
+	link := open(ctx)
+	link.PauseMax = o.pauseMax
+	pausedAt, err := a.cfg.Domains.Send(ctx, o.node.Reservation, o.node.Node, link)
+	a.beginPause(o.node, migrationPause{since: pausedAt, failed: err != nil})
+	return err
 }
 
 func receiveNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
@@ -189,55 +196,81 @@ func receiveNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 		if err := errors.Join(writeLive(a.cfg.Files, dir, liveState{Arrived: true}), writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration))); err != nil {
 			return err
 		}
-		memory, answers, err := a.openMemory(ctx, n.Migration)
+		link, err := a.openMemory(ctx, n.Migration)
 		if err != nil {
 			return err
 		}
-		defer memory.Close()
-		defer answers.Close()
+		defer link.Memory.Close()
+		defer link.Answers.Close()
 		progress("copying its memory")
-		if err := receiveMemory(ctx, a.cfg.Domains, spec, memory, answers, progress); err != nil {
+		pausedAt, err := receiveMemory(ctx, a.cfg.Domains, spec, link, progress)
+		if err != nil {
 			return err
 		}
+		a.beginPause(leasedNode(n), migrationPause{since: pausedAt})
 		return writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration)+arrivalWhole)
 	}
 }
 
-// receiveMemory makes the copy of a node, and gives up one that does not converge.
-func receiveMemory(ctx context.Context, d hostops.Domains, spec hostops.DomainSpec, memory io.Reader, answers io.WriteCloser, progress func(string)) error {
-	limited := &io.LimitedReader{R: memory, N: copiesMax * spec.MemoryBytes}
-	err := d.Receive(ctx, spec, &counted{Reader: limited, progress: progress}, answers)
-	if err != nil && limited.N == 0 {
-		return fmt.Errorf("it changes its memory faster than the network copies it: %d times its %d MiB were not enough", copiesMax, spec.MemoryBytes>>20)
+// receiveMemory makes the copy of a node, and says how far it is.
+func receiveMemory(ctx context.Context, d hostops.Domains, spec hostops.DomainSpec, link hostops.Incoming, progress func(string)) (pausedAt time.Time, err error) {
+	count := &byteCount{progress: progress}
+	limited := &io.LimitedReader{R: link.Memory, N: copiesMax * spec.MemoryBytes}
+	link.Memory = counted{limited, link.Memory, count}
+	if open := link.Channel; open != nil {
+		link.Channel = func(ctx context.Context, number int) (io.ReadCloser, error) {
+			channel, err := open(ctx, number)
+			return counted{channel, channel, count}, err
+		}
 	}
-	return err
+	pausedAt, err = d.Receive(ctx, spec, link)
+	if err != nil && limited.N == 0 {
+		err = fmt.Errorf("it changes its memory faster than the network copies it: %d times its %d MiB were not enough", copiesMax, spec.MemoryBytes>>20)
+	}
+	return pausedAt, err
 }
 
 // openMemory asks the old host until it has heard of the migration, too.
-func (a *Agent) openMemory(ctx context.Context, m *model.Migration) (io.ReadCloser, io.WriteCloser, error) {
+func (a *Agent) openMemory(ctx context.Context, m *model.Migration) (hostops.Incoming, error) {
 	for until := time.Now().Add(offerPatience); ; {
-		back, answers := io.Pipe()
-		memory, err := a.cfg.Source.Memory(ctx, m.From, ticket(m), back)
+		link, err := a.cfg.Source.Memory(ctx, m.From, ticket(m))
 		if err == nil || time.Now().After(until) || !pause.For(ctx, offerEvery) {
-			return memory, answers, err
+			return link, err
 		}
 	}
 }
 
-// counted says how much of a memory has been read.
-type counted struct {
-	io.Reader
+// byteCount says how much of a memory has been read, on all its connections.
+type byteCount struct {
 	progress func(string)
-	bytes    int64
+	bytes    atomic.Int64
+	mu       sync.Mutex
 	toldAt   time.Time
 }
 
-func (c *counted) Read(b []byte) (int, error) {
-	n, err := c.Reader.Read(b)
-	if c.bytes += int64(n); c.bytes > progressBytes && time.Since(c.toldAt) > progressEvery {
-		c.toldAt = time.Now()
-		c.progress(fmt.Sprintf("copying its memory, %d MiB so far", c.bytes>>20))
+func (c *byteCount) add(n int64) {
+	total := c.bytes.Add(n)
+	if total/progressBytes == (total-n)/progressBytes {
+		return
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.toldAt) > progressEvery {
+		c.toldAt = time.Now()
+		c.progress(fmt.Sprintf("copying its memory, %d MiB so far", total>>20))
+	}
+}
+
+// counted is one such connection.
+type counted struct {
+	io.Reader
+	io.Closer
+	count *byteCount
+}
+
+func (c counted) Read(b []byte) (int, error) {
+	n, err := c.Reader.Read(b)
+	c.count.add(int64(n))
 	return n, err
 }
 
@@ -247,6 +280,7 @@ func resumeNode(n model.NodeWork) runFunc {
 		if err := a.cfg.Domains.Resume(ctx, n.Reservation, n.Node); err != nil {
 			return err
 		}
+		a.endPause(leasedNode(n))
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		return a.cfg.Files.RemoveAll(filepath.Join(dir, arrivalFile))
 	}

@@ -12,6 +12,8 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
+	"vcn/internal/precopy"
+	"vcn/test/refsite"
 )
 
 var (
@@ -32,9 +34,57 @@ func (r *rig) stays(want hostops.DomainState) {
 	}
 }
 
-func (r *rig) send(m model.Migration) error {
+func (r *rig) send(m model.Migration) error { return r.sendTo(m, io.Discard) }
+
+func (r *rig) sendTo(m model.Migration, link io.Writer) error {
 	synctest.Wait()
-	return r.agent.SendMemory(r.t.Context(), ticket(&m), nil, func(context.Context) io.Writer { return io.Discard })
+	return r.agent.SendMemory(r.t.Context(), ticket(&m), func(context.Context) hostops.Outgoing { return hostops.Outgoing{Memory: link} })
+}
+
+// slowLink takes a MiB a second. It breaks after so many bytes, unless that is 0.
+type slowLink struct{ breaksAfter, passed int }
+
+func (l *slowLink) Write(b []byte) (int, error) {
+	if l.passed += len(b); l.breaksAfter > 0 && l.passed > l.breaksAfter {
+		return 0, io.ErrClosedPipe
+	}
+	time.Sleep(time.Duration(len(b)) * time.Second >> 20)
+	return len(b), nil
+}
+
+func TestFrontendIsNotPausedForAsLongAsAWorker(t *testing.T) {
+	for _, frontend := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			r := readyRig(t)
+			defer r.end()
+			r.host.RewriteMemory("res-1", "frontend", 50<<20)
+			r.peer.set(r.powered(2, func(n *model.NodeWork) { n.Migration, n.Frontend = &outward, frontend }))
+			err := r.sendTo(outward, &slowLink{})
+			if frontend && !errors.Is(err, precopy.ErrTooSlow) || !frontend && err != nil {
+				t.Errorf("frontend: %v; a pause of 50 to 100 s: %v", frontend, err)
+			}
+			r.stays(map[bool]hostops.DomainState{true: hostops.DomainRunning, false: hostops.DomainPaused}[frontend])
+			if got := r.node().Pause; got != "" {
+				t.Errorf("frontend: %v; it is said to have gone on after a pause %s", frontend, got)
+			}
+		})
+	}
+}
+
+func TestPauseIsReportedWhenTheLinkBreaksDuringIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := readyRig(t)
+		defer r.end()
+		r.host.RewriteMemory("res-1", "frontend", 20<<20)
+		r.peer.set(r.powered(2, migrates(outward)))
+		if err := r.sendTo(outward, &slowLink{breaksAfter: 27 << 20}); !errors.Is(err, io.ErrClosedPipe) {
+			t.Fatal(err)
+		}
+		r.stays(hostops.DomainRunning)
+		if got := r.node().Pause; !strings.HasPrefix(got, "for 7") {
+			t.Errorf("it was paused %q, want 7 s", got)
+		}
+	})
 }
 
 func TestSentNodeGoesOnOnlyWhenItsMigrationIsGivenUp(t *testing.T) {
@@ -101,7 +151,7 @@ func receiving(t *testing.T, memory string) *rig {
 	return r
 }
 
-const wholeMemory = `{"Node": "res-1/frontend", "Ready": true, "Size": [1, 536870912]}`
+const wholeMemory = `{"Node": "res-1/frontend", "Ready": true, "Size": [1, 536870912], "PausedFor": 5000000000}`
 
 func TestCopyGoesOnAfterTheSwitchAndTheFence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -117,6 +167,9 @@ func TestCopyGoesOnAfterTheSwitchAndTheFence(t *testing.T) {
 		r.awaitNode(model.ObjReady)
 		r.peer.set(r.cluster(4, 1))
 		r.stays(hostops.DomainRunning)
+		if got := r.node().Pause; !strings.HasPrefix(got, "for 2m5") {
+			t.Errorf("it was paused %q, want 5 s on its old host and two minutes here", got)
+		}
 		if n := r.calls("Domains.Ensure"); n != 0 {
 			t.Errorf("it was started %d times", n)
 		}
@@ -156,15 +209,23 @@ func (r *restless) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (*restless) Receive(_ context.Context, _ hostops.DomainSpec, memory io.Reader, _ io.WriteCloser) error {
-	_, err := io.Copy(io.Discard, memory)
-	return errors.Join(err, io.ErrUnexpectedEOF)
+func (*restless) Receive(_ context.Context, _ hostops.DomainSpec, link hostops.Incoming) (time.Time, error) {
+	_, err := io.Copy(io.Discard, link.Memory)
+	return time.Time{}, errors.Join(err, io.ErrUnexpectedEOF)
 }
 
-func TestCopyThatDoesNotConvergeIsGivenUp(t *testing.T) {
+func TestEndlessCopyFromAHostOfTheLastReleaseIsGivenUp(t *testing.T) {
 	node := &restless{}
-	err := receiveMemory(t.Context(), node, hostops.DomainSpec{MemoryBytes: 256 << 20}, node, nil, func(string) {})
+	_, err := receiveMemory(t.Context(), node, hostops.DomainSpec{MemoryBytes: 256 << 20}, hostops.Incoming{Memory: io.NopCloser(node)}, func(string) {})
 	if err == nil || !strings.Contains(err.Error(), "faster than the network copies it: 5 times its 256 MiB") || node.sent != 5*256<<20 {
 		t.Errorf("after %d MiB: %v", node.sent>>20, err)
+	}
+}
+
+func TestReferenceSiteHasTimeForItsSlowestMigration(t *testing.T) {
+	const gigabit = 110 << 20
+	copying := time.Duration(precopy.LiveCopiesMax*refsite.WorkerMemoryBytes/gigabit) * time.Second
+	if bound := poolLimits[moveSteps].timeMax; copying+precopy.WorkerPauseMax > bound {
+		t.Errorf("at 1 Gbit/s a worker may be copied for %v, and the step ends after %v", copying, bound)
 	}
 }

@@ -99,13 +99,14 @@ func (p *peer) Roll(_ context.Context, digest string) ([]byte, error) {
 	return nil, errors.New("no such roll")
 }
 
-func (p *peer) Memory(_ context.Context, host, name string, _ io.ReadCloser) (io.ReadCloser, error) {
+func (p *peer) Memory(_ context.Context, host, name string) (hostops.Incoming, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if text, ok := p.memories[host+"/"+name]; ok {
-		return io.NopCloser(strings.NewReader(text)), nil
+		_, answers := io.Pipe()
+		return hostops.Incoming{Memory: io.NopCloser(strings.NewReader(text)), Answers: answers}, nil
 	}
-	return nil, ErrNoOffer
+	return hostops.Incoming{}, ErrNoOffer
 }
 
 func (p *peer) Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error) {

@@ -81,6 +81,7 @@ func (a *Agent) completeReport(objects []model.Object, in diffInput, holds bool)
 	}
 	if in.live && !holds {
 		a.reportCutOffs(objects)
+		a.reportPauses(objects, in.seen)
 	}
 	deferInventories(objects)
 	a.sight.objects = objects

@@ -52,8 +52,8 @@ func (s stateSource) Roll(context.Context, string) ([]byte, error) {
 	return nil, errors.New("there is no added roll")
 }
 
-func (s stateSource) Memory(context.Context, string, string, io.ReadCloser) (io.ReadCloser, error) {
-	return nil, ErrNoOffer
+func (s stateSource) Memory(context.Context, string, string) (hostops.Incoming, error) {
+	return hostops.Incoming{}, ErrNoOffer
 }
 
 func (s stateSource) Image(context.Context, string, string, bool) (io.ReadCloser, error) {

@@ -44,7 +44,7 @@ var poolLimits = [poolsEnd]struct {
 	guestSteps:  {8, 3 * time.Minute},
 	askSteps:    {8, time.Minute},
 	stopSteps:   {256, stopStepMax},
-	moveSteps:   {2, 6 * time.Hour},  // a terabyte takes three hours at 1 Gbit/s
+	moveSteps:   {2, 12 * time.Hour}, // a terabyte takes three hours at 1 Gbit/s, and may be copied four times
 	deviceSteps: {16, 5 * time.Hour}, // each check has a bound of its own
 	copySteps:   {4, copyTimeMax},
 	holdSteps:   {256, copyTimeMax},

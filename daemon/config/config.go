@@ -171,6 +171,8 @@ type Libvirt struct {
 	Accel string `json:"accel,omitempty"`
 	// CPUMode is host-model, or host-passthrough, with which nodes see [the host's own CPU](limits.md#processors-and-numa) and migrate only between equal hosts; default host-model.
 	CPUMode string `json:"cpuMode,omitempty"`
+	// Multifd lets large nodes leave this host on [several connections](migration.md#several-connections); default false.
+	Multifd bool `json:"multifd,omitempty"`
 	// Virtiofsd is the program that serves shares; default /usr/libexec/virtiofsd.
 	Virtiofsd string `json:"virtiofsd,omitempty"`
 }

@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -228,4 +229,27 @@ func TestNodeDoesNotMigrateToTheStoreOfItsOverlayDuringAnUpgrade(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestEachPauseOfAMigrationIsOneEventOfTheCluster(t *testing.T) {
+	lead(t, controltest.Options{Hosts: 1}, func(t *testing.T, r *controltest.Rig) {
+		id := reserve(t, r, controltest.Spec("lab", 1)).ID
+		r.Settle()
+		for i, pause := range []string{"for 2s from noon", "for 2s from noon", "for 40s from midnight"} {
+			r.ReportNodes(func(o *model.Object) {
+				if o.Message = fmt.Sprint("report ", i); o.Node == api.FrontendName {
+					o.Pause = pause
+				}
+			})
+		}
+		var told []string
+		for _, e := range r.FSM.View().Events(0, 1000, id) {
+			if e.Kind == "node.migration.paused" {
+				told = append(told, e.Message)
+			}
+		}
+		if len(told) != 2 || !strings.Contains(told[1], "paused frontend for 40s from midnight") {
+			t.Errorf("the events are %q", told)
+		}
+	})
 }

@@ -21,6 +21,7 @@ import (
 func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.Logger) error {
 	h := &m.record
 	h.Labels, h.Rates = slices.Sorted(slices.Values(c.Labels)), c.Capacity.Rates()
+	h.Multifd = c.Libvirt.Multifd
 	h.UEFI = !h.Paravirtual() && (c.Has(api.ClassCompute) || c.Has(api.ClassGateway)) && libvirt.CheckFirmware() == nil
 	cores, err1 := facts.Cores("")
 	cells, err2 := facts.CellMemory("", cores)

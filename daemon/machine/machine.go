@@ -79,6 +79,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	if m.Domains, err = libvirt.New(libvirt.Config{
 		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: m.Networks.GuardTaps, Log: log.With("component", "libvirt"),
 		PassCPU: c.Libvirt.CPUMode == config.CPUPassthrough,
+		Multifd: c.Libvirt.Multifd,
 	}); err != nil {
 		return nil, fmt.Errorf("open libvirt: %w", err)
 	}

@@ -3,6 +3,7 @@
 //
 //	agent ──▶ Fetcher ── GET  /internal/images/{digest}   ──▶ Server ──▶ Images
 //	                  ── POST /internal/memories/{ticket} ──▶        ──▶ Memories
+//	                  ── GET  …/{ticket}/{number}         ──▶        ──▶ its channels, each on a connection of its own
 //	                  ── GET, POST /internal/disks/…      ──▶        ──▶ Disks
 //
 // A leader without the password of the backups reaches them in the same way, by RemoteBackups.

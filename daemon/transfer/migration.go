@@ -9,47 +9,67 @@ import (
 	"time"
 
 	"vcn/daemon/agent"
+	"vcn/hostops"
+	"vcn/internal/hostroute"
 )
 
-// pathMemory is where hosts fetch the memories of nodes that migrate: POST {ticket}. Both bodies are
-// under way at the same time, which HTTP/2 allows.
-const pathMemory = "/internal/memories/"
+const (
+	// pathMemory is where hosts fetch the memories of nodes that migrate: POST {ticket}. Both bodies are
+	// under way at the same time, which HTTP/2 allows.
+	pathMemory = "/internal/memories/"
+	// headerChannels is in the request and in its answer if both hosts have channels. Release 0.5 has none.
+	headerChannels = "Vcn-Channels"
+)
 
 // Memory opens the memory of a node that runs on another host.
-func (f Fetcher) Memory(ctx context.Context, host, ticket string, answers io.ReadCloser) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+pathMemory+ticket, answers)
+func (f Fetcher) Memory(ctx context.Context, host, ticket string) (hostops.Incoming, error) {
+	back, answers := io.Pipe()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+pathMemory+ticket, back)
 	if err != nil {
-		return nil, fmt.Errorf("ask for its memory: %w", err)
+		return hostops.Incoming{}, fmt.Errorf("ask for its memory: %w", err)
 	}
+	req.Header.Set(headerChannels, channelProtocol)
 	res, err := f.HTTPClient(host).Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask for its memory: %w", errors.Unwrap(err)) // without the URL, which has the ticket
+		return hostops.Incoming{}, fmt.Errorf("ask for its memory: %w", errors.Unwrap(err)) // without the URL, which has the ticket
 	}
 	if res.StatusCode != http.StatusOK {
 		res.Body.Close()
-		return nil, fmt.Errorf("ask for its memory: host %s answered %s", host, res.Status)
+		return hostops.Incoming{}, fmt.Errorf("ask for its memory: host %s answered %s", host, res.Status)
 	}
-	return res.Body, nil
+	link := hostops.Incoming{Memory: res.Body, Answers: answers}
+	if res.Header.Get(headerChannels) == channelProtocol {
+		link.Channel = func(ctx context.Context, number int) (io.ReadCloser, error) {
+			return f.openChannel(ctx, host, ticket, number)
+		}
+	}
+	return link, nil
 }
 
 func (s Server) serveMemory(w http.ResponseWriter, r *http.Request) {
 	stream := flushing{w, http.NewResponseController(w)}
 	ended := make(chan struct{})
-	err := s.Memories.SendMemory(r.Context(), r.PathValue("ticket"), r.Body, func(ctx context.Context) io.Writer {
+	ticket := r.PathValue("ticket")
+	err := s.Memories.SendMemory(r.Context(), ticket, func(ctx context.Context) hostops.Outgoing {
+		link := hostops.Outgoing{Memory: stream, Answers: r.Body}
+		if r.Header.Get(headerChannels) == channelProtocol {
+			link.Channel = s.fetches.admit(ctx, fetcher{hostroute.SenderOf(r.Context()).Host, ticket}).await
+			w.Header().Set(headerChannels, channelProtocol)
+		}
 		w.Header().Set("Content-Type", "application/octet-stream")
 		_ = stream.Flush() // if this fails, so does the next write
 		context.AfterFunc(ctx, func() {
 			defer close(ended)
 			_ = stream.SetWriteDeadline(time.Now().Add(lastWriteMax))
 		})
-		return stream
+		return link
 	})
 	if errors.Is(err, agent.ErrNoOffer) {
 		http.Error(w, err.Error(), http.StatusNotFound)
 		return
 	}
 	<-ended
-	if err != nil { // the new host misses the end of the stream
+	if err != nil {
 		s.Log.Warn("cannot send the memory of a node", "err", err)
 	}
 }

@@ -5,8 +5,10 @@ import "vcn/internal/hostroute"
 // Register adds the routes to the handler of the listener between hosts.
 func (s Server) Register(mux *hostroute.Mux) {
 	s.sends = make(chan struct{}, sendsMax)
+	s.fetches = &fetches{running: map[fetcher]*fetch{}}
 	mux.Handle("GET "+pathImage+"{digest}", hostroute.Bearer, s.serveImage)
 	mux.Handle("POST "+pathMemory+"{ticket}", hostroute.Bearer, s.serveMemory)
+	mux.Handle("GET "+pathMemory+"{ticket}/{number}", hostroute.Bearer, s.serveChannel)
 	for _, method := range []string{"GET ", "POST "} {
 		mux.Handle(method+pathDisk+"{keeper}/{volume}/{try}", hostroute.Assigned, s.serveDisk)
 		// No other host needs the repository, because all forward the API's requests.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 
 	"vcn/hostops"
@@ -13,6 +14,8 @@ import (
 type Fetcher struct {
 	// HTTPClient returns a client that reaches only the host with this id.
 	HTTPClient func(host string) *http.Client
+	// Dial opens a connection of its own to that host, for HTTP/1.1.
+	Dial func(ctx context.Context, host string) (net.Conn, error)
 	// HostOf returns the host that does the work of a storage host or of a shared store.
 	HostOf func(keeper string) string
 }
@@ -25,7 +28,7 @@ type Images interface {
 
 // Memories sends the memory of a node that migrates. The agent implements it.
 type Memories interface {
-	SendMemory(ctx context.Context, ticket string, answers io.Reader, open func(context.Context) io.Writer) error
+	SendMemory(ctx context.Context, ticket string, open func(context.Context) hostops.Outgoing) error
 }
 
 // Server answers the Fetchers of other hosts.
@@ -37,5 +40,6 @@ type Server struct {
 	Backups Backups // nil without a repository
 	Log     *slog.Logger
 
-	sends chan struct{} // taken by whole images while they are sent
+	sends   chan struct{} // taken by whole images while they are sent
+	fetches *fetches
 }

@@ -35,13 +35,14 @@ func (source) Export(_ context.Context, digest string, bootOnly bool, w io.Write
 }
 
 // SendMemory echoes the answers, so it ends only if both directions are open at once.
-func (source) SendMemory(ctx context.Context, ticket string, answers io.Reader, open func(context.Context) io.Writer) error {
+func (source) SendMemory(ctx context.Context, ticket string, open func(context.Context) hostops.Outgoing) error {
 	if ticket != "t1" {
 		return agent.ErrNoOffer
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	_, err := io.Copy(open(ctx), answers)
+	link := open(ctx)
+	_, err := io.Copy(link.Memory, link.Answers)
 	return err
 }
 
@@ -86,21 +87,20 @@ func TestAnImageArrivesWholeOrWithAnError(t *testing.T) {
 
 func TestMemoryFlowsWhileAnswersAreStillSent(t *testing.T) {
 	f, host := serve(t)
-	if _, err := f.Memory(t.Context(), host, "t2", http.NoBody); err == nil || !strings.Contains(err.Error(), "404") {
+	if _, err := f.Memory(t.Context(), host, "t2"); err == nil || !strings.Contains(err.Error(), "404") {
 		t.Errorf("an unknown ticket: %v", err)
 	}
-	answers, answer := io.Pipe()
-	defer answer.Close()
-	memory, err := f.Memory(t.Context(), host, "t1", answers)
+	link, err := f.Memory(t.Context(), host, "t1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer memory.Close()
+	defer link.Memory.Close()
+	defer link.Answers.Close()
 	got := make([]byte, 4)
-	if _, err := answer.Write([]byte("page")); err != nil {
+	if _, err := link.Answers.Write([]byte("page")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.ReadFull(memory, got); err != nil || string(got) != "page" {
+	if _, err := io.ReadFull(link.Memory, got); err != nil || string(got) != "page" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

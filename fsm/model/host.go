@@ -54,6 +54,8 @@ type Host struct {
 	Revision string `json:",omitempty"`
 	// GuestCPU is what it gives to a node that starts now; see fsm/node_migration_fit.go.
 	GuestCPU vcpu.Offer `json:",omitzero"`
+	// Multifd says that large nodes leave it on several connections.
+	Multifd bool `json:",omitzero"`
 	// NoKVM says why it emulates, unless its configuration asks for that.
 	NoKVM string `json:",omitempty"`
 	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.

@@ -83,6 +83,8 @@ type Object struct {
 	Repair string `json:",omitempty"`
 	// CutOff says when and why the host last cut the power of a node that it had asked to power off. Each new text is an event.
 	CutOff string `json:",omitempty"`
+	// Pause says how long and when a migration last paused a node that runs again. Each new text is an event.
+	Pause string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it

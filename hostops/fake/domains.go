@@ -21,6 +21,7 @@ type domain struct {
 	run     int     // which of the node's, among all hosts
 	boot    int     // the run with which its kernel started
 	frozen  *memory // while Send or Receive has left it paused
+	churn   int64   // see RewriteMemory
 	ready   *time.Timer
 	asked   time.Time // when it was first asked to power off
 	devices []int     // which attachment each disk was when it started; 0: none

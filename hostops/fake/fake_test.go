@@ -42,6 +42,12 @@ func TestConformance(t *testing.T) {
 					}
 					h.Pause(s.Reservation, s.Node)
 				},
+				Restless: func(t *testing.T, s *hostops.DomainSpec) {
+					if err := h.Domains().Ensure(t.Context(), *s); err != nil {
+						t.Fatal(err)
+					}
+					h.RewriteMemory(s.Reservation, s.Node, hosttest.RestlessBytes)
+				},
 				Serials: func(t *testing.T, s hostops.DomainSpec) (out []string) {
 					have, ok := h.Spec(s.Reservation, s.Node)
 					if !ok {

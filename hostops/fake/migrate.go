@@ -1,13 +1,18 @@
 package fake
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"vcn/hostops"
+	"vcn/internal/precopy"
 )
 
 // memory is the state of a guest, as Send writes it.
@@ -19,42 +24,124 @@ type memory struct {
 	CPU   CPU
 	Size  [2]int64 // cores and bytes
 	Data  []string // serial numbers of its data disks, sorted
+	// Churn is that of Host.RewriteMemory.
+	Churn int64 `json:",omitzero"`
+	// PausedFor is how long it had been paused when it was written. Failure says why there is no memory.
+	PausedFor time.Duration `json:",omitzero"`
+	Failure   string        `json:",omitzero"`
 }
 
 func sizeOf(s hostops.DomainSpec) [2]int64 { return [2]int64{int64(s.CPUs), s.MemoryBytes} }
 
-func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer, _ io.Reader) error {
+// RewriteMemory has a guest change so many bytes of its memory, faster than any link copies them. Send then writes them
+// again and again, so its link must take time.
+func (h *Host) RewriteMemory(reservation, node string, bytes int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if d := h.domains[key(reservation, node)]; d != nil {
+		d.churn = bytes
+	}
+}
+
+func (f domains) Send(ctx context.Context, reservation, node string, link hostops.Outgoing) (pausedAt time.Time, err error) {
 	k := key(reservation, node)
 	if err := f.h.enter(ctx, "Domains", "Send", k); err != nil {
+		return time.Time{}, err
+	}
+	var m *memory
+	freeze := func() (err error) {
+		if m, err = f.h.freeze(k); err == nil {
+			pausedAt = time.Now()
+		}
 		return err
 	}
-	h := f.h
+	if churn, memoryBytes := f.h.churnOf(k); churn == 0 {
+		err = freeze()
+	} else {
+		err = copyChurn(link.Memory, churn, precopy.Pilot{MemoryBytes: memoryBytes, PauseMax: link.PauseMax}, freeze)
+	}
+	if errors.Is(err, precopy.ErrTooSlow) {
+		_ = json.NewEncoder(link.Memory).Encode(memory{Failure: err.Error()}) // or the new host misses the end
+	}
+	if err != nil && m != nil { // as libvirt does after any error
+		err = errors.Join(err, f.Resume(context.WithoutCancel(ctx), reservation, node))
+	}
+	if err != nil {
+		return pausedAt, fmt.Errorf("send domain %s: %w", k, err)
+	}
+	sent := *m
+	sent.PausedFor = time.Since(pausedAt)
+	return pausedAt, json.NewEncoder(link.Memory).Encode(sent)
+}
+
+// churnOf returns how much of its memory a running guest rewrites, and the size of that memory.
+func (h *Host) churnOf(k string) (churn, memoryBytes int64) {
 	h.mu.Lock()
+	defer h.mu.Unlock()
+	if d := h.domains[k]; d != nil && d.seen.State == hostops.DomainRunning {
+		return d.churn, d.spec.MemoryBytes
+	}
+	return 0, 0
+}
+
+// copyChurn writes passes of blanks, which Receive skips, until one has been written while the guest was paused.
+func copyChurn(w io.Writer, churn int64, pilot precopy.Pilot, freeze func() error) error {
+	blanks := bytes.Repeat([]byte{' '}, 64<<10)
+	began, s := time.Now(), precopy.Sample{Pass: 1, LeftBytes: churn}
+	for passBegan := began; ; {
+		n, err := w.Write(blanks[:min(s.LeftBytes, int64(len(blanks)))])
+		if err != nil {
+			return err
+		}
+		s.CopiedBytes, s.LeftBytes, s.Elapsed = s.CopiedBytes+int64(n), s.LeftBytes-int64(n), time.Since(began)
+		if s.LeftBytes == 0 && s.Paused {
+			return nil
+		} else if s.LeftBytes == 0 {
+			s.DirtyBytesPerSecond = int64(float64(churn) / max(time.Since(passBegan), time.Microsecond).Seconds())
+			s.Pass, s.LeftBytes, passBegan = s.Pass+1, churn, time.Now()
+		}
+		mustPause, err := pilot.Decide(s)
+		if mustPause {
+			s.Paused, err = true, freeze()
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// freeze pauses a guest for a migration, and returns its memory.
+func (h *Host) freeze(k string) (*memory, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	d := h.domains[k]
 	if d == nil || d.foreign || d.seen.State != hostops.DomainRunning || len(d.mirrors) > 0 {
-		h.mu.Unlock()
-		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
+		return nil, hostops.ErrNotFound
 	}
-	m := &memory{Node: k, Run: d.run, Boot: d.boot, Ready: d.seen.Ready, CPU: d.cpu, Size: sizeOf(d.spec), Data: slices.Sorted(slices.Values(d.seen.Data))}
+	m := &memory{Node: k, Run: d.run, Boot: d.boot, Ready: d.seen.Ready, CPU: d.cpu, Size: sizeOf(d.spec), Data: slices.Sorted(slices.Values(d.seen.Data)), Churn: d.churn}
 	d.off(hostops.DomainPaused, "paused for a migration")
 	d.frozen, d.seen.Sent = m, true
 	h.changed()
-	h.mu.Unlock()
-	return json.NewEncoder(w).Encode(m)
+	return m, nil
 }
 
-func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader, _ io.WriteCloser) error {
+func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, link hostops.Incoming) (pausedAt time.Time, err error) {
 	if err := s.Validate(); err != nil {
-		return fmt.Errorf("receive domain: %w", err)
+		return time.Time{}, fmt.Errorf("receive domain: %w", err)
 	}
 	k := key(s.Reservation, s.Node)
 	if err := f.h.enter(ctx, "Domains", "Receive", k); err != nil {
-		return err
+		return time.Time{}, err
 	}
 	var m memory
-	if err := json.NewDecoder(r).Decode(&m); err != nil || m.Node != k {
-		return fmt.Errorf("receive domain %s: the stream does not have its whole memory", k)
+	if err := json.NewDecoder(link.Memory).Decode(&m); err != nil || m.Node != k {
+		return time.Time{}, fmt.Errorf("receive domain %s: %s", k, cmp.Or(m.Failure, "the stream does not have its whole memory"))
 	}
+	return time.Now().Add(-m.PausedFor), f.restore(k, s, m)
+}
+
+// restore makes the paused copy of a guest.
+func (f domains) restore(k string, s hostops.DomainSpec, m memory) error {
 	if !slices.Equal(m.Data, slices.Sorted(slices.Values(dataOf(s)))) {
 		return fmt.Errorf("receive domain %s: %w: the machine that is sent has other disks", k, hostops.ErrInvalid)
 	}
@@ -78,7 +165,7 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	m.CPU.QEMU = h.cpu.QEMU
 	d.setCPU(m.CPU)
 	d.off(hostops.DomainPaused, "paused after a migration")
-	d.frozen, d.boot = &m, m.Boot
+	d.frozen, d.boot, d.churn = &m, m.Boot, m.Churn
 	h.changed()
 	return nil
 }

@@ -33,6 +33,8 @@ type DomainsEnv struct {
 	Serials func(t *testing.T, s hostops.DomainSpec) []string
 	// Block starts a machine whose own disk is on a full store, and has the guest write to it. It may change s.Disk.
 	Block func(t *testing.T, s *hostops.DomainSpec)
+	// Restless starts a machine whose guest rewrites RestlessBytes of its memory for ever. It may change s.
+	Restless func(t *testing.T, s *hostops.DomainSpec)
 	// Daemon restarts the hypervisor's daemon; nil if there is none.
 	Daemon func(t *testing.T)
 	// Readies says that guests of Spec become ready.
@@ -50,6 +52,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"stop keeps the definition", domainStop},
 		{"a guest that is asked to power off is never cut off", domainShutdown},
 		{"a migration leaves two paused copies, of which either can go on", unlessParavirtual(domainMigrate, send)},
+		{"a guest that outruns the link moves with one pause, or stays and runs", unlessParavirtual(domainRestless, send)},
 		{"remove forgets", domainRemove},
 		{"what is absent can be stopped and removed", domainAbsent},
 		{"foreign machines are left alone", domainForeign},

@@ -3,31 +3,13 @@ package hosttest
 import (
 	"context"
 	"errors"
-	"io"
-	"math"
-	"sync"
+	"strings"
 	"testing"
+	"time"
 
 	"vcn/hostops"
+	"vcn/internal/precopy"
 )
-
-// migrate joins Send and Receive by a connection that breaks after so many bytes. It returns how many
-// have passed.
-func migrate(ctx context.Context, from, to hostops.Domains, s hostops.DomainSpec, limit int64) (passed int64, sent, received error) {
-	memory, out := io.Pipe()
-	back, answers := io.Pipe()
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		sent = from.Send(ctx, s.Reservation, s.Node, out, back)
-		out.Close()
-	})
-	in := &io.LimitedReader{R: memory, N: limit}
-	received = to.Receive(ctx, s, in, answers)
-	memory.Close()
-	back.Close()
-	wg.Wait()
-	return limit - in.N, sent, received
-}
 
 func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	s := old.Spec("compute-0", 1)
@@ -46,12 +28,13 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	}
 	whole := func() int64 {
 		t.Helper()
-		bytes, sent, received := migrate(ctx, old.Domains, next.Domains, there, math.MaxInt64)
+		link := &Link{}
+		sent, received := link.Migrate(ctx, old.Domains, next.Domains, there)
 		is("Receive", errors.Join(sent, received), next, hostops.DomainPaused, false)
 		is("Send", nil, old, hostops.DomainPaused, true)
-		return bytes
+		return link.passed.Load()
 	}
-	if _, sent, _ := migrate(ctx, old.Domains, next.Domains, there, math.MaxInt64); !errors.Is(sent, hostops.ErrNotFound) {
+	if sent, _ := new(Link).Migrate(ctx, old.Domains, next.Domains, there); !errors.Is(sent, hostops.ErrNotFound) {
 		t.Errorf("Send of a machine that does not run: %v, want ErrNotFound", sent)
 	}
 	ensureDomain(t, ctx, old, s)
@@ -66,7 +49,8 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 		t.Fatal(err)
 	}
 
-	_, sent, received := migrate(ctx, old.Domains, next.Domains, there, bytes/2)
+	breaking := &Link{Breaks: func(passed int64) bool { return passed > bytes/2 }}
+	sent, received := breaking.Migrate(ctx, old.Domains, next.Domains, there)
 	if d := domain(t, ctx, next, s); sent == nil || received == nil || d != nil && d.State == hostops.DomainPaused {
 		t.Fatalf("after a connection that broke: %+v; Send: %v; Receive: %v", d, sent, received)
 	}
@@ -78,5 +62,57 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	}
 	if d := domain(t, ctx, next, s); d.Generation != 2 || len(d.Data) != 2 {
 		t.Errorf("the copy is %+v", d)
+	}
+}
+
+// RestlessBytes is how much of its memory a guest of DomainsEnv.Restless rewrites.
+const RestlessBytes = 16 << 20
+
+// domainRestless sends a guest over a link that needs two seconds for what the guest changes all the time.
+func domainRestless(t *testing.T, ctx context.Context, old DomainsEnv) {
+	const rate, needed = RestlessBytes / 2, 2 * time.Second
+	s := old.Spec("compute-0", 1)
+	s.Disk = old.Disk(t)
+	old.Restless(t, &s)
+	next, there := DomainsEnv{Domains: old.Other(t)}, s
+	there.Generation, there.Disk = 2, old.Disk(t)
+	staysHere := func(after string) {
+		t.Helper()
+		if d := domain(t, ctx, old, s); d.State != hostops.DomainRunning {
+			t.Fatalf("after %s the original is %+v", after, d)
+		}
+		if d := domain(t, ctx, next, s); d != nil && d.State == hostops.DomainPaused {
+			t.Fatalf("after %s there is a copy: %+v", after, d)
+		}
+	}
+
+	link := &Link{BytesPerSecond: rate, PauseMax: needed / 2}
+	sent, received := link.Migrate(ctx, old.Domains, next.Domains, there)
+	if !errors.Is(sent, precopy.ErrTooSlow) || received == nil || !strings.Contains(received.Error(), precopy.ErrTooSlow.Error()) {
+		t.Fatalf("with too short a bound, Send: %v; Receive: %v", sent, received)
+	}
+	staysHere("a copy that was given up")
+
+	link = &Link{BytesPerSecond: rate, Breaks: func(int64) bool {
+		all, err := old.Domains.List(ctx)
+		return err == nil && all[0].Sent
+	}}
+	if sent, received = link.Migrate(ctx, old.Domains, next.Domains, there); sent == nil || received == nil || link.SenderPausedAt.IsZero() {
+		t.Fatalf("with a link that breaks in the pause, Send: %v, paused at %v; Receive: %v", sent, link.SenderPausedAt, received)
+	}
+	staysHere("a link that broke in the pause")
+
+	link = &Link{BytesPerSecond: rate}
+	if err := errors.Join(link.Migrate(ctx, old.Domains, next.Domains, there)); err != nil {
+		t.Fatal(err)
+	}
+	if link.passed.Load() < 2*RestlessBytes || link.passed.Load() > 5*RestlessBytes {
+		t.Errorf("%d MiB were sent, want a few times %d: the guest is paused once a pass has gained nothing", link.passed.Load()>>20, RestlessBytes>>20)
+	}
+	if link.ReceiverPausedAt.Before(link.SenderPausedAt) || time.Since(link.ReceiverPausedAt) < needed/2 {
+		t.Errorf("the pause began at %v, and the new host says %v", link.SenderPausedAt, link.ReceiverPausedAt)
+	}
+	if err := next.Domains.Resume(ctx, s.Reservation, s.Node); err != nil || !domain(t, ctx, old, s).Sent {
+		t.Errorf("Resume of the copy: %v; the original is %+v", err, domain(t, ctx, old, s))
 	}
 }

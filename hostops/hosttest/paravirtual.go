@@ -30,7 +30,8 @@ func unlessParavirtual(full func(*testing.T, context.Context, DomainsEnv), call 
 }
 
 func send(_ *testing.T, ctx context.Context, e DomainsEnv, s hostops.DomainSpec) error {
-	return e.Domains.Send(ctx, s.Reservation, s.Node, io.Discard, strings.NewReader(""))
+	_, err := e.Domains.Send(ctx, s.Reservation, s.Node, hostops.Outgoing{Memory: io.Discard, Answers: strings.NewReader(""), PauseMax: Patience})
+	return err
 }
 
 func mirror(t *testing.T, ctx context.Context, e DomainsEnv, s hostops.DomainSpec) error {

@@ -19,5 +19,7 @@ type Config struct {
 	// Plugged is called with the bridge of each card of a machine that was just started or received. If it
 	// fails, the machine is ended. It may be nil.
 	Plugged func(bridge string) error
+	// Multifd lets large machines leave on several connections.
+	Multifd bool
 	Log     *slog.Logger
 }

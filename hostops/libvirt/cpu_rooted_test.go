@@ -4,26 +4,18 @@ package libvirt
 
 import (
 	"errors"
-	"io"
 	"strings"
-	"sync"
 	"testing"
 
 	"vcn/hostops"
+	"vcn/hostops/hosttest"
 	"vcn/hostops/hosttest/libvirtd"
 )
 
 // sendMachine copies a machine to another host, under the next generation.
 func sendMachine(t *testing.T, from, to *Driver, s *hostops.DomainSpec) error {
 	s.Generation++
-	memory, out := io.Pipe()
-	back, answers := io.Pipe()
-	var sent error
-	var wg sync.WaitGroup
-	wg.Go(func() { sent = errors.Join(from.Send(t.Context(), s.Reservation, s.Node, out, back), out.Close()) })
-	received := errors.Join(to.Receive(t.Context(), *s, memory, answers), memory.Close(), back.Close())
-	wg.Wait()
-	return errors.Join(sent, received)
+	return errors.Join(new(hosttest.Link).Migrate(t.Context(), from, to, *s))
 }
 
 func TestMachineKeepsItsCPUOnAHostWithMoreFlags(t *testing.T) {

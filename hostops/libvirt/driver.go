@@ -22,6 +22,7 @@ import (
 	"vcn/hostops/facts"
 	"vcn/internal/claims"
 	"vcn/internal/pause"
+	"vcn/internal/precopy"
 	"vcn/internal/vcpu"
 )
 
@@ -46,6 +47,9 @@ type Driver struct {
 	plugged func(bridge string) error
 	now     func() time.Time
 	dial    func(ctx context.Context, network, address string) (net.Conn, error) // on libvirtd's loopback
+
+	streams  func(memoryBytes int64) int // of a migration
+	liveFrom uint64                      // the first version of QEMU whose emulated guests run while they migrate
 
 	life context.Context // ends with Close
 	end  context.CancelFunc
@@ -91,6 +95,7 @@ func New(c Config) (*Driver, error) {
 		socket: c.Socket, uri: cmp.Or(c.URI, string(golibvirt.QEMUSystem)), consoles: consoles{byID: map[int32]*console{}}, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
 		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext, sysctl: "/proc/sys", passCPU: c.PassCPU,
 		starting: cellClaims{byID: map[uuid.UUID]footprint{}},
+		streams:  func(memoryBytes int64) int { return precopy.Streams(memoryBytes, c.Multifd) }, liveFrom: soundEmulator,
 	}
 	if accel == facts.TCG {
 		d.tscKHz = facts.TSCKHz()

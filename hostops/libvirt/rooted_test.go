@@ -157,14 +157,15 @@ func TestLibvirt(t *testing.T) {
 		hosttest.TestDomains(t, func(t *testing.T) hosttest.DomainsEnv {
 			d := h.driver(t)
 			return hosttest.DomainsEnv{
-				Domains: d,
-				Mirrors: d,
-				Spec:    h.specs(t, d),
-				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.foreign(t, s) },
-				Disk:    func(t *testing.T) hostops.Disk { return hostops.Disk{Path: h.file(t, 1<<20)} },
-				Serials: h.serials,
-				Block:   h.block,
-				Other:   func(t *testing.T) hostops.Domains { return newTestHost(t).driver(t) },
+				Domains:  d,
+				Mirrors:  d,
+				Spec:     h.specs(t, d),
+				Foreign:  func(t *testing.T, s hostops.DomainSpec) { h.foreign(t, s) },
+				Disk:     func(t *testing.T) hostops.Disk { return hostops.Disk{Path: h.file(t, 1<<20)} },
+				Serials:  h.serials,
+				Block:    h.block,
+				Restless: func(t *testing.T, s *hostops.DomainSpec) { startRestless(t, d, s) },
+				Other:    func(t *testing.T) hostops.Domains { return newTestHost(t).driver(t) },
 				Daemon: func(t *testing.T) {
 					if err := h.daemon.Stop(t.Context()); err != nil {
 						t.Fatal(err)

@@ -15,19 +15,19 @@ import (
 )
 
 // Memory has another host send the memory of a node. That host goes on with it when this one dies.
-func (s peer) Memory(ctx context.Context, id, ticket string, _ io.ReadCloser) (io.ReadCloser, error) {
+func (s peer) Memory(ctx context.Context, id, ticket string) (hostops.Incoming, error) {
 	h, w := s.p.h, s.p.h.w
 	actorOf(ctx).inTurn() // a timer wakes it for each further try
 	actorOf(ctx).wait(h.takes(), "ask for memory")
 	from := w.host(id)
 	if !h.talksWith(from) {
-		return nil, errors.New("the host does not answer")
+		return hostops.Incoming{}, errors.New("the host does not answer")
 	}
 	var memory bytes.Buffer
 	var err error
 	sender, ended := from.proc, false
 	w.sched.spawn(sender.ctx, sender.life, 0, "send memory", func(ctx context.Context) {
-		err = sender.agent.SendMemory(ctx, ticket, nil, func(context.Context) io.Writer { return &memory })
+		err = sender.agent.SendMemory(ctx, ticket, func(context.Context) hostops.Outgoing { return hostops.Outgoing{Memory: &memory} })
 		ended = true
 		from.poke(0)
 	})
@@ -35,27 +35,32 @@ func (s peer) Memory(ctx context.Context, id, ticket string, _ io.ReadCloser) (i
 		actorOf(ctx).wait(time.Second, "read memory")
 	}
 	if errors.Is(err, agent.ErrNoOffer) {
-		return nil, err
+		return hostops.Incoming{}, err
 	}
 	if !h.talksWith(from) {
 		memory.Truncate(memory.Len() / 2)
 	}
-	return io.NopCloser(&memory), nil
+	_, answers := io.Pipe()
+	return hostops.Incoming{Memory: io.NopCloser(&memory), Answers: answers}, nil
 }
 
-func (d domains) Send(ctx context.Context, reservation, node string, memory io.Writer, answers io.Reader) error {
+func (d domains) Send(ctx context.Context, reservation, node string, link hostops.Outgoing) (pausedAt time.Time, err error) {
 	d.p.h.disturbMigration()
-	return d.p.do(ctx, "send domain", func() error { return d.Domains.Send(ctx, reservation, node, memory, answers) })
+	err = d.p.do(ctx, "send domain", func() (err error) {
+		pausedAt, err = d.Domains.Send(ctx, reservation, node, link)
+		return err
+	})
+	return pausedAt, err
 }
 
-func (d domains) Receive(ctx context.Context, s hostops.DomainSpec, memory io.Reader, answers io.WriteCloser) error {
-	return d.p.do(ctx, "receive domain", func() error {
-		err := d.Domains.Receive(ctx, s, memory, answers)
-		if errors.Is(err, fake.ErrOtherCPU) {
+func (d domains) Receive(ctx context.Context, s hostops.DomainSpec, link hostops.Incoming) (pausedAt time.Time, err error) {
+	err = d.p.do(ctx, "receive domain", func() (err error) {
+		if pausedAt, err = d.Domains.Receive(ctx, s, link); errors.Is(err, fake.ErrOtherCPU) {
 			d.p.h.checkMisfit(s, err)
 		}
 		return err
 	})
+	return pausedAt, err
 }
 
 func (d domains) Resume(ctx context.Context, reservation, node string) error {

@@ -21,7 +21,7 @@ nodes:
     sha256: abababababababababababababababababababababababababababababababab
     channels: [https://mirror.example.org/conda-forge]
 images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink, buildMemory: 8GiB}
-libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, cpuMode: host-model, virtiofsd: /usr/libexec/virtiofsd}
+libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, cpuMode: host-model, multifd: true, virtiofsd: /usr/libexec/virtiofsd}
 initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB, iops: 200000, diskRate: 2GiB, netRate: 3GiB}
 labels: [ib]

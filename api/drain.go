@@ -54,5 +54,5 @@ type DrainNode struct {
 	Moves   bool   `json:"moves" doc:"it restarts on another host, or goes on there"`
 	Live    bool   `json:"live,omitempty" doc:"it migrates while it runs, and nothing in it ends"`
 	Why     string `json:"why,omitempty" doc:"why it cannot move, or what it waits for"`
-	Seconds int    `json:"seconds,omitempty" doc:"an estimate: the time that its cluster took to boot or, if live, to copy its whole memory at 1 Gbit/s"`
+	Seconds int    `json:"seconds,omitempty" doc:"an estimate: the time that its cluster took to boot or, if live, to copy its whole memory once"`
 }

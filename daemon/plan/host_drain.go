@@ -13,20 +13,16 @@ import (
 	"vcn/internal/calendar"
 )
 
-const (
-	// migrationsMax is how many nodes migrate from one host at a time. They share its network, and a
-	// memory that is copied slowly has changed again before the copy is whole.
-	migrationsMax = 2
-	// copyBytesPerSecond is for estimates: a network of 1 Gbit/s.
-	copyBytesPerSecond = 110 << 20
-)
+// migrationsMax is how many nodes migrate from one host at a time. They share its network, and a
+// memory that is copied slowly has changed again before the copy is whole.
+const migrationsMax = 2
 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	v, inv := p.snapshot()
 	disks, stuck := disksOn(v, inv, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
-	placed := p.placeDrained(&h, stuck, now)
+	placed, link := p.placeDrained(&h, stuck, now), linkRate(v, &h)
 	switch {
 	case !h.MustBeEmpty():
 	case len(out.Disks) > 0:
@@ -43,7 +39,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 			d.Why = n.Message
 			d.Seconds = bootSeconds(r)
 			if d.Live = v.MovesLive(n); d.Live {
-				d.Seconds = int(1 + n.Guest()[calendar.Memory]/copyBytesPerSecond)
+				d.Seconds = int(1 + n.Guest()[calendar.Memory]/memoryRate(&h, n, link))
 			} else if d.Why == "" {
 				d.Why = v.WhyNotLive(n)
 			}

@@ -52,23 +52,6 @@ func (p *Planner) Maintenance(host model.Host, start, end, now time.Time) (moves
 	return moves, stays, runs
 }
 
-// copiesExpected is how often a node's memory is expected to cross the network: it changes while it is copied.
-const copiesExpected = 2
-
-// CopyTime estimates how long the nodes and disks of a host take to leave. They share the host's network.
-func CopyTime(v *fsm.View, host string) time.Duration {
-	var bytes, disks int64
-	if h, ok := v.Host(host); ok && v.ChangesDisks() && slices.Contains(h.Classes, api.ClassStorage) {
-		disks = v.Used(host)[calendar.Storage]
-	}
-	for r, n := range nodesOn(v, host) {
-		if v.EvictRefused(r, n) == "" && v.MovesLive(n) {
-			bytes += n.Guest()[calendar.Memory]
-		}
-	}
-	return time.Duration((copiesExpected*bytes+disks)/copyBytesPerSecond) * time.Second
-}
-
 func refOf(r *model.Reservation) string { return r.Project + "/" + r.Name }
 
 // closedFor returns bookings that keep the disks of a promise away from hosts that are under

@@ -9,7 +9,6 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/calendar"
 )
 
 const (
@@ -210,20 +209,6 @@ func migratesOnceSettled(v *fsm.View, n *model.Node, now time.Time) bool {
 	ready := *n
 	ready.SetState(model.NodeReady, "", now)
 	return v.MovesLive(&ready)
-}
-
-// rebootCopyTime estimates how long the nodes and disks take that leave a host for its reboot.
-func rebootCopyTime(v *fsm.View, h *model.Host) time.Duration {
-	var bytes int64
-	for _, n := range nodesOn(v, h.ID) {
-		if v.MovesLive(n) {
-			bytes += copiesExpected * n.Guest()[calendar.Memory]
-		}
-	}
-	for _, disk := range disksToMove(v, h) {
-		bytes += disk.sizeBytes
-	}
-	return time.Duration(bytes/copyBytesPerSecond) * time.Second
 }
 
 // disksForReboot returns those of a host's disks that have to leave for its reboot. A disk that no node uses stays. A

@@ -104,6 +104,8 @@ type Me struct {
 	Profile     Profile      `json:"profile"`
 	Session     Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none. Its project counts where a request names none"`
 
+	Helpdesk bool `json:"helpdesk,omitempty" doc:"the person may read the state of the whole site, and enlarge homes"`
+
 	CanOwnHomes bool `json:"canOwnHomes,omitempty" doc:"volumes record their person; false until all hosts run release 0.6"`
 }
 

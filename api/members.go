@@ -27,6 +27,9 @@ const (
 // RoleMetrics is a role of tokens alone. It may read metrics, and nothing else.
 const RoleMetrics ProjectRole = "metrics"
 
+// RoleHelpdesk narrows an operator's token. It may read the state of the whole site and enlarge homes.
+const RoleHelpdesk ProjectRole = "helpdesk"
+
 var projectRoles = []ProjectRole{RoleViewer, RoleMember, RoleManager}
 
 // Includes reports whether a role may do all that another one may. An empty role includes none.
@@ -37,7 +40,15 @@ func (r ProjectRole) Includes(other ProjectRole) bool {
 
 // Allows reports whether a token of this kind can have a role. Each kind can have none.
 func (k TokenKind) Allows(r ProjectRole) bool {
-	return r == "" || k == TokenOperator && r == RoleMetrics || k == TokenProject && (r == RoleMetrics || slices.Contains(projectRoles, r))
+	switch {
+	case r == "":
+		return true
+	case k == TokenOperator:
+		return r == RoleMetrics || r == RoleHelpdesk
+	case k == TokenProject:
+		return r == RoleMetrics || slices.Contains(projectRoles, r)
+	}
+	return false
 }
 
 // Member is a person in a project.

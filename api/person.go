@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// PathPeople has the people of the site, for operators. {who} is an id, a subject, an account name, a mail address or a name.
+// PathPeople has the people of the site, for operators and the helpdesk. {who} is an id, a subject, an account name, a mail address or a name.
 //
 //	PathPeople: GET List[Person]
 //	PathPeople/self: GET PersonDetail, for whoever is logged in
@@ -33,6 +33,7 @@ type Person struct {
 	Mail     string       `json:"mail,omitempty"`
 	Account  string       `json:"account,omitempty" doc:"the account name in the person's profile"`
 	Operator bool         `json:"operator,omitempty"`
+	Helpdesk bool         `json:"helpdesk,omitempty"`
 	Projects []PersonRole `json:"projects,omitempty"`
 
 	LastLogin  time.Time `json:"lastLogin,omitzero" doc:"at the provider, or by an invitation; absent if it is unknown"`
@@ -121,6 +122,9 @@ func (p Person) Roles() (roles []string) {
 	if p.Operator {
 		roles = append(roles, "operator")
 	}
+	if p.Helpdesk {
+		roles = append(roles, string(RoleHelpdesk))
+	}
 	for _, r := range p.Projects {
 		text := fmt.Sprintf("%s of %s", r.Role, r.Project)
 		if r.Group != "" {
@@ -180,6 +184,9 @@ func (r PersonRemoval) Ends() (lines []string) {
 // Summary describes a token for people.
 func (t Token) Summary() string {
 	words := []string{string(t.Kind), "token", t.ID}
+	if t.Role == RoleHelpdesk {
+		words[0] = string(RoleHelpdesk)
+	}
 	if t.Project != "" {
 		words = append(words, "of project", t.Project)
 	}

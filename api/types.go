@@ -349,7 +349,7 @@ type Token struct {
 	// Secret is the whole token, shown once, in the answer to its creation.
 	Secret string `json:"secret,omitempty"`
 
-	Role  ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics. Of an operator's: metrics, if it may only read the site's metrics"`
+	Role  ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics. Of an operator's: metrics, if it may only read the site's metrics; helpdesk, if it may only read the site's state and enlarge homes"`
 	Maker string      `json:"maker,omitempty" doc:"id of the person who made it. It ends when that person loses the role that it takes to make it"`
 
 	Author string `json:"author,omitempty" doc:"id of the person who made it as an operator. It ends when that person is removed from the site"`
@@ -369,7 +369,7 @@ type TokenRequest struct {
 	Note    string    `json:"note,omitempty"`
 	For     string    `json:"for,omitempty" doc:"life, 1m-10y; default 1h for join, 90d for project, 1y for operator"`
 
-	Role ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics; default: member. An operator's token with the role metrics may only read the site's metrics"`
+	Role ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics; default: member. An operator's token with the role metrics may only read the site's metrics. With the role helpdesk it may only read the site's state and enlarge homes"`
 
 	Replaces string `json:"replaces,omitempty" doc:"id of a token of the same kind and project. That token stays valid, and nobody is asked to replace it any more"`
 }

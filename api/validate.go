@@ -411,7 +411,7 @@ func (r TokenRequest) Validate() []FieldError {
 		c.bad("kind", string(r.Kind), wantTokenKind)
 	}
 	if !r.Kind.Allows(r.Role) {
-		c.bad("role", string(r.Role), "viewer, member, manager or metrics for a project's token; metrics or nothing for an operator's")
+		c.bad("role", string(r.Role), "viewer, member, manager or metrics for a project's token; helpdesk, metrics or nothing for an operator's")
 	}
 	if len(r.Note) > 200 || strings.ContainsAny(r.Note, "\r\n\x00") {
 		c.bad("note", r.Note, "one line of at most 200 bytes")

@@ -125,6 +125,9 @@ type VolumeChange struct {
 	Backups   *VolumeSchedule `json:"backups,omitempty" doc:"how often a backup is made"`
 }
 
+// OnlySize reports whether the change has a size, and nothing else.
+func (r VolumeChange) OnlySize() bool { return r.Size != nil && r == VolumeChange{Size: r.Size} }
+
 // Validate checks a request for a data volume.
 func (r VolumeRequest) Validate() []FieldError {
 	var c checker

@@ -52,6 +52,6 @@ func openLogin(l config.Login, log *slog.Logger) (out httpapi.Login, err error) 
 	_, rest, _ := strings.Cut(p.Issuer, "://")
 	host, _, _ := strings.Cut(rest, "/")
 	out.Provider, out.ProviderName = provider.New(c), cmp.Or(p.Name, host)
-	out.ACR = p.ACR
+	out.ACR, out.HelpdeskGroups = p.ACR, p.HelpdeskGroups
 	return out, nil
 }

@@ -166,6 +166,7 @@ const (
 
 	AuditedBookings    // the audit trail says what a command has booked, and a merge tells of lost bookings and runs
 	GivingWay          // promises give way to the move of a node or a disk
+	HelpdeskTokens     // an operator's token can have the role helpdesk
 	HostReprieves      // data that nobody can reach does not expire
 	ImageKeepers       // several hosts keep the images of disks in a shared store
 	KeyFileCA          // vcnd restore reads a key file that names CAs

@@ -151,6 +151,14 @@ func (v *View) OwnHomes(person string) []model.DataVolume {
 	return slices.DeleteFunc(v.DataVolumes(""), func(d model.DataVolume) bool { return d.Person != person || !d.Named() })
 }
 
+// HoldsHomes reports whether a volume is a person's home, or has the home directories of some accounts. A snapshot is neither.
+func (v *View) HoldsHomes(d *model.DataVolume) bool {
+	if d.IsSnapshot() {
+		return false
+	}
+	return d.Person != "" || d.Of != "" || len(v.Homes(*d)) > 0
+}
+
 // tellOfBookings tells the project, and whoever gets a cluster's messages, that it stays booked without its person.
 // what says what has become of the person. Viewers see the event, so it names nobody.
 func (t *tx) tellOfBookings(p *model.Person, what string) {

@@ -46,7 +46,7 @@ func WhoamiCommand(a *app.App) *cobra.Command {
 }
 
 func inProject(me api.Me, project string) bool {
-	return me.Operator || slices.ContainsFunc(me.Projects, func(m api.Membership) bool { return m.Project == project })
+	return me.Operator || me.Helpdesk || slices.ContainsFunc(me.Projects, func(m api.Membership) bool { return m.Project == project })
 }
 
 // showMe shows a person. chosen is the project of commands that name none.
@@ -55,6 +55,9 @@ func showMe(a *app.App, me api.Me, chosen string) {
 	var roles []string
 	if me.Operator {
 		roles = append(roles, "operator")
+	}
+	if me.Helpdesk {
+		roles = append(roles, string(api.RoleHelpdesk))
 	}
 	for _, m := range me.Projects {
 		roles = append(roles, fmt.Sprintf("%s of %s", m.Role, m.Project))

@@ -32,6 +32,7 @@ func tokenCreateCommand(a *app.App) *cobra.Command {
 A project's token has a role. A viewer looks, a member also books and changes, and a
 manager also adds members and makes tokens. With the role metrics a token reads only
 /metrics: a project's token those of its nodes, an operator's those of the whole site.
+An operator's token with the role helpdesk reads the site's state and enlarges homes.
 
 A token that a person makes ends when that person is no manager of the project any more.
 
@@ -40,6 +41,7 @@ life. The old token works until it expires or is revoked.`,
 		Example: app.Examples("For a project", "vcnctl token create --kind project --project studio --for 90d --note 'render farm'",
 			"For a dashboard", "vcnctl token create --kind project --project studio --role viewer",
 			"For Prometheus", "vcnctl token create --kind operator --role metrics",
+			"For those who answer users' mail", "vcnctl token create --kind operator --role helpdesk",
 			"Instead of one that expires soon", "vcnctl token create --replaces ID",
 			"For a new host", "vcnctl token create --kind join --for 1h > join.token"),
 		Args: app.ExactArgs(0, "no arguments"),
@@ -67,12 +69,12 @@ life. The old token works until it expires or is revoked.`,
 	}
 	c.Flags().StringVar(&kind, "kind", "", "operator, project or join")
 	c.Flags().StringVar(&req.Project, "project", "", "project of a project token")
-	c.Flags().StringVar(&role, "role", "", "viewer, member, manager or metrics (default member for a project token)")
+	c.Flags().StringVar(&role, "role", "", "viewer, member, manager, metrics or helpdesk (default member for a project token)")
 	c.Flags().StringVar(&req.Note, "note", "", "what it is for")
 	c.Flags().StringVar(&req.Replaces, "replaces", "", "ID of the token whose successor it is; the other flags default to that token's")
 	app.LengthVar(c.Flags(), &req.For, "for", "", "its life, 1m-10y (default 1h for join, 90d for project, 1y for operator)")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"operator", "project", "join"}, cobra.ShellCompDirectiveNoFileComp))
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics", "helpdesk"}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 

@@ -27,7 +27,7 @@ func PersonCommand(a *app.App) *cobra.Command {
 }
 
 func personListCommand(a *app.App) *cobra.Command {
-	return app.ListOf(a, "List the people of the site (operators)",
+	return app.ListOf(a, "List the people of the site (operators, helpdesk)",
 		"Lists everybody who has logged in, was added to a project, or was removed. A login is one\nat the identity provider or by an invitation; ssh and tokens do not count.",
 		app.Examples("See them", "vcnctl person list", "With ids and times", "vcnctl person list -o json"),
 		func(ctx context.Context, c *client.Client) ([]api.Person, error) { return c.People(ctx) },
@@ -55,7 +55,7 @@ func completePerson(a *app.App) cobra.CompletionFunc {
 
 func personShowCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "show [PERSON]", Short: "Show all that a person has (operators, or oneself)",
+		Use: "show [PERSON]", Short: "Show all that a person has (operators, helpdesk, or oneself)",
 		Long:    "Shows a person's roles, last login, clusters, series and runs, homes, accounts, tokens and\ninvitations. Without PERSON it shows you.\n\n" + personLong,
 		Example: app.Examples("What she has", "vcnctl person show ana@example.org", "What you have", "vcnctl person show"),
 		Args:    app.MaxArgs(1, "one PERSON"), ValidArgsFunction: completePerson(a),
@@ -76,7 +76,7 @@ func personShowCommand(a *app.App) *cobra.Command {
 // namesOnlySelf reports whether a text names the person who is logged in, and who may see nobody else.
 func namesOnlySelf(me api.Me, text string) bool {
 	isText := func(name string) bool { return name != "" && strings.EqualFold(name, text) }
-	return !me.Operator && slices.ContainsFunc([]string{me.ID, me.Subject, me.Profile.Account, me.Mail, me.Name}, isText)
+	return !me.Operator && !me.Helpdesk && slices.ContainsFunc([]string{me.ID, me.Subject, me.Profile.Account, me.Mail, me.Name}, isText)
 }
 
 func showPerson(a *app.App, p api.PersonDetail) {

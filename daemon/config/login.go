@@ -38,6 +38,8 @@ type Provider struct {
 	// GroupsClaim is the claim with a person's groups, or a path such as realm_access.roles; default groups.
 	GroupsClaim    string   `json:"groupsClaim,omitempty"`
 	OperatorGroups []string `json:"operatorGroups,omitempty"` // groups whose people are operators; default: none
+	// HelpdeskGroups are the groups whose people read the state of the whole site and enlarge homes; default: none.
+	HelpdeskGroups []string `json:"helpdeskGroups,omitempty"`
 	// GroupsFor is how long groups give roles after a person's last login, 1h-365d, and at least as long as that login; default 90d.
 	GroupsFor string `json:"groupsFor,omitempty"`
 	// TrustedMailDomains are the domains whose addresses count as verified if the provider does not say whether they are; default: none.

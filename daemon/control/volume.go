@@ -84,7 +84,10 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if onlyGrows := req == (api.VolumeChange{Size: req.Size}); !onlyGrows {
+	if d, _ := c.cfg.State.View().DataVolume(id); d.Of != "" && req.OnlySize() {
+		return c.enlargeClusterHomes(ctx, who, &d, *req.Size)
+	}
+	if !req.OnlySize() {
 		if err := c.checkDecision(who, id, "change its expiry or its schedules"); err != nil {
 			return err
 		}
@@ -111,6 +114,24 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	}
 	_, err = c.apply(ctx, schedules)
 	return problem(err)
+}
+
+// enlargeClusterHomes changes the cluster whose own disk the homes are.
+func (c *Control) enlargeClusterHomes(ctx context.Context, who caller.Caller, d *model.DataVolume, size api.Quantity) error {
+	if had := api.Quantity(d.SizeBytes); size < had {
+		return api.Invalid("", []api.FieldError{{Field: "size", Value: size.Short(), Want: "more than " + had.Short() + ": a disk cannot shrink"}})
+	}
+	ch := api.Change{Home: &size}
+	if !who.May(caller.EnlargeHome, caller.Site) { // a private home in the cluster restricts members alone
+		if err := c.checkChange(who, d.Of, ch); err != nil {
+			return err
+		}
+	}
+	_, err := c.commitAsk(ctx, request{}, &plan.Change{ID: d.Of, Change: ch, Person: who.Person, By: who.Name, Sees: who.Sees})
+	if errors.Is(err, plan.ErrNothingToDo) {
+		return nil
+	}
+	return err
 }
 
 func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {

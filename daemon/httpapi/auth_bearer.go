@@ -23,6 +23,8 @@ type bearer struct {
 	// Person is set for a session. Roles are then the person's, and Note is their name.
 	Person string           `json:",omitempty"`
 	Roles  []api.Membership `json:",omitempty"`
+	// Helpdesk says that the person is in one of Login.HelpdeskGroups.
+	Helpdesk bool `json:",omitempty"`
 	// Suspended has the reasons of its projects that are suspended.
 	Suspended map[string]string `json:",omitempty"`
 }
@@ -36,6 +38,9 @@ func (b bearer) name() string {
 	switch b.Kind {
 	case api.TokenOperator:
 		who = "an operator"
+		if b.Role == api.RoleHelpdesk {
+			who = "the helpdesk"
+		}
 	case api.TokenJoin:
 		who = "a new host"
 	case api.TokenFeed:

@@ -63,6 +63,8 @@ func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
 		return who, nil
 	case b.Person != "" && !who.MaySomewhere(caller.Read):
 		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "you are in no project yet", "").Advise(wording.See("whoami", "says whom to ask"))
+	case b.onlyHelps() && action != caller.BePerson:
+		return caller.Caller{}, notForHelpdesk(action)
 	case len(b.Roles) > 1:
 		return caller.Caller{}, needsRole(who, "")
 	case b.Person != "":

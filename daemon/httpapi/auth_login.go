@@ -43,6 +43,8 @@ type Login struct {
 	Contact      string // whom a person without a role shall ask
 	SessionLife  time.Duration
 	ACR          []string // a session of the provider's people needs one of these; empty: any counts
+	// HelpdeskGroups give the role helpdesk. The state records only a person's groups, so a change here counts at once.
+	HelpdeskGroups []string
 }
 
 // Provider is the site's OpenID Connect provider. Its errors are *api.Problem.

@@ -22,6 +22,7 @@ func (s *Server) authenticate(header string) (bearer, *api.Problem) {
 	if s.lacksSecondFactor(v, b) {
 		return bearer{}, secondFactorProblem()
 	}
+	b.Helpdesk = s.isHelpdesk(v, b.Person)
 	return b, nil
 }
 

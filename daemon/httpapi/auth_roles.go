@@ -19,6 +19,12 @@ var projectRoles = map[api.ProjectRole]caller.Role{
 	api.RoleManager: caller.Manager,
 }
 
+// siteRoles is projectRoles for the roles that an operator's token can be narrowed to. An unknown role gives no right.
+var siteRoles = map[api.ProjectRole]caller.Role{
+	api.RoleMetrics:  caller.SiteMetricsReader,
+	api.RoleHelpdesk: caller.Helpdesk,
+}
+
 // grantOf returns the grant of a role in a project. An unknown role gives no right.
 func grantOf(role api.ProjectRole, project string) caller.Grant {
 	return caller.Grant{Role: projectRoles[role], Project: project}
@@ -31,8 +37,8 @@ func tokenGrants(b bearer) []caller.Grant {
 		return personGrants(b)
 	case b.Kind == api.TokenProject:
 		return []caller.Grant{grantOf(cmp.Or(b.Role, api.RoleMember), b.Project)}
-	case b.Role != "": // the only role that an operator's token can be narrowed to
-		return []caller.Grant{{Role: caller.SiteMetricsReader}}
+	case b.Role != "":
+		return []caller.Grant{{Role: siteRoles[b.Role]}}
 	}
 	for _, t := range tokenRoles {
 		if t.kind == b.Kind {
@@ -47,6 +53,9 @@ func personGrants(b bearer) []caller.Grant {
 	grants := []caller.Grant{{Role: caller.Person}}
 	if b.Kind == api.TokenOperator {
 		grants = append(grants, caller.Grant{Role: caller.Operator})
+	}
+	if b.Helpdesk {
+		grants = append(grants, caller.Grant{Role: caller.Helpdesk})
 	}
 	for _, m := range b.Roles {
 		grants = append(grants, grantOf(m.Role, m.Project))

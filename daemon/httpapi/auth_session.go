@@ -79,7 +79,8 @@ func (s loginRoutes) me(ctx context.Context) api.Me {
 	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, GroupsUntil: p.GroupsUntil, Operator: p.Operator,
 		CanOwnHomes: v.Uses(fsm.PersonalHomes), Warning: lapseWarning(v, who),
 		Projects: present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
-	if len(me.Projects) == 0 && !me.Operator {
+	me.Helpdesk = s.isHelpdesk(v, p.ID)
+	if len(me.Projects) == 0 && !me.Operator && !me.Helpdesk {
 		me.Advice = fmt.Sprintf("You are in no project yet. Ask %s to add you, and tell them your subject: %s",
 			cmp.Or(s.cfg.Login.Contact, "the manager of a project or the operator"), p.Subject)
 	}

@@ -37,7 +37,18 @@ func (s volumeRoutes) registerVolumes() {
 			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
 	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "Here and in the routes that copy or change it, CLUSTER.homes names the homes of a cluster.", 200, caller.Read, byName...), s.getVolume)
 	addRequest(s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, keep it longer, or set its schedules",
-		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), onVolume(s, s.control.ChangeVolume))
+		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart. The helpdesk may only give a home a larger size.",
+		200, caller.EnlargeHome, http.StatusNotFound)), onVolume(s, s.changeVolume))
+}
+
+func (s volumeRoutes) changeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
+	v := s.cfg.State.View()
+	if d, _ := v.DataVolume(id); !who.May(caller.ChangeVolume, d.Project) {
+		if err := checkEnlargement(v, &d, req); err != nil {
+			return err
+		}
+	}
+	return s.control.ChangeVolume(ctx, who, id, req)
 }
 
 type listVolumesIn struct {

@@ -36,16 +36,13 @@ func (s personRoutes) registerPeople() {
 	const several = "409: several people have that name; reasons lists them."
 	one := api.PathPeople + "/{who}"
 	add(s, operation("listPeople", http.MethodGet, api.PathPeople, "The people of the site",
-		"Everybody who has logged in, was added to a project, or was removed.", 200, caller.ManagePeople),
-		func(context.Context, *nothing) (*listOf[api.Person], error) {
-			return listAt(s.cfg.State.View().Index(), s.control.People()), nil
-		})
+		"Everybody who has logged in, was added to a project, or was removed.", 200, caller.ReadPersons), s.listPeople)
 	add(s, operation("getOwnPerson", http.MethodGet, api.PathPeople+"/self", "All that the person who is logged in has", "", 200, caller.BePerson),
 		func(ctx context.Context, _ *nothing) (*oneOf[api.PersonDetail], error) {
 			return s.getPerson(ctx, &PersonIn{callerOf(ctx).Person})
 		})
 	add(s, operation("getPerson", http.MethodGet, one, "A person with roles, bookings, homes, accounts and tokens", several,
-		200, caller.ManagePeople, http.StatusNotFound, http.StatusConflict), s.getPerson)
+		200, caller.ReadPersons, http.StatusNotFound, http.StatusConflict), s.getPerson)
 	add(s, repeats(always, operation("removePerson", http.MethodPost, one+"/remove", "Take all access at the site from a person",
 		"It ends roles, logins, accounts, links, and the tokens and invitations that the person made, and refuses further logins. It deletes no data. "+
 			"The answer says what is left. "+several+" Or no operator would be left.", 200, caller.ManagePeople, http.StatusNotFound, http.StatusConflict)),
@@ -61,8 +58,17 @@ func (s personRoutes) registerPeople() {
 		})
 }
 
+func (s personRoutes) listPeople(context.Context, *nothing) (*listOf[api.Person], error) {
+	v, people := s.cfg.State.View(), s.control.People()
+	for i := range people {
+		people[i].Helpdesk = s.isHelpdesk(v, people[i].ID)
+	}
+	return listAt(v.Index(), people), nil
+}
+
 func (s personRoutes) getPerson(ctx context.Context, in *PersonIn) (*oneOf[api.PersonDetail], error) {
 	p, err := s.control.Person(callerOf(ctx), in.Who)
+	p.Helpdesk = s.isHelpdesk(s.cfg.State.View(), p.ID)
 	return answerOf(s, p, err)
 }
 

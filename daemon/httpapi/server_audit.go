@@ -41,10 +41,12 @@ func operationsByPattern(doc *huma.OpenAPI) map[string]*huma.Operation {
 // identify returns whose a header Authorization is, also if that caller may do nothing. It reports false
 // unless the token is valid.
 func (s *Server) identify(header string) (caller.Caller, bool) {
-	b, p := authenticate(s.cfg.State.View(), header, time.Now())
+	v := s.cfg.State.View()
+	b, p := authenticate(v, header, time.Now())
 	if p != nil {
 		return caller.Caller{}, false
 	}
+	b.Helpdesk = s.isHelpdesk(v, b.Person)
 	if who, p := admit(b, caller.Read); p == nil {
 		return who, true
 	}

@@ -8,3 +8,6 @@ func (s *Server) SetAudit(a Audit) { s.cfg.Audit = a }
 
 // SetRate gives a server that is not in use other rates.
 func (s *Server) SetRate(r Rate) { s.limits = newLimits(r) }
+
+// SetHelpdeskGroups does what login.provider.helpdeskGroups does.
+func (s *Server) SetHelpdeskGroups(groups ...string) { s.cfg.Login.HelpdeskGroups = groups }

@@ -9,6 +9,21 @@ import (
 
 // The API decides what a visitor may do. Pages ask the methods below only to leave out what it would refuse.
 
+// Helpdesk reports whether the visitor has the role helpdesk, and is no operator.
+func (v *visit) Helpdesk() bool {
+	return v.Token.Role == api.RoleHelpdesk || v.person().Helpdesk && !v.Operator()
+}
+
+// Supports reports whether the visitor may look at all people, hosts and projects, and enlarge homes.
+func (v *visit) Supports() bool { return v.Operator() || v.Helpdesk() }
+
+// SeesSite reports whether the visitor's lists are of all projects. Those of a helpdesk's person who is also a member
+// are of that project.
+func (v *visit) SeesSite() bool { return v.Supports() && v.Token.Project == "" }
+
+// Searches reports whether a search could find anything for the visitor.
+func (v *visit) Searches() bool { return !v.Waits() }
+
 // role returns the visitor's role in a project that the visitor sees.
 func (v *visit) role(project string) api.ProjectRole {
 	if v.Me == nil {

@@ -43,7 +43,7 @@ type visit struct {
 }
 
 // Operator tells whether the visitor runs the hosts.
-func (v *visit) Operator() bool { return v.Token.Kind == api.TokenOperator }
+func (v *visit) Operator() bool { return v.Token.Kind == api.TokenOperator && v.Token.Role == "" }
 
 // Chooses reports whether the visitor is in several projects, and works in one at a time.
 func (v *visit) Chooses() bool { return v.Me != nil && !v.Me.Operator && len(v.Me.Projects) > 1 }

@@ -26,6 +26,8 @@ func (t tokenRow) Rights() string {
 		return "Calendar feed of " + t.Project
 	case t.Role == api.RoleMetrics:
 		return "Reads the metrics of " + cmp.Or(t.Project, "the site")
+	case t.Role == api.RoleHelpdesk:
+		return "Helpdesk"
 	case t.Kind == api.TokenOperator:
 		return "Operator"
 	}

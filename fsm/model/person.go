@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -34,6 +35,11 @@ func (p *Person) NextLapse() time.Time {
 // HasAddress reports whether the provider has verified that a mail address is the person's.
 func (p *Person) HasAddress(mail string) bool {
 	return p.MailVerified && mail != "" && SameAddress(p.Mail, mail)
+}
+
+// InAnyGroup reports whether the provider has named one of some groups for the person, and it has not lapsed.
+func (p *Person) InAnyGroup(groups []string) bool {
+	return slices.ContainsFunc(groups, func(group string) bool { return slices.Contains(p.Groups, group) })
 }
 
 // Holds reports whether an account is the person's: as a member's, or by the address on a list of people.

@@ -36,9 +36,11 @@ const (
 	Reinstall     Action = "node.reinstall"
 	ReadConsole   Action = "console.read"
 	OpenConsole   Action = "console.open" // type at a node's console, as root
+	ReadJobs      Action = "job.read"     // the list of all accounts' jobs, without their output
 	UseAccount    Action = "account.use"  // the shell, the files and the web applications of an account; ssh through a host
 	CreateVolume  Action = "volume.create"
 	ChangeVolume  Action = "volume.change"
+	EnlargeHome   Action = "home.enlarge" // any other change on its route also needs ChangeVolume
 	DeleteVolume  Action = "volume.delete"
 	EraseVolume   Action = "volume.erase" // with its backups, which are the last copy
 	ManageHomes   Action = "home.manage"  // do with any home what its person may
@@ -57,7 +59,8 @@ const (
 	ChangePools    Action = "pool.change"
 	SetPolicy      Action = "policy.set"
 	ManageProjects Action = "project.manage" // create, change, suspend, remove; the default limits
-	ManagePeople   Action = "person.manage"  // list everybody; remove people from the site, and admit them again
+	ReadPersons    Action = "person.read"    // list everybody, and see all that one person has
+	ManagePeople   Action = "person.manage"  // remove people from the site, and admit them again
 	SaveSnapshot   Action = "snapshot.save"  // the whole state with all secrets
 	Join           Action = "host.join"
 )
@@ -74,6 +77,7 @@ const (
 	Manager           Role = "manager"
 	MetricsReader     Role = "metrics reader"
 	SiteMetricsReader Role = "metrics reader of the site"
+	Helpdesk          Role = "helpdesk"
 	Operator          Role = "operator"
 	FeedReader        Role = "feed reader"
 	Invited           Role = "invited"
@@ -83,9 +87,11 @@ const (
 
 var (
 	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
-		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
+		ReadConsole, OpenConsole, ReadJobs, UseAccount, CreateVolume, ChangeVolume, EnlargeHome, DeleteVolume, BuildImages, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume, ManageHomes}
-	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, ManagePeople, SaveSnapshot}
+	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, ReadPersons, ManagePeople, SaveSnapshot}
+	// helping has no action that shows a file or a secret, or that gives a way into a cluster or a login.
+	helping = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadJobs, ReadHosts, ReadPersons, EnlargeHome}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.
@@ -103,6 +109,7 @@ var roles = map[Role]struct {
 	Manager:           {false, slices.Concat(inProject, managing)},
 	MetricsReader:     {false, []Action{ReadMetrics}},
 	SiteMetricsReader: {true, []Action{ReadMetrics}},
+	Helpdesk:          {true, helping},
 	Operator:          {true, slices.Concat(inProject, managing, onSite)},
 	FeedReader:        {false, []Action{ReadFeed}},
 	Invited:           {false, []Action{SetAccountKey}},

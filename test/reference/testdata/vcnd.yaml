@@ -64,6 +64,7 @@ login:
     scopes: [groups]
     groupsClaim: realm_access.roles
     operatorGroups: [hpc-staff]
+    helpdeskGroups: [hpc-support]
     groupsFor: 30d
     trustedMailDomains: [example.org]
     skipUserinfo: true

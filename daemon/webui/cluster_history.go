@@ -36,8 +36,6 @@ var loadMeasures = []struct {
 	{"Network", func(s api.LoadSample) float64 { return s.NetworkBytes }, rateWords, 1 << 20},
 }
 
-func percentWords(v float64) string { return fmt.Sprintf("%.0f %%", v) }
-
 func rateWords(bytes float64) string { return wording.Size(api.Quantity(bytes)) + "/s" }
 
 // loadSpan is the time that a chart shows.

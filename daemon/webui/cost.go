@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
 
 	"vcn/api"
 )
@@ -25,21 +24,21 @@ func costViewOf(c *api.Cost) *costView {
 	if c == nil {
 		return nil
 	}
-	out := &costView{Headline: "Costs " + roundHours(c.CoreHours) + " core hours", Money: c.Money.String()}
-	switch hours := roundHours(math.Abs(c.CoreHours)); {
+	out := &costView{Headline: "Costs " + number(c.CoreHours) + " core hours", Money: money(c.Money)}
+	switch hours := number(math.Abs(c.CoreHours)); {
 	case c.CoreHours < 0:
 		out.Headline = "Saves " + hours + " core hours"
 	case hours == "1":
 		out.Headline = "Costs 1 core hour"
 	}
 	if c.CoreHoursMax > max(c.CoreHours, 0) {
-		out.Headline += ", up to " + roundHours(c.CoreHoursMax) + " with jobs"
-		if most := c.MoneyMax.String(); most != out.Money {
+		out.Headline += ", up to " + number(c.CoreHoursMax) + " with jobs"
+		if most := money(c.MoneyMax); most != out.Money {
 			out.Money = cmp.Or(out.Money, "0") + ", up to " + most
 		}
 	}
 	if c.KeepsHomes {
-		out.Homes = c.HomesPerDay.String()
+		out.Homes = money(c.HomesPerDay)
 	}
 	for _, use := range c.Budgets {
 		i := slices.IndexFunc(out.Budgets, func(b budgetBar) bool { return b.Budget == use.Budget && b.Person == use.Person })
@@ -56,8 +55,29 @@ func costViewOf(c *api.Cost) *costView {
 	return out
 }
 
+// briefCost writes the money of a cost, or its core hours where there are no prices. It returns "" for nil.
+func briefCost(c *api.Cost) string {
+	if c == nil {
+		return ""
+	}
+	least, most, unit := money(c.Money), money(c.MoneyMax), ""
+	if least+most == "" {
+		least, most, unit = number(c.CoreHours), number(c.CoreHoursMax), " core hours"
+	}
+	switch {
+	case least != most:
+		return "from " + cmp.Or(least, "0") + " up to " + cmp.Or(most, "0") + unit
+	case least == "1":
+		return "1 core hour"
+	}
+	return least + unit
+}
+
 // After returns the hours that are left afterwards.
 func (b budgetBar) After() float64 { return b.Left - b.Uses }
+
+// Spent returns the hours that are used or booked afterwards.
+func (b budgetBar) Spent() float64 { return float64(b.Hours) - b.After() }
 
 // Low reports whether the booking leaves little of the budget.
 func (b budgetBar) Low() bool { return b.Uses > 0 && b.After() < lowBudgetShare*float64(b.Hours) }
@@ -68,9 +88,4 @@ func (b budgetBar) Period() string {
 		return b.From.UTC().Format("January 2006")
 	}
 	return "the " + b.Per + " from " + b.From.UTC().Format("2 January 2006")
-}
-
-// roundHours keeps one decimal, because nobody plans with less.
-func roundHours(hours float64) string {
-	return strconv.FormatFloat(math.Round(hours*10)/10+0, 'f', -1, 64)
 }

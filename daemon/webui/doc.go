@@ -20,6 +20,7 @@
 //     refuses both. Attributes of htmx that need eval are refused by a test.
 //   - Text of users and of the API reaches the page through html/template only.
 //   - Times are in the visitor's zone, which a cookie tells, and the zone is written beside them.
+//   - Amounts are written by the functions of numbers.go, and a full bar means that much is used.
 //   - Each action has the vcnctl command that does the same. One switch shows these lines.
 //   - A form that changes something ends in a redirect, so that a reload repeats nothing.
 //

@@ -52,9 +52,6 @@ func (u unfinishedRow) Arrived() string {
 // Used words how much of the room is taken.
 func (r filesRoom) Used() string { return shareOf(r.Space.UsedBytes, r.Space.SizeBytes()) }
 
-// IsTight reports whether the room is nearly used up, as the warnings of nodes have it.
-func (r filesRoom) IsTight() bool { return r.Space.FreeBytes <= r.Space.SizeBytes()/10 }
-
 // shareOf words a part of a size, such as 1.9 of 2 GiB.
 func shareOf(partBytes, wholeBytes int64) string {
 	part, whole := wording.Size(api.Quantity(partBytes)), wording.Size(api.Quantity(wholeBytes))

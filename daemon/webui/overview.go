@@ -46,6 +46,9 @@ type budgetLeft struct{ api.Balance }
 // Low reports whether the budget deserves a warning.
 func (b budgetLeft) Low() bool { return b.Left < lowBudgetShare*float64(b.Hours) }
 
+// Spent returns the whole hours that are used or booked.
+func (b budgetLeft) Spent() int64 { return b.Hours - int64(b.Left) }
+
 // Whole returns the whole hours that can still be booked.
 func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
 

@@ -76,7 +76,7 @@ func TestTheOperatorsFiguresAreThoseOfTheCalendar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page.wants(t, "Only 0 of 16 cores", "studio/second", fmt.Sprintf(">%d of 500 core hours a month", int(studio.Balances[0].Left)))
+	page.wants(t, "Only 0 of 16 cores", "studio/second", fmt.Sprintf(">%d of 500 core hours a month", 500-int(studio.Balances[0].Left)))
 }
 
 func TestADeletedVolumeMakesNoProjectWithoutAName(t *testing.T) {

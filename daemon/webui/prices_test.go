@@ -30,8 +30,8 @@ func TestPricesAreSetOnTheirPageAndStandBesideTheButton(t *testing.T) {
 	if page := v.get("/usage/prices"); !page.has("cores: 0.02 EUR") || page.has("0.03 EUR") || page.has("Set prices") {
 		t.Errorf("a member sees\n%s", page.text)
 	}
-	v.post("/reserve/answer", courseForm(t, v)).wants(t, "<strong>Costs ", " EUR).", "500000 core hours for", "The kept homes also cost")
-	v.get("/usage").wants(t, "500000 core hours a month", `data-label="Cost"`, `data-label="Cores charged"`)
-	v.get("/usage?project=studio").wants(t, "500000 core hours a month")
+	v.post("/reserve/answer", courseForm(t, v)).wants(t, "<strong>Costs ", " EUR).", "500,000 core hours for", "The kept homes also cost")
+	v.get("/usage").wants(t, "500,000 core hours a month", `data-label="Cost"`, `data-label="Cores charged"`)
+	v.get("/usage?project=studio").wants(t, "500,000 core hours a month")
 	operator.get("/usage?project=gone").wants(t, "Nothing was booked")
 }

@@ -166,7 +166,7 @@ func askOffers(ctx context.Context, v *visit, spec api.Spec, refused *api.Proble
 		if len(o.Parts) != 1 {
 			continue
 		}
-		c := offerChoice{Kind: o.Kind, Start: o.Parts[0].Start, End: o.Parts[0].End, Workers: o.Workers, Shape: o.Shape, Cost: o.Cost.Brief()}
+		c := offerChoice{Kind: o.Kind, Start: o.Parts[0].Start, End: o.Parts[0].End, Workers: o.Workers, Shape: o.Shape, Cost: briefCost(o.Cost)}
 		take := url.Values{}
 		switch o.Kind {
 		case api.OfferFewer:

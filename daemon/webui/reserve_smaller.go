@@ -20,7 +20,7 @@ func smallerChoices(ctx context.Context, v *visit, f reserveForm, offers []offer
 			other, take := reserveForm{maps.Clone(f.Values)}, url.Values{field: {c.Value}}.Encode()
 			other.take(take)
 			if plan, err := v.DryRun(ctx, other.read(ctx, v).asked()); err == nil {
-				out = append(out, smallerChoice{words + c.Text, plan.Cost.Brief(), take})
+				out = append(out, smallerChoice{words + c.Text, briefCost(plan.Cost), take})
 				return
 			}
 		}

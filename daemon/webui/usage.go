@@ -46,16 +46,21 @@ type usageFigure struct{ Label, Text string }
 
 func usageFigures(r api.LedgerReport, t api.LedgerTally) (out []usageFigure) {
 	if len(r.Currencies) > 0 {
-		out = append(out, usageFigure{"Cost", cmp.Or(t.Cost.String(), "0")})
+		out = append(out, usageFigure{"Cost", cmp.Or(money(t.Cost), "0")})
 	}
-	_, charged, _, _ := t.Charged.Hours()
-	out = append(out, usageFigure{"Cores charged", fmt.Sprintf("%.1f", charged)})
-	labels := []string{"Cores booked", "Cores ran", "Cores refunded"}
-	for _, of := range append([]string{"Nodes", "Memory", "Disks"}, r.Pools()...) {
-		labels = append(labels, of+" booked", of+" ran")
+	add := func(of string, booked, ran float64) {
+		out = append(out, usageFigure{of + " booked", number(booked)}, usageFigure{of + " ran", number(ran)})
 	}
-	for i, text := range append(t.Figures(), t.DeviceFigures(r.Pools())...) {
-		out = append(out, usageFigure{labels[i], text})
+	nodes, cores, memory, disks := t.Booked.Hours()
+	ranNodes, ranCores, ranMemory, ranDisks := t.Ran.Hours()
+	out = append(out, usageFigure{"Cores charged", hoursOf(t.Charged.CPUSeconds)})
+	add("Cores", cores, ranCores)
+	out = append(out, usageFigure{"Cores refunded", hoursOf(t.Refunded.CPUSeconds)})
+	add("Nodes", nodes, ranNodes)
+	add("Memory", memory, ranMemory)
+	add("Disks", disks, ranDisks)
+	for _, pool := range r.Pools() {
+		add(pool, t.Booked.DeviceHours(pool), t.Ran.DeviceHours(pool))
 	}
 	return out
 }
@@ -184,8 +189,8 @@ func drawUsage(r *http.Request, v *visit, q api.LedgerRequest, now time.Time) (u
 	}
 	for at := from; c.Top > 0 && at.Before(until) && len(c.Bars) < 1000; at = at.AddDate(0, months, days) {
 		h := hours[at.Format(layout)]
-		c.Bars = append(c.Bars, usageBar{fmt.Sprintf("%s: %.1f core hours booked, %.1f of them refunded; %.1f ran", at.Format(layout), h.Booked, h.Booked-h.Charged, h.Ran),
-			100 * h.Booked / c.Top, 100 * h.Charged / c.Top, 100 * h.Ran / c.Top, nil})
+		title := fmt.Sprintf("%s: %s core hours booked, %s of them refunded; %s ran", at.Format(layout), number(h.Booked), number(h.Booked-h.Charged), number(h.Ran))
+		c.Bars = append(c.Bars, usageBar{title, 100 * h.Booked / c.Top, 100 * h.Charged / c.Top, 100 * h.Ran / c.Top, nil})
 	}
 	return c, nil
 }

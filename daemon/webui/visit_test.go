@@ -208,7 +208,7 @@ func (s *stage) busyProject() {
 func TestTheOverviewJoinsClustersDatesBudgetAndWarnings(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.newcomer(t, api.RoleManager)
-	v.get("/").wants(t, "Welcome, Rita Lind", "Nothing is booked", ">500</strong> of 500 core hours left")
+	v.get("/").wants(t, "Welcome, Rita Lind", "Nothing is booked", ">0</strong> of 500 core hours used or booked")
 	s.busyProject()
 	page := v.get("/")
 	if !strings.Contains(page.between("Running now", "</section>"), "render") || !strings.Contains(page.between("Next dates", "</section>"), "Wave Optics") {

@@ -13,6 +13,14 @@ type wasteBody struct {
 	More int // refused requests that are not shown
 }
 
+// IdleShare writes how much of what was booked in a week stood idle.
+func (wasteBody) IdleShare(week api.WasteRow) string {
+	if week.Booked <= 0 {
+		return "-"
+	}
+	return percentWords(100 * week.Idle() / week.Booked)
+}
+
 func (s *Server) showWaste(w http.ResponseWriter, r *http.Request, v *visit) error {
 	waste, err := v.Waste(r.Context(), api.WasteWeeksMax)
 	if err != nil {

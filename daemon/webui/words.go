@@ -1,8 +1,8 @@
 package webui
 
 import (
-	"fmt"
 	"html/template"
+	"reflect"
 	"strings"
 	"time"
 
@@ -30,16 +30,21 @@ var functions = template.FuncMap{
 	"notices":       nodeNotices,
 	"keys":          keyNames,
 	"bytes":         api.BytesText,
-	"hours":         func(seconds int64) string { return fmt.Sprintf("%.1f", float64(seconds)/3600) },
-	"used": func(total, free int) use {
-		return useOf(int64(total), int64(free), func(n int64) string { return fmt.Sprint(n) })
-	},
+
+	"number":  func(n reflect.Value) string { return number(floatOf(n)) },
+	"percent": func(share reflect.Value) string { return percentWords(floatOf(share)) },
+	"bar":     func(used, total reflect.Value) template.HTML { return usedBar(floatOf(used), floatOf(total)) },
+	"hours":   hoursOf,
+	"money":   money,
+	"plural":  count,
+	"held":    heldWords,
+	"used":    func(total, free int) use { return useOf(int64(total), int64(free), number[int64]) },
 	"usedBytes": func(total, free int64) use {
 		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })
 	},
 
+	"briefCost":     briefCost,
 	"costView":      costViewOf,
-	"roundHours":    roundHours,
 	"homeOf":        wording.HomeOf,
 	"whoReads":      wording.WhoReads,
 	"stillOpenIn":   wording.StillOpenIn,
@@ -47,7 +52,6 @@ var functions = template.FuncMap{
 	"capital":       wording.Capital,
 	"system":        func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
 	"sentence":      wording.Sentence,
-	"plural":        wording.Count,
 	"join":          strings.Join,
 	"sizeOf":        func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
 	"sizes":         wording.Sizes,
@@ -87,14 +91,3 @@ func stateWord(s api.State) string {
 
 // command joins words to a command that a shell reads as they are.
 func command(words ...string) string { return shellquote.Join(words...) }
-
-// use is how much of something is in use.
-type use struct {
-	Used, Total int64
-	Text        string
-}
-
-func useOf(total, free int64, text func(int64) string) use {
-	used := max(total-free, 0)
-	return use{used, total, text(used) + " of " + text(total)}
-}

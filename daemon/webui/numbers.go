@@ -1,0 +1,107 @@
+package webui
+
+import (
+	"fmt"
+	"html/template"
+	"maps"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"vcn/api"
+	"vcn/api/wording"
+)
+
+// number writes an amount as all pages do: 12,780 or 3.5. Only amounts below 100 keep a decimal.
+func number[N int | int64 | float64](n N) string {
+	x := float64(n)
+	if math.Abs(x) < 100 {
+		x = math.Round(x*10) / 10
+	} else {
+		x = math.Round(x)
+	}
+	if x == 0 {
+		return "0" // also for the negative zero that rounding can leave
+	}
+	return withSeparators(strconv.FormatFloat(x, 'f', -1, 64))
+}
+
+// withSeparators puts a comma between the thousands of a decimal number. What follows the number stays as it is.
+func withSeparators(text string) string {
+	first := len(text) - len(strings.TrimPrefix(text, "-"))
+	end := len(text) - len(strings.TrimLeft(text[first:], "0123456789"))
+	for at := end - 3; at > first; at -= 3 {
+		text = text[:at] + "," + text[at:]
+	}
+	return text
+}
+
+// count writes a number of things, such as 1 core or 2,560 cores.
+func count(n int, thing string) string { return withSeparators(wording.Count(n, thing)) }
+
+// hoursOf writes seconds as a number of hours.
+func hoursOf(seconds int64) string { return number(float64(seconds) / 3600) }
+
+// percentWords writes a share, of which 100 is the whole.
+func percentWords(share float64) string { return number(math.Round(share)) + " %" }
+
+// money writes the amount of each currency, such as 1,234.50 EUR. It returns "" if there is none.
+func money(m api.Money) string {
+	var parts []string
+	for _, currency := range slices.Sorted(maps.Keys(m)) {
+		parts = append(parts, withSeparators(api.Money{currency: m[currency]}.String()))
+	}
+	return strings.Join(parts, " + ")
+}
+
+// heldWords writes how much of a resource a project holds, with its limit if there is one.
+func heldWords(h api.Held, n int64, limit *int64) string {
+	words := strings.Fields(wording.Sizes(h.Text(n, limit)))
+	for i, word := range words {
+		words[i] = withSeparators(word)
+	}
+	return strings.Join(words, " ")
+}
+
+// tightShare is the share of a limit from which its bar warns.
+const tightShare = 0.9
+
+// usedBar draws how much of a total is used, so that a full bar means the same on every page. The text beside it
+// has the figures, so it says nothing to a screen reader.
+func usedBar(used, total float64) template.HTML {
+	if total <= 0 { // a limit of nothing leaves nothing
+		used, total = 1, 1
+	}
+	class := ""
+	if used >= tightShare*total {
+		class = ` class="tight"`
+	}
+	attribute := func(x float64) string { return strconv.FormatFloat(math.Round(x*10)/10, 'f', -1, 64) }
+	return template.HTML(`<progress max="` + attribute(total) + `" value="` + attribute(min(max(used, 0), total)) + `"` + class + ` aria-hidden="true"></progress>`)
+}
+
+// floatOf converts a number of any type, or a pointer to one. Templates cannot call generic functions.
+func floatOf(v reflect.Value) float64 {
+	switch v = reflect.Indirect(v); {
+	case v.CanInt():
+		return float64(v.Int())
+	case v.CanUint():
+		return float64(v.Uint())
+	case v.CanFloat():
+		return v.Float()
+	}
+	panic(fmt.Sprintf("%v is not a number", v)) // the template returns it as its error
+}
+
+// use is how much of something is in use.
+type use struct {
+	Used, Total int64
+	Text        string
+}
+
+func useOf(total, free int64, text func(int64) string) use {
+	used := max(total-free, 0)
+	return use{used, total, text(used) + " of " + text(total)}
+}

@@ -54,12 +54,13 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 	s.frontends = frontendtest.New(t, s.FSM.View)
 	s.checks = hostchecktest.New(t, s.FSM, s.Control)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	first, _ := s.FSM.View().Host(controltest.HostID(0))
 	config := httpapi.Config{
 		ImagePackages: func(_ context.Context, digest string) (api.ImagePackages, error) {
 			return api.ImagePackages{Digest: digest}, nil
 		},
 		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
-		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
+		HostID: first.ID, HostName: first.Name, Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
 		Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory: func(string) api.LoadHistory { return s.load },
@@ -82,7 +83,7 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 	}
 	answers, err := httpapi.New(s.Control, config)
 	if err == nil {
-		s.server, err = webui.New(webui.Config{API: s.recordChanges(s.markStale(answers.Public())), Name: "h0", Version: "test", Log: log, Programs: programs(),
+		s.server, err = webui.New(webui.Config{API: s.recordChanges(s.markStale(answers.Public())), Name: first.Name, Version: "test", Log: log, Programs: programs(),
 			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})
 	}
 	if err != nil {
@@ -211,7 +212,11 @@ func (onlyHost) DialContext(context.Context, string) (net.Conn, error) {
 func (h onlyHost) Members() []httpapi.Member {
 	var all []httpapi.Member
 	for _, m := range h.gossip.Members() {
-		all = append(all, httpapi.Member{HostID: m.HostID, Status: m.Status, Raft: "voter"})
+		raft := "follower"
+		if m.Votes {
+			raft = "voter"
+		}
+		all = append(all, httpapi.Member{HostID: m.HostID, Status: m.Status, Raft: raft})
 	}
 	return all
 }

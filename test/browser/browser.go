@@ -130,14 +130,28 @@ func (b *Page) Look(width int64, scheme string) {
 	}
 }
 
+// SetZone sets the browser's time zone, which is Europe/Berlin at first.
+func (b *Page) SetZone(name string) {
+	b.t.Helper()
+	defer b.watchdog().Stop()
+	if _, err := chromedp.Call(b.ctx, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name}); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
 // Picture saves the page as build/pages/NAME.png, for people who review a change.
 func (b *Page) Picture(name string) {
 	b.t.Helper()
+	b.SavePicture(filepath.Join("..", "..", "build", "pages", name+".png"))
+}
+
+// SavePicture saves the whole page in a PNG file.
+func (b *Page) SavePicture(file string) {
+	b.t.Helper()
 	png := Value(b, chromedp.FullScreenshot(100))
-	dir := filepath.Join("..", "..", "build", "pages")
-	err := os.MkdirAll(dir, 0o755)
+	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name+".png"), png, 0o644)
+		err = os.WriteFile(file, png, 0o644)
 	}
 	if err != nil {
 		b.t.Fatal(err)
@@ -185,12 +199,19 @@ func (b *Page) EveryLook(name string) {
 		{"-narrow", "light", 360, []string{"color-contrast", "scrollable-region-focusable", "target-size"}}} {
 		b.Look(look.width, look.scheme)
 		b.Picture(name + look.suffix)
-		b.accessible(name+look.suffix, look.rules...)
-		if width := Value(b, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > look.width {
-			b.t.Errorf("%s is %d pixels wide on a screen of %d", name, width, look.width)
-		}
+		b.Check(name+look.suffix, look.width, look.rules...)
 	}
 	b.Look(wide, "light")
+}
+
+// Check fails the test if axe-core finds something by some of its rules, or by all if none is named. It also fails
+// it if the page is wider than the screen, and if the console has complained.
+func (b *Page) Check(name string, screenWidth int64, rules ...string) {
+	b.t.Helper()
+	b.accessible(name, rules...)
+	if width := Value(b, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > screenWidth {
+		b.t.Errorf("%s is %d pixels wide on a screen of %d", name, width, screenWidth)
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.bad) > 0 {

@@ -47,6 +47,8 @@ type Options struct {
 	Pools     fsm.Pools      // default: VLANs 100-199, 10.64.0.0/12 by /24, 192.0.2.10-250
 	Catalog   *rolls.Catalog // default: the built-in rolls
 	Delay     time.Duration  // of a commit
+	// EditHost changes the n-th host, from 0, before it registers.
+	EditHost func(n int, h *model.Host)
 	// Now is the true time; default time.Now. For tests that drive time themselves.
 	Now      func() time.Time
 	Notifier control.Notifier
@@ -276,11 +278,15 @@ func (r *Rig) addHosts(o Options) {
 		if o.Hosts == 1 {
 			classes = []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage}
 		}
-		r.Apply(fsm.HostRegister{Host: model.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
+		h := model.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
 			Internal: fmt.Sprintf("127.9.%d.%d:7443", i/250, i%250+1), API: fmt.Sprintf("127.9.%d.%d:8443", i/250, i%250+1),
 			Storage: fmt.Sprintf("127.9.%d.%d:3260", i/250, i%250+1), Underlay: fmt.Sprintf("127.9.%d.%d", i/250, i%250+1),
 			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test", EnforcesReach: true,
-			Boot: model.Boot{ID: "first", Kernel: "6.12.43+deb13-amd64", CanReboot: true}}})
+			Boot: model.Boot{ID: "first", Kernel: "6.12.43+deb13-amd64", CanReboot: true}}
+		if o.EditHost != nil {
+			o.EditHost(i, &h)
+		}
+		r.Apply(fsm.HostRegister{Host: h})
 		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Votes: i < 3, Gossip: fmt.Sprintf("127.9.%d.%d:7946", i/250, i%250+1)})
 	}
 }

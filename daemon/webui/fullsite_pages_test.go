@@ -1,0 +1,36 @@
+package webui_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The main pages of the full site, as patterns of fullSite.address.
+var (
+	everybodysPages = []string{
+		"/overview", "/clusters", "/clusters?all=true", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}",
+		"/reserve", "/reserve/notebook", "/reserve/mpi", "/reserve/course", "/reserve/full",
+		"/calendar", "/calendar?span=month", "/calendar?span=year",
+		"/volumes", "/volumes/{volume}", "/rolls", "/rolls/slurm", "/images", "/offers",
+		"/projects", "/projects/genomics", "/usage", "/usage?by=cluster", "/usage/prices", "/approvals", "/tokens", "/events", "/download",
+	}
+	membersPages   = []string{"/workspaces", "/profile"}
+	operatorsPages = []string{
+		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/people", "/people/bea.kraus", "/audit", "/usage/waste",
+		"/courses/{course}", "/courses/{course}/people", "{student}",
+	}
+)
+
+// mainPages returns those of a role of fullSite.tokens.
+func mainPages(role string) []string {
+	if role == "operator" {
+		return slices.Concat(everybodysPages, operatorsPages)
+	}
+	return slices.Concat(everybodysPages, membersPages)
+}
+
+var nameWord = regexp.MustCompile(`[a-z0-9]+`)
+
+// pageName returns a name for the files and benchmarks of a page, such as calendar-span-month.
+func pageName(address string) string { return strings.Join(nameWord.FindAllString(address, -1), "-") }

@@ -15,12 +15,13 @@ import (
 	"vcn/test/testbed"
 )
 
-// restlessJob counts its rounds in each page of 64 MiB, until it is told to stop. Then it prints the rounds, and the sum of all pages.
+// restlessJob counts its rounds in each page of 64 MiB, until it gets SIGUSR1. Then it prints the rounds, and the sum of all pages.
 const restlessJob = `sbatch --no-requeue -o result <<'JOB'
 #!/usr/bin/perl
 vec($memory, 16384 * 1024 - 1, 32) = 0;
+$SIG{USR1} = sub { $stop = 1 };
 open(STARTED, ">started");
-until (-e "/dev/shm/stop") {
+until ($stop) {
 	vec($memory, $_ * 1024, 32)++ for 0 .. 16383;
 	$rounds++;
 }
@@ -73,7 +74,7 @@ func TestJobThatRewritesItsMemorySurvivesMigrationsOverASlowLink(t *testing.T) {
 	if now := alice.bootIDs(t, r); !maps.Equal(now, boots) {
 		t.Fatalf("nodes have restarted: their boots were %v, and are %v", boots, now)
 	}
-	alice.run(t, askMax, r.Name, worker.Name, ": >/dev/shm/stop\n")
+	alice.run(t, askMax, r.Name, api.FrontendName, "scancel --batch --signal=USR1 --me\n")
 	var rounds, sum int64
 	out := alice.run(t, convergeMax, r.Name, api.FrontendName, "until [ -s result ]; do sleep 1; done; cat result\n")
 	if _, err := fmt.Sscan(out, &rounds, &sum); err != nil || sum != 16384*rounds || sum == 0 {

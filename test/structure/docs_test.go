@@ -190,3 +190,13 @@ func TestWrittenPagesAreShort(t *testing.T) {
 		}
 	}
 }
+
+// The compiler finds those in code.
+func TestNoPageHasTheMarkersOfAConflict(t *testing.T) {
+	marker := regexp.MustCompile(`(?m)^(<{7}|>{7}) .*`)
+	for _, d := range readDocs(t) {
+		if line := marker.FindString(d.text); line != "" {
+			t.Errorf("%s has the line %q", d.path, line)
+		}
+	}
+}

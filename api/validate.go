@@ -311,12 +311,14 @@ func (c *checker) packages(field string, packages []string) {
 func wantPackageFor(text string) string {
 	names := strings.FieldsFunc(strings.ReplaceAll(strings.ToLower(text), "_", "-"), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 	switch {
+	case strings.EqualFold(text, "r"):
+		return "the roll r instead: Debian has no package of this name"
 	case len(names) == 0 || len(text) > 200 || slices.ContainsFunc(names, func(n string) bool { return !packageShape.MatchString(n) }):
 		return wantPackage
 	case len(names) > 1:
 		return "one name in each entry, with commas between them: " + strings.Join(names, ",")
 	}
-	return names[0] + ": the names of packages have small letters, and neither spaces nor '_'"
+	return names[0] + ": the names of packages have small letters, and neither spaces nor '_'. Those for R and Python begin with r-cran-, r-bioc- or python3-"
 }
 
 // AccountFault returns what is wanted instead of a name that no account can have. It is empty if

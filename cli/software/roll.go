@@ -271,7 +271,7 @@ SIZE is what a package takes on a disk, without the packages that it needs.`,
 		Args:    app.MinArgs(1, "a WORD"),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			words := strings.Join(args, " ")
-			if len(strings.TrimSpace(words)) < 2 {
+			if strings.TrimSpace(words) == "" {
 				return app.Usage("nothing to look for", "Try: vcnctl package search fortran")
 			}
 			ask := func(c *client.Client) ([]api.Package, error) { return c.SearchPackagesOf(ctx, system, words) }

@@ -94,13 +94,13 @@ const packagesFoundMax = 50
 
 type packagesIn struct {
 	OS     string `query:"os" doc:"operating system; default: that of new clusters"`
-	Search string `query:"search" maxLength:"100" doc:"words of the name or the description, at least two letters"`
+	Search string `query:"search" maxLength:"100" doc:"words of the name or the description"`
 }
 
 func (s imageRoutes) searchPackages(ctx context.Context, in *packagesIn) (*listOf[api.Package], error) {
 	words := strings.Join(strings.Fields(in.Search), " ")
-	if len(words) < 2 {
-		return nil, api.Invalid("the search is not valid", []api.FieldError{{Field: "search", Value: in.Search, Want: "words of at least two letters, such as gfortran"}})
+	if words == "" {
+		return nil, api.Invalid("the search is not valid", []api.FieldError{{Field: "search", Value: in.Search, Want: "a word, such as gfortran"}})
 	}
 	if errs := api.CheckOS("os", in.OS); len(errs) > 0 {
 		return nil, api.Invalid("the search is not valid", errs)

@@ -154,7 +154,7 @@ func TestPackagesAreSearched(t *testing.T) {
 	v := s.visitor(s.token("studio"))
 	v.get("/packages?search=fortran").wants(t, "gfortran", "1.5 MiB")
 	v.get("/packages?search=cobol").wants(t, "No package has")
-	v.get("/packages?search=f").wants(t, "two letters")
+	v.get("/packages?search=f").wants(t, "GNU Fortran")
 }
 
 // failImage lets the build of an image that is wanted fail for good, and returns that image.

@@ -325,11 +325,18 @@ func nearNames(name, names string) []string {
 	return nil
 }
 
-// isModule says whether Debian gives this name to the Python module or the C library that others
-// call name.
+var reRPackage = regexp.MustCompile(`^r-(?:cran|bioc)-(.+)`)
+
+// isModule says whether Debian gives this name to the Python module, the R package or the C library
+// that others call name.
 func isModule(name, n string) bool {
-	module, ok := strings.CutPrefix(n, "python3-")
-	return ok && module == strings.TrimPrefix(name, "python-") || n == "lib"+name+"-dev"
+	if module, ok := strings.CutPrefix(n, "python3-"); ok {
+		return module == strings.TrimPrefix(name, "python-")
+	}
+	if ofR := reRPackage.FindStringSubmatch(n); ofR != nil {
+		return ofR[1] == strings.TrimPrefix(name, "r-")
+	}
+	return n == "lib"+name+"-dev"
 }
 
 // isNumbered says whether n is the name with a version at its end, as python3 is python.
@@ -372,8 +379,11 @@ func (a *Archive) Search(ctx context.Context, words string, limit int) ([]Found,
 		name, _, _ := strings.Cut(line, " - ")
 		names = append(names, strings.TrimSpace(name))
 	}
-	rank := func(name string) int { return rankOf(name, strings.ToLower(words)) }
-	slices.SortFunc(names, func(x, y string) int { return cmp.Or(rank(x)-rank(y), len(x)-len(y), strings.Compare(x, y)) })
+	ranks := make(map[string]int, len(names)) // one letter finds nearly all packages
+	for _, name := range names {
+		ranks[name] = rankOf(name, strings.ToLower(words))
+	}
+	slices.SortFunc(names, func(x, y string) int { return cmp.Or(ranks[x]-ranks[y], len(x)-len(y), strings.Compare(x, y)) })
 	names = names[:min(len(names), limit)]
 	records, err := a.pool.apt(ctx, "apt-cache", append([]string{"show", "--no-all-versions"}, names...)...)
 	if err != nil {
@@ -395,14 +405,17 @@ func (a *Archive) Search(ctx context.Context, words string, limit int) ([]Found,
 }
 
 // rankOf returns 0 for a name that is the words, else 1 more than the number of words that the name
-// does not contain.
+// does not contain. A single letter counts only between hyphens, as in r-base.
 func rankOf(name, words string) int {
 	if name == words {
 		return 0
 	}
 	rank := 1
 	for w := range strings.FieldsSeq(words) {
-		if !strings.Contains(name, w) {
+		if len(w) == 1 {
+			w = "-" + w + "-"
+		}
+		if !strings.Contains("-"+name+"-", w) {
 			rank++
 		}
 	}

@@ -216,6 +216,24 @@ func TestSearchFindsPackagesBestFirst(t *testing.T) {
 	}
 }
 
+func TestPackagesOfRAreFoundByTheNamesThatPeopleKnow(t *testing.T) {
+	var source strings.Builder
+	for _, name := range []string{"rar", "tar", "r-base", "r-bioc-deseq2", "deseq2-doc", "r-cran-vegan"} {
+		source.WriteString("Package: " + name + "\nVersion: 1\nArchitecture: amd64\nFilename: x.deb\nSize: 1\nDescription: a package\n\n")
+	}
+	a, _ := archive(t, source.String())
+	for words, want := range map[string]string{"R": "r-base", "r DESeq2": "r-bioc-deseq2", "r vegan": "r-cran-vegan"} {
+		if found, err := a.Search(t.Context(), words, 1); err != nil || len(found) != 1 || found[0].Name != want {
+			t.Errorf("%q finds %v first, want %s; error: %v", words, found, want, err)
+		}
+	}
+	for name, want := range map[string]string{"deseq2": "r-bioc-deseq2", "r-vegan": "r-cran-vegan"} {
+		if near := nearNames(name, a.names); len(near) == 0 || near[0] != want {
+			t.Errorf("near %s are %v, want %s first", name, near, want)
+		}
+	}
+}
+
 func TestSizesCountWhatPackagesNeedOnce(t *testing.T) {
 	const source = packagesFile + `
 Package: mail

@@ -20,7 +20,7 @@ const clusterEvents = 5
 type clusterBody struct {
 	clusterCard
 	Waits    string // what happens next, and when
-	Steps    []step
+	Startup  *startup
 	Account  string // with which the visitor works there, if they may
 	Own      bool   // it is the visitor's
 	Joins    bool   // it is not, and the visitor can get one
@@ -121,7 +121,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	if c.Files != nil { // it has a page of its own
 		return body, nil
 	}
-	body.Waits, body.Steps, body.Usable, body.AllNodes = waits(c, v), stepsOf(c, v.Now), usable(c), r.URL.Query().Get("nodes") == "all"
+	body.Waits, body.Startup, body.Usable, body.AllNodes = waits(c, v), startupOf(c, v), usable(c), r.URL.Query().Get("nodes") == "all"
 	body.enter(v)
 	switch c.State {
 	case api.StateProvisioning, api.StateReady, api.StateActive:
@@ -178,11 +178,6 @@ func waits(r api.Reservation, v *visit) string {
 		}
 	case api.StateBooked:
 		return "It is booked for " + slotText(r.Start, r.End, v) + ". Its nodes are started from " + at(r.Provision) + " on."
-	case api.StateProvisioning:
-		if r.Expected != nil && r.Expected.After(v.Now) {
-			return "It is expected to be ready at " + at(*r.Expected) + "."
-		}
-		return "It takes longer than expected."
 	case api.StateReady:
 		return "It can be used already. Its slot starts at " + at(r.Start) + "."
 	case api.StateActive:
@@ -207,52 +202,6 @@ func place(position int) string {
 		return "It is the next in the waitlist."
 	}
 	return "Before it in the waitlist: " + wording.Count(position-1, "cluster") + "."
-}
-
-// step is a phase of provisioning, also one that has not begun.
-type step struct {
-	Text  string
-	State string // done, running, waiting or failed
-	Took  string
-	Note  string
-}
-
-// phaseTexts are the phases in their usual order.
-var phaseTexts = []struct{ name, text string }{
-	{"images", "Build images"}, {"volumes", "Make disks"}, {"networks", "Connect networks"}, {"boot", "Start nodes"}, {"ready", "Check that it works"},
-}
-
-// stepsOf returns the phases of a cluster that is coming up, or did not.
-func stepsOf(r api.Reservation, now time.Time) []step {
-	if r.State != api.StateProvisioning && (r.State != api.StateFailed || len(r.Phases) == 0) {
-		return nil
-	}
-	var out []step
-	for _, p := range phaseTexts {
-		s := step{Text: p.text, State: "waiting"}
-		if i := slices.IndexFunc(r.Phases, func(q api.Phase) bool { return q.Name == p.name }); i >= 0 {
-			q := r.Phases[i]
-			s.Note = q.Note
-			switch {
-			case q.End != nil:
-				s.State, s.Took = "done", took(q.End.Sub(q.Start))
-			case r.State == api.StateFailed:
-				s.State = "failed"
-			default:
-				s.State, s.Took = "running", took(now.Sub(q.Start))
-			}
-		}
-		out = append(out, s)
-	}
-	return out
-}
-
-// took is how long a phase lasts, to the second while that says something.
-func took(d time.Duration) string {
-	if d < time.Minute {
-		return fmt.Sprintf("%d s", max(d, 0)/time.Second)
-	}
-	return wording.Span(d)
 }
 
 // OpensSettings reports whether nodes and settings are shown at once. While people can work, they come behind.

@@ -34,7 +34,10 @@ func TestClusterSaysWhatItDoesAndHowToLogIn(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	c := s.reserve(controltest.Spec("render", 2))
 	v := s.visitor(s.token("studio"))
-	v.get(page(c)).wants(t, ">starting<", "Build images", "Start nodes", "It is expected to be ready at", "compute-1", "open here while the frontend runs")
+	if v.get(page(c)).has("CycloneDX") {
+		t.Error("a cluster that is starting offers its bill of materials")
+	}
+	v.get(page(c)).wants(t, "You may close this page", ">starting<", "Prepare software", "Start nodes", "Ready in about", "compute-1", "open here while the frontend runs")
 	s.Settle()
 	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm · ", "2 × 1 core, 512 MiB memory", "They are deleted at the end.", "Only ssh",
 		"/w/"+c.ID+"_alice/terminal?date="+c.ID, "/w/"+c.ID+"_alice/files?date="+c.ID, "/courses/"+c.ID+"/people?date="+c.ID, "<strong>alice</strong>, the first account that may use sudo")

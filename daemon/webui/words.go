@@ -52,6 +52,7 @@ var functions = template.FuncMap{
 	"capital":       wording.Capital,
 	"system":        func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
 	"sentence":      wording.Sentence,
+	"within":        within,
 	"join":          strings.Join,
 	"sizeOf":        func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
 	"sizes":         wording.Sizes,

@@ -69,9 +69,10 @@ func (h *realHost) setStatus(host, status string) {
 func (m *machines) config() httpapi.Config {
 	return httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: m.state, Cluster: m, Installer: m,
 		Console: readConsole, Terminal: openEcho, Meters: m.meters, LoadHistory: m.loadHistory, Packages: packageLists{}.search,
-		Slices: sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
-		Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
-		Hosts:  m,
+		Catalogue: []api.CatalogueEntry{{Name: "r", Text: "# The site's own R\nname: r\nslot: {start: asap, for: 2h}\nworkers: [{count: 1}]\n"}},
+		Slices:    sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
+		Images:    diskstore.Store{Images: fake.New(fake.Config{}).Images()},
+		Hosts:     m,
 		Restart: func(ctx context.Context, target bool) error {
 			m.locked(func() { m.restart(m.index(askedHost(ctx)), target) })
 			return nil

@@ -84,6 +84,9 @@ func (s *Site) check() error {
 	if all := s.Proxy + "," + strings.Join(s.NoProxy, ","); !reProxy.MatchString(all) {
 		return fmt.Errorf("%w: site.proxy, site.noProxy: %q: want a URL, and names or networks", ErrCluster, all)
 	}
+	if strings.ContainsFunc(s.CRAN, control) {
+		return fmt.Errorf("%w: site.cran: %q: want a URL", ErrCluster, s.CRAN)
+	}
 	for i, r := range s.Resolvers {
 		if _, err := netip.ParseAddr(r); err != nil {
 			return fmt.Errorf("%w: site.resolvers[%d]: %q: want an address", ErrCluster, i, r)

@@ -10,7 +10,7 @@ import (
 )
 
 // builtinCluster is a cluster of the built-in rolls, with slurm.
-func builtinCluster(t *testing.T) (cl Cluster, recipes map[string]Recipe, manifests map[string]Manifest) {
+func builtinCluster(t *testing.T, more ...string) (cl Cluster, recipes map[string]Recipe, manifests map[string]Manifest) {
 	t.Helper()
 	c, err := Builtin()
 	if err != nil {
@@ -19,7 +19,7 @@ func builtinCluster(t *testing.T) (cl Cluster, recipes map[string]Recipe, manife
 	recipes, manifests = map[string]Recipe{}, map[string]Manifest{}
 	var all []Recipe
 	for _, a := range []string{ApplianceFrontend, ApplianceWorker} {
-		r := mustResolve(t, c, a, "slurm")
+		r := mustResolve(t, c, a, append(more, "slurm")...)
 		m := testManifest(r)
 		m.Users["slurm"], m.Groups["slurm"] = ID{64030, 64030}, 64030
 		recipes[a], manifests[a], all = r, m, append(all, r)

@@ -48,3 +48,17 @@ func TestAptGoesDirectlyToDomainsAndNetworksOfNoProxy(t *testing.T) {
 		}
 	}
 }
+
+func TestRunningNodesGetTheSitesMirrorOfCRAN(t *testing.T) {
+	cl, rs, ms := builtinCluster(t, "r")
+	for mirror, want := range map[string]string{"": "", "https://mirror.example.org/cran": "https://mirror.example.org/cran\n"} {
+		cl.Site.CRAN = mirror
+		b, err := RenderLive(cl, "compute-0", rs["worker"], ms["worker"])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := string(member(t, b, "etc/vcn/cran")); got != want {
+			t.Errorf("the node reads %q, want %q", got, want)
+		}
+	}
+}

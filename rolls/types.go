@@ -201,6 +201,7 @@ type Site struct {
 	Proxy   string   `json:",omitempty"` // URL
 	NoProxy []string `json:",omitempty"` // names and networks
 	Conda   Conda    `json:",omitzero"`
+	CRAN    string   `json:",omitempty"` // URL of a mirror
 }
 
 // Node is one node of it. The frontend is first.

@@ -19,7 +19,7 @@ else
 	@$(PARTS) $(call tests-of,$(SCENARIO_FILES))
 endif
 
-TestRolls TestDebian12 TestResearchersPrograms TestDailyWorkInABrowser: TIMEOUT = 3h
+TestRolls TestDebian12 TestResearchersPrograms TestDailyWorkInABrowser TestBiologistPlotsInR: TIMEOUT = 3h
 
 TestFirstVisitInFirefox: firefox-deps
 firefox-deps: test-deps

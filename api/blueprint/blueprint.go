@@ -15,6 +15,8 @@ var files embed.FS
 type Blueprint struct {
 	Name        string
 	Description string // the text's first line
+	Icon        string // of the comment "icon: NAME"
+	Group       string // of the comment "group: HEADING"
 	Text        string // YAML with comments
 	Spec        api.Spec
 }

@@ -10,7 +10,7 @@ import (
 func all(t *testing.T) []Blueprint {
 	t.Helper()
 	list, err := All()
-	if err != nil || len(list) != 7 {
+	if err != nil || len(list) != 8 {
 		t.Fatalf("%d blueprints, %v", len(list), err)
 	}
 	return list
@@ -71,5 +71,13 @@ func TestDescriptionIsTheFirstCommentThatAPersonWrote(t *testing.T) {
 		if b, err := Read("stats", head+"name: stats\n"); err != nil || b.Description != want {
 			t.Errorf("%q gives %q, want %q; error: %v", head, b.Description, want, err)
 		}
+	}
+}
+
+func TestCommentsGiveAnEntryItsIconAndGroup(t *testing.T) {
+	b, err := Read("md.yaml", "# icon: molecule\n# Molecular dynamics\n# group: Chemistry: theory\nname: md\n# icon: dna\n")
+	want := api.CatalogueEntry{Name: "md", Title: "md", Description: "Molecular dynamics", Icon: "molecule", Group: "Chemistry: theory", Text: b.Text}
+	if got := b.Entry(); err != nil || got != want {
+		t.Errorf("got %+v, want %+v; error: %v", got, want, err)
 	}
 }

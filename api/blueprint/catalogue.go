@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -13,6 +14,12 @@ const CourseEntry = "course"
 // QueueEntry is the name of the catalogue's entry for a group's standing queue.
 const QueueEntry = "standing-queue"
 
+// REntry is the name of the catalogue's entry for R. Sites had blueprints of that name before it came, and theirs count.
+const REntry = "r"
+
+// Icons are the drawings that an entry can have.
+var Icons = []string{"autoscaling", "chart", "dna", "flask", "globe", "gpu", "molecule", "mpi", "notebook", "people", "terminal"}
+
 // EntryName returns the present name of an entry. Until 0.5 the place of the standing queue had the blueprint
 // "autoscaling", which still books a day: a year may be more than a project may have.
 func EntryName(name string) string {
@@ -23,13 +30,19 @@ func EntryName(name string) string {
 }
 
 // Catalogue returns the entries that come with vcn.
-func Catalogue() (all []api.CatalogueEntry) {
-	for _, title := range []string{"Notebook", "GPU", "MPI", "Standing queue"} {
-		name := strings.ReplaceAll(strings.ToLower(title), " ", "-")
-		text, _ := files.ReadFile(name + ".yaml") // it is embedded
-		all = append(all, api.CatalogueEntry{Name: name, Title: title, Description: descriptionOf(string(text)), Text: string(text)})
+func Catalogue() []api.CatalogueEntry {
+	all := []api.CatalogueEntry{
+		{Name: "notebook", Title: "Notebook", Icon: "notebook"},
+		{Name: REntry, Title: "R notebook", Icon: "chart"},
+		{Name: "gpu", Title: "GPU", Icon: "gpu"},
+		{Name: "mpi", Title: "MPI", Icon: "mpi"},
+		{Name: QueueEntry, Title: "Standing queue", Icon: "autoscaling"},
 	}
-	return append(all, api.CatalogueEntry{Name: CourseEntry, Title: "Course",
+	for i, e := range all {
+		text, _ := files.ReadFile(e.Name + ".yaml") // it is embedded
+		all[i].Description, all[i].Text = headerOf(string(text)).description, string(text)
+	}
+	return append(all, api.CatalogueEntry{Name: CourseEntry, Title: "Course", Icon: "people",
 		Description: "A cluster every week, with notebooks, a link for each student, and homes that stay"})
 }
 
@@ -39,7 +52,13 @@ func Read(name, text string) (Blueprint, error) {
 	if err != nil {
 		return Blueprint{}, fmt.Errorf("read blueprint %s: %w", name, err)
 	}
-	return Blueprint{Name: name, Description: descriptionOf(text), Text: text, Spec: spec}, nil
+	h := headerOf(text)
+	return Blueprint{Name: name, Description: h.description, Icon: h.icon, Group: h.group, Text: text, Spec: spec}, nil
+}
+
+// Entry returns a site's blueprint as an entry of its catalogue.
+func (b Blueprint) Entry() api.CatalogueEntry {
+	return api.CatalogueEntry{Name: b.Spec.Name, Title: cmp.Or(b.Spec.Title, b.Spec.Name), Description: b.Description, Icon: b.Icon, Group: b.Group, Text: b.Text}
 }
 
 // SpecOf returns what an entry books. For the course that is the smallest one.

@@ -124,7 +124,7 @@ func blueprintOf(ctx context.Context, a *app.App, field, name string) (blueprint
 	var names []string
 	for _, b := range all {
 		if b.Name == name {
-			return b, nil
+			return preferSites(ctx, a, b), nil
 		}
 		names = append(names, b.Name)
 	}
@@ -143,6 +143,18 @@ func blueprintOf(ctx context.Context, a *app.App, field, name string) (blueprint
 	}
 	return blueprint.Blueprint{}, app.Usage("there is no such blueprint", next,
 		api.FieldError{Field: field, Value: name, Want: "one of " + strings.Join(names, ", ")})
+}
+
+// preferSites returns the site's blueprint for R in place of vcnctl's. Other names of vcnctl cannot be a site's.
+func preferSites(ctx context.Context, a *app.App, builtin blueprint.Blueprint) blueprint.Blueprint {
+	if builtin.Name != blueprint.REntry {
+		return builtin
+	}
+	offered, _ := siteBlueprints(ctx, a) // it can also be shown without a host
+	if i := slices.IndexFunc(offered, func(b blueprint.Blueprint) bool { return b.Name == builtin.Name }); i >= 0 {
+		return offered[i]
+	}
+	return builtin
 }
 
 func completeBlueprint(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {

@@ -12,7 +12,7 @@ var builtinRolls = map[string][]string{
 	"accounting": {"slurm"}, "conda": {"modules"}, "jupyter": {"python"}, "openmpi": {"devel"},
 
 	"base": nil, "containers": nil, "devel": nil, "files": nil, "ganglia": nil, "gridengine": nil, "home": nil, "htcondor": nil,
-	"modules": nil, "netboot": nil, "nvidia": nil, "oar": nil, "prometheus": nil, "python": nil, "scratch": nil, "slurm": nil, "users": nil,
+	"modules": nil, "netboot": nil, "nvidia": nil, "oar": nil, "prometheus": nil, "python": nil, "r": nil, "scratch": nil, "slurm": nil, "users": nil,
 }
 
 // rollSet has the names of a cluster's rolls.
@@ -67,8 +67,8 @@ var sources = []source{
 	{programs: "podman", roll: "containers"},
 	{programs: "docker", roll: "containers", instead: "podman"},
 	{programs: "nvidia-smi", roll: "nvidia"},
+	{programs: "R Rscript", roll: "r"},
 
-	{programs: "R Rscript", packages: "r-base-core"},
 	{programs: "java", packages: "default-jre-headless"},
 	{programs: "javac", packages: "default-jdk-headless"},
 	{programs: "octave octave-cli", packages: "octave"},
@@ -120,6 +120,10 @@ func (c *checker) mayHave(p process, program string, from source) bool {
 	case program == "python3" && c.Spec.OS == "debian-12": // its client of NFS depends on it
 		return true
 	case p.onWorker && c.rolls["nvidia"] && isOneOf(program, "gcc cc make"):
+		return true
+	case c.rolls["r"] && isOneOf(program, "gcc cc g++ c++ make gfortran f95 zip"):
+		return true
+	case c.rolls["jupyter"] && isOneOf(program, "gcc cc g++ c++ make git"):
 		return true
 	}
 	return c.mayHaveOtherPrograms(p)

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -19,7 +18,7 @@ type Catalogue struct {
 	// Add lists the files of the site's own blueprints. Each is a specification without users, whose first
 	// comment describes it; default: none.
 	Add  []string `json:"add,omitempty"`
-	Hide []string `json:"hide,omitempty"` // some of notebook, gpu, mpi, standing-queue and course; default: none
+	Hide []string `json:"hide,omitempty"` // some of notebook, r, gpu, mpi, standing-queue and course; default: none
 	// BuildImages has the images of all entries built ahead, and kept; default: the first booking builds them.
 	BuildImages bool `json:"buildImages,omitempty"`
 }
@@ -32,7 +31,7 @@ func (c Catalogue) check(bad func(field string, value any, want string)) {
 	}
 	for i, name := range c.Hide {
 		if !slices.ContainsFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return e.Name == blueprint.EntryName(name) }) {
-			bad(fmt.Sprintf("catalogue.hide[%d]", i), name, "notebook, gpu, mpi, standing-queue or course")
+			bad(fmt.Sprintf("catalogue.hide[%d]", i), name, "notebook, r, gpu, mpi, standing-queue or course")
 		}
 	}
 }
@@ -42,14 +41,20 @@ func (c Catalogue) Entries() ([]api.CatalogueEntry, error) {
 	all := []api.CatalogueEntry{}
 	var failures []error
 	for i, file := range c.Add {
-		if e, err := readEntry(file, all); err != nil {
+		e, err := readEntry(file, all)
+		if err != nil {
 			failures = append(failures, fmt.Errorf("catalogue.add[%d]: %s is left out: %w", i, file, err))
-		} else {
-			all = append(all, e)
+			continue
 		}
+		if e.Icon != "" && !slices.Contains(blueprint.Icons, e.Icon) {
+			failures = append(failures, fmt.Errorf("catalogue.add[%d]: %s has no icon: %q is unknown; want one of %s", i, file, e.Icon, strings.Join(blueprint.Icons, ", ")))
+			e.Icon = ""
+		}
+		all = append(all, e)
 	}
 	shown := slices.DeleteFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool {
-		return slices.ContainsFunc(c.Hide, func(name string) bool { return blueprint.EntryName(name) == e.Name })
+		isReplaced := slices.ContainsFunc(all, func(own api.CatalogueEntry) bool { return own.Name == e.Name })
+		return isReplaced || slices.ContainsFunc(c.Hide, func(name string) bool { return blueprint.EntryName(name) == e.Name })
 	})
 	return append(all, shown...), errors.Join(failures...)
 }
@@ -67,7 +72,7 @@ func readEntry(file string, earlier []api.CatalogueEntry) (e api.CatalogueEntry,
 	if err != nil {
 		return e, err
 	}
-	e = api.CatalogueEntry{Name: b.Spec.Name, Title: cmp.Or(b.Spec.Title, b.Spec.Name), Description: b.Description, Text: text}
+	e = b.Entry()
 	if isTaken(e.Name, earlier) {
 		return e, fmt.Errorf("name: %q is taken; want another one", e.Name)
 	}
@@ -79,7 +84,9 @@ func isTaken(name string, earlier []api.CatalogueEntry) bool {
 	taken := []string{blueprint.CourseEntry, "full", "answer", "list"}
 	builtin, _ := blueprint.All() // a test reads them
 	for _, b := range builtin {
-		taken = append(taken, b.Name)
+		if b.Name != blueprint.REntry {
+			taken = append(taken, b.Name)
+		}
 	}
 	return slices.Contains(taken, name) || slices.ContainsFunc(earlier, func(e api.CatalogueEntry) bool { return e.Name == name })
 }

@@ -136,9 +136,15 @@ func (n Nodes) checkProxy(bad func(field string, value any, want string)) {
 	}
 }
 
+// cranPattern matches the URL of a mirror. It may be a whole server, or a directory of a share.
+var cranPattern = regexp.MustCompile(`^(https?://[\w.-]+(:[0-9]+)?|file:///[\w.+~%-]+)(/[\w.+~%-]+)*/?$`)
+
 func (c *Config) checkNodes(bad func(field string, value any, want string)) {
 	c.Nodes.checkProxy(bad)
 	c.Nodes.Conda.check(bad)
+	if url := c.Nodes.CRAN; url != "" && !cranPattern.MatchString(url) {
+		bad("nodes.cran", passwordPattern.ReplaceAllString(url, "…@"), "a URL without a password, such as https://mirror.example.org/cran")
+	}
 	for i, r := range c.Nodes.Resolvers {
 		if a, err := netip.ParseAddr(r); err != nil || a.IsLoopback() || a.IsUnspecified() {
 			bad(fmt.Sprintf("nodes.resolvers[%d]", i), r, "the address of a name server that frontends can reach, such as 192.0.2.53")

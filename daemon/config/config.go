@@ -147,6 +147,7 @@ type Nodes struct {
 	Proxy          string   `json:"proxy,omitempty"`          // URL of the HTTP proxy for apt, logins and jobs, without a password; default: none
 	NoProxy        []string `json:"noProxy,omitempty"`        // names, domains and networks that nodes reach without it, beside their own cluster
 	Conda          Conda    `json:"conda,omitzero"`           // for clusters with the roll conda
+	CRAN           string   `json:"cran,omitempty"`           // URL of a mirror of CRAN for clusters with the roll r, without a password; default: https://cloud.r-project.org
 }
 
 // Images is where images are kept and built.

@@ -93,6 +93,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"a proxy with a password", good + "nodes: {proxy: 'http://a:b@proxy:3128'}\n", []string{`nodes.proxy: "(not shown)"`}},
 		{"half of conda", good + "nodes: {conda: {channels: ['https://me:pw@mirror/a', 'https://b.example/a/']}}\n",
 			[]string{`nodes.conda.micromamba: ""`, `nodes.conda.sha256`, `channels[0]: "https://…@mirror/a"`, `one channel of each name`}},
+		{"a mirror of CRAN with a password", good + "nodes: {cran: 'https://me:pw@mirror'}\n", []string{`nodes.cran: "https://…@mirror": want a URL without a password`}},
 		{"exceptions from no proxy", good + "nodes: {noProxy: [a]}\n", []string{`because nodes.noProxy is set`}},
 		{"a time server that is a line", good + "nodes: {timeServers: [\"server a\"]}\n", []string{`nodes.timeServers[0]: "server a": want the name or address`}},
 		{"a source without a release", good + "nodes: {packageSources: [\"deb http://deb.example.org/\"]}\n", []string{`nodes.packageSources[0]: "deb http://deb.example.org/": want a line of sources.list`}},

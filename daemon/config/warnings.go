@@ -19,6 +19,7 @@ func (c Config) Warnings() (all []string) {
 		{"nodes.packageSources", n.PackageSources},
 		{"nodes.conda.micromamba", []string{n.Conda.Micromamba}},
 		{"nodes.conda.channels", n.Conda.Channels},
+		{"nodes.cran", []string{n.CRAN}},
 	} {
 		for word := range strings.FieldsSeq(strings.Join(setting.values, " ")) {
 			if isLoopback(word) {

@@ -23,7 +23,7 @@ const sourcesTimeMax = 10 * time.Second
 // ReadSite returns the name servers, time servers and package sources for nodes: the
 // configured ones, or else those that this host itself uses.
 func ReadSite(ctx context.Context, c config.Nodes, log *slog.Logger) rolls.Site {
-	s := rolls.Site{Resolvers: c.Resolvers, TimeServers: c.TimeServers, PackageSources: c.PackageSources, Proxy: c.Proxy, NoProxy: c.NoProxy}
+	s := rolls.Site{Resolvers: c.Resolvers, TimeServers: c.TimeServers, PackageSources: c.PackageSources, Proxy: c.Proxy, NoProxy: c.NoProxy, CRAN: c.CRAN}
 	s.Conda = rolls.Conda{Micromamba: c.Conda.Micromamba, SHA256: c.Conda.SHA256}
 	for _, url := range c.Conda.Channels {
 		s.Conda.Channels = append(s.Conda.Channels, rolls.CondaChannel(strings.TrimSuffix(url, "/")))

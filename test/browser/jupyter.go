@@ -25,6 +25,20 @@ func (b Tab) NewNotebook() {
 	b.awaitNotebook()
 }
 
+// NewNotebookOf makes a notebook with the kernel whose name in the launcher begins so. It goes to a new workspace
+// first, so that no other notebook is open.
+func (b Tab) NewNotebookOf(kernel string) {
+	b.t.Helper()
+	b.JS(`window.isLeft = true; location = location.pathname.replace(/\/lab(\/.*)?$/, '/lab/workspaces/w' + Date.now())`)
+	b.Until(`!window.isLeft`)
+	b.InJupyter()
+	card := fmt.Sprintf(`[...document.querySelectorAll('.jp-LauncherCard[data-category="Notebook"]')]
+		.find(e => e.querySelector('.jp-LauncherCard-label').textContent.startsWith(%q))`, kernel)
+	b.Until(card)
+	b.JS(card + `.click()`)
+	b.awaitNotebook()
+}
+
 // OpenNotebook opens folders, and then a notebook, in the file browser.
 func (b Tab) OpenNotebook(names ...string) {
 	b.t.Helper()

@@ -77,6 +77,7 @@ matplotlib.pyplot.plot([1, 2])
 matplotlib.pyplot.savefig("line.pdf")
 print(round(scipy.linalg.det(pandas.DataFrame([[2, 0], [0, 3]]))))
 END`, "6\n"},
+	"r": {`ssh -n compute-0 "Rscript -e 'writeLines(c(dirname(dirname(.libPaths()[1])), format(det(diag(2:3)))))'"`, "/home/alice/R\n6\n"}, // see TestBiologistPlotsInR
 	"scratch": {`ssh -n compute-0 'echo once >/scratch/once'
 ssh -n compute-1 cat /scratch/once
 mfsfileinfo /scratch/once | grep -c 'copy [0-9]'`, "once\n1\n"},

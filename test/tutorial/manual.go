@@ -17,5 +17,6 @@ var Programs = map[string]string{
 	"oar":        "oardel oarnodes oarstat oarsub",
 	"openmpi":    "mpicc mpirun",
 	"python":     "python3",
+	"r":          "Rscript",
 	"slurm":      "sbatch scontrol sinfo squeue srun",
 }

@@ -22,7 +22,8 @@ apply:
       - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/METADATA, source: vcn_ipc.metadata}
       - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/entry_points.txt, source: vcn_ipc.entry_points}
   frontend:
-    packages: [jupyterhub]
+    # pip needs the last three for packages that have only sources.
+    packages: [jupyterhub, build-essential, git, python3-dev]
     packagesOn:
       debian-13: [jupyterlab, python3-async-lru, python3-jupyterlab-server, python3-notebook-shim]
     files:
@@ -37,7 +38,8 @@ apply:
     ready: ["/usr/lib/vcn/jupyter-ready {{with .Users}}{{(index . 0).Name}}{{end}}"]
   worker:
     packagesOn:
-      debian-13: [jupyterlab, python3-async-lru, python3-httpx, python3-ipykernel, python3-jupyterlab-server, python3-notebook-shim]
+      debian-13: [jupyterlab, python3-async-lru, python3-httpx, python3-ipykernel, python3-jupyterlab-server, python3-notebook-shim,
+        build-essential, git, python3-dev]
     files:
       - {path: /usr/lib/vcn/jupyter-job, source: jupyter-job, mode: "0755"}
     scripts: [repack-jupyterlab.sh, notices.sh]

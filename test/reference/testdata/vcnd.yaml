@@ -20,6 +20,7 @@ nodes:
     micromamba: https://mirror.example.org/micromamba
     sha256: abababababababababababababababababababababababababababababababab
     channels: [https://mirror.example.org/conda-forge]
+  cran: https://mirror.example.org/cran
 images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink, buildMemory: 8GiB}
 libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, cpuMode: host-model, multifd: true, virtiofsd: /usr/libexec/virtiofsd}
 initiator: qemu

@@ -1,0 +1,1 @@
+solution <- function(a, b) .Call(solve_system, a, b)

@@ -39,10 +39,13 @@ type Find struct {
 	All     bool   // also those that are over
 	Limit   int    // the most urgent ones; 0: all, by id
 	Brief   bool   // without their accounts, which are most of a course's answer
+	Mine    bool   // only courses that the caller has booked, or has an own account on
+	Over    bool   // only courses that are over, the latest first
 }
 
 func (f Find) query() url.Values {
-	return given(params{"project": f.Project, "search": f.Search, "all": flag(f.All), "brief": flag(f.Brief), "limit": number(max(f.Limit, 0))})
+	return given(params{"project": f.Project, "search": f.Search, "all": flag(f.All), "brief": flag(f.Brief),
+		"mine": flag(f.Mine), "over": flag(f.Over), "limit": number(max(f.Limit, 0))})
 }
 
 // FindReservations lists reservations, and says how many there are beyond the limit.

@@ -23,8 +23,26 @@ func (s *Server) registerCourses() {
 type listCoursesIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only this project's"`
 	All     bool   `query:"all" doc:"also those that are over"`
+	Over    bool   `query:"over" doc:"only those that are over, the latest first"`
+	Mine    bool   `query:"mine" doc:"only those that the caller has booked, or on whose current date the caller has an own account"`
 	Search  string `query:"search" maxLength:"100" doc:"only those with this text in their title or project, or in the name or id of a date"`
 	Limit   int    `query:"limit" minimum:"0" maximum:"1000" doc:"at most so many; total says how many there are. Default: all"`
+}
+
+// lists reports whether the request asks for courses that are over, or for the others.
+func (in *listCoursesIn) lists(isOver bool) bool {
+	if in.Over {
+		return isOver
+	}
+	return in.All || !isOver
+}
+
+// isOwn reports whether the caller has booked a reservation, or has an own account on it.
+func isOwn(r *model.Reservation, who caller.Caller) bool {
+	if r.Owner == who.Owner() {
+		return true
+	}
+	return who.Person != "" && slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member == who.Person })
 }
 
 func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[api.Course], error) {
@@ -50,9 +68,13 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 		return search == "" || strings.Contains(strings.ToLower(r.Name+"\n"+r.Spec.Title+"\n"+r.Project+"\n"+r.ID), search)
 	}
 	all = slices.DeleteFunc(all, func(c *present.CourseRows) bool {
-		return !in.All && len(v.Dates(c.Current.Course())) == 0 || !slices.ContainsFunc(c.Dates, found)
+		isOver := len(v.Dates(c.Current.Course())) == 0
+		return !in.lists(isOver) || in.Mine && !isOwn(c.Current, who) || !slices.ContainsFunc(c.Dates, found)
 	})
 	slices.SortStableFunc(all, func(a, b *present.CourseRows) int {
+		if in.Over {
+			return b.Current.Start.Compare(a.Current.Start)
+		}
 		return cmp.Or(cmp.Compare(urgency(a.Current), urgency(b.Current)), a.Current.Start.Compare(b.Current.Start))
 	})
 	show := s.presenter(v).For(who)

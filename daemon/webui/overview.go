@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/api/client"
 )
 
 const (
@@ -19,10 +18,7 @@ const (
 
 // overviewBody is the page on which a login ends.
 type overviewBody struct {
-	Courses   []courseCard // all that were read, for their warnings
-	Total     int
-	Running   []courseCard
-	Next      []nextDate
+	overviewClusters
 	Budgets   []budgetLeft // of the project, and the visitor's own
 	LowLater  []budgetLeft // later periods that are nearly booked
 	OverQuota string
@@ -31,14 +27,8 @@ type overviewBody struct {
 	AtRisk    []api.Volume // lost, or about to expire
 	// Files are the volumes on which the visitor has files. The page folds MoreFiles.
 	Files, MoreFiles []api.OwnFiles
-	// Catalogue is a function because the part that follows events does not need it.
-	Catalogue func() []shortForm
-}
-
-// nextDate is the first date of a course that has not begun.
-type nextDate struct {
-	api.CourseDate
-	Of courseCard
+	// Catalogue is empty in what follows events. The page keeps the one that it has.
+	Catalogue []entryGroup
 }
 
 type budgetLeft struct{ api.Balance }
@@ -54,7 +44,7 @@ func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
 
 func (s *Server) overviewRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+firstPage, s.page(s.showOverview))
-	mux.HandleFunc("GET /live"+firstPage, s.live("overview", overviewData, followEvents))
+	mux.HandleFunc("GET /live"+firstPage, s.live("overview", func(r *http.Request, v *visit) (any, error) { return overviewData(r, v) }, followEvents))
 }
 
 func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -65,25 +55,26 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) 
 	if err != nil {
 		return err
 	}
+	if v.Books() {
+		body.Catalogue = grouped(offeredForms(r.Context(), v))
+	}
 	return s.show(w, v, "overview", "Overview", "overview", body)
 }
 
-func overviewData(r *http.Request, v *visit) (any, error) {
+func overviewData(r *http.Request, v *visit) (b overviewBody, err error) {
 	ctx := r.Context()
-	list, total, err := v.FindCourses(ctx, client.Find{Limit: clustersShown})
-	if err != nil {
-		return nil, err
+	if b.overviewClusters, err = readOverviewClusters(ctx, v); err != nil {
+		return b, err
 	}
-	b := overviewBody{Total: total, Pending: pendingApprovals(r, v), Catalogue: func() []shortForm { return offeredForms(ctx, v) }}
-	b.addCourses(list, v)
+	b.Pending = pendingApprovals(r, v)
 	failures, err := v.LastEvents(ctx, "", overviewRowsMax, "reservation.failed")
 	if err != nil {
-		return nil, err
+		return b, err
 	}
 	b.Failures = slices.DeleteFunc(failures.Items, func(e api.Event) bool { return v.Now.Sub(e.Time) > daily })
 	p, err := v.Project(ctx, v.Token.Project)
 	if err != nil {
-		return nil, err
+		return b, err
 	}
 	b.OverQuota = p.OverQuota
 	for _, left := range p.Balances {
@@ -98,7 +89,7 @@ func overviewData(r *http.Request, v *visit) (any, error) {
 	}
 	own, err := myFiles(ctx, v)
 	if err != nil {
-		return nil, err
+		return b, err
 	}
 	shown := min(len(own), overviewRowsMax)
 	b.Files, b.MoreFiles = own[:shown], own[shown:]
@@ -109,19 +100,4 @@ func overviewData(r *http.Request, v *visit) (any, error) {
 		}
 	}
 	return b, err
-}
-
-func (b *overviewBody) addCourses(list []api.Course, v *visit) {
-	for _, c := range list {
-		card := courseCardOf(c, v)
-		b.Courses = append(b.Courses, card)
-		if len(b.Running) < overviewRowsMax && (card.Now.Left > 0 || c.Opening != nil || c.Current.State == api.StateProvisioning) {
-			b.Running = append(b.Running, card)
-		}
-		if i := slices.IndexFunc(c.Dates, func(d api.CourseDate) bool { return d.State == api.StateBooked || d.State == api.StateWaitlisted }); i >= 0 {
-			b.Next = append(b.Next, nextDate{c.Dates[i], card})
-		}
-	}
-	slices.SortStableFunc(b.Next, func(x, y nextDate) int { return x.Start.Compare(y.Start) })
-	b.Next = b.Next[:min(len(b.Next), overviewRowsMax)]
 }

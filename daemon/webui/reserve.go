@@ -11,6 +11,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"vcn/api"
 	"vcn/api/blueprint"
@@ -53,7 +54,7 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 	}
 	f, query := firstForm(), r.URL.Query()
 	if r.URL.Path == "/reserve" && len(query) == 0 {
-		return s.show(w, v, "reserve-catalogue", "Reserve", "reserve", offeredForms(r.Context(), v))
+		return s.show(w, v, "reserve-catalogue", "Reserve", "reserve", grouped(offeredForms(r.Context(), v)))
 	}
 	if r.URL.Path == coursePath {
 		f = firstCourseForm()
@@ -209,6 +210,9 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 	}
 	f := reserveForm{r.PostForm}
 	f.expand()
+	for i, names := range f.Values["packages"] { // for DESeq2 the hosts can then name Debian's package
+		f.Values["packages"][i] = strings.ToLower(names)
+	}
 	var notes []string
 	for _, field := range []string{"key", "people"} {
 		if r.MultipartForm == nil || len(r.MultipartForm.File[field+"file"]) == 0 || r.MultipartForm.File[field+"file"][0].Size == 0 {

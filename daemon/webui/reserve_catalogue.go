@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/api/blueprint"
 	"vcn/api/client"
+	"vcn/api/wording"
 )
 
 // shortForm is an entry of the catalogue. It is the full form, filled from a blueprint, with all but six
@@ -69,12 +70,39 @@ func offeredForms(ctx context.Context, v *visit) []shortForm {
 	return slices.DeleteFunc(all, func(s shortForm) bool { return !hw.serves(s) })
 }
 
-// Icon returns the name of the entry's drawing.
-func (s shortForm) Icon() string {
-	if s.Name == blueprint.CourseEntry {
-		return "people"
+// entryGroup is the entries under one heading.
+type entryGroup struct {
+	Heading string // empty if the catalogue has no groups
+	Entries []shortForm
+}
+
+// generalGroup is the heading of the entries that name none.
+const generalGroup = "General"
+
+// grouped returns the groups in the order of their first entries.
+func grouped(all []shortForm) (groups []entryGroup) {
+	usual := ""
+	if slices.ContainsFunc(all, func(s shortForm) bool { return s.Group != "" }) {
+		usual = generalGroup
 	}
-	return map[string]string{"": "notebook", "devices": "gpu", "workers": "mpi", "upto": "autoscaling"}[s.Asks]
+	for _, entry := range all {
+		heading := cmp.Or(entry.Group, usual)
+		i := slices.IndexFunc(groups, func(g entryGroup) bool { return strings.EqualFold(g.Heading, heading) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, entryGroup{Heading: heading})
+		}
+		groups[i].Entries = append(groups[i].Entries, entry)
+	}
+	return groups
+}
+
+// HasIcon reports whether this host has the entry's drawing. The leader may be of another release.
+func (s shortForm) HasIcon() bool { return slices.Contains(blueprint.Icons, s.Icon) }
+
+// Monogram returns the first letters of the title, which stand for an entry without a drawing.
+func (s shortForm) Monogram() string {
+	letters := []rune(s.Title)
+	return wording.Capital(strings.ToLower(strings.TrimSpace(string(letters[:min(len(letters), 2)]))))
 }
 
 // nodeShape returns the shape that the form's size stands for.

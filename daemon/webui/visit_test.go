@@ -86,7 +86,7 @@ func TestATeachersSevenEntriesLeadToEveryPage(t *testing.T) {
 }
 
 func TestEachShortFormHasAtMostSixFieldsAndBooksAsItIs(t *testing.T) {
-	for kind, flags := range map[string]string{"notebook": "--rolls slurm,accounting,python,devel,jupyter", "gpu": "--device a100=1", "mpi": "--placement pack", "standing-queue": "--workers 0 --up-to 32"} {
+	for kind, flags := range map[string]string{"notebook": "--rolls slurm,accounting,python,devel,jupyter", "r": "jupyter,r", "gpu": "--device a100=1", "mpi": "--placement pack", "standing-queue": "--workers 0 --up-to 32"} {
 		s := newStage(t, controltest.Options{})
 		s.changeHost(1, twoGPUs)
 		for own, v := range map[string]*visitor{"-rita-lind": s.newcomer(t, api.RoleMember), "": s.visitor(s.Operator)} {
@@ -208,10 +208,10 @@ func (s *stage) busyProject() {
 func TestTheOverviewJoinsClustersDatesBudgetAndWarnings(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.newcomer(t, api.RoleManager)
-	v.get("/").wants(t, "Welcome, Rita Lind", "Nothing is booked", ">0</strong> of 500 core hours used or booked")
+	v.get("/").wants(t, "Welcome, Rita Lind", "Start something", ">0</strong> of 500 core hours used or booked")
 	s.busyProject()
 	page := v.get("/")
-	if !strings.Contains(page.between("Running now", "</section>"), "render") || !strings.Contains(page.between("Next dates", "</section>"), "Wave Optics") {
+	if !strings.Contains(page.between(`id="others-running"`, "</section>"), "render") || !strings.Contains(page.between(`id="others-next"`, "</section>"), "Wave Optics") {
 		t.Errorf("a cluster is not in its place:\n%s", page.text)
 	}
 	if _, err := s.api.ApplyProject(t.Context(), api.ProjectSpec{Name: "studio", Quota: &api.Quota{Cores: new(1)}, Budgets: []api.Budget{{Resource: "storage", Hours: 1, Per: api.PerYear}}}); err != nil {

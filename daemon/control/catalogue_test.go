@@ -23,7 +23,7 @@ func TestImagesOfTheCatalogueAreBuiltAheadAndStay(t *testing.T) {
 			kept := slices.DeleteFunc(r.FSM.View().Images(), func(img model.Image) bool {
 				return img.Retired || img.State != model.ImageReady || r.FSM.View().LatestImage(img.Recipe) != img.Recipe
 			})
-			if len(kept) != 6 { // a course has the images of the notebook, and no host has a GPU
+			if len(kept) != 8 { // a course has the images of the notebook, and no host has a GPU
 				t.Fatalf("round %d: the images are %+v", round, kept)
 			}
 		}

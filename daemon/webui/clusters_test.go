@@ -14,7 +14,7 @@ func TestClustersAreThoseThatTheTokenMaySee(t *testing.T) {
 	s.reserve(other)
 	s.visitor(s.Operator).get("/clusters").wants(t, "render", "secret-lab", "2 workers")
 	page := s.visitor(s.token("studio")).get("/clusters")
-	page.wants(t, "render", "project studio")
+	page.wants(t, "render", "Project studio")
 	if page.has("secret-lab") {
 		t.Error("a project sees another's cluster")
 	}

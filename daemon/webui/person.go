@@ -11,7 +11,7 @@ import (
 // has no address.
 func (s *Server) personRoutes(mux *http.ServeMux) {
 	const pattern = "/people/{who}"
-	person := formPage[api.PersonDetail]{s, mux, "person", "projects", api.PersonDetail.Shown, func(r *http.Request, v *visit) (api.PersonDetail, error) {
+	person := formPage[api.PersonDetail]{s, mux, "person", "people", api.PersonDetail.Shown, func(r *http.Request, v *visit) (api.PersonDetail, error) {
 		return v.Person(r.Context(), r.PathValue("who"))
 	}}
 	person.serve(pattern)
@@ -29,7 +29,7 @@ func (s *Server) removePerson(w http.ResponseWriter, r *http.Request, v *visit) 
 	if err != nil {
 		return err
 	}
-	return s.show(w, v, "person-remove", "Remove "+removal.Person.Shown(), "projects", removal)
+	return s.show(w, v, "person-remove", "Remove "+removal.Person.Shown(), "people", removal)
 }
 
 // listPeople is the way to those who are in no project, such as removed people.
@@ -38,5 +38,5 @@ func (s *Server) listPeople(w http.ResponseWriter, r *http.Request, v *visit) er
 	if err != nil {
 		return err
 	}
-	return s.show(w, v, "people", "People", "projects", people)
+	return s.show(w, v, "people", "People", "people", people)
 }

@@ -79,7 +79,7 @@ func (b policyBody) Shown() url.Values {
 }
 
 func (s *Server) policyRoutes(mux *http.ServeMux) {
-	p := formPage[policyBody]{s, mux, "policy", "hosts", titled[policyBody]("Policy"), func(r *http.Request, v *visit) (policyBody, error) {
+	p := formPage[policyBody]{s, mux, "policy", "policy", titled[policyBody]("Policy"), func(r *http.Request, v *visit) (policyBody, error) {
 		policy, err := v.Policy(r.Context())
 		return policyFields(&policy), err
 	}}

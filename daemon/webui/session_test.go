@@ -78,7 +78,7 @@ func TestLoginLinkWorksOnce(t *testing.T) {
 	if page := s.visitor("").post("/login", form); page.path != "/overview" {
 		t.Fatalf("the link leads to %s: %s", page.path, page.text)
 	} else {
-		page.wants(t, "project studio")
+		page.wants(t, "Project studio")
 	}
 	s.visitor("").post("/login", form).wants(t, "This link was used already")
 }

@@ -65,6 +65,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	follow(b, "#invite", "#link")
 	b.EveryLook("invitations")
 	link := strings.TrimPrefix(browser.Value(b, chromedp.Evaluate[string]("document.querySelector('#link code').innerText")), s.byName)
+	b.Click("#account-menu summary")
 	follow(b, ".who button", "#provider")
 	c.run(0, "whoami").says("ana Muster") // it has a session of its own
 	c.run(0, "logout")

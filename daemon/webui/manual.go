@@ -16,8 +16,10 @@ func (s Site) ManualPage(page string) string {
 	if _, err := fs.Stat(s.Manual, "index.html"); err != nil {
 		return ""
 	}
-	return pathManual + strings.Replace(page, ".md", ".html", 1)
+	return manualPath(page)
 }
+
+func manualPath(page string) string { return pathManual + strings.Replace(page, ".md", ".html", 1) }
 
 // serveManual needs no login: people who cannot log in need the manual too.
 func (s *Server) serveManual(w http.ResponseWriter, r *http.Request) {

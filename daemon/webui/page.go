@@ -103,7 +103,7 @@ func (s *Server) showError(w http.ResponseWriter, r *http.Request, v *visit, err
 	if v != nil && v.Token.ID == "" {
 		v = nil
 	}
-	s.render(w, p.Status, "problem", view{Title: "This did not work", Who: v, Zone: zoneOf(r), Body: p})
+	s.render(w, p.Status, "problem", view{Title: problemTitle(p), Who: v, Zone: zoneOf(r), Body: p})
 }
 
 // lacksLogin reports whether a login would mend an error.
@@ -174,7 +174,7 @@ func (s *Server) part(page, part string, data view) ([]byte, error) {
 	data.Site = s.cfg.Site
 	var b bytes.Buffer
 	err = t.ExecuteTemplate(&b, part, data)
-	return fillTimes(b.Bytes(), data.Zone, s.cfg.Now()), err
+	return fillTimes(data.Site.dropManualLinks(b.Bytes()), data.Zone, s.cfg.Now()), err
 }
 
 func writeProblem(w http.ResponseWriter, p *api.Problem) {

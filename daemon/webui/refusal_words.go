@@ -20,6 +20,7 @@ type worded struct {
 	Next     string
 	Pages    []remedyPage // where the visitor can do what Next says
 	Commands []string     // that do the same
+	Help     manualSection
 }
 
 // refusalLinesMax bounds a refusal. Whoever has mended these lines gets the next ones.
@@ -27,7 +28,7 @@ const refusalLinesMax = 10
 
 // wordsOf words a refusal.
 func wordsOf(p *api.Problem) worded {
-	w := worded{Head: wording.Headline(p), Lines: wording.FieldLines(p.Errors)}
+	w := worded{Head: wording.Headline(p), Lines: wording.FieldLines(p.Errors), Help: helpWith(p)}
 	w.Lines = append(w.Lines, wording.CauseLines(wording.CausesOr(p.Causes, p.Reasons), p.Nearest)...)
 	if more := len(w.Lines) - refusalLinesMax; more > 1 {
 		w.Lines = append(w.Lines[:refusalLinesMax], fmt.Sprintf("There are %d more.", more))

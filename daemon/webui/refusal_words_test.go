@@ -61,7 +61,7 @@ func problemText(t *testing.T, p *api.Problem) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	filled := fillTimes([]byte(page.String()), time.FixedZone("CET", 3600), time.Date(2030, 1, 8, 9, 0, 0, 0, time.UTC))
+	filled := fillTimes(Site{}.dropManualLinks([]byte(page.String())), time.FixedZone("CET", 3600), time.Date(2030, 1, 8, 9, 0, 0, 0, time.UTC))
 	return strings.Join(strings.Fields(tags.ReplaceAllString(string(filled), "")), " ")
 }
 

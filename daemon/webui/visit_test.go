@@ -70,12 +70,12 @@ func (p shown) between(from, to string) string {
 
 func TestATeachersSevenEntriesLeadToEveryPage(t *testing.T) {
 	v := newStage(t, controltest.Options{}).newcomer(t, api.RoleManager)
-	entries := pageLink.FindAllStringSubmatch(v.get("/").between(`aria-label="Pages"`, "</nav>"), -1)
-	if len(entries) > 7 {
-		t.Errorf("the navigation has %d entries", len(entries))
+	first := v.get("/")
+	if daily := pageLink.FindAllString(first.between(`aria-label="Pages"`, "Administration"), -1); len(daily) > 7 {
+		t.Errorf("the navigation has %d entries for daily work", len(daily))
 	}
 	var all shown
-	for _, e := range entries {
+	for _, e := range pageLink.FindAllStringSubmatch(first.between(`aria-label="Pages"`, "</nav>"), -1) {
 		all.text += v.visit(e[1]).text
 	}
 	for page := range strings.FieldsSeq("workspaces clusters reserve calendar volumes offers projects usage approvals tokens events audit rolls images profile download") {

@@ -21,6 +21,7 @@ var functions = template.FuncMap{
 	"span":          wording.Span,
 	"say":           say,
 	"worded":        wordsOf,
+	"problemPage":   problemPageOf,
 	"pieces":        piecesOf,
 	"rate":          rateWords,
 	"size":          wording.Size,

@@ -162,7 +162,7 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 	if r.Context().Err() != nil {
 		return
 	}
-	page := view{Title: "This did not work", Who: v.Who, Zone: v.Zone, Home: v.Base, Body: p}
+	page := view{Title: problemTitle(p), Who: v.Who, Zone: v.Zone, Home: v.Base, Body: p}
 	if p.Status == http.StatusUnauthorized || errors.Is(err, errDeadLink) {
 		p = errDeadLink
 		page.Title, page.Home, page.Body = p.Title, "", p

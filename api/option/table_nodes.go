@@ -138,14 +138,14 @@ var softwareOptions = inGroup(Software, []Option{
 		Value: inSpec(func(s *api.Spec) *string { return &s.OS }),
 	},
 	{
-		Flag: "rolls", Path: "rolls", Label: "Software", Input: "rolls", Preset: true, Syntax: Choices,
+		Flag: "rolls", Path: "rolls", Label: "Rolls", Input: "rolls", Preset: true, Syntax: Choices,
 		Help:       "rolls, as slurm or slurm@1.2, with commas",
 		ChangeHelp: "all rolls it shall have, with commas",
 		Value: inSpec(func(s *api.Spec) *[]string { return &s.Rolls }).
 			inChange(func(c *api.Change) **[]string { return &c.Rolls }),
 	},
 	{
-		Flag: "packages", Path: "packages", Label: "More packages", Input: "packages", Preset: true, Syntax: Names,
+		Flag: "packages", Path: "packages", Label: "Packages", Input: "packages", Preset: true, Syntax: Names,
 		Help:       "Debian packages for every node, as gfortran,python3-numpy, with commas; see: vcnctl package search",
 		ChangeHelp: "all Debian packages it shall have beside those of its rolls, with commas",
 		Value: inSpec(func(s *api.Spec) *[]string { return &s.Packages }).

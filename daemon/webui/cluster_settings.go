@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"reflect"
 	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -17,17 +18,23 @@ type settingsBody struct {
 	Sections []settingsSection
 	Was      url.Values
 	Typed    url.Values
-	Rolls    []string // that there are
+	Rolls    []api.Roll // that there are
 	Which    whichDates
 	Problem  *api.Problem
 }
 
-// Value returns what a field shows.
-func (b settingsBody) Value(field string) string {
-	if b.Typed.Has(field) {
-		return b.Typed.Get(field)
+// Input returns a field with what was typed into it, or else with its present value.
+func (b settingsBody) Input(field setting) formInput {
+	return reserveForm{b.Typed}.show(field.formInput)
+}
+
+// Software returns the rolls to choose from.
+func (b settingsBody) Software() software {
+	form := reserveForm{b.Was}
+	if b.Typed.Has("rolls") {
+		form = reserveForm{b.Typed}
 	}
-	return b.Was.Get(field)
+	return softwareOf(b.Rolls, form.words("rolls"))
 }
 
 // clusterSettings shows the form, and takes it.
@@ -56,11 +63,7 @@ func (s *Server) clusterSettings(w http.ResponseWriter, r *http.Request, v *visi
 		leadBack(w, r, "changed", page)
 		return nil
 	}
-	rolls, _ := v.ListRolls(r.Context()) // what was typed matters more
-	for _, roll := range rolls {
-		b.Rolls = append(b.Rolls, roll.Name)
-	}
-	b.Rolls = slices.Compact(b.Rolls)
+	b.Rolls, _ = v.ListRolls(r.Context()) // what was typed matters more
 	if b.Which, err = askWhichDates(r.Context(), v, b.Cluster, b.Typed); err != nil {
 		return err
 	}
@@ -77,14 +80,35 @@ func (b *settingsBody) load(ctx context.Context, v *visit, ref string) (err erro
 	b.Sections, b.Was = settingsOf(b.Cluster), url.Values{}
 	for _, section := range b.Sections {
 		for _, field := range section.Fields {
-			b.Was.Set(field.Name, field.now)
+			b.Was.Set(field.Name, field.Value)
 		}
 	}
 	return nil
 }
 
+// joinControls makes one text of each field that has several controls, so that it can be compared with its old value.
+func (b *settingsBody) joinControls() {
+	form := reserveForm{b.Typed}
+	for _, section := range b.Sections {
+		for _, field := range section.Fields {
+			switch {
+			case field.Type == "rates":
+				form.joinRates(field.Name)
+			case field.Type == "packages" && b.Typed.Has(field.Name):
+				form.Set(field.Name, strings.ToLower(strings.Join(form.words(field.Name), " ")))
+			case field.Type == "rolls" && b.Typed.Has(field.Name):
+				form.Set(field.Name, rollsText(form.words(field.Name)))
+			}
+		}
+	}
+}
+
+// rollsText writes rolls in an order that does not depend on that of their check boxes.
+func rollsText(rolls []string) string { return strings.Join(slices.Sorted(slices.Values(rolls)), " ") }
+
 // save changes the fields that differ. One that the form lacks stays.
 func (b *settingsBody) save(ctx context.Context, v *visit) error {
+	b.joinControls()
 	if err := keepUntouched(b.Typed, b.Was); err != nil {
 		return err
 	}
@@ -92,7 +116,7 @@ func (b *settingsBody) save(ctx context.Context, v *visit) error {
 	for _, section := range b.Sections {
 		for _, field := range section.Fields {
 			form := &formReader{reserveForm: reserveForm{b.Typed}}
-			if b.Typed.Has(field.Name) && form.text(field.Name) != field.now {
+			if b.Typed.Has(field.Name) && form.text(field.Name) != field.Value {
 				field.set(form, field.Name, &ch)
 			}
 			if len(form.errs) > 0 {

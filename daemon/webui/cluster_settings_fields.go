@@ -9,19 +9,27 @@ import (
 
 	"vcn/api"
 	"vcn/api/option"
+	"vcn/api/wording"
 )
 
 // settingsSection is a part of the form of settings.
 type settingsSection struct {
-	Title, Hint string
-	Fields      []setting
+	Title  string
+	About  string // stands beside the title
+	Hint   string
+	Fields []setting
 }
 
 // setting is one field of it.
 type setting struct {
-	Name, Label, Hint string
-	now               string
-	set               setter
+	formInput // with the present value
+	set       setter
+}
+
+// optionInput returns the input of an option, with the name and the label that it has in the booking form.
+func optionInput(flag, hint, value string) formInput {
+	o := option.Named(flag)
+	return textInput(o.Input, o.Label, hint, value)
 }
 
 // setter puts what was typed into a change.
@@ -59,37 +67,46 @@ func optionSetting(now api.Spec, flag, hint string) setting {
 		}
 		o.Value.ToChange(ch, next)
 	}
-	return setting{o.Input, o.Label, hint, strings.Join(o.Value.Words(now), " "), set}
-}
-
-func (s setting) labelled(label string) setting {
-	s.Label = label
-	return s
+	return setting{optionInput(flag, hint, strings.Join(o.Value.Words(now), " ")), set}
 }
 
 func settingsOf(c api.Reservation) []settingsSection {
 	s := c.Spec
-	sections := []settingsSection{{"Software", "Workers get it when their jobs are done. A frontend that runs gets it when you renew it.", []setting{
-		optionSetting(s, "packages", "such as python3-sklearn r-base-core").labelled("Debian packages"),
-		optionSetting(s, "rolls", "").labelled("Rolls"),
-		optionSetting(s, "keep-paths", "on a new disk, such as /var/spool/cron /etc/sudoers.d"),
-		{"deadline", "Wait for jobs at most", "such as 2h; empty: until they end", "", setLength(func(ch *api.Change) *string { return orNew(&ch.Deadline) })},
-	}}, {"Frontend", "A frontend that runs gets other cores and memory at its next restart. Its disk can change only before it starts.", shapeSettings(api.FrontendName, s.Frontend)}}
+	const restart = "A frontend that runs gets other cores and memory at its next restart. Its disk can change only before it starts."
+	sections := []settingsSection{softwareSettings(s), {"Frontend", shapeWords(s.Frontend), restart, shapeSettings(api.FrontendName, s.Frontend)}}
 	for _, g := range s.Workers {
-		sections = append(sections, settingsSection{"Each worker of " + g.Name, "", shapeSettings(g.Name, g.NodeShape)})
+		sections = append(sections, settingsSection{"Each worker of " + g.Name, shapeWords(g.NodeShape), "", shapeSettings(g.Name, g.NodeShape)})
 	}
-	return append(sections, settingsSection{"Names", "", []setting{
-		optionSetting(s, "title", ""),
-		{"name", "Name", "for vcnctl and DNS", c.Name, setText(func(ch *api.Change) *string { return orNew(&ch.Name) })},
-		{"zone", "Time zone", "such as Europe/Berlin", c.Zone, setText(func(ch *api.Change) *string { return orNew(&ch.Zone) })},
-	}}, settingsSection{"Network", "", []setting{
+	return append(sections, settingsSection{"Names", "title, name and time zone", "", []setting{
+		optionSetting(s, "title", "what people see"),
+		{textInput("name", "Name", "for vcnctl and DNS", c.Name), setText(func(ch *api.Change) *string { return orNew(&ch.Name) })},
+		{textInput("zone", "Time zone", "such as Europe/Berlin", c.Zone), setText(func(ch *api.Change) *string { return orNew(&ch.Zone) })},
+	}}, settingsSection{"Network", "ports and addresses", "", []setting{
 		optionSetting(s, "expose", "such as 443 60000-60010/udp"),
 		optionSetting(s, "reach", "all, none, or addresses; empty: all that the project may"),
 		optionSetting(s, "reach-from", "written in the same way"),
-	}}, settingsSection{"Copies of the homes", "", slices.Concat(
-		scheduleSettings("snapshot", *orNew(&s.HomeSnapshots), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeSnapshots) }),
-		scheduleSettings("backup", *orNew(&s.HomeBackups), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeBackups) }),
+	}}, settingsSection{"Copies of the homes", "snapshots and backups", "", slices.Concat(
+		scheduleSettings("snapshots", *orNew(&s.HomeSnapshots), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeSnapshots) }),
+		scheduleSettings("backups", *orNew(&s.HomeBackups), func(ch *api.Change) *api.Schedule { return orNew(&ch.HomeBackups) }),
 	)}, endSettings(*orNew(&s.AtEnd)), notifySettings(*orNew(&s.Notify)))
+}
+
+func softwareSettings(s api.Spec) settingsSection {
+	rolls := setting{optionInput("rolls", "", rollsText(s.Rolls)).ofType("rolls"), func(r *formReader, field string, ch *api.Change) {
+		// Rolls that stay keep their order, and new ones follow.
+		chosen := r.words(field)
+		stay := slices.DeleteFunc(append([]string{}, s.Rolls...), func(roll string) bool { return !slices.Contains(chosen, roll) })
+		added := slices.DeleteFunc(chosen, func(roll string) bool { return slices.Contains(s.Rolls, roll) })
+		option.Named("rolls").Value.ToChange(ch, api.Spec{Rolls: append(stay, added...)})
+	}}
+	packages := optionSetting(s, "packages", "Debian packages for every node, such as gfortran r-bioc-deseq2")
+	packages.Type = "packages"
+	return settingsSection{"Software", "rolls and packages", "Workers get it when their jobs are done. A frontend that runs gets it when you renew it.", []setting{
+		packages, rolls,
+		optionSetting(s, "keep-paths", "on a new disk, such as /var/spool/cron /etc/sudoers.d"),
+		{textInput("deadline", "Wait for jobs at most", "empty: until they end", "").proposing("10m", "2h", "1d"),
+			setLength(func(ch *api.Change) *string { return orNew(&ch.Deadline) })},
+	}}
 }
 
 // shapeSettings returns the fields of the frontend, or of a group of workers.
@@ -125,10 +142,11 @@ func shapeSettings(group string, now api.NodeShape) []setting {
 		}
 	}
 	return []setting{
-		{"cpus-" + group, "Cores", "", strconv.Itoa(now.CPUs), setShape(func(r *formReader, field string, s *api.NodeShape) { s.CPUs = r.number(field) })},
-		{"memory-" + group, "Memory", "", now.Memory.String(), setShape(func(r *formReader, field string, s *api.NodeShape) { s.Memory = r.size(field) })},
-		{"disk-" + group, "Disk", "", now.Disk.String(), setShape(func(r *formReader, field string, s *api.NodeShape) { s.Disk = r.size(field) })},
-		{"limits-" + group, "Rates", "such as iops=500,netRate=50MiB", now.Limits.String(), setLimits},
+		{textInput("cpus-"+group, "Cores", "", strconv.Itoa(now.CPUs)).ofType("number"),
+			setShape(func(r *formReader, field string, s *api.NodeShape) { s.CPUs = r.number(field) })},
+		{textInput("memory-"+group, "Memory", "", now.Memory.String()), setShape(func(r *formReader, field string, s *api.NodeShape) { s.Memory = r.size(field) })},
+		{textInput("disk-"+group, "Disk", "", now.Disk.String()), setShape(func(r *formReader, field string, s *api.NodeShape) { s.Disk = r.size(field) })},
+		{textInput("limits-"+group, "Rates", "An empty field is no limit.", now.Limits.String()).ofType("rates"), setLimits},
 	}
 }
 
@@ -140,30 +158,41 @@ func withEntry[V any](m map[string]V, key string, value V) map[string]V {
 	return m
 }
 
+// usualPeriods are proposed for snapshots and backups.
+var usualPeriods = []string{"1h", "6h", "1d", "7d", api.ScheduleNever}
+
+// scheduleSettings returns the fields of snapshots or of backups.
 func scheduleSettings(kind string, now api.Schedule, at func(*api.Change) *api.Schedule) []setting {
+	var booking reserveForm
 	return []setting{
-		{kind + "s", "A " + kind + " every", "such as 1d; empty: never", now.Every,
+		{textInput(kind, booking.Label(kind), "empty: never", now.Every).proposing(usualPeriods...),
 			func(r *formReader, field string, ch *api.Change) {
-				at(ch).Every = cmp.Or(api.NormalLength(r.text(field)), "never")
+				at(ch).Every = cmp.Or(api.NormalLength(r.text(field)), api.ScheduleNever)
 			}},
-		{kind + "skeep", "How many " + kind + "s stay", "", strings.TrimPrefix(strconv.Itoa(now.Keep), "0"),
+		{textInput(kind+"keep", booking.Label(kind+"keep"), "", strings.TrimPrefix(strconv.Itoa(now.Keep), "0")).ofType("number"),
 			func(r *formReader, field string, ch *api.Change) { at(ch).Keep = r.number(field) }},
 	}
 }
 
 func endSettings(now api.AtEnd) settingsSection {
 	at := func(ch *api.Change) *api.AtEnd { return orCopy(&ch.AtEnd, now) }
-	return settingsSection{"At the end", "", []setting{
-		{"atend", "What happens", "release, or park to keep the disks", cmp.Or(now.Action, "release"), setText(func(ch *api.Change) *string { return &at(ch).Action })},
-		{"parkfor", "Keep parked disks for", "such as 30d", now.ParkFor, setLength(func(ch *api.Change) *string { return &at(ch).ParkFor })},
-		{"grace", "Time to save work", "up to 1h", now.Grace, setLength(func(ch *api.Change) *string { return &at(ch).Grace })},
-		{"warn", "Warn before", "empty: 1d 1h 10m", strings.Join(now.Warn, " "), setWords(func(ch *api.Change) *[]string { return &at(ch).Warn })},
+	action := textInput("atend", wording.KnownField("atEnd.action"), "only parking keeps the disks", cmp.Or(now.Action, "release"))
+	return settingsSection{"The end", "release or park, and warnings", "", []setting{
+		{action.choosing(choice{"release", "release"}, choice{"park", "park"}),
+			setText(func(ch *api.Change) *string { return &at(ch).Action })},
+		{textInput("parkfor", wording.KnownField("atEnd.parkFor"), "if it is parked", now.ParkFor).proposing("7d", "30d", "90d"),
+			setLength(func(ch *api.Change) *string { return &at(ch).ParkFor })},
+		{textInput("grace", wording.KnownField("atEnd.grace"), "after the end, up to 1 hour", now.Grace).proposing("5m", "15m", "1h"),
+			setLength(func(ch *api.Change) *string { return &at(ch).Grace })},
+		{textInput("warn", wording.KnownField("atEnd.warn"), "empty: 1d 1h 10m", strings.Join(now.Warn, " ")),
+			setWords(func(ch *api.Change) *[]string { return &at(ch).Warn })},
 	}}
 }
 
 func notifySettings(now api.Notify) settingsSection {
-	return settingsSection{"Notifications", "", []setting{
-		{"mail", "Mail address", "", now.Mail, setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Mail })},
-		{"webhook", "Webhook", "an https URL", now.Webhook, setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Webhook })},
+	return settingsSection{"Notifications", "mail and webhook", "", []setting{
+		{textInput("mail", wording.KnownField("notify.mail"), "", now.Mail), setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Mail })},
+		{textInput("webhook", wording.KnownField("notify.webhook"), "an https URL", now.Webhook),
+			setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Webhook })},
 	}}
 }

@@ -34,6 +34,14 @@ type formBody[B any] struct {
 // Typed returns what a field of the refused form had.
 func (b formBody[B]) Typed(field string) string { return b.typed.Get(field) }
 
+// RefusedForm returns all fields of the refused form. It is nil if none was refused.
+func (b formBody[B]) RefusedForm() url.Values {
+	if b.Problem == nil {
+		return nil
+	}
+	return b.typed
+}
+
 // Key returns an idempotency key, with which a form that is sent twice acts once.
 func (formBody[B]) Key() string { return client.NewKey() }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"vcn/api"
@@ -13,66 +14,98 @@ import (
 
 // policyField is a field of the form that sets the site's policy.
 type policyField struct {
-	Name, Label, Hint, Value string
-	read                     func(*formReader)
+	formInput // with the present value
+	read      func(*formReader)
 }
 
-type policyBody []policyField
+// Input returns the field with what a refused form had in it, or else with its present value.
+func (f policyField) Input(refused url.Values) formInput {
+	return reserveForm{refused}.show(f.formInput)
+}
+
+type policySection struct {
+	Title  string
+	Fields []policyField
+}
+
+type policyBody []policySection
+
+func lengthPolicy(name, label, hint string, at *string, usual ...string) policyField {
+	read := func(r *formReader) { *at = cmp.Or(api.NormalLength(r.text(name)), "0s") }
+	return policyField{textInput(name, label, hint, *at).proposing(usual...), read}
+}
+
+func numberPolicy(name, label string, at *int) policyField {
+	return policyField{textInput(name, label, "", strconv.Itoa(*at)).ofType("number"), func(r *formReader) { *at = r.number(name) }}
+}
+
+func sizePolicy(name, label string, at *api.Quantity) policyField {
+	return policyField{textInput(name, label, "such as 2 TiB; 0: no limit", at.String()), func(r *formReader) { *at = r.size(name) }}
+}
+
+func choicePolicy(name, label string, at *string, all ...choice) policyField {
+	return policyField{textInput(name, label, "", *at).choosing(all...), func(r *formReader) { *at = r.text(name) }}
+}
+
+func schedulePolicy(name, everyLabel, keepLabel string, at *api.Schedule) []policyField {
+	every := textInput(name, everyLabel, "unless its owner decides", at.Every).proposing(usualPeriods...)
+	keep := textInput(name+"Keep", keepLabel, "", strconv.Itoa(cmp.Or(at.Keep, api.ScheduleKeepDefault))).ofType("number")
+	return []policyField{
+		{every, func(r *formReader) { at.Every = cmp.Or(api.NormalLength(r.text(every.Name)), api.ScheduleNever) }},
+		{keep, func(r *formReader) { at.Keep = r.number(keep.Name) }},
+	}
+}
 
 // policyFields returns fields that show p, and write to it.
 func policyFields(p *api.Policy) policyBody {
-	length := func(name, label, hint string, at *string) policyField {
-		return policyField{name, label, hint, *at, func(r *formReader) { *at = cmp.Or(api.NormalLength(r.text(name)), "0s") }}
-	}
-	number := func(name, label string, at *int) policyField {
-		return policyField{name, label, "", strconv.Itoa(*at), func(r *formReader) { *at = r.number(name) }}
-	}
-	size := func(name, label string, at *api.Quantity) policyField {
-		return policyField{name, label, "0: no limit", at.String(), func(r *formReader) { *at = r.size(name) }}
-	}
-	every := func(name, label string, at *api.Schedule) policyField {
-		read := func(r *formReader) { at.Every = cmp.Or(api.NormalLength(r.text(name)), api.ScheduleNever) }
-		return policyField{name, label, "unless its owner decides; such as 1d, or never", at.Every, read}
-	}
-	keep := func(name, label string, at *api.Schedule) policyField {
-		return policyField{name, label, "", strconv.Itoa(cmp.Or(at.Keep, api.ScheduleKeepDefault)), func(r *formReader) { at.Keep = r.number(name) }}
-	}
 	readLimits := func(r *formReader) {
 		var err error
 		if p.Limits, err = parseRates(cmp.Or(r.text("limits"), "none")); err != nil {
 			r.bad("limits", r.text("limits"), err)
 		}
 	}
-	return policyBody{
-		length("idleAfter", "Warn idle clusters after", "they are parked later; 0s: never", &p.IdleAfter),
-		length("keepDeleted", "Keep deleted data for", "up to 90d", &p.KeepDeleted),
-		every("snapshots", "A snapshot of data every", &p.Snapshots),
-		keep("snapshotsKeep", "Snapshots that stay", &p.Snapshots),
-		every("backups", "A backup of data every", &p.Backups),
-		keep("backupsKeep", "Backups that stay", &p.Backups),
-		length("scheduleAfter", "Both for data that lives longer than", "up to 1y", &p.ScheduleAfter),
-		length("lapseAfter", "Let roles lapse after", "without a login, 30d to 2y; 0s: never", &p.LapseAfter),
-		length("freshImages", "Build images anew after", "0s: never", &p.FreshImages),
-		length("patchWithin", "Update running nodes within", "such as 14d; 0s: only when their owners renew them", &p.PatchWithin),
-		length("extraFor", "Book extra workers ahead for", "the longest time limit of a job on them; 0s: no bound", &p.ExtraFor),
-		{"keepFree", "Extra workers leave free", "of the site's cores and memory, such as 10%", p.KeepFree, func(r *formReader) { p.KeepFree = cmp.Or(r.text("keepFree"), "0%") }},
-		length("parkMax", "Longest parking", "up to 1y", &p.ParkMax),
-		length("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax),
-		number("holdsMax", "Holds of a project", &p.HoldsMax),
-		number("waitMax", "Waiting clusters of a project", &p.WaitMax),
-		number("seriesMax", "Dates of a series", &p.SeriesMax),
-		size("parkBytes", "Parked disks of a project", &p.ParkBytes),
-		size("dataBytes", "Data volumes of a project", &p.DataBytes),
-		{"os", "System of new clusters", "debian-13 or debian-12", p.OS, func(r *formReader) { p.OS = r.text("os") }},
-		{"newPeers", "New hosts as Raft peers", "allowed or barred", p.NewPeers, func(r *formReader) { p.NewPeers = r.text("newPeers") }},
-		{"limits", "Rates of new nodes", "such as iops=500,netRate=50MiB", p.Limits.String(), readLimits},
+	return policyBody{{"Clusters", []policyField{
+		choicePolicy("os", "System of new clusters", &p.OS, choice{"debian-13", "Debian 13"}, choice{"debian-12", "Debian 12"}),
+		lengthPolicy("idleAfter", "Warn idle clusters after", "they are parked later; 0s: never", &p.IdleAfter, "1h", "4h", "1d", "0s"),
+		lengthPolicy("freshImages", "Rebuild images after", "0s: never", &p.FreshImages, "7d", "30d", "0s"),
+		lengthPolicy("patchWithin", "Update running nodes within", "0s: only when their owners renew them", &p.PatchWithin, "7d", "14d", "0s"),
+		{textInput("limits", "Rates of new nodes", "An empty field is no limit.", p.Limits.String()).ofType("rates"), readLimits},
+	}}, {"Data", slices.Concat(
+		schedulePolicy("snapshots", "A snapshot of data every", "Snapshots that stay", &p.Snapshots),
+		schedulePolicy("backups", "A backup of data every", "Backups that stay", &p.Backups),
+		[]policyField{
+			lengthPolicy("scheduleAfter", "Both for data that lives longer than", "up to 1y", &p.ScheduleAfter, "0s", "3d", "30d"),
+			lengthPolicy("keepDeleted", "Keep deleted data for", "up to 90d", &p.KeepDeleted, "3d", "7d", "30d"),
+		},
+	)}, {"Autoscaling", []policyField{
+		lengthPolicy("extraFor", "Book extra workers ahead for", "the longest time limit of a job on them; 0s: no bound", &p.ExtraFor, "1d", "2d", "0s"),
+		{textInput("keepFree", "Extra workers leave free", "of the site's cores and memory", p.KeepFree).proposing("0%", "10%", "25%"),
+			func(r *formReader) { p.KeepFree = cmp.Or(r.text("keepFree"), "0%") }},
+	}}, {"Limits of each project", []policyField{
+		lengthPolicy("parkMax", "Longest parking", "up to 1y", &p.ParkMax, "30d", "90d", "1y"),
+		sizePolicy("parkBytes", "Parked disks", &p.ParkBytes),
+		sizePolicy("dataBytes", "Data volumes", &p.DataBytes),
+		numberPolicy("seriesMax", "Dates of a series", &p.SeriesMax),
+		numberPolicy("waitMax", "Clusters on the waitlist", &p.WaitMax),
+		numberPolicy("holdsMax", "Holds of offers", &p.HoldsMax),
+		lengthPolicy("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax, "10m", "1h"),
+	}}, {"Access", []policyField{
+		lengthPolicy("lapseAfter", "Let roles lapse after", "without a login, 30d to 2y; 0s: never", &p.LapseAfter, "180d", "1y", "0s"),
+		choicePolicy("newPeers", "New hosts as Raft peers", &p.NewPeers, choice{"allowed", "allowed"}, choice{"barred", "barred"}),
+	}}}
+}
+
+func (b policyBody) fields() (all []policyField) {
+	for _, section := range b {
+		all = append(all, section.Fields...)
 	}
+	return all
 }
 
 // Shown returns what the form is filled with.
 func (b policyBody) Shown() url.Values {
 	values := url.Values{}
-	for _, field := range b {
+	for _, field := range b.fields() {
 		values.Set(field.Name, field.Value)
 	}
 	return values
@@ -90,15 +123,16 @@ func (s *Server) policyRoutes(mux *http.ServeMux) {
 func setPolicy(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 	return "/policy?saved=yes", client.Update(r.Context(), func(ctx context.Context) error {
 		policy, err := v.Policy(ctx)
-		fields := policyFields(&policy)
+		body := policyFields(&policy)
 		if err := cmp.Or(err, r.ParseForm()); err != nil {
 			return err
 		}
-		if err := keepUntouched(r.PostForm, fields.Shown()); err != nil {
+		form := &formReader{reserveForm: reserveForm{r.PostForm}}
+		form.joinRates("limits")
+		if err := keepUntouched(r.PostForm, body.Shown()); err != nil {
 			return err
 		}
-		form := &formReader{reserveForm: reserveForm{r.PostForm}}
-		for _, field := range fields {
+		for _, field := range body.fields() {
 			if r.PostForm.Has(field.Name) && form.text(field.Name) != field.Value {
 				field.read(form)
 			}

@@ -29,7 +29,6 @@ var (
 	helpWithLeader   = manualSection{troubleshooting + "#nothing-can-be-booked-or-changed", "Nothing can be booked or changed"}
 	helpWithLimits   = manualSection{"docs/howto/quotas.md#approval", "Approval"}
 	helpWithRoom     = manualSection{"docs/howto/reserve.md#when-could-i-have-this", "When could I have this?"}
-	helpWithVolumes  = manualSection{"docs/howto/data-volumes.md", "Keep files on data volumes"}
 	helpWithConflict = manualSection{troubleshooting + "#a-change-is-refused", "A change is refused"}
 )
 
@@ -63,12 +62,11 @@ var kindHelp = map[api.CauseKind]manualSection{
 
 // fieldHelp has the sections that explain fields of a specification.
 var fieldHelp = map[string]manualSection{
-	"rolls":     {"docs/howto/software.md", "Choose and change a cluster's software"},
-	"packages":  {"docs/howto/software.md#packages-without-a-roll", "Packages without a roll"},
-	"volumes":   helpWithVolumes,
-	"keepHomes": helpWithVolumes,
-	"expose":    {"docs/howto/connect.md#ports-to-the-public", "Ports to the public"},
-	"atEnd":     {"docs/howto/change.md#the-end", "The end"},
+	"rolls":    {"docs/howto/software.md", "Choose and change a cluster's software"},
+	"packages": {"docs/howto/software.md#packages-without-a-roll", "Packages without a roll"},
+	"volumes":  {"docs/howto/data-volumes.md", "Keep files on data volumes"},
+	"expose":   {"docs/howto/connect.md#ports-to-the-public", "Ports to the public"},
+	"atEnd":    {"docs/howto/change.md#the-end", "The end"},
 }
 
 var topField = regexp.MustCompile(`^(?:spec\.)?(\w*)`)

@@ -29,6 +29,7 @@ func (s *Server) reserveRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /reserve/{entry}", s.sendReserve)
 	mux.HandleFunc("POST /reserve/answer", s.answerReserve)
 	mux.HandleFunc("POST /reserve/list", s.page(s.readList))
+	mux.HandleFunc("GET /packages/complete", s.page(s.completePackage))
 }
 
 // reserveBody is the form, with what is wrong with it, and what the hosts say of it.
@@ -213,6 +214,8 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 	for i, names := range f.Values["packages"] { // for DESeq2 the hosts can then name Debian's package
 		f.Values["packages"][i] = strings.ToLower(names)
 	}
+	f.joinRates("limits")
+	f.joinRates("flimits")
 	var notes []string
 	for _, field := range []string{"key", "people"} {
 		if r.MultipartForm == nil || len(r.MultipartForm.File[field+"file"]) == 0 || r.MultipartForm.File[field+"file"][0].Size == 0 {

@@ -239,18 +239,14 @@ func (v *visit) localTimes(texts []string) []string {
 	return out
 }
 
-// formInput is what the page needs to show one field.
-type formInput struct {
-	Name, Label, Type, Value, Hint, Flaw string
-	List                                 string // of values to choose from
-	Options                              []picked
-}
-
 // Input returns a field of the form.
 func (b reserveBody) Input(kind, name, hint string) formInput {
 	in := formInput{Name: name, Label: b.Form.Label(name), Type: kind, Value: b.Form.Get(name), Hint: hint, Flaw: b.flaw(name)}
 	if slices.Contains([]string{"project", "for", "devices", "volumes"}, name) {
 		in.List = "l-" + name
+	}
+	if kind == "rates" {
+		return b.Form.withRateParts(in)
 	}
 	if kind == "datetime-local" && b.visit != nil {
 		if t, err := api.ParseTimeIn(in.Value, b.visit.Zone); err == nil {

@@ -25,7 +25,12 @@ func TestReserveFormsInABrowser(t *testing.T) {
 	b.Until("document.querySelector('#answer .offers button')")
 	b.Must("document.activeElement.id === 'f-title'", "the focus has left the field")
 	b.JS("document.querySelectorAll('details').forEach(d => { d.open = true })")
+	b.TabTo("#f-packages")
+	b.Type("git fortran")
+	b.Until("document.querySelector('#completions button')")
 	b.EveryLook("reserve-open")
+	b.Click("#completions button")
+	b.Until("document.getElementById('f-packages').value === 'git gfortran '")
 
 	// Back keeps the form.
 	b.Do(chromedp.Click("#catalogue"))

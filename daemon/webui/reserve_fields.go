@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -248,9 +247,4 @@ func peopleFlags(w wanted) []string {
 		return append(flagWith("each", "people.csv"), more...)
 	}
 	return append(flagWith("users", "people.csv"), more...)
-}
-
-func parseRates(text string) (api.NodeLimits, error) {
-	l, err := api.ParseNodeLimits(text)
-	return l, cmp.Or(err, api.CheckRateUnits(text))
 }

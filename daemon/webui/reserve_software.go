@@ -35,18 +35,27 @@ func rollName(roll string) string {
 	return name
 }
 
-// Software returns the rolls that can be chosen, and those that were chosen in any case.
-func (b reserveBody) Software() (s software) {
+// Software returns the rolls of a form that books.
+func (b reserveBody) Software() software {
+	known, chosen := b.Rolls, b.Form.chosen("rolls")
+	if b.Form.Course() && !slices.Contains(chosen, blueprint.NotebookRoll) { // a course has a question for it
+		known = slices.DeleteFunc(slices.Clone(known), func(r api.Roll) bool { return r.Name == blueprint.NotebookRoll })
+	}
+	return softwareOf(known, chosen)
+}
+
+// softwareOf returns the rolls that can be chosen, and those that were chosen in any case.
+func softwareOf(known []api.Roll, chosen []string) (s software) {
 	var all []rollChoice
-	for _, value := range b.Form.chosen("rolls") {
+	for _, value := range chosen {
 		all = append(all, rollChoice{Name: rollName(value), Value: value, Chosen: true})
 	}
-	for _, r := range b.Rolls {
+	for _, r := range known {
 		i := slices.IndexFunc(all, func(c rollChoice) bool { return c.Name == r.Name })
 		switch {
 		case i >= 0:
 			all[i].Description = wording.Capital(r.Description)
-		case !slices.Contains(impliedRolls, r.Name) && (!b.Form.Course() || r.Name != blueprint.NotebookRoll): // a course has a question for it
+		case !slices.Contains(impliedRolls, r.Name):
 			all = append(all, rollChoice{Name: r.Name, Value: r.Name, Description: wording.Capital(r.Description)})
 		}
 	}

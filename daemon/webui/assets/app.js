@@ -41,6 +41,17 @@ document.addEventListener('keydown', (e) => {
   closeMenus(null);
 });
 
+// A proposed package takes the place of the word that was begun.
+document.addEventListener('click', (e) => {
+  const proposal = e.target.closest('[data-completes]');
+  if (!proposal) return;
+  const field = proposal.closest('.field').querySelector('input');
+  field.value = field.value.replace(/[^\s,]*$/, proposal.dataset.completes + ' ');
+  proposal.parentElement.replaceChildren();
+  field.focus();
+  field.dispatchEvent(new Event('input', { bubbles: true }));
+});
+
 // A page that follows events says when it does not, and whether the login is the reason.
 const trouble = document.getElementById('trouble');
 const expired = document.getElementById('expired');

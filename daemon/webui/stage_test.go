@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"vcn/api"
@@ -38,6 +39,7 @@ type stage struct {
 	// meters, if it is set, is what the first host says of its nodes.
 	meters func() []httpapi.Metered
 	load   api.LoadHistory // of every cluster
+	manual fstest.MapFS    // empty at first, as on a host without the manual
 
 	frontends *frontendtest.Frontends
 	checks    *hostchecktest.Site
@@ -50,7 +52,7 @@ type stage struct {
 
 func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config)) *stage {
 	t.Helper()
-	s := &stage{Rig: controltest.New(t, o), t: t}
+	s := &stage{Rig: controltest.New(t, o), t: t, manual: fstest.MapFS{}}
 	s.frontends = frontendtest.New(t, s.FSM.View)
 	s.checks = hostchecktest.New(t, s.FSM, s.Control)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -84,7 +86,7 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 	answers, err := httpapi.New(s.Control, config)
 	if err == nil {
 		s.server, err = webui.New(webui.Config{API: s.recordChanges(s.markStale(answers.Public())), Name: first.Name, Version: "test", Log: log, Programs: programs(),
-			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})
+			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help", Manual: s.manual}})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -20,6 +20,12 @@ func TestJupyterLinkLetsInWhoAskedForItOnce(t *testing.T) {
 	}
 }
 
+func TestJupyterCountsQuietWorkAndExplainsKills(t *testing.T) {
+	if out, err := python("testdata/server_extension.py", "builtin/jupyter/vcn_server.py"); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 func TestJupyterProgramsCompileAndSayThatTheHubIsAway(t *testing.T) {
 	const compiles = "import sys\nfor f in sys.argv[1:]: compile(open(f).read(), f, 'exec')"
 	if out, err := python("-c", compiles, "builtin/jupyter/jupyter-link", "builtin/jupyter/jupyter-ready"); err != nil {

@@ -60,15 +60,30 @@ func (b Tab) awaitNotebook() {
 // RunInNotebook runs code in the last cell of the open notebook, and saves it. It returns the cell's output.
 func (b Tab) RunInNotebook(code string) string {
 	b.t.Helper()
-	b.JS(`window.cell = ` + lastCell + `; cell.querySelector('.cm-content').focus()`)
-	b.Insert(code)
-	b.Until(notebookDirty)
-	b.shortcut(`key: 'Enter', keyCode: 13, shiftKey: true`)
+	b.startLastCell(code)
 	b.Until(`/\d/.test(cell.querySelector('.jp-InputPrompt').textContent) && ` + kernelIsIdle)
 	b.shortcut(`key: 's', keyCode: 83, ctrlKey: true`)
 	// At the first save JupyterLab offers to rename the file.
 	b.Until(`(document.querySelector('.jp-Dialog .jp-mod-accept')?.click(), !document.querySelector('.jp-Dialog') && !` + notebookDirty + `)`)
 	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
+}
+
+// CrashInNotebook runs code that ends the kernel, and closes the dialog about that. It returns the cell's output.
+func (b Tab) CrashInNotebook(code string) string {
+	b.t.Helper()
+	b.startLastCell(code)
+	b.Until(`document.querySelector('.jp-Dialog')?.textContent.includes('appears to have died')`)
+	b.Press(".jp-Dialog .jp-mod-accept")
+	b.Until(`!document.querySelector('.jp-Dialog')`)
+	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
+}
+
+func (b Tab) startLastCell(code string) {
+	b.t.Helper()
+	b.JS(`window.cell = ` + lastCell + `; cell.querySelector('.cm-content').focus()`)
+	b.Insert(code)
+	b.Until(notebookDirty)
+	b.shortcut(`key: 'Enter', keyCode: 13, shiftKey: true`)
 }
 
 func (b Tab) shortcut(event string) {

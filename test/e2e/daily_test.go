@@ -47,6 +47,9 @@ func TestDailyWorkInABrowser(t *testing.T) {
 		t.Errorf("the cell prints %q", got)
 	}
 	step(t, "collected", func(t *testing.T) { collectsSheet(t, here, "on compute-0") })
+	if got := b.CrashInNotebook("held = [b'x' * 2**28 for _ in range(16)]"); !strings.Contains(got, "Memory ran out: all kernels and terminals of this job may use") {
+		t.Errorf("the cell that takes 4 GiB prints %q", got)
+	}
 	step(t, "stranger", func(t *testing.T) { othersCannotReachTheNotebook(t, alice) })
 	step(t, "kernels", func(t *testing.T) {
 		alice.run(t, researchMax, "lab", api.FrontendName, installKernels)
@@ -129,14 +132,30 @@ vcnctl job cancel lab "$job"
 vcnctl job list lab | grep cancelled`)
 }
 
+// prepareIdleNotebook breaks a package of Jupyter's for the account. Its next notebook job computes in silence for
+// longer than an idle server lasts.
+const prepareIdleNotebook = `site=$(python3 -m site --user-site)
+mkdir -p "$site"
+echo 'raise ImportError' >"$site/tornado.py"
+cat >>.profile <<'END'
+export VCN_IDLE_SECONDS=60
+[ -z "${VCN_SOCKET-}" ] || {
+	until [ -S "$VCN_SOCKET" ]; do sleep 1; done
+	timeout 150 nice sha256sum /dev/zero
+	touch ~/worked
+} &
+END
+`
+
 func idleNotebookEnds(t *testing.T, alice login) {
-	alice.run(t, askMax, "lab", api.FrontendName, "echo 'export VCN_IDLE_SECONDS=60' >>.profile")
+	alice.run(t, askMax, "lab", api.FrontendName, prepareIdleNotebook)
 	typeIn(t, provisionMax, t.TempDir(), "vcnctl job start lab jupyter-job -l alice")
 	until(t, provisionMax, "the notebook to end by itself", func(ctx context.Context) (bool, string) {
 		jobs, err := query[api.JobList](ctx, "job", "list", "lab")
 		ended := slices.ContainsFunc(jobs.Items, func(j api.Job) bool { return j.Account == "alice" && j.State == api.JobSucceeded })
 		return ended, fmt.Sprint(jobs, err)
 	})
+	alice.run(t, askMax, "lab", api.FrontendName, "ls . worked")
 }
 
 // TestFirstVisitInFirefox books the catalogue's notebook, and uses its terminal and JupyterLab.

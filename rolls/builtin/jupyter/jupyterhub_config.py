@@ -23,7 +23,7 @@ VALID_SECONDS = 600
 ADVICE = "Choose Open notebook on your page again, or run jupyter-link on the frontend."
 ENDED_AT_START = (
     "Your notebook server ended while it started, with status %d. See in a terminal whether a disk is full (df), "
-    "or whether your own settings in ~/.jupyter or packages in ~/.local break it. "
+    "or whether your own settings in ~/.jupyter break it. "
     "An admin finds its last words with: sudo journalctl -u jupyterhub"
 )
 
@@ -160,7 +160,8 @@ c.JupyterHub.spawner_class = SliceSpawner
 c.JupyterHub.bind_url = "http://127.0.0.1:8000"
 # An emulated processor needs more than the usual 30 seconds.
 c.Spawner.start_timeout = c.Spawner.http_timeout = 600
-c.Spawner.cmd = ["/usr/lib/vcn/jupyter-with-room", "jupyterhub-singleuser"]
+# With -I, no package that the account has installed can break the server. Kernels do not inherit it.
+c.Spawner.cmd = ["/usr/lib/vcn/jupyter-with-room", "/usr/bin/python3", "-I", "/usr/bin/jupyterhub-singleuser"]
 # A whole class opens its notebooks in the same minute. The hub would refuse all beyond 100.
 c.JupyterHub.concurrent_spawn_limit = 0
 # A notebook that nobody looks at and that computes nothing ends after four hours, and the

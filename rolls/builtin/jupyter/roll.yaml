@@ -18,6 +18,8 @@ apply:
     files:
       - {path: /etc/jupyter/jupyter_config.py, source: jupyter_config.py}
       - {path: /usr/lib/vcn/jupyter-with-room, source: with-room, mode: "0755"}
+      - {path: /etc/jupyter/jupyter_server_config.d/vcn_server.json, source: vcn_server.json}
+      - {path: /usr/lib/vcn/jupyter/vcn_server.py, source: vcn_server.py}
       - {path: /usr/lib/vcn/jupyter/vcn_ipc.py, source: vcn_ipc.py}
       - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/METADATA, source: vcn_ipc.metadata}
       - {path: /usr/lib/vcn/jupyter/vcn_ipc-1.dist-info/entry_points.txt, source: vcn_ipc.entry_points}

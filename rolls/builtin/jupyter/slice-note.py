@@ -7,7 +7,8 @@ def _vcn_slice_note():
     import sys
     import time
 
-    told = time.time() - 600
+    # What has happened before this kernel began may have ended the last one. Newer servers say that themselves.
+    told = time.time() - (0 if "VCN_SERVER_EXPLAINS_KILLS" in os.environ else 600)
 
     def tell(_result):
         nonlocal told

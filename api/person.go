@@ -60,6 +60,12 @@ type PersonDetail struct {
 	KeysIn      []PersonAccount `json:"keysIn,omitempty" doc:"other accounts that have a key of the person's profile"`
 	Tokens      []Token         `json:"tokens,omitempty" doc:"valid ones that the person has made, also as an operator"`
 	Invitations []Invitation    `json:"invitations,omitempty" doc:"unused ones that the person has made, or that are for the person"`
+
+	Logins     []PersonLogin      `json:"logins,omitempty" doc:"the latest first. One that has expired stays for a while"`
+	Invited    []PersonInvitation `json:"invited,omitempty" doc:"the links that were made for the person, also used and expired ones, the latest first"`
+	Clusters   []PersonCluster    `json:"clusters,omitempty" doc:"those that are not over, of a series only the next date, and then the last ten that are"`
+	OtherHomes []PersonHome       `json:"otherHomes,omitempty" doc:"disks of a cluster, a course or a colleague that have a home directory of the person"`
+	Refusals   []PersonRefusal    `json:"refusals,omitempty" doc:"the last ten of 30 days, the latest first; only for operators and the helpdesk"`
 }
 
 // PersonBooking is a cluster that is not over, or all such dates of a series.
@@ -82,6 +88,7 @@ type PersonHome struct {
 	ID      string   `json:"id"`
 	Size    Quantity `json:"size"`
 	Shared  bool     `json:"shared,omitempty"`
+	HomeState
 }
 
 // PersonAccount is an account in a cluster, or on the dates of a series.

@@ -72,3 +72,23 @@ func TestATokenWarnsBeforeItsMakersRoleLapses(t *testing.T) {
 		}
 	})
 }
+
+func TestTheHelpdeskFindsAPersonAndEnlargesTheHome(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		ana := anaLogsIn(t, h)
+		h.wantOutput(t, ana, "volume create home-ana --size 1GiB --home", "home-ana")
+		helpdesk := strings.TrimSpace(h.wantOutput(t, h.Operator, "token create --kind operator --role helpdesk", "vcn.operator."))
+		for line, text := range map[string]string{
+			"search lind ana":                "Ana Lind",
+			"search ana@example.org -o json": `"kind": "person"`,
+			"search nobody":                  "nothing was found",
+			"person show ana@example.org":    "home-ana of project studio, 1GiB, no snapshot",
+			"person show ana":                "last used",
+			"volume delete home-ana --yes":   "the helpdesk may only read",
+			"person remove ana --yes":        "the helpdesk may only read",
+		} {
+			h.wantOutput(t, helpdesk, line, text)
+		}
+		h.wantOutput(t, helpdesk, "volume resize home-ana --project studio --size 2GiB", "2GiB")
+	})
+}

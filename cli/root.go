@@ -116,7 +116,7 @@ var allTasks = []task{
 	}},
 	{"Manage a project", []commandMaker{
 		project.Command, project.MemberCommand, access.TokenCommand, project.UsageCommand, project.ApprovalCommand,
-		project.AuditCommand,
+		project.AuditCommand, project.SearchCommand,
 	}},
 	{"Operate the site", []commandMaker{
 		site.StatusCommand, site.DoctorCommand, site.HostCommand, site.UpgradeCommand, site.SnapshotCommand,

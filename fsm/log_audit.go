@@ -41,7 +41,7 @@ func originOf(entry []byte) (o caller.Origin) {
 
 // routine lists the commands that a witness is not told of, unless a request has caused them. They
 // record what hosts see and that time passes. Events tell what follows from them.
-var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone}
+var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse}
 
 // sideTables are written by the way, and tell a witness nothing about a command.
 var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name(),

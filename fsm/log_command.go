@@ -146,6 +146,7 @@ const (
 	TypePatchMove           Type = 149
 	TypeResizeCancel        Type = 152
 	TypeTokensWarn          Type = 153
+	TypeSessionsUse         Type = 163
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -184,6 +184,7 @@ func samples() []Command {
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
 		TokensWarn{IDs: []string{"t"}},
+		SessionsUse{Uses: []SessionUse{{ID: "s-1", Time: time.Unix(1e9, 0).UTC()}}},
 		ResizeCancel{Reservation: "r", Modified: 9},
 		VolumeInherit{ID: "d", Snapshots: &schedule, Backups: &schedule},
 		ImageDamageNote{Host: "a", Recipe: "r", Digest: "d", File: "root.img", Found: checked, Disks: []string{"v"}},

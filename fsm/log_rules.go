@@ -153,6 +153,7 @@ const (
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
 	lossesNameBackups  // the owners of a volume that its store misses are told of its backup
+	pastInvitations    // a person's record has the links that they have used, and expired invitations stay
 	PersonalHomes      // a home records its person, and those of earlier releases get theirs
 	plainReasons       // the reason of a maintenance reaches owners as it was typed, and their disks count as well as their nodes
 	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead
@@ -176,6 +177,7 @@ const (
 	RoomLoans          // a frontend can borrow the room of its workers
 	RunsWithoutWorkers // a run can have a frontend alone
 	SessionACR         // a session records the acr of its login
+	SessionUses        // a session records its last use
 	SilentStores       // a node can give up a disk whose store does not answer
 	SiteSchedules      // the site has default schedules, which an owner can decline
 	sparseBackups      // a backup leaves out the holes of its disk

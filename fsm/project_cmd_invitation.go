@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
-	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -57,7 +56,7 @@ func (c InvitationSet) apply(t *tx) error {
 	if err := t.checkInvitation(&i); err != nil {
 		return err
 	}
-	sweep(t, tabInvitations, func(i *model.Invitation) time.Time { return i.Expires })
+	t.sweepInvitations(i.Project)
 	if n := len(all(scan[model.Invitation](t.reader, tabInvitations, "id", key(i.Project)))); n >= InvitationsMax {
 		return fmt.Errorf("project %s has %d invitations that nobody has used: %w", i.Project, n, ErrTooLarge)
 	}
@@ -92,6 +91,7 @@ func (c InvitationAccept) apply(t *tx) error {
 	}
 	t.eventOf(i.Project, "", "", "invitation.accepted", "project %s: the link for %s was %s", i.Project, i.Name, by("used", p.Shown()))
 	t.nameAccount(p.ID, c.Account)
+	t.noteUsedLink(p.ID, i)
 	if i.Again {
 		return nil
 	}
@@ -103,6 +103,7 @@ func (t *tx) letIn(i *model.Invitation, s model.Session) (*model.Person, error) 
 	p := t.personOf(api.IssuerInvited, i.Subject())
 	if !i.Again { // a former member of this name may be somebody else
 		p.Name, p.Account, p.Keys, p.Only = clip(i.Shown), "", nil, ""
+		p.UsedLinks = nil
 	}
 	if p.Name = cmp.Or(p.Name, i.Name); !i.Operator {
 		p.Only = i.Project

@@ -110,12 +110,18 @@ type Booked struct {
 // Next returns the first of the dates.
 func (b Booked) Next() *model.Reservation { return b.Dates[0] }
 
-// BookedBy returns what a person has booked, also with a token of theirs, and the runs that need their account.
-func (r reader) BookedBy(p *model.Person) []Booked {
-	owners := []string{p.ID}
-	for _, k := range r.TokensBy(p.ID) {
+// OwnerIDs returns the ids that own what a person books: their own, and those of the tokens that they have made.
+func (r reader) OwnerIDs(person string) []string {
+	owners := []string{person}
+	for _, k := range r.TokensBy(person) {
 		owners = append(owners, k.ID)
 	}
+	return owners
+}
+
+// BookedBy returns what a person has booked, also with a token of theirs, and the runs that need their account.
+func (r reader) BookedBy(p *model.Person) []Booked {
+	owners := r.OwnerIDs(p.ID)
 	return r.BookedWhere(func(res *model.Reservation) bool {
 		if res.Spec.Run != nil {
 			if u, ok := res.Account(res.Spec.Run.User); ok && p.Holds(u) {

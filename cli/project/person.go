@@ -56,7 +56,7 @@ func completePerson(a *app.App) cobra.CompletionFunc {
 func personShowCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "show [PERSON]", Short: "Show all that a person has (operators, helpdesk, or oneself)",
-		Long:    "Shows a person's roles, last login, clusters, series and runs, homes, accounts, tokens and\ninvitations. Without PERSON it shows you.\n\n" + personLong,
+		Long:    "Shows a person's roles, logins, clusters, series and runs, homes with their use and snapshots,\naccounts, tokens, invitations and last refusals. Without PERSON it shows you.\n\n" + personLong,
 		Example: app.Examples("What she has", "vcnctl person show ana@example.org", "What you have", "vcnctl person show"),
 		Args:    app.MaxArgs(1, "one PERSON"), ValidArgsFunction: completePerson(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
@@ -93,15 +93,18 @@ func showPerson(a *app.App, p api.PersonDetail) {
 	}
 	a.Pairs(pairs...)
 	showSection(a.Stdout, "Clusters, series and runs", p.Bookings, func(b api.PersonBooking) string { return bookingText(a, b) })
-	showSection(a.Stdout, "Homes", p.Homes, func(h api.PersonHome) string {
-		return fmt.Sprintf("%s of project %s, %s", h.Name, h.Project, h.Size.Short())
-	})
+	showSection(a.Stdout, "Clusters with an account of the person, and past ones", otherClusters(p), func(c api.PersonCluster) string { return clusterText(a, c) })
+	showSection(a.Stdout, "Homes", p.Homes, func(h api.PersonHome) string { return homeText(a, h) })
+	showSection(a.Stdout, "Other disks with a home directory", p.OtherHomes, func(h api.PersonHome) string { return homeText(a, h) })
 	showSection(a.Stdout, "Accounts", p.Accounts, api.PersonAccount.String)
 	showSection(a.Stdout, "Other accounts with a key of this person", p.KeysIn, api.PersonAccount.String)
 	showSection(a.Stdout, "Tokens", p.Tokens, func(k api.Token) string { return k.Summary() + ", until " + a.ClockTime(k.Expires) })
 	showSection(a.Stdout, "Invitations", p.Invitations, func(i api.Invitation) string {
 		return fmt.Sprintf("%s to project %s, until %s", i.Name, i.Project, a.ClockTime(i.Expires))
 	})
+	showSection(a.Stdout, "Links that were made for the person", p.Invited, func(i api.PersonInvitation) string { return invitedText(a, i) })
+	showSection(a.Stdout, "Logins", p.Logins, func(l api.PersonLogin) string { return loginText(a, l) })
+	showSection(a.Stdout, "Last refusals", p.Refusals, func(r api.PersonRefusal) string { return refusalText(a, r) })
 }
 
 func bookingText(a *app.App, b api.PersonBooking) string {

@@ -333,6 +333,29 @@ func (s *store) read(q api.AuditQuery, lost model.LostLog, reaches func(project 
 	return out, err
 }
 
+// refusalsOf looks at the latest readsMax entries. It decodes only those whose text has a refusal and the person's id.
+func (s *store) refusalsOf(person string, since time.Time, limit int) (found []api.AuditEntry, err error) {
+	first, id, refusal := keyAt(since), []byte(person), []byte(`"refusal":`)
+	err = s.view(func(entries, _ *bbolt.Bucket) error {
+		c := entries.Cursor()
+		k, v := c.Last()
+		for reads := 0; reads < readsMax && len(found) < limit; reads++ {
+			if k == nil || bytes.Compare(k, first) < 0 {
+				break
+			}
+			if _, text, _ := bytes.Cut(v, []byte{0}); bytes.Contains(text, id) && bytes.Contains(text, refusal) {
+				var e api.AuditEntry
+				if json.Unmarshal(text, &e) == nil && e.Person == person && e.Refusal != nil {
+					found = append(found, e)
+				}
+			}
+			k, v = c.Prev()
+		}
+		return nil
+	})
+	return found, err
+}
+
 func madeBy(e api.AuditEntry, who string) bool {
 	return who == e.Person || who == e.Token || who == e.From || strings.Contains(strings.ToLower(e.Who), strings.ToLower(who))
 }

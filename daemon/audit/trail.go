@@ -94,7 +94,7 @@ func (t *Trail) Note(ctx context.Context, e api.AuditEntry) {
 // Refuse records or counts a refused request, and returns at once.
 func (t *Trail) Refuse(e api.AuditEntry) {
 	e, kind := t.stamped(e), t.known
-	if e.Who == "" {
+	if e.Token == "" { // also if a link or a session that has ended tells who it is
 		kind = t.strangers
 	}
 	e.Refusal.Detail = plaintext.Clip(api.HideIn(e.Refusal.Detail), detailBytesMax, "…")
@@ -193,6 +193,14 @@ func (t *Trail) Read(q api.AuditQuery, reaches func(project string) bool) (api.A
 		}
 	}
 	return list, err
+}
+
+// RefusalsOf returns at most limit refusals of a person since a time, the latest first.
+func (t *Trail) RefusalsOf(person string, since time.Time, limit int) ([]api.AuditEntry, error) {
+	if t.flush() != nil {
+		pause.Wake(t.wake)
+	}
+	return t.store.refusalsOf(person, since, limit)
 }
 
 // Run writes entries, exchanges them with the peers and removes old ones, until ctx ends.

@@ -151,6 +151,7 @@ type Control struct {
 	leases       leases
 	answers      answers
 	deviceLogins deviceLogins
+	sessionUses  sessionUses
 	cephAnswers  cephAnswers
 
 	pruneFailure atomic.Pointer[error]

@@ -28,7 +28,7 @@
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep
-//	   accounts     roles and profiles of members     ──▶ AccountsFollow
+//	   accounts, sessions  roles, profiles and requests of people  ──▶ AccountsFollow, SessionsUse
 //	   tokens, tell tokens expire; people want to know ──▶ TokensWarn, Notifier, NotifyDone
 //	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
 //

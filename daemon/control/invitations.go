@@ -124,13 +124,9 @@ func (c *Control) JoinProject(ctx context.Context, who caller.Caller, code strin
 	return c.accept(ctx, fsm.InvitationAccept{Hash: api.HashToken(code), Person: who.Person})
 }
 
-// accept tries the command on a copy of the state first: a link that does not work writes nothing
-// to the log, however often it is sent.
+// accept uses a link up, and words the refusals.
 func (c *Control) accept(ctx context.Context, cmd fsm.InvitationAccept) error {
-	err := c.cfg.State.View().DryRun().Apply(cmd, c.now())
-	if err == nil {
-		_, err = c.apply(ctx, cmd)
-	}
+	err := c.applyIfAccepted(ctx, cmd)
 	switch {
 	case errors.Is(err, fsm.ErrNotFound), errors.Is(err, fsm.ErrHasRoles), errors.Is(err, fsm.ErrNoRole):
 		return linkIsVoid()

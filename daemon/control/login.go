@@ -23,7 +23,7 @@ func (c *Control) LogIn(ctx context.Context, claims fsm.Claims, life time.Durati
 		return "", err
 	}
 	s.Expires = c.now().Add(life)
-	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, Claims: &claims, Account: c.freeAccount(fsm.PersonID(claims.Issuer, claims.Subject), claims.Name, claims.Mail)})
+	err = c.applyIfAccepted(ctx, fsm.SessionBegin{Session: s, Claims: &claims, Account: c.freeAccount(fsm.PersonID(claims.Issuer, claims.Subject), claims.Name, claims.Mail)})
 	if errors.Is(err, fsm.ErrRemoved) {
 		return "", &api.Problem{Status: http.StatusForbidden, Title: http.StatusText(http.StatusForbidden), Code: api.CodeForbidden,
 			Detail: "an operator has removed you from this site", Next: "if that is a mistake, tell the operator your subject: " + claims.Subject}
@@ -32,6 +32,16 @@ func (c *Control) LogIn(ctx context.Context, claims fsm.Claims, life time.Durati
 		return "", refuse(api.CodeConflict, "vcn cannot keep what the provider says of you: "+err.Error(), "tell the operator")
 	}
 	return text, err
+}
+
+// applyIfAccepted tries the command of a login on a copy of the state first. So a login that is refused writes nothing to
+// the log, however often it is sent.
+func (c *Control) applyIfAccepted(ctx context.Context, cmd fsm.Command) error {
+	if err := c.cfg.State.View().DryRun().Apply(cmd, c.now()); err != nil {
+		return err
+	}
+	_, err := c.apply(ctx, cmd)
+	return err
 }
 
 // freeAccount derives an account name that no other person has.

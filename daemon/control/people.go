@@ -33,12 +33,18 @@ func (c *Control) People() (people []api.Person) {
 func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, error) {
 	v := c.cfg.State.View()
 	p, err := c.findPerson(v, text)
+	if problem, ok := errors.AsType[*api.Problem](err); ok && problem.Code == api.CodeNotFound {
+		p, err = c.findAmong(v.PeopleAndInvitees(), text)
+	}
 	if err != nil {
 		return api.PersonDetail{}, err
 	}
 	detail := c.personDetail(v, &p)
+	c.addHistory(&detail, v, &p)
 	// Anybody can put a colleague's public key into the own profile, and would learn where that one has accounts.
 	detail.KeysIn = slices.DeleteFunc(detail.KeysIn, func(a api.PersonAccount) bool { return !who.May(caller.ReadPeople, a.Project) })
+	detail.Clusters = slices.DeleteFunc(detail.Clusters, func(c api.PersonCluster) bool { return !who.Sees(c.Project) })
+	detail.OtherHomes = slices.DeleteFunc(detail.OtherHomes, func(h api.PersonHome) bool { return !who.Sees(h.Project) })
 	return detail, nil
 }
 
@@ -76,13 +82,18 @@ func (c *Control) AdmitPerson(ctx context.Context, who caller.Caller, text strin
 	return showPerson(c.cfg.State.View(), &p), problem(err)
 }
 
-// findPerson returns the one person whom a text names. An id or a subject comes before what people choose themselves.
+// findPerson returns the one person of the site whom a text names.
 func (c *Control) findPerson(v *fsm.View, text string) (model.Person, error) {
+	return c.findAmong(v.AllPeople(), text)
+}
+
+// findAmong returns the one of some people whom a text names. An id or a subject comes before what people choose themselves.
+func (c *Control) findAmong(people []model.Person, text string) (model.Person, error) {
 	// The bar of somebody whose record is erased has only the id that follows from the subject.
 	ids := []string{text, fsm.PersonID(c.cfg.Issuer, text), fsm.PersonID(api.IssuerInvited, text)}
 	isNamed := func(name string) bool { return strings.EqualFold(name, text) }
 	var identified, named, similar []model.Person
-	for _, p := range v.AllPeople() {
+	for _, p := range people {
 		switch names := namesOf(&p); {
 		case slices.Contains(ids, p.ID), text != "" && p.Subject == text:
 			identified = append(identified, p)

@@ -59,6 +59,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "updates", wakes: onAnyChange, round: updates.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "tokens", wakes: onNoChange, round: c.warnOfTokens},
+		{Name: "sessions", wakes: onNoChange, round: c.recordSessionUses},
 		{Name: "patching", wakes: patching.wakes, round: patching.round},
 		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax, inShutdown: true},
 		{Name: "tell", wakes: tell.wakes, round: tell.round, inShutdown: true},

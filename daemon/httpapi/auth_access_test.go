@@ -259,6 +259,7 @@ var calls = map[string][]call{
 	"DELETE /v1/projects/{name}":       {{by: operators, path: "/v1/projects/{project}", status: 409}},
 	"POST /v1/projects/{name}/suspend": {{by: operators, path: "/v1/projects/{project}/suspend", body: `{"reason":"unpaid"}`, status: 200}},
 	"POST /v1/projects/{name}/resume":  {{by: operators, path: "/v1/projects/{project}/resume", status: 200}},
+	"GET /v1/search":                   {{by: owners, path: "/v1/search?q=a", status: 200, shows: "{lab}"}},
 	"GET /v1/people":                   {{by: operators, path: "/v1/people", status: 200, shows: "{project}-person"}},
 	"GET /v1/people/self":              {{by: people, path: "/v1/people/self", status: 200}},
 	"GET /v1/people/{who}":             {{by: operators, path: "/v1/people/{project}-person", status: 200}},

@@ -62,6 +62,7 @@ var helpdeskRoutes = []string{
 	"GET /v1/reservations/{id}/usage/accounts",
 	"GET /v1/rolls",
 	"GET /v1/rolls/{name}",
+	"GET /v1/search",
 	"GET /v1/series",
 	"GET /v1/series/{id}",
 	"GET /v1/snapshots",

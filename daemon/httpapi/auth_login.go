@@ -51,7 +51,8 @@ type Login struct {
 type Provider interface {
 	// Begin returns the address at which a browser logs in.
 	Begin(ctx context.Context, r api.ProviderRequest) (string, error)
-	// Finish returns who has logged in there.
+	// Finish returns who has logged in there. If it refuses a person whom the provider has named, it returns the issuer
+	// and the subject with the error.
 	Finish(ctx context.Context, r api.ProviderRequest) (fsm.Claims, error)
 }
 
@@ -76,14 +77,26 @@ func (s loginRoutes) registerLogin() {
 	addJSON(s, repeats(always, open("pollDevice", http.MethodPost, "/device", "Ask whether a person has confirmed the login of a program",
 		"vcnctl login calls this every two seconds. The hosts do not remember the request.", 200)), s.pollDevice)
 	addJSON(s, repeats(always, open("getInvitation", http.MethodPost, "/invitation", "What the link of an invitation is for", "This does not use the link up.", 200)),
-		func(_ context.Context, link api.InvitationCode) (api.Invitation, error) {
-			return s.control.Invitation(link.Code)
-		})
+		s.getInvitation)
 	addJSON(s, repeats(never, open("acceptInvitation", http.MethodPost, "/invitation/accept", "Log in by the link of an invitation",
 		"It works once. The answer is a session.", 201)),
-		func(ctx context.Context, link api.InvitationCode) (api.Token, error) {
-			return s.newSession(s.control.LogInInvited(ctx, link.Code, cmp.Or(s.cfg.Login.SessionLife, invitedSessionLife)))
-		})
+		s.acceptInvitation)
+}
+
+func (s loginRoutes) getInvitation(ctx context.Context, link api.InvitationCode) (api.Invitation, error) {
+	i, err := s.control.Invitation(link.Code)
+	if err != nil {
+		s.attributeLink(ctx, link.Code)
+	}
+	return i, err
+}
+
+func (s loginRoutes) acceptInvitation(ctx context.Context, link api.InvitationCode) (api.Token, error) {
+	text, err := s.control.LogInInvited(ctx, link.Code, cmp.Or(s.cfg.Login.SessionLife, invitedSessionLife))
+	if err != nil {
+		s.attributeLink(ctx, link.Code)
+	}
+	return s.newSession(text, err)
 }
 
 func (s loginRoutes) checkProviderStep(req api.ProviderRequest) error {
@@ -108,10 +121,14 @@ func (s loginRoutes) finishLogin(ctx context.Context, req api.ProviderRequest) (
 		return api.Token{}, err
 	}
 	claims, err := s.cfg.Login.Provider.Finish(ctx, req)
-	if err != nil {
-		return api.Token{}, err
+	var text string
+	if err == nil {
+		text, err = s.control.LogIn(ctx, claims, cmp.Or(s.cfg.Login.SessionLife, providerSessionLife))
 	}
-	return s.newSession(s.control.LogIn(ctx, claims, cmp.Or(s.cfg.Login.SessionLife, providerSessionLife)))
+	if err != nil {
+		s.attributeClaims(ctx, claims)
+	}
+	return s.newSession(text, err)
 }
 
 func (s loginRoutes) pollDevice(ctx context.Context, req api.DeviceRequest) (api.DeviceAnswer, error) {

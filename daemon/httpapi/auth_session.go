@@ -15,6 +15,9 @@ import (
 	"vcn/internal/caller"
 )
 
+// sessionControl is told of each request of a session.
+type sessionControl interface{ NoteSessionUse(id string) }
+
 func (s loginRoutes) registerMe() {
 	device := api.PathMe + "/devices/{code}"
 	add(s, operation("getMe", http.MethodGet, api.PathMe, "The person who is logged in", "With projects, roles and profile.", 200, caller.BePerson),

@@ -41,7 +41,8 @@ func (s personRoutes) registerPeople() {
 		func(ctx context.Context, _ *nothing) (*oneOf[api.PersonDetail], error) {
 			return s.getPerson(ctx, &PersonIn{callerOf(ctx).Person})
 		})
-	add(s, operation("getPerson", http.MethodGet, one, "A person with roles, bookings, homes, accounts and tokens", several,
+	add(s, operation("getPerson", http.MethodGet, one, "A person with roles, logins, clusters, homes, accounts, tokens and last refusals",
+		"It also finds somebody who has only an invitation. "+several,
 		200, caller.ReadPersons, http.StatusNotFound, http.StatusConflict), s.getPerson)
 	add(s, repeats(always, operation("removePerson", http.MethodPost, one+"/remove", "Take all access at the site from a person",
 		"It ends roles, logins, accounts, links, and the tokens and invitations that the person made, and refuses further logins. It deletes no data. "+
@@ -67,9 +68,18 @@ func (s personRoutes) listPeople(context.Context, *nothing) (*listOf[api.Person]
 }
 
 func (s personRoutes) getPerson(ctx context.Context, in *PersonIn) (*oneOf[api.PersonDetail], error) {
-	p, err := s.control.Person(callerOf(ctx), in.Who)
-	p.Helpdesk = s.isHelpdesk(s.cfg.State.View(), p.ID)
-	return answerOf(s, p, err)
+	who := callerOf(ctx)
+	p, err := s.control.Person(who, in.Who)
+	if err != nil {
+		return nil, err
+	}
+	v := s.cfg.State.View()
+	p.Helpdesk = s.isHelpdesk(v, p.ID)
+	s.addHomeSpace(ctx, v, &p)
+	if who.May(caller.ReadPersons, caller.Site) {
+		p.Refusals = s.lastRefusals(p.ID)
+	}
+	return answerOf(s, p, nil)
 }
 
 // lapseWarning tells a caller that their roles, or the role on which their token rests, lapse soon. Otherwise it is empty.

@@ -158,6 +158,7 @@ type Config struct {
 type Server struct {
 	cfg      Config
 	source   present.Source
+	sessions sessionControl
 	api      huma.API
 	local    *http.ServeMux // the /v1 operations, on this host's state
 	public   http.Handler
@@ -200,7 +201,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, source: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s := &Server{cfg: cfg, source: control, sessions: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	s.apps = appGate{entranceRoutes{s, control}}

@@ -74,6 +74,11 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	_, pattern := s.local.Handler(r)
 	op := s.routes[pattern]
 	v := s.cfg.State.View()
+	if !known {
+		attributeSession(r.Context(), v, credentialOf(r))
+	} else if who.Person != "" {
+		s.sessions.NoteSessionUse(who.Token)
+	}
 	warn(w, strings.Trim(lapseWarning(v, who)+"; "+expiryWarning(v, who, time.Now()), "; "))
 	if op != nil && r.Method == http.MethodPost && slices.Contains(makingActions, actionOf(op)) && who.Sees(caller.Site) {
 		project, _ := s.aimOf(who, op.Path, FindIn{}, body)
@@ -88,6 +93,7 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	entry := func() api.AuditEntry {
 		e := entryOf(trace.Origin, op.OperationID)
 		e.Project, e.Object = s.aimOf(who, op.Path, FindIn{ID: cmp.Or(r.PathValue("id"), r.PathValue("name")), Project: query.Get("project")}, body)
+		e.Project = cmp.Or(trace.Project, e.Project)
 		return e
 	}
 	answer := &watchedAnswer{ResponseWriter: w, succeeds: func() {

@@ -11,3 +11,6 @@ func (s *Server) SetRate(r Rate) { s.limits = newLimits(r) }
 
 // SetHelpdeskGroups does what login.provider.helpdeskGroups does.
 func (s *Server) SetHelpdeskGroups(groups ...string) { s.cfg.Login.HelpdeskGroups = groups }
+
+// SetProvider gives a server that is not in use an identity provider.
+func (s *Server) SetProvider(p Provider) { s.cfg.Login.Provider = p }

@@ -47,6 +47,7 @@ type Control interface {
 	linkControl
 	entranceControl
 	loginControl
+	sessionControl
 	tokenControl
 	installControl
 	doctorControl
@@ -105,6 +106,7 @@ func (s *Server) registerOperations(c Control) {
 	doctorRoutes{s, c}.registerDoctor()
 	doctorRoutes{s, c}.registerReport()
 	s.registerAudit()
+	s.registerSearch()
 	rollRoutes{s, c}.registerRolls()
 	imageRoutes{s, c}.registerImported()
 	imageRoutes{s, c}.registerImages()

@@ -17,6 +17,8 @@ type Audit interface {
 	// Refuse records a refused request, within bounds of its own.
 	Refuse(e api.AuditEntry)
 	Read(q api.AuditQuery, reaches func(project string) bool) (api.AuditList, error)
+	// RefusalsOf returns at most limit refusals of a person since a time, the latest first.
+	RefusalsOf(person string, since time.Time, limit int) ([]api.AuditEntry, error)
 }
 
 func (s *Server) registerAudit() {

@@ -71,7 +71,7 @@ func (c *Client) Begin(ctx context.Context, r api.ProviderRequest) (string, erro
 	return c.flow(p, r).AuthCodeURL(derive("state", r), options...), nil
 }
 
-// Finish returns who has logged in.
+// Finish returns who has logged in. With the refusal of a login without a second factor it returns whose that was.
 func (c *Client) Finish(ctx context.Context, r api.ProviderRequest) (fsm.Claims, error) {
 	if r.State != derive("state", r) {
 		return fsm.Claims{}, refusal("this login was not begun in this browser, or a later one has replaced it")
@@ -80,7 +80,7 @@ func (c *Client) Finish(ctx context.Context, r api.ProviderRequest) (fsm.Claims,
 	defer cancel()
 	claims, err := c.finish(ctx, r)
 	if err != nil {
-		return fsm.Claims{}, c.failure(err)
+		return claims, c.failure(err)
 	}
 	return claims, nil
 }
@@ -104,7 +104,7 @@ func (c *Client) finish(ctx context.Context, r api.ProviderRequest) (none fsm.Cl
 	}
 	out := person{Claims: fsm.Claims{Issuer: c.cfg.Issuer, Subject: id.Subject, GroupsFor: c.cfg.GroupsFor}}
 	if out.ACR, err = c.checkACR(id); err != nil {
-		return none, err
+		return fsm.Claims{Issuer: out.Issuer, Subject: out.Subject}, err
 	}
 	if err := readClaims(&out, id.Claims, c.cfg.GroupsClaim); err != nil {
 		return none, fmt.Errorf("read the ID token: %w", err)

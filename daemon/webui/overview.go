@@ -48,7 +48,7 @@ func (s *Server) overviewRoutes(mux *http.ServeMux) {
 }
 
 func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) error {
-	if v.Operator() {
+	if v.SeesSite() {
 		return s.showSite(w, r, v)
 	}
 	body, err := overviewData(r, v)

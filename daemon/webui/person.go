@@ -1,20 +1,77 @@
 package webui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
+
+// personBody is the page of a person.
+type personBody struct {
+	api.PersonDetail
+	mayInvite bool // the visitor can make a new link for the person
+}
+
+// Title is how people call the person.
+func (b personBody) Title() string { return cmp.Or(b.Name, b.Mail, b.Subject, b.ID) }
+
+// homeRow is a disk on which a person has a home directory.
+type homeRow struct {
+	api.PersonHome
+	Own bool
+}
+
+// AllHomes returns the person's own homes, and then the others.
+func (b personBody) AllHomes() (rows []homeRow) {
+	for i, h := range slices.Concat(b.Homes, b.OtherHomes) {
+		rows = append(rows, homeRow{h, i < len(b.Homes)})
+	}
+	return rows
+}
+
+// Used words how much of a home is taken.
+func (h homeRow) Used() string {
+	switch s := h.Space; {
+	case s == nil:
+		return "Size " + wording.Size(h.Size) + "; the use is known only while a cluster has it"
+	case s.Files > 0 && s.FreeFiles < s.Files/10:
+		return shareOf(s.UsedBytes, s.UsedBytes+s.FreeBytes) + " used, and room for only " + count(int(s.FreeFiles), "more file")
+	default:
+		return shareOf(s.UsedBytes, s.UsedBytes+s.FreeBytes) + " used"
+	}
+}
+
+// Larger returns the size that the form proposes, which is twice the present one.
+func (h homeRow) Larger() string {
+	wholeGiB := (2*h.Size + api.GiB - 1) / api.GiB
+	return min(wholeGiB*api.GiB, api.VolumeSizeMax).String()
+}
+
+func loadPerson(r *http.Request, v *visit) (personBody, error) {
+	p, err := v.Person(r.Context(), r.PathValue("who"))
+	return personBody{p, v.Operator()}, err
+}
+
+func resizeHome(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	size, err := api.ParseSize(typedIn(r, "size"))
+	if err != nil {
+		return "", api.Invalid("", []api.FieldError{{Field: "size", Value: typedIn(r, "size"), Want: "a size such as 20GiB"}})
+	}
+	d, err := v.ChangeVolume(r.Context(), typedIn(r, "volume"), "", api.VolumeChange{Size: &size})
+	return "/people/" + url.PathEscape(r.PathValue("who")) + "#home-" + d.ID, err
+}
 
 // personRoutes serves the page of a person, and the one that asks before a removal. That also shows the result, which
 // has no address.
 func (s *Server) personRoutes(mux *http.ServeMux) {
 	const pattern = "/people/{who}"
-	person := formPage[api.PersonDetail]{s, mux, "person", "people", api.PersonDetail.Shown, func(r *http.Request, v *visit) (api.PersonDetail, error) {
-		return v.Person(r.Context(), r.PathValue("who"))
-	}}
+	person := formPage[personBody]{s, mux, "person", "people", personBody.Title, loadPerson}
 	person.serve(pattern)
+	person.form(pattern+"/resize", resizeHome)
 	person.form(pattern+"/admit", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		p, err := v.AdmitPerson(r.Context(), r.PathValue("who"))
 		return "/people/" + url.PathEscape(p.ID), err
@@ -22,6 +79,7 @@ func (s *Server) personRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+pattern+"/remove", s.page(s.removePerson))
 	mux.HandleFunc("POST "+pattern+"/remove", s.page(s.removePerson))
 	mux.HandleFunc("GET /people", s.page(s.listPeople))
+	mux.HandleFunc("GET /search", s.page(s.search))
 }
 
 func (s *Server) removePerson(w http.ResponseWriter, r *http.Request, v *visit) error {

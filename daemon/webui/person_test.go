@@ -21,11 +21,11 @@ func TestAnOperatorRemovesAPersonOnTheirPage(t *testing.T) {
 		t.Error("a member is led to the page of a person, or may use it")
 	}
 	op.get("/projects/studio").wants(t, `href="`+page+`"`)
-	op.get(page).wants(t, "manager of studio", "ana on lab of project studio", page+"/remove")
+	op.get(page).wants(t, `manager of <a href="/projects/studio">`, "ana on lab of project studio", page+"/remove")
 	op.get(page+"/remove").wants(t, "from the site?", "the role manager of studio", "has no other manager")
 	op.post(page+"/remove", nil).wants(t, "is removed from the site", "the account ana on lab")
 	op.get("/people").wants(t, page, ">removed</td>")
-	op.post(page+"/admit", nil).wants(t, "<dd>none</dd>", page+"/remove")
+	op.post(page+"/admit", nil).wants(t, "has no role", page+"/remove")
 }
 
 func TestThePagesWarnBeforeRolesLapse(t *testing.T) {

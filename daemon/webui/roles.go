@@ -19,7 +19,7 @@ func (v *visit) Supports() bool { return v.Operator() || v.Helpdesk() }
 
 // SeesSite reports whether the visitor's lists are of all projects. Those of a helpdesk's person who is also a member
 // are of that project.
-func (v *visit) SeesSite() bool { return v.Supports() && v.Token.Project == "" }
+func (v *visit) SeesSite() bool { return v.Operator() || v.Helpdesk() && len(v.person().Projects) == 0 }
 
 // Searches reports whether a search could find anything for the visitor.
 func (v *visit) Searches() bool { return !v.Waits() }

@@ -62,7 +62,8 @@ func (s *Server) Stop() { s.stop() }
 // ServeHTTP serves a page, or what the API has at that path.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.ServeHTTP(w, r) }
 
-func (s *Server) routes() http.Handler {
+// pageRoutes returns the routes of all pages and forms.
+func (s *Server) pageRoutes() *http.ServeMux {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, firstPage, http.StatusSeeOther) })
 	pages.HandleFunc("GET /download", s.showDownloads)
@@ -105,7 +106,11 @@ func (s *Server) routes() http.Handler {
 	s.jobRoutes(pages)
 	s.accountRoutes(pages)
 	pages.HandleFunc("GET /audit", s.page(s.audit))
+	return pages
+}
 
+func (s *Server) routes() http.Handler {
+	pages := s.pageRoutes()
 	guarded := http.NewCrossOriginProtection().Handler(secured(gzhttp.GzipHandler(pages)))
 	streams := s.streamRoutes()
 	guardedStreams := http.NewCrossOriginProtection().Handler(secured(streams))

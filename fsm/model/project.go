@@ -203,6 +203,15 @@ type Person struct {
 	RolesUntil  time.Time `json:",omitzero"`
 	LapseWarned bool      `json:",omitempty"`
 	Lapsed      time.Time `json:",omitzero"`
+	// UsedLinks are the last invitations that the person has used, the latest last.
+	UsedLinks []UsedLink `json:",omitempty"`
+}
+
+// UsedLink is an invitation that was used. It opens nothing, and only tells whose link a refused one was.
+type UsedLink struct {
+	Project string
+	Hash    []byte
+	Used    time.Time
 }
 
 // Shown returns how people call a person.
@@ -217,4 +226,6 @@ type Session struct {
 	Created time.Time
 	Expires time.Time
 	ACR     string `json:",omitempty"` // the claim acr of the login at the provider
+	// LastUse is its latest request that a leader has recorded; see fsm.SessionsUse.
+	LastUse time.Time `json:",omitzero"`
 }

@@ -8,7 +8,7 @@ import (
 // Origin says for the audit trail who made a request, and from where. It gives no right. Log entries
 // carry it, so the names of its fields stay.
 type Origin struct {
-	Who     string // as people call the caller; empty without a valid token
+	Who     string // as people call the caller; empty if nothing tells who it is
 	Person  string
 	Token   string // id
 	From    string // the client's address
@@ -18,6 +18,8 @@ type Origin struct {
 // Trace follows one request from the API to the commands that are proposed for it.
 type Trace struct {
 	Origin
+	// Project is that of a refused invitation, whose holder has no token that could name one.
+	Project string
 	// Committed is set once a command with this origin has changed the state.
 	Committed atomic.Bool
 }

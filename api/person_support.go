@@ -1,0 +1,98 @@
+package api
+
+import (
+	"cmp"
+	"time"
+)
+
+// This file has the parts of PersonDetail that tell why something does not work for a person.
+
+// Bounds of the lists of a PersonDetail.
+const (
+	PersonEndedClustersMax = 10
+	PersonSnapshotsMax     = 5 // of each home
+	PersonRefusalsMax      = 10
+	PersonRefusalsFor      = 30 * 24 * time.Hour
+)
+
+// PersonLogin is a session of a browser or a program.
+type PersonLogin struct {
+	Client  string    `json:"client,omitempty" doc:"what the program says of itself; absent for a browser"`
+	Created time.Time `json:"created"`
+	Expires time.Time `json:"expires" doc:"it may have passed"`
+	LastUse time.Time `json:"lastUse,omitzero" doc:"its latest request. After a change of the leader it may be up to an hour too early"`
+}
+
+// Where names the browser or the program of a login.
+func (l PersonLogin) Where() string { return cmp.Or(l.Client, "a browser") }
+
+// InvitationState says whether the link of an invitation works.
+type InvitationState string
+
+// The states of invitations.
+const (
+	InvitationOpen    InvitationState = "open"
+	InvitationUsed    InvitationState = "used"
+	InvitationExpired InvitationState = "expired"
+)
+
+// PersonInvitation is a link that was made for a person. It does not have the link itself.
+type PersonInvitation struct {
+	Project string          `json:"project"`
+	State   InvitationState `json:"state" doc:"open, used or expired. More may come"`
+	Time    time.Time       `json:"time" doc:"when it was used, or else when it expires"`
+}
+
+// PersonCluster is a cluster that a person has booked, or in which they have an account.
+type PersonCluster struct {
+	ID      string    `json:"id"`
+	Project string    `json:"project"`
+	Name    string    `json:"name"`
+	State   State     `json:"state"`
+	Message string    `json:"message,omitempty" doc:"why it has this state"`
+	Warning string    `json:"warning,omitempty" doc:"of the frontend's disks"`
+	Start   time.Time `json:"start,omitzero"`
+	End     time.Time `json:"end,omitzero" doc:"of its slot, or when it was closed if that was earlier"`
+	Booked  bool      `json:"booked,omitempty" doc:"the person has booked it"`
+	Account string    `json:"account,omitempty" doc:"the person's account in it"`
+	Jobs    bool      `json:"jobs,omitempty" doc:"it has run, and its jobs can be listed"`
+}
+
+// Part says what the person is to the cluster.
+func (c PersonCluster) Part() string {
+	switch {
+	case c.Account == "":
+		return "owner"
+	case c.Booked:
+		return "owner, account " + c.Account
+	}
+	return "account " + c.Account
+}
+
+// HomeState says how full a home is, and which copies of it there are.
+type HomeState struct {
+	Cluster       string          `json:"cluster,omitempty" doc:"id of the cluster that has it now"`
+	Space         *FileSystem     `json:"space,omitempty" doc:"as that cluster's frontend says now; absent while none runs"`
+	Quota         Quantity        `json:"quota,omitempty" doc:"what each account may keep there in that cluster"`
+	Schedule      *VolumeSchedule `json:"schedule,omitempty" doc:"of its snapshots"`
+	Snapshots     []HomeSnapshot  `json:"snapshots,omitempty" doc:"the latest five, the latest first"`
+	MoreSnapshots int             `json:"moreSnapshots,omitempty" doc:"how many are left out"`
+	Saved         time.Time       `json:"saved,omitzero" doc:"the instant that its latest backup shows"`
+}
+
+// HomeSnapshot is a snapshot of a home.
+type HomeSnapshot struct {
+	ID      string    `json:"id"`
+	Name    string    `json:"name"`
+	Created time.Time `json:"created"`
+}
+
+// PersonRefusal is a request of a person that was refused.
+type PersonRefusal struct {
+	Time    time.Time `json:"time"`
+	What    string    `json:"what" doc:"the operation, such as reserve or accept invitation"`
+	Project string    `json:"project,omitempty"`
+	Object  string    `json:"object,omitempty" doc:"name of what it was for"`
+	Login   bool      `json:"login,omitempty" doc:"it had no valid token: a login was refused, or had ended"`
+	AuditRefusal
+}

@@ -1,0 +1,64 @@
+package httpapi
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// homeSpaceWait bounds how long the detail of a person waits for the hosts of frontends.
+const homeSpaceWait = time.Second
+
+// addHomeSpace asks how full the homes are that a cluster has now. A host that does not answer in time leaves that unknown.
+func (s *Server) addHomeSpace(ctx context.Context, v *fsm.View, p *api.PersonDetail) {
+	ctx, cancel := context.WithTimeout(ctx, homeSpaceWait)
+	defer cancel()
+	var asked sync.WaitGroup
+	for _, homes := range [][]api.PersonHome{p.Homes, p.OtherHomes} {
+		for i := range homes {
+			if homes[i].Cluster != "" {
+				asked.Go(func() { homes[i].Space = s.spaceOf(ctx, v, homes[i].Cluster, homes[i].ID) })
+			}
+		}
+	}
+	asked.Wait()
+}
+
+// spaceOf returns what the frontend of a cluster says of the file system on a volume, or nil.
+func (s *Server) spaceOf(ctx context.Context, v *fsm.View, reservation, volume string) *api.FileSystem {
+	r, _ := v.Reservation(reservation)
+	if !r.Running() { // it has ended since the detail was made
+		return nil
+	}
+	d, _ := v.DataVolume(volume)
+	path := api.HomeMount
+	if m, ok := r.MountOf(&d); ok {
+		path = m.Mount
+	}
+	frontend := r.Nodes[0]
+	systems, _ := s.collect(ctx, v, r.ID, noHistory, map[string][]*api.NodeUsage{frontend.Host: {{Name: frontend.Name}}})
+	if i := slices.IndexFunc(systems, func(f api.FileSystem) bool { return f.Node == frontend.Name && f.Path == path }); i >= 0 {
+		return &systems[i]
+	}
+	return nil
+}
+
+// lastRefusals returns a person's latest refusals from the audit trail. The detail does without a trail that cannot be read.
+func (s *Server) lastRefusals(person string) (refusals []api.PersonRefusal) {
+	if s.cfg.Audit == nil {
+		return nil
+	}
+	entries, err := s.cfg.Audit.RefusalsOf(person, time.Now().Add(-api.PersonRefusalsFor), api.PersonRefusalsMax)
+	if err != nil {
+		s.cfg.Log.Warn("cannot read a person's refusals from the audit trail", "err", err)
+	}
+	for _, e := range entries {
+		refusals = append(refusals, api.PersonRefusal{Time: e.Time, What: e.What, Project: e.Project, Object: e.Object,
+			Login: e.Token == "", AuditRefusal: *e.Refusal})
+	}
+	return refusals
+}

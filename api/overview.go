@@ -40,6 +40,20 @@ type OverviewRow struct {
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes to this host"`
 	Steps        []OverviewStep `json:"steps"`
 	Devices      int            `json:"devices,omitempty" doc:"devices in service; only in a pool's row, which is named device:POOL"`
+
+	Held []OverviewHeld `json:"held,omitempty" doc:"what the reservations in slots hold of a class or a pool; not in the row of a host"`
+}
+
+// OverviewHeld is what a reservation holds of a row for some time. A reservation has one entry for its slot or for
+// each time that it ran, and further ones for its extra workers.
+type OverviewHeld struct {
+	Reservation  string    `json:"reservation" doc:"id of one of the slots"`
+	From         time.Time `json:"from"`
+	Until        time.Time `json:"until"`
+	CPUs         int       `json:"cpus,omitempty"`
+	MemoryBytes  int64     `json:"memoryBytes,omitempty"`
+	StorageBytes int64     `json:"storageBytes,omitempty"`
+	Devices      int       `json:"devices,omitempty"`
 }
 
 // OverviewStep has the free amounts of one step: those that the same hosts have free for the whole

@@ -41,3 +41,25 @@ func TestOverviewIsBoundedAndTellsNoForeignNames(t *testing.T) {
 		t.Errorf("a foreign project's: %+v", p)
 	}
 }
+
+func TestOverviewSaysWhatEachListedReservationHolds(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	w.reserve(later("secret-lab", "studio", 2, 2*time.Hour, "4h"))
+	own := w.reserve(later("render", "forge", 20, 24*time.Hour, "8h"))
+	o := decode[api.Overview](t, w.ask(controltest.HostID(0), w.token(api.TokenProject, "forge").Secret, "GET", api.PathOverview, nil), 200)
+	var cores int
+	var disks int64
+	for _, n := range own.Nodes {
+		cores, disks = cores+n.CPUs, disks+n.DiskBytes
+	}
+	compute, storage := o.Rows[1].Held, o.Rows[2].Held
+	if len(compute) != 1 || len(storage) != 1 {
+		t.Fatalf("of one listed reservation the rows have %+v and %+v", compute, storage)
+	}
+	if h := compute[0]; h.Reservation != own.ID || !h.From.Equal(own.Start) || !h.Until.Equal(own.End) || h.CPUs != cores || h.StorageBytes != 0 {
+		t.Errorf("%d cores from %s to %s are held as %+v", cores, own.Start, own.End, h)
+	}
+	if h := storage[0]; h.StorageBytes < disks || h.CPUs != 0 {
+		t.Errorf("disks of %d bytes are held as %+v", disks, h)
+	}
+}

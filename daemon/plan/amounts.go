@@ -99,6 +99,12 @@ func fillRow(out *api.OverviewRow, a calendar.Amounts) {
 	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
 }
 
+// fillHeld sets what a reservation holds of a row of the overview. The units of a pool's row are devices.
+func fillHeld(out *api.OverviewHeld, a calendar.Amounts) {
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
+	out.Devices = int(a[calendar.Units])
+}
+
 // fillStep sets what is free in a step of the overview, of the resources that have one of some uses.
 // The mean of a size is rounded down, any other to the nearest number.
 func fillStep(out *api.OverviewStep, room placement.Room, use calendar.Use) {

@@ -37,6 +37,7 @@ func (o overview) poolRows(v *fsm.View, hosts []model.Host) (rows []api.Overview
 				row.Hosts, row.Devices, stocks[calendar.Kind(pool).StockOf(h.ID)] = row.Hosts+1, row.Devices+n, true
 			}
 		}
+		row.Held = o.held(stocks, calendar.Units.Info().Use)
 		for i, room := range o.roomOver(row.Name, stocks, calendar.Amounts{calendar.Units: int64(row.Devices)}) {
 			row.Steps[i] = api.OverviewStep{From: o.stepAt(i), Devices: int(room.Least[calendar.Units]), DevicesMean: room.Mean[calendar.Units]}
 		}

@@ -20,7 +20,10 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	}
 	v, inv := p.snapshot()
 	out := api.Overview{From: from.UTC(), Until: until.UTC(), Rows: []api.OverviewRow{}}
-	o := overview{inv: inv, from: from, until: until, steps: q.Steps}
+	slots := slotsWithin(v, from, until, q.Project, sees)
+	kept := longest(slots, from, until, q.Slots)
+	out.Slots, out.SlotsMore = showSlots(v, kept), len(slots)-len(kept)
+	o := overview{inv: inv, from: from, until: until, now: now, steps: q.Steps}
 	if q.Past {
 		o.past = pastOf(v, now)
 	}
@@ -36,6 +39,7 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 			out.Rows = append(out.Rows, row)
 		}
 	} else {
+		o.listed = kept
 		for _, class := range []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage} {
 			var has []model.Host
 			for _, h := range hosts {
@@ -58,17 +62,16 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 		out.Maintenance = append(out.Maintenance, api.Maintenance{ID: m.ID, Host: "all hosts", Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})
 	}
 	slices.SortFunc(out.Maintenance, func(a, b api.Maintenance) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Host, b.Host)) })
-	slots := slotsWithin(v, from, until, q.Project, sees)
-	kept := longest(slots, from, until, q.Slots)
-	out.Slots, out.SlotsMore = showSlots(v, kept), len(slots)-len(kept)
 	return out, nil
 }
 
 type overview struct {
 	inv         *placement.Inventory
 	from, until time.Time
+	now         time.Time
 	steps       int
-	past        *past // nil if the rows count bookings
+	past        *past                // nil if the rows count bookings
+	listed      []*model.Reservation // rows say what these hold
 }
 
 // row returns what hosts have of what their classes are for.
@@ -91,6 +94,7 @@ func (o overview) row(name string, hosts []model.Host, classes []api.Class) api.
 		}
 	}
 	fillRow(&row, all.Only(use))
+	row.Held = o.held(ids, use)
 	for i, room := range o.roomOver(name, ids, all) {
 		step := api.OverviewStep{From: o.stepAt(i)}
 		fillStep(&step, room, use)

@@ -41,17 +41,7 @@ func (u *pastUse) addReservation(r *model.Reservation, runsWorkers bool) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		guests = guests.Plus(n.Guest())
-		if u.hosts[n.Host] {
-			here = here.Plus(n.Needs())
-		}
-		if u.hosts[n.Location().Server()] {
-			here = here.Plus(n.DiskNeeds())
-		}
-		for pool, count := range n.Devices.All() {
-			if u.hosts[calendar.Kind(pool).StockOf(n.Host)] {
-				here[calendar.Units] += int64(count)
-			}
-		}
+		here = here.Plus(needsOn(n, u.hosts))
 	}
 	for _, p := range r.Periods {
 		u.add(p.Start, p.End, here)

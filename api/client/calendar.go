@@ -22,6 +22,11 @@ func (c *Client) ReserveWaiting(ctx context.Context, s api.Spec, waitFor, key st
 		body: s, key: keyOr(key), repeatable: true})
 }
 
+// Waitlist lists the reservations that wait for room, without their accounts.
+func (c *Client) Waitlist(ctx context.Context) ([]api.Reservation, error) {
+	return list[api.Reservation](ctx, c, api.PathReservations, given(params{"state": string(api.StateWaitlisted), "brief": flag(true)}))
+}
+
 // ReserveSeries books a specification whose slot repeats: all its dates, or,
 // with partial, those that fit. key is as in Reserve. The error of a series of
 // which a date does not fit has code no_fit.

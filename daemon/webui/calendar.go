@@ -1,15 +1,19 @@
 package webui
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 func (s *Server) calendarRoutes(mux *http.ServeMux) {
@@ -73,22 +77,31 @@ var zooms = []zoom{
 	{Name: "year", add: dates(1, 0, 0), begin: daily, steps: 365, cells: 52, snap: daily, tick: nextMonth, label: "Jan", ZoomsTo: "month"},
 }
 
-// hostSteps is how finely a row of a single host is drawn. There are many of them on a page.
-const hostSteps = 56
+const (
+	// hostSteps is how finely a row of a single host is drawn. There are many of them on a page.
+	hostSteps = 56
+	// calendarSlots bounds the reservations that the page names. Shorter ones are drawn as those of other projects are.
+	calendarSlots = 500
+)
 
 // calendarView is what the address of the page says.
 type calendarView struct {
 	zoom
-	from    time.Time
-	By      string
-	Project string
-	skip    int
+	from     time.Time
+	By       string
+	Project  string
+	measure  string     // its key; empty for the first
+	question url.Values // see questionFields
+	skip     int
 }
 
 // calendarViewOf reads the address. What makes no sense in it has the default.
 func calendarViewOf(q url.Values, v *visit) calendarView {
-	c := calendarView{zoom: zooms[2], By: api.OverviewByClass, Project: q.Get("project")}
-	if !v.Operator() {
+	c := calendarView{zoom: zooms[2], By: api.OverviewByClass, Project: q.Get("project"), measure: q.Get(measureField), question: url.Values{}}
+	if v.Books() {
+		c.question = questionIn(q)
+	}
+	if !v.SeesSite() {
 		c.zoom = zooms[3] // a timetable has no room for the bookings of a whole site
 	}
 	for _, z := range zooms {
@@ -116,19 +129,48 @@ func calendarViewOf(q url.Values, v *visit) calendarView {
 
 func (c calendarView) until() time.Time { return c.add(c.from, 1) }
 
-// address returns the address of the same view with some values changed. Pairs are name and value.
-func (c calendarView) address(pairs ...string) string {
-	q := url.Values{"span": {c.Name}, "from": {c.from.Format(typedTime)}}
+// values returns the fields of the view's address.
+func (c calendarView) values() url.Values {
+	q := c.bookingValues()
+	q.Set("span", c.Name)
+	q.Set("from", c.from.Format(typedTime))
 	if c.By != api.OverviewByClass {
 		q.Set("by", c.By)
 	}
-	if c.Project != "" {
-		q.Set("project", c.Project)
+	if c.measure != "" {
+		q.Set(measureField, c.measure)
 	}
+	return q
+}
+
+// address returns the address of the same view with some values changed. Pairs are name and value; an empty value
+// removes the field.
+func (c calendarView) address(pairs ...string) string {
+	q := c.values()
 	for i := 0; i+1 < len(pairs); i += 2 {
 		q.Set(pairs[i], pairs[i+1])
+		if pairs[i+1] == "" {
+			q.Del(pairs[i])
+		}
 	}
 	return "/calendar?" + q.Encode()
+}
+
+// calendarFrom returns the address of the week that begins on the day of a time, with one more field.
+func calendarFrom(t time.Time, zone *time.Location, field, value string) string {
+	return "/calendar?" + url.Values{"span": {"week"}, "from": {midnightOf(t.In(zone)).Format(typedTime)}, field: {value}}.Encode()
+}
+
+// Hidden returns the fields of the address that the form of the question carries along.
+func (c calendarView) Hidden(asksProject bool) url.Values {
+	q := c.values()
+	for _, name := range questionFields {
+		q.Del(name)
+	}
+	if asksProject {
+		q.Del("project")
+	}
+	return q
 }
 
 // calendarLink leads to another view.
@@ -140,50 +182,101 @@ type calendarLink struct {
 // calendarBody is the page.
 type calendarBody struct {
 	View                 calendarView
-	Zooms, Rows          []calendarLink
+	Zooms, Measures      []calendarLink
 	Earlier, Later, Now  string
+	AllProjects          string // leads away from a view of one project
 	Title, Here, Done    string
+	Room                 roomBody
+	Capacity             *capacityChart // nil in the view of each host
 	Chart                chart
 	FirstHosts, MoreHost string
 	Command              string
 	Maintenance          []api.Maintenance
 }
 
+// calendarData is what the API says about a view.
+type calendarData struct {
+	classes, hosts api.Overview // hosts only in the view of each host
+	now            api.Overview
+	offers         []api.Offer
+	projects       []api.Project
+	project        api.ProjectDetail // whose quota counts; zero if the view is of all projects
+}
+
+func loadCalendar(ctx context.Context, v *visit, c calendarView) (d calendarData, err error) {
+	ask, ctx := errgroup.WithContext(ctx)
+	ask.Go(func() (err error) {
+		d.classes, err = overviewWithPast(ctx, v, api.OverviewRequest{From: c.from, Until: c.until(), Project: c.Project, Steps: c.steps, Slots: calendarSlots})
+		return err
+	})
+	if c.By == api.OverviewByHost {
+		ask.Go(func() (err error) {
+			d.hosts, err = v.Overview(ctx, api.OverviewRequest{From: c.from, Until: c.until(), By: c.By, Steps: hostSteps, Skip: c.skip, Slots: 1})
+			return err
+		})
+	}
+	ask.Go(func() (err error) { d.now, err = overviewNow(ctx, v); return err })
+	ask.Go(func() (err error) { d.projects, err = v.ListProjects(ctx); return err })
+	ask.Go(func() (err error) {
+		d.offers, err = v.HeldOffers(ctx)
+		d.offers = slices.DeleteFunc(d.offers, func(o api.Offer) bool { return c.Project != "" && o.Project != c.Project })
+		return err
+	})
+	if name := cmp.Or(c.Project, v.Token.Project); name != "" {
+		ask.Go(func() error {
+			d.project, _ = v.Project(ctx, name) // a project that was never made has no quota to show
+			d.project.Name = name
+			return nil
+		})
+	}
+	err = ask.Wait()
+	return d, err
+}
+
 func (s *Server) calendar(w http.ResponseWriter, r *http.Request, v *visit) error {
 	c := calendarViewOf(r.URL.Query(), v)
-	q := api.OverviewRequest{From: c.from, Until: c.until(), Project: c.Project, By: c.By, Steps: c.steps, Skip: c.skip}
-	if c.By == api.OverviewByHost {
-		q.Steps = hostSteps
-	}
-	o, err := v.Overview(r.Context(), q)
+	d, err := loadCalendar(r.Context(), v, c)
 	if err != nil {
 		return err
 	}
-	offers, err := v.HeldOffers(r.Context())
-	if err != nil {
+	m := measureNamed(d.classes, c.measure)
+	body := calendarBody{View: c, Chart: draw(c, d, v), Done: takeDone(w, r), Title: titleOf(c.from, c.until()), Command: c.command(), Maintenance: d.classes.Maintenance}
+	if body.Room, err = roomOf(r.Context(), v, c, d, m); err != nil {
 		return err
 	}
-	offers = slices.DeleteFunc(offers, func(o api.Offer) bool { return c.Project != "" && o.Project != c.Project })
-	body := calendarBody{View: c, Chart: draw(c, o, offers, v), Here: c.address(), Done: takeDone(w, r), Earlier: c.address("from", c.add(c.from, -1).Format(typedTime)),
-		Later: c.address("from", c.until().Format(typedTime)), Now: "/calendar?" + url.Values{"span": {c.Name}, "by": {c.By}, "project": {c.Project}}.Encode(),
-		Title: titleOf(c.from, c.until()), Command: c.command(), Maintenance: o.Maintenance}
+	if c.By == api.OverviewByClass {
+		body.Capacity = capacityOf(c, d, m, body.Chart)
+	}
+	body.link(d, m, v)
+	return s.show(w, v, "calendar", "Calendar", "calendar", body)
+}
+
+// link sets the addresses of the neighbouring views.
+func (b *calendarBody) link(d calendarData, shown measure, v *visit) {
+	c := b.View
+	b.Here, b.Now = c.address(), c.address("from", "")
+	b.Earlier, b.Later = c.address("from", c.add(c.from, -1).Format(typedTime)), c.address("from", c.until().Format(typedTime))
+	from := c.from
+	if (scale{c.from, c.until()}).has(v.Now) {
+		from = v.Now.In(v.Zone) // who looks closer at today does not want midnight
+	}
 	for _, z := range zooms {
-		from := c.from
-		if !v.Now.Before(from) && v.Now.Before(c.until()) {
-			from = v.Now // who looks closer at today does not want midnight
-		}
-		body.Zooms = append(body.Zooms, calendarLink{strings.ToUpper(z.Name[:1]) + z.Name[1:], c.address("span", z.Name, "from", from.In(v.Zone).Format(typedTime)), z.Name == c.Name})
+		b.Zooms = append(b.Zooms, calendarLink{wording.Capital(z.Name), c.address("span", z.Name, "from", from.Format(typedTime)), z.Name == c.Name})
 	}
-	for _, by := range []string{api.OverviewByClass, api.OverviewByHost} {
-		body.Rows = append(body.Rows, calendarLink{map[string]string{api.OverviewByClass: "All together", api.OverviewByHost: "Each host"}[by], c.address("by", by), by == c.By})
+	byHost := c.By == api.OverviewByHost
+	for _, m := range measuresOf(d.classes) {
+		b.Measures = append(b.Measures, calendarLink{m.Name, c.address(measureField, m.Key, "by", ""), m.Key == shown.Key && !byHost})
+	}
+	b.Measures = append(b.Measures, calendarLink{"Each host", c.address("by", api.OverviewByHost), byHost})
+	if c.Project != "" && len(d.projects) > 1 {
+		b.AllProjects = c.address("project", "")
 	}
 	if c.skip > 0 {
-		body.FirstHosts = c.address("skip", strconv.Itoa(max(c.skip-api.OverviewRowsMax, 0)))
+		b.FirstHosts = c.address("skip", strconv.Itoa(max(c.skip-api.OverviewRowsMax, 0)))
 	}
-	if o.RowsMore > 0 {
-		body.MoreHost = c.address("skip", strconv.Itoa(c.skip+api.OverviewRowsMax))
+	if d.hosts.RowsMore > 0 {
+		b.MoreHost = c.address("skip", strconv.Itoa(c.skip+api.OverviewRowsMax))
 	}
-	return s.show(w, v, "calendar", "Calendar", "calendar", body)
 }
 
 // command returns the command that shows the same.

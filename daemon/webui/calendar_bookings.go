@@ -11,8 +11,8 @@ import (
 	"vcn/api/wording"
 )
 
-// lanesMax bounds the rows of bookings.
-const lanesMax = 40
+// lanesMax bounds the rows of bookings. The chart of the free room and the table have all.
+const lanesMax = 6
 
 // booking is a reservation, the reservations of a series that run side by side, or a held offer.
 type booking struct {
@@ -26,8 +26,8 @@ type booking struct {
 	Moves, Extends bool // a drag can change its start, its end
 	course         string
 	courseURL      string
-	clusters       int
-	other          bool // of a project that the visitor sees only as an operator
+	reservations   []string // their ids
+	other          bool     // of a project that the visitor sees only as an operator
 
 	X, Y, Width, Height string // where it is drawn
 }
@@ -47,8 +47,8 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 	for _, r := range slots {
 		if i, ok := last[r.Series]; ok && r.Start.Before(out[i].End) {
 			b := &out[i]
-			b.clusters++
-			b.Size, b.URL, b.Moves, b.Extends = wording.Count(b.clusters, "cluster"), b.courseURL, false, false
+			b.reservations = append(b.reservations, r.ID)
+			b.Size, b.URL, b.Moves, b.Extends = count(len(b.reservations), "cluster"), b.courseURL, false, false
 			if r.End.After(b.End) {
 				b.End = r.End
 			}
@@ -80,13 +80,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 		b.other = len(own) > 0 && !slices.ContainsFunc(own, func(m api.Membership) bool { return m.Project == b.Project })
 	}
 	slices.SortStableFunc(out, func(a, b booking) int {
-		switch {
-		case a.other == b.other:
-			return a.Start.Compare(b.Start)
-		case a.other:
-			return 1
-		}
-		return -1
+		return cmp.Or(trueFirst(!a.other, !b.other), a.Start.Compare(b.Start))
 	})
 	return out
 }
@@ -94,7 +88,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 func bookingOf(r api.CalendarSlot, v *visit) booking {
 	page := "/clusters/" + url.PathEscape(r.ID)
 	b := booking{Title: cmp.Or(r.Title, r.Name), Project: r.Project, Start: r.Start, End: r.End, Kind: "over", State: stateWord(r.State),
-		Size: wording.Count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, clusters: 1}
+		Size: wording.Count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, reservations: []string{r.ID}}
 	if r.Series != "" {
 		b.course, b.courseURL = r.Series, "/courses/"+url.PathEscape(r.Series)
 	}
@@ -128,16 +122,26 @@ func slotText(start, end time.Time, v *visit) string {
 	return from + " to " + clock(end, v.Zone, v.Now)
 }
 
-// lanesOf gives each course a row. It counts the bookings for which there is none.
+// lanesOf gives each course a row. If there are too many, those that start next go first, and those that are over last.
+// It counts the bookings for which there is no row.
 func lanesOf(list []booking, s scale, v *visit) (lanes []lane, left int) {
+	shown := map[string]bool{}
+	for _, b := range slices.SortedStableFunc(slices.Values(list), func(a, b booking) int {
+		return cmp.Or(trueFirst(!a.other, !b.other), trueFirst(a.Kind != "over", b.Kind != "over"), trueFirst(a.Kind != "running", b.Kind != "running"))
+	}) {
+		if len(shown) < lanesMax {
+			shown[b.course] = true
+		}
+	}
 	rows := map[string]int{}
 	for _, b := range list {
+		if !shown[b.course] {
+			left++
+			continue
+		}
 		i, ok := rows[b.course]
 		if !ok {
-			if i = len(lanes); i == lanesMax {
-				left++
-				continue
-			}
+			i = len(lanes)
 			rows[b.course], lanes = i, append(lanes, lane{Title: b.Title, URL: b.courseURL, Other: b.other,
 				Side: []string{"", "middle", "late"}[min(int(s.at(b.Start))/33, 2)]})
 		}

@@ -27,7 +27,7 @@ func TestCalendarInABrowser(t *testing.T) {
 	b := s.browser(s.token("studio"))
 	b.Go("/calendar")
 	b.EveryLook("calendar") // also docs/calendar.png
-	b.JS(drag("Numerik", 0, 42))
+	b.JS(drag(".timetable .bar", "Numerik", 0, 42))
 	b.Must("document.querySelector('.dragged:not([hidden])').textContent.includes('"+dates[0].Start.Add(time.Hour).In(berlin).Format("15:04")+"')", "a drag does not show its time")
 	b.JS(drop)
 	b.Until("document.querySelector('dialog[open] .notice.good')")
@@ -49,22 +49,28 @@ func TestCalendarInABrowser(t *testing.T) {
 	b.Until("document.querySelector('a[href=\"/hosts\"]')")
 	b.Go("/calendar")
 	b.EveryLook("calendar-week")
-	b.JS(drag("genome-7", 1, 0) + drop)
+	b.JS(drag(".layers a", "genome-7", 1, 0) + drop)
 	b.Until("document.querySelector('dialog[open]')")
 	genome := s.now("genome-7").Start.In(berlin)
 	if start := browser.Value(b, chromedp.Evaluate[string]("document.getElementById('start').value")); start != typed(genome.AddDate(0, 0, 1)) {
 		t.Errorf("dragged by a day it would start at %s, and is at %s", start, genome)
 	}
+	b.Go("/calendar?span=week&workers=8&cpus=4&for=8h&project=studio")
+	b.Look(360, "light")
+	b.Must("document.querySelector('.capacity .plot').getBoundingClientRect().bottom < innerHeight", "the free room is not on a phone's first screen")
+	b.TabTo(".periods li:last-child a")
+	b.Type("\r")
+	b.Until("document.getElementById('f-workers').value == 8 && document.getElementById('f-start').value != ''")
 	b.Go("/calendar?span=month&by=host")
 	b.JS("document.getElementById('as-table').open = true")
 	b.EveryLook("calendar-hosts")
 }
 
-// drag is a script that takes the first bar with a title, moves it right by some days and down by some
-// pixels, and holds it there.
-func drag(title string, days, down int) string {
-	return fmt.Sprintf(`const bar = [...document.querySelectorAll('svg .bar')].find(b => b.textContent.includes(%q)), box = bar.querySelector('div');
-		const at = box.getBoundingClientRect(), day = bar.closest('svg').clientWidth / 7;
+// drag is a script that takes the first booking with a title that a selector finds, moves it right by some days and
+// down by some pixels, and holds it there.
+func drag(selector, title string, days, down int) string {
+	return fmt.Sprintf(`const bar = [...document.querySelectorAll(%q)].find(b => b.textContent.includes(%q)), box = bar.querySelector('div, path');
+		const at = box.getBoundingClientRect(), day = bar.closest('.timetable, .plot').clientWidth / 7;
 		const event = (type, x, y) => box.dispatchEvent(new PointerEvent(type, {bubbles: true, clientX: at.x + 3 + x, clientY: at.y + 5 + y, pointerType: 'mouse'}));
-		event('pointerdown', 0, 0); event('pointermove', %d * day, %d);`, title, days, down)
+		event('pointerdown', 0, 0); event('pointermove', %d * day, %d);`, selector, title, days, down)
 }

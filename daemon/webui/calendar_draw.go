@@ -2,9 +2,6 @@ package webui
 
 import (
 	"cmp"
-	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -12,29 +9,23 @@ import (
 	"vcn/api/wording"
 )
 
-// labelLast is where, in percent of the width, a label of the axis would be cut off.
-const labelLast = 93
-
-// chart is the calendar as shapes. Widths are in percent, so that it fits any screen without a script.
+// chart is what the calendar shows beside the free room: the bookings in rows or as a timetable, each host, and both
+// as tables.
 type chart struct {
-	From, Until int64 // Unix seconds
-	Snap        int64 // what a booking is dragged by, in seconds
-	Ticks       []tick
-	Past        string // the width of what is over
-	Now         bool   // it is in view
-	Cells       []cell
+	timeAxis
+	From, Until int64     // Unix seconds
+	Snap        int64     // what a booking is dragged by, in seconds
 	Bookings    []booking // all, for the table
+	Unnamed     int       // bookings beyond calendarSlots
 	Lanes       []lane
+	Left        int // bookings that have no row
 	Timetable   *timetable
 	Bands       []band
-	Left        int // bookings that are not drawn
 	Times       []tableTime
 	Table       []tableRow
 }
 
-type tick struct{ X, Label string }
-
-// band is the use of a class or a host, as paths in a box of Steps by 100.
+// band is the use of a host, as paths in a box of Steps by stackHigh.
 type band struct {
 	Name, Note string
 	Peak, Mean string
@@ -42,17 +33,12 @@ type band struct {
 	Unusable   bool
 }
 
-// cell is a time that can be clicked.
-type cell struct{ X, Y, Width, Height, URL, Title string }
-
-// classNames say what the hosts of a class carry.
-var classNames = map[api.Class]string{api.ClassGateway: "Frontends", api.ClassCompute: "Workers", api.ClassStorage: "Disks"}
-
-func (c calendarView) rowName(r api.OverviewRow) string {
-	if c.By == api.OverviewByHost {
-		return r.Name
+// rowTitle returns the name of a class or a pool for people.
+func rowTitle(r api.OverviewRow) string {
+	if pool, ok := strings.CutPrefix(r.Name, api.DeviceResource("")); ok {
+		return "Devices of " + pool
 	}
-	return cmp.Or(classNames[api.Class(r.Name)], strings.TrimPrefix(r.Name, api.DeviceResource("")))
+	return wording.Capital(r.Name) + " hosts"
 }
 
 // tableTime is a column of the table: the time until the next mark.
@@ -64,63 +50,48 @@ type tableRow struct {
 	Free []string
 }
 
-// scale turns times into percent of the width.
-type scale struct{ from, until time.Time }
-
-func (s scale) at(t time.Time) float64 {
-	return min(max(100*float64(t.Sub(s.from))/float64(s.until.Sub(s.from)), 0), 100)
-}
-
-func percent(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) + "%" }
-
-func draw(c calendarView, o api.Overview, offers []api.Offer, v *visit) chart {
+func draw(c calendarView, d calendarData, v *visit) chart {
 	s := scale{c.from, c.until()}
-	out := chart{From: s.from.Unix(), Until: s.until.Unix(), Snap: int64(c.snap / time.Second),
-		Past: percent(s.at(v.Now)), Now: !v.Now.Before(s.from) && v.Now.Before(s.until), Cells: cells(c, s, v)}
-	marks := []time.Time{s.from}
-	if c.tick(s.from.Add(-time.Minute)).Equal(s.from) {
-		out.Ticks = []tick{{percent(0), s.from.Format(c.label)}}
-	}
-	for t := c.tick(s.from); t.Before(s.until); t = c.tick(t) {
-		marks = append(marks, t)
-		mark := tick{X: percent(s.at(t))}
-		if s.at(t) < labelLast {
-			mark.Label = t.Format(c.label)
-		}
-		out.Ticks = append(out.Ticks, mark)
-	}
-	out.Bookings = bookingsOf(o.Slots, offers, s, v)
+	out := chart{timeAxis: s.axis(c.tick, c.label, v.Now), From: s.from.Unix(), Until: s.until.Unix(), Snap: int64(c.snap / time.Second),
+		Bookings: bookingsOf(d.classes.Slots, d.offers, s, v), Unnamed: d.classes.SlotsMore}
+	out.Cells = cells(c, s, v)
 	inRows := out.Bookings
 	if c.columns {
 		out.Timetable, inRows = timetableOf(c, inRows, v)
 	}
 	out.Lanes, out.Left = lanesOf(inRows, s, v)
-	out.Left += o.SlotsMore
-	for _, r := range o.Rows {
-		out.Bands = append(out.Bands, band{Name: c.rowName(r), Note: noteOf(r, v.Now), Unusable: r.Hosts == 0 || r.Unusable != "",
-			Steps: len(r.Steps), Peak: area(r, false), Mean: area(r, true)})
+	for _, r := range d.hosts.Rows {
+		out.Bands = append(out.Bands, bandOf(r, v.Now))
 	}
-	out.Times, out.Table = table(c, o, marks, s.until, v)
+	if c.By == api.OverviewByHost {
+		out.Times, out.Table = table(c, d.hosts, func(r api.OverviewRow) string { return r.Name }, v)
+	} else {
+		out.Times, out.Table = table(c, d.classes, rowTitle, v)
+	}
 	return out
 }
 
-// area draws the shares of a row that are in use, in a box that is as wide as there are steps.
-func area(r api.OverviewRow, mean bool) string {
-	var b strings.Builder
-	b.WriteString("M0 100")
-	last := 100
-	for i, s := range r.Steps {
-		free, average := r.Share(s)
-		if mean {
-			free = average
-		}
-		if y := int(100 * free); y != last {
-			fmt.Fprintf(&b, "H%dV%d", i, y)
-			last = y
-		}
+// capacityOf draws the free room of a view. A year is too long for single bookings.
+func capacityOf(c calendarView, d calendarData, m measure, rest chart) *capacityChart {
+	out := newCapacityChart(d.classes, m, rest.timeAxis, d.projects, func(project string) string { return c.address("project", project) })
+	if c.ZoomsTo == "" {
+		out.stackBookings(rest.Bookings, d.project.Name)
+	} else {
+		out.stackProjects(d.project.Name)
 	}
-	fmt.Fprintf(&b, "H%dV100Z", len(r.Steps))
-	return b.String()
+	out.showQuota(d.project)
+	return out
+}
+
+// bandOf draws the share of a host that is in use, of its scarcest resource.
+func bandOf(r api.OverviewRow, now time.Time) band {
+	peaks, means := make([]float64, len(r.Steps)), make([]float64, len(r.Steps))
+	for i, s := range r.Steps {
+		least, mean := r.Share(s)
+		peaks[i], means[i] = 1-least, 1-mean
+	}
+	return band{Name: r.Name, Note: noteOf(r, now), Unusable: r.Hosts == 0 || r.Unusable != "", Steps: len(r.Steps),
+		Peak: area(peaks, 1), Mean: area(means, 1)}
 }
 
 // noteOf says what a row has free now, and what it has in all.
@@ -147,14 +118,14 @@ func amounts(r api.OverviewRow, s api.OverviewStep) string {
 		parts = append(parts, free+unit)
 	}
 	if r.CPUs > 0 {
-		add(strconv.Itoa(s.CPUs), strconv.Itoa(r.CPUs), " cores")
+		add(number(s.CPUs), number(r.CPUs), " cores")
 		add(wording.Size(api.Quantity(s.MemoryBytes)), wording.Size(api.Quantity(r.MemoryBytes)), " memory")
 	}
 	if r.StorageBytes > 0 {
 		add(wording.Size(api.Quantity(s.StorageBytes)), wording.Size(api.Quantity(r.StorageBytes)), " disk space")
 	}
 	if r.Devices > 0 {
-		add(strconv.Itoa(s.Devices), strconv.Itoa(r.Devices), " devices")
+		add(number(s.Devices), number(r.Devices), " devices")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -181,10 +152,12 @@ func (c calendarView) open(t time.Time, v *visit) string {
 		return c.address("span", c.ZoomsTo, "from", t.Format(typedTime))
 	case !v.Books():
 		return ""
-	case !t.After(v.Now):
-		return "/reserve"
 	}
-	return "/reserve?" + url.Values{"start": {t.Format(typedTime)}}.Encode()
+	values := c.bookingValues()
+	if t.After(v.Now) {
+		values.Set("start", t.Format(typedTime))
+	}
+	return strings.TrimSuffix("/reserve?"+values.Encode(), "?")
 }
 
 func (c calendarView) openTitle(t time.Time, v *visit) string {
@@ -198,15 +171,12 @@ func (c calendarView) openTitle(t time.Time, v *visit) string {
 }
 
 // table says the same in words: what each row has free between the marks.
-func table(c calendarView, o api.Overview, marks []time.Time, until time.Time, v *visit) (times []tableTime, rows []tableRow) {
+func table(c calendarView, o api.Overview, name func(api.OverviewRow) string, v *visit) (times []tableTime, rows []tableRow) {
 	for _, r := range o.Rows {
-		rows = append(rows, tableRow{Name: c.rowName(r)})
+		rows = append(rows, tableRow{Name: name(r)})
 	}
-	for i, from := range marks {
-		end := until
-		if i+1 < len(marks) {
-			end = marks[i+1]
-		}
+	for from := c.from; from.Before(c.until()); from = c.tick(from) {
+		end := c.tick(from)
 		if !end.After(v.Now) {
 			continue
 		}
@@ -228,21 +198,19 @@ func leastWithin(r api.OverviewRow, from, until time.Time) string {
 		return "none"
 	}
 	least := api.OverviewStep{CPUs: r.CPUs, MemoryBytes: r.MemoryBytes, StorageBytes: r.StorageBytes, Devices: r.Devices}
-	for i, s := range r.Steps {
-		if s.From.Before(until) && (i+1 == len(r.Steps) || r.Steps[i+1].From.After(from)) {
-			least.CPUs, least.MemoryBytes, least.StorageBytes = min(least.CPUs, s.CPUs), min(least.MemoryBytes, s.MemoryBytes), min(least.StorageBytes, s.StorageBytes)
-			least.Devices = min(least.Devices, s.Devices)
-		}
+	for _, s := range stepsWithin(r, from, until) {
+		least.CPUs, least.MemoryBytes, least.StorageBytes = min(least.CPUs, s.CPUs), min(least.MemoryBytes, s.MemoryBytes), min(least.StorageBytes, s.StorageBytes)
+		least.Devices = min(least.Devices, s.Devices)
 	}
 	var parts []string
 	if r.CPUs > 0 {
-		parts = append(parts, fmt.Sprintf("%d cores, %s", least.CPUs, wording.Size(api.Quantity(least.MemoryBytes))))
+		parts = append(parts, count(least.CPUs, "core")+", "+wording.Size(api.Quantity(least.MemoryBytes)))
 	}
 	if r.StorageBytes > 0 {
 		parts = append(parts, wording.Size(api.Quantity(least.StorageBytes))+" disk")
 	}
 	if r.Devices > 0 {
-		parts = append(parts, wording.Count(least.Devices, "device"))
+		parts = append(parts, count(least.Devices, "device"))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -45,12 +45,50 @@ func TestCalendarShowsWhatIsBookedAndWhatIsFree(t *testing.T) {
 		v.get(path).wants(t, "render-titles", " free now", "Later")
 	}
 	page := v.get("/calendar")
-	page.wants(t, "Workers", "Frontends", "Disks", "/reserve?start=")
+	page.wants(t, "Compute hosts", "Gateway hosts", "Storage hosts", "/reserve?start=")
 	v.get("/calendar?by=host").wants(t, "h11")
 	mine := s.visitor(s.token("physics")).get("/calendar")
 	mine.wants(t, "thesis-anna")
-	if mine.has("render-titles") {
-		t.Error("a project sees another's reservation")
+	for _, foreign := range []string{"render-titles", "studio", "engineering"} {
+		if mine.has(foreign) {
+			t.Errorf("a project sees %s", foreign)
+		}
+	}
+	for _, part := range [][2]string{{`id="free-now">`, "<"}, {`<path class="mean" d="`, `"`}} {
+		if own, all := mine.between(part[0], part[1]), page.between(part[0], part[1]); own != all || own == "" {
+			t.Errorf("after %s a project has %q, and the operator %q", part[0], own, all)
+		}
+	}
+}
+
+func TestBookingsAreStackedBySizeAndColouredByProject(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 5, CPUs: 20})
+	day := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 3)
+	for _, x := range []struct {
+		name, project, length string
+		workers               int
+	}{{"short", "biology", "12h", 9}, {"long", "studio", "2d", 19}} {
+		spec := controltest.Spec(x.name, x.workers)
+		spec.Project, spec.Slot = x.project, api.Slot{Start: day.Format(time.RFC3339), For: x.length}
+		s.reserve(spec)
+	}
+	week := "/calendar?span=week&from=" + day.Format("2006-01-02T15:04")
+	// With their frontends they have 20 and 10 of 100 cores. A day has 144 columns, and the box is 1000 high.
+	const long, short = `d="M0 800H288V1000H0Z"`, `d="M0 700H72V800H0Z"`
+	operator := s.visitor(s.Operator)
+	operator.get(week).wants(t, `class="colour-1" `+long, `class="colour-0" `+short, "long (studio): 20 cores", "<strong>studio</strong> long")
+	operator.get(week+"&project=studio").wants(t, `class="colour-1" `+long, "Show all projects")
+	operator.get(week+"&of=disk").wants(t, " GiB of disk space, ", "long (studio): ")
+	s.visitor(s.token("biology")).get(week).wants(t, `class="colour-0" d="M0 900H72V1000H0Z"`)
+}
+
+func TestRowsOfBookingsAreFewAndTheTableHasAll(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 12})
+	s.busyWeek()
+	page := s.visitor(s.Operator).get("/calendar")
+	rows, listed := strings.Count(page.text, `<div class="lane`+`"`), strings.Count(page.between(`id="booking-table"`, "</table>"), `scope="row"`)
+	if page.wants(t, "5 more bookings"); rows != 6 || listed != 11 {
+		t.Errorf("of 11 bookings %d have a row, and the table has %d", rows, listed)
 	}
 }
 

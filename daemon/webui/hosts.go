@@ -16,9 +16,6 @@ import (
 )
 
 const (
-	scarceAhead   = 30 * 24 * time.Hour // how far the page looks for moments in which little is free
-	scarceSteps   = 360                 // of two hours
-	scarceShare   = 0.1                 // of what a class has
 	failuresShown = 5
 	thingsShown   = 10  // of one finding
 	urgentMax     = 50  // clusters with conditions that the page shows
@@ -35,7 +32,7 @@ type hostsBody struct {
 	Advice   []api.Finding
 	Hosts    []api.Host
 	More     int // hosts that are not shown
-	Scarce   []scarceMoment
+	peaks    []rowPeak
 	All      bool // the visitor has asked for all hosts
 	Running  int  // clusters
 	Older    bool // the host that leads cannot tell all of this
@@ -56,11 +53,9 @@ func (b hostsBody) Fixable() bool {
 	return slices.ContainsFunc(b.Troubles, func(t trouble) bool { return t.Fixable })
 }
 
-// scarceMoment is when little of a class will be free for new clusters.
-type scarceMoment struct {
-	Class string
-	From  time.Time
-	Free  string
+// Scarce returns the peaks at which little is free.
+func (b hostsBody) Scarce() []rowPeak {
+	return slices.DeleteFunc(slices.Clone(b.peaks), func(p rowPeak) bool { return !p.Scarce() })
 }
 
 func (s *Server) hostsRoutes(mux *http.ServeMux) {
@@ -92,7 +87,6 @@ func setPlacement(_ http.ResponseWriter, r *http.Request, v *visit) (string, err
 func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	b := hostsBody{All: r.URL.Query().Get("all") == "true"}
 	var urgent []api.Reservation
-	var ahead api.Overview
 	var found []api.Finding
 	var examined bool
 	ask, ctx := errgroup.WithContext(r.Context())
@@ -136,10 +130,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		urgent, _, err = v.FindReservations(ctx, client.Find{Limit: urgentMax})
 		return err
 	})
-	ask.Go(func() (err error) {
-		ahead, err = v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: v.Now.Add(scarceAhead), Steps: scarceSteps, Slots: 1})
-		return err
-	})
+	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v); return err })
 	ask.Go(func() (err error) {
 		b.Failures, err = latestEvents(ctx, v, client.EventFilter{Last: failuresShown, Failures: true})
 		if b.Older = unknownToLeader(err); b.Older {
@@ -157,7 +148,6 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		return cmp.Or(cmp.Compare(b.Status, a.Status), cmp.Compare(len(b.Warnings), len(a.Warnings)), cmp.Compare(a.Name, b.Name))
 	})
 	b.Troubles = troubles(b.Status, found, urgent)
-	b.Scarce = scarceMoments(ahead)
 	if !b.All && len(b.Hosts) > hostsShown {
 		b.Hosts, b.More = b.Hosts[:hostsShown], len(b.Hosts)-hostsShown
 	}
@@ -229,26 +219,6 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 			}
 			out = append(out, trouble{api.Finding{Problem: r.Name + ": " + c.Message}, "/clusters/" + r.ID, "Show the cluster"})
 		}
-	}
-	return out
-}
-
-// scarceMoments finds when the first cores, memory or storage of each class run short.
-func scarceMoments(o api.Overview) []scarceMoment {
-	var out []scarceMoment
-	for _, row := range o.Rows {
-		i := slices.IndexFunc(row.Steps, func(s api.OverviewStep) bool { least, _ := row.Share(s); return least < scarceShare })
-		if i < 0 || row.Hosts == 0 {
-			continue
-		}
-		free := row.Steps[i]
-		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUs, row.CPUs, wording.Size(api.Quantity(free.MemoryBytes)), wording.Size(api.Quantity(row.MemoryBytes)))
-		if row.Devices > 0 {
-			text = fmt.Sprintf("%d of %d devices", free.Devices, row.Devices)
-		} else if row.CPUs == 0 {
-			text = fmt.Sprintf("%s of %s disk space", wording.Size(api.Quantity(free.StorageBytes)), wording.Size(api.Quantity(row.StorageBytes)))
-		}
-		out = append(out, scarceMoment{row.Name, free.From, text})
 	}
 	return out
 }

@@ -52,7 +52,7 @@ func TestHostsPageSaysWhenLittleWillBeFree(t *testing.T) {
 	all := controltest.Spec("all", 10)
 	all.Slot = api.Slot{Start: time.Now().Add(48 * time.Hour).Format(time.RFC3339), For: "5d"}
 	s.reserve(all)
-	s.visitor(s.Operator).get("/hosts").wants(t, "of 12 cores", "free on compute hosts")
+	s.visitor(s.Operator).get("/hosts").wants(t, "of 12 cores", "Compute hosts are nearly full from", " for 5 days")
 }
 
 func TestHostPageBarsAndAllowsAPeer(t *testing.T) {
@@ -208,7 +208,8 @@ func TestHostsPageSetsThePlacementAndKeepsTheRestOfThePolicy(t *testing.T) {
 	want := s.Control.Policy()
 	want.Placement = api.PlacementPack
 	v := s.visitor(s.Operator)
-	v.get("/hosts").wants(t, "Pack new nodes")
+	folded := v.get("/hosts").between("<summary>Change placement</summary>", "</details>")
+	shown{text: folded}.wants(t, "on the fullest hosts?", "Pack new nodes")
 	v.post("/hosts/placement", url.Values{"placement": {"pack"}})
 	v.get("/hosts").wants(t, "Spread new nodes")
 	if got := s.Control.Policy(); got != want {

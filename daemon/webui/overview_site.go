@@ -3,55 +3,57 @@ package webui
 import (
 	"cmp"
 	"context"
-	"math"
 	"net/http"
+	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"vcn/api"
-	"vcn/api/client"
-	"vcn/api/wording"
 )
 
 const (
-	// The charts reach peaksSpan back and ahead, each in peaksSteps steps.
-	peaksSpan  = 14 * daily
-	peaksSteps = 56
+	// The chart reaches siteChartDays back and ahead, in steps of siteChartStep.
+	siteChartDays = 14
+	siteChartStep = 3 * time.Hour
 
 	siteRowsMax = 8
 	// projectDetailsMax bounds the requests for the list of projects.
 	projectDetailsMax = 100
 )
 
-// siteBody is an operator's overview. It says whether the site is well, how full it was and will be, and who uses it.
+// siteBody is an operator's overview. It says how full the site is, was and will be, what is to do, and who uses it.
 type siteBody struct {
-	Health      hostsBody
-	From, Until time.Time
-	Peaks       []peakChart
-	Pending     int // requests for approval
-	Waitlist    []api.Reservation
-	Reboots     []api.HostReboot  // that are not over
-	Maintenance []api.Maintenance // but for reboots
-	Projects    []projectUse      // the largest
+	Health   hostsBody
+	Load     siteLoad
+	Month    api.LedgerTally // so far
+	Chart    *capacityChart
+	Title    string   // of the chart
+	Was      siteLoad // the peak of the chart's past
+	Measures []calendarLink
+	Tasks    []siteTask
+	Projects []projectUse // the largest
 }
 
-// peakChart has the peaks of a class of hosts, or of a pool of devices. A peak is the percentage of the scarcest resource.
-type peakChart struct {
-	Name, Title string
-	Bars        []peakBar
-	Was, WillBe peakBar // the highest
+// siteLoad is how much of a measure is in use.
+type siteLoad struct {
+	Percent float64
+	Words   string
 }
 
-type peakBar struct {
-	From    time.Time
-	Percent int
+func loadWithin(m measure, from, until time.Time) siteLoad {
+	free, _ := m.freeWithin(from, until)
+	return siteLoad{m.usedPercent(free), m.outOfAll(m.total() - free)}
 }
 
-// Scarce reports whether little is left.
-func (b peakBar) Scarce() bool { return b.Percent > 100*(1-scarceShare) }
+// PeakAhead returns the peak of the compute hosts. It is nil if there are none.
+func (b siteBody) PeakAhead() *rowPeak {
+	if i := slices.IndexFunc(b.Health.peaks, func(p rowPeak) bool { return p.row.Name == string(api.ClassCompute) }); i >= 0 {
+		return &b.Health.peaks[i]
+	}
+	return nil
+}
 
 // projectUse is a project with what it was charged in this month.
 type projectUse struct {
@@ -82,67 +84,66 @@ func (p projectUse) Managers() (names []string) {
 }
 
 func (s *Server) showSite(w http.ResponseWriter, r *http.Request, v *visit) error {
-	b := siteBody{From: v.Now.Add(-peaksSpan), Until: v.Now.Add(peaksSpan), Pending: v.Pending()}
+	var b siteBody
+	var plans sitePlans
 	ask, ctx := errgroup.WithContext(r.Context())
 	ask.Go(func() (err error) { b.Health, err = loadHosts(r, v); return err })
 	ask.Go(func() (err error) { b.Projects, err = projectsByUse(ctx, v, siteRowsMax); return err })
-	ask.Go(func() error { return b.loadPeaks(ctx, v) })
-	ask.Go(func() error { return b.loadWaiting(ctx, v) })
+	ask.Go(func() error { return plans.load(ctx, v) })
+	ask.Go(func() (err error) {
+		plans.maintenance, err = b.loadChart(ctx, v, r.URL.Query().Get(measureField))
+		return err
+	})
+	ask.Go(func() error {
+		now, err := overviewNow(ctx, v)
+		b.Load = loadWithin(measuresOf(now)[0], now.From, now.Until)
+		return err
+	})
+	ask.Go(func() error {
+		month, err := thisMonth(ctx, v)
+		b.Month = month.Total
+		return err
+	})
 	if err := ask.Wait(); err != nil {
 		return err
 	}
 	b.Projects = b.Projects[:min(len(b.Projects), siteRowsMax)]
+	b.Tasks = siteTasks(v, b.Health, plans, b.Projects)
 	return s.show(w, v, "overview-site", "Overview", "overview", b)
 }
 
-func (b *siteBody) loadPeaks(ctx context.Context, v *visit) error {
-	ahead, err := v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: b.Until, Steps: peaksSteps, Slots: 1})
+// loadChart draws the measure with a key. It returns the maintenance ahead, but for reboots.
+func (b *siteBody) loadChart(ctx context.Context, v *visit, key string) ([]api.Maintenance, error) {
+	const length = 2 * siteChartDays * daily
+	from := midnightOf(v.Now.In(v.Zone)).AddDate(0, 0, -siteChartDays+1)
+	s := scale{from, from.Add(length)}
+	o, err := overviewWithPast(ctx, v, api.OverviewRequest{From: s.from, Until: s.until, Steps: int(length / siteChartStep), Slots: api.OverviewSlotsMax})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	past, err := v.Overview(ctx, api.OverviewRequest{From: b.From, Until: v.Now, Steps: peaksSteps, Slots: 1, Past: true})
-	if err != nil && !unknownToLeader(err) {
-		return err
+	projects, err := v.ListProjects(ctx)
+	if err != nil {
+		return nil, err
 	}
-	b.Maintenance = slices.DeleteFunc(ahead.Maintenance, func(m api.Maintenance) bool { return m.Reboot })
-	for _, row := range ahead.Rows {
-		if row.Hosts == 0 {
-			continue
-		}
-		was := make([]peakBar, peaksSteps)
-		if i := slices.IndexFunc(past.Rows, func(r api.OverviewRow) bool { return r.Name == row.Name }); i >= 0 {
-			was = peaksOf(past.Rows[i])
-		}
-		willBe, byHeight := peaksOf(row), func(a, b peakBar) int { return a.Percent - b.Percent }
-		title := wording.Capital(row.Name) + " hosts"
-		if pool, ok := strings.CutPrefix(row.Name, api.DeviceResource("")); ok {
-			title = "Devices of " + pool
-		}
-		b.Peaks = append(b.Peaks, peakChart{row.Name, title, slices.Concat(was, willBe), slices.MaxFunc(was, byHeight), slices.MaxFunc(willBe, byHeight)})
+	shown := measureNamed(o, key)
+	for _, m := range measuresOf(o) {
+		b.Measures = append(b.Measures, calendarLink{m.Name, firstPage + "?" + url.Values{measureField: {m.Key}}.Encode(), m.Key == shown.Key})
 	}
-	return nil
+	everyOtherDay := func(t time.Time) time.Time {
+		if t.Before(from) {
+			return from
+		}
+		return midnightOf(t).AddDate(0, 0, 2)
+	}
+	b.Chart = newCapacityChart(o, shown, s.axis(everyOtherDay, "2 Jan", v.Now), projects, func(name string) string { return "/projects/" + url.PathEscape(name) })
+	b.Chart.stackProjects("")
+	b.Title, b.Was = titleOf(s.from, s.from.AddDate(0, 0, 2*siteChartDays)), loadWithin(shown, s.from, v.Now)
+	return slices.DeleteFunc(o.Maintenance, func(m api.Maintenance) bool { return m.Reboot || m.End.Before(v.Now) }), nil
 }
 
-func peaksOf(row api.OverviewRow) (bars []peakBar) {
-	for _, step := range row.Steps {
-		least, _ := row.Share(step)
-		bars = append(bars, peakBar{step.From, int(math.Round(100 * (1 - least)))})
-	}
-	return bars
-}
-
-func (b *siteBody) loadWaiting(ctx context.Context, v *visit) error {
-	live, _, err := v.FindReservations(ctx, client.Find{Brief: true})
-	if err != nil {
-		return err
-	}
-	b.Waitlist = slices.DeleteFunc(live, func(r api.Reservation) bool { return r.State != api.StateWaitlisted })
-	plan, err := v.Reboots(ctx)
-	if unknownToLeader(err) {
-		return nil
-	}
-	b.Reboots = slices.DeleteFunc(plan.Hosts, func(h api.HostReboot) bool { return !h.State.Pending() })
-	return err
+// thisMonth returns what each project was charged in this month.
+func thisMonth(ctx context.Context, v *visit) (api.LedgerReport, error) {
+	return v.Ledger(ctx, api.LedgerRequest{From: v.Now.UTC().Format("2006-01") + "-01", By: api.LedgerByProject})
 }
 
 // projectsByUse returns the projects, first those that were charged most in this month. Only so many get their details.
@@ -151,7 +152,7 @@ func projectsByUse(ctx context.Context, v *visit, detailed int) ([]projectUse, e
 	if err != nil {
 		return nil, err
 	}
-	month, err := v.Ledger(ctx, api.LedgerRequest{From: v.Now.UTC().Format("2006-01") + "-01", By: api.LedgerByProject})
+	month, err := thisMonth(ctx, v)
 	if err != nil {
 		return nil, err
 	}

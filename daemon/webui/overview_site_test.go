@@ -6,11 +6,11 @@ import (
 	"math"
 	"net/url"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/control/controltest"
 )
 
@@ -60,23 +60,38 @@ func TestTheOperatorsFiguresAreThoseOfTheCalendar(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := s.visitor(s.Operator).get("/overview")
-	for _, class := range []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage} {
-		chart, highest := page.between(`id="peaks-`+string(class), "</figure>"), 0
-		for step := range 56 {
-			from := now.Add(time.Duration(step) * 6 * time.Hour)
-			peak := peakInCalendar(calendar, class, from, from.Add(6*time.Hour))
-			highest = max(highest, peak)
-			if drawn := (shown{text: chart}).between(fmt.Sprintf(`<rect x="%d" y="-`, 56+step), `"`); drawn != strings.TrimPrefix(fmt.Sprint(peak), "0") {
-				t.Errorf("%s, step %d: the bar has %q %%, the calendar %d %%", class, step, drawn, peak)
-			}
-		}
-		shown{text: chart}.wants(t, fmt.Sprintf("ahead %d %%", highest))
-	}
+	figure := func(id string) shown { return shown{text: page.between(`<li id="`+id+`"`, "</li>")} }
+	figure("load").wants(t, "<strong>6 %<", "3 of 48 cores")
+	figure("peak").wants(t, fmt.Sprintf("<strong>%d %%<", peakInCalendar(calendar, api.ClassCompute, now.Add(49*time.Hour), now.Add(51*time.Hour))))
+	figure("verdict").wants(t, "3 of 3", "All is well, 1 cluster")
 	studio, err := s.api.Project(t.Context(), "studio")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page.wants(t, "Only 0 of 16 cores", "studio/second", fmt.Sprintf(">%d of 500 core hours a month", 500-int(studio.Balances[0].Left)))
+	page.wants(t, "Gateway hosts are nearly full", "0 of 16 cores", "studio/second waits for room", `<a href="/projects/studio">studio</a></li>`,
+		fmt.Sprintf(">%d of 500 core hours a month", 500-int(studio.Balances[0].Left)))
+}
+
+func TestTheWarningNamesTheWorstPeakWithItsOwnTimes(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	day := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 3)
+	book := func(name string, workers int, start time.Duration, length string) api.Reservation {
+		spec := controltest.Spec(name, workers)
+		spec.Slot = api.Slot{Start: day.Add(start).Format(time.RFC3339), For: length}
+		return s.reserve(spec)
+	}
+	book("tight", 43, 7*time.Hour, "8h")
+	worst := book("tighter", 45, 42*time.Hour+40*time.Minute, "35m")
+	calendar, err := s.api.Calendar(t.Context(), worst.Start, worst.End, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	held := calendar.Hosts[0].Spans[0] // with the time to provision and to clean
+	from, until := held.From.Truncate(time.Minute), held.Until.Add(time.Minute-1).Truncate(time.Minute)
+	want := fmt.Sprintf("%s for %s. Free at the peak: 1 of 48 cores", from.Format("15:04"), wording.Span(until.Sub(from)))
+	for _, path := range []string{"/overview", "/hosts"} {
+		shown{text: s.visitor(s.Operator).get(path).between("Compute hosts are nearly full from "+from.Format("Mon 2 Jan"), "</li>")}.wants(t, want)
+	}
 }
 
 func TestADeletedVolumeMakesNoProjectWithoutAName(t *testing.T) {

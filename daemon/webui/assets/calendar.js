@@ -29,31 +29,33 @@ if (calendar) {
   const putBack = () => {
     label.hidden = true;
     if (!drag) return;
-    drag.bar.style.transform = drag.box.style.width = drag.box.style.height = '';
+    drag.bar.style.transform = drag.box.style.transform = drag.box.style.width = drag.box.style.height = '';
     drag.bar.classList.remove('held');
     drag = null;
   };
 
   calendar.addEventListener('dragstart', (e) => e.preventDefault());
   calendar.addEventListener('pointerdown', (e) => {
-    const bar = e.target.closest('svg .bar'), stretch = e.target.matches('.edge');
+    const bar = e.target.closest('svg a[data-start]'), stretch = e.target.matches('.edge');
     if (!bar || e.button !== 0 || e.pointerType === 'touch' || !(stretch || bar.dataset.moves)) return;
-    const box = bar.querySelector('div');
+    const box = bar.querySelector('div') ?? e.target; // a layer of the chart has no box that could grow: its edge moves
     drag = { bar, box, stretch, size: box.getBoundingClientRect(), x: e.clientX, y: e.clientY, by: 0 };
   });
 
   window.addEventListener('pointermove', (e) => {
     if (!drag || drag.dropped) return;
     const { bar, box, stretch, size } = drag, { start, end } = bar.dataset;
-    const chart = bar.closest('svg'), across = chart.clientWidth / (until - from), down = chart.dataset.hour / 3600; // pixels a second
+    const chart = bar.closest('svg'), wide = (chart.ownerSVGElement ?? chart).clientWidth;
+    const across = wide / (until - from), down = chart.dataset.hour / 3600; // pixels a second
     const snapped = (pixels, scale, step) => Math.round(pixels / scale / step) * step;
     let right = down && stretch ? 0 : snapped(e.clientX - drag.x, across, down ? day : snap);
     let below = down ? snapped(e.clientY - drag.y, down, quarter) : 0;
     if (stretch && right + below <= start - end) return; // it would end before it begins
     drag.by = right + below;
-    right *= across;
+    right *= across * (chart.viewBox.baseVal?.width / wide || 1); // in the units of the drawing
     below = below && below * down;
     if (!stretch) bar.style.transform = `translate(${right}px, ${below}px)`;
+    else if (box instanceof SVGElement) box.style.transform = `translateX(${right}px)`;
     else if (down) box.style.height = size.height + below + 'px';
     else box.style.width = Math.max(size.width + right, 4) + 'px';
     bar.classList.add('held');

@@ -49,6 +49,9 @@ func (b *siteBuilder) spec(p *sitePerson, title string, w workload, workers int,
 		Frontend: api.NodeShape{CPUs: 4, Memory: 16 * api.GiB, Disk: 20 * api.GiB},
 		Workers: []api.WorkerGroup{{Count: workers, Devices: w.devices,
 			NodeShape: api.NodeShape{CPUs: w.cores, Memory: api.Quantity(w.cores) * 3 * api.GiB, Disk: 40 * api.GiB}}}}
+	if b.present.Sub(start) > 7*24*time.Hour { // each warning would have all of the cluster's hosts report
+		spec.AtEnd = &api.AtEnd{Warn: []string{"0s"}}
+	}
 	if w.ownHome {
 		spec.Volumes = []api.VolumeMount{{Name: p.home(), Mount: api.HomeMount}}
 	}
@@ -88,12 +91,12 @@ func (b *siteBuilder) release(p *sitePerson, r *model.Reservation) {
 func (b *siteBuilder) bookByChance(day int, share float64) bool {
 	p := oneOf(b.rng, b.projects...)
 	person, w := oneOf(b.rng, p.people...), oneOf(b.rng, p.work...)
-	if person.role == api.RoleViewer || person == b.visitorAt(researcherAt) || person == b.visitorAt(newcomerAt) {
+	if !person.works() || person == b.visitorAt(researcherAt) {
 		person = p.people[managerAt]
 	}
 	start := b.morning(day).Add(time.Duration(1+b.rng.IntN(11)) * time.Hour)
 	title, workers, hours := oneOf(b.rng, p.titles...), oneOf(b.rng, w.workers...), oneOf(b.rng, w.hours...)
-	if start.Before(b.clock().Add(time.Hour)) {
+	if lacksHome := w.ownHome && b.Volume == ""; lacksHome || start.Before(b.clock().Add(time.Hour)) {
 		return false
 	}
 	for hour := range int64(hours) {
@@ -108,17 +111,25 @@ func (b *siteBuilder) bookByChance(day int, share float64) bool {
 	return err == nil
 }
 
+// Days of the past, counted from today.
+const (
+	homesMadeOn = -22 // hosts report each volume each time, so earlier homes would make the past slow to play
+	plannedOn   = -21 // no cluster of chance that is booked by then lasts until the planned ones
+)
+
 // playPast plays the three months. Each morning some people book for the coming days.
 func (b *siteBuilder) playPast() {
 	const (
 		requestsADay = 5
 		daysAheadMax = 4
 		shareMax     = 0.85
-		plannedOn    = -21 // no cluster of chance that is booked by then lasts until the planned ones
 	)
 	for day := -fullSitePastDays; day <= 0; day++ {
 		b.passTo(b.morning(day))
-		if day == plannedOn {
+		switch day {
+		case homesMadeOn:
+			b.makeHomes()
+		case plannedOn:
 			b.bookCourses()
 			b.bookPlanned()
 		}

@@ -120,7 +120,6 @@ func (b *siteBuilder) addProjects() {
 			p.people = append(p.people, person)
 			if n != newcomerAt {
 				b.addMember(person)
-				b.furnish(person)
 			}
 			n++
 		}
@@ -131,23 +130,32 @@ func (b *siteBuilder) addProjects() {
 }
 
 func (b *siteBuilder) addMember(p *sitePerson) {
-	b.logIn(p)
-	op := b.operator()
+	as, op := b.acting(p), b.operator()
 	_, err := b.Control.SetMember(op.ctx, op.Caller, p.project, api.MemberRequest{Who: p.subject(), Role: p.role})
 	b.must(err)
+	if p.works() {
+		b.must(b.Control.SetProfile(as.ctx, as.Caller, api.Profile{Account: p.account, Keys: []string{api.KeyWithoutComment(controltest.Key)}}))
+	}
 }
 
-// furnish gives a key and a home to a person who may book.
-func (b *siteBuilder) furnish(p *sitePerson) {
-	if p.role == api.RoleViewer {
-		return
-	}
-	as := b.acting(p)
-	b.must(b.Control.SetProfile(as.ctx, as.Caller, api.Profile{Account: p.account, Keys: []string{api.KeyWithoutComment(controltest.Key)}}))
-	home, err := b.Control.CreateVolume(as.ctx, as.Caller, api.VolumeRequest{Name: p.home(), Home: true, Size: oneOf[api.Quantity](b.rng, 10, 10, 20, 50, 100, 250) * api.GiB})
-	b.must(err)
-	if p.name == visitorNames[researcherAt] {
-		b.Volume = home.ID
+// works reports whether a person is one of those who have a key, a home, and maybe clusters.
+func (p *sitePerson) works() bool {
+	return p.role != api.RoleViewer && p.name != visitorNames[newcomerAt]
+}
+
+func (b *siteBuilder) makeHomes() {
+	for _, project := range b.projects {
+		for _, p := range project.people {
+			if !p.works() {
+				continue
+			}
+			as, size := b.acting(p), oneOf[api.Quantity](b.rng, 10, 10, 20, 50, 100, 250)*api.GiB
+			home, err := b.Control.CreateVolume(as.ctx, as.Caller, api.VolumeRequest{Name: p.home(), Home: true, Size: size})
+			b.must(err)
+			if p == b.visitorAt(researcherAt) {
+				b.Volume = home.ID
+			}
+		}
 	}
 }
 

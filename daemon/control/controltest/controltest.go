@@ -358,10 +358,11 @@ func (r *Rig) ReportObjects(host string, edit func(*model.Object)) uint64 {
 	for _, i := range a.Images {
 		rep.Objects = append(rep.Objects, model.Object{Kind: model.KindImage, ID: i.Recipe, State: model.ObjReady, Digest: "sha256-" + i.Recipe[:16], SizeBytes: 1 << 30})
 	}
-	for _, o := range r.FSM.View().ObjectsIn(model.ObjReady) { // hosts keep images
+	status, _ := r.FSM.View().HostStatus(host)
+	for _, o := range status.Objects { // hosts keep images
 		wanted := slices.ContainsFunc(a.Images, func(i model.ImageWork) bool { return i.Recipe == o.ID })
-		if o.Host == host && o.Kind == model.KindImage && !wanted && !slices.Contains(a.Retired, o.ID) {
-			rep.Objects = append(rep.Objects, o.Object)
+		if o.State == model.ObjReady && o.Kind == model.KindImage && !wanted && !slices.Contains(a.Retired, o.ID) {
+			rep.Objects = append(rep.Objects, o)
 		}
 	}
 	for _, v := range a.Volumes {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -81,7 +82,14 @@ func (p Prices) cost(e estimate, last *model.Reservation, from time.Time) *api.C
 
 // money returns the price of a share from an instant on.
 func (p Prices) money(s model.Share, from time.Time) api.Money {
-	bill, until := Bill{}, Forever
+	bill := Bill{}
+	p.charge(bill, s, from)
+	return bill.Money()
+}
+
+// charge adds the price of a share from an instant on to a bill.
+func (p Prices) charge(bill Bill, s model.Share, from time.Time) {
+	until := Forever
 	for _, l := range slices.Backward(p) {
 		for _, pool := range append(s.Devices.Pools(), "") {
 			if sum := sumWithin(s.Of(pool), later(from, l.From), until); sum != (Sum{}) {
@@ -92,5 +100,52 @@ func (p Prices) money(s model.Share, from time.Time) api.Money {
 			break
 		}
 	}
-	return bill.Money()
+}
+
+// Spending is what something was charged, and will be if it runs to its end.
+type Spending struct {
+	CoreHours float64
+	Bill      Bill
+}
+
+// Spendings returns the spending of each course that some dates belong to. It counts only these dates.
+func (v *View) Spendings(dates []*model.Reservation, now time.Time) map[string]Spending {
+	type part struct {
+		course, pool string
+		pricesFrom   int64
+	}
+	prices, charged := v.Prices(), map[part]Sum{}
+	courseOf, since := map[string]string{}, map[string]time.Time{}
+	seconds, bills := map[string]int64{}, map[string]Bill{}
+	for _, r := range dates {
+		course, share := r.Course(), r.Share()
+		if bills[course] == nil {
+			bills[course] = Bill{}
+		}
+		seconds[course] += sumWithin(share.Line, now, Forever).Of(calendar.Cores)
+		prices.charge(bills[course], share, now)
+		if first, ok := since[r.Project]; !ok || r.Created.Before(first) {
+			since[r.Project] = r.Created
+		}
+		courseOf[r.ID] = course
+	}
+	for _, project := range slices.Sorted(maps.Keys(since)) {
+		for a, s := range v.Ledger(project, since[project].Truncate(24*time.Hour), Forever, now) {
+			if course, ok := courseOf[a.ID]; ok && !a.Volume {
+				k := part{course, a.Pool, a.PricesFrom}
+				charged[k] = charged[k].Plus(s.Charged(), 1)
+			}
+		}
+	}
+	for k, sum := range charged {
+		if k.pool == "" {
+			seconds[k.course] += sum.Of(calendar.Cores)
+		}
+		bills[k.course].Add(prices.At(k.pricesFrom), k.pool, sum)
+	}
+	out := make(map[string]Spending, len(bills))
+	for course, bill := range bills {
+		out[course] = Spending{inHours(api.Budget{}, seconds[course]), bill}
+	}
+	return out
 }

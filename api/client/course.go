@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"vcn/api"
 )
@@ -11,7 +13,26 @@ import (
 // FindCourses lists series, and reservations outside any series, the most urgent first. It also says
 // how many there are beyond the limit.
 func (c *Client) FindCourses(ctx context.Context, f Find) (found []api.Course, total int, err error) {
-	l, err := get[api.List[api.Course]](ctx, c, api.PathCourses, f.query())
+	return c.ListCourses(ctx, CourseQuery{Find: f})
+}
+
+// CourseQuery chooses some courses, and their order.
+type CourseQuery struct {
+	Find
+	States []api.State // of the current date; empty: any
+	Sort   string      // name, project, owner, state, start, cores or cost, descending after a "-"; empty: the most urgent first
+	Offset int         // how many of the first are left out
+}
+
+// ListCourses is FindCourses with filters, an order and pages. Hosts of 0.5 and before ignore all three.
+func (c *Client) ListCourses(ctx context.Context, q CourseQuery) (found []api.Course, total int, err error) {
+	var states []string
+	for _, s := range q.States {
+		states = append(states, string(s))
+	}
+	query := given(params{"state": strings.Join(states, ","), "sort": q.Sort, "offset": number(max(q.Offset, 0))})
+	maps.Copy(query, q.query())
+	l, err := get[api.List[api.Course]](ctx, c, api.PathCourses, query)
 	return l.Items, max(l.Total, len(l.Items)), err
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -78,7 +79,14 @@ func TestCostOfADryRunIsWhatUsageShowsLater_NoRace(t *testing.T) {
 				_, err = s.Control.TakeOffer(t.Context(), spenderAna, offers.Items[0].ID, "")
 				s.ok(err)
 			}
-			s.passTo(in2000("02-05T00"))
+			for _, until := range []string{"01-31T19", "01-31T20", "02-01T01", "02-05T00"} {
+				s.passTo(in2000(until))
+				for _, spent := range s.FSM.View().Spendings(slices.Collect(s.FSM.View().EachReservation()), time.Now()) {
+					if !maps.Equal(spent.Bill.Money(), cost.Money) || spent.CoreHours != cost.CoreHours {
+						t.Errorf("seed %d, %s: lists show %v core hours for %v, and the dry run said %+v", seed, until, spent.CoreHours, spent.Bill.Money(), cost)
+					}
+				}
+			}
 			for range 3 { // by days, by months of owners, and by months of the project
 				if got := s.usage(); len(got.Cost) == 0 || !maps.Equal(got.Cost, cost.Money) {
 					t.Fatalf("seed %d, %s, %+v: usage shows %#v, and the dry run said %#v", seed, time.Now(), spec.AtEnd, got, cost)

@@ -24,6 +24,24 @@ func (c *CourseRows) Add(r *model.Reservation) {
 	}
 }
 
+// Title returns what people call the course.
+func (c *CourseRows) Title() string { return cmp.Or(c.Current.Spec.Title, c.Current.Name) }
+
+// Cores counts the cores of the current date. One that waits for room has no nodes yet.
+func (c *CourseRows) Cores() (cores int) {
+	r := c.Current
+	for i := range r.Nodes {
+		cores += r.Nodes[i].CPUs
+	}
+	if cores > 0 {
+		return cores
+	}
+	for _, g := range r.Spec.Workers {
+		cores += g.Count * g.CPUs
+	}
+	return cores + r.Spec.Frontend.CPUs
+}
+
 // currency orders the states by which date stands for its course. States that are over come last.
 var currency = map[api.State]int{api.StateActive: 6, api.StateReady: 5, api.StateProvisioning: 4,
 	api.StateBooked: 3, api.StateWaitlisted: 3, api.StateEnding: 2, api.StateParked: 1}
@@ -45,7 +63,7 @@ func moreCurrent(a, b *model.Reservation) bool {
 func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	r := rows.Current
 	c := api.Course{ID: r.ID, Name: r.Name, Title: r.Spec.Title, Project: r.Project, Total: len(rows.Dates),
-		People: len(r.Spec.Users) + len(r.Codes), Current: pr.Reservation(*r)}
+		People: len(r.Spec.Users) + len(r.Codes), Current: pr.Reservation(*r), OwnerName: pr.OwnerName(r.Owner, who), Cores: rows.Cores()}
 	if x, ok := pr.v.Series(r.Series); ok {
 		c.ID, c.Name, c.Repeat, c.Each = x.ID, x.Name, x.Spec.Slot.Repeat, len(x.Spec.Each) > 0
 	}
@@ -79,6 +97,12 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 		c.Account = "" // it is not the caller's own
 	}
 	return c
+}
+
+// OwnerName returns what a caller's reports of usage call an owner. It may be empty.
+func (pr *Presenter) OwnerName(id string, who caller.Caller) string {
+	name, _ := ledgerOwner(pr.v, who, id)
+	return name
 }
 
 // access adds how a course can be opened.

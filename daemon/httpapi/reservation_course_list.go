@@ -1,0 +1,179 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/daemon/httpapi/present"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+type listCoursesIn struct {
+	Project string   `query:"project" maxLength:"100" doc:"only this project's"`
+	All     bool     `query:"all" doc:"also those that are over"`
+	Search  string   `query:"search" maxLength:"100" doc:"only those with this text in their title or project, in the name or id of a date, or in their owner's name or mail address"`
+	Over    bool     `query:"over" doc:"only those that are over, the latest first"`
+	Mine    bool     `query:"mine" doc:"only those that the caller has booked, or on whose current date the caller has an own account"`
+	State   []string `query:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked,ended,failed,cancelled" doc:"only those whose current date is in one of these states"`
+	Sort    string   `query:"sort" enum:"name,-name,project,-project,owner,-owner,state,-state,start,-start,cores,-cores,cost,-cost" doc:"the order, descending after a minus. Cost is money, or else core hours. Default: state"`
+	Offset  int      `query:"offset" minimum:"0" doc:"leave out so many of the first"`
+	Limit   int      `query:"limit" minimum:"0" maximum:"1000" doc:"at most so many; total says how many there are. Default: all"`
+}
+
+// courseList answers one request for a list of courses.
+type courseList struct {
+	*listCoursesIn
+	v    *fsm.View
+	who  caller.Caller
+	show *present.Presenter
+}
+
+func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[api.Course], error) {
+	who, v := callerOf(ctx), s.cfg.State.View()
+	if err := checkListed(who, in.Project); err != nil {
+		return nil, err
+	}
+	in.Search = strings.ToLower(strings.TrimSpace(in.Search))
+	l := courseList{in, v, who, s.presenter(v).For(who)}
+	all := slices.DeleteFunc(l.courses(), func(c *present.CourseRows) bool { return !l.wants(c) })
+	l.sort(all)
+	page := all[min(in.Offset, len(all)):]
+	page = page[:min(cmp.Or(in.Limit, len(page)), len(page))]
+	var out []api.Course
+	spent := l.spendings(page)
+	for _, rows := range page {
+		c, cost := l.show.Course(rows, who), spent[rows.Current.Course()]
+		c.Dates = slices.DeleteFunc(c.Dates, func(d api.CourseDate) bool { return !d.Left() })
+		c.Dates = c.Dates[:min(len(c.Dates), api.CourseDatesListed)]
+		c.Current.Spec.Users, c.Current.Removed = []api.User{}, nil
+		c.CoreHours, c.Money = cost.CoreHours, cost.Bill.Money()
+		out = append(out, c)
+	}
+	list := listAt(v.Index(), out)
+	if len(all) > len(out) {
+		list.Body.Total = len(all)
+	}
+	return list, nil
+}
+
+// courses returns all that the caller sees in the project that is asked for.
+func (l courseList) courses() (all []*present.CourseRows) {
+	byID := map[string]*present.CourseRows{}
+	for r := range ownedReservations.list(l.v, l.who, cmp.Or(l.Project, l.who.Project)) {
+		if r.OnDemand() {
+			continue
+		}
+		id := r.Course()
+		if byID[id] == nil {
+			byID[id] = &present.CourseRows{}
+			all = append(all, byID[id])
+		}
+		byID[id].Add(r)
+	}
+	return all
+}
+
+// wants reports whether a course passes the filters.
+func (l courseList) wants(c *present.CourseRows) bool {
+	switch {
+	case l.Mine && !isOwn(c.Current, l.who):
+		return false
+	case len(l.State) > 0 && !slices.Contains(l.State, string(c.Current.State)):
+		return false
+	case l.Over:
+		return l.isOver(c) && l.finds(c)
+	}
+	return (l.All || !l.isOver(c)) && l.finds(c)
+}
+
+// isOver reports whether a course has no date left, and its people can no longer open it.
+func (l courseList) isOver(c *present.CourseRows) bool {
+	return !c.Current.Live() && len(l.v.Dates(c.Current.Course())) == 0
+}
+
+// isOwn reports whether the caller has booked a reservation, or has an own account on it.
+func isOwn(r *model.Reservation, who caller.Caller) bool {
+	if r.Owner == who.Owner() {
+		return true
+	}
+	return who.Person != "" && slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member == who.Person })
+}
+
+// finds reports whether a course has the text of the search. Mail addresses count only for those who may read them.
+func (l courseList) finds(c *present.CourseRows) bool {
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), l.Search) }
+	inDate := func(r *model.Reservation) bool {
+		return has(r.Name + "\n" + r.Spec.Title + "\n" + r.Project + "\n" + r.ID)
+	}
+	if l.Search == "" || slices.ContainsFunc(c.Dates, inDate) || has(l.show.OwnerName(c.Current.Owner, l.who)) {
+		return true
+	}
+	owner, _ := l.v.Person(c.Current.Owner)
+	return has(owner.Mail) && l.who.May(caller.ReadPeople, c.Current.Project)
+}
+
+// sort puts courses into the order that is asked for. Those that it finds equal are in the default order.
+func (l courseList) sort(all []*present.CourseRows) {
+	slices.SortStableFunc(all, func(a, b *present.CourseRows) int {
+		if l.Over {
+			return b.Current.Start.Compare(a.Current.Start)
+		}
+		return cmp.Or(cmp.Compare(urgency(a.Current), urgency(b.Current)), a.Current.Start.Compare(b.Current.Start))
+	})
+	by, descending := strings.CutPrefix(l.Sort, "-")
+	switch by {
+	case "name":
+		sortByKey(all, descending, func(c *present.CourseRows) string { return strings.ToLower(c.Title()) })
+	case "project":
+		sortByKey(all, descending, func(c *present.CourseRows) string { return c.Current.Project })
+	case "owner":
+		sortByKey(all, descending, func(c *present.CourseRows) string { return strings.ToLower(l.show.OwnerName(c.Current.Owner, l.who)) })
+	case "state":
+		sortByKey(all, descending, func(c *present.CourseRows) int { return urgency(c.Current) })
+	case "start":
+		sortByKey(all, descending, func(c *present.CourseRows) int64 { return c.Current.Start.Unix() })
+	case "cores":
+		sortByKey(all, descending, (*present.CourseRows).Cores)
+	case "cost":
+		spent := l.spendings(all)
+		sortByKey(all, descending, func(c *present.CourseRows) float64 { return spent[c.Current.Course()].CoreHours })
+		sortByKey(all, descending, func(c *present.CourseRows) float64 { return roughTotal(spent[c.Current.Course()].Bill) })
+	}
+}
+
+func (l courseList) spendings(courses []*present.CourseRows) map[string]fsm.Spending {
+	var dates []*model.Reservation
+	for _, c := range courses {
+		dates = append(dates, c.Dates...)
+	}
+	return l.v.Spendings(dates, present.Now(l.v))
+}
+
+// roughTotal adds the amounts of all currencies. That is good enough for an order: only a site that changes its
+// currency has more than one.
+func roughTotal(bill fsm.Bill) (total float64) {
+	for _, amount := range bill {
+		rounded, _ := amount.Float64()
+		total += rounded
+	}
+	return total
+}
+
+// sortByKey sorts stably, and asks for each key once.
+func sortByKey[T comparable, K cmp.Ordered](all []T, descending bool, key func(T) K) {
+	keys := make(map[T]K, len(all))
+	for _, x := range all {
+		keys[x] = key(x)
+	}
+	slices.SortStableFunc(all, func(a, b T) int {
+		if descending {
+			a, b = b, a
+		}
+		return cmp.Compare(keys[a], keys[b])
+	})
+}

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -10,15 +11,84 @@ import (
 
 // clustersBody lists what the visitor has, and for how long.
 type clustersBody struct {
-	Courses []courseCard
-	All     bool   // also those that have ended
-	Search  string // in names, titles, projects and ids
-	Total   int    // how many there are; some may not be shown
-	Pending int    // requests for approval
+	*listTable[courseCard]
+	Pending     int  // requests for approval
+	WithProject bool // the rows may be of several projects
 }
 
-// clustersShown bounds the page. Whoever has more searches.
+// clustersShown bounds the clusters of which an overview tells.
 const clustersShown = 60
+
+// The values of the filter "state" that stand for no states of the API.
+const (
+	clustersOver = "ended"
+	clustersAll  = "all"
+)
+
+// clusterStates has the states behind the other values.
+var clusterStates = map[string][]api.State{
+	"running": {api.StateProvisioning, api.StateReady, api.StateActive, api.StateEnding},
+	"booked":  {api.StateBooked},
+	"waiting": {api.StateWaitlisted},
+	"parked":  {api.StateParked},
+}
+
+// clusterTable returns the list of clusters. The API sorts and filters it, because a site can have ten thousand.
+func clusterTable(projects []api.Project, withProject bool) *listTable[courseCard] {
+	t := &listTable[courseCard]{Path: "/clusters", Noun: "cluster", SearchHint: "Name, owner or project", defaultSort: "state",
+		Columns: []tableColumn[courseCard]{{Key: "name", Head: "Cluster"}, {Key: "state", Head: "State"}, {Key: "owner", Head: "Owner"}, {Key: "project", Head: "Project"},
+			{Key: "start", Head: "Start"}, {Key: "cores", Head: "Cores", Number: true, largestFirst: true}, {Key: "cost", Head: "Cost", Number: true, largestFirst: true}},
+		Filters: []tableFilter[courseCard]{
+			{Name: "whose", Label: "Whose", Choices: []choice{{"", "Anybody's"}, {"mine", "Mine"}}},
+			{Name: "state", Label: "State", Choices: []choice{{"", "Not ended"}, {"running", "Running"}, {"booked", "Booked"}, {"waiting", "Waiting for room"},
+				{"parked", "Parked"}, {clustersOver, "Ended"}, {clustersAll, "Any"}}},
+			projectFilter[courseCard](projects, nil),
+		}}
+	if !withProject {
+		t.Columns = slices.DeleteFunc(t.Columns, func(c tableColumn[courseCard]) bool { return c.Key == "project" })
+	}
+	return t
+}
+
+func clustersData(r *http.Request, v *visit) (any, error) {
+	projects, err := projectChoices(r, v)
+	if err != nil {
+		return nil, err
+	}
+	t := clusterTable(projects, v.SeesSite())
+	if err := t.read(r); err != nil {
+		return nil, err
+	}
+	if r.URL.Query().Get("all") == "true" { // the address of earlier releases
+		t.query.Set("state", clustersAll)
+	}
+	state := t.Value("state")
+	if state == clustersOver {
+		t.defaultSort = "-start"
+	}
+	q := client.CourseQuery{States: clusterStates[state], Sort: t.order(), Offset: t.offset(), Find: client.Find{Project: t.Value("project"),
+		Search: t.Value("search"), Mine: t.Value("whose") == "mine", Over: state == clustersOver, All: state == clustersAll, Limit: tableRows}}
+	list, total, err := v.ListCourses(r.Context(), q)
+	if err == nil && t.setTotal(total) {
+		q.Offset = t.offset()
+		list, _, err = v.ListCourses(r.Context(), q)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range list {
+		t.Rows = append(t.Rows, courseCardOf(c, v))
+	}
+	return clustersBody{t, pendingApprovals(r, v), v.SeesSite()}, nil
+}
+
+// AsCards reports whether the clusters are so few that each gets a card.
+func (b clustersBody) AsCards() bool { return !b.HasFilters() && b.Value("sort") == "" }
+
+// FromOlderLeader reports whether the list comes from a host that can neither sort nor filter it.
+func (b clustersBody) FromOlderLeader() bool {
+	return len(b.Rows) > 0 && !slices.ContainsFunc(b.Rows, func(c courseCard) bool { return c.Cores > 0 })
+}
 
 // clusterCard is one cluster at a glance.
 type clusterCard struct {
@@ -28,20 +98,6 @@ type clusterCard struct {
 	Elapsed int64         // of its slot, in percent
 	Workers int
 	Ready   int // nodes
-}
-
-func clustersData(r *http.Request, v *visit) (any, error) {
-	q := r.URL.Query()
-	body := clustersBody{All: q.Get("all") == "true", Search: q.Get("search")}
-	list, total, err := v.FindCourses(r.Context(), client.Find{Search: body.Search, All: body.All, Limit: clustersShown})
-	if err != nil {
-		return nil, err
-	}
-	body.Total, body.Pending = total, pendingApprovals(r, v)
-	for _, c := range list {
-		body.Courses = append(body.Courses, courseCardOf(c, v))
-	}
-	return body, nil
 }
 
 func cardOf(r api.Reservation, now time.Time) clusterCard {

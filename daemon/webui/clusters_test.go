@@ -29,5 +29,5 @@ func TestClustersAreSearchedByNameAndProject(t *testing.T) {
 	if page.has(">class<") {
 		t.Error("the search finds a cluster with another name")
 	}
-	s.visitor(s.Operator).get("/clusters?search=%3Cb%3E").wants(t, "No cluster has “&lt;b&gt;” in its name, title or project.")
+	s.visitor(s.Operator).get("/clusters?search=%3Cb%3E").wants(t, "No cluster matches “&lt;b&gt;”.")
 }

@@ -118,9 +118,9 @@ func takeOnce(w http.ResponseWriter, r *http.Request) string {
 	return secret
 }
 
-// projectChoices returns the projects that an operator's form proposes. Others work in one project.
+// projectChoices returns the projects that forms propose to those who see the whole site. Others work in one project.
 func projectChoices(r *http.Request, v *visit) ([]api.Project, error) {
-	if !v.Operator() {
+	if !v.SeesSite() {
 		return nil, nil
 	}
 	return v.ListProjects(r.Context())

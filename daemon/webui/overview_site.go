@@ -60,7 +60,8 @@ type projectUse struct {
 	api.ProjectDetail
 	Running        int
 	ChargedSeconds int64 // of cores
-	Brief          bool  // its limits were not asked for
+	Cost           api.Money
+	Brief          bool // its limits were not asked for
 }
 
 // OwnBalances returns the balances of the project, without those of its members.
@@ -156,9 +157,10 @@ func projectsByUse(ctx context.Context, v *visit, detailed int) ([]projectUse, e
 	if err != nil {
 		return nil, err
 	}
-	charged := map[string]int64{}
+	charged, cost := map[string]int64{}, map[string]api.Money{}
 	for _, row := range month.Rows {
 		charged[row.Project] += row.Charged.CPUSeconds
+		cost[row.Project] = row.Cost
 	}
 	slices.SortStableFunc(projects, func(a, b api.Project) int {
 		return cmp.Or(cmp.Compare(charged[b.Name], charged[a.Name]), b.Running-a.Running)
@@ -166,7 +168,7 @@ func projectsByUse(ctx context.Context, v *visit, detailed int) ([]projectUse, e
 	var all []projectUse
 	for i, p := range projects {
 		if i >= detailed {
-			all = append(all, projectUse{api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended}, p.Running, charged[p.Name], true})
+			all = append(all, projectUse{api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended}, p.Running, charged[p.Name], cost[p.Name], true})
 			continue
 		}
 		detail, err := v.Project(ctx, p.Name)
@@ -174,7 +176,7 @@ func projectsByUse(ctx context.Context, v *visit, detailed int) ([]projectUse, e
 			return nil, err
 		}
 		detail.Name = p.Name
-		all = append(all, projectUse{detail, p.Running, charged[p.Name], false})
+		all = append(all, projectUse{detail, p.Running, charged[p.Name], cost[p.Name], false})
 	}
 	return all, nil
 }

@@ -15,12 +15,12 @@ import (
 
 // projectsBody is the list of projects. Operators also create projects there, and set the default.
 type projectsBody struct {
-	Projects []projectUse
-	Name     string // of a new project, as typed
-	Default  api.LimitsText
-	Shown    url.Values // see keepUntouched
-	Access   url.Values // the form of the default's rules
-	Problem  *api.Problem
+	List    *listTable[projectUse]
+	Name    string // of a new project, as typed
+	Default api.LimitsText
+	Shown   url.Values // see keepUntouched
+	Access  url.Values // the form of the default's rules
+	Problem *api.Problem
 }
 
 // projectBody is the page of one project.
@@ -103,9 +103,13 @@ func statusOf(refusal *api.Problem) int {
 	return http.StatusOK
 }
 
-func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, refusal *api.Problem) (err error) {
-	body := projectsBody{Name: typedIn(r, "name"), Problem: refusal}
-	if body.Projects, err = projectsByUse(r.Context(), v, projectDetailsMax); err != nil {
+func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, refusal *api.Problem) error {
+	body := projectsBody{List: projectTable(), Name: typedIn(r, "name"), Problem: refusal}
+	projects, err := projectsByUse(r.Context(), v, projectDetailsMax)
+	if err == nil {
+		err = body.List.fill(r, projects)
+	}
+	if err != nil {
 		return err
 	}
 	if v.Operator() {

@@ -39,7 +39,7 @@ func TestPagesOfferAColleagueNothingOfAPrivateHome(t *testing.T) {
 	s.Settle()
 	const home = "/volumes/home-rita-lind"
 
-	ben.get("/volumes").wants(t, "home of Rita Lind, private")
+	ben.get("/volumes").wants(t, `Rita Lind <span class="hint">private home`)
 	ben.get(home).lacks(t, "/delete", "/copy", "/snapshot", "/schedule", "/keep", "/restore", "/share", "/hand-over", "/erase")
 	ben.get("/reserve/notebook").lacks(t, "home-rita-lind")
 	page := ben.get(cluster.path)

@@ -16,7 +16,7 @@ import (
 )
 
 type volumesBody struct {
-	Volumes  []volumeBody
+	List     volumeList
 	Deleted  []api.Volume        // the latest deletion first
 	Unknown  []api.UnknownVolume // for operators
 	Projects []api.Project
@@ -33,24 +33,13 @@ func (b volumesBody) Classes() []api.Store {
 	return classes
 }
 
-// volumeBody is a data volume, on its page or in the list.
+// volumeBody is a data volume on its page.
 type volumeBody struct {
 	api.Volume
 	Stores      []api.Store // for operators
 	KeepDeleted time.Duration
 	Receivers   []choice // to whom the visitor can hand it over
 }
-
-// Next returns the use that is under way or comes next, or nil.
-func (b volumeBody) Next() *api.VolumeUse {
-	if len(b.Uses) == 0 {
-		return nil
-	}
-	return &b.Uses[0]
-}
-
-// Later counts the uses after Next.
-func (b volumeBody) Later() int { return max(len(b.Uses)-1, 0) }
 
 // GiB is the size as the form that grows it takes it.
 func (b volumeBody) GiB() string {
@@ -75,15 +64,9 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 }
 
 func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
-	list, err := v.Volumes(r.Context(), "")
+	list, err := v.Volumes(r.Context(), strings.TrimSpace(r.URL.Query().Get("project")))
 	if err != nil {
 		return b, err
-	}
-	slices.SortFunc(list, func(a, b api.Volume) int {
-		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
-	})
-	for _, d := range list {
-		b.Volumes = append(b.Volumes, volumeBody{Volume: d})
 	}
 	if b.Deleted, err = copies.Deleted(r.Context(), v.Client, ""); err != nil {
 		return b, err
@@ -97,7 +80,10 @@ func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
 	if b.Stores, err = v.Stores(r.Context()); err != nil {
 		return b, err
 	}
-	b.Projects, err = projectChoices(r, v)
+	if b.Projects, err = projectChoices(r, v); err != nil {
+		return b, err
+	}
+	b.List, err = loadVolumeList(r, v, list, b.Projects)
 	return b, err
 }
 

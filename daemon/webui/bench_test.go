@@ -3,7 +3,6 @@ package webui_test
 import (
 	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"testing"
@@ -11,13 +10,34 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
-// BenchmarkPages serves the pages of a busy centre, and beside them the JSON answer with all that
-// is held of each host. Bytes are those on the wire, compressed where browsers get them so.
+// BenchmarkPages serves the pages of the full site, and those of the largest one. Bytes are those on the wire,
+// compressed where browsers get them so.
 func BenchmarkPages(b *testing.B) {
+	b.Run("site=full", benchmarkFullSite)
+	b.Run("site=largest", benchmarkLargestSite)
+}
+
+// benchmarkFullSite serves each main page to an operator and to a researcher.
+func benchmarkFullSite(b *testing.B) {
+	s := newFullSite(b, unlimitedRate)
+	for _, role := range []string{"operator", "researcher"} {
+		v := s.visitor(s.tokens()[role])
+		for _, page := range append(mainPages(role), "/clusters?state=all&sort=-cost") {
+			b.Run(role+"/"+pageName(page), func(b *testing.B) { v.benchmark(b, s.address(page)) })
+		}
+	}
+}
+
+func unlimitedRate(c *httpapi.Config) { c.Rate = httpapi.Rate{PerCaller: 1e6, PerAddress: 1e6} }
+
+// benchmarkLargestSite serves the pages that grow with hosts and bookings, and beside them the JSON answer with all
+// that is held of each host.
+func benchmarkLargestSite(b *testing.B) {
 	hosts := 1000
 	if testing.Short() {
 		hosts = 100
@@ -37,30 +57,21 @@ func BenchmarkPages(b *testing.B) {
 	from, until := day.Format(time.RFC3339), day.Add(hours*time.Hour).Format(time.RFC3339)
 	for _, x := range []struct{ name, path string }{
 		{"page=year", "/calendar?span=year"}, {"page=month", "/calendar?span=month"}, {"page=hosts", "/calendar?by=host"},
-		{"page=reserve", "/reserve"}, {"clusters", "/clusters"}, {"hosts", "/hosts"},
+		{"page=reserve", "/reserve"}, {"clusters", "/clusters"}, {"clusters-by-cost", "/clusters?sort=-cost"}, {"hosts", "/hosts"},
 		{"json", api.PathCalendar + "?from=" + from + "&until=" + until}, {"overview", api.PathOverview + "?from=" + from + "&until=" + until},
 	} {
-		b.Run(fmt.Sprintf("hosts=%d/%s", hosts, x.name), func(b *testing.B) {
-			bytes := 0
-			for b.Loop() {
-				req, err := http.NewRequest(http.MethodGet, s.http.URL+x.path, nil)
-				if err != nil {
-					b.Fatal(err)
-				}
-				req.Header.Set("Accept-Encoding", "gzip")
-				req.Header.Set("Authorization", "Bearer "+s.Operator)
-				resp, err := v.http.Do(req)
-				if err != nil {
-					b.Fatal(err)
-				}
-				text, err := io.ReadAll(resp.Body)
-				resp.Body.Close()
-				if err != nil || resp.StatusCode != http.StatusOK {
-					b.Fatalf("%s answers %d: %.500s %v", x.path, resp.StatusCode, text, err)
-				}
-				bytes = len(text)
-			}
-			b.ReportMetric(float64(bytes)/1000, "kB")
-		})
+		b.Run(fmt.Sprintf("hosts=%d/%s", hosts, x.name), func(b *testing.B) { v.benchmark(b, x.path, "Authorization", "Bearer "+s.Operator) })
 	}
+}
+
+// benchmark gets one address again and again. The first answer does not count, because it parses templates.
+func (v *visitor) benchmark(b *testing.B, address string, header ...string) {
+	header = append(header, "Accept-Encoding", "gzip")
+	page := v.do(http.MethodGet, address, nil, header...)
+	for b.Loop() {
+		if page = v.do(http.MethodGet, address, nil, header...); page.status != http.StatusOK {
+			b.Fatalf("%s answers %d: %.500q", address, page.status, page.text)
+		}
+	}
+	b.ReportMetric(float64(len(page.text))/1000, "kB")
 }

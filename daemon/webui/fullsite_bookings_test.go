@@ -120,7 +120,7 @@ const (
 // playPast plays the three months. Each morning some people book for the coming days.
 func (b *siteBuilder) playPast() {
 	const (
-		requestsADay = 5
+		busyDays     = 7 // the last ones have more requests, so that many clusters run now
 		daysAheadMax = 4
 		shareMax     = 0.85
 	)
@@ -133,7 +133,11 @@ func (b *siteBuilder) playPast() {
 			b.bookCourses()
 			b.bookPlanned()
 		}
-		for range requestsADay {
+		requests := 5
+		if day > -busyDays {
+			requests = 16
+		}
+		for range requests {
 			b.bookByChance(day+b.rng.IntN(daysAheadMax), shareMax)
 		}
 	}
@@ -159,6 +163,10 @@ func (b *siteBuilder) bookPlanned() {
 	parked := b.spec(chemist, "Enzyme dynamics", smallWork, 4, b.morning(-5).Add(2*time.Hour), 48)
 	parked.AtEnd = &api.AtEnd{Action: api.EndPark}
 	b.mustBook(chemist, parked)
+	for i, project := range []string{"astro", "neuro", "linguistics", "data-science"} {
+		p := b.project(project).people[2]
+		b.mustBook(p, b.spec(p, "Notebook", notebookWork, 1, hour.Add(-time.Duration(1+i)*time.Hour), 8))
+	}
 	modeller := b.project("climate").people[managerAt]
 	b.mustBook(modeller, b.spec(modeller, "Century run", largeWork, 8, b.morning(-3).Add(time.Hour), 14*24))
 }

@@ -147,3 +147,26 @@ func TestProjectsAreSortedAndFoundByTheirManagers(t *testing.T) {
 	v.get("/projects?sort=-name").wantsRows(t, "climate", "botany", "astro")
 	v.get("/projects?search=dr+ana").wantsRows(t, "botany")
 }
+
+func TestMembersAndPeopleAreSortedAndFiltered(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	for _, name := range []string{"studio", "physics"} {
+		if _, err := s.api.CreateProject(t.Context(), api.ProjectSpec{Name: name}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Member("studio", "zoe", api.RoleManager)
+	s.Member("studio", "ben", api.RoleMember)
+	s.Member("studio", "ana", api.RoleViewer)
+	s.Member("physics", "eva", api.RoleManager)
+	v := s.visitor(s.Operator)
+	members := v.get("/projects/studio")
+	members.wantsRows(t, "Dr zoe", "Dr ben", "Dr ana")
+	v.click(members, "Person").wantsRows(t, "Dr ana", "Dr ben", "Dr zoe")
+	v.get("/projects/studio?role=member").wantsRows(t, "Dr ben")
+	v.get("/projects/studio?search=eva").wants(t, "No member matches “eva”.")
+	v.click(v.get("/people"), "Last login").wantsRows(t, "Dr eva", "Dr ana", "Dr ben", "Dr zoe")
+	v.get("/people?role=manager").wantsRows(t, "Dr eva", "Dr zoe")
+	v.get("/people?role=manager&project=physics").wantsRows(t, "Dr eva")
+	v.get("/people?search=ben@example.org").wantsRows(t, "Dr ben")
+}

@@ -96,5 +96,13 @@ func (s *Server) listPeople(w http.ResponseWriter, r *http.Request, v *visit) er
 	if err != nil {
 		return err
 	}
-	return s.show(w, v, "people", "People", "people", people)
+	projects, err := projectChoices(r, v)
+	if err != nil {
+		return err
+	}
+	list := peopleTable(projects)
+	if err := list.fill(r, people); err != nil {
+		return err
+	}
+	return s.show(w, v, "people", "People", "people", list)
 }

@@ -30,6 +30,7 @@ type projectBody struct {
 	Form    api.LimitsText // the same, or as typed
 	Period  api.LimitsText // as typed
 	Shown   url.Values     // see keepUntouched
+	List    *listTable[api.ProjectMember]
 	Member  memberForm
 	Access  url.Values // the form of rules and grants
 	Problem *api.Problem
@@ -133,6 +134,10 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 		return err
 	}
 	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Member: typedMember(r), Problem: refusal}
+	body.List = memberTable(p.Name, v.Manages(p.Name))
+	if err := body.List.fill(r, p.Members); err != nil {
+		return err
+	}
 	body.Shown = limitFields(p.Limits(), p.Description)
 	body.Access = accessForm(p, r)
 	if typed := typedLimits(r); r.PostForm.Has("period") {

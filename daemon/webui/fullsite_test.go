@@ -2,8 +2,11 @@ package webui_test
 
 import (
 	"context"
+	"crypto/ecdh"
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -92,6 +95,9 @@ func daytimeZone(t testing.TB, now time.Time) *time.Location {
 func referenceServer(n int, h *model.Host) {
 	h.Name, h.FailureDomain, h.Accel, h.UEFI = fmt.Sprintf("hpc%02d", n+1), fmt.Sprint("rack-", 1+n/5), "kvm", true
 	h.CPUs, h.MemoryBytes, h.StorageBytes = refsite.Threads, refsite.MemoryBytes, refsite.VolumeBytes
+	if slices.Contains(h.Classes, api.ClassStorage) {
+		h.Room = h.Room.Measured(h.StorageBytes, h.StorageBytes/int64(2+n%3))
+	}
 	if n >= refsite.Servers-3 {
 		for slot := range 4 {
 			h.Devices = append(h.Devices, model.Device{Pool: "a100", Address: fmt.Sprintf("0000:%02x:00.0", slot+1)})
@@ -127,6 +133,9 @@ func (b *siteBuilder) setUpSite() {
 	op := b.operator()
 	b.must(b.Control.SetPrices(op.ctx, op.Caller, api.PriceList{Currency: "EUR",
 		Rates: map[string]string{"cores": "0.012", "memory": "0.001", "storage": "0.00002", "device:a100": "0.9"}}))
+	key, err := ecdh.X25519().GenerateKey(nil)
+	b.must(err)
+	b.must(b.Control.SetSnapshotKey(op.ctx, op.Caller, api.SnapshotKey{PublicKey: hex.EncodeToString(key.PublicKey().Bytes())}))
 	b.KeepDeleted("3d")
 	b.SettleOnce()
 }
@@ -234,6 +243,9 @@ func TestTheFullSiteIsWhatItSays_NoRace(t *testing.T) {
 	}
 	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/3 {
 		t.Errorf("it has %d projects, %d people, %d bookings and %d busy cores", projects, people, live, busy)
+	}
+	if found, err := s.api.PassiveFindings(t.Context()); err != nil || len(found) > 0 {
+		t.Errorf("the doctor finds %+v, %v", found, err)
 	}
 	usage, err := s.api.Ledger(t.Context(), api.LedgerRequest{From: time.Now().AddDate(0, 0, -fullSitePastDays).Format("2006-01"), By: api.LedgerByMonth})
 	if err != nil || len(usage.Rows) < 3 || len(usage.Total.Cost) == 0 {

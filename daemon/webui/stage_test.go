@@ -65,6 +65,7 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 		HostID: first.ID, HostName: first.Name, Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
 		Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
+		Snapshots:   httpapi.Snapshots{List: s.snapshotCopies, Wake: func() {}},
 		LoadHistory: func(string) api.LoadHistory { return s.load },
 		DayOfLoad:   func(string) api.LoadHistory { return busyNight() },
 		Packages: func(_ context.Context, _, words string, _ int) (found []api.Package, _ error) {
@@ -95,6 +96,17 @@ func newStage(t testing.TB, o controltest.Options, edits ...func(*httpapi.Config
 	t.Cleanup(func() { s.server.Stop(); answers.Stop(); s.http.Close() })
 	s.api = s.as(s.Operator)
 	return s
+}
+
+// snapshotCopies says that the first hosts keep the present state.
+func (s *stage) snapshotCopies(context.Context) (copies []api.SnapshotCopy, _ error) {
+	v := s.FSM.View()
+	meta, _ := v.Meta()
+	hosts := v.Machines()
+	for _, h := range hosts[:min(len(hosts), 3)] {
+		copies = append(copies, api.SnapshotCopy{Host: h.Name, Current: true, Snapshot: api.Snapshot{Time: v.Clock(), SealedTo: meta.SnapshotKey}})
+	}
+	return copies, nil
 }
 
 // as is the API for the bearer of a token.

@@ -11,7 +11,7 @@ import (
 
 func (s *Server) registerCourses() {
 	add(s, operation("listCourses", http.MethodGet, api.PathCourses, "Each series, and each reservation outside any series, at a glance",
-		"By default first those with conditions, then those that run, are booked, parked and over, each by start.", 200, caller.Read), s.listCourses)
+		"By default first those that are degraded or miss resources, then those that run, are booked, parked and over, each by start.", 200, caller.Read), s.listCourses)
 	add(s, operation("getCourse", http.MethodGet, api.PathCourses+"/{id}", "One course with its dates and accounts",
 		"By the id or the name of its series, or of one of its reservations.", 200, caller.Read, http.StatusNotFound, http.StatusConflict), s.getCourse)
 }

@@ -123,7 +123,7 @@ func (l courseList) sort(all []*present.CourseRows) {
 		if l.Over {
 			return b.Current.Start.Compare(a.Current.Start)
 		}
-		return cmp.Or(cmp.Compare(urgency(a.Current), urgency(b.Current)), a.Current.Start.Compare(b.Current.Start))
+		return cmp.Or(cmp.Compare(courseUrgency(a), courseUrgency(b)), a.Current.Start.Compare(b.Current.Start))
 	})
 	by, descending := strings.CutPrefix(l.Sort, "-")
 	switch by {
@@ -134,7 +134,7 @@ func (l courseList) sort(all []*present.CourseRows) {
 	case "owner":
 		sortByKey(all, descending, func(c *present.CourseRows) string { return strings.ToLower(l.show.OwnerName(c.Current.Owner, l.who)) })
 	case "state":
-		sortByKey(all, descending, func(c *present.CourseRows) int { return urgency(c.Current) })
+		sortByKey(all, descending, courseUrgency)
 	case "start":
 		sortByKey(all, descending, func(c *present.CourseRows) int64 { return c.Current.Start.Unix() })
 	case "cores":
@@ -144,6 +144,15 @@ func (l courseList) sort(all []*present.CourseRows) {
 		sortByKey(all, descending, func(c *present.CourseRows) float64 { return spent[c.Current.Course()].CoreHours })
 		sortByKey(all, descending, func(c *present.CourseRows) float64 { return roughTotal(spent[c.Current.Course()].Bill) })
 	}
+}
+
+// courseUrgency is the urgency of the current date. A booking that has only moved to other hosts needs no look, and a
+// full site has many of them.
+func courseUrgency(c *present.CourseRows) int {
+	if slices.ContainsFunc(c.Current.Conditions, func(x api.Condition) bool { return x.Type != model.CondChanged }) {
+		return urgency(c.Current)
+	}
+	return stateUrgency(c.Current.State)
 }
 
 func (l courseList) spendings(courses []*present.CourseRows) map[string]fsm.Spending {

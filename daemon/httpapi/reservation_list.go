@@ -68,7 +68,11 @@ func urgency(r *model.Reservation) int {
 	if r.Live() && len(r.Conditions) > 0 {
 		return 0
 	}
-	switch r.State {
+	return stateUrgency(r.State)
+}
+
+func stateUrgency(s api.State) int {
+	switch s {
 	case api.StateActive, api.StateReady, api.StateProvisioning, api.StateEnding:
 		return 1
 	case api.StateBooked, api.StateWaitlisted:

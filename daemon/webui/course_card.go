@@ -15,14 +15,16 @@ import (
 // courseCard is a course at a glance.
 type courseCard struct {
 	api.Course
-	Now     clusterCard // of the current date
-	Rhythm  string      // when its dates are; empty for a single cluster
-	NextDay string      // of the current date
-	Open    string      // address of the visitor's workspace, while it can be used
+	Now       clusterCard // of the current date
+	Rhythm    string      // when its dates are; empty for a single cluster
+	NextDay   string      // of the current date
+	NextStart string      // that day with the hour
+	Open      string      // address of the visitor's workspace, while it can be used
 }
 
 func courseCardOf(c api.Course, v *visit) courseCard {
 	card := courseCard{Course: c, Now: cardOf(c.Current, v.Now), Rhythm: rhythmOf(c, v), NextDay: courseDay(c.Current.Start, v.Zone, v.Now)}
+	card.NextStart = card.NextDay + " " + c.Current.Start.In(v.Zone).Format(timeOfDay)
 	if (card.Now.Left > 0 || c.Opening != nil) && c.Account != "" && v.Acts(c.Project) {
 		card.Open = "/w/" + api.WorkspaceID(c.ID, c.Account)
 	}
@@ -31,6 +33,11 @@ func courseCardOf(c api.Course, v *visit) courseCard {
 
 // Label is what people call the course.
 func (c courseCard) Label() string { return cmp.Or(c.Title, c.Name) }
+
+// Troubles returns the conditions of the current date that call for a look.
+func (c courseCard) Troubles() []api.Condition {
+	return slices.DeleteFunc(slices.Clone(c.Current.Conditions), func(x api.Condition) bool { return x.Type == conditionMoved })
+}
 
 // Several is true of a series.
 func (c courseCard) Several() bool { return c.Current.Series != "" }

@@ -23,9 +23,6 @@ func (d volumeRow) Next() *api.VolumeUse {
 	return &d.Uses[0]
 }
 
-// Later counts the uses after Next.
-func (d volumeRow) Later() int { return max(len(d.Uses)-1, 0) }
-
 // OwnerName returns the person whose home it is, or "" if it belongs to its project.
 func (d volumeRow) OwnerName() string {
 	if d.Person == "" {

@@ -33,6 +33,14 @@ func (b volumesBody) Classes() []api.Store {
 	return classes
 }
 
+// StoresUnfolded reports whether the stores show without a click: if they are few, or if one needs a look.
+func (b volumesBody) StoresUnfolded() bool {
+	troubled := func(s api.Store) bool {
+		return s.Room == api.RoomLow || s.Room == api.RoomFull || s.Unusable+s.Warning != ""
+	}
+	return len(b.Stores) <= shortListMax || slices.ContainsFunc(b.Stores, troubled)
+}
+
 // volumeBody is a data volume on its page.
 type volumeBody struct {
 	api.Volume

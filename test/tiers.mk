@@ -149,6 +149,9 @@ OWN_NETWORK = -exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh
 test-browser: test-deps ## the pages in Chromium
 	$(TEST_RACE) -timeout $(TIMEOUT) $(TAGS)programs,browser $(OWN_NETWORK) $(call in-files,$(BROWSER_FILES))
 
+pictures: test-deps ## take the manual's pictures anew, from the pages of a full site
+	$(TEST) $(TAGGED)programs,browser,scenarios $(OWN_NETWORK) ./daemon/webui -run TestPicturesOfTheManual -pictures $(CURDIR)/docs
+
 test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
 	$(TEST) $(TAGGED)oracle $(call in-files,$(ORACLE_FILES))
 

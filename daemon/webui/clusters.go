@@ -16,9 +16,6 @@ type clustersBody struct {
 	WithProject bool // the rows may be of several projects
 }
 
-// clustersShown bounds the clusters of which an overview tells.
-const clustersShown = 60
-
 // The values of the filter "state" that stand for no states of the API.
 const (
 	clustersOver = "ended"

@@ -68,3 +68,25 @@ func checkLooks(t *testing.T, b *browser.Page, page string) {
 		b.Check(page+"-"+name, look.width)
 	}
 }
+
+// TestPicturesOfTheManual takes them; see "make pictures". Each must show what the manual says of it.
+func TestPicturesOfTheManual(t *testing.T) {
+	s := newFullSite(t)
+	operator, researcher := s.browserAtSite(s.Operator), s.browserAtSite(s.Researcher)
+	for _, p := range []struct {
+		file          string
+		browser       *browser.Page
+		address, says string
+		height        int64
+	}{
+		{"overview.png", operator, "/overview", "climate", 1300},
+		{"clusters.png", operator, "/clusters", "Century run", 900},
+		{"calendar.png", researcher, "/calendar?workers=8&cpus=64&memory=128GiB&for=2d", "RNA-seq of wheat roots", 1000},
+		{"notebook-form.png", researcher, "/reserve/notebook", "It fits", 900},
+		{"workspace.png", operator, "{student}", "Open notebook", 1000},
+	} {
+		p.browser.Go(s.address(p.address))
+		p.browser.Until("document.querySelector('main').textContent.includes('" + p.says + "')")
+		p.browser.SaveScreen(filepath.Join(*picturesFlag, p.file), p.height)
+	}
+}

@@ -99,7 +99,7 @@ func TestClustersAreFilteredByOwnerStateAndProject(t *testing.T) {
 	rita.get("/clusters?all=true").wantsRows(t, "notebook-rita-lind", "later", "dropped")
 	rita.get("/clusters?state=parked").wants(t, "No cluster matches these filters.", "Reset")
 	rita.get("/clusters?project=physics").lacks(t, "secret")
-	op.get("/clusters?search=Rita+Lind").wants(t, "<td>Rita Lind</td>")
+	op.get("/clusters?search=Rita+Lind").wants(t, ">Rita Lind</td>")
 	op.click(op.get("/projects/physics"), "Clusters").wantsRows(t, "secret")
 }
 

@@ -12,6 +12,9 @@ import (
 	"vcn/api/wording"
 )
 
+// clustersShown bounds the clusters of which an overview tells.
+const clustersShown = 60
+
 const (
 	// pastRead is how many ended clusters the overview looks at. Many have the same name.
 	pastRead  = 20

@@ -148,7 +148,18 @@ func (b *Page) Picture(name string) {
 // SavePicture saves the whole page in a PNG file.
 func (b *Page) SavePicture(file string) {
 	b.t.Helper()
-	png := Value(b, chromedp.FullScreenshot(100))
+	b.save(file, Value(b, chromedp.FullScreenshot(100)))
+}
+
+// SaveScreen saves what a wide screen of some height shows, in a PNG file.
+func (b *Page) SaveScreen(file string, height int64) {
+	b.t.Helper()
+	b.Do(chromedp.EmulateViewport(wide, height))
+	b.save(file, Value(b, chromedp.CaptureScreenshot()))
+}
+
+func (b *Page) save(file string, png []byte) {
+	b.t.Helper()
 	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
 		err = os.WriteFile(file, png, 0o644)

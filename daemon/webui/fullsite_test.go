@@ -244,8 +244,8 @@ func TestTheFullSiteIsWhatItSays_NoRace(t *testing.T) {
 	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/3 {
 		t.Errorf("it has %d projects, %d people, %d bookings and %d busy cores", projects, people, live, busy)
 	}
-	if found, err := s.api.PassiveFindings(t.Context()); err != nil || len(found) > 0 {
-		t.Errorf("the doctor finds %+v, %v", found, err)
+	if found, err := s.api.PassiveFindings(t.Context()); err != nil || len(found) != 1 || found[0].Kind != api.FindingSole {
+		t.Errorf("the doctor finds %+v, %v; want only that the site makes no backups", found, err)
 	}
 	usage, err := s.api.Ledger(t.Context(), api.LedgerRequest{From: time.Now().AddDate(0, 0, -fullSitePastDays).Format("2006-01"), By: api.LedgerByMonth})
 	if err != nil || len(usage.Rows) < 3 || len(usage.Total.Cost) == 0 {

@@ -49,10 +49,7 @@ func (c *Cost) Lines() []string {
 	if c == nil {
 		return nil
 	}
-	lines := []string{"Costs " + c.Brief() + "."}
-	if len(c.Money)+len(c.MoneyMax) > 0 {
-		lines[0] = "Costs " + c.Brief() + " (" + c.coreHours() + ")."
-	}
+	lines := []string{c.headline()}
 	nth := 0
 	for i, b := range c.Budgets {
 		if nth++; i > 0 && (b.Budget != c.Budgets[i-1].Budget || b.Person != c.Budgets[i-1].Person) {
@@ -70,6 +67,19 @@ func (c *Cost) Lines() []string {
 	return lines
 }
 
+func (c *Cost) headline() string {
+	switch {
+	case c.CoreHours < 0 && c.CoreHoursMax <= 0:
+		if len(c.Money) > 0 {
+			return "Saves " + hoursText(-c.CoreHours) + " core hours (" + c.Money.String() + ")."
+		}
+		return "Saves " + hoursText(-c.CoreHours) + " core hours."
+	case len(c.Money)+len(c.MoneyMax) > 0:
+		return "Costs " + c.Brief() + " (" + c.coreHours() + ")."
+	}
+	return "Costs " + c.Brief() + "."
+}
+
 func (b BudgetUse) sentence() string {
 	whose, period, left := "your project's", b.From.UTC().Format("January 2006"), hoursText(b.Left-b.Uses)
 	if b.Person != "" {
@@ -77,6 +87,9 @@ func (b BudgetUse) sentence() string {
 	}
 	if b.Per != PerMonth {
 		period = "the " + b.Per + " from " + b.From.UTC().Format("2 January 2006")
+	}
+	if b.Uses < 0 && b.UsesMax <= 0 {
+		return fmt.Sprintf("Gives %s back to %s %d %s for %s, and leaves %s.", hoursText(-b.Uses), whose, b.Hours, b.Unit(), period, left)
 	}
 	if b.UsesMax > b.Uses {
 		left = "at most " + left

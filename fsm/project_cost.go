@@ -69,8 +69,10 @@ func (p Prices) cost(e estimate, last *model.Reservation, from time.Time) *api.C
 	cores := func(s model.Share) float64 {
 		return inHours(api.Budget{}, sumWithin(s.Line, from, Forever).Of(calendar.Cores))
 	}
-	if cores(e.most) < cores(e.least) { // a change may add more to the fixed workers than to the bound
-		e.least, e.most = e.most, e.least
+	// A change may take more from the bound of autoscaling than from what is booked. That bound was never charged, so
+	// nothing of it is saved.
+	if cores(e.most) < cores(e.least) {
+		e.most = e.least
 	}
 	homes := Bill{}
 	if l := p.At(last.End.Unix()); l.Rate(api.BudgetStorage) != "0" {

@@ -3,6 +3,7 @@ package control_test
 import (
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -144,5 +146,26 @@ func TestCostNamesEachBudgetAndTheRangeOfAutoscaling(t *testing.T) {
 		s.ok(err)
 		dates, err := s.Control.ChangeSeries(t.Context(), spenderBen, series.ID, api.Change{Extend: new("1h")}, true)
 		says(dates.Cost, err, "Costs 0.60 EUR (30 core hours).", "Uses 30 of your project's 100 core hours for March 2000, and leaves 40.")
+	})
+}
+
+func TestAnEarlierEndSavesWhatTheBudgetGetsBack(t *testing.T) {
+	spec := controltest.Spec("lab", 0)
+	spec.Workers[0].UpTo, spec.Slot.For = 1, "4h"
+	watch(t, controltest.Options{CPUs: 4}, spec, func(t *testing.T, w *watched) {
+		thrifty{w.Rig, t}.set("100h/month")
+		w.wantExtras("jobs 1 1 0 0 0 1800", 1) // it is booked for half an hour, and might be for the whole slot
+		left := func() float64 { return w.FSM.View().Balances("studio", time.Now())[0].Left }
+		before, earlier := left(), api.Change{Shorten: new("90m")}
+		plan, err := w.Control.PlanChange(t.Context(), spenderAna, w.id, earlier, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := w.Control.Change(t.Context(), spenderAna, w.id, earlier, ""); err != nil {
+			t.Fatal(err)
+		}
+		if back := left() - before; math.Abs(back+plan.Cost.CoreHours) > 0.01 || plan.Cost.Lines()[0] != "Saves 1.5 core hours." {
+			t.Errorf("the budget got %.2f hours back, and the cost was %q", back, plan.Cost.Lines())
+		}
 	})
 }

@@ -107,10 +107,10 @@ func TestShareThatAProjectCannotUseGoesToOthers(t *testing.T) {
 		gets    int
 		reason  string
 	}{
-		"upTo":               {group: workersOf(1, 3), jobs: smallJobs, gets: 3, reason: "(upTo)"},
+		"upTo":               {group: workersOf(1, 3), jobs: smallJobs, gets: 3, reason: "other jobs have to end first, because the cluster grows to 3 workers at most"},
 		"quota":              {api.ProjectSpec{Quota: &api.Quota{Cores: new(5)}}, workersOf(1, 24), smallJobs, 4, "quota"},
 		"budget":             {api.ProjectSpec{Budgets: []api.Budget{budget}}, workersOf(2, 24), smallJobs, 0, "budget"},
-		"wider than upTo":    {group: workersOf(1, 8), jobs: hourJobs(1, 9, 1), reason: "(upTo)"},
+		"wider than upTo":    {group: workersOf(1, 8), jobs: hourJobs(1, 9, 1), reason: "a job asks for 9 workers, and the cluster grows to 8 workers at most"},
 		"wider than all":     {group: workersOf(1, 30), jobs: hourJobs(1, 25, 1), reason: "no host has room"},
 		"larger than a host": {group: workersOf(9, 2), jobs: smallJobs, reason: "no host has room"},
 		"no such worker":     {group: workersOf(1, 24), jobs: gpuJobs(5), reason: "other workers"},

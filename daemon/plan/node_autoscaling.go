@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -293,13 +294,20 @@ func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 	}
 	switch {
 	case len(groups) == 0:
-		return api.Waiting{Reason: "a job needs other workers than those that follow the queue"}
+		return api.Waiting{Reason: "a job needs more cores, memory or devices than the extra workers of this cluster have"}
 	case f.now.Add(f.boot + startWithin).After(f.r.End):
 		return api.Waiting{Reason: "the slot ends before an extra worker would be ready"}
 	case need.Workers <= groups[0].UpTo && f.givesBack(groups[0]):
 		return api.Waiting{Reason: hasItsShare}
 	}
-	return api.Waiting{Reason: fmt.Sprintf("jobs wait for workers, and %s may have no more than %d (upTo)", groups[0].Name, groups[0].UpTo)}
+	limit := wording.Count(groups[0].UpTo, "worker")
+	if len(f.r.Spec.Workers) > 1 {
+		limit += " in the group " + groups[0].Name
+	}
+	if need.Workers > groups[0].UpTo {
+		return api.Waiting{Reason: fmt.Sprintf("a job asks for %d workers, and the cluster grows to %s at most; its owner can raise that", need.Workers, limit)}
+	}
+	return api.Waiting{Reason: "other jobs have to end first, because the cluster grows to " + limit + " at most; its owner can raise that"}
 }
 
 // roomFrom returns when hosts have room for the workers that one roster has more than another.

@@ -36,7 +36,7 @@ func TestThePageSaysWhyAJobWaitsAndWhenWorkersEnd(t *testing.T) {
 	if _, err := s.Control.Step(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	v.get(page(c)).wants(t, "extra until", "compute may have no more than 2", "extra workers have 1 of 46 cores (weight 1)")
+	v.get(page(c)).wants(t, "extra until", "the cluster grows to 2 workers at most", "extra workers have 1 of 46 cores (weight 1)")
 }
 
 func TestOneClickKeepsAnIdleCluster(t *testing.T) {

@@ -9,11 +9,10 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/api/copies"
 	"vcn/api/wording"
 )
 
-// versionsShownMax bounds the snapshots that the page Files names.
+// versionsShownMax bounds the snapshots that a page names.
 const versionsShownMax = 10
 
 // filesRoom is what the page of a folder says of the disk below it.
@@ -165,11 +164,8 @@ func (e *earlierVersions) load(ctx context.Context, v *visit, c api.Reservation,
 	if err != nil {
 		return err
 	}
-	all, err := v.Volumes(ctx, c.Project)
-	all = slices.DeleteFunc(all, func(d api.Volume) bool { return !copies.IsSnapshot(d, volume) })
-	slices.SortFunc(all, func(a, b api.Volume) int { return b.Created.Compare(a.Created) })
-	shown := min(len(all), versionsShownMax)
-	e.Volume, e.Snapshots, e.More = &volume, all[:shown], len(all)-shown
+	e.Volume = &volume
+	e.Snapshots, e.More, err = latestSnapshots(ctx, v, volume)
 	return err
 }
 

@@ -37,7 +37,7 @@ func TestAMemberMakesGrowsCopiesAndDeletesAVolume(t *testing.T) {
 		t.Error("a form that is sent twice does not lead to the same volume")
 	}
 	s.Settle()
-	v.post(made.path+"/grow", url.Values{"size": {"1"}}).refused(t, 422, "<details open>")
+	v.post(made.path+"/grow", url.Values{"size": {"1"}}).refused(t, 422, `<details class="action" open>`)
 	v.post(made.path+"/grow", url.Values{"size": {"8"}}).wants(t, "8 GiB")
 	v.post(made.path+"/keep", url.Values{"for": {""}}).wants(t, "<dd>Never</dd>")
 	s.Settle()

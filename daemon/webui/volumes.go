@@ -47,6 +47,10 @@ type volumeBody struct {
 	Stores      []api.Store // for operators
 	KeepDeleted time.Duration
 	Receivers   []choice // to whom the visitor can hand it over
+
+	Space       *volumeSpace // nil unless a frontend tells it
+	Earlier     []api.Volume // its latest snapshots
+	MoreEarlier int
 }
 
 // GiB is the size as the form that grows it takes it.
@@ -60,7 +64,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	all.form("/volumes", createVolume)
 	deletedVolumeRoutes(all)
 
-	one := formPage[volumeBody]{s, mux, "volume", "volumes", func(b volumeBody) string { return b.Name }, loadVolume}
+	one := formPage[volumeBody]{s, mux, "volume", "volumes", func(b volumeBody) string { return b.Name }, loadVolumePage}
 	one.follow("/volumes/{id}")
 	one.form("/volumes/{id}/copy", copyVolume)
 	one.form("/volumes/{id}/grow", growVolume)

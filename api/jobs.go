@@ -17,6 +17,19 @@ const (
 // Open reports whether a job waits or runs.
 func (s JobState) Open() bool { return s == JobWaiting || s == JobRunning }
 
+// JobCause says what has ended a job, other than its own program or a person.
+type JobCause string
+
+// The causes of a job's end. Later releases may add others.
+const (
+	JobOutOfMemory  JobCause = "memory"
+	JobTimedOut     JobCause = "timeLimit"
+	JobLostWorker   JobCause = "worker"
+	JobClusterEnded JobCause = "clusterEnd"
+	// JobEndUnknown is the cause of a job whose end nobody has seen. Its state is the last that was seen.
+	JobEndUnknown JobCause = "unknown"
+)
+
 // Job is a batch job, as the cluster's frontend reports it.
 type Job struct {
 	ID        string    `json:"id" doc:"such as 12, or 12_[3-9] for the waiting tasks of an array"`
@@ -31,14 +44,34 @@ type Job struct {
 	Ended     time.Time `json:"ended,omitzero"`
 	App       string    `json:"app,omitempty" doc:"the web application that it serves"`
 	Ready     bool      `json:"ready,omitempty" doc:"that application can be opened"`
+
+	Memory           Quantity `json:"memory,omitempty" doc:"that it has asked for or was given by default, on all its workers together"`
+	TimeLimitSeconds int64    `json:"timeLimitSeconds,omitempty" doc:"that it has asked for; absent if it has asked for none"`
+	Cause            JobCause `json:"cause,omitempty" doc:"what has ended it: memory, timeLimit, worker or clusterEnd. With unknown its end was not seen, and its state is the last that was"`
+	ExitCode         *int     `json:"exitCode,omitempty" doc:"of its script, if that has exited by itself"`
+	Signal           int      `json:"signal,omitempty" doc:"that has killed its script"`
+}
+
+// TimeLimit returns TimeLimitSeconds as a duration.
+func (j Job) TimeLimit() time.Duration { return time.Duration(j.TimeLimitSeconds) * time.Second }
+
+// ShownState returns the state for people. It is "unknown" if the job's end was not seen.
+func (j Job) ShownState() string {
+	if j.Cause == JobEndUnknown {
+		return "unknown"
+	}
+	return string(j.State)
 }
 
 // JobList has the jobs of an account. An admin's list has those of all accounts.
 type JobList struct {
-	Items   []Job     `json:"items" doc:"up to 100 that run, then 100 that wait, then the last 100 that have ended within a week"`
+	Items   []Job     `json:"items" doc:"up to 100 that run, then 100 that wait, then the last 100 that have ended within a week. A list without a login has up to 1000: of each account 50 open, 50 failed and 50 other ones"`
 	More    int       `json:"more,omitempty" doc:"how many are left out"`
 	Note    string    `json:"note,omitempty" doc:"why jobs that have ended may be missing"`
 	Workers []JobSize `json:"workers,omitempty" doc:"the most that a job can have on each kind of worker"`
+
+	Cluster  string    `json:"cluster,omitempty" doc:"the name of the reservation, in a list without a login"`
+	Recorded time.Time `json:"recorded,omitzero" doc:"when the frontend has told such a list"`
 }
 
 // OfApp returns the job in which an account runs a web application, or else the last in which it did.

@@ -160,7 +160,7 @@ type Reservation struct {
 	Removed     []Home         `json:"removed,omitempty" doc:"accounts that were removed; their homes stay"`
 	Spec        Spec           `json:"spec"`
 
-	Jobs      bool       `json:"jobs,omitempty" doc:"the routes of its accounts' jobs work while it runs"`
+	Jobs      bool       `json:"jobs,omitempty" doc:"its jobs can be listed, also after its end; the routes of its accounts' jobs work while it runs"`
 	Waiting   *Waiting   `json:"waiting,omitempty" doc:"why a job does not get the extra workers that it needs; see spec.workers[].upTo"`
 	FairShare *FairShare `json:"fairShare,omitempty" doc:"while it is active and has upTo: its project's share of the room for extra workers"`
 	Idle      *Idle      `json:"idle,omitempty" doc:"while it has no login, no job and no load"`

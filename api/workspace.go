@@ -31,6 +31,8 @@ type Workspace struct {
 	OpenFailed bool      `json:"openFailed,omitempty" doc:"the latest opening has failed, within the last hour"`
 	Until      time.Time `json:"until,omitzero" doc:"with homes: from then on the person cannot reach the files"`
 
+	EndedJobs bool `json:"endedJobs,omitempty" doc:"the jobs of an earlier date can be listed"`
+
 	Files *FileAccess `json:"files,omitempty" doc:"it is no course, but access to files"`
 
 	Cancelled []time.Time `json:"cancelled,omitempty" doc:"the starts of the dates ahead that were cancelled"`

@@ -26,6 +26,7 @@ import (
 	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/hostroute"
 )
 
@@ -88,6 +89,7 @@ func (d *Daemon) build() error {
 		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },
+		Jobs:   func(ctx context.Context, id string) (model.JobRecord, error) { return d.agent.Jobs(ctx, id) },
 	})
 	if err != nil {
 		return fmt.Errorf("make API: %w", err)
@@ -130,7 +132,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Connections: d.machine.Networks,
 		Volumes:     d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices, Shares: d.machine.Shares,
 		Log: d.log.With("component", "agent"), SpaceEvery: agent.SpaceEvery, InventoryEvery: agent.InventoryEvery, InUseEvery: agent.InUseEvery, CompareEvery: agent.CompareEvery, RivalsEvery: agent.RivalsEvery,
-		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot, TestGuests: d.machine.TestGuests(),
+		BootID: d.machine.Boot().ID, Reboot: d.machine.Reboot, TestGuests: d.machine.TestGuests(), Jobs: d.agents,
 	}
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets

@@ -138,6 +138,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.reconcileLinks()
 		t.reconcileLastUse()
 		t.reconcileReviews()
+		t.reconcileJobRecords()
 		t.flagReclaimed()
 		t.ease()
 		t.refreshRecords(cmd)

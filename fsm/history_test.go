@@ -168,6 +168,7 @@ func (h *history) reinstall(*rapid.T) {
 	if rapid.Bool().Draw(h.rt, "deadline") {
 		c.Deadline = h.now.Add(h.minutes("until", 0, 60))
 	}
+	h.do(JobsNote{Host: r.Nodes[0].Host, Record: model.JobRecord{Reservation: r.ID, Taken: h.now, Jobs: "ada|1\nnobody|2\n"}})
 	h.do(InventoryAsk{Reservation: r.ID, Nodes: []string{r.Nodes[len(r.Nodes)-1].Name}})
 	h.do(c)
 }

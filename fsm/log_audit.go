@@ -41,11 +41,11 @@ func originOf(entry []byte) (o caller.Origin) {
 
 // routine lists the commands that a witness is not told of, unless a request has caused them. They
 // record what hosts see and that time passes. Events tell what follows from them.
-var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse}
+var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse, TypeJobsNote}
 
 // sideTables are written by the way, and tell a witness nothing about a command.
 var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name(),
-	tabImageUpdates.name(), tabInventories.name()}
+	tabImageUpdates.name(), tabInventories.name(), tabJobRecords.name()}
 
 // Applied is a command that the state has accepted.
 type Applied struct {

@@ -147,6 +147,7 @@ const (
 	TypeResizeCancel        Type = 152
 	TypeTokensWarn          Type = 153
 	TypeSessionsUse         Type = 163
+	TypeJobsNote            Type = 166
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -133,6 +133,7 @@ func samples() []Command {
 		ImageUpdatesNote{model.ImageUpdates{Recipe: "rec", Digest: "d", Against: "e", Checked: at, More: 1, MoreSince: at,
 			Packages: []model.UpdatedPackage{{Name: "linux-image", From: "1", Kernel: true, Steps: []model.UpdateStep{{Version: "2", Since: at}}}}}},
 		InventoryAsk{"r", []string{"frontend"}},
+		JobsNote{Host: "a", Record: model.JobRecord{Reservation: "r", Taken: at, Final: true, Jobs: "ada|1\n"}},
 		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
 		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at},

@@ -33,14 +33,14 @@ func (s *shell) askAboutJobs(r guestapi.JobsRequest) (a guestapi.JobsAnswer) {
 }
 
 func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
-	s := jobsShell(t, `4|ada|FAILED|NonZeroExitCode|768|c0|1|10|20|40|a|b
-5_[2-9%2]|ada|PENDING|Nodes required for job are DOWN|0:0||1|10|N/A|N/A|sweep
-6|ada|RUNNING|None|0:0|c0|1|10|20|90|long
+	s := jobsShell(t, `4|ada|FAILED|NonZeroExitCode|768|c0|1|10|20|40|mem=1G|5:00||a|b
+5_[2-9%2]|ada|PENDING|Nodes required for job are DOWN|0:0||1|10|N/A|N/A|mem=1G|5:00||sweep
+6|ada|RUNNING|None|0:0|c0|1|10|20|90|mem=1G|5:00||long
 `)
-	s.stub("sacct", `echo '1|ada|COMPLETED|None|0:0|c0|1|1|2|3|vcn-ready
-2|ada|FAILED|BadConstraints|0:1|None assigned|9|10|None|10|wide
-3|ada|CANCELLED by 2001|None|0:0|None assigned|1|10|None|30|old
-4|ada|FAILED|None|3:0|c0|1|10|20|40|a|b'`)
+	s.stub("sacct", `echo '1|ada|COMPLETED|None|0:0|c0|1|1|2|3|mem=1G|5:00||vcn-ready
+2|ada|FAILED|BadConstraints|0:1|None assigned|9|10|None|10|mem=1G|5:00||wide
+3|ada|CANCELLED by 2001|None|0:0|None assigned|1|10|None|30|mem=1G|5:00||old
+4|ada|FAILED|None|3:0|c0|1|10|20|40|mem=1G|5:00||a|b'`)
 	var got []string
 	for _, j := range s.askAboutJobs(guestapi.JobsRequest{}).Jobs {
 		got = append(got, fmt.Sprintf("%s %s %s (%s)", j.ID, j.Name, j.State, j.Reason))
@@ -51,7 +51,7 @@ func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	s.stub("sacct", "echo no database >&2; exit 1")
-	s.write("queue", strings.Repeat("7|ada|PENDING|Priority|0:0||1|10|N/A|N/A|x\n", 150)+"8|ada|PENDING|Priority|0:0||1|11|N/A|N/A|vcn-app-lab\n")
+	s.write("queue", strings.Repeat("7|ada|PENDING|Priority|0:0||1|10|N/A|N/A|mem=1G|5:00||x\n", 150)+"8|ada|PENDING|Priority|0:0||1|11|N/A|N/A|mem=1G|5:00||vcn-app-lab\n")
 	if a := s.askAboutJobs(guestapi.JobsRequest{}); a.More != 50 || a.Jobs[100].App != "lab" || !strings.Contains(a.Note, "no database") {
 		t.Errorf("a long queue without its database gives %+v", a)
 	}
@@ -60,7 +60,7 @@ func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
 func TestAnApplicationGetsOneJobThatAWorkerCanTake(t *testing.T) {
 	s := jobsShell(t, "")
 	s.stub("sbatch", `{ shift 6; echo "$@"; cat; } >>"$VCN_ROOT/submitted"
-echo '9|ada|PENDING|None|0:0||1|10|N/A|N/A|vcn-app-lab' >"$VCN_ROOT/queue"; echo 9`)
+echo '9|ada|PENDING|None|0:0||1|10|N/A|N/A|mem=1G|5:00||vcn-app-lab' >"$VCN_ROOT/queue"; echo 9`)
 	start := &guestapi.AppStart{App: "lab", Command: "serve 'it'", JobSize: guestapi.JobSize{CPUs: 2, MemoryMiB: 512, GPUs: 3}}
 	if a := s.askAboutJobs(guestapi.JobsRequest{Start: start}); !strings.Contains(a.Refusal, "can give (cores: 4, memory: 896 MiB, GPUs: 2)") {
 		t.Errorf("three GPUs give %+v", a)

@@ -14,6 +14,22 @@ func (c *Client) Jobs(ctx context.Context, ref, account string) (api.JobList, er
 	return ask[api.JobList](ctx, c, call{method: http.MethodGet, path: accountPath(ref, account, "/jobs"), repeatable: true, wait: frontendWait})
 }
 
+// ClusterJobs returns the last jobs of a cluster, also after its end. Nobody logs in for that. With an account it
+// returns only that account's.
+func (c *Client) ClusterJobs(ctx context.Context, ref, account string) (api.JobList, error) {
+	query := url.Values{}
+	if account != "" {
+		query.Set("account", account)
+	}
+	path := api.PathReservations + "/" + url.PathEscape(ref) + "/jobs"
+	return ask[api.JobList](ctx, c, call{method: http.MethodGet, path: path, query: query, repeatable: true, wait: frontendWait})
+}
+
+// EndedJobs returns the jobs of a workspace's account on its last date that has ended or is parked.
+func (c *Client) EndedJobs(ctx context.Context, workspace string) (api.JobList, error) {
+	return ask[api.JobList](ctx, c, call{method: http.MethodGet, path: api.PathWorkspaces + "/" + url.PathEscape(workspace) + "/jobs", repeatable: true})
+}
+
 // JobOutput returns the end of a job's output, if the account may read that file.
 func (c *Client) JobOutput(ctx context.Context, ref, account, job string) (api.JobOutput, error) {
 	path := accountPath(ref, account, "/jobs/"+url.PathEscape(job)+"/output")

@@ -37,27 +37,36 @@ func onFrontend(a *app.App, cmd *cobra.Command, run func(context.Context, fronte
 	user := cmd.Flags().StringP("user", "l", "", "account to work as (default: yours)")
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
 		return a.WithClient(ctx, func(c *client.Client) error {
-			course, err := c.Course(ctx, args[0])
+			f, err := findFrontend(ctx, c, args[0], *user)
 			if err != nil {
 				return err
 			}
-			account := cmp.Or(*user, course.Account)
-			if len(course.Users) > 0 && !slices.ContainsFunc(course.Users, func(u api.User) bool { return u.Name == account }) {
-				return app.Usage(course.Name+" has no account "+cmp.Or(account, "of yours"), "Name one with --user")
-			}
-			w, err := c.Workspace(ctx, api.WorkspaceID(course.ID, account))
-			if err != nil {
-				return err
-			}
-			for _, d := range w.Dates {
-				if d.Usable && slices.Contains([]string{course.ID, course.Name, d.Reservation, d.Name}, args[0]) {
-					return run(ctx, frontendFiles{c, d, account}, args[1:])
-				}
-			}
-			return app.Conflict("the frontend of "+args[0]+" does not run now", "Between the dates of a course: vcnctl series open "+course.Name)
+			return run(ctx, f, args[1:])
 		})
 	})
 	return cmd
+}
+
+// findFrontend returns the frontend of a cluster or course that runs now. user is empty for the caller's own account.
+func findFrontend(ctx context.Context, c *client.Client, ref, user string) (frontendFiles, error) {
+	course, err := c.Course(ctx, ref)
+	if err != nil {
+		return frontendFiles{}, err
+	}
+	account := cmp.Or(user, course.Account)
+	if len(course.Users) > 0 && !slices.ContainsFunc(course.Users, func(u api.User) bool { return u.Name == account }) {
+		return frontendFiles{}, app.Usage(course.Name+" has no account "+cmp.Or(account, "of yours"), "Name one with --user")
+	}
+	w, err := c.Workspace(ctx, api.WorkspaceID(course.ID, account))
+	if err != nil {
+		return frontendFiles{}, err
+	}
+	for _, d := range w.Dates {
+		if d.Usable && slices.Contains([]string{course.ID, course.Name, d.Reservation, d.Name}, ref) {
+			return frontendFiles{c, d, account}, nil
+		}
+	}
+	return frontendFiles{}, app.Conflict("the frontend of "+ref+" does not run now", "Between the dates of a course: vcnctl series open "+course.Name)
 }
 
 // madePath is what a command has made on the frontend.

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"vcn/api"
-	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/internal/pause"
 )
@@ -24,37 +22,9 @@ const (
 // JobCommand returns vcnctl job.
 func JobCommand(a *app.App) *cobra.Command {
 	return app.Group("job", "List and cancel jobs, start an application as a job",
-		"Works on the Slurm queue of a running cluster. It needs no ssh key.",
+		"Works on the Slurm queue of a running cluster, and lists the last jobs of one that has ended. It needs no ssh key.",
 		app.Examples("What waits, and why?", "vcnctl job list lab", "A notebook with a GPU", "vcnctl job start lab jupyter-job --gpus 1"),
 		listJobsCommand(a), jobOutputCommand(a), cancelJobCommand(a), startAppCommand(a))
-}
-
-func listJobsCommand(a *app.App) *cobra.Command {
-	return onFrontend(a, &cobra.Command{
-		Use: "list CLUSTER", Short: "List the jobs that run, wait or have ended",
-		Long:    "Lists the jobs of an account, and says why each waits or has failed. An admin sees those of all accounts.",
-		Example: app.Examples("Your jobs", "vcnctl job list lab"), Args: app.ExactArgs(1, "a CLUSTER"), ValidArgsFunction: a.CompleteReservation(),
-	}, func(ctx context.Context, f frontendFiles, _ []string) error {
-		stop := a.Patience("the frontend")
-		list, err := f.Jobs(ctx, f.date.Reservation, f.account)
-		stop()
-		if err != nil {
-			return err
-		}
-		if list.More > 0 {
-			a.Note("not shown: %s; squeue and sacct list all", wording.Count(list.More, "job"))
-		}
-		if list.Note != "" {
-			a.Note("%s", app.OneLine(list.Note))
-		}
-		return app.PrintList(a, list.Items, []string{"ID", "NAME", "ACCOUNT", "STATE", "CORES", "WORKERS", "REASON"}, func(j api.Job) []string {
-			row := []string{j.ID, j.Name, j.Account, string(j.State), strconv.Itoa(j.CPUs), j.Nodes, j.Reason}
-			for i := range row {
-				row[i] = app.OneLine(row[i])
-			}
-			return row
-		})
-	})
 }
 
 func jobOutputCommand(a *app.App) *cobra.Command {

@@ -96,6 +96,8 @@ type Config struct {
 	// Guests runs commands in nodes; without it running nodes are never changed,
 	// and no worker is ever known to be drained.
 	Guests hostops.Guests
+	// Jobs takes the last jobs of frontends; without it they are not recorded.
+	Jobs JobRecorder
 	// Serials are the consoles of nodes; only Terminal needs them.
 	Serials hostops.Serials
 	// Meters tells what nodes use; without it nobody is told, and no node that powers off is known to write.
@@ -180,6 +182,7 @@ type Agent struct {
 
 	comparisons map[hostops.LeasedNode]*comparison
 	inventories map[hostops.LeasedNode]inventoryState
+	jobs        map[hostops.LeasedNode]*jobsState
 	loadDays    map[string]api.LoadHistory // by reservation
 	transfers   transfers
 	lostShares  []vitals.Share
@@ -244,7 +247,7 @@ func New(cfg Config) (*Agent, error) {
 		spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
 		runs: map[hostops.LeasedNode]runState{}, runsChanged: make(chan struct{}, 1), comparisons: map[hostops.LeasedNode]*comparison{}, inventories: map[hostops.LeasedNode]inventoryState{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
-		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
+		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax), jobs: map[hostops.LeasedNode]*jobsState{},
 	}
 	a.terminals = terminal.New(func(ctx context.Context, reservation, node string) (hostops.SerialPort, error) {
 		return cfg.Serials.OpenSerial(ctx, reservation, node)

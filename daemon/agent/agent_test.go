@@ -56,6 +56,7 @@ type rig struct {
 	agent   *Agent // of the last start
 	// initiators is nil where the hypervisor's own initiator is used.
 	initiators                           hostops.Initiators
+	jobs                                 JobRecorder
 	inventoryEvery                       time.Duration
 	spaceEvery, inUseEvery, compareEvery time.Duration
 }
@@ -89,7 +90,7 @@ func (r *rig) start() {
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
 		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InventoryEvery: r.inventoryEvery, InUseEvery: r.inUseEvery, CompareEvery: r.compareEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(), RivalsEvery: RivalsEvery,
 		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Shares: r.host.Shares(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
-		Connections: r.host.Connections(),
+		Connections: r.host.Connections(), Jobs: r.jobs,
 	})
 	if err != nil {
 		r.t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
 )
@@ -19,8 +20,8 @@ func farewellOf(as model.Assignment, n hostops.LeasedNode) int {
 	})
 }
 
-// afterFarewell returns a step that stops a node after it has told those who are logged in. A node that does
-// not answer is stopped all the same.
+// afterFarewell returns a step that stops a node after it has told those who are logged in, and a frontend after it
+// has told its last jobs. A node that does not answer is stopped all the same.
 func afterFarewell(in diffInput, d hostops.Domain, stop runFunc) runFunc {
 	i := farewellOf(in.assign, leasedDomain(d))
 	if i < 0 || !in.guests || d.State != hostops.DomainRunning || !d.Ready {
@@ -29,6 +30,9 @@ func afterFarewell(in diffInput, d hostops.Domain, stop runFunc) runFunc {
 	n := model.NodeWork{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		a.showLastNotices(ctx, n, in.assign.Farewells[i].Notices, nil)
+		if d.Node == api.FrontendName && a.cfg.Jobs != nil {
+			a.recordFinalJobs(ctx, n)
+		}
 		return stop(ctx, a, progress)
 	}
 }

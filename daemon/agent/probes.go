@@ -28,6 +28,9 @@ func (a *Agent) runProbes(ctx context.Context) {
 	if a.cfg.Guests != nil {
 		probe(inventoryPoll, func() time.Duration { return a.probeInventories(ctx, running.Go) })
 	}
+	if a.cfg.Guests != nil && a.cfg.Jobs != nil {
+		probe(jobsPoll, func() time.Duration { return a.probeJobs(ctx, running.Go) })
+	}
 	if a.cfg.Clocks != nil && a.cfg.PublicBridge != "" {
 		probe(clocksEvery, func() time.Duration { return a.setClocks(ctx) })
 	}

@@ -16,6 +16,7 @@ import (
 // openActions are all that a restricted caller may do with a cluster. An action that is not listed is refused.
 var openActions = []caller.Action{
 	caller.Read, caller.ReadPeople, caller.ReadMetrics, caller.Release,
+	caller.ReadJobs,   // only those of the own accounts
 	caller.Book,       // with CheckMounts
 	caller.Change,     // with CheckChange
 	caller.UseAccount, // with CheckControl for the accounts of others

@@ -9,11 +9,11 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/lazyregexp"
 	"vcn/rolls/guestapi"
@@ -78,33 +78,23 @@ func (s entranceRoutes) registerJobs() {
 // jobsGrantFor is the leader's part of a request about jobs.
 func (s entranceRoutes) jobsGrantFor(r model.Reservation, user api.User) (*jobsGrant, error) {
 	if !s.source.ShowsJobs(r) {
-		return nil, newProblem(http.StatusConflict, api.CodeConflict, "vcn cannot show the jobs of "+r.Name,
-			"that needs the roll slurm 1.5 or later, and a cluster that is no opening")
+		return nil, showsNoJobs(&r)
 	}
-	g := &jobsGrant{Admin: user.Admin}
+	g := &jobsGrant{Admin: user.Admin, Workers: present.WorkersText(&r)}
 	for _, a := range s.source.Apps(r) {
 		if a.Job && (user.Admin || !a.Admins) {
 			g.Apps = append(g.Apps, a)
 		}
 	}
-	if i := slices.IndexFunc(r.Nodes[1:], isStarting); i >= 0 {
-		g.Workers = "the worker " + r.Nodes[1+i].Name + " is starting"
-	} else if r.Waiting.Reason != "" {
-		g.Workers = r.Waiting.Text(func(t time.Time) string { return t.UTC().Format(time.RFC3339) })
-	}
 	return g, nil
 }
 
-func isStarting(n model.Node) bool {
-	return slices.Contains([]string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, model.NodeBooting}, n.State)
-}
-
-func (g *jobsGrant) present(j guestapi.Job) api.Job {
-	if j.LacksWorkers {
-		j.Reason = cmp.Or(g.Workers, j.Reason)
+func showsNoJobs(r *model.Reservation) error {
+	if r.OnDemand() {
+		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" only gives access to files, and runs no jobs",
+			"look at the jobs of the cluster that ran them; they are kept after its end")
 	}
-	return api.Job{ID: j.ID, Name: j.Name, Account: j.Account, State: api.JobState(j.State), Reason: j.Reason, CPUs: j.CPUs, Nodes: j.Nodes,
-		Submitted: j.Submitted, Started: j.Started, Ended: j.Ended, App: j.App, Ready: j.Ready}
+	return newProblem(http.StatusConflict, api.CodeConflict, "vcn cannot show the jobs of "+r.Name, "that needs the roll slurm 1.5 or later")
 }
 
 func (s entranceRoutes) listJobs(w http.ResponseWriter, r *http.Request, at entrance, _ *AccountIn) error {
@@ -114,7 +104,7 @@ func (s entranceRoutes) listJobs(w http.ResponseWriter, r *http.Request, at entr
 	}
 	list := api.JobList{Items: []api.Job{}, More: answer.More, Note: answer.Note}
 	for _, j := range answer.Jobs {
-		list.Items = append(list.Items, at.Jobs.present(j))
+		list.Items = append(list.Items, present.Job(j, at.Jobs.Workers))
 	}
 	for _, size := range answer.Workers {
 		list.Workers = append(list.Workers, api.JobSize{CPUs: size.CPUs, Memory: api.Quantity(size.MemoryMiB) * api.MiB, GPUs: size.GPUs})
@@ -146,7 +136,7 @@ func (s entranceRoutes) startApp(w http.ResponseWriter, r *http.Request, at entr
 	if len(answer.Jobs) == 0 || err != nil {
 		return cmp.Or(err, at.noJobsAnswer())
 	}
-	s.reply(w, r, at.Jobs.present(answer.Jobs[0]), nil)
+	s.reply(w, r, present.Job(answer.Jobs[0], at.Jobs.Workers), nil)
 	return nil
 }
 

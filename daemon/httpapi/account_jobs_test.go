@@ -13,4 +13,6 @@ func init() {
 		}
 		calls[method+" /v1/reservations/{id}/accounts/{account}/jobs"+route] = []call{want}
 	}
+	calls["GET /v1/reservations/{id}/jobs"] = []call{{by: owners, path: "/v1/reservations/{lab}/jobs", status: 200, foreign: 404}}
+	calls["GET /v1/workspaces/{id}/jobs"] = []call{{by: holders, lacking: people, path: "/v1/workspaces/{lab}_alice/jobs", status: 404, foreign: 404}}
 }

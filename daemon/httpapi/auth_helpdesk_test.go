@@ -54,6 +54,7 @@ var helpdeskRoutes = []string{
 	"GET /v1/reservations",
 	"GET /v1/reservations/{id}",
 	"GET /v1/reservations/{id}/events",
+	"GET /v1/reservations/{id}/jobs",
 	"GET /v1/reservations/{id}/explain",
 	"GET /v1/reservations/{id}/packages",
 	"GET /v1/reservations/{id}/sbom",

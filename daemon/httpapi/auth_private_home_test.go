@@ -39,6 +39,7 @@ var withPrivateHome = map[string]entry{
 	"GET /v1/reservations/{id}/sbom":                  openHere,
 	"GET /v1/reservations/{id}/usage":                 openHere,
 	"GET /v1/reservations/{id}/usage/accounts":        openHere,
+	"GET /v1/reservations/{id}/jobs":                  openHere, // only those of the member's own account
 	"GET /v1/reservations/{id}/codes":                 openHere, // without the codes themselves
 	"GET /v1/reservations/{id}/ssh":                   openHere, // sshd checks the login
 	"POST /v1/reservations/{id}/patch":                refusedHere,
@@ -80,6 +81,7 @@ var withPrivateHome = map[string]entry{
 	"GET /v1/reservations/{id}/accounts/{account}/jobs/{job}/output": ownAccountOnly,
 
 	"GET /v1/workspaces/{id}":       ownAccountOnly,
+	"GET /v1/workspaces/{id}/jobs":  ownAccountOnly,
 	"PUT /v1/workspaces/{id}/keys":  ownAccountOnly,
 	"POST /v1/workspaces/{id}/open": ownAccountOnly,
 

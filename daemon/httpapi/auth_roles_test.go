@@ -25,7 +25,8 @@ func (w *world) tokenAs(role api.ProjectRole, project string) api.Token {
 
 // hiddenFromViewers are the reads of a member that lead into a cluster, or name its people.
 var hiddenFromViewers = []string{"GET /v1/courses/{id}/links", "GET /v1/workspaces", "GET /v1/workspaces/{id}", "GET /v1/reservations/{id}/usage/accounts",
-	"GET /v1/reservations/{id}/codes", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal", "GET /v1/reservations/{id}/ssh"}
+	"GET /v1/reservations/{id}/codes", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal", "GET /v1/reservations/{id}/ssh",
+	"GET /v1/reservations/{id}/jobs", "GET /v1/workspaces/{id}/jobs"}
 
 func TestViewersReadAndMetricsReadersGetOnlyMetrics(t *testing.T) {
 	s := newSite(t)

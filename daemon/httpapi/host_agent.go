@@ -26,6 +26,7 @@ type agentControl interface {
 	Lease(ctx context.Context, host string, req model.LeaseRequest) (lasts time.Duration, version uint64, err error)
 	Report(ctx context.Context, r model.HostReport) error
 	TakeHoldings(ctx context.Context, h model.Holdings) error
+	RecordJobs(ctx context.Context, host string, record model.JobRecord) error
 }
 
 // freshMax is how long a peer may not have heard from its leader and still
@@ -155,6 +156,13 @@ func (s agentRoutes) serveHoldings(w http.ResponseWriter, r *http.Request) {
 		}
 		in.Assignment, _ = in.Assignment.Unfold() // without its list, a record says that its accounts are unknown
 		return nil, s.control.TakeHoldings(ctx, in)
+	})
+}
+
+func (s agentRoutes) serveJobs(w http.ResponseWriter, r *http.Request) {
+	var in model.JobRecord
+	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
+		return nil, s.control.RecordJobs(ctx, sender, in)
 	})
 }
 

@@ -102,6 +102,8 @@ type Config struct {
 	Meters func(ctx context.Context) ([]Metered, error)
 	// Slices returns the way to the accounts on this host's frontends. Nil: there is none.
 	Slices func() Slices
+	// Jobs asks a frontend of this host for its last jobs. It may be nil.
+	Jobs func(ctx context.Context, reservation string) (model.JobRecord, error)
 	// ImagePackages lists the packages of an image that this host has. Nil: it has none.
 	ImagePackages func(ctx context.Context, digest string) (api.ImagePackages, error)
 	// Catalogue has the blueprints that the site offers. Nil: those of vcn.

@@ -162,6 +162,8 @@ var sentAgain = map[string]string{
 	"POST /v1/series/{id}/dates":                      "with a key",
 	"GET /v1/workspaces":                              "always",
 	"GET /v1/workspaces/{id}":                         "always",
+	"GET /v1/workspaces/{id}/jobs":                    "always",
+	"GET /v1/reservations/{id}/jobs":                  "always",
 	"PUT /v1/workspaces/{id}/keys":                    "always",
 	"PUT /v1/key":                                     "never",
 	"PUT /v1/policy":                                  "always",

@@ -68,6 +68,7 @@ func (s *Server) registerOperations(c Control) {
 	s.registerUsage()
 	s.registerClusterPackages()
 	s.registerAccountUsage()
+	s.registerClusterJobs()
 	wasteRoutes{s, c}.registerLedger()
 	bookingRoutes{s, c}.registerOffers()
 	approvalRoutes{s, c}.registerApprovals()

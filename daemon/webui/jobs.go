@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"time"
 
 	"vcn/api"
 )
@@ -24,16 +23,20 @@ type jobsBody struct {
 
 // jobOutputBody is the page of one job's output.
 type jobOutputBody struct {
-	*workspaceVisit
+	jobsBody
 	Job      string
+	Listed   *api.Job // nil if the list does not have it
 	Output   api.JobOutput
+	Unread   *api.Problem // why there is no output
 	Download string
 }
 
 func (s *Server) jobRoutes(mux *http.ServeMux) {
-	s.workspacePage(mux, "GET /jobs", func(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error { return s.showJobs(w, r, v, nil) })
+	s.orEndedJobs(mux, "GET /jobs", func(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error { return s.showJobs(w, r, v, nil) })
 	s.workspacePage(mux, "POST /jobs", s.cancelJob)
-	s.workspacePage(mux, "GET /jobs/{job}", s.showJobOutput)
+	s.orEndedJobs(mux, "GET /jobs/{job}", s.showJobOutput)
+	s.workspacePage(mux, "GET /ended-jobs", s.showEndedJobs)
+	mux.HandleFunc("GET /clusters/{id}/jobs", s.page(s.showClusterJobs))
 }
 
 // At returns the address of a page of the workspace, for the date that runs.
@@ -74,19 +77,6 @@ func (b jobsBody) Title(j api.Job) string {
 	return j.Name
 }
 
-// StateClass returns the colour of a job's state.
-func (jobsBody) StateClass(j api.Job) string {
-	return map[api.JobState]string{api.JobWaiting: "warn", api.JobRunning: "provisioning", api.JobSucceeded: "good", api.JobFailed: "bad"}[j.State]
-}
-
-// RunTime returns how long a job has run.
-func (jobsBody) RunTime(j api.Job, now time.Time) string {
-	if !j.Ended.IsZero() {
-		now = j.Ended
-	}
-	return took(now.Sub(j.Started))
-}
-
 func (s *Server) showJobs(w http.ResponseWriter, r *http.Request, v *workspaceVisit, wrong error) error {
 	b, err := loadJobs(r, v, wrong)
 	if err != nil {
@@ -117,14 +107,22 @@ func (s *Server) cancelJob(w http.ResponseWriter, r *http.Request, v *workspaceV
 }
 
 func (s *Server) showJobOutput(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
-	date, err := v.running()
+	jobs, err := loadJobs(r, v, nil)
 	if err != nil {
 		return err
 	}
-	b := jobOutputBody{workspaceVisit: v, Job: r.PathValue("job")}
-	if b.Output, err = v.API.JobOutput(r.Context(), date.Reservation, v.Account, b.Job); err != nil {
-		return s.showJobs(w, r, v, err)
+	b := jobOutputBody{jobsBody: jobs, Job: r.PathValue("job")}
+	if i := slices.IndexFunc(b.List.Items, func(j api.Job) bool { return j.ID == b.Job }); i >= 0 {
+		b.Listed = &b.List.Items[i]
 	}
-	b.Download = filesAddress(v, "/content", b.Output.Path)
+	b.Output, err = v.API.JobOutput(r.Context(), v.Date.Reservation, v.Account, b.Job)
+	switch {
+	case err == nil:
+		b.Download = filesAddress(v, "/content", b.Output.Path)
+	case b.Listed == nil:
+		return s.showJobs(w, r, v, err)
+	default:
+		b.Unread = problemOf(err)
+	}
 	return s.showIn(w, v, http.StatusOK, "job-output", "Job "+b.Job+" · "+v.Heading(), b)
 }

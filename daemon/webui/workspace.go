@@ -45,9 +45,20 @@ var errClosed = &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict
 
 // workspacePage serves a pattern, such as "GET /files", below both addresses of a workspace.
 func (s *Server) workspacePage(mux *http.ServeMux, pattern string, h func(http.ResponseWriter, *http.Request, *workspaceVisit) error) {
+	s.workspacePageOr(mux, pattern, h, func(*http.Request, *workspaceVisit) string { return "" })
+}
+
+// workspacePageOr is workspacePage for a page with a substitute. If no cluster runs, elsewhere may return its address.
+func (s *Server) workspacePageOr(mux *http.ServeMux, pattern string, h func(http.ResponseWriter, *http.Request, *workspaceVisit) error, elsewhere func(*http.Request, *workspaceVisit) string) {
 	method, path, _ := strings.Cut(pattern, " ")
 	serve := func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.workspaceOf(r)
+		if v.Date == nil && r.Header.Get("HX-Request") == "" {
+			if address := elsewhere(r, v); address != "" {
+				http.Redirect(w, r, address, http.StatusSeeOther)
+				return
+			}
+		}
 		if err == nil {
 			err = h(w, r, v)
 		}

@@ -56,6 +56,8 @@ var commands = []command{
 	{guestapi.Inventory, "report", "the same for a host, with the versions that differ from the image's", reportInventory},
 	{guestapi.Inventory, "record", "note what the image has; a build ends with this",
 		func(n node.Node, _ []string) error { return inventory.Record(n) }},
+	{guestapi.JobHistory, "note", "add the jobs that Slurm knows to the history, if they have changed", noteJobHistory},
+	{guestapi.JobHistory, "print", "add them in any case, and print the history", printJobHistory},
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.Material, "", "keep each student's copy of /home/Material up to date",

@@ -39,3 +39,19 @@ func followOpenJobs(n node.Node, _ []string) error {
 	defer cancel()
 	return jobs.FollowOpenJobs(ctx, n)
 }
+
+func noteJobHistory(n node.Node, _ []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), schedulerTimeout)
+	defer cancel()
+	return jobs.NoteHistory(ctx, n)
+}
+
+func printJobHistory(n node.Node, _ []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), schedulerTimeout)
+	defer cancel()
+	text, err := jobs.UpdateHistory(ctx, n)
+	if err == nil {
+		_, err = os.Stdout.WriteString(text)
+	}
+	return err
+}

@@ -11,29 +11,30 @@ type Ability string
 
 // Released rolls name these, so none can be removed or renamed.
 const (
-	Accounts  Ability = "accounts"
-	AppGuard  Ability = "app-guard"
-	Broadcast Ability = "broadcast"
-	Envs      Ability = "envs"
-	Homes     Ability = "homes"
-	InUse     Ability = "in-use"
-	Inventory Ability = "inventory"
-	Live      Ability = "live"
-	Material  Ability = "material"
-	OpenJobs  Ability = "open-jobs"
-	Owners    Ability = "owners"
-	QueueWait Ability = "queue-wait"
-	Run       Ability = "run"
-	Seff      Ability = "seff"
-	Slices    Ability = "slices"
-	Space     Ability = "space"
-	Upkeep    Ability = "upkeep"
-	UserJobs  Ability = "user-jobs"
+	Accounts   Ability = "accounts"
+	AppGuard   Ability = "app-guard"
+	Broadcast  Ability = "broadcast"
+	Envs       Ability = "envs"
+	Homes      Ability = "homes"
+	InUse      Ability = "in-use"
+	Inventory  Ability = "inventory"
+	JobHistory Ability = "job-history"
+	Live       Ability = "live"
+	Material   Ability = "material"
+	OpenJobs   Ability = "open-jobs"
+	Owners     Ability = "owners"
+	QueueWait  Ability = "queue-wait"
+	Run        Ability = "run"
+	Seff       Ability = "seff"
+	Slices     Ability = "slices"
+	Space      Ability = "space"
+	Upkeep     Ability = "upkeep"
+	UserJobs   Ability = "user-jobs"
 )
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, Upkeep, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, JobHistory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, Upkeep, UserJobs}
 }
 
 // Path returns where a node has the command.

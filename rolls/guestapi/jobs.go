@@ -1,6 +1,9 @@
 package guestapi
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // AppsDir, in a home, has the sockets and the logs of the applications that run as jobs.
 const AppsDir = ".vcn-apps"
@@ -8,6 +11,17 @@ const AppsDir = ".vcn-apps"
 // AppSocket returns where the frontend has the socket of an account's application.
 func AppSocket(account, app string) string {
 	return "/home/" + account + "/" + AppsDir + "/" + app + ".sock"
+}
+
+// AppJobPrefix begins the name of a job that serves an application. The queue is the only record of it.
+const AppJobPrefix = "vcn-app-"
+
+// AppOfJob returns the application that a job of a name serves. It is empty if there is none.
+func AppOfJob(name string) string {
+	if app, serves := strings.CutPrefix(name, AppJobPrefix); serves {
+		return app
+	}
+	return ""
 }
 
 // JobsRequest is the input of "user-jobs ask", which runs as an account. An empty request lists jobs.
@@ -53,13 +67,31 @@ const (
 	JobCancelled JobState = "cancelled"
 )
 
+// JobCause has the values of api.JobCause.
+type JobCause string
+
+// What has ended a job, other than its own program or a person.
+const (
+	CauseMemory     JobCause = "memory"
+	CauseTimeLimit  JobCause = "timeLimit"
+	CauseWorker     JobCause = "worker"
+	CauseClusterEnd JobCause = "clusterEnd"
+	CauseUnknown    JobCause = "unknown" // its state is the last that was seen
+)
+
+// JobExit is how the script of a job has ended: by a signal, or else with a status.
+type JobExit struct{ Status, Signal int }
+
 // Job is a job, or the waiting tasks of an array.
 type Job struct {
 	ID, Name, Account, Nodes  string
 	State                     JobState
-	Reason                    string // for people
-	LacksWorkers              bool   // the hosts may know more than Reason says
-	CPUs                      int
+	Reason                    string   // for people
+	LacksWorkers              bool     // the hosts may know more than Reason says
+	Cause                     JobCause `json:",omitempty"`
+	Exit                      *JobExit `json:",omitempty"`
+	CPUs, MemoryMiB           int      // on all its workers together
+	LimitMinutes              int      // 0 if it has asked for none
 	Submitted, Started, Ended time.Time
 	App                       string // that it serves
 	Ready                     bool   // that application listens

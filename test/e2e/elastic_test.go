@@ -38,13 +38,40 @@ func TestWorkersFollowTheQueue(t *testing.T) {
 			l.run(t, askMax, "alpha", api.FrontendName, "sbatch -Q --array 1-4 --exclusive -t 5 --wrap 'sleep 200'\n")
 			until(t, convergeMax, "show to say why the job waits", func(context.Context) (bool, string) {
 				out := ctl(t, "show", "alpha")
-				return strings.Contains(out, "no more than 3 (upTo)"), out
+				return strings.Contains(out, "grows to 3 workers"), out
 			})
 			l.run(t, askMax, "alpha", api.FrontendName, "scancel -u alice\n")
 			l.shrinksWhenIdle(t)
-			ctl(t, "release", "alpha")
-			awaitState(t, r.ID, api.StateEnded, changeMax)
+			step(t, "jobs outlast the cluster", l.jobsOutlastTheCluster)
 		})
+	}
+}
+
+// jobsOutlastTheCluster releases the cluster while a job runs, after two others have failed.
+func (l *life) jobsOutlastTheCluster(t *testing.T) {
+	l.run(t, changeMax, "alpha", api.FrontendName, `sbatch -Q --wait -J greedy -t 5 --mem 60 --wrap 'exec tail /dev/zero' || :
+sbatch -Q --wait -J broken -t 5 --wrap 'exit 3' || :
+sbatch -Q -J long -t 30 --wrap 'touch began; sleep 2000'
+until [ -e began ]; do ls >/dev/null; sleep 2; done
+`)
+	if jobs := ctl(t, "job", "list", "alpha"); !strings.Contains(jobs, "it ran out of memory") {
+		t.Errorf("while it runs, its jobs are\n%s", jobs)
+	}
+	ctl(t, "release", "alpha")
+	awaitState(t, l.alpha.ID, api.StateEnded, changeMax)
+	jobs := map[string]api.Job{}
+	for _, j := range must[api.JobList](t, "job", "list", "alpha").Items {
+		jobs[j.Name] = j
+	}
+	t.Log(ctl(t, "job", "list", "alpha"))
+	if j := jobs["greedy"]; j.Cause != api.JobOutOfMemory || j.Memory != 60*api.MiB || j.TimeLimit() != 5*time.Minute {
+		t.Errorf("the job without memory is %+v", j)
+	}
+	if j := jobs["broken"]; j.ExitCode == nil || *j.ExitCode != 3 {
+		t.Errorf("the job that exited is %+v", j)
+	}
+	if j := jobs["long"]; j.Cause != api.JobClusterEnded || j.Started.IsZero() {
+		t.Errorf("the job that ran is %+v", j)
 	}
 }
 

@@ -91,7 +91,7 @@ var ours = map[string][]string{
 	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/bugreport", "daemon/doctor", "daemon/homeguard", "daemon/httpapi", "daemon/search", "rolls/guestapi", "internal"},
 	"daemon/httpapi/diskstore":   {"api", "fsm", "hostops"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
-	"daemon/httpapi/present":     {"api", "fsm", "daemon/homeguard", "internal"},
+	"daemon/httpapi/present":     {"api", "fsm", "daemon/homeguard", "rolls/guestapi", "internal"},
 	"daemon/search":              {"api", "fsm", "internal"},
 	"daemon/homeguard":           {"api", "fsm", "internal"},
 	"daemon/names":               {},

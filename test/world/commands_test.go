@@ -23,6 +23,7 @@ var neverCommitted = map[string]string{
 	"HostPinSet":         "simulated hosts have no certificates",
 	"InvitationAccept":   "nobody is invited",
 	"InvitationSet":      "managers add members directly",
+	"JobsNote":           "simulated frontends keep no history of jobs",
 	"LinkUsed":           "links are opened through the pages, which worlds lack",
 	"ImageDamageNote":    "only a scenario damages an image",
 	"RepositoryCheckAsk": "only a scenario damages the repository",

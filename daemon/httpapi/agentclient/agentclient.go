@@ -26,6 +26,7 @@ const (
 	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: model.Assignment; with &delta it may be one Since version N
 	PathReport     = "/internal/report"     // POST model.HostReport: 204
 	PathHoldings   = "/internal/holdings"   // POST model.Holdings: 204
+	PathJobs       = "/internal/jobs"       // POST model.JobRecord: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
 	PathLease      = "/internal/lease"      // POST model.LeaseRequest: Lease
@@ -183,6 +184,11 @@ func (c *Client) Holdings(ctx context.Context, h model.Holdings) error {
 		return fmt.Errorf("send holdings: %w", err)
 	}
 	return c.post(ctx, "send holdings", PathHoldings, h, nil)
+}
+
+// RecordJobs hands the leader the last jobs of a frontend of this host. It tries until ctx ends.
+func (c *Client) RecordJobs(ctx context.Context, record model.JobRecord) error {
+	return c.post(ctx, "record jobs", PathJobs, record, nil)
 }
 
 // Register makes the host known, or updates it. It tries until ctx ends.

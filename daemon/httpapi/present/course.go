@@ -172,6 +172,7 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 			out.OpenFailed = o.Outcome == api.StateFailed && Now(pr.v).Sub(o.Over()) < time.Hour
 		}
 	}
+	_, _, out.EndedJobs = LastDateWithJobs(v, out.Course, u)
 	series, _ := v.Series(out.Course)
 	for _, r := range dates {
 		if !r.Live() || r.Opens != "" && !r.Running() {

@@ -258,7 +258,13 @@ end
 -- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
 local function announce() touch("vcn-submitted") end
 
+-- flatten_name keeps a name on one line. Whoever reads squeue would take a second line for another account's job.
+local function flatten_name(job)
+	if job.name and job.name:find("[\r\n]") then job.name = job.name:gsub("[\r\n]", " ") end
+end
+
 function slurm_job_submit(job, partitions, uid)
+	flatten_name(job)
 	if not array_fits(job) then return slurm.ERROR end
 	foreign(job, partitions)
 	disk(job)
@@ -276,5 +282,6 @@ function slurm_job_submit(job, partitions, uid)
 end
 
 function slurm_job_modify(job, record, partitions, uid)
+	flatten_name(job)
 	return slurm.SUCCESS
 end

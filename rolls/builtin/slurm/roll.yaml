@@ -25,7 +25,9 @@ apply:
     enable: [munge.service]
   frontend:
     packages: [slurmctld]
+    abilities: [job-history]
     files:
+      - {path: /var/lib/slurm/history, dir: true}
       - {path: /var/lib/slurm/slurmctld, dir: true, mode: "0700", owner: "slurm:slurm"}
       - {path: /usr/lib/vcn/slurm-ready, source: slurm-ready, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-reload, source: slurm-reload, mode: "0755"}
@@ -47,7 +49,7 @@ apply:
       - {path: /etc/slurm/extra-for, source: extra-for, live: true}
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
-    keep: [/var/lib/slurm/slurmctld]
+    keep: [/var/lib/slurm/history, /var/lib/slurm/slurmctld]
     reload: [/usr/lib/vcn/slurm-reload]
     ready: ['/usr/lib/vcn/slurm-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{else}}nobody{{end}}']
   worker:

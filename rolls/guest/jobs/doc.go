@@ -6,7 +6,8 @@
 //
 // Both sockets are in directories that only the account can enter. No port is open, and there is no password.
 //
-// Only FollowOpenJobs runs as root. It sets the limits of jobs that have asked for none.
+// Two things run as root. FollowOpenJobs sets the limits of jobs that have asked for none, and UpdateHistory keeps the
+// last jobs of each account, which hosts fetch.
 //
 // Decisions: docs/design/apps.md and docs/design/elastic.md.
 package jobs

@@ -1,8 +1,8 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,10 +19,14 @@ const squeueTries = 3
 
 // Both commands print the same columns. The name is the last, because it may contain the separator.
 const (
-	squeueColumns = "JobArrayID:|,UserName:|,State:|,Reason:|,exit_code:|,NodeList:|,NumCPUs:|,SubmitTime:|,StartTime:|,EndTime:|,Name:"
-	sacctColumns  = "JobID,User,State,Reason,ExitCode,NodeList,ReqCPUS,Submit,Start,End,JobName"
-	columnCount   = 11
+	squeueColumns = "JobArrayID:|,UserName:|,State:|,Reason:|,exit_code:|,NodeList:|,NumCPUs:|,SubmitTime:|,StartTime:|,EndTime:|," +
+		"tres-alloc:|,TimeLimit:|,admin_comment:|,Name:"
+	sacctColumns = "JobID,User,State,Reason,ExitCode,NodeList,ReqCPUS,Submit,Start,End,ReqTRES,Timelimit,AdminComment,JobName"
+	columnCount  = 14
 )
+
+// slotEndSlack is how long before the slot's end a job that was to run until then may time out.
+const slotEndSlack = 5 * time.Minute
 
 // queuedJobs returns the jobs that the controller knows. It forgets each five minutes after its end.
 func (q queue) queuedJobs(ctx context.Context) ([]guestapi.Job, error) {
@@ -34,17 +38,20 @@ func (q queue) queuedJobs(ctx context.Context) ([]guestapi.Job, error) {
 	for try := 1; err != nil && try < squeueTries; try++ {
 		out, err = runSlurm(ctx, "", command...)
 	}
-	return parseJobs(out), err
+	return q.parseJobs(out), err
 }
 
 func (q queue) hasAccounting() bool {
 	return !strings.Contains(q.node.Text("/etc/slurm/accounting.conf"), "accounting_storage/none")
 }
 
-// recordedJobs returns the jobs of the last week, or says why it cannot.
+// recordedJobs returns the jobs of the last week. Where it has only those of the history, it says why.
 func (q queue) recordedJobs(ctx context.Context) (all []guestapi.Job, note string) {
-	if !q.hasAccounting() {
+	if !q.hasAccounting() && !q.node.Exists(guestapi.JobHistory.Path()) {
 		return nil, "without the roll accounting, a job is forgotten five minutes after its end"
+	}
+	if !q.hasAccounting() {
+		return q.notedJobs(), "without the roll accounting, only the last jobs of each account are kept"
 	}
 	command := []string{"sacct", "--noheader", "--parsable2", "--allocations", "--starttime=now-7days", "--format=" + sacctColumns}
 	if q.admin {
@@ -52,9 +59,9 @@ func (q queue) recordedJobs(ctx context.Context) (all []guestapi.Job, note strin
 	}
 	out, err := runSlurm(ctx, "", command...)
 	if err != nil {
-		return nil, "earlier jobs are missing: " + err.Error()
+		return q.notedJobs(), "earlier jobs may be missing: " + err.Error()
 	}
-	return parseJobs(out), ""
+	return q.parseJobs(out), ""
 }
 
 func (q queue) listJobs(ctx context.Context) (a guestapi.JobsAnswer, err error) {
@@ -68,15 +75,13 @@ func (q queue) listJobs(ctx context.Context) (a guestapi.JobsAnswer, err error) 
 	}
 	recorded, note := q.recordedJobs(ctx)
 	all = append(all, slices.DeleteFunc(recorded, func(j guestapi.Job) bool { return queued[j.ID] || j.IsOpen() })...)
-	slices.SortStableFunc(all, func(a, b guestapi.Job) int {
-		return cmp.Or(sectionOf(a)-sectionOf(b), b.Ended.Compare(a.Ended), a.Submitted.Compare(b.Submitted))
-	})
+	slices.SortStableFunc(all, guestapi.CompareJobs)
 	a.Note, a.Workers = note, q.workerSizes()
 	shown := map[int]int{}
 	for _, j := range all {
 		isOwnApp := j.App != "" && j.Account == q.account && j.IsOpen()
-		shown[sectionOf(j)]++
-		if shown[sectionOf(j)] > jobsShownMax && !isOwnApp {
+		shown[j.Section()]++
+		if shown[j.Section()] > jobsShownMax && !isOwnApp {
 			a.More++
 			continue
 		}
@@ -86,31 +91,19 @@ func (q queue) listJobs(ctx context.Context) (a guestapi.JobsAnswer, err error) 
 	return a, nil
 }
 
-func sectionOf(j guestapi.Job) int {
-	switch j.State {
-	case guestapi.JobRunning:
-		return 0
-	case guestapi.JobWaiting:
-		return 1
-	}
-	return 2
-}
-
-func parseJobs(text string) (all []guestapi.Job) {
+func (q queue) parseJobs(text string) (all []guestapi.Job) {
+	slotEnd := parseTime(strings.TrimSpace(q.node.Text("/etc/slurm/slot-end")))
 	for line := range strings.Lines(text) {
 		c := strings.SplitN(strings.TrimSpace(line), "|", columnCount)
 		if len(c) < columnCount {
 			continue
 		}
-		j := guestapi.Job{ID: c[0], Account: c[1], Name: c[10], Submitted: parseTime(c[7])}
+		j := guestapi.Job{ID: c[0], Account: c[1], Name: c[13], App: guestapi.AppOfJob(c[13]), Submitted: parseTime(c[7]), MemoryMiB: parseMemoryMiB(c[10])}
 		if j.Name == "vcn-ready" || j.Name == "vcn-mpi" { // the checks of a boot
 			continue
 		}
 		if tasks, _, throttled := strings.Cut(j.ID, "%"); throttled { // scancel does not take 7_[1-9%2]
 			j.ID = tasks + "]"
-		}
-		if app, ok := strings.CutPrefix(j.Name, appJobPrefix); ok {
-			j.App = app
 		}
 		j.CPUs, _ = strconv.Atoi(c[6])
 		setState(&j, c[2], c[3], c[4])
@@ -120,9 +113,26 @@ func parseJobs(text string) (all []guestapi.Job) {
 		if !j.IsOpen() {
 			j.Ended = parseTime(c[9])
 		}
+		if !marksNoLimit(c[12]) {
+			j.LimitMinutes = parseMinutes(c[11])
+		} else if j.Cause == guestapi.CauseTimeLimit && j.Ended.After(slotEnd.Add(-slotEndSlack)) {
+			j.Cause, j.Reason = guestapi.CauseClusterEnd, "the cluster's slot ended before it was done"
+		}
 		all = append(all, j)
 	}
 	return all
+}
+
+// parseMemoryMiB returns the memory in a list of resources, such as cpu=2,mem=1.50G,node=1.
+func parseMemoryMiB(resources string) int {
+	for one := range strings.SplitSeq(resources, ",") {
+		if amount, isMemory := strings.CutPrefix(one, "mem="); isMemory {
+			digits := strings.TrimRight(amount, "MGTP")
+			size, _ := strconv.ParseFloat(digits, 64)
+			return int(math.Round(size * math.Pow(1024, float64(max(strings.Index("MGTP", amount[len(digits):]), 0)))))
+		}
+	}
+	return 0
 }
 
 func parseTime(text string) time.Time {

@@ -139,7 +139,7 @@ func (f *follower) follow(ctx context.Context, all []openJob) (err error) {
 	changes := map[limitChange][]string{}
 	var due []string
 	for _, j := range all {
-		if !j.isMarked() {
+		if !marksNoLimit(j.comment) {
 			continue
 		}
 		end, failed := f.endOf(ctx, j)
@@ -174,8 +174,9 @@ func (f *follower) follow(ctx context.Context, all []openJob) (err error) {
 	return err
 }
 
-func (j openJob) isMarked() bool {
-	return strings.HasPrefix(j.comment, openPrefix) || strings.HasPrefix(j.comment, slotMark)
+// marksNoLimit reports whether an AdminComment is that of a job which has asked for no time limit.
+func marksNoLimit(comment string) bool {
+	return strings.HasPrefix(comment, openPrefix) || strings.HasPrefix(comment, slotMark)
 }
 
 // endOf returns the earliest end of a job's extra workers. It is zero if the job has none.

@@ -51,7 +51,7 @@ func (q queue) outputPath(ctx context.Context, id string) (string, error) {
 		return "", err
 	}
 	if !q.hasAccounting() {
-		return "", errNoJob
+		return "", fmt.Errorf("%w any more; its output is usually slurm-%s.out, in the folder from which it was submitted", errNoJob, id)
 	}
 	sacct := []string{"sacct", "--noheader", "--parsable2", "--allocations", "--jobs=" + id}
 	out, err = runSlurm(ctx, "", append(sacct, "--expand-patterns", "--format=WorkDir,StdOut")...)

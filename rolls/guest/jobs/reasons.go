@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -30,26 +29,33 @@ var waitReasons = []struct {
 	{"PartitionConfig", "it asks for more than the cluster has", false},
 }
 
-var failureReasons = map[string]string{
-	"TIMEOUT":       "its time was over",
-	"DEADLINE":      "its deadline has passed",
-	"OUT_OF_MEMORY": "it used more memory than it had asked for",
-	"NODE_FAIL":     "its worker failed",
-	"BOOT_FAIL":     "its worker did not start",
-	"PREEMPTED":     "another job took its place",
+// failures has the states of jobs that Slurm has ended.
+var failures = map[string]struct {
+	cause guestapi.JobCause
+	text  string
+}{
+	"TIMEOUT":       {guestapi.CauseTimeLimit, "it reached its time limit"},
+	"DEADLINE":      {guestapi.CauseTimeLimit, "its deadline has passed"},
+	"OUT_OF_MEMORY": {guestapi.CauseMemory, "it ran out of memory"},
+	"NODE_FAIL":     {guestapi.CauseWorker, "its worker failed"},
+	"BOOT_FAIL":     {guestapi.CauseWorker, "its worker did not start"},
+	"PREEMPTED":     {"", "another job took its place"},
 }
 
 // setState translates the state of a job, and says why it waits or has failed.
 func setState(j *guestapi.Job, state, reason, exitCode string) {
 	switch {
 	case state == "COMPLETED":
-		j.State = guestapi.JobSucceeded
+		j.State, j.Exit = guestapi.JobSucceeded, parseExit(exitCode)
 	case strings.HasPrefix(state, "CANCELLED"):
 		j.State = guestapi.JobCancelled
 	case state == "FAILED" && reason == "BadConstraints": // it never ran, though Slurm records a signal
 		j.State, j.Reason = guestapi.JobFailed, "it asked for more than the cluster has"
-	case state == "FAILED", failureReasons[state] != "":
-		j.State, j.Reason = guestapi.JobFailed, cmp.Or(failureReasons[state], exitText(exitCode))
+	case state == "FAILED":
+		j.State, j.Exit = guestapi.JobFailed, parseExit(exitCode)
+		j.Reason = exitText(j.Exit)
+	case failures[state].text != "":
+		j.State, j.Cause, j.Reason = guestapi.JobFailed, failures[state].cause, failures[state].text
 	case state == "RUNNING":
 		j.State = guestapi.JobRunning
 	case state == "PENDING", strings.HasPrefix(state, "REQUEUE"):
@@ -65,18 +71,22 @@ func setState(j *guestapi.Job, state, reason, exitCode string) {
 	}
 }
 
-// exitText words STATUS:SIGNAL, or the number of wait(2), which squeue prints before Slurm 24.11.
-func exitText(code string) string {
-	var status, signal int
-	if count, _ := fmt.Sscanf(code, "%d:%d", &status, &signal); count == 1 {
-		status, signal = status>>8, status&0x7f
+// parseExit reads STATUS:SIGNAL, or the number of wait(2), which squeue prints before Slurm 24.11.
+func parseExit(code string) *guestapi.JobExit {
+	var e guestapi.JobExit
+	if count, _ := fmt.Sscanf(code, "%d:%d", &e.Status, &e.Signal); count == 1 {
+		e.Status, e.Signal = e.Status>>8, e.Status&0x7f
 	}
+	return &e
+}
+
+func exitText(e *guestapi.JobExit) string {
 	const launchFailure = 53 // Slurm's own signal
-	switch signal {
+	switch e.Signal {
 	case 0:
-		return fmt.Sprint("it exited with status ", status)
+		return fmt.Sprint("it exited with status ", e.Status)
 	case launchFailure:
 		return "it could not start: is its home full, or its directory missing?"
 	}
-	return fmt.Sprint("it was killed by signal ", signal)
+	return fmt.Sprint("it was killed by signal ", e.Signal)
 }

@@ -14,9 +14,6 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-// appJobPrefix begins the name of a job that serves an application. The queue is the only record of it.
-const appJobPrefix = "vcn-app-"
-
 // startApp submits the job of an application, unless the account has one. It answers with that job.
 func (q queue) startApp(ctx context.Context, s guestapi.AppStart) (a guestapi.JobsAnswer, err error) {
 	if err := q.checkSize(s.JobSize); err != nil {
@@ -43,14 +40,14 @@ func (q queue) startApp(ctx context.Context, s guestapi.AppStart) (a guestapi.Jo
 	}
 	script := fmt.Sprintf("#!/bin/sh\nexec %s serve %s '%s'\n", guestapi.UserJobs.Path(), s.App, strings.ReplaceAll(s.Command, "'", `'\''`))
 	id, err := runSlurm(ctx, script, sbatchCommand(s, dir)...)
-	a.Jobs = []guestapi.Job{{ID: strings.TrimSpace(id), Name: appJobPrefix + s.App, Account: q.account, App: s.App,
+	a.Jobs = []guestapi.Job{{ID: strings.TrimSpace(id), Name: guestapi.AppJobPrefix + s.App, Account: q.account, App: s.App,
 		State: guestapi.JobWaiting, CPUs: max(s.CPUs, 1), Submitted: time.Now().UTC().Truncate(time.Second)}}
 	return a, err
 }
 
 // sbatchCommand asks for no time, so the job may last as long as the cluster. Nobody would wait for it after a requeue.
 func sbatchCommand(s guestapi.AppStart, dir string) []string {
-	command := []string{"sbatch", "--parsable", "--no-requeue", "--nodes=1", "--job-name=" + appJobPrefix + s.App,
+	command := []string{"sbatch", "--parsable", "--no-requeue", "--nodes=1", "--job-name=" + guestapi.AppJobPrefix + s.App,
 		"--chdir=" + path.Dir(dir), "--output=" + dir + "/" + s.App + ".%j.log", fmt.Sprint("--cpus-per-task=", max(s.CPUs, 1))}
 	if s.MemoryMiB > 0 {
 		command = append(command, fmt.Sprintf("--mem=%dM", s.MemoryMiB))

@@ -1,0 +1,119 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/homeguard"
+	"vcn/daemon/httpapi/present"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+const (
+	// pathClusterJobs is the route on which the leader asks the host of a frontend: GET ?reservation=ID: model.JobRecord.
+	pathClusterJobs    = "/internal/cluster-jobs"
+	clusterJobsTimeMax = 25 * time.Second
+)
+
+type clusterJobsIn struct {
+	FindIn
+	Account string `query:"account" maxLength:"100" doc:"only the jobs of this account"`
+}
+
+func (s *Server) registerClusterJobs() {
+	add(s, operation("listClusterJobs", http.MethodGet, api.PathReservations+"/{id}"+pathJobs, "The last batch jobs of a cluster, also after its end",
+		"Nobody logs in for this. A frontend that runs is asked now; else the answer is what it has last told. "+
+			"A member whom a private home restricts gets only the own jobs. 409: the cluster has no Slurm of this release.",
+		200, caller.ReadJobs, http.StatusNotFound, http.StatusConflict), s.listClusterJobs)
+	add(s, operation("listEndedJobs", http.MethodGet, api.PathWorkspaces+"/{id}"+pathJobs, "The batch jobs of a workspace's last date",
+		"Of the last date that has ended or is parked, and had jobs. An admin's list has the jobs of all accounts.",
+		200, caller.UseAccount, http.StatusNotFound), s.listEndedJobs)
+}
+
+func (s *Server) listClusterJobs(ctx context.Context, in *clusterJobsIn) (*oneOf[api.JobList], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	r, err := ownedReservations.find(v, who, in.FindIn)
+	if err != nil {
+		return nil, err
+	}
+	record, recorded := v.JobRecord(r.ID)
+	if !recorded && !s.source.ShowsJobs(r) {
+		return nil, showsNoJobs(&r)
+	}
+	isCurrent := false
+	if s.checkFrontend(&r) == nil {
+		if now, err := s.askForJobs(ctx, &r); err == nil {
+			record, isCurrent = now, true
+		} else {
+			s.cfg.Log.Debug("cannot ask for jobs", "reservation", r.ID, "err", err)
+		}
+	}
+	sees := seesJobsOf(v, who, &r)
+	record = record.OfAccounts(func(account string) bool { return sees(account) && (in.Account == "" || account == in.Account) })
+	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(&r, record, isCurrent)}, nil
+}
+
+// seesJobsOf returns whose jobs a caller sees. A member sees those that the accounts show which the member may use.
+func seesJobsOf(v *fsm.View, who caller.Caller, r *model.Reservation) func(account string) bool {
+	_, restricted := homeguard.Restriction(v, who, r)
+	if !restricted || who.May(caller.ReadJobs, caller.Site) {
+		return func(string) bool { return true }
+	}
+	owner := ownerIn(v, who)
+	own := slices.DeleteFunc(slices.Clone(r.Spec.Users), func(u api.User) bool { return !owner.owns(r, u) })
+	return func(account string) bool {
+		return slices.ContainsFunc(own, func(u api.User) bool { return u.Admin || u.Name == account })
+	}
+}
+
+func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api.JobList], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	w, err := findWorkspace(v, who, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	r, user, found := present.LastDateWithJobs(v, w.dates[0].Course(), w.user)
+	if !found {
+		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "no earlier date of this account has had jobs", "")
+	}
+	if !ownerIn(v, who).owns(r, user) { // that date may have had another private home than those that are left
+		if err := homeguard.CheckControl(v, who, r); err != nil {
+			return nil, err
+		}
+	}
+	record, _ := v.JobRecord(r.ID)
+	record = record.OfAccounts(func(account string) bool { return user.Admin || account == user.Name })
+	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(r, record, false)}, nil
+}
+
+// askForJobs has the host of a cluster's frontend ask that.
+func (s *Server) askForJobs(ctx context.Context, r *model.Reservation) (record model.JobRecord, err error) {
+	ctx, cancel := context.WithTimeout(ctx, clusterJobsTimeMax)
+	defer cancel()
+	host := r.Nodes[0].Host
+	if host == s.cfg.HostID {
+		return s.ownJobs(ctx, r.ID)
+	}
+	// JSON takes six bytes for some characters.
+	err = s.askHost(ctx, host, pathClusterJobs+"?reservation="+url.QueryEscape(r.ID), "", 7*model.JobRecordBytesMax, &record)
+	return record, err
+}
+
+func (s *Server) ownJobs(ctx context.Context, reservation string) (model.JobRecord, error) {
+	if s.cfg.Jobs == nil {
+		return model.JobRecord{}, carrierSilent()
+	}
+	return s.cfg.Jobs(ctx, reservation)
+}
+
+// serveClusterJobs answers the leader, which has checked the caller's rights.
+func (s *Server) serveClusterJobs(w http.ResponseWriter, r *http.Request) {
+	record, err := s.ownJobs(r.Context(), r.URL.Query().Get("reservation"))
+	s.reply(w, r, record, err)
+}

@@ -35,6 +35,7 @@ var iconPaths = map[string]string{
 	"profile":     "M12 3a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM4 21c0-9 16-9 16 0",
 	"projects":    "M3 8h18v12H3zM9 8V4h6v4M3 13h18",
 	"reserve":     "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM12 8v8M8 12h8",
+	"search":      "M10.5 4a6.5 6.5 0 1 0 0 13 6.5 6.5 0 0 0 0-13zM15.5 15.5L20 20",
 	"support":     "M4 5h16v11h-9l-4 4v-4H4z",
 	"terminal":    "M3 4h18v16H3zM7 9l3 3-3 3M13 15h4",
 	"tokens":      "M8 12a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM11 13l9-9M16 8l3 3",

@@ -56,9 +56,9 @@ func money(m api.Money) string {
 	return strings.Join(parts, " + ")
 }
 
-// heldWords writes how much of a resource a project holds, with its limit if there is one.
-func heldWords(h api.Held, n int64, limit *int64) string {
-	words := strings.Fields(wording.Sizes(h.Text(n, limit)))
+// withAmounts rewrites the sizes and numbers in a text of the API that has no dates, such as "1024 of 2560".
+func withAmounts(text string) string {
+	words := strings.Fields(wording.Sizes(text))
 	for i, word := range words {
 		words[i] = withSeparators(word)
 	}

@@ -20,6 +20,7 @@ func TestNumbersHaveOneFormat(t *testing.T) {
 		`{{number 99.96}} {{number 100.4}} {{number 999.5}}`:      "100 100 1,000",
 		`{{hours 5400}} {{hours 46008000}}`:                       "1.5 12,780",
 		`{{plural 1 "core"}}, {{plural 2560 "core"}}`:             "1 core, 2,560 cores",
+		`{{amounts "1024 of 2560"}}, {{amounts "5632MiB"}}`:       "1,024 of 2,560, 5.5 GiB",
 		`{{percent 77.6}}, {{percent 0}}`:                         "78 %, 0 %",
 		`{{money .Bill}}; {{money .Cents}}; {{money nil}}`:        "1,000.00 EUR &#43; -1,234,567.89 USD; 0.0012345 EUR; ",
 		`{{bar 4 .Limit}}`: `<progress max="8" value="4" aria-hidden="true"></progress>`,

@@ -41,7 +41,7 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 			"No. The project has a cluster named lab already."},
 		"an older leader": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
 			"The hosts cannot carry this. Compute: 1 of 2 workers has no host. Ask again: vcnctl when."},
-		"a page":  {api.Problem{Detail: "there is no reservation x", Remedies: []api.Remedy{wording.Listed("list --all")}}, "There is no reservation x. Clusters"},
+		"a page":  {api.Problem{Detail: "there is no reservation x", Remedies: []api.Remedy{wording.Listed("list --all")}}, "There is no reservation x. See Clusters"},
 		"no page": {api.Problem{Detail: "it is too old", Remedies: []api.Remedy{wording.RunWith("the operator does it", "upgrade")}}, "It is too old. The operator does it with: vcnctl upgrade."},
 	} {
 		if got := problemText(t, &c.in); got != c.want {

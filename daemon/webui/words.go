@@ -38,13 +38,14 @@ var functions = template.FuncMap{
 	"hours":   hoursOf,
 	"money":   money,
 	"plural":  count,
-	"held":    heldWords,
+	"amounts": withAmounts,
 	"used":    func(total, free int) use { return useOf(int64(total), int64(free), number[int64]) },
 	"usedBytes": func(total, free int64) use {
 		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })
 	},
 
 	"briefCost":     briefCost,
+	"budgetLeft":    func(b api.Balance) budgetLeft { return budgetLeft{b} },
 	"costView":      costViewOf,
 	"homeOf":        wording.HomeOf,
 	"whoReads":      wording.WhoReads,

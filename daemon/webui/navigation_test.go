@@ -19,6 +19,7 @@ func TestOnlyThoseWhoAdministerHaveAGroupForIt(t *testing.T) {
 	}{
 		{api.TokenRequest{Kind: api.TokenProject, Project: "studio"}, ""},
 		{api.TokenRequest{Kind: api.TokenProject, Project: "studio", Role: api.RoleManager}, "/tokens /events /audit"},
+		{api.TokenRequest{Kind: api.TokenOperator, Role: api.RoleHelpdesk}, "/hosts /people /policy /events"},
 		{api.TokenRequest{Kind: api.TokenOperator}, "/approvals /hosts /people /policy /tokens /events /audit"},
 	} {
 		made, err := s.api.CreateToken(t.Context(), c.TokenRequest)
@@ -52,4 +53,16 @@ func TestHelpLeadsToTheManualIfTheHostHasOne(t *testing.T) {
 	v.get("/clusters/nothing").wants(t, `href="/manual/docs/"`, `href="https://hpc.example.org/help"`,
 		`href="/manual/docs/howto/troubleshooting.html#a-cluster-or-a-volume-is-not-found"`)
 	v.post(settings, url.Values{"expose": {"https"}}).wants(t, `href="/manual/docs/howto/connect.html#ports-to-the-public"`)
+}
+
+func TestTheFrameHasOneFieldThatSearches(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.reserve(controltest.Spec("render", 1))
+	v := s.visitor(s.token("studio"))
+	if form := v.get("/volumes").between(`action="/search"`, "</form>"); strings.Count(form, "<input") != 1 || !strings.Contains(form, `name="q"`) {
+		t.Fatalf("the frame has the form %q", form)
+	}
+	if got := v.get("/search?q=render"); got.path != page(c) {
+		t.Errorf("a cluster's name leads to %s", got.path)
+	}
 }

@@ -39,6 +39,7 @@ var functions = template.FuncMap{
 	"money":   money,
 	"plural":  count,
 	"amounts": withAmounts,
+	"held":    func(h api.Held, n int64, limit *int64) string { return withAmounts(h.Text(n, limit)) },
 	"used":    func(total, free int) use { return useOf(int64(total), int64(free), number[int64]) },
 	"usedBytes": func(total, free int64) use {
 		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })

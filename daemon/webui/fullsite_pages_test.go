@@ -17,7 +17,7 @@ var (
 	}
 	membersPages   = []string{"/workspaces", "/profile"}
 	operatorsPages = []string{
-		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/people", "/people/bea.kraus", "/audit", "/usage/waste",
+		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/people", "/people/bea.kraus", "/search?q=an", "/audit", "/usage/waste",
 		"/courses/{course}", "/courses/{course}/people", "{student}",
 	}
 )

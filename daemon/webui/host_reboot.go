@@ -43,7 +43,7 @@ func (b rebootsBody) Command() string {
 }
 
 func (s *Server) rebootRoutes(mux *http.ServeMux) {
-	p := formPage[rebootsBody]{s, mux, "reboots", "hosts", func(rebootsBody) string { return "Reboots" }, loadReboots}
+	p := formPage[rebootsBody]{s, mux, "reboots", "hosts", func(rebootsBody) string { return "Reboots" }, forOperators(loadReboots)}
 	p.serve(rebootsAddress)
 	mux.HandleFunc("GET /live"+rebootsAddress, s.live(p.name, p.liveData, followSlowly))
 	p.form(rebootsAddress, func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {

@@ -17,7 +17,7 @@ type maintenanceBody struct {
 // hostServiceRoutes serves the pages that show what a drain or a maintenance would do, before it is done.
 func (s *Server) hostServiceRoutes(mux *http.ServeMux) {
 	drain := formPage[api.Drain]{s, mux, "host-drain", "hosts", func(d api.Drain) string { return "Drain " + d.Host },
-		func(r *http.Request, v *visit) (api.Drain, error) { return v.DrainOf(r.Context(), r.PathValue("id")) }}
+		forOperators(func(r *http.Request, v *visit) (api.Drain, error) { return v.DrainOf(r.Context(), r.PathValue("id")) })}
 	drain.serve("/hosts/{id}/drain")
 	drain.form("/hosts/{id}/drain", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		_, err := v.Drain(r.Context(), r.PathValue("id"), api.DrainRequest{Reason: typedIn(r, "reason")})
@@ -26,7 +26,7 @@ func (s *Server) hostServiceRoutes(mux *http.ServeMux) {
 
 	s.hostForgetRoutes(mux)
 
-	plan := formPage[maintenanceBody]{s, mux, "host-maintenance", "hosts", func(b maintenanceBody) string { return "Maintenance of " + b.Name }, previewMaintenance}
+	plan := formPage[maintenanceBody]{s, mux, "host-maintenance", "hosts", func(b maintenanceBody) string { return "Maintenance of " + b.Name }, forOperators(previewMaintenance)}
 	plan.serve("/hosts/{id}/maintenance")
 	plan.form("/hosts/{id}/maintenance", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		if err := r.ParseForm(); err != nil {

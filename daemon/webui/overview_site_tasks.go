@@ -66,7 +66,11 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 	if len(plans.reboots) > 0 {
 		first := plans.reboots[0]
 		text := count(len(plans.reboots), "host") + " to reboot; " + first.Host + " is " + string(first.State) + ", from " + clock(first.Start, v.Zone, v.Now)
-		planned = append(planned, siteTask{"Planned", "", text, "Show the reboots", "/reboots"})
+		task := siteTask{"Planned", "", text, "Show the reboots", "/reboots"}
+		if !v.Operator() {
+			task.Action, task.URL = "Show the hosts", "/hosts"
+		}
+		planned = append(planned, task)
 	}
 	for _, m := range plans.maintenance {
 		text := "Maintenance of " + m.Host + ", " + slotText(m.Start, m.End, v) + ": " + m.Reason

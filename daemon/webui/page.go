@@ -65,7 +65,7 @@ var pageTemplates = func() map[string]func() (*template.Template, error) {
 func (s *Server) page(h func(http.ResponseWriter, *http.Request, *visit) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.visitOf(r)
-		if err == nil && v.Operator() {
+		if err == nil && v.SeesSite() {
 			v.Pending = sync.OnceValue(func() int { return pendingApprovals(r, v) })
 		}
 		if err == nil {

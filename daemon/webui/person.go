@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/api/wording"
 )
 
 // personBody is the page of a person.
@@ -37,7 +36,7 @@ func (b personBody) AllHomes() (rows []homeRow) {
 func (h homeRow) Used() string {
 	switch s := h.Space; {
 	case s == nil:
-		return "Size " + wording.Size(h.Size) + "; the use is known only while a cluster has it"
+		return "Known only while a cluster has the home"
 	case s.Files > 0 && s.FreeFiles < s.Files/10:
 		return shareOf(s.UsedBytes, s.UsedBytes+s.FreeBytes) + " used, and room for only " + count(int(s.FreeFiles), "more file")
 	default:
@@ -62,7 +61,7 @@ func resizeHome(_ http.ResponseWriter, r *http.Request, v *visit) (string, error
 		return "", api.Invalid("", []api.FieldError{{Field: "size", Value: typedIn(r, "size"), Want: "a size such as 20GiB"}})
 	}
 	d, err := v.ChangeVolume(r.Context(), typedIn(r, "volume"), "", api.VolumeChange{Size: &size})
-	return "/people/" + url.PathEscape(r.PathValue("who")) + "#home-" + d.ID, err
+	return "/people/" + url.PathEscape(r.PathValue("who")) + "?resized=" + d.ID + "#home-" + d.ID, err
 }
 
 // personRoutes serves the page of a person, and the one that asks before a removal. That also shows the result, which

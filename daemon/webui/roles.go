@@ -71,6 +71,16 @@ func (v *visit) forMembers(project string) error {
 	return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This needs the role member.", Next: "Ask a manager of the project for that role."}
 }
 
+// forOperators returns load for a page that consists of an operator's actions. The helpdesk could read what it shows.
+func forOperators[B any](load func(*http.Request, *visit) (B, error)) func(*http.Request, *visit) (B, error) {
+	return func(r *http.Request, v *visit) (none B, err error) {
+		if v.Helpdesk() {
+			return none, &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "Only an operator may do this.", Next: "Ask an operator."}
+		}
+		return load(r, v)
+	}
+}
+
 // person returns who visits. It is zero for a token that is nobody's session.
 func (v *visit) person() api.Me {
 	if v.Me == nil {

@@ -37,7 +37,7 @@ type visit struct {
 	Me    *api.Me   // nil unless the token is a person's session
 	Zone  *time.Location
 	Now   time.Time
-	// Pending counts the requests for approval that the visitor could decide. It may be nil.
+	// Pending counts the requests for approval that wait at the site. It may be nil.
 	Pending func() int
 	stale   *staleness
 }

@@ -22,7 +22,7 @@
       `position: fixed; inset: auto 1rem 2.5rem; z-index: 100000; max-width: 44rem; margin: auto; padding: .7rem 1rem; border-radius: .4rem;
       border-left: 4px solid; background: #fdf0d5; color: #7a4b00; font: 15px/1.6 system-ui, sans-serif; box-shadow: 0 6px 24px #0005`);
     const action = "margin-left: 1rem; padding: 0; border: 0; background: none; color: inherit; font: inherit; font-weight: 600; text-decoration: underline; cursor: pointer; white-space: nowrap";
-    if (moreTime) bar.append(element("a", { href: moreTime, target: "_blank", rel: "noopener", textContent: "More time" }, action));
+    if (moreTime) bar.append(element("a", { href: moreTime, target: "_blank", rel: "noopener", textContent: "Extend" }, action));
     bar.append(element("button", { textContent: "Close", onclick: () => bar.remove() }, action));
     document.body.append(bar);
   }

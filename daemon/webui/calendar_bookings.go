@@ -62,7 +62,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 	for _, o := range offers {
 		for _, p := range o.Parts {
 			b := booking{Title: cmp.Or(o.Name, "Offer"), Project: o.Project, Start: p.Start, End: p.End, Kind: "unsure", State: "offer",
-				Size: wording.Count(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
+				Size: count(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
 			if o.Expires != nil {
 				b.State = "offer, held until " + clock(*o.Expires, v.Zone, v.Now)
 			}
@@ -88,7 +88,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 func bookingOf(r api.CalendarSlot, v *visit) booking {
 	page := "/clusters/" + url.PathEscape(r.ID)
 	b := booking{Title: cmp.Or(r.Title, r.Name), Project: r.Project, Start: r.Start, End: r.End, Kind: "over", State: stateWord(r.State),
-		Size: wording.Count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, reservations: []string{r.ID}}
+		Size: count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, reservations: []string{r.ID}}
 	if r.Series != "" {
 		b.course, b.courseURL = r.Series, "/courses/"+url.PathEscape(r.Series)
 	}

@@ -122,7 +122,7 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 		if ch, err = changeOfDates(b.Reservation, ch, v.Zone); err != nil {
 			return err
 		}
-		b.Notes = []string{"The time of day and the length change for " + wording.Count(plan.Dates, "date") + "."}
+		b.Notes = []string{"The time of day and the length change for " + count(plan.Dates, "date") + "."}
 		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
 	}
 	b.Cost = plan.Cost

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/api/wording"
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.
@@ -201,7 +200,7 @@ func place(position int) string {
 	if position <= 1 {
 		return "It is the next in the waitlist."
 	}
-	return "Before it in the waitlist: " + wording.Count(position-1, "cluster") + "."
+	return "Before it in the waitlist: " + count(position-1, "cluster") + "."
 }
 
 // OpensSettings reports whether nodes and settings are shown at once. While people can work, they come behind.

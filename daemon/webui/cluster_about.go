@@ -80,7 +80,7 @@ func (b clusterBody) WorkerSizes() []string {
 }
 
 func shapeWords(s api.NodeShape) string {
-	text := fmt.Sprintf("%s, %s memory, %s disk", wording.Count(s.CPUs, "core"), wording.Size(s.Memory), wording.Size(s.Disk))
+	text := fmt.Sprintf("%s, %s memory, %s disk", count(s.CPUs, "core"), wording.Size(s.Memory), wording.Size(s.Disk))
 	if s.Limits.IOPS > 0 {
 		text += fmt.Sprintf(", %d IOPS", s.Limits.IOPS)
 	}
@@ -136,12 +136,12 @@ func (b clusterBody) People() string {
 	}
 	text := strings.Join(names, ", ")
 	if more := max(b.Accounts, len(b.Spec.Users)) - len(names); more > 0 && text == "" {
-		text = wording.Count(more, "account")
+		text = count(more, "account")
 	} else if more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	if b.Invited > 0 {
-		text += "; " + wording.Count(b.Invited, "open invitation")
+		text += "; " + count(b.Invited, "open invitation")
 	}
 	return text
 }

@@ -241,10 +241,10 @@ func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (su
 		if err != nil {
 			return b, err
 		}
-		b.Title, b.Button, b.Lost, b.Purges = "Release "+c.Name+"?", "Release it", lostByRelease(c, v, keep), keep > 0
+		b.Title, b.Button, b.Lost, b.Purges = "Release "+c.Name+"?", "Release cluster", lostByRelease(c, v, keep), keep > 0
 		b.Command = command("vcnctl", "release", c.Name)
 	case do == "park":
-		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park it", api.FormatDuration(c.Spec.ParkFor())
+		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park cluster", api.FormatDuration(c.Spec.ParkFor())
 		b.Lost = []string{"Its nodes are stopped now. Whoever is logged in is cut off, and jobs that run are lost.",
 			"Its disks are kept with all that is on them. Its cores and memory are given back: to resume it, there has to be room."}
 		b.Command = command("vcnctl", "park", c.Name, "--for", b.Keep)
@@ -253,22 +253,22 @@ func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (su
 		b.Lost = []string{"It gets no new jobs, and leaves when those that run there are done. Its disk is deleted then."}
 		b.Command = command("vcnctl", "shrink", c.Name, "--remove", of)
 	case do == "reinstall" && of == api.FrontendName:
-		b.Title, b.Button = "Renew the frontend of "+c.Name+"?", "Renew it"
+		b.Title, b.Button = "Renew the frontend of "+c.Name+"?", "Renew frontend"
 		b.Lost = []string{"Whoever is logged in is cut off. Jobs on workers go on, and wait for their files until the frontend is back.",
 			"It starts with a new disk of the latest image. What people installed or changed on the old one is lost.",
 			"The homes, the queue, the accounting and the host key stay."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case do == "reinstall" && isNode:
-		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall it"
+		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall "+of
 		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case do == api.PowerStart && isNode:
-		b.Title, b.Button = "Start "+of+" of "+c.Name+"?", "Start it"
+		b.Title, b.Button = "Start "+of+" of "+c.Name+"?", "Start "+of
 		b.Lost = []string{"It starts with its disk as it is."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case (do == api.PowerRestart || do == api.PowerStop) && isNode:
 		verb := strings.ToUpper(do[:1]) + do[1:]
-		b.Title, b.Button = verb+" "+of+" of "+c.Name+"?", verb+" it"
+		b.Title, b.Button = verb+" "+of+" of "+c.Name+"?", verb+" "+of
 		b.Lost = []string{"Jobs that run on " + of + " are lost. Its disk stays."}
 		if of == api.FrontendName {
 			b.Lost = []string{"Whoever is logged in is cut off. The cluster has no way in, no homes and no scheduler until the frontend is back. Its disk stays."}

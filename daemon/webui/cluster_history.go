@@ -30,7 +30,7 @@ var loadMeasures = []struct {
 	text  func(float64) string
 	top   float64 // at least, so that the noise of idle nodes stays small
 }{
-	{"Processors", api.LoadSample.CPUPercent, percentWords, 100},
+	{"Cores", api.LoadSample.CPUPercent, percentWords, 100},
 	{"Memory", api.LoadSample.MemoryPercent, percentWords, 100},
 	{"Disks", func(s api.LoadSample) float64 { return s.DiskBytes }, rateWords, 1 << 20},
 	{"Network", func(s api.LoadSample) float64 { return s.NetworkBytes }, rateWords, 1 << 20},

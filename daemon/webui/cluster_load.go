@@ -33,7 +33,7 @@ type nodeLoad struct {
 }
 
 // Cores says how many the node has.
-func (n nodeLoad) Cores() string { return wording.Count(n.CPUs, "core") }
+func (n nodeLoad) Cores() string { return count(n.CPUs, "core") }
 
 // nodeAction is an entry of a node's menu.
 type nodeAction struct{ Text, URL string }

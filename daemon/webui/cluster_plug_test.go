@@ -17,7 +17,7 @@ func TestGroupAndDataVolumeAreAddedOnTheClustersPage(t *testing.T) {
 	}
 	s.Settle()
 	v := s.visitor(s.Operator)
-	v.get(page(c)).wants(t, "Add a group", "--add-volume results:/data")
+	v.get(page(c)).wants(t, "Add worker group", "--add-volume results:/data")
 	group := url.Values{"name": {"big"}, "count": {"1"}, "cpus": {"2"}, "memory": {"lots"}, "disk": {"8GiB"}, "appliance": {"worker"}}
 	v.post(page(c)+"/group", group).wants(t, "a size, such as 8 GiB", `value="big"`)
 	group.Set("memory", "2GiB")
@@ -26,7 +26,7 @@ func TestGroupAndDataVolumeAreAddedOnTheClustersPage(t *testing.T) {
 	group.Del("disks")
 	v.post(page(c)+"/group", group).wants(t, "The group is added.", "Joining: big-0")
 	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/etc"}}).wants(t, "a new directory")
-	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/data"}}).wants(t, "data volume results comes", "Give results back")
+	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/data"}}).wants(t, "data volume results comes", "Detach results")
 	s.Settle()
 	v.post(page(c)+"/volumes", url.Values{"remove": {"results"}}).wants(t, "data volume results is being given back")
 }

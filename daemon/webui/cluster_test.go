@@ -287,7 +287,7 @@ func TestFailedClusterSaysWhyAndHowToGoOn(t *testing.T) {
 	s.Apply(fsm.ReservationFail{ID: c.ID, Message: "the image of the workers cannot be built: no space left"})
 	s.Settle()
 	p := v.get(page(c))
-	p.wants(t, "failed", "no space left", "Reserve it again", "/reserve?again="+c.ID)
+	p.wants(t, "failed", "no space left", "Start again", "/reserve?again="+c.ID)
 	if p.has("/sure?do=release") {
 		t.Error("what is over can be released")
 	}

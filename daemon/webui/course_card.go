@@ -54,13 +54,13 @@ func (c courseCard) Page() string {
 func (c courseCard) Size() string {
 	switch {
 	case c.Each:
-		return fmt.Sprintf("%s, each with a cluster of %s", persons(c.People), wording.Count(c.Now.Workers, "worker"))
+		return fmt.Sprintf("%s, each with a cluster of %s", persons(c.People), count(c.Now.Workers, "worker"))
 	case !c.Several():
-		return persons(c.People) + " · " + wording.Count(c.Now.Workers, "worker")
+		return persons(c.People) + " · " + count(c.Now.Workers, "worker")
 	case c.Left == c.Total || c.Left == 0:
-		return persons(c.People) + " · " + wording.Count(c.Total, "date")
+		return persons(c.People) + " · " + count(c.Total, "date")
 	}
-	return fmt.Sprintf("%s · %d of %s left", persons(c.People), c.Left, wording.Count(c.Total, "date"))
+	return fmt.Sprintf("%s · %d of %s left", persons(c.People), c.Left, count(c.Total, "date"))
 }
 
 // persons is a number of people.

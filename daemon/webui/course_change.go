@@ -181,10 +181,10 @@ func cancelQuestion(c courseAt, ahead, begun []api.CourseDate, homes *api.Volume
 	case n == 1:
 		q.Follows = []string{fmt.Sprintf("The %s on %s, %s, is cancelled. Others may book that time.", thing, courseDay(ahead[0].Start, v.Zone, v.Now), courseHours(ahead[0], v.Zone))}
 	case n > 1:
-		q.Follows = []string{fmt.Sprintf("The %s that have not begun are cancelled. Others may book these times.", wording.Count(n, thing))}
+		q.Follows = []string{fmt.Sprintf("The %s that have not begun are cancelled. Others may book these times.", count(n, thing))}
 	}
 	if len(begun) > 0 {
-		which := "the " + wording.Count(len(begun), thing) + " that run or are parked"
+		which := "the " + count(len(begun), thing) + " that run or are parked"
 		if len(begun) == 1 {
 			which = "the " + thing + " that " + map[bool]string{true: "is parked", false: "runs"}[begun[0].State == api.StateParked]
 		}

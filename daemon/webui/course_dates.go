@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/api/wording"
 )
 
 // A form that changes a date of a series asks "this date, or all that follow?". A page asks so:
@@ -41,10 +40,10 @@ func whichDatesOf(c api.Course, id string, v *visit) whichDates {
 	case others == 0:
 		return whichDates{}
 	case c.Each:
-		return whichDates{This: "Only " + this.Name, All: "All " + wording.Count(others+1, "cluster") + " of the course"}
+		return whichDates{This: "Only " + this.Name, All: "All " + count(others+1, "cluster") + " of the course"}
 	}
 	day := courseDay(this.Start, v.Zone, v.Now)
-	return whichDates{This: "Only " + day, All: day + " and all that follow (" + wording.Count(others+1, "date") + ")"}
+	return whichDates{This: "Only " + day, All: day + " and all that follow (" + count(others+1, "date") + ")"}
 }
 
 // dateIn returns a date of a course by its id. It is zero if the course has no such date.

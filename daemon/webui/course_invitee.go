@@ -23,7 +23,7 @@ func (s *Server) changeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 	const stays = "The account, its files and its ssh keys stay."
 	switch r.PathValue("do") {
 	case "replace":
-		q.Title, q.Button = "Give "+p.Label()+" a new link?", "Make a new link"
+		q.Title, q.Button = "Give "+p.Label()+" a new link?", "Create new link"
 		q.Follows = []string{"The old link stops working now, and what was opened with it closes.", stays, "Hand the new link out afterwards: it is not mailed by itself."}
 		return s.askOrDo(w, r, v, q, "replaced", func() error {
 			_, err := v.MakeLinks(ctx, c.ID, api.LinksRequest{Accounts: []string{account}, Replace: true})

@@ -18,7 +18,7 @@ func TestStudentOpensTheCourseBetweenDatesAndAfterTheLast(t *testing.T) {
 	teacher.post(page+"/access", url.Values{"hours": {"NaN"}, "weeks": {"13"}}).wants(t, "0 to 168", "0 to 12")
 	teacher.post(page+"/access", url.Values{"hours": {"20"}, "weeks": {"4"}}).wants(t, "0 of 20 hours")
 	student.get(link + "/open")
-	student.get(link+"/files").wants(t, "Open it now")
+	student.get(link+"/files").wants(t, "Open course now")
 	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio", Suspended: "unpaid"}})
 	student.post(link+"/open", nil).wants(t, "suspended")
 	p, _ := s.FSM.View().Project("studio")
@@ -39,7 +39,7 @@ func TestStudentOpensTheCourseBetweenDatesAndAfterTheLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Settle()
-	student.get(link).wants(t, "No further date", "Download what you want to keep", "Open it now")
+	student.get(link).wants(t, "No further date", "Download what you want to keep", "Open course now")
 	teacher.post(page+"/people/add", url.Values{"way": {"list"}, "people": {"Ben Bauer <ben@example.org>"}, "do": {"sure"}}).wants(t, "They are added", "Ben Bauer", "Mara Lind")
 	teacher.get(page).wants(t, "Material and work")
 	teacher.post(page+"/open", nil).wants(t, "Ready in about")

@@ -256,7 +256,7 @@ func TestEachPersonHasAClusterInOneCourse(t *testing.T) {
 	c, v := s.courseNow("lab"), s.visitor(s.token("studio"))
 	table := "/courses/" + c.ID + "/people"
 	v.get("/clusters").wants(t, "2 people, each with a cluster of 1 worker")
-	v.get(table).wants(t, "Make the missing links (2)")
+	v.get(table).wants(t, "Create missing links (2)")
 	v.post(table+"/links", url.Values{"do": {"make"}}).wants(t, `id="link-ana"`, `id="link-ben"`)
 	v.post(table+"/add?way=person", url.Values{"login": {"cleo"}, "do": {"sure"}}).wants(t, `id="link-cleo"`)
 	sure := v.get(table + "/ben/remove")

@@ -51,8 +51,8 @@ func TestOneClickKeepsAnIdleCluster(t *testing.T) {
 	ahead = 6 * time.Minute
 	s.Apply(fsm.IdleStep{ID: c.ID})
 	v := s.visitor(s.token("studio"))
-	v.get(page(c)).wants(t, "It is parked at", "Keep it running", "vcnctl keep lab")
-	if after := v.post(page(c)+"/keep", nil); after.has("Keep it running") || !after.has("The cluster goes on.") {
+	v.get(page(c)).wants(t, "It is parked at", "Keep cluster running", "vcnctl keep lab")
+	if after := v.post(page(c)+"/keep", nil); after.has("Keep cluster running") || !after.has("The cluster goes on.") {
 		t.Errorf("after the click:\n%s", after.text)
 	}
 }

@@ -202,10 +202,10 @@ func crumbsOf(top, at, dir string) []fileRow {
 // doneOf words what the form before has done.
 func doneOf(q url.Values) string {
 	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
-		return "You have uploaded " + wording.Count(n, "file") + "."
+		return "You have uploaded " + count(n, "file") + "."
 	}
 	if n, _ := strconv.Atoi(q.Get("moved")); n > 0 {
-		return "You have moved " + wording.Count(n, "item") + "."
+		return "You have moved " + count(n, "item") + "."
 	}
 	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted.", "rename": "It is renamed.", "copy": "Your copy is in your home."}[q.Get("done")]
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/api/wording"
 )
 
 // fileOrders compares rows by each column. The parameter sort names one, with "-" before it for the reverse.
@@ -120,6 +119,6 @@ func stoppedAfter(work string, done int, thing string, err error) error {
 		return err
 	}
 	p := *problemOf(err)
-	p.Kind, p.Detail = "", work+" has stopped after "+wording.Count(done, thing)+": "+p.Detail
+	p.Kind, p.Detail = "", work+" has stopped after "+count(done, thing)+": "+p.Detail
 	return &p
 }

@@ -81,7 +81,7 @@ func TestFilesLeadToMoreRoomAndToEarlierVersions(t *testing.T) {
 	files.wants(t, "iB used", "path=%2Fdata", "A part without a name", "2 KiB")
 	v.get(files.address(t, "#size")).wants(t, "<h1>homes</h1>", `id="size"`)
 	versions := v.get(files.address(t, "versions=true"))
-	versions.wants(t, "homes has no snapshots", "Make snapshots by schedule")
+	versions.wants(t, "homes has no snapshots", "Schedule snapshots")
 	v.get(versions.address(t, "#snapshots")).wants(t, `id="snapshots"`)
 	snapshot, err := s.api.CreateVolume(t.Context(), api.VolumeRequest{Name: "monday", Project: "studio", From: "homes"}, "")
 	if err != nil {
@@ -98,14 +98,14 @@ func TestFilesLeadToMoreRoomAndToEarlierVersions(t *testing.T) {
 			o.Measured, o.Full = true, "the disk at /home is full"
 		}
 	})
-	v.get("/clusters/thesis").wants(t, `is full. <a href="/volumes/homes?project=studio#size">Make it larger`)
+	v.get("/clusters/thesis").wants(t, `is full. <a href="/volumes/homes?project=studio#size">Resize`)
 	s.visitor(s.token("studio")).get("/overview").wants(t, "/volumes/homes?project=studio#size")
 }
 
 func TestAGuestIsNotOfferedMoreRoom(t *testing.T) {
 	s, link, _ := lenasLink(t)
 	p := s.visitor("").get(link + "/files?versions=true")
-	if p.wants(t, "iB used", "one of its members can open them"); p.has("Make it larger") {
+	if p.wants(t, "iB used", "one of its members can open them"); p.has("Resize") {
 		t.Error("the holder of a link is offered what only members may do")
 	}
 }

@@ -158,13 +158,13 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 // verdict says in one sentence whether all is well.
 func verdict(b hostsBody) string {
 	if n := len(b.Troubles); n > 0 {
-		return wording.Count(n, "thing") + " to look at"
+		return count(n, "thing") + " to look at"
 	}
 	well := "All is well"
 	if len(b.Failures) > 0 {
 		well = "All is well now"
 	}
-	return fmt.Sprintf("%s: %s alive, %s running.", well, wording.Count(b.Status.HostsAlive, "host"), wording.Count(b.Running, "cluster"))
+	return fmt.Sprintf("%s: %s alive, %s running.", well, count(b.Status.HostsAlive, "host"), count(b.Running, "cluster"))
 }
 
 // findingsOfStatus stands in for the doctor when it does not answer.

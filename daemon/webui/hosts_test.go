@@ -124,12 +124,12 @@ func TestMaintenanceIsShownBeforeItIsPlanned(t *testing.T) {
 	form := url.Values{"start": {day + "T08:00"}, "end": {day + "T07:00"}, "reason": {"new memory"}}
 	v.get(plan+"?"+form.Encode()).wants(t, `role="alert"`, `value="new memory"`)
 	form.Set("end", day+"T12:00")
-	v.get(plan+"?"+form.Encode()).wants(t, "no room on other hosts", "studio/exam", "Plan it anyway")
-	v.post(plan, form).refused(t, 409, "Plan it anyway")
+	v.get(plan+"?"+form.Encode()).wants(t, "no room on other hosts", "studio/exam", "Plan anyway")
+	v.post(plan, form).refused(t, 409, "Plan anyway")
 	form.Set("anyway", "true")
 	page := v.post(plan, form)
-	page.wants(t, "08:00 to", "new memory", "Take it back")
-	if end := regexp.MustCompile(`/hosts/[^"]+/maintenance/[^"]+/end`).FindString(page.text); v.post(end, nil).has("Take it back") {
+	page.wants(t, "08:00 to", "new memory", "Cancel maintenance")
+	if end := regexp.MustCompile(`/hosts/[^"]+/maintenance/[^"]+/end`).FindString(page.text); v.post(end, nil).has("Cancel maintenance") {
 		t.Error("the maintenance is still planned")
 	}
 }
@@ -177,7 +177,7 @@ func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	s.Recover()
 	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.Index(), Objects: []model.Object{{Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
 	v := s.visitor(s.Operator)
-	v.get("/hosts").wants(t, "volume v9", "Delete them for good")
+	v.get("/hosts").wants(t, "volume v9", "Delete leftovers for good")
 	v.post("/hosts/fix", nil)
 	v.get("/events").wants(t, "Removals allowed")
 }

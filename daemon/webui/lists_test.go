@@ -139,9 +139,9 @@ func TestARollIsAddedFromItsFolderAndRemoved(t *testing.T) {
 	v.uploadFiles("/rolls", "archive", "big.tgz", strings.Repeat("x", 2<<20)).refused(t, 413, "too large")
 	v.uploadFiles("/rolls", "folder", "motd/roll.yaml", greetingRoll).refused(t, 422, "texts/greeting")
 	added := v.uploadFiles("/rolls", "folder", "motd/roll.yaml", greetingRoll, "motd/texts/greeting", "Hello", "motd/.git/HEAD", "x")
-	added.wants(t, "studio-motd 1", "/etc/greeting", "Greets &lt;b&gt;people", "Remove it")
+	added.wants(t, "studio-motd 1", "/etc/greeting", "Greets &lt;b&gt;people", "Remove roll")
 	v.get("/rolls").wants(t, "studio-motd 1", `also <a href="/rolls/base@1.5">`)
-	if page := v.get("/rolls/slurm"); !page.has("slurmctld") || page.has("Remove it") {
+	if page := v.get("/rolls/slurm"); !page.has("slurmctld") || page.has("Remove roll") {
 		t.Errorf("a roll of vcn must show what it brings, and cannot be removed:\n%s", page.text)
 	}
 	if page := v.post(added.path+"/remove", nil); page.path != "/rolls" || page.has("studio-motd") {
@@ -178,7 +178,7 @@ func TestAFailedImageIsToldEverywhereAndBuiltAgain(t *testing.T) {
 	v.post("/images", url.Values{"rolls": {"slurm, nothing"}}).refused(t, 422, `value="slurm, nothing"`)
 	v.post("/images", url.Values{"rolls": {"slurm"}}).wants(t, "frontend", "worker", "waiting")
 	img := s.failImage()
-	v.get("/images").wants(t, "mkdri: not found", "/var/spool/render", "Build it again")
+	v.get("/images").wants(t, "mkdri: not found", "/var/spool/render", "Rebuild image")
 	page := v.get("/hosts")
 	if page.wants(t, "1 thing to look at", `href="/images">Show`, "Image failed", img.Recipe[:8]+"…"); page.has("All is well") || page.has(img.Recipe) {
 		t.Errorf("the page of the hosts says that all is well, or shows a whole hash:\n%s", page.text)

@@ -38,7 +38,7 @@ func TestATeacherOpensASnapshotForEverybody(t *testing.T) {
 	teacher, student := s.visitor(s.Operator), s.visitor("")
 	page := teacher.get("/courses/numerik").address(t, "/material")
 	teacher.get(page).wants(t, `<option value="`+name)
-	teacher.post(page, url.Values{"open": {name}}).wants(t, "Close it", `<option value="/snapshots/`)
+	teacher.post(page, url.Values{"open": {name}}).wants(t, "Close snapshot", `<option value="/snapshots/`)
 	s.Settle()
 	student.get(link+"/files").wants(t, "Your files as they were", "%2Flena")
 	teacher.post(page, url.Values{"close": {name}})

@@ -69,7 +69,7 @@ func (b personBody) linkFinding() personFinding {
 		cause += " All logins have ended."
 	}
 	if b.mayInvite {
-		return personFinding{cause, "/projects/" + project + "/invitations", "Make a new link"}
+		return personFinding{cause, "/projects/" + project + "/invitations", "Create new link"}
 	}
 	return personFinding{cause + " A manager of project " + project + " or an operator makes a new link.", "/projects/" + project, "See the managers"}
 }

@@ -25,7 +25,7 @@ func pricedStage(t *testing.T) (s *stage, day string) {
 func TestPricesAreSetOnTheirPageAndStandBesideTheButton(t *testing.T) {
 	s, day := pricedStage(t)
 	operator, v := s.visitor(s.Operator), s.visitor(s.token("studio"))
-	operator.post("/usage/prices", url.Values{"rates": {"cores=cheap"}}).wants(t, "the price of one hour", `value="cores=cheap"`, "cores: 0.03 EUR", "Take back")
+	operator.post("/usage/prices", url.Values{"rates": {"cores=cheap"}}).wants(t, "the price of one hour", `value="cores=cheap"`, "cores: 0.03 EUR", "Remove prices")
 	operator.post("/usage/prices/remove", url.Values{"change": {day}})
 	if page := v.get("/usage/prices"); !page.has("cores: 0.02 EUR") || page.has("0.03 EUR") || page.has("Set prices") {
 		t.Errorf("a member sees\n%s", page.text)

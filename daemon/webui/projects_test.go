@@ -30,7 +30,7 @@ func TestOperatorCreatesLimitsSuspendsAndRemovesAProject(t *testing.T) {
 	if page := member.post("/projects/physics/resume", nil); page.status != 403 {
 		t.Errorf("a member ends the suspension: %d", page.status)
 	}
-	v.post("/projects/physics/resume", nil).wants(t, "Suspend it")
+	v.post("/projects/physics/resume", nil).wants(t, "Suspend project")
 	if page := v.post("/projects/physics/remove", url.Values{"sure": {"physic"}}); page.status != 422 {
 		t.Errorf("a wrong name removes the project: %d", page.status)
 	}

@@ -54,7 +54,7 @@ var remedyPages = []struct {
 	{[]string{"host list", "status"}, remedyPage{"/hosts", "Hosts"}},
 	{[]string{"login"}, remedyPage{"/login", "Log in"}},
 	{[]string{"volume"}, remedyPage{"/volumes", "Volumes"}},
-	{[]string{"offer"}, remedyPage{"/offers", "Offers"}},
+	{[]string{"offer"}, remedyPage{"/offers", "Held offers"}},
 	{[]string{"token create"}, remedyPage{"/tokens", "Tokens"}},
 	{[]string{"roll list"}, remedyPage{"/rolls", "Rolls"}},
 	{[]string{"reserve", "package search"}, remedyPage{}},

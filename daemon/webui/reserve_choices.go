@@ -66,7 +66,7 @@ func (hw hardware) sizes(form shortForm) (out []choice) {
 }
 
 func sizeChoice(cores int, memory api.Quantity) choice {
-	return choice{fmt.Sprintf("%d/%s", cores, memory), wording.Count(cores, "core") + ", " + wording.Size(memory)}
+	return choice{fmt.Sprintf("%d/%s", cores, memory), count(cores, "core") + ", " + wording.Size(memory)}
 }
 
 var lengthChoices = []choice{{"1h", "1 hour"}, {"2h", "2 hours"}, {"4h", "4 hours"}, {"8h", "8 hours"}, {"1d", "1 day"}, {"3d", "3 days"}, {"7d", "1 week"}, {"30d", "30 days"}}

@@ -29,7 +29,7 @@ func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
 		t.Fatalf("the deleted volumes are %+v: %v", list, err)
 	}
 	deleted := "/deleted-volumes/" + list[0].ID
-	v.get(page(lab)).wants(t, "Take them back")
+	v.get(page(lab)).wants(t, "Undelete the homes")
 	s.visitor(s.Operator).get("/projects/studio").wants(t, "are purged, and cannot be taken back: lab.homes")
 	v.get("/volumes").wants(t, deleted+"/undelete", `value="lab-homes"`)
 	s.visitor(s.token("forge")).post(deleted+"/undelete", nil).refused(t, 404)
@@ -68,7 +68,7 @@ func TestASnapshotIsMountedReadOnlyAndRestoredInPlace(t *testing.T) {
 	spec.Volumes, spec.HomeSnapshots = []api.VolumeMount{{Name: "course", Mount: "/data"}}, &api.Schedule{Every: "6h"}
 	c := s.reserve(spec)
 	s.Settle()
-	v.post(volume+"/copy", url.Values{"name": {"before"}}).wants(t, "<dt>Snapshot of</dt><dd>course")
+	v.post(volume+"/copy", url.Values{"name": {"before"}}).wants(t, "<dt>Snapshot of</dt>", ">course</a>")
 	s.Settle()
 	v.post("/reserve/answer", url.Values{"name": {"next"}, "workers": {"1"}, "for": {"1h"}, "volumes": {"before:/data"}}).wants(t, "before:/data:ro")
 	v.post(page(c)+"/volumes", url.Values{"add": {"before"}, "mount": {"/mnt/old"}}).wants(t, "before at /mnt/old (read-only)", "every 6h; 7 stay")
@@ -76,7 +76,7 @@ func TestASnapshotIsMountedReadOnlyAndRestoredInPlace(t *testing.T) {
 	v.post(volume+"/restore", source).refused(t, 409, "snapshot before", "Park or release lab first")
 	v.post(page(c)+"/sure", url.Values{"do": {"release"}})
 	s.Settle()
-	v.post(volume+"/restore", source).wants(t, "Give the ")
+	v.post(volume+"/restore", source).wants(t, `/cancel"><button class="quiet">Cancel `)
 	s.Settle()
 	d, _ := s.FSM.View().DataVolumeByName("studio", "course")
 	if v.get(volume).wants(t, "/volumes/"+d.ID+"/restore"); d.ID == path.Base(volume) {

@@ -43,7 +43,7 @@ func TestPagesOfferAColleagueNothingOfAPrivateHome(t *testing.T) {
 	ben.get(home).lacks(t, "/delete", "/copy", "/snapshot", "/schedule", "/keep", "/restore", "/share", "/hand-over", "/erase")
 	ben.get("/reserve/notebook").lacks(t, "home-rita-lind")
 	page := ben.get(cluster.path)
-	page.wants(t, "a private home of Rita Lind", `id="join"`, `id="release"`, "More time")
+	page.wants(t, "a private home of Rita Lind", `id="join"`, `id="release"`, ">Extend<")
 	page.lacks(t, "/settings", "/people", "/console", "/workers", "/w/")
 	ben.get("/clusters").lacks(t, "/w/", "/people")
 	ben.get(cluster.path+"/settings").wants(t, "a private home of Rita Lind")

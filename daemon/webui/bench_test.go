@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"syscall"
 	"testing"
 	"time"
 
@@ -68,10 +69,21 @@ func benchmarkLargestSite(b *testing.B) {
 func (v *visitor) benchmark(b *testing.B, address string, header ...string) {
 	header = append(header, "Accept-Encoding", "gzip")
 	page := v.do(http.MethodGet, address, nil, header...)
+	before := processorTime(b)
 	for b.Loop() {
 		if page = v.do(http.MethodGet, address, nil, header...); page.status != http.StatusOK {
 			b.Fatalf("%s answers %d: %.500q", address, page.status, page.text)
 		}
 	}
 	b.ReportMetric(float64(len(page.text))/1000, "kB")
+	b.ReportMetric((processorTime(b)-before).Seconds()*1000/float64(b.N), "cpu-ms/op")
+}
+
+// processorTime returns what the process has used. Other work on the machine changes it far less than the clock's time.
+func processorTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

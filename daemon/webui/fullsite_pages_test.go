@@ -9,15 +9,15 @@ import (
 // The main pages of the full site, as patterns of fullSite.address.
 var (
 	everybodysPages = []string{
-		"/overview", "/clusters", "/clusters?all=true", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}",
+		"/overview", "/clusters", "/clusters?all=true", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}", "/clusters/{ended}/jobs",
 		"/reserve", "/reserve/notebook", "/reserve/mpi", "/reserve/course", "/reserve/full",
 		"/calendar", "/calendar?span=month", "/calendar?span=year",
 		"/volumes", "/volumes/{volume}", "/rolls", "/rolls/slurm", "/images", "/offers",
-		"/projects", "/projects/genomics", "/usage", "/usage?by=cluster", "/usage/prices", "/approvals", "/tokens", "/events", "/download",
+		"/projects", "/projects/genomics", "/usage", "/usage?by=cluster", "/usage/prices", "/approvals", "/events", "/download",
 	}
 	membersPages   = []string{"/workspaces", "/profile"}
 	operatorsPages = []string{
-		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/people", "/people/bea.kraus", "/search?q=an", "/audit", "/usage/waste",
+		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/tokens", "/people", "/people/bea.kraus", "/search?q=an", "/audit", "/usage/waste",
 		"/courses/{course}", "/courses/{course}/people", "{student}",
 	}
 )

@@ -120,7 +120,7 @@ const (
 // playPast plays the three months. Each morning some people book for the coming days.
 func (b *siteBuilder) playPast() {
 	const (
-		busyDays     = 7 // the last ones have more requests, so that many clusters run now
+		busyDays     = 18 // the last ones, which the charts show, have more requests
 		daysAheadMax = 4
 		shareMax     = 0.85
 	)
@@ -133,9 +133,9 @@ func (b *siteBuilder) playPast() {
 			b.bookCourses()
 			b.bookPlanned()
 		}
-		requests := 5
+		requests := 4
 		if day > -busyDays {
-			requests = 16
+			requests = 13
 		}
 		for range requests {
 			b.bookByChance(day+b.rng.IntN(daysAheadMax), shareMax)

@@ -23,7 +23,13 @@ var (
 var looks = map[string]struct {
 	width  int64
 	scheme string
-}{"1280-light": {1280, "light"}, "1280-dark": {1280, "dark"}, "360-light": {360, "light"}, "360-dark": {360, "dark"}}
+	rules  []string // of axe-core; none: all. Only colours differ in the dark.
+}{
+	"1280-light": {1280, "light", nil}, "1280-dark": {1280, "dark", colourRules},
+	"360-light": {360, "light", nil}, "360-dark": {360, "dark", colourRules},
+}
+
+var colourRules = []string{"color-contrast", "link-in-text-block"}
 
 // browserAtSite is stage.browser in the site's time zone.
 func (s *fullSite) browserAtSite(token string) *browser.Page {
@@ -65,7 +71,7 @@ func checkLooks(t *testing.T, b *browser.Page, page string) {
 		}
 		b.Look(look.width, look.scheme)
 		b.SavePicture(filepath.Join(*picturesFlag, page+"-"+name+".png"))
-		b.Check(page+"-"+name, look.width)
+		b.Check(page+"-"+name, look.width, look.rules...)
 	}
 }
 

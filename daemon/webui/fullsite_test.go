@@ -22,7 +22,7 @@ import (
 
 // The size of the full site.
 const (
-	fullSitePastDays = 90
+	fullSitePastDays = 88  // after 90 the doctor wants new images
 	fullSiteBookings = 300 // that are not over
 	fullSiteCores    = refsite.Servers * refsite.Threads
 )
@@ -135,7 +135,7 @@ func (b *siteBuilder) setUpSite() {
 		Rates: map[string]string{"cores": "0.012", "memory": "0.001", "storage": "0.00002", "device:a100": "0.9"}}))
 	key, err := ecdh.X25519().GenerateKey(nil)
 	b.must(err)
-	b.must(b.Control.SetSnapshotKey(op.ctx, op.Caller, api.SnapshotKey{PublicKey: hex.EncodeToString(key.PublicKey().Bytes())}))
+	b.must(b.Control.SetSnapshotKey(op.ctx, op.Caller, api.SnapshotKey{PublicKey: hex.EncodeToString(key.PublicKey().Bytes()), CA: b.Control.CA().Fingerprint}))
 	b.KeepDeleted("3d")
 	b.SettleOnce()
 }
@@ -241,7 +241,7 @@ func TestTheFullSiteIsWhatItSays_NoRace(t *testing.T) {
 			t.Errorf("no reservation is %s", state)
 		}
 	}
-	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/3 {
+	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/4 {
 		t.Errorf("it has %d projects, %d people, %d bookings and %d busy cores", projects, people, live, busy)
 	}
 	if found, err := s.api.PassiveFindings(t.Context()); err != nil || len(found) != 1 || found[0].Kind != api.FindingSole {

@@ -130,6 +130,7 @@ func (b *siteBuilder) playPast() {
 		case homesMadeOn:
 			b.makeHomes()
 		case plannedOn:
+			b.planMaintenance()
 			b.bookCourses()
 			b.bookPlanned()
 		}
@@ -169,6 +170,13 @@ func (b *siteBuilder) bookPlanned() {
 	}
 	modeller := b.project("climate").people[managerAt]
 	b.mustBook(modeller, b.spec(modeller, "Century run", largeWork, 8, b.morning(-3).Add(time.Hour), 14*24))
+}
+
+func (b *siteBuilder) planMaintenance() {
+	op := b.operator()
+	_, err := b.Control.Maintain(op.ctx, op.Caller, controltest.HostID(7), api.MaintenanceRequest{Reason: "new memory modules",
+		Slot: api.Slot{Start: b.morning(9).Add(time.Hour).Format(time.RFC3339), For: "4h"}}, false)
+	b.must(err)
 }
 
 // bookCourses books three weekly courses. One has a date that runs now.
@@ -224,7 +232,7 @@ func (b *siteBuilder) bookAhead() {
 }
 
 // addOpenMatters adds what an operator finds on an ordinary day: requests for approval, a cluster that waits for room,
-// one that has failed, one that starts, and a maintenance.
+// one that has failed, and one that starts.
 func (b *siteBuilder) addOpenMatters() {
 	for _, wish := range []struct{ project, title, reason string }{
 		{"neuro", "Whole cohort", "The reviewers want all subjects analysed again."},
@@ -235,23 +243,19 @@ func (b *siteBuilder) addOpenMatters() {
 		_, err := b.Control.AskApproval(as.ctx, as.Caller, api.ApprovalRequest{Reason: wish.reason, Spec: b.spec(p, wish.title, largeWork, 9, b.morning(70).Add(time.Hour), 48)})
 		b.must(err)
 	}
-	op := b.operator()
-	_, err := b.Control.Maintain(op.ctx, op.Caller, controltest.HostID(7), api.MaintenanceRequest{Reason: "new memory modules",
-		Slot: api.Slot{Start: b.morning(9).Add(time.Hour).Format(time.RFC3339), For: "4h"}, Anyway: true}, false)
-	b.must(err)
-
 	asap := func(p *sitePerson, title string, w workload, workers int) api.Spec {
 		spec := b.spec(p, title, w, workers, b.present, 4)
 		spec.Slot.Start = api.StartAsap
 		return spec
 	}
-	astronomer, small := b.project("astro").people[5], workload{cores: 4, rolls: mpiRolls}
-	b.Apply(fsm.ReservationFail{ID: b.mustBook(astronomer, asap(astronomer, "Calibration", small, 1)).ID, Message: "compute-0 did not boot in time"})
-	as, whole := b.acting(astronomer), asap(astronomer, "Deep field", workload{cores: 250, rolls: mpiRolls}, 9)
-	_, err = b.Control.ReserveWait(as.ctx, as.Caller, whole, "2d")
+	student, small := b.project("data-science").people[5], workload{cores: 4, rolls: mpiRolls}
+	b.Apply(fsm.ReservationFail{ID: b.mustBook(student, asap(student, "Text mining", small, 1)).ID, Message: "compute-0 did not boot in time"})
+	modeller := b.project("climate").people[5] // the project's quota has no room for this beside the century run
+	as, whole := b.acting(modeller), asap(modeller, "Storm ensemble", workload{cores: 250, rolls: mpiRolls}, 9)
+	_, err := b.Control.ReserveWait(as.ctx, as.Caller, whole, "2d")
 	b.must(err)
 	b.settle()
-	b.mustBook(astronomer, asap(astronomer, "Light curves", small, 1))
+	b.mustBook(student, asap(student, "Time series", small, 1))
 	_, err = b.Control.Step(b.t.Context())
 	b.must(err)
 }

@@ -66,8 +66,8 @@ func newFullSite(t testing.TB, edits ...func(*httpapi.Config)) *fullSite {
 	b.addProjects()
 	b.playPast()
 	b.bookAhead()
-	b.addOpenMatters()
 	b.fitBudgets()
+	b.addOpenMatters()
 	b.logInVisitors()
 	b.load, b.meters = busyHalfHour(), b.meterNodes
 	return b.fullSite

@@ -64,7 +64,7 @@ func clustersData(r *http.Request, v *visit) (any, error) {
 		t.defaultSort = "-start"
 	}
 	q := client.CourseQuery{States: clusterStates[state], Sort: t.order(), Offset: t.offset(), Find: client.Find{Project: t.Value("project"),
-		Search: t.Value("search"), Mine: t.Value("whose") == "mine", Over: state == clustersOver, All: state == clustersAll, Limit: tableRows}}
+		Search: t.Value("search"), Mine: t.Value("whose") == "mine", Over: state == clustersOver, All: state == clustersAll, Limit: t.rowsMax}}
 	list, total, err := v.ListCourses(r.Context(), q)
 	if err == nil && t.setTotal(total) {
 		q.Offset = t.offset()

@@ -29,6 +29,7 @@ type listTable[T any] struct {
 	SearchHint string // what the search looks at
 	Columns    []tableColumn[T]
 	Filters    []tableFilter[T]
+	rowsMax    int // of one page; default: tableRows
 	// defaultSort is the key of a column, after a "-" if it is descending.
 	defaultSort string
 	// searched returns the texts of a row that the search looks at. Only fill calls it.
@@ -85,7 +86,7 @@ func projectFilter[T any](projects []api.Project, of func(T) []string) tableFilt
 // read takes search, filters, order and page from the address of a request.
 func (t *listTable[T]) read(r *http.Request) error {
 	given := r.URL.Query()
-	t.query, t.page = url.Values{}, 1
+	t.query, t.page, t.rowsMax = url.Values{}, 1, cmp.Or(t.rowsMax, tableRows)
 	var wrong []api.FieldError
 	take := func(name string, allowed []string) {
 		value := strings.TrimSpace(given.Get(name))
@@ -150,9 +151,14 @@ func (t *listTable[T]) fill(r *http.Request, all []T) error {
 		}
 		return compare(a, b)
 	})
-	t.setTotal(len(rows))
-	t.Rows = rows[t.offset():min(t.offset()+tableRows, len(rows))]
+	t.takePage(rows)
 	return nil
+}
+
+// takePage takes the rows of its page from a list that is filtered and sorted.
+func (t *listTable[T]) takePage(rows []T) {
+	t.setTotal(len(rows))
+	t.Rows = rows[t.offset():min(t.offset()+t.rowsMax, len(rows))]
 }
 
 func (t *listTable[T]) passes(row T) bool {
@@ -168,13 +174,13 @@ func (t *listTable[T]) passes(row T) bool {
 // setTotal says how many rows there are. A page beyond the last becomes the last, because lists shrink while people
 // look at them. It reports whether that has happened.
 func (t *listTable[T]) setTotal(total int) (moved bool) {
-	last := max(1, (total+tableRows-1)/tableRows)
+	last := max(1, (total+t.rowsMax-1)/t.rowsMax)
 	moved = t.page > last
 	t.Total, t.page = total, min(t.page, last)
 	return moved
 }
 
-func (t *listTable[T]) offset() int   { return (t.page - 1) * tableRows }
+func (t *listTable[T]) offset() int   { return (t.page - 1) * t.rowsMax }
 func (t *listTable[T]) order() string { return cmp.Or(t.Value("sort"), t.defaultSort) }
 
 // Value returns what the address has for the search, the order or a filter.

@@ -170,3 +170,17 @@ func TestMembersAndPeopleAreSortedAndFiltered(t *testing.T) {
 	v.get("/people?role=manager&project=physics").wantsRows(t, "Dr eva")
 	v.get("/people?search=ben@example.org").wantsRows(t, "Dr ben")
 }
+
+func TestALongReportOfUsageHasPages(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	projects := numberedNames("lab", 1, 6)
+	s.token(projects[0])
+	s.Member(projects[0], "ana", api.RoleMember)
+	s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	s.FillUsage(projects, 1)
+	v, month := s.visitor(s.Operator), time.Now().UTC().AddDate(0, 0, -time.Now().UTC().Day()).Format("2006-01")
+	first := v.get("/usage?by=cluster&from=" + month + "&until=" + month)
+	first.wants(t, "1 to 40 of 48")
+	v.click(first, "Next").wants(t, "41 to 48 of 48")
+}

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	usageRowsShown = 500
+	usageRowsShown = 40 // on one page, which holds the days of a month
 	usageDaysDrawn = 93 // a longer time is drawn by month
 )
 
@@ -30,7 +30,7 @@ type usageBody struct {
 	Rows       []usageRow
 	Total      []usageFigure
 	Balances   []api.Balance
-	More       int // rows that are not shown
+	Page       *listTable[api.LedgerRow] // the rows that are shown
 	Chart      usageChart
 	CSV, FOCUS string // addresses
 	Command    string
@@ -122,6 +122,15 @@ func usageAsked(r *http.Request) api.LedgerRequest {
 	return api.LedgerRequest{From: q.Get("from"), Until: q.Get("until"), By: cmp.Or(q.Get("by"), api.LedgerByProject), Project: q.Get("project")}
 }
 
+// usagePages returns a list that only has pages. The API filters and orders a report.
+func usagePages() *listTable[api.LedgerRow] {
+	t := &listTable[api.LedgerRow]{Path: "/usage", Anchor: "#report", rowsMax: usageRowsShown}
+	for _, name := range []string{"from", "until", "by", "project"} {
+		t.Filters = append(t.Filters, tableFilter[api.LedgerRow]{Name: name, open: true})
+	}
+	return t
+}
+
 func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) error {
 	q := usageAsked(r)
 	report, err := v.Ledger(r.Context(), q)
@@ -129,9 +138,13 @@ func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) err
 		return err
 	}
 	q.From, q.Until = report.From, report.Until
-	b := usageBody{Asked: q, Report: report, Choices: usageBy, More: max(0, len(report.Rows)-usageRowsShown)}
+	b := usageBody{Asked: q, Report: report, Choices: usageBy, Page: usagePages()}
+	if err := b.Page.read(r); err != nil {
+		return err
+	}
+	b.Page.takePage(report.Rows)
 	b.Heads, _ = report.Labels(api.LedgerRow{})
-	for _, row := range report.Rows[:len(report.Rows)-b.More] {
+	for _, row := range b.Page.Rows {
 		_, labels := report.Labels(row)
 		b.Rows = append(b.Rows, usageRow{labels, usageFigures(report, row.LedgerTally)})
 	}

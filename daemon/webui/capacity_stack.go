@@ -10,7 +10,7 @@ const (
 	// stackHigh is the height of the box of a stack's paths. pages/shared/capacity.html has it, too.
 	stackHigh = 1000
 	// A label needs this part of the width and the height, in percent.
-	labelWidthMin, labelHeightMin = 4, 6
+	labelWidthMin, labelHeightMin = 6, 6
 	// edgeWide is the width of the handle at a shape's end, in columns. A shape has one if it is thrice as wide.
 	edgeWide = 7
 )

@@ -167,6 +167,9 @@ func askRoom(ctx context.Context, v *visit, c calendarView, project string, peri
 		return nil, err
 	}
 	a.Command = s.command(f)
+	if c.ZoomsTo != "" {
+		return a, nil // the months of a year lead to a closer view
+	}
 	fit := a.Fit
 	for i := range periods {
 		p := &periods[i]

@@ -87,44 +87,48 @@ func (p projectUse) Managers() (names []string) {
 func (s *Server) showSite(w http.ResponseWriter, r *http.Request, v *visit) error {
 	var b siteBody
 	var plans sitePlans
+	var weeks api.Overview
 	ask, ctx := errgroup.WithContext(r.Context())
 	ask.Go(func() (err error) { b.Health, err = loadHosts(r, v); return err })
-	ask.Go(func() (err error) { b.Projects, err = projectsByUse(ctx, v, siteRowsMax); return err })
-	ask.Go(func() error { return plans.load(ctx, v) })
-	ask.Go(func() (err error) {
-		plans.maintenance, err = b.loadChart(ctx, v, r.URL.Query().Get(measureField))
+	ask.Go(func() error {
+		month, err := thisMonth(ctx, v)
+		if err == nil {
+			b.Month = month.Total
+			b.Projects, err = projectsByCharge(ctx, v, month, siteRowsMax)
+		}
 		return err
 	})
+	ask.Go(func() error { return plans.load(ctx, v) })
+	ask.Go(func() (err error) { weeks, err = weeksAround(ctx, v); return err })
 	ask.Go(func() error {
 		now, err := overviewNow(ctx, v)
 		b.Load = loadWithin(measuresOf(now)[0], now.From, now.Until)
 		return err
 	})
-	ask.Go(func() error {
-		month, err := thisMonth(ctx, v)
-		b.Month = month.Total
-		return err
-	})
 	if err := ask.Wait(); err != nil {
 		return err
 	}
+	b.drawChart(weeks, r.URL.Query().Get(measureField), v)
+	plans.maintenance = slices.DeleteFunc(weeks.Maintenance, func(m api.Maintenance) bool { return m.Reboot || m.End.Before(v.Now) })
 	b.Projects = b.Projects[:min(len(b.Projects), siteRowsMax)]
 	b.Tasks = siteTasks(v, b.Health, plans, b.Projects)
 	return s.show(w, v, "overview-site", "Overview", "overview", b)
 }
 
-// loadChart draws the measure with a key. It returns the maintenance ahead, but for reboots.
-func (b *siteBody) loadChart(ctx context.Context, v *visit, key string) ([]api.Maintenance, error) {
+// weeksAround returns the overview from which the chart is drawn.
+func weeksAround(ctx context.Context, v *visit) (api.Overview, error) {
 	const length = 2 * siteChartDays * daily
 	from := midnightOf(v.Now.In(v.Zone)).AddDate(0, 0, -siteChartDays+1)
-	s := scale{from, from.Add(length)}
-	o, err := overviewWithPast(ctx, v, api.OverviewRequest{From: s.from, Until: s.until, Steps: int(length / siteChartStep), Slots: api.OverviewSlotsMax})
-	if err != nil {
-		return nil, err
-	}
-	projects, err := v.ListProjects(ctx)
-	if err != nil {
-		return nil, err
+	return overviewWithPast(ctx, v, api.OverviewRequest{From: from, Until: from.Add(length), Steps: int(length / siteChartStep), Slots: api.OverviewSlotsMax})
+}
+
+// drawChart draws the measure with a key. It needs all projects in b.Projects.
+func (b *siteBody) drawChart(o api.Overview, key string, v *visit) {
+	from := o.From.In(v.Zone)
+	s := scale{from, o.Until}
+	var projects []api.Project
+	for _, p := range b.Projects {
+		projects = append(projects, api.Project{Name: p.Name})
 	}
 	shown := measureNamed(o, key)
 	for _, m := range measuresOf(o) {
@@ -139,7 +143,6 @@ func (b *siteBody) loadChart(ctx context.Context, v *visit, key string) ([]api.M
 	b.Chart = newCapacityChart(o, shown, s.axis(everyOtherDay, "2 Jan", v.Now), projects, func(name string) string { return "/projects/" + url.PathEscape(name) })
 	b.Chart.stackProjects("")
 	b.Title, b.Was = titleOf(s.from, s.from.AddDate(0, 0, 2*siteChartDays)), loadWithin(shown, s.from, v.Now)
-	return slices.DeleteFunc(o.Maintenance, func(m api.Maintenance) bool { return m.Reboot || m.End.Before(v.Now) }), nil
 }
 
 // thisMonth returns what each project was charged in this month.
@@ -149,11 +152,16 @@ func thisMonth(ctx context.Context, v *visit) (api.LedgerReport, error) {
 
 // projectsByUse returns the projects, first those that were charged most in this month. Only so many get their details.
 func projectsByUse(ctx context.Context, v *visit, detailed int) ([]projectUse, error) {
-	projects, err := v.ListProjects(ctx)
+	month, err := thisMonth(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	month, err := thisMonth(ctx, v)
+	return projectsByCharge(ctx, v, month, detailed)
+}
+
+// projectsByCharge is projectsByUse with the month's report.
+func projectsByCharge(ctx context.Context, v *visit, month api.LedgerReport, detailed int) ([]projectUse, error) {
+	projects, err := v.ListProjects(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,8 @@ const (
 	closerSteps = 120
 	// closerLooksMax bounds such looks for a row.
 	closerLooksMax = 3
+	// edgeErrorMax is by how much the start or the end of a scarce time may be off.
+	edgeErrorMax = 5 * time.Minute
 )
 
 // rowPeak is when a class of hosts, or a pool of devices, has least free for new clusters.
@@ -92,30 +94,57 @@ func peaksAhead(ctx context.Context, v *visit) (peaks []rowPeak, err error) {
 	return peaks, nil
 }
 
-// closerLooks has overviews of scarce times, by their start and end. Rows are often scarce at the same time.
-type closerLooks map[[2]time.Time]api.Overview
+// closerLooks has the overviews of short times that were asked for. Rows are often scarce at the same time.
+type closerLooks map[api.OverviewRequest]api.Overview
+
+// peaks returns the peaks of a row within a time, in steps of some length.
+func (looks closerLooks) peaks(ctx context.Context, v *visit, row string, from, until time.Time, step time.Duration) (_ []rowPeak, err error) {
+	q := api.OverviewRequest{From: from, Until: until, Steps: int(until.Sub(from) / step), Slots: 1}
+	if _, ok := looks[q]; !ok {
+		looks[q], err = v.Overview(ctx, q)
+	}
+	return peaksIn(rowNamed(looks[q], row), step, v.Now), err
+}
 
 // worstOf returns the worst of a row's peaks. A long step adds up each host's own peak, so it can look worse than any
 // instant in it. The worst peaks are therefore looked at in shorter steps, until no other can be worse.
-func (looks closerLooks) worstOf(ctx context.Context, v *visit, rough []rowPeak) (worst rowPeak, err error) {
-	worst = rough[0]
+func (looks closerLooks) worstOf(ctx context.Context, v *visit, rough []rowPeak) (rowPeak, error) {
+	worst, worstStep := rough[0], scarceStep
 	for i, p := range rough[:min(len(rough), closerLooksMax)] {
 		if !p.Scarce() || i > 0 && p.freeShare() >= worst.freeShare() {
 			break
 		}
-		o, ok := looks[[2]time.Time{p.From, p.Until}]
-		if !ok {
-			if o, err = v.Overview(ctx, api.OverviewRequest{From: p.From, Until: p.Until, Steps: closerSteps, Slots: 1}); err != nil {
-				return worst, err
-			}
-			looks[[2]time.Time{p.From, p.Until}] = o
+		step := p.length() / closerSteps
+		closer, err := looks.peaks(ctx, v, p.row.Name, p.From, p.Until, step)
+		if err != nil {
+			return worst, err
 		}
-		exact := peaksIn(rowNamed(o, p.row.Name), p.length()/closerSteps, v.Now)
-		if len(exact) > 0 && (i == 0 || exact[0].freeShare() < worst.freeShare()) {
-			worst = exact[0]
+		if len(closer) > 0 && (i == 0 || closer[0].freeShare() < worst.freeShare()) {
+			worst, worstStep = closer[0], step
 		}
 	}
-	return worst, nil
+	if !worst.Scarce() || worstStep <= edgeErrorMax {
+		return worst, nil
+	}
+	return looks.withExactEdges(ctx, v, worst, worstStep)
+}
+
+// withExactEdges finds the minutes at which a scarce time begins and ends, within its first and its last step.
+func (looks closerLooks) withExactEdges(ctx context.Context, v *visit, p rowPeak, step time.Duration) (rowPeak, error) {
+	var scarce []rowPeak
+	for _, from := range []time.Time{p.From, p.Until.Add(-step)} {
+		edge, err := looks.peaks(ctx, v, p.row.Name, from, from.Add(step), time.Minute)
+		if err != nil {
+			return p, err
+		}
+		if edge = slices.DeleteFunc(edge, func(e rowPeak) bool { return !e.Scarce() }); len(edge) == 0 {
+			edge = []rowPeak{{From: from, Until: from.Add(step)}} // it is scarce only for a booking of the whole step
+		}
+		scarce = append(scarce, edge...)
+	}
+	p.From = slices.MinFunc(scarce, func(a, b rowPeak) int { return a.From.Compare(b.From) }).From
+	p.Until = slices.MaxFunc(scarce, func(a, b rowPeak) int { return a.Until.Compare(b.Until) }).Until
+	return p, nil
 }
 
 // peaksIn returns a row's steps that are not over, the worst first. Scarce steps that follow each other are one peak.

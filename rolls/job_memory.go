@@ -9,9 +9,6 @@ import (
 // JobMemoryMiB returns the memory that a scheduler offers of the node.
 func (n Node) JobMemoryMiB() int { return jobmemory.Offered(n.MemoryMiB) }
 
-// JobMemoryLimitMiB returns the memory that all jobs of the node may fill together.
-func (n Node) JobMemoryLimitMiB() int { return jobmemory.Limit(n.MemoryMiB) }
-
 // JobMemoryMiB returns the memory that a scheduler offers of each node.
 func (g Group) JobMemoryMiB() int { return jobmemory.Offered(g.MemoryMiB) }
 

@@ -16,11 +16,3 @@ func Offered(workerMiB int) int {
 
 // OfferedByOldRolls is Offered for the rolls of releases up to 0.5.
 func OfferedByOldRolls(workerMiB int) int { return workerMiB * 7 / 8 }
-
-// Limit returns the MiB that all jobs of a worker can fill together before its kernel runs out of memory. On a small
-// worker that is less than Offered.
-func Limit(workerMiB int) int {
-	// The kernel and the services of an idle Slurm worker, and the free reserve, which grows up to a worker of 1 GiB.
-	inUse := min(80+workerMiB/8, 192)
-	return workerMiB - workerMiB/kernelShare - inUse
-}

@@ -15,19 +15,6 @@ func TestJobsGetNoLessThanOldRollsGaveAndLeaveTheKernelItsPages(t *testing.T) {
 		if pageRecords := mib * 64 / 4096; mib-offered < 2*pageRecords {
 			t.Fatalf("%d MiB offer %d, and the kernel's records of pages alone take %d", mib, offered, pageRecords)
 		}
-		if mib >= 2<<10 && Limit(mib) < offered {
-			t.Fatalf("%d MiB offer %d, and jobs are ended at %d", mib, offered, Limit(mib))
-		}
-	}
-}
-
-// The figures are MemAvailable of Debian 13's cloud kernel, before any service has started.
-func TestLimitLeavesRoomForTheServices(t *testing.T) {
-	const servicesMiB = 50
-	for mib, available := range map[int]int{256: 191, 512: 432, 640: 518, 1024: 870, 2048: 1873, 4096: 3773} {
-		if fills := min(Limit(mib), Offered(mib)); fills <= 0 || fills > available-servicesMiB {
-			t.Errorf("jobs can fill %d of %d MiB, and the kernel leaves %d", fills, mib, available)
-		}
 	}
 }
 

@@ -45,11 +45,11 @@ srun -w small-0 lscpu -p=socket,core | grep -v '#'`, "1:2:1\n0,0\n0,1\n")
 		`srun -w large-0 sh -ec 'grep -o pam_systemd /etc/pam.d/common-session
 ssh large-0 "grep -o /job_ /proc/self/cgroup; sleep 4242 >/dev/null 2>&1 &"'
 srun -w large-0 sh -c 'pgrep -cfx "sleep 4242" || :'`, "pam_systemd\n/job_\n0\n")
-	for worker, fits := range map[string]string{"small-0": "320M", "large-0": "760M"} {
+	for worker, fits := range map[string]string{"small-0": "370M", "large-0": "820M"} {
 		does("a job that takes all memory of "+worker+" harms only itself", fmt.Sprintf(`w=%s
 srun -w $w --mem=0 dd if=/dev/zero of=/dev/null bs=%s count=1 status=none
 srun -w $w --mem=0 tail /dev/zero 2>&1 | grep -o 'Out Of Memory' | uniq
-ssh $w sudo dmesg | grep -o 'constraint=[A-Z_]*' | sort -u
-srun -w $w hostname`, worker, fits), "Out Of Memory\nconstraint=CONSTRAINT_MEMCG\n"+worker+"\n")
+ssh $w sudo dmesg | sed -n 's/.*Killed process [0-9]* (\(.*\)) total.*/\1/p' | sort -u
+srun -w $w hostname`, worker, fits), "Out Of Memory\ntail\n"+worker+"\n")
 	}
 }

@@ -72,7 +72,6 @@ apply:
     seed:
       - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
       - {path: /etc/slurm/extra, source: extra}
-      - {path: /etc/systemd/system/scope.d/vcn-slurm-memory.conf, source: scope-memory.conf}
       - {path: /etc/slurm/submit-hosts, source: submit-hosts, live: true}
     scripts: [adopt.sh]
     enable: [slurmd.service, vcn-slurm-leave.service, vcn-slurm-clock.timer]

@@ -129,7 +129,8 @@ func (s Spec) SizeWarning() string {
 	if len(all) == 0 {
 		return ""
 	}
-	return strings.Join(all, "; ") + "; ask for these sizes, because defaults grow only in a booking that leaves room and quota to spare"
+	return strings.Join(all, "; ") + "; ask for these sizes: one that you or a blueprint have stated never grows, " +
+		"and a default grows only in a booking that leaves room and quota to spare"
 }
 
 // keptDefaults returns the sizes of a frontend that are the default for some workers; the others are zero.

@@ -101,7 +101,7 @@ const (
 // Notify says who is told of a reservation's booking, readiness, trouble and end.
 type Notify struct {
 	Webhook string `json:"webhook,omitempty" doc:"https URL that gets a POST of each event; the operator says which may be reached"`
-	Mail    string `json:"mail,omitempty" doc:"address that gets a mail for each event, by the operator's mail command"`
+	Mail    string `json:"mail,omitempty" doc:"address that gets a mail for each important event, by the operator's mail command"`
 }
 
 // User is an account on the cluster.

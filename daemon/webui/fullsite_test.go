@@ -68,6 +68,7 @@ func newFullSite(t testing.TB, edits ...func(*httpapi.Config)) *fullSite {
 	b.bookAhead()
 	b.fitBudgets()
 	b.addOpenMatters()
+	b.addLastJobs()
 	b.logInVisitors()
 	b.load, b.meters = busyHalfHour(), b.meterNodes
 	return b.fullSite

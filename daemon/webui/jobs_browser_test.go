@@ -12,8 +12,8 @@ import (
 
 func TestThePageOfAnApplicationFollowsItsJob(t *testing.T) {
 	s, queue, link := queueStage(t)
-	queue.Submit(guestapi.Job{Name: "train.sh", Account: "lena", State: guestapi.JobFailed, Reason: "it exited with status 1",
-		CPUs: 8, Nodes: "compute-[0-1]", Started: time.Now().Add(-time.Hour), Ended: time.Now()})
+	queue.Submit(guestapi.Job{Name: "train.sh", Account: "lena", State: guestapi.JobFailed, Cause: guestapi.CauseMemory, Reason: "it ran out of memory",
+		CPUs: 8, MemoryMiB: 14336, LimitMinutes: 240, Nodes: "compute-[0-1]", Started: time.Now().Add(-time.Hour), Ended: time.Now()})
 	b := browser.Open(t, s.http.URL+link)
 	b.Press("#open-jupyter-job")
 	b.Until("document.readyState === 'complete' && document.querySelector('#start-app')")

@@ -13,10 +13,10 @@ func (b *siteBuilder) addLastJobs() {
 	jobs := []guestapi.Job{
 		{Name: "fastqc.sh", State: guestapi.JobSucceeded, Exit: &guestapi.JobExit{}, CPUs: 4, MemoryMiB: 4096, LimitMinutes: 60},
 		{Name: "star-index.sh", State: guestapi.JobFailed, Cause: guestapi.CauseMemory, Reason: "it ran out of memory", CPUs: 8, MemoryMiB: 8192, LimitMinutes: 120},
-		{Name: "star-index.sh", State: guestapi.JobSucceeded, Exit: &guestapi.JobExit{}, CPUs: 8, MemoryMiB: 28672, LimitMinutes: 120},
+		{Name: "star-index.sh", State: guestapi.JobSucceeded, Exit: &guestapi.JobExit{}, CPUs: 8, MemoryMiB: 20480, LimitMinutes: 120},
 		{Name: "trim-reads.sh", State: guestapi.JobFailed, Exit: &guestapi.JobExit{Status: 2}, Reason: "it exited with status 2", CPUs: 2, MemoryMiB: 2048, LimitMinutes: 30},
 		{Name: "count-genes.sh", State: guestapi.JobFailed, Cause: guestapi.CauseTimeLimit, Reason: "it reached its time limit", CPUs: 1, MemoryMiB: 3584, LimitMinutes: 15},
-		{Name: "align-all-samples.sh", State: guestapi.JobRunning, CPUs: 8, MemoryMiB: 28672},
+		{Name: "align-all-samples.sh", State: guestapi.JobRunning, CPUs: 8, MemoryMiB: 20480},
 	}
 	for i := range jobs {
 		j := &jobs[i]

@@ -62,20 +62,17 @@ func (b Tab) RunInNotebook(code string) string {
 	b.t.Helper()
 	b.startLastCell(code)
 	b.Until(`/\d/.test(cell.querySelector('.jp-InputPrompt').textContent) && ` + kernelIsIdle)
-	b.shortcut(`key: 's', keyCode: 83, ctrlKey: true`)
-	// At the first save JupyterLab offers to rename the file.
-	b.Until(`(document.querySelector('.jp-Dialog .jp-mod-accept')?.click(), !document.querySelector('.jp-Dialog') && !` + notebookDirty + `)`)
-	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
+	return b.saveAndReadCell()
 }
 
-// CrashInNotebook runs code that ends the kernel, and closes the dialog about that. It returns the cell's output.
+// CrashInNotebook runs code that ends the kernel, closes the dialog about that, and saves. It returns the cell's output.
 func (b Tab) CrashInNotebook(code string) string {
 	b.t.Helper()
 	b.startLastCell(code)
 	b.Until(`document.querySelector('.jp-Dialog')?.textContent.includes('appears to have died')`)
 	b.Press(".jp-Dialog .jp-mod-accept")
 	b.Until(`!document.querySelector('.jp-Dialog')`)
-	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
+	return b.saveAndReadCell()
 }
 
 func (b Tab) startLastCell(code string) {
@@ -84,6 +81,14 @@ func (b Tab) startLastCell(code string) {
 	b.Insert(code)
 	b.Until(notebookDirty)
 	b.shortcut(`key: 'Enter', keyCode: 13, shiftKey: true`)
+}
+
+func (b Tab) saveAndReadCell() string {
+	b.t.Helper()
+	b.shortcut(`key: 's', keyCode: 83, ctrlKey: true`)
+	// At the first save JupyterLab offers to rename the file.
+	b.Until(`(document.querySelector('.jp-Dialog .jp-mod-accept')?.click(), !document.querySelector('.jp-Dialog') && !` + notebookDirty + `)`)
+	return b.Text(`cell.querySelector('.jp-OutputArea').innerText`)
 }
 
 func (b Tab) shortcut(event string) {

@@ -86,7 +86,7 @@ func (d *Daemon) build() error {
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.shown, RaftLog: d.shown, Cluster: view, Hosts: view, Registry: registry, Log: d.log.With("component", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
-		Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
+		LacksConda: d.cfg.Nodes.Conda.Micromamba == "", Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },
 		Jobs:   func(ctx context.Context, id string) (model.JobRecord, error) { return d.agent.Jobs(ctx, id) },

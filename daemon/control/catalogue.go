@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 	"vcn/rolls"
 )
 
@@ -34,6 +35,26 @@ func (c *Control) wantCatalogueImages(ctx context.Context, v *fsm.View) (recipes
 		}
 	}
 	return recipes, failure
+}
+
+// CheckEntryRolls returns why the rolls of an entry make a frontend for no project, or nil.
+func (c *Control) CheckEntryRolls(e api.CatalogueEntry) error {
+	spec, err := blueprint.SpecOf(e)
+	if err != nil {
+		return err
+	}
+	resolve := func(project string) error {
+		_, err := c.planner.Catalog(project).Resolve(spec.AllRolls(), rolls.ApplianceFrontend)
+		return err
+	}
+	err = resolve(caller.Site)
+	if err != nil && slices.ContainsFunc(c.cfg.State.View().AddedRolls(), func(a model.AddedRoll) bool { return resolve(a.Project) == nil }) {
+		return nil
+	}
+	if cause, ok := errors.AsType[*rolls.ResolveError](err); ok {
+		return cause
+	}
+	return err
 }
 
 // lacksDevices reports whether a blueprint needs devices, and the site has none.

@@ -11,7 +11,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/api/blueprint"
 	"vcn/api/ical"
 	"vcn/internal/caller"
 )
@@ -19,6 +18,7 @@ import (
 type calendarRoutes group[calendarControl]
 
 type calendarControl interface {
+	entryChecker
 	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
 	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)
 	CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot
@@ -85,10 +85,7 @@ func (s calendarRoutes) calendar(ctx context.Context, in *CalendarIn) (*oneOf[ap
 }
 
 func (s calendarRoutes) listCatalogue(context.Context, *nothing) (*listOf[api.CatalogueEntry], error) {
-	entries := s.cfg.Catalogue
-	if entries == nil {
-		entries = blueprint.Catalogue()
-	}
+	entries, _ := s.catalogue(s.control)
 	return listAt(s.cfg.State.View().Index(), entries), nil
 }
 

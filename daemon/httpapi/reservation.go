@@ -124,6 +124,9 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	}
 	if in.DryRun {
 		plan, err := s.control.DryRun(ctx, who, spec)
+		warned := Warned{plan.Warning}
+		warned.addWarning(s.condaWarning(plan.Rolls))
+		plan.Warning = warned.Warning
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
 	var r *model.Reservation
@@ -159,6 +162,7 @@ func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error
 	index, body := s.shown(r)
 	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
 	out.addWarning(r.Spec.SizeWarning())
+	out.addWarning(s.condaWarning(r.Rolls))
 	out.warnOfShutdowns(s.cfg.State.View(), fsm.SlotOf(r))
 	return out, nil
 }
@@ -227,6 +231,7 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 	} else if res.Cost != nil { // a dry run that fits
 		out.addWarning(spec.WithSizes(res.Sizes).SizeWarning())
 	}
+	out.addWarning(s.condaWarning(spec.Rolls))
 	var slots []fsm.Slot
 	for _, date := range res.Booked {
 		slots = append(slots, fsm.Slot{Start: date.Start, End: date.End})

@@ -45,6 +45,7 @@ type world struct {
 	upgrading bool   // hosts of release 0.5 run, so all hosts pass for Raft peers
 
 	frontends *frontendtest.Frontends
+	configure func(*httpapi.Config) // of the servers that are added; may be nil
 }
 
 // host is one host's sight of the world.
@@ -105,7 +106,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	machine := fake.New(fake.Config{})
 	w.t.Cleanup(func() { machine.Close() })
 	h.images = machine.Images()
-	s, err := httpapi.New(rig.Control, httpapi.Config{
+	cfg := httpapi.Config{
 		Images: diskstore.Store{Images: h.images}, Checker: idleChecker{},
 		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h, RaftLog: h,
 		Hosts:    h,
@@ -150,7 +151,11 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 			return h.meters(ctx)
 		},
 		Log: slog.New(slog.NewTextHandler(&lockedWriter{w: w}, &slog.HandlerOptions{Level: slog.LevelDebug})),
-	})
+	}
+	if w.configure != nil {
+		w.configure(&cfg)
+	}
+	s, err := httpapi.New(rig.Control, cfg)
 	if err != nil {
 		w.t.Fatal(err)
 	}

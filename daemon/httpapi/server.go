@@ -108,6 +108,8 @@ type Config struct {
 	ImagePackages func(ctx context.Context, digest string) (api.ImagePackages, error)
 	// Catalogue has the blueprints that the site offers. Nil: those of vcn.
 	Catalogue []api.CatalogueEntry
+	// LacksConda says that the site names no micromamba and no channels.
+	LacksConda bool
 	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
 	LoadHistory func(reservation string) api.LoadHistory
 	// DayOfLoad is the same for the last day.

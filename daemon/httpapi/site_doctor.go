@@ -20,6 +20,7 @@ import (
 type doctorRoutes group[doctorControl]
 
 type doctorControl interface {
+	entryChecker
 	AllowRemovals(ctx context.Context, who caller.Caller) error
 	CA() api.CA
 	MissingBackups(ctx context.Context) (volumes []string, err error)
@@ -83,7 +84,8 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 	if f, found := siteTokenFinding(v, time.Now()); found {
 		out = append(out, f)
 	}
-	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
+	_, leftOut := s.catalogue(s.control)
+	out = slices.Concat(out, leftOut, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
 	return withManual(out)
 }
 

@@ -1,0 +1,49 @@
+package httpapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/api/blueprint"
+)
+
+// entryChecker knows the rolls of the site. Operators add and remove them while vcnd runs, so a blueprint's rolls are
+// checked at each request, and not when its file is read.
+type entryChecker interface {
+	CheckEntryRolls(e api.CatalogueEntry) error
+}
+
+// catalogue returns the entries that the site offers now, and a finding for each one of its own that is left out.
+func (s *Server) catalogue(checker entryChecker) (offered []api.CatalogueEntry, leftOut []api.Finding) {
+	builtin := blueprint.Catalogue()
+	if s.cfg.Catalogue == nil {
+		return builtin, nil
+	}
+	offered = []api.CatalogueEntry{}
+	for _, e := range s.cfg.Catalogue {
+		var err error
+		if !slices.Contains(builtin, e) {
+			err = checker.CheckEntryRolls(e)
+		}
+		if err == nil {
+			offered = append(offered, e)
+			continue
+		}
+		leftOut = append(leftOut, api.Finding{Kind: api.FindingWarning,
+			Problem: fmt.Sprintf("the blueprint %s of catalogue.add is left out: %v", e.Name, err),
+			Remedy:  "correct the rolls in its file, and restart vcnd; or add the roll with: vcnctl roll add DIRECTORY"})
+	}
+	return offered, leftOut
+}
+
+// condaWarning is for a cluster with these rolls. It is no refusal, because kept homes may have
+// all that the cluster needs.
+func (s *Server) condaWarning(rolls []string) string {
+	if !s.cfg.LacksConda || !slices.ContainsFunc(rolls, func(id string) bool { return id == "conda" || strings.HasPrefix(id, "conda@") }) {
+		return ""
+	}
+	return "this site offers no conda, so the roll conda brings no micromamba and no channel, and only environments on kept homes work: " +
+		"ask an operator to set nodes.conda"
+}

@@ -36,7 +36,7 @@ func add(ctx context.Context, n node.Node, name, file, cuda string) error {
 	if err != nil {
 		return err
 	}
-	spec, err := os.ReadFile(file)
+	content, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("FILE: %q: %s; want an environment.yml, or a lock file", file, node.Reason(err))
 	}
@@ -49,12 +49,15 @@ func add(ctx context.Context, n node.Node, name, file, cuda string) error {
 	if err := cmp.Or(n.Write(buildMark, e.id(), os.O_SYNC), os.MkdirAll(n.Path(workDir), 0o755)); err != nil {
 		return fmt.Errorf("begin %s: %w", e, err)
 	}
-	isLock := strings.Contains(string(spec), explicitMark)
-	if err := b.installPackages(ctx, file, isLock); err != nil {
+	spec := newSpec(content)
+	if err := b.installPackages(ctx, file, spec); err != nil {
 		return fmt.Errorf("%s was not added: %w", e, err)
 	}
 	if strings.Contains(string(spec), pipMark) {
 		fmt.Fprintf(os.Stderr, "vcn-env: %s lacks the packages of pip that %s names in comments\n", e, file)
+	}
+	if spec.isForeignLock() {
+		fmt.Fprintf(os.Stderr, "vcn-env: %s names packages for macOS or Windows, whose programs do not run here; %s\n", file, exportAdvice)
 	}
 	if err := b.publish(ctx); err != nil {
 		_ = removeFiles(n, e)
@@ -78,6 +81,11 @@ func (b builder) find(pattern string) []string {
 	paths, _ := filepath.Glob(b.node.Path(b.prefix() + "/" + pattern))
 	return paths
 }
+
+func (b builder) hasPython() bool { return b.find("bin/python") != nil }
+func (b builder) python() string  { return b.node.Path(b.prefix() + "/bin/python") }
+
+func (b builder) siteChannels() []string { return spec(b.node.Text(siteSettings)).list("channels") }
 
 // command prepares a program that keeps its caches in workDir.
 func (b builder) command(ctx context.Context, args ...string) *exec.Cmd {
@@ -103,26 +111,31 @@ func (b builder) runStep(ctx context.Context, step string, args ...string) error
 	return nil
 }
 
-func (b builder) installPackages(ctx context.Context, file string, isLock bool) error {
+func (b builder) installPackages(ctx context.Context, file string, spec spec) error {
 	micromamba := func(step string, args ...string) error {
 		return b.runStep(ctx, step, slices.Concat([]string{"micromamba"}, args, []string{"--yes", "--no-pyc", "--prefix", b.prefix()})...)
 	}
 	if err := micromamba("install the packages", "create", "--file", file); err != nil {
-		return err
+		return fmt.Errorf("%w%s", err, spec.advice(file, b.siteChannels()))
 	}
 	if b.find("conda-meta/*.json") == nil {
 		return fmt.Errorf("%s names no package; want a list under dependencies", file)
 	}
-	if b.find("bin/python") == nil {
+	if !b.hasPython() {
 		return nil
 	}
-	if !isLock && b.find("conda-meta/ipykernel-*.json") == nil {
+	if !spec.isLock() {
+		if err := b.copyEditables(ctx); err != nil {
+			return err
+		}
+	}
+	if !spec.isLock() && b.find("conda-meta/ipykernel-*.json") == nil {
 		if err := micromamba("add a Jupyter kernel", "install", "--freeze-installed", "ipykernel"); err != nil {
 			return fmt.Errorf("%w; name a version of ipykernel in %s that fits", err, file)
 		}
 	}
 	// Other accounts cannot save bytecode in the tree. Many packages have some file that does not compile.
-	_ = b.runStep(ctx, "compile Python's modules", b.prefix()+"/bin/python", "-m", "compileall", "-qq", "-j0", "-x", "/tests?/", b.prefix()+"/lib")
+	_ = b.runStep(ctx, "compile Python's modules", b.python(), "-m", "compileall", "-qq", "-j0", "-x", "/tests?/", b.prefix()+"/lib")
 	return ctx.Err()
 }
 
@@ -135,6 +148,12 @@ func (b builder) publish(ctx context.Context) error {
 	module, err := b.moduleText(ctx)
 	if err != nil {
 		return err
+	}
+	if b.hasPython() {
+		module += b.userBaseModuleText()
+		if err := b.writeUserBaseScripts(); err != nil {
+			return err
+		}
 	}
 	size, err := shareTree(b.node.Path(b.prefix()))
 	if err != nil {

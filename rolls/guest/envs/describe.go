@@ -1,6 +1,7 @@
 package envs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,7 +42,7 @@ func (b builder) lockText(ctx context.Context) (string, error) {
 
 // moduleText returns a module of Lmod that sets the variables which an activation sets, such as JAVA_HOME.
 func (b builder) moduleText(ctx context.Context) (string, error) {
-	const activate = `env -0; script=$(micromamba shell activate --shell bash --prefix "$0") || exit; eval "$script" >&2; printf '\0'; env -0`
+	const activate = `env -0; script=$(command micromamba shell activate --shell bash --prefix "$0") || exit; eval "$script" >&2; printf '\0'; env -0`
 	out, err := b.command(ctx, "bash", "-c", activate, b.prefix()).Output()
 	if err != nil {
 		return "", fmt.Errorf("activate it: %w", err)
@@ -60,6 +61,33 @@ func (b builder) moduleText(ctx context.Context) (string, error) {
 		}
 	}
 	return text, nil
+}
+
+// userBase is where pip installs for an account that uses the environment, below the home. Each Python of the same
+// version would prefer the packages in ~/.local to its own.
+func (e environment) userBase() string { return ".local/envs/" + e.id() }
+
+func (b builder) userBaseModuleText() string {
+	return fmt.Sprintf(`local own = pathJoin(os.getenv("HOME") or "/", %q)
+pushenv("PYTHONUSERBASE", own)
+prepend_path("PATH", pathJoin(own, "bin"))
+`, b.userBase())
+}
+
+// writeUserBaseScripts does for "conda activate" what userBaseModuleText does for "module load".
+func (b builder) writeUserBaseScripts() error {
+	activate := fmt.Sprintf(`export VCN_USERBASE_BEFORE="${PYTHONUSERBASE-}" PYTHONUSERBASE="$HOME/%s"
+export PATH="$PYTHONUSERBASE/bin:$PATH"
+`, b.userBase())
+	deactivate := fmt.Sprintf(`vcn_bin="$HOME/%s/bin:"
+case $PATH in *"$vcn_bin"*) PATH="${PATH%%%%"$vcn_bin"*}${PATH#*"$vcn_bin"}" ;; esac
+if [ -n "${VCN_USERBASE_BEFORE-}" ]; then PYTHONUSERBASE=$VCN_USERBASE_BEFORE; else unset PYTHONUSERBASE; fi
+unset VCN_USERBASE_BEFORE vcn_bin
+`, b.userBase())
+	return cmp.Or(
+		b.writeFile(b.prefix()+"/etc/conda/activate.d/vcn-userbase.sh", activate),
+		b.writeFile(b.prefix()+"/etc/conda/deactivate.d/vcn-userbase.sh", deactivate),
+	)
 }
 
 // isShellState reports whether a variable serves only the shell that has activated the environment.

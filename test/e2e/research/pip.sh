@@ -14,3 +14,11 @@ ipython3 -c $'%pip install --no-index --find-links . first\nimport first' </dev/
 pip install --no-index --find-links . second
 srun -t 10 python3 -c 'import first, second' </dev/null
 END
+
+# A shared environment sees none of that, and has a place of its own for pip.
+sudo -iu bob bash -ex <<'END'
+module load lab
+if python -c 'import first'; then exit 1; fi
+pip install --no-index --find-links . second
+python -c 'import second; print(second.__file__)' | grep /.local/envs/lab-1/
+END

@@ -98,3 +98,63 @@ func TestMicromambaIsFetchedOnceAndOnlyWithItsDigest(t *testing.T) {
 	s.says(0, "", fetch)
 	s.want("home/.apps/micromamba/micromamba", program)
 }
+
+func TestFailedEnvironmentGetsAdviceOnItsFile(t *testing.T) {
+	const (
+		channels = "channels: pytorch, nvidia: this site offers only conda-forge, bioconda"
+		export   = "conda env export --from-history"
+		fromMac  = "dependencies:\r\n  - ca-certificates=2024.8.30=hf0a4a13_0\r\n  - openssl=3.3.2=h8359307_0\r\n"
+	)
+	s, vcnEnv, file := envsShell(t)
+	s.stub("micromamba", "exit 1")
+	s.write("etc/conda/condarc", "channel_alias: \"http://mirror\"\nchannels:\n  - \"conda-forge\"\n  - \"bioconda\"\ndefault_channels:\n  - \"http://mirror/bioconda\"\n")
+	for text, want := range map[string]string{
+		"channels:\n- pytorch # for torch\n- defaults\n\n- nvidia/label/cuda-12\ndependencies: [numpy]": channels,
+		"channels: [pytorch, 'bioconda']\ndependencies:\n  - nvidia::cuda":                              channels,
+		"channels: [conda-forge, nodefaults, 'https://example.org/own']\ndependencies: [nunpy]":         "",
+
+		fromMac: export,
+		"\xff\xfe" + strings.Join(strings.Split(fromMac, ""), "\x00"): export,
+		fromMac + "  - libgcc=14.1.0=h77fa898_1\r\n":                  "",
+	} {
+		s.write("environment.yml", text)
+		out, _ := s.command(vcnEnv, "add", "lab", file).CombinedOutput()
+		_, advice, failed := strings.Cut(string(out), "micromamba: exit status 1\n")
+		if !failed || !strings.Contains(advice, want) || strings.Count(advice, "\n") != min(len(want), 1) {
+			t.Errorf("%q: want %q:\n%s", text, want, out)
+		}
+	}
+}
+
+func TestLockFileOfAnotherSystemGetsAWarning(t *testing.T) {
+	s, vcnEnv, file := envsShell(t)
+	s.write("environment.yml", "@EXPLICIT\nhttp://mirror/conda-forge/osx-arm64/r-base-4.4.1-0.conda\n")
+	s.says(0, "packages for macOS or Windows", vcnEnv, "add", "lab", file)
+}
+
+func TestCondaFindsSharedEnvironmentsAfterTheAccountsOwn(t *testing.T) {
+	s := newShell(t)
+	s.env = append(s.env, "MAMBA_ROOT_PREFIX="+s.root+"/own")
+	for _, name := range []string{"conda", "mamba"} {
+		s.stub(name, `exec bash builtin/conda/conda "$@"`)
+	}
+	s.stub("micromamba", `[ "$1" = shell ] || exec echo "$@"; for last; do :; done; echo "ACTIVE=$last\$not_set"`)
+	for _, id := range []string{"lab-2", "lab-10", "lab-x-11", "mine-1"} {
+		s.write("home/.apps/envs/"+id+"/.vcn-size", "1")
+	}
+	s.write("home/.apps/envs/lab-11/bin/python", "") // it is being built
+	s.write("own/envs/mine/bin/python", "")
+	shared := s.root + "/home/.apps/envs/"
+	for command, want := range map[string]string{
+		`conda activate lab; echo $ACTIVE`:                    shared + "lab-10\n",
+		`mamba activate lab/2; echo $ACTIVE`:                  shared + "lab-2\n",
+		`conda activate mine; echo $ACTIVE`:                   "mine\n",
+		`conda run --no-capture-output --name=lab ls -n mine`: "run --prefix " + shared + "lab-10 ls -n mine\n",
+		`mamba run -n mine ls`:                                "run -n mine ls\n",
+	} {
+		s.write("job.sh", "set -eu\n. builtin/conda/functions.sh\n"+command)
+		if got, _ := s.run(nil, s.root+"/job.sh"); got != want {
+			t.Errorf("%s: %q, want %q", command, got, want)
+		}
+	}
+}

@@ -94,6 +94,10 @@ func (s script) firstCommandHasCRLF() bool {
 
 // checkShellFile checks a script that a shell is told to read.
 func (c *checker) checkShellFile(p process, word string) {
+	if c.rolls["conda"] && isOneOf(word, "activate deactivate") { // the roll has these files in PATH
+		c.assumeAnything(p)
+		return
+	}
 	s, ok := c.readScript(p, word)
 	if !ok {
 		c.assumeAnything(p)

@@ -17,7 +17,7 @@ const recipesCachedMax = 1024
 // The rolls that releases have brought.
 var (
 	rollsOfFifthRelease = []string{"accounting@1.3", "base@1.5", "conda@1.0", "jupyter@1.3", "modules@1.1", "python@1.2", "slurm@1.5", "users@1.4"}
-	rollsOfSixthRelease = []string{"base@1.6", "home@1.4", "htcondor@1.1", "jupyter@1.4", "openmpi@1.1", "r@1.0", "slurm@1.6", "users@1.5"}
+	rollsOfSixthRelease = []string{"base@1.6", "conda@1.1", "home@1.4", "htcondor@1.1", "jupyter@1.4", "openmpi@1.1", "r@1.0", "slurm@1.6", "users@1.5"}
 )
 
 // heldBackRolls returns the built-in rolls that some host may lack. Such a host could not start a node with one.

@@ -34,7 +34,7 @@ func TestResearchersPrograms(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitNoWorker(t, askMax)
-	for _, script := range []string{"submitit", "apptainer", "jobs", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
+	for _, script := range []string{"submitit", "apptainer", "jobs", "activate", "dask", "parsl", "snakemake", "fairshare", "pip", "kernel"} {
 		run(script)
 	}
 	// A cluster without workers is active before their image is built. By now one has run.

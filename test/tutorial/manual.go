@@ -6,7 +6,7 @@ var Programs = map[string]string{
 	"base":       "apt apt-get apt-mark bash cat cd chmod cp curl df du echo exit grep hostname ip journalctl ls man mkdir mv nohup printenv printf rsync sort ssh ssh-keygen sudo systemctl tar tee unzip uptime vi wget xauth",
 	"home":       "quota repquota",
 	"accounting": "sacct sacctmgr seff sreport sshare",
-	"conda":      "micromamba vcn-env",
+	"conda":      "conda micromamba vcn-env",
 	"containers": "podman",
 	"devel":      "gcc git make nano tmux",
 	"files":      "vcn-files",

@@ -15,7 +15,7 @@ var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers che
 	recover three-servers upgrade usage verify workflows write-a-roll xen`)
 
 // clients run on the reader's machine. Some need a program on the nodes.
-var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "xdg-open": "", "rclone": "", "restic": "", "ansible": "", "ansible-playbook": "python3"}
+var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "source": "", "xdg-open": "", "rclone": "", "restic": "", "ansible": "", "ansible-playbook": "python3"}
 
 var (
 	remote  = regexp.MustCompile(`vcnctl ssh .* -- ([a-z][\w-]*)`)

@@ -1,5 +1,5 @@
 name: conda
-version: "1.0"
+version: "1.1"
 description: micromamba for every account, and conda environments that admins share with all nodes
 requires: [base, home, modules, users]
 systems: [debian-13]
@@ -7,11 +7,17 @@ apply:
   "*":
     files:
       - {path: /usr/local/bin/micromamba, source: micromamba, mode: "0755"}
-      - {path: /etc/profile.d/vcn-conda.sh, source: profile.sh}
+      - {path: /usr/local/bin/conda, source: conda, mode: "0755"}
+      - {path: /usr/local/bin/mamba, source: conda, mode: "0755"}
+      - {path: /usr/local/bin/activate, source: activate}
+      - {path: /usr/local/bin/deactivate, source: deactivate}
+      - {path: /usr/local/etc/profile.d/conda.sh, source: functions.sh}
+      - {path: /usr/local/etc/profile.d/mamba.sh, source: functions.sh}
+      - {path: /etc/profile.d/vcn-conda.sh, source: functions.sh}
       - {path: /etc/systemd/system/vcn-fuse.service, source: vcn-fuse.service}
     seed:
       - {path: /etc/conda/condarc, source: condarc, live: true}
-    scripts: [kernels.sh]
+    scripts: [kernels.sh, shells.sh]
     enable: [vcn-fuse.service]
   frontend:
     packages: [bzip2, curl]

@@ -231,10 +231,18 @@ local function note_missing_mail(job)
 	job.comment = "no mail is sent without the roll accounting"
 end
 
--- provide_modules gives the command "module" to a script of sh or bash that uses it. Its lines keep their numbers.
+-- uses_functions is true for a script with a command that must be a function of its shell.
+local function uses_functions(script)
+	for _, word in ipairs({ "module", "ml", "conda", "mamba", "micromamba", "source%s+activate" }) do
+		if script:find("%f[%w]" .. word .. "%s") then return true end
+	end
+	return false
+end
+
+-- provide_modules gives "module" and "conda activate" to a script of sh or bash that uses them. Its lines keep their numbers.
 local function provide_modules(job)
 	local shell, rest = (job.script or ""):match("^#!([^\n]*)(\n.*)$")
-	if not shell or not (rest:find("%f[%w]module%s") or rest:find("%f[%w]ml%s")) then return end
+	if not shell or not uses_functions(rest) then return end
 	local program = shell:gsub("%s+%-%a+%s*$", ""):match("[/ ](%a+)%s*$")
 	if program ~= "sh" and program ~= "dash" and program ~= "bash" then return end
 	local init = not shell:find("with-modules", 1, true) and io.open("/usr/lib/vcn/module.sh")

@@ -113,7 +113,7 @@ func TestShareThatAProjectCannotUseGoesToOthers(t *testing.T) {
 		"wider than upTo":    {group: workersOf(1, 8), jobs: hourJobs(1, 9, 1), reason: "a job asks for 9 workers, and the cluster grows to 8 workers at most"},
 		"wider than all":     {group: workersOf(1, 30), jobs: hourJobs(1, 25, 1), reason: "no host has room"},
 		"larger than a host": {group: workersOf(9, 2), jobs: smallJobs, reason: "no host has room"},
-		"no such worker":     {group: workersOf(1, 24), jobs: gpuJobs(5), reason: "other workers"},
+		"no such worker":     {group: workersOf(1, 24), jobs: gpuJobs(5), reason: "than the extra workers of this cluster have"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFarm(t, 3, 8, func(f *farm) {

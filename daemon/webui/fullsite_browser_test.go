@@ -87,9 +87,9 @@ func TestPicturesOfTheManual(t *testing.T) {
 	}{
 		{"overview.png", operator, "/overview", "climate", 1300},
 		{"clusters.png", operator, "/clusters", "Century run", 900},
-		{"calendar.png", researcher, "/calendar?workers=8&cpus=64&memory=128GiB&for=2d", "RNA-seq of wheat roots", 1000},
+		{"calendar.png", researcher, "/calendar?workers=4&cpus=64&memory=128GiB&for=1d", "RNA-seq of wheat roots", 900},
 		{"notebook-form.png", researcher, "/reserve/notebook", "It fits", 900},
-		{"workspace.png", operator, "{student}", "Open notebook", 1000},
+		{"workspace.png", operator, "{student}", "Open notebook", 1100},
 	} {
 		p.browser.Go(s.address(p.address))
 		p.browser.Until("document.querySelector('main').textContent.includes('" + p.says + "')")

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,6 +64,17 @@ func withAmounts(text string) string {
 		words[i] = withSeparators(word)
 	}
 	return strings.Join(words, " ")
+}
+
+// countInText matches a large number of cores, workers or hours. Other numbers in a sentence may be years or ports.
+var countInText = regexp.MustCompile(`(?:^| )\d{4,}(?:\.\d)? (?:core|worker|hour)`)
+
+// withCounts writes the counts in a sentence of the hosts with separators.
+func withCounts(text string) string {
+	return countInText.ReplaceAllStringFunc(text, func(match string) string {
+		counted := strings.TrimPrefix(match, " ")
+		return strings.TrimSuffix(match, counted) + withSeparators(counted)
+	})
 }
 
 // tightShare is the share of a limit from which its bar warns.

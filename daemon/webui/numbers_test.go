@@ -34,3 +34,10 @@ func TestNumbersHaveOneFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyCountsInTheHostsSentencesGetSeparators(t *testing.T) {
+	got := withCounts("1156 cores need 20000.5 core hours in 2030 on port 8080, as lab-2048 workers do")
+	if want := "1,156 cores need 20,000.5 core hours in 2030 on port 8080, as lab-2048 workers do"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -75,9 +75,9 @@ func clock(t time.Time, zone *time.Location, now time.Time) string {
 	return t.Format("Mon 2 Jan 2006 15:04")
 }
 
-// say writes the times in a text of the hosts as the rest of the page does.
+// say writes the times and counts in a text of the hosts as the rest of the page does.
 func say(text string, zone *time.Location, now time.Time) string {
-	return api.ReplaceTimes(text, func(t time.Time, _ string) string { return clock(t, zone, now) })
+	return api.ReplaceTimes(withCounts(text), func(t time.Time, _ string) string { return clock(t, zone, now) })
 }
 
 // stateWord says a reservation's state to people who do not know its life.

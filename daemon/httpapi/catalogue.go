@@ -18,17 +18,18 @@ type entryChecker interface {
 // catalogue returns the entries that the site offers now, and a finding for each one of its own that is left out.
 func (s *Server) catalogue(checker entryChecker) (offered []api.CatalogueEntry, leftOut []api.Finding) {
 	builtin := blueprint.Catalogue()
-	if s.cfg.Catalogue == nil {
-		return builtin, nil
+	all := s.cfg.Catalogue
+	if all == nil {
+		all = builtin
 	}
 	offered = []api.CatalogueEntry{}
-	for _, e := range s.cfg.Catalogue {
-		var err error
-		if !slices.Contains(builtin, e) {
-			err = checker.CheckEntryRolls(e)
-		}
+	for _, e := range all {
+		err := checker.CheckEntryRolls(e)
 		if err == nil {
 			offered = append(offered, e)
+			continue
+		}
+		if slices.Contains(builtin, e) { // its roll comes when all hosts have been upgraded
 			continue
 		}
 		leftOut = append(leftOut, api.Finding{Kind: api.FindingWarning,

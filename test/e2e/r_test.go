@@ -101,7 +101,7 @@ func buildsPythonPackage(t *testing.T, b *browser.Page, node, mirror string) {
 	b.RunInNotebook("%pip uninstall --yes answer")
 }
 
-// startHostsWithSources starts hosts whose site has a mirror of CRAN with the packages of testdata/sources, and
+// startHostsWithSources starts hosts whose site has a mirror of CRAN with the packages of test/testdata/sources, and
 // returns its URL.
 func startHostsWithSources(t *testing.T) string {
 	dir := t.TempDir()
@@ -113,7 +113,7 @@ func startHostsWithSources(t *testing.T) string {
 		t.Fatal(err)
 	}
 	for name, archive := range map[string]string{"solver": filepath.Join(contrib, "solver_1.0.tar.gz"), "answer": filepath.Join(dir, "answer-1.0.tar.gz")} {
-		if out, err := exec.CommandContext(t.Context(), "tar", "-C", "testdata/sources", "-czf", archive, name).CombinedOutput(); err != nil {
+		if out, err := exec.CommandContext(t.Context(), "tar", "-C", "../testdata/sources", "-czf", archive, name).CombinedOutput(); err != nil {
 			t.Fatalf("pack %s: %v: %s", name, err, out)
 		}
 	}

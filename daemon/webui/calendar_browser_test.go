@@ -26,7 +26,7 @@ func TestCalendarInABrowser(t *testing.T) {
 	typed := func(t time.Time) string { return t.In(berlin).Format("2006-01-02T15:04") }
 	b := s.browser(s.token("studio"))
 	b.Go("/calendar")
-	b.EveryLook("calendar") // also docs/calendar.png
+	b.EveryLook("calendar")
 	b.JS(drag(".timetable .bar", "Numerik", 0, 42))
 	b.Must("document.querySelector('.dragged:not([hidden])').textContent.includes('"+dates[0].Start.Add(time.Hour).In(berlin).Format("15:04")+"')", "a drag does not show its time")
 	b.JS(drop)

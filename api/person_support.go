@@ -51,7 +51,7 @@ type PersonCluster struct {
 	State   State     `json:"state"`
 	Message string    `json:"message,omitempty" doc:"why it has this state"`
 	Warning string    `json:"warning,omitempty" doc:"of the frontend's disks"`
-	Start   time.Time `json:"start,omitzero"`
+	Start   time.Time `json:"start,omitzero" doc:"when it began to run, or else of its slot"`
 	End     time.Time `json:"end,omitzero" doc:"of its slot, or when it was closed if that was earlier"`
 	Booked  bool      `json:"booked,omitempty" doc:"the person has booked it"`
 	Account string    `json:"account,omitempty" doc:"the person's account in it"`
@@ -71,6 +71,7 @@ func (c PersonCluster) Part() string {
 
 // HomeState says how full a home is, and which copies of it there are.
 type HomeState struct {
+	IsSnapshot    bool            `json:"isSnapshot,omitempty" doc:"it is a snapshot whose original the person no longer has"`
 	Cluster       string          `json:"cluster,omitempty" doc:"id of the cluster that has it now"`
 	Space         *FileSystem     `json:"space,omitempty" doc:"as that cluster's frontend says now; absent while none runs"`
 	Quota         Quantity        `json:"quota,omitempty" doc:"what each account may keep there in that cluster"`

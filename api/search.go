@@ -29,6 +29,7 @@ type SearchHit struct {
 	ID       string   `json:"id" doc:"of the person or the cluster, also for an account; a project's is its name"`
 	Name     string   `json:"name"`
 	Projects []string `json:"projects,omitempty" doc:"of a person, those that the caller may see"`
+	State    State    `json:"state,omitempty" doc:"of a cluster, also for an account"`
 	Detail   string   `json:"detail,omitempty" doc:"for people: what tells it from its namesakes"`
 	Exact    bool     `json:"exact,omitempty" doc:"the text is all of its id, name, address or account"`
 }

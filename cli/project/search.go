@@ -36,9 +36,9 @@ func showHits(a *app.App, found api.SearchResult) {
 	}
 	var rows [][]string
 	for _, h := range found.Items {
-		rows = append(rows, []string{string(h.Kind), h.Name, strings.Join(h.Projects, ", "), a.Zoned(h.Detail), h.ID})
+		rows = append(rows, []string{string(h.Kind), h.Name, strings.Join(h.Projects, ", "), string(h.State), a.Zoned(h.Detail), h.ID})
 	}
-	fmt.Fprint(a.Stdout, app.RenderTable([]string{"KIND", "NAME", "PROJECT", "DETAIL", "ID"}, rows))
+	fmt.Fprint(a.Stdout, app.RenderTable([]string{"KIND", "NAME", "PROJECT", "STATE", "DETAIL", "ID"}, rows))
 	if found.More > 0 {
 		a.Note("%d more are left out; give more of the name", found.More)
 	}

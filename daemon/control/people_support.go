@@ -16,10 +16,19 @@ func (c *Control) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person
 	}
 	out.Invited, out.Clusters = c.invitationsFor(v, p), c.clustersOf(v, p)
 	volumes := v.DataVolumes("")
-	for i, h := range out.Homes {
+	var homes []api.PersonHome
+	for _, h := range out.Homes {
 		d, _ := v.DataVolume(h.ID)
-		out.Homes[i].HomeState = homeState(v, &d, volumes)
+		isOriginal := func(o api.PersonHome) bool {
+			original, _ := v.DataVolume(o.ID)
+			return isSnapshotOf(&d, &original)
+		}
+		if !slices.ContainsFunc(out.Homes, isOriginal) { // a snapshot is listed with its home
+			h.HomeState = homeState(v, &d, volumes)
+			homes = append(homes, h)
+		}
 	}
+	out.Homes = homes
 	for _, d := range otherHomesOf(v, p, volumes) {
 		out.OtherHomes = append(out.OtherHomes, api.PersonHome{Project: d.Project, Name: v.DataName(&d), ID: d.ID, Size: api.Quantity(d.SizeBytes),
 			HomeState: homeState(v, &d, volumes)})
@@ -77,6 +86,9 @@ func (c *Control) personCluster(r *model.Reservation, p *model.Person, booked bo
 	if i := slices.IndexFunc(r.Spec.Users, p.Holds); i >= 0 {
 		out.Account = r.Spec.Users[i].Name
 	}
+	if len(r.Periods) > 0 { // it may have been ready early
+		out.Start = r.Periods[0].Start
+	}
 	if r.Running() {
 		out.Warning = r.Nodes[0].Full
 	}
@@ -105,9 +117,14 @@ func otherHomesOf(v *fsm.View, p *model.Person, volumes []model.DataVolume) (hom
 	return homes
 }
 
+// isSnapshotOf reports whether s is a snapshot of d, also from before a restore gave d another id.
+func isSnapshotOf(s, d *model.DataVolume) bool {
+	return s.SnapshotOf() == d.ID || slices.Contains(d.Former, s.SnapshotOf())
+}
+
 // homeState returns what the state knows of a home. volumes are all data volumes of the site.
 func homeState(v *fsm.View, d *model.DataVolume, volumes []model.DataVolume) api.HomeState {
-	out := api.HomeState{Saved: d.Saved}
+	out := api.HomeState{IsSnapshot: d.IsSnapshot(), Saved: d.Saved}
 	if s := d.Snapshots; s.Every > 0 {
 		out.Schedule = &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed, Site: s.Site}
 	}
@@ -115,7 +132,7 @@ func homeState(v *fsm.View, d *model.DataVolume, volumes []model.DataVolume) api
 		out.Cluster, out.Quota = r.ID, r.Spec.HomeQuota
 	}
 	for _, s := range volumes {
-		if of := s.SnapshotOf(); s.Present() && !s.Filling && (of == d.ID || slices.Contains(d.Former, of)) {
+		if s.Present() && !s.Filling && isSnapshotOf(&s, d) {
 			out.Snapshots = append(out.Snapshots, api.HomeSnapshot{ID: s.ID, Name: s.Name, Created: s.Created})
 		}
 	}

@@ -122,7 +122,7 @@ func (s searcher) accounts(found []model.Person) (hits []api.SearchHit) {
 			}
 			if rank := s.match(u.Name, u.Person.Name, u.Person.Mail, u.Person.Login); rank != noMatch {
 				hits = append(hits, api.SearchHit{Kind: api.HitAccount, ID: c.ID, Name: cmp.Or(u.Person.Name, u.Person.Mail, u.Name), Projects: []string{c.Project},
-					Detail: fmt.Sprintf("account %s in %s, %s", u.Name, c.name, c.State), Exact: rank == exact})
+					State: c.State, Detail: "account " + u.Name + " in " + c.name, Exact: rank == exact})
 			}
 		}
 	}
@@ -172,32 +172,33 @@ func byNearness(a, b *model.Reservation) int {
 
 func (s searcher) clusters() (hits []api.SearchHit) {
 	hit := func(r *model.Reservation, name, detail string, rank rank) api.SearchHit {
-		return api.SearchHit{Kind: api.HitCluster, ID: r.ID, Name: name, Projects: []string{r.Project}, Detail: detail, Exact: rank == exact}
+		return api.SearchHit{Kind: api.HitCluster, ID: r.ID, Name: name, Projects: []string{r.Project}, State: r.State, Detail: detail, Exact: rank == exact}
 	}
 	if r, ok := s.v.Reservation(s.whole); ok && s.who.Sees(r.Project) {
-		return []api.SearchHit{hit(&r, r.Name, stateOf(&r), exact)}
+		return []api.SearchHit{hit(&r, r.Name, timeOf(&r), exact)}
 	}
 	for _, c := range s.courses() {
 		rank := s.matchWithID(c.Course(), c.name, c.Name)
 		switch {
 		case rank == noMatch:
 		case c.dates > 1:
-			hits = append(hits, hit(c.Reservation, c.name, fmt.Sprintf("%s; one of %s", stateOf(c.Reservation), wording.Count(c.dates, "date")), rank))
+			hits = append(hits, hit(c.Reservation, c.name, fmt.Sprintf("%s; one of %s", timeOf(c.Reservation), wording.Count(c.dates, "date")), rank))
 		default:
-			hits = append(hits, hit(c.Reservation, c.name, stateOf(c.Reservation), rank))
+			hits = append(hits, hit(c.Reservation, c.name, timeOf(c.Reservation), rank))
 		}
 	}
 	return hits
 }
 
-func stateOf(r *model.Reservation) string {
+// timeOf words the time that tells a reservation from others of its name.
+func timeOf(r *model.Reservation) string {
 	switch {
-	case !r.Live():
-		return fmt.Sprintf("%s at %s", r.State, r.Over().UTC().Format(time.RFC3339))
 	case r.State == api.StateBooked:
-		return "booked from " + r.Start.UTC().Format(time.RFC3339)
+		return "from " + r.Start.UTC().Format(time.RFC3339)
+	case r.Over().IsZero():
+		return "asked for at " + r.Created.UTC().Format(time.RFC3339)
 	}
-	return string(r.State)
+	return "until " + r.Over().UTC().Format(time.RFC3339)
 }
 
 func (s searcher) projects() (hits []api.SearchHit) {

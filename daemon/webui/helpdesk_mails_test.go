@@ -121,7 +121,7 @@ func TestTheHelpdeskFindsTheCauseOfEachMailWithinFourClicks(t *testing.T) {
 		{"bea.kraus@example.org", "my job failed last night", []string{"Jobs of fit"}, []string{"fit.sh", "it ran out of memory", "2 GiB"}},
 		{"tom@example.org", "I cannot log in", nil, []string{"a link works only once", "A manager of project studio", "link was used"}},
 		{"bea@home.example", "I deleted a file yesterday", []string{"Bea Kraus", "home-bea"}, []string{"Get a deleted file back", "home-bea-monday"}},
-		{"bea.kraus@example.org", "my home is full", nil, []string{"The home home-bea is 100 % full", "2 of 2 GiB used"}},
+		{"bea.kraus@example.org", "my home is full", nil, []string{"home-bea is 100 % full", "2 of 2 GiB used"}},
 	} {
 		r := reader{visitor: helpdesk, t: t, page: first}
 		r.search(mail.from)
@@ -140,6 +140,9 @@ func TestTheHelpdeskEnlargesAHomeOnThePersonsPage(t *testing.T) {
 	helpdesk := s.visitor(s.helpdesk())
 	page := helpdesk.get("/people/bea")
 	page.wants(t, `value="4GiB"`)
+	if forms := strings.Count(page.text, "/resize"); forms != 1 {
+		t.Errorf("a home with a snapshot has %d forms", forms)
+	}
 	home, err := s.api.Volume(t.Context(), "home-bea", "studio")
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ func (b personBody) Findings() (all []personFinding) {
 	}
 	for _, h := range b.AllHomes() {
 		if h.Space != nil && h.Space.Percent() >= fullPercent {
-			all = append(all, personFinding{"The home " + h.Name + " is " + percentWords(h.Space.Percent()) + " full.", "#home-" + h.ID, "Go to the home"})
+			all = append(all, personFinding{h.Name + " is " + percentWords(h.Space.Percent()) + " full.", "#home-" + h.ID, "Show the home"})
 		}
 	}
 	return all

@@ -52,7 +52,7 @@ type PersonCluster struct {
 	Message string    `json:"message,omitempty" doc:"why it has this state"`
 	Warning string    `json:"warning,omitempty" doc:"of the frontend's disks"`
 	Start   time.Time `json:"start,omitzero" doc:"when it began to run, or else of its slot"`
-	End     time.Time `json:"end,omitzero" doc:"of its slot, or when it was closed if that was earlier"`
+	End     time.Time `json:"end,omitzero" doc:"of its slot, or when it stopped running if that was earlier"`
 	Booked  bool      `json:"booked,omitempty" doc:"the person has booked it"`
 	Account string    `json:"account,omitempty" doc:"the person's account in it"`
 	Jobs    bool      `json:"jobs,omitempty" doc:"it has run, and its jobs can be listed"`

@@ -81,13 +81,13 @@ func (c *Control) clustersOf(v *fsm.View, p *model.Person) (clusters []api.Perso
 }
 
 func (c *Control) personCluster(r *model.Reservation, p *model.Person, booked bool) api.PersonCluster {
-	out := api.PersonCluster{ID: r.ID, Project: r.Project, Name: r.Name, State: r.State, Message: r.Message, Start: r.Start, End: r.Over(), Booked: booked,
+	out := api.PersonCluster{ID: r.ID, Project: r.Project, Name: r.Name, State: r.State, Message: r.Message, Start: r.Start, End: r.End, Booked: booked,
 		Jobs: len(r.Periods) > 0 && c.ShowsJobs(*r)}
 	if i := slices.IndexFunc(r.Spec.Users, p.Holds); i >= 0 {
 		out.Account = r.Spec.Users[i].Name
 	}
-	if len(r.Periods) > 0 { // it may have been ready early
-		out.Start = r.Periods[0].Start
+	if len(r.Periods) > 0 { // it may have been ready early, and released early
+		out.Start, out.End = r.Periods[0].Start, r.Over()
 	}
 	if r.Running() {
 		out.Warning = r.Nodes[0].Full

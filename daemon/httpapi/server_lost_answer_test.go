@@ -183,6 +183,7 @@ var sentAgain = map[string]string{
 	"POST /v1/unknown-volumes/{host}/{id}/adopt":      "always",
 	"POST /v1/volumes/{id}/restore":                   "with a key",
 	"POST /v1/volumes/{id}/open":                      "always",
+	"GET /v1/search":                                  "always",
 	"GET /v1/people":                                  "always",
 	"GET /v1/people/self":                             "always",
 	"GET /v1/people/{who}":                            "always",

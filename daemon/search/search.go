@@ -172,13 +172,16 @@ func byNearness(a, b *model.Reservation) int {
 
 func (s searcher) clusters() (hits []api.SearchHit) {
 	hit := func(r *model.Reservation, name, detail string, rank rank) api.SearchHit {
+		if r.Spec.Title != "" {
+			name, detail = r.Spec.Title, name+", "+detail
+		}
 		return api.SearchHit{Kind: api.HitCluster, ID: r.ID, Name: name, Projects: []string{r.Project}, State: r.State, Detail: detail, Exact: rank == exact}
 	}
 	if r, ok := s.v.Reservation(s.whole); ok && s.who.Sees(r.Project) {
 		return []api.SearchHit{hit(&r, r.Name, timeOf(&r), exact)}
 	}
 	for _, c := range s.courses() {
-		rank := s.matchWithID(c.Course(), c.name, c.Name)
+		rank := s.matchWithID(c.Course(), c.name, c.Name, c.Spec.Title)
 		switch {
 		case rank == noMatch:
 		case c.dates > 1:

@@ -39,6 +39,9 @@ func newSite(t *testing.T) *controltest.Rig {
 		r.Apply2(fsm.MemberSet{Member: model.Member{Project: project, Person: fsm.PersonID(claims.Issuer, claims.Subject), Role: api.RoleMember}})
 		spec := controltest.Spec(project[:1]+"-optics", 1)
 		spec.Project = project
+		if project == "forge" {
+			spec.Title = "Laser Lab"
+		}
 		spec.Users = append(spec.Users, api.User{Name: "guest", Link: true, Person: api.Identity{Name: "Zoe Quist", Mail: "zq@" + project + ".example"}},
 			api.User{Name: "listed", Link: true, Person: api.Identity{Mail: claims.Mail}})
 		must(r.Control.Reserve(t.Context(), operator, spec))
@@ -60,7 +63,8 @@ func TestASearchFindsWhatTheCallerMaySee(t *testing.T) {
 		{helpdesk, "ben.okoro@home.example", "person Ben Okoro"},
 		{helpdesk, "Ana Lindström <x17@home.example>", "person Ana Lindström"},
 		{helpdesk, "zq@forge.example", "account Zoe Quist!"},
-		{helpdesk, "f-optics", "cluster f-optics!"},
+		{helpdesk, "f-optics", "cluster Laser Lab!"},
+		{helpdesk, "laser", "cluster Laser Lab"},
 		{helpdesk, "workshop", "project forge, project studio"},
 		{helpdesk, "nobody@example.org", ""},
 		{inStudio(caller.Member), "ana", "person Ana Lindström"},

@@ -75,6 +75,7 @@ type HomeState struct {
 	Cluster       string          `json:"cluster,omitempty" doc:"id of the cluster that has it now"`
 	Space         *FileSystem     `json:"space,omitempty" doc:"as that cluster's frontend says now; absent while none runs"`
 	Quota         Quantity        `json:"quota,omitempty" doc:"what each account may keep there in that cluster"`
+	QuotaUsed     Quantity        `json:"quotaUsed,omitempty" doc:"what the person's account keeps of that, if the frontend has said it"`
 	Schedule      *VolumeSchedule `json:"schedule,omitempty" doc:"of its snapshots"`
 	Snapshots     []HomeSnapshot  `json:"snapshots,omitempty" doc:"the latest five, the latest first"`
 	MoreSnapshots int             `json:"moreSnapshots,omitempty" doc:"how many are left out"`

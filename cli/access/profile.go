@@ -32,7 +32,7 @@ func WhoamiCommand(a *app.App) *cobra.Command {
 						return err
 					}
 					return a.Print(t, func() {
-						a.Pairs("Token", t.ID+" ("+string(t.Kind)+")", "Project", t.Project, "Note", t.Note, "Valid until", a.ClockTime(t.Expires))
+						a.Pairs("Token", t.ID+" ("+string(t.Kind)+")", "Role", string(t.Role), "Project", t.Project, "Note", t.Note, "Valid until", a.ClockTime(t.Expires))
 					})
 				}
 				me, err := c.Me(ctx)

@@ -33,6 +33,9 @@ func homeText(a *app.App, h api.PersonHome) string {
 	if h.Quota > 0 {
 		facts = append(facts, h.Quota.Short()+" for each account")
 	}
+	if h.QuotaUsed > 0 {
+		facts = append(facts, h.QuotaUsed.Short()+" of that used")
+	}
 	if len(h.Snapshots) == 0 {
 		facts = append(facts, "no snapshot")
 	} else {

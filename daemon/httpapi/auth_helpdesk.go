@@ -30,6 +30,9 @@ func notForHelpdesk(action caller.Action) *api.Problem {
 	if role := roleFor(action); role != "" {
 		next = fmt.Sprintf("ask a %s of the project, or an operator", role)
 	}
+	if action == caller.Change {
+		next += "; to enlarge its homes, resize the volume CLUSTER.homes"
+	}
 	return newProblem(http.StatusForbidden, api.CodeForbidden, "the helpdesk may only read the site's state and enlarge homes", next)
 }
 

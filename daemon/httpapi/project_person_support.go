@@ -10,18 +10,22 @@ import (
 	"vcn/fsm"
 )
 
-// homeSpaceWait bounds how long the detail of a person waits for the hosts of frontends.
-const homeSpaceWait = time.Second
+// The detail of a person waits so long for the hosts of frontends, and for the frontends themselves.
+const (
+	homeSpaceWait = time.Second
+	homeQuotaWait = 5 * time.Second
+)
 
 // addHomeSpace asks how full the homes are that a cluster has now. A host that does not answer in time leaves that unknown.
 func (s *Server) addHomeSpace(ctx context.Context, v *fsm.View, p *api.PersonDetail) {
-	ctx, cancel := context.WithTimeout(ctx, homeSpaceWait)
-	defer cancel()
 	var asked sync.WaitGroup
 	for _, homes := range [][]api.PersonHome{p.Homes, p.OtherHomes} {
 		for i := range homes {
 			if homes[i].Cluster != "" {
 				asked.Go(func() { homes[i].Space = s.spaceOf(ctx, v, homes[i].Cluster, homes[i].ID) })
+			}
+			if homes[i].Quota > 0 {
+				asked.Go(func() { homes[i].QuotaUsed = s.quotaUsed(ctx, v, homes[i].Cluster, p.ID) })
 			}
 		}
 	}
@@ -30,6 +34,8 @@ func (s *Server) addHomeSpace(ctx context.Context, v *fsm.View, p *api.PersonDet
 
 // spaceOf returns what the frontend of a cluster says of the file system on a volume, or nil.
 func (s *Server) spaceOf(ctx context.Context, v *fsm.View, reservation, volume string) *api.FileSystem {
+	ctx, cancel := context.WithTimeout(ctx, homeSpaceWait)
+	defer cancel()
 	r, _ := v.Reservation(reservation)
 	if !r.Running() { // it has ended since the detail was made
 		return nil
@@ -45,6 +51,25 @@ func (s *Server) spaceOf(ctx context.Context, v *fsm.View, reservation, volume s
 		return &systems[i]
 	}
 	return nil
+}
+
+// quotaUsed returns what a person's account keeps in the homes of a cluster, or 0 if its frontend does not say.
+func (s *Server) quotaUsed(ctx context.Context, v *fsm.View, reservation, person string) api.Quantity {
+	ctx, cancel := context.WithTimeout(ctx, homeQuotaWait)
+	defer cancel()
+	r, _ := v.Reservation(reservation)
+	p, _ := v.Person(person)
+	own := slices.IndexFunc(r.Spec.Users, p.Holds)
+	if own < 0 {
+		return 0
+	}
+	accounts, _ := s.askSlices(ctx, &r, "") // the detail does without it
+	for _, a := range accounts {
+		if a.Account == r.Spec.Users[own].Name {
+			return api.Quantity(a.HomeBytes)
+		}
+	}
+	return 0
 }
 
 // lastRefusals returns a person's latest refusals from the audit trail. The detail does without a trail that cannot be read.

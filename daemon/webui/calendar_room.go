@@ -102,7 +102,7 @@ func roomOf(ctx context.Context, v *visit, c calendarView, d calendarData, m mea
 // roomForm returns the fields of the question. Before the visitor asks, they have an example.
 func (c calendarView) roomForm() reserveForm {
 	if len(c.question) == 0 {
-		return reserveForm{url.Values{"workers": {"2"}, "cpus": {"4"}, "memory": {"8 GiB"}, "for": {"8 hours"}}}
+		return reserveForm{url.Values{"workers": {"2"}, "cpus": {"2"}, "memory": {"4 GiB"}, "for": {"8 hours"}}}
 	}
 	return reserveForm{c.question}
 }

@@ -135,6 +135,16 @@ func TestTheHelpdeskFindsTheCauseOfEachMailWithinFourClicks(t *testing.T) {
 	}
 }
 
+func TestAPersonsPageSaysThatTheAccountsQuotaIsUsedUp(t *testing.T) {
+	s := newTroubledSite(t)
+	spec := controltest.Spec("lab", 1)
+	// The stage's frontends say that max-schmidt keeps 20 MiB.
+	spec.Project, spec.HomeQuota = "studio", 20*api.MiB
+	spec.Users = []api.User{{Name: "max-schmidt", Member: fsm.PersonID(controltest.Issuer, "s4101")}}
+	s.reserve(spec)
+	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "account uses 20 of 20 MiB", "A larger disk does not help", "this one keeps 20 MiB")
+}
+
 func TestTheHelpdeskEnlargesAHomeOnThePersonsPage(t *testing.T) {
 	s := newTroubledSite(t)
 	helpdesk := s.visitor(s.helpdesk())

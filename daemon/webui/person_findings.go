@@ -26,6 +26,11 @@ func (b personBody) Findings() (all []personFinding) {
 		if h.Space != nil && h.Space.Percent() >= fullPercent {
 			all = append(all, personFinding{h.Name + " is " + percentWords(h.Space.Percent()) + " full.", "#home-" + h.ID, "Show the home"})
 		}
+		if h.Quota > 0 && float64(h.QuotaUsed) >= tightShare*float64(h.Quota) {
+			text := "This person's account uses " + shareOf(int64(h.QuotaUsed), int64(h.Quota)) + ", its quota in " + h.Name +
+				". A larger disk does not help: the cluster's owner raises that quota."
+			all = append(all, personFinding{text, "/clusters/" + h.Cluster, "Show the cluster"})
+		}
 	}
 	return all
 }

@@ -180,7 +180,7 @@ func near(name string, names []string) []string {
 		far = 1
 	}
 	for _, n := range names {
-		if Distance(name, n) <= far || (len(name) > 2 && (strings.HasPrefix(n, name) || strings.HasPrefix(name, n))) {
+		if Distance(name, n) <= far || (min(len(name), len(n)) > 2 && (strings.HasPrefix(n, name) || strings.HasPrefix(name, n))) {
 			out = append(out, n)
 		}
 	}

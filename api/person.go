@@ -47,6 +47,8 @@ type PersonRole struct {
 	Project string      `json:"project"`
 	Role    ProjectRole `json:"role"`
 	Group   string      `json:"group,omitempty" doc:"the group whose rule gives the role"`
+
+	Suspended string `json:"suspended,omitempty" doc:"why the project is suspended, if it is"`
 }
 
 // PersonDetail is a person with all that they have at the site.

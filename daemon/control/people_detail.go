@@ -14,7 +14,8 @@ func showPerson(v *fsm.View, p *model.Person) api.Person {
 	out := api.Person{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Known: !p.Created.IsZero(), Name: p.Name, Mail: p.Mail, Account: p.Account,
 		Operator: p.Operator, LastLogin: v.LastLogin(p), Removed: bar.Since}
 	for _, s := range v.StandingsOf(p.ID) {
-		out.Projects = append(out.Projects, api.PersonRole{Project: s.Project, Role: cmp.Or(s.Role, s.Added.Role), Group: s.Group})
+		project, _ := v.Project(s.Project)
+		out.Projects = append(out.Projects, api.PersonRole{Project: s.Project, Role: cmp.Or(s.Role, s.Added.Role), Group: s.Group, Suspended: project.Suspended})
 	}
 	if len(out.Roles()) > 0 {
 		out.RolesUntil, out.Lapsed = p.RolesUntil, p.Lapsed

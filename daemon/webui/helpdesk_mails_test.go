@@ -145,6 +145,14 @@ func TestAPersonsPageSaysThatTheAccountsQuotaIsUsedUp(t *testing.T) {
 	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "account uses 20 of 20 MiB", "A larger disk does not help", "this one keeps 20 MiB")
 }
 
+func TestAPersonsPageSaysThatTheProjectIsSuspended(t *testing.T) {
+	s := newTroubledSite(t)
+	if _, err := s.api.SuspendProject(t.Context(), "studio", api.SuspendRequest{Reason: "unpaid"}); err != nil {
+		t.Fatal(err)
+	}
+	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "Project studio is suspended: unpaid")
+}
+
 func TestTheHelpdeskEnlargesAHomeOnThePersonsPage(t *testing.T) {
 	s := newTroubledSite(t)
 	helpdesk := s.visitor(s.helpdesk())

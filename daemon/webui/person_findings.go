@@ -22,6 +22,11 @@ func (b personBody) Findings() (all []personFinding) {
 	if f, found := b.loginFinding(); found {
 		all = append(all, f)
 	}
+	for _, role := range b.Projects {
+		if role.Suspended != "" {
+			all = append(all, personFinding{"Project " + role.Project + " is suspended: " + role.Suspended, "/projects/" + role.Project, "Show the project"})
+		}
+	}
 	for _, h := range b.AllHomes() {
 		if h.Space != nil && h.Space.Percent() >= fullPercent {
 			all = append(all, personFinding{h.Name + " is " + percentWords(h.Space.Percent()) + " full.", "#home-" + h.ID, "Show the home"})

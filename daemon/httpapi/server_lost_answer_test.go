@@ -189,7 +189,6 @@ var sentAgain = map[string]string{
 	"GET /v1/people/{who}":                            "always",
 	"POST /v1/people/{who}/remove":                    "always",
 	"POST /v1/people/{who}/admit":                     "always",
-	"GET /v1/search":                                  "always",
 	"POST /v1/volumes/{id}/share":                     "always",
 	"POST /v1/volumes/{id}/unshare":                   "always",
 	"POST /v1/volumes/{id}/hand-over":                 "always",

@@ -45,7 +45,7 @@ func TestARealVcndLogsPeopleInAndOutAtGlewlwyd(t *testing.T) {
 	stopVcnd := s.serve(s.byAddress+api.PathLogin, vcnd, "run", "--config="+config)
 
 	browser, c := s.visitor(), s.terminal()
-	browser.atGlewlwyd("olga", "").says("olga Muster, operator")
+	browser.atGlewlwyd("olga", "").says("olga Muster", "Operator of the site")
 	c.login(browser.confirm, s.byAddress).says("operator")
 	c.run(0, "project", "apply", "-f", c.file("project.yaml", "name: physics\ngroups: [{group: physicists, role: manager}]\n"))
 	c.run(0, "logout")

@@ -16,7 +16,7 @@ func TestAGroupOfTheProviderMakesOperatorsAndLogoutEndsTheSession(t *testing.T) 
 	t.Parallel()
 	s := newSite(t, true)
 	olga, thief := s.visitor(), s.visitor()
-	olga.logIn("olga").says("olga Muster, operator", `href="/hosts"`)
+	olga.logIn("olga").says("olga Muster", "Operator of the site", `href="/hosts"`)
 	site, _ := url.Parse(s.byAddress)
 	thief.http.Jar.SetCookies(site, olga.http.Jar.Cookies(site))
 	thief.get("/hosts").says("olga Muster")
@@ -84,7 +84,7 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 
 	lent := s.visitor()
 	_, code, _ := strings.Cut(c.run(0, "login", "--web").text, "code=")
-	lent.post("/login", "code", code).says("ana, project physics")
+	lent.post("/login", "code", code).says(`title="ana"`, "Manager of project physics")
 	lent.post("/logout")
 
 	ben := s.visitor()

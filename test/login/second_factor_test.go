@@ -33,7 +33,7 @@ func TestALoginWithoutTheSecondFactorIsRefusedAndCanBeRepeated(t *testing.T) {
 	ana.get(html.UnescapeString(link)).says("prompt=login", "acr_values=2")
 
 	olga, c := s.visitor(), s.terminal()
-	olga.logIn("olga").says("olga Muster, operator")
+	olga.logIn("olga").says("olga Muster", "Operator of the site")
 	c.login(olga.confirm, s.byName).says("operator")
 	c.run(0, "whoami").says("olga Muster")
 }
@@ -50,7 +50,7 @@ func TestLoginsFromBeforeTheDemandEnd(t *testing.T) {
 	c.run(app.ExitError, "whoami").says("needs one with a second factor", "vcnctl login")
 	c.run(app.ExitError, "login", "--web").says("needs one with a second factor")
 
-	olga.logIn("olga").says("olga Muster, operator")
+	olga.logIn("olga").says("olga Muster", "Operator of the site")
 	c.login(olga.confirm).says("operator")
 	s.startHosts("gold", mfa)
 	c.run(0, "whoami")
@@ -63,7 +63,7 @@ func TestTheDemandLocksNobodyOutDuringAnUpgrade(t *testing.T) {
 	s := newSiteOf(t, controltest.Options{Format: byte(fsm.SessionACR) - 1}, true)
 	s.startHosts(mfa)
 	s.visitor().logIn("ana").says(needsFactor)
-	s.visitor().logIn("olga").says("olga Muster, operator")
+	s.visitor().logIn("olga").says("olga Muster", "Operator of the site")
 }
 
 func TestTokensAndInvitedPeopleNeedNoSecondFactor(t *testing.T) {

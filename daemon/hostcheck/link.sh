@@ -4,6 +4,7 @@ set -eu
 from=$1 to=$2
 shift 2
 cd /
+# shellcheck disable=SC2016 # the task's own shell expands these
 task='if [ "$SLURMD_NODENAME" = "$0" ]; then exec "$1" link "$2" "$3"; else exec "$1" answer "$2" "$3"; fi'
 # srun ends with a line of its own, and the first one has the cause.
 timeout 90 setpriv --reuid check --regid check --init-groups srun -Q --mpi=none -J vcn-check -N 2 -w "$from,$to" \

@@ -35,12 +35,12 @@ var neverCommitted = map[string]string{
 	"RollRemove":         "no roll is added",
 	"RotationStep":       "simulated gossip has no keys",
 	"SessionEnd":         "nobody logs out",
+	"SessionsUse":        "people make no requests through the API, which notes the uses",
 	"SnapshotKeySet":     "snapshots of the state are not sealed",
 }
 
 // rarelyCommitted lists the commands that fewer than rareBelow worlds commit. Any change can make that none.
 var rarelyCommitted = map[string]string{
-	"RemovalsAllow":   "a merge seldom leaves an unknown disk of a node",
 	"ReservationFail": "the build of an image seldom fails for good",
 	"ResizeCancel":    "a lost frontend seldom lacks room only for the size that it awaits; a scenario has that",
 	"RoomBorrow":      "a lost frontend seldom lacks room where one of its workers could give some",

@@ -67,6 +67,7 @@ type PersonDetail struct {
 	Invited    []PersonInvitation `json:"invited,omitempty" doc:"the links that were made for the person, also used and expired ones, the latest first"`
 	Clusters   []PersonCluster    `json:"clusters,omitempty" doc:"those that are not over, of a series only the next date, and then the last ten that are"`
 	OtherHomes []PersonHome       `json:"otherHomes,omitempty" doc:"disks of a cluster, a course or a colleague that have a home directory of the person"`
+	Deleted    []DeletedHome      `json:"deletedHomes,omitempty" doc:"homes and disks with a home directory of the person that are deleted, and can be taken back"`
 	Refusals   []PersonRefusal    `json:"refusals,omitempty" doc:"the last ten of 30 days, the latest first; only for operators and the helpdesk"`
 }
 

@@ -82,6 +82,14 @@ type HomeState struct {
 	Saved         time.Time       `json:"saved,omitzero" doc:"the instant that its latest backup shows"`
 }
 
+// DeletedHome is a home that can be taken back.
+type DeletedHome struct {
+	ID      string    `json:"id"`
+	Project string    `json:"project"`
+	Name    string    `json:"name"`
+	Expires time.Time `json:"expires" doc:"when it goes for good"`
+}
+
 // HomeSnapshot is a snapshot of a home.
 type HomeSnapshot struct {
 	ID      string    `json:"id"`

@@ -96,6 +96,9 @@ func showPerson(a *app.App, p api.PersonDetail) {
 	showSection(a.Stdout, "Clusters with an account of the person, and past ones", otherClusters(p), func(c api.PersonCluster) string { return clusterText(a, c) })
 	showSection(a.Stdout, "Homes", p.Homes, func(h api.PersonHome) string { return homeText(a, h) })
 	showSection(a.Stdout, "Other disks with a home directory", p.OtherHomes, func(h api.PersonHome) string { return homeText(a, h) })
+	showSection(a.Stdout, "Deleted homes", p.Deleted, func(h api.DeletedHome) string {
+		return fmt.Sprintf("%s of project %s, can be taken back until %s", h.Name, h.Project, a.ClockTime(h.Expires))
+	})
 	showSection(a.Stdout, "Accounts", p.Accounts, api.PersonAccount.String)
 	showSection(a.Stdout, "Other accounts with a key of this person", p.KeysIn, api.PersonAccount.String)
 	showSection(a.Stdout, "Tokens", p.Tokens, func(k api.Token) string { return k.Summary() + ", until " + a.ClockTime(k.Expires) })

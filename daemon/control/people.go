@@ -45,6 +45,7 @@ func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, erro
 	detail.KeysIn = slices.DeleteFunc(detail.KeysIn, func(a api.PersonAccount) bool { return !who.May(caller.ReadPeople, a.Project) })
 	detail.Clusters = slices.DeleteFunc(detail.Clusters, func(c api.PersonCluster) bool { return !who.Sees(c.Project) })
 	detail.OtherHomes = slices.DeleteFunc(detail.OtherHomes, func(h api.PersonHome) bool { return !who.Sees(h.Project) })
+	detail.Deleted = slices.DeleteFunc(detail.Deleted, func(h api.DeletedHome) bool { return !who.Sees(h.Project) })
 	return detail, nil
 }
 

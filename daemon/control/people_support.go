@@ -33,6 +33,18 @@ func (c *Control) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person
 		out.OtherHomes = append(out.OtherHomes, api.PersonHome{Project: d.Project, Name: v.DataName(&d), ID: d.ID, Size: api.Quantity(d.SizeBytes),
 			HomeState: homeState(v, &d, volumes)})
 	}
+	for _, d := range volumes {
+		if d.Recoverable() && !d.Deleted.Purge && !d.IsSnapshot() && hadHomeOf(v, &d, p) {
+			out.Deleted = append(out.Deleted, api.DeletedHome{ID: d.ID, Project: d.Project, Name: v.DataName(&d), Expires: d.Expires})
+		}
+	}
+}
+
+// hadHomeOf reports whether a deleted volume was a person's home, or had a home directory of theirs.
+func hadHomeOf(v *fsm.View, d *model.DataVolume, p *model.Person) bool {
+	cluster, _ := v.Reservation(d.Deleted.Of)
+	isTheirs := func(h api.Home) bool { return p.Holds(api.User{Member: h.Member, Person: h.Person}) }
+	return d.Person == p.ID || slices.ContainsFunc(d.Homes, isTheirs) || slices.ContainsFunc(cluster.Spec.Users, p.Holds)
 }
 
 // invitationsFor returns the links that were made for a person, the latest first.

@@ -145,6 +145,16 @@ func TestAPersonsPageSaysThatTheAccountsQuotaIsUsedUp(t *testing.T) {
 	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "account uses 20 of 20 MiB", "A larger disk does not help", "this one keeps 20 MiB")
 }
 
+func TestAPersonsPageSaysUntilWhenTheHomesOfAReleasedClusterCanBeTakenBack(t *testing.T) {
+	s := newTroubledSite(t)
+	spec := controltest.Spec("lab", 1)
+	spec.Project, spec.Users = "studio", []api.User{{Name: "bea", Member: fsm.PersonID(controltest.Issuer, "s4101")}}
+	lab := s.reserve(spec)
+	s.Settle()
+	s.release(t, lab.ID)
+	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "lab.homes</a> of studio is deleted, and can be taken back until")
+}
+
 func TestAPersonsPageSaysThatTheProjectIsSuspended(t *testing.T) {
 	s := newTroubledSite(t)
 	if _, err := s.api.SuspendProject(t.Context(), "studio", api.SuspendRequest{Reason: "unpaid"}); err != nil {

@@ -33,7 +33,7 @@ func (c *Control) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person
 		out.OtherHomes = append(out.OtherHomes, api.PersonHome{Project: d.Project, Name: v.DataName(&d), ID: d.ID, Size: api.Quantity(d.SizeBytes),
 			HomeState: homeState(v, &d, volumes)})
 	}
-	for _, d := range volumes {
+	for _, d := range v.DeletedVolumes("") {
 		if d.Recoverable() && !d.Deleted.Purge && !d.IsSnapshot() && hadHomeOf(v, &d, p) {
 			out.Deleted = append(out.Deleted, api.DeletedHome{ID: d.ID, Project: d.Project, Name: v.DataName(&d), Expires: d.Expires})
 		}

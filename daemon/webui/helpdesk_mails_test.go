@@ -147,12 +147,16 @@ func TestAPersonsPageSaysThatTheAccountsQuotaIsUsedUp(t *testing.T) {
 
 func TestAPersonsPageSaysUntilWhenTheHomesOfAReleasedClusterCanBeTakenBack(t *testing.T) {
 	s := newTroubledSite(t)
+	s.KeepDeleted("3d")
 	spec := controltest.Spec("lab", 1)
 	spec.Project, spec.Users = "studio", []api.User{{Name: "bea", Member: fsm.PersonID(controltest.Issuer, "s4101")}}
 	lab := s.reserve(spec)
 	s.Settle()
 	s.release(t, lab.ID)
-	s.visitor(s.helpdesk()).get("/people/bea").wants(t, "lab.homes</a> of studio is deleted, and can be taken back until")
+	helpdesk := s.visitor(s.helpdesk())
+	person := helpdesk.get("/people/bea")
+	person.wants(t, "lab.homes</a> of studio is deleted, and can be taken back until")
+	helpdesk.get("/volumes?project=studio").wants(t, "lab has ended")
 }
 
 func TestAPersonsPageSaysThatTheProjectIsSuspended(t *testing.T) {

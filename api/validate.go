@@ -30,7 +30,6 @@ const (
 	DiskMin   = 4 * GiB
 	DiskMax   = 16 * TiB
 	HomeMin   = 256 * MiB
-	HomeMax   = VolumeSizeMax
 )
 
 // Defaults of a specification.

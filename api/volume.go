@@ -14,7 +14,7 @@ import (
 const (
 	VolumesMax       = 8 // of one reservation
 	VolumeSizeMin    = 256 * MiB
-	VolumeSizeMax    = 60 * TiB // ext4 has an inode for each 16 KiB, and cannot number those of 64 TiB
+	VolumeSizeLimit  = 60 * TiB // ext4 has an inode for each 16 KiB, and cannot number those of 64 TiB
 	VolumeLifeMin    = time.Hour
 	VolumeLifeMax    = 10 * year
 	PolicyVolumesMax = 1024 * TiB
@@ -26,6 +26,12 @@ const (
 
 	wantVolumeLife    = "1h to 10y, such as 180d"
 	wantVolumeExpires = "a time to come, such as 2031-02-28T18:00+01:00, or never"
+)
+
+// The largest sizes that hosts of 0.5 and before take. Later ones take VolumeSizeLimit.
+const (
+	VolumeSizeMax = 16 * TiB
+	HomeMax       = VolumeSizeMax
 )
 
 // Volume is a data volume: a disk of a project that outlives the clusters that use it. One cluster at
@@ -143,7 +149,7 @@ func (r VolumeRequest) Validate() []FieldError {
 	}
 	c.storageClass("storage", r.Storage)
 	if r.From+r.Backup == "" || r.Size != 0 {
-		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeMax)
+		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeLimit)
 	}
 	c.expiry(r.For, r.Expires)
 	return c.errs
@@ -158,7 +164,7 @@ func (r VolumeChange) Validate() []FieldError {
 	c.volumeSchedule("snapshots", r.Snapshots)
 	c.volumeSchedule("backups", r.Backups)
 	if r.Size != nil {
-		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeMax)
+		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeLimit)
 	}
 	if r.For != nil && *r.For == "" {
 		c.bad("for", "", wantVolumeLife)

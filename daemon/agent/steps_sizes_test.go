@@ -23,7 +23,7 @@ func TestReferenceSiteStepsHaveTimeForItsSizes(t *testing.T) {
 	if need, has := timeFor(n.MemoryBytes, 1<<30), poolLimits[start.pool].timeMax; start.run == nil || has < need {
 		t.Errorf("the step %q has %s, and clearing the memory may take %s", start.what, has, need)
 	}
-	if need, has := timeFor(int64(api.VolumeSizeMax), 10<<20), poolLimits[copySteps].timeMax; has < need {
+	if need, has := timeFor(int64(api.VolumeSizeLimit), 10<<20), poolLimits[copySteps].timeMax; has < need {
 		t.Errorf("a copy has %s, and the largest volume may take %s", has, need)
 	}
 }

@@ -64,9 +64,9 @@ func TestHomesHaveADiskThatGrowsIsParkedAndGoesWithTheCluster(t *testing.T) {
 	}
 	sized("grown", 6*api.GiB)
 	problem(t, changeHomes(t, r, id, api.Change{Home: new(5 * api.GiB)}), api.CodeInvalid)
-	problem(t, changeHomes(t, r, id, api.Change{Home: new(api.HomeMax)}), api.CodeNoFit)
+	problem(t, changeHomes(t, r, id, api.Change{Home: new(api.VolumeSizeLimit)}), api.CodeNoFit)
 	park(t, r, id)
-	problem(t, changeHomes(t, r, id, api.Change{Home: new(api.HomeMax)}), api.CodeNoFit)
+	problem(t, changeHomes(t, r, id, api.Change{Home: new(api.VolumeSizeLimit)}), api.CodeNoFit)
 	if err := changeHomes(t, r, id, api.Change{Home: new(7 * api.GiB)}); err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestHomesThatAreNotKeptAfterAllGoAtTheEnd(t *testing.T) {
 func TestHomesThatCannotBeKeptAreRefusedWhenItIsAskedFor(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	spec := controltest.Spec("lab", 1)
-	spec.AtEnd, spec.Home = keepAs("course").AtEnd, api.HomeMax
+	spec.AtEnd, spec.Home = keepAs("course").AtEnd, api.VolumeSizeLimit
 	_, err := r.Control.Reserve(t.Context(), op, spec)
 	if p := problem(t, err, api.CodeNoFit); !strings.Contains(p.Detail, "kept without an end") {
 		t.Errorf("it says %q", p.Detail)

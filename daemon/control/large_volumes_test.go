@@ -39,7 +39,7 @@ func refusedWith(t *testing.T, err error, words ...string) {
 }
 
 func TestReferenceSiteVolumeGoesToAStoreThatHoldsIt(t *testing.T) {
-	r := twoStores(t, int64(api.VolumeSizeMax))
+	r := twoStores(t, int64(api.VolumeSizeLimit))
 	able := controltest.HostID(2)
 	if d := createVolume(t, r, "data", referenceVolume, ""); d.Host != able {
 		t.Errorf("the volume is on %s", d.Host)

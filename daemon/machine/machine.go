@@ -167,7 +167,7 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 		m.record.MemoryBytes, m.record.ReserveBytes = int64(c.Capacity.Memory), 0
 	}
 	if m.Volumes != nil {
-		m.record.VolumeBytesMax = int64(api.VolumeSizeMax)
+		m.record.VolumeBytesMax = int64(api.VolumeSizeLimit)
 	}
 	if files, ok := m.Volumes.(*volume.File); ok {
 		m.record.VolumeBytesMax = files.LargestFile(m.record.VolumeBytesMax)

@@ -173,7 +173,7 @@ func (k *Keeper) register(ctx context.Context, id string, store *rbd.Store) erro
 // record describes the pool as a host.
 func (k *Keeper) record(id string, room rbd.Room) (model.Host, error) {
 	h := model.Host{ID: id, Name: k.Class, Classes: []api.Class{api.ClassStorage}, Storage: "rbd", VolumeDriver: "rbd", StorageClass: k.Class,
-		StorageBytes: room.OfferBytes, VolumeBytesMax: int64(api.VolumeSizeMax), Shared: true, SharesBlocks: true, Copies: room.Copies, Version: k.Version, NoBackups: k.Agent.Backups == nil}
+		StorageBytes: room.OfferBytes, VolumeBytesMax: int64(api.VolumeSizeLimit), Shared: true, SharesBlocks: true, Copies: room.Copies, Version: k.Version, NoBackups: k.Agent.Backups == nil}
 	if old, _ := k.State.View().Host(id); room.Measured {
 		h.Room = old.Room.Measured(room.TotalBytes, room.FreeBytes)
 	}

@@ -47,7 +47,7 @@ func (h homeRow) Used() string {
 // Larger returns the size that the form proposes, which is twice the present one.
 func (h homeRow) Larger() string {
 	wholeGiB := (2*h.Size + api.GiB - 1) / api.GiB
-	return min(wholeGiB*api.GiB, api.VolumeSizeMax).String()
+	return min(wholeGiB*api.GiB, api.VolumeSizeLimit).String()
 }
 
 func loadPerson(r *http.Request, v *visit) (personBody, error) {

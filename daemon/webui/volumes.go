@@ -119,10 +119,10 @@ func volumeAddress(d api.Volume, err error) (string, error) {
 // typedVolumeSize reads the field size, which is in GiB, and rounds it up to MiB.
 func typedVolumeSize(r *http.Request) (api.Quantity, error) {
 	n, err := strconv.ParseFloat(strings.Replace(typedIn(r, "size"), ",", ".", 1), 64)
-	if bytes := n * float64(api.GiB); err == nil && bytes >= float64(api.VolumeSizeMin) && bytes <= float64(api.VolumeSizeMax) {
+	if bytes := n * float64(api.GiB); err == nil && bytes >= float64(api.VolumeSizeMin) && bytes <= float64(api.VolumeSizeLimit) {
 		return api.Quantity(math.Ceil(bytes/float64(api.MiB))) * api.MiB, nil
 	}
-	return 0, api.Invalid(fmt.Sprintf("The size must be a number of GiB from 0.25 to %d.", api.VolumeSizeMax/api.GiB), nil)
+	return 0, api.Invalid(fmt.Sprintf("The size must be a number of GiB from 0.25 to %d.", api.VolumeSizeLimit/api.GiB), nil)
 }
 
 func createVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {

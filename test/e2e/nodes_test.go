@@ -44,7 +44,7 @@ machines differ
 failed:
 masquerade: 1
 ping: 1 received files: 131072 65536
-limits: 8192 4096
+limits: 8192 16384
 `
 )
 

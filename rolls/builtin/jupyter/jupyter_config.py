@@ -2,6 +2,11 @@
 import os
 import sys
 
+# A server that "python3 -I" runs takes the name of its script. By that name it is ended last when memory runs out.
+if sys.flags.isolated:
+    with open("/proc/self/comm", "w") as comm:
+        comm.write(os.path.basename(sys.argv[0]))
+
 try:
     from jupyter_client.provisioning import KernelProvisionerFactory
 except ImportError:  # before version 7, kernels keep TCP

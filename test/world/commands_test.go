@@ -35,7 +35,6 @@ var neverCommitted = map[string]string{
 	"RollRemove":         "no roll is added",
 	"RotationStep":       "simulated gossip has no keys",
 	"SessionEnd":         "nobody logs out",
-	"SessionsUse":        "people make no requests through the API, which notes the uses",
 	"SnapshotKeySet":     "snapshots of the state are not sealed",
 }
 

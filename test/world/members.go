@@ -49,6 +49,7 @@ func (a *access) toggleBensRemoval(ctx context.Context, c *control.Control) erro
 // moveBen makes ben a member. If he is one, he leaves or becomes a viewer. If he was removed from the site, he is
 // let in again.
 func (a *access) moveBen(ctx context.Context, c *control.Control) error {
+	c.NoteSessionUse(api.SessionPrefix + "first") // he has asked for it, as the API would note
 	if a.denials[denial{removedPerson, "studio"}] != 0 {
 		return a.toggleBensRemoval(ctx, c)
 	}

@@ -48,7 +48,7 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 	later.Slot = api.Slot{Start: c.End.Add(6 * time.Hour).Format(time.RFC3339), For: "8h"}
 	s.reserve(later)
 	b.Go(page(c))
-	b.Until("document.querySelector('#cluster meter') && document.querySelector('.charts path') && document.querySelector('#time details')")
+	b.Until("document.querySelector('#cluster progress:not(#left)') && document.querySelector('.charts path') && document.querySelector('#time details')")
 	b.JS("document.querySelector('#time details summary').click()")
 	b.EveryLook("cluster")
 	longer, err := s.api.Change(t.Context(), c.ID, api.Change{Extend: new("1h")}, "")

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"math"
 	"time"
 
 	"vcn/internal/calendar"
@@ -16,7 +17,7 @@ type Room struct {
 // Average is an average amount of each resource.
 type Average [calendar.Resources]float64
 
-func (a *Average) add(part float64, b calendar.Amounts) {
+func (a *Average) add(part float64, b *calendar.Amounts) {
 	for r := range a {
 		a[r] += part * float64(b[r])
 	}
@@ -27,45 +28,75 @@ func (a *Average) add(part float64, b calendar.Amounts) {
 // cluster could have that long. An overbooked host counts as full. It takes time in proportion to
 // the bookings, and sorts nothing.
 func (inv *Inventory) RoomOver(from, until time.Time, n int, pick func(Host) bool) []Room {
-	start, end := calendar.Instant(from), calendar.Instant(until)
-	out := make([]Room, n)
+	start := calendar.Instant(from)
+	sum := roomSum{start: start, length: (calendar.Instant(until) - start) / int64(n), rooms: make([]Room, n), steady: make([]calendar.Amounts, n+1)}
 	for h := range inv.hosts {
-		if inv.roles[h] == 0 || !pick(inv.hosts[h]) {
-			continue
-		}
-		line, i := inv.lines[h].Steps(), inv.lines[h].Find(start)
-		for part := range out {
-			lo, hi := start+(end-start)/int64(n)*int64(part), start+(end-start)/int64(n)*int64(part+1)
-			for i+1 < len(line) && line[i+1].At <= lo {
-				i++
-			}
-			least := inv.freeAt(h, i)
-			if i+1 == len(line) || line[i+1].At >= hi { // nothing changes meanwhile
-				out[part].Mean.add(1, least)
-			} else {
-				least, i = inv.leastWithin(h, i, lo, hi, &out[part].Mean)
-			}
-			out[part].Least.Add(&least)
+		if inv.roles[h] != 0 && pick(inv.hosts[h]) {
+			sum.addHost(&inv.caps[h], inv.lines[h].Steps(), inv.lines[h].Find(start))
 		}
 	}
-	return out
+	var steady calendar.Amounts
+	for part := range sum.rooms {
+		steady.Add(&sum.steady[part])
+		sum.rooms[part].Least.Add(&steady)
+		sum.rooms[part].Mean.add(1, &steady)
+	}
+	return sum.rooms
 }
 
-// leastWithin returns the least that a host has free in [lo, hi), of which step i is the first, and
-// the index of the last step. It adds the average to mean.
-func (inv *Inventory) leastWithin(h, i int, lo, hi int64, mean *Average) (calendar.Amounts, int) {
-	line, least := inv.lines[h].Steps(), inv.freeAt(h, i)
-	for at := lo; ; i++ {
-		next := hi
+// roomSum adds up what hosts have free in parts of equal length.
+type roomSum struct {
+	start, length int64
+	// rooms counts a host in the parts in which its bookings change.
+	rooms []Room
+	// steady counts it in the others. Each entry is the difference to the part before, so that many parts without a
+	// change cost no more than one.
+	steady []calendar.Amounts
+}
+
+// addHost counts a host whose line has step i at the start.
+func (s *roomSum) addHost(capacity *calendar.Amounts, line []calendar.Step, i int) {
+	var free calendar.Amounts
+	var until int64 // the end of step i
+	enterStep := func() {
+		free, until = *capacity, math.MaxInt64
+		if i >= 0 {
+			for r := range free {
+				free[r] = max(free[r]-line[i].Amounts[r], 0)
+			}
+		}
 		if i+1 < len(line) {
-			next = min(hi, line[i+1].At)
+			until = line[i+1].At
 		}
-		free := inv.freeAt(h, i)
-		mean.add(float64(next-at)/float64(hi-lo), free)
-		least = least.Min(free)
-		if at = next; at == hi {
-			return least, i
+	}
+	enterStep()
+	for part := 0; part < len(s.rooms); {
+		at := s.start + s.length*int64(part)
+		end := at + s.length
+		for until <= at {
+			i++
+			enterStep()
 		}
+		if until >= end {
+			s.steady[part].Add(&free)
+			if until >= s.start+s.length*int64(len(s.rooms)) {
+				return
+			}
+			part = int((until - s.start) / s.length)
+			s.steady[part].Sub(&free)
+			continue
+		}
+		room, least := &s.rooms[part], free
+		for until < end {
+			room.Mean.add(float64(until-at)/float64(s.length), &free)
+			at = until
+			i++
+			enterStep()
+			least.Lower(&free)
+		}
+		room.Mean.add(float64(end-at)/float64(s.length), &free)
+		room.Least.Add(&least)
+		part++
 	}
 }
 

@@ -5,8 +5,8 @@ import "cmp"
 // Amounts is an amount of each resource: what a booking holds, or what a host has. A literal names
 // the resources that it has: Amounts{Cores: 2, Memory: 4 << 30}.
 //
-// Add, Sub, Raise and Covers take pointers. They are for loops over hosts and steps, where the
-// copies that Plus, Minus, Max and Fits make would cost more than the arithmetic.
+// Add, Sub, Raise, Lower and Covers take pointers. They are for loops over hosts and steps, where the
+// copies that Plus, Minus, Max, Min and Fits make would cost more than the arithmetic.
 type Amounts [Resources]int64
 
 // Add adds b to a.
@@ -30,6 +30,13 @@ func (a *Amounts) Raise(b *Amounts) {
 	}
 }
 
+// Lower lowers each amount of a to that of b, where that is smaller.
+func (a *Amounts) Lower(b *Amounts) {
+	for r := range a {
+		a[r] = min(a[r], b[r])
+	}
+}
+
 // Plus returns the sum of a and b.
 func (a Amounts) Plus(b Amounts) Amounts {
 	a.Add(&b)
@@ -50,9 +57,7 @@ func (a Amounts) Max(b Amounts) Amounts {
 
 // Min returns the smaller amount of each resource.
 func (a Amounts) Min(b Amounts) Amounts {
-	for r := range a {
-		a[r] = min(a[r], b[r])
-	}
+	a.Lower(&b)
 	return a
 }
 

@@ -54,6 +54,9 @@ func (t *tx) meterData(v *model.DataVolume) {
 // unrecorded gives what the reservations and data volumes of a project have accrued since they were saved.
 func (x reader) unrecorded(project string, now time.Time, give func(Account, Span)) {
 	for r := range scan[model.Reservation](x, tabReservations, "metered", key(project)) {
+		if r.State == api.StateBooked && now.Before(r.Start) && r.ParkedAt.IsZero() && len(r.Periods) == 0 {
+			continue // nothing has accrued, and a full calendar has mostly such bookings
+		}
 		for m := range metersOf(r) {
 			m.accrued(now, func(s Span) { give(clusterAccount(r, m.pool), s) })
 			if p := r.OpenPeriod(); p != nil {

@@ -76,16 +76,20 @@ func (e *exam) findUncheckedImages() {
 
 // lastChecks returns, for each built image that some reservations name, up to when its updates are known.
 func (e *exam) lastChecks(counts func(*model.Reservation) bool) map[string]time.Time {
-	checks := map[string]time.Time{}
+	named := map[string]bool{}
 	for r := range e.View.EachReservation() {
 		if !counts(r) {
 			continue
 		}
 		for _, recipe := range r.Recipes {
-			img, _ := e.View.Image(e.View.LatestImage(recipe))
-			if img.State == model.ImageReady && img.Imported == nil {
-				checks[recipe] = e.View.ImageChecked(&img)
-			}
+			named[recipe] = true
+		}
+	}
+	checks := map[string]time.Time{}
+	for recipe := range named {
+		img, _ := e.View.Image(e.View.LatestImage(recipe))
+		if img.State == model.ImageReady && img.Imported == nil {
+			checks[recipe] = e.View.ImageChecked(&img)
 		}
 	}
 	return checks

@@ -36,19 +36,19 @@ func (e *exam) findExposedKernels() {
 // adviseRenewal returns the name of a reservation and the commands that end its leak, or "" if it has none. Dates
 // that one command renews have the same text.
 func (e *exam) adviseRenewal(r *model.Reservation) string {
+	booksLeak := model.ExposesKernels(r.Rolls, r.Spec.Packages)
+	if !booksLeak && !e.hasExposedNode(r, api.RoleFrontend) && !e.hasExposedNode(r, api.RoleWorker) {
+		return ""
+	}
 	name := r.Name + " --project " + r.Project
 	change := fmt.Sprintf("vcnctl change %s --rolls %s", name, withLatestUsers(r.Spec.Rolls))
 	reinstall := fmt.Sprintf("vcnctl node reinstall %s %s --project %s --wait", r.Name, api.FrontendName, r.Project)
-	booksLeak := model.ExposesKernels(r.Rolls, r.Spec.Packages)
 	var steps []string
 	if booksLeak {
 		steps = append(steps, change)
 	}
 	switch {
 	case !booksLeak && !e.hasExposedNode(r, api.RoleFrontend):
-		if !e.hasExposedNode(r, api.RoleWorker) {
-			return ""
-		}
 		steps = []string{"its workers are being renewed, and vcnctl show " + name + " says what they wait for"}
 	case r.Opens != "":
 		steps = []string{"vcnctl release " + name}

@@ -58,8 +58,8 @@ func (o overview) roomOver(row string, hosts map[string]bool, capacity calendar.
 		return o.inv.RoomOver(o.from, o.until, o.steps, func(h placement.Host) bool { return hosts[h.ID] })
 	}
 	u := pastUse{hosts: hosts, now: o.past.now}
-	for i := range o.past.reservations {
-		u.addReservation(&o.past.reservations[i], row == string(api.ClassCompute))
+	for _, r := range o.past.reservations {
+		u.addReservation(r, row == string(api.ClassCompute))
 	}
 	for _, d := range o.past.volumes {
 		if hosts[d.Location().Server()] {
@@ -92,10 +92,16 @@ func (o overview) roomOver(row string, hosts map[string]bool, capacity calendar.
 // past is what an overview of the past is computed from.
 type past struct {
 	now          time.Time
-	reservations []model.Reservation
+	reservations []*model.Reservation // those that have run
 	volumes      []model.DataVolume
 }
 
 func pastOf(v *fsm.View, now time.Time) *past {
-	return &past{now, v.Reservations(fsm.ReservationFilter{Closed: true}), v.DataVolumes("")}
+	p := &past{now: now, volumes: v.DataVolumes("")}
+	for r := range v.EachReservation() {
+		if len(r.Periods) > 0 {
+			p.reservations = append(p.reservations, r)
+		}
+	}
+	return p
 }

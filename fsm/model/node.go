@@ -244,9 +244,19 @@ func DevicesOf(nodes []Node) api.Devices {
 	return api.DevicesOf(counts)
 }
 
+// hasExtras reports whether some node is an extra worker. slices.ContainsFunc would copy each node, and they are large.
+func hasExtras(nodes []Node) bool {
+	for i := range nodes {
+		if nodes[i].Extra() {
+			return true
+		}
+	}
+	return false
+}
+
 // Fixed returns the nodes that are no extra workers.
 func Fixed(nodes []Node) []Node {
-	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Extra() }) {
+	if !hasExtras(nodes) {
 		return nodes
 	}
 	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.Extra() })

@@ -227,9 +227,7 @@ func (r *Reservation) LeasedVLAN() int {
 }
 
 // HasExtras reports whether the cluster has extra workers, also such that are leaving.
-func (r *Reservation) HasExtras() bool {
-	return slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Extra() })
-}
+func (r *Reservation) HasExtras() bool { return hasExtras(r.Nodes) }
 
 // Group returns the worker group with this name.
 func (r *Reservation) Group(name string) (api.WorkerGroup, bool) {

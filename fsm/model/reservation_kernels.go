@@ -3,18 +3,22 @@ package model
 import (
 	"regexp"
 	"slices"
+	"strings"
 )
 
 var (
 	// usersWithOpenLoopback matches the versions of the roll users in which each account reaches all loopback ports.
 	usersWithOpenLoopback = regexp.MustCompile(`^users@1\.[0-4]$`)
-	notebookRoll          = regexp.MustCompile(`^(jupyter|conda)@`)
 	notebookPackage       = regexp.MustCompile(`jupyter|ipykernel|irkernel|^python3-(notebook|spyder-kernels)$|^spyder$`)
 )
+
+func isNotebookRoll(roll string) bool {
+	return strings.HasPrefix(roll, "jupyter@") || strings.HasPrefix(roll, "conda@")
+}
 
 // ExposesKernels reports whether nodes with these rolls and packages have Jupyter's kernels, and let each account read
 // the cells of all others.
 func ExposesKernels(rolls, packages []string) bool {
-	hasKernels := slices.ContainsFunc(rolls, notebookRoll.MatchString) || slices.ContainsFunc(packages, notebookPackage.MatchString)
+	hasKernels := slices.ContainsFunc(rolls, isNotebookRoll) || slices.ContainsFunc(packages, notebookPackage.MatchString)
 	return hasKernels && slices.ContainsFunc(rolls, usersWithOpenLoopback.MatchString)
 }

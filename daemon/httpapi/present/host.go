@@ -54,7 +54,8 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 		if h.Status == model.HostForgotten {
 			continue
 		}
-		free, m := h.Offered().Minus(pr.v.Used(h.ID)).Max(fsm.Amounts{}), sight[h.ID]
+		used := pr.v.Used(h.ID)
+		free, m := h.Offered().Minus(used).Max(fsm.Amounts{}), sight[h.ID]
 		freeMemory, freeStorage := free[calendar.Memory], h.Room.Bound(free[calendar.Storage])
 		accel, hypervisor := h.Accel, ""
 		if h.Paravirtual() { // released clients know only the accelerators of QEMU
@@ -69,7 +70,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			FreeMemory:  api.Quantity(freeMemory),
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
-			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: pr.v.Used(h.ID)[calendar.Storage],
+			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: used[calendar.Storage],
 			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: Cordon(h), Cordons: cordonsOf(h), KnownOff: h.KnownOff(),
 			Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,

@@ -10,7 +10,6 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/calendar"
 	"vcn/internal/version"
 )
 
@@ -47,7 +46,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 			out.Warnings = append(out.Warnings, h.Name+": "+text)
 		}
 		// The doctor warns of what is really left.
-		if size, free := h.StorageBytes, max(h.StorageBytes-pr.v.Used(h.ID)[calendar.Storage], 0); h.Status == model.HostAlive && size > 0 && scarce(size, free) {
+		if size, free := h.StorageBytes, max(h.StorageBytes-h.BookedStorageBytes, 0); h.Status == model.HostAlive && size > 0 && scarce(size, free) {
 			what := "local disks are free; give it a larger store"
 			if slices.Contains(h.Classes, api.ClassStorage) {
 				what = "volumes are free; give it a larger store, or add a storage host"

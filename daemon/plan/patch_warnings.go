@@ -51,7 +51,7 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 	case api.PatchHeld:
 		return lacks + ". They wait, because a node of another cluster has not come back from a new image"
 	case api.PatchOverdue:
-		return lacks + " beyond their deadline. vcn goes on, but ends no job and drops nothing without notice; vcnctl show " + name + " says what it waits for"
+		return lacks + " beyond their deadline. vcn goes on, but ends no job and drops nothing without notice"
 	case api.PatchOldRolls:
 		return lacks + ", and the rolls there are too old to say what a new disk would drop. So vcn renews nothing by itself. To do it: vcnctl node reinstall " + name + " NODE"
 	case api.PatchFrontendStays:

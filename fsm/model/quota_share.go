@@ -60,6 +60,7 @@ func ByEnd(nodes []Node, last time.Time) iter.Seq2[time.Time, []Node] {
 	var extras []Node
 	for i := range nodes {
 		if n := &nodes[i]; n.Extra() {
+			extras = slices.Grow(extras, len(nodes)-i) // once: nodes are large, and extra workers come last
 			extras = append(extras, *n)
 			extras[len(extras)-1].Until = Earliest(n.Until, last)
 		}

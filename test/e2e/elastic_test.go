@@ -51,8 +51,8 @@ func TestWorkersFollowTheQueue(t *testing.T) {
 func (l *life) jobsOutlastTheCluster(t *testing.T) {
 	l.run(t, changeMax, "alpha", api.FrontendName, `sbatch -Q --wait -J greedy -t 5 --mem 60 --wrap 'exec tail /dev/zero' || :
 sbatch -Q --wait -J broken -t 5 --wrap 'exit 3' || :
-sbatch -Q -J long -t 30 --wrap 'touch began; sleep 2000'
-until [ -e began ]; do ls >/dev/null; sleep 2; done
+sbatch -Q -J long -t 30 --wrap 'sleep 2000'
+until grep -q '|running|.*|long$' /var/lib/slurm/history/jobs; do sleep 2; done # the frontend notes its queue each minute
 `)
 	if jobs := ctl(t, "job", "list", "alpha"); !strings.Contains(jobs, "it ran out of memory") {
 		t.Errorf("while it runs, its jobs are\n%s", jobs)

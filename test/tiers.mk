@@ -43,14 +43,14 @@ PARTS = build/vcn-batch test/all
 check: test-runner ## before each commit: quick tests, generated files, gofmt, vet; needs Go alone
 	@$(PARTS) -x test-quick vet
 
-test: build-deps ## all unit tests, some simulated clusters and a real one; as root
+test: build-deps ## the unit tests, some simulated clusters and a real one; as root
 	@$(MAKE) --no-print-directory -j2 slurm-images programs
 	@$(MAKE) --no-print-directory test-runner
 	@$(PARTS) -j 2 test-unit $(FIRST_STORY)
 
 # The parts of the first line keep all processors busy, and would starve the guests of the second.
-test-system: test-first ## the rest of CI: lint, race detector, more worlds, other stories, drivers, upgrades, browser, lab; as root
-	@$(PARTS) -j 2 test-race lint test-world
+test-system: test-first ## the rest of CI: lint, race detector, long simulations, more worlds, other stories, drivers, upgrades, browser, lab; as root
+	@$(PARTS) -j 2 test-race lint test-world test-simulations
 	@$(PARTS) -j 3 lab $(filter-out $(FIRST_STORY),$(STORIES)) test-hosts test-drivers test-builder test-browser test-bench test-oracle
 
 test-long: test-first ## fresh seeds, scenarios and the labs; hours; as root
@@ -102,8 +102,8 @@ vet: ## gofmt, and vet with all build tags
 	@bad=$$("$$($(GO) env GOROOT)/bin/gofmt" -l $(SOURCES)) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }
 	$(GO) vet -tags=$(ALL_TAGS) ./...
 
-test-unit: unit-deps ## all unit tests, also those with the tag programs, and the first worlds
-	$(TEST) $(CACHED)programs $(call only,./...)
+test-unit: unit-deps ## the unit tests, also those with the tag programs, and the first worlds; not those named …_NoRace
+	$(TEST) $(CACHED)programs -skip '_NoRace$$' $(call only,./...)
 
 ##@ Parts of test-system (as root)
 
@@ -122,6 +122,9 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 # there that it does not find in shorter tests, and takes ten times as long. test/structure only reads the sources.
 test-race: unit-deps ## the unit tests under the race detector, but those named …_NoRace
 	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,$$($(GO) list $(TAGS)programs ./... | grep -vx vcn/test/structure))
+
+test-simulations: unit-deps ## the unit tests named …_NoRace: weeks and years of a site, and each route with each token
+	$(TEST) $(CACHED)programs -run '_NoRace$$' $(call only,$(call packages-of,$(call files-with,^func Test\w+_NoRace\b)))
 
 # test-unit plays the first 20 seeds, and runs the tests that do not depend on the number of worlds.
 WORLDS ?= 1000

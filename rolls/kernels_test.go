@@ -16,6 +16,7 @@ import (
 // enterNode lays a node's files over this machine's, loads its rules, and runs $SCRIPT. "owner" runs a command as an
 // account whose home has a path that is too long for a socket.
 const enterNode = `ip link set lo up
+PATH=$(dirname "$(command -v jupyter)"):$PATH # for the python3 that belongs to it
 for dir in /etc /usr/lib; do mount -t overlay overlay -o "lowerdir=$NODE$dir:$dir" $dir; done
 [ ! -e /etc/nftables.d/vcn-loopback.nft ] || nft -f /etc/nftables.d/vcn-loopback.nft
 mount -t tmpfs tmpfs /home

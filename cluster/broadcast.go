@@ -92,11 +92,15 @@ func (q *queued) Invalidates(other memberlist.Broadcast) bool {
 func (q *queued) Message() []byte { return q.encoded }
 func (q *queued) Finished()       {}
 
+// hostsCountedMin makes small sites repeat a broadcast eight times. Below ten hosts memberlist repeats it four times, which
+// misses a host once in a hundred broadcasts. That host may then know no leader until the next full exchange.
+const hostsCountedMin = 10
+
 // newQueue returns the queue of broadcasts. memberlist 0.6 numbers the entries from 1 again whenever the queue
 // is empty, also for a moment, and an entry replaces another one of the same number and length. So the queue
 // keeps a ballast that fits into no packet.
 func newQueue(hosts func() int) *memberlist.TransmitLimitedQueue {
-	q := &memberlist.TransmitLimitedQueue{NumNodes: hosts, RetransmitMult: 4}
+	q := &memberlist.TransmitLimitedQueue{NumNodes: func() int { return max(hostsCountedMin, hosts()) }, RetransmitMult: 4}
 	q.QueueBroadcast(ballast{})
 	return q
 }

@@ -27,8 +27,9 @@ func (w *world) provenSite() (rogue, follower *host) {
 		return !slices.ContainsFunc(w.up(), func(h *host) bool { return !h.PeersAreProven() })
 	})
 	// Each broadcast misses a host by chance, and then only memberlist's full exchange brings it.
-	w.eventually("the follower has the leader's proof", 3*follower.Node.cfg.Timing.PushPull, func() bool {
-		return follower.believesRole(w.leader().cfg.HostID)
+	// The follower may learn all anew from the rogue.
+	w.eventually("both have the leader's proof", 3*follower.Node.cfg.Timing.PushPull, func() bool {
+		return follower.believesRole(w.leader().cfg.HostID) && rogue.believesRole(w.leader().cfg.HostID)
 	})
 	w.wantFollowed(follower, w.leader())
 	return rogue, follower

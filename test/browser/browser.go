@@ -85,8 +85,24 @@ func Open(t testing.TB, link string) *Page {
 		}
 	}()
 	b.Look(wide, "light")
-	b.Do(chromedp.Navigate(link), chromedp.WaitReady("main"))
+	b.load(link)
 	return b
+}
+
+// load goes to a page. Chromium gives up its requests whenever an address of the machine changes, as when another test
+// starts its hosts. Then it tries again, as Chromium's own page of that error does.
+func (b *Page) load(link string) {
+	b.t.Helper()
+	defer b.watchdog().Stop()
+	for {
+		err := chromedp.Do(b.ctx, chromedp.Navigate(link), chromedp.WaitReady("main"))
+		if err == nil {
+			return
+		}
+		if !strings.Contains(err.Error(), "ERR_NETWORK_CHANGED") {
+			b.t.Fatal(err)
+		}
+	}
 }
 
 // watchdog closes the browser unless it is stopped in time.
@@ -115,7 +131,7 @@ func Value[T any](b *Page, a chromedp.Action[T]) T {
 // Go loads a page of the same host.
 func (b *Page) Go(path string) {
 	b.t.Helper()
-	b.Do(chromedp.Navigate(b.origin+path), chromedp.WaitReady("main"))
+	b.load(b.origin + path)
 }
 
 // Look sets how the page is seen: its width in pixels, and dark or light.

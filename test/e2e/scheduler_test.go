@@ -87,7 +87,7 @@ func (s scheduled) plannedShutdown(t *testing.T) {
 		t.Error("sbatch does not say why the job waits")
 	}
 	s.sh(t, "sbatch -J open -o /dev/null --wrap 'sleep 3000'")
-	s.await(t, "squeue -h -n open -O StateCompact:2,admin_comment:40", "R runs until the slot ends")
+	s.await(t, "squeue -h -n open -O StateCompact:2,admin_comment:13", "R no time limit")
 	t.Log(s.sh(t, "squeue -o '%j %T %l %r'; scontrol show reservations"))
 	s.await(t, "squeue -h -n long -o %T", "PENDING")
 	if list := events(t, "lab"); count(list, "reservation.grown") > 0 {

@@ -202,8 +202,8 @@ func (d denial) brokenIn(v *fsm.View) bool {
 	case removedAccount:
 		return live && r.HasAccount(mallory.Name)
 	default:
-		_, valid := v.TokenByID(d.id)
-		return valid
+		token, known := v.TokenByID(d.id)
+		return known && time.Now().Before(token.Expires)
 	}
 }
 

@@ -32,6 +32,8 @@ type home struct {
 	ids  []string // of the volume, and then of its snapshots
 	// wishes has the last wish that was carried out, and those since whose outcome nobody knows.
 	wishes []wish
+	// snapshotWishes are the wishes of the last time that the village had the snapshot.
+	snapshotWishes []wish
 }
 
 // wish is whose a home shall be.
@@ -142,7 +144,7 @@ func (h *villagers) snapshot(ctx context.Context, c *control.Control, o *home) e
 	}
 	d, err := c.CreateVolume(ctx, h.as(o.lastWish().person), api.VolumeRequest{Name: h.w.people.newName(), From: o.name})
 	if err == nil {
-		o.ids = append(o.ids, d.ID)
+		o.ids, o.snapshotWishes = append(o.ids, d.ID), o.wishes
 	}
 	return err
 }
@@ -201,14 +203,24 @@ func (h *villagers) tryTake(ctx context.Context, c *control.Control, o *home) er
 }
 
 // checkState returns an error if a state gives a home to another person than was asked for, or shares a private one.
-// A restore may lose that it was shared.
+// A restore may lose that it was shared. It may also lose a snapshot, which the operator adopts for another project.
+// That is a volume of its own, like a copy: it stays private, and follows no later handover.
 func (h *villagers) checkState(v *fsm.View) error {
 	for _, o := range h.all {
-		for _, id := range o.ids {
+		for i, id := range o.ids {
 			d, known := v.DataVolume(id)
-			fits := func(x wish) bool { return d.Person == villagerID(x.person) && (x.shared || !d.Shared) }
-			if known && !slices.ContainsFunc(o.wishes, fits) {
-				return fmt.Errorf("%s has the files of the home %s, and is %+v; its people want %v", d.Name, o.name, d.HomeOwner(), o.wishes)
+			if !known {
+				continue
+			}
+			wishes, mayShare := o.wishes, true
+			if i > 0 && d.Project == village {
+				o.snapshotWishes = o.wishes
+			} else if i > 0 {
+				wishes, mayShare = o.snapshotWishes, false
+			}
+			fits := func(x wish) bool { return d.Person == villagerID(x.person) && (x.shared && mayShare || !d.Shared) }
+			if !slices.ContainsFunc(wishes, fits) {
+				return fmt.Errorf("%s has the files of the home %s, and is %+v; its people want %v", d.Name, o.name, d.HomeOwner(), wishes)
 			}
 		}
 	}

@@ -103,13 +103,14 @@ func TestRealHostsCommitServeAndResume(t *testing.T) {
 
 // handshake dials a raw TLS connection and says whether the other end keeps it:
 // in TLS 1.3 a refusal of the client's certificate arrives with the first read.
+// So do the settings of an HTTP/2 server, so only a test that fails waits for the deadline.
 func handshake(addr string, conf *tls.Config) error {
 	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 5 * time.Second}, "tcp", addr, conf)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	conn.SetReadDeadline(time.Now().Add(300 * time.Millisecond))
+	conn.SetReadDeadline(time.Now().Add(30 * time.Second))
 	_, err = conn.Read(make([]byte, 1))
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil // kept open

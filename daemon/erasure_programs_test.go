@@ -39,7 +39,7 @@ func TestAnErasureLeavesNoPieceInARealRepository_Slow(t *testing.T) {
 		return string(out)
 	}
 	must(os.WriteFile(repository.PasswordFile, []byte("secret"), 0o600))
-	run("init")
+	must(os.CopyFS(repository.Location, os.DirFS("../hostops/restic/testdata/empty"))) // its key is quick to open
 	disk := make([]byte, 64<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(disk) // it never fails
 	save := func(id, beginning string, meanwhile func()) {

@@ -107,7 +107,7 @@ func repair(t *testing.T, r Repository, pack string) {
 
 func TestTheManualCuresAFlippedBitThatTheCheckHasFound_Slow(t *testing.T) {
 	t.Parallel()
-	r := made(t, "")
+	r := emptyRepository(t)
 	hit := backUp(t, r, "course")
 	pack := flipBit(t, r, false)
 	spared := backUp(t, r, "results")
@@ -145,7 +145,7 @@ func TestTheManualCuresAFlippedBitThatTheCheckHasFound_Slow(t *testing.T) {
 
 func TestKnownDamageIsFoundAgainOutsideThePartUntilItsBackupIsForgotten_Slow(t *testing.T) {
 	t.Parallel()
-	r := made(t, "")
+	r := emptyRepository(t)
 	hit := backUp(t, r, "course")
 	pack := flipBit(t, r, true)
 	if found := check(t, r, hostops.CheckSpec{Suspects: []string{pack}}); !slices.Equal(found.Packs, []string{pack}) || !slices.Equal(found.Backups, []string{hit}) {
@@ -160,7 +160,7 @@ func TestKnownDamageIsFoundAgainOutsideThePartUntilItsBackupIsForgotten_Slow(t *
 
 func TestACheckRunsBesideABackup(t *testing.T) {
 	t.Parallel()
-	r := made(t, "")
+	r := emptyRepository(t)
 	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}, func(context.Context, io.WriterAt) error {
 		for len(locks(r)) == 0 && t.Context().Err() == nil {
 			time.Sleep(10 * time.Millisecond)

@@ -3,9 +3,12 @@
 package restic
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"io/fs"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -21,8 +24,12 @@ import (
 	"vcn/internal/pause"
 )
 
-// made returns a new repository: a directory, or at the location that is given.
-func made(t testing.TB, location string) Repository {
+// cheapKey is what "restic init" writes, with the password "secret" and a key whose scrypt has N = 128. The key that
+// restic makes costs each command half a second of CPU time.
+var cheapKey = os.DirFS("testdata/empty")
+
+// repositoryAt returns a repository that is still to be made: a directory, or at the location that is given.
+func repositoryAt(t testing.TB, location string) Repository {
 	dir := t.TempDir()
 	r := Repository{Location: location, PasswordFile: filepath.Join(dir, "password"), EnvironmentFile: filepath.Join(dir, "environment"), CacheDir: filepath.Join(dir, "cache")}
 	if location == "" {
@@ -30,17 +37,58 @@ func made(t testing.TB, location string) Repository {
 	}
 	err := errors.Join(os.WriteFile(r.PasswordFile, []byte("secret"), 0o600),
 		os.WriteFile(r.EnvironmentFile, []byte("# of the bucket\r\nexport AWS_ACCESS_KEY_ID=\"key\"\r\nAWS_SECRET_ACCESS_KEY=secret\r\n"), 0o600))
-	if _, failed := r.output(t.Context(), "init"); errors.Join(err, failed) != nil {
-		t.Fatal(err, failed)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return r
 }
 
+// made returns a repository that restic has made.
+func made(t testing.TB, location string) Repository {
+	r := repositoryAt(t, location)
+	if _, err := r.output(t.Context(), "init"); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// emptyRepository returns a directory with a copy of cheapKey.
+func emptyRepository(t *testing.T) Repository {
+	r := repositoryAt(t, "")
+	if err := os.CopyFS(r.Location, cheapKey); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// emptyBucket returns the location of a copy of cheapKey on a server for S3.
+func emptyBucket(t *testing.T) string {
+	store := s3mem.New()
+	if err := store.CreateBucket("backups"); err != nil {
+		t.Fatal(err)
+	}
+	err := fs.WalkDir(cheapKey, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(cheapKey, name)
+		if err != nil {
+			return err
+		}
+		_, err = store.PutObject("backups", name, map[string]string{"Last-Modified": time.Now().UTC().Format(http.TimeFormat)}, bytes.NewReader(content), int64(len(content)), nil)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(gofakes3.New(store).Server())
+	t.Cleanup(server.Close)
+	return "s3:" + server.URL + "/backups"
+}
+
 func TestARepositoryOnS3KeepsTheContract(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(gofakes3.New(s3mem.New()).Server())
-	t.Cleanup(server.Close)
-	hosttest.TestBackups(t, made(t, "s3:"+server.URL+"/backups"))
+	hosttest.TestBackups(t, repositoryAt(t, emptyBucket(t)))
 }
 
 func TestARepositoryThatIsNotThereIsNamedInTheError(t *testing.T) {
@@ -64,7 +112,7 @@ func locks(r Repository) []string {
 
 func TestOnlyTheLocksOfLivingProcessesCount(t *testing.T) {
 	t.Parallel()
-	r := made(t, "")
+	r := emptyRepository(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	awaitLock := func() {

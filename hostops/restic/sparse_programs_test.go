@@ -53,7 +53,7 @@ func wantRestored(t *testing.T, r Repository, id string, content hostops.Content
 // With its zeros, each direction would take hours.
 func TestReferenceSiteVolumeIsSavedAndRestoredWithoutItsHoles(t *testing.T) {
 	t.Parallel()
-	r, content := made(t, ""), scattered(refsite.VolumeBytes)
+	r, content := emptyRepository(t), scattered(refsite.VolumeBytes)
 	id, added, err := r.Save(t.Context(), hostops.Backup{SizeBytes: refsite.VolumeBytes, Time: time.Now(), Sparse: true}, content)
 	if err != nil || added > 8*diskBytes {
 		t.Fatalf("it has added %d bytes: %v", added, err)
@@ -67,7 +67,7 @@ func TestReferenceSiteVolumeIsSavedAndRestoredWithoutItsHoles(t *testing.T) {
 func TestABackupOfTheFifthReleaseIsRestored(t *testing.T) {
 	t.Parallel()
 	const size = 16 << 20
-	r, image := made(t, ""), make([]byte, size)
+	r, image := emptyRepository(t), make([]byte, size)
 	cmd, err := r.command(t.Context(), "backup", "--json", "--quiet", "--stdin", "--stdin-filename", "disk.raw", "--host", "vcn",
 		"--tag", "vcn,site=here,project=lab,volume=course,size="+strconv.Itoa(size)+",id=dv-1,scheduled")
 	if err := errors.Join(err, scattered(size)(t.Context(), writerTo(image))); err != nil {
@@ -89,7 +89,7 @@ func writerTo(image []byte) io.WriterAt {
 func TestTheManualGetsADiskBackWithoutVcn(t *testing.T) {
 	t.Parallel()
 	const size = 40 << 20
-	r, want := made(t, ""), make([]byte, size)
+	r, want := emptyRepository(t), make([]byte, size)
 	for comment, sparse := range map[string]bool{"a backup with the tag sparse": true, "a backup without it": false} {
 		id, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: size, Time: time.Now(), Sparse: sparse}, scattered(size))
 		if err := errors.Join(err, scattered(size)(t.Context(), writerTo(want))); err != nil {

@@ -23,6 +23,12 @@ var spellingExceptions = []spellings.Exception{
 		Reason:     "the leader chooses the disk of a worker with many cores, and gives it at least that",
 	},
 	{
+		Releases:   "0.2 0.3 0.4",
+		Case:       `^host maintenance mine --cancel=true --dry-run=true$`,
+		Difference: `^lost DELETE`,
+		Reason:     "the dry run cancelled the maintenance",
+	},
+	{
 		Releases:   "0.3",
 		Case:       `change mine --(frontend-)?limits=(\w+=0)?$`,
 		Difference: `^new body\.removeLimits|^lost body={}`,

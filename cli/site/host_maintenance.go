@@ -88,7 +88,7 @@ power may go, or fails after 3 minutes. Several hosts may run it at the same tim
 		case len(args) == 0 && (f.cancel || plans):
 			return app.Usage("which host?", "Try: vcnctl host maintenance --help")
 		case f.cancel:
-			return endMaintenance(ctx, a, args[0], f.slot)
+			return endMaintenance(ctx, a, args[0], f.slot, f.dryRun)
 		case plans:
 			return planMaintenance(ctx, a, args[0], &f)
 		}
@@ -158,7 +158,7 @@ func plannedMaintenance(ctx context.Context, a *app.App, of []string) ([]api.Mai
 	return out, nil
 }
 
-func endMaintenance(ctx context.Context, a *app.App, host string, slot reservation.SlotFlags) error {
+func endMaintenance(ctx context.Context, a *app.App, host string, slot reservation.SlotFlags, dryRun bool) error {
 	list, err := plannedMaintenance(ctx, a, []string{host})
 	if err != nil {
 		return err
@@ -183,11 +183,13 @@ func endMaintenance(ctx context.Context, a *app.App, host string, slot reservati
 	default:
 		return app.Usage(fmt.Sprintf("%d maintenances of %s are planned", len(list), host), "Say which with --start: vcnctl host maintenance "+host+" shows them.")
 	}
-	m := list[0]
-	if err := a.WithClient(ctx, func(c *client.Client) error { return c.EndMaintenance(ctx, host, m.ID) }); err != nil {
+	m, verb := list[0], "is"
+	if dryRun {
+		verb = "would be"
+	} else if err := a.WithClient(ctx, func(c *client.Client) error { return c.EndMaintenance(ctx, host, m.ID) }); err != nil {
 		return err
 	}
 	return a.Print(m, func() {
-		fmt.Fprintf(a.Stdout, "The maintenance of %s from %s to %s is cancelled.\n", app.Printable(m.Host), a.ClockTime(m.Start), a.ClockTime(m.End))
+		fmt.Fprintf(a.Stdout, "The maintenance of %s from %s to %s %s cancelled.\n", app.Printable(m.Host), a.ClockTime(m.Start), a.ClockTime(m.End), verb)
 	})
 }

@@ -18,7 +18,7 @@ type Consent struct{ Yes, DryRun bool }
 // Register makes the flags.
 func (c *Consent) Register(fl *pflag.FlagSet) {
 	YesFlag(fl, &c.Yes, "do not ask")
-	fl.BoolVar(&c.DryRun, "dry-run", false, "show the question, which says what would be lost, and change nothing")
+	fl.BoolVar(&c.DryRun, "dry-run", false, "show the question, which says what would be lost, and change nothing; it does not check whether the hosts allow it")
 }
 
 // errDryRunDone ends a command early. [App.Run] takes it for success.
@@ -32,7 +32,7 @@ func (c Consent) Obtain(ctx context.Context, a *App, object any, question, decli
 			if question != "" {
 				fmt.Fprintln(a.Stdout, Printable(question))
 			}
-			fmt.Fprintf(a.Stdout, "This is a dry run: %s.\n", OneLine(declined))
+			fmt.Fprintf(a.Stdout, "This is a dry run: %s. The hosts were not asked to do it, and may still refuse.\n", OneLine(declined))
 		})
 		return cmp.Or(err, errDryRunDone)
 	}

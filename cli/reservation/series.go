@@ -150,7 +150,11 @@ func cancelSeries(ctx context.Context, a *app.App, ref string, consent app.Conse
 	if err != nil {
 		return seriesGone(err)
 	}
-	if err := consent.Obtain(ctx, a, s, cancelQuestion(a, s), s.Name+" was not cancelled"); err != nil {
+	question, done := cancelQuestion(a, s), "Cancelled what had not begun"
+	if question == "" {
+		done = "Nothing was left to cancel"
+	}
+	if err := consent.Obtain(ctx, a, s, question, s.Name+" was not cancelled"); err != nil {
 		return err
 	}
 	s, err = app.Ask(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) { return c.CancelSeries(ctx, s.ID) })
@@ -164,7 +168,7 @@ func cancelSeries(ctx context.Context, a *app.App, ref string, consent app.Conse
 				going++
 			}
 		}
-		fmt.Fprintf(a.Stdout, "Cancelled what had not begun of %s (%s); %d of %d reservations go on.\n", s.Name, s.ID, going, len(s.Reservations))
+		fmt.Fprintf(a.Stdout, "%s of %s (%s); %d of %d reservations go on.\n", done, s.Name, s.ID, going, len(s.Reservations))
 	})
 }
 

@@ -119,6 +119,10 @@ func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req a
 	if err != nil {
 		return explainOlderHosts(err)
 	}
+	if hit := slices.Concat(s.Delays, s.Lapses); len(hit) > 0 && !req.Anyway {
+		return app.Conflict("these bookings were to begin in that time: "+strings.Join(hit, ", "),
+			"Choose another time, or add --anyway: they begin late or not at all, and their owners are told.")
+	}
 	question := fmt.Sprintf("Shut the whole site down from %s to %s? Every cluster that runs then stops, with its jobs and logins.", a.ClockTime(s.Start), a.ClockTime(s.End))
 	effects := shutdownEffects(s)
 	for i := 0; i < len(effects); i += 2 {

@@ -68,6 +68,7 @@ func rootWith(a *app.App, tasks []task) *cobra.Command {
 	f.StringVar(&a.Flags.Project, "project", "", "project to work in, if you are in several (default: that of the context)")
 	f.StringVarP(&a.Flags.Output, "output", "o", app.OutputTable, "output form: table, json or yaml")
 	root.SetFlagErrorFunc(app.FlagError)
+	root.PersistentPreRunE = app.CheckExclusiveFlags
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
 	addCommands(a, root, tasks)

@@ -69,6 +69,21 @@ func FlagError(cmd *cobra.Command, err error) error {
 		api.FieldError{Field: "--" + invalid.GetFlag().Name, Value: invalid.GetValue(), Want: want})
 }
 
+// exclusiveGroups is the annotation in which cobra keeps the groups of MarkFlagsMutuallyExclusive.
+const exclusiveGroups = "cobra_annotation_mutually_exclusive"
+
+// CheckExclusiveFlags refuses flags that exclude each other, before cobra does so in words that are hard to read.
+func CheckExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		for _, other := range strings.Fields(strings.Join(f.Annotations[exclusiveGroups], " ")) {
+			if err == nil && other != f.Name && cmd.Flags().Changed(other) {
+				err = Usage("--"+f.Name+" and --"+other+" exclude each other", "Leave out one of them.")
+			}
+		}
+	})
+	return err
+}
+
 // wantOfType is what is right for a flag whose value strconv could not read.
 var wantOfType = map[string]string{
 	"int":    "a whole number",

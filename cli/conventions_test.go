@@ -123,11 +123,12 @@ func TestAWordOfAnotherToolGetsTheRightHintAndDoesNothing(t *testing.T) {
 			"cluster list": {"vcnctl list"}, "cluster delete mine": {"vcnctl release"}, "list volumes": {"vcnctl volume list"}, "launch mine": {"vcnctl reserve"},
 			"logs -f mine": {"vcnctl events", "vcnctl job output", "vcnctl node console"}, "status mine": {"vcnctl show NAME"}, "exec mine -- id": {"vcnctl ssh"},
 			"squeue": {"vcnctl job list"}, "sbatch job.sh": {"vcnctl run"}, "relaese mine": {"did you mean release"},
-			"reserve x --gpus 2": {"--device a100=2"}, "reserve x --nodes=4": {"--workers 4"}, "run -N 4 -- id": {"--workers 4"}, "when --time 2:00:00": {"--for 2h"},
-			"reserve x --mem 4G": {"--memory 4GiB"}, "change mine --gpus 1": {"--add-group gpu:"}, "project change studio --gpus 4": {"--devices a100=2"},
+			"reserve x --gpus 2": {"--device POOL=COUNT"}, "reserve x --nodes=4": {"--workers COUNT"}, "run -N 4 -- id": {"--workers COUNT"}, "when --time 2:00:00": {"--for LENGTH"},
+			"reserve x --mem 4G": {"--memory SIZE"}, "change mine --gpus 1": {"--add-group NAME:"}, "project change studio --gpus 4": {"--devices POOL=COUNT"},
 			"reserve --name x": {`The name is an argument: vcnctl reserve \[NAME\]`}, "reserve x --wokers 2": {"Did you mean --workers"},
 			"release mine --force": {"--yes"}, "list --json": {"--output json"}, "keep mine -y": {"leave the flag out"}, "park mine --dry-run": {"no dry run"},
-			"upgrade --no-wait": {"always waits"},
+			"upgrade --no-wait": {"always waits"}, "list --all-namespaces": {"in all projects"}, "project switch studio": {"vcnctl context use"},
+			"extend mine --time 1h": {"The length is an argument"}, "host drain h1 --cancel --dry-run": {"--cancel and --dry-run exclude each other"},
 		} {
 			h.says(t, line, app.ExitUsage, hints...)
 		}

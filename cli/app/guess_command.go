@@ -59,6 +59,7 @@ var guesses = []struct {
 	{"host", "add create", []string{"host install"}},
 	{"host", "restart", []string{"host reboot"}},
 	{"image", "add create", []string{"image build", "image import"}},
+	{"project", "switch use select", []string{"context use"}},
 	{"series", "create new", []string{"reserve", "series add"}},
 	{"volume", "copy cp", []string{"volume clone"}},
 	{"volume", "attach detach mount", []string{"change"}},

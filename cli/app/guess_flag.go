@@ -11,18 +11,19 @@ import (
 )
 
 // flagGuesses has the flags of Slurm, Incus and kubectl, and ours for them. A letter is a short flag. Theirs are not taken,
-// because their values have other units: --time 30 is minutes, and --mem 4000 is megabytes.
-var flagGuesses = []struct{ theirs, ours, example string }{
-	{"nodes node N n ntasks replicas count", "workers", "4"},
-	{"time t walltime duration length hours", "for", "2h"},
-	{"mem ram mem-per-cpu", "memory", "4GiB"},
-	{"cpu cores c cpus-per-task vcpus", "cpus", "4"},
-	{"cpu cpus", "cores", "64"},
-	{"gpus gpu G gres gpus-per-node devices", "device", "a100=2"},
-	{"gpus gpu G gres device", "devices", "a100=2"},
-	{"gpu G gres device devices", "gpus", "1"},
-	{"gpus gpu gres device devices", "add-group", "gpu:count=2,devices=a100:2"},
-	{"begin b at", "start", "2030-12-01T09:00"},
+// because their values have other units: --time 30 is minutes, and --mem 4000 is megabytes. A value is only named, so that nobody
+// copies an amount that they did not ask for.
+var flagGuesses = []struct{ theirs, ours, value string }{
+	{"nodes node N n ntasks replicas count", "workers", "COUNT"},
+	{"time t walltime duration length hours", "for", "LENGTH"},
+	{"mem ram mem-per-cpu", "memory", "SIZE"},
+	{"cpu cores c cpus-per-task vcpus", "cpus", "COUNT"},
+	{"cpu cpus", "cores", "COUNT"},
+	{"gpus gpu G gres gpus-per-node devices", "device", "POOL=COUNT"},
+	{"gpus gpu G gres device", "devices", "POOL=COUNT"},
+	{"gpu G gres device devices", "gpus", "COUNT"},
+	{"gpus gpu gres device devices", "add-group", "NAME:count=COUNT,devices=POOL:COUNT"},
+	{"begin b at", "start", "TIME"},
 	{"account A namespace n", "project", "NAME"},
 	{"constraint C partition p", "needs", "LABEL"},
 	{"exclusive", "dedicated", ""},
@@ -33,13 +34,13 @@ var flagGuesses = []struct{ theirs, ours, example string }{
 	{"name job-name J", "rename", "NAME"},
 	{"filename", "file", "FILE"},
 	{"json format", "output", "json"},
-	{"a A all-namespaces all-projects", "all", ""},
+	{"a", "all", ""},
 	{"force f assume-yes", "yes", ""},
 	{"test-only check", "dry-run", ""},
 	{"w W watch", "wait", ""},
 	{"f w watch", "follow", ""},
 	{"d detach", "no-wait", ""},
-	{"timeout", "wait-timeout", "30m"},
+	{"timeout", "wait-timeout", "LENGTH"},
 }
 
 // guessFlag returns advice for a flag that a command lacks, or "".
@@ -47,7 +48,7 @@ func guessFlag(cmd *cobra.Command, name string) string {
 	var lines []string
 	for _, g := range flagGuesses {
 		if f := cmd.Flags().Lookup(g.ours); f != nil && slices.Contains(strings.Fields(g.theirs), name) {
-			lines = append(lines, strings.TrimSpace("--"+g.ours+" "+g.example)+"  # "+f.Usage)
+			lines = append(lines, strings.TrimSpace("--"+g.ours+" "+g.value)+"  # "+f.Usage)
 		}
 	}
 	if len(lines) > 0 {
@@ -58,6 +59,14 @@ func guessFlag(cmd *cobra.Command, name string) string {
 		return "It has no question to answer in advance: leave the flag out."
 	case "dry-run":
 		return "It has no dry run. Nothing was done."
+	case "all-namespaces", "all-projects":
+		if cmd.Name() == "list" {
+			return "With --project '' it lists what you may see in all projects."
+		}
+	case "for", "time", "t", "by":
+		if strings.Contains(cmd.Use, "LENGTH") {
+			return "The length is an argument: " + cmd.Parent().CommandPath() + " " + cmd.Use
+		}
 	case "name", "job-name", "J":
 		if strings.Contains(cmd.Use, "NAME") {
 			return "The name is an argument: " + cmd.Parent().CommandPath() + " " + cmd.Use

@@ -32,6 +32,8 @@ type owned[T any] struct {
 	ambiguous, howChosen string // the refusal of a name that several have, as a format, and its next step
 }
 
+const byIDOrProject = "give its id, or name its project: --project, or ?project= in the API"
+
 var (
 	ownedReservations = owned[model.Reservation]{
 		byID:    (*fsm.View).Reservation,
@@ -41,7 +43,7 @@ var (
 		created: func(r *model.Reservation) time.Time { return r.Created },
 		guard:   guardReservation,
 		missing: "there is no reservation %.100s", whereListed: wording.See("list", "shows those there are (--all: also those that are over)"),
-		ambiguous: "%d projects have a reservation named %.100s", howChosen: "give its id, or ?project=",
+		ambiguous: "%d projects have a reservation named %.100s", howChosen: byIDOrProject,
 	}
 	ownedSeries = owned[model.Series]{
 		byID: (*fsm.View).Series,
@@ -52,7 +54,7 @@ var (
 		},
 		created: func(x *model.Series) time.Time { return x.Created },
 		missing: "there is no series %.100s", whereListed: wording.Listed("series list"),
-		ambiguous: "%d series are named %.100s", howChosen: "give its id",
+		ambiguous: "%d series are named %.100s", howChosen: byIDOrProject,
 	}
 	ownedVolumes = owned[model.DataVolume]{
 		byID: func(v *fsm.View, id string) (model.DataVolume, bool) {
@@ -63,7 +65,7 @@ var (
 		name:    func(d *model.DataVolume) (string, string) { return d.Project, d.Name },
 		live:    func(_ *fsm.View, d *model.DataVolume) bool { return d.GoneIndex == 0 },
 		missing: "there is no data volume %.100s", whereListed: wording.Listed("volume list"),
-		ambiguous: "%d projects have a data volume named %.100s", howChosen: "give its id, or ?project=",
+		ambiguous: "%d projects have a data volume named %.100s", howChosen: byIDOrProject,
 	}
 )
 

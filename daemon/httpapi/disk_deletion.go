@@ -74,7 +74,7 @@ var ownedDeleted = owned[model.DataVolume]{
 	name:    ownedVolumes.name,
 	live:    meantByName,
 	missing: "there is no deleted volume %.100s", whereListed: wording.Listed("volume list --deleted"),
-	ambiguous: "%d projects have a deleted volume named %.100s", howChosen: "give its id, or ?project=",
+	ambiguous: "%d projects have a deleted volume named %.100s", howChosen: byIDOrProject,
 }
 
 // meantByName reports whether a deleted volume is the one that its name means in its project.

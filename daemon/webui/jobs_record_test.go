@@ -85,6 +85,17 @@ func TestAJobWhoseFrontendWasLostIsNotSaidToHaveEnded(t *testing.T) {
 	jobs.lacks(t, ">running<", "the cluster ended before")
 }
 
+func TestAClusterThatStopsIsNotSaidToLackItsJobsForGood(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 1})
+	c := s.reserveWithSlurm(func(*api.Spec) {})
+	if _, err := s.api.Release(t.Context(), c.ID); err != nil {
+		t.Fatal(err)
+	}
+	jobs := s.visitor(s.token("studio")).get(page(c) + "/jobs")
+	jobs.wants(t, "Ask again when it has ended")
+	jobs.lacks(t, "never does")
+}
+
 func TestAFrontendThatRunsIsAskedWithoutALogin(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 1}, func(c *httpapi.Config) {
 		c.Jobs = func(_ context.Context, id string) (model.JobRecord, error) {

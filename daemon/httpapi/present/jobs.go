@@ -64,13 +64,16 @@ func Jobs(r *model.Reservation, record model.JobRecord, isCurrent bool) api.JobL
 	for _, j := range jobs {
 		list.Items = append(list.Items, Job(j, workers))
 	}
+	isStopping := r.State == api.StateEnding && !r.NodesGone
 	switch {
 	case isCurrent, stopped && isFinal:
+	case record.Taken.IsZero() && isStopping:
+		list.Note = "the cluster is stopping, and its frontend has not told of any job yet. Ask again when it has ended"
 	case record.Taken.IsZero() && !stopped:
 		list.Note = "the frontend has not told of any job, and does not answer now"
 	case record.Taken.IsZero():
 		list.Note = "the frontend has not told of any job. One whose roll slurm is older than 1.6 never does"
-	case r.State == api.StateEnding && !r.NodesGone:
+	case isStopping:
 		list.Note = "the cluster is stopping. These are the jobs as of " + utcText(record.Taken)
 	case stopped:
 		list.Note = "the frontend did not answer at the end. These are the jobs as of " + utcText(record.Taken)

@@ -33,6 +33,13 @@ var usersQuestions = map[string][]string{
 	"share data with a colleague":           {"howto/share-files", "howto/personal-homes", "howto/data-volumes"},
 	"what does my cluster cost":             {"howto/usage", "howto/prices"},
 	"a server has died":                     {"howto/lost-host", "howto/high-availability"},
+	"update vcn to the new version":         {"howto/upgrade"},
+	"delete my cluster":                     {"howto/change"},
+	"replace a broken server":               {"howto/lost-host"},
+	"add a new server":                      {"howto/install"},
+	"use a graphics card":                   {"howto/gpus"},
+	"forgot my password":                    {"howto/troubleshooting"},
+	"my job is stuck pending":               {"howto/troubleshooting"},
 	"get an email when my cluster is ready": {"howto/notifications"},
 }
 

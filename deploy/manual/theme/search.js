@@ -4,6 +4,16 @@ importScripts("search/lunr.js");
 const pagesShown = 12;
 const forContributors = /^(CONTRIBUTING|docs\/(design\/|developing|howto\/checklists))/;
 
+// ownWords has the manual's words for what people call otherwise.
+const ownWords = {
+  host: "server machine",
+  upgrade: "update",
+  end: "delete terminate",
+  gpu: "graphics cuda nvidia",
+  wait: "pending stuck queued",
+  lost: "broken dead died crashed",
+};
+
 // weightOf prefers the pages that tell people what to do.
 function weightOf(page) {
   if (/^docs\/howto\/troubleshooting/.test(page)) return 1.5;
@@ -32,14 +42,22 @@ function buildIndex(sections) {
 
 const ready = readSections().then(sections => ({ sections, index: buildIndex(sections) }));
 
+// meaningsOf returns the terms of the index that a word of a question may mean.
+function meaningsOf(index, word) {
+  const own = Object.keys(ownWords).filter(key => ownWords[key].split(" ").includes(word));
+  return [word, ...own].flatMap(meaning => index.pipeline.runString(meaning));
+}
+
 // What people type is words, never lunr's syntax. A section that has more of them comes before one that repeats a single word.
 function findSections(index, question) {
   const words = lunr.tokenizer(question).map(lunr.trimmer).filter(lunr.stopWordFilter).map(String).filter(Boolean);
-  let hits = index.query(query => query.term(words));
+  const meanings = words.map(word => meaningsOf(index, word));
+  let hits = index.query(query => query.term(meanings.flat(), { usePipeline: false }));
   if (hits.length === 0 && words.length > 0) {
     hits = index.query(query => query.term(words.at(-1), { wildcard: lunr.Query.wildcard.TRAILING, usePipeline: false }));
   }
-  const rank = hit => hit.score * Object.keys(hit.matchData.metadata).length;
+  const wordsIn = hit => meanings.filter(terms => terms.some(term => term in hit.matchData.metadata)).length;
+  const rank = hit => hit.score * Math.max(1, wordsIn(hit));
   return hits.sort((a, b) => rank(b) - rank(a));
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -120,8 +121,9 @@ func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req a
 		return explainOlderHosts(err)
 	}
 	if hit := slices.Concat(s.Delays, s.Lapses); len(hit) > 0 && !req.Anyway {
-		return app.Conflict("these bookings were to begin in that time: "+strings.Join(hit, ", "),
-			"Choose another time, or add --anyway: they begin late or not at all, and their owners are told.")
+		// The hosts would refuse after the question. Their code is kept, because it decides the exit status.
+		return &api.Problem{Status: http.StatusConflict, Code: api.CodeNoFit, Detail: "these bookings were to begin in that time: " + strings.Join(hit, ", "),
+			Next: "Choose another time, or add --anyway: they begin late or not at all, and their owners are told."}
 	}
 	question := fmt.Sprintf("Shut the whole site down from %s to %s? Every cluster that runs then stops, with its jobs and logins.", a.ClockTime(s.Start), a.ClockTime(s.End))
 	effects := shutdownEffects(s)

@@ -62,6 +62,7 @@ var releasedVocabularies = map[int]string{
 	formatThirdRelease:  "1010ec966a5fca0b0f44bb4492773d24a68d3e2108bc0761cc3ff0ec4f0bd503",
 	formatFourthRelease: "550e3fdddde366c77100e4df33074d8117a7546915bcb93240f1272adfd25966",
 	formatFifthRelease:  "1e5e252c24da52b1fcf56614408601e5932c0dcad19519f15713a8715206ac40",
+	formatSixthRelease:  "89d26ec261cec1f50641d4fe87edd77e9408c71ae0773126f8df9df4d20c78c6",
 }
 
 // frozen reports whether a release reads the format.

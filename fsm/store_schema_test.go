@@ -80,6 +80,7 @@ func TestReleasedSnapshotFormatsKeepTheirTables(t *testing.T) {
 		{"forgotten"},
 		{"projects", "people", "members", "sessions", "invitations", "ledger", "keyring", "hostpins", "approvals", "links", "mailcounts", "addresses", "transfers", "bars", "refusals"},
 		{"projectnames", "personreviews", "prices"},
+		{"peerbars", "uids", "gonehomes", "personbars", "imageupdates", "inventories", "jobrecords"},
 	} {
 		want = append(want, added...)
 		var got []string

@@ -3,7 +3,7 @@ package version
 import "strings"
 
 // Number is the release that this source tree is, or will become. deploy/version reads this line.
-const Number = "0.6"
+const Number = "0.7"
 
 // Commits has the commit of each earlier release, by its number.
 var Commits = map[string]string{
@@ -12,6 +12,7 @@ var Commits = map[string]string{
 	"0.3": "73f6de8700da8628a51ec1b65793db72feb9dc1e",
 	"0.4": "1f3f0fd6cba197db2f4c3cd603e46f49025650a6",
 	"0.5": "d75cbe930e9749a8bd86f3284ee949f4b432d50f",
+	"0.6": "a3e76d21525e6a44768944621662b6fa6efa4ce4",
 }
 
 // shortCommitMin is the length of the shortest commit that git prints.

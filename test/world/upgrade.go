@@ -11,8 +11,8 @@ import (
 // A world with an upgrade among its faults begins with the log format of a release. All hosts run
 // the code of this commit. An old one says that it reads only that format, and stops at a newer entry.
 
-// releasedFormats are those of releases 0.1 to 0.5.
-var releasedFormats = []byte{3, 5, 6, 7, 8}
+// releasedFormats are those of releases 0.1 to 0.6.
+var releasedFormats = []byte{3, 5, 6, 7, 8, 9}
 
 // Disks are copied from the first of these log formats on. From the second on, an end waits for its copies.
 const (

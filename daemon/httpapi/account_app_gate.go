@@ -181,7 +181,7 @@ func (s appGate) run(ctx context.Context, at entrance, command string) (string, 
 	ch.CloseWrite()
 	printed, err := io.ReadAll(io.LimitReader(ch, loginOutputBytesMax))
 	if err != nil || len(printed) == loginOutputBytesMax {
-		return "", err
+		return "", at.appProblem(err)
 	}
 	status, said, err := ch.Wait(ctx)
 	if err == nil && status != 0 {

@@ -46,14 +46,12 @@ type Frontends struct {
 
 	mu        sync.Mutex
 	addresses map[string]string // by reservation
-	uptime    context.Context
-	restart   context.CancelFunc
+	conns     map[net.Conn]bool // those that are open
 }
 
 // New returns frontends that end with the test.
 func New(tb testing.TB, view func() *fsm.View) *Frontends {
-	f := &Frontends{tb: tb, view: view, homes: filepath.Join(tb.TempDir(), "home"), bin: tb.TempDir(), addresses: map[string]string{}}
-	f.uptime, f.restart = context.WithCancel(tb.Context())
+	f := &Frontends{tb: tb, view: view, homes: filepath.Join(tb.TempDir(), "home"), bin: tb.TempDir(), addresses: map[string]string{}, conns: map[net.Conn]bool{}}
 	for name, program := range map[string]string{"sudo": `shift; exec "$@"`, "chgrp": "", "systemd-run": "exit 1", "fsfreeze": "exit 1"} {
 		if err := os.WriteFile(filepath.Join(f.bin, name), []byte("#!/bin/sh\n"+program), 0o755); err != nil {
 			tb.Fatal(err)
@@ -72,12 +70,14 @@ func (f *Frontends) Home(account string) string {
 	return home
 }
 
-// Restart breaks all connections.
+// Restart breaks all connections. They are closed when it returns.
 func (f *Frontends) Restart() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.restart()
-	f.uptime, f.restart = context.WithCancel(f.tb.Context())
+	for tcp := range f.conns {
+		tcp.Close()
+	}
+	clear(f.conns)
 }
 
 // Dial connects to the ssh port of a reservation's frontend.
@@ -116,10 +116,16 @@ func (f *Frontends) accept(l net.Listener, reservation string) {
 
 func (f *Frontends) serve(tcp net.Conn, reservation string, startups <-chan struct{}) {
 	f.mu.Lock()
-	ctx, end := context.WithCancel(f.uptime)
+	f.conns[tcp] = true
 	f.mu.Unlock()
+	ctx, end := context.WithCancel(f.tb.Context())
 	defer end()
-	context.AfterFunc(ctx, func() { tcp.Close() })
+	context.AfterFunc(ctx, func() {
+		tcp.Close()
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.conns, tcp)
+	})
 	conn, channels, err := f.admit(tcp, reservation)
 	if <-startups; err != nil {
 		return

@@ -8,15 +8,17 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 )
 
 const (
-	kindSession     = "session"
-	stderrBytesMax  = 1 << 10
-	openAttemptsMax = 2 // a connection from the pool may have died unnoticed
+	kindSession    = "session"
+	stderrBytesMax = 1 << 10
+	// openAttemptsMax is one more than the connections of an account. All of them may have died unnoticed.
+	openAttemptsMax = SessionsMax/sessionsPerConnMax + 1
 )
 
 // Channel is a shell, a command, a subsystem or a tunnel. It is a net.Conn without deadlines. Its
@@ -121,7 +123,7 @@ func (p *Pool) open(ctx context.Context, l Login, kind string, extra []byte, req
 		}
 		spent := false
 		ch, err := await(ctx, func() (*Channel, error) {
-			raw, news, err := c.client.OpenChannel(kind, extra)
+			raw, news, err := c.openChannel(kind, extra)
 			if err == nil {
 				return start(c, raw, news, requests, func() { p.give(c, sessions, false) })
 			}
@@ -139,6 +141,29 @@ func (p *Pool) open(ctx context.Context, l Login, kind string, extra []byte, req
 		if !spent || attempt == openAttemptsMax {
 			return ch, err
 		}
+	}
+}
+
+// openChannel asks the frontend for a channel, and returns at the latest when the connection ends.
+//
+// Before version 0.59, OpenChannel of x/crypto never returns if it is called while the connection is ending.
+// It adds the channel after the others were closed, and nothing reads the answer. Its goroutine is lost then.
+func (c *conn) openChannel(kind string, extra []byte) (ssh.Channel, <-chan *ssh.Request, error) {
+	type result struct {
+		raw  ssh.Channel
+		news <-chan *ssh.Request
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		raw, news, err := c.client.OpenChannel(kind, extra)
+		done <- result{raw, news, err}
+	}()
+	select {
+	case r := <-done:
+		return r.raw, r.news, r.err
+	case <-c.ended:
+		return nil, nil, ErrNoAnswer
 	}
 }
 
@@ -175,7 +200,9 @@ func start(on *conn, raw ssh.Channel, news <-chan *ssh.Request, requests []reque
 	toSend, in := io.Pipe()
 	out, received := io.Pipe()
 	c := &Channel{ssh: raw, in: in, out: out, closed: make(chan struct{})}
+	var closedByUser atomic.Bool
 	c.close = sync.OnceFunc(func() {
+		closedByUser.Store(true)
 		out.Close()
 		toSend.Close()
 		go raw.Close()
@@ -185,8 +212,13 @@ func start(on *conn, raw ssh.Channel, news <-chan *ssh.Request, requests []reque
 		toSend.CloseWithError(err)
 		_ = raw.CloseWrite() // fails if the channel is closed
 	}()
+	ending := make(chan error, 1) // nil if the frontend has ended the output, ErrNoAnswer if the connection has
 	go func() {
-		received.CloseWithError(on.deliver(received, raw))
+		err := on.deliver(received, raw)
+		if err == nil {
+			err = <-ending
+		}
+		received.CloseWithError(err)
 		_, _ = io.Copy(io.Discard, raw) // the frontend may go on after the user has closed the channel
 	}()
 	go func() {
@@ -194,6 +226,12 @@ func start(on *conn, raw ssh.Channel, news <-chan *ssh.Request, requests []reque
 		reading.Go(func() {
 			c.stderr, _ = io.ReadAll(io.LimitReader(raw.Stderr(), stderrBytesMax))
 			_, _ = io.Copy(io.Discard, raw.Stderr())
+			// Both streams have ended, though the user may not have read all output yet. The ssh library
+			// also reports a lost connection as io.EOF, so only a keepalive can tell the two apart.
+			if !closedByUser.Load() && !on.answers() {
+				ending <- ErrNoAnswer
+			}
+			close(ending)
 		})
 		for req := range news {
 			var exit struct{ Status uint32 }
@@ -217,7 +255,8 @@ func start(on *conn, raw ssh.Channel, news <-chan *ssh.Request, requests []reque
 	return c, nil
 }
 
-// Read reads what the other side writes: for a session, its standard output.
+// Read reads what the other side writes: for a session, its standard output. If the connection is lost, the
+// output may be incomplete, and it ends with ErrNoAnswer instead of io.EOF.
 func (c *Channel) Read(b []byte) (int, error) { return c.out.Read(b) }
 
 // Write writes to the other side.

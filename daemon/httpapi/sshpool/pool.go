@@ -75,6 +75,7 @@ type conn struct {
 	login Login
 	of    *frontend
 	ready chan struct{} // closed when client or err is set
+	ended chan struct{} // closed when the client has ended, and with it all its channels
 
 	client *ssh.Client
 	err    error
@@ -112,7 +113,7 @@ func (p *Pool) take(l Login, sessions int) (*conn, error) {
 		return nil, ErrBusy
 	}
 	if chosen == nil {
-		chosen = &conn{login: l, of: f, ready: make(chan struct{})}
+		chosen = &conn{login: l, of: f, ready: make(chan struct{}), ended: make(chan struct{})}
 		f.conns[l.Account] = append(f.conns[l.Account], chosen)
 		go p.keep(chosen)
 	}
@@ -177,15 +178,22 @@ func (p *Pool) keep(c *conn) {
 	defer end()
 	go func() {
 		_ = client.Wait() // its channels tell their users
+		close(c.ended)
 		end()
 	}()
 	for pause.For(alive, keepaliveEvery) && !p.abandon(c, idleTimeMax) {
-		late := time.AfterFunc(answerTimeMax, end)
-		_, _, err := client.SendRequest(keepaliveRequest, true, nil)
-		if late.Stop(); err != nil {
+		if !c.answers() {
 			return
 		}
 	}
+}
+
+// answers reports whether the frontend answers a keepalive. It closes a connection that stays silent.
+func (c *conn) answers() bool {
+	late := time.AfterFunc(answerTimeMax, func() { c.client.Close() })
+	defer late.Stop()
+	_, _, err := c.client.SendRequest(keepaliveRequest, true, nil)
+	return err == nil
 }
 
 // connect logs in when it is the connection's turn. It tries again if sshd drops the connection at

@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third upgrade-fourth test-clients
+	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third upgrade-fourth upgrade-fifth test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -78,6 +78,9 @@ upgrade-third: test-deps build ## hosts are upgraded from 0.3 (log format 6)
 
 upgrade-fourth: test-deps build ## hosts are upgraded from 0.4 (log format 7)
 	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.4
+
+upgrade-fifth: test-deps build ## hosts are upgraded from 0.5 (log format 8)
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.5
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients

@@ -30,9 +30,10 @@ var releases = map[string]release{
 	"0.3": {6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
 	"0.4": {7, rolls.Debian13, "base@1.4,users@1.3,home@1.3", true},
 	"0.5": {8, rolls.Debian13, "base@1.5,users@1.4,home@1.3", true},
+	"0.6": {9, rolls.Debian13, "base@1.6,users@1.5,home@1.4", true},
 }
 
-const lastRelease = "0.5"
+const lastRelease = "0.6"
 
 var from = flag.String("from", lastRelease, "the release that hosts are upgraded from")
 

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"vcn/internal/version"
@@ -27,6 +28,19 @@ func TestTableOfReleasesHasEachNumberWithItsCommit(t *testing.T) {
 	}
 	if listed[version.Number] == "" {
 		t.Errorf("%s has no row for release %s", releasesPage, version.Number)
+	}
+}
+
+func TestChangelogHasASectionForEachRelease(t *testing.T) {
+	changelog := readDocs(t)[filepath.Join("..", "..", "CHANGELOG.md")].text
+	headings := []string{"## " + version.Number + " (unreleased)"}
+	for number := range version.Commits {
+		headings = append(headings, "## "+number)
+	}
+	for _, heading := range headings {
+		if !strings.Contains(changelog, "\n"+heading+"\n") {
+			t.Errorf("CHANGELOG.md lacks the heading %q", heading)
+		}
 	}
 }
 

@@ -18,7 +18,7 @@ const ownWords = {
 function weightOf(page) {
   if (/^docs\/howto\/troubleshooting/.test(page)) return 1.5;
   if (/^docs\/(howto|tutorial)\//.test(page)) return 1;
-  return /^docs\/(reference\/cli|figures)/.test(page) ? 0.4 : 0.7;
+  return /^(CHANGELOG|docs\/(reference\/cli|figures))/.test(page) ? 0.4 : 0.7;
 }
 
 // MkDocs lists each page, and then its sections. The first section is the page's own heading.

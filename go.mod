@@ -62,6 +62,7 @@ require (
 	golang.org/x/tools v0.49.0
 	libvirt.org/go/libvirtxml v1.12005.0
 	mvdan.cc/sh/v3 v3.14.1
+	pault.ag/go/debian v0.19.0
 	pgregory.net/rapid v1.3.0
 	rsc.io/script v0.0.2
 	sigs.k8s.io/yaml v1.6.0

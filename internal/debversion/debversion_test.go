@@ -15,7 +15,7 @@ var ascending = []string{
 func TestVersionsAreOrderedAsDpkgOrdersThem(t *testing.T) {
 	for i, a := range ascending {
 		for j, b := range ascending {
-			if got := Compare(a, b); got != cmp.Compare(i, j) {
+			if got := Compare(a, b); cmp.Compare(got, 0) != cmp.Compare(i, j) {
 				t.Errorf("Compare(%q, %q) = %d", a, b, got)
 			}
 		}
@@ -26,6 +26,16 @@ func TestSpellingsOfOneVersionAreEqual(t *testing.T) {
 	for _, same := range []string{"0:1.2", "1.02", "1.2-0"} {
 		if got := Compare("1.2", same); got != 0 {
 			t.Errorf("Compare(1.2, %q) = %d", same, got)
+		}
+	}
+}
+
+// The replicated state depends on this order, so it must be the same in every release.
+func TestMalformedVersionsHaveAFixedOrder(t *testing.T) {
+	malformed := []string{"", "1.5", "1.5 a", "1.5_a", "1.6-", "v1", "99999999999999999999:1", "x:1"}
+	for i, newer := range malformed[1:] {
+		if older := malformed[i]; Compare(older, newer) >= 0 || Compare(newer, older) <= 0 {
+			t.Errorf("%q is not older than %q", older, newer)
 		}
 	}
 }

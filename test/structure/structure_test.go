@@ -46,6 +46,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/zitadel/oidc", []string{"test/login"}, "it is the provider of tests, and must stay independent of the client"},
 	{"github.com/pkg/sftp", []string{"daemon/httpapi"}, "one room reads what frontends say of their files"},
 	{"mvdan.cc/sh", []string{"cli/runcheck", "cli/treecopy"}, "one room reads users' scripts, one their wildcards, and none runs them"},
+	{"pault.ag/go/debian", []string{"internal/debversion"}, "the replicated state depends on the order of versions, malformed ones included"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 

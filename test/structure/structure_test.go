@@ -47,6 +47,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/pkg/sftp", []string{"daemon/httpapi"}, "one room reads what frontends say of their files"},
 	{"mvdan.cc/sh", []string{"cli/runcheck", "cli/treecopy"}, "one room reads users' scripts, one their wildcards, and none runs them"},
 	{"pault.ag/go/debian", []string{"internal/debversion"}, "the replicated state depends on the order of versions, malformed ones included"},
+	{"github.com/hbollon/go-edlib", []string{"internal/spelling"}, "long words are cut before they are compared"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 

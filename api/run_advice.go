@@ -6,8 +6,9 @@ import (
 	"strings"
 	"unicode"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/internal/lazyregexp"
-	"vcn/internal/shellquote"
 )
 
 // advisedLineMax bounds the command line that a message repeats.
@@ -25,7 +26,7 @@ func (r *Run) CommandWarning() string {
 	if r == nil || len(r.Command) == 0 || !strings.ContainsFunc(r.Command[0], unicode.IsSpace) {
 		return ""
 	}
-	line := strings.TrimSpace(r.Command[0] + " " + shellquote.Join(r.Command[1:]...))
+	line := strings.TrimSpace(r.Command[0] + " " + shellescape.QuoteCommand(r.Command[1:]))
 	return fmt.Sprintf("run.command: all of %q is taken for the name of a program; if it is none, write %s", cut(Hide(r.Command[0]), keyHeadMax), wantCommandList(line))
 }
 

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/cli/treecopy"
 	"vcn/internal/shellquote"
 )
@@ -25,8 +27,8 @@ func BenchmarkRunOfSmallFiles(b *testing.B) {
 	newSSHKey(b, top+"/host")
 	hostKey, _ := os.ReadFile(top + "/host") // sshd fails without
 	startSSHD(b, "127.0.0.1", port, newSSHKey(b, top+"/key"), hostKey)
-	ssh := shellquote.Join("ssh", "-F", "none", "-i", top+"/key", "-p", fmt.Sprint(port), "-o", "StrictHostKeyChecking=no",
-		"-o", "UserKnownHostsFile="+top+"/known", "-o", "LogLevel=error", "127.0.0.1")
+	ssh := shellescape.QuoteCommand([]string{"ssh", "-F", "none", "-i", top + "/key", "-p", fmt.Sprint(port), "-o", "StrictHostKeyChecking=no",
+		"-o", "UserKnownHostsFile=" + top + "/known", "-o", "LogLevel=error", "127.0.0.1"})
 	var byTar, byRun time.Duration
 	for b.Loop() {
 		byTar += timeRoundTrip(b, func(dir, home string) {

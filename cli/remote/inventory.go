@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/cli/app"
-	"vcn/internal/shellquote"
 )
 
 func InventoryCommand(a *app.App) *cobra.Command {
@@ -118,7 +118,7 @@ func inventoryOf(d door) (inv inventory, off []string) {
 			inv.groups[group] = append(inv.groups[group], n.Name)
 		}
 		args := append(d.options("ssh", passedOn{}), d.key()...)
-		inv.hosts[n.Name] = ansibleHost{Address: d.address(), User: d.user, SSHArgs: shellquote.Join(args...), Checking: true, PrivateIP: n.PrivateIP,
+		inv.hosts[n.Name] = ansibleHost{Address: d.address(), User: d.user, SSHArgs: shellescape.QuoteCommand(args), Checking: true, PrivateIP: n.PrivateIP,
 			ControlPath: fmt.Sprintf("%%(directory)s/%.5x-%%%%r", sha256.Sum256([]byte(nodeAlias(d.r, n.Name))))}
 	}
 	return inv, off

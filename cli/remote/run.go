@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"vcn/api"
@@ -14,7 +15,6 @@ import (
 	"vcn/cli/progress"
 	"vcn/cli/treecopy"
 	"vcn/internal/pause"
-	"vcn/internal/shellquote"
 )
 
 const (
@@ -243,13 +243,13 @@ func (f *follower) identityFlag() string {
 	if f.Identity == "" {
 		return ""
 	}
-	return " -i " + shellquote.Word(f.Identity)
+	return " -i " + shellescape.Quote(f.Identity)
 }
 
 func (f *follower) nextSteps() string {
 	attach := "  attach again: vcnctl run --attach " + f.r.ID
 	if f.Dir != "." {
-		attach += " --dir " + shellquote.Word(f.Dir)
+		attach += " --dir " + shellescape.Quote(f.Dir)
 	}
 	attach += f.identityFlag()
 	if f.r.Spec.Run.Variables && !f.uploaded {

@@ -11,11 +11,12 @@ import (
 	"strconv"
 	"sync"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/cli/treecopy"
 	"vcn/internal/pause"
-	"vcn/internal/shellquote"
 	"vcn/rolls/guestapi"
 )
 
@@ -49,7 +50,7 @@ func (f *follower) openSession(ctx context.Context, at api.Reservation) (*runSes
 		return nil, err
 	}
 	ctx, hangUp := context.WithCancel(ctx)
-	command := shellquote.Join(guestapi.Run.Path(), "attach", f.r.ID, run.User, run.Upload, strconv.FormatInt(f.shown, 10))
+	command := shellescape.QuoteCommand([]string{guestapi.Run.Path(), "attach", f.r.ID, run.User, run.Upload, strconv.FormatInt(f.shown, 10)})
 	cmd := s.door.process(ctx, f.app, s.ssh, s.options, command)
 	input, inputErr := cmd.StdinPipe()
 	output, outputErr := cmd.StdoutPipe()

@@ -10,12 +10,12 @@ import (
 	"runtime"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/internal/lazyregexp"
-	"vcn/internal/shellquote"
 )
 
 func viaFlag(c *cobra.Command, via *string) {
@@ -90,7 +90,7 @@ var beforeQuote = lazyregexp.New(`(\\+)("|$)`)
 func proxyCommand(system string, words []string) string {
 	for i, word := range words {
 		word = strings.ReplaceAll(word, "%", "%%")
-		if words[i] = shellquote.Word(word); system == "windows" && words[i] != word {
+		if words[i] = shellescape.Quote(word); system == "windows" && words[i] != word {
 			words[i] = `"` + strings.ReplaceAll(beforeQuote.ReplaceAllString(word, "$1$1$2"), `"`, `\"`) + `"`
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"mvdan.cc/sh/v3/syntax"
 
 	"vcn/internal/lazyregexp"
@@ -37,7 +38,7 @@ func (c *checker) checkCommand(p process, words []string) {
 	}
 	for len(words) > 0 && isAssignment(words[0]) {
 		name, _, _ := strings.Cut(words[0], "=")
-		flag := shellquote.Word(words[0])
+		flag := shellescape.Quote(words[0])
 		if c.hideSecrets(flag) != flag {
 			flag = name + "=…"
 		}
@@ -100,7 +101,7 @@ func shellLine(words []string) string {
 	quoted := slices.Clone(words)
 	for i, word := range words {
 		if !isOneOf(word, operators) {
-			quoted[i] = shellquote.Word(word)
+			quoted[i] = shellescape.Quote(word)
 		}
 	}
 	return strings.Join(quoted, " ")

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"vcn/internal/shellquote"
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/internal/spelling"
 )
 
@@ -146,7 +147,7 @@ func spelledLike(word, name string) string {
 	if strings.HasPrefix(word, "./") {
 		name = "./" + name
 	}
-	return shellquote.Word(name)
+	return shellescape.Quote(name)
 }
 
 // hasEarlierFiles reports whether the run's directory in the cluster may have more than what is sent.

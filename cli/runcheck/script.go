@@ -7,8 +7,9 @@ import (
 	"runtime"
 	"strings"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/internal/plaintext"
-	"vcn/internal/shellquote"
 )
 
 // hasModes is false where files have no executable bit. There the upload gives scripts one.
@@ -78,7 +79,7 @@ func (c *checker) checkEncoding(p process, s script, lineEndsHarm bool) {
 		fault = "has the line ends of Windows (CRLF)"
 	}
 	if fault != "" {
-		c.warn(p, "%s %s; save it as plain UTF-8 with LF, or run: dos2unix %s", s.name, fault, shellquote.Word(s.name))
+		c.warn(p, "%s %s; save it as plain UTF-8 with LF, or run: dos2unix %s", s.name, fault, shellescape.Quote(s.name))
 	}
 }
 
@@ -151,7 +152,7 @@ func (c *checker) checkExecutable(p process, word string) bool {
 		return false
 	}
 	if hasModes && !c.isExecutable(s.name) && !c.modesChanged && !c.anyFileMade {
-		c.warn(p, "%s runs %s, which is not executable; run: chmod +x %s", p.at, word, shellquote.Word(s.name))
+		c.warn(p, "%s runs %s, which is not executable; run: chmod +x %s", p.at, word, shellescape.Quote(s.name))
 	}
 	if strings.Contains(s.text, "\x00") {
 		return false

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"vcn/internal/shellquote"
+	"al.essio.dev/pkg/shellescape"
 )
 
 // Download copies paths of a node, which may have the shell's wildcards, to a path of this machine.
@@ -117,7 +117,7 @@ func (d *downloader) list() error {
 	for i, s := range d.Sources {
 		sources[i] = onNode(s)
 	}
-	d.shell.start("set -- "+shellquote.Join(sources...)+"\n"+listRequest, nil)
+	d.shell.start("set -- "+shellescape.QuoteCommand(sources)+"\n"+listRequest, nil)
 	info, err := os.Stat(d.Destination)
 	into := err == nil && info.IsDir() && !d.Progress.madeDestination()
 	for _, source := range d.Sources {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/internal/shellquote"
 	"vcn/rolls/guestapi"
 )
@@ -67,7 +69,7 @@ func (s *Send) clearDestination(shell *nodeShell) (current map[string]bool, err 
 		return current, nil
 	}
 	s.KeptIn = guestapi.KeptDir + s.RunID
-	if err := shell.do("move files out of the way", moveRequest+shellquote.Join(s.KeptIn, dir), slices.Concat(edited, stale)); err != nil {
+	if err := shell.do("move files out of the way", moveRequest+shellescape.QuoteCommand([]string{s.KeptIn, dir}), slices.Concat(edited, stale)); err != nil {
 		return nil, err
 	}
 	s.Edited, s.Stale = edited, stale

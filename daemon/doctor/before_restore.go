@@ -1,8 +1,9 @@
 package doctor
 
 import (
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/api"
-	"vcn/internal/shellquote"
 )
 
 // findStatesBeforeRestore finds the files in which vcnd restore has saved a host's newer state. Nothing else removes them.
@@ -11,7 +12,7 @@ func (e *exam) findStatesBeforeRestore() {
 		if files := e.vitals(h.ID).BeforeRestore; len(files) > 0 {
 			e.find(api.Finding{Kind: api.FindingSnapshot, Host: h.Name,
 				Problem: "it keeps the state from before a restore, which has all secrets and may be plain",
-				Remedy:  "unless you will go back to that state, run there: rm " + shellquote.Join(files...)})
+				Remedy:  "unless you will go back to that state, run there: rm " + shellescape.QuoteCommand(files)})
 		}
 	}
 }

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/internal/shellquote"
 )
 
 // functions are what templates may call.
@@ -94,4 +95,4 @@ func stateWord(s api.State) string {
 }
 
 // command joins words to a command that a shell reads as they are.
-func command(words ...string) string { return shellquote.Join(words...) }
+func command(words ...string) string { return shellescape.QuoteCommand(words) }

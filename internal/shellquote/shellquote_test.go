@@ -7,12 +7,16 @@ import (
 	"testing"
 )
 
-func TestAShellReadsTheTextsThatWereJoined(t *testing.T) {
+func TestAShellReadsTheTextsThatWereQuoted(t *testing.T) {
 	texts := []string{"", "two words", "it's", "$HOME", "`id`", "größe", `'\''`}
 	for c := rune(1); c < 128; c++ {
 		texts = append(texts, string(c), "a"+string(c)+"b")
 	}
-	sh := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\0' `+Join(texts...))
+	script := `printf '%s\0'`
+	for _, text := range texts {
+		script += " " + Quote(text)
+	}
+	sh := exec.CommandContext(t.Context(), "sh", "-c", script)
 	sh.Dir = t.TempDir()
 	out, err := sh.Output()
 	if err != nil {
@@ -23,9 +27,10 @@ func TestAShellReadsTheTextsThatWereJoined(t *testing.T) {
 	}
 }
 
-func TestPlainWordsGetNoQuotes(t *testing.T) {
-	const want = "vcnctl cp --project=lab 'my notes' alice@first:data/in.txt"
-	if got := Join("vcnctl", "cp", "--project=lab", "my notes", "alice@first:data/in.txt"); got != want {
-		t.Errorf("got %s, want %s", got, want)
+func TestQuotesHaveTheFormOfSeedsAndImages(t *testing.T) {
+	for text, want := range map[string]string{"frontend": `'frontend'`, "it's": `'it'\''s'`, "a\nb": "'a\nb'"} {
+		if got := Quote(text); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }

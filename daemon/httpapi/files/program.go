@@ -14,8 +14,9 @@ import (
 	"strings"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"vcn/api"
-	"vcn/internal/shellquote"
 )
 
 //go:embed transfer.pl
@@ -69,7 +70,7 @@ func (p Program) start(ctx context.Context, args ...string) (*run, error) {
 	const loader = `$n = shift; sysread(STDIN, $p, $n - length $p, length $p) or exit 1 while length $p < $n; eval $p; die if $@`
 	words := []string{"env", "LC_ALL=C", "perl", "-e", loader, "--", strconv.Itoa(len(transferProgram)),
 		api.PartRecords, api.PartPrefix, strconv.Itoa(int(api.PartLifetime.Seconds()))}
-	channel, err := p(ctx, shellquote.Join(append(words, args...)...))
+	channel, err := p(ctx, shellescape.QuoteCommand(append(words, args...)))
 	if err != nil {
 		return nil, err
 	}

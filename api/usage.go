@@ -1,9 +1,10 @@
 package api
 
 import (
-	"fmt"
 	"math"
 	"time"
+
+	"vcn/internal/bytesize"
 )
 
 // Usage is what the nodes of a cluster use, as their hosts' hypervisors count it.
@@ -85,17 +86,5 @@ func (c Counters) Since(before Counters) *Rates {
 // rounded keeps two digits after the point: no measurement has more.
 func rounded(v float64) float64 { return math.Round(v*100) / 100 }
 
-// BytesText is a number of bytes in at most seven characters.
-func BytesText(v float64) string {
-	if v < 0.5 {
-		return "0"
-	}
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
-	for v >= 999.5 && len(units) > 1 {
-		v, units = v/1024, units[1:]
-	}
-	if v >= 99.95 || units[0] == "B" {
-		return fmt.Sprintf("%.0f%s", v, units[0])
-	}
-	return fmt.Sprintf("%.1f%s", v, units[0])
-}
+// BytesText formats a number of bytes in at most seven characters, such as "1.5KiB".
+func BytesText(v float64) string { return bytesize.Compact(v) }

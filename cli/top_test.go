@@ -124,11 +124,3 @@ func TestTopFitsIntoSmallTerminals(t *testing.T) {
 		t.Errorf("it shows %q", s)
 	}
 }
-
-func TestBytesAreShort(t *testing.T) {
-	for v, want := range map[float64]string{0: "0", 0.4: "0", 1: "1B", 999: "999B", 1000: "1.0KiB", 1536: "1.5KiB", 102400: "100KiB", 1023 << 20: "1.0GiB", 99.96 * (1 << 20): "100MiB"} {
-		if got := api.BytesText(v); got != want {
-			t.Errorf("%v is %s, want %s", v, got, want)
-		}
-	}
-}

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
+	"vcn/internal/bytesize"
 	"vcn/internal/calendar"
 )
 
@@ -202,10 +205,8 @@ func (a *attempt) reason(s *shortage, each string) string {
 		return a.pinnedReason(s, each, slot)
 	}
 	thing := map[class]string{gateway: "frontend", compute: "worker", storage: "volume"}[s.class]
+	thing = english.PluralWord(s.of, thing, "")
 	verb := "have"
-	if s.of > 1 {
-		thing += "s"
-	}
 	if s.short == 1 {
 		verb = "has"
 	}
@@ -320,26 +321,13 @@ func (h *Host) label() string {
 func quantity(of calendar.Info, n int64) string {
 	switch {
 	case of.Bytes && of.Use == calendar.ByTraffic:
-		return bytes(n) + "/s of " + of.Name
+		return bytesize.Text(n) + "/s of " + of.Name
 	case of.Bytes:
-		return bytes(n)
+		return bytesize.Text(n)
 	case of.Use == calendar.ByCluster: // the sentence names the identifiers
 		return fmt.Sprint(n)
 	}
 	return of.Count(max(n, 0))
-}
-
-// bytes returns a size in the largest binary unit of which there is at least one, with one decimal.
-func bytes(n int64) string {
-	n = max(n, 0)
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
-	u, f := 0, float64(n)
-	for f >= 1024 && u < len(units)-1 {
-		f /= 1024
-		u++
-	}
-	s := fmt.Sprintf("%.1f", f)
-	return strings.TrimSuffix(s, ".0") + " " + units[u]
 }
 
 // when returns a slot as text, in the zone of its start.

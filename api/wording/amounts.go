@@ -3,18 +3,17 @@ package wording
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"vcn/api"
+	"vcn/internal/bytesize"
 )
 
-// Count is a number of things, such as 1 day and 2 days.
+// Count formats a number of things, such as "1 day" or "2 days".
 func Count(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprintf("%d %s", n, thing)
+	return fmt.Sprintf("%d %s", n, english.PluralWord(n, thing, ""))
 }
 
 // Span is a length of time in its one or two largest units.
@@ -35,14 +34,8 @@ func Span(d time.Duration) string {
 	return fmt.Sprintf("%d d %d h", d/day, d%day/time.Hour)
 }
 
-// Size writes a size in its largest unit, rounded to one digit after the point: 5.5 GiB.
-func Size(q api.Quantity) string {
-	units, n := []string{"B", "KiB", "MiB", "GiB", "TiB"}, float64(max(q, 0))
-	for n >= 1024 && len(units) > 1 {
-		units, n = units[1:], n/1024
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + " " + units[0]
-}
+// Size formats a size in its largest unit with at most one decimal, such as "5.5 GiB".
+func Size(q api.Quantity) string { return bytesize.Text(int64(q)) }
 
 // Shape describes the size of a node. size writes its memory and its disk, exactly or rounded.
 func Shape(s api.NodeShape, size func(api.Quantity) string) string {

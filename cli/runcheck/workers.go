@@ -7,7 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // shortage is one way in which a group of workers is too small for a job.
@@ -128,12 +131,10 @@ func (j jobSize) shortagesOf(g api.WorkerGroup) (list []shortage) {
 	return list
 }
 
+// counted is like wording.Count, but writes "no" for 0.
 func counted(n int, noun string) string {
-	switch n {
-	case 0:
-		return "no " + noun + "s"
-	case 1:
-		return "1 " + noun
+	if n == 0 {
+		return "no " + english.PluralWord(n, noun, "")
 	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return wording.Count(n, noun)
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"vcn/fsm/model"
 	"vcn/hostops"
 )
@@ -184,9 +186,6 @@ func networks(h *model.Host, vlans []int) string {
 		}
 		ranges = append(ranges, text)
 	}
-	name := strings.ToUpper(h.Network)
-	if len(vlans) > 1 {
-		name += "s"
-	}
+	name := english.PluralWord(len(vlans), strings.ToUpper(h.Network), "")
 	return name + " " + strings.Join(ranges, ", ")
 }

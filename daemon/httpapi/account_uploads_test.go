@@ -231,7 +231,7 @@ func TestUploadsRefuseWhatWouldLoseData(t *testing.T) {
 		{w.begin("path=tree&replace=true", 3, "k"), "409 the name tree is taken"},
 		{w.begin("path=run/in&parents=true", 3, "k"), "409 there is no folder at run"},
 		{w.begin("path=no/file", 3, "k"), "404"},
-		{w.begin("path=huge", 1<<50, "k"), "507 the disk has no room for huge: it needs 1024 TiB, and "},
+		{w.begin("path=huge", 1<<50, "k"), "507 the disk has no room for huge: it needs 1 PiB, and "},
 		{w.begin("path=f", -1, "k"), "422"},
 		{w.begin("", 1, "k"), "422"},
 		{w.op("POST", bensFiles+"/uploads", nil, "Upload-Length", "1", "Upload-Metadata", "filename Li4veA=="), "422"},

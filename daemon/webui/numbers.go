@@ -5,11 +5,15 @@ import (
 	"html/template"
 	"maps"
 	"math"
+	"math/big"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/dustin/go-humanize"
+	"github.com/dustin/go-humanize/english"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -26,21 +30,22 @@ func number[N int | int64 | float64](n N) string {
 	if x == 0 {
 		return "0" // also for the negative zero that rounding can leave
 	}
-	return withSeparators(strconv.FormatFloat(x, 'f', -1, 64))
+	return humanize.Commaf(x)
 }
 
-// withSeparators puts a comma between the thousands of a decimal number. What follows the number stays as it is.
+// leadingInteger matches the integer part of a number at the start of a text.
+var leadingInteger = regexp.MustCompile(`^-?[1-9]\d*`)
+
+// withSeparators adds thousands separators to the number at the start of a text.
 func withSeparators(text string) string {
-	first := len(text) - len(strings.TrimPrefix(text, "-"))
-	end := len(text) - len(strings.TrimLeft(text[first:], "0123456789"))
-	for at := end - 3; at > first; at -= 3 {
-		text = text[:at] + "," + text[at:]
-	}
-	return text
+	return leadingInteger.ReplaceAllStringFunc(text, func(digits string) string {
+		n, _ := new(big.Int).SetString(digits, 10) // the pattern admits only integers
+		return humanize.BigComma(n)
+	})
 }
 
 // count writes a number of things, such as 1 core or 2,560 cores.
-func count(n int, thing string) string { return withSeparators(wording.Count(n, thing)) }
+func count(n int, thing string) string { return english.Plural(n, thing, "") }
 
 // hoursOf writes seconds as a number of hours.
 func hoursOf(seconds int64) string { return number(float64(seconds) / 3600) }

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/docker/go-units"
+
 	"vcn/hostops"
 	"vcn/hostops/bootdisk"
 	"vcn/internal/pause"
@@ -73,7 +75,7 @@ func diskFailure(err error) error {
 func checkRoom(dir string, d hostops.DiskSpec) error {
 	var file syscall.Stat_t
 	if syscall.Stat(filepath.Join(dir, rootName), &file) == nil && file.Blocks*512 > d.DataBytesMax {
-		return &hostops.DiskError{Why: "the image has more data than the " + bytesText(d.DataBytesMax) + " that are left for its owner's images",
+		return &hostops.DiskError{Why: "the image has more data than the " + units.BytesSize(float64(d.DataBytesMax)) + " that are left for its owner's images",
 			Next: "remove images that nobody needs, or make this one smaller"}
 	}
 	var fs syscall.Statfs_t
@@ -81,13 +83,6 @@ func checkRoom(dir string, d hostops.DiskSpec) error {
 		return hostops.ErrNoSpace
 	}
 	return nil
-}
-
-func bytesText(n int64) string {
-	if n < 1<<30 {
-		return strconv.FormatInt(n>>20, 10) + "MiB"
-	}
-	return strconv.FormatInt(n>>30, 10) + "GiB"
 }
 
 // makeDisk fills dir with the files of an image, and returns its digest and its loaders.
@@ -149,7 +144,7 @@ func receive(ctx context.Context, name string, r io.Reader, bytesMax int64) (err
 	for size := int64(0); ctx.Err() == nil; {
 		n, readErr := io.ReadFull(r, buf)
 		if size+int64(n) > bytesMax {
-			return &hostops.DiskError{Why: "the file is larger than " + bytesText(bytesMax), Next: "compress it: qemu-img convert -c -O qcow2 FILE NEW"}
+			return &hostops.DiskError{Why: "the file is larger than " + units.BytesSize(float64(bytesMax)), Next: "compress it: qemu-img convert -c -O qcow2 FILE NEW"}
 		}
 		if err := writeSparse(f, size, buf[:n]); err != nil {
 			return err
@@ -184,7 +179,7 @@ func checkQcow2(head []byte, diskBytesMax int64) (int64, error) {
 	case be.Uint32(head[32:]) != 0:
 		return refuse("the image is encrypted", flatten)
 	case size > uint64(diskBytesMax):
-		return refuse("the image describes a disk of more than "+bytesText(diskBytesMax), "make it smaller: nodes grow it to the size of their disks")
+		return refuse("the image describes a disk of more than "+units.BytesSize(float64(diskBytesMax)), "make it smaller: nodes grow it to the size of their disks")
 	}
 	return int64(size), nil
 }

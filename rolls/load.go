@@ -9,8 +9,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"vcn/internal/plaintext"
 )
 
 // Limits of one roll.
@@ -68,7 +66,7 @@ func (r *Roll) readTexts() {
 		if !ok {
 			return
 		}
-		plain := plaintext.Decode(b)
+		plain := decodeText(b)
 		if bytes.IndexByte(plain, 0) < 0 && (always || bytes.HasPrefix(plain, []byte("#!"))) {
 			r.Files[name] = plain
 		}

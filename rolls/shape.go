@@ -20,7 +20,7 @@ const faultsMax = 50
 
 // readRoll reads roll.yaml.
 func readRoll(dir string, text []byte) (*Roll, error) {
-	text = plaintext.Decode(text)
+	text = decodeText(text)
 	if fault := plaintext.Fault(text); fault != "" {
 		return nil, &FieldError{Roll: dir, Field: rollFile, Want: "plain text: " + fault}
 	}
@@ -173,7 +173,7 @@ func withLines(err error, text []byte) error {
 	if err == nil {
 		return nil
 	}
-	lines := yamltree.Lines(plaintext.Decode(text))
+	lines := yamltree.Lines(decodeText(text))
 	for _, f := range Faults(err) {
 		if !f.inRollFile {
 			continue

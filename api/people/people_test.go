@@ -5,9 +5,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"unicode/utf16"
-
-	"golang.org/x/text/encoding/charmap"
 
 	"vcn/api"
 )
@@ -83,59 +80,6 @@ func TestReadTakesListsAsPeopleHaveThem(t *testing.T) {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 		})
-	}
-}
-
-func TestReadDetectsEncodings(t *testing.T) {
-	list := "Vorname;Nachname;Schlüssel\r\nJürgen;Müller;" + key2 + "\r\nZoé;O’Brien;" + key3 + "\r\n"
-	want := "juergen-mueller=Jürgen Müller/juergen@home zoe-obrien=Zoé O’Brien/zoe"
-	encoded := func(m *charmap.Charmap) string {
-		s, err := m.NewEncoder().String(strings.ReplaceAll(list, "’", "'"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s
-	}
-	ansi, err := charmap.Windows1252.NewEncoder().String(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	wide := "\xff\xfe"
-	for _, u := range utf16.Encode([]rune(list)) {
-		wide += string([]byte{byte(u), byte(u >> 8)})
-	}
-	twice, err := charmap.Windows1252.NewDecoder().String(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range map[string]string{"UTF-8 with a mark": "\ufeff" + list, "UTF-16": wide, "Windows-1252": ansi, "saved twice": twice,
-		"accents apart": strings.ReplaceAll(list, "ü", "u\u0308")} {
-		t.Run(name, func(t *testing.T) {
-			l := read(t, text)
-			if got := show(l); got != want {
-				t.Errorf("got  %s\nwant %s", got, want)
-			}
-			if told := len(l.Notes) == 1 && strings.Contains(l.Notes[0], `"Schlüssel" right in line 1`); told != (name == "Windows-1252") {
-				t.Errorf("got notes %q", l.Notes)
-			}
-		})
-	}
-	for name, m := range map[string]*charmap.Charmap{"Macintosh": charmap.Macintosh, "DOS": charmap.CodePage850} {
-		if _, err := Read([]byte(encoded(m)), beside, AccountSizeMax); err == nil || !strings.Contains(err.Error(), "CSV UTF-8") {
-			t.Errorf("%s: got %v", name, err)
-		}
-	}
-	for _, word := range []struct {
-		m    *charmap.Charmap
-		text string
-	}{{charmap.Windows1250, "Wałęsa"}, {charmap.Windows1251, "Иван"}, {charmap.ISO8859_7, "Ελένη"}} {
-		b, err := word.m.NewEncoder().String(word.text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if l, err := Read([]byte(b), beside, AccountSizeMax); err == nil {
-			t.Errorf("%s of %v was read as %s", word.text, word.m, show(l))
-		}
 	}
 }
 

@@ -201,6 +201,9 @@ func (r *reader) addKeys(line int, keys []string) {
 	}
 }
 
+// signsInNoName are the signs of Windows-1252 that names do not have, as in "MÃ¼ller" and "Wa³êsa".
+const signsInNoName = "€‚ƒ†‡ˆ‰˜™¡¢£¤¥¦§¨©¬®¯±²³¶¸¹¼½¾¿×÷"
+
 // wrong returns a value that no person can have, and what is wanted instead. Both are empty if
 // all is well.
 func (p Person) wrong() (value, want string) {
@@ -220,6 +223,8 @@ func (p Person) wrong() (value, want string) {
 			return text, "a name or a login, and nothing else"
 		case strings.ContainsAny(text, "\ufffd?"):
 			return text, "the whole name: a letter was lost when the list was saved. Save it as UTF-8"
+		case strings.ContainsAny(text, signsInNoName):
+			return text, `a name without signs; they replace accents when a list is saved in the wrong encoding. Correct the name, and save the list as "CSV UTF-8"`
 		}
 	}
 	switch {

@@ -233,7 +233,6 @@ func TestFilesThatCannotStartAreNamed(t *testing.T) {
 		{command: "sbatch sim", want: want("write sbatch --wrap ./sim")},
 		{script: "# a\r\n\r\nls\r\n", want: want("CRLF")},
 		{script: "\xff\xfel\x00s\x00\r\x00\n\x00", want: want("UTF-16")},
-		{script: "l\x00s\x00\n\x00", want: want("UTF-16")},
 	})
 }
 

@@ -71,8 +71,6 @@ func (c *checker) checkEncoding(p process, s script, lineEndsHarm bool) {
 	switch {
 	case strings.HasPrefix(s.raw, "\xff\xfe"), strings.HasPrefix(s.raw, "\xfe\xff"):
 		fault = "is in UTF-16"
-	case strings.Contains(s.raw, "\x00") && !strings.Contains(s.text, "\x00"):
-		c.warn(p, "%s is in UTF-16; save it as UTF-8 with LF", s.name)
 	case strings.HasPrefix(s.raw, "\ufeff"):
 		fault = "begins with a byte order mark (BOM)"
 	case lineEndsHarm:

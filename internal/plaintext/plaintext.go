@@ -10,12 +10,10 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Decode returns the text of b.
+// Decode returns the text of a file with "\n" at the end of each line. A byte-order mark selects UTF-8 or UTF-16.
+// Without a mark the bytes are not converted.
 func Decode(b []byte) []byte {
 	if text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), b); err == nil {
-		b = text
-	}
-	if text, ok := unmarked(b); ok {
 		b = text
 	}
 	if bytes.IndexByte(b, '\r') < 0 {
@@ -23,20 +21,6 @@ func Decode(b []byte) []byte {
 	}
 	b = bytes.ReplaceAll(b, []byte("\r\n"), []byte("\n"))
 	return bytes.ReplaceAll(b, []byte("\r"), []byte("\n"))
-}
-
-// unmarked reads UTF-16 without a byte-order mark. It is false where that gives no
-// text, as of other files with zeros in them.
-func unmarked(b []byte) ([]byte, bool) {
-	if len(b) < 2 || (b[0] == 0) == (b[1] == 0) {
-		return nil, false
-	}
-	order := unicode.LittleEndian
-	if b[0] == 0 {
-		order = unicode.BigEndian
-	}
-	text, _, err := transform.Bytes(unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder(), b)
-	return text, err == nil && !bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == utf8.RuneError })
 }
 
 // invisible characters come with what is copied from web pages and chats.
@@ -52,6 +36,9 @@ func Fault(text []byte) string {
 	n := 0
 	for line := range bytes.Lines(text) {
 		n++
+		if bytes.IndexByte(line, 0) >= 0 {
+			return fmt.Sprintf("line %d has a zero byte, as UTF-16 without a byte-order mark does; save the file as UTF-8", n)
+		}
 		if !utf8.Valid(line) {
 			return fmt.Sprintf("line %d has a character that is not UTF-8; save the file as UTF-8", n)
 		}

@@ -14,9 +14,6 @@ func TestDecodeReadsWhatEditorsAndShellsSave(t *testing.T) {
 		"a mark and nothing else":           {"\xef\xbb\xbf", ""},
 		"UTF-16, little end first":          {"\xff\xfea\x00\xfc\x00\r\x00\n\x00", "aü\n"},
 		"UTF-16, big end first":             {"\xfe\xff\x00a\x00\xfc", "aü"},
-		"UTF-16 without a mark":             {"a\x00b\x00", "ab"},
-		"UTF-16 without a mark, big end":    {"\x00a\x00b", "ab"},
-		"zeros that are no text":            {"\x01\x00\x02\x00", "\x01\x00\x02\x00"},
 		"a program":                         {"\x7fELF\x02\x01\x01\x00", "\x7fELF\x02\x01\x01\x00"},
 		"line ends of Windows":              {"a\r\n\r\nb", "a\n\nb"},
 		"line ends of old Macs":             {"a\rb\r", "a\nb\n"},
@@ -32,6 +29,9 @@ func TestDecodeReadsWhatEditorsAndShellsSave(t *testing.T) {
 
 func TestFaultNamesTheLine(t *testing.T) {
 	if got := Fault([]byte("a\ngr\xfcn\n")); !strings.HasPrefix(got, "line 2 ") {
+		t.Errorf("got %q", got)
+	}
+	if got := Fault(Decode([]byte("a\x00b\x00"))); !strings.Contains(got, "UTF-16 without a byte-order mark") {
 		t.Errorf("got %q", got)
 	}
 	if got := Fault([]byte("grün\n")); got != "" {

@@ -51,6 +51,7 @@ require (
 	github.com/tidwall/btree v1.7.0
 	github.com/vishvananda/netlink v1.3.1
 	github.com/vishvananda/netns v0.0.5
+	github.com/wneessen/go-mail v0.8.1
 	github.com/zitadel/oidc/v3 v3.51.12
 	go.etcd.io/bbolt v1.4.3
 	go.uber.org/goleak v1.3.0

@@ -3,21 +3,19 @@ package notify
 import (
 	"bytes"
 	"context"
-	"encoding/base64"
 	"fmt"
-	"mime/quotedprintable"
+	netmail "net/mail"
 	"regexp"
 	"strings"
 	"time"
-	"unicode/utf8"
+
+	gomail "github.com/wneessen/go-mail"
 )
 
 const (
 	addressBytesMax = 254 // RFC 5321 4.5.3.1.3, without the brackets
 	localBytesMax   = 64
 	subjectTextMax  = 120 // bytes of the text's first line
-	plainHeaderMax  = 60  // bytes that need no folding
-	wordBytesMax    = 39  // of text in an encoded word: 52 of base64, 12 around it, and "Subject: " are at most 76
 )
 
 // localPattern is part of dot-atom: docs/design/notify.md says what is left out.
@@ -62,29 +60,37 @@ func (s *Sender) mailText(ctx context.Context, m Message, subject, text string) 
 	return nil
 }
 
-// compose makes the message (RFC 5322), with LF at the ends of lines. Every value was
-// checked by clean, checkRecipient or New, or is encoded.
-func (s *Sender) compose(m Message, subject, plain string) ([]byte, error) {
-	var b bytes.Buffer
-	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\n", name, value) }
-	text, encoding, err := encodeText(plain)
-	if err != nil {
-		return nil, err
+// compose returns the mail with LF at the end of each line. Its body is quoted-printable, which people can read as it is.
+// Some mail programs change a line that starts with "." or "From ", or end the mail there, so such a body is sent as base64.
+func (s *Sender) compose(m Message, subject, text string) ([]byte, error) {
+	b, err := s.encode(m, subject, text, gomail.EncodingQP)
+	if bytes.Contains(b, []byte("\n.")) || bytes.Contains(b, []byte("\nFrom ")) {
+		return s.encode(m, subject, text, gomail.EncodingB64)
 	}
-	header("From", encodeHeader(s.cfg.Site, true)+"\n <"+s.cfg.MailFrom+">")
-	header("To", m.Mail)
-	header("Subject", encodeHeader(subject, false))
-	header("Date", m.Time.UTC().Format("Mon, 02 Jan 2006 15:04:05 -0700"))
-	header("Message-ID", "<"+m.ID+"@"+s.domain+">")
-	header("Auto-Submitted", "auto-generated")
-	header("X-Vcn-Event", m.Kind)
-	header("X-Vcn-Delivery", m.ID)
-	header("MIME-Version", "1.0")
-	header("Content-Type", "text/plain; charset=utf-8")
-	header("Content-Transfer-Encoding", encoding)
-	b.WriteByte('\n')
-	b.Write(text)
-	return b.Bytes(), nil
+	return b, err
+}
+
+// encode returns the mail in one transfer encoding. The addresses and the ID were checked by clean, checkRecipient and New.
+func (s *Sender) encode(m Message, subject, text string, encoding gomail.Encoding) ([]byte, error) {
+	msg := gomail.NewMsg(gomail.WithEncoding(encoding), gomail.WithNoDefaultUserAgent())
+	msg.FromMailAddress(&netmail.Address{Name: s.cfg.Site, Address: s.cfg.MailFrom})
+	msg.ToMailAddress(&netmail.Address{Address: m.Mail})
+	msg.Subject(literalSubject(subject))
+	msg.SetDateWithValue(m.Time.UTC())
+	msg.SetMessageIDWithValue(m.ID + "@" + s.domain)
+	msg.SetGenHeader("Auto-Submitted", "auto-generated")
+	msg.SetGenHeader("X-Vcn-Event", m.Kind)
+	msg.SetGenHeader("X-Vcn-Delivery", m.ID)
+	msg.SetBodyString(gomail.TypeTextPlain, strings.ReplaceAll(text, "\n", "\r\n")) // RFC 2046 4.1.1 wants CRLF inside base64
+	var b bytes.Buffer
+	_, err := msg.WriteTo(&b)
+	return bytes.ReplaceAll(b.Bytes(), []byte("\r\n"), []byte("\n")), err
+}
+
+// literalSubject returns a subject that mail readers show as it is. It breaks up "=?", which they would take for the
+// start of an encoded word, and collapses spaces, which do not survive the folding of a header.
+func literalSubject(subject string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(subject, "=?", "= ?")), " ")
 }
 
 func (s *Sender) subject(m Message) string {
@@ -135,65 +141,4 @@ func showTime(t time.Time, zone string) string {
 		return utc
 	}
 	return t.In(z).Format("2006-01-02 15:04 MST") + " " + zone + " (" + utc + ")"
-}
-
-// encodeHeader makes a header's text of any text. What is long, not ASCII or could be
-// taken for an encoded word becomes encoded words (RFC 2047), one a line; so no
-// byte of it can end the header. A phrase is the name in From.
-func encodeHeader(s string, phrase bool) string {
-	plain := len(s) <= plainHeaderMax && !strings.Contains(s, "=?") && s == strings.TrimSpace(s)
-	for _, r := range s {
-		plain = plain && r >= ' ' && r <= '~' && !(phrase && (r == '"' || r == '\\'))
-	}
-	if plain && phrase {
-		return `"` + s + `"`
-	}
-	if plain {
-		return s
-	}
-	var words []string
-	for s = strings.ToValidUTF8(s, "\uFFFD"); s != ""; {
-		n := 0
-		for n < len(s) {
-			_, size := utf8.DecodeRuneInString(s[n:])
-			if n+size > wordBytesMax {
-				break
-			}
-			n += size
-		}
-		words = append(words, "=?utf-8?B?"+base64.StdEncoding.EncodeToString([]byte(s[:n]))+"?=")
-		s = s[n:]
-	}
-	return strings.Join(words, "\n ")
-}
-
-// encodeText makes a body of lines of at most 76 bytes. Quoted-printable can be read as it is,
-// but leaves lines that start with "." or "From ", which some mail programs
-// change or take as the end; base64 has none.
-func encodeText(s string) (text []byte, encoding string, err error) {
-	var b bytes.Buffer
-	w := quotedprintable.NewWriter(&b)
-	if _, err := w.Write([]byte(s)); err != nil {
-		return nil, "", err
-	}
-	if err := w.Close(); err != nil {
-		return nil, "", err
-	}
-	text = bytes.ReplaceAll(b.Bytes(), []byte("\r\n"), []byte("\n"))
-	risky := false
-	for line := range bytes.Lines(text) {
-		risky = risky || line[0] == '.' || bytes.HasPrefix(line, []byte("From "))
-	}
-	if !risky {
-		return text, "quoted-printable", nil
-	}
-	// Canonical text has CRLF (RFC 2046 4.1.1), which nothing on the way restores here.
-	all := base64.StdEncoding.EncodeToString([]byte(strings.ReplaceAll(s, "\n", "\r\n")))
-	b.Reset()
-	for len(all) > 0 {
-		n := min(len(all), 76)
-		b.WriteString(all[:n] + "\n")
-		all = all[n:]
-	}
-	return b.Bytes(), "base64", nil
 }

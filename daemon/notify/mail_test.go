@@ -27,7 +27,7 @@ func parsed(t interface{ Fatalf(string, ...any) }, raw []byte) (netmail.Header, 
 		t.Fatalf("read mail: %v\n%s", err, raw)
 	}
 	kind, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
-	if err != nil || kind != "text/plain" || params["charset"] != "utf-8" {
+	if err != nil || kind != "text/plain" || !strings.EqualFold(params["charset"], "utf-8") {
 		t.Fatalf("content type %q %v: %v", kind, params, err)
 	}
 	var r io.Reader = m.Body
@@ -82,7 +82,7 @@ func TestMailIsReadBackFromTheCommandAsItWasMeant(t *testing.T) {
 			}
 		}
 		first, _, _ := strings.Cut(text, "\n")
-		if first, _ = cutBytes(first, subjectTextMax); !strings.HasPrefix(subject, "[Süd-Zentrum] rendering: "+strings.ReplaceAll(first, "\t", " ")) {
+		if first, _ = cutBytes(first, subjectTextMax); !strings.HasPrefix(subject, literalSubject("[Süd-Zentrum] rendering: "+first)) {
 			t.Errorf("subject %q", subject)
 		}
 		if !strings.HasPrefix(body, text+"\n\n") || !strings.Contains(body, "Start:       2026-12-01 09:00 JST Asia/Tokyo (2026-12-01 00:00 UTC)\n") {
@@ -109,7 +109,7 @@ func TestMailIsReadBackFromTheCommandAsItWasMeant(t *testing.T) {
 }
 
 // headersWanted is all a mail may have, in order.
-var headersWanted = []string{"From", "To", "Subject", "Date", "Message-ID", "Auto-Submitted", "X-Vcn-Event", "X-Vcn-Delivery", "MIME-Version", "Content-Type", "Content-Transfer-Encoding"}
+var headersWanted = []string{"Auto-Submitted", "Date", "MIME-Version", "Message-ID", "Subject", "X-Vcn-Delivery", "X-Vcn-Event", "From", "To", "Content-Transfer-Encoding", "Content-Type"}
 
 // TestNoFieldCanAddAHeaderOrARecipient: whatever is in a message, it is refused, or its
 // mail has exactly our headers, once each, and the recipient that was checked.
@@ -168,7 +168,7 @@ func TestNoFieldCanAddAHeaderOrARecipient(t *testing.T) {
 		if from, err := h.AddressList("From"); err != nil || len(from) != 1 || from[0].Address != "vcn@example.com" || from[0].Name != s.cfg.Site {
 			t.Fatalf("from %v: %v", from, err)
 		}
-		if subject != s.subject(m) || body != s.text(m) {
+		if subject != literalSubject(s.subject(m)) || body != s.text(m) {
 			t.Fatalf("subject %q, want %q; body %q, want %q", subject, s.subject(m), body, s.text(m))
 		}
 	})
@@ -313,11 +313,18 @@ func TestSubjectNamesTheReservationOnce(t *testing.T) {
 	}
 }
 
-func TestEncodedWordsInATextAreNotDecodedToSomethingElse(t *testing.T) {
-	for _, s := range []string{"=?utf-8?q?no?=", "a =?utf-8?b?YQ==?= b", " a ", "plain", "", strings.Repeat("long ", 30), "雪" + strings.Repeat("x", 60)} {
-		got, err := new(mime.WordDecoder).DecodeHeader(strings.ReplaceAll(encodeHeader(s, false), "\n", ""))
-		if err != nil || got != s {
-			t.Errorf("%q became %q: %v", s, got, err)
+func TestEncodedWordsInASubjectAreNotDecodedToSomethingElse(t *testing.T) {
+	s := newSender(t, Config{MailCommand: []string{"/bin/false"}, MailFrom: "vcn@example.com"})
+	m := message()
+	m.Mail = "alice@example.org"
+	long := "雪" + strings.Repeat("x", 60)
+	for subject, want := range map[string]string{"=?utf-8?q?no?=": "= ?utf-8?q?no?=", "ä =?utf-8?b?YQ==?= b": "ä = ?utf-8?b?YQ== ?= b", " a  b ": "a b", long: long} {
+		raw, err := s.compose(m, subject, "text")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, got, _ := parsed(t, raw); got != want {
+			t.Errorf("%q became %q, want %q", subject, got, want)
 		}
 	}
 }
@@ -330,7 +337,7 @@ func TestMailOfALinkHasItsAddressAndNoEvent(t *testing.T) {
 		t.Fatal(err)
 	}
 	header, subject, text := parsed(t, []byte(read(t, filepath.Join(dir, "mail"))))
-	if header.Get("To") != l.To || !strings.HasSuffix(subject, "Your link to numerik") || !strings.Contains(text, "\n"+l.URL) || strings.Contains(text, "Event") {
+	if header.Get("To") != "<"+l.To+">" || !strings.HasSuffix(subject, "Your link to numerik") || !strings.Contains(text, "\n"+l.URL) || strings.Contains(text, "Event") {
 		t.Errorf("the mail to %s is %q:\n%s", header.Get("To"), subject, text)
 	}
 	l.To = "anna@example.org\nBcc: ben@example.org"

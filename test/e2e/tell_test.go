@@ -106,7 +106,7 @@ func (o *owner) hooked() (kinds, bad []string) {
 	return slices.Clone(o.kinds), slices.Clone(o.bad)
 }
 
-var mailPattern = regexp.MustCompile(`(?m)^To: ` + ownerMail + `\nSubject: (?:.+\n )*.+\n(?:.+\n)*X-Vcn-Event: (\S+)$`)
+var mailPattern = regexp.MustCompile(`(?m)^X-Vcn-Event: (\S+)\n(?:.+\n)*To: <` + ownerMail + `>$`)
 
 // mailed are the kinds of the mails so far.
 func mailed() (kinds []string) {

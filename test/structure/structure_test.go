@@ -48,6 +48,7 @@ var thirdPartyWalls = []struct {
 	{"mvdan.cc/sh", []string{"cli/runcheck", "cli/treecopy"}, "one room reads users' scripts, one their wildcards, and none runs them"},
 	{"pault.ag/go/debian", []string{"internal/debversion"}, "the replicated state depends on the order of versions, malformed ones included"},
 	{"github.com/hbollon/go-edlib", []string{"internal/spelling"}, "long words are cut before they are compared"},
+	{"github.com/wneessen/go-mail", []string{"daemon/notify"}, "one package writes mail, and only the site's mail command sends it"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 

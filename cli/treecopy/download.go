@@ -8,12 +8,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
+	"mvdan.cc/sh/v3/pattern"
 )
 
 // Download copies paths of a node, which may have the shell's wildcards, to a path of this machine.
@@ -143,12 +145,17 @@ func (d *downloader) list() error {
 	return err
 }
 
-// asked reports whether the shell would find name with this pattern.
-func asked(pattern, name string) bool {
-	if name == pattern {
+// asked reports whether the shell would find name with this glob.
+func asked(glob, name string) bool {
+	if name == glob {
 		return true
 	}
-	return parseWildcard(pattern).matches([]string{name}) && (name[0] != '.' || pattern[0] == '.')
+	expression, err := pattern.Regexp(glob, pattern.EntireString)
+	if err != nil {
+		return false // the shell takes a malformed glob for a name
+	}
+	matches, _ := regexp.MatchString(expression, name)
+	return matches && (name[0] != '.' || glob[0] == '.')
 }
 
 // match is a file or a directory that a source names.

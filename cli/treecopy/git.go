@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/git-pkgs/gitignore"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -153,40 +154,58 @@ func (r *repository) ignoresAll() (bool, error) {
 // ruleView is the view of the .gitignore files, for where git cannot be asked.
 type ruleView struct {
 	above   []string // the levels from the first rules' directory down to that of the view
-	rules   ignoreRules
-	tracked map[string]bool // as repository.listed: no rule counts for these
+	files   []gitignoreFile
+	matcher gitignore.Matcher // has the rules of all files
+	tracked map[string]bool   // as repository.listed: no rule counts for these
+}
+
+// gitignoreFile is the text of a .gitignore, with its directory below that of the first rules.
+type gitignoreFile struct {
+	dir  string
+	text []byte
+}
+
+// withFile returns a view that also has the rules of a file, which apply below the directory dir.
+func (v ruleView) withFile(file string, dir []string) (ruleView, error) {
+	text, err := readIgnoreFile(file)
+	if len(text) == 0 {
+		return v, err
+	}
+	v.files = append(slices.Clip(v.files), gitignoreFile{path.Join(dir...), text})
+	v.matcher = gitignore.Matcher{} // the view of the parent directory still uses the old one
+	for _, f := range v.files {
+		v.matcher.AddPatterns(f.text, f.dir)
+	}
+	return v, err
 }
 
 // viewFromTop returns the rules that a repository has for a directory.
 func viewFromTop(top, dir string) (view ruleView, err error) {
-	view.rules, _ = readIgnoreRules(filepath.Join(top, ".git", "info", "exclude"), "", 0) // .git may be a file
+	view, _ = view.withFile(filepath.Join(top, ".git", "info", "exclude"), nil) // .git may be a file
 	below, err := filepath.Rel(top, dir)
 	if err != nil || below == "." {
 		return view, err
 	}
 	view.above = levelsOf(filepath.ToSlash(below))
 	for depth, name := range view.above {
-		rules, err := readIgnoreRules(filepath.Join(top, ".gitignore"), "", depth)
-		if err != nil {
+		if view, err = view.withFile(filepath.Join(top, ".gitignore"), view.above[:depth]); err != nil {
 			return view, err
 		}
-		view.rules, top = append(view.rules, rules...), filepath.Join(top, name)
-		if view.rules.ignores(view.above[:depth+1], true) {
+		if view.matcher.MatchPath(path.Join(view.above[:depth+1]...), true) {
 			return ruleView{}, nil
 		}
+		top = filepath.Join(top, name)
 	}
 	return view, nil
 }
 
 func (v ruleView) ignores(levels []string, isDir bool) (bool, error) {
-	if len(v.rules) == 0 || v.tracked[spelling(strings.Join(levels, "/"))] {
+	if len(v.files) == 0 || v.tracked[spelling(strings.Join(levels, "/"))] {
 		return false, nil
 	}
-	return v.rules.ignores(slices.Concat(v.above, levels), isDir), nil
+	return v.matcher.MatchPath(path.Join(slices.Concat(v.above, levels)...), isDir), nil
 }
 
 func (v ruleView) enter(dir string, levels []string) (gitView, error) {
-	rules, err := readIgnoreRules(filepath.Join(dir, ".gitignore"), "", len(v.above)+len(levels))
-	v.rules = slices.Concat(v.rules, rules)
-	return v, err
+	return v.withFile(filepath.Join(dir, ".gitignore"), slices.Concat(v.above, levels))
 }

@@ -176,7 +176,7 @@ func (s *selection) parsePaths(candidates []candidate) {
 		text = path.Clean(text)
 		switch {
 		case text == ".":
-			s.patterns = append(s.patterns, nil)
+			s.patterns = append(s.patterns, wildcard{})
 		case slices.ContainsFunc(candidates, func(c candidate) bool { return c.name == text }):
 			s.patterns = append(s.patterns, literalPath(text))
 		default:
@@ -282,7 +282,7 @@ func (r RunInfo) label() string { return r.Name + "-" + r.ID[max(len(r.ID)-8, 0)
 // describe fills in the Results that follow from the lists.
 func (s *selection) describe() {
 	for i, text := range s.Paths {
-		if !s.found[i] && s.patterns[i] != nil {
+		if !s.found[i] && s.patterns[i].levels != nil {
 			s.Missing = append(s.Missing, text)
 		} else if !s.touched[i] {
 			s.Untouched = append(s.Untouched, text)

@@ -1,86 +1,54 @@
 package treecopy
 
 import (
-	"regexp"
+	"path"
 	"slices"
 	"strings"
 
-	"mvdan.cc/sh/v3/pattern"
+	"github.com/git-pkgs/gitignore"
 )
 
-// anyLevels stands for any number of levels of a path.
-const anyLevels = "**"
-
-// wildcard is a path with the shell's wildcards. Rules of ignore files and paths to fetch are all matched by it, on
-// this machine: a node only lists its files.
-type wildcard []level
-
-// level is the part of a wildcard between two slashes.
-type level struct {
-	text string
-	re   *regexp.Regexp // nil: only text itself matches
+// wildcard is a relative path that may have the wildcards of gitignore(5). It is matched on this machine, because a
+// node only lists its files. The zero value stands for the whole directory.
+type wildcard struct {
+	levels  []string
+	matcher *gitignore.Matcher // nil for a literal path
 }
 
-func parseWildcard(text string) (w wildcard) {
-	for part := range strings.SplitSeq(text, "/") {
-		l := level{text: part}
-		if expression, err := pattern.Regexp(part, pattern.EntireString); err == nil && strings.ContainsAny(part, `*?[\`) {
-			l.re, _ = regexp.Compile(expression) // a broken pattern is a name
-		}
-		w = append(w, l)
+func parseWildcard(text string) wildcard {
+	w := literalPath(text)
+	if strings.ContainsAny(text, `*?[\`) {
+		w.matcher = new(gitignore.Matcher)
+		w.matcher.AddPatterns([]byte("/"+text), "")
 	}
 	return w
 }
 
 // literalPath returns the wildcard that matches only this path.
-func literalPath(name string) (w wildcard) {
-	for part := range strings.SplitSeq(name, "/") {
-		w = append(w, level{text: part})
-	}
-	return w
-}
+func literalPath(name string) wildcard { return wildcard{levels: levelsOf(name)} }
 
-func (l level) spansLevels() bool { return l.re != nil && l.text == anyLevels }
-
-func (l level) matches(name string) bool {
-	if l.re == nil {
-		return name == l.text
-	}
-	return l.re.MatchString(name)
-}
-
-// matches reports whether it names a path, which is given by its levels.
-func (w wildcard) matches(levels []string) bool {
-	switch {
-	case len(w) == 0:
-		return len(levels) == 0
-	case w[0].spansLevels():
-		return w[1:].matches(levels) || len(levels) > 0 && w.matches(levels[1:])
-	}
-	return len(levels) > 0 && w[0].matches(levels[0]) && w[1:].matches(levels[1:])
-}
-
-// covers reports whether it names a path, or a directory above it.
+// covers reports whether the wildcard matches a path, or a directory above it.
 func (w wildcard) covers(levels []string) bool {
-	for depth := range len(levels) + 1 {
-		if w.matches(levels[:depth]) {
-			return true
-		}
-	}
-	return false
+	return hasPrefix(levels, w.levels) || w.matcher != nil && w.matcher.Match(path.Join(levels...))
 }
 
-// leadsThrough reports whether it spells out a directory, and names something below it.
-func (w wildcard) leadsThrough(levels []string) bool {
-	if len(w) <= len(levels) || slices.ContainsFunc(w[:len(levels)], level.spansLevels) {
+// leadsThrough reports whether the wildcard matches a directory without the help of "**", and continues below it.
+func (w wildcard) leadsThrough(dir []string) bool {
+	if len(w.levels) <= len(dir) {
 		return false
 	}
-	return w[:len(levels)].matches(levels)
+	start := w.levels[:len(dir)]
+	if w.matcher == nil {
+		return slices.Equal(start, dir)
+	}
+	return !slices.Contains(start, "**") && parseWildcard(path.Join(start...)).covers(dir)
 }
 
-// spellsOut reports whether it begins with a path, without a wildcard in that.
-func (w wildcard) spellsOut(levels []string) bool {
-	return len(w) >= len(levels) && slices.EqualFunc(w[:len(levels)], levels, func(l level, name string) bool { return l.text == name })
+// spellsOut reports whether the wildcard begins with exactly this path.
+func (w wildcard) spellsOut(levels []string) bool { return hasPrefix(w.levels, levels) }
+
+func hasPrefix(levels, prefix []string) bool {
+	return len(levels) >= len(prefix) && slices.Equal(levels[:len(prefix)], prefix)
 }
 
 func levelsOf(name string) []string { return strings.Split(name, "/") }

@@ -49,6 +49,7 @@ var thirdPartyWalls = []struct {
 	{"pault.ag/go/debian", []string{"internal/debversion"}, "the replicated state depends on the order of versions, malformed ones included"},
 	{"github.com/hbollon/go-edlib", []string{"internal/spelling"}, "long words are cut before they are compared"},
 	{"github.com/wneessen/go-mail", []string{"daemon/notify"}, "one package writes mail, and only the site's mail command sends it"},
+	{"github.com/git-pkgs/gitignore", []string{"cli/treecopy"}, "one package decides which files a run sends and fetches"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 

@@ -18,6 +18,9 @@ import (
 // sheetsMax bounds the sheets of a workbook that are looked at.
 const sheetsMax = 100
 
+// headsBytesMax bounds the text of the first rows of all sheets together.
+const headsBytesMax = 4 * api.SpecSizeMax
+
 // WorkbookSizeMax bounds the file of a workbook, which may have pictures. Its text is bounded like any list.
 const WorkbookSizeMax = 32 * api.MiB
 
@@ -31,6 +34,7 @@ func IsWorkbook(b []byte) bool { return bytes.HasPrefix(b, []byte("PK\x03\x04"))
 type sheet struct {
 	xlsx.Sheet
 	text                    string
+	size                    int   // of the cells as they were saved, and of the tabs and line feeds between them
 	hidden, struck, unsaved []int // rows
 }
 
@@ -71,10 +75,15 @@ func listSheet(ctx context.Context, b []byte) (list sheet, others []string, err 
 		return list, nil, fmt.Errorf("it has more than %d sheets", sheetsMax)
 	}
 	var filled []sheet
+	headsBytes := 0
 	for _, s := range book.Sheets {
 		head, err := readSheet(ctx, book, s, headerRowsMax)
 		if err != nil {
 			return list, nil, err
+		}
+		headsBytes += head.size
+		if headsBytes > headsBytesMax {
+			return list, nil, fmt.Errorf("the first rows of its sheets have more than %s of text", api.Quantity(headsBytesMax))
 		}
 		if head.text != "" {
 			filled = append(filled, head)
@@ -101,7 +110,9 @@ func readSheet(ctx context.Context, book *xlsx.Book, s xlsx.Sheet, rows int) (sh
 	var b strings.Builder
 	line := 1
 	err := book.Rows(ctx, s, func(row xlsx.Row) bool {
-		b.WriteString(strings.Repeat("\n", max(0, row.Number-line)))
+		lineFeeds := max(0, row.Number-line)
+		b.WriteString(strings.Repeat("\n", lineFeeds))
+		out.size += lineFeeds
 		line = row.Number
 		column := 0
 		for _, c := range row.Cells {
@@ -111,10 +122,13 @@ func readSheet(ctx context.Context, book *xlsx.Book, s xlsx.Sheet, rows int) (sh
 			if c.Struck {
 				out.struck = append(out.struck, line)
 			}
-			b.WriteString(strings.Repeat("\t", c.Column-column) + cellText(c.Text))
-			if column = c.Column; b.Len() > api.SpecSizeMax {
+			tabs := c.Column - column
+			out.size += tabs + len(c.Text)
+			if out.size > api.SpecSizeMax {
 				return false
 			}
+			b.WriteString(strings.Repeat("\t", tabs) + cellText(c.Text))
+			column = c.Column
 		}
 		if row.Hidden {
 			out.hidden = append(out.hidden, line)
@@ -122,7 +136,7 @@ func readSheet(ctx context.Context, book *xlsx.Book, s xlsx.Sheet, rows int) (sh
 		rows--
 		return rows > 0
 	})
-	if err == nil && b.Len() > api.SpecSizeMax {
+	if err == nil && max(out.size, b.Len()) > api.SpecSizeMax {
 		err = fmt.Errorf("the sheet %q has more than %s of text", shorten(s.Name), api.Quantity(api.SpecSizeMax))
 	}
 	out.text = b.String()

@@ -1,6 +1,9 @@
 package people
 
 import (
+	"os"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,15 +26,52 @@ func TestReadTakesTheSheetWithTheList(t *testing.T) {
 	}
 }
 
-func TestReadBoundsTheTextOfAWorkbook_NoRace(t *testing.T) {
-	long := xlsxtest.Parts{Strings: "<si><t>" + strings.Repeat("a", 30_000) + "</t></si>"}
-	for name, rows := range map[string]string{
-		"one long string in many cells": strings.Repeat(`<row><c t="s"><v>0</v></c></row>`, 1000),
-		"cells at the far edge":         strings.Repeat(`<row><c r="XFD1"><v>1</v></c></row>`, 1000),
+func TestHostileWorkbooksAreRefusedWithinBounds_Slow(t *testing.T) {
+	const (
+		uploadBytesMax    = 2 << 20   // of the web UI
+		allocatedBytesMax = 200 << 20 // includes garbage
+		sharedCell        = `<c t="s"><v>0</v></c>`
+	)
+	temporary := t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	repeat := strings.Repeat
+	shared := func(text string) xlsxtest.Parts { return xlsxtest.Parts{Strings: "<si><t>" + text + "</t></si>"} }
+	for name, c := range map[string]struct {
+		parts  xlsxtest.Parts
+		rows   string
+		copies int // further sheets with the same rows
+		want   string
+	}{
+		"a zip bomb":                    {rows: repeat("<a/>"+repeat(" ", 100_000), 200), want: "unpacks to more than 16 MiB"},
+		"a cell in the last corner":     {rows: `<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>`, want: "more than 1MiB of text"},
+		"cells at the far edge":         {rows: repeat(`<row><c r="XFD1"><v>1</v></c></row>`, 1000), want: "more than 1MiB of text"},
+		"a far row in many sheets":      {rows: `<row r="1000000"><c><v>1</v></c></row>`, copies: 99, want: "more than 4MiB of text"},
+		"a huge shared string":          {parts: shared(repeat("a", 1<<20)), want: "more than 256 KiB"},
+		"one long string in many cells": {parts: shared(repeat("a", 30_000)), rows: "<row>" + repeat(sharedCell, 16_000) + "</row>", want: "more than 1MiB of text"},
+		"a string of tabs in many rows": {parts: shared(repeat("\t", 200_000)), rows: repeat("<row>"+sharedCell+"</row>", 10_000), want: "more than 1MiB of text"},
+		"many shared strings":           {parts: xlsxtest.Parts{Strings: repeat("<si/>", 600_000)}, want: "more than 500000 texts and styles"},
+		"many styles":                   {parts: xlsxtest.Parts{Styles: "<cellXfs>" + repeat("<xf/>", 600_000)}, want: "more than 500000 texts and styles"},
+		"many attributes":               {rows: "<row " + repeat(`a="" `, 200_000) + "/>", want: "more than 256 KiB"},
+		"deep XML":                      {rows: repeat("<a>", 100_000), want: "more than 100 levels deep"},
 	} {
-		_, err := Read(xlsxtest.Workbook(t, long, xlsxtest.Sheet{Name: "a", XML: rows}), beside, AccountSizeMax)
-		if err == nil || !strings.Contains(err.Error(), "more than 1MiB of text") {
-			t.Errorf("%s: got %v", name, err)
+		file := xlsxtest.Workbook(t, c.parts, slices.Repeat([]xlsxtest.Sheet{{Name: "a", XML: c.rows}}, 1+c.copies)...)
+		if len(file) > uploadBytesMax {
+			t.Fatalf("%s: the file has %d bytes, so nobody could upload it", name, len(file))
 		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := Read(file, beside, AccountSizeMax)
+		runtime.ReadMemStats(&after)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+		allocated := after.TotalAlloc - before.TotalAlloc
+		t.Logf("%s: %d MiB", name, allocated>>20)
+		if allocated > allocatedBytesMax {
+			t.Errorf("%s: allocated %d MiB, want at most %d", name, allocated>>20, allocatedBytesMax>>20)
+		}
+	}
+	if files, err := os.ReadDir(temporary); err != nil || len(files) > 0 {
+		t.Errorf("temporary files: %v, %v", files, err)
 	}
 }

@@ -19,13 +19,23 @@ import (
 // UnpackedBytesMax bounds what is unpacked of one workbook. 10 000 rows of 20 cells take half of it.
 const UnpackedBytesMax = 16 << 20
 
+// These limits bound the memory for a workbook that unpacks to less than [UnpackedBytesMax].
+const (
+	entriesMax    = 500_000   // shared strings, styles, sheets and relationships together
+	tokenBytesMax = 256 << 10 // of one tag or text; a cell has at most 32 767 characters
+	depthMax      = 100       // of nested elements
+)
+
 var (
 	// ErrNoWorkbook says that a zip file is something else.
 	ErrNoWorkbook = errors.New("it has no workbook")
 	// ErrTooLarge says that a workbook unpacks to more than [UnpackedBytesMax].
 	ErrTooLarge = fmt.Errorf("it unpacks to more than %d MiB", UnpackedBytesMax>>20)
 
-	errStop = errors.New("the caller has read enough")
+	errTooManyEntries = fmt.Errorf("it has more than %d texts and styles", entriesMax)
+	errLongToken      = fmt.Errorf("it has a tag or a text of more than %d KiB", tokenBytesMax>>10)
+	errTooDeep        = fmt.Errorf("its XML is nested more than %d levels deep", depthMax)
+	errStop           = errors.New("the caller has read enough")
 )
 
 // Sheet is a sheet of a workbook.
@@ -41,9 +51,16 @@ type Book struct {
 
 	parts   map[string]*zip.File // by their names in small letters
 	left    int                  // bytes that may still be unpacked
-	strings []Cell
+	entries int                  // counts toward entriesMax
+	strings []sharedString
 	styles  []style
 	stale   bool // the writer has left it to the next spreadsheet to compute the formulas
+}
+
+// sharedString is a text that cells refer to by its index.
+type sharedString struct {
+	text   string
+	struck bool
 }
 
 // style is how a cell is shown.
@@ -70,7 +87,9 @@ func Open(ctx context.Context, file []byte) (*Book, error) {
 	byID, byKind := map[string]string{}, map[string]string{}
 	err = b.walk(ctx, dir+"_rels/"+name+".rels", starts(func(e xml.StartElement) {
 		part, kind := partName(dir, attr(e, "Target")), path.Base(attr(e, "Type"))
-		if byKind[kind] = part; kind == "worksheet" {
+		b.entries++
+		byKind[kind] = part
+		if kind == "worksheet" {
 			byID[attr(e, "Id")] = part
 		}
 	}))
@@ -80,6 +99,7 @@ func Open(ctx context.Context, file []byte) (*Book, error) {
 	err = b.walk(ctx, workbook, starts(func(e xml.StartElement) {
 		b.stale = b.stale || isTrue(attr(e, "fullCalcOnLoad"))
 		if part := byID[attr(e, "id")]; e.Name.Local == "sheet" && part != "" {
+			b.entries++
 			b.Sheets = append(b.Sheets, Sheet{Name: attr(e, "name"), Hidden: strings.HasSuffix(attr(e, "state"), "idden"), part: part})
 		}
 	}))
@@ -134,33 +154,53 @@ func (b *Book) walk(ctx context.Context, part string, each func(xml.Token) error
 		return err
 	}
 	defer r.Close()
-	d := xml.NewDecoder(metered{ctx, r, &b.left})
+	in := &metered{ctx: ctx, r: r, left: &b.left}
+	d := xml.NewDecoder(in)
+	depth := 0
 	for {
-		t, err := d.RawToken() // it keeps no stack, however deep the elements are nested
+		in.tokenBytes = 0
+		t, err := d.RawToken()
+		switch t.(type) {
+		case xml.StartElement:
+			depth++
+		case xml.EndElement:
+			depth--
+		}
 		if err == nil {
 			err = each(t)
 		}
-		if err == io.EOF || err == errStop {
+		switch {
+		case err == io.EOF, err == errStop:
 			return nil
-		} else if err != nil {
+		case err != nil:
 			return err
+		case depth > depthMax:
+			return errTooDeep
+		case b.entries > entriesMax:
+			return errTooManyEntries
 		}
 	}
 }
 
-// metered ends with its context, or when too much was read.
+// metered is a reader that fails when its context ends, or when the workbook or one token exceeds its limit.
 type metered struct {
-	ctx  context.Context
-	r    io.Reader
-	left *int
+	ctx        context.Context
+	r          io.Reader
+	left       *int // bytes of the workbook
+	tokenBytes int  // read since the current token began
 }
 
-func (m metered) Read(p []byte) (int, error) {
+func (m *metered) Read(p []byte) (int, error) {
 	if m.ctx.Err() != nil {
 		return 0, context.Cause(m.ctx)
 	}
+	if m.tokenBytes > tokenBytesMax {
+		return 0, errLongToken
+	}
 	n, err := m.r.Read(p)
-	if *m.left -= n; *m.left < 0 {
+	m.tokenBytes += n
+	*m.left -= n
+	if *m.left < 0 {
 		return 0, ErrTooLarge
 	}
 	return n, err
@@ -237,7 +277,8 @@ func (b *Book) readStrings(ctx context.Context, part string) error {
 	return b.walk(ctx, part, func(t xml.Token) error {
 		c.take(t)
 		if e, ok := t.(xml.EndElement); ok && e.Name.Local == "si" {
-			b.strings = append(b.strings, Cell{Text: c.String(), Struck: c.struck})
+			b.entries++
+			b.strings = append(b.strings, sharedString{c.String(), c.struck})
 			c = content{}
 		}
 		return nil
@@ -252,14 +293,17 @@ func (b *Book) readStyles(ctx context.Context, part string) error {
 		case "font":
 			font++
 		case "strike":
+			b.entries++
 			struck[strconv.Itoa(font)] = strikes(e)
 		case "numFmt":
+			b.entries++
 			code := attr(e, "formatCode")
 			codes[attr(e, "numFmtId")] = code[:min(len(code), formatBytesMax)]
 		case "cellXfs", "cellStyleXfs":
 			ofCells = e.Name.Local == "cellXfs"
 		case "xf":
 			if ofCells {
+				b.entries++
 				b.styles = append(b.styles, style{codes[attr(e, "numFmtId")], struck[attr(e, "fontId")]})
 			}
 		}

@@ -3,7 +3,8 @@
 //	zip ──▶ workbook.xml: the sheets ──▶ [Book.Rows]: shared strings, number formats, cells
 //
 // The file may be a stranger's. All parts together unpack to at most [UnpackedBytesMax], and the
-// reader keeps no tree of them. Formulas are not computed: a cell has the value that was saved.
+// reader keeps no tree of them and writes no files. Formulas are not computed: a cell has the value
+// that was saved.
 //
 // Decisions: docs/design/cli.md.
 package xlsx

@@ -100,7 +100,7 @@ func (b *Book) shown(cell xml.StartElement, c *content) (Cell, error) {
 		if err != nil || i < 0 || i >= len(b.strings) {
 			return Cell{}, fmt.Errorf("the text of cell %.10s is missing", attr(cell, "r"))
 		}
-		out.Text, out.Struck = b.strings[i].Text, out.Struck || b.strings[i].Struck
+		out.Text, out.Struck = b.strings[i].text, out.Struck || b.strings[i].struck
 	case kind == "b":
 		out.Text = strings.ToUpper(strconv.FormatBool(out.Text == "1"))
 	case kind == "" || kind == "n":

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"vcn/internal/oom"
 )
 
 const (
@@ -22,8 +24,7 @@ const (
 )
 
 // joinScript moves a step into $CGROUP. Should the whole host run out of memory, the kernel kills the step before a guest.
-const joinScript = `echo 0 >"$CGROUP/cgroup.procs" && echo 1000 >/proc/self/oom_score_adj || exit
-`
+const joinScript = `echo 0 >"$CGROUP/cgroup.procs" && ` + oom.KillFirst + " || exit\n"
 
 // cgroup is a control group that limits the memory of one build, with its files in /tmp and /run.
 type cgroup struct {

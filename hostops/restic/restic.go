@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,8 +25,6 @@ const (
 	tagScheduled  = "scheduled"
 	tagSparse     = "sparse"
 	idsPerCommand = 1000 // a command line is bounded
-	// unlockTime is how long restic may take to remove its lock when it is interrupted.
-	unlockTime = 10 * time.Second
 	// repackMax bounds what one prune rewrites, and so how long it locks the repository. Packs that are wholly unused all go.
 	repackMax = "20G"
 )
@@ -45,8 +42,11 @@ type Repository struct {
 var _ hostops.Backups = Repository{}
 
 // command returns a call of restic. An error of its Wait has to go through explain.
-func (r Repository) command(ctx context.Context, args ...string) (*exec.Cmd, error) {
-	cmd := exec.CommandContext(ctx, "restic", args...)
+func (r Repository) command(ctx context.Context, args ...string) (*process, error) {
+	cmd, err := newProcess(ctx, args...)
+	if err != nil {
+		return nil, err
+	}
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "RESTIC_REPOSITORY=" + r.Location, "RESTIC_PASSWORD_FILE=" + r.PasswordFile, "RESTIC_CACHE_DIR=" + r.CacheDir}
 	if r.EnvironmentFile != "" {
 		text, err := os.ReadFile(r.EnvironmentFile)
@@ -59,16 +59,12 @@ func (r Repository) command(ctx context.Context, args ...string) (*exec.Cmd, err
 			}
 		}
 	}
-	// If this process dies, restic must not take the end of its input for the end of the disk.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay, cmd.Stderr = unlockTime, new(bytes.Buffer)
 	return cmd, nil
 }
 
 // start starts restic without the priority that vcnd has over guests, because restic keeps all processors busy. Its
 // session of its own is also a process group, by which one call reaches all its threads.
-func start(cmd *exec.Cmd) error {
+func start(cmd *process) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -86,9 +82,12 @@ var interruption = regexp.MustCompile(`(?m)^.*(signal interrupt received|context
 var retryNotice = regexp.MustCompile(`(?m)^\S+ returned error, retrying after \S+ `)
 
 // explain adds what restic has said to its failure.
-func explain(cmd *exec.Cmd, err error) error {
+func explain(cmd *process, err error) error {
 	if err == nil {
 		return nil
+	}
+	if cmd.killedFromOutside(err) {
+		return fmt.Errorf("restic %s: %w", cmd.command, errKilled)
 	}
 	var text strings.Builder
 	for line := range strings.Lines(cmd.Stderr.(*bytes.Buffer).String()) {
@@ -106,9 +105,9 @@ func explain(cmd *exec.Cmd, err error) error {
 	lines := slices.Compact(strings.Split(causes, "\n"))
 	said := strings.Fields(strings.Join(lines, " "))
 	if len(said) == 0 {
-		return fmt.Errorf("restic %s: %w", cmd.Args[1], err)
+		return fmt.Errorf("restic %s: %w", cmd.command, err)
 	}
-	return &failure{command: cmd.Args[1], err: err, said: strings.Join(said[:min(len(said), 40)], " "), stderr: text.String()}
+	return &failure{command: cmd.command, err: err, said: strings.Join(said[:min(len(said), 40)], " "), stderr: text.String()}
 }
 
 // failure is the error of a restic that has said something.
@@ -367,6 +366,9 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 		cancel()
 	}
 	ended := explain(cmd, cmd.Wait())
+	if errors.Is(ended, errKilled) { // that is also why its output ends early
+		return ended
+	}
 	if failed, ok := errors.AsType[*failure](ended); ok && saysUnreadable.MatchString(failed.stderr) {
 		return fmt.Errorf("backup %.8s %w; restore another one, and tell an operator. restic says: %s", id, hostops.ErrDamaged, failed.said)
 	}

@@ -16,7 +16,7 @@ func TestErrorsThatResticWritesAsJSONAreGivenAsText(t *testing.T) {
 		`{"message_type":"error","error":{"message":"no data read"},"during":"archival"}` + "\nFatal: ended": "no data read Fatal: ended",
 		`{"message_type":"error","error":{"Op":"read"}}`:                                                     `{"message_type":"error","error":{"Op":"read"}}`,
 	} {
-		cmd := &exec.Cmd{Args: []string{"restic", "backup"}, Stderr: bytes.NewBufferString(said)}
+		cmd := &process{Cmd: &exec.Cmd{Stderr: bytes.NewBufferString(said)}, command: "backup"}
 		if got := explain(cmd, errors.New("exit status 1")).Error(); got != "restic backup: exit status 1: "+want {
 			t.Errorf("%q is explained as %q", said, got)
 		}
@@ -28,7 +28,7 @@ func TestStackTracesStayOutOfErrors(t *testing.T) {
 		"no space left\ngithub.com/restic/restic/internal/backend/local.(*Local).Save\n\tgithub.com/restic/restic/internal/backend/local/local.go:150\nruntime.goexit\n\truntime/asm_amd64.s:1594\n",
 		`{"message_type":"exit_error","message":"no space left\nmain.main\n\t/restic/cmd/restic/main.go:98"}`,
 	} {
-		cmd := &exec.Cmd{Args: []string{"restic", "backup"}, Stderr: bytes.NewBufferString(said)}
+		cmd := &process{Cmd: &exec.Cmd{Stderr: bytes.NewBufferString(said)}, command: "backup"}
 		if got := explain(cmd, errors.New("exit status 1")).Error(); got != "restic backup: exit status 1: no space left" {
 			t.Errorf("%q is explained as %q", said, got)
 		}
@@ -48,7 +48,7 @@ func TestAnInterruptedResticGivesTheCauseOfItsRetriesOnce(t *testing.T) {
 Stat(<config/>) returned error, retrying after 1.856458727s: Stat: connection refused
 signal interrupt received, cleaning up
 Fatal: unable to open config file: context canceled`
-	cmd := &exec.Cmd{Args: []string{"restic", "cat"}, Stderr: bytes.NewBufferString(said)}
+	cmd := &process{Cmd: &exec.Cmd{Stderr: bytes.NewBufferString(said)}, command: "cat"}
 	if got := explain(cmd, errNoAnswer).Error(); got != "restic cat: no answer in time: Stat: connection refused" {
 		t.Errorf("it is explained as %q", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"vcn/internal/boltguard"
 	"vcn/internal/durable"
@@ -62,6 +63,37 @@ func (s *sealStore) verifyEntry(index uint64) error {
 	return nil
 }
 
+// traceOfUse returns the path of a file that shows that Raft has run with this directory, or "". Without the directory
+// there is no such file: the host has left the Raft group, or an operator has moved the data away.
+func (f files) traceOfUse() string {
+	if _, err := os.Stat(f.dir); err != nil || f.servers == "" {
+		return ""
+	}
+	snapshots := filepath.Join(f.dir, "snapshots")
+	entries, _ := os.ReadDir(snapshots) // Open reports a directory that cannot be read
+	for _, e := range entries {
+		if e.IsDir() {
+			return filepath.Join(snapshots, e.Name())
+		}
+	}
+	if _, err := os.Stat(f.servers); err == nil {
+		return f.servers
+	}
+	return ""
+}
+
+// verifyGroup returns ErrDamaged if a log that was in use names no Raft group. trace is the result of traceOfUse.
+func (s *sealStore) verifyGroup(trace string) error {
+	if trace == "" {
+		return nil
+	}
+	_, err := s.db.Get(stableGroupKey)
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return boltguard.Damaged(s.disk.dbPath(), fmt.Errorf("it names no Raft group, although %s exists", trace))
+	}
+	return err
+}
+
 // damaged reports whether the data of a stopped host cannot be read.
 func (f files) damaged() bool {
 	stores, err := f.openExisting()
@@ -91,7 +123,7 @@ const serversFile = "raft-servers.json"
 func (n *Node) rememberServers(written []Server) []Server {
 	g := n.group.Load()
 	if g == nil || n.cfg.DataDir == "" {
-		return written
+		return nil // new Raft data begins without the file
 	}
 	now := serversOf(raft.Configuration{Servers: g.servers()})
 	if len(now) == 0 || slices.Equal(now, written) {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -74,9 +75,115 @@ func TestADamagedLogIsNamedAndCausesNoPanic(t *testing.T) {
 			t.Errorf("no flipped bit in %s is noticed", name)
 		}
 	}
-	for _, length := range []int{100, page + 100, 3 * page, 5*page + 100} {
+	for _, length := range []int{0, 100, page + 100, 3 * page, 5*page + 100} {
 		if opens(t, disk, whole[:length]) {
 			t.Errorf("the first %d bytes open", length)
 		}
+	}
+}
+
+// writeEmptyLog replaces the log by a valid database without content.
+func writeEmptyLog(disk files) error {
+	if err := os.Remove(disk.dbPath()); err != nil {
+		return err
+	}
+	db, err := openBolt(disk.dbPath())
+	if err != nil {
+		return err
+	}
+	return db.Close()
+}
+
+func TestAHostDoesNotStartWithALogThatHasLostItsContent(t *testing.T) {
+	losses := map[string]func(files) error{
+		"it is empty":            func(disk files) error { return os.Truncate(disk.dbPath(), 0) },
+		"it is missing":          func(disk files) error { return os.Remove(disk.dbPath()) },
+		"it names no Raft group": writeEmptyLog,
+	}
+	for cause, lose := range losses {
+		for _, beside := range []string{"a snapshot", serversFile} {
+			t.Run(cause+" beside "+beside, func(t *testing.T) {
+				simulate(t, func(t *testing.T, w *world) {
+					a := w.add(onFiles)
+					w.commit("before", 5*time.Second)
+					w.eventually("the servers are remembered", time.Minute, func() bool { return len(RememberedServers(a.cfg.DataDir)) == 1 })
+					disk := a.cfg.files()
+					if beside != serversFile {
+						if err := errors.Join(a.group.Load().raft.Snapshot().Error(), os.Remove(disk.servers)); err != nil {
+							t.Fatal(err)
+						}
+					}
+					a.kill()
+					if err := lose(disk); err != nil {
+						t.Fatal(err)
+					}
+					for range 2 { // the first refusal must not change what the second one finds
+						if _, err := New(a.cfg); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), disk.dbPath()+" is damaged ("+cause) {
+							t.Fatalf("the start ends with %v", err)
+						}
+					}
+					if _, err := os.Stat(disk.dir + ".old"); err == nil {
+						t.Error("the data was moved aside")
+					}
+					if _, err := ReadRemains(a.cfg); !errors.Is(err, ErrDamaged) {
+						t.Errorf("vcnd recover and resync find %v", err)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestACrashDuringTheFirstStartLeavesNoHostStuck(t *testing.T) {
+	id := groupID{1}
+	store := func(write func(raft.StableStore) error) func(files) error {
+		return func(disk files) error {
+			stores, err := disk.Open()
+			if err != nil {
+				return err
+			}
+			return errors.Join(write(stores.Stable), stores.Closer.Close())
+		}
+	}
+	for name, interrupted := range map[string]func(files) error{
+		"while the file is made": func(disk files) error {
+			return errors.Join(os.Mkdir(disk.dir, 0o700), os.WriteFile(disk.dbPath()+".making", []byte("half"), 0o600))
+		},
+		"before the group": store(func(raft.StableStore) error { return nil }),
+		"before the term":  store(func(s raft.StableStore) error { return s.Set(stableGroupKey, id[:]) }),
+		"before the first entry": store(func(s raft.StableStore) error {
+			return errors.Join(s.Set(stableGroupKey, id[:]), s.SetUint64([]byte("CurrentTerm"), 1))
+		}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, w *world) {
+				w.add(onFiles, func(c *Config) {
+					c.Log = slog.New(slog.DiscardHandler)
+					first := &Node{cfg: *c}
+					if err := errors.Join(first.writeMarker(marker{Group: id.String()}), interrupted(c.files())); err != nil {
+						t.Fatal(err)
+					}
+				})
+				w.commit("after", 5*time.Second)
+			})
+		})
+	}
+}
+
+func TestTheServersOfAnEarlierMembershipAreNoSignOfDamage(t *testing.T) {
+	c := Config{DataDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	disk := c.files()
+	if err := os.WriteFile(disk.servers, []byte(`[{"HostID":"h1"}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if there, err := disk.Exists(); there || err != nil {
+		t.Errorf("a former peer has raft data: %t, %v", there, err)
+	}
+	for range 2 { // it joins again, and crashes before it has written the group
+		stores, err := disk.Open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		stores.Closer.Close()
 	}
 }

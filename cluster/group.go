@@ -61,21 +61,22 @@ func (n *Node) resume() error {
 		return err
 	}
 	if exists {
-		switch err := n.startGroup(nil, false); {
+		err := n.startGroup(nil, false)
+		if err == nil && m.Group != "" && !m.Done {
+			err = n.finishBootstrap(m)
+		}
+		switch {
 		case err == nil:
-			if m.Group != "" && !m.Done {
-				return n.writeMarker(marker{Group: m.Group, Done: true})
-			}
 			return nil
 		case errors.Is(err, errOutdated):
 			n.log.Warn("setting the data of a raft group aside that was given up", "follows", n.follows.Load().Group)
 			return n.storage.SetAside()
 		case errors.Is(err, ErrDamaged):
-			return fmt.Errorf("%w; run vcnd resync, which keeps the file, and then start vcnd again", err)
+			return fmt.Errorf("%w; run vcnd resync, which keeps the data, and then start vcnd again", err)
 		case !errors.Is(err, errNoState):
 			return err
 		}
-		// The process died between making the file and its first content.
+		n.log.Warn("the raft data has no entries, because an earlier start was interrupted")
 		if err := n.storage.SetAside(); err != nil {
 			return err
 		}
@@ -95,6 +96,18 @@ func (n *Node) resume() error {
 		return err
 	}
 	return n.writeMarker(marker{Group: id.String(), Done: true})
+}
+
+// finishBootstrap marks an interrupted bootstrap as done. If Raft has written its term but not yet its first entry,
+// the group can never elect a leader. finishBootstrap then stops it, and returns errNoState.
+func (n *Node) finishBootstrap(m marker) error {
+	if n.LastLogIndex() > 0 {
+		return n.writeMarker(marker{Group: m.Group, Done: true})
+	}
+	if err := n.stopGroup(); err != nil {
+		return err
+	}
+	return errNoState
 }
 
 // errNoState: the storage holds no usable beginning.

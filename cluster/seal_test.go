@@ -135,7 +135,8 @@ func plainFiles(t *testing.T) files {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(snapshot.Close(), s.Log.StoreLogs(logs), s.Stable.SetUint64([]byte("CurrentTerm"), 2), s.Closer.Close()); err != nil {
+	stable := errors.Join(s.Stable.Set(stableGroupKey, make([]byte, len(groupID{}))), s.Stable.SetUint64([]byte("CurrentTerm"), 2))
+	if err := errors.Join(snapshot.Close(), s.Log.StoreLogs(logs), stable, s.Closer.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return disk

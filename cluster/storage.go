@@ -28,11 +28,15 @@ import (
 type files struct {
 	dir     string
 	keyFile string // of the seal
+	servers string // path of serversFile; empty unless this is the data that the host runs with
 	log     *slog.Logger
 }
 
 func (c *Config) files() files {
-	return files{dir: filepath.Join(c.DataDir, "raft"), keyFile: cmp.Or(c.KeyFile, filepath.Join(c.DataDir, "seal.key")), log: c.Log}
+	return files{
+		dir: filepath.Join(c.DataDir, "raft"), keyFile: cmp.Or(c.KeyFile, filepath.Join(c.DataDir, "seal.key")),
+		servers: filepath.Join(c.DataDir, serversFile), log: c.Log,
+	}
 }
 
 // lockWait is how long a host waits for the lock of its log.
@@ -47,7 +51,11 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 	})
 }
 
+// Exists also reports true if the log is missing from data that was in use. Open then names the damage.
 func (f files) Exists() (bool, error) {
+	if f.traceOfUse() != "" {
+		return true, nil
+	}
 	db := f.dbPath()
 	_, err := os.Stat(db)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,8 +74,14 @@ func (f files) Exists() (bool, error) {
 }
 
 func (f files) Open() (RaftStores, error) {
-	if err := os.MkdirAll(f.dir, 0o700); err != nil {
-		return RaftStores{}, fmt.Errorf("open raft data: %w", err)
+	trace := f.traceOfUse()
+	if _, err := os.Stat(f.dbPath()); errors.Is(err, fs.ErrNotExist) {
+		if trace != "" {
+			return RaftStores{}, boltguard.Damaged(f.dbPath(), fmt.Errorf("it is missing, although %s exists", trace))
+		}
+		if err := f.create(); err != nil {
+			return RaftStores{}, fmt.Errorf("create raft data in %s: %w", f.dir, err)
+		}
 	}
 	var db *raftboltdb.BoltStore
 	err := boltguard.Verify(f.dbPath(), lockWait)
@@ -85,7 +99,10 @@ func (f files) Open() (RaftStores, error) {
 		return RaftStores{}, fmt.Errorf("open raft snapshots: %w", err)
 	}
 	s := &sealStore{disk: f, db: db, snaps: snaps}
-	if err = s.loadKey(); err == nil {
+	if err = s.verifyGroup(trace); err == nil {
+		err = s.loadKey()
+	}
+	if err == nil {
 		err = boltguard.Use(f.dbPath(), s.verify)
 	}
 	if err != nil {
@@ -93,6 +110,28 @@ func (f files) Open() (RaftStores, error) {
 		return RaftStores{}, err
 	}
 	return RaftStores{Log: s, Stable: s, Snapshots: s, Closer: s, Seal: s.Seal}, nil
+}
+
+// create makes the directory with an empty log. It first removes the serversFile of an earlier membership, which
+// would make the new log look damaged after a crash.
+func (f files) create() error {
+	parent := filepath.Dir(f.dir)
+	if err := os.MkdirAll(parent, 0o700); err != nil {
+		return err
+	}
+	if f.servers != "" {
+		if err := errors.Join(os.RemoveAll(f.servers), durable.SyncDir(parent)); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(f.dir, 0o700); err != nil {
+		return err
+	}
+	db, err := boltguard.Open(f.dbPath(), lockWait)
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.Close(), durable.SyncDir(f.dir), durable.SyncDir(parent))
 }
 
 // logRoomMax is the room that the log keeps ahead of its end; a small file system gives a sixteenth of its size.
@@ -122,13 +161,18 @@ func (f files) reserveRoom() {
 	}
 }
 
+// SetAside moves the data to raft.old, in place of what was there, and logs that.
 func (f files) SetAside() error {
+	if _, err := os.Stat(f.dir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
 	old := f.dir + ".old"
+	_, err := os.Stat(old)
+	f.log.Warn("moving raft data aside", "from", f.dir, "to", old, "deletesEarlierCopy", err == nil)
 	if err := os.RemoveAll(old); err != nil {
 		return fmt.Errorf("set raft data aside: %w", err)
 	}
-	err := os.Rename(f.dir, old)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(f.dir, old); err != nil {
 		return fmt.Errorf("set raft data aside: %w", err)
 	}
 	if err := durable.SyncDir(filepath.Dir(f.dir)); err != nil {

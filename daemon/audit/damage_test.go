@@ -32,6 +32,7 @@ func TestADamagedFileIsKeptAndNamedAndThePeersFillANewOne(t *testing.T) {
 	page := os.Getpagesize()
 	for name, change := range map[string]func([]byte) []byte{
 		"truncated": func(file []byte) []byte { return file[:3*page] },
+		"empty":     func([]byte) []byte { return nil },
 		"the headers of its pages": func(file []byte) []byte {
 			for at := 2 * page; at < len(file); at += page {
 				file[at] ^= 0x40

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
 	"runtime/debug"
 	"strings"
@@ -32,7 +33,18 @@ func Use(path string, use func() error) (err error) {
 }
 
 // Open is bbolt.Open, which waits for the file's lock at most lockWait. After ErrDamaged the file is not locked.
+// It creates a missing file. An empty one is damaged, although bbolt would take it for a new database.
 func Open(path string, lockWait time.Duration) (db *bbolt.DB, err error) {
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		if err := create(path, lockWait); err != nil {
+			return nil, err
+		}
+	case err != nil:
+		return nil, err
+	case info.Size() == 0:
+		return nil, Damaged(path, errors.New("it is empty"))
+	}
 	var file *os.File
 	options := &bbolt.Options{Timeout: lockWait, OpenFile: func(name string, flag int, mode os.FileMode) (f *os.File, err error) {
 		file, err = os.OpenFile(name, flag, mode)
@@ -55,6 +67,22 @@ func Open(path string, lockWait time.Duration) (db *bbolt.DB, err error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil
+}
+
+// create makes a database under another name and renames it, so that a crash leaves no empty or partial file at path.
+func create(path string, lockWait time.Duration) error {
+	making := path + ".making"
+	if err := os.RemoveAll(making); err != nil {
+		return err
+	}
+	db, err := bbolt.Open(making, 0o600, &bbolt.Options{Timeout: lockWait}) // it writes and syncs the first pages
+	if err != nil {
+		return err
+	}
+	if err := db.Close(); err != nil {
+		return err
+	}
+	return os.Rename(making, path)
 }
 
 // saysDamaged reports whether bbolt refuses a file for its content. It has no error value for a short file.

@@ -122,19 +122,6 @@ func (n *Node) Barrier(ctx context.Context) error {
 	return nil
 }
 
-// VerifyLeader asks a quorum whether this host still leads: a read after it,
-// at AppliedIndex or later, is linearizable once Barrier has passed in this term.
-func (n *Node) VerifyLeader(ctx context.Context) error {
-	g, err := n.leading()
-	if err == nil {
-		err = n.mapError(g.wait(ctx, g.raft.VerifyLeader()))
-	}
-	if err != nil {
-		return fmt.Errorf("verify leadership: %w", err)
-	}
-	return nil
-}
-
 // LastContact is how long ago this peer last heard from the leader; 0 at the
 // leader; not ok when it never did, or outside the Raft group.
 func (n *Node) LastContact() (ago time.Duration, ok bool) {

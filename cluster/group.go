@@ -41,6 +41,8 @@ type group struct {
 	layer  *raftLayer
 	timing Timing
 	stores RaftStores
+	acks   *ackTransport
+	urge   chan struct{} // asks pulse for a heartbeat now
 	disk   logDisk       // stores.Log, as Raft uses it
 	notify chan bool     // raft says leader gained, lost
 	gone   chan struct{} // closed once raft has shut down
@@ -120,7 +122,7 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 	if err != nil {
 		return err
 	}
-	g := &group{n: n, timing: n.timing, stores: stores, notify: make(chan bool, 8), gone: make(chan struct{}), idle: make(chan struct{})}
+	g := &group{n: n, timing: n.timing, stores: stores, urge: make(chan struct{}, 1), notify: make(chan bool, 8), gone: make(chan struct{}), idle: make(chan struct{})}
 	defer func() {
 		if err != nil {
 			g.release()
@@ -165,9 +167,10 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 		}
 	}
 	teller := newCommitTeller(g.trans)
+	g.acks = newAckTransport(teller)
 	n.fsm.begin()
 	n.fsm.onCommit(teller.committed)
-	if g.raft, err = raft.NewRaft(conf, n.fsm, cached, stores.Stable, stores.Snapshots, teller); err != nil {
+	if g.raft, err = raft.NewRaft(conf, n.fsm, cached, stores.Stable, stores.Snapshots, g.acks); err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
 	g.watch()

@@ -130,8 +130,17 @@ func (g *group) pulse(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			g.raft.VerifyLeader() // asks all followers at once; the answer is Raft's business
+		case <-g.urge:
 		}
+		g.raft.VerifyLeader() // asks all followers at once; ackTransport sees the answers
+	}
+}
+
+// pulseNow makes pulse send a heartbeat at once. It does not wait.
+func (g *group) pulseNow() {
+	select {
+	case g.urge <- struct{}{}:
+	default: // one is about to be sent
 	}
 }
 

@@ -45,7 +45,8 @@ type Node struct {
 	sealing  atomic.Bool                // new Raft data is sealed from its beginning
 	follows  atomic.Pointer[Succession] // nil: the first group of all
 
-	startIndex atomic.Uint64 // of the last entry that the log had when this process started
+	startIndex  atomic.Uint64             // of the last entry that the log had when this process started
+	confirmedAt atomic.Pointer[time.Time] // see StateAge
 
 	comparing chan struct{} // full while this host compares the peers' states
 	peerAdded chan struct{} // wakes watchStates
@@ -143,6 +144,7 @@ func (n *Node) start() (err error) {
 	n.spawn(func() { n.rejoin(ctx) })
 	n.spawn(func() { n.keepUp(ctx) })
 	n.spawn(func() { n.watchVitals(ctx) })
+	n.spawn(func() { n.confirmState(ctx) })
 	if n.cfg.MTU != nil {
 		n.spawn(func() { n.gossip.echo(ctx) })
 		n.spawn(func() { n.gossip.probePaths(ctx) })

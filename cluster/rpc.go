@@ -38,6 +38,8 @@ type startRequest struct {
 
 type memberReply struct {
 	Member bool `json:"member"`
+	// LastIndex is the end of the leader's log, for a member. A leader of 0.6 or earlier leaves it out.
+	LastIndex uint64 `json:"lastIndex,omitempty"`
 }
 
 type statsReply struct {
@@ -196,7 +198,7 @@ func (n *Node) onMember(ctx context.Context, peer string, _ empty) (memberReply,
 	}
 	for _, s := range g.servers() {
 		if string(s.ID) == peer {
-			return memberReply{Member: true}, nil
+			return memberReply{Member: true, LastIndex: g.raft.LastIndex()}, nil
 		}
 	}
 	return memberReply{}, nil

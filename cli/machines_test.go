@@ -99,6 +99,8 @@ func (*machines) IsPeer() bool                       { return true }
 func (*machines) Barrier(context.Context) error      { return nil }
 func (*machines) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (*machines) LastContact() (time.Duration, bool) { return 0, true }
+func (*machines) StateAge() (time.Duration, bool)    { return 0, true }
+func (*machines) VerifyLeader(context.Context) error { return nil }
 func (m *machines) HTTPClient(string) *http.Client   { return &http.Client{Transport: m} }
 
 func (*machines) PeersAreProven() bool            { return true }

@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -41,9 +43,11 @@ func (s *site) awaitToken(token api.Token, want bool) {
 	}
 }
 
-// get asks the API of host n once.
+// get asks the API of host n once, as a program on that host.
 func (s *site) get(n int, token, path string) *httptest.ResponseRecorder {
-	req, answer := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
+	req, answer := httptest.NewRequest(http.MethodGet, "https://vcn"+path, nil), httptest.NewRecorder()
+	req.RemoteAddr = "127.0.0.1:40000"
+	req = req.WithContext(context.WithValue(req.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}))
 	req.Header.Set("Authorization", "Bearer "+token)
 	s.hosts[n].web.Public().ServeHTTP(answer, req)
 	return answer
@@ -79,7 +83,7 @@ func TestAfterAPowerCutALoneVoterRefusesRevokedTokens_Slow(t *testing.T) {
 	} {
 		for _, path := range paths {
 			asks.Go(func() {
-				if a := s.get(1, token, path); a.Code != 503 || !strings.Contains(a.Body.String(), "h1 has restarted and finds no leader") {
+				if a := s.get(1, token, path); a.Code != 503 || !strings.Contains(a.Body.String(), "finds no leader") {
 					t.Errorf("%s: %d %.200q", path, a.Code, a.Body)
 				}
 			})

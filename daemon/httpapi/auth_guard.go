@@ -131,7 +131,11 @@ func admissionOf(ctx context.Context) admission {
 }
 
 // callerOf returns the caller that the guard has admitted. Outside an operation, it may do nothing.
-func callerOf(ctx context.Context) caller.Caller { return admissionOf(ctx).who }
+func callerOf(ctx context.Context) caller.Caller {
+	who := admissionOf(ctx).who
+	who.Stale = isStale(ctx)
+	return who
+}
 
 // guard is the middleware of every operation. The refusal of a feed is answered only after its query
 // was checked: a missing key is often a mistyped parameter.

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 	"time"
 
@@ -14,14 +15,13 @@ import (
 const pathWho = "/internal/who"
 
 const (
-	whoTimeMax  = 3 * time.Second
-	whoBytesMax = 64 << 10
-	whoKept     = time.Minute // while a host leads, a revoked token reads metrics no longer than this
-	readersMax  = 64          // tokens that are remembered
+	whoTimeMax = 3 * time.Second
+	whoKept    = time.Minute // while a host leads, a revoked token reads metrics no longer than this
+	readersMax = 64          // tokens that are remembered
 )
 
 // readers remembers whose token the leader said it was. While there is no leader to ask, the
-// last answer holds: metrics are needed most when something is wrong.
+// last answer holds for staleTimeMax: metrics are needed most when something is wrong.
 type readers struct {
 	mu    sync.Mutex
 	known map[string]reader // by the token's hash
@@ -33,13 +33,26 @@ type reader struct {
 }
 
 // readerOf returns who sends a request for metrics, on any host.
-func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
-	if s.behindWithoutLeader(ctx) {
-		return s.operatorByLog(header)
+func (s *Server) readerOf(r *http.Request) (bearer, error) {
+	header := r.Header.Get("Authorization")
+	if s.hasUsableState() && s.knowsRevocations() {
+		return s.bearerFor(r.Context(), accessRequest{auth: header})
 	}
-	if s.hasUsableState() {
-		return s.bearerFor(ctx, accessRequest{auth: header})
+	who, err := s.readerByLeader(r.Context(), header)
+	switch {
+	case !errors.Is(err, errNoVerdict):
+		return who, err
+	case s.cfg.Cluster.IsPeer():
+		return s.localOperator(r)
 	}
+	return bearer{}, noLeader("no leader can say whose token this is")
+}
+
+// errNoVerdict says that no leader has judged a token within staleTimeMax.
+var errNoVerdict = errors.New("no leader has judged the token")
+
+// readerByLeader returns the leader's recent word on a token. The error is its refusal, or errNoVerdict.
+func (s *Server) readerByLeader(ctx context.Context, header string) (bearer, error) {
 	key := string(api.HashToken(header))
 	s.readers.mu.Lock()
 	last, known := s.readers.known[key]
@@ -55,11 +68,11 @@ func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
 	case errors.As(err, &refused):
 		delete(s.readers.known, key)
 		return bearer{}, refused
-	case err != nil && known:
+	case err != nil && known && time.Since(last.asked) < staleTimeMax:
 		return last.who, nil
 	case err != nil:
 		s.cfg.Log.Debug("cannot ask whose token it is", "err", err)
-		return bearer{}, noLeader("no leader can say whose token this is")
+		return bearer{}, errNoVerdict
 	}
 	if s.readers.known == nil || len(s.readers.known) >= readersMax {
 		s.readers.known = map[string]reader{}
@@ -70,15 +83,11 @@ func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
 
 // askWho asks the leader. A problem is its answer about the token.
 func (s *Server) askWho(ctx context.Context, header string) (who bearer, err error) {
-	leader, _, ok := s.cfg.Cluster.Leader()
-	if !ok {
-		return who, errors.New("no host leads")
-	}
 	ctx, cancel := context.WithTimeout(ctx, whoTimeMax)
 	defer cancel()
-	err = s.askHost(ctx, leader, pathWho, header, whoBytesMax, &who)
+	who, err = askLeader(ctx, s, pathWho, accessRequest{auth: header}, s.bearerFor)
 	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Status >= 500 {
-		err = errors.New("the leader answers: " + p.Detail)
+		err = errors.New(p.Detail)
 	}
 	return who, err
 }

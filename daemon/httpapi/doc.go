@@ -21,7 +21,8 @@
 //	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
-// A peer that has restarted and finds no leader serves only an operator's recovery (server_stale.go).
+// A host leads only if most voters confirm that for the request. Without a leader, a peer answers listed reads
+// without secrets for three minutes. Later, or after a restart, it serves only an operator on it (server_stale.go).
 //
 // Shells and files of accounts are not forwarded: the leader only decides, and the host that was asked
 // goes into the frontend by ssh (account_entrance.go, docs/design/way-in.md).

@@ -129,7 +129,7 @@ func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 	}
 	if s.behindLog() {
 		w.Header().Set(headerNotLeader, "true")
-		writeProblem(w, s.behindProblem())
+		writeProblem(w, s.outOfDate())
 		return
 	}
 	writeProblem(w, newProblem(http.StatusNotFound, api.CodeNotFound, "no added roll has this digest", ""))

@@ -26,7 +26,7 @@ type named struct {
 // for one that has no address now.
 func (s *Server) FrontendAddress(ctx context.Context, project, name string) (addr netip.Addr, known bool, err error) {
 	if s.behindWithoutLeader(ctx) {
-		return addr, false, s.behindProblem()
+		return addr, false, s.outOfDate()
 	}
 	if s.hasUsableState() {
 		n := lookUp(s.cfg.State.View(), project, name)
@@ -43,7 +43,7 @@ func (s *Server) FrontendAddress(ctx context.Context, project, name string) (add
 
 func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
 	if s.behindLog() {
-		writeProblem(w, s.behindProblem())
+		writeProblem(w, s.outOfDate())
 		return
 	}
 	q := r.URL.Query()

@@ -60,6 +60,11 @@ type host struct {
 	broken func(*http.Request) error // of its internal listener, before it has answered
 	lost   func(*http.Request) error // and after it
 	ago    time.Duration             // since it heard from the leader
+
+	stateAge  time.Duration // since a leader confirmed its state
+	restarted bool          // no leader has confirmed its state since
+	deposed   bool          // it believes that it leads, and the voters do not
+
 	// console is what nodes of its have written; nil: it keeps no consoles.
 	console func(ctx context.Context, reservation, node string, q httpapi.ConsoleQuery) (api.Console, error)
 	// meters is what nodes of its have used; nil: it cannot tell.
@@ -197,6 +202,13 @@ func (h *host) Leader() (string, string, bool) {
 	return h.w.leader, "addr", h.w.leader != ""
 }
 func (h *host) LastContact() (time.Duration, bool) { return h.ago, h.peer }
+func (h *host) StateAge() (time.Duration, bool)    { return h.stateAge, h.peer && !h.restarted }
+func (h *host) VerifyLeader(ctx context.Context) error {
+	if h.deposed {
+		return errors.New("the voters follow another host")
+	}
+	return h.Barrier(ctx)
+}
 func (h *host) Members() []httpapi.Member {
 	var out []httpapi.Member
 	for id := range h.w.hosts {

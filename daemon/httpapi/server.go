@@ -52,6 +52,11 @@ type Cluster interface {
 	// Barrier returns nil once this host, leading, has applied everything that
 	// was committed before the call; an error anywhere else.
 	Barrier(ctx context.Context) error
+	// VerifyLeader returns nil once a majority of the voters has accepted this host as leader after the call began.
+	VerifyLeader(ctx context.Context) error
+	// StateAge is how long ago this host's state was last known to have all committed changes. ok is false if
+	// that has not been known since the process started.
+	StateAge() (age time.Duration, ok bool)
 	// Leader is who leads as far as this host knows.
 	Leader() (hostID, addr string, ok bool)
 	// LastContact is how long ago this peer heard from the leader (0 at the leader).

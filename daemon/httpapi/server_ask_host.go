@@ -77,7 +77,7 @@ func olderHost(host string) error {
 // serveDecision returns the leader's side of askLeader.
 func serveDecision[T any](s *Server, decide func(context.Context, accessRequest) (T, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if !s.cfg.Cluster.IsLeader() {
+		if !s.isVerifiedLeader(r.Context()) {
 			writeProblem(w, noLeader("this host does not lead"))
 			return
 		}
@@ -93,11 +93,18 @@ func serveDecision[T any](s *Server, decide func(context.Context, accessRequest)
 }
 
 // awaitRefusal asks again and again, and returns the leader's first refusal. It returns nil when ctx
-// ends. A leader that is missing or does not answer refuses nothing.
+// ends. If no leader answers for staleTimeMax, that counts as a refusal, because the right may have been revoked.
 func (s *Server) awaitRefusal(ctx context.Context, ask func() error) *api.Problem {
-	for pause.For(ctx, s.cfg.TerminalLook) {
-		if p := (*api.Problem)(nil); errors.As(ask(), &p) && p.Status < http.StatusInternalServerError {
+	for answered := time.Now(); pause.For(ctx, s.cfg.TerminalLook); {
+		err := ask()
+		p, isProblem := errors.AsType[*api.Problem](err)
+		switch {
+		case isProblem && p.Status < http.StatusInternalServerError:
 			return p
+		case err == nil, isProblem && p.Code != api.CodeNoLeader:
+			answered = time.Now()
+		case time.Since(answered) >= staleTimeMax:
+			return noLeader("no leader has confirmed this access for " + api.FormatDuration(staleTimeMax) + "; try again, or use another host")
 		}
 	}
 	return nil

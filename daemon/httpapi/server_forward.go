@@ -41,7 +41,7 @@ const (
 var errNotLeader = errors.New("that host does not lead")
 
 // route finds the host that answers a /v1 request from outside. It is this host if it leads,
-// else the leader. Without a leader, a Raft peer answers GETs from its own state.
+// else the leader. Without a leader, a Raft peer answers some GETs from its own state (server_stale.go).
 func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	// Only another host may say that a request was forwarded, and that comes in
 	// on the internal listener.
@@ -117,10 +117,11 @@ func withShorterWait(r *http.Request, waited time.Duration) *http.Request {
 	return r
 }
 
-// awaitLeader returns the leader's host id, waiting for one until deadline.
+// awaitLeader returns the leader's host id, waiting for one until deadline. It returns this host's id only
+// after a majority of the voters has confirmed it.
 func (s *Server) awaitLeader(ctx context.Context, deadline time.Time) (string, bool) {
 	for {
-		if s.cfg.Cluster.IsLeader() {
+		if s.isVerifiedLeader(ctx) {
 			return s.cfg.HostID, true
 		}
 		// A host that knows itself as leader but is not (any more, or not yet)
@@ -241,7 +242,7 @@ func (s *Server) serveForwarded(w http.ResponseWriter, r *http.Request) {
 			"only hosts of this cluster forward requests, and each only in its own name", "use the host's API address"))
 		return
 	}
-	if !s.cfg.Cluster.IsLeader() {
+	if !s.isVerifiedLeader(r.Context()) {
 		w.Header().Set(headerNotLeader, "true")
 		writeProblem(w, noLeader("this host does not lead, and a request is forwarded only once"))
 		return

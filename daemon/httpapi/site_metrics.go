@@ -25,8 +25,8 @@ const (
 // project's its own nodes.
 func (s wasteRoutes) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	all := prometheus.Gatherers{s.cfg.Registry}
-	if header := r.Header.Get("Authorization"); header != "" {
-		token, err := s.readerOf(r.Context(), header)
+	if r.Header.Get("Authorization") != "" {
+		token, err := s.readerOf(r)
 		if err != nil {
 			writeProblem(w, err)
 			return

@@ -219,6 +219,8 @@ func (onlyHost) IsPeer() bool                       { return true }
 func (h onlyHost) Barrier(context.Context) error    { h.barriers.Add(1); return nil }
 func (onlyHost) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (onlyHost) LastContact() (time.Duration, bool) { return 0, true }
+func (onlyHost) StateAge() (time.Duration, bool)    { return 0, true }
+func (onlyHost) VerifyLeader(context.Context) error { return nil }
 func (onlyHost) HTTPClient(string) *http.Client     { return &http.Client{Transport: silent{}} }
 func (onlyHost) DialContext(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("there is no other host")

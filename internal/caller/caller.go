@@ -21,6 +21,8 @@ type Caller struct {
 	Person string
 	// Link says that the token is a personal link. Token is then the id of its workspace.
 	Link bool
+	// Stale says that the token was checked without a leader, so it may have been revoked. Answers then have no secrets.
+	Stale bool
 	// Name tells people in events who it was.
 	Name string
 	// Key is the idempotency key. A repeated request with the same key returns what the first

@@ -193,6 +193,8 @@ func (soleHost) IsPeer() bool                       { return true }
 func (soleHost) Barrier(context.Context) error      { return nil }
 func (soleHost) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (soleHost) LastContact() (time.Duration, bool) { return 0, true }
+func (soleHost) StateAge() (time.Duration, bool)    { return 0, true }
+func (soleHost) VerifyLeader(context.Context) error { return nil }
 func (soleHost) HTTPClient(string) *http.Client     { return nil }
 func (soleHost) Members() []httpapi.Member          { return nil }
 func (soleHost) DialContext(context.Context, string) (net.Conn, error) {

@@ -192,6 +192,8 @@ func (leading) IsPeer() bool                       { return true }
 func (leading) Barrier(context.Context) error      { return nil }
 func (leading) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (leading) LastContact() (time.Duration, bool) { return 0, true }
+func (leading) StateAge() (time.Duration, bool)    { return 0, true }
+func (leading) VerifyLeader(context.Context) error { return nil }
 func (leading) Members() []httpapi.Member          { return nil }
 func (l leading) HTTPClient(string) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, host string) (net.Conn, error) { return l.DialContext(ctx, host) }}}

@@ -186,6 +186,8 @@ func (alone) IsPeer() bool                       { return true }
 func (alone) Barrier(context.Context) error      { return nil }
 func (alone) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (alone) LastContact() (time.Duration, bool) { return 0, true }
+func (alone) StateAge() (time.Duration, bool)    { return 0, true }
+func (alone) VerifyLeader(context.Context) error { return nil }
 func (alone) HTTPClient(string) *http.Client     { return http.DefaultClient }
 func (alone) DialContext(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("there is no other host")

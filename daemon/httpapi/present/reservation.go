@@ -99,14 +99,20 @@ func (pr *Presenter) fairShare(r *model.Reservation) *api.FairShare {
 	return nil
 }
 
-// hideSecrets leaves out of the specification what only those may read who can change it.
+// showsSecrets reports whether the reader may see the secrets of a project's clusters. That needs the right to
+// change them, and a leader to have checked it.
+func (pr *Presenter) showsSecrets(project string) bool {
+	return pr.reader != nil && !pr.reader.Stale && pr.reader.May(caller.Change, project)
+}
+
+// hideSecrets leaves the webhook's path and the user data out of the specification, unless the reader may see them.
 func (pr *Presenter) hideSecrets(out *api.Reservation, r *model.Reservation) {
-	if pr.reader != nil && !pr.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
+	if pr.reader != nil && !pr.showsSecrets(r.Project) && r.Spec.Notify != nil {
 		if out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets()); pr.hidesPeople(r.Project) {
 			out.Spec.Notify.Mail = ""
 		}
 	}
-	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+	if !pr.showsSecrets(r.Project) {
 		out.Spec.UserData = ""
 	}
 }
@@ -131,7 +137,7 @@ func (pr *Presenter) run(r *model.Reservation) *api.RunStatus {
 	}
 	status := r.Run.Status
 	status.State = cmp.Or(status.State, api.RunWaiting)
-	if pr.Brief || pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+	if pr.Brief || !pr.showsSecrets(r.Project) {
 		status.Log = ""
 	}
 	return &status

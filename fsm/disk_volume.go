@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -141,19 +142,48 @@ func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
 	t.eventOf(v.Project, about, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
 }
 
-// usersOf returns the reservations that name a data volume, by when their hosts are held.
+// usersOf returns the reservations that name a data volume, by when their hosts are held. It reads all live
+// reservations of the project. For many volumes, use View.VolumeUsers.
 func (r reader) usersOf(v *model.DataVolume) []*model.Reservation {
+	return usersAmong(scan[model.Reservation](r, tabReservations, "name", key(v.Project)), v)
+}
+
+// usersAmong returns those of some reservations that name a data volume, by when their hosts are held.
+func usersAmong(all iter.Seq[*model.Reservation], v *model.DataVolume) []*model.Reservation {
 	if !v.Present() {
 		return nil
 	}
 	var out []*model.Reservation
-	for o := range scan[model.Reservation](r, tabReservations, "name", key(v.Project)) {
+	for o := range all {
 		if o.Names(v) {
 			out = append(out, o)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *model.Reservation) int { return a.Provision.Compare(b.Provision) })
 	return out
+}
+
+// VolumeUsers has the live reservations of one project, by the names of the data volumes that they mount.
+type VolumeUsers struct {
+	byName map[string][]*model.Reservation
+}
+
+// VolumeUsers reads the reservations of a project once, for questions about many of its volumes.
+func (v *View) VolumeUsers(project string) *VolumeUsers {
+	byName := map[string][]*model.Reservation{}
+	for r := range scan[model.Reservation](v.reader, tabReservations, "name", key(project)) {
+		for _, m := range r.Mounts() {
+			if users := byName[m.Name]; len(users) == 0 || users[len(users)-1] != r { // it may mount a volume twice
+				byName[m.Name] = append(users, r)
+			}
+		}
+	}
+	return &VolumeUsers{byName}
+}
+
+// Of returns what View.DataUsers returns for a volume of the project. The rows must not be changed.
+func (u *VolumeUsers) Of(d *model.DataVolume) []*model.Reservation {
+	return usersAmong(slices.Values(u.byName[d.Name]), d)
 }
 
 // holdsData returns the time in which a reservation needs its data volumes for itself. ok is false

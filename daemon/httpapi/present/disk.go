@@ -35,7 +35,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.Transfer = pr.v.ShowTransfer(&x)
 		out.Message = out.Transfer.Text()
 	}
-	for _, r := range pr.v.DataUsers(d) {
+	for _, r := range pr.usersOf(&d) {
 		out.Uses = append(out.Uses, api.VolumeUse{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End})
 	}
 	if r, ok := pr.v.Reservation(d.Reservation); ok {
@@ -74,6 +74,14 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.Message = "it has expired, and is deleted when no reservation names it any more"
 	}
 	return out
+}
+
+// usersOf returns the reservations that name a data volume. It reads those of each project once.
+func (pr *Presenter) usersOf(d *model.DataVolume) []*model.Reservation {
+	if pr.users[d.Project] == nil {
+		pr.users[d.Project] = pr.v.VolumeUsers(d.Project)
+	}
+	return pr.users[d.Project].Of(d)
 }
 
 // copies returns how many copies the disks at a location have; 0 if there is no such store.

@@ -10,7 +10,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -28,13 +27,12 @@ const (
 	RetryForDefault = 30 * time.Second
 
 	dialTimeout       = 3 * time.Second
-	attemptTimeout    = 20 * time.Second // one attempt of a call that does not wait
+	attemptTimeout    = 20 * time.Second // longest silence of a host, in a call that does not wait
 	longPollSlack     = 10 * time.Second // beyond what the server was asked to wait
 	retryPauseMin     = 250 * time.Millisecond
 	retryPauseMax     = 5 * time.Second
 	hostsMax          = 100
-	responseSizeMax   = 64 << 20 // bytes
-	problemSizeMax    = 1 << 20  // bytes
+	problemSizeMax    = 1 << 20 // bytes
 	http2PingAfter    = 5 * time.Second
 	http2PingTimeout  = 4 * time.Second
 	idleConnTimeout   = 30 * time.Second
@@ -264,8 +262,10 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 	if k.wait > 0 {
 		timeout = k.wait + longPollSlack
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, &connectError{host: host, err: fmt.Errorf("no answer within %s", timeout)})
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(timeout, func() { cancel(&connectError{host: host, err: fmt.Errorf("no answer within %s", timeout)}) })
+	defer silence.Stop()
 	u := host + k.path
 	if len(k.query) > 0 {
 		u += "?" + k.query.Encode()
@@ -299,28 +299,12 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 	if resp.StatusCode < 200 || resp.StatusCode > 299 {
 		return nil, readProblem(host, resp)
 	}
-	data, err := io.ReadAll(io.LimitReader(resp.Body, responseSizeMax+1))
-	if err != nil {
-		return nil, asConnectError(ctx, host, err)
+	answer := &answerBody{from: resp.Body, timeout: silence}
+	err = decode(host, k, answer)
+	if answer.broken != nil {
+		return nil, asConnectError(ctx, host, answer.broken)
 	}
-	if len(data) > responseSizeMax {
-		return nil, fmt.Errorf("read answer of %s: larger than %s", host, api.Quantity(responseSizeMax))
-	}
-	return resp.Header, decode(host, k, data)
-}
-
-func decode(host string, k call, data []byte) error {
-	switch out := k.out.(type) {
-	case nil:
-		return nil
-	case *string:
-		*out = string(data)
-		return nil
-	}
-	if err := json.Unmarshal(data, k.out); err != nil {
-		return fmt.Errorf("read answer of %s to %s %s: %w", host, k.method, k.path, err)
-	}
-	return nil
+	return resp.Header, err
 }
 
 func pinned(pool *x509.CertPool) *tls.Config {

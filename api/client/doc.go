@@ -4,7 +4,7 @@
 // answers that it cannot serve now.
 //
 //	call ──▶ attempt on host i ──▶ answer 2xx/4xx ──▶ result or *api.Problem
-//	            │ no connection, 502, 503, 504
+//	            │ no connection, a broken answer, 429, 502, 503, 504
 //	            ▼
 //	         host i+1 … after a whole round: wait (Retry-After, bounded) ──▶ again, until RetryFor is over
 //
@@ -13,6 +13,7 @@
 //   - Only a host with a certificate of the cluster's CA gets the token.
 //   - No request is carried out twice: creates carry an idempotency key, and a request that
 //     the hosts may not remember is repeated only if it cannot have been carried out.
+//   - An answer may have any length. It is decoded while it arrives.
 //
 // Decisions: docs/design/api.md.
 package client

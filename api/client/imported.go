@@ -21,7 +21,7 @@ func (c *Client) ImportImage(ctx context.Context, r api.ImageImport, content io.
 		return out, err
 	}
 	defer answer.Close()
-	if err := json.NewDecoder(io.LimitReader(answer, responseSizeMax)).Decode(&out); err != nil {
+	if err := json.NewDecoder(answer).Decode(&out); err != nil {
 		return out, errOrCause(ctx, fmt.Errorf("read answer to the import of %s: %w", r.Name, err))
 	}
 	return out, nil

@@ -10,6 +10,7 @@ import (
 	"vcn/daemon/transfer"
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/internal/limit"
 )
 
 // hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
@@ -57,6 +58,7 @@ func (d *Daemon) snapshotRepository() snapshots.Repository {
 func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, error) {
 	turn := make(chan struct{}, 1)
 	return func(ctx context.Context, project string) (out []api.Backup, err error) {
+		defer limit.Yield(ctx)()
 		select {
 		case turn <- struct{}{}:
 			defer func() { <-turn }()

@@ -1,6 +1,8 @@
 package ical
 
 import (
+	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -37,43 +39,39 @@ func Write(w io.Writer, c Calendar) error {
 	cal.SetXWRCalName(clean(c.Name))
 	cal.SetRefreshInterval(refresh) // the library adds VALUE=DURATION
 	cal.SetXPublishedTTL(refresh)
-	for _, s := range c.Slots {
-		if s.Start.IsZero() || !s.End.After(s.Start) {
-			continue
-		}
-		modified, ok := c.Modified[s.ID]
-		if !ok {
-			modified = c.Stamp
-		}
-		addEvent(cal, s, c.Stamp, modified)
-	}
-	counted := &errWriter{w: w}
-	if err := cal.SerializeTo(counted, ics.WithNewLineWindows); err != nil {
+	cal.Components = []ics.Component{lazyEvents{calendar: c}}
+	buffered := bufio.NewWriter(w) // it also keeps the first error: the library drops some
+	if err := cmp.Or(cal.SerializeTo(buffered, ics.WithNewLineWindows), buffered.Flush()); err != nil {
 		return fmt.Errorf("write calendar: %w", err)
-	}
-	if counted.err != nil {
-		return fmt.Errorf("write calendar: %w", counted.err)
 	}
 	return nil
 }
 
-// errWriter keeps the first error: the library drops some.
-type errWriter struct {
-	w   io.Writer
-	err error
+// lazyEvents stands for all events of a calendar, so that only one of them is in memory at a time.
+type lazyEvents struct {
+	ics.Component // nil: the library calls only SerializeTo
+	calendar      Calendar
 }
 
-func (e *errWriter) Write(p []byte) (int, error) {
-	if e.err != nil {
-		return 0, e.err
+// SerializeTo makes and writes each event.
+func (e lazyEvents) SerializeTo(w io.Writer, config *ics.SerializationConfiguration) error {
+	for _, s := range e.calendar.Slots {
+		if s.Start.IsZero() || !s.End.After(s.Start) {
+			continue
+		}
+		modified, ok := e.calendar.Modified[s.ID]
+		if !ok {
+			modified = e.calendar.Stamp
+		}
+		if err := eventOf(s, e.calendar.Stamp, modified).SerializeTo(w, config); err != nil {
+			return err
+		}
 	}
-	n, err := e.w.Write(p)
-	e.err = err
-	return n, err
+	return nil
 }
 
-func addEvent(cal *ics.Calendar, s api.CalendarSlot, stamp, modified time.Time) {
-	e := cal.AddEvent(clean(s.ID) + "@vcn")
+func eventOf(s api.CalendarSlot, stamp, modified time.Time) *ics.VEvent {
+	e := ics.NewEvent(clean(s.ID) + "@vcn")
 	e.SetDtStampTime(stamp)
 	e.SetModifiedAt(modified)
 	e.SetStartAt(s.Start)
@@ -85,6 +83,7 @@ func addEvent(cal *ics.Calendar, s api.CalendarSlot, stamp, modified time.Time) 
 		e.AddCategory(clean(s.Project))
 	}
 	e.SetTimeTransparency(ics.TransparencyTransparent)
+	return e
 }
 
 // summary is the name, with the state where it is not simply booked.

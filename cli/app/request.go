@@ -26,7 +26,7 @@ func ListOf[T any](a *App, short, long, example string, ask func(context.Context
 // ReservationNamed is the reservation that has a specification's name, if one has.
 func ReservationNamed(ctx context.Context, c *client.Client, spec api.Spec) (api.Reservation, bool, error) {
 	if spec.Project != "" { // an operator's token sees several of a name
-		list, err := c.Reservations(ctx, spec.Project, false)
+		list, _, err := c.FindReservations(ctx, client.Find{Project: spec.Project, Search: spec.Name})
 		i := slices.IndexFunc(list, func(r api.Reservation) bool { return r.Name == spec.Name && HoldsName(r) })
 		if i < 0 {
 			return api.Reservation{}, false, err

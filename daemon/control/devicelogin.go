@@ -11,6 +11,7 @@ import (
 	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 // deviceWaitMax is how long a person waits for the next request of a program, which asks every two seconds.
@@ -44,6 +45,7 @@ func (d *deviceLogins) offer(asks device) {
 
 // await returns the next request with a code.
 func (d *deviceLogins) await(ctx context.Context, typed string) (device, error) {
+	defer limit.Yield(ctx)()
 	code, err := api.ParseDeviceCode(typed)
 	if f, ok := errors.AsType[api.FieldError](err); ok {
 		return device{}, api.Invalid("this is no code of a login", []api.FieldError{f})

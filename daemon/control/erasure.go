@@ -14,6 +14,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 	"vcn/internal/pause"
 )
 
@@ -206,6 +207,7 @@ func (e *eraser) neededRecords(v *fsm.View) map[string]bool {
 
 // awaitHosts waits for a while until living hosts have stopped the backups and removed the disks.
 func (e *eraser) awaitHosts(ctx context.Context) {
+	defer limit.Yield(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, erasureHostsWait)
 	defer cancel()
 	for e.hostsWork(e.c.cfg.State.View()) && pause.For(ctx, erasurePollEvery) {
@@ -234,6 +236,7 @@ func (e *eraser) hostsWork(v *fsm.View) bool {
 
 // forgetBackups lists the repository anew, because a backup may have arrived before it was cancelled.
 func (e *eraser) forgetBackups(ctx context.Context) {
+	defer limit.Yield(ctx)()
 	if e.unlisted {
 		return // a second try would take as long
 	}

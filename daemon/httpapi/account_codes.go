@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type codeRoutes group[codeControl]
@@ -90,6 +91,7 @@ func (s codeRoutes) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (
 
 // awaitFrontend waits while a frontend takes a change, and returns how far it has come.
 func (s codeRoutes) awaitFrontend(ctx context.Context, id string) (config, why string) {
+	defer limit.Yield(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, keyWaitMax)
 	defer cancel()
 	for v := s.cfg.State.View(); ; {

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 const (
@@ -64,6 +65,7 @@ func (s *Server) endPrograms(ctx context.Context, in *AccountIn) (*struct{}, err
 
 // askSlices sends a sliceRequest to the host of a cluster's frontend.
 func (s *Server) askSlices(ctx context.Context, r *model.Reservation, end string) (all []api.AccountUsage, err error) {
+	defer limit.Yield(ctx)()
 	if err := s.checkFrontend(r); err != nil {
 		return nil, err
 	}

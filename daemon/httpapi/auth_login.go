@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type loginRoutes group[loginControl]
@@ -111,6 +112,7 @@ func (s loginRoutes) checkProviderStep(req api.ProviderRequest) error {
 
 func (s loginRoutes) beginLogin(ctx context.Context, req api.ProviderRequest) (out api.ProviderAnswer, err error) {
 	if err = s.checkProviderStep(req); err == nil {
+		defer limit.Yield(ctx)()
 		out.URL, err = s.cfg.Login.Provider.Begin(ctx, req)
 	}
 	return out, err
@@ -120,7 +122,9 @@ func (s loginRoutes) finishLogin(ctx context.Context, req api.ProviderRequest) (
 	if err := s.checkProviderStep(req); err != nil {
 		return api.Token{}, err
 	}
+	resume := limit.Yield(ctx)
 	claims, err := s.cfg.Login.Provider.Finish(ctx, req)
+	resume()
 	var text string
 	if err == nil {
 		text, err = s.control.LogIn(ctx, claims, cmp.Or(s.cfg.Login.SessionLife, providerSessionLife))

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -137,7 +136,7 @@ type feedOut struct {
 	Indexed
 	Type  string `header:"Content-Type"`
 	Cache string `header:"Cache-Control" doc:"private: no proxy is to keep it"`
-	Body  []byte
+	Body  func(huma.Context)
 }
 
 func (s calendarRoutes) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
@@ -150,11 +149,9 @@ func (s calendarRoutes) feed(ctx context.Context, in *feedIn) (*feedOut, error) 
 		name += ": " + of
 	}
 	cal := ical.Calendar{Name: name, Stamp: v.Clock(), Slots: s.control.CalendarSlots(who, v.Clock().Add(-feedPast), v.Clock().Add(feedAhead), in.Project)}
-	var b bytes.Buffer
-	if err := ical.Write(&b, cal); err != nil {
-		return nil, err
-	}
-	return &feedOut{Indexed: at(v.Index()), Type: ical.ContentType, Cache: "private, max-age=60", Body: b.Bytes()}, nil
+	return &feedOut{Indexed: at(v.Index()), Type: ical.ContentType, Cache: "private, max-age=60", Body: func(c huma.Context) {
+		_ = ical.Write(c.BodyWriter(), cal) // it fails only if the client has gone
+	}}, nil
 }
 
 func (s calendarRoutes) createFeed(ctx context.Context, _ *BodyIn, req api.FeedRequest) (*oneOf[api.Feed], error) {

@@ -62,12 +62,7 @@ func (s *Server) listVolumes(kind owned[model.DataVolume]) func(context.Context,
 			return nil, err
 		}
 		v := s.cfg.State.View()
-		show := s.presenter(v).For(who)
-		var out []api.Volume
-		for d := range kind.list(v, who, cmp.Or(in.Project, who.Project)) {
-			out = append(out, show.Volume(*d))
-		}
-		return listAt(v.Index(), out), nil
+		return listShown(v.Index(), kind.list(v, who, cmp.Or(in.Project, who.Project)), s.presenter(v).For(who).Volume), nil
 	}
 }
 

@@ -21,6 +21,9 @@
 //	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
+// Each request counts against its caller's share of the host (server_flight.go), and long answers are streamed
+// (server_list.go). Code that waits during a request calls limit.Yield.
+//
 // A host leads only if most voters confirm that for the request. Without a leader, a peer answers listed reads
 // without secrets for three minutes. Later, or after a restart, it serves only an operator on it (server_stale.go).
 //
@@ -30,7 +33,7 @@
 // What clients may rely on:
 //
 //   - Any host answers, and a client that has written reads its own writes.
-//   - 503 means that nothing was done. 504 means that the outcome is unknown; with an
+//   - 429 and 503 mean that nothing was done. 504 means that the outcome is unknown; with an
 //     Idempotency-Key the request can be repeated.
 //   - Each route names an action, and internal/caller says who may do it. An object of
 //     another project is answered as if it did not exist.

@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 	"vcn/internal/pause"
 )
 
@@ -65,6 +66,7 @@ func (s *Server) servePprof(w http.ResponseWriter, r *http.Request) {
 }
 
 func takePprof(ctx context.Context, kind string, seconds int) ([]byte, error) {
+	defer limit.Yield(ctx)()
 	var out bytes.Buffer
 	if profile := pprof.Lookup(kind); profile != nil {
 		err := profile.WriteTo(&out, 0)

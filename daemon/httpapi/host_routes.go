@@ -2,8 +2,10 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 
+	"vcn/api"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/internal/hostroute"
 )
@@ -39,7 +41,7 @@ func (s *Server) internalRoutes(c Control) []routeForHosts {
 		{"POST " + pathRestart, hostroute.Peers, s.serveRestart},
 		{"POST " + pathInstalls, hostroute.Peers, s.serveInstalls},
 
-		{"/v1/", hostroute.Bearer, s.serveForwarded},
+		{patternAPI, hostroute.Bearer, s.serveForwarded},
 		{"GET " + agentclient.PathRolls + "/{digest}", hostroute.Bearer, s.serveRoll},
 		{"GET " + pathPlace, hostroute.Bearer, serveDecision(s, s.placeFor)},
 		{"GET " + pathSeat, hostroute.Bearer, s.serveSeat},
@@ -55,13 +57,50 @@ func (s *Server) internalRoutes(c Control) []routeForHosts {
 	}
 }
 
-// internalListener returns the router of the listener between hosts.
+// Bounds of the hosts' own requests at the listener between hosts. More are answered 503.
+const (
+	hostRequestsMax    = 1024
+	assignmentPollsMax = 4096 // hosts that wait for their assignment at one peer
+)
+
+// internalListener returns the router of the listener between hosts. A forwarded request counts against the share
+// of its caller. So whatever the public does, the hosts reach each other.
 func (s *Server) internalListener(c Control) *hostroute.Mux {
-	mux, bound := hostroute.NewMux(s.cfg.Hosts.Identify), s.newBound()
+	mux := hostroute.NewMux(s.cfg.Hosts.Identify)
+	slots := hostSlots{make(chan struct{}, hostRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)}
 	for _, route := range s.internalRoutes(c) {
-		mux.Handle(route.pattern, route.callers, bound(compressed(route.serve)).ServeHTTP)
+		serve := route.serve
+		if route.pattern != patternAPI {
+			serve = slots.bound(serve)
+		}
+		mux.Handle(route.pattern, route.callers, s.observed(serve).ServeHTTP)
 	}
 	return mux
+}
+
+// hostSlots has a slot for each request of another host. Polls for assignments and relays last, so they have their own.
+type hostSlots struct{ requests, polls, relays chan struct{} }
+
+// bound returns a handler that serves a request if a slot is free, and refuses it otherwise.
+func (h hostSlots) bound(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		slots := h.requests
+		switch {
+		case r.URL.Path == agentclient.PathAssignment:
+			slots = h.polls
+		case upgrades(r):
+			slots = h.relays
+		}
+		select {
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
+			next(w, r)
+		default:
+			w.Header().Set("Retry-After", fmt.Sprint(retryAfterSeconds))
+			writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal,
+				fmt.Sprintf("this host serves %d requests already", cap(slots)), "try again in a moment, or ask another host"))
+		}
+	}
 }
 
 // Hosts is what this host knows for certain of the hosts that call it.

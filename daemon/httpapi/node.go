@@ -14,6 +14,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type nodeRoutes group[nodeControl]
@@ -124,6 +125,7 @@ func carried(v *fsm.View, r *model.Reservation, name string) (*model.Node, error
 
 // consoleAt reads a console at the host that has it.
 func (s nodeRoutes) consoleAt(ctx context.Context, host, reservation, node string, q ConsoleQuery) (api.Console, error) {
+	defer limit.Yield(ctx)()
 	if host == s.cfg.HostID {
 		return s.readConsole(ctx, reservation, node, q)
 	}

@@ -17,6 +17,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 // pathMeters is the route on which a host hands the leader what nodes that it carries have
@@ -136,6 +137,7 @@ func notRunning(r *model.Reservation) *api.Problem {
 // collect asks the hosts that carry nodes of a cluster, and fills in what they say. It returns
 // the nodes' file systems and their history within meterAllMax, however many hosts are silent.
 func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, kind historyKind, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem, history api.LoadHistory) {
+	defer limit.Yield(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, meterAllMax)
 	defer cancel()
 	slots := make(chan struct{}, meterHostsMax)
@@ -218,6 +220,7 @@ func (s *Server) ownUsage(ctx context.Context, reservation string, kind historyK
 
 // readMeters returns what nodes of this host have used: those of one reservation, or all.
 func (s *Server) readMeters(ctx context.Context, reservation string) ([]Metered, error) {
+	defer limit.Yield(ctx)()
 	if s.cfg.Meters == nil {
 		return nil, errors.New("this host has no meters")
 	}

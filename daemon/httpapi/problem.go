@@ -37,6 +37,9 @@ const retryAfterSeconds = 1
 
 func problemHeaders(p *api.Problem) http.Header {
 	h := http.Header{}
+	if p.Status == http.StatusTooManyRequests {
+		h.Set("Retry-After", strconv.Itoa(retryAfterSeconds))
+	}
 	switch p.Code {
 	case api.CodeNoLeader, api.CodeForming:
 		if p.Status == http.StatusGatewayTimeout {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/csv"
@@ -90,7 +89,7 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest, byPrices 
 		report.Note = cmp.Or(unknownProjectNote(v, who, q.Project), report.Note)
 	}
 	if !present.FillLedger(&report, v, who, projects, from, until, now, byPrices) {
-		return report, tooLongReport()
+		return report, newProblem(http.StatusUnprocessableEntity, api.CodeInvalid, "the report would be too long", "ask for fewer days, or for one project")
 	}
 	return report, nil
 }
@@ -113,10 +112,6 @@ func unknownProjectNote(v *fsm.View, who caller.Caller, name string) string {
 	return note
 }
 
-func tooLongReport() error {
-	return newProblem(http.StatusUnprocessableEntity, api.CodeInvalid, "the report would be too long", "ask for fewer days, or for one project")
-}
-
 type exportLedgerIn struct {
 	LedgerIn
 	Format string `query:"format" enum:"csv,focus" default:"csv" doc:"focus has the columns of FinOps FOCUS 1.2. Its rows are always by project and month, and by default by cluster"`
@@ -128,7 +123,14 @@ type fileAnswer struct {
 	Body        []byte
 }
 
-func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*fileAnswer, error) {
+// streamedFile is a fileAnswer that is made while it is written.
+type streamedFile struct {
+	Indexed
+	ContentType string `header:"Content-Type"`
+	Body        func(huma.Context)
+}
+
+func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*streamedFile, error) {
 	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
 	if _, _, _, wrong := q.Resolve(present.Now(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
 		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
@@ -137,16 +139,18 @@ func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*fil
 	if err != nil {
 		return nil, err
 	}
-	var b bytes.Buffer
-	w := csv.NewWriter(&b)
+	lines := present.LedgerCSV(report)
 	if in.Format == api.LedgerFOCUS {
 		site, _ := v.Meta()
-		err = w.WriteAll(present.LedgerFOCUS(report, site.Name, v.Prices()))
-	} else {
-		err = w.WriteAll(present.LedgerCSV(report))
+		lines = present.LedgerFOCUS(report, site.Name, v.Prices())
 	}
-	if b.Len() > forwardedBytesMax {
-		return nil, tooLongReport()
-	}
-	return &fileAnswer{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
+	return &streamedFile{at(v.Index()), "text/csv; charset=utf-8", func(c huma.Context) {
+		w := csv.NewWriter(c.BodyWriter())
+		defer w.Flush()
+		for line := range lines {
+			if w.Write(line) != nil { // the client has gone
+				return
+			}
+		}
+	}}, nil
 }

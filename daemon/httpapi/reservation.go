@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type bookingRoutes group[bookingControl]
@@ -275,7 +276,9 @@ func (s bookingRoutes) getReservation(ctx context.Context, in *getReservationIn)
 	}
 	if wait > 0 && in.Index > 0 && r.Modified <= in.Index {
 		wctx, cancel := context.WithTimeout(ctx, wait)
+		resume := limit.Yield(ctx)
 		v = s.cfg.State.WatchReservation(wctx, r.ID, in.Index)
+		resume()
 		cancel()
 		if now, ok := v.Reservation(r.ID); ok {
 			r = now

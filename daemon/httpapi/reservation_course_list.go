@@ -44,18 +44,16 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	l.sort(all)
 	page := all[min(in.Offset, len(all)):]
 	page = page[:min(cmp.Or(in.Limit, len(page)), len(page))]
-	var out []api.Course
 	spent := l.spendings(page)
-	for _, rows := range page {
-		c, cost := l.show.Course(rows, who), spent[rows.Current.Course()]
+	list := listShown(v.Index(), slices.Values(page), func(rows present.CourseRows) api.Course {
+		c, cost := l.show.Course(&rows, who), spent[rows.Current.Course()]
 		c.Dates = slices.DeleteFunc(c.Dates, func(d api.CourseDate) bool { return !d.Left() })
 		c.Dates = c.Dates[:min(len(c.Dates), api.CourseDatesListed)]
 		c.Current.Spec.Users, c.Current.Removed = []api.User{}, nil
 		c.CoreHours, c.Money = cost.CoreHours, cost.Bill.Money()
-		out = append(out, c)
-	}
-	list := listAt(v.Index(), out)
-	if len(all) > len(out) {
+		return c
+	})
+	if len(all) > len(page) {
 		list.Body.Total = len(all)
 	}
 	return list, nil

@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 const (
@@ -94,6 +95,7 @@ func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api
 
 // askForJobs has the host of a cluster's frontend ask that.
 func (s *Server) askForJobs(ctx context.Context, r *model.Reservation) (record model.JobRecord, err error) {
+	defer limit.Yield(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, clusterJobsTimeMax)
 	defer cancel()
 	host := r.Nodes[0].Host

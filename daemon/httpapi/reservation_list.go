@@ -52,12 +52,8 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	}
 	show := s.presenter(v).For(who)
 	show.Brief = in.Brief
-	var out []api.Reservation
-	for _, r := range rows {
-		out = append(out, show.Reservation(*r))
-	}
-	list := listAt(v.Index(), out)
-	if total > len(out) {
+	list := listShown(v.Index(), slices.Values(rows), show.Reservation)
+	if total > len(rows) {
 		list.Body.Total = total
 	}
 	return list, nil

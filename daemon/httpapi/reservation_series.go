@@ -45,11 +45,7 @@ func (s seriesRoutes) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.
 	v := s.cfg.State.View()
 	show := s.presenter(v).For(callerOf(ctx))
 	show.Brief = in.Brief
-	var out []api.Series
-	for x := range ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project) {
-		out = append(out, show.Series(*x))
-	}
-	return listAt(v.Index(), out), nil
+	return listShown(v.Index(), ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project), show.Series), nil
 }
 
 type seriesIn struct {

@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"runtime"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,7 +21,6 @@ import (
 	"vcn/api"
 	"vcn/daemon/appproxy"
 	"vcn/daemon/bugreport"
-	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
@@ -179,6 +177,7 @@ type Server struct {
 	seconds  *prometheus.HistogramVec
 	readers  readers // of metrics
 	limits   *limits
+	gates    gates
 	routes   map[string]*huma.Operation // by pattern of local
 	life     context.Context
 	stop     context.CancelFunc
@@ -210,7 +209,8 @@ func New(control Control, cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, source: control, sessions: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s := &Server{cfg: cfg, source: control, sessions: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), gates: newGates(),
+		encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	s.apps = appGate{entranceRoutes{s, control}}
@@ -242,60 +242,34 @@ func (s *Server) Internal() *hostroute.Mux { return s.internal }
 
 func (s *Server) presenter(v *fsm.View) *present.Presenter { return present.New(v, s.source) }
 
-// serveLocal answers a /v1 request from this host's own state.
+// serveLocal answers a /v1 request from this host's own state, once it has a working slot.
 func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte) {
 	r = withBody(r, body)
 	// Nothing is chosen by it, and huma panics over some values when it is to
 	// answer: after what was asked for is done.
 	r.Header.Del("Accept")
-	s.serveAudited(w, r.WithContext(context.WithValue(r.Context(), remoteKey{}, r.RemoteAddr)), body)
+	working(func(w http.ResponseWriter, r *http.Request) {
+		s.serveAudited(w, r.WithContext(context.WithValue(r.Context(), remoteKey{}, r.RemoteAddr)), body)
+	})(w, r)
 }
 
-// newBound returns the middleware of one listener: see bounded.
-func (s *Server) newBound() func(http.Handler) http.Handler {
-	b := bound{make(chan struct{}, queuedRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)}
-	return func(next http.Handler) http.Handler { return s.bounded(b, next) }
-}
-
-// bound has a slot for each request that a listener serves.
-type bound struct{ requests, polls, terminals chan struct{} }
-
-// bounded counts requests, bounds how many are served at once, and turns a
-// panic into an answer. Each listener has its own bound: whatever the public does,
-// the hosts reach each other. So have the polls for assignments, of which every
-// host holds one all the time, and terminals and transfers of files, which last.
-func (s *Server) bounded(b bound, next http.Handler) http.Handler {
+// observed is the middleware that counts requests for the metrics, and turns a panic into an answer.
+func (s *Server) observed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &watchedAnswer{ResponseWriter: w, succeeds: func() {}}
 		begin := time.Now()
 		defer func() {
 			if v := recover(); v != nil {
-				if v == http.ErrAbortHandler {
-					panic(v)
+				if v != http.ErrAbortHandler {
+					s.cfg.Log.Error("panic in a request", "path", r.URL.Path, "panic", v, "stack", string(debug.Stack()))
 				}
-				s.cfg.Log.Error("panic in a request", "path", r.URL.Path, "panic", v, "stack", string(debug.Stack()))
-				if rec.status == 0 {
-					writeProblem(rec, errors.New("panic"))
+				if v == http.ErrAbortHandler || rec.status != 0 { // a part of an answer must not pass for all of it
+					panic(http.ErrAbortHandler)
 				}
+				writeProblem(rec, errors.New("panic"))
 			}
 			s.observe(r, rec.status, time.Since(begin))
 		}()
-		slots := b.requests
-		switch {
-		case r.URL.Path == agentclient.PathAssignment:
-			slots = b.polls
-		case upgrades(r), strings.Contains(r.URL.Path, "/files/"), strings.HasPrefix(r.URL.Path, api.PathImported):
-			slots = b.terminals
-		}
-		select {
-		case slots <- struct{}{}:
-			defer func() { <-slots }()
-		default:
-			w.Header().Set("Retry-After", fmt.Sprint(retryAfterSeconds))
-			writeProblem(rec, newProblem(http.StatusServiceUnavailable, api.CodeInternal,
-				fmt.Sprintf("this host serves %d requests already", cap(slots)), "try again in a moment, or ask another host"))
-			return
-		}
 		next.ServeHTTP(rec, r)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/limit"
 	"vcn/internal/pause"
 )
 
@@ -113,6 +114,7 @@ func (s *Server) awaitRefusal(ctx context.Context, ask func() error) *api.Proble
 // askHost asks another host for path, with a header Authorization unless auth is empty, and reads its
 // answer into out. The error is an *api.Problem if the host answered with one.
 func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax int64, out any) error {
+	defer limit.Yield(ctx)()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, nil)
 	if err != nil {
 		return fmt.Errorf("make request: %w", err)
@@ -136,6 +138,7 @@ func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax 
 
 // postHost sends JSON to another host. The caller closes the answer's body.
 func (s *Server) postHost(ctx context.Context, host, path string, in any) (*http.Response, error) {
+	defer limit.Yield(ctx)()
 	body, _ := json.Marshal(in) // it is plain data
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+path, bytes.NewReader(body))
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"vcn/fsm/model"
 )
 
-// TestThePublicCannotKeepHostsFromEachOther_Slow fills the public listener with
-// requests that are held; the internal one still answers, and the other way round.
+// TestThePublicCannotKeepHostsFromEachOther_Slow fills the share of an address with
+// requests that are held. The internal listener still answers.
 func TestThePublicCannotKeepHostsFromEachOther_Slow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, controltest.Options{}, 1)
@@ -30,13 +30,13 @@ func TestThePublicCannotKeepHostsFromEachOther_Slow(t *testing.T) {
 			return rec.Code
 		}
 		w.setLeader("") // requests wait for one
-		const slots = 1024
+		const slots = 512
 		for range slots {
 			go server.Public().ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", api.PathStatus, nil))
 		}
 		synctest.Wait()
-		if got := status(server.Public()); got != http.StatusServiceUnavailable {
-			t.Errorf("the public listener is full and answers %d, want 503", got)
+		if got := status(server.Public()); got != http.StatusTooManyRequests {
+			t.Errorf("the public listener is full and answers %d, want 429", got)
 		}
 		if got := status(server.Internal()); got != http.StatusNotFound {
 			t.Errorf("the internal listener answers %d, want 404: it has room of its own", got)

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"compress/gzip"
 	"net/http"
 	"path"
@@ -23,27 +22,44 @@ func compressed(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		answer := &bufferedAnswer{ResponseWriter: w, status: http.StatusOK}
-		if next.ServeHTTP(answer, r); answer.body.Len() < compressBytesMin {
-			w.WriteHeader(answer.status)
-			w.Write(answer.body.Bytes())
-			return
-		}
-		w.Header().Del("Content-Length")
-		w.Header().Set("Content-Encoding", "gzip")
-		w.WriteHeader(answer.status)
-		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // only a wrong level fails
-		z.Write(answer.body.Bytes())
-		z.Close()
+		answer := &compressedAnswer{ResponseWriter: w, status: http.StatusOK}
+		next.ServeHTTP(answer, r)
+		answer.finish()
 	})
 }
 
-type bufferedAnswer struct {
+// compressedAnswer holds an answer back until it has compressBytesMin bytes, and compresses it as a stream from then on.
+type compressedAnswer struct {
 	http.ResponseWriter
 	status int
-	body   bytes.Buffer
+	held   []byte
+	zip    *gzip.Writer // nil while the answer is held back
 }
 
-func (a *bufferedAnswer) WriteHeader(status int)      { a.status = status }
-func (a *bufferedAnswer) Write(p []byte) (int, error) { return a.body.Write(p) }
-func (a *bufferedAnswer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (a *compressedAnswer) WriteHeader(status int)      { a.status = status }
+func (a *compressedAnswer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+
+func (a *compressedAnswer) Write(p []byte) (int, error) {
+	if a.zip != nil {
+		return a.zip.Write(p)
+	}
+	if a.held = append(a.held, p...); len(a.held) < compressBytesMin {
+		return len(p), nil
+	}
+	a.Header().Del("Content-Length")
+	a.Header().Set("Content-Encoding", "gzip")
+	a.ResponseWriter.WriteHeader(a.status)
+	a.zip, _ = gzip.NewWriterLevel(a.ResponseWriter, gzip.BestSpeed) // only a wrong level fails
+	_, err := a.zip.Write(a.held)
+	return len(p), err
+}
+
+// finish sends what is left of the answer.
+func (a *compressedAnswer) finish() {
+	if a.zip != nil {
+		a.zip.Close()
+		return
+	}
+	a.ResponseWriter.WriteHeader(a.status)
+	a.ResponseWriter.Write(a.held)
+}

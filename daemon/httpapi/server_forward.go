@@ -29,16 +29,15 @@ const (
 	leaderPollEvery   = 25 * time.Millisecond // pace of looking for a leader while a request is held
 	forwardRetryEvery = 50 * time.Millisecond // pace of asking again after a leader was lost
 	waitSecondsMax    = 60                    // longest long poll
-	forwardAnswerMax  = 90 * time.Second      // longest time for one forwarded request: a full long poll and slack
+	forwardAnswerMax  = 90 * time.Second      // longest time until a forwarded answer begins: a full long poll and slack
 	headerNotLeader   = "X-Vcn-Not-Leader"    // a forwarded request was refused before anything was done
-	forwardedBytesMax = 64 << 20              // longest answer that is passed on
-	queuedRequestsMax = 1024                  // requests served at once on one listener; more are answered 503
-
-	assignmentPollsMax = 4096 // hosts that wait for their assignment at one peer
 )
 
 // errNotLeader: the host asked does not lead; nothing was done.
 var errNotLeader = errors.New("that host does not lead")
+
+// errNoSlot says that the leader has a long answer, and that this host has no sending slot to pass it on.
+var errNoSlot = errors.New("no slot for a long answer")
 
 // route finds the host that answers a /v1 request from outside. It is this host if it leads,
 // else the leader. Without a leader, a Raft peer answers some GETs from its own state (server_stale.go).
@@ -48,7 +47,6 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	r.Header.Del(api.HeaderForwarded)
 	r.Header.Del(headerSender)
 	answerHeaders(w.Header())
-	overrideUploadMethod(r)
 	if _, pattern := s.local.Handler(r); servedHere(s.routes[pattern]) {
 		s.local.ServeHTTP(w, r)
 		return
@@ -80,6 +78,15 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 			deadline = deadline.Add(time.Since(begin))
 			r = withShorterWait(r, time.Since(begin))
 		}
+		if errors.Is(err, errNoSlot) {
+			if err = flightOf(ctx).awaitSending(ctx); err == nil {
+				continue
+			}
+		}
+		if busy, ok := errors.AsType[*api.Problem](err); ok {
+			writeProblem(w, undelivered(r, busy))
+			return
+		}
 		s.cfg.Log.Debug("cannot forward a request", "leader", leader, "path", r.URL.Path, "err", err)
 		if sent && !s.repeatOf(r).repeatable(r) {
 			unknown = true
@@ -101,6 +108,15 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	default:
 		writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
 	}
+}
+
+// undelivered returns the answer to a request whose long answer has found no sending slot. busy says that nothing
+// was done, which is true only of a read.
+func undelivered(r *http.Request, busy *api.Problem) *api.Problem {
+	if r.Method == http.MethodGet {
+		return busy
+	}
+	return outcomeUnknown("the leader has answered, but this host cannot pass the answer on: " + busy.Detail)
 }
 
 // withShorterWait returns a long poll that ends when it would have ended at the leader that was lost. Its client
@@ -135,10 +151,14 @@ func (s *Server) awaitLeader(ctx context.Context, deadline time.Time) (string, b
 	}
 }
 
-// forward sends the whole request to the leader and copies the answer. sent is
-// true when the leader may have acted on it.
+// forward sends the whole request to the leader and copies the answer. ctx bounds the time until the answer begins.
+// After an error nothing has been written, and sent is true if the leader may have acted on the request.
 func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Request, body []byte, leader string) (sent bool, err error) {
-	out, err := http.NewRequestWithContext(ctx, r.Method, "https://"+leader+r.URL.RequestURI(), bytes.NewReader(body))
+	exchange, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	begins := context.AfterFunc(ctx, cancel)
+	defer begins()
+	out, err := http.NewRequestWithContext(exchange, r.Method, "https://"+leader+r.URL.RequestURI(), bytes.NewReader(body))
 	if err != nil {
 		return false, fmt.Errorf("make request: %w", err)
 	}
@@ -164,21 +184,41 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if starts || res.Header.Get(headerNotLeader) != "" {
 		return false, fmt.Errorf("ask %s: %w", leader, errNotLeader)
 	}
-	s.limits.learn(credentialOf(r), res.Header.Get(headerCaller))
-	// The answer is read whole before its first byte is passed on, so that a
-	// leader lost half-way is a clean retry and not a torn body.
-	answer, err := io.ReadAll(io.LimitReader(res.Body, forwardedBytesMax))
+	s.limits.learn(credentialOf(r), senderIn(res.Header))
+	// A short answer is read whole before it is passed on, so that a leader lost half-way is a clean retry.
+	head, err := io.ReadAll(io.LimitReader(res.Body, requestBytes))
 	if err != nil {
 		return true, fmt.Errorf("read answer of %s: %w", leader, err)
 	}
+	if len(head) == requestBytes {
+		if err := s.admitLongAnswer(ctx, r); err != nil {
+			return true, err
+		}
+	}
+	begins()
 	for _, h := range []string{"Content-Type", "Retry-After", "WWW-Authenticate", "Allow", "Cache-Control", api.HeaderIndex, api.HeaderRevision, api.HeaderStale, api.HeaderWarning, "Location"} {
 		if v := res.Header.Values(h); len(v) > 0 {
 			w.Header()[http.CanonicalHeaderKey(h)] = v
 		}
 	}
 	w.WriteHeader(res.StatusCode)
-	w.Write(answer)
+	if _, err := io.Copy(w, io.MultiReader(bytes.NewReader(head), res.Body)); err != nil && !errors.Is(err, errNotRead) {
+		panic(http.ErrAbortHandler) // the client sees a broken connection, and not a shorter answer
+	}
 	return true, nil
+}
+
+// admitLongAnswer takes a sending slot for a long answer of the leader, because HTTP/2 buffers megabytes of one that
+// is not read. If none is free, a request that can be sent again gets errNoSlot, and waits without its answer.
+func (s *Server) admitLongAnswer(ctx context.Context, r *http.Request) error {
+	switch f := flightOf(ctx); {
+	case f == nil || f.trySending():
+		return nil
+	case s.repeatOf(r).repeatable(r):
+		return errNoSlot
+	default:
+		return f.awaitSending(ctx)
+	}
 }
 
 // answerHeaders sets what every answer of /v1 carries: some have secrets in them,
@@ -248,9 +288,13 @@ func (s *Server) serveForwarded(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r.RemoteAddr = r.Header.Get(headerRemote)
-	if !s.withinRateForwarded(w, r) {
-		return
+	if s.withinRateForwarded(w, r) {
+		s.inFlight(compressed(http.HandlerFunc(s.readAndServe))).ServeHTTP(w, r)
 	}
+}
+
+// readAndServe reads the body of a forwarded request, and answers it.
+func (s *Server) readAndServe(w http.ResponseWriter, r *http.Request) {
 	body, err := readBody(w, r, BodyBytesMax)
 	if err != nil {
 		writeProblem(w, err)

@@ -10,7 +10,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 	"vcn/internal/version"
 )
@@ -46,7 +45,7 @@ func apiConfig() huma.Config {
 				},
 			},
 		},
-		Formats:       huma.DefaultFormats,
+		Formats:       map[string]huma.Format{"application/json": answerFormat, "json": answerFormat},
 		DefaultFormat: "application/json",
 		// Unknown query parameters are refused like unknown fields.
 		RejectUnknownQueryParameters: true,
@@ -205,11 +204,6 @@ type Indexed struct {
 
 func at(index uint64) Indexed { return Indexed{strconv.FormatUint(index, 10)} }
 
-type listOf[T any] struct {
-	Indexed
-	Body api.List[T]
-}
-
 type oneOf[T any] struct {
 	Indexed
 	Body T
@@ -220,8 +214,4 @@ type nothing struct{}
 // answerOf returns a body with the index that the state has now.
 func answerOf[T any](g anyGroup, body T, err error) (*oneOf[T], error) {
 	return &oneOf[T]{at(g.server().cfg.State.View().Index()), body}, err
-}
-
-func listAt[T any](index uint64, items []T) *listOf[T] {
-	return &listOf[T]{at(index), api.List[T]{Items: present.OrEmpty(items)}}
 }

@@ -3,10 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,10 +15,6 @@ import (
 )
 
 const (
-	// headerCaller is in the leader's answer to a forwarded request with a valid token. It names the person,
-	// or else the token.
-	headerCaller = "X-Vcn-Caller"
-
 	perCallerDefault, perAddressDefault = 200, 2000
 	burstSeconds                        = 30
 	credentialBytesMax                  = 1 << 10
@@ -31,9 +27,8 @@ type Rate struct{ PerCaller, PerAddress int }
 type limits struct {
 	Rate
 	callers, addresses *limit.Buckets
-	// vouched has the leader's word on whose a token is, by its hash. Hosts outside the Raft group know no
-	// tokens. It chooses a bucket, and gives no right.
-	vouched limit.Recent[string]
+	// vouched has the leader's word on who sends a token, by its hash. Hosts outside the Raft group know no tokens.
+	vouched limit.Recent[sender]
 	// consoles tells when a console or a table of links that is followed gets another entry in the audit trail.
 	consoles *limit.Buckets
 	// keyChanges bounds how often the keys of a workspace change.
@@ -50,9 +45,9 @@ func newLimits(r Rate) *limits {
 }
 
 // learn remembers whose a token is, or that it is nobody's any more. Tokens that were never valid take no room.
-func (l *limits) learn(credential, who string) {
-	if hash := string(api.HashToken(credential)); l.vouched.Get(hash) != who {
-		l.vouched.Update(hash, func(string) string { return who })
+func (l *limits) learn(credential string, from sender) {
+	if hash := string(api.HashToken(credential)); l.vouched.Get(hash) != from {
+		l.vouched.Update(hash, func(sender) sender { return from })
 	}
 }
 
@@ -67,11 +62,7 @@ func (s *Server) Limited(next http.Handler, pageToken func(*http.Request) string
 				credential = "Bearer " + token[:min(len(token), credentialBytesMax)]
 			}
 		}
-		who := s.ownerOf(credential)
-		if who == "" {
-			who = s.limits.vouched.Get(string(api.HashToken(credential)))
-		}
-		if s.withinRate(w, r, credential, who) {
+		if s.withinRate(w, r, credential, s.senderWith(credential).owner) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -82,43 +73,37 @@ func (s *Server) Limited(next http.Handler, pageToken func(*http.Request) string
 // withinRateForwarded counts a request at the leader, too. So a caller gains nothing by asking many hosts.
 func (s *Server) withinRateForwarded(w http.ResponseWriter, r *http.Request) bool {
 	credential := credentialOf(r)
-	who := s.ownerOf(credential)
-	w.Header().Set(headerCaller, who)
-	return s.withinRate(w, r, credential, who)
+	from := s.senderWith(credential)
+	from.writeTo(w.Header())
+	return s.withinRate(w, r, credential, from.owner)
 }
 
 // withinRate counts a request, and answers it if it is one too many. An address has three buckets: for valid
 // tokens, for wrong ones, and for requests without one. So neither of the last two can use up the first.
 func (s *Server) withinRate(w http.ResponseWriter, r *http.Request, credential, who string) bool {
 	l, now, address := s.limits, time.Now(), limit.Network(addressOf(r.RemoteAddr))
-	key, sender, rate := who, "this person or token", l.PerCaller
+	key, whose, rate := who, "this person or token", l.PerCaller
 	switch {
 	case credential == "":
-		key, sender = "none "+address, "this address, without a token,"
+		key, whose = "none "+address, "this address, without a token,"
 	case who == "":
-		key, sender = "wrong "+address, "this address, with tokens that are not known here,"
+		key, whose = "wrong "+address, "this address, with tokens that are not known here,"
 	}
 	if l.callers.Take(key, now) {
 		if who == "" || l.addresses.Take(address, now) {
 			return true
 		}
-		sender, rate = "this address", l.PerAddress
+		whose, rate = "this address", l.PerAddress
 	}
-	p := newProblem(http.StatusTooManyRequests, api.CodeForbidden, fmt.Sprintf("%s sends more than %d requests a second", sender, rate),
+	p := newProblem(http.StatusTooManyRequests, api.CodeForbidden, fmt.Sprintf("%s sends more than %d requests a second", whose, rate),
 		"nothing was done; try again in a second, and ask less often. The operator sets the rate in vcnd.yaml")
-	w.Header().Set("Retry-After", strconv.Itoa(retryAfterSeconds))
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
+		maps.Copy(w.Header(), problemHeaders(p))
 		http.Error(w, p.Error(), p.Status)
 	} else {
 		writeProblem(w, p)
 	}
 	return false
-}
-
-// ownerOf returns the id of the person or token of a valid header Authorization, by this host's state.
-func (s *Server) ownerOf(credential string) string {
-	who, _ := s.identify(credential)
-	return who.Owner()
 }
 
 // credentialOf returns what a request of the API or of a personal page shows, in the form of a header Authorization.

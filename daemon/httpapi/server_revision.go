@@ -3,7 +3,6 @@ package httpapi
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -81,7 +80,7 @@ func describeRevision(op *huma.Operation) {
 // revisionOf hashes settings. Indexes of rows would not do: they also change with the hosts' reports.
 func revisionOf(lock string, settings ...any) revised {
 	hash := sha256.New()
-	_ = json.NewEncoder(hash).Encode(settings) // the state stores them as JSON
+	_ = writeJSON(hash, settings) // the state stores them as JSON
 	return revised{lock: lock, revision: hex.EncodeToString(hash.Sum(nil)[:16])}
 }
 

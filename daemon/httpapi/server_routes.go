@@ -113,6 +113,9 @@ func (s *Server) registerOperations(c Control) {
 	imageRoutes{s, c}.registerImages()
 }
 
+// patternAPI matches the operations of the API, on both listeners.
+const patternAPI = "/v1/"
+
 // rawRoute is a route of the public listener that is no operation of the OpenAPI document.
 type rawRoute struct {
 	pattern string
@@ -120,14 +123,15 @@ type rawRoute struct {
 	serve   http.HandlerFunc
 }
 
-// publicRoutes are served before any token is read. Those that take a token pass it to admit.
+// publicRoutes are served before any token is read. Those that take a token pass it to admit. Those that
+// compute more than a constant answer are wrapped in working.
 func (s *Server) publicRoutes(c Control) []rawRoute {
 	return []rawRoute{
-		{"/v1/", caller.Relay, s.route},
+		{patternAPI, caller.Relay, s.route},
 		{"GET " + pathTerminal, caller.Relay, s.serveTerminal},
 		{"POST " + pathApp, caller.Relay, s.routeApp},
 		{"GET " + api.PathHealth, caller.Public, doctorRoutes{s, c}.serveHealth},
-		{"GET " + api.PathMetric, caller.Public, wasteRoutes{s, c}.serveMetrics},
+		{"GET " + api.PathMetric, caller.Public, working(wasteRoutes{s, c}.serveMetrics)},
 		{"GET " + api.PathDocs, caller.Public, s.serveDocs},
 		{"GET /openapi.json", caller.Public, s.serveOpenAPI},
 		{"/", caller.Public, s.noRoute},
@@ -142,7 +146,7 @@ func (s *Server) publicListener(routes []rawRoute) http.Handler {
 		if !caller.Anybody.Has(route.action) {
 			panic("route " + route.pattern + " names no action that anybody may do")
 		}
-		mux.HandleFunc(route.pattern, route.serve)
+		mux.Handle(route.pattern, s.inFlight(compressed(route.serve)))
 	}
-	return s.newBound()(compressed(mux))
+	return s.observed(mux)
 }

@@ -15,6 +15,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type doctorRoutes group[doctorControl]
@@ -106,6 +107,7 @@ func (s doctorRoutes) repositoryFindings(ctx context.Context, v *fsm.View) []api
 // stalled reports whether this host leads and cannot commit an empty entry in time. An idle log does not show
 // whether the voters can write.
 func (s doctorRoutes) stalled(ctx context.Context) bool {
+	defer limit.Yield(ctx)()
 	if !s.cfg.Cluster.IsLeader() {
 		return false
 	}

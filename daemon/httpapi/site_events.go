@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/limit"
 )
 
 type EventsIn struct {
@@ -70,8 +71,10 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 			return &oneOf[api.EventList]{at(v.Index()), page}, nil
 		}
 		after = page.Index
-		if !full && s.cfg.State.WatchIndex(ctx, after) <= after {
-			continue // time is up: the next round answers
+		if !full {
+			resume := limit.Yield(ctx)
+			s.cfg.State.WatchIndex(ctx, after) // if the time is up, the next round answers
+			resume()
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/hostroute"
+	"vcn/internal/limit"
 )
 
 const (
@@ -123,6 +124,7 @@ func (k *Keeper) List(ctx context.Context) ([]api.SnapshotCopy, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer limit.Yield(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, snapshotsAskMax)
 	defer cancel()
 	var mu sync.Mutex

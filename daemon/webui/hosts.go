@@ -127,7 +127,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		return nil
 	})
 	ask.Go(func() (err error) {
-		urgent, _, err = v.FindReservations(ctx, client.Find{Limit: urgentMax})
+		urgent, _, err = v.FindReservations(ctx, client.Find{Limit: urgentMax, Brief: true})
 		return err
 	})
 	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v); return err })

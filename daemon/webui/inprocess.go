@@ -1,56 +1,71 @@
 package webui
 
 import (
-	"bytes"
+	"cmp"
+	"fmt"
 	"io"
 	"net/http"
 )
 
-// inProcess sends requests to a handler in this process. Whoever keeps them can see the
-// address of the browser: from is it.
+// inProcess sends requests to a handler in this process. from is the address of the browser, which the handler
+// sees as the remote address.
 type inProcess struct {
 	handler http.Handler
 	from    string
 }
 
-// RoundTrip answers with all that the handler writes.
+// RoundTrip passes the handler's answer on through a pipe. So a long answer is never in memory whole, and the
+// API counts a request as in flight until the page has read it.
 func (t inProcess) RoundTrip(req *http.Request) (*http.Response, error) {
 	in := req.Clone(req.Context())
 	in.RemoteAddr, in.RequestURI, in.Host = t.from, req.URL.RequestURI(), req.URL.Host
 	if in.Body == nil {
 		in.Body = http.NoBody
 	}
-	defer in.Body.Close()
-	a := &answer{header: http.Header{}}
-	t.handler.ServeHTTP(a, in)
+	body, pipe := io.Pipe()
+	res := &http.Response{Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Body: body, ContentLength: -1, Request: req}
+	a := &pipedAnswer{res: res, header: http.Header{}, pipe: pipe, begun: make(chan struct{})}
+	go a.serve(t.handler, in)
+	<-a.begun
 	if err := req.Context().Err(); err != nil {
+		body.Close()
 		return nil, err
 	}
-	if a.status == 0 {
-		a.status = http.StatusOK
-	}
-	return &http.Response{
-		Status: http.StatusText(a.status), StatusCode: a.status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
-		Header: a.header, Body: io.NopCloser(&a.body), ContentLength: int64(a.body.Len()), Request: req,
-	}, nil
+	return res, nil
 }
 
-// answer keeps what a handler writes.
-type answer struct {
+// pipedAnswer turns what a handler writes into a response.
+type pipedAnswer struct {
+	res    *http.Response
 	header http.Header
-	status int
-	body   bytes.Buffer
+	pipe   *io.PipeWriter
+	begun  chan struct{} // closed once res has its status and headers
 }
 
-func (a *answer) Header() http.Header { return a.header }
+// serve runs the handler. If that aborts its answer with a panic, the body ends with an error.
+func (a *pipedAnswer) serve(h http.Handler, r *http.Request) {
+	defer r.Body.Close()
+	defer func() {
+		var aborted error
+		if v := recover(); v != nil {
+			aborted = fmt.Errorf("the answer broke off: %v", v)
+		}
+		a.WriteHeader(http.StatusOK)
+		a.pipe.CloseWithError(cmp.Or(aborted, r.Context().Err()))
+	}()
+	h.ServeHTTP(a, r)
+}
 
-func (a *answer) WriteHeader(status int) {
-	if a.status == 0 && status >= 200 {
-		a.status = status
+func (a *pipedAnswer) Header() http.Header { return a.header }
+
+func (a *pipedAnswer) WriteHeader(status int) {
+	if a.res.StatusCode == 0 && status >= http.StatusOK {
+		a.res.StatusCode, a.res.Status, a.res.Header = status, http.StatusText(status), a.header.Clone()
+		close(a.begun)
 	}
 }
 
-func (a *answer) Write(b []byte) (int, error) {
+func (a *pipedAnswer) Write(b []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
-	return a.body.Write(b)
+	return a.pipe.Write(b)
 }

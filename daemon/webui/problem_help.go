@@ -29,6 +29,7 @@ var (
 	helpWithLeader   = manualSection{troubleshooting + "#nothing-can-be-booked-or-changed", "Nothing can be booked or changed"}
 	helpWithLimits   = manualSection{"docs/howto/quotas.md#approval", "Approval"}
 	helpWithRoom     = manualSection{"docs/howto/reserve.md#when-could-i-have-this", "When could I have this?"}
+	helpWithLoad     = manualSection{"docs/howto/api.md#how-often-you-may-ask", "How often you may ask"}
 	helpWithConflict = manualSection{troubleshooting + "#a-change-is-refused", "A change is refused"}
 )
 
@@ -76,6 +77,8 @@ func helpWith(p *api.Problem) manualSection {
 	switch {
 	case p == errDeadLink || p == errDeadCode:
 		return helpWithLogin
+	case p.Status == http.StatusTooManyRequests: // its code says forbidden
+		return helpWithLoad
 	case p.Limit != "":
 		return helpWithLimits
 	}
@@ -106,6 +109,8 @@ func problemTitle(p *api.Problem) string {
 	switch {
 	case isOwnTitle:
 		return p.Title
+	case p.Status == http.StatusTooManyRequests:
+		return "Too many requests"
 	case p.Kind == api.CauseField && len(p.Errors) > 0:
 		return "Invalid input: " + wording.FieldLabel(p.Errors[0].Field)
 	}

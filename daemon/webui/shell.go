@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -81,26 +82,27 @@ func (s *Server) passOn(w http.ResponseWriter, in *http.Request, v *workspaceVis
 	in.Header.Set("Authorization", "Bearer "+v.Token)
 	in.Header.Del("Cookie")
 	out := &streamOnly{ResponseWriter: w}
-	if s.cfg.API.ServeHTTP(out, in); out.streams() || out.held.status == http.StatusNoContent {
+	if s.cfg.API.ServeHTTP(out, in); out.streams() || out.status == http.StatusNoContent {
 		return out.streams(), nil
 	}
-	p := &api.Problem{Status: out.held.status, Code: api.CodeOf(out.held.status), Detail: http.StatusText(out.held.status)}
-	_ = json.Unmarshal(out.held.body.Bytes(), p) // a refused handshake is plain text
+	p := &api.Problem{Status: out.status, Code: api.CodeOf(out.status), Detail: http.StatusText(out.status)}
+	_ = json.Unmarshal(out.held.Bytes(), p) // a refused handshake is plain text
 	return false, p
 }
 
 // streamOnly lets a file or a websocket pass, and holds other answers back.
 type streamOnly struct {
 	http.ResponseWriter
-	held answer
+	status int
+	held   bytes.Buffer
 }
 
 func (o *streamOnly) streams() bool {
-	return slices.Contains([]int{http.StatusOK, http.StatusCreated, http.StatusPartialContent, http.StatusNotModified, http.StatusSwitchingProtocols}, o.held.status)
+	return slices.Contains([]int{http.StatusOK, http.StatusCreated, http.StatusPartialContent, http.StatusNotModified, http.StatusSwitchingProtocols}, o.status)
 }
 
 func (o *streamOnly) WriteHeader(status int) {
-	if o.held.status = status; o.streams() {
+	if o.status = status; o.streams() {
 		o.ResponseWriter.WriteHeader(status)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/internal/limit"
 	"vcn/rolls"
 )
 
@@ -174,6 +175,7 @@ func (a *Archive) Installed(ctx context.Context, r rolls.Recipe) (int64, error) 
 }
 
 func (a *Archive) judge(ctx context.Context, r rolls.Recipe) (v verdict, err error) {
+	defer limit.Yield(ctx)()
 	leave, err := a.enter(ctx)
 	if err != nil {
 		return v, err
@@ -356,8 +358,9 @@ type Found struct {
 	SizeBytes                  int64 // on a disk
 }
 
-// Search returns up to limit packages whose name or description has all the words, best first.
-func (a *Archive) Search(ctx context.Context, words string, limit int) ([]Found, error) {
+// Search returns up to n packages whose name or description has all the words, best first.
+func (a *Archive) Search(ctx context.Context, words string, n int) ([]Found, error) {
+	defer limit.Yield(ctx)()
 	leave, err := a.enter(ctx)
 	if err != nil {
 		return nil, err
@@ -384,7 +387,7 @@ func (a *Archive) Search(ctx context.Context, words string, limit int) ([]Found,
 		ranks[name] = rankOf(name, strings.ToLower(words))
 	}
 	slices.SortFunc(names, func(x, y string) int { return cmp.Or(ranks[x]-ranks[y], len(x)-len(y), strings.Compare(x, y)) })
-	names = names[:min(len(names), limit)]
+	names = names[:min(len(names), n)]
 	records, err := a.pool.apt(ctx, "apt-cache", append([]string{"show", "--no-all-versions"}, names...)...)
 	if err != nil {
 		return nil, fmt.Errorf("describe packages: %w", err)

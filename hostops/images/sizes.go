@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"vcn/internal/limit"
 	"vcn/rolls"
 )
 
@@ -20,6 +21,7 @@ type need []string
 // apt is asked twice for all recipes together. It would take half a second to work out one of
 // them. So where packages have alternatives, an image may get another one.
 func (a *Archive) Sizes(ctx context.Context, recipes []rolls.Recipe) ([]int64, error) {
+	defer limit.Yield(ctx)()
 	leave, err := a.enter(ctx)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,8 @@ package claims
 import (
 	"context"
 	"sync"
+
+	"vcn/internal/limit"
 )
 
 // Set gives one caller at a time the right to work on a name. Its zero value is
@@ -35,10 +37,11 @@ func (c *Set) Claim(ctx context.Context, name string) (release func(), err error
 			}, nil
 		}
 		c.mu.Unlock()
+		resume := limit.Yield(ctx) // the holder may need the slot to finish
 		select {
 		case <-wait:
 		case <-ctx.Done():
-			return nil, ctx.Err()
 		}
+		resume()
 	}
 }

@@ -1,3 +1,3 @@
-// Package limit bounds how often each of many callers may do something, in bounded memory. It imports
-// nothing of ours.
+// Package limit bounds what each of many callers may use: how often it asks (Buckets), and how much it
+// holds at once (Gate). It imports nothing of ours.
 package limit

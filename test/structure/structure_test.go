@@ -58,6 +58,7 @@ var thirdPartyWalls = []struct {
 var ours = map[string][]string{
 	"api":                        {"api", "internal"},
 	"internal":                   {"internal/lazyregexp"},
+	"internal/claims":            {"internal/limit"},
 	"placement":                  {"internal"},
 	"cluster":                    {"cluster", "internal"},
 	"fsm":                        {"api", "fsm/model", "internal"},

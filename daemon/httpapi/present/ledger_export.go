@@ -2,6 +2,7 @@ package present
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -15,9 +16,9 @@ import (
 
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
-// LedgerCSV has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
-// Those of devices and then those of costs come last.
-func LedgerCSV(r api.LedgerReport) [][]string {
+// LedgerCSV yields the lines of a report, the head first. It has the same columns whatever the report is summed by,
+// so that a sheet's formulas stay right. Those of devices and then those of costs come last.
+func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
 		head = append(head, sum+"_node_hours", sum+"_core_hours", sum+"_memory_gib_hours", sum+"_disk_gib_hours")
@@ -30,26 +31,31 @@ func LedgerCSV(r api.LedgerReport) [][]string {
 	for _, currency := range r.Currencies {
 		head = append(head, "cost_"+currency)
 	}
-	lines := [][]string{head}
-	for _, row := range r.Rows {
-		first, last := daysOfRow(r, row)
-		line := []string{first.Format(time.DateOnly), last.Format(time.DateOnly), plaintext.Cell(row.Project), plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName),
-			row.Kind, plaintext.Cell(row.ID), plaintext.Cell(row.Name)}
-		for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
-			nodes, cores, memory, disks := sum.Hours()
-			line = append(line, hoursCell(nodes), hoursCell(cores), hoursCell(memory), hoursCell(disks))
+	return func(yield func([]string) bool) {
+		if !yield(head) {
+			return
 		}
-		for _, pool := range pools {
+		for _, row := range r.Rows {
+			first, last := daysOfRow(r, row)
+			line := []string{first.Format(time.DateOnly), last.Format(time.DateOnly), plaintext.Cell(row.Project), plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName),
+				row.Kind, plaintext.Cell(row.ID), plaintext.Cell(row.Name)}
 			for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
-				line = append(line, hoursCell(sum.DeviceHours(pool)))
+				nodes, cores, memory, disks := sum.Hours()
+				line = append(line, hoursCell(nodes), hoursCell(cores), hoursCell(memory), hoursCell(disks))
+			}
+			for _, pool := range pools {
+				for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
+					line = append(line, hoursCell(sum.DeviceHours(pool)))
+				}
+			}
+			for _, currency := range r.Currencies {
+				line = append(line, cmp.Or(row.Cost[currency], "0"))
+			}
+			if !yield(line) {
+				return
 			}
 		}
-		for _, currency := range r.Currencies {
-			line = append(line, cmp.Or(row.Cost[currency], "0"))
-		}
-		lines = append(lines, line)
 	}
-	return lines
 }
 
 // daysOfRow returns the first and the last day that a row covers.
@@ -109,43 +115,58 @@ func focusServices(row api.LedgerRow, l api.PriceList) []focusService {
 	return all
 }
 
-// LedgerFOCUS has a line for each resource of each row. No row may span a change of prices. On a site without prices
-// costs are 0 in XXX, which is the code of ISO 4217 for no currency, and the columns keep their released order.
-func LedgerFOCUS(r api.LedgerReport, site string, prices fsm.Prices) [][]string {
-	lines := [][]string{focusColumns}
-	priceCells := [][]string{focusPriceColumns}
+// LedgerFOCUS yields the head, and a line for each resource of each row. No row may span a change of prices. On a site
+// without prices costs are 0 in XXX, which is the code of ISO 4217 for no currency, and the columns keep their released order.
+func LedgerFOCUS(r api.LedgerReport, site string, prices fsm.Prices) iter.Seq[[]string] {
 	site = plaintext.Cell(cmp.Or(site, "vcn"))
-	for _, row := range r.Rows {
-		first, last := daysOfRow(r, row)
-		month, project := first.AddDate(0, 0, 1-first.Day()), plaintext.Cell(row.Project)
-		l, end := prices.At(row.PricesFrom), last.AddDate(0, 0, 1)
-		if l.From.After(first) {
-			first = l.From
+	return func(yield func([]string) bool) {
+		if !yield(focusLine(prices, focusColumns, focusPriceColumns)) {
+			return
 		}
-		if next := prices.After(row.PricesFrom); len(next) > 0 {
-			l.Currency, end = cmp.Or(l.Currency, next[0].Currency), model.Earliest(end, next[0].From)
-		}
-		whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
-			first.Format(time.RFC3339), end.Format(time.RFC3339),
-			plaintext.Cell(row.ID), plaintext.Cell(row.Name), row.Kind, plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName), site, site, site,
-			"Usage", "", "Usage-Based", cmp.Or(l.Currency, "XXX")}
-		for _, s := range focusServices(row, l) {
-			cell := func(sum api.LedgerSum) string { return hoursCell(float64(s.seconds(sum)) / s.hour) }
-			cost, charged := "0", cell(row.Charged)
-			if l.Rate(s.resource) != "0" {
-				cost = api.FormatAmount(l.Amount(s.resource, s.seconds(row.Charged)))
-				charged = pricedHoursCell(float64(s.seconds(row.Charged)) / s.hour)
+		for _, row := range r.Rows {
+			for _, line := range focusLines(r, row, site, prices) {
+				if !yield(line) {
+					return
+				}
 			}
-			priceCells = append(priceCells, focusPrice(s, l))
-			lines = append(lines, slices.Concat(whose, []string{cost, cost, cost, cost, s.category, s.name, s.description,
-				charged, s.unit, cell(row.Ran), s.unit, cell(row.Booked), cell(row.Refunded)}))
 		}
 	}
-	if len(prices) > 0 { // FOCUS advises custom columns last
-		owner := slices.Index(focusColumns, "x_OwnerId")
-		for i, line := range lines {
-			lines[i] = slices.Concat(line[:owner], line[owner+2:], line[owner:owner+2], priceCells[i])
+}
+
+// focusLines returns a line for each resource of a row.
+func focusLines(r api.LedgerReport, row api.LedgerRow, site string, prices fsm.Prices) (lines [][]string) {
+	first, last := daysOfRow(r, row)
+	month, project := first.AddDate(0, 0, 1-first.Day()), plaintext.Cell(row.Project)
+	l, end := prices.At(row.PricesFrom), last.AddDate(0, 0, 1)
+	if l.From.After(first) {
+		first = l.From
+	}
+	if next := prices.After(row.PricesFrom); len(next) > 0 {
+		l.Currency, end = cmp.Or(l.Currency, next[0].Currency), model.Earliest(end, next[0].From)
+	}
+	whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
+		first.Format(time.RFC3339), end.Format(time.RFC3339),
+		plaintext.Cell(row.ID), plaintext.Cell(row.Name), row.Kind, plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName), site, site, site,
+		"Usage", "", "Usage-Based", cmp.Or(l.Currency, "XXX")}
+	for _, s := range focusServices(row, l) {
+		cell := func(sum api.LedgerSum) string { return hoursCell(float64(s.seconds(sum)) / s.hour) }
+		cost, charged := "0", cell(row.Charged)
+		if l.Rate(s.resource) != "0" {
+			cost = api.FormatAmount(l.Amount(s.resource, s.seconds(row.Charged)))
+			charged = pricedHoursCell(float64(s.seconds(row.Charged)) / s.hour)
 		}
+		cells := slices.Concat(whose, []string{cost, cost, cost, cost, s.category, s.name, s.description,
+			charged, s.unit, cell(row.Ran), s.unit, cell(row.Booked), cell(row.Refunded)})
+		lines = append(lines, focusLine(prices, cells, focusPrice(s, l)))
 	}
 	return lines
+}
+
+// focusLine joins the cells of focusColumns and focusPriceColumns. A site without prices has only the former.
+func focusLine(prices fsm.Prices, cells, priceCells []string) []string {
+	if len(prices) == 0 {
+		return cells
+	}
+	owner := slices.Index(focusColumns, "x_OwnerId") // FOCUS advises custom columns last
+	return slices.Concat(cells[:owner], cells[owner+2:], cells[owner:owner+2], priceCells)
 }

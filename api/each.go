@@ -52,6 +52,9 @@ func (c *checker) each(s Spec) {
 		c.bad("allMembers", "true", "nothing with each: each cluster is one person's")
 	}
 	c.users("each", s.Each, len(s.Users) > 0)
+	if len(s.Name) > NameSizeMax { // that is reported already, and each fault below would repeat the name
+		return
+	}
 	names := map[string]bool{}
 	for i, u := range s.Each {
 		name := s.EachName(u.Name)

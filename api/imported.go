@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -9,6 +10,7 @@ import (
 
 	"vcn/internal/cloudconfig"
 	"vcn/internal/lazyregexp"
+	"vcn/internal/yamltree"
 )
 
 // PathImported is where images are imported: PUT {name} ImageImport, with the file as the body, 201 Image;
@@ -159,15 +161,30 @@ func userDataFault(text string) string {
 	return ""
 }
 
+// userDataLimit bounds a new cloud-config when its aliases are expanded.
+const userDataLimit = yamltree.Limit(4 * UserDataMax)
+
+// readUserData refuses a new cloud-config that would be expensive to check. It leaves all other faults to
+// [Spec.Validate], which also sees stored reservations.
+func readUserData(text string) (normal, want string) {
+	if !strings.HasPrefix(text, "#cloud-config") || len(text) > int(UserDataMax) {
+		return text, ""
+	}
+	_, err := yamltree.Parse([]byte(text), userDataLimit)
+	if e, ok := errors.AsType[*yamltree.Error](err); ok && e.OverLimit {
+		return text, "a cloud-config with " + e.Want
+	}
+	return text, ""
+}
+
 // CheckUserData names what cloud-init would drop of a cloud-config, and warns of what may not be meant. It is
 // for new bookings and no part of Validate, because a cluster that stands cannot get other user data.
 func (s Spec) CheckUserData() (errs []FieldError, warnings []string) {
 	if !strings.HasPrefix(s.UserData, "#cloud-config") || userDataFault(s.UserData) != "" {
 		return nil, nil
 	}
-	const most = 10
 	found := cloudconfig.Check(s.UserData)
-	for _, want := range found.Wants[:min(len(found.Wants), most)] {
+	for _, want := range found.Wants {
 		errs = append(errs, FieldError{Field: "userData", Value: showUserData(s.UserData), Want: want})
 	}
 	return errs, found.Warnings

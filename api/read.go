@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+	"sync"
 
 	"vcn/internal/plaintext"
 	"vcn/internal/yamltree"
@@ -21,6 +22,9 @@ const SpecSizeMax = 1 << 20
 
 // fieldErrorsMax bounds how many field errors one answer carries.
 const fieldErrorsMax = 50
+
+// entriesMax bounds the lists and maps whose fields have no bound in fieldRules. No request needs more.
+const entriesMax = MembersMax
 
 // ReadSpec reads one specification in YAML or JSON, at most SpecSizeMax bytes.
 // It is strict: unknown fields, values of the wrong kind, duplicate keys, ssh keys
@@ -36,7 +40,8 @@ func ReadSpec(r io.Reader) (Spec, error) {
 }
 
 // ReadStrict reads one YAML or JSON document of at most max bytes into the
-// struct that v points to, as ReadSpec does.
+// struct that v points to, as ReadSpec does. max also bounds the document with
+// its aliases expanded, and the number of its values: see [yamltree.Limit].
 func ReadStrict(r io.Reader, max int64, v any) error {
 	tree, err := readTree(r, max)
 	if err != nil {
@@ -61,7 +66,7 @@ func readTree(r io.Reader, max int64) (any, error) {
 	if yamltree.HasSecondDocument(data) {
 		return nil, Invalid("the text holds more than one YAML document; give one", nil)
 	}
-	tree, err := yamltree.Read(data)
+	tree, err := yamltree.Read(data, yamltree.Limit(max))
 	if err != nil {
 		return nil, Invalid("cannot read the text as YAML or JSON: "+cut(strings.Join(strings.Fields(err.Error()), " "), syntaxMax), nil)
 	}
@@ -171,9 +176,7 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 			w.bad(path, shown, want)
 			return nil
 		}
-		for i := range l {
-			l[i] = w.walk(fmt.Sprintf("%s[%d]", path, i), l[i], t.Elem(), rule)
-		}
+		return w.list(path, l, t.Elem(), rule)
 	case reflect.String:
 		return w.text(path, v, rule)
 	case reflect.Bool:
@@ -192,6 +195,26 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 		}
 	}
 	return v
+}
+
+// list walks the entries of a list.
+func (w *walker) list(path string, l []any, t reflect.Type, rule fieldRule) any {
+	if w.tooLong(path, len(l), rule) {
+		return nil
+	}
+	for i := 0; i < len(l) && len(w.errs) < fieldErrorsMax; i++ {
+		l[i] = w.walk(path+"["+strconv.Itoa(i)+"]", l[i], t, rule)
+	}
+	return l
+}
+
+// tooLong refuses a list or a map with more entries than its field takes.
+func (w *walker) tooLong(path string, entries int, rule fieldRule) bool {
+	most := cmp.Or(rule.most, entriesMax)
+	if entries > most {
+		w.bad(path, fmt.Sprintf("%d entries", entries), fmt.Sprintf("at most %d", most))
+	}
+	return entries > most
 }
 
 // meaningOfNull says how a field of a type is read if it has no value.
@@ -313,6 +336,9 @@ func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 // entries walks a map from names to values. Nothing (null, or a name with no
 // value in YAML) is not taken for zero: it would be for a count.
 func (w *walker) entries(path string, m map[string]any, t reflect.Type, rule fieldRule) any {
+	if w.tooLong(path, len(m), rule) {
+		return nil
+	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if len(w.errs) >= fieldErrorsMax {
 			break
@@ -332,9 +358,15 @@ type knownField struct {
 	rule fieldRule
 }
 
-// fieldTypes is a struct's JSON names with their types and rules, embedded
-// structs included.
+// knownFields caches fieldTypes, by reflect.Type.
+var knownFields sync.Map
+
+// fieldTypes returns a struct's JSON names with their types and rules, embedded
+// structs included. The caller must not change the map.
 func fieldTypes(t reflect.Type) map[string]knownField {
+	if known, ok := knownFields.Load(t); ok {
+		return known.(map[string]knownField)
+	}
 	out := map[string]knownField{}
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -348,6 +380,7 @@ func fieldTypes(t reflect.Type) map[string]knownField {
 			out[name] = knownField{f.Type, ruleOf(t, name)}
 		}
 	}
+	knownFields.Store(t, out)
 	return out
 }
 
@@ -412,7 +445,8 @@ func editDistance(a, b string) int {
 	return row[len(b)]
 }
 
-// plainText is a value of the wrong kind in one short line.
+// plainText returns a value of the wrong kind as text, for a message. A list or a map that is too large to be
+// repeated is hidden without being written.
 func plainText(v any) string {
 	switch x := v.(type) {
 	case string:
@@ -420,9 +454,30 @@ func plainText(v any) string {
 	case yamltree.Scalar:
 		return x.Text
 	}
+	if textSize(v) > hideMax {
+		return hidden
+	}
 	b, err := json.Marshal(v)
 	if err != nil {
 		return ""
 	}
 	return string(b)
+}
+
+// textSize returns the least number of bytes that a tree has in JSON.
+func textSize(v any) int {
+	size := 1
+	switch v := v.(type) {
+	case string:
+		size += len(v)
+	case []any:
+		for _, entry := range v {
+			size += textSize(entry)
+		}
+	case map[string]any:
+		for key, entry := range v {
+			size += len(key) + textSize(entry)
+		}
+	}
+	return size
 }

@@ -23,6 +23,7 @@ type fieldRule struct {
 	rate    bool               // of sizes: they are bytes a second
 	single  bool               // of lists: one text may stand for the list, as in "reach: none"
 	line    bool               // of lists: they are the words of a command line
+	most    int                // of lists and maps: more entries are refused before they are decoded; 0: entriesMax
 	notZero string             // of sizes: what is right, where writing 0 would silently mean the default
 
 	show func(string) string                       // what may be repeated of a wrong value; nil: Hide
@@ -51,19 +52,27 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"reach":       {want: wantReach, single: true},
 		"reachFrom":   {want: wantReach, single: true},
 	},
+	reflect.TypeFor[Quota](): {
+		"periods": {most: QuotaPeriodsMax},
+	},
 	reflect.TypeFor[QuotaPeriod](): {
 		"from":  {read: readPeriodTime},
 		"until": {read: readPeriodTime},
 	},
 	reflect.TypeFor[Spec](): {
 		"title":     {read: readLine},
+		"workers":   {most: WorkerGroupsMax},
+		"users":     {most: AccountsMax},
+		"each":      {most: AccountsMax},
+		"volumes":   {most: VolumesMax},
+		"shares":    {most: SharesMax},
 		"name":      {want: wantName, shape: nameShape},
 		"project":   {want: wantName, shape: nameShape},
 		"os":        {want: wantOS, numbers: true, read: readOS},
 		"rolls":     {want: wantRoll, shape: rollShape},
 		"packages":  {want: wantPackage, shape: packageShape},
 		"image":     {want: wantImage, shape: imageShape},
-		"userData":  {want: wantUserData, show: showUserData},
+		"userData":  {want: wantUserData, show: showUserData, read: readUserData},
 		"keepPaths": {want: wantKeepPath, single: true},
 		"expose":    {want: wantPorts, numbers: true, read: newPorts},
 		"reach":     {want: wantReach, single: true},
@@ -119,25 +128,29 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"lengthMin": {want: wantDuration},
 		"latest":    {want: wantTime},
 		"hold":      {want: wantHold},
+		"shapes":    {most: OfferShapesMax},
 	},
 	reflect.TypeFor[Change](): {
-		"name":      {want: wantName, shape: nameShape},
-		"start":     {want: wantStart},
-		"end":       {want: wantTime},
-		"for":       {want: wantDuration},
-		"zone":      {want: wantZone},
-		"extend":    {want: wantDuration},
-		"shorten":   {want: wantDuration},
-		"workers":   {want: wantCounts},
-		"remove":    {want: wantNode},
-		"deadline":  {want: wantDeadline},
-		"shapes":    {want: wantShapes},
-		"rolls":     {want: wantRoll, shape: rollShape},
-		"packages":  {want: wantPackage, shape: packageShape},
-		"keepPaths": {want: wantKeepPath, single: true},
-		"expose":    {want: wantPorts, numbers: true, read: newPorts},
-		"reach":     {want: wantReach, single: true},
-		"reachFrom": {want: wantReach, single: true},
+		"name":       {want: wantName, shape: nameShape},
+		"start":      {want: wantStart},
+		"end":        {want: wantTime},
+		"for":        {want: wantDuration},
+		"zone":       {want: wantZone},
+		"extend":     {want: wantDuration},
+		"shorten":    {want: wantDuration},
+		"workers":    {want: wantCounts},
+		"remove":     {want: wantNode},
+		"deadline":   {want: wantDeadline},
+		"shapes":     {want: wantShapes, most: WorkerGroupsMax},
+		"addGroups":  {most: WorkerGroupsMax},
+		"addVolumes": {most: VolumesMax},
+		"users":      {most: AccountsMax},
+		"rolls":      {want: wantRoll, shape: rollShape},
+		"packages":   {want: wantPackage, shape: packageShape},
+		"keepPaths":  {want: wantKeepPath, single: true},
+		"expose":     {want: wantPorts, numbers: true, read: newPorts},
+		"reach":      {want: wantReach, single: true},
+		"reachFrom":  {want: wantReach, single: true},
 	},
 	reflect.TypeFor[ParkRequest](): {
 		"for": {want: wantPark},
@@ -216,7 +229,7 @@ func (r fieldRule) shown(v any) string {
 // wantList says what is right where a list should be and something else is. What
 // is repeated of it stands in it, if that is all of it.
 func wantList(shown, plain string) string {
-	if shown == "" || shown != plain {
+	if shown == "" || shown == hidden || shown != plain {
 		return "a list, in brackets: [...]"
 	}
 	return "a list: [" + plain + "]"

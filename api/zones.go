@@ -24,6 +24,7 @@ import (
 var zoneData []byte
 
 const (
+	zoneNameMax = 100      // bytes; zoneShape allows no more
 	zoneSizeMax = 64 << 10 // bytes of one zone's rules; the largest has under 4KiB
 	wantZone    = "an IANA time zone, such as Europe/Berlin or UTC"
 )
@@ -91,7 +92,7 @@ func LoadZone(name string) (*time.Location, error) {
 // have meant.
 func suggestZone(name string, files map[string]*zip.File) string {
 	switch {
-	case name == "":
+	case name == "" || len(name) > zoneNameMax:
 		return wantZone
 	case strings.EqualFold(name, "local"):
 		return wantZone + "; what is local differs from machine to machine"

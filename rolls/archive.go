@@ -32,7 +32,7 @@ func Pack(fsys fs.FS, dir string) ([]byte, error) {
 
 // Repack returns an archive as Pack makes it.
 func Repack(archive []byte) ([]byte, error) {
-	files, err := unpack(archive)
+	files, err := unpack(archive, fromUser)
 	if err != nil {
 		return nil, fmt.Errorf("unpack roll: %w", err)
 	}
@@ -66,10 +66,14 @@ func pack(files map[string][]byte) ([]byte, error) {
 
 // LoadArchive reads a packed roll as strictly as Load reads a directory, with the same errors.
 func LoadArchive(archive []byte) (*Roll, error) {
-	r, yaml, err := openArchive(archive)
+	r, yaml, err := openArchive(archive, fromUser)
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkUses(); err != nil {
+		return nil, fmt.Errorf("load roll: %w", err)
+	}
+	r.readTexts()
 	if err := r.validate(r.Name); err != nil {
 		return nil, fmt.Errorf("load roll:\n%w", withLines(err, yaml))
 	}
@@ -79,13 +83,17 @@ func LoadArchive(archive []byte) (*Roll, error) {
 // OpenArchive reads a packed roll that LoadArchive accepted once. What later releases want of new
 // rolls does not matter to it.
 func OpenArchive(archive []byte) (*Roll, error) {
-	r, _, err := openArchive(archive)
-	return r, err
+	r, _, err := openArchive(archive, fromStore)
+	if err != nil {
+		return nil, err
+	}
+	r.readTexts()
+	return r, nil
 }
 
-// openArchive returns the roll, and the text of its roll.yaml.
-func openArchive(archive []byte) (*Roll, []byte, error) {
-	files, err := unpack(archive)
+// openArchive returns the roll with its files as they are packed, and the text of its roll.yaml.
+func openArchive(archive []byte, from origin) (*Roll, []byte, error) {
+	files, err := unpack(archive, from)
 	if err != nil {
 		return nil, nil, fmt.Errorf("unpack roll: %w", err)
 	}
@@ -94,17 +102,16 @@ func openArchive(archive []byte) (*Roll, []byte, error) {
 		return nil, nil, fmt.Errorf("unpack roll: %w: no %s", ErrInvalid, rollFile)
 	}
 	delete(files, rollFile)
-	r, err := readRoll("", yaml)
+	r, err := readRoll("", yaml, from)
 	if err != nil {
 		return nil, nil, fmt.Errorf("load %w", err)
 	}
 	r.Files = files
-	r.readTexts()
 	return r, yaml, nil
 }
 
 // unpack reads the files of an archive within the limits of a roll.
-func unpack(archive []byte) (map[string][]byte, error) {
+func unpack(archive []byte, from origin) (map[string][]byte, error) {
 	bad := func(err error) error {
 		return fmt.Errorf("%w: want a tar, compressed with gzip: %w", ErrInvalid, err)
 	}
@@ -116,8 +123,12 @@ func unpack(archive []byte) (map[string][]byte, error) {
 		return nil, bad(err)
 	}
 	files, total := map[string][]byte{}, 0
-	for r := tar.NewReader(z); ; {
+	stream := &io.LimitedReader{R: z, N: from.tarBytesMax}
+	for r := tar.NewReader(stream); ; {
 		h, err := r.Next()
+		if stream.N == 0 {
+			return nil, fmt.Errorf("%w: the tar has more than %d bytes when it is uncompressed", ErrTooLarge, from.tarBytesMax)
+		}
 		if errors.Is(err, io.EOF) {
 			return files, nil
 		}
@@ -130,6 +141,8 @@ func unpack(archive []byte) (map[string][]byte, error) {
 			continue
 		case h.Typeflag != tar.TypeReg || !fs.ValidPath(name) || files[name] != nil:
 			return nil, &FieldError{Field: h.Name, Want: "a regular file below the roll's directory, once"}
+		case len(name) > from.nameBytesMax:
+			return nil, fmt.Errorf("%w: a file's name has %d bytes, at most %d", ErrTooLarge, len(name), from.nameBytesMax)
 		case len(files) > FilesMax:
 			return nil, fmt.Errorf("%w: more than %d files", ErrTooLarge, FilesMax)
 		}
@@ -138,7 +151,7 @@ func unpack(archive []byte) (map[string][]byte, error) {
 			most = RollFileBytesMax
 		}
 		b, err := io.ReadAll(io.LimitReader(r, int64(most)+1))
-		if err != nil {
+		if err != nil && stream.N > 0 {
 			return nil, bad(err)
 		}
 		if total += len(b); len(b) > most || total > RollBytesMax+RollFileBytesMax {

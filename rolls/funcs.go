@@ -139,6 +139,9 @@ func parseTemplate(name, text string) (*template.Template, error) {
 // template checks a template's syntax and the secrets that it names literally. The text is that of
 // a file, or of the field itself if file is empty.
 func (c *checker) template(field, file, text string, perUser bool) {
+	if c.full() {
+		return
+	}
 	t, err := parseTemplate("t", text)
 	if err != nil {
 		line, _, want := templateFault(err)

@@ -38,7 +38,7 @@ func loadBefore(fsys fs.FS, dir string, next *Roll) (*Roll, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load roll %s: %w", dir, err)
 	}
-	r, err := readRoll(dir, b)
+	r, err := readRoll(dir, b, fromUser)
 	if err != nil {
 		return nil, fmt.Errorf("load %w", err)
 	}
@@ -50,6 +50,9 @@ func loadBefore(fsys fs.FS, dir string, next *Roll) (*Roll, error) {
 			r.Files[name] = next.Files[name]
 		}
 		delete(r.Files, unchangedFile)
+	}
+	if err := r.checkUses(); err != nil {
+		return nil, fmt.Errorf("load roll %s: %w", dir, err)
 	}
 	r.readTexts()
 	if err := r.validate(dir); err != nil {

@@ -15,16 +15,16 @@ import (
 	"vcn/internal/yamltree"
 )
 
-// faultsMax bounds the faults of shape that are told: aliases can repeat one very often.
+// faultsMax bounds the faults that are reported.
 const faultsMax = 50
 
 // readRoll reads roll.yaml.
-func readRoll(dir string, text []byte) (*Roll, error) {
+func readRoll(dir string, text []byte, from origin) (*Roll, error) {
 	text = decodeText(text)
 	if fault := plaintext.Fault(text); fault != "" {
 		return nil, &FieldError{Roll: dir, Field: rollFile, Want: "plain text: " + fault}
 	}
-	tree, err := yamltree.Read(text)
+	tree, err := from.readYAML(text)
 	var syntax *yamltree.Error
 	if errors.As(err, &syntax) {
 		return nil, &FieldError{Roll: dir, Field: rollFile, Value: lineOf(string(text), syntax.Line), Want: atLine(syntax.Want, syntax.Line)}
@@ -45,7 +45,7 @@ func readRoll(dir string, text []byte) (*Roll, error) {
 // shape checks that a value of the tree fits the type, and returns it with numbers and words as
 // text where text is wanted.
 func (c *checker) shape(field string, v any, t reflect.Type) any {
-	if v == nil || len(c.errs) >= faultsMax {
+	if v == nil || c.full() {
 		return nil
 	}
 	switch v := v.(type) {
@@ -92,7 +92,7 @@ func (c *checker) shapeFields(field string, m map[string]any, t reflect.Type) ma
 		names, types := fieldsOf(t)
 		if i := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, key) }); i >= 0 {
 			m[key] = c.shape(at, m[key], types[i])
-		} else if len(c.errs) < faultsMax {
+		} else if !c.full() {
 			c.bad(at, "", wantField(key, t))
 		}
 	}

@@ -49,12 +49,24 @@ type checker struct {
 	errs []error
 }
 
+// full reports whether the checker has all the faults that it reports.
+func (c *checker) full() bool { return len(c.errs) >= faultsMax }
+
 func (c *checker) bad(field, value, want string) {
-	c.errs = append(c.errs, &FieldError{Roll: c.name, Field: field, Value: value, Want: want, inRollFile: true})
+	if !c.full() {
+		c.errs = append(c.errs, &FieldError{Roll: c.name, Field: field, Value: value, Want: want, inRollFile: true})
+	}
 }
 
-// validate checks everything that can be known from the roll alone. All faults
-// are reported at once.
+// missingFile reports a name that no file of the roll has. It searches for similar names only if the fault is reported.
+func (c *checker) missingFile(field, name string) {
+	if !c.full() {
+		c.bad(field, name, c.roll.wantFile(name))
+	}
+}
+
+// validate checks everything that can be known from the roll alone. It reports
+// up to faultsMax faults at once.
 func (r *Roll) validate(dir string) error {
 	c := &checker{roll: r, name: r.Name}
 	if c.name == "" {
@@ -186,7 +198,7 @@ func (c *checker) scripts(field string, names []string) {
 	for i, name := range names {
 		at := fmt.Sprintf("%s[%d]", field, i)
 		if b, ok := c.roll.Files[name]; !ok {
-			c.bad(at, name, c.roll.wantFile(name))
+			c.missingFile(at, name)
 		} else if !bytes.HasPrefix(b, []byte("#!")) {
 			c.bad(at, name, "a file with a first line such as #!/bin/sh")
 		}
@@ -272,7 +284,7 @@ func (c *checker) origin(at string, f FileSpec, seed bool) {
 	case f.Source != "":
 		b, ok := c.roll.Files[f.Source]
 		if !ok {
-			c.bad(at+"source", f.Source, c.roll.wantFile(f.Source))
+			c.missingFile(at+"source", f.Source)
 		} else if seed {
 			c.template(at+"source", f.Source, string(b), f.ForEach == "user")
 		}

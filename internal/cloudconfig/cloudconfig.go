@@ -19,12 +19,19 @@ type Findings struct {
 	Warnings []string
 }
 
+// findingsMax bounds the wants, and also the warnings.
+const findingsMax = 10
+
 func (f *Findings) want(n *yaml.Node, what, dropped string) {
-	f.Wants = append(f.Wants, fmt.Sprintf("in line %d %s: cloud-init would drop %s", n.Line, what, dropped))
+	if len(f.Wants) < findingsMax {
+		f.Wants = append(f.Wants, fmt.Sprintf("in line %d %s: cloud-init would drop %s", n.Line, what, dropped))
+	}
 }
 
 func (f *Findings) warn(n *yaml.Node, text string) {
-	f.Warnings = append(f.Warnings, fmt.Sprintf("line %d of the user data: %s", n.Line, text))
+	if len(f.Warnings) < findingsMax {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("line %d of the user data: %s", n.Line, text))
+	}
 }
 
 const (
@@ -70,15 +77,22 @@ func parse(text string) (doc yaml.Node, next *yaml.Node, err error) {
 	return doc, next, err
 }
 
-// brokenLine returns the first line in which strict breaks a text, or else the last one.
+// brokenLine returns the first line in which strict breaks a text, or else the last one. It searches only the
+// lines that strict changes, because each step parses the text again.
 func brokenLine(text string) int {
-	text = strings.TrimRight(text, "\n")
-	end := sort.Search(len(text), func(i int) bool {
-		head := strict.Replace(text[:i+1])
-		_, _, err := parse(head + text[i+1:])
-		return err != nil && head != text[:i+1]
+	lines := slices.Collect(strings.Lines(strings.TrimRight(text, "\n")))
+	var changed []int // numbers of lines
+	for i, line := range lines {
+		if strict.Replace(line) != line {
+			changed = append(changed, i+1)
+		}
+	}
+	first := sort.Search(len(changed), func(i int) bool {
+		head, tail := strings.Join(lines[:changed[i]], ""), strings.Join(lines[changed[i]:], "")
+		_, _, err := parse(strict.Replace(head) + tail)
+		return err != nil
 	})
-	return 1 + strings.Count(text[:end], "\n")
+	return append(changed, len(lines))[first]
 }
 
 func resolved(n *yaml.Node) *yaml.Node {
@@ -99,12 +113,11 @@ var (
 // checkYAML finds what PyYAML refuses, and keys that replace earlier ones.
 func (f *Findings) checkYAML(n *yaml.Node, anchors map[string]bool) {
 	plain := n.Kind == yaml.ScalarNode && n.Style&^yaml.TaggedStyle == 0
-	_, noDate := time.Parse(time.DateOnly, n.Value)
 	switch {
 	case plain && strings.Contains(n.Value, tab):
 		f.want(n, "spaces instead of the tab in or after this value", wholeFile)
 	case n.Style&yaml.TaggedStyle != 0 && !knownTag.MatchString(n.Tag),
-		plain && n.Style == 0 && (n.Value == "=" || n.Value == "<<" || date.MatchString(n.Value) && noDate != nil):
+		plain && n.Style == 0 && (n.Value == "=" || n.Value == "<<" || isImpossibleDate(n.Value)):
 		f.want(n, "quotes around the value", wholeFile)
 	case n.Anchor != "" && anchors[n.Anchor]:
 		f.want(n, "an anchor with a name of its own", wholeFile)
@@ -127,6 +140,15 @@ func (f *Findings) checkYAML(n *yaml.Node, anchors map[string]bool) {
 		}
 		f.checkYAML(c, anchors)
 	}
+}
+
+// isImpossibleDate reports whether a text looks like a date, such as 2031-02-30, and is none.
+func isImpossibleDate(text string) bool {
+	if !date.MatchString(text) {
+		return false
+	}
+	_, err := time.Parse(time.DateOnly, text)
+	return err != nil
 }
 
 func isText(n *yaml.Node) bool {

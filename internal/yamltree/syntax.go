@@ -3,7 +3,7 @@ package yamltree
 import (
 	"bytes"
 	"fmt"
-	"sort"
+	"io"
 	"strconv"
 	"strings"
 
@@ -12,14 +12,13 @@ import (
 	"vcn/internal/lazyregexp"
 )
 
-// searchedBytesMax bounds the texts in which the faulty line is searched by reading them again.
-const searchedBytesMax = 64 << 10
-
 // Error says where a text is not YAML, and what would be right. It does not quote the line, which
 // may hold a secret.
 type Error struct {
 	Line int // from 1; 0 if no single line is wrong
 	Want string
+	// OverLimit says that the text exceeds a limit, and may be correct otherwise. Want then repeats nothing of it.
+	OverLimit bool
 }
 
 func (e *Error) Error() string {
@@ -49,7 +48,7 @@ var remedies = []struct{ problem, want string }{
 	{"comment or line break", "quotes around a value that begins with > or |, or its text on the next line"},
 	{"tag", "quotes around a value that begins with !"},
 	{"control characters", "text without control characters"},
-	{"max depth", "fewer levels of lists and fields"},
+	{"max depth", wantShallow},
 }
 
 var (
@@ -58,14 +57,29 @@ var (
 	goesOnAfterBrackets = lazyregexp.New(`^ *(?:-|\w+:) +(?:\[[^]]*\]|\{\{[^}]*\}\}) *[^\s#,\]]`)
 )
 
-// syntaxError explains the parser's error about a text.
-func syntaxError(text []byte, err error) *Error {
-	m := parserMessage.FindStringSubmatch(err.Error())
-	e := &Error{Want: "YAML or JSON; put text with special characters in quotes"}
-	e.Line, _ = strconv.Atoi(m[1]) // 0 if it names none
-	if len(text) <= searchedBytesMax {
-		e.Line = faultyLine(text, max(e.Line, 1), m[2])
+// lineReader gives the parser at most one line at a time, and so knows how far the parser has come.
+type lineReader struct {
+	text []byte
+	read int // bytes
+}
+
+func (r *lineReader) Read(p []byte) (int, error) {
+	if r.read == len(r.text) {
+		return 0, io.EOF
 	}
+	n := copy(p, r.text[r.read:])
+	if end := bytes.IndexByte(p[:n], '\n'); end >= 0 {
+		n = end + 1
+	}
+	r.read += n
+	return n, nil
+}
+
+// syntaxError explains the error with which the parser has stopped after so many bytes of a text.
+func syntaxError(text []byte, read int, err error) *Error {
+	m := parserMessage.FindStringSubmatch(err.Error())
+	named, _ := strconv.Atoi(m[1]) // 0 if it names none
+	e := &Error{Line: faultyLine(text[:read], max(named, 1), m[2]), Want: "YAML or JSON; put text with special characters in quotes"}
 	if cause := slip(text, e.Line); cause != nil {
 		return cause
 	}
@@ -78,20 +92,45 @@ func syntaxError(text []byte, err error) *Error {
 	return e
 }
 
-// faultyLine returns the first line, from the given one, with which the text has this problem.
-// The parser often names the beginning of the enclosing block, or no line.
-func faultyLine(text []byte, from int, problem string) int {
-	var ends []int
+// The search for a faulty line parses parts of the text again. These constants bound its work.
+const (
+	searchCostMax = 256 << 10 // of all parts together; a byte costs 1
+	entryCost     = 64        // of each field and list entry
+)
+
+// faultyLine returns the first line with which a text has a problem. The parser has stopped in the text's last line,
+// usually a line or two after the fault. It has named the line first, which is often the beginning of the
+// enclosing block. So the search goes back from the last line in growing steps, as far as its budget allows.
+func faultyLine(text []byte, first int, problem string) int {
+	last := 1 + bytes.Count(bytes.TrimSuffix(text, []byte("\n")), []byte("\n"))
+	budget := searchCostMax
+	for step := 1; first < last; step *= 2 {
+		line := max(last-step, (first+last)/2)
+		head := firstLines(text, line)
+		if budget -= len(head) + entryCost*countEntries(head); budget < 0 {
+			if strings.Contains(problem, "end of stream") { // the parser names the line of the open quote
+				return first
+			}
+			break
+		}
+		if err := yaml.Unmarshal(head, new(yaml.Node)); err != nil && strings.HasSuffix(err.Error(), problem) {
+			last = line
+		} else {
+			first = line + 1
+		}
+	}
+	return last
+}
+
+func firstLines(text []byte, n int) []byte {
 	end := 0
 	for line := range bytes.Lines(text) {
+		if n--; n < 0 {
+			break
+		}
 		end += len(line)
-		ends = append(ends, end)
 	}
-	from = min(from, len(ends))
-	return from + sort.Search(len(ends)-from, func(i int) bool {
-		err := yaml.Unmarshal(text[:ends[from+i-1]], new(yaml.Node))
-		return err != nil && strings.HasSuffix(err.Error(), problem)
-	})
+	return text[:end]
 }
 
 // slip finds a common slip in the faulty line or beside it, such as a character that people do not
@@ -103,23 +142,23 @@ func slip(text []byte, faulty int) *Error {
 		rest := bytes.TrimLeft(line, " \t")
 		switch {
 		case bytes.HasPrefix(line, []byte("```")):
-			return &Error{n, "no lines with ```: they are of Markdown"}
+			return &Error{Line: n, Want: "no lines with ```: they are of Markdown"}
 		case n < faulty-1 || n > faulty+1:
 		case bytes.ContainsRune(line, '\u00a0'):
-			return &Error{n, "plain spaces: the line has a no-break space, as web pages and word processors make it"}
+			return &Error{Line: n, Want: "plain spaces: the line has a no-break space, as web pages and word processors make it"}
 		case bytes.ContainsRune(line[:len(line)-len(rest)], '\t'):
-			return &Error{n, "spaces: the line is indented with a tab"}
+			return &Error{Line: n, Want: "spaces: the line is indented with a tab"}
 		case n <= faulty && gluedToColon.Match(line):
-			return &Error{n, "a space after the colon"}
+			return &Error{Line: n, Want: "a space after the colon"}
 		case n == faulty && goesOnAfterBrackets.Match(line):
-			return &Error{n, "quotes around a value that begins with [ or {{"}
+			return &Error{Line: n, Want: "quotes around a value that begins with [ or {{"}
 		}
 	}
 	return nil
 }
 
 // Lines returns the line of each field and list entry of a text, by paths such as a.b[2].c. It
-// leaves out what aliases stand for, and is empty if the text is not YAML.
+// leaves out what aliases stand for, and is empty if the text is not YAML. It checks no limit, so read the text first.
 func Lines(text []byte) map[string]int {
 	lines := map[string]int{}
 	var walk func(path string, n *yaml.Node, depth int)

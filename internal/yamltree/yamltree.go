@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"math"
 	"strconv"
 	"strings"
@@ -12,9 +13,6 @@ import (
 
 	"vcn/internal/lazyregexp"
 )
-
-// aliasedMax is how many values may be reached through aliases.
-const aliasedMax = 200_000
 
 // Scalar is a value without quotes that is more than text: a number, or a word
 // for true or false.
@@ -40,46 +38,64 @@ var oldWords = map[string]bool{
 
 var decimal = lazyregexp.New(`^[-+]?[0-9]+$`)
 
-// Read reads the first document of a text. It is nil if there is nothing in it. Each error is an *Error.
-func Read(text []byte) (any, error) {
+// ReadYAML reads the first document of a text. It is nil if there is nothing in it. Each error is an *Error.
+func ReadYAML(text []byte, limit Limit) (any, error) {
+	root, err := Parse(text, limit)
+	if root == nil {
+		return nil, err
+	}
+	return value(root)
+}
+
+// ReadStored reads a text that ReadYAML of this or an earlier release has accepted. It checks no limit, because
+// that release may have had wider ones. It must not get any other text.
+func ReadStored(text []byte) (any, error) {
+	root, err := parse(text)
+	if root == nil {
+		return nil, err
+	}
+	return value(root)
+}
+
+// Parse returns the root node of a text's first document, or nil if there is nothing in it. A caller may follow
+// all aliases in it without exceeding the limit. Each error is an *Error.
+func Parse(text []byte, limit Limit) (*yaml.Node, error) {
+	if err := limit.checkText(text); err != nil {
+		return nil, err
+	}
+	root, err := parse(text)
+	if root == nil {
+		return nil, err
+	}
+	if err := limit.checkExpansion(root); err != nil {
+		return nil, err
+	}
+	return root, nil
+}
+
+func parse(text []byte) (*yaml.Node, error) {
 	var doc yaml.Node
-	if err := yaml.Unmarshal(text, &doc); err != nil {
-		return nil, syntaxError(text, err)
-	}
-	if len(doc.Content) == 0 {
+	lines := &lineReader{text: text}
+	if err := yaml.NewDecoder(lines).Decode(&doc); err == io.EOF {
 		return nil, nil
+	} else if err != nil {
+		return nil, syntaxError(text, lines.read, err)
 	}
-	r := reader{open: map[*yaml.Node]bool{}}
-	return r.value(doc.Content[0])
+	return doc.Content[0], nil
 }
 
-// reader makes the tree.
-type reader struct {
-	open    map[*yaml.Node]bool // what an alias stands for and is being read
-	aliased int                 // values read through aliases
-}
-
-func (r *reader) value(n *yaml.Node) (any, error) {
-	if len(r.open) > 0 {
-		if r.aliased++; r.aliased > aliasedMax {
-			return nil, &Error{Want: "fewer aliases: the document has excessive aliasing"}
-		}
-	}
+// value makes the tree of a node.
+func value(n *yaml.Node) (any, error) {
 	switch n.Kind {
 	case yaml.AliasNode:
-		if r.open[n.Alias] {
-			return nil, &Error{n.Line, fmt.Sprintf("another alias: %q contains itself", "*"+n.Value)}
-		}
-		r.open[n.Alias] = true
-		defer delete(r.open, n.Alias)
-		return r.value(n.Alias)
+		return value(n.Alias)
 	case yaml.MappingNode:
-		return r.mapping(n)
+		return mapping(n)
 	case yaml.SequenceNode:
 		list := make([]any, len(n.Content))
 		for i, c := range n.Content {
 			var err error
-			if list[i], err = r.value(c); err != nil {
+			if list[i], err = value(c); err != nil {
 				return nil, err
 			}
 		}
@@ -88,41 +104,45 @@ func (r *reader) value(n *yaml.Node) (any, error) {
 	return scalar(n)
 }
 
-func (r *reader) mapping(n *yaml.Node) (any, error) {
+func mapping(n *yaml.Node) (any, error) {
 	out := make(map[string]any, len(n.Content)/2)
 	var merged []*yaml.Node
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, value := n.Content[i], n.Content[i+1]
+		key, content := n.Content[i], n.Content[i+1]
 		if key.ShortTag() == "!!merge" {
-			merged = append(merged, value)
+			merged = append(merged, content)
 			continue
 		}
 		if key.Kind == yaml.AliasNode {
 			key = key.Alias
 		}
 		if key.Kind != yaml.ScalarNode || key.ShortTag() == "!!null" {
-			return nil, &Error{n.Content[i].Line, "a plain name before the colon, or quotes around a value that begins with {{"}
+			return nil, &Error{Line: n.Content[i].Line, Want: "a plain name before the colon, or quotes around a value that begins with {{"}
 		}
 		if _, twice := out[key.Value]; twice {
-			return nil, &Error{n.Content[i].Line, fmt.Sprintf("each field once: key %q already set above", key.Value)}
+			return nil, duplicateKey(n.Content[i].Line, key.Value)
 		}
-		v, err := r.value(value)
+		v, err := value(content)
 		if err != nil {
 			return nil, err
 		}
 		out[key.Value] = v
 	}
 	for _, m := range merged {
-		if err := r.merge(out, m); err != nil {
+		if err := merge(out, m); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
+func duplicateKey(line int, key string) *Error {
+	return &Error{Line: line, Want: fmt.Sprintf("each field once: key %q already set above", key)}
+}
+
 // merge adds what out does not have: of several maps the first one counts.
-func (r *reader) merge(out map[string]any, n *yaml.Node) error {
-	v, err := r.value(n)
+func merge(out map[string]any, n *yaml.Node) error {
+	v, err := value(n)
 	if err != nil {
 		return err
 	}
@@ -133,7 +153,7 @@ func (r *reader) merge(out map[string]any, n *yaml.Node) error {
 	for _, v := range list {
 		m, ok := v.(map[string]any)
 		if !ok {
-			return &Error{n.Line, "fields, or a list of fields, after <<"}
+			return &Error{Line: n.Line, Want: "fields, or a list of fields, after <<"}
 		}
 		for k, v := range m {
 			if _, has := out[k]; !has {
@@ -151,7 +171,7 @@ func scalar(n *yaml.Node) (any, error) {
 	case "!!binary":
 		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(n.Value), ""))
 		if err != nil {
-			return nil, &Error{n.Line, "base64 after !!binary"}
+			return nil, &Error{Line: n.Line, Want: "base64 after !!binary"}
 		}
 		return string(b), nil
 	case "!!int", "!!float", "!!bool":

@@ -119,6 +119,7 @@ func (s *Server) admitToFeed(header, key string) (caller.Caller, *api.Problem) {
 
 // admission is the guard's decision about a request. No handler runs after a refusal.
 type admission struct {
+	op      *huma.Operation
 	who     caller.Caller
 	refusal *api.Problem
 }
@@ -140,7 +141,7 @@ func callerOf(ctx context.Context) caller.Caller {
 // guard is the middleware of every operation. The refusal of a feed is answered only after its query
 // was checked: a missing key is often a mistyped parameter.
 func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
-	var a admission
+	a := admission{op: ctx.Operation()}
 	header, action := ctx.Header("Authorization"), actionOf(ctx.Operation())
 	if action == caller.LogIn && ctx.Method() != http.MethodGet {
 		if p := s.checkRestored(s.cfg.State.View()); p != nil { // an invitation may be revoked, too

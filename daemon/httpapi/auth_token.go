@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -81,7 +82,13 @@ func (s tokenRoutes) revokeToken(ctx context.Context, in *idIn) (*struct{}, erro
 	return nil, s.control.RevokeToken(ctx, who, in.ID)
 }
 
+// hostNameBytesMax is the length of the longest DNS name. A host's name goes into its certificate.
+const hostNameBytesMax = 253
+
 func (s tokenRoutes) join(ctx context.Context, _ *BodyIn, req api.JoinRequest) (*oneOf[api.JoinResponse], error) {
+	if len(req.Name) > hostNameBytesMax {
+		return nil, oneWrong("name", req.Name, fmt.Sprintf("at most %d bytes", hostNameBytesMax))
+	}
 	res, err := s.control.SignJoin(ctx, req, remoteOf(ctx))
 	return answerOf(s, res, err)
 }

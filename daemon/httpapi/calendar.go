@@ -166,7 +166,7 @@ func (s calendarRoutes) createFeed(ctx context.Context, _ *BodyIn, req api.FeedR
 // setPolicy reads the policy and writes all of it, under the lock of checkRevision.
 func (s calendarRoutes) setPolicy(ctx context.Context, in *BodyIn) (*oneOf[api.Policy], error) {
 	p := s.control.Policy()
-	if err := in.read(&p); err != nil {
+	if err := in.read(ctx, &p); err != nil {
 		return nil, err
 	}
 	if err := s.control.SetPolicy(ctx, callerOf(ctx), p); err != nil {

@@ -13,7 +13,7 @@
 //	  │                                           │
 //	  ├─ /docs /openapi.json /healthz /metrics    ├─ /internal/… agents: assignment, report, register
 //	  └─ /v1/… ── route                           └─ /v1/…  forwarded by another host
-//	       │ body ≤ 1 MiB, read whole                  │ sender's certificate = X-Vcn-Forwarded
+//	       │ body read whole, bounded                  │ sender's certificate = X-Vcn-Forwarded
 //	       ├─ this host leads ─────────┐               ├─ this host leads ──┐
 //	       ├─ a leader is known ── forward, one hop ──▶│                    │
 //	       ├─ none: held ≤ 5 s         │               └─ else: 503, not    ▼

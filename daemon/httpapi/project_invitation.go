@@ -29,7 +29,7 @@ func (s memberRoutes) invite(ctx context.Context, in *projectBodyIn) (*oneOf[api
 		return nil, err
 	}
 	var req api.InvitationRequest
-	if err := in.read(&req); err != nil {
+	if err := in.read(ctx, &req); err != nil {
 		return nil, err
 	}
 	made, err := s.control.Invite(ctx, callerOf(ctx), in.Name, req, s.cfg.Login.Provider != nil)

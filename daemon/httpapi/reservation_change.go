@@ -158,7 +158,7 @@ func (s *Server) toReservation(ctx context.Context, in FindIn, do func(context.C
 func (s changeRoutes) park(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
 	var req api.ParkRequest
 	if len(bytes.TrimSpace(in.RawBody)) > 0 {
-		if err := in.read(&req); err != nil {
+		if err := in.read(ctx, &req); err != nil {
 			return nil, err
 		}
 	}
@@ -173,7 +173,7 @@ func (s changeRoutes) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservat
 
 func (s changeRoutes) movePatch(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
 	var req api.PatchMoveRequest
-	if err := in.read(&req); err != nil {
+	if err := in.read(ctx, &req); err != nil {
 		return nil, err
 	}
 	return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {

@@ -75,6 +75,7 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	op := s.routes[pattern]
 	v := s.cfg.State.View()
 	if !known {
+		body = nil // the trail does not parse the body of a request without a valid token
 		attributeSession(r.Context(), v, credentialOf(r))
 	} else if who.Person != "" {
 		s.sessions.NoteSessionUse(who.Token)

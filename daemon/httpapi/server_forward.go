@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -20,12 +19,9 @@ import (
 
 // Bounds of forwarding.
 const (
-	// BodyBytesMax bounds the body of any request.
-	BodyBytesMax = 1 << 20
 	// DefaultLeaderWait is how long a request is held while nobody leads.
 	DefaultLeaderWait = 5 * time.Second
 
-	bodyTimeMax       = 30 * time.Second      // longest time a request's body may take to come
 	leaderPollEvery   = 25 * time.Millisecond // pace of looking for a leader while a request is held
 	forwardRetryEvery = 50 * time.Millisecond // pace of asking again after a leader was lost
 	waitSecondsMax    = 60                    // longest long poll
@@ -51,7 +47,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		s.local.ServeHTTP(w, r)
 		return
 	}
-	body, err := readBody(w, r, BodyBytesMax)
+	body, err := s.readRequest(w, r)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -295,45 +291,10 @@ func (s *Server) serveForwarded(w http.ResponseWriter, r *http.Request) {
 
 // readAndServe reads the body of a forwarded request, and answers it.
 func (s *Server) readAndServe(w http.ResponseWriter, r *http.Request) {
-	body, err := readBody(w, r, BodyBytesMax)
+	body, err := s.readRequest(w, r)
 	if err != nil {
 		writeProblem(w, err)
 		return
 	}
 	s.serveLocal(w, r, body)
-}
-
-// readBody returns the whole body of a request. It refuses a body of more than bytesMax bytes,
-// and one that takes longer than bodyTimeMax: a slow sender would hold a slot for ever.
-func readBody(w http.ResponseWriter, r *http.Request, bytesMax int64) ([]byte, error) {
-	if r.Body == nil || r.Body == http.NoBody {
-		return nil, nil
-	}
-	ctl := http.NewResponseController(w)
-	if err := ctl.SetReadDeadline(time.Now().Add(bodyTimeMax)); err == nil {
-		// What follows may take longer: a long poll is held, and reading on is how
-		// the end of the connection is noticed.
-		defer ctl.SetReadDeadline(time.Time{})
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bytesMax))
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
-		return nil, newProblem(http.StatusRequestEntityTooLarge, api.CodeTooLarge,
-			fmt.Sprintf("the request's body is over %d bytes", bytesMax), "send less: large content belongs into rolls")
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		w.Header().Set("Connection", "close") // the rest of the body is no request
-		return nil, newProblem(http.StatusRequestTimeout, api.CodeInvalid,
-			fmt.Sprintf("the request's body did not come within %v", bodyTimeMax), "send it again")
-	case err != nil:
-		return nil, newProblem(http.StatusBadRequest, api.CodeInvalid, "the request's body ended early", "send it again")
-	}
-	return body, nil
-}
-
-// withBody returns r with a body that was read before.
-func withBody(r *http.Request, body []byte) *http.Request {
-	r.Body = io.NopCloser(bytes.NewReader(body))
-	r.ContentLength = int64(len(body))
-	return r
 }

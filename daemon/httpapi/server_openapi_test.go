@@ -50,6 +50,7 @@ type schema struct {
 	Ref        string `json:"$ref"`
 	OneOf      []schema
 	Type       any
+	Format     string
 	Enum       []string
 	Items      *schema
 	Properties map[string]schema

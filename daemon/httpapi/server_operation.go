@@ -83,9 +83,8 @@ func (quantity) Schema(huma.Registry) *huma.Schema {
 func operation(id, method, path, summary, text string, status int, action caller.Action, more ...int) huma.Operation {
 	op := huma.Operation{
 		OperationID: id, Method: method, Path: path, Summary: summary, Description: text, DefaultStatus: status,
-		MaxBodyBytes: BodyBytesMax,
-		Metadata:     map[string]any{},
-		Extensions:   map[string]any{extensionAction: action},
+		Metadata:   map[string]any{},
+		Extensions: map[string]any{extensionAction: action},
 		Errors: append([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusMisdirectedRequest,
 			http.StatusUnprocessableEntity, http.StatusTooManyRequests, http.StatusServiceUnavailable}, more...),
 		Security:  []map[string][]string{{securityName: {}}},
@@ -132,6 +131,7 @@ func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*
 		panic("operation " + op.OperationID + " does not state when it may be repeated: wrap it in repeats")
 	}
 	describeRevision(&op)
+	op.MaxBodyBytes = bodyLimit(&op) + 1 // huma refuses a body of exactly this size
 	s := g.server()
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		if p := admissionOf(ctx).refusal; p != nil {
@@ -160,18 +160,24 @@ func addBody[B, I, O any](g anyGroup, op huma.Operation, h func(context.Context,
 // BodyIn is embedded in the input of an operation with a body.
 type BodyIn struct{ RawBody []byte }
 
-func (in BodyIn) read(into any) error {
-	return api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, into)
+// read decodes the body, within the limit of the operation that ctx belongs to.
+func (in BodyIn) read(ctx context.Context, into any) error {
+	return api.ReadStrict(bytes.NewReader(in.RawBody), bodyLimit(admissionOf(ctx).op), into)
+}
+
+// bodyReader is an input that embeds BodyIn.
+type bodyReader interface {
+	read(ctx context.Context, into any) error
 }
 
 // handler answers a request whose body, a B, was read.
 type handler[I, B, O any] = func(ctx context.Context, in *I, body B) (*O, error)
 
 // addRequest is addBody for a handler that gets the body once it is read.
-func addRequest[I interface{ read(any) error }, B, O any](g anyGroup, op huma.Operation, h handler[I, B, O]) {
+func addRequest[I bodyReader, B, O any](g anyGroup, op huma.Operation, h handler[I, B, O]) {
 	addBody[B](g, op, func(ctx context.Context, in *I) (*O, error) {
 		var body B
-		if err := (*in).read(&body); err != nil {
+		if err := (*in).read(ctx, &body); err != nil {
 			return nil, err
 		}
 		return h(ctx, in, body)

@@ -31,7 +31,7 @@ func (s *Server) invitationRoutes(mux *http.ServeMux) {
 
 // open is page for a page that needs no login. Its visit is nobody's.
 func (s *Server) open(h func(http.ResponseWriter, *http.Request, *visit) error) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+	return s.withoutLogin(func(w http.ResponseWriter, r *http.Request) {
 		anybody, err := s.asker(r, "")
 		if err == nil {
 			err = h(w, r, &visit{Client: anybody, Zone: zoneOf(r), Now: s.cfg.Now()})
@@ -39,7 +39,7 @@ func (s *Server) open(h func(http.ResponseWriter, *http.Request, *visit) error) 
 		if err != nil {
 			s.showError(w, r, nil, err)
 		}
-	}
+	})
 }
 
 // showInvitation uses nothing up: mail programs open links before people do.

@@ -22,8 +22,8 @@ var errDeadCode = &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFou
 
 // keyRoutes need no login: the code is the token.
 func (s *Server) keyRoutes(mux *http.ServeMux) {
-	mux.HandleFunc("GET /key", s.keyPage)
-	mux.HandleFunc("POST /key", s.keyPage)
+	mux.HandleFunc("GET /key", s.withoutLogin(s.keyPage))
+	mux.HandleFunc("POST /key", s.withoutLogin(s.keyPage))
 }
 
 func (s *Server) keyPage(w http.ResponseWriter, r *http.Request) {
@@ -45,8 +45,7 @@ func (s *Server) keyPage(w http.ResponseWriter, r *http.Request) {
 
 // useCode finds the account of the request's code, and sets the key that a form has sent.
 func (s *Server) useCode(r *http.Request) (b keyBody, err error) {
-	form, keys, wrongKey := readKeyForm(r)
-	b = keyBody{Code: strings.Join(strings.Fields(r.FormValue("code")), ""), Form: form}
+	b = keyBody{Code: strings.Join(strings.Fields(r.FormValue("code")), "")}
 	if b.Code == "" {
 		return b, nil
 	}
@@ -57,8 +56,9 @@ func (s *Server) useCode(r *http.Request) (b keyBody, err error) {
 	if b.Account, err = asker.CodeAccount(r.Context()); err != nil || r.Method != http.MethodPost {
 		return b, err
 	}
-	if wrongKey != nil {
-		return b, wrongKey
+	var keys []string
+	if b.Form, keys, err = readKeyForm(r); err != nil {
+		return b, err
 	}
 	answer, err := asker.SetKey(r.Context(), api.KeyRequest{Keys: keys})
 	if err != nil {

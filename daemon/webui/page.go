@@ -69,6 +69,9 @@ func (s *Server) page(h func(http.ResponseWriter, *http.Request, *visit) error) 
 			v.Pending = sync.OnceValue(func() int { return pendingApprovals(r, v) })
 		}
 		if err == nil {
+			err = parseForm(r)
+		}
+		if err == nil {
 			err = h(w, r, v)
 		}
 		if err != nil {

@@ -37,10 +37,10 @@ func (s *Server) profileRoutes(mux *http.ServeMux) {
 		}
 		return err
 	}))
-	mux.HandleFunc("POST /profile/project", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("POST /profile/project", s.withoutLogin(func(w http.ResponseWriter, r *http.Request) {
 		setCookie(w, projectCookie, r.PostFormValue("project"), projectCookieLife)
 		http.Redirect(w, r, "/clusters", http.StatusSeeOther)
-	})
+	}))
 }
 
 // personal is page for a page that only people have, and no other tokens.

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -129,9 +128,11 @@ func (s *Server) showReserveForm(w http.ResponseWriter, r *http.Request, v *visi
 func (s *Server) sendReserve(w http.ResponseWriter, r *http.Request) {
 	v, err := s.visitOf(r)
 	if lacksLogin(err) {
-		f, _, _ := readReserveForm(r) // one that cannot be read leads to the first form
-		http.Redirect(w, r, f.loginAddress(), http.StatusSeeOther)
+		http.Redirect(w, r, reserveForm{firstFields(r)}.loginAddress(), http.StatusSeeOther)
 		return
+	}
+	if err == nil {
+		err = parseForm(r)
 	}
 	if err == nil {
 		err = s.reserve(w, r, v)
@@ -199,16 +200,8 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 // unreadList is the field that says why the file of a list could not be read.
 const unreadList = "unread"
 
-// readReserveForm reads a form. Files take the place of the text beside them.
+// readReserveForm reads a form that parseForm has parsed. Files take the place of the text beside them.
 func readReserveForm(r *http.Request) (reserveForm, []string, error) {
-	err := r.ParseMultipartForm(formBytesMax)
-	if errors.Is(err, http.ErrNotMultipart) {
-		err = r.ParseForm()
-	}
-	if err != nil {
-		return reserveForm{}, nil, &api.Problem{Status: http.StatusRequestEntityTooLarge, Code: api.CodeTooLarge,
-			Detail: "The form could not be read: " + err.Error(), Next: fmt.Sprintf("A form with its files has at most %s. Save a larger workbook as CSV.", api.Quantity(formBytesMax))}
-	}
 	f := reserveForm{r.PostForm}
 	f.expand()
 	for i, names := range f.Values["packages"] { // for DESeq2 the hosts can then name Debian's package

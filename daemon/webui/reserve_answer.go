@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -78,14 +77,20 @@ const waitDays = 7
 
 // answerReserve answers the form while somebody types.
 func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
-	f, _, unread := readReserveForm(r)
+	var f reserveForm
 	v, err := s.visitOf(r)
+	if err == nil {
+		err = parseForm(r)
+	}
+	if err == nil {
+		f, _, err = readReserveForm(r)
+	}
 	answer := &reserveAnswer{}
 	switch {
 	case lacksLogin(err): // a redirect would put the login into the form
-		answer.Login = f.loginAddress()
-	case err != nil || unread != nil:
-		answer.Refused = problemOf(cmp.Or(err, unread))
+		answer.Login = reserveForm{firstFields(r)}.loginAddress()
+	case err != nil:
+		answer.Refused = problemOf(err)
 	default:
 		answer = askReserve(r.Context(), v, f)
 	}

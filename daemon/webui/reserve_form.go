@@ -87,7 +87,13 @@ type formReader struct {
 	errs []api.FieldError // by fields of the form
 }
 
+// formErrorsMax bounds the faults that a form shows. Each word of a field can be one.
+const formErrorsMax = 100
+
 func (r *formReader) bad(field, value string, err error) {
+	if len(r.errs) >= formErrorsMax {
+		return
+	}
 	var e api.FieldError
 	if errors.As(err, &e) {
 		r.errs = append(r.errs, api.FieldError{Field: field, Value: value, Want: e.Want})
@@ -202,7 +208,10 @@ func (r *formReader) accounts(me api.Me, w *wanted) {
 	if given || len(w.Users) == 0 { // else it is among those who come again
 		w.Users = append([]api.User{own}, slices.DeleteFunc(w.Users, func(u api.User) bool { return u.Name == own.Name })...)
 	}
-	w.Members = r.words("members")
+	if w.Members = r.words("members"); len(w.Members) > api.AccountsMax {
+		r.bad("members", fmt.Sprintf("%d members", len(w.Members)), fmt.Errorf("at most %d", api.AccountsMax))
+		return
+	}
 	for _, name := range w.Members {
 		if !slices.ContainsFunc(w.Users, func(u api.User) bool { return u.Name == name }) {
 			w.Users = append(w.Users, api.User{Name: name})

@@ -91,13 +91,13 @@ func searchPackages(r *http.Request, v *visit) (b packagesBody, _ error) {
 }
 
 func addRoll(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-	if err := r.ParseMultipartForm(formBytesMax); err != nil {
-		return "", &api.Problem{Status: http.StatusRequestEntityTooLarge, Code: api.CodeTooLarge, Detail: "The files are too large or too many, or did not arrive whole.",
-			Next: "A roll has at most 1 MiB when it is compressed. Put large things into a Debian package."}
+	var files map[string][]*multipart.FileHeader
+	if r.MultipartForm != nil {
+		files = r.MultipartForm.File
 	}
 	var archive []byte
 	var err error
-	switch packed, folder := r.MultipartForm.File["archive"], r.MultipartForm.File["folder"]; {
+	switch packed, folder := files["archive"], files["folder"]; {
 	case len(packed) == 1 && len(folder) == 0:
 		archive, err = readAll(packed[0])
 	case len(packed) == 0 && len(folder) > 0:

@@ -15,9 +15,6 @@ import (
 	"vcn/api"
 )
 
-// formBytesMax bounds what a page may send. Lists of users are the longest of it.
-const formBytesMax = 2 << 20
-
 // Config is what New needs.
 type Config struct {
 	// API answers the public API's requests and checks what their tokens may do.
@@ -71,7 +68,7 @@ func (s *Server) pageRoutes() *http.ServeMux {
 	pages.HandleFunc("GET /logo", s.serveLogo)
 	pages.HandleFunc("GET "+pathManual, s.serveManual)
 	pages.HandleFunc("GET /login", s.showLogin)
-	pages.HandleFunc("POST /login", s.login)
+	pages.HandleFunc("POST /login", s.withoutLogin(s.login))
 	pages.HandleFunc("GET /logout", s.page(s.askLogout))
 	pages.HandleFunc("POST /logout", s.logout)
 	s.overviewRoutes(pages)
@@ -124,7 +121,7 @@ func (s *Server) routes() http.Handler {
 			return
 		}
 		if _, pattern := pages.Handler(r); pattern != "" {
-			r.Body = http.MaxBytesReader(w, r.Body, formBytesMax)
+			limitForm(w, r, formBytesMax)
 			guarded.ServeHTTP(w, r)
 			return
 		}

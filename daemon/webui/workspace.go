@@ -60,6 +60,9 @@ func (s *Server) workspacePageOr(mux *http.ServeMux, pattern string, h func(http
 			}
 		}
 		if err == nil {
+			err = parseForm(r)
+		}
+		if err == nil {
 			err = h(w, r, v)
 		}
 		if err != nil {

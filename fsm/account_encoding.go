@@ -10,7 +10,7 @@ import (
 )
 
 // A thousand accounts are some hundred KiB of a specification. So a log entry has them at most once,
-// and a change has only those that differ. Rows share them in memory, too.
+// and a change has only those that differ. account_sharing.go does the same for rows.
 
 // accountsMax bounds the accounts and one-time codes of a reservation.
 func accountsMax(rules ruleSet) int {

@@ -24,7 +24,8 @@ type FSM struct {
 	mu      sync.Mutex
 	db      *store
 	waiters waiters
-	changes *changeLog // of db
+	changes *changeLog   // of db
+	meter   *recordMeter // of db
 	index   uint64
 	moved   chan struct{} // closed and replaced when index moves; nil if nobody waits
 }
@@ -58,7 +59,8 @@ func (e *RefusalError) Unwrap() error { return e.Reason }
 
 // New returns an empty state.
 func New(log *slog.Logger) *FSM {
-	return &FSM{log: log, eventsMax: model.EventsMax, db: newStore(), waiters: waiters{}, changes: &changeLog{}}
+	db := newStore()
+	return &FSM{log: log, eventsMax: model.EventsMax, db: db, waiters: waiters{}, changes: &changeLog{}, meter: newRecordMeter(db)}
 }
 
 // Apply applies one log entry and returns a Result. An entry that this program
@@ -93,11 +95,12 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 // batch is what a transaction of many commands comes to.
 type batch struct {
 	reader
-	state stateRow
-	moved []hostChange
-	awake []rowKey // rows that changed and that may be watched
-	spare []write  // room for the next command's list
-	subs  int      // events so far of the last index: commands may share one
+	state  stateRow
+	moved  []hostChange
+	awake  []rowKey // rows that changed and that may be watched
+	writes []write  // of all accepted commands
+	spare  []write  // room for the next command's list
+	subs   int      // events so far of the last index: commands may share one
 
 	applied []Applied // for the witness
 }
@@ -144,10 +147,13 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.refreshRecords(cmd)
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)
-		b.awake = t.watched(b.awake)
 		if f.witness != nil {
 			b.applied = t.applied(b.applied, cmd, l.Data)
 		}
+		// Trimming comes after the witness, which would take the dropped accounts for revocations.
+		t.trimCancelledOccurrences()
+		b.awake = t.watched(b.awake)
+		b.writes = append(b.writes, t.writes...)
 		b.spare = t.writes[:0]
 		return Result{Index: l.Index, Reservation: t.result}
 	}
@@ -186,6 +192,7 @@ func (f *FSM) version() *store {
 // publish makes a batch the state that everybody sees, and wakes who waits for it.
 func (f *FSM) publish(b *batch) {
 	f.changes.add(b.moved) // before anybody can see them
+	f.meter.note(b.writes)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.db = b.db

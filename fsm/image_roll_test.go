@@ -149,7 +149,7 @@ func TestSnapshotHasAddedRolls(t *testing.T) {
 	if err := g.Restore(io.NopCloser(strings.NewReader(saved))); err != nil {
 		t.Fatal(err)
 	}
-	if again := (&world{t: t, f: g}).bytes(); string(again) != saved {
+	if again := (&world{t: t, f: g}).releasedBytes(); string(again) != saved {
 		t.Error("the restored state writes another snapshot")
 	}
 	w.must(RollRemove{Name: "render", Version: "1"})

@@ -204,7 +204,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 // read (see FormatRaise). A host that was off meanwhile and still has an older vcnd stops
 // at such an entry, and goes on when it is upgraded.
 const (
-	entryFormat      = formatSixthRelease
+	entryFormat      = formatSeventhRelease
 	entryFormatMin   = FormatFirstRelease
 	entryHeaderBytes = 11
 )

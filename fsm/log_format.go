@@ -23,6 +23,7 @@ const (
 	formatFourthRelease   = 7
 	formatFifthRelease    = 8
 	formatSixthRelease    = 9
+	formatSeventhRelease  = 10
 )
 
 // FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The

@@ -42,7 +42,7 @@ func samples() []Command {
 		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
 	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		ReplacesDisks: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
+		ReplacesDisks: true, Trimmed: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run: model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true}, SocketsByMemory: true,
 		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t", Zone: "UTC"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, Rebuilding: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
@@ -95,7 +95,7 @@ func samples() []Command {
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	schedule := model.Schedule{Every: time.Hour, Keep: 7, Missed: "why", Declined: true, Site: true, Since: at, Latest: at}
 	init := sampleInit()
-	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
@@ -149,7 +149,7 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &model.Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}, Home: true}, Hold: model.Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []model.Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []model.Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &model.Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, Storage: "a", By: "op"},

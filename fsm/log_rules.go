@@ -186,6 +186,17 @@ const (
 	SixthReleaseRolls  // hosts have the rolls of release 0.6
 )
 
+// The rules of format 10 (release 0.7).
+const (
+	_ Rule = formatSeventhRelease
+
+	trimmedOccurrences // an occurrence that is cancelled before it is provisioned loses its accounts and workers
+
+	// These decide what a leader writes or a host is told. Apply does not ask for them.
+
+	sharedAccounts // a snapshot has equal accounts of one course once
+)
+
 // in reports whether a log format has the rule.
 func (r Rule) in(format byte) bool { return format >= byte(r) }
 

@@ -191,7 +191,7 @@ func (t *tx) installCluster(c *model.ClusterRecord, parked string) {
 	r := &c.Reservation
 	r.Modified = t.index
 	r.Nodes[0].Closed = t.Perimeter(r.Project, &r.Spec) != nil
-	t.put(tabReservations, r)
+	t.putReservation(r)
 	for i := range c.Volumes {
 		t.put(tabVolumes, &c.Volumes[i])
 		t.keepImage(c.Volumes[i].Recipe)

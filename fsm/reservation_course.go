@@ -190,7 +190,7 @@ func (t *tx) rewrite(r *model.Reservation) {
 		return
 	}
 	r.Modified = t.index
-	t.put(tabReservations, r)
+	t.putReservation(r)
 }
 
 // keepHomesAfter moves the expiry of a date's homes behind the time in which its course can be opened, or its results

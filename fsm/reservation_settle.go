@@ -71,7 +71,7 @@ func (t *tx) save(r *model.Reservation) {
 		r.Halt = model.Halt{}
 	}
 	r.Modified = t.index
-	t.put(tabReservations, r)
+	t.putReservation(r)
 }
 
 // edit is a copy of a reservation being changed.

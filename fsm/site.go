@@ -65,6 +65,8 @@ type Policy struct {
 	KeepFree int `json:",omitzero"`
 	// PatchWithin is how soon running nodes get updates; 0 leaves that to their owners.
 	PatchWithin time.Duration `json:",omitzero"`
+	// RecordsMax limits the bytes of one project's records; 0 is the default. See RecordsLimit.
+	RecordsMax int64 `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.

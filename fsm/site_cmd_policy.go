@@ -68,6 +68,9 @@ func (p Policy) HasSchedules() bool { return p.Snapshots.Every > 0 || p.Backups.
 // OrDefault is the policy, or the default one where none was set.
 func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
 
+// RecordsLimit returns how many bytes the records of one project may take.
+func (p Policy) RecordsLimit() int64 { return cmp.Or(p.RecordsMax, int64(api.PolicyRecordsDefault)) }
+
 // Placement returns Pack as the API names it.
 func (p Policy) Placement() string {
 	if p.Pack {
@@ -117,6 +120,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("keepFree %d: want 0-%d", p.KeepFree, api.KeepFreeMax)
 	case !zeroOrWithin(p.PatchWithin, api.PatchWithinMin, api.PatchWithinMax):
 		return invalid("patchWithin %s: want 0s or %s-%s", p.PatchWithin, api.PatchWithinMin, api.PatchWithinMax)
+	case p.RecordsMax < 0 || p.RecordsMax > model.BytesMax:
+		return invalid("recordsMax %d: want 0-%d", p.RecordsMax, model.BytesMax)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
@@ -177,6 +182,7 @@ func (p Policy) changes(now Policy) string {
 	note("extraFor", api.FormatDuration(p.ExtraFor), api.FormatDuration(now.ExtraFor))
 	note("keepFree", api.FormatPercent(p.KeepFree), api.FormatPercent(now.KeepFree))
 	note("patchWithin", api.FormatDuration(p.PatchWithin), api.FormatDuration(now.PatchWithin))
+	note("recordsMax", api.Quantity(p.RecordsLimit()).String(), api.Quantity(now.RecordsLimit()).String())
 	note("placement", p.Placement(), now.Placement())
 	note("newPeers", p.NewPeers(), now.NewPeers())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))

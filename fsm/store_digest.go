@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"reflect"
 
 	"github.com/go-json-experiment/json"
 )
@@ -18,7 +19,7 @@ func (v *View) Digest() (string, error) {
 		if t.restless {
 			continue
 		}
-		if err := v.writeTable(sum, t.name); err != nil {
+		if err := v.writeTable(sum, t, v.snapshotFormat()); err != nil {
 			return "", fmt.Errorf("digest state: %w", err)
 		}
 	}
@@ -31,11 +32,11 @@ func (v *View) TableDigests(ctx context.Context) (map[string]string, error) {
 	digests := map[string]string{}
 	for _, t := range tablesOf(snapshotFormatMax()) {
 		sum := sha256.New()
-		for _, e := range v.db.table(t.name).trees[0].Items() {
+		for row := range v.storedRows(t, v.snapshotFormat()) {
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-			if err := t.writeAsRestored(sum, e); err != nil {
+			if err := writeAsRestored(sum, row); err != nil {
 				return nil, fmt.Errorf("digest table %s: %w", t.name, err)
 			}
 		}
@@ -46,13 +47,13 @@ func (v *View) TableDigests(ctx context.Context) (map[string]string, error) {
 
 // writeAsRestored writes a row as a peer would that has read it from a snapshot. The row itself may give
 // other bytes: a struct with only an empty list is written as {}, comes back as zero, and is then left out.
-func (t *tableInfo) writeAsRestored(w io.Writer, e entry) error {
-	line, err := json.Marshal(e.row, jsonOptions)
+func writeAsRestored(w io.Writer, row any) error {
+	line, err := json.Marshal(row, jsonOptions)
 	if err != nil {
 		return err
 	}
-	restored, err := t.read(line)
-	if err != nil {
+	restored := reflect.New(reflect.TypeOf(row).Elem()).Interface()
+	if err := json.Unmarshal(line, restored, jsonOptions); err != nil {
 		return err
 	}
 	return writeLine(w, restored)

@@ -96,7 +96,7 @@ func tablesOf(format int) []*tableInfo {
 }
 
 // snapshotFormatMax returns the newest format of snapshots.
-func snapshotFormatMax() int { return tables[len(tables)-1].since }
+func snapshotFormatMax() int { return max(tables[len(tables)-1].since, snapshotFormatSharedAccounts) }
 
 // rowBookings yields what the rows of all tables hold of hosts. The caller may book meanwhile.
 func (r reader) rowBookings() iter.Seq[*Booking] {

@@ -24,7 +24,8 @@ import (
 //	{"SHA256":"…"}                  of all bytes before this line
 //
 // Derived tables are left out, and made anew by Restore. A state is written in the oldest format that
-// has all its tables with rows, so that as many programs as possible read it. See schema.
+// has all its tables with rows, so that as many programs as possible read it; see schema. From log format 10 on,
+// it is at least snapshotFormatSharedAccounts.
 
 // ErrSnapshot: the snapshot is cut off, altered, of another format or not ours.
 // Restore leaves the state as it was.
@@ -77,20 +78,12 @@ func (v *View) WriteSnapshot(w io.Writer) error {
 	sum := sha256.New()
 	buf := bufio.NewWriterSize(io.MultiWriter(w, sum), 1<<16)
 	m, _ := v.Meta()
-	format := snapshotFormatMin
-	if v.HasDeleted() { // an older program would take them for volumes in use
-		format = formatFourthRelease
-	}
-	for _, t := range v.db.tables {
-		if t.trees[0].Len() > 0 {
-			format = max(format, t.since)
-		}
-	}
+	format := v.snapshotFormat()
 	if err := writeLine(buf, snapshotHeader{snapshotName, format, m.ClusterID, v.st.Index, v.st.Clock}); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
 	}
 	for _, t := range tablesOf(format) {
-		if err := v.writeTable(buf, t.name); err != nil {
+		if err := v.writeTable(buf, t, format); err != nil {
 			return fmt.Errorf("write snapshot of %s: %w", t.name, err)
 		}
 	}
@@ -103,6 +96,23 @@ func (v *View) WriteSnapshot(w io.Writer) error {
 	return nil
 }
 
+// snapshotFormat returns the format in which the state is written.
+func (v *View) snapshotFormat() int {
+	format := snapshotFormatMin
+	if v.HasDeleted() { // an older program would take them for volumes in use
+		format = formatFourthRelease
+	}
+	if v.Uses(sharedAccounts) {
+		format = snapshotFormatSharedAccounts
+	}
+	for _, t := range v.db.tables {
+		if t.trees[0].Len() > 0 {
+			format = max(format, t.since)
+		}
+	}
+	return format
+}
+
 func writeLine(w io.Writer, v any) error {
 	if err := json.MarshalWrite(w, v, jsonOptions); err != nil {
 		return err
@@ -111,13 +121,12 @@ func writeLine(w io.Writer, v any) error {
 	return err
 }
 
-func (v *View) writeTable(w io.Writer, name string) error {
-	rows := v.db.table(name).trees[0]
-	if err := writeLine(w, snapshotTable{name, rows.Len()}); err != nil {
+func (v *View) writeTable(w io.Writer, table *tableInfo, format int) error {
+	if err := writeLine(w, snapshotTable{table.name, v.db.table(table.name).trees[0].Len()}); err != nil {
 		return err
 	}
-	for _, e := range rows.Items() {
-		if err := writeLine(w, e.row); err != nil {
+	for row := range v.storedRows(table, format) {
+		if err := writeLine(w, row); err != nil {
 			return err
 		}
 	}
@@ -135,8 +144,9 @@ func (f *FSM) Restore(rc io.ReadCloser) error {
 	if m, ok := f.View().Meta(); ok && header.ClusterID != m.ClusterID {
 		return fmt.Errorf("restore: %w: it is of cluster %q, this one is %q", ErrSnapshot, header.ClusterID, m.ClusterID)
 	}
+	meter := newRecordMeter(db)
 	f.mu.Lock()
-	f.db, f.changes = db, &changeLog{base: header.Index}
+	f.db, f.changes, f.meter = db, &changeLog{base: header.Index}, meter
 	f.waiters.wakeAll()
 	f.announce(header.Index)
 	f.mu.Unlock()
@@ -226,13 +236,14 @@ func (l *lines) table(table *rows) error {
 	if st.Table != table.name {
 		return fmt.Errorf("%w: table %q where %q should be", ErrSnapshot, st.Table, table.name)
 	}
+	read := rowReader(table)
 	for range st.Rows {
 		line, err := l.next()
 		if err != nil {
 			return err
 		}
 		l.sum.Write(line)
-		row, err := table.read(line)
+		row, err := read(line)
 		if err != nil {
 			return fmt.Errorf("%w: row of %s: %v", ErrSnapshot, table.name, err)
 		}

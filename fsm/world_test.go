@@ -57,8 +57,12 @@ var testPools = Pools{
 
 // formed returns a world with three hosts: a (gateway, compute, storage),
 // b (compute, storage) and c (compute).
-func formed(t tester) *world {
+func formed(t tester) *world { return formedIn(t, 0) }
+
+// formedIn returns the same world with a log in the given format; 0 is the newest.
+func formedIn(t tester, format byte) *world {
 	w := newWorld(t)
+	w.format = format
 	w.must(sampleInit())
 	w.must(Formed{})
 	w.must(HostRegister{testHost("a", api.ClassGateway, api.ClassCompute, api.ClassStorage)})
@@ -316,7 +320,8 @@ func (w *world) work(rounds int, hosts ...string) {
 	}
 }
 
-// releasedBytes is the snapshot without the tables that no release has, which fill by themselves.
+// releasedBytes returns the snapshot that an early release would write. It leaves out the later tables, which fill by
+// themselves, and the log format, which decides how accounts are written.
 func (w *world) releasedBytes() []byte {
 	g := New(quiet())
 	for i, t := range w.f.version().tables {
@@ -324,14 +329,21 @@ func (w *world) releasedBytes() []byte {
 			g.db.tables[i] = t
 		}
 	}
-	return (&world{t: w.t, f: g}).bytes()
+	v := g.View()
+	v.st.Format = FormatUnsaid
+	return snapshotOf(w.t, v)
 }
 
 func (w *world) bytes() []byte {
 	w.t.Helper()
+	return snapshotOf(w.t, w.f.View())
+}
+
+func snapshotOf(t tester, v *View) []byte {
+	t.Helper()
 	var b bytes.Buffer
-	if err := w.f.View().WriteSnapshot(&b); err != nil {
-		w.t.Fatalf("write snapshot: %v", err)
+	if err := v.WriteSnapshot(&b); err != nil {
+		t.Fatalf("write snapshot: %v", err)
 	}
 	return b.Bytes()
 }

@@ -13,8 +13,8 @@ const (
 	// accountBytesMax bounds the accounts of one cluster as JSON, so that they fit into a command beside
 	// their secrets.
 	accountBytesMax = 2 << 20
-	// seriesAccountBytesMax bounds those of all dates of a series together. Each date has them in snapshots
-	// and in answers, and clients read answers of up to 64 MiB.
+	// seriesAccountBytesMax bounds the accounts of all occurrences of a series together. The state has them once,
+	// but an answer with the whole series repeats them for each occurrence.
 	seriesAccountBytesMax = 32 << 20
 )
 

@@ -132,6 +132,7 @@ func (b placed) command(s *model.Series) fsm.ReservationBook {
 	if s != nil && s.Created.IsZero() { // else they join it
 		cmd.Series = new(*s)
 		cmd.Series.Spec.Frontend, cmd.Series.Spec.Workers = b.seated[0].draft.spec.Frontend, b.seated[0].draft.spec.Workers
+		cmd.Series.Spec.Users = nil // its reservations have the accounts
 	}
 	for _, x := range b.seated {
 		made := x.draft.record(x.times, x.plan)

@@ -113,6 +113,8 @@ type Reservation struct {
 	ByStaff      bool      `json:",omitzero"`
 	Access       Access    `json:",omitzero"`
 	LingersUntil time.Time `json:",omitzero"`
+	// Trimmed says that this cancelled occurrence no longer has its accounts and workers; see fsm/reservation_trim.go.
+	Trimmed bool `json:",omitzero"`
 	// Files is set if it is access to files; see fsm/reservation_files.go.
 	Files FileAccess `json:",omitzero"`
 	// WorkersOwed is until when the workers are refunded because vcn owes the frontend.
@@ -332,7 +334,7 @@ type Wait struct {
 // Series is the common part of the reservations of one recurrence rule.
 type Series struct {
 	ID, Name, Project, Owner string
-	Spec                     api.Spec // with its slot, rule and exceptions
+	Spec                     api.Spec // with its slot, rule and exceptions; the accounts are in its reservations
 	Created                  time.Time
 }
 

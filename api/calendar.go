@@ -326,4 +326,6 @@ type Policy struct {
 	ExtraFor    string `json:"extraFor,omitempty" doc:"how far ahead extra workers are booked, and so the longest time limit of a job on them, 10m-1y; 0s: until their slots end. A new site has 2d, an upgraded one 0s; left out: it stays"`
 	KeepFree    string `json:"keepFree,omitempty" doc:"part of the site's cores and memory that extra workers leave free, 0%-90%. A new site has 10%, an upgraded one 0%; left out: it stays"`
 	PatchWithin string `json:"patchWithin,omitempty" doc:"running nodes get Debian's updates within this time, 10m-1y; 0s: only when their owners renew them, the default; left out: it stays"`
+
+	RecordsMax Quantity `json:"recordsMax,omitempty" doc:"size of one project's records in the control state, 1MiB-4GiB. A project that has reached it books nothing new; default 64MiB"`
 }

@@ -189,9 +189,17 @@ func (r FeedRequest) Validate() []FieldError {
 	return c.errs
 }
 
+// The bounds and the default of Policy.RecordsMax.
+const (
+	PolicyRecordsMin     = MiB
+	PolicyRecordsDefault = 64 * MiB
+	PolicyRecordsMax     = 4 * GiB
+)
+
 // DefaultPolicy is the policy that holds until an operator sets another.
 func DefaultPolicy() Policy {
-	return Policy{HoldMax: defaultHoldMax, HoldsMax: defaultHoldsMax, ParkMax: defaultParkMax, SeriesMax: defaultSeriesMax, WaitMax: defaultWaitMax}
+	return Policy{HoldMax: defaultHoldMax, HoldsMax: defaultHoldsMax, ParkMax: defaultParkMax, SeriesMax: defaultSeriesMax, WaitMax: defaultWaitMax,
+		RecordsMax: PolicyRecordsDefault}
 }
 
 // Defaults fills in what cannot be nothing. Numbers of holds and of those that
@@ -207,6 +215,9 @@ func (p Policy) Defaults() Policy {
 	if p.SeriesMax == 0 {
 		p.SeriesMax = defaultSeriesMax
 	}
+	if p.RecordsMax == 0 {
+		p.RecordsMax = PolicyRecordsDefault
+	}
 	return p
 }
 
@@ -220,6 +231,9 @@ func (p Policy) Validate() []FieldError {
 	c.number("seriesMax", p.SeriesMax, 1, PolicySeriesMax)
 	c.number("waitMax", p.WaitMax, 0, PolicyWaitMax)
 	c.quantity("dataBytes", p.DataBytes, 0, PolicyVolumesMax)
+	if p.RecordsMax != 0 { // 0 is the default
+		c.quantity("recordsMax", p.RecordsMax, PolicyRecordsMin, PolicyRecordsMax)
+	}
 	c.system("os", p.OS)
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)

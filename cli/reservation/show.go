@@ -49,8 +49,11 @@ func stateText(r api.Reservation) string {
 	return s
 }
 
-// nodesText is ready nodes of all.
+// nodesText returns how many of the nodes are ready, such as "2/3".
 func nodesText(r api.Reservation) string {
+	if r.Trimmed {
+		return "-"
+	}
 	ready := 0
 	for _, n := range r.Nodes {
 		if n.State == "ready" {

@@ -46,7 +46,8 @@ func showPolicy(a *app.App, p api.Policy) {
 	lapse := lengthText(p.LapseAfter, "after %s", "never")
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
+		"Data volumes of one project", data, "Records of one project", p.RecordsMax.Short(),
+		"Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
 		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse,
 		"Default snapshots", scheduleText(p.Snapshots, p.ScheduleAfter), "Default backups", scheduleText(p.Backups, p.ScheduleAfter),
 		"Extra workers are booked", lengthText(p.ExtraFor, "at most %s ahead", "until their slots end"), "Extra workers leave free", p.KeepFree,
@@ -72,7 +73,7 @@ func scheduleText(s api.Schedule, after string) string {
 // policyFlags are the fields of a policy by flag.
 var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after",
 	"snapshots.every": "snapshots", "snapshots.keep": "snapshots-keep", "backups.every": "backups", "backups.keep": "backups-keep", "scheduleAfter": "schedule-after",
-	"extraFor": "extra-for", "keepFree": "keep-free", "patchWithin": "patch-within"}
+	"extraFor": "extra-for", "keepFree": "keep-free", "patchWithin": "patch-within", "recordsMax": "records-max"}
 
 func policySetCommand(a *app.App) *cobra.Command {
 	var given api.Policy
@@ -98,6 +99,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.IntVar(&given.SeriesMax, "series-max", 0, "dates of one series, 1-400")
 	fl.IntVar(&given.WaitMax, "wait-max", 0, "waitlisted reservations of one project, 0-1000")
 	fl.Var((*app.QuantityValue)(&given.DataBytes), "data-bytes", "data volumes of one project; 0: unlimited")
+	fl.Var((*app.QuantityValue)(&given.RecordsMax), "records-max", "size of one project's records in the control state, 1MiB-4GiB")
 	app.LengthVar(fl, &given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
 	fl.Var((*app.OSValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
 	fl.Var(&app.LimitsValue{To: &given.Limits}, "limits", "rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; iops=0 removes one, and '' all")
@@ -114,7 +116,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	app.LengthVar(fl, &given.PatchWithin, "patch-within", "", "time within which running nodes get Debian's updates, 10m-1y; 0s: only when their owners renew them")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	app.GroupFlags(c, app.FlagGroup{Title: "New clusters", Flags: []string{"os", "limits", "placement", "fresh-images"}},
-		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "idle-after", "lapse-after"}},
+		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "records-max", "idle-after", "lapse-after"}},
 		app.FlagGroup{Title: "Running clusters", Flags: []string{"extra-for", "keep-free", "patch-within"}},
 		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
 		app.FlagGroup{Title: "Default schedules", Flags: []string{"snapshots", "snapshots-keep", "backups", "backups-keep", "schedule-after"}},
@@ -164,6 +166,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"series-max":     func() { p.SeriesMax = given.SeriesMax },
 		"wait-max":       func() { p.WaitMax = given.WaitMax },
 		"data-bytes":     func() { p.DataBytes = given.DataBytes },
+		"records-max":    func() { p.RecordsMax = given.RecordsMax },
 		"fresh-images":   func() { p.FreshImages = given.FreshImages },
 		"idle-after":     func() { p.IdleAfter = given.IdleAfter },
 		"keep-deleted":   func() { p.KeepDeleted = given.KeepDeleted },

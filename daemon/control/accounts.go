@@ -36,12 +36,17 @@ func (c *Control) syncAccounts(ctx context.Context, v *fsm.View) (Next, error) {
 		}
 	}
 	var failed error
+	postponed := false
 	for _, id := range append(running, later...) {
+		if c.postponesAccounts(id) {
+			postponed = true
+			continue
+		}
 		if _, err := c.commitAsk(ctx, request{}, &plan.SyncAccounts{ID: id}); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 			failed = fmt.Errorf("change the accounts of %s: %w", id, err)
 		}
 	}
-	if failed != nil {
+	if failed != nil || postponed {
 		return Next{Rest: accountsRest, Poll: accountsRetry}, failed
 	}
 	return Next{Rest: accountsRest}, nil

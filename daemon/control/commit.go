@@ -80,6 +80,7 @@ func (c *Control) carryOut(ctx context.Context, a plan.Ask) (res fsm.Result, err
 	if err != nil {
 		return res, err
 	}
+	err = c.checkRecordsOfSteps(p)
 	for i, s := range p.Steps {
 		if err == nil {
 			res, err = c.apply(ctx, s.Command)
@@ -116,6 +117,9 @@ func (c *Control) preview(ctx context.Context, a plan.Ask) (*previewed, error) {
 
 // try applies the steps of a proposal to a copy of the state.
 func (c *Control) try(trial fsm.DryRun, p *plan.Proposal) error {
+	if err := c.checkRecordsOfSteps(p); err != nil {
+		return err
+	}
 	for i, s := range p.Steps {
 		if err := trial.Apply(s.Command, c.now()); err != nil {
 			return stepError(p, i, err)

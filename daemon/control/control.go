@@ -29,6 +29,7 @@ type Applier interface {
 type State interface {
 	View() *fsm.View
 	WatchIndex(ctx context.Context, after uint64) uint64
+	RecordSizes(project string) fsm.RecordSizes
 }
 
 // Members is how the leader sees the other hosts.
@@ -187,6 +188,9 @@ func New(cfg Config) (*Control, error) {
 // apply commits one command. It returns the FSM's refusal, or an *api.Problem if the command was
 // not committed or may not have been.
 func (c *Control) apply(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
+	if err := c.checkRecords(cmd); err != nil {
+		return fsm.Result{}, err
+	}
 	c.heartbeats.happened()
 	return c.applyQuietly(ctx, cmd)
 }

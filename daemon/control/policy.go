@@ -21,7 +21,8 @@ func (c *Control) Policy() api.Policy {
 		OS: cmp.Or(p.OS, api.OSDebian12), Limits: p.Limits, IdleAfter: api.FormatDuration(p.IdleAfter), KeepDeleted: api.FormatDuration(p.KeepDeleted),
 		Placement: p.Placement(), NewPeers: p.NewPeers(), LapseAfter: api.FormatDuration(p.LapseAfter),
 		Snapshots: defaultSchedule(p.Snapshots), Backups: defaultSchedule(p.Backups), ScheduleAfter: api.FormatDuration(scheduleAfter(p)),
-		ExtraFor: api.FormatDuration(p.ExtraFor), KeepFree: api.FormatPercent(p.KeepFree), PatchWithin: api.FormatDuration(p.PatchWithin)}
+		ExtraFor: api.FormatDuration(p.ExtraFor), KeepFree: api.FormatPercent(p.KeepFree), PatchWithin: api.FormatDuration(p.PatchWithin),
+		RecordsMax: api.Quantity(p.RecordsLimit())}
 }
 
 func defaultSchedule(s model.Schedule) api.Schedule {
@@ -83,6 +84,9 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	policy.ExtraFor, _ = api.ParseDuration(cmp.Or(p.ExtraFor, c.Policy().ExtraFor))
 	policy.KeepFree, _ = api.ParsePercent(cmp.Or(p.KeepFree, c.Policy().KeepFree))
 	policy.PatchWithin, _ = api.ParseDuration(cmp.Or(p.PatchWithin, c.Policy().PatchWithin))
+	if p.RecordsMax != api.PolicyRecordsDefault { // the default is stored as 0, which any log format can say
+		policy.RecordsMax = int64(p.RecordsMax)
+	}
 	if err := c.setSchedules(&policy, p); err != nil {
 		return err
 	}

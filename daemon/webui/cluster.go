@@ -130,7 +130,10 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	case api.StateWaitlisted, api.StateParked:
 		body.Live = true
 	case api.StateFailed, api.StateEnded, api.StateCancelled:
-		body.Again, body.DeletedHomes = again(c), deletedHomes(ctx, v, c)
+		body.DeletedHomes = deletedHomes(ctx, v, c)
+		if !c.Trimmed { // the page of its course can add a date
+			body.Again = again(c)
+		}
 	}
 	if body.Live {
 		body.noteUpdates(ctx, v)

@@ -87,6 +87,7 @@ func policyFields(p *api.Policy) policyBody {
 		sizePolicy("dataBytes", "Data volumes", &p.DataBytes),
 		numberPolicy("seriesMax", "Dates of a series", &p.SeriesMax),
 		numberPolicy("waitMax", "Clusters on the waitlist", &p.WaitMax),
+		{textInput("recordsMax", "Records in the control state", "1 MiB to 4 GiB", p.RecordsMax.String()), func(r *formReader) { p.RecordsMax = r.size("recordsMax") }},
 		numberPolicy("holdsMax", "Holds of offers", &p.HoldsMax),
 		lengthPolicy("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax, "10m", "1h"),
 	}}, {"Access", []policyField{

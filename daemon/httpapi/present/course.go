@@ -53,6 +53,8 @@ func moreCurrent(a, b *model.Reservation) bool {
 		return x > y
 	case a.Lingers() != b.Lingers():
 		return a.Lingers()
+	case a.Trimmed != b.Trimmed:
+		return b.Trimmed
 	case x >= currency[api.StateBooked]:
 		return a.Start.Before(b.Start)
 	}
@@ -159,7 +161,8 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 		Homes: next.Spec.HomeVolume() != "", Dates: []api.WorkspaceDate{}, Files: pr.fileAccess(next)}
 	c := v.Course(out.Course)
 	for _, d := range c.Dates {
-		if d.State == api.StateCancelled && d.End.After(Now(v)) && d.HasAccount(u.Name) {
+		concernsUser := d.Trimmed || d.HasAccount(u.Name) // a trimmed occurrence no longer says whom it was for
+		if d.State == api.StateCancelled && d.End.After(Now(v)) && concernsUser {
 			out.Cancelled = append(out.Cancelled, d.Start)
 		}
 	}

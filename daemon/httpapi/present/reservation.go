@@ -62,7 +62,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), pr.periods(&r)
-	out.Spec.Users = OrEmpty(r.Spec.Users)
+	out.Spec.Users, out.Trimmed = OrEmpty(r.Spec.Users), r.Trimmed
 	if pr.hidesPeople(r.Project) {
 		out.Accounts, out.Spec.Users, out.Spec.Each, out.Removed = len(r.Spec.Users), withoutPeople(r.Spec.Users), nil, nil
 	}

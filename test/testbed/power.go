@@ -25,8 +25,10 @@ func (t *Testbed) PowerOff(ctx context.Context, i int) error {
 // PowerOn undoes PowerOff. The host has a new boot id.
 func (t *Testbed) PowerOn(ctx context.Context, i int) error {
 	h := t.Hosts[i]
-	if _, err := libvirtd.Start(ctx, libvirtd.Config{Netns: "/run/netns/" + h.NS, Dir: filepath.Join(h.Dir, "libvirt")}); err != nil {
-		return fmt.Errorf("start libvirtd of %s: %w", h.Name, err)
+	if !t.cfg.StandIn {
+		if _, err := libvirtd.Start(ctx, libvirtd.Config{Netns: "/run/netns/" + h.NS, Dir: filepath.Join(h.Dir, "libvirt")}); err != nil {
+			return fmt.Errorf("start libvirtd of %s: %w", h.Name, err)
+		}
 	}
 	return errors.Join(h.beginBoot(), t.Mend(ctx, i), h.Start(ctx))
 }

@@ -32,6 +32,8 @@ type Config struct {
 	Bin    string // directory of vcnd, vcnctl and vcn-init
 	// StandIn says that this vcnd was built with the tag standin. Hosts get no libvirtd then.
 	StandIn bool
+	// MemoryMax, if set, limits each vcnd and its children by a cgroup. The kernel kills one that needs more.
+	MemoryMax api.Quantity
 	// Reboots gives hosts a rebootCommand, for ServeReboots. Without it they refuse to reboot.
 	Reboots bool
 	// HiddenCPUFlags are missing from each host's CPU until Host.RevealCPUFlags.
@@ -86,6 +88,8 @@ type Host struct {
 	conf    string // path of vcnd's configuration
 	socket  string // libvirtd's
 	bin     string
+
+	memoryMax api.Quantity
 }
 
 var namePattern = regexp.MustCompile(`^[a-z][a-z0-9]{0,7}$`)
@@ -128,7 +132,7 @@ func New(cfg Config) (*Testbed, error) {
 		dir := filepath.Join(cfg.Dir, fmt.Sprintf("h%d", i+1))
 		host := &Host{
 			Name: fmt.Sprintf("host%d", i+1), NS: t.hostNS(i), Dir: dir, Address: t.lanAddr(i + 1),
-			conf: filepath.Join(dir, "vcnd.yaml"), bin: cfg.Bin,
+			conf: filepath.Join(dir, "vcnd.yaml"), bin: cfg.Bin, memoryMax: cfg.MemoryMax,
 		}
 		for _, c := range h.Classes {
 			host.Gateway = host.Gateway || c == api.ClassGateway
@@ -347,8 +351,8 @@ func (t *Testbed) Down(ctx context.Context) error {
 	if err := t.tearDown(ctx); err != nil {
 		return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
 	}
-	for i := range t.cfg.Hosts {
-		if err := os.RemoveAll(filepath.Join(t.cfg.Dir, fmt.Sprintf("h%d", i+1))); err != nil {
+	for _, h := range t.Hosts {
+		if err := errors.Join(os.RemoveAll(h.Dir), h.removeMemoryCgroup()); err != nil {
 			return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
 		}
 	}
@@ -390,7 +394,11 @@ func (h *Host) Start(ctx context.Context) error {
 		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)
 	}
 	defer log.Close()
-	cmd := commandWithCgroups(h.NS, filepath.Join(h.Dir, "cgroup"), filepath.Join(h.bin, "vcnd"), "run", "--config", h.conf)
+	argv, err := h.withMemoryMax([]string{filepath.Join(h.bin, "vcnd"), "run", "--config", h.conf})
+	if err != nil {
+		return fmt.Errorf("start vcnd of %s: %w", h.Name, err)
+	}
+	cmd := commandWithCgroups(h.NS, filepath.Join(h.Dir, "cgroup"), argv...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(cmd.Environ(), "VCN_BOOT_ROOT="+h.bootRoot())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

@@ -11,7 +11,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
-	"vcn/internal/bytesize"
 )
 
 // topHistory prints what a cluster has used lately.
@@ -55,8 +54,8 @@ func historyLines(h api.LoadHistory, title string, length time.Duration) []strin
 			full float64 // the top of the chart, unless the peak is higher
 		}{
 			{"CPU%", api.LoadSample.CPUPercent, percent, 100}, {"MEMORY%", api.LoadSample.MemoryPercent, percent, 100},
-			{"DISK/s", func(s api.LoadSample) float64 { return s.DiskBytes }, bytesize.Compact, 1},
-			{"NETWORK/s", func(s api.LoadSample) float64 { return s.NetworkBytes }, bytesize.Compact, 1},
+			{"DISK/s", func(s api.LoadSample) float64 { return s.DiskBytes }, api.BytesText, 1},
+			{"NETWORK/s", func(s api.LoadSample) float64 { return s.NetworkBytes }, api.BytesText, 1},
 		} {
 			latest, peak := 0.0, 0.0
 			for _, s := range part.samples {

@@ -11,7 +11,6 @@ import (
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/cli/progress"
-	"vcn/internal/bytesize"
 )
 
 // topColumn is one column of vcnctl top.
@@ -31,12 +30,12 @@ var topColumns = []topColumn{
 	topRate("wait", "WAIT%", 5, 3, func(v float64) string { return fmt.Sprintf("%.1f", v) }, func(r *api.Rates) float64 { return r.CPUWaitPercent }),
 	{sort: "memory", header: "MEMORY(USED/ALL)", text: memoryText, value: memoryUsed},
 	{sort: "full", header: "FULL%", text: fullText, value: fullPercent},
-	topRate("read", "READ/s", 7, 1, bytesize.Compact, func(r *api.Rates) float64 { return r.DiskReadBytes }),
-	topRate("write", "WRITE/s", 7, 1, bytesize.Compact, func(r *api.Rates) float64 { return r.DiskWrittenBytes }),
+	topRate("read", "READ/s", 7, 1, api.BytesText, func(r *api.Rates) float64 { return r.DiskReadBytes }),
+	topRate("write", "WRITE/s", 7, 1, api.BytesText, func(r *api.Rates) float64 { return r.DiskWrittenBytes }),
 	topRate("reads", "READS/s", 7, 5, countText, func(r *api.Rates) float64 { return r.DiskReads }),
 	topRate("writes", "WRITES/s", 7, 5, countText, func(r *api.Rates) float64 { return r.DiskWrites }),
-	topRate("in", "IN/s", 7, 2, bytesize.Compact, func(r *api.Rates) float64 { return r.ReceivedBytes }),
-	topRate("out", "OUT/s", 7, 2, bytesize.Compact, func(r *api.Rates) float64 { return r.SentBytes }),
+	topRate("in", "IN/s", 7, 2, api.BytesText, func(r *api.Rates) float64 { return r.ReceivedBytes }),
+	topRate("out", "OUT/s", 7, 2, api.BytesText, func(r *api.Rates) float64 { return r.SentBytes }),
 }
 
 func topRate(sort, header string, width, spare int, text func(float64) string, of func(*api.Rates) float64) topColumn {
@@ -58,7 +57,7 @@ func topRate(sort, header string, width, spare int, text func(float64) string, o
 func memoryText(n topNode) string {
 	used := "-"
 	if n.MemoryUsedBytes != nil {
-		used = bytesize.Compact(float64(*n.MemoryUsedBytes))
+		used = api.BytesText(float64(*n.MemoryUsedBytes))
 	}
 	return used + "/" + api.Quantity(n.MemoryBytes).Short()
 }

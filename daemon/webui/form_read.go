@@ -28,7 +28,7 @@ const (
 var listFields = []string{"people", "chosen", "host"}
 
 // formStream is the body of a request for a page. Routes that pass a file on have other bodies, which
-// parseForm leaves unread.
+// admit leaves unread.
 type formStream struct {
 	io.ReadCloser
 	bytesMax int64
@@ -39,13 +39,10 @@ func limitForm(w http.ResponseWriter, r *http.Request, bytesMax int64) {
 	r.Body = formStream{http.MaxBytesReader(w, r.Body, bytesMax), bytesMax}
 }
 
-// parseForm parses the form of a request, and refuses one that is too large. Call it after the login is checked,
-// or use withoutLogin.
+// parseForm parses the form of a request, and refuses one that is too large. Handlers call it through admit
+// or withoutLogin.
 func parseForm(r *http.Request) error {
-	body, isForm := r.Body.(formStream)
-	if !isForm {
-		return nil
-	}
+	body := r.Body.(formStream)
 	err := r.ParseForm()
 	if err == nil {
 		err = r.ParseMultipartForm(body.bytesMax)

@@ -56,6 +56,13 @@ func (s *Server) live(page string, data func(*http.Request, *visit) (any, error)
 			s.showError(w, r, v, err)
 			return
 		}
+		release, err := s.openPages.TryAcquire(v.share(), pageBytes)
+		if err != nil { // an error status would make the browser give up
+			w.Header().Set("Content-Type", "text/event-stream")
+			w.Write([]byte("retry: 5000\n\n"))
+			return
+		}
+		defer release()
 		ctx, cancel := context.WithTimeout(r.Context(), streamLife)
 		defer cancel()
 		defer context.AfterFunc(s.streams, cancel)()

@@ -69,10 +69,7 @@ func (s *Server) page(h func(http.ResponseWriter, *http.Request, *visit) error) 
 			v.Pending = sync.OnceValue(func() int { return pendingApprovals(r, v) })
 		}
 		if err == nil {
-			err = parseForm(r)
-		}
-		if err == nil {
-			err = h(w, r, v)
+			err = s.admit(r, v.share(), func(r *http.Request) error { return h(w, r, v) })
 		}
 		if err != nil {
 			s.showError(w, r, v, err)

@@ -15,7 +15,6 @@ import (
 	"vcn/api"
 	"vcn/api/blueprint"
 	"vcn/api/client"
-	"vcn/api/people"
 )
 
 func (s *Server) reserveRoutes(mux *http.ServeMux) {
@@ -132,10 +131,7 @@ func (s *Server) sendReserve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err == nil {
-		err = parseForm(r)
-	}
-	if err == nil {
-		err = s.reserve(w, r, v)
+		err = s.admit(r, v.share(), func(r *http.Request) error { return s.reserve(w, r, v) })
 	}
 	if err != nil {
 		s.showError(w, r, v, err)
@@ -218,7 +214,7 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 		if err != nil {
 			return f, nil, err
 		}
-		plain, note, err := people.TextContext(r.Context(), text)
+		plain, note, err := textOfFile(r.Context(), text)
 		if err != nil {
 			if field == "people" {
 				f.Set(unreadList, err.Error())
@@ -254,7 +250,7 @@ func (s *Server) readList(w http.ResponseWriter, r *http.Request, _ *visit) erro
 		return err
 	}
 	var out struct{ Text, Note string }
-	if out.Text, out.Note, err = people.TextContext(r.Context(), b); err != nil {
+	if out.Text, out.Note, err = textOfFile(r.Context(), b); err != nil {
 		out.Note = err.Error()
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -77,24 +77,25 @@ const waitDays = 7
 
 // answerReserve answers the form while somebody types.
 func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
-	var f reserveForm
+	write := func(f reserveForm, answer *reserveAnswer) {
+		s.write(w, http.StatusOK, "reserve", "live", view{Zone: zoneOf(r), Now: s.cfg.Now(), Body: reserveBody{Form: f, Answer: answer}})
+	}
 	v, err := s.visitOf(r)
 	if err == nil {
-		err = parseForm(r)
+		err = s.admit(r, v.share(), func(r *http.Request) error {
+			f, _, err := readReserveForm(r)
+			if err == nil {
+				write(f, askReserve(r.Context(), v, f))
+			}
+			return err
+		})
 	}
-	if err == nil {
-		f, _, err = readReserveForm(r)
-	}
-	answer := &reserveAnswer{}
 	switch {
 	case lacksLogin(err): // a redirect would put the login into the form
-		answer.Login = reserveForm{firstFields(r)}.loginAddress()
+		write(reserveForm{}, &reserveAnswer{Login: reserveForm{firstFields(r)}.loginAddress()})
 	case err != nil:
-		answer.Refused = problemOf(err)
-	default:
-		answer = askReserve(r.Context(), v, f)
+		write(reserveForm{}, &reserveAnswer{Refused: problemOf(err)})
 	}
-	s.write(w, http.StatusOK, "reserve", "live", view{Zone: zoneOf(r), Now: s.cfg.Now(), Body: reserveBody{Form: f, Answer: answer}})
 }
 
 // askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held or made.

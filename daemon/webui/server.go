@@ -13,6 +13,7 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 
 	"vcn/api"
+	"vcn/internal/limit"
 )
 
 // Config is what New needs.
@@ -31,11 +32,12 @@ type Config struct {
 
 // Server serves the pages. What is no page goes to the API.
 type Server struct {
-	cfg     Config
-	handler http.Handler
-	links   links
-	streams context.Context // ends when the server stops
-	stop    context.CancelFunc
+	cfg       Config
+	handler   http.Handler
+	links     links
+	openPages *limit.Gate     // see openBounds
+	streams   context.Context // ends when the server stops
+	stop      context.CancelFunc
 }
 
 // New makes a server. It starts nothing.
@@ -47,7 +49,7 @@ func New(cfg Config) (*Server, error) {
 		cfg.Now = time.Now
 	}
 	cfg.Site.Name = cmp.Or(cfg.Site.Name, "vcn")
-	s := &Server{cfg: cfg, links: links{now: cfg.Now}}
+	s := &Server{cfg: cfg, links: links{now: cfg.Now}, openPages: limit.NewGate(openBounds)}
 	s.streams, s.stop = context.WithCancel(context.Background())
 	s.handler = s.routes()
 	return s, nil

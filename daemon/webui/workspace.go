@@ -60,10 +60,7 @@ func (s *Server) workspacePageOr(mux *http.ServeMux, pattern string, h func(http
 			}
 		}
 		if err == nil {
-			err = parseForm(r)
-		}
-		if err == nil {
-			err = h(w, r, v)
+			err = s.admit(r, v.share(), func(r *http.Request) error { return h(w, r, v) })
 		}
 		if err != nil {
 			s.showWorkspaceError(w, r, v, err)

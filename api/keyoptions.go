@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/internal/lazyregexp"
+	"vcn/internal/spelling"
 )
 
 // keyFlags are the options of sshd(8), AUTHORIZED_KEYS FILE FORMAT, that have no
@@ -108,7 +109,7 @@ func unknownOption(name string) string {
 	}
 	low, near, best := strings.ToLower(name), "", min(len(name)/3, 3)+1
 	for _, n := range all {
-		if d := editDistance(low, n); d < best || d == best && n < near {
+		if d := spelling.Distance(low, n); d < best || d == best && n < near {
 			near, best = n, d
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"vcn/internal/plaintext"
+	"vcn/internal/spelling"
 	"vcn/internal/yamltree"
 )
 
@@ -412,7 +413,7 @@ func nearField(key string, known []string) string {
 		bestDistance = 3
 	}
 	for _, k := range known {
-		if d := editDistance(low, strings.ToLower(k)); d < bestDistance {
+		if d := spelling.Distance(low, strings.ToLower(k)); d < bestDistance {
 			best, bestDistance = k, d
 		}
 	}
@@ -420,29 +421,6 @@ func nearField(key string, known []string) string {
 		return fmt.Sprintf("did you mean %q?", best)
 	}
 	return "the fields here are " + strings.Join(known, ", ")
-}
-
-// editDistance is Levenshtein's, over bytes; a is cut to 64 of them.
-func editDistance(a, b string) int {
-	if len(a) > 64 {
-		a = a[:64]
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		diagonal := row[0]
-		row[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			diagonal, row[j] = row[j], min(row[j]+1, row[j-1]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }
 
 // plainText returns a value of the wrong kind as text, for a message. A list or a map that is too large to be

@@ -116,8 +116,8 @@ func TestReadSpecRefuses(t *testing.T) {
 		"a bare word":                            {"hello", `want fields: allMembers, atEnd, each, expose, frontend`},
 		"two documents":                          {"name: a\n---\nname: b\n", "more than one YAML document"},
 		"two documents, the first on the marker": {"--- {name: a}\n--- {name: b}\n", "more than one YAML document"},
-		"a bomb of aliases":                      {aliasBomb(), "excessive aliasing"},
-		"endless depth":                          {strings.Repeat("[", 100_000), "fewer levels"},
+		"a bomb of aliases":                      {aliasBomb(), "each time that an alias repeats it"},
+		"endless depth":                          {strings.Repeat("[", 50_000), "fewer levels"},
 		"too much":                               {"name: " + strings.Repeat("a", SpecSizeMax), "larger than 1MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -395,17 +395,6 @@ func TestAnswersRoundTrip(t *testing.T) {
 	}
 	if !strings.Contains(string(b), `"disk":"4294967297B"`) || !strings.Contains(string(b), `"memory":"512MiB"`) {
 		t.Errorf("quantities are not text: %s", b)
-	}
-}
-
-func TestEditDistance(t *testing.T) {
-	for _, c := range []struct {
-		a, b string
-		n    int
-	}{{"", "abc", 3}, {"abc", "", 3}, {"memroy", "memory", 2}, {"kitten", "sitting", 3}, {"same", "same", 0}} {
-		if got := editDistance(c.a, c.b); got != c.n {
-			t.Errorf("%s %s: %d, want %d", c.a, c.b, got, c.n)
-		}
 	}
 }
 

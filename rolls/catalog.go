@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"vcn/internal/spelling"
 )
 
 // BaseRoll is in every recipe, before all others.
@@ -180,35 +182,15 @@ func near(name string, names []string) []string {
 		far = 1
 	}
 	for _, n := range names {
-		if Distance(name, n) <= far || (min(len(name), len(n)) > 2 && (strings.HasPrefix(n, name) || strings.HasPrefix(name, n))) {
+		if spelling.Distance(name, n) <= far || (min(len(name), len(n)) > 2 && (strings.HasPrefix(n, name) || strings.HasPrefix(name, n))) {
 			out = append(out, n)
 		}
 	}
 	if len(out) > 3 {
-		slices.SortStableFunc(out, func(a, b string) int { return Distance(name, a) - Distance(name, b) })
+		slices.SortStableFunc(out, func(a, b string) int { return spelling.Distance(name, a) - spelling.Distance(name, b) })
 		out = out[:3]
 	}
 	return out
-}
-
-// Distance is Levenshtein's, in bytes (Wagner and Fischer 1974, two rows).
-func Distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range a {
-		diag := row[0]
-		row[0] = i + 1
-		for j := range b {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diag, row[j+1] = row[j+1], min(diag+cost, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // compareVersions compares dotted numbers; missing parts are 0.

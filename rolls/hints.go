@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"vcn/internal/lazyregexp"
+	"vcn/internal/spelling"
 )
 
 // wantFile says which file of the roll may be meant by a name that it does not have.
@@ -53,7 +54,7 @@ func (r *Roll) Notes() (notes []string) {
 		note := fmt.Sprintf("apply.%s makes a new appliance: only worker groups with \"appliance: %[1]s\" get its entries.", a)
 		for _, known := range slices.Sorted(maps.Keys(applianceWords)) {
 			if slices.ContainsFunc(applianceWords[known], func(w string) bool {
-				return a == w || a == w+"s" || w == known && Distance(a, w) <= len(w)/3
+				return a == w || a == w+"s" || w == known && spelling.Distance(a, w) <= len(w)/3
 			}) {
 				note += " Did you mean " + known + "?"
 				break

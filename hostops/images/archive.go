@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"vcn/internal/limit"
+	"vcn/internal/spelling"
 	"vcn/rolls"
 )
 
@@ -298,7 +299,7 @@ func nearNames(name, names string) []string {
 	for n := range strings.SplitSeq(names, "\n") {
 		letters := 3
 		if d := len(n) - len(name); d >= -2 && d <= 2 {
-			letters = rolls.Distance(name, n)
+			letters = spelling.Distance(name, n)
 		}
 		switch {
 		case letters <= 1 && len(name) > 4 || isPart(name, n) || isModule(name, n) || isNumbered(name, n):

@@ -75,7 +75,7 @@ func TestDamagedSnapshotIsRefusedAndChangesNothing(t *testing.T) {
 		"cut":              good[:len(good)/2],
 		"without its end":  good[:strings.LastIndex(good[:len(good)-1], "\n")+1],
 		"one letter off":   strings.Replace(good, `"Name":"host-a"`, `"Name":"host-z"`, 1),
-		"another format":   strings.Replace(good, `"Format":8`, `"Format":7`, 1),
+		"another format":   strings.Replace(good, `"Format":9`, `"Format":8`, 1),
 		"a name twice":     strings.Replace(good, `"Name":"host-c"`, `"Name":"host-b"`, 1),
 		"a foreign file":   strings.Replace(good, `"Snapshot":"vcn"`, `"Snapshot":"xyz"`, 1),
 		"a row too few":    strings.Replace(good, `{"Table":"hosts","Rows":3}`, `{"Table":"hosts","Rows":2}`, 1),

@@ -270,7 +270,7 @@ func TestStateRefusesRoomForMoreWorkersThanUpTo(t *testing.T) {
 
 func TestHalfUpgradedSiteScalesAsBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFarm(t, controltest.New(t, controltest.Options{Hosts: 3, CPUs: 4, Format: fsm.FormatReads - 1}), 2)
+		f := newFarm(t, controltest.New(t, controltest.Options{Hosts: 3, CPUs: 4, Format: 8}), 2)
 		f.set(api.ProjectSpec{Name: "b", Weight: new(1)})
 		f.busy("a", workersOf(1, 8), smallJobs)
 		f.busy("b", workersOf(1, 8), smallJobs).wantReason("hosts are booked")

@@ -21,14 +21,9 @@
 //	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
-// Each request counts against its caller's share of the host (server_flight.go), and long answers are streamed
-// (server_list.go). Code that waits during a request calls limit.Yield.
-//
-// A host leads only if most voters confirm that for the request. Without a leader, a peer answers listed reads
-// without secrets for three minutes. Later, or after a restart, it serves only an operator on it (server_stale.go).
-//
-// Shells and files of accounts are not forwarded: the leader only decides, and the host that was asked
-// goes into the frontend by ssh (account_entrance.go, docs/design/way-in.md).
+// server_flight.go bounds each caller's requests. Code that waits during a request calls limit.Yield.
+// server_stale.go says what a host answers without a leader. Shells and files of accounts are not forwarded:
+// the leader only decides, and the host that was asked enters the frontend by ssh (docs/design/way-in.md).
 //
 // What clients may rely on:
 //

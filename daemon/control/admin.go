@@ -100,18 +100,18 @@ func NewToken(clusterID string, caPEM []byte, kind api.TokenKind) (text string, 
 	if err != nil {
 		return "", row, fmt.Errorf("make token id: %w", err)
 	}
-	text, err = tokenText(clusterID, caPEM, kind, id.String())
+	text, err = tokenText(clusterID, pki.Fingerprint(caPEM), kind, id.String())
 	return text, model.Token{ID: id.String(), Kind: kind, Hash: api.HashToken(text)}, err
 }
 
-// tokenText returns the text of a new token with a secret at random.
-func tokenText(clusterID string, caPEM []byte, kind api.TokenKind, id string) (string, error) {
+// tokenText returns the text of a new token with a random secret.
+func tokenText(clusterID, caFingerprint string, kind api.TokenKind, id string) (string, error) {
 	var secret [32]byte
 	if _, err := rand.Read(secret[:]); err != nil {
 		return "", fmt.Errorf("make token: %w", err)
 	}
 	text := api.TokenText{Kind: kind, ClusterID: clusterID, ID: id,
-		Secret: hex.EncodeToString(secret[:]), CAFingerprint: pki.Fingerprint(caPEM)}.String()
+		Secret: hex.EncodeToString(secret[:]), CAFingerprint: caFingerprint}.String()
 	if _, err := api.ParseToken(text); err != nil {
 		return "", fmt.Errorf("make token: %w", err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/cluster/pki"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
@@ -47,8 +48,9 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 	}
 	cmd := fsm.CodesChange{ID: r.ID, By: who.Name}
 	var out []api.KeyCode
+	caFingerprint := pki.Fingerprint(meta.CACert)
 	for _, a := range req.Accounts {
-		text, err := tokenText(meta.ClusterID, meta.CACert, api.TokenKey, api.CodeID(r.ID, a.Name))
+		text, err := tokenText(meta.ClusterID, caFingerprint, api.TokenKey, api.CodeID(r.ID, a.Name))
 		if err != nil {
 			return nil, err
 		}

@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
 	"vcn/test/allocs"
 	"vcn/test/seed"
 )
@@ -30,6 +31,12 @@ func (s *site) sendHostile(what, token, method, path, body string, allowed int) 
 	s.t.Helper()
 	var a answer
 	cost := allocs.Bytes(func() { a = s.ask(controltest.HostID(0), s.tokens[token], method, path, body) })
+	if a.status < http.StatusBadRequest { // a list of short names may get a long code for each
+		allowed += 16 * len(a.body)
+	}
+	if strings.Contains(body, "*a") { // a few copies of the text that aliases expand to, which is within the limit
+		allowed += 4 * httpapi.BodyBytesMax
+	}
 	if cost > allowed || a.status == http.StatusInternalServerError {
 		s.t.Errorf("%s %s with %s: %d bytes allocate %d, want at most %d; status %d: %.200s", method, path, what, len(body), cost, allowed, a.status, a.body)
 	}

@@ -123,7 +123,7 @@ func TestTheLargestRealRequestsAreRead_Slow(t *testing.T) {
 	}
 	decode[api.ProjectDetail](t, s.op("POST", api.PathProjects, project), 201)
 
-	files := []string{"roll.yaml", "name: large\nversion: \"1\"\ndescription: d\napply:\n  worker:\n    files:\n"}
+	files := []string{"roll.yaml", "name: studio-large\nversion: \"1\"\ndescription: d\napply:\n  worker:\n    files:\n"}
 	for i := range rolls.FilesMax {
 		files[1] += fmt.Sprintf("    - {path: /opt/%s/%d, source: f%[2]d, mode: \"0644\"}\n", fill(180, "d"), i)
 		files = append(files, fmt.Sprint("f", i), fill(rolls.RollBytesMax/rolls.FilesMax, "x"))

@@ -141,7 +141,7 @@ func (w *world) sendSlowly(host, n int, token string) {
 	synctest.Wait()
 }
 
-// A host without state cannot check a token, so it counts by address until the leader has named the caller.
+// A host without state cannot check a token, so it relies on the leader to name the caller.
 func TestAForwardingHostBoundsTheBodiesOfEachCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, controltest.Options{}, 2)
@@ -153,11 +153,27 @@ func TestAForwardingHostBoundsTheBodiesOfEachCaller(t *testing.T) {
 			w.wantServedAtOnce("a new token", 2, token)
 		}
 		large := strings.Repeat(" ", 1<<20)
-		w.sendSlowly(2, 30, "wrong")
-		w.wantBusy(w.ask(controltest.HostID(2), "another wrong one", "POST", api.PathReservations, large), "from this address")
+		w.sendSlowly(2, 30, "wrong") // these are refused unread, and hold nothing
+		w.wantServedAtOnce("beside wrong tokens, a new token", 2, w.projectToken("mill"))
 		w.sendSlowly(2, 30, first)
 		w.wantBusy(w.ask(controltest.HostID(2), second, "POST", api.PathReservations, large), "your requests")
 		w.wantServedAtOnce("another project at the same address", 2, other)
+	})
+}
+
+func TestSlowRequestsWithoutATokenAreBoundedByAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, controltest.Options{}, 1)
+		for range 512 { // the 32 MiB of a caller, at 64 KiB for each request
+			body, sender := io.Pipe()
+			t.Cleanup(func() { sender.CloseWithError(io.ErrUnexpectedEOF) })
+			req := httptest.NewRequest("POST", api.PathReservations, body)
+			req.ContentLength = 100
+			go w.hosts[controltest.HostID(0)].server.Public().ServeHTTP(httptest.NewRecorder(), req)
+		}
+		synctest.Wait()
+		w.wantBusy(w.ask(controltest.HostID(0), "wrong", "POST", api.PathReservations, "{}"), "from this address")
+		w.wantServedAtOnce("a valid token at the same address", 0, w.projectToken("studio"))
 	})
 }
 

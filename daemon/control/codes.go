@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"vcn/api"
-	"vcn/cluster/pki"
 	"vcn/api/wording"
+	"vcn/cluster/pki"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"

@@ -84,7 +84,8 @@ func BenchmarkListAmongBookings(b *testing.B) {
 	w := newWorld(b, controltest.Options{}, 1)
 	day, spec := time.Now().UTC().Truncate(time.Hour).AddDate(0, 0, 7), controltest.Spec("sample", 1)
 	spec.Slot = api.Slot{Start: day.AddDate(0, 0, -2).Format(time.RFC3339), For: "4h"}
-	sample, _ := w.rig.FSM.View().Reservation(w.reserve(spec).ID)
+	id := w.reserve(spec).ID
+	sample, _ := w.rig.FSM.View().Reservation(id)
 	for i := range 400 {
 		decode[api.Volume](b, w.op("POST", api.PathVolumes, api.VolumeRequest{Name: fmt.Sprint("v", i), Project: "studio", Size: api.GiB}), 201)
 	}

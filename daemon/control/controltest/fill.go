@@ -50,8 +50,10 @@ func (r *Rig) Fill(sample *model.Reservation, rng *rand.Rand, day time.Time, hou
 			made++
 		}
 		for _, answer := range r.Applier.ApplyBatch(batch) {
-			if answer.(fsm.Result).Err == nil { // else there was no room
+			if err := answer.(fsm.Result).Err; err == nil {
 				booked++
+			} else if made > 100*reservations { // a few find no room
+				r.tb.Fatalf("only %d of %d bookings are made: %v", booked, made, err)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func (e *exam) host(h *model.Host) {
 	about := func(problem, remedy string) api.Finding {
 		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy}
 	}
-	start := "start it; journalctl -u vcnd there says why it stopped. If it is lost for good: vcnctl host forget " + h.Name
+	start := "start it; journalctl -u vcnd there says why it stopped. If it runs, check the network between the hosts. If it is lost for good: vcnctl host forget " + h.Name
 	switch {
 	case m.Blind && !m.Away:
 		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))

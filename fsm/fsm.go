@@ -137,7 +137,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	}
 	if err == nil {
 		t.reconcileRoles()
+		t.noteWithheld()
 		t.reconcileLingering()
+		t.forgetOldCancellations()
 		t.reconcileLinks()
 		t.reconcileLastUse()
 		t.reconcileReviews()

@@ -17,11 +17,12 @@ type RecordKind int
 
 // The kinds of records.
 const (
-	RecordReservations    RecordKind = iota // also series, offers and personal links
-	RecordVolumes                           // data volumes and their transfers
-	RecordUsage                             // the ledger
-	RecordAccess                            // tokens, invitations and uids
-	RecordIdempotencyKeys                   // of the last model.KeyLife
+	RecordReservations       RecordKind = iota // that are live; also series, offers and personal links
+	RecordClosedReservations                   // that have ended, failed or were cancelled
+	RecordVolumes                              // data volumes and their transfers
+	RecordUsage                                // the ledger
+	RecordAccess                               // tokens, invitations and uids
+	RecordIdempotencyKeys                      // of the last model.KeyLife
 )
 
 // RecordSizes has the bytes that a project's records take in an uncompressed snapshot.
@@ -40,6 +41,9 @@ func (s RecordSizes) Total() (bytes int64) {
 func recordOf(row any) (project string, kind RecordKind) {
 	switch row := row.(type) {
 	case *model.Reservation:
+		if !row.Live() {
+			return row.Project, RecordClosedReservations
+		}
 		return row.Project, RecordReservations
 	case *model.Series:
 		return row.Project, RecordReservations
@@ -87,7 +91,13 @@ type projectRecords struct {
 
 	measuring sync.Mutex // guards the fields below
 	sizes     RecordSizes
-	sharers   map[accountsRef]int // how many measured reservations have these accounts
+	sharers   map[sharedAccountsOf]int // how many measured reservations have these accounts
+}
+
+// sharedAccountsOf identifies accounts that reservations of one kind share.
+type sharedAccountsOf struct {
+	kind     RecordKind
+	accounts accountsRef
 }
 
 // newRecordMeter returns a meter for which all rows of db are new.
@@ -122,7 +132,7 @@ func (m *recordMeter) count(row any, delta int) {
 	}
 	p := m.projects[name]
 	if p == nil {
-		p = &projectRecords{unmeasured: map[any]int{}, sizes: RecordSizes{}, sharers: map[accountsRef]int{}}
+		p = &projectRecords{unmeasured: map[any]int{}, sizes: RecordSizes{}, sharers: map[sharedAccountsOf]int{}}
 		m.projects[name] = p
 	}
 	if p.unmeasured[row] += delta; p.unmeasured[row] == 0 {
@@ -151,12 +161,12 @@ func (m *recordMeter) measure(project string) RecordSizes {
 	return maps.Clone(p.sizes)
 }
 
-// add adds the size of a row if delta is 1, and subtracts it if delta is -1. Shared accounts count once.
+// add adds the size of a row if delta is 1, and subtracts it if delta is -1. Shared accounts count once for each kind.
 func (p *projectRecords) add(row any, delta int) {
 	_, kind := recordOf(row)
 	if r, ok := row.(*model.Reservation); ok {
 		shared := accountSetOf(r)
-		ref := shared.ref()
+		ref := sharedAccountsOf{kind, shared.ref()}
 		before := p.sharers[ref]
 		after := before + delta
 		if p.sharers[ref] = after; after == 0 {

@@ -42,8 +42,8 @@ func TestRecordSizesFollowTheSnapshot(t *testing.T) {
 	w.must(ReservationRelease{ID: "r3"})
 	w.work(6, abc...)
 	w.pass(model.ClosedLife + time.Hour)
-	if left := w.f.RecordSizes("studio")[RecordReservations]; left != 0 {
-		t.Errorf("forgotten reservations take %d bytes", left)
+	if left := w.f.RecordSizes("studio"); left[RecordReservations] != 0 || left[RecordClosedReservations] != 0 {
+		t.Errorf("the reservations are forgotten, and the sizes are %v", left)
 	}
 	if other := w.f.RecordSizes("forge").Total(); other != 0 {
 		t.Errorf("another project has %d bytes", other)

@@ -83,7 +83,7 @@ func (c ReservationBook) apply(t *tx) error {
 	t.numberBooked(c)
 	var booked []*model.Reservation
 	for i := range c.Reservations {
-		r := &c.Reservations[i] // decoded for this apply alone
+		r := new(c.Reservations[i]) // a row in the slice would keep all others in memory
 		if r.Project != project {
 			return invalid("reservations of %q and %q in one command", project, r.Project)
 		}
@@ -164,7 +164,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
 	r.Reprieve, r.Run, r.FormerRoom = model.Reprieve{}, model.Run{}, model.FormerRoom{}
 	r.Plugs, r.Waiting, r.Idle, r.Contest = nil, api.Waiting{}, api.Idle{}, model.Contest{}
-	r.Patching, r.Trimmed = model.Patching{}, false
+	r.Patching, r.Withheld, r.Trimmed = model.Patching{}, model.Withheld{}, false
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil
 	for i := range r.Nodes {

@@ -33,7 +33,7 @@ func (r reader) Course(id string) (c Course) {
 	}
 	last := c.Dates[0]
 	for _, d := range c.Dates {
-		if d.Live() && d.State != api.StateEnding {
+		if isCurrent(d) {
 			c.Current = append(c.Current, d)
 		} else if d.Live() || !last.Live() && !d.Closed.Before(last.Closed) {
 			last = d
@@ -55,6 +55,9 @@ func (r reader) Course(id string) (c Course) {
 	}
 	return c
 }
+
+// isCurrent reports whether a date has not begun to end.
+func isCurrent(r *model.Reservation) bool { return r.Live() && r.State != api.StateEnding }
 
 func (r reader) datesEver(course string) []*model.Reservation {
 	out := all(scan(r, tabReservations, "series", key(course)))

@@ -3,7 +3,6 @@ package fsm
 import (
 	"slices"
 
-	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -29,21 +28,16 @@ func (t *tx) trimCancelledOccurrences() {
 		}
 		course := t.Course(id)
 		for _, r := range course.Dates {
-			if canTrim(r) && r != course.Last() && t.has(trimmedOccurrences) {
+			if isCancellation(r) && !r.Trimmed && r != course.Last() && t.has(trimmedOccurrences) {
 				t.rewrite(trimmed(r))
 			}
 		}
 	}
 }
 
-func canTrim(r *model.Reservation) bool {
-	neverProvisioned := !r.Bound && len(r.Periods) == 0
-	return r.State == api.StateCancelled && neverProvisioned && !r.Trimmed
-}
-
 // trimmed returns a copy of r without accounts and workers. The frontend stays, because readers expect one.
 func trimmed(r *model.Reservation) *model.Reservation {
 	small := withoutAccounts(r)
-	small.Nodes, small.Trimmed = slices.Clone(r.Nodes[:1]), true
+	small.Nodes, small.Withheld, small.Trimmed = slices.Clone(r.Nodes[:1]), model.Withheld{}, true
 	return small
 }

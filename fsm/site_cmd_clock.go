@@ -48,10 +48,7 @@ func (t *tx) elapse(r *model.Reservation) {
 		r.LingersUntil = time.Time{}
 		t.rewrite(r)
 	case !r.Live():
-		t.meterLast(r)
-		t.del(tabReservations, r)
-		t.passHostKey(r)
-		t.dropSeries(r.Series)
+		t.forgetReservation(r)
 	case r.State == api.StateWaitlisted:
 		r.Outcome, r.Message = api.StateFailed, model.WaitedInVain+r.Wait.Message
 		t.noteWaited(r)

@@ -185,6 +185,7 @@ var _ = registerTable(tabReservations, schema[model.Reservation]{
 		{"opens", reservationByOpens},
 		{"open", reservationIfOpen},
 		{"runFinished", reservationIfRunFinished},
+		{"cancellation", reservationIfCancellation},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

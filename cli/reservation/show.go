@@ -159,7 +159,9 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 	for _, c := range r.Conditions {
 		a.Pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.ClockTime(c.Since), c.Message))
 	}
-	if len(r.Nodes) > 0 {
+	if r.Trimmed {
+		a.Pairs("Note", "it never ran, so its accounts and nodes are no longer stored")
+	} else if len(r.Nodes) > 0 {
 		fmt.Fprint(a.Stdout, "\n"+nodeTable(a, r.Nodes))
 	}
 	if len(r.Data) > 0 {

@@ -228,7 +228,7 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 	}
 	spec.Name, spec.Rolls = nameInCourse(v, last, w.Earliest.In(w.Zone).Format("20060102")), last.Rolls
 	users, _ := v.AccountsDue(last)
-	d, err := r.draftLike(last, spec, users, a.Owner)
+	d, err := r.draftLike(last, spec, last.Withheld.From(users), a.Owner)
 	if err != nil {
 		return nil, err
 	}

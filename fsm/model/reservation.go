@@ -115,6 +115,8 @@ type Reservation struct {
 	LingersUntil time.Time `json:",omitzero"`
 	// Trimmed says that this cancelled occurrence no longer has its accounts and workers; see fsm/reservation_trim.go.
 	Trimmed bool `json:",omitzero"`
+	// Withheld is what a further occurrence does not take over from this one.
+	Withheld Withheld `json:",omitzero"`
 	// Files is set if it is access to files; see fsm/reservation_files.go.
 	Files FileAccess `json:",omitzero"`
 	// WorkersOwed is until when the workers are refunded because vcn owes the frontend.

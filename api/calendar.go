@@ -327,5 +327,5 @@ type Policy struct {
 	KeepFree    string `json:"keepFree,omitempty" doc:"part of the site's cores and memory that extra workers leave free, 0%-90%. A new site has 10%, an upgraded one 0%; left out: it stays"`
 	PatchWithin string `json:"patchWithin,omitempty" doc:"running nodes get Debian's updates within this time, 10m-1y; 0s: only when their owners renew them, the default; left out: it stays"`
 
-	RecordsMax Quantity `json:"recordsMax,omitempty" doc:"size of one project's records in the control state, 1MiB-4GiB. A project that has reached it books nothing new; default 64MiB"`
+	RecordsMax Quantity `json:"recordsMax,omitempty" doc:"size of one project's records in the control state, 1MiB-4GiB. A project that has reached it books nothing new; default 32MiB"`
 }

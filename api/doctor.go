@@ -40,6 +40,7 @@ const (
 	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
 	FindingPeer     = "peer"     // a barred host that still votes, or that has lost raft.neverPeer
 	FindingLeft     = "left"     // runs stay booked although their person has left
+	FindingRecords  = "records"  // the records of a project are near the limit of their size
 	FindingAdvice   = "advice"   // nothing is wrong; only those who ask for advice get it
 	FindingDiverged = "diverged" // Raft peers have different control states
 )

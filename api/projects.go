@@ -54,11 +54,27 @@ type ProjectDetail struct {
 	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
 	SiteBackups string      `json:"siteBackups,omitempty" doc:"off if the site's default schedule makes no backups of its data"`
 	Weight      int         `json:"weight,omitempty" doc:"projects that compete for extra workers share them in proportion to their weights"`
-	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
+	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect or are nearly reached, for people"`
 
 	DeletedVolumes []string `json:"deletedVolumes,omitempty" doc:"names of its deleted volumes and homes that can be taken back; removing the project purges them"`
 
 	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`
+
+	Records RecordsUse `json:"records,omitzero"`
+}
+
+// RecordsUse is how much of the control state a project takes.
+type RecordsUse struct {
+	Bytes    int64 `json:"bytes" doc:"size of the project's records in the control state"`
+	BytesMax int64 `json:"bytesMax" doc:"from this size on the project can book nothing new"`
+}
+
+// NearlyFull reports whether the records take four fifths of the limit or more.
+func (u RecordsUse) NearlyFull() bool { return u.Bytes >= u.BytesMax/5*4 }
+
+// String returns a text such as "2MiB of 32MiB".
+func (u RecordsUse) String() string {
+	return Quantity(u.Bytes).Short() + " of " + Quantity(u.BytesMax).Short()
 }
 
 // Validate checks what can be checked without the state.

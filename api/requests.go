@@ -192,7 +192,7 @@ func (r FeedRequest) Validate() []FieldError {
 // The bounds and the default of Policy.RecordsMax.
 const (
 	PolicyRecordsMin     = MiB
-	PolicyRecordsDefault = 64 * MiB
+	PolicyRecordsDefault = 32 * MiB
 	PolicyRecordsMax     = 4 * GiB
 )
 

@@ -69,7 +69,7 @@ var editors = []struct {
 	{"policy set", "", "policy show", "", "", []edit{
 		{"--hold-max 0", "holdMax", "--hold-max 1h"}, {"--holds-max 0", "holdsMax", "--holds-max 10"}, {"--park-max 2weeks", "parkMax", "--park-max 90d"},
 		{"--park-bytes 1TB", "parkBytes", "--park-bytes 0"}, {"--series-max 5", "seriesMax", "--series-max 100"}, {"--wait-max 0", "waitMax", "--wait-max 20"},
-		{"--records-max 128MiB", "recordsMax", "--records-max 64MiB"},
+		{"--records-max 128MiB", "recordsMax", "--records-max 32MiB"},
 		{"--data-bytes 1TB", "dataBytes", "--data-bytes 0"}, {"--fresh-images 1week", "freshImages", "--fresh-images 0"}, {"--os debian-13", "os", "--os debian-12"},
 		{"--limits iops=500", "iops", "--limits="}, {"--limits diskRate=1GB", "diskRate", "--limits diskRate=0"},
 		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},

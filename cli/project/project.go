@@ -86,6 +86,9 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	if p.Weight > 0 { // older servers have none
 		pairs = append(pairs, "Weight", strconv.Itoa(p.Weight))
 	}
+	if p.Records.Bytes > 0 {
+		pairs = append(pairs, "Records", p.Records.String())
+	}
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
 	showBalances(a, "BUDGET", p.Balances)

@@ -16,21 +16,26 @@ import (
 // Each Raft peer has the whole state in memory, so the policy recordsMax limits the part of one project. The leader
 // checks the size before it commits. Requests that are in flight together can therefore pass the limit by their own size.
 
-// recordsReserveShare is the part of the limit by which a full project can still grow. It keeps running clusters and existing
-// data usable: their owners can extend, change, restore and fetch files.
-const recordsReserveShare = 0.25
+// A full project can still grow by these parts of the limit.
+const (
+	// reserveForChanges keeps running clusters and existing data usable: their owners can extend, change, restore and fetch files.
+	reserveForChanges = 0.25
+	// reserveForRemovals lets owners remove people from bookings. That needs a bound too, because an occurrence then gets its
+	// own copy of the other accounts.
+	reserveForRemovals = 1.0
+)
 
 // growth says how a command adds to the records of a project.
 type growth struct {
-	project    string // empty if the command adds nothing, or must never be refused
-	useReserve bool
+	project string  // empty if the command adds nothing, or must never be refused
+	reserve float64 // the part of the limit by which the command may exceed it
 }
 
 // growthOf classifies the commands that a project's members can repeat without end.
 func growthOf(v *fsm.View, cmd fsm.Command) growth {
 	changeOf := func(reservation string) growth {
 		r, _ := v.Reservation(reservation)
-		return growth{project: r.Project, useReserve: true}
+		return growth{project: r.Project, reserve: reserveForChanges}
 	}
 	changeOfCourse := func(course string) growth {
 		if dates := v.Dates(course); len(dates) > 0 {
@@ -38,20 +43,29 @@ func growthOf(v *fsm.View, cmd fsm.Command) growth {
 		}
 		return growth{}
 	}
+	reserveIf := func(usesExistingData bool) float64 {
+		if usesExistingData {
+			return reserveForChanges
+		}
+		return 0
+	}
 	switch cmd := cmd.(type) {
 	case fsm.ReservationBook:
 		if len(cmd.Reservations) > 0 {
-			return growth{project: cmd.Reservations[0].Project, useReserve: cmd.Reservations[0].OnDemand()}
+			return growth{project: cmd.Reservations[0].Project, reserve: reserveIf(cmd.Reservations[0].OnDemand())}
 		}
 	case fsm.HoldPlace:
 		return growth{project: cmd.Hold.Project}
 	case fsm.VolumeCreate:
 		if !cmd.Scheduled {
-			return growth{project: cmd.Project, useReserve: cmd.From != "" || cmd.Backup != ""}
+			return growth{project: cmd.Project, reserve: reserveIf(cmd.From != "" || cmd.Backup != "")}
 		}
 	case fsm.ReservationChange:
-		if !locksOut(v, cmd) {
+		if !onlyRemovesAccounts(cmd) {
 			return changeOf(cmd.ID)
+		}
+		if r, _ := v.Reservation(cmd.ID); !r.Running() {
+			return growth{project: r.Project, reserve: reserveForRemovals}
 		}
 	case fsm.ReservationResume:
 		return changeOf(cmd.ID)
@@ -73,18 +87,23 @@ func growthOf(v *fsm.View, cmd fsm.Command) growth {
 		}
 	case fsm.VolumeRefill:
 		d, _ := v.DataVolume(cmd.Volume)
-		return growth{project: d.Project, useReserve: true}
+		return growth{project: d.Project, reserve: reserveForChanges}
 	case fsm.TokenCreate:
-		return growth{project: cmd.Token.Project, useReserve: true}
+		return growth{project: cmd.Token.Project, reserve: reserveForChanges}
 	}
 	return growth{}
 }
 
-// locksOut reports whether a change removes accounts from a running cluster, and adds or changes none.
-func locksOut(v *fsm.View, cmd fsm.ReservationChange) bool {
-	r, _ := v.Reservation(cmd.ID)
+// onlyRemovesAccounts reports whether a change removes accounts, and adds or changes none.
+func onlyRemovesAccounts(cmd fsm.ReservationChange) bool {
 	accounts := cmd.Accounts
-	return r.Running() && accounts != nil && len(accounts.Remove) > 0 && len(accounts.Set) == 0
+	return accounts != nil && len(accounts.Remove) > 0 && len(accounts.Set) == 0
+}
+
+// RecordsUse returns the size of a project's records, and the limit.
+func (c *Control) RecordsUse(project string) api.RecordsUse {
+	m, _ := c.cfg.State.View().Meta()
+	return api.RecordsUse{Bytes: c.cfg.State.RecordSizes(project).Total(), BytesMax: m.Policy.RecordsLimit()}
 }
 
 // checkRecords returns a problem if the command would add to the records of a project that is full.
@@ -99,11 +118,7 @@ func (c *Control) checkGrowth(v *fsm.View, g growth) error {
 	}
 	m, _ := v.Meta()
 	limit, sizes := m.Policy.RecordsLimit(), c.cfg.State.RecordSizes(g.project)
-	allowed := limit
-	if g.useReserve {
-		allowed += int64(recordsReserveShare * float64(limit))
-	}
-	if sizes.Total() < allowed {
+	if allowed := limit + int64(g.reserve*float64(limit)); sizes.Total() < allowed {
 		return nil
 	}
 	return recordsProblem(g.project, sizes, limit)
@@ -124,7 +139,7 @@ func (c *Control) checkRecordsOfSteps(p *plan.Proposal) error {
 func (c *Control) postponesAccounts(id string) bool {
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if r.Placed() || c.checkGrowth(v, growth{project: r.Project, useReserve: true}) == nil {
+	if r.Placed() || c.checkGrowth(v, growth{project: r.Project, reserve: reserveForChanges}) == nil {
 		return false
 	}
 	due, _ := v.AccountsDue(&r)
@@ -144,12 +159,12 @@ func textSize(users []api.User) (n int) {
 
 // recordAdvice names each kind of record, and says how it shrinks.
 var recordAdvice = map[fsm.RecordKind]struct{ name, shrinks string }{
-	fsm.RecordReservations: {"reservations and their accounts",
-		"cancel series that are not needed; vcn forgets a reservation " + wording.Span(model.ClosedLife) + " after it has ended or was cancelled"},
-	fsm.RecordVolumes:         {"volumes and their snapshots", "delete volumes and snapshots that are not needed"},
-	fsm.RecordUsage:           {"usage records", fmt.Sprintf("vcn sums up usage records after %d months", model.LedgerDayMonths)},
-	fsm.RecordAccess:          {"tokens, invitations and account names", "revoke tokens and invitations that are not needed"},
-	fsm.RecordIdempotencyKeys: {"idempotency keys", "stop the program that sends so many changes; vcn forgets each key after " + wording.Span(model.KeyLife)},
+	fsm.RecordReservations:       {"reservations and their accounts", "cancel bookings that are not needed"},
+	fsm.RecordClosedReservations: {"reservations that are over", "wait until vcn forgets them, " + wording.Span(model.ClosedLife) + " after their end or cancellation"},
+	fsm.RecordVolumes:            {"volumes and their snapshots", "delete volumes and snapshots that are not needed"},
+	fsm.RecordUsage:              {"usage records", fmt.Sprintf("vcn sums up usage records after %d months", model.LedgerDayMonths)},
+	fsm.RecordAccess:             {"tokens, invitations and account names", "revoke tokens and invitations that are not needed"},
+	fsm.RecordIdempotencyKeys:    {"idempotency keys", "stop the program that sends so many changes; vcn forgets each key after " + wording.Span(model.KeyLife)},
 }
 
 func recordsProblem(project string, sizes fsm.RecordSizes, limit int64) *api.Problem {

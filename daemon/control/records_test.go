@@ -60,6 +60,28 @@ func TestFullProjectBooksNothingNewAndKeepsItsCluster(t *testing.T) {
 	reserve(t, r, largeBooking(100))
 }
 
+func TestFullProjectCanBookAgainOnceItHasCancelled_Slow(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	setRecordsMax(t, r, 12*api.MiB)
+	var booked []string
+	for n := 0; ; n++ {
+		spec := largeBooking(n)
+		spec.Users = course(1000, 1).Users
+		made, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
+		if err != nil {
+			wantRefusalWith(t, err, "reservations and their accounts take")
+			break
+		}
+		booked = append(booked, made.ID)
+	}
+	for _, id := range booked {
+		if _, err := r.Control.Release(t.Context(), caller.Caller{}, id); err != nil {
+			t.Fatal(err)
+		}
+	}
+	reserve(t, r, largeBooking(100))
+}
+
 func TestProjectBeyondItsReserveCanStillLockOutAndRelease(t *testing.T) {
 	r := staffed(t, controltest.Options{})
 	running := inState(t, r, "active")
@@ -74,6 +96,8 @@ func TestProjectBeyondItsReserveCanStillLockOutAndRelease(t *testing.T) {
 	_, err := r.Control.Change(t.Context(), caller.Caller{}, running, api.Change{Title: new("Mine")}, "")
 	wantRefusalWith(t, err, recordsRefusal)
 	mustChange(t, r, running, api.Change{RemoveUsers: []string{"bob"}})
+	booked, _ := r.FSM.View().ReservationByName("studio", "large-0")
+	mustChange(t, r, booked.ID, api.Change{RemoveUsers: []string{booked.Spec.Users[1].Name}})
 	removeMember(t, r, "ben")
 	wantAccounts(t, r, future, "ann:1")
 
@@ -105,7 +129,7 @@ func TestCancelledSeriesKeepsItsAccountsOnce_Slow(t *testing.T) {
 			t.Errorf("%s: the snapshot has a student's address %d times", step, n)
 		}
 		size := r.FSM.RecordSizes("studio").Total()
-		if t.Logf("%s: %d KiB", step, size>>10); size > int64(api.PolicyRecordsDefault)/50 {
+		if t.Logf("%s: %d KiB", step, size>>10); size > int64(api.PolicyRecordsDefault)/40 {
 			t.Errorf("%s: the course takes %d bytes of the project's limit", step, size)
 		}
 	}

@@ -3,6 +3,7 @@ package control_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 	"time"
 
@@ -44,5 +45,24 @@ func BenchmarkGrowSeries(b *testing.B) {
 			b.ReportMetric(float64((cpuTime(b)-cpu).Milliseconds())/float64(b.N), "cpu-ms/op")
 			b.ReportMetric(float64(len(res.Missing)), "refused")
 		})
+	}
+}
+
+// BenchmarkFullProject books small series until the project's records reach the default limit.
+func BenchmarkFullProject(b *testing.B) {
+	for b.Loop() {
+		r, empty := controltest.New(b, controltest.Options{}), heap()
+		day, bookings := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 7), 0
+		for n := 0; r.FSM.RecordSizes("studio").Total() < int64(api.PolicyRecordsDefault); n++ {
+			spec, start := controltest.Spec(fmt.Sprint("s", n), 1), day.AddDate(0, 0, n/24*100).Add(time.Duration(n%24)*time.Hour)
+			spec.Slot = api.Slot{Start: start.Format("2006-01-02T15:04"), For: "1m", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=100"}
+			if _, err := bookCourse(b.Context(), r, spec); err != nil {
+				b.Fatal(err)
+			}
+			bookings += 100
+		}
+		b.ReportMetric(float64(bookings), "bookings")
+		b.ReportMetric(float64((heap()-empty)>>20), "heap-MiB")
+		runtime.KeepAlive(r)
 	}
 }

@@ -21,6 +21,7 @@ type projectControl interface {
 	ApplyProject(ctx context.Context, who caller.Caller, spec api.ProjectSpec, onlyNew bool) error
 	SuspendProject(ctx context.Context, who caller.Caller, name, reason string) error
 	RemoveProject(ctx context.Context, who caller.Caller, name string) error
+	RecordsUse(project string) api.RecordsUse
 	ProjectDefault() api.Limits
 	SetProjectDefault(ctx context.Context, who caller.Caller, limits api.Limits) error
 }
@@ -81,7 +82,7 @@ func (s projectRoutes) getProject(ctx context.Context, in *ProjectIn) (*oneOf[ap
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.ProjectDetail]{at(v.Index()), present.Project(v, callerOf(ctx), p)}, nil
+	return &oneOf[api.ProjectDetail]{at(v.Index()), present.Project(v, callerOf(ctx), p, s.control.RecordsUse(p.Name))}, nil
 }
 
 // projectAfter answers a change of a project with its error, or with the project as it is now.

@@ -44,7 +44,7 @@ func (s heavySite) sendEmptyGroups() {
 
 // cancelSeries lets a project with a small quota book and cancel a large series again and again, and then list all of it.
 func (s heavySite) cancelSeries() {
-	const rounds, occurrences, accounts = 12, 100, 1100
+	const rounds, occurrences, accounts = 30, 100, 1100
 	ctx := s.t.Context()
 	c := s.as(s.addProject(api.ProjectSpec{
 		Name: "heavy", Quota: &api.Quota{Cores: new(2), Clusters: new(1)}, Budgets: []api.Budget{{Hours: 10, Per: "month"}},
@@ -53,21 +53,19 @@ func (s heavySite) cancelSeries() {
 	for i := 1; i < accounts; i++ {
 		spec.Users = append(spec.Users, s.account(fmt.Sprint("student", i)))
 	}
-	booked := 0
-	for ; booked < rounds; booked++ {
-		spec.Name = fmt.Sprint("course", booked)
+	for n := range rounds {
+		spec.Name = fmt.Sprint("course", n)
 		made, err := c.ReserveSeries(ctx, spec, false, "")
-		if booked > 0 && isRecordLimit(err) {
-			s.t.Logf("series %d is refused: %v", booked+1, err)
-			break
-		}
 		must(s.t, err)
 		_, err = c.CancelSeries(ctx, made.Series.ID)
 		must(s.t, err)
 	}
 	must(s.t, atOnce(burst, func(int) error {
 		all, err := c.Reservations(ctx, "", true)
-		return wantCount("reservations", len(all), booked*occurrences, err)
+		if err == nil && (len(all) < occurrences || len(all) > rounds*occurrences/2) {
+			return fmt.Errorf("the project keeps %d cancelled reservations, want only the latest", len(all))
+		}
+		return err
 	}))
 }
 
@@ -168,4 +166,40 @@ func (s heavySite) placesOf(c *client.Client, name string) (hosts []string) {
 		hosts = append(hosts, n.Host)
 	}
 	return hosts
+}
+
+// fillRecords lets a project book small series until its records reach the default limit. Small bookings take the
+// most memory for their size. The project then cancels them all, and can book again.
+func (s heavySite) fillRecords() {
+	const occurrences = 100
+	ctx := s.t.Context()
+	c := s.as(s.addProject(api.ProjectSpec{Name: "heavy", Quota: &api.Quota{Cores: new(2), Clusters: new(1)}}), s.follower)
+	book := func(n int) (api.SeriesResult, error) {
+		spec, start := s.seriesSpec(occurrences, "1m"), s.firstDay().AddDate(0, 0, n/24*occurrences).Add(time.Duration(n%24)*time.Hour)
+		spec.Name, spec.Slot.Start = fmt.Sprint("course", n), start.Format(time.RFC3339)
+		return c.ReserveSeries(ctx, spec, false, "")
+	}
+	var booked []string
+	for {
+		made, err := book(len(booked))
+		if isRecordLimit(err) {
+			s.t.Logf("series %d is refused after %v: %v", len(booked)+1, s.now().Round(time.Second), err)
+			break
+		}
+		must(s.t, err)
+		booked = append(booked, made.Series.ID)
+	}
+	must(s.t, atOnce(burst, func(int) error {
+		all, err := c.Reservations(ctx, "", true)
+		return wantCount("reservations", len(all), len(booked)*occurrences, err)
+	}))
+	if a := s.send(s.follower, request{method: http.MethodGet, path: api.PathSnapshot, token: s.operator}, waitMax); !a.acknowledged() {
+		s.t.Errorf("the operator gets no snapshot: %v", a)
+	}
+	for _, id := range booked {
+		_, err := c.CancelSeries(ctx, id)
+		must(s.t, err)
+	}
+	_, err := book(0)
+	must(s.t, err)
 }

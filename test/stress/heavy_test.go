@@ -40,6 +40,7 @@ func TestHeavyRequests(t *testing.T) {
 	}{
 		{"aliases", heavySite.sendAliases},
 		{"cancelled-series", heavySite.cancelSeries},
+		{"full-records", heavySite.fillRecords},
 		{"empty-groups", heavySite.sendEmptyGroups},
 		{"revoked-operator", heavySite.askCutOffVoter},
 		{"full-calendar", heavySite.useFullCalendar},
@@ -86,7 +87,7 @@ func (s heavySite) startBystander(token string) (stop func()) {
 	go func() {
 		defer close(done)
 		var slowest time.Duration
-		start := s.began.AddDate(2, 0, 0).UTC().Format(time.RFC3339) // after all bookings of the cases
+		start := s.began.AddDate(5, 0, 0).UTC().Format(time.RFC3339) // after all bookings of the cases
 		for round, last := 0, false; !last; round++ {
 			last = !pause.For(ctx, 100*time.Millisecond)
 			name := fmt.Sprint("c", round)

@@ -12,7 +12,7 @@ import (
 )
 
 // Project returns a project with what it holds now.
-func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail {
+func Project(v *fsm.View, who caller.Caller, p model.Project, records api.RecordsUse) api.ProjectDetail {
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
 	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
 	d.Members = Members(v, who, p.Name)
@@ -33,6 +33,9 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	}
 	for _, pool := range unknownPools(v, d) {
 		d.Warnings = append(d.Warnings, "no host has a pool of devices "+pool+", so its limit has no effect")
+	}
+	if d.Records = records; records.NearlyFull() {
+		d.Warnings = append(d.Warnings, "its records take "+records.String()+", and at that limit it can book nothing new")
 	}
 	return d
 }

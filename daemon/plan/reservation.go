@@ -192,10 +192,14 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 	}
 	out := placed{images: r.images(v, drafts), hold: hold}
 	var booked []calendar.Booking
+	var earlier earlierDrafts
 	var share model.Share
 	left := r.inv.besidePending(v, drafts[0].spec.Project, quotaFor(v, drafts[0], r.now))
 	for _, d := range drafts {
 		d.quota = left.beside(share)
+		if len(earlier) > 0 {
+			earlier.addTo(inv, firstHeld(d, r.lead.of(v, d, r.now), r.now))
+		}
 		s, err := r.seat(v, inv, d, d.behind(v, waiting))
 		if err != nil {
 			return placed{}, err
@@ -207,9 +211,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 				return placed{}, err
 			}
 		}
-		if len(drafts) > 1 {
-			inv.Add(own...)
-		}
+		earlier = append(earlier, own...)
 		if left != nil {
 			share = share.Plus(d.demand(s.times).Share())
 		}

@@ -139,6 +139,7 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 		return seriesFit{}, err
 	}
 	var own waitlist // the dates before share their data volumes
+	var earlier earlierDrafts
 	var fit []*draft
 	var left *quota
 	var storage *fsm.StorageShortage
@@ -151,12 +152,14 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 		date := api.SeriesDate{Name: d.spec.Name, Start: d.window.Earliest, End: d.window.EndOf(d.window.Earliest)}
 		err := admit(v, []*draft{d})
 		if err == nil {
-			times, plan, why := findFirst(inv, d, r.leadOf(v, d, r.now), r.now, append(d.behind(v, v.Waitlist()), own...))
+			lead := r.leadOf(v, d, r.now)
+			earlier.addTo(inv, firstHeld(d, lead, r.now))
+			times, plan, why := findFirst(inv, d, lead, r.now, append(d.behind(v, v.Waitlist()), own...))
 			if why == nil {
 				for _, m := range d.spec.Volumes {
 					own = append(own, heldVolume(fsm.VolumeClash{Volume: m.Name, Reservation: d.spec.Name, From: times.provision, Until: times.until()}))
 				}
-				inv.Add(plan.Bookings(d.request(times))...)
+				earlier = append(earlier, plan.Bookings(d.request(times))...)
 				left, date.Start, date.End = d.quotaAfter(times), times.start, times.end
 				result.Booked, fit = append(result.Booked, date), append(fit, d)
 				continue

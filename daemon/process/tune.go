@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"golang.org/x/sys/unix"
 )
 
@@ -29,10 +30,20 @@ const (
 
 // TuneDaemon sets how "vcnd run" shares memory and processors with the guests.
 func TuneDaemon(log *slog.Logger) {
-	debug.SetMemoryLimit(memoryLimitBytes)
+	debug.SetMemoryLimit(softMemoryLimit())
 	debug.SetGCPercent(gcPercent)
 	setTimerSlack(daemonSlack, log)
 	raisePriority(log)
+}
+
+// softMemoryLimit returns memoryLimitBytes, or two thirds of the limit of this process's cgroup if that is less. The
+// kernel would otherwise kill vcnd for its garbage. The other third is for the program's code, the Raft log and child processes.
+func softMemoryLimit() int64 {
+	limit, err := memlimit.FromCgroup()
+	if err != nil { // also if there is no limit
+		return memoryLimitBytes
+	}
+	return int64(min(memoryLimitBytes, limit/3*2))
 }
 
 // TuneTarget puts "vcnd target" before the guests, and undoes the timer slack that it may have inherited.

@@ -50,6 +50,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/hbollon/go-edlib", []string{"internal/spelling"}, "long words are cut before they are compared"},
 	{"github.com/wneessen/go-mail", []string{"daemon/notify"}, "one package writes mail, and only the site's mail command sends it"},
 	{"github.com/git-pkgs/gitignore", []string{"cli/treecopy"}, "one package decides which files a run sends and fetches"},
+	{"github.com/KimMachineGun/automemlimit", []string{"daemon/process"}, "one package tunes the garbage collector"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
 }
 

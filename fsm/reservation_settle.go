@@ -127,6 +127,7 @@ func (e *edit) settleRunning() {
 // updateDesiredState decides where each node is to run, and with which disks. Operations that have lost their
 // reason end here, before any node gets a state from them.
 func (e *edit) updateDesiredState() {
+	e.restartAfterLostWrites()
 	e.advanceMigrations()
 	e.cancelNeedlessRenewals()
 	e.restartKeptWorkers()

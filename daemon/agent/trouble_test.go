@@ -131,7 +131,7 @@ func TestLossOfPowerIsSaidOfTheVolume(t *testing.T) {
 		},
 		served: map[string]string{"v-1": servedAs(w)},
 	}, w)
-	if act.run != nil || act.object.State != model.ObjReady || !strings.Contains(act.object.Message, "lost power") {
+	if act.run != nil || act.object.State == model.ObjReady || !act.object.LostWrites {
 		t.Errorf("%+v: want nothing done, and the loss said", act.object)
 	}
 }

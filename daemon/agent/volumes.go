@@ -152,7 +152,8 @@ func diffExport(in diffInput, v model.VolumeWork, act action) action {
 		act.what, act.run = "serve volume again", serveVolume(v, got.Path)
 		act.object.State, act.object.Message = model.ObjFailed, exp.Failed
 	case exp.Lost:
-		act.object.Message = "this host lost power and with it what the node had written and not flushed: restart the node"
+		act.object.State, act.object.LostWrites = model.ObjWaiting, true
+		act.object.Message = "its host has crashed and may have lost writes; it is served again after its node has been cut off"
 	}
 	return act
 }

@@ -117,8 +117,8 @@ type Storage struct {
 	// and initiator is kernel, else embedded; default auto.
 	Engine string `json:"engine,omitempty"`
 	// WriteThrough makes every write durable before it is acknowledged (embedded
-	// engine only). Without it a host that loses power loses what nodes wrote and
-	// did not flush, as a disk with a write cache does; default false.
+	// engine only). Without it, a crash of this host restarts the nodes that
+	// had unflushed writes; default false.
 	WriteThrough bool `json:"writeThrough,omitempty"`
 	// Portal is the address:port at which volumes are served; default: address and port 3260.
 	Portal string `json:"portal,omitempty"`

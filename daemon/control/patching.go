@@ -108,10 +108,10 @@ func (c *Control) PatchWarning(r *model.Reservation) string {
 	return c.planner.PatchWarning(c.cfg.State.View(), r, r.Start, r.End)
 }
 
-// patchMessages returns the mails about the updates of a cluster that names no address. Nobody has asked for them, but
-// neither has anybody asked for the restart.
-func patchMessages(v *fsm.View, e model.Event) (out []Telling) {
-	if !strings.HasPrefix(e.Kind, "reservation.patch.") {
+// restartMessages returns the mails about a restart that vcn has decided on, for updates or after lost writes. The owner
+// gets them also if the cluster names no address.
+func restartMessages(v *fsm.View, e model.Event) (out []Telling) {
+	if !strings.HasPrefix(e.Kind, "reservation.patch.") && e.Kind != fsm.EventWritesLost {
 		return nil
 	}
 	r, ok := v.Reservation(e.Reservation)

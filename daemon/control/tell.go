@@ -68,7 +68,7 @@ var told = map[string]bool{
 	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
 	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
 	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
-	"node.image_damaged": true, "node.resize_cancelled": true, fsm.EventPatchAnnounced: true, "reservation.patch.moved": true, "reservation.patch.called_off": true,
+	"node.image_damaged": true, fsm.EventWritesLost: true, "node.resize_cancelled": true, fsm.EventPatchAnnounced: true, "reservation.patch.moved": true, "reservation.patch.called_off": true,
 	fsm.EventPatchDrops: true, "reservation.patch.warning": true, fsm.EventPatchStopped: true, fsm.EventPatchOverdue: true,
 }
 
@@ -202,7 +202,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) 
 		}
 		out = append(out, c.operatorMessages(v, e)...)
 		out = append(out, c.tokenMessages(v, e)...)
-		out = append(out, patchMessages(v, e)...)
+		out = append(out, restartMessages(v, e)...)
 		if r := wanted(v, e); r != nil {
 			m := messageAbout(r, e)
 			m.Webhook, m.Mail = r.Spec.Notify.Webhook, r.Spec.Notify.Mail

@@ -23,8 +23,8 @@ func (n *Node) FenceForRemoval() {
 	n.Fenced = true
 }
 
-// Recover has the node start anew after a restore, with a generation beyond another one. Its memory is void, and so is
-// what it has packed for a new disk.
+// Recover has the node boot again after a restore or after lost writes, with a generation beyond another one. Its
+// memory is discarded, and so is what it has packed for a new disk.
 func (n *Node) Recover(beyond, index uint64) {
 	n.Fence(beyond)
 	n.Migration = nil

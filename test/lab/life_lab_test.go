@@ -92,15 +92,15 @@ func targetLife(t *testing.T, cable *lab.Cable, m *lab.Machine) {
 	l.makeVolumes(t)
 	l.serve(t)
 	for n, d := range lifeDisks {
-		if d.id != lossVolume {
-			l.attach(t, d.id, lifeTargets[d.target], uint64(n))
+		if x := lifeTargets[d.target]; d.id != lossVolume {
+			l.writers = append(l.writers, newWriter(d.id, l.attach(t, n), strings.Contains(x.more, "writeThrough: true"), uint64(n)))
 		}
 	}
-	stop, ended := make(chan struct{}), make(chan error, len(l.writers))
+	stop := make(chan struct{})
 	for _, w := range l.writers {
-		go func() { ended <- w.run(stop) }()
+		w.start(stop)
 	}
-	l.awaitWriters(t, ended, readyMax, "each to have flushed often", func(w *writer) bool { return w.Flushes.Load() >= lifeLoad })
+	l.awaitWriters(t, readyMax, "each to have flushed often", func(w *writer) bool { return w.Flushes.Load() >= lifeLoad })
 	floor := l.writeUnflushed(t)
 	if err := l.m.Kill(); err != nil {
 		t.Fatal(err)
@@ -112,17 +112,21 @@ func targetLife(t *testing.T, cable *lab.Cable, m *lab.Machine) {
 	l.up(t)
 	l.serve(t)
 	l.checkProber(t, prober) // first: its logins take the time that the checks of the volumes want
-	l.awaitWriters(t, ended, recoverMax, "each to have seen the pause and checked its volume", func(w *writer) bool { return len(w.paused) > 0 })
+	for n := range l.writers {
+		l.recoverWriter(t, n, stop)
+	}
 	t.Logf("all write again %.1f s after the power was cut", time.Since(killed).Seconds())
+	l.wantRefused(t)
+	l.serveNextGeneration(t, len(lifeDisks)-1)
 	lost := l.countLost(t, floor)
 	more := map[*writer]int64{}
 	for _, w := range l.writers {
 		more[w] = w.Flushes.Load() + flushEvery
 	}
-	l.awaitWriters(t, ended, recoverMax, "each to go on", func(w *writer) bool { return w.Flushes.Load() >= more[w] })
+	l.awaitWriters(t, recoverMax, "each to go on", func(w *writer) bool { return w.Flushes.Load() >= more[w] })
 	close(stop)
-	for range l.writers {
-		if err := <-ended; err != nil {
+	for _, w := range l.writers {
+		if err := <-w.ended; err != nil {
 			t.Error(err)
 		}
 	}
@@ -241,13 +245,13 @@ func startTied(t *testing.T, cmd *exec.Cmd) (ended <-chan struct{}) {
 	return done
 }
 
-// attach starts a process with QEMU's block layer and initiator on the cable, as
-// it is within a guest's QEMU, and a writer that uses it.
-func (l *life) attach(t *testing.T, id string, x lifeTarget, seed uint64) {
+// attach opens one of lifeDisks through a process on the cable, which has the block layer and initiator of a guest's QEMU.
+func (l *life) attach(t *testing.T, n int) *nbd {
 	t.Helper()
-	socket := filepath.Join(l.dir, id+".sock")
+	id, x := lifeDisks[n].id, lifeTargets[lifeDisks[n].target]
+	socket := filepath.Join(l.dir, fmt.Sprintf("%s-%d.sock", id, l.exports[n].Generation))
 	opts := fmt.Sprintf("driver=raw,file.driver=iscsi,file.transport=tcp,file.portal=%s,file.target=%s,file.lun=1,file.user=%s,file.password=%s,file.initiator-name=%s",
-		x.portal(), hostops.TargetIQN(id), lifeUser, lifeSecret, hostops.InitiatorIQN(writerName))
+		x.portal(), hostops.TargetIQN(id), lifeUser, l.secret(id), hostops.InitiatorIQN(writerName))
 	cmd := l.cable.Command(context.WithoutCancel(t.Context()), "qemu-nbd", "--socket", socket, "--persistent", "--cache=none", "--image-opts", opts)
 	said := &strings.Builder{}
 	cmd.Stdout, cmd.Stderr = said, said
@@ -268,17 +272,17 @@ func (l *life) attach(t *testing.T, id string, x lifeTarget, seed uint64) {
 	if disk.Size != lifeVolume {
 		t.Fatalf("volume %s has %d bytes, want %d", id, disk.Size, lifeVolume)
 	}
-	l.writers = append(l.writers, newWriter(id, disk, strings.Contains(x.more, "writeThrough: true"), seed))
+	return disk
 }
 
 // awaitWriters waits for all writers, none of which may end.
-func (l *life) awaitWriters(t *testing.T, ended <-chan error, limit time.Duration, what string, ok func(*writer) bool) {
+func (l *life) awaitWriters(t *testing.T, limit time.Duration, what string, ok func(*writer) bool) {
 	t.Helper()
 	deadline := time.After(limit)
 	for _, w := range l.writers {
 		for !ok(w) {
 			select {
-			case err := <-ended:
+			case err := <-w.ended:
 				t.Fatalf("a writer has ended: %v", err)
 			case <-deadline:
 				t.Fatalf("waited %v in vain for %s: not %s, after %d writes and %d flushes", limit, what, w.name, w.Ops.Load(), w.Flushes.Load())
@@ -289,68 +293,7 @@ func (l *life) awaitWriters(t *testing.T, ended <-chan error, limit time.Duratio
 }
 
 func (l *life) config(id string, x lifeTarget, who string) iscsitest.Config {
-	return iscsitest.Config{Addr: x.portal(), Initiator: hostops.InitiatorIQN(who), Target: hostops.TargetIQN(id), User: lifeUser, Secret: lifeSecret, LUN: 1}
-}
-
-// writeUnflushed writes a volume, flushes it, and writes it again without a
-// flush: if none of that is lost, the power was not really cut. The session stays
-// until the end: in the time that a logout takes the host might write all of it back.
-func (l *life) writeUnflushed(t *testing.T) (flushed byte) {
-	t.Helper()
-	err := l.cable.Do(func() error {
-		k, err := iscsitest.Login(l.config(lossVolume, lifeTargets[0], writerName))
-		if err != nil {
-			return err
-		}
-		t.Cleanup(func() { _ = k.NC.Close() })
-		for _, fill := range []byte{1, 2} {
-			for i := range lossBlocks {
-				a, err := k.Write(uint64(i)*blockBytes/512, []byte(strings.Repeat(string(fill), blockBytes)))
-				if err != nil || a.Status != 0 {
-					return fmt.Errorf("write: %w, %+v", err, a)
-				}
-			}
-			if fill == 1 {
-				if a, err := k.Flush(); err != nil || a.Status != 0 {
-					return fmt.Errorf("flush: %w, %+v", err, a)
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return 1
-}
-
-// countLost counts the blocks that are as they were flushed.
-func (l *life) countLost(t *testing.T, flushed byte) (lost int) {
-	t.Helper()
-	err := l.cable.Do(func() error {
-		k, err := iscsitest.Login(l.config(lossVolume, lifeTargets[0], writerName))
-		if err != nil {
-			return err
-		}
-		defer k.Close()
-		for i := range lossBlocks {
-			a, err := k.Read(uint64(i)*blockBytes/512, blockBytes/512)
-			if err != nil || a.Status != 0 || len(a.Data) != blockBytes {
-				return fmt.Errorf("read: %w, %+v", err, a)
-			}
-			switch {
-			case a.Data[0] == flushed:
-				lost++
-			case a.Data[0] != flushed+1:
-				return fmt.Errorf("block %d was flushed and is %x", i, a.Data[:16])
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lost
+	return iscsitest.Config{Addr: x.portal(), Initiator: hostops.InitiatorIQN(who), Target: hostops.TargetIQN(id), User: lifeUser, Secret: l.secret(id), LUN: 1}
 }
 
 // report says what was seen.

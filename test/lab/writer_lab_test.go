@@ -4,6 +4,7 @@ package lab_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
@@ -35,12 +36,13 @@ type writer struct {
 	floor, acked, sent [writtenMax]uint32
 	Ops, Flushes       atomic.Int64
 	Pauses             []time.Duration
-	Lost               int // acknowledged, not flushed, and gone
-	paused             chan time.Duration
+	Lost               int      // acknowledged, not flushed, and gone
+	paused             chan int // gets Lost after each pause
+	ended              chan error
 }
 
 func newWriter(name string, disk *nbd, through bool, seed uint64) *writer {
-	return &writer{name: name, disk: disk, through: through, rng: rand.New(rand.NewPCG(seed, 1)), paused: make(chan time.Duration, 64)}
+	return &writer{name: name, disk: disk, through: through, rng: rand.New(rand.NewPCG(seed, 1)), paused: make(chan int, 64), ended: make(chan error, 1)}
 }
 
 // content is what version v of a block is; version 0 is zeroes.
@@ -59,6 +61,14 @@ func (w *writer) content(block int, v uint32) []byte {
 		binary.BigEndian.PutUint64(b[i:], rng.Uint64())
 	}
 	return b
+}
+
+// errDisk says that the disk has failed a write or a flush.
+var errDisk = errors.New("I/O error")
+
+// start runs the writer in the background, and sends its result to w.ended.
+func (w *writer) start(stop <-chan struct{}) {
+	go func() { w.ended <- w.run(stop) }()
 }
 
 // run writes until stop is closed, then flushes. The first error ends it.
@@ -92,7 +102,7 @@ func (w *writer) batch() error {
 	}
 	for n, i := range blocks {
 		if err := <-done[n]; err != nil {
-			return fmt.Errorf("%s: write of block %d: %w", w.name, i, err)
+			return fmt.Errorf("%s: write of block %d: %w: %w", w.name, i, errDisk, err)
 		}
 		w.acked[i] = w.sent[i]
 		if w.through {
@@ -108,7 +118,7 @@ func (w *writer) batch() error {
 func (w *writer) flush() error {
 	began := time.Now()
 	if err := <-w.disk.flush(); err != nil {
-		return fmt.Errorf("%s: flush: %w", w.name, err)
+		return fmt.Errorf("%s: flush: %w: %w", w.name, errDisk, err)
 	}
 	w.Flushes.Add(1)
 	took := time.Since(began)
@@ -127,7 +137,7 @@ func (w *writer) pause(took time.Duration) error {
 	if err := w.verify(); err != nil {
 		return fmt.Errorf("after a pause of %v: %w", took.Round(100*time.Millisecond), err)
 	}
-	w.paused <- took
+	w.paused <- w.Lost
 	return nil
 }
 

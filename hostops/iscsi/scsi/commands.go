@@ -42,6 +42,8 @@ type command struct {
 	run func(*Unit, *call) Result
 	// out returns how much data-out the CDB takes; nil means none.
 	out func(cdb []byte) int
+	// data commands read, change or flush the content of the volume.
+	data bool
 	// despiteAttention commands run although a unit attention is pending (SAM-5 5.14).
 	despiteAttention bool
 }
@@ -55,18 +57,18 @@ var commands = []command{
 	{op: opModeSense6, action: noAction, usage: "\x1a\x08\xff\xff\xff\x00", run: (*Unit).modeSense},
 	{op: opStartStop, action: noAction, usage: "\x1b\x01\x00\x00\x03\x00", run: (*Unit).startStop},
 	{op: opReadCapacity10, action: noAction, usage: "\x25\x00\xff\xff\xff\xff\x00\x00\x01\x00"},
-	{op: opRead10, action: noAction, usage: "\x28\xf8\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).read},
-	{op: opWrite10, action: noAction, usage: "\x2a\xf8\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).write, out: transferBytes},
-	{op: opSyncCache10, action: noAction, usage: "\x35\x06\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).syncCache},
-	{op: opWriteSame10, action: noAction, usage: "\x41\xfe\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).writeSame, out: writeSameBytes},
-	{op: opUnmap, action: noAction, usage: "\x42\x01\x00\x00\x00\x00\x00\xff\xff\x00", run: (*Unit).unmap, out: unmapBytes},
+	{op: opRead10, action: noAction, usage: "\x28\xf8\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).read, data: true},
+	{op: opWrite10, action: noAction, usage: "\x2a\xf8\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).write, out: transferBytes, data: true},
+	{op: opSyncCache10, action: noAction, usage: "\x35\x06\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).syncCache, data: true},
+	{op: opWriteSame10, action: noAction, usage: "\x41\xfe\xff\xff\xff\xff\x00\xff\xff\x00", run: (*Unit).writeSame, out: writeSameBytes, data: true},
+	{op: opUnmap, action: noAction, usage: "\x42\x01\x00\x00\x00\x00\x00\xff\xff\x00", run: (*Unit).unmap, out: unmapBytes, data: true},
 	{op: opModeSense10, action: noAction, usage: "\x5a\x08\xff\xff\x00\x00\x00\xff\xff\x00", run: (*Unit).modeSense},
-	{op: opRead16, action: noAction, usage: "\x88\xf8\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).read},
-	{op: opWrite16, action: noAction, usage: "\x8a\xf8\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).write, out: transferBytes},
-	{op: opSyncCache16, action: noAction, usage: "\x91\x06\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).syncCache},
-	{op: opWriteSame16, action: noAction, usage: "\x93\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).writeSame, out: writeSameBytes},
+	{op: opRead16, action: noAction, usage: "\x88\xf8\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).read, data: true},
+	{op: opWrite16, action: noAction, usage: "\x8a\xf8\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).write, out: transferBytes, data: true},
+	{op: opSyncCache16, action: noAction, usage: "\x91\x06\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).syncCache, data: true},
+	{op: opWriteSame16, action: noAction, usage: "\x93\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).writeSame, out: writeSameBytes, data: true},
 	{op: opServiceIn16, action: saReadCapacity16, usage: "\x9e\x10\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00", run: (*Unit).readCapacity16},
-	{op: opServiceIn16, action: saGetLBAStatus, usage: "\x9e\x12\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).lbaStatus},
+	{op: opServiceIn16, action: saGetLBAStatus, usage: "\x9e\x12\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00", run: (*Unit).lbaStatus, data: true},
 	{op: opReportLUNs, action: noAction, usage: "\xa0\x00\xff\x00\x00\x00\xff\xff\xff\xff\x00\x00", run: (*Unit).reportLUNs, despiteAttention: true},
 	// init sets run: the list answers from itself.
 	{op: opMaintenanceIn, action: saReportOpcodes, usage: "\xa3\x0c\x87\xff\xff\xff\xff\xff\xff\xff\x00\x00"},

@@ -18,6 +18,8 @@
 //     answered writes, the unit refuses writes and flushes for good (Config.OnFail,
 //     Failed). Reads go on.
 //   - Config.Mark is set while there are answered writes that no flush has made durable.
+//     If the host has crashed in that state, reads, writes and flushes fail until the
+//     caller clears the mark.
 //   - Serial number and NAA come from Config.VolumeID, so a guest sees the same disk
 //     wherever it is served.
 package scsi

@@ -52,14 +52,12 @@ func (u *Unit) Sync() error { return u.flush.do(u.syncFile) }
 
 var errMeanwhile = errors.New("a flush failed while this was written")
 
-// settle ends a command that wrote: what must be durable is made so.
+// settle ends a command that has written. It flushes the volume unless the write may stay in the cache.
 func (u *Unit) settle(k *call, fua bool) Result {
-	if fua || u.cfg.WriteThrough {
+	if fua || u.cfg.WriteThrough || !u.markUnflushed() {
 		if err := u.Sync(); err != nil {
 			return writeError(err)
 		}
-	} else {
-		u.unflushed()
 	}
 	// The failure may have taken this command's data along, and the kernel tells of
 	// it once. So it is no answered write yet that syncFile looks for, and must

@@ -18,7 +18,10 @@ type memoryMark struct {
 	set     atomic.Bool
 	changes atomic.Int32
 	fail    atomic.Bool
+	lost    atomic.Bool
 }
+
+func (m *memoryMark) Lost() bool { return m.lost.Load() }
 
 func (m *memoryMark) Set() error {
 	if m.fail.Load() {
@@ -60,7 +63,7 @@ func TestMarkFollowsWritesAndFlushes(t *testing.T) {
 			}
 			time.Sleep(cleanInterval)
 			flush()
-			if m.set.Load() {
+			if synctest.Wait(); m.set.Load() {
 				t.Fatal("marked after a flush")
 			}
 		}
@@ -76,11 +79,15 @@ func TestMarkFollowsWritesAndFlushes(t *testing.T) {
 		if n := m.changes.Load() - before; n > 12 {
 			t.Fatalf("%d changes of the mark in 5 intervals", n)
 		}
-		// A mark that cannot be set stops nobody, and is tried again.
 		time.Sleep(cleanInterval)
-		flush()
+		if synctest.Wait(); m.set.Load() {
+			t.Fatal("the mark stays on an idle volume whose writes are all flushed")
+		}
 		m.fail.Store(true)
 		write()
+		if u.mark.writes.Load() != u.mark.durable.Load() {
+			t.Fatal("a write that could not be marked was acknowledged without a flush")
+		}
 		m.fail.Store(false)
 		write()
 		if !m.set.Load() {
@@ -122,14 +129,62 @@ func TestMarkRaces(t *testing.T) {
 	wg.Go(func() {
 		for goOn() {
 			u.mark.mu.Lock()
-			u.mark.last = time.Time{} // as if the interval were over
+			u.mark.setAt = time.Time{} // as if the interval were over
 			u.mark.mu.Unlock()
 			u.Exec("n", cdb(opSyncCache10), nil, 0)
+			u.clearMark()
 		}
 	})
 	wg.Wait()
 	if m.changes.Load() < 4 {
 		t.Fatalf("%d changes: nothing was tried", m.changes.Load())
+	}
+}
+
+func TestUnitThatHasLostWritesRefusesAllAccessToItsData(t *testing.T) {
+	u, _ := newTestUnit(t)
+	m := &memoryMark{}
+	m.set.Store(true)
+	m.lost.Store(true)
+	u.cfg.Mark = m
+	block := make([]byte, blockBytes)
+	unmap, ranges := unmapList(blockRange{0, 1})
+	for name, c := range map[string]struct{ cdb, out []byte }{
+		"read":       {cdb16(opRead16, 0, 0, 1), nil},
+		"short read": {cdb(opRead10, 0, 0, 0, 0, 0, 0, 0, 1), nil},
+		"write":      {cdb16(opWrite16, bitFUA, 0, 1), block},
+		"write same": {cdb16(opWriteSame16, 0, 0, 1), block},
+		"unmap":      {unmap, ranges},
+		"flush":      {cdb(opSyncCache10), nil},
+	} {
+		if r := u.Exec("n", c.cdb, c.out, blockBytes); r.Status != StatusCheckCondition || r.Sense[2] != 3 {
+			t.Errorf("%s: status %d, sense %x, want MEDIUM ERROR", name, r.Status, r.Sense)
+		}
+	}
+	if _, ok := u.ExecNow("n", cdb16(opRead16, 0, 0, 1), blockBytes); ok {
+		t.Error("a read is answered from the page cache")
+	}
+	want(t, u, cdb(opTestUnitReady), nil, 0, 0)
+	if err := u.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	if u.closeMark(); !m.set.Load() {
+		t.Error("a restart of the target process forgets the loss")
+	}
+}
+
+// Otherwise a clean reboot after a restart of the target process would look like a crash.
+func TestCloseClearsTheMarkOfAnEarlierProcess(t *testing.T) {
+	u, _ := newTestUnit(t)
+	m := &memoryMark{}
+	m.set.Store(true)
+	u.cfg.Mark = m
+	if u.closeMark(); !m.set.Load() {
+		t.Fatal("the mark is cleared before the earlier writes are flushed")
+	}
+	want(t, u, cdb(opSyncCache10), nil, 0, 0)
+	if u.closeMark(); m.set.Load() {
+		t.Fatal("the mark stays")
 	}
 }
 
@@ -168,13 +223,16 @@ func TestFileMark(t *testing.T) {
 	ok(m.Clear())
 	ok(m.Set())
 	reboot()
+	open(true)
 	m = open(true)
-	ok(m.Set()) // goes on before anybody was told
-	ok(m.Clear())
-	m = open(true)
-	ok(m.Forget())
+	if ok(m.Clear()); m.Lost() {
+		t.Fatal("a cleared mark still reports its loss")
+	}
 	m = open(false)
-	ok(m.Set())
+	ok(os.WriteFile(path, []byte("lost\n"+m.boot+"\n"), 0o600)) // under release 0.6, the node went on after a crash
+	open(false)
+	reboot()
+	open(true)
 	ok(os.WriteFile(path, nil, 0o600))
 	open(false)
 	ok(os.WriteFile(path, []byte("garbage"), 0o600))

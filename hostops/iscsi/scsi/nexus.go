@@ -28,9 +28,6 @@ func (u *Unit) Attach(nexus, initiator string) {
 		p = &port{}
 		u.ports[initiator] = p
 		asc = gotgt.ASC_POWERON_RESET
-		if u.cfg.PowerLost {
-			asc = ascPowerOn
-		}
 	}
 	p.sessions++
 	u.nexus[nexus] = initiator

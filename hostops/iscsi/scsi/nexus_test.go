@@ -44,19 +44,6 @@ func TestAttentionsWaitForTheirInitiator(t *testing.T) {
 	heard(t, u, "a2", 0x2900, 0x2907)
 }
 
-func TestPowerLossIsTold(t *testing.T) {
-	u, _ := newTestUnit(t)
-	u.cfg.PowerLost = true
-	u.Attach("a", "iqn.a")
-	r := u.Exec("a", cdb(opTestUnitReady), nil, 0)
-	if r.Status != StatusCheckCondition || r.Sense[2] != 6 || be16(r.Sense[12:]) != 0x2901 {
-		t.Fatalf("sense %x, want POWER ON OCCURRED", r.Sense)
-	}
-	if r = u.Exec("a", cdb(opTestUnitReady), nil, 0); r.Status != StatusGood {
-		t.Fatalf("second command: %+v", r)
-	}
-}
-
 // What a unit remembers of initiators that never come back is bounded.
 func TestPortsAreBounded(t *testing.T) {
 	u, _ := newTestUnit(t)

@@ -20,7 +20,7 @@ const (
 	ascSpaceAllocation = 0x2707
 	ascCapacityChanged = 0x2a09
 	ascNoSense         = 0x0000
-	ascPowerOn         = 0x2901
+	ascMediumCorrupted = 0x3100
 	ascProtocolCRC     = 0x4705
 )
 

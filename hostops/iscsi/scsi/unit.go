@@ -41,12 +41,8 @@ type Config struct {
 	// WriteThrough makes every write durable before it is answered, and tells
 	// initiators so (WCE=0). It is meant for hosts that may lose their power.
 	WriteThrough bool
-	// PowerLost says that the host lost its power, and with it perhaps writes of
-	// this volume that were answered and not flushed. Initiators then hear POWER ON
-	// OCCURRED instead of the common POWER ON, RESET, OR BUS DEVICE RESET.
-	PowerLost bool
-	// Mark is set while there may be writes that were answered and not flushed.
-	// It may be nil.
+	// Mark is set while there may be writes that were acknowledged and not flushed.
+	// While it reports a loss, the unit refuses all access to the data. It may be nil.
 	Mark Mark
 }
 
@@ -182,6 +178,8 @@ func (u *Unit) Exec(nexus string, cdb, out []byte, inMax int) (r Result) {
 		return illegalField()
 	case c == nil:
 		return illegalOp()
+	case c.data && u.lostWrites():
+		return Check(gotgt.MEDIUM_ERROR, ascMediumCorrupted)
 	}
 	if c.run == nil {
 		return u.kept(cdb)
@@ -196,7 +194,7 @@ const NowBytes = 64 << 10
 // waits. Otherwise it returns false and has done nothing. cdb has 16 bytes.
 func (u *Unit) ExecNow(nexus string, cdb []byte, inMax int) (r Result, ok bool) {
 	file, can := u.file.(interface{ ReadNow([]byte, int64) bool })
-	if !can || cdb[0] != opRead10 && cdb[0] != opRead16 || u.attends(nexus) {
+	if !can || cdb[0] != opRead10 && cdb[0] != opRead16 || u.attends(nexus) || u.lostWrites() {
 		return Result{}, false
 	}
 	lba, n, bad := u.within(cdb)

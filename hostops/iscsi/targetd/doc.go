@@ -24,6 +24,11 @@
 // If the caller gives up waiting, the target stays shut; the same Publish, repeated, goes on
 // waiting. Every call is idempotent.
 //
+// # Lost writes
+//
+// If the host has crashed while a volume had unflushed writes, the embedded engine fails all
+// I/O of that volume, and List says Lost. Only a higher generation, or a Withdraw, ends that.
+//
 // # Start and end
 //
 // At the start everything in the table is published before the portal listens. A volume that

@@ -46,11 +46,11 @@ func (b *embedded) open(e hostops.Export, failed string) (unit, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	if mark.Lost() {
-		b.cfg.Log.Error("this host lost power, and with it writes that a volume's user had not flushed: restart the node", "volume", e.Volume)
+		b.cfg.Log.Error("this host has crashed before it had flushed a volume, which is refused until its node boots again", "volume", e.Volume)
 	}
 	u, err := scsi.NewUnit(f, scsi.Config{
 		VolumeID: e.Volume, Log: b.cfg.Log, Failed: failed, WriteThrough: b.cfg.WriteThrough,
-		Mark: mark, PowerLost: mark.Lost(), OnFail: func(err error) { b.onFail(e.Volume, err) },
+		Mark: mark, OnFail: func(err error) { b.onFail(e.Volume, err) },
 	})
 	if err != nil {
 		return nil, errors.Join(err, f.Close())

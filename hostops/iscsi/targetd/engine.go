@@ -30,10 +30,10 @@ type unit interface {
 	resize(ctx context.Context) error
 	// sync makes durable what the engine itself keeps in memory.
 	sync() error
-	// lost tells whether acknowledged writes were lost with this host's power;
-	// forgive forgets that, for users that begin anew.
+	// lost reports whether a crash of this host may have lost acknowledged writes.
+	// The unit then refuses all access to its data, until forgetLoss is called.
 	lost() bool
-	forgive() error
+	forgetLoss() error
 	close() error
 }
 
@@ -191,7 +191,7 @@ func (u *kernelUnit) resize(ctx context.Context) error { return u.lio.Resize(ctx
 func (u *kernelUnit) intact(e hostops.Export) bool     { return u.lio.Serves(e) }
 func (u *kernelUnit) sync() error                      { return nil }   // the kernel keeps the data, and goes on
 func (u *kernelUnit) lost() bool                       { return false } // LIO keeps no account of it
-func (u *kernelUnit) forgive() error                   { return nil }
+func (u *kernelUnit) forgetLoss() error                { return nil }
 func (u *kernelUnit) close() error                     { return nil }
 
 // embeddedUnit is a SCSI unit of this process.
@@ -206,10 +206,4 @@ func (u embeddedUnit) resize(context.Context) error { return u.Resize() }
 func (u embeddedUnit) sync() error                  { return u.Sync() }
 func (u embeddedUnit) lost() bool                   { return u.mark.Lost() }
 func (u embeddedUnit) close() error                 { return u.Close() }
-
-func (u embeddedUnit) forgive() error {
-	if !u.mark.Lost() {
-		return nil
-	}
-	return u.mark.Forget()
-}
+func (u embeddedUnit) forgetLoss() error            { return u.mark.Clear() }

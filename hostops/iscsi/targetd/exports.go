@@ -27,7 +27,7 @@ type export struct {
 	settled bool   // everything is as the Export says
 	shown   bool   // it was settled once
 	current uint64 // generation when it was last settled
-	anew    bool   // its generation was raised: what its users had lost is past
+	anew    bool   // its generation was raised, and the unit may still remember a loss of the one before
 	gone    bool   // withdrawn while somebody waited for op
 }
 
@@ -103,9 +103,6 @@ func (s *Server) publish(ctx context.Context, x *export, e hostops.Export) error
 	if x.settled && x.unit != nil && equal(x.Export, e) && x.unit.intact(e) {
 		return nil
 	}
-	if e.Generation > x.Generation {
-		s.set(func() { x.anew = true })
-	}
 	u, made := x.unit, false
 	if u == nil || x.path != e.Path {
 		opened, err := s.engine.open(e, s.remembered(e))
@@ -116,7 +113,10 @@ func (s *Server) publish(ctx context.Context, x *export, e hostops.Export) error
 	}
 	err := s.remember(e)
 	if err == nil {
-		s.set(func() { x.Export, x.settled = e, false })
+		s.set(func() {
+			x.anew = x.anew || e.Generation > x.Generation
+			x.Export, x.settled = e, false
+		})
 		// Another name or another file: the old target ends, drained, first.
 		if x.served != "" && (made && x.unit != nil || x.served != e.IQN) {
 			err = s.engine.withdraw(ctx, e.Volume, x.served)
@@ -132,17 +132,29 @@ func (s *Server) publish(ctx context.Context, x *export, e hostops.Export) error
 		_ = x.unit.close()
 	}
 	s.set(func() { x.unit, x.path, x.served, x.failed = u, e.Path, e.IQN, "" })
+	if err := s.forgetLoss(ctx, x); err != nil {
+		return err
+	}
 	if err := s.engine.publish(ctx, u, e); err != nil {
 		return err
 	}
 	s.set(x.settle)
-	if x.anew {
-		if err := u.forgive(); err != nil {
+	s.cfg.Log.Info("volume published", "volume", e.Volume, "generation", e.Generation, "initiators", len(e.Access))
+	return nil
+}
+
+// forgetLoss lets a new generation use a volume that has lost writes. The table must name that generation already.
+// The old sessions end first, because their commands would succeed afterwards.
+func (s *Server) forgetLoss(ctx context.Context, x *export) error {
+	if x.anew && x.unit.lost() {
+		if err := s.engine.withdraw(ctx, x.Volume, x.served); err != nil {
 			return err
 		}
-		s.set(func() { x.anew = false })
+		if err := x.unit.forgetLoss(); err != nil {
+			return err
+		}
 	}
-	s.cfg.Log.Info("volume published", "volume", e.Volume, "generation", e.Generation, "initiators", len(e.Access))
+	s.set(func() { x.anew = false })
 	return nil
 }
 

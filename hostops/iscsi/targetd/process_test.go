@@ -220,9 +220,21 @@ func TestMissingFileHoldsUpNobody(t *testing.T) {
 	defer k2.Close()
 }
 
+// refusedSession logs in to an export, and requires that a flush fails.
+func refusedSession(t *testing.T, s *Server, e hostops.Export) *iscsitest.Conn {
+	t.Helper()
+	k, err := iscsitest.Login(loginConfig(s.Addrs()[0], e))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := k.Flush()
+	wantStatus(t, a, err, 3, 0x3100)
+	return k
+}
+
 // A mark of another boot is what a loss of power under unflushed writes leaves;
 // the test of the lab takes the power away.
-func TestLossOfPowerIsListedUntilItsUsersBeginAnew(t *testing.T) {
+func TestVolumeThatHasLostWritesIsRefusedUntilItsNextGeneration(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	mark := filepath.Join(dir, marksName, "v")
@@ -264,13 +276,20 @@ func TestLossOfPowerIsListedUntilItsUsersBeginAnew(t *testing.T) {
 		if err := s.Publish(t.Context(), e); err != nil || !lost() {
 			t.Fatalf("publishing the same generation: %v; the loss is forgotten", err)
 		}
+		k := refusedSession(t, s, e)
+		k.Close()
 		s.Close()
 	}
 	start()
 	defer s.Close()
+	old := refusedSession(t, s, e)
+	defer old.Close()
 	e.Generation++
 	if err := s.Publish(t.Context(), e); err != nil || lost() {
 		t.Fatalf("a raised generation: %v; want the loss forgotten", err)
+	}
+	if a, err := old.Flush(); err == nil {
+		t.Fatalf("the session of the old generation goes on: %+v", a)
 	}
 	k, err := iscsitest.Login(loginConfig(s.Addrs()[0], e))
 	if err != nil {

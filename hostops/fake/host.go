@@ -54,8 +54,9 @@ type Host struct {
 	networks    map[int]*network
 	others      map[netip.Addr][]string // machines on the public network
 	volumes     map[string]hostops.Volume
-	records     map[string]int64 // by volume; see mirrors.go
-	cached      map[string]bool  // volumes with writes of a mirror that are not flushed
+	records     map[string]int64  // by volume; see mirrors.go
+	cached      map[string]bool   // volumes with writes of a mirror that are not flushed
+	lostWrites  map[string]uint64 // the generation that is refused, by volume; see LoseWrites
 	survivors   []survivor
 	barred      map[netip.Addr]bool
 	unreachable func(initiator string) bool
@@ -102,24 +103,25 @@ func New(c Config) *Host {
 		c.NetworkDriver = "vxlan"
 	}
 	h := &Host{
-		cfg:      c,
-		domains:  map[string]*domain{},
-		guests:   map[string]*guest{},
-		networks: map[int]*network{},
-		others:   map[netip.Addr][]string{},
-		volumes:  map[string]hostops.Volume{},
-		records:  map[string]int64{},
-		cached:   map[string]bool{},
-		barred:   map[netip.Addr]bool{},
-		exports:  map[string]*export{},
-		images:   map[string]*image{},
-		leased:   map[hostops.LeasedNode]time.Time{},
-		dropped:  map[hostops.LeasedNode]int64{},
-		cards:    map[hostops.LeasedNode]hostops.PublicCard{},
-		shares:   map[string]string{},
-		watchers: map[chan struct{}]struct{}{},
-		building: make(chan struct{}, 1),
-		done:     make(chan struct{}),
+		cfg:        c,
+		domains:    map[string]*domain{},
+		guests:     map[string]*guest{},
+		networks:   map[int]*network{},
+		others:     map[netip.Addr][]string{},
+		volumes:    map[string]hostops.Volume{},
+		records:    map[string]int64{},
+		cached:     map[string]bool{},
+		lostWrites: map[string]uint64{},
+		barred:     map[netip.Addr]bool{},
+		exports:    map[string]*export{},
+		images:     map[string]*image{},
+		leased:     map[hostops.LeasedNode]time.Time{},
+		dropped:    map[hostops.LeasedNode]int64{},
+		cards:      map[hostops.LeasedNode]hostops.PublicCard{},
+		shares:     map[string]string{},
+		watchers:   map[chan struct{}]struct{}{},
+		building:   make(chan struct{}, 1),
+		done:       make(chan struct{}),
 	}
 	h.programs = h.builtinPrograms()
 	c.Fabric.join(h)

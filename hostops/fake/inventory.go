@@ -86,6 +86,9 @@ type Writer struct {
 	mirror       *mirror
 }
 
+// Mirrored reports whether a copy on another store gets each write, too.
+func (w Writer) Mirrored() bool { return w.mirror != nil && w.mirror.ready }
+
 // Writers lists which guests can write to which volumes now: those that run, and open the volume
 // itself or are let in to its export. Those of one host come in any order.
 func (f *Fabric) Writers() []Writer {
@@ -160,6 +163,6 @@ func (h *Host) admits(d hostops.ISCSIDisk) bool {
 		return a.Initiator == d.Initiator && a.User == d.User && a.Secret == d.Secret && !h.barred[a.Addr]
 	}
 	e := h.exports[volume]
-	return e != nil && slices.ContainsFunc(e.spec.Access, lets) ||
+	return e != nil && !h.refuses(volume) && slices.ContainsFunc(e.spec.Access, lets) ||
 		slices.ContainsFunc(h.survivors, func(s survivor) bool { return s.volume == volume && lets(s.access) })
 }

@@ -33,6 +33,9 @@ func (f targets) Publish(ctx context.Context, e hostops.Export) error {
 		return fmt.Errorf("publish %s: generation %d, here is %d: %w", e.Volume, e.Generation, old.spec.Generation, hostops.ErrStale)
 	}
 	e.Access = slices.Clone(e.Access)
+	if e.Generation > h.lostWrites[e.Volume] {
+		delete(h.lostWrites, e.Volume)
+	}
 	if old == nil {
 		old = &export{}
 		h.exports[e.Volume] = old
@@ -74,6 +77,7 @@ func (f targets) Withdraw(ctx context.Context, volume string) error {
 	h.mu.Lock()
 	e := h.exports[volume]
 	delete(h.exports, volume)
+	delete(h.lostWrites, volume)
 	if e != nil {
 		e.sessions = slices.DeleteFunc(e.sessions, func(s hostops.Session) bool { return h.survives(e.spec, s) })
 	}
@@ -95,7 +99,7 @@ func (f targets) List(ctx context.Context) ([]hostops.ExportStatus, error) {
 		e := f.h.exports[volume]
 		out = append(out, hostops.ExportStatus{
 			Volume: volume, IQN: e.spec.IQN, Generation: e.spec.Generation,
-			Sessions: slices.Clone(e.sessions),
+			Sessions: slices.Clone(e.sessions), Lost: f.h.refuses(volume),
 		})
 	}
 	return out, nil
@@ -113,6 +117,22 @@ func (f targets) Resize(ctx context.Context, volume string) error {
 	return nil
 }
 
+// LoseWrites says that an exported volume has unflushed writes, which the Reboot that must follow loses. The host
+// refuses the export's present generation from then on.
+func (h *Host) LoseWrites(volume string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if e := h.exports[volume]; e != nil {
+		h.lostWrites[volume] = e.spec.Generation
+	}
+}
+
+// refuses reports whether a volume has lost writes of its present generation. The caller holds h.mu.
+func (h *Host) refuses(volume string) bool {
+	_, lost := h.lostWrites[volume]
+	return lost
+}
+
 // login admits an initiator, or says why not; h.mu must not be held.
 func (h *Host) login(d hostops.ISCSIDisk) (found bool, err error) {
 	h.mu.Lock()
@@ -120,6 +140,9 @@ func (h *Host) login(d hostops.ISCSIDisk) (found bool, err error) {
 	for _, e := range h.exports {
 		if e.spec.IQN != d.IQN {
 			continue
+		}
+		if h.refuses(e.spec.Volume) {
+			return true, fmt.Errorf("read %s: it has lost writes", d.IQN)
 		}
 		for _, a := range e.spec.Access {
 			if a.Initiator != d.Initiator || a.User != d.User || a.Secret != d.Secret || h.barred[a.Addr] {

@@ -129,7 +129,7 @@ func (h *host) suffer(f fault) (end func()) {
 	case "blackout":
 		w.cutPower(f.lasts)
 	case "power", "wipe":
-		h.powerOff()
+		h.losePower()
 		return func() { h.powerOn(f.kind == "wipe") }
 	case "copy":
 		return h.clone(f)

@@ -21,7 +21,8 @@ type mail struct {
 
 // mailed has kinds of events that an owner must hear of. Owners are told of more.
 var mailed = []string{"reservation.waitlisted", "reservation.booked", "reservation.host_shutting_down", "reservation.ready", "reservation.active", "reservation.maintenance",
-	"reservation.ending", "reservation.ended", "reservation.failed", "reservation.parked", "node.room_lent", "node.disk_replaced"}
+	"reservation.ending", "reservation.ended", "reservation.failed", "reservation.parked", "node.room_lent", "node.disk_replaced",
+	"node.writes_lost"}
 
 func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
 

@@ -39,7 +39,7 @@ func (w *World) expired(since, expiry time.Time) bool {
 func (w *World) cutPower(lasts time.Duration) {
 	w.stir()
 	for _, h := range w.hosts {
-		h.powerOff()
+		h.losePower()
 	}
 	w.sched.skipTime(lasts)
 	w.stir()

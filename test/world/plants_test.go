@@ -75,6 +75,7 @@ var plantedAmong = map[string][]string{
 	"a host that does not answer counts as clean":     {"cut", "mute"},
 	"promises stay on a host that is out of use":      {"gone"},
 	"a leader believes its clock":                     {"clock"},
+	"a store does not notice that it has lost writes": {"power"},
 	"a volume that was made is made anew":             {"wipe", "old"},
 	"whoever had a disk keeps its access":             {"cut", "mute"},
 }
@@ -131,6 +132,7 @@ var plants = map[string]tamper{
 	"disks stay on a host that is drained":             {asleep: "disks"},
 	"no backup is made by schedule":                    {asleep: "schedules"},
 	"a copy is taken for its host":                     {trusting: true},
+	"a store does not notice that it has lost writes":  {unmarked: true},
 	"the doctor sees only the state":                   {bookish: true},
 	"a command is acknowledged before it is committed": {hasty: true},
 	"the log is raised before all hosts read it":       {forward: true},

@@ -21,6 +21,8 @@ type disks struct {
 	records map[string]int64 // that guests have written and flushed
 	// sources has the volume that each backup was copied from. A host may save one that the state has given up.
 	sources map[backupKey]string
+	// staleCaches have a write that their disk has lost.
+	staleCaches map[pageCache]lostWrite
 }
 
 // ensure is told before a volume is made, or left as it is.
@@ -96,7 +98,7 @@ func (w *World) checkWriters() (err error) {
 		return fmt.Errorf("%s went on from a memory that is older than its disk", stale[0])
 	}
 	if err == nil {
-		return w.write(all)
+		return cmp.Or(w.checkCaches(all), w.write(all))
 	}
 	return err
 }

@@ -30,6 +30,7 @@ type tamper struct {
 	bookish    bool                                                          // the doctor sees only the replicated state
 	lavish     bool                                                          // the state does not check what the leader has planned against budgets
 	weightless bool                                                          // all projects seem to have the weight 1
+	unmarked   bool                                                          // a store does not notice that a crash has lost writes
 	unguarded  bool                                                          // each member may do with a home what a manager may
 }
 

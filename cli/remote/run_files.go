@@ -63,6 +63,7 @@ func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
 	f.transfers++
 	err := s.transfer(ctx, job, 0)
 	// What has moved here is said at once: another attempt would not know of it.
+	f.noteNames(job.ReplacedInputs, "the run has changed files that you sent; your versions are kept as")
 	f.noteNames(job.Replaced, "earlier results were replaced, and are kept as")
 	f.noteNames(job.Renamed, "your own file or another run's stays, and the result is beside it")
 	f.result.Replaced = append(f.result.Replaced, job.Replaced...)
@@ -76,6 +77,7 @@ func (f *follower) fetchResults(ctx context.Context, s *runSession) error {
 	f.noteNames(job.DeadLinks, "links whose targets are missing, or are data of the cluster")
 	f.fetched = job.Results
 	f.result.Fetched, f.result.Files, f.result.Renamed = true, job.Files, job.Renamed
+	f.result.ReplacedInputs = job.ReplacedInputs
 	f.result.Missing, f.result.Untouched, f.result.Left = job.Missing, job.Untouched, job.Left
 	return nil
 }

@@ -32,6 +32,8 @@ type runResult struct {
 	Left      []string  `json:"left,omitempty"` // new files that only the volume has
 	Volume    string    `json:"volume,omitempty"`
 	Expires   time.Time `json:"expires,omitzero"`
+
+	ReplacedInputs []string `json:"replacedInputs,omitempty"` // the new names of files that were sent
 }
 
 // hasOwnVolume reports whether vcnctl has made the homes for this run alone.

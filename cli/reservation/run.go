@@ -28,7 +28,7 @@ cluster and its slot are those of vcnctl reserve.
 The directory is sent as it is when you type the command: what git has or would add,
 as .vcnignore changes that. --list-files shows it. NAME defaults to the directory's.
 A result never replaces a file that you have edited: it gets the name FILE.from-NAME.
-An earlier run's result that it replaces is kept in .vcn/results.
+Each input or earlier result that it replaces is kept in .vcn/results.
 
 The command's output goes to standard output, and that of its jobs to standard error.
 Members of the project see the command. Pass secrets as environment variables, with

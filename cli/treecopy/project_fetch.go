@@ -53,6 +53,8 @@ type Results struct {
 	Later     []string // were changed after a later run had begun
 	Changing  []string // changed while they were copied
 	DeadLinks []string // as "NAME -> TARGET": the node has no such target, or it is no result
+	// ReplacedInputs has the new names of the files that were sent, and that any fetch of this run has replaced.
+	ReplacedInputs []string
 	// JobLogs has the output files of each job, by its id.
 	JobLogs map[string][]string
 

@@ -1,11 +1,7 @@
 package treecopy
 
 import (
-	"crypto/rand"
-	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -16,8 +12,8 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// merger gives results that have been staged their places in a directory in which people and other runs work. It
-// replaces only what is as it was when the run began, and keeps that too if it is a result.
+// merger moves staged results to their places, in a directory in which people and other runs work. It replaces only
+// entries that have not changed since the run began, and it keeps each of them in resultsDir.
 type merger struct {
 	*Fetch
 	report  *Report
@@ -29,7 +25,7 @@ type merger struct {
 	ledger ledger
 	dirs   map[string]placedDir // by the names of the results
 	files  map[string]string    // the places of files, by their names
-	kept   map[string]string    // where earlier results have gone, by their places
+	kept   map[string]string    // the new names of replaced entries, by their places
 }
 
 type placedDir struct {
@@ -61,6 +57,7 @@ func (m *merger) mergeAll(results []*result) (err error) {
 	for _, r := range links { // their targets have their places now
 		m.note(r, m.mergeLink(r))
 	}
+	m.ReplacedInputs = m.keptInputs()
 	return writeState(m.Dir, ledgerFile, m.ledger)
 }
 
@@ -95,12 +92,12 @@ func (m *merger) placeDir(name string) (placedDir, error) {
 		if err == nil && info.IsDir() {
 			break
 		}
-		if err == nil && (n > 1 || !m.isEarlierResult(dir.place, info)) {
+		if err == nil && !m.mayReplace(dir.place, info, wanted) {
 			dir.place = m.otherName(wanted, n)
 			continue
 		}
 		if err == nil {
-			if err := m.keepEarlierResult(dir.place); err != nil {
+			if err := m.keep(dir.place, info); err != nil {
 				return placedDir{}, err
 			}
 		}
@@ -196,11 +193,11 @@ func (m *merger) placeEntry(part, wanted string) (place string, err error) {
 	place = wanted
 	for n := 1; ; n++ {
 		info, err := m.root.Lstat(place)
-		if err != nil || m.mayReplace(place, info, part) { // it is free, or the rename fails too
+		if err != nil || m.haveSameContent(place, info, part) { // after an error the place is free, or the rename fails too
 			break
 		}
-		if m.isOwnResult(place, info) || n == 1 && m.isEarlierResult(place, info) {
-			if err := m.keepEarlierResult(place); err != nil {
+		if m.mayReplace(place, info, wanted) {
+			if err := m.keep(place, info); err != nil {
 				return "", err
 			}
 			break
@@ -222,15 +219,22 @@ func (m *merger) resultAt(place string, info fs.FileInfo) (arrival, bool) {
 	return a, known && a.Stamp.sameVersion(stampOf(info))
 }
 
-// mayReplace reports whether nobody's work and no result is lost if part gets a place.
-func (m *merger) mayReplace(place string, info fs.FileInfo, part string) bool {
+// mayReplace reports whether a result that wants the name wanted may take the place of an entry. That entry must be an
+// input or a result that nobody has edited. Under a name from otherName, only the run's own results are replaced.
+func (m *merger) mayReplace(place string, info fs.FileInfo, wanted string) bool {
 	if info.IsDir() {
 		return false
 	}
-	if _, isResult := m.resultAt(place, info); !isResult && m.sent.has(place, info) {
+	if m.isOwnResult(place, info) {
 		return true
 	}
-	return m.haveSameContent(place, info, part)
+	if place != wanted {
+		return false
+	}
+	if a, isResult := m.resultAt(place, info); isResult {
+		return a.Time < m.began.UnixNano()
+	}
+	return m.sent.has(place, info)
 }
 
 // isOwnResult reports whether an earlier fetch of this run has brought an entry.
@@ -252,110 +256,7 @@ func (m *merger) hasArrived(wanted string) bool {
 	}
 }
 
-func (m *merger) isEarlierResult(place string, info fs.FileInfo) bool {
-	a, isResult := m.resultAt(place, info)
-	return isResult && !info.IsDir() && a.Time < m.began.UnixNano()
-}
-
-// keepEarlierResult moves a result into the directory of its run.
-func (m *merger) keepEarlierResult(place string) error {
-	wanted := path.Join(stateDir, resultsDir, m.ledger[place].Run, place)
-	kept := wanted
-	for n := 2; m.exists(kept); n++ {
-		kept = fmt.Sprintf("%s.%d", wanted, n)
-	}
-	if err := m.root.MkdirAll(path.Dir(kept), 0o777); err != nil {
-		return err
-	}
-	var err error
-	if text, linkErr := m.root.Readlink(place); linkErr != nil || filepath.IsAbs(text) {
-		err = m.move(place, kept)
-	} else if err = m.root.Symlink(relativeLink(kept, m.keptPlace(path.Join(path.Dir(place), filepath.ToSlash(text)))), kept); err == nil {
-		err = m.root.Remove(place)
-	}
-	if err == nil {
-		m.kept[place], m.Replaced = kept, append(m.Replaced, kept)
-		delete(m.ledger, place)
-	}
-	return err
-}
-
-// keptPlace returns where the entry is that had a place before this merge.
-func (m *merger) keptPlace(place string) string {
-	if kept, ok := m.kept[place]; ok {
-		return kept
-	}
-	return place
-}
-
 func (m *merger) exists(name string) bool {
 	_, err := m.root.Lstat(name)
 	return err == nil
-}
-
-// move renames an entry, also onto another file system.
-func (m *merger) move(from, to string) error {
-	err := m.root.Rename(from, to)
-	if err == nil {
-		return nil
-	}
-	part := path.Join(path.Dir(to), localPartPrefix+rand.Text())
-	defer m.root.Remove(part)
-	if text, linkErr := m.root.Readlink(from); linkErr == nil {
-		err = m.root.Symlink(text, part)
-	} else {
-		err = m.copyFile(from, part)
-	}
-	if err == nil {
-		err = m.root.Rename(part, to)
-	}
-	if err != nil {
-		return err
-	}
-	return m.root.Remove(from)
-}
-
-func (m *merger) copyFile(from, to string) error {
-	source, err := m.root.Open(from)
-	if err != nil {
-		return err
-	}
-	defer source.Close()
-	info, err := source.Stat()
-	if err != nil {
-		return err
-	}
-	copied, err := m.root.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, info.Mode().Perm())
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(copied, source)
-	return errors.Join(err, copied.Close(), m.root.Chtimes(to, time.Time{}, info.ModTime()))
-}
-
-func (m *merger) haveSameContent(place string, info fs.FileInfo, part string) bool {
-	staged, err := m.root.Lstat(part)
-	if err != nil || staged.Size() != info.Size() || staged.Mode().Type() != info.Mode().Type() {
-		return false
-	}
-	content := m.digest(place, info.Mode())
-	return content != "" && content == m.digest(part, info.Mode())
-}
-
-// digest returns the same text for entries with the same content, and "" for those that cannot be read.
-func (m *merger) digest(name string, mode fs.FileMode) string {
-	if !mode.IsRegular() {
-		target, _ := m.root.Readlink(name)
-		return target
-	}
-	f, err := m.root.Open(name)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, f); err != nil {
-		return ""
-	}
-	return string(sum.Sum(nil))
 }

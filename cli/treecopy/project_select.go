@@ -276,6 +276,9 @@ func (s *selection) takeJobLogs(candidates []candidate) error {
 // archive returns the directory for those results of a run that are not in their place.
 func (r RunInfo) archive() string { return path.Join(stateDir, resultsDir, r.label()) }
 
+// inputsDir returns the directory for the inputs that the results of a run have replaced.
+func (r RunInfo) inputsDir() string { return r.archive() + ".inputs" }
+
 // label returns its name with the end of its id, which is the random part.
 func (r RunInfo) label() string { return r.Name + "-" + r.ID[max(len(r.ID)-8, 0):] }
 

@@ -21,7 +21,8 @@ const (
 	ledgerFile    = "ledger"
 	oldLedgerFile = "_fetched.json"
 	lockFile      = "lock"
-	// resultsDir has a directory for each run, with those of its results that are not in their place.
+	// resultsDir has a directory for each run, with those of its results that are not in their place. A second directory
+	// has the inputs that the run has replaced. vcnctl deletes nothing in resultsDir.
 	resultsDir = "results"
 	// stagingSuffix names a directory with results that have no place yet.
 	stagingSuffix = ".incoming"

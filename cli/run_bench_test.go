@@ -37,10 +37,10 @@ func BenchmarkRunOfSmallFiles(b *testing.B) {
 			shell(b, dir, ssh+" tar -c -C "+home+"/run out | tar -x")
 		})
 		byRun += timeRoundTrip(b, func(dir, home string) {
-			project, err := treecopy.ScanProject(b.Context(), dir)
+			project, err := treecopy.ScanProject(b.Context(), dir, nil)
 			project.EarlierResults()
 			err = errors.Join(err, project.RecordUpload(b.Context(), "u"))
-			send, sendErr := treecopy.NewSend(b.Context(), dir, "u")
+			send, sendErr := treecopy.NewSend(b.Context(), dir, "u", nil)
 			if err := errors.Join(err, sendErr); err != nil {
 				b.Fatal(err)
 			}

@@ -37,6 +37,7 @@ type RunOptions struct {
 	Detach   bool     // end after the upload
 	// Variables are NAME=VALUE. They go to the frontend with the upload, and to nobody else.
 	Variables []string
+	EnvFiles  []string // the paths of --env-file, which are never sent as files
 	via       string
 }
 

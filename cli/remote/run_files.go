@@ -16,11 +16,12 @@ func (f *follower) sendDirectory(ctx context.Context, s *runSession) error {
 	if !treecopy.IsPending(f.Dir, run.Upload) {
 		return app.Usage(f.r.Name+" still waits for its files", "", api.FieldError{Field: "--dir", Value: f.Dir, Want: "the directory that it was booked for"})
 	}
-	job, err := treecopy.NewSend(ctx, f.Dir, run.Upload)
+	job, err := treecopy.NewSend(ctx, f.Dir, run.Upload, f.EnvFiles)
 	if err != nil {
 		return err
 	}
 	job.Destination, job.RunID, job.Variables = run.Dir, f.r.ID, f.Variables
+	NoteEnvFiles(f.app, job.EnvFiles)
 	f.app.Note("sending %s (%s)", wording.Count(job.Files, "file"), wording.Size(api.Quantity(job.Bytes)))
 	f.transfers++
 	err = s.transfer(ctx, job, job.Bytes)
@@ -35,6 +36,13 @@ func (f *follower) sendDirectory(ctx context.Context, s *runSession) error {
 		return errDisconnected
 	}
 	return nil
+}
+
+// NoteEnvFiles names the env files that a run leaves out, if there are any.
+func NoteEnvFiles(a *app.App, names []string) {
+	if len(names) > 0 {
+		a.Note("env files are never sent: %s; the command gets a file's variables only with --env-file FILE", app.OneLine(app.SomeOf(names)))
+	}
 }
 
 // checkVariables returns an error unless --env is given just when the upload needs it. This machine does not keep the values.

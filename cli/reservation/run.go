@@ -32,7 +32,8 @@ Each input or earlier result that it replaces is kept in .vcn/results.
 
 The command's output goes to standard output, and that of its jobs to standard error.
 Members of the project see the command. Pass secrets as environment variables, with
---env or --env-file: those go only to the frontend.
+--env or --env-file: those go only to the frontend. Env files, such as .env and each
+--env-file, are never sent as files.
 
 Once the directory is sent, the run needs this machine no more, also if its slot is
 later. Ctrl-C ends only the following. --attach follows again, or fetches the results
@@ -46,7 +47,7 @@ type runFlags struct {
 	reserveFlags
 	remote.RunOptions
 	attach, listFiles, ignoreFailedJobs bool
-	env, envFiles                       []string
+	env                                 []string
 }
 
 // attachFlags are the only ones that go with --attach.
@@ -90,7 +91,7 @@ func RunCommand(a *app.App) *cobra.Command {
 			return attachRun(ctx, a, f, names, command, c.LocalFlags())
 		}
 		if f.listFiles && !f.dryRun {
-			project, err := scanDirectory(ctx, a, f.Dir)
+			project, err := scanDirectory(ctx, a, f.RunOptions)
 			if err != nil {
 				return err
 			}
@@ -110,7 +111,7 @@ func RunCommand(a *app.App) *cobra.Command {
 	fl.BoolVar(&f.listFiles, "list-files", false, "list the files that would be sent, and book nothing")
 	fl.BoolVar(&f.ignoreFailedJobs, "ignore-failed-jobs", false, "let the command's status alone decide, for a workflow that retries its jobs")
 	fl.StringArrayVar(&f.env, "env", nil, "environment variable for the command, as KEY=VALUE, or as KEY for its value here; may be repeated")
-	fl.StringArrayVar(&f.envFiles, "env-file", nil, "file of such variables, such as .env; may be repeated")
+	fl.StringArrayVar(&f.EnvFiles, "env-file", nil, "file of such variables, such as .env; may be repeated")
 	groupFlags(c, app.CommonFlags("workers", "cpus", "memory", "for", "rolls", "dir", "fetch", "env", "detach", "dry-run"),
 		app.FlagGroup{Title: "The run", Flags: []string{"attach", "list-files", "env-file", "ignore-failed-jobs", "identity", "via", "wait", "no-wait"}},
 		bookingGroup)
@@ -143,7 +144,7 @@ func (f *runFlags) checkDir() error {
 func (f *runFlags) readVariables(ctx context.Context, a *app.App) (err error) {
 	var warnings []string
 	f.Variables, err = app.Interruptible(ctx, func() ([]string, error) { // a file may be a pipe
-		variables, notes, errs := envfile.Collect(f.envFiles, f.env, os.LookupEnv)
+		variables, notes, errs := envfile.Collect(f.EnvFiles, f.env, os.LookupEnv)
 		warnings = notes
 		return variables, app.UsageIf("invalid variables", errs)
 	})
@@ -183,7 +184,7 @@ func startRun(ctx context.Context, a *app.App, f runFlags, names, command []stri
 	if err := cmp.Or(app.UsageIf("invalid run", spec.Defaults().Validate()), f.checkWays(spec, set)); err != nil {
 		return err
 	}
-	project, err := scanDirectory(ctx, a, f.Dir)
+	project, err := scanDirectory(ctx, a, f.RunOptions)
 	if err != nil {
 		return err
 	}

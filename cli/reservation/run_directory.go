@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/cli/remote"
 	"vcn/cli/runcheck"
 	"vcn/cli/treecopy"
 )
@@ -32,9 +33,9 @@ func unreadableDirectory(ctx context.Context, err error) error {
 }
 
 // scanDirectory lists the files of a run, and notes what its user may not expect.
-func scanDirectory(ctx context.Context, a *app.App, dir string) (*treecopy.Project, error) {
+func scanDirectory(ctx context.Context, a *app.App, o remote.RunOptions) (*treecopy.Project, error) {
 	done := a.Patience("the list of files")
-	project, err := treecopy.ScanProject(ctx, dir)
+	project, err := treecopy.ScanProject(ctx, o.Dir, o.EnvFiles)
 	done()
 	if err != nil {
 		return nil, unreadableDirectory(ctx, err)
@@ -48,6 +49,7 @@ func scanDirectory(ctx context.Context, a *app.App, dir string) (*treecopy.Proje
 		}
 	}
 	note("not sent", project.Ignored)
+	remote.NoteEnvFiles(a, project.EnvFiles)
 	note("lines that match nothing", project.IdleRules)
 	note("results of earlier runs are sent too, unless .vcnignore names them", project.EarlierResults())
 	note("warning: links whose targets are not sent will not work", project.DeadLinks)
@@ -79,7 +81,7 @@ func listFiles(a *app.App, project *treecopy.Project, withPlan bool) error {
 func (b *runBooking) warnOfFaults(plan api.Plan) {
 	dir, _ := filepath.Abs(b.Dir)
 	run := runcheck.Run{Spec: b.spec.WithSizes(plan.Sizes), Nodes: plan.Nodes, Rolls: plan.Rolls, Dir: dir, Files: os.DirFS(dir), IsSent: b.files.Has,
-		KeptHomes: b.spec.HomeVolume() != "", IgnoresFailedJobs: b.spec.Run.IgnoreFailedJobs}
+		EnvFiles: b.files.EnvFiles, KeptHomes: b.spec.HomeVolume() != "", IgnoresFailedJobs: b.spec.Run.IgnoreFailedJobs}
 	run.Spec.OS = cmp.Or(plan.OS, b.spec.OS)
 	if window, err := b.spec.ResolveWindow(b.app.Now()); err == nil {
 		run.Length = window.Length

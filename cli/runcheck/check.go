@@ -28,6 +28,7 @@ type Run struct {
 	Dir       string                 // absolute path of the directory on this machine
 	Files     fs.FS                  // its content
 	IsSent    func(name string) bool // of a slash-separated path that exists in Files
+	EnvFiles  []string               // the env files in Files, which no rule can send
 	KeptHomes bool                   // the homes may hold files from earlier, so a file that is not sent may be there
 
 	Variables         []string // names that --env passes

@@ -125,6 +125,8 @@ func (c *checker) findFile(p process, word string) (name string, ok bool) {
 func (c *checker) explainAbsence(word string) string {
 	name := path.Clean(word)
 	switch {
+	case slices.Contains(c.EnvFiles, name):
+		return "which is an env file and is never sent; pass its variables with --env-file " + shellescape.Quote(name) + ", and do not read the file"
 	case c.lookUp(name) == regular:
 		return "which is not sent; add the line !" + name + " to .vcnignore"
 	case c.lookUp(withSlashes(word)) == regular:

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/git-pkgs/gitignore"
 	"golang.org/x/text/unicode/norm"
@@ -24,10 +25,20 @@ type gitView interface {
 	ignores(levels []string, isDir bool) (bool, error)
 	// enter returns the view for the entries of a directory, whose path on this machine is dir.
 	enter(dir string, levels []string) (gitView, error)
+	// unignore returns the view for a directory that is sent whatever git says. It lacks the rules that ignore all of
+	// that directory, and has all others.
+	unignore(levels []string) (gitView, error)
 }
+
+// anyName stands for an entry that no rule names.
+const anyName = "any name"
 
 // repository is the view of git itself.
 type repository struct {
+	top, dir string
+	// excludeFiles has the user's global ignore file and the repository's info/exclude, which need not exist.
+	excludeFiles func() ([]string, error)
+
 	prefix string          // of the directory below the repository's top, with a slash at its end
 	listed map[string]bool // the files that git has or would add, and their directories; see spelling
 
@@ -79,7 +90,8 @@ func openRepository(ctx context.Context, top, dir string) (*repository, error) {
 	if err := cmp.Or(prefixErr, err); err != nil {
 		return nil, err
 	}
-	r := &repository{prefix: strings.TrimSuffix(prefix, "\n"), listed: map[string]bool{}}
+	r := &repository{top: top, dir: dir, prefix: strings.TrimSuffix(prefix, "\n"), listed: map[string]bool{}}
+	r.excludeFiles = sync.OnceValues(func() ([]string, error) { return askExcludeFiles(ctx, top) })
 	for file := range strings.SplitSeq(files, "\x00") {
 		for name := path.Clean(spelling(file)); name != "." && !r.listed[name]; name = path.Dir(name) {
 			r.listed[name] = true
@@ -93,6 +105,27 @@ func openRepository(ctx context.Context, top, dir string) (*repository, error) {
 	}
 	r.questions, r.answers = questions, bufio.NewReader(answers)
 	return r, nil
+}
+
+// askExcludeFiles returns the paths of the ignore files that count for a whole repository, the weaker one first.
+func askExcludeFiles(ctx context.Context, top string) (files []string, err error) {
+	home, _ := os.UserHomeDir() // without a home, the default file does not exist
+	byDefault := filepath.Join(cmp.Or(os.Getenv("XDG_CONFIG_HOME"), filepath.Join(home, ".config")), "git", "ignore")
+	for _, question := range [][]string{
+		{"config", "--path", "--default", byDefault, "core.excludesFile"},
+		{"rev-parse", "--git-path", "info/exclude"},
+	} {
+		answer, err := askGit(ctx, top, question...)
+		if err != nil {
+			return nil, fmt.Errorf("ask git for the ignore files of %s: %w", top, err)
+		}
+		file := strings.TrimSuffix(answer, "\n")
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(top, file)
+		}
+		files = append(files, file)
+	}
+	return files, nil
 }
 
 // spelling returns one name for those that git and the file system may write differently.
@@ -121,6 +154,20 @@ func (r *repository) ignores(levels []string, isDir bool) (bool, error) {
 
 func (r *repository) enter(string, []string) (gitView, error) { return r, nil }
 
+// unignore reads the ignore files itself, because git looks at no rule inside a directory that it ignores.
+func (r *repository) unignore(levels []string) (gitView, error) {
+	excludeFiles, err := r.excludeFiles()
+	if err != nil {
+		return nil, err
+	}
+	view, err := readRulesAbove(r.top, r.dir, levels, excludeFiles)
+	if err != nil {
+		return nil, err
+	}
+	view.tracked = r.listed
+	return view.unignore(levels)
+}
+
 // hasRuleAgainst reports whether a rule ignores a path below the top, whatever git tracks of it.
 func (r *repository) hasRuleAgainst(name string) (bool, error) {
 	_, err := io.WriteString(r.questions, "./"+name+"\x00")
@@ -148,10 +195,10 @@ func (r *repository) ignoresAll() (bool, error) {
 			return false, nil
 		}
 	}
-	return r.hasRuleAgainst(r.prefix + "any name")
+	return r.hasRuleAgainst(r.prefix + anyName)
 }
 
-// ruleView is the view of the .gitignore files, for where git cannot be asked.
+// ruleView is the view of the .gitignore files, for where git cannot be asked or gives no answer.
 type ruleView struct {
 	above   []string // the levels from the first rules' directory down to that of the view
 	files   []gitignoreFile
@@ -171,32 +218,67 @@ func (v ruleView) withFile(file string, dir []string) (ruleView, error) {
 	if len(text) == 0 {
 		return v, err
 	}
-	v.files = append(slices.Clip(v.files), gitignoreFile{path.Join(dir...), text})
-	v.matcher = gitignore.Matcher{} // the view of the parent directory still uses the old one
-	for _, f := range v.files {
-		v.matcher.AddPatterns(f.text, f.dir)
-	}
-	return v, err
+	return v.withFiles(append(slices.Clip(v.files), gitignoreFile{path.Join(dir...), text})), err
 }
 
-// viewFromTop returns the rules that a repository has for a directory.
-func viewFromTop(top, dir string) (view ruleView, err error) {
-	view, _ = view.withFile(filepath.Join(top, ".git", "info", "exclude"), nil) // .git may be a file
+// withFiles returns a view that has only the rules of these files.
+func (v ruleView) withFiles(files []gitignoreFile) ruleView {
+	v.files, v.matcher = files, gitignore.Matcher{} // the view of the parent directory still uses the old matcher
+	for _, f := range files {
+		v.matcher.AddPatterns(f.text, f.dir)
+	}
+	return v
+}
+
+// readRulesAbove returns a view for dir, in the repository at top. It has the rules of excludeFiles, and those of the
+// .gitignore files above the directory at levels below dir.
+func readRulesAbove(top, dir string, levels, excludeFiles []string) (view ruleView, err error) {
+	for _, file := range excludeFiles {
+		view, _ = view.withFile(file, nil) // git too goes on without a file that it cannot read
+	}
 	below, err := filepath.Rel(top, dir)
-	if err != nil || below == "." {
+	if err != nil {
 		return view, err
 	}
-	view.above = levelsOf(filepath.ToSlash(below))
-	for depth, name := range view.above {
-		if view, err = view.withFile(filepath.Join(top, ".gitignore"), view.above[:depth]); err != nil {
+	if below != "." {
+		view.above = levelsOf(filepath.ToSlash(below))
+	}
+	fromTop := slices.Concat(view.above, levels)
+	for depth := range fromTop {
+		file := filepath.Join(top, filepath.Join(fromTop[:depth]...), ".gitignore")
+		if view, err = view.withFile(file, fromTop[:depth]); err != nil {
 			return view, err
 		}
-		if view.matcher.MatchPath(path.Join(view.above[:depth+1]...), true) {
-			return ruleView{}, nil
-		}
-		top = filepath.Join(top, name)
 	}
 	return view, nil
+}
+
+// viewWithoutGit returns the view for a directory of a repository that git cannot list.
+func viewWithoutGit(top, dir string) (gitView, error) {
+	view, err := readRulesAbove(top, dir, nil, []string{filepath.Join(top, ".git", "info", "exclude")})
+	if err != nil {
+		return nil, err
+	}
+	if len(view.above) > 0 && view.matcher.MatchPath(path.Join(view.above...), true) {
+		return view.unignore(nil)
+	}
+	return view, nil
+}
+
+func (v ruleView) unignore(levels []string) (gitView, error) {
+	anyEntry := path.Join(path.Join(v.above...), path.Join(levels...), anyName)
+	files := slices.Clone(v.files)
+	for i, f := range files {
+		files[i].text = nil
+		for line := range bytes.Lines(f.text) {
+			var rule gitignore.Matcher
+			rule.AddPatterns(line, f.dir)
+			if !rule.MatchPath(anyEntry, true) {
+				files[i].text = append(files[i].text, line...)
+			}
+		}
+	}
+	return v.withFiles(files), nil
 }
 
 func (v ruleView) ignores(levels []string, isDir bool) (bool, error) {

@@ -36,7 +36,7 @@ func git(t *testing.T, dir string, args ...string) string {
 
 var (
 	dirNames  = []string{"a", "data", "out_1", "b c", ":d", "é"}
-	fileNames = []string{"x.csv", "y.o", ".env", "out-2", "7", "]", "#n", "!m", "a.swp", "[x]", "build", "tail "}
+	fileNames = []string{"x.csv", "y.o", ".hidden", "out-2", "7", "]", "#n", "!m", "a.swp", "[x]", "build", "tail "}
 	wildcards = []string{"*", "**", "*.csv", "*.[oa]", "?", "out[_-]*", "out[-_]?", "[]a]", "[[:digit:]]", "[!a-d]*", "d*a", `\#n`, `\!m`, `\[x]`, `tail\ `, ".*"}
 )
 
@@ -147,4 +147,45 @@ func TestDirectoryThatGitIgnoresAsAWholeIsSent(t *testing.T) {
 		git(t, top, "init", "-q")
 		wantNames(t, rules, visibleNames(scan(t, top+"/scratch")), "try/job")
 	}
+}
+
+func TestOtherRulesCountInsideAnIgnoredDirectory(t *testing.T) {
+	isolateGit(t)
+	const files = "scratch/try/.env=, scratch/try/key.pem=, scratch/try/local.yaml=, scratch/try/private/x=, scratch/try/a.swp=, scratch/try/mine=, " +
+		"scratch/try/public.pem=, scratch/try/job=, scratch/.gitignore=local.yaml"
+	for _, rule := range []string{"scratch/", "/scratch/try", "*", "scratch/*", "scratch/**"} {
+		top := plant(t, t.TempDir(), files+", .gitignore=.env\n*.pem\n!public.pem\n**/private/*\n"+rule)
+		git(t, top, "init", "-q")
+		plant(t, top, ".git/info/exclude=mine")
+		wantNames(t, rule, scan(t, top+"/scratch/try").Names(), "job, public.pem")
+	}
+}
+
+func TestGlobalIgnoreFileCountsInsideAnIgnoredDirectory(t *testing.T) {
+	isolateGit(t)
+	plant(t, os.Getenv("HOME"), ".gitconfig=[core]\nexcludesFile = ~/ignored, ignored=*.pem")
+	top := plant(t, t.TempDir(), ".gitignore=scratch, scratch/key.pem=, scratch/job=")
+	git(t, top, "init", "-q")
+	wantNames(t, "files", scan(t, top+"/scratch").Names(), "job")
+}
+
+func TestDirectoryThatVcnignoreAddsComesWithoutIgnoredSecrets(t *testing.T) {
+	isolateGit(t)
+	const files = "data/a.csv=, data/deck.key=, data/deep/key.pem=, data/named.pem=, data/tracked.pem=, data/credentials.json=, " +
+		".gitignore=data/\n*.csv\n*.pem\n*.json, .vcnignore=!data/\n!data/named.pem"
+	top := plant(t, t.TempDir(), files)
+	wantNames(t, "without git", visibleNames(scan(t, top)), "data/a.csv, data/deck.key, data/named.pem")
+	git(t, top, "init", "-q")
+	git(t, top, "add", "-f", "data/tracked.pem")
+	p := scan(t, top)
+	wantNames(t, "with git", visibleNames(p), "data/a.csv, data/deck.key, data/named.pem, data/tracked.pem")
+	wantNames(t, "ignored", p.Ignored, "data/credentials.json, data/deep/key.pem")
+}
+
+func TestEnvFileThatGitTracksIsNotSent(t *testing.T) {
+	isolateGit(t)
+	top := plant(t, t.TempDir(), ".env=KEY=1, .env.example=KEY=, job=")
+	git(t, top, "init", "-q")
+	git(t, top, "add", "--all")
+	wantNames(t, "files", scan(t, top).Names(), ".env.example, job")
 }

@@ -19,24 +19,24 @@ const blockBytes, inodeBytes = 4 << 10, 16 << 10
 // namesAreFolded says that the usual file systems of this machine do not tell upper from lower case.
 const namesAreFolded = runtime.GOOS == "darwin" || runtime.GOOS == "windows"
 
-// Project is the directory of a run: what git has or would add, as .vcnignore changes it.
+// Project is the directory of a run: what git has or would add, as .vcnignore changes it, without env files.
 type Project struct {
 	Dir   string
 	Files int
 	Bytes int64
 
 	Ignored   []string // of a directory only its own name
+	EnvFiles  []string // are left out, whatever the rules say
 	IdleRules []string // lines of .vcnignore that match nothing
 	DeadLinks []string // links that work here, and whose targets are not sent, as "NAME -> TARGET"
 	// GitNotes say where git's own answer was not used.
 	GitNotes []string
 
 	entries stamps
-	blocks  int64
 }
 
-// ScanProject lists a directory.
-func ScanProject(ctx context.Context, dir string) (*Project, error) {
+// ScanProject lists a directory. envFiles are the paths of --env-file, which are left out like all other env files.
+func ScanProject(ctx context.Context, dir string, envFiles []string) (*Project, error) {
 	p := &Project{Dir: dir, entries: stamps{}}
 	real, err := realPath(dir)
 	if err != nil {
@@ -58,6 +58,9 @@ func ScanProject(ctx context.Context, dir string) (*Project, error) {
 			p.IdleRules = append(p.IdleRules, rule.place)
 		}
 	}
+	p.EnvFiles = p.entries.removeEnvFiles(real, envFiles, p.Ignored)
+	p.Ignored = slices.DeleteFunc(p.Ignored, func(name string) bool { return slices.Contains(p.EnvFiles, name) })
+	p.Files, p.Bytes = p.entries.countFiles()
 	p.adjustLinks(real)
 	return p, nil
 }
@@ -72,7 +75,11 @@ func realPath(name string) (string, error) {
 
 // DiskBytes returns the size of the smallest disk that holds it. A file system takes up to a fifth for itself.
 func (p *Project) DiskBytes() int64 {
-	return max(p.blocks*blockBytes, int64(len(p.entries))*inodeBytes) * 5 / 4
+	var blocks int64
+	for _, e := range p.entries {
+		blocks += (e.Size + blockBytes - 1) / blockBytes
+	}
+	return max(blocks*blockBytes, int64(len(p.entries))*inodeBytes) * 5 / 4
 }
 
 // Has reports whether an entry is sent.
@@ -118,6 +125,7 @@ type scope struct {
 	gitDepth int // of the directory that the view was made for
 	own      ignoreRules
 	// These two say what holds for entries that no rule of .vcnignore matches. If both are false, git decides.
+	// With takesAll, git still decides about entries with the name of a secret.
 	takesAll, takesNone bool
 }
 
@@ -132,14 +140,14 @@ func (s *scanner) viewOfGit(top, dir string) (gitView, error) {
 	r, err := openRepository(s.ctx, top, dir)
 	if err != nil {
 		s.GitNotes = append(s.GitNotes, fmt.Sprintf("git cannot list %s, so its .gitignore files alone decide: %v", top, err))
-		return viewFromTop(top, dir)
+		return viewWithoutGit(top, dir)
 	}
 	s.repositories = append(s.repositories, r)
 	if ignored, err := r.ignoresAll(); !ignored {
 		return r, err
 	}
-	s.GitNotes = append(s.GitNotes, fmt.Sprintf("git ignores all of %s, so only the ignore files inside it count", dir))
-	return ruleView{tracked: r.listed}, nil
+	s.GitNotes = append(s.GitNotes, fmt.Sprintf("git ignores all of %s; it is sent, except for what other ignore rules name", dir))
+	return r.unignore(nil)
 }
 
 // scan adds the entries below a directory.
@@ -187,8 +195,18 @@ func (s *scanner) scanEntry(levels []string, e fs.DirEntry, in scope) error {
 		s.Ignored = append(s.Ignored, name)
 		return nil
 	}
-	if err := s.addEntry(name, e); err != nil || !e.IsDir() {
+	info, err := e.Info()
+	if err != nil {
 		return err
+	}
+	s.entries[name] = stampOf(info)
+	if !e.IsDir() {
+		return nil
+	}
+	if below.takesAll && !in.takesAll {
+		if below.git, err = in.git.unignore(levels[in.gitDepth:]); err != nil {
+			return err
+		}
 	}
 	return s.scan(levels, below)
 }
@@ -196,7 +214,7 @@ func (s *scanner) scanEntry(levels []string, e fs.DirEntry, in scope) error {
 // decide reports whether an entry is sent, and returns the scope below it.
 func (in scope) decide(levels []string, isDir bool) (isSent bool, below scope, err error) {
 	gitIgnores := in.takesNone
-	if !in.takesAll && !in.takesNone {
+	if in.asksGit(levels[len(levels)-1]) {
 		if gitIgnores, err = in.git.ignores(levels[in.gitDepth:], isDir); err != nil {
 			return false, in, err
 		}
@@ -215,17 +233,12 @@ func (in scope) decide(levels []string, isDir bool) (isSent bool, below scope, e
 	return isDir && in.own.keepsBelow(levels), in, nil
 }
 
-func (s *scanner) addEntry(name string, e fs.DirEntry) error {
-	info, err := e.Info()
-	if err != nil {
-		return err
+// asksGit reports whether git's rules count for an entry of this name.
+func (in scope) asksGit(name string) bool {
+	if in.takesAll {
+		return hasSecretName(name)
 	}
-	s.entries[name] = stampOf(info)
-	s.blocks += (info.Size() + blockBytes - 1) / blockBytes
-	if e.Type().IsRegular() {
-		s.Files, s.Bytes = s.Files+1, s.Bytes+info.Size()
-	}
-	return nil
+	return !in.takesNone
 }
 
 // adjustLinks gives each link a target that means the same on a node, or else names it. real is Dir without links.

@@ -32,8 +32,9 @@ type Send struct {
 	RunID       string
 	Variables   []string // NAME=VALUE
 
-	Files int
-	Bytes int64
+	Files    int
+	Bytes    int64
+	EnvFiles []string // were recorded at the booking, and are left out
 
 	// Run fills these in.
 	Late    []string // files that were edited or removed here since the booking, and of which there is no copy
@@ -46,26 +47,24 @@ type Send struct {
 	record      uploadRecord
 }
 
-// NewSend returns the Send of an upload that is pending.
-func NewSend(ctx context.Context, dir, upload string) (*Send, error) {
-	record, ok := readState[uploadRecord](dir, upload+sentSuffix)
-	if !ok { // release 0.5 has booked it
-		p, err := ScanProject(ctx, dir)
+// NewSend returns the Send of an upload that is pending. envFiles are as for ScanProject.
+func NewSend(ctx context.Context, dir, upload string, envFiles []string) (*Send, error) {
+	s := &Send{dir: dir, upload: upload}
+	record, isRecorded := readState[uploadRecord](dir, upload+sentSuffix)
+	if isRecorded { // the record of release 0.6 has env files, and --attach may name other ones than the booking
+		s.record, s.EnvFiles = record, record.Entries.removeEnvFiles(dir, envFiles, nil)
+	} else { // release 0.5 has booked it
+		p, err := ScanProject(ctx, dir, envFiles)
 		if err != nil {
 			return nil, err
 		}
-		record = uploadRecord{Taken: time.Now(), Entries: p.entries}
-		if err := writeState(dir, upload+sentSuffix, record); err != nil {
-			return nil, err
-		}
+		s.record, s.EnvFiles = uploadRecord{Taken: time.Now(), Entries: p.entries}, p.EnvFiles
 	}
-	s := &Send{dir: dir, upload: upload, record: record}
-	for _, e := range record.Entries {
-		if e.Mode.IsRegular() {
-			s.Files, s.Bytes = s.Files+1, s.Bytes+e.Size
-		}
+	s.Files, s.Bytes = s.record.Entries.countFiles()
+	if isRecorded && len(s.EnvFiles) == 0 {
+		return s, nil
 	}
-	return s, nil
+	return s, writeState(dir, upload+sentSuffix, s.record)
 }
 
 // Command implements Copy.

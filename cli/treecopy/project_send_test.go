@@ -17,6 +17,7 @@ type testRun struct {
 	RunInfo
 	t                *testing.T
 	dir, home, there string
+	envFiles         []string // that the upload is given
 	sent             *Send
 }
 
@@ -41,7 +42,7 @@ func startRun(t *testing.T, dir, home, name string) *testRun {
 func (r *testRun) send(variables ...string) *testRun {
 	r.t.Helper()
 	var err error
-	if r.sent, err = NewSend(r.t.Context(), r.dir, r.Upload); err != nil {
+	if r.sent, err = NewSend(r.t.Context(), r.dir, r.Upload, r.envFiles); err != nil {
 		r.t.Fatal(err)
 	}
 	r.sent.Destination, r.sent.RunID, r.sent.Variables = "my run", r.ID, variables

@@ -61,6 +61,16 @@ func (s stamps) has(name string, info fs.FileInfo) bool {
 	return ok && known.sameVersion(stampOf(info))
 }
 
+// countFiles returns the number of regular files, and the sum of their sizes.
+func (s stamps) countFiles() (files int, bytes int64) {
+	for _, e := range s {
+		if e.Mode.IsRegular() {
+			files, bytes = files+1, bytes+e.Size
+		}
+	}
+	return files, bytes
+}
+
 // uploadRecord is the directory as it was when a run was booked.
 type uploadRecord struct {
 	Taken   time.Time

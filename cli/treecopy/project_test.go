@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-func scan(t *testing.T, dir string) *Project {
+func scan(t *testing.T, dir string, envFiles ...string) *Project {
 	t.Helper()
-	p, err := ScanProject(t.Context(), dir)
+	p, err := ScanProject(t.Context(), dir, envFiles)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,13 +55,13 @@ func TestLinesThatMatchNothingAreNamed(t *testing.T) {
 
 func TestRulesAboveCountWhenGitFails(t *testing.T) {
 	t.Setenv("PATH", "")
-	top := plant(t, t.TempDir(), ".git/info/exclude=*.key, .gitignore=.env\n/a/b/big\nscratch/, a/b/.env=, a/b/big=, a/b/my.key=, a/b/job=, scratch/.env=")
+	top := plant(t, t.TempDir(), ".git/info/exclude=*.key, .gitignore=.env\n/a/b/big\nscratch/, a/b/.env=, a/b/big=, a/b/my.key=, a/b/job=, scratch/my.key=, scratch/job=")
 	p := scan(t, top+"/a/b")
 	wantNames(t, "files", p.Names(), "job")
 	if len(p.GitNotes) != 1 {
 		t.Errorf("the notes are %q", p.GitNotes)
 	}
-	wantNames(t, "files of an ignored directory", scan(t, top+"/scratch").Names(), ".env")
+	wantNames(t, "files of an ignored directory", scan(t, top+"/scratch").Names(), "job")
 }
 
 func TestLinksWorkOnTheNodeOrAreNamed(t *testing.T) {

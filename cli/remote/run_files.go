@@ -25,10 +25,13 @@ func (f *follower) sendDirectory(ctx context.Context, s *runSession) error {
 	f.app.Note("sending %s (%s)", wording.Count(job.Files, "file"), wording.Size(api.Quantity(job.Bytes)))
 	f.transfers++
 	err = s.transfer(ctx, job, job.Bytes)
-	f.noteNames(job.Late, "changed or removed since the booking, and sent as they are now")
 	f.noteNames(job.Edited, "changed in the cluster, and moved to ~/%s there", job.KeptIn)
 	f.noteNames(job.Stale, "left from the last upload, and moved to ~/%s in the cluster", job.KeptIn)
 	f.noteNames(job.Foreign, "in the run's directory from earlier, although not sent")
+	if len(job.Changed) > 0 {
+		return app.Conflict("files without a copy have changed since the booking, so the command has not run: "+app.OneLine(app.SomeOf(job.Changed)),
+			"To use them as they are now, cancel the run and book it again. Name files that the run does not need in .vcnignore")
+	}
 	if err != nil {
 		return err
 	}

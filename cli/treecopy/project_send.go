@@ -25,6 +25,9 @@ const manifestFile = stateDir + "/sent"
 
 const unpackRequest = "exec tar -x -f - -b 128 --no-same-owner --no-same-permissions --warning=no-timestamp"
 
+// ErrInputChanged means that a Send cannot send a file as it was recorded, because the file has changed and has no copy.
+var ErrInputChanged = errors.New("a file has changed since the booking")
+
 // Send copies an upload that RecordUpload has noted into a directory of a node, which it makes. Files keep their times,
 // by which make decides. Nothing that the node alone has is destroyed: what is in the way is moved.
 type Send struct {
@@ -37,7 +40,7 @@ type Send struct {
 	EnvFiles []string // were recorded at the booking, and are left out
 
 	// Run fills these in.
-	Late    []string // files that were edited or removed here since the booking, and of which there is no copy
+	Changed []string // the files that have caused ErrInputChanged
 	Edited  []string // were changed or made on the node, and have moved to KeptIn
 	Stale   []string // only the last upload had them, and they have moved to KeptIn
 	Foreign []string // only the node has them, and they stay
@@ -81,8 +84,8 @@ func (s *Send) Run(from io.Reader, to io.Writer) (Report, error) {
 		s.record.Copies = nil
 	}
 	defer copies.Close()
-	if err := s.restampLateFiles(); err != nil {
-		return Report{}, err
+	if s.Changed = s.changedFiles(); len(s.Changed) > 0 {
+		return Report{}, ErrInputChanged
 	}
 	current, err := s.clearDestination(shell)
 	if err != nil {
@@ -110,28 +113,18 @@ func (s *Send) Run(from io.Reader, to io.Writer) (Report, error) {
 	return Report{}, out.Flush()
 }
 
-// restampLateFiles brings the record up to the files without a copy.
-func (s *Send) restampLateFiles() error {
-	for name, was := range s.record.Entries {
-		if _, copied := s.record.Copies[name]; copied || !was.Mode.IsRegular() {
+// changedFiles returns the files without a copy that were edited or removed since the booking, in order.
+func (s *Send) changedFiles() (names []string) {
+	for name, recorded := range s.record.Entries {
+		if _, copied := s.record.Copies[name]; copied || !recorded.Mode.IsRegular() {
 			continue
 		}
-		info, err := os.Lstat(filepath.Join(s.dir, name))
-		switch {
-		case err != nil || !info.Mode().IsRegular():
-			delete(s.record.Entries, name)
-		case was.sameVersion(stampOf(info)):
-			continue
-		default:
-			s.record.Entries[name] = stampOf(info)
+		if info, err := os.Lstat(filepath.Join(s.dir, name)); err != nil || !recorded.sameVersion(stampOf(info)) {
+			names = append(names, name)
 		}
-		s.Late = append(s.Late, name)
 	}
-	if len(s.Late) == 0 {
-		return nil
-	}
-	slices.Sort(s.Late)
-	return writeState(s.dir, s.upload+sentSuffix, s.record)
+	slices.Sort(names)
+	return names
 }
 
 // pack writes the archive. current has the files that the node need not get again.
@@ -192,7 +185,33 @@ func (s *Send) packEntry(out *tar.Writer, name string, copies io.ReaderAt, buffe
 		return err
 	}
 	defer file.Close()
-	return packFile(out, h, file, buffer)
+	err = packFile(out, h, recordedFile{file, e}, buffer)
+	if errors.Is(err, ErrInputChanged) {
+		s.Changed = []string{name}
+	}
+	return err
+}
+
+// recordedFile reads a file that must still be the recorded version. If the file has changed, the read of its last bytes
+// fails with ErrInputChanged. So the node never has a mixture of two versions with the recorded size.
+type recordedFile struct {
+	file     *os.File
+	recorded stamp
+}
+
+func (f recordedFile) ReadAt(b []byte, offset int64) (int, error) {
+	n, err := f.file.ReadAt(b, offset)
+	if err == nil && offset+int64(n) < f.recorded.Size {
+		return n, nil
+	}
+	info, statErr := f.file.Stat()
+	if statErr != nil {
+		return 0, statErr
+	}
+	if !f.recorded.sameVersion(stampOf(info)) {
+		return 0, ErrInputChanged
+	}
+	return n, err
 }
 
 func packFile(out *tar.Writer, h *tar.Header, content io.ReaderAt, buffer []byte) error {

@@ -2,10 +2,13 @@ package treecopy
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -108,20 +111,104 @@ func TestRunHasTheFilesAsTheyWereAtItsBooking(t *testing.T) {
 	r.send()
 	wantTree(t, r.there, "gone=here, rate=0.1")
 	_, emptyErr := os.Stat(r.there + "/empty")
-	if _, gitErr := os.Stat(r.there + "/.git"); emptyErr != nil || gitErr == nil || len(r.sent.Late) > 0 {
-		t.Errorf("the empty directory: %v; .git: %v; late: %q", emptyErr, gitErr, r.sent.Late)
+	if _, gitErr := os.Stat(r.there + "/.git"); emptyErr != nil || gitErr == nil {
+		t.Errorf("the empty directory: %v; .git: %v", emptyErr, gitErr)
 	}
 }
 
-func TestEditOfAFileWithoutACopyIsNamed(t *testing.T) {
-	dir := plant(t, t.TempDir(), "large=, small=1")
-	if err := os.Truncate(dir+"/large", copiesBytesMax+1); err != nil {
+func TestEditBetweenTheScanAndTheCopyIsSentWhole(t *testing.T) {
+	dir := plant(t, t.TempDir(), "grows=1, shrinks=123, empty=, z=last")
+	p := scan(t, dir)
+	plant(t, dir, "grows=2345, shrinks=4, empty=5")
+	if err := p.RecordUpload(t.Context(), "a-run"); err != nil {
+		t.Fatal(err)
+	}
+	r := &testRun{RunInfo: RunInfo{ID: "a1", Upload: "a-run"}, t: t, dir: dir, home: newHome(t)}
+	wantTree(t, r.send().home+"/my run", "empty=5, grows=2345, shrinks=4, z=last")
+}
+
+// bookWithoutCopies returns the Send of a run whose files are read from the directory itself, as large files are.
+func bookWithoutCopies(t *testing.T, dir string) (*testRun, *Send) {
+	t.Helper()
+	r := bookRun(t, dir, newHome(t), "a")
+	if err := os.Remove(statePath(dir, r.Upload+copiesSuffix)); err != nil {
+		t.Fatal(err)
+	}
+	s, err := NewSend(t.Context(), dir, r.Upload, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Destination = "my run"
+	return r, s
+}
+
+func TestEditOfALargeFileStopsTheUploadBeforeItBegins(t *testing.T) {
+	dir := plant(t, t.TempDir(), "large=, removed=, small=1")
+	if err := errors.Join(os.Truncate(dir+"/large", copiesBytesMax+1), os.Truncate(dir+"/removed", copiesBytesMax+1)); err != nil {
 		t.Fatal(err)
 	}
 	r := bookRun(t, dir, newHome(t), "a")
 	plant(t, dir, "large=new, small=22")
-	wantNames(t, "late", r.send().sent.Late, "large")
-	wantTree(t, r.there, "large=new, small=1")
+	if err := os.Remove(dir + "/removed"); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // --attach must not send them either
+		s, err := NewSend(t.Context(), dir, r.Upload, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if complete, said := run(t, r.home, s); complete || !strings.Contains(said, ErrInputChanged.Error()) {
+			t.Errorf("the upload is complete: %t; it says %q", complete, said)
+		}
+		wantNames(t, "changed", s.Changed, "large, removed")
+		wantTree(t, r.home, "")
+	}
+}
+
+// editingSend calls edit once, when the first MiB has gone to the node.
+type editingSend struct {
+	*Send
+	edit    func()
+	to      io.Writer
+	written atomic.Int64
+	once    sync.Once
+}
+
+func (s *editingSend) Run(from io.Reader, to io.Writer) (Report, error) {
+	s.to = to
+	return s.Send.Run(from, s)
+}
+
+func (s *editingSend) Write(b []byte) (int, error) {
+	if s.written.Add(int64(len(b))) > 1<<20 {
+		s.once.Do(s.edit)
+	}
+	return s.to.Write(b)
+}
+
+func TestEditWhileAFileIsSentStopsTheUpload(t *testing.T) {
+	const size = 2 << 20
+	for _, newSize := range []int{size, size + 1, 1} {
+		original := strings.Repeat("a", size)
+		dir, then := plant(t, t.TempDir(), "data="+original), time.Now().Add(-time.Hour)
+		if err := os.Chtimes(dir+"/data", then, then); err != nil {
+			t.Fatal(err)
+		}
+		r, s := bookWithoutCopies(t, dir)
+		edit := func() { plant(t, dir, "data="+strings.Repeat("b", newSize)) }
+		if complete, said := run(t, r.home, &editingSend{Send: s, edit: edit}); complete || !strings.Contains(said, ErrInputChanged.Error()) {
+			t.Errorf("with %d bytes the upload is complete: %t; it says %q", newSize, complete, said)
+		}
+		wantNames(t, "changed", s.Changed, "data")
+
+		// The user puts the original back, and attaches. The mixture on the node must not pass for it.
+		if err := os.Chtimes(plant(t, dir, "data="+original)+"/data", then, then); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := os.ReadFile(r.send().there + "/data"); string(got) != original {
+			t.Errorf("with %d bytes the node has other content than was recorded", newSize)
+		}
+	}
 }
 
 func TestUploadDestroysNothingThatOnlyTheClusterHas(t *testing.T) {

@@ -17,7 +17,9 @@ import (
 const (
 	// copiesBytesMax bounds what is copied for an upload. The smallest files are, because those are what people edit.
 	copiesBytesMax = 256 << 20
-	leftoversLife  = 14 * 24 * time.Hour
+	// copyAttemptsMax is how often a file is copied that changes meanwhile.
+	copyAttemptsMax = 4
+	leftoversLife   = 14 * 24 * time.Hour
 )
 
 // noPolling spares each file four system calls, with which Go would find out that it cannot be polled.
@@ -27,7 +29,7 @@ const noPolling = syscall.O_NONBLOCK
 var ErrUnreadable = errors.New("a file cannot be sent")
 
 // RecordUpload notes in the directory what an upload has, and that it is pending. It copies the files, so that an edit
-// while the cluster boots does not get into the run.
+// while the cluster boots does not get into the run. A file that has changed since the scan is recorded as it is now.
 func (p *Project) RecordUpload(ctx context.Context, upload string) (err error) {
 	defer func() {
 		if err != nil {
@@ -88,45 +90,61 @@ func (p *Project) copyFiles(ctx context.Context, to string) (map[string]int64, e
 		return nil, err
 	}
 	out := &errorlessWriter{to: file}
-	buffered := bufio.NewWriterSize(out, 256<<10)
-	copies, offset, largest := make(map[string]int64, p.Files), int64(0), p.largestCopy()
+	c := &copier{to: bufio.NewWriterSize(out, 256<<10), largest: p.largestCopy(), offsets: make(map[string]int64, p.Files)}
 	for _, name := range p.Names() {
-		s := p.entries[name]
-		if !s.Mode.IsRegular() {
+		if !p.entries[name].Mode.IsRegular() {
 			continue
 		}
-		wanted := int64(0) // of a large file, only that it can be opened
-		if s.Size <= largest {
-			wanted = s.Size
-		}
-		count, err := copyStart(buffered, filepath.Join(p.Dir, name), wanted)
+		p.entries[name], err = c.record(p.Dir, name, p.entries[name])
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			file.Close()
 			return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 		}
-		if count == s.Size {
-			copies[name] = offset
-		}
-		offset += count
 	}
-	if cmp.Or(buffered.Flush(), out.err, file.Close()) != nil {
+	if cmp.Or(c.to.Flush(), out.err, file.Close()) != nil {
 		return nil, os.Remove(to)
 	}
-	return copies, nil
+	return c.offsets, nil
 }
 
-// copyStart copies up to so many bytes of a file.
-func copyStart(to io.Writer, name string, size int64) (int64, error) {
-	file, err := os.OpenFile(name, os.O_RDONLY|noPolling, 0)
+// copier writes the copies of an upload.
+type copier struct {
+	to      *bufio.Writer
+	largest int64 // a larger file gets no copy
+	written int64
+	offsets map[string]int64 // of the copies, by name
+}
+
+// record copies a file if it is small enough, and returns the stamp of the version that the upload has. expected is the
+// stamp from the scan. If the file has another stamp after the copy, the copy is made again.
+func (c *copier) record(dir, name string, expected stamp) (stamp, error) {
+	file, err := os.OpenFile(filepath.Join(dir, name), os.O_RDONLY|noPolling, 0)
 	if err != nil {
-		return 0, err
+		return stamp{}, err
 	}
 	defer file.Close()
-	count, err := io.CopyN(to, file, size)
-	if errors.Is(err, io.EOF) {
-		return count, nil
+	for range copyAttemptsMax {
+		start := c.written
+		if expected.Size <= c.largest {
+			count, err := io.Copy(c.to, io.NewSectionReader(file, 0, expected.Size))
+			if c.written += count; err != nil {
+				return stamp{}, err
+			}
+		}
+		info, err := file.Stat()
+		if err != nil {
+			return stamp{}, err
+		}
+		if now := stampOf(info); !expected.sameVersion(now) {
+			expected = now
+			continue
+		}
+		if c.written-start == expected.Size {
+			c.offsets[name] = start
+		}
+		return expected, nil
 	}
-	return count, err
+	return stamp{}, fmt.Errorf("%s keeps changing while it is read", name)
 }
 
 // errorlessWriter keeps the first error to itself, so that those of its source can be told apart.

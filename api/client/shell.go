@@ -93,6 +93,12 @@ func (c *Client) CopyFile(ctx context.Context, ref, account, path, to string) er
 	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files/copy"), query: url.Values{"path": {path}, "to": {to}}, wait: frontendWait})
 }
 
+// SendFile copies a file or a folder to the path to of an account in another reservation. It replaces nothing.
+func (c *Client) SendFile(ctx context.Context, ref, account, path, toRef, toAccount, to string) error {
+	query := url.Values{"path": {path}, "toReservation": {toRef}, "toAccount": {toAccount}, "to": {to}}
+	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files/send"), query: query, wait: frontendWait})
+}
+
 // DeleteFile deletes a file, a link or an empty folder. With recursive it also deletes a folder with all in it.
 func (c *Client) DeleteFile(ctx context.Context, ref, account, path string, recursive bool) error {
 	return c.tell(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files"),

@@ -191,13 +191,21 @@ func frontendOperation(id, method, path, summary, text string, status int, more 
 func addForAccount[I any](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
 	addForFrontend(s, op, func(w http.ResponseWriter, r *http.Request, end context.CancelCauseFunc, q accessRequest, in *I) error {
 		q.detail = cmp.Or(r.PathValue("job"), r.PathValue("upload")) // for the audit trail
-		at, err := s.askEntrance(r.Context(), q)
+		at, err := s.enter(r.Context(), end, q)
 		if err != nil {
 			return err
 		}
-		go watchGrant(r.Context(), s.Server, end, pathEntrance, q, at.Reservation, s.entranceFor)
 		return at.problem(serve(w, r, at, in))
 	})
+}
+
+// enter asks the leader for an entrance. If the entrance is lost before ctx ends, it calls end with the refusal.
+func (s entranceRoutes) enter(ctx context.Context, end context.CancelCauseFunc, q accessRequest) (entrance, error) {
+	at, err := s.askEntrance(ctx, q)
+	if err == nil {
+		go watchGrant(ctx, s.Server, end, pathEntrance, q, at.Reservation, s.entranceFor)
+	}
+	return at, err
 }
 
 // addForFrontend registers a frontendOperation. No token has been checked: serve has to ask the leader.

@@ -75,6 +75,7 @@ func (s entranceRoutes) registerFiles() {
 	s.addMove("copyFile", "/files/copy", "Copy a file or folder on the frontend", func(ctx context.Context, at entrance, _ *files.Session, from, to string) error {
 		return s.runCommand(ctx, at, files.CopyCommand(from, to), "make the copy, and has kept nothing of it", "see that there is room for it, and that you may read all of it")
 	})
+	s.registerSendFile()
 	s.registerArchives()
 	s.registerJobs()
 

@@ -135,7 +135,8 @@ func TestAFailedUploadLeavesNothing(t *testing.T) {
 // The routes for files all have the same rights in the walk over calls.
 func init() {
 	for _, request := range []string{"GET ", "POST ?path=a", "DELETE ?path=a", "GET /content?path=a", "PUT /content?path=a",
-		"GET /archive", "GET /collection", "POST /material", "POST /rename?path=a&to=b", "POST /copy?path=a&to=b"} {
+		"GET /archive", "GET /collection", "POST /material", "POST /rename?path=a&to=b", "POST /copy?path=a&to=b",
+		"POST /send?path=a&to=b&toReservation={lab}&toAccount=alice"} {
 		method, rest, _ := strings.Cut(request, " ")
 		route, _, _ := strings.Cut(rest, "?")
 		calls[method+" /v1/reservations/{id}/accounts/{account}/files"+route] = []call{

@@ -67,6 +67,7 @@ var withPrivateHome = map[string]entry{
 	"GET /v1/reservations/{id}/accounts/{account}/files/archive":    ownAccountOnly,
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    ownAccountOnly,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      ownAccountOnly,
+	"POST /v1/reservations/{id}/accounts/{account}/files/send":      ownAccountOnly,
 
 	"GET /v1/reservations/{id}/accounts/{account}/files/space":               ownAccountOnly,
 	"OPTIONS /v1/reservations/{id}/accounts/{account}/files/uploads":         ownAccountOnly,

@@ -216,6 +216,7 @@ var sentAgain = map[string]string{
 	"DELETE /v1/reservations/{id}/accounts/{account}/jobs/{job}":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files/send":      notPassedOn,
 
 	"GET /v1/reservations/{id}/accounts/{account}/files/space":               notPassedOn,
 	"OPTIONS /v1/reservations/{id}/accounts/{account}/files/uploads":         notPassedOn,

@@ -1,6 +1,10 @@
 package files
 
 import (
+	"archive/tar"
+	"cmp"
+	"io"
+
 	"vcn/api"
 	"vcn/internal/shellquote"
 )
@@ -14,17 +18,49 @@ func shell(script string, args ...string) string {
 	return command
 }
 
-// CopyCommand returns the command that copies a file or a folder. The copy gets its name when it is
-// whole, and replaces nothing.
-func CopyCommand(from, to string) string {
-	return shell(`exec 2>/dev/null
-part=$(mktemp -d -- "$(dirname -- "$2")/`+api.PartPrefix+`XXXXXXXX")
+// newCopyScript returns a script that makes a copy at the path $1. fill must make the copy as "$part/copy". The copy gets
+// its name when it is whole, and replaces nothing.
+func newCopyScript(fill string) string {
+	return `exec 2>/dev/null
+part=$(mktemp -d -- "$(dirname -- "$1")/` + api.PartPrefix + `XXXXXXXX")
 trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
 trap 'exit 1' HUP TERM
-cp -RH -- "$1" "$part/copy"
+` + fill + `
 chmod -R u+w -- "$part/copy"
-mv -nT -- "$part/copy" "$2"
-[ ! -e "$part/copy" ]`, from, to)
+mv -nT -- "$part/copy" "$1"
+[ ! -e "$part/copy" ]`
+}
+
+// CopyCommand returns the command that copies a file or a folder on one frontend.
+func CopyCommand(from, to string) string {
+	return shell(newCopyScript(`cp -RH -- "$2" "$part/copy"`), to, from)
+}
+
+// SendCommand returns the command that prints a file or a folder as an archive for ReceiveCommand. Like CopyCommand, it
+// follows a link that it is given, and no link inside a folder.
+func SendCommand(from string) string {
+	return shell(`exec 2>/dev/null
+export LC_ALL=C
+if [ -d "$1" ]; then
+	exec tar -c -f - --sparse --no-unquote --transform 's,^\.,copy,S' -C "$1" .
+fi
+exec tar -c -f - --sparse --no-unquote --transform 's,.*,copy,' --dereference -- "$1"`, from)
+}
+
+// confirmationName is the only entry of the archive that ConfirmArchive writes.
+const confirmationName = "complete"
+
+// ReceiveCommand returns the command that makes a copy from the output of SendCommand. It keeps nothing unless the
+// output of ConfirmArchive follows, because tar also ends its archive properly after it has left a file out.
+func ReceiveCommand(to string) string {
+	return shell(newCopyScript(`tar -x -f - --ignore-zeros --touch --no-same-owner --no-same-permissions --no-unquote -C "$part"
+[ -f "$part/`+confirmationName+`" ]`), to)
+}
+
+// ConfirmArchive tells a ReceiveCommand that the SendCommand has succeeded.
+func ConfirmArchive(receiver io.Writer) error {
+	out := tar.NewWriter(receiver)
+	return cmp.Or(out.WriteHeader(&tar.Header{Name: confirmationName, Mode: 0o600}), out.Close())
 }
 
 // MoveCommand returns the command that moves a file or a folder to another file system, which SFTP cannot. The

@@ -124,6 +124,11 @@ func (s *Session) CheckMove(from, to string) error {
 	if _, err := s.client.Lstat(from); err != nil {
 		return plain(err)
 	}
+	return s.CheckFree(to)
+}
+
+// CheckFree returns an error if a path exists, or if its folder does not.
+func (s *Session) CheckFree(to string) error {
 	if _, err := s.client.Lstat(to); err == nil {
 		return fs.ErrExist
 	}

@@ -45,13 +45,15 @@ type Frontends struct {
 	work  sync.WaitGroup
 
 	mu        sync.Mutex
-	addresses map[string]string // by reservation
-	conns     map[net.Conn]bool // those that are open
+	addresses map[string]string  // by reservation
+	conns     map[net.Conn]bool  // those that are open
+	disks     map[string]ownDisk // by reservation
 }
 
 // New returns frontends that end with the test.
 func New(tb testing.TB, view func() *fsm.View) *Frontends {
-	f := &Frontends{tb: tb, view: view, homes: filepath.Join(tb.TempDir(), "home"), bin: tb.TempDir(), addresses: map[string]string{}, conns: map[net.Conn]bool{}}
+	f := &Frontends{tb: tb, view: view, homes: filepath.Join(tb.TempDir(), "home"), bin: tb.TempDir(), addresses: map[string]string{}, conns: map[net.Conn]bool{},
+		disks: map[string]ownDisk{}}
 	for name, program := range map[string]string{"sudo": `shift; exec "$@"`, "chgrp": "", "systemd-run": "exit 1", "fsfreeze": "exit 1"} {
 		if err := os.WriteFile(filepath.Join(f.bin, name), []byte("#!/bin/sh\n"+program), 0o755); err != nil {
 			tb.Fatal(err)
@@ -61,7 +63,7 @@ func New(tb testing.TB, view func() *fsm.View) *Frontends {
 	return f
 }
 
-// Home returns the directory of an account. All reservations share it.
+// Home returns the directory of an account. All reservations share it, except those with an OwnDisk.
 func (f *Frontends) Home(account string) string {
 	home := filepath.Join(f.homes, account)
 	if err := os.MkdirAll(home, 0o700); err != nil {
@@ -140,7 +142,7 @@ func (f *Frontends) serve(tcp net.Conn, reservation string, startups <-chan stru
 		select {
 		case sessions <- struct{}{}:
 			f.work.Go(func() {
-				f.session(conn.User(), ch)
+				f.session(f.loginOf(reservation, conn.User()), ch)
 				<-sessions
 			})
 		default:

@@ -19,10 +19,12 @@ import (
 const (
 	statusNotRun = 127
 	readBytesMax = 255 << 10 // as OpenSSH has it
+	// handleAt is the offset of the handle or path in an SFTP request, after length, type, id and its own length.
+	handleAt = 13
 )
 
 // session serves one session until the client closes it, and ends its program.
-func (f *Frontends) session(account string, asked ssh.NewChannel) {
+func (f *Frontends) session(as login, asked ssh.NewChannel) {
 	ch, requests, err := asked.Accept()
 	if err != nil {
 		return
@@ -51,11 +53,11 @@ func (f *Frontends) session(account string, asked ssh.NewChannel) {
 		case "window-change":
 			err = tty.resize(req.Payload)
 		case "shell", "exec":
-			program = func() int { return f.run(ctx, account, arg.Text, ch, tty) }
+			program = func() int { return f.run(ctx, as, arg.Text, ch, tty) }
 		case "subsystem":
-			program = func() int { return f.serveFiles(account, ch) }
+			program = func() int { return f.serveFiles(as, ch) }
 			if f.SFTPServer != "" {
-				program = func() int { return f.run(ctx, account, "exec "+f.SFTPServer, ch, tty) }
+				program = func() int { return f.run(ctx, as, "exec "+f.SFTPServer, ch, tty) }
 			}
 		}
 		if _ = req.Reply(err == nil, nil); program != nil {
@@ -67,16 +69,16 @@ func (f *Frontends) session(account string, asked ssh.NewChannel) {
 	}
 }
 
-func (f *Frontends) run(ctx context.Context, account, command string, ch ssh.Channel, tty terminal) int {
+func (f *Frontends) run(ctx context.Context, as login, command string, ch ssh.Channel, tty terminal) int {
 	if f.Run != nil {
-		return f.Run(account, command, ch)
+		return f.Run(as.account, command, ch)
 	}
 	cmd := exec.CommandContext(ctx, "/usr/bin/env", "--default-signal", "/bin/sh") // a test in the background ignores interrupts
 	if command != "" {
-		cmd.Args = append(cmd.Args, "-c", command)
+		cmd.Args = append(cmd.Args, "-c", as.disk.mapCommand(command))
 	}
-	cmd.Dir = f.Home(account)
-	cmd.Env = []string{"PATH=" + f.bin + ":/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + account, "TERM=" + tty.kind, "PS1=" + account + "@frontend:~$ "}
+	cmd.Dir = as.home
+	cmd.Env = []string{"PATH=" + f.bin + ":/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + as.account, "TERM=" + tty.kind, "PS1=" + as.account + "@frontend:~$ "}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: tty.outer != nil}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	var input io.WriteCloser = tty.outer
@@ -144,14 +146,14 @@ func (t *terminal) resize(size []byte) error {
 	})
 }
 
-func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
+func (f *Frontends) serveFiles(as login, ch ssh.Channel) int {
 	requests, passed := io.Pipe()
 	defer requests.Close()
-	go func() { passed.CloseWithError(f.passRequests(passed, ch, account)) }()
+	go func() { passed.CloseWithError(f.passRequests(passed, ch, as)) }()
 	server, err := sftp.NewServer(struct {
 		io.Reader
 		io.WriteCloser
-	}{requests, ch}, sftp.WithServerWorkingDirectory(f.Home(account)), sftp.WithMaxTxPacket(readBytesMax))
+	}{requests, ch}, sftp.WithServerWorkingDirectory(as.home), sftp.WithMaxTxPacket(readBytesMax))
 	if err != nil || server.Serve() != nil {
 		return 1
 	}
@@ -160,8 +162,8 @@ func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
 
 // passRequests copies SFTP requests. While the disk is full it spoils the handle of each write. It resolves
 // the links of a real path, as OpenSSH does and this server does not.
-func (f *Frontends) passRequests(to io.Writer, from io.Reader, account string) error {
-	const write, realPath, handleAt = 6, 16, 13 // after length, type, id and the handle's length
+func (f *Frontends) passRequests(to io.Writer, from io.Reader, as login) error {
+	const write, realPath = 6, 16
 	for {
 		packet := make([]byte, 4)
 		if _, err := io.ReadFull(from, packet); err != nil {
@@ -175,10 +177,13 @@ func (f *Frontends) passRequests(to io.Writer, from io.Reader, account string) e
 			packet[handleAt] = '-'
 		}
 		if packet[4] == realPath && !filepath.IsAbs(string(packet[handleAt:])) {
-			if name, err := filepath.EvalSymlinks(filepath.Join(f.homes, account, string(packet[handleAt:]))); err == nil {
+			if name, err := filepath.EvalSymlinks(filepath.Join(as.home, string(packet[handleAt:]))); err == nil {
 				packet = append(packet[:handleAt-4], ssh.Marshal(struct{ Name string }{name})...)
 				binary.BigEndian.PutUint32(packet, uint32(len(packet)-4))
 			}
+		}
+		if packet[4] != realPath {
+			packet = as.disk.mapRequest(packet)
 		}
 		if _, err := to.Write(packet); err != nil {
 			return err

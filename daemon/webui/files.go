@@ -33,6 +33,8 @@ type filesBody struct {
 	Rename, Copy *fileRow           // the page asks for its new name
 	Material     bool               // the folder is in the material
 	Snapshot     *api.HomesSnapshot // that the folder is in
+	CopyTo       copyTarget         // of a read-only folder, unless NoCopy is set
+	NoCopy       *api.Problem       // why nothing can be copied from a read-only folder
 	Find         string
 	Sort         string // see fileOrders
 	All          bool   // hidden files are shown
@@ -83,6 +85,14 @@ func (b filesBody) To(page, name string, more ...string) string {
 	return filesAddress(b.workspaceVisit, page, name, append(more, "sort", b.Sort)...)
 }
 
+// Download returns the address of a file's content, or of a folder's zip file.
+func (b filesBody) Download(f fileRow) string {
+	if f.Kind == api.FileFolder {
+		return b.To("/archive", f.Path)
+	}
+	return b.To("/content", f.Path)
+}
+
 // Turned returns the address of an earlier or later part of the list.
 func (b filesBody) Turned(by int) string {
 	return b.To("", b.Path, "find", b.Find, "page", strconv.Itoa(b.Page+by))
@@ -118,6 +128,11 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 	b.locate(folder.Path)
 	if err := b.loadRoom(r, folder, space()); err != nil {
 		return err
+	}
+	if b.ReadOnly() {
+		if b.CopyTo, err = copyTargetOf(r.Context(), v); err != nil {
+			b.NoCopy = problemOf(err)
+		}
 	}
 	if wrong != nil {
 		b.Wrong = problemOf(wrong)
@@ -207,7 +222,8 @@ func doneOf(q url.Values) string {
 	if n, _ := strconv.Atoi(q.Get("moved")); n > 0 {
 		return "You have moved " + count(n, "item") + "."
 	}
-	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted.", "rename": "It is renamed.", "copy": "Your copy is in your home."}[q.Get("done")]
+	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted.", "rename": "It is renamed.",
+		"copy": "Your copy is in your home.", "copy-to-volume": "Your copy is on this volume."}[q.Get("done")]
 }
 
 // backToFiles leads to a folder after a form, or shows the folder with the form's error.
@@ -245,14 +261,6 @@ func (s *Server) renameFile(w http.ResponseWriter, r *http.Request, v *workspace
 	dir := path.Dir(pathOf(r))
 	err := withTypedName(r, v, dir, func(date, to string) error { return v.API.RenameFile(r.Context(), date, v.Account, pathOf(r), to) })
 	return s.backToFiles(w, r, v, dir, err, "done", "rename")
-}
-
-// copyFile copies into the home.
-func (s *Server) copyFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
-	if err := withTypedName(r, v, ".", func(date, to string) error { return v.API.CopyFile(r.Context(), date, v.Account, pathOf(r), to) }); err != nil {
-		return s.showFiles(w, r, v, path.Dir(pathOf(r)), err)
-	}
-	return s.backToFiles(w, r, v, ".", nil, "done", "copy")
 }
 
 func (s *Server) deleteFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {

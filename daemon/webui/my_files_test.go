@@ -18,6 +18,7 @@ import (
 type colleagues struct {
 	*stage
 	ana, ben     *visitor
+	anaSession   string
 	benSession   string
 	anaAPI       *client.Client
 	benAPI       *client.Client
@@ -40,9 +41,9 @@ func newColleagues(t *testing.T) colleagues {
 		must(err)
 		return session
 	}
-	anaSession := logIn("ana")
+	s.anaSession = logIn("ana")
 	s.benSession = logIn("ben")
-	s.ana, s.anaAPI = s.visitor(anaSession), s.as(anaSession)
+	s.ana, s.anaAPI = s.visitor(s.anaSession), s.as(s.anaSession)
 	s.ben, s.benAPI = s.visitor(s.benSession), s.as(s.benSession)
 	s.homes, err = s.anaAPI.CreateVolume(t.Context(), api.VolumeRequest{Name: "homes", Size: api.GiB}, "")
 	must(err)

@@ -24,8 +24,11 @@ func (m *merger) keep(place string, info fs.FileInfo) error {
 	if isResult {
 		wanted = path.Join(stateDir, resultsDir, earlier.Run, place)
 	}
-	if err := m.root.MkdirAll(path.Dir(wanted), 0o777); err != nil {
-		return err
+	if dir := path.Dir(wanted); dir != m.lastKeptDir {
+		if err := m.root.MkdirAll(dir, 0o777); err != nil {
+			return err
+		}
+		m.lastKeptDir = dir
 	}
 	kept := wanted
 	for n := 2; m.exists(kept); n++ {

@@ -26,6 +26,8 @@ type merger struct {
 	dirs   map[string]placedDir // by the names of the results
 	files  map[string]string    // the places of files, by their names
 	kept   map[string]string    // the new names of replaced entries, by their places
+
+	lastKeptDir string // the directory in resultsDir that keep has made last
 }
 
 type placedDir struct {

@@ -222,6 +222,8 @@ type step struct {
 	damaged bool   // it has failed at damaged data of the repository
 	output  string // of the scripts of a build that has failed
 	what    string
+	// endedInLook says that it has ended since the present look began. That look may have missed its effect.
+	endedInLook bool
 	// unanswered says that it has failed because a node gave no answer.
 	unanswered bool
 	// unchanged says that it is a build which has found nothing new.
@@ -345,6 +347,11 @@ func (a *Agent) poke() {
 // which has no host while there is nothing to say, and after how long the next look is due at the
 // latest. Run does it again and again. Whoever calls it instead of Run drives time: see Config.Go.
 func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
+	a.mu.Lock()
+	for _, s := range a.steps {
+		s.endedInLook = false
+	}
+	a.mu.Unlock()
 	if a.isShuttingDown() {
 		return model.HostReport{}, a.advanceShutdown(ctx)
 	}
@@ -446,6 +453,9 @@ func (a *Agent) dispatch(ctx context.Context, acts []action, now time.Time) time
 				s.cancel() // the thing being made is to go
 			}
 			continue
+		}
+		if s.endedInLook {
+			continue // its end has asked for another look
 		}
 		if s.what != act.what {
 			s.tries, s.failed, s.next = 0, "", time.Time{}

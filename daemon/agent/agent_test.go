@@ -59,6 +59,7 @@ type rig struct {
 	jobs                                 JobRecorder
 	inventoryEvery                       time.Duration
 	spaceEvery, inUseEvery, compareEvery time.Duration
+	files                                Files // nil for the real ones
 }
 
 const volumeID = "v-1"
@@ -90,7 +91,7 @@ func (r *rig) start() {
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
 		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InventoryEvery: r.inventoryEvery, InUseEvery: r.inUseEvery, CompareEvery: r.compareEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(), RivalsEvery: RivalsEvery,
 		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Shares: r.host.Shares(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
-		Connections: r.host.Connections(), Jobs: r.jobs,
+		Connections: r.host.Connections(), Jobs: r.jobs, Files: r.files,
 	})
 	if err != nil {
 		r.t.Fatal(err)

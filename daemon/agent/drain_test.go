@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/hostops/fake"
 	"vcn/rolls"
 )
 
@@ -86,6 +88,35 @@ func TestDrainFollowsTheSchedulerAndGivesBack(t *testing.T) {
 		pass(10 * time.Minute)
 		if n := r.calls("Guests.Run") - began; n != 0 {
 			t.Errorf("asked %d times more", n)
+		}
+	})
+}
+
+// slowDrainFile is a disk on which a read of drainFile returns late, with what it found at first.
+type slowDrainFile struct{ Files }
+
+func (f slowDrainFile) Read(path string) ([]byte, error) {
+	content, err := f.Files.Read(path)
+	if filepath.Base(path) == drainFile {
+		time.Sleep(time.Second)
+	}
+	return content, err
+}
+
+func TestStepThatEndsDuringALookIsNotRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.files = slowDrainFile{hostFiles{r.dir}}
+		r.host.Delay("Guests.Run", -1, 1500*time.Millisecond)
+		r.start()
+		defer r.end()
+		r.peer.set(r.cluster(1, 1))
+		for range 5 * 60 { // so that a look is always under way
+			r.agent.poke()
+			time.Sleep(time.Second)
+		}
+		if n := r.calls("Guests.Run res-1/frontend " + drainProgram); n != 1 {
+			t.Errorf("the scheduler was asked %d times, want once", n)
 		}
 	})
 }

@@ -79,6 +79,7 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 		}
 		a.mu.Lock()
 		s.running, s.lasting, s.damaged, s.output = false, false, false, ""
+		s.endedInLook = true
 		s.unchanged = errors.Is(err, hostops.ErrUnchanged)
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):

@@ -5,6 +5,8 @@ import "time"
 const (
 	// PartPrefix begins the name of a file on a node that is not whole yet. The id of its upload follows.
 	PartPrefix = ".vcn-upload-"
+	// PartSyncedSuffix ends the name of a file beside a part, which says how many bytes of the part are on the disk.
+	PartSyncedSuffix = ".synced"
 	// PartRecords is the folder in a home that has a file for each unfinished upload, named by its id. The file has
 	// the size, whether to replace (0 or 1), the path and the metadata of tus, separated by NUL.
 	PartRecords = ".vcn-parts"

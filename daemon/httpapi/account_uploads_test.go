@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -190,6 +191,39 @@ func TestAnUploadIsFoundAgainOnlyForTheSameContent(t *testing.T) {
 	}
 	if err := c.DeleteFile(t.Context(), "lab", "ben", "a/b/c", false); err != nil || w.begin(target, 6, "v1").header.Get("Upload-Offset") != "0" {
 		t.Errorf("a deleted file counts as uploaded: %v", err)
+	}
+}
+
+func TestAnUploadGoesOnOnlyAfterSyncedBytes(t *testing.T) {
+	w, _ := farLab(t)
+	for name, c := range map[string]struct {
+		hasCheckpoint bool
+		left, want    string
+	}{
+		"zeros behind the checkpoint": {true, "one\x00\x00", "3"},
+		"zeros up to the full size":   {true, "one\x00\x00\x00", "3"},
+		"a part that has lost bytes":  {true, "\x00", "0"},
+		"a part of release 0.6":       {false, "o\x00\x00\x00\x00\x00", "0"},
+	} {
+		query := "path=" + url.QueryEscape(name)
+		upload := w.begin(query, 6, "k").header.Get("Location")
+		w.appendTo(upload, 0, "one")
+		part := filepath.Join(w.frontends.Home("ben"), api.PartPrefix+path.Base(upload))
+		err := os.WriteFile(part, []byte(c.left), 0o600)
+		if !c.hasCheckpoint {
+			err = errors.Join(err, os.Remove(part+api.PartSyncedSuffix))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, a := range []answer{w.op("HEAD", upload, nil), w.begin(query, 6, "k")} {
+			if got := a.header.Get("Upload-Offset"); got != c.want {
+				t.Errorf("%s: the upload goes on at %q, want %s", name, got, c.want)
+			}
+		}
+		offset := must[int](t)(strconv.Atoi(c.want))
+		w.appendTo(upload, offset, "onetwo"[offset:])
+		w.wantFile(name, "onetwo")
 	}
 }
 

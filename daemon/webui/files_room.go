@@ -112,6 +112,7 @@ func unfinishedIn(dir string, folder api.Folder, uploads []api.FileUpload) (rows
 	}
 	for _, f := range folder.Items {
 		id, isPart := strings.CutPrefix(f.Name, api.PartPrefix)
+		id = strings.TrimSuffix(id, api.PartSyncedSuffix)
 		isListed := slices.ContainsFunc(uploads, func(u api.FileUpload) bool { return u.ID == id })
 		if isPartFile := isPart && f.Kind == api.FileRegular; isPartFile && !isListed { // a folder is a copy that is being made
 			rows = append(rows, unfinishedRow{api.FileUpload{OffsetBytes: f.SizeBytes}, path.Join(dir, f.ExactName())})

@@ -135,7 +135,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/allocs", "test/browser", "test/ceph", "test/cloudimage", "test/lab", "test/realslurm", "test/refsite", "test/seed", "test/spellings", "test/tutorial", "test/debian", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/allocs", "test/browser", "test/ceph", "test/cloudimage", "test/crashfs", "test/lab", "test/realslurm", "test/refsite", "test/seed", "test/spellings", "test/tutorial", "test/debian", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

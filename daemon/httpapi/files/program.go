@@ -69,7 +69,7 @@ func (p Program) start(ctx context.Context, args ...string) (*run, error) {
 	// The program comes first on the input, so that it does not fill each list of processes. sysread takes no more than it.
 	const loader = `$n = shift; sysread(STDIN, $p, $n - length $p, length $p) or exit 1 while length $p < $n; eval $p; die if $@`
 	words := []string{"env", "LC_ALL=C", "perl", "-e", loader, "--", strconv.Itoa(len(transferProgram)),
-		api.PartRecords, api.PartPrefix, strconv.Itoa(int(api.PartLifetime.Seconds()))}
+		api.PartRecords, api.PartPrefix, api.PartSyncedSuffix, strconv.Itoa(int(api.PartLifetime.Seconds()))}
 	channel, err := p(ctx, shellescape.QuoteCommand(append(words, args...)))
 	if err != nil {
 		return nil, err

@@ -79,6 +79,14 @@ func (s *Session) Upload(name string, content io.Reader, size int64, replace boo
 	if err := s.write(file, content); err != nil {
 		return err
 	}
+	if err := s.rename(part, name, replace); err != nil {
+		return err
+	}
+	return s.syncFolder(path.Dir(name))
+}
+
+// rename gives a whole part its name.
+func (s *Session) rename(part, name string, replace bool) error {
 	if replace {
 		return plain(s.client.PosixRename(part, name))
 	}
@@ -86,6 +94,26 @@ func (s *Session) Upload(name string, content io.Reader, size int64, replace boo
 		return err
 	}
 	return plain(s.client.Rename(part, name)) // OpenSSH's replaces nothing
+}
+
+// syncFolder makes the names in a folder durable.
+func (s *Session) syncFolder(name string) error {
+	folder, err := s.client.Open(name)
+	if errors.Is(err, fs.ErrPermission) { // the account may only write there
+		return nil
+	} else if err != nil {
+		return plain(err)
+	}
+	defer folder.Close()
+	return s.sync(folder)
+}
+
+// sync makes a file durable. That is an extension of SFTP, which OpenSSH has.
+func (s *Session) sync(file *sftp.File) error {
+	if _, canSync := s.client.HasExtension("fsync@openssh.com"); !canSync {
+		return nil
+	}
+	return plain(file.Sync())
 }
 
 // replaced returns the file that an upload replaces, or nil if the name is free.
@@ -104,7 +132,7 @@ func (s *Session) replaced(name string, replace bool) (fs.FileInfo, error) {
 	return info, nil
 }
 
-// write copies content to a file, and closes the file.
+// write copies content to a file, and syncs and closes the file.
 func (s *Session) write(file *sftp.File, content io.Reader) error {
 	buffer := make([]byte, WindowBytes)
 	for ended := false; !ended; {
@@ -123,6 +151,9 @@ func (s *Session) write(file *sftp.File, content io.Reader) error {
 		if _, err := file.Write(buffer[:n]); err != nil {
 			return fullIfFailed(plain(err))
 		}
+	}
+	if err := s.sync(file); err != nil {
+		return fullIfFailed(err)
 	}
 	return fullIfFailed(plain(file.Close()))
 }

@@ -1,16 +1,21 @@
 # Serves uploads that go on after a break, for program.go. It needs only Debian's perl-base, and starts in the home.
 #
-# The arguments are RECORDS PREFIX LIFETIME, an operation of the table at the end, and that operation's own.
+# The arguments are RECORDS PREFIX SUFFIX LIFETIME, an operation of the table at the end, and that operation's own.
 # An answer is a line: vcn-answer KIND NUMBER NUMBER NUMBER, and three texts in hexadecimal, each after an x.
 #
-# An upload is its part, PREFIX and id beside the target, and its record, RECORDS/id. The part's size is the offset.
+# An upload is its part, PREFIX and id beside the target, and its record, RECORDS/id.
 # When the file has its name, a symbolic link that describes the file takes the place of the record for a day.
+#
+# After a crash a part can end in zeros, so its size is not the offset. The offset is in the checkpoint, a file with the
+# part's name and SUFFIX, which is written after each sync of the part. A part without a checkpoint begins again.
+# A request that writes holds a shared lock on the checkpoint. While one does, there has been no crash, and the whole part is valid.
 use strict;
 use Errno;
 use Fcntl qw(:DEFAULT :flock);
+use IO::Handle;
 
-my ($RECORDS, $PREFIX, $LIFETIME, $operation, @arguments) = @ARGV;
-my ($BLOCK_BYTES, $FINISHED_LIFETIME, $LISTED_MAX) = (1 << 20, 86400, 100);
+my ($RECORDS, $PREFIX, $SUFFIX, $LIFETIME, $operation, @arguments) = @ARGV;
+my ($BLOCK_BYTES, $FINISHED_LIFETIME, $LISTED_MAX, $SYNC_SECONDS) = (1 << 20, 86400, 100, 10);
 $| = 1;
 
 sub answer {
@@ -26,6 +31,7 @@ sub fail {
 
 sub folder_of { $_[0] =~ m{^(.*/)}s ? $1 : './' }
 sub part_of { folder_of($_[0]{path}) . $PREFIX . $_[0]{id} }
+sub checkpoint_of { part_of($_[0]) . $SUFFIX }
 sub identity { join ':', (lstat $_[0])[7, 1, 9] }
 
 # output_of returns what a program prints.
@@ -47,14 +53,15 @@ sub space {
 	return $limit_kib && $left <= $disk[1] ? ($used, $left > 0 ? $left : 0, 1) : @disk;
 }
 
-# read_record returns an unfinished upload. Its offset is undefined if the part is not there.
+# read_record returns an unfinished upload. Its offset is the part's size. That is undefined if the part is not there, or
+# if a crash has emptied the record.
 sub read_record {
 	my %upload = (id => $_[0]);
 	sysopen my $record, "$RECORDS/$_[0]", O_RDONLY | O_NOFOLLOW or return;
 	sysread $record, my $text, 1 << 16;
 	@upload{qw(size replace path metadata)} = split /\0/, $text;
-	my @part = lstat part_of(\%upload);
-	$upload{offset} = $part[7] if -f _;
+	my @part = $upload{path} ? lstat part_of(\%upload) : ();
+	$upload{offset} = $part[7] if @part and -f _;
 	$upload{expires} = ($part[9] // (stat $record)[9]) + $LIFETIME;
 	return \%upload;
 }
@@ -70,7 +77,7 @@ sub write_record {
 	$!{ENOSPC} || $!{EDQUOT} ? refuse('homefull') : fail();
 }
 
-sub remove { unlink part_of($_[0]), "$RECORDS/$_[0]{id}" }
+sub remove { unlink checkpoint_of($_[0]), part_of($_[0]), "$RECORDS/$_[0]{id}" }
 
 # unfinished returns the upload of an id, unless it has expired or has lost its part.
 sub unfinished {
@@ -106,49 +113,143 @@ sub check_target {
 	return -f _ ? $mode & 0777 : undef;
 }
 
-# lock_part locks the part, and refuses to go on if another writer has added to it, finished it or removed it.
+# open_checkpoint opens the checkpoint of an upload. It makes one that says 0, so that a full disk cannot stop an update.
+sub open_checkpoint {
+	sysopen my $checkpoint, checkpoint_of($_[0]), O_RDWR | O_CREAT | O_NOFOLLOW, 0600 or fail();
+	write_checkpoint($checkpoint, 0) unless -s $checkpoint;
+	return $checkpoint;
+}
+
+sub write_checkpoint {
+	my ($checkpoint, $offset) = @_;
+	sysseek $checkpoint, 0, 0;
+	syswrite $checkpoint, sprintf "%020d\n", $offset or fail();
+}
+
+# synced_bytes returns how much of a locked part is known to be on the disk.
+sub synced_bytes {
+	my ($upload, $part) = @_;
+	sysopen my $checkpoint, checkpoint_of($upload), O_RDONLY | O_NOFOLLOW or return 0;
+	sysread $checkpoint, my $text, 64;
+	return $text =~ /^(\d{20})\n/ && $1 <= (stat $part)[7] ? $1 + 0 : 0;
+}
+
+# has_writer reports whether a running request has written to a locked part.
+sub has_writer {
+	sysopen my $checkpoint, checkpoint_of($_[0]), O_RDWR | O_NOFOLLOW or return 0;
+	return !flock $checkpoint, LOCK_EX | LOCK_NB;
+}
+
+# sync_part syncs a locked part. If that fails, it drops the unsynced bytes, which a second sync would not write.
+sub sync_part {
+	my ($upload, $part) = @_;
+	return if $part->sync;
+	my $cause = $! + 0;
+	truncate $part, synced_bytes($upload, $part);
+	$! = $cause;
+	fail();
+}
+
+# save syncs a locked part that is valid to its end, and then notes its size in the checkpoint.
+sub save {
+	my ($upload, $part) = @_;
+	sync_part($upload, $part);
+	my $checkpoint = open_checkpoint($upload);
+	write_checkpoint($checkpoint, (stat $part)[7]);
+	$checkpoint->sync or fail();
+}
+
+# lock_part locks the part, and refuses to go on if another request has finished it or removed it.
 sub lock_part {
 	my ($upload, $part) = @_;
 	flock $part, LOCK_EX or fail();
-	my ($inode, $size) = (stat $part)[1, 7];
-	refuse('overtaken') unless $size == $upload->{offset} and $inode == (lstat part_of($upload))[1];
+	refuse('overtaken') unless (stat $part)[1] == (lstat part_of($upload))[1];
+}
+
+# lock_end locks the part for writing at the upload's offset, and refuses to go on if another request has added to it.
+# The first writer after a crash drops the bytes behind the checkpoint.
+sub lock_end {
+	my ($upload, $part) = @_;
+	lock_part($upload, $part);
+	if (!$upload->{checkpoint}) {
+		has_writer($upload) or truncate $part, synced_bytes($upload, $part) or fail();
+		$upload->{checkpoint} = open_checkpoint($upload);
+		flock $upload->{checkpoint}, LOCK_SH or fail();
+	}
+	refuse('overtaken') unless (stat $part)[7] == $upload->{offset};
+}
+
+# sync_folder makes the names in a folder durable, unless the account may only write there.
+sub sync_folder {
+	sysopen my $folder, $_[0], O_RDONLY | O_DIRECTORY or return;
+	$folder->sync or fail();
 }
 
 sub finish {
 	my ($upload, $part) = @_;
 	my ($from, $to, $record) = (part_of($upload), $upload->{path}, "$RECORDS/$upload->{id}");
-	lock_part($upload, $part);
-	if ($upload->{size} > $BLOCK_BYTES) {
-		require IO::Handle;
-		$part->sync or fail();
-	}
+	lock_end($upload, $part);
+	sync_part($upload, $part);
+	write_checkpoint($upload->{checkpoint}, $upload->{size});    # the name may be refused
 	my $mode = check_target($upload);
-	chmod $mode, $part if defined $mode;
+	if (defined $mode) {
+		chown -1, (lstat $to)[5], $part;
+		chmod $mode, $part;
+	}
 	if (!$upload->{replace} and link $from, $to) { unlink $from }    # unlike rename, it replaces nothing
 	else { check_target($upload); rename $from, $to or fail() }
+	unlink checkpoint_of($upload);
+	sync_folder(folder_of($to));
 	symlink identity($to), "$record.$$" and rename "$record.$$", $record or unlink $record;
 	$upload->{expires} = 0;
 }
 
-# receive answers with the upload, appends the input to it, and answers again. It holds the lock only while it
-# writes a block, so a request that hangs stops no other.
+# append writes a block to a locked part. If the disk is full, it saves what has arrived before it refuses.
+sub append {
+	my ($upload, $part, $block) = @_;
+	for (my $written = 0; $written < length $block;) {
+		my $count = syswrite $part, $block, length($block) - $written, $written;
+		if (!defined $count) {
+			my $cause = $! + 0;
+			save($upload, $part);
+			$! = $cause;
+			fail();
+		}
+		$written += $count;
+	}
+	@$upload{qw(offset expires)} = ($upload->{offset} + length $block, time + $LIFETIME);
+}
+
+# receive answers with the upload, appends the input to it, and answers again. Both answers count only synced bytes.
+# It holds the lock of the part only while it writes or syncs, so a request that hangs stops no other.
 sub receive {
 	my ($upload) = @_;
 	sysopen my $part, part_of($upload), O_WRONLY | O_APPEND | O_NOFOLLOW or fail();
+	lock_part($upload, $part);
+	save($upload, $part) if has_writer($upload);
+	$upload->{offset} = synced_bytes($upload, $part);
+	flock $part, LOCK_UN;
 	if ($upload->{offset} == $upload->{size}) {
 		finish($upload, $part);
 		tell_finished(@$upload{qw(id size path)});
 	}
 	tell_upload($upload);
-	while (my $length = sysread STDIN, my $block, $BLOCK_BYTES) {
-		lock_part($upload, $part);
-		for (my $written = 0; $written < $length;) {
-			$written += syswrite($part, $block, $length - $written, $written) // fail();
+	my $saved_at = time;
+	while (sysread STDIN, my $block, $BLOCK_BYTES) {
+		lock_end($upload, $part);
+		append($upload, $part, $block);
+		if (time - $saved_at >= $SYNC_SECONDS) {
+			save($upload, $part);
+			$saved_at = time;
 		}
 		flock $part, LOCK_UN;
-		@$upload{qw(offset expires)} = ($upload->{offset} + $length, time + $LIFETIME);
 	}
-	finish($upload, $part) if $upload->{offset} == $upload->{size};
+	if ($upload->{offset} == $upload->{size}) {
+		finish($upload, $part);
+	} elsif ($upload->{checkpoint}) {
+		lock_end($upload, $part);
+		save($upload, $part);
+	}
 	tell_upload($upload);
 }
 
@@ -178,7 +279,7 @@ sub create {
 		answer('full', [$upload{offset}]), exit if $upload{size} - $upload{offset} > (space(folder_of($upload{path})))[1];
 	}
 	if (!$has_part) {
-		unlink part_of(\%upload);
+		unlink checkpoint_of(\%upload), part_of(\%upload);
 		sysopen my $part, part_of(\%upload), O_WRONLY | O_CREAT | O_EXCL, ($mode // 0666) | 0600 or fail();
 	}
 	write_record(\%upload) unless $earlier and $earlier->{replace} == $upload{replace};

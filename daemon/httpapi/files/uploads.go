@@ -94,6 +94,7 @@ func (a answer) upload() api.FileUpload {
 func (u Upload) MissingBytes() int64 { return u.SizeBytes - u.OffsetBytes }
 
 // Append adds content at the upload's offset, up to its size, and gives a whole file its name. It can be called once.
+// The offset afterwards counts only bytes that are on the disk.
 // An error of content is returned as it is, and what came before it is kept.
 func (u *Upload) Append(content io.Reader) error {
 	_, failed := io.CopyBuffer(u.run, io.LimitReader(content, u.MissingBytes()), make([]byte, PartBytes))

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
@@ -69,6 +70,10 @@ func (f *Frontends) session(as login, asked ssh.NewChannel) {
 	}
 }
 
+// exitTimeMax is how long a command without a terminal may run after its channel has closed. OpenSSH does not kill such
+// a command at all: it only closes its input and output.
+const exitTimeMax = 3 * time.Second
+
 func (f *Frontends) run(ctx context.Context, as login, command string, ch ssh.Channel, tty terminal) int {
 	if f.Run != nil {
 		return f.Run(as.account, command, ch)
@@ -80,7 +85,22 @@ func (f *Frontends) run(ctx context.Context, as login, command string, ch ssh.Ch
 	cmd.Dir = as.home
 	cmd.Env = []string{"PATH=" + f.bin + ":/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + as.account, "TERM=" + tty.kind, "PS1=" + as.account + "@frontend:~$ "}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: tty.outer != nil}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	exited := make(chan struct{})
+	defer close(exited)
+	cmd.Cancel = func() error {
+		kill := func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+		if tty.outer != nil {
+			return kill()
+		}
+		go func() {
+			select {
+			case <-exited:
+			case <-time.After(exitTimeMax):
+				_ = kill() // it may just have ended
+			}
+		}()
+		return nil
+	}
 	var input io.WriteCloser = tty.outer
 	if tty.outer != nil {
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = tty.inner, tty.inner, tty.inner

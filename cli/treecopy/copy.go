@@ -43,6 +43,9 @@ type Report struct {
 }
 
 func (r *Report) skip(name string, err error) {
+	if errors.Is(err, errRepeated) {
+		return
+	}
 	var pathErr *fs.PathError
 	var linkErr *os.LinkError
 	if errors.As(err, &pathErr) {

@@ -9,10 +9,8 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"al.essio.dev/pkg/shellescape"
 	"mvdan.cc/sh/v3/pattern"
@@ -46,10 +44,7 @@ list() {
 for source; do if [ -e "$source" ]; then list "$source"; else list $source; fi; done
 exit $code`
 
-var (
-	errLink       = errors.New("it is a link here, and nothing is copied through links; name it as the destination")
-	errUnreadable = errors.New("the node cannot read it")
-)
+var errUnreadable = errors.New("the node cannot read it")
 
 // Command implements Copy.
 func (d Download) Command() string { return command(shellScript) }
@@ -58,20 +53,23 @@ func (d Download) Command() string { return command(shellScript) }
 type downloadEntry struct {
 	nodeEntry // with its whole path
 	root      *os.Root
-	name      string // below root
-	shown     string // its path here
+	name      string      // below root
+	shown     string      // its path here
+	replaced  fs.FileInfo // the file that has its name before the copy; may be nil
 }
 
 // downloader is one run of a Download.
 type downloader struct {
 	Download
 	Report
-	shell  *nodeShell
-	roots  map[string]*os.Root // by path
-	files  []*downloadEntry
-	dirs   []*downloadEntry // that get their mode and time last
-	listed int
-	failed bool // the node has complained
+	shell       *nodeShell
+	roots       map[string]*os.Root // by path
+	fileSystems map[uint64]*os.File // a directory on each file system that the copy writes to, by device
+	claims      targetClaims
+	files       []*downloadEntry
+	dirs        map[string]*downloadEntry // those that get their mode or time last, by their path here
+	listed      int
+	failed      bool // the node has complained
 }
 
 // Run implements Copy.
@@ -81,8 +79,12 @@ func (d Download) Run(from io.Reader, to io.Writer) (Report, error) {
 		return Report{}, err
 	}
 	d.Progress = d.Progress.begin()
-	down := &downloader{Download: d, shell: shell, roots: map[string]*os.Root{}}
+	down := &downloader{Download: d, shell: shell, roots: map[string]*os.Root{}, fileSystems: map[uint64]*os.File{},
+		claims: targetClaims{}, dirs: map[string]*downloadEntry{}}
 	err = down.run()
+	for _, dir := range down.fileSystems {
+		dir.Close()
+	}
 	for _, root := range down.roots {
 		root.Close()
 	}
@@ -102,10 +104,9 @@ func (d *downloader) run() error {
 			return err
 		}
 	}
-	for _, e := range slices.Backward(d.dirs) {
-		if err := e.stampAs(e.name); err != nil {
-			d.skip(e.shown, err)
-		}
+	d.stampDirectories()
+	if err := d.sync(); err != nil {
+		return err
 	}
 	if d.failed {
 		return ErrOnNode
@@ -205,106 +206,134 @@ func (d *downloader) listMatch(source string, into bool) error {
 		case e.Mode.IsDir():
 			m.isHere[rel] = false
 		}
-		if err != nil {
+		if _, isClash := errors.AsType[sameTargetError](err); isClash { // the path here does not tell the two sources apart
+			d.skip(path.Join(found, rel), err)
+		} else if err != nil {
 			d.skip(filepath.Join(m.top, rel), err)
 		}
 	}
 	return fmt.Errorf("the node lists more than %d entries", entriesMax)
 }
 
-func (d *downloader) openRoot(dir string) (root *os.Root, err error) {
-	if root = d.roots[dir]; root == nil {
-		if root, err = os.OpenRoot(dir); err == nil {
-			d.roots[dir] = root
-		}
+func (d *downloader) openRoot(dir string) (*os.Root, error) {
+	if root := d.roots[dir]; root != nil {
+		return root, nil
 	}
-	return root, err
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	d.roots[dir] = root
+	return root, d.noteFileSystem(root, ".")
+}
+
+// claim reserves an entry's path here for it.
+func (d *downloader) claim(e *downloadEntry) error {
+	return d.claims.claim(filepath.Clean(e.shown), path.Clean(e.path), e.Mode.IsDir())
 }
 
 // placeTop takes the match itself.
 func (m *match) placeTop(listed nodeEntry) error {
 	e := &downloadEntry{nodeEntry: listed, name: ".", shown: m.top}
 	e.path = m.source
-	info, err := os.Lstat(m.top)
-	exists := err == nil
 	switch e.Mode.Type() {
 	case fs.ModeDir:
 		m.isHere["."] = false
-		if isLink := exists && info.Mode().Type() == fs.ModeSymlink; isLink && !m.named {
-			return errLink
-		}
-		if !exists {
-			if err := m.makeTop(e); err != nil {
-				return err
-			}
-		}
-		if m.root, err = m.openRoot(m.top); err != nil {
-			return err
-		}
-		isUsersOwn := m.named && !m.Progress.madeDestination()
-		if m.isHere["."], e.root = true, m.root; m.Preserve && !isUsersOwn {
-			m.dirs = append(m.dirs, e)
-		}
+		return m.placeTopDirectory(e)
 	case 0:
-		if isStream := exists && !info.Mode().IsRegular(); isStream && m.named { // such as /dev/stdout; it has no root
-			m.Progress.Resumable = false
-		} else {
-			dir, name := filepath.Split(m.top)
-			if e.root, err = m.openRoot(dir + "."); err != nil {
-				return err
-			}
-			e.name = name
+		return m.placeTopFile(e)
+	}
+	return errKind
+}
+
+func (m *match) placeTopDirectory(e *downloadEntry) error {
+	if err := m.claim(e); err != nil {
+		return err
+	}
+	info, err := os.Lstat(m.top)
+	switch {
+	case err != nil:
+		if m.named {
+			m.Progress.noteMadeDestination()
 		}
-		m.files = append(m.files, e)
-	default:
-		return errKind
+		err = m.makeDirectory(e, os.Mkdir, m.top)
+	case !m.named:
+		err = checkDirectory(info)
+	}
+	if err != nil {
+		return err
+	}
+	if m.root, err = m.openRoot(m.top); err != nil {
+		return err
+	}
+	m.isHere["."], e.root = true, m.root
+	if isUsersOwn := m.named && !m.Progress.madeDestination(); !isUsersOwn {
+		m.stampLater(e)
 	}
 	return nil
 }
 
-func (m *match) makeTop(e *downloadEntry) error {
-	if m.named {
-		m.Progress.note(newDirectoryKey, "yes")
+func (m *match) placeTopFile(e *downloadEntry) error {
+	if err := m.claim(e); err != nil {
+		return err
 	}
-	return os.Mkdir(m.top, e.Mode.Perm()|0o700)
+	if m.named && isStream(m.top) { // it has no root
+		m.Progress.Resumable = false
+		m.files = append(m.files, e)
+		return nil
+	}
+	target := m.top
+	var err error
+	if m.named && isSymlink(target) {
+		if target, err = filepath.EvalSymlinks(target); err != nil {
+			return errTargetDanglingLink
+		}
+	}
+	dir, name := filepath.Split(target)
+	if e.root, err = m.openRoot(dir + "."); err != nil {
+		return err
+	}
+	e.name = name
+	m.files = append(m.files, e)
+	return nil
 }
 
 // place takes an entry below the match.
 func (m *match) place(listed nodeEntry, rel string) error {
 	e := &downloadEntry{nodeEntry: listed, root: m.root, name: rel, shown: filepath.Join(m.top, rel)}
 	e.path = m.source + "/" + rel
+	if e.Mode.IsDir() {
+		m.isHere[rel] = false
+	}
+	if err := m.claim(e); err != nil {
+		return err
+	}
 	switch e.Mode.Type() {
 	case 0:
 		m.files = append(m.files, e)
+		return nil
 	case fs.ModeSymlink:
 		m.noteLink(m.top, rel, e.Link)
-		return e.replace(func(part string) error { return m.root.Symlink(e.Link, part) })
+		return e.makeLink()
 	case fs.ModeDir:
-		m.isHere[rel] = false
-		info, err := m.root.Lstat(rel)
-		if err == nil && info.Mode().Type() == fs.ModeSymlink {
-			return errLink
-		}
-		if err != nil || !info.IsDir() {
-			if err := m.root.Mkdir(rel, e.Mode.Perm()|0o700); err != nil {
-				return err
-			}
-		}
-		if m.isHere[rel] = true; m.Preserve {
-			m.dirs = append(m.dirs, e)
-		}
+		return m.placeDirectory(e)
 	case unreadableDir:
 		return errUnreadable
-	default:
-		return errKind
 	}
-	return nil
+	return errKind
 }
 
-// stampAs gives name the time and the mode of the entry, without setuid and setgid.
-func (e *downloadEntry) stampAs(name string) error {
-	if err := e.root.Chtimes(name, time.Time{}, time.Unix(0, e.Modified)); err != nil {
+func (m *match) placeDirectory(e *downloadEntry) error {
+	info, err := m.root.Lstat(e.name)
+	if err != nil {
+		err = m.makeDirectory(e, m.root.Mkdir, e.name)
+	} else if err = checkDirectory(info); err == nil {
+		err = m.noteFileSystem(m.root, e.name) // it may be a mount point
+	}
+	if err != nil {
 		return err
 	}
-	return e.root.Chmod(name, e.Mode.Perm())
+	m.isHere[e.name] = true
+	m.stampLater(e)
+	return nil
 }

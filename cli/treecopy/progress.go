@@ -2,7 +2,6 @@ package treecopy
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,9 +12,6 @@ import (
 
 	"vcn/api"
 )
-
-// resumableBytesMin is the size from which a file goes on where it has stopped. Smaller ones begin again.
-const resumableBytesMin = 4 << 20
 
 // newDirectoryKey notes that the copy has made its destination. The next run must not copy into it.
 const newDirectoryKey = "new-directory"
@@ -84,6 +80,19 @@ func (p *Progress) note(key, value string) {
 	}
 }
 
+// noteMadeDestination records that the copy makes its destination. It syncs the journal, because a run without this
+// note would copy into the destination.
+func (p *Progress) noteMadeDestination() {
+	p.note(newDirectoryKey, "yes")
+	_ = p.file.Sync() // there may be no journal
+}
+
+// noteOpenedDirectory records that the copy makes a directory with ownerAccess, which its source lacks. The run that
+// ends the copy must take that access away.
+func (p *Progress) noteOpenedDirectory(name string) { p.note(digest("opened", name), "yes") }
+
+func (p *Progress) openedDirectory(name string) bool { return p.notes[digest("opened", name)] != "" }
+
 func (p *Progress) madeDestination() bool { return p.notes[newDirectoryKey] != "" }
 
 // counting returns a writer that counts the bytes of a file as done.
@@ -104,21 +113,4 @@ func (w countingWriter) Write(b []byte) (int, error) {
 func digest(words ...string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", words))
 	return fmt.Sprintf("%x", sum[:8])
-}
-
-// partID names the unfinished copy of one version of a file. All versions with the same destination share its first half.
-type partID struct{ destination, version string }
-
-func newPartID(destination, source string, version stamp, changed int64) partID {
-	return partID{digest(destination), digest(source, fmt.Sprint(version.Size, version.Modified, changed))}
-}
-
-func (id partID) String() string { return id.destination + id.version }
-
-var errChanged = errors.New("it has changed while it was copied")
-
-// isWholeCopy reports whether a file's first bytes, copied from an offset on, are still of one version. A file may grow
-// while it is read in one go, as the output of a job does.
-func isWholeCopy(before, after stamp, offset int64) bool {
-	return before.sameVersion(after) || offset == 0 && after.Size > before.Size
 }

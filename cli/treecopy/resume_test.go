@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,6 +53,7 @@ type trip struct {
 	up                bool
 	from, to, journal string
 	setup             string // for the node's shell
+	atBreak           func() // runs before a line that has reached its limit is hung up; may be nil
 }
 
 func inBothDirections(t *testing.T, test func(*testing.T, *trip)) {
@@ -84,7 +86,13 @@ func (r *trip) run(limit int64) (carried int64, report Report, err error) {
 	if err := errors.Join(err1, err2, cmd.Start()); err != nil {
 		r.t.Fatal(err)
 	}
-	l := &line{from: from, to: to, limit: limit, hangUp: func() { to.Close(); from.Close() }}
+	l := &line{from: from, to: to, limit: limit, hangUp: sync.OnceFunc(func() {
+		if r.atBreak != nil {
+			r.atBreak()
+		}
+		to.Close()
+		from.Close()
+	})}
 	report, err = job.Run(l, l)
 	l.hangUp()
 	_ = cmd.Wait() // a broken line ends it in some way
@@ -160,7 +168,7 @@ func TestWhatHasChangedSinceABreakIsCopiedAgain(t *testing.T) {
 
 func TestAFullDiskLeavesNoPartUnderItsName(t *testing.T) {
 	noPerl := t.TempDir()
-	for _, program := range strings.Fields("sh head cat tar base64 xargs stat mv rm dd mkdir dirname sync chmod") {
+	for _, program := range strings.Fields("sh head cat tar base64 xargs stat mv rm dd mkdir dirname sync chmod id find ls grep truncate sha256sum") {
 		path, err := exec.LookPath(program)
 		if err = errors.Join(err, os.Symlink(path, filepath.Join(noPerl, program))); err != nil {
 			t.Fatal(err)

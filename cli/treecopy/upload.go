@@ -2,6 +2,7 @@ package treecopy
 
 import (
 	"archive/tar"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"time"
 
 	"vcn/api"
 	"vcn/internal/shellquote"
@@ -22,54 +24,66 @@ type Upload struct {
 	Progress    *Progress // of earlier runs; may be nil
 }
 
-// placeRequest says whether the destination is a directory or a new name, and prints the directory that gets the copy.
+// placeRequest says whether the destination is a directory or a new name. It also prints the directory that gets the
+// copy, and a nodeAccount.
 const placeRequest = `place=into
 if [ "$sources" = made ] || [ ! -d "$to" ]; then
 	[ "$sources" != many ] || { echo "$to: there is no such directory on the node" >&2; exit 1; }
 	to=$(dirname "$to") place=as
 fi
 [ -d "$to" ] || { echo "$to: there is no such directory on the node" >&2; exit 1; }
-CDPATH= cd "$to" && printf '%s\0%s\0' $place "$(pwd -P)"`
-
-// statRequest prints the size and time, and then the name, of each file of its input that exists.
-const statRequest = `xargs -0r stat --printf '%s:%.9Y\0%n\0' -- 2>/dev/null`
+CDPATH= cd "$to" && printf '%s\0' $place "$(pwd -P)" "$(id -u) $(id -g) $(umask)"`
 
 var errNotWritten = errors.New("the node cannot write it")
 
 // Command implements Copy.
 func (u Upload) Command() string { return command(shellScript) }
 
-// uploadEntry is a file, a directory or a link that goes to the node. Its header has its name there.
+// uploadEntry is a file, a directory or a link that goes to the node. Its header has its name there, which is relative
+// to the uploader's dir unless a link on the node leads out of that.
 type uploadEntry struct {
 	tar.Header
-	here    string
-	version stamp
-	id      partID
+	here     string // its path, as the user has written it
+	source   string // its absolute path
+	version  stamp
+	isSparse bool
+	id       partID
 }
 
 // part returns the name under which a file arrives.
 func (e *uploadEntry) part() string {
-	return "./" + path.Join(path.Dir(e.Name), api.PartPrefix+e.id.String())
+	return asArgument(path.Join(path.Dir(e.Name), api.PartPrefix+e.id.String()))
 }
 
 // uploader is one run of an Upload.
 type uploader struct {
 	Upload
 	Report
-	shell   *nodeShell
-	dir     string // on the node; the names of entries begin there
-	entries []*uploadEntry
-	failed  bool // the node has complained
+	sourceHasModes bool
+	shell          *nodeShell
+	account        nodeAccount
+	dir            string // on the node; the names of entries begin there
+	entries        []*uploadEntry
+	claims         targetClaims
+	existing       map[string]*nodeFile // what the node had before this run, by name
+	hasACLs        bool                 // some of existing has an access control list
+	sync           string               // the result of syncCommand
+	failed         bool                 // the node has complained
 }
 
 // Run implements Copy.
 func (u Upload) Run(from io.Reader, to io.Writer) (Report, error) {
+	return u.runFrom(hasModes, from, to)
+}
+
+// runFrom is Run on a machine whose files have Unix permissions, or on one where Go makes them up.
+func (u Upload) runFrom(sourceHasModes bool, from io.Reader, to io.Writer) (Report, error) {
 	shell, err := openShell(from, to)
 	if err != nil {
 		return Report{}, err
 	}
 	u.Progress = u.Progress.begin()
-	up := &uploader{Upload: u, shell: shell}
+	up := &uploader{Upload: u, sourceHasModes: sourceHasModes, shell: shell, claims: targetClaims{}, existing: map[string]*nodeFile{}}
 	err = up.run()
 	return up.Report, err
 }
@@ -80,17 +94,21 @@ func (u *uploader) run() error {
 		return err
 	}
 	for _, source := range u.Sources {
-		name := newName
-		if name == "" {
-			name = copyName(source)
+		absolute, err := filepath.Abs(source)
+		if err != nil {
+			return err
 		}
-		u.scan(source, name, ".")
+		u.scan(uploadSource{source, absolute, cmp.Or(newName, copyName(source))}, ".")
 	}
-	small, large, err := u.missing()
-	if err != nil {
+	if err := u.checkTargets(); err != nil {
 		return err
 	}
-	if err := u.sendSmall(small, 0o700); err != nil {
+	u.sync = u.syncCommand()
+	if err := u.makeDirectories(); err != nil {
+		return err
+	}
+	small, large := u.missing()
+	if err := u.sendSmall(small); err != nil {
 		return err
 	}
 	for _, e := range large {
@@ -98,13 +116,16 @@ func (u *uploader) run() error {
 			return err
 		}
 	}
-	if err := u.sendSmall(u.directoriesToStamp(), 0); err != nil || !u.failed {
+	if err := u.stampDirectories(); err != nil {
+		return err
+	}
+	if err := u.shell.do("write the copy to its disk", u.inDir(u.sync), nil); err != nil || !u.failed {
 		return err
 	}
 	return ErrOnNode
 }
 
-// findPlace sets dir. It returns the name of the copy, or nothing if the sources keep theirs.
+// findPlace sets dir and account. It returns the name of the copy, or nothing if the sources keep theirs.
 func (u *uploader) findPlace() (newName string, err error) {
 	info, err := os.Stat(u.Sources[0])
 	isDirectory := err == nil && info.IsDir()
@@ -120,14 +141,20 @@ func (u *uploader) findPlace() (newName string, err error) {
 		if place == "as" {
 			newName = path.Base(onNode(u.Destination))
 		}
-		u.dir, err = word(u.shell.in)
+		if u.dir, err = word(u.shell.in); err != nil {
+			return err
+		}
+		account, err := word(u.shell.in)
+		if err == nil {
+			u.account, err = parseNodeAccount(account)
+		}
 		return err
 	})
 	if err == nil && status != 0 {
 		err = ErrOnNode
 	}
 	if isDirectory && newName != "" {
-		u.Progress.note(newDirectoryKey, "yes")
+		u.Progress.noteMadeDestination()
 	}
 	return newName, err
 }
@@ -139,33 +166,50 @@ func (u *uploader) inDir(request string) string {
 	return "cd " + shellquote.Quote(u.dir) + " || exit\n" + request
 }
 
-// scan lists the entry rel of a source, and all below it. name is the source's on the node.
-func (u *uploader) scan(source, name, rel string) {
-	here, stat := source+"/"+rel, os.Lstat
+// absolute returns the whole path of a name on the node.
+func (u *uploader) absolute(name string) string {
+	if path.IsAbs(name) {
+		return name
+	}
+	return path.Join(u.dir, name)
+}
+
+// uploadSource is one of the Sources.
+type uploadSource struct {
+	path, absolute string
+	name           string // of its copy on the node
+}
+
+// scan lists the entry rel of a source, and all below it.
+func (u *uploader) scan(source uploadSource, rel string) {
+	here, stat := source.path+"/"+rel, os.Lstat
 	if rel == "." {
-		here, stat = source, os.Stat
+		here, stat = source.path, os.Stat
 	}
 	info, err := stat(here)
 	if err != nil {
 		u.skip(here, err)
 		return
 	}
-	e := &uploadEntry{Header: tar.Header{Name: path.Join(name, rel), Mode: int64(info.Mode().Perm()), ModTime: info.ModTime()}, here: here, version: stampOf(info)}
+	e := &uploadEntry{here: here, source: filepath.Join(source.absolute, rel), version: stampOf(info)}
+	e.Name, e.ModTime = path.Join(source.name, rel), info.ModTime().Truncate(time.Second)
 	var children []fs.DirEntry
 	switch info.Mode().Type() {
 	case 0:
-		absolute, _ := filepath.Abs(here) // fails only if nothing can be read
-		e.Typeflag, e.Size, e.id = tar.TypeReg, info.Size(), newPartID(path.Join(u.dir, e.Name), absolute, e.version, 0)
+		e.Typeflag, e.Size, e.isSparse = tar.TypeReg, info.Size(), hasHoles(here, info)
 	case fs.ModeDir:
 		e.Typeflag = tar.TypeDir
 		children, err = os.ReadDir(here)
 	case fs.ModeSymlink:
 		e.Typeflag = tar.TypeSymlink
 		if e.Linkname, err = os.Readlink(here); err == nil {
-			u.noteLink(source, rel, e.Linkname)
+			u.noteLink(source.path, rel, e.Linkname)
 		}
 	default:
 		err = errKind
+	}
+	if err == nil {
+		err = u.claims.claim(e.Name, e.source, info.IsDir())
 	}
 	if err != nil {
 		u.skip(here, err)
@@ -175,57 +219,33 @@ func (u *uploader) scan(source, name, rel string) {
 		u.entries = append(u.entries, e)
 	}
 	for _, child := range children {
-		u.scan(source, name, path.Join(rel, child.Name()))
+		u.scan(source, path.Join(rel, child.Name()))
 	}
 }
 
-// readStats reads an answer of statRequest, and returns its files by name.
-func (u *uploader) readStats() (copies map[string]string, status int, err error) {
-	copies = map[string]string{}
-	status, err = u.shell.finish(func(sizeAndTime string) error {
-		name, err := word(u.shell.in)
-		copies[path.Clean(name)] = sizeAndTime
-		return err
-	})
-	return copies, status, err
-}
-
-// missing returns the entries to send: all but the files that an earlier run has copied, and that have not changed
-// on either side.
-func (u *uploader) missing() (small, large []*uploadEntry, err error) {
-	var known []string
+// missing returns the files and links to send. It leaves out the files that an earlier run has copied, and that have not
+// changed on either side. Sparse files count as large, because archive/tar cannot write holes.
+func (u *uploader) missing() (small, large []*uploadEntry) {
 	for _, e := range u.entries {
-		if u.Progress.notes[e.id.String()] != "" {
-			known = append(known, "./"+e.Name)
+		if e.Typeflag == tar.TypeSymlink {
+			small = append(small, e)
 		}
-	}
-	var copies map[string]string
-	if len(known) > 0 {
-		u.shell.start(u.inDir(statRequest), known)
-		if copies, _, err = u.readStats(); err != nil {
-			return nil, nil, err
+		if e.Typeflag != tar.TypeReg {
+			continue
 		}
-	}
-	for _, e := range u.entries {
-		u.Progress.TotalBytes.Add(e.Size)
-		switch now, exists := copies[e.Name]; {
-		case exists && now == u.Progress.notes[e.id.String()]:
+		e.id = newPartID(u.absolute(e.Name), e.source, e.version, 0)
+		switch old := u.existing[e.Name]; {
+		case old != nil && old.sizeAndTime == u.Progress.notes[e.id.String()]:
 			u.Progress.DoneBytes.Add(e.Size)
-		case e.Size >= resumableBytesMin:
+		case old != nil && !old.writable:
+			u.skip(e.here, errTargetReadOnly)
+			continue
+		case e.Size >= resumableBytesMin || e.isSparse:
 			large = append(large, e)
 		default:
 			small = append(small, e)
 		}
+		u.Progress.TotalBytes.Add(e.Size)
 	}
-	return small, large, nil
-}
-
-// directoriesToStamp returns the directories that get their own mode or time after their files have come.
-func (u *uploader) directoriesToStamp() (dirs []*uploadEntry) {
-	for _, e := range u.entries {
-		if isClosed := e.Mode&0o700 != 0o700; e.Typeflag == tar.TypeDir && (u.Preserve || isClosed) {
-			dirs = append(dirs, e)
-		}
-	}
-	return dirs
+	return small, large
 }

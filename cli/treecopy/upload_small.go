@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 )
 
 // Bounds of one archive.
@@ -15,13 +16,16 @@ const (
 	batchEntriesMax = 2000
 )
 
-// batchRequest takes a list with the size, the hidden name and the name of each file, and then an archive that has the
-// hidden names. It renames the files that are whole and removes the others, also after a break or on a full disk. Perl
-// only saves two processes for each file.
+// batchRequest takes two lists and an archive of parts and links. The first list has the size, the part and the name of
+// each file, and the second has arguments for attributesScript. The request syncs the parts, renames those that are whole
+// and removes the others, also after a break or on a full disk. Perl only saves two processes for each file.
 const batchRequest = `trap '' PIPE
 list=$(head -c "$listBytes" | base64)
-tar -x -f - -b 128 --no-same-owner --keep-directory-symlink --warning=no-timestamp $options
+attributes=$(head -c "$attributesBytes" | base64)
+` + extractCommand + ` --same-permissions $options
 status=$?
+printf %s "$attributes" | base64 -d | xargs -0rn4 sh -c '` + attributesScript + `' sh
+syncParts || { printf %s "$list" | base64 -d | xargs -0rn3 sh -c 'rm -f "$2"' sh; exit 1; }
 printf %s "$list" | base64 -d | if command -v perl >/dev/null; then
 	perl -0 -e 'chomp(@w = <STDIN>); while (($size, $part, $name) = splice @w, 0, 3) {
 		if (!-f $part or -s _ != $size) { unlink $part }
@@ -29,22 +33,24 @@ printf %s "$list" | base64 -d | if command -v perl >/dev/null; then
 		else { warn "$name: $!\n"; unlink $part } }'
 else
 	xargs -0rn3 sh -c '[ "$(stat -c %s "$2" 2>/dev/null)" = "$1" ] && mv -fT "$2" "$3" && printf "%s\0" "$3" || rm -f "$2"' sh
-fi | ` + statRequest + `
+fi | ` + inspectRequest + `
 exit $status`
+
+const extractCommand = "tar -x -f - -b 128 -P --no-same-owner --warning=no-timestamp"
 
 // batch is an archive in the making.
 type batch struct {
-	list, archive bytes.Buffer
-	files         []*uploadEntry
+	list, attributes, archive bytes.Buffer
+	files                     []*uploadEntry
 }
 
-// sendSmall sends entries in archives. Directories get the bits of openMode beside their own.
-func (u *uploader) sendSmall(entries []*uploadEntry, openMode int64) error {
+// sendSmall sends files and links in archives.
+func (u *uploader) sendSmall(entries []*uploadEntry) error {
 	var b batch
 	for len(entries) > 0 {
 		out := tar.NewWriter(&b.archive)
 		for count := 0; len(entries) > 0 && b.hasRoom(count); count, entries = count+1, entries[1:] {
-			if err := u.pack(&b, out, entries[0], openMode); err != nil {
+			if err := u.pack(&b, out, entries[0]); err != nil {
 				return err
 			}
 		}
@@ -52,6 +58,7 @@ func (u *uploader) sendSmall(entries []*uploadEntry, openMode int64) error {
 			return err
 		}
 		b.list.Reset()
+		b.attributes.Reset()
 		b.archive.Reset()
 		b.files = nil
 	}
@@ -62,12 +69,9 @@ func (b *batch) hasRoom(entries int) bool {
 	return entries < batchEntriesMax && b.archive.Len() < batchBytesMax
 }
 
-func (u *uploader) pack(b *batch, out *tar.Writer, e *uploadEntry, openMode int64) error {
+func (u *uploader) pack(b *batch, out *tar.Writer, e *uploadEntry) error {
 	h := e.Header
-	if h.Typeflag == tar.TypeDir {
-		h.Mode |= openMode
-	}
-	if h.Typeflag != tar.TypeReg {
+	if h.Typeflag == tar.TypeSymlink {
 		return out.WriteHeader(&h)
 	}
 	content, err := readSmall(e.here, e.Size)
@@ -75,11 +79,15 @@ func (u *uploader) pack(b *batch, out *tar.Writer, e *uploadEntry, openMode int6
 		u.skip(e.here, err)
 		return nil
 	}
-	h.Name = e.part()
+	h.Name, h.Mode = e.part(), int64(u.finalMode(e))
+	if u.needsAttributes(e) {
+		h.Mode = 0o600 // until the part has the right group
+		b.attributes.WriteString(strings.Join(u.attributeArguments(e), "\x00") + "\x00")
+	}
 	if err := out.WriteHeader(&h); err != nil {
 		return err
 	}
-	fmt.Fprintf(&b.list, "%d\x00%s\x00./%s\x00", e.Size, e.part(), e.Name)
+	fmt.Fprintf(&b.list, "%d\x00%s\x00%s\x00", e.Size, h.Name, asArgument(e.Name))
 	b.files = append(b.files, e)
 	_, err = out.Write(content)
 	return err
@@ -99,14 +107,19 @@ func readSmall(name string, size int64) ([]byte, error) {
 	return content, err
 }
 
-func (u *uploader) sendBatch(b *batch) error {
-	options := "--touch --no-same-permissions"
+// timeOption returns the option with which tar ignores the times of an archive, unless they are to be kept.
+func (u *uploader) timeOption() string {
 	if u.Preserve {
-		options = "--same-permissions"
+		return ""
 	}
-	request := fmt.Sprintf("listBytes=%d options='%s'\n%s", b.list.Len(), options, batchRequest)
-	u.shell.startWith(u.inDir(request), b.list.String()+b.archive.String())
-	copies, status, err := u.readStats()
+	return "--touch"
+}
+
+func (u *uploader) sendBatch(b *batch) error {
+	request := fmt.Sprintf("listBytes=%d attributesBytes=%d options=%s\nsyncParts() { %s; }\n%s",
+		b.list.Len(), b.attributes.Len(), u.timeOption(), u.sync, batchRequest)
+	u.shell.startWith(u.inDir(request), b.list.String()+b.attributes.String()+b.archive.String())
+	copies, status, err := u.readFiles()
 	if err != nil {
 		return err
 	}
@@ -120,10 +133,10 @@ func (u *uploader) sendBatch(b *batch) error {
 }
 
 // noteCopy reports whether a file is among the copies that the node has made, and notes the outcome.
-func (u *uploader) noteCopy(e *uploadEntry, copies map[string]string) bool {
-	sizeAndTime, isThere := copies[e.Name]
+func (u *uploader) noteCopy(e *uploadEntry, copies map[string]*nodeFile) bool {
+	file, isThere := copies[e.Name]
 	if isThere {
-		u.Progress.note(e.id.String(), sizeAndTime)
+		u.Progress.note(e.id.String(), file.sizeAndTime)
 	} else {
 		u.skip(e.here, errNotWritten)
 	}

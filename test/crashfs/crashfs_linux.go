@@ -6,52 +6,71 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// From linux/ext4.h.
+// From linux/ext4.h and linux/fs.h.
 const (
 	ioctlShutdown      = 0x8004587d
 	shutdownNoLogFlush = 2
+	ioctlFreeze        = 0xc0045877
+	ioctlThaw          = 0xc0045878
 )
+
+// stallTime is how long each step of CrashDuringWriteback has to reach the stalled disk. If it is too short for a busy
+// machine, the crash only does less harm.
+const stallTime = 30 * time.Millisecond
 
 // FS is a mounted file system. It is unmounted when the test ends.
 type FS struct {
 	Dir   string
 	t     *testing.T
+	store string // another file system, which has the image. Freezing it stalls the disk.
 	image string
 }
 
-// New makes and mounts a file system of 256 MiB.
+// New makes and mounts a file system of 64 MiB.
 func New(t *testing.T) *FS {
-	f := &FS{Dir: t.TempDir(), t: t, image: filepath.Join(t.TempDir(), "image")}
-	f.run("mkfs.ext4", "-q", "-b", "4096", f.image, "256M")
-	f.mount()
-	t.Cleanup(func() { f.run("umount", f.Dir) })
+	f := &FS{Dir: t.TempDir(), t: t, store: t.TempDir()}
+	f.image = filepath.Join(f.store, "image")
+	f.make(filepath.Join(t.TempDir(), "store"), "2G", f.store)
+	f.make(f.image, "64M", f.Dir)
 	return f
 }
 
-func (f *FS) mount() { f.run("mount", "-o", "loop", f.image, f.Dir) }
+func (f *FS) make(image, size, dir string) {
+	f.run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init", image, size)
+	f.mount(image, dir)
+	f.t.Cleanup(func() { f.run("umount", "--lazy", dir) })
+}
 
-func (f *FS) run(program string, args ...string) {
+func (f *FS) mount(image, dir string) { f.run("mount", "-o", "loop,noinit_itable", image, dir) }
+
+func (f *FS) run(program string, args ...string) string {
 	f.t.Helper()
-	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+	out, err := exec.Command(program, args...).CombinedOutput()
+	if err != nil {
 		f.t.Fatalf("%s: %v: %s", program, err, out)
+	}
+	return string(out)
+}
+
+func (f *FS) ioctl(dir string, request uint, argument int) {
+	file, err := os.Open(dir)
+	if err == nil {
+		err = errors.Join(unix.IoctlSetPointerInt(int(file.Fd()), request, argument), file.Close())
+	}
+	if err != nil {
+		f.t.Errorf("ioctl %#x of %s: %v", request, dir, err)
 	}
 }
 
 // Crash shuts the file system down without a flush of its journal. Each write fails from then on. Any goroutine may call it.
-func (f *FS) Crash() {
-	dir, err := os.Open(f.Dir)
-	if err == nil {
-		err = errors.Join(unix.IoctlSetPointerInt(int(dir.Fd()), ioctlShutdown, shutdownNoLogFlush), dir.Close())
-	}
-	if err != nil {
-		f.t.Errorf("shut down %s: %v", f.Dir, err)
-	}
-}
+func (f *FS) Crash() { f.ioctl(f.Dir, ioctlShutdown, shutdownNoLogFlush) }
 
 // CrashDuringWriteback is Crash at the worst moment. It starts the writeback of all files, and commits the journal while
 // that is under way. The journal then has the new sizes of files, but not yet that their blocks were written, so these
@@ -63,7 +82,22 @@ func (f *FS) CrashDuringWriteback() {
 		return
 	}
 	defer marker.Close()
-	_ = os.Remove(marker.Name())
+	f.ioctl(f.store, ioctlFreeze, 0)
+	var stalled sync.WaitGroup
+	stalled.Go(f.startWriteback)
+	time.Sleep(stallTime)
+	stalled.Go(func() {
+		if err := errors.Join(os.Remove(marker.Name()), marker.Sync()); err != nil {
+			f.t.Error(err)
+		}
+		f.Crash()
+	})
+	time.Sleep(stallTime)
+	f.ioctl(f.store, ioctlThaw, 0)
+	stalled.Wait()
+}
+
+func (f *FS) startWriteback() {
 	_ = filepath.WalkDir(f.Dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return nil // the test's writer may rename files meanwhile
@@ -74,15 +108,16 @@ func (f *FS) CrashDuringWriteback() {
 		}
 		return nil
 	})
-	if err := marker.Sync(); err != nil {
-		f.t.Error(err)
-	}
-	f.Crash()
 }
 
 // Reboot mounts the file system again, which replays its journal. No process may have a file of it open.
 func (f *FS) Reboot() {
 	f.t.Helper()
 	f.run("umount", f.Dir)
-	f.mount()
+	// A mount namespace that was made meanwhile keeps the dead file system alive, and mount would return that again.
+	if f.run("losetup", "--associated", f.image) != "" {
+		f.run("cp", f.image, f.image+".new")
+		f.run("mv", f.image+".new", f.image)
+	}
+	f.mount(f.image, f.Dir)
 }

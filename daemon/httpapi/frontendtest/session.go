@@ -34,6 +34,10 @@ func (f *Frontends) session(as login, asked ssh.NewChannel) {
 	var tty terminal
 	var programs sync.WaitGroup
 	defer func() {
+		if tty.outer == nil { // OpenSSH only closes the input and output of such a command, so it gets time to end
+			defer time.AfterFunc(3*time.Second, end).Stop()
+			programs.Wait()
+		}
 		end()
 		tty.outer.Close()
 		programs.Wait() // one of them may be starting with the inner end
@@ -70,10 +74,6 @@ func (f *Frontends) session(as login, asked ssh.NewChannel) {
 	}
 }
 
-// exitTimeMax is how long a command without a terminal may run after its channel has closed. OpenSSH does not kill such
-// a command at all: it only closes its input and output.
-const exitTimeMax = 3 * time.Second
-
 func (f *Frontends) run(ctx context.Context, as login, command string, ch ssh.Channel, tty terminal) int {
 	if f.Run != nil {
 		return f.Run(as.account, command, ch)
@@ -85,22 +85,7 @@ func (f *Frontends) run(ctx context.Context, as login, command string, ch ssh.Ch
 	cmd.Dir = as.home
 	cmd.Env = []string{"PATH=" + f.bin + ":/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + as.account, "TERM=" + tty.kind, "PS1=" + as.account + "@frontend:~$ "}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: tty.outer != nil}
-	exited := make(chan struct{})
-	defer close(exited)
-	cmd.Cancel = func() error {
-		kill := func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-		if tty.outer != nil {
-			return kill()
-		}
-		go func() {
-			select {
-			case <-exited:
-			case <-time.After(exitTimeMax):
-				_ = kill() // it may just have ended
-			}
-		}()
-		return nil
-	}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	var input io.WriteCloser = tty.outer
 	if tty.outer != nil {
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = tty.inner, tty.inner, tty.inner

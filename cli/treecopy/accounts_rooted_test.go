@@ -29,8 +29,11 @@ func runAsMember(t *testing.T, test string, env ...string) {
 	}
 }
 
-// Modes do not stop root, so only this run meets targets that are not writable.
-func TestCopiesDoWhatGNUcpDoesWithoutRoot(t *testing.T) { runAsMember(t, "TestCopiesDoWhatGNUcpDoes") }
+// Modes do not stop root, so only these runs meet targets that are not writable.
+func TestCopiesWorkWithoutRoot(t *testing.T) {
+	runAsMember(t, "TestReadOnlyFilesOfTheCopyItselfAreReplacedAfterABreak")
+	runAsMember(t, "TestCopiesDoWhatGNUcpDoes")
+}
 
 const aclAttribute = "system.posix_acl_access"
 

@@ -1,8 +1,8 @@
 // Package treecopy copies files, directories and links between this machine and a node. The
 // caller runs a command of this package on the node, and connects its standard input and output.
 //
-//	Upload:   list here ──▶ small files in archives ──▶ large files from an offset ──▶ renamed there
-//	Download: the node's list, checked here ──▶ small files in an archive ──▶ large files from an offset
+//	Upload:   list here ──▶ check the targets ──▶ small files in archives, large ones from an offset ──▶ sync ──▶ rename
+//	Download: the node's list, checked here ──▶ the same steps
 //
 // The directory of a run is a Project. For it, the node lists its files, and this machine decides:
 //
@@ -16,8 +16,11 @@
 //   - A download writes only the names that were asked for, and never through a link below its
 //     destination, whatever the node sends.
 //   - A file of an Upload or a Download, and a result, appears whole or not at all.
+//   - When an Upload or a Download succeeds, its files are on the disk.
+//   - An Upload or a Download treats existing targets, modes and holes as GNU cp -R does, and no source
+//     overwrites another. docs/reference/copies.md lists the differences.
 //   - With the same Progress, another run leaves out the files that have arrived and not changed. A large
-//     file goes on where it has stopped, if its source has the same size and time.
+//     file goes on after the bytes that are synced or verified, if its source has the same size and time.
 //   - Each entry that is not copied is in the Report.
 //
 // Decisions: docs/design/cli.md and docs/design/runs.md.

@@ -48,7 +48,7 @@ func (d *downloader) missing() (small, large []*downloadEntry) {
 		}
 		if e.replaced != nil && d.Progress.notes[e.id().String()] == sizeAndTime(e.replaced) {
 			d.Progress.DoneBytes.Add(e.Size)
-		} else if err := e.checkFile(); err != nil {
+		} else if err := d.checkFile(e); err != nil {
 			d.skip(e.shown, err)
 			continue
 		} else if e.Size >= resumableBytesMin {

@@ -19,7 +19,7 @@ import (
 // If plain bytes are missing, the request ends the shell, because nothing else could tell where the bytes end.
 const rangeRequest = `[ -f "$file" ] && [ -r "$file" ] || { printf '\0'; exit; }
 form=plain
-[ $(($(stat -L -c '%b * %B < %s' "$file"))) = 0 ] || form=sparse
+[ $(($(stat -L -c '%b * %B < %s' "$file" || echo 0))) = 0 ] || form=sparse
 if [ $form = sparse ] && [ "$offset" = 0 ]; then
 	printf 'archive\0'
 	printf '%s\0' "$file" | ` + packCommand + ` || [ $? = 1 ] || exit

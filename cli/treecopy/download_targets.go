@@ -43,7 +43,7 @@ func checkDirectory(old fs.FileInfo) error {
 
 // checkFile returns why a file must not replace what exists. A link is not followed, because an earlier download may
 // have brought it from the node.
-func (e *downloadEntry) checkFile() error {
+func (d *downloader) checkFile(e *downloadEntry) error {
 	switch {
 	case e.replaced == nil:
 		return nil
@@ -53,6 +53,8 @@ func (e *downloadEntry) checkFile() error {
 		return errTargetLink
 	case !e.replaced.Mode().IsRegular():
 		return errTargetNotFile
+	case d.Progress.isRestricted(e.shown):
+		return nil
 	}
 	file, err := e.root.OpenFile(e.name, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrPermission) {
@@ -78,14 +80,14 @@ func (e *downloadEntry) makeLink() error {
 
 func (d *downloader) makeDirectory(e *downloadEntry, mkdir func(string, fs.FileMode) error, name string) error {
 	if e.Mode&ownerAccess != ownerAccess {
-		d.Progress.noteOpenedDirectory(e.shown)
+		d.Progress.noteRestricted(e.shown)
 	}
 	return mkdir(name, e.Mode.Perm()|ownerAccess)
 }
 
 // stampLater notes a directory for stampDirectories, if it needs that.
 func (d *downloader) stampLater(e *downloadEntry) {
-	if d.Preserve || d.Progress.openedDirectory(e.shown) {
+	if d.Preserve || d.Progress.isRestricted(e.shown) {
 		d.dirs[filepath.Clean(e.shown)] = e
 	}
 }
@@ -156,6 +158,9 @@ func (d *downloader) rename(e *downloadEntry, part string) error {
 		if err := e.setTime(part); err != nil {
 			return err
 		}
+	}
+	if getsSourceMode := e.replaced == nil || d.Preserve; getsSourceMode && e.Mode&ownerWrite == 0 {
+		d.Progress.noteRestricted(e.shown)
 	}
 	if err := e.root.Rename(part, e.name); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // part returns the path of the only part in the copy.
@@ -199,6 +200,19 @@ func TestADownloadSyncsAllButTheTailOfItsPart(t *testing.T) {
 	if _, _ = w.Write(data); w.sync() == nil || file.size != 800*mib {
 		t.Errorf("after a sync that has failed, the part has %d bytes", file.size)
 	}
+}
+
+// Modes do not stop root, so TestCopiesWorkWithoutRoot runs this test too.
+func TestReadOnlyFilesOfTheCopyItselfAreReplacedAfterABreak(t *testing.T) {
+	inBothDirections(t, func(t *testing.T, r *trip) {
+		a, b, then := r.from+"/data/a", r.from+"/data/b", time.Unix(1e9, 0)
+		r.write("a", mib, 1)
+		r.write("b", mib, 2)
+		must(t, os.Chmod(a, 0o444), os.Chmod(b, 0o444))
+		r.breakAfter(mib + mib/2)
+		must(t, os.Chtimes(a, then, then), os.Chtimes(b, then, then))
+		r.finish()
+	})
 }
 
 func TestAClosedDirectoryGetsItsModeAfterABreak(t *testing.T) {

@@ -87,11 +87,11 @@ func (p *Progress) noteMadeDestination() {
 	_ = p.file.Sync() // there may be no journal
 }
 
-// noteOpenedDirectory records that the copy makes a directory with ownerAccess, which its source lacks. The run that
-// ends the copy must take that access away.
-func (p *Progress) noteOpenedDirectory(name string) { p.note(digest("opened", name), "yes") }
+// noteRestricted records that the copy makes an entry whose mode restricts its owner. A later run may replace such a
+// file although it is read-only. Such a directory has ownerAccess until the run that ends the copy takes that away.
+func (p *Progress) noteRestricted(name string) { p.note(digest("restricted", name), "yes") }
 
-func (p *Progress) openedDirectory(name string) bool { return p.notes[digest("opened", name)] != "" }
+func (p *Progress) isRestricted(name string) bool { return p.notes[digest("restricted", name)] != "" }
 
 func (p *Progress) madeDestination() bool { return p.notes[newDirectoryKey] != "" }
 

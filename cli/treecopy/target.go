@@ -49,8 +49,11 @@ func (e sameTargetError) Error() string {
 	return fmt.Sprintf("it would overwrite the copy of %.300s", e.first)
 }
 
-// ownerAccess is added to the mode of a new directory while the copy fills it.
-const ownerAccess = 0o700
+const (
+	// ownerAccess is added to the mode of a new directory while the copy fills it.
+	ownerAccess = 0o700
+	ownerWrite  = 0o200
+)
 
 // groupMatters reports whether a mode gives the file's group other rights than everybody else.
 func groupMatters(mode fs.FileMode) bool { return mode>>3&7 != mode&7 }

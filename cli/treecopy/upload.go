@@ -237,7 +237,7 @@ func (u *uploader) missing() (small, large []*uploadEntry) {
 		switch old := u.existing[e.Name]; {
 		case old != nil && old.sizeAndTime == u.Progress.notes[e.id.String()]:
 			u.Progress.DoneBytes.Add(e.Size)
-		case old != nil && !old.writable:
+		case old != nil && !old.writable && !u.Progress.isRestricted(u.absolute(e.Name)):
 			u.skip(e.here, errTargetReadOnly)
 			continue
 		case e.Size >= resumableBytesMin || e.isSparse:
@@ -246,6 +246,9 @@ func (u *uploader) missing() (small, large []*uploadEntry) {
 			small = append(small, e)
 		}
 		u.Progress.TotalBytes.Add(e.Size)
+		if u.getsSourceMode(e) && e.version.Mode&ownerWrite == 0 {
+			u.Progress.noteRestricted(u.absolute(e.Name))
+		}
 	}
 	return small, large
 }

@@ -21,7 +21,7 @@ func (u *uploader) makeDirectories() error {
 		isMade[e.Name] = true
 		mode := u.finalMode(e)
 		if mode&ownerAccess != ownerAccess {
-			u.Progress.noteOpenedDirectory(u.absolute(e.Name))
+			u.Progress.noteRestricted(u.absolute(e.Name))
 		}
 		headers = append(headers, e.headerWith(mode|ownerAccess))
 	}
@@ -33,7 +33,7 @@ func (u *uploader) makeDirectories() error {
 func (u *uploader) stampDirectories() error {
 	var headers []tar.Header
 	for _, e := range u.entries {
-		if e.Typeflag == tar.TypeDir && (u.Preserve || u.Progress.openedDirectory(u.absolute(e.Name))) {
+		if e.Typeflag == tar.TypeDir && (u.Preserve || u.Progress.isRestricted(u.absolute(e.Name))) {
 			headers = append(headers, e.headerWith(u.finalMode(e)))
 		}
 	}

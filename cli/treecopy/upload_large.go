@@ -35,7 +35,7 @@ const partCheck = `[ "$(stat -c %s "$part")" -ge "$written" ] || exit
 const chunkRequest = partCheck + `sync "$part" &
 status=0
 for extent in $extents; do
-	dd of="$part" bs=1M seek="${extent%+*}" count="${extent#*+}" iflag=count_bytes,fullblock oflag=seek_bytes \
+	dd of="$part" bs=128K seek="${extent%+*}" count="${extent#*+}" iflag=count_bytes,fullblock oflag=seek_bytes \
 		conv=notrunc,nocreat status=none || { status=1; break; }
 done
 wait $! || { truncate -c -s "<$synced" "$part"; exit 1; }

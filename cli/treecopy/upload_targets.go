@@ -170,10 +170,15 @@ func (u *uploader) finalMode(e *uploadEntry) fs.FileMode {
 	switch {
 	case u.Preserve && u.sourceHasModes:
 		return e.version.Mode.Perm()
-	case old != nil && !u.Progress.openedDirectory(u.absolute(e.Name)):
+	case old != nil && !u.Progress.isRestricted(u.absolute(e.Name)):
 		return old.mode
 	}
 	return e.version.Mode.Perm() &^ u.account.umask
+}
+
+// getsSourceMode reports whether a file's copy takes its mode from its source, and not from a file that it replaces.
+func (u *uploader) getsSourceMode(e *uploadEntry) bool {
+	return u.existing[e.Name] == nil || u.Preserve && u.sourceHasModes
 }
 
 // needsAttributes reports whether a file's part must get more than a mode from the file that it replaces: its owner,

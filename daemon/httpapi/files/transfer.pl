@@ -12,7 +12,6 @@
 use strict;
 use Errno;
 use Fcntl qw(:DEFAULT :flock);
-use IO::Handle;
 
 my ($RECORDS, $PREFIX, $SUFFIX, $LIFETIME, $operation, @arguments) = @ARGV;
 my ($BLOCK_BYTES, $FINISHED_LIFETIME, $LISTED_MAX, $SYNC_SECONDS) = (1 << 20, 86400, 100, 10);
@@ -33,6 +32,12 @@ sub folder_of { $_[0] =~ m{^(.*/)}s ? $1 : './' }
 sub part_of { folder_of($_[0]{path}) . $PREFIX . $_[0]{id} }
 sub checkpoint_of { part_of($_[0]) . $SUFFIX }
 sub identity { join ':', (lstat $_[0])[7, 1, 9] }
+
+# fsync syncs a handle. It is no method call, because that would load IO::File, which takes longer than a small upload.
+sub fsync {
+	require IO;
+	return IO::Handle::sync($_[0]);
+}
 
 # output_of returns what a program prints.
 sub output_of {
@@ -143,7 +148,7 @@ sub has_writer {
 # sync_part syncs a locked part. If that fails, it drops the unsynced bytes, which a second sync would not write.
 sub sync_part {
 	my ($upload, $part) = @_;
-	return if $part->sync;
+	return if fsync($part);
 	my $cause = $! + 0;
 	truncate $part, synced_bytes($upload, $part);
 	$! = $cause;
@@ -156,7 +161,7 @@ sub save {
 	sync_part($upload, $part);
 	my $checkpoint = open_checkpoint($upload);
 	write_checkpoint($checkpoint, (stat $part)[7]);
-	$checkpoint->sync or fail();
+	fsync($checkpoint) or fail();
 }
 
 # lock_part locks the part, and refuses to go on if another request has finished it or removed it.
@@ -182,7 +187,7 @@ sub lock_end {
 # sync_folder makes the names in a folder durable, unless the account may only write there.
 sub sync_folder {
 	sysopen my $folder, $_[0], O_RDONLY | O_DIRECTORY or return;
-	$folder->sync or fail();
+	fsync($folder) or fail();
 }
 
 sub finish {

@@ -19,7 +19,7 @@ func shell(script string, args ...string) string {
 }
 
 // newCopyScript returns a script that makes a copy at the path $1. fill must make the copy as "$part/copy". The copy gets
-// its name when it is whole, and replaces nothing.
+// its name when it is whole and on the disk, and replaces nothing.
 func newCopyScript(fill string) string {
 	return `exec 2>/dev/null
 part=$(mktemp -d -- "$(dirname -- "$1")/` + api.PartPrefix + `XXXXXXXX")
@@ -27,8 +27,10 @@ trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
 trap 'exit 1' HUP TERM
 ` + fill + `
 chmod -R u+w -- "$part/copy"
+sync -f -- "$part"
 mv -nT -- "$part/copy" "$1"
-[ ! -e "$part/copy" ]`
+[ ! -e "$part/copy" ]
+sync -- "$part"`
 }
 
 // CopyCommand returns the command that copies a file or a folder on one frontend.

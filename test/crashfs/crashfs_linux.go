@@ -2,6 +2,7 @@ package crashfs
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -34,16 +35,19 @@ type FS struct {
 }
 
 // New makes and mounts a file system of 64 MiB.
-func New(t *testing.T) *FS {
+func New(t *testing.T) *FS { return NewOfSize(t, 64<<20) }
+
+// NewOfSize is New for another size. Its image is a sparse file.
+func NewOfSize(t *testing.T, bytes int64) *FS {
 	f := &FS{Dir: t.TempDir(), t: t, store: t.TempDir()}
 	f.image = filepath.Join(f.store, "image")
-	f.make(filepath.Join(t.TempDir(), "store"), "2G", f.store)
-	f.make(f.image, "64M", f.Dir)
+	f.make(filepath.Join(t.TempDir(), "store"), 2*bytes+2<<30, f.store)
+	f.make(f.image, bytes, f.Dir)
 	return f
 }
 
-func (f *FS) make(image, size, dir string) {
-	f.run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init", image, size)
+func (f *FS) make(image string, bytes int64, dir string) {
+	f.run("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init", image, fmt.Sprintf("%dK", bytes>>10))
 	f.mount(image, dir)
 	f.t.Cleanup(func() { f.run("umount", "--lazy", dir) })
 }

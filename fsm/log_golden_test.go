@@ -118,7 +118,7 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, CutOff: "at noon: it was paused", Pause: "for 2s from noon", Blocked: true, BlockedBy: "d", Lasting: true, Unchanged: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1, Scheduled: true}, Inventory: model.InventoryReport{Asked: 5, Digest: "d", Body: "{}"}, Repair: "its tap is back", Damaged: true, LostWrites: true, CutOff: "at noon: it was paused", Pause: "for 2s from noon", Blocked: true, BlockedBy: "d", Lasting: true, Unchanged: true, Lacks: true, CPU: vcpu.Guest{Model: "m", QEMU: "7.2.22", QEMUReplaced: true}, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", ShareTrouble: "s", Outdated: true, Quiet: true, Transferring: true, Queue: "q", Workers: "w",
 			Run: model.RunReport{State: api.RunFailed, Message: "m", Log: "l", ExitCode: 3, Started: true, Attached: true}}}},
 		TokenCreate{Token: token, By: "op"},

@@ -80,13 +80,14 @@ func accountDebts(v *fsm.View) (out []debt) {
 	return out
 }
 
-// checkAccounts fails if an entry has taken the account of a member, or one with keys of its own.
+// checkAccounts fails if an entry has taken the account of a member, or one with keys of its own. A cancelled
+// reservation needs no accounts, because it can never run.
 func checkAccounts(before, v *fsm.View) error {
 	for old := range before.EachReservation() {
 		r, ok := v.Reservation(old.ID)
 		for _, u := range old.Spec.Users {
 			stays := u.Name != mallory.Name && (u.Member == "" || v.RoleIn(r.Project, u.Member) == api.RoleMember)
-			if ok && stays && !r.HasAccount(u.Name) {
+			if ok && r.State != api.StateCancelled && stays && !r.HasAccount(u.Name) {
 				return fmt.Errorf("%s has lost the account of %s, who has not left", r.Name, u.Name)
 			}
 		}

@@ -72,6 +72,7 @@ func (c HostForget) apply(t *tx) error {
 		t.tellLosses(&h)
 	}
 	t.liftPeerBar(h.ID)
+	reported := t.reservationsReportedBy(h.ID)
 	t.silence(h.ID)
 	t.loseImages()
 	t.keepImports()
@@ -91,6 +92,11 @@ func (c HostForget) apply(t *tx) error {
 	for _, id := range t.networksHeldFor(h.ID) {
 		t.settle(id)
 	}
+	if t.has(forgetSettlesReported) {
+		for _, id := range reported { // a cluster that ends also waits for a disk that it has given up and no longer books
+			t.settle(id)
+		}
+	}
 	t.eased = append(t.eased, h.ID)
 	return nil
 }
@@ -106,6 +112,17 @@ func (t *tx) loseImages() {
 		t.put(tabImages, &img)
 		t.imageChanged(img.Recipe)
 	}
+}
+
+// reservationsReportedBy returns the reservations that a host's last report names, in order.
+func (r reader) reservationsReportedBy(host string) (ids []string) {
+	for o := range scan[objectRow](r, tabObjects, "id", key(host)) {
+		if o.Reservation != "" {
+			ids = append(ids, o.Reservation)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // silence removes what a host has said.

@@ -190,9 +190,10 @@ const (
 const (
 	_ Rule = formatSeventhRelease
 
-	trimmedOccurrences   // an occurrence that is cancelled before it is provisioned loses its accounts and workers
-	boundedCancellations // a project keeps only its latest cancellations
-	withheldAccounts     // the last occurrence records what a later one lacked that was cancelled
+	trimmedOccurrences    // an occurrence that is cancelled before it is provisioned loses its accounts and workers
+	boundedCancellations  // a project keeps only its latest cancellations
+	forgetSettlesReported // to forget a host settles each reservation that its last report names
+	withheldAccounts      // the last occurrence records what a later one lacked that was cancelled
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -70,6 +70,25 @@ func TestWorkerOfALostStoreGetsANewDiskAfterTenMinutes(t *testing.T) {
 	})
 }
 
+func TestClusterEndsOnceTheStoreOfAnAbandonedDiskIsForgotten(t *testing.T) {
+	playScenario(t, func(site *scenario) {
+		s := strandWorker(site, "")
+		s.inflict("power", s.store)
+		s.require(s.within(15*time.Minute, s.isBack), "the worker is %+v", s.now())
+		s.custody.allow(s.homes(), false)
+		s.do("release", func(ctx context.Context, c *control.Control) error {
+			_, err := c.Release(ctx, somebody(), s.id)
+			return err
+		})
+		s.run(10 * time.Minute)
+		s.do("forget", func(ctx context.Context, c *control.Control) error {
+			_, err := c.Forget(ctx, somebody(), s.store.id, api.ForgetRequest{Reason: "burnt"})
+			return err
+		})
+		s.wantSoon("the end of the cluster", func() bool { return s.cluster().State == api.StateEnded })
+	})
+}
+
 func TestWorkerWaitsForItsLostStore(t *testing.T) {
 	for name, c := range map[string]struct {
 		format byte

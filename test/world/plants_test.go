@@ -59,11 +59,13 @@ func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) 
 // plantedFrom has the seed at which the search for a mistake begins, if few worlds show it. That only saves time. When seeds
 // have drifted, the search takes minutes again, and -v prints the new numbers.
 var plantedFrom = map[string]uint64{
-	"nodes get no updates":                            160,
-	"nodes are not compared with new editions":        91,
-	"a host that does not answer counts as clean":     373,
-	"backups are counted by the name of their volume": 209,
-	"deleted volumes give way to no promise":          1233,
+	"nodes get no updates":                            268,
+	"nodes are not compared with new editions":        97,
+	"a host that does not answer counts as clean":     603,
+	"a host does not tell of jobs without a limit":    325,
+	"backups are counted by the name of their volume": 993,
+	"deleted volumes give way to no promise":          1489,
+	"weights count for nothing":                       283,
 	"workers do not follow the queue":                 367,
 }
 

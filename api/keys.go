@@ -267,11 +267,28 @@ func checkKey(k string) string {
 		return fmt.Sprintf("at most %s", Quantity(KeySizeMax))
 	}
 	oneLine := !strings.ContainsFunc(k, unicode.IsControl)
-	if _, _, _, _, err := ssh.ParseAuthorizedKey([]byte(k)); err == nil && oneLine && !IsPrivateKey(k) {
+	_, _, _, _, err := ssh.ParseAuthorizedKey([]byte(k))
+	if isKey := err == nil || hasDSAKey(k); isKey && oneLine && !IsPrivateKey(k) {
 		return ""
 	}
 	if _, want := readKey(k); want != "" {
 		return want
 	}
 	return wantKey + ", on one line and without tabs"
+}
+
+// hasDSAKey reports whether a line has a DSA key, or a certificate for one. Early releases stored such keys, and package
+// ssh does not parse them.
+func hasDSAKey(line string) bool {
+	for word := range strings.FieldsSeq(line) {
+		var key struct {
+			Type string
+			Rest []byte `ssh:"rest"`
+		}
+		blob, err := base64.StdEncoding.DecodeString(word)
+		if err == nil && ssh.Unmarshal(blob, &key) == nil && strings.HasPrefix(key.Type, keyTypeDSA) {
+			return true
+		}
+	}
+	return false
 }

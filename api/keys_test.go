@@ -40,7 +40,7 @@ func certLine(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &ssh.Certificate{Key: signer.PublicKey(), CertType: ssh.UserCert, ValidBefore: ssh.CertTimeInfinity}
+	c := &ssh.Certificate{Key: signer.PublicKey(), CertType: ssh.UserCert, ValidPrincipals: []string{"alice"}, ValidBefore: ssh.CertTimeInfinity}
 	if err := c.SignCert(zeros{}, signer); err != nil {
 		t.Fatal(err)
 	}

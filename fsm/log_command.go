@@ -2,14 +2,13 @@ package fsm
 
 import (
 	"encoding/binary"
+	jsonv1 "encoding/json"
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"vcn/fsm/model"
 )

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/hex"
+	"encoding/json/v2"
 	"flag"
 	"fmt"
 	"os"
@@ -10,8 +11,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"vcn/api"
 	"vcn/fsm/model"

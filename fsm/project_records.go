@@ -1,10 +1,9 @@
 package fsm
 
 import (
+	"encoding/json/v2"
 	"maps"
 	"sync"
-
-	"github.com/go-json-experiment/json"
 
 	"vcn/fsm/model"
 )

@@ -20,7 +20,7 @@ var forbiddenImports = map[string]string{
 	"crypto/rand": "random values arrive inside commands", "hash/maphash": "its seed differs in every process",
 	"os": "no environment, no files", "os/exec": "no processes", "os/user": "no environment", "syscall": "no system calls",
 	"net": "no network", "net/http": "no network", "runtime": "differs between machines", "unsafe": "addresses differ",
-	"plugin": "no files", "github.com/google/uuid": "ids arrive inside commands",
+	"plugin": "no files", "uuid": "ids arrive inside commands", "github.com/google/uuid": "ids arrive inside commands",
 }
 
 var forbiddenTime = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep", "Local", "LoadLocation"}

@@ -1,10 +1,9 @@
 package fsm
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"slices"
-
-	"github.com/go-json-experiment/json"
 
 	"vcn/api"
 	"vcn/fsm/model"

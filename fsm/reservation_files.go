@@ -2,11 +2,10 @@ package fsm
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"vcn/api"
 	"vcn/fsm/model"

@@ -4,11 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"reflect"
-
-	"github.com/go-json-experiment/json"
 )
 
 // Digest returns the same for two states between which nothing has changed but time and what hosts

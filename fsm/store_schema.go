@@ -2,11 +2,10 @@ package fsm
 
 import (
 	"cmp"
+	"encoding/json/v2"
 	"fmt"
 	"iter"
 	"slices"
-
-	"github.com/go-json-experiment/json"
 )
 
 // table names a table whose rows are *T. Rows are constants once stored: copy, change, write.

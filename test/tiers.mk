@@ -11,9 +11,9 @@ TAGGED = -count=1 -timeout $(TIMEOUT) -p 1 $(TAGS)
 CACHED = -timeout 40m $(TAGS)
 TOOL = GOBIN=$(CURDIR)/build $(GO) install
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
-OASDIFF = github.com/oasdiff/oasdiff@v1.39.0
+OASDIFF = github.com/oasdiff/oasdiff@v1.46.0
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
-APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 # All tests compile together with these.
 ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labencrypt,labxen,clients
 

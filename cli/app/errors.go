@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -53,17 +52,14 @@ func FlagError(cmd *cobra.Command, err error) error {
 		return Usage(err.Error(), next)
 	}
 	cause := errors.Unwrap(invalid)
-	want := cause.Error()
+	want := cmp.Or(wantOfType[invalid.GetFlag().Value.Type()], cause.Error())
 	var f api.FieldError
-	var number *strconv.NumError
 	var p *api.Problem
 	switch {
 	case errors.As(cause, &p): // it is about more than the value
 		return p
 	case errors.As(cause, &f):
 		want = f.Want
-	case errors.As(cause, &number):
-		want = wantOfType[invalid.GetFlag().Value.Type()]
 	}
 	return Usage("invalid flag value", next,
 		api.FieldError{Field: "--" + invalid.GetFlag().Name, Value: invalid.GetValue(), Want: want})
@@ -84,11 +80,12 @@ func CheckExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
 	return err
 }
 
-// wantOfType is what is right for a flag whose value strconv could not read.
+// wantOfType describes the valid values of each of pflag's types.
 var wantOfType = map[string]string{
-	"int":    "a whole number",
-	"uint64": "a whole number, 0 or more",
-	"bool":   "true or false",
+	"int":     "a whole number",
+	"uint64":  "a whole number, 0 or more",
+	"float64": "a number",
+	"bool":    "true or false",
 }
 
 // ProblemOf makes every error a problem, and gives it a next step.

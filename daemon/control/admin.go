@@ -12,8 +12,7 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -96,12 +95,9 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 // NewToken returns the text of a new token, and its row without project and expiry. vcnd init
 // makes the first operator's token with it.
 func NewToken(clusterID string, caPEM []byte, kind api.TokenKind) (text string, row model.Token, err error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return "", row, fmt.Errorf("make token id: %w", err)
-	}
-	text, err = tokenText(clusterID, pki.Fingerprint(caPEM), kind, id.String())
-	return text, model.Token{ID: id.String(), Kind: kind, Hash: api.HashToken(text)}, err
+	id := uuid.NewV7().String()
+	text, err = tokenText(clusterID, pki.Fingerprint(caPEM), kind, id)
+	return text, model.Token{ID: id, Kind: kind, Hash: api.HashToken(text)}, err
 }
 
 // tokenText returns the text of a new token with a random secret.

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -34,11 +33,8 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 	if err != nil {
 		return out, problem(plan.SlotRefusal(err))
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return out, fmt.Errorf("make id: %w", err)
-	}
-	m := model.Maintenance{ID: id.String(), Start: start, End: end, Reason: req.Reason, By: who.Name, SparesLater: true}
+	id := uuid.NewV7().String()
+	m := model.Maintenance{ID: id, Start: start, End: end, Reason: req.Reason, By: who.Name, SparesLater: true}
 	out.Maintenance = api.Maintenance{ID: m.ID, Host: h.Name, Start: start, End: end, Reason: m.Reason, By: m.By}
 	moves, stays, runs := c.planner.Maintenance(h, start, end, c.now())
 	out.Moves, out.Stays, out.Runs = append([]string{}, moves...), append([]string{}, stays...), append([]string{}, runs...)

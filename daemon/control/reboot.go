@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -37,11 +36,8 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		if err := c.checkRebootPossible(v, h, outlook); err != nil {
 			return api.RebootPlan{}, err
 		}
-		id, err := uuid.NewV7()
-		if err != nil {
-			return api.RebootPlan{}, fmt.Errorf("make id: %w", err)
-		}
-		planned := fsm.PlannedReboot{Host: h.ID, ID: id.String(), Turn: outlook.Turn}
+		id := uuid.NewV7().String()
+		planned := fsm.PlannedReboot{Host: h.ID, ID: id, Turn: outlook.Turn}
 		if cmd.Announces {
 			planned.Announced = outlook.Announce
 		}

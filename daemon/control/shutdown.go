@@ -2,11 +2,9 @@ package control
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -30,14 +28,11 @@ func (c *Control) PlanShutdown(ctx context.Context, who caller.Caller, req api.S
 	if err != nil {
 		return api.Shutdown{}, problem(plan.SlotRefusal(err))
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return api.Shutdown{}, fmt.Errorf("make id: %w", err)
-	}
+	id := uuid.NewV7().String()
 	if req.Slot.Start == api.StartAsap {
 		start = model.Earliest(start, now)
 	}
-	m := model.Maintenance{ID: id.String(), Start: start, End: end, Reason: req.Reason, By: who.Name}
+	m := model.Maintenance{ID: id, Start: start, End: end, Reason: req.Reason, By: who.Name}
 	cmd := fsm.ShutdownSet{Maintenance: m, Within: req.StopTime()}
 	v := c.cfg.State.View()
 	out := describeShutdown(v, &model.Shutdown{Maintenance: m, Stage: api.ShutdownPlanned})

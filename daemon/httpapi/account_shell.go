@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
-	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
 	"vcn/daemon/httpapi/sshpool"
@@ -34,9 +33,8 @@ func (s entranceRoutes) registerShell() {
 			"A text message to the host is a WindowSize in JSON. The last frame says why the shell has ended. "+
 			"A request that asks for no websocket is answered with what keeps its token from this shell, or with 426 if nothing does.",
 		http.StatusSwitchingProtocols, http.StatusUpgradeRequired)
-	op.Responses["101"] = &huma.Response{Description: "The shell is open"}
+	op.Responses["101"] = s.websocketResponse("The shell is open", reflect.TypeFor[api.WindowSize]())
 	addForAccount(s, op, s.serveShell)
-	s.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[api.WindowSize](), true, "") // for its description
 }
 
 func (s entranceRoutes) serveShell(w http.ResponseWriter, r *http.Request, at entrance, in *shellIn) error {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
-	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
 	"vcn/internal/caller"
@@ -61,16 +60,13 @@ func (s *Server) registerTerminal() {
 			"All see what the node writes. One types: whoever comes first, until another takes over. "+
 			"A request that asks for no websocket is answered with what keeps its token from this terminal, or with 426 if nothing does.",
 		http.StatusSwitchingProtocols, caller.OpenConsole, http.StatusNotFound, http.StatusConflict, http.StatusUpgradeRequired)
-	op.Responses["101"] = &huma.Response{Description: "The terminal is open"}
+	op.Responses["101"] = s.websocketResponse("The terminal is open", reflect.TypeFor[api.TerminalState](), reflect.TypeFor[api.TerminalRequest]())
 	add(s, op, func(ctx context.Context, in *terminalIn) (*nothing, error) {
 		if _, err := s.placeOf(callerOf(ctx), in.FindIn, in.Node); err != nil {
 			return nil, err
 		}
 		return nil, newProblem(http.StatusUpgradeRequired, api.CodeInvalid, "a terminal is a websocket", "ask for one, over HTTP/1.1, or use vcnctl node console --interactive")
 	})
-	for _, message := range []reflect.Type{reflect.TypeFor[api.TerminalState](), reflect.TypeFor[api.TerminalRequest]()} {
-		s.api.OpenAPI().Components.Schemas.Schema(message, true, "") // for its description
-	}
 }
 
 // placeOf returns where somebody may sit, by this host's state.

@@ -145,6 +145,16 @@ func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*
 	})
 }
 
+// websocketResponse describes an open websocket and its text messages. OpenAPI has no place for them, and huma leaves
+// out each schema that nothing refers to, so an extension lists them.
+func (s *Server) websocketResponse(description string, messages ...reflect.Type) *huma.Response {
+	var schemas []*huma.Schema
+	for _, message := range messages {
+		schemas = append(schemas, s.api.OpenAPI().Components.Schemas.Schema(message, true, ""))
+	}
+	return &huma.Response{Description: description, Extensions: map[string]any{"x-messages": schemas}}
+}
+
 // addBody registers an operation with a body of type B, which is read strictly
 // by the contract's own reader: one set of messages for files, flags and requests.
 func addBody[B, I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*O, error)) *huma.RequestBody {

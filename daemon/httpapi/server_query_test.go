@@ -36,11 +36,9 @@ func TestDryRunWithoutAValueDoesNothing(t *testing.T) {
 				}
 			}
 		}
-		// Without "=" it is on; huma finds it only at the end.
+		// Without "=" it is on.
 		decode[api.Plan](t, w.op("POST", api.PathReservations+"?dryRun", controltest.Spec("more", 1)), 200)
-		if p := w.op("PATCH", api.PathReservations+"/lab?dryRun&project=studio", `{"extend":"1h"}`).problem(t); p.Status != 422 || p.Errors[0].Field != "dryRun" {
-			t.Errorf("dryRun before another parameter: %+v", p)
-		}
+		decode[api.Plan](t, w.op("PATCH", api.PathReservations+"/lab?dryRun&project=studio", `{"extend":"1h"}`), 200)
 	})
 }
 

@@ -8,8 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/cluster/pki"
 	"vcn/daemon/config"
@@ -124,7 +123,7 @@ func CheckNone(dataDir string) error {
 
 // NewID returns a UUID of version 7 (RFC 9562): unique without asking, ordered by
 // the time it was made.
-func NewID() string { return uuid.Must(uuid.NewV7()).String() }
+func NewID() string { return uuid.NewV7().String() }
 
 // CertNames returns the names and addresses for which the host's certificate must be valid.
 func CertNames(c config.Config) (dns []string, ips []net.IP) {

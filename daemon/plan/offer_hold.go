@@ -3,8 +3,7 @@ package plan
 import (
 	"fmt"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -72,12 +71,9 @@ func (a *offerSearch) hold(q *Offers) (*Proposal, error) {
 		}
 		return &Proposal{}, nil
 	}
-	id, err := uuid.NewV7()
-	if err != nil {
-		return nil, fmt.Errorf("make id of hold: %w", err)
-	}
+	id := uuid.NewV7().String()
 	expires := a.now.Add(life).UTC()
-	h := model.Hold{ID: id.String(), Project: a.d.spec.Project, Owner: a.d.owner, Requested: q.Asked, Expires: expires, Reasons: q.Answer.Reasons}
+	h := model.Hold{ID: id, Project: a.d.spec.Project, Owner: a.d.owner, Requested: q.Asked, Expires: expires, Reasons: q.Answer.Reasons}
 	for i, o := range a.out {
 		o.offer.ID, o.offer.Expires = fmt.Sprintf("%s-%d", h.ID, i+1), &expires
 		h.Offers = append(h.Offers, o.heldOffer())

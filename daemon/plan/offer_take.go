@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -211,5 +212,6 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 		return nil, s, err
 	}
 	s.paravirtual = mayBeParavirtual(d.rolls)
-	return d, s, d.giveID()
+	d.id = uuid.NewV7().String()
+	return d, s, nil
 }

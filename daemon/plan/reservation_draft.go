@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -134,7 +133,8 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	}
 	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
 	d.nodes, d.users = d.layOut(), fsm.Accounts(spec)
-	return d, d.giveID()
+	d.id = uuid.NewV7().String()
+	return d, nil
 }
 
 // layOut returns the nodes of the draft's specification.
@@ -142,16 +142,6 @@ func (d *draft) layOut() []model.Node {
 	nodes := fsm.WithFirmware(fsm.WithOverhead(layOut(d.spec, d.ownHomes)), d.firmware == api.FirmwareUEFI)
 	nodes[0].Closed = d.closed
 	return nodes
-}
-
-// giveID gives the draft a new id.
-func (d *draft) giveID() error {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return fmt.Errorf("make reservation id: %w", err)
-	}
-	d.id = id.String()
-	return nil
 }
 
 // validate refuses a specification that no state could make possible.

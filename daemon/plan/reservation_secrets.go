@@ -4,8 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -83,11 +82,7 @@ func accountNames(r *model.Reservation) []string {
 func newVolume(reservation string, n *model.Node) (model.Volume, error) {
 	v := model.Volume{Reservation: reservation, Node: n.Name, Disk: model.Disk{ID: n.Volume}}
 	if v.ID == "" {
-		id, err := uuid.NewV7()
-		if err != nil {
-			return v, fmt.Errorf("make volume id: %w", err)
-		}
-		v.ID = "v-" + id.String()
+		v.ID = "v-" + uuid.NewV7().String()
 	}
 	chap, err := randomText(2 * chapLength)
 	if err != nil {

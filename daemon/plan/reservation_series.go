@@ -7,8 +7,7 @@ import (
 	"slices"
 	"sort"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"vcn/api"
 	"vcn/api/recur"
@@ -47,9 +46,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	}
 	s := a.Joins
 	if s == nil {
-		if s, err = newSeries(a.Spec.Defaults(), a.Owner); err != nil {
-			return nil, err
-		}
+		s = newSeries(a.Spec.Defaults(), a.Owner)
 	}
 	p, err := r.book(fit, s, a.Asked)
 	if shortage(err) != nil {
@@ -81,12 +78,9 @@ func (a *Series) adviseSize(r *round) {
 	}
 }
 
-func newSeries(spec api.Spec, owner string) (*model.Series, error) {
-	id, err := uuid.NewV7()
-	if err != nil {
-		return nil, fmt.Errorf("make series id: %w", err)
-	}
-	return &model.Series{ID: id.String(), Name: spec.Name, Project: spec.Project, Owner: owner, Spec: spec}, nil
+func newSeries(spec api.Spec, owner string) *model.Series {
+	id := uuid.NewV7().String()
+	return &model.Series{ID: id, Name: spec.Name, Project: spec.Project, Owner: owner, Spec: spec}
 }
 
 // several returns one draft for each reservation.

@@ -1,8 +1,8 @@
 package model
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // Log entries and snapshots have the fields of Disk between those of the rows that embed it, and equal

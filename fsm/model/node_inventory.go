@@ -3,11 +3,10 @@ package model
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json/v2"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"vcn/api"
 	"vcn/internal/plaintext"

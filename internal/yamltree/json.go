@@ -3,8 +3,7 @@ package yamltree
 import (
 	"bytes"
 	"encoding/json"
-
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 )
 
 // Read reads a document in JSON or YAML. Each error is an *Error.

@@ -12,8 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 const (
@@ -78,7 +77,7 @@ func Start(ctx context.Context, dir string, addr netip.Addr) (c *Cluster, err er
 		return nil, err
 	}
 	c = &Cluster{Monitor: netip.AddrPortFrom(addr, uint16(l.Addr().(*net.TCPAddr).Port)), Keyring: filepath.Join(dir, "vcn.keyring"), dir: dir}
-	fsid := uuid.NewString()
+	fsid := uuid.New().String()
 	if err := errors.Join(l.Close(), os.WriteFile(c.path("ceph.conf"), fmt.Appendf(nil, configText, fsid, c.Monitor, addr, dir, osdBytes), 0o600)); err != nil {
 		return nil, err
 	}
@@ -114,7 +113,7 @@ func (c *Cluster) start(ctx context.Context, fsid string) error {
 		return err
 	}
 	for i := range osds {
-		id, osd := strconv.Itoa(i), uuid.NewString()
+		id, osd := strconv.Itoa(i), uuid.New().String()
 		_, err1 := c.Run(ctx, "ceph", "osd", "new", osd, id)
 		_, err2 := c.Run(ctx, "ceph-osd", "--mkfs", "--no-mon-config", "-i", id, "--osd-uuid", osd)
 		if err := errors.Join(err1, err2, c.daemon("ceph-osd", id)); err != nil {

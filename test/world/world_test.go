@@ -19,7 +19,7 @@ import (
 	"testing/fstest"
 	"testing/synctest"
 	"time"
-	_ "unsafe" // for lastIDTime
+	"uuid"
 
 	"vcn/fsm"
 	"vcn/rolls"
@@ -87,12 +87,6 @@ type outcome struct {
 // tempDir is read before any world changes it.
 var tempDir = os.TempDir()
 
-// lastIDTime keeps the times in UUIDs rising, and the library has no call that resets it. Each world begins
-// at the same time. With the value of the world before, it would get other ids than when it is played alone.
-//
-//go:linkname lastIDTime github.com/google/uuid.lastV7time
-var lastIDTime int64
-
 // play lets one world happen.
 func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tamper, story io.Writer) (out outcome) {
 	t.Helper()
@@ -119,8 +113,10 @@ func simulate(t *testing.T, seed uint64, f func(dir string)) {
 	}
 	defer os.RemoveAll(dir)
 	t.Setenv("TMPDIR", dir) // seeds are packed there
+	// The times in UUIDs keep rising unless the clock goes back. One ID in real time makes sure that it does, so that
+	// this world's IDs do not depend on the world before.
+	uuid.NewV7()
 	cryptotest.SetGlobalRandom(t, seed)
-	lastIDTime = 0
 	synctest.Test(t, func(*testing.T) { f(dir) })
 }
 

@@ -16,8 +16,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 const (
@@ -181,7 +180,7 @@ func hostUUID(path string) (string, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	id := uuid.NewString()
+	id := uuid.New().String()
 	return id, os.WriteFile(path, []byte(id+"\n"), 0o600)
 }
 

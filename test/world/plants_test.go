@@ -65,7 +65,7 @@ var plantedFrom = map[string]uint64{
 	"a host does not tell of jobs without a limit":    325,
 	"backups are counted by the name of their volume": 993,
 	"deleted volumes give way to no promise":          1489,
-	"weights count for nothing":                       283,
+	"weights count for nothing":                       339,
 	"workers do not follow the queue":                 367,
 }
 

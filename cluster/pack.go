@@ -149,9 +149,15 @@ func pack(batch []*parcel) []byte {
 	for _, one := range batch {
 		plain = append(binary.AppendUvarint(plain, uint64(len(one.cmd))), one.cmd...)
 	}
-	small := s2.Encode(b[1][:cap(b[1])], plain)
+	small := compressPack(b[1][:cap(b[1])], plain)
 	b[0], b[1] = plain, small
 	return append([]byte{packMark}, small...) // Raft keeps it for a while
+}
+
+// compressPack returns plain as an S2 block. It uses dst if that is large enough.
+func compressPack(dst, plain []byte) []byte {
+	//lint:ignore SA1019 S2 is part of the log's format, and peers of the last release read no other.
+	return s2.Encode(dst, plain)
 }
 
 func isPack(entry []byte) bool { return len(entry) > 0 && entry[0] == packMark }

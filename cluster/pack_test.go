@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/klauspost/compress/s2"
 	"pgregory.net/rapid"
 )
 
@@ -38,9 +37,9 @@ func TestPackThatIsDamagedIsRefused(t *testing.T) {
 	for name, entry := range map[string][]byte{
 		"empty":           {packMark},
 		"no block":        {packMark, 0xff, 0xff, 0xff, 0xff, 0xff},
-		"more than fits":  append([]byte{packMark}, s2.Encode(nil, make([]byte, packBytesMax+1))...),
-		"no command":      append([]byte{packMark}, s2.Encode(nil, nil)...),
-		"half of command": append([]byte{packMark}, s2.Encode(nil, []byte{3, 'a'})...),
+		"more than fits":  append([]byte{packMark}, compressPack(nil, make([]byte, packBytesMax+1))...),
+		"no command":      append([]byte{packMark}, compressPack(nil, nil)...),
+		"half of command": append([]byte{packMark}, compressPack(nil, []byte{3, 'a'})...),
 	} {
 		if got, err := unpack(entry); err == nil {
 			t.Errorf("%s: got %q", name, got)

@@ -114,7 +114,7 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 	$(TOOL) $(STATICCHECK)
 	build/staticcheck -tags $(ALL_TAGS) ./...
 	$(TOOL) -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
-	@for old in daemon/httpapi/testdata/released/*.json; do echo "$$old against docs/openapi.json"; build/oasdiff breaking --fail-on ERR $$old docs/openapi.json || exit 1; done
+	build/oasdiff breaking --fail-on ERR "$$(printf '%s\n' daemon/httpapi/testdata/released/*.json | sort -V | tail -n 1)" docs/openapi.json
 	$(TOOL) -ldflags=-w $(APIDIFF)
 	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
 

@@ -49,7 +49,8 @@ func newAuditedSite(t *testing.T) *site {
 	return s
 }
 
-func TestHostileBodiesCostInProportionToTheirSize_Slow(t *testing.T) {
+// Under the race detector sync.Pool drops items at random, so the allocations would not be those of the product.
+func TestHostileBodiesCostInProportionToTheirSize_NoRace(t *testing.T) {
 	random, d, s := seed.Rand(t), openapi(t), newAuditedSite(t)
 	for _, route := range slices.Sorted(maps.Keys(calls)) {
 		method, pattern, _ := strings.Cut(route, " ")

@@ -29,7 +29,7 @@ func TestChecksOfAnUnchangedMirrorLeaveNothing(t *testing.T) {
 	})
 }
 
-func TestTwentyWorkersWithJobsOfThreeDaysMeetTheDeadline(t *testing.T) {
+func TestTwentyWorkersWithJobsOfThreeDaysMeetTheDeadline_NoRace(t *testing.T) {
 	patched(t, oneLab(20), func(t *testing.T, s *patchSite) {
 		s.policy(14 * realDay)
 		s.jobLength = 3 * realDay

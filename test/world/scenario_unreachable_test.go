@@ -29,7 +29,7 @@ func (s *scenario) switchOffAll(hosts ...*host) (switchOn func()) {
 	}
 }
 
-func TestHomesThatNobodyCanReachAreKeptForSevenDaysFromTheReturn(t *testing.T) {
+func TestHomesThatNobodyCanReachAreKeptForSevenDaysFromTheReturn_NoRace(t *testing.T) {
 	for name, lost := range map[string]func(*scenario) []*host{
 		"their store":  func(s *scenario) []*host { return []*host{s.storeOf(s.homes())} },
 		"all gateways": func(s *scenario) []*host { return s.hosts[1:3] },

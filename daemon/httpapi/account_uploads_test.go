@@ -89,7 +89,11 @@ func (tr *traveller) overTwoBreaks(what string, size int64, try func() bool) {
 		l.BreakAfter(size / 3)
 	}
 	began := time.Now()
-	for tries := 1; !try(); tr.turn, tries = tr.turn+1, tries+1 {
+	tr.turn = 0
+	for tries := 1; !try(); tries++ {
+		// A try also fails while the broken request still writes its last bytes. The next one then uses the same line.
+		_, breaks := total()
+		tr.turn = int(breaks - breaksBefore)
 		if tries == 20 {
 			tr.t.Fatalf("the %s does not end", what)
 		}

@@ -55,7 +55,8 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), forwardAnswerMax)
 	defer cancel()
 	deadline := time.Now().Add(s.cfg.LeaderWait)
-	unknown := false // a mutation was sent and its answer lost
+	answer := &changeAnswer{ResponseWriter: w, when: s.repeatOf(r)}
+	w = answer
 	for {
 		leader, ok := s.awaitLeader(ctx, deadline)
 		if !ok {
@@ -73,6 +74,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		if sent { // what the leader took, as in a long poll, is not waiting for one
 			deadline = deadline.Add(time.Since(begin))
 			r = withShorterWait(r, time.Since(begin))
+			answer.mayBeDone = !onlyReads(r)
 		}
 		if errors.Is(err, errNoSlot) {
 			if err = flightOf(ctx).awaitSending(ctx); err == nil {
@@ -80,39 +82,22 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 		if busy, ok := errors.AsType[*api.Problem](err); ok {
-			writeProblem(w, undelivered(r, busy))
+			writeProblem(w, busy)
 			return
 		}
 		s.cfg.Log.Debug("cannot forward a request", "leader", leader, "path", r.URL.Path, "err", err)
-		if sent && !s.repeatOf(r).repeatable(r) {
-			unknown = true
+		if sent && !answer.when.repeatable(r) {
 			break
 		}
 		if time.Now().After(deadline) || !pause.For(ctx, forwardRetryEvery) {
 			break
 		}
 	}
-	switch {
-	case unknown:
-		text := "the leader was lost before it answered; the request may or may not have been carried out. Look before you repeat it"
-		if s.repeatOf(r) == withKey {
-			text += "; with an Idempotency-Key repeating is safe"
-		}
-		writeProblem(w, outcomeUnknown(text))
-	case r.Method == http.MethodGet && s.cfg.Cluster.IsPeer():
+	if r.Method == http.MethodGet && s.cfg.Cluster.IsPeer() {
 		s.serveStale(w, r, body)
-	default:
-		writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
+		return
 	}
-}
-
-// undelivered returns the answer to a request whose long answer has found no sending slot. busy says that nothing
-// was done, which is true only of a read.
-func undelivered(r *http.Request, busy *api.Problem) *api.Problem {
-	if r.Method == http.MethodGet {
-		return busy
-	}
-	return outcomeUnknown("the leader has answered, but this host cannot pass the answer on: " + busy.Detail)
+	writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
 }
 
 // withShorterWait returns a long poll that ends when it would have ended at the leader that was lost. Its client
@@ -249,7 +234,7 @@ func repeats(when repeat, op huma.Operation) huma.Operation {
 // repeatOf returns when a request may be sent again. A request for a route that this host
 // does not know may be sent again only if it reads.
 func (s *Server) repeatOf(r *http.Request) repeat {
-	if r.Method == http.MethodGet || r.URL.Query().Get("dryRun") == "true" {
+	if onlyReads(r) {
 		return always
 	}
 	_, pattern := s.local.Handler(r)
@@ -258,6 +243,11 @@ func (s *Server) repeatOf(r *http.Request) repeat {
 		return when
 	}
 	return never
+}
+
+// onlyReads reports whether a request changes nothing.
+func onlyReads(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.URL.Query().Get("dryRun") == "true"
 }
 
 // repeatable reports whether r may be sent again as it is.

@@ -167,6 +167,26 @@ func TestLeaderLostMidway(t *testing.T) {
 	}
 }
 
+// The leader may have carried out the change, so 503 would be untrue.
+func TestChangeWhoseAnswerIsLostAndThatCannotBeRepeatedHasAnUnknownOutcome(t *testing.T) {
+	for query, want := range map[string]int{"": http.StatusGatewayTimeout, "?dryRun=true": http.StatusServiceUnavailable} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, controltest.Options{}, 3)
+			tries := 0
+			w.hosts[controltest.HostID(0)].broken = func(*http.Request) error {
+				if tries++; tries == 1 {
+					return errors.New("connection reset")
+				}
+				return &net.OpError{Op: "dial", Err: errors.New("refused")}
+			}
+			a := w.ask(controltest.HostID(2), w.rig.Operator, "POST", api.PathReservations+query, controltest.Spec("lab", 1), api.HeaderIdempotencyKey, "k")
+			if p := a.problem(t); p.Status != want || a.status != want {
+				t.Errorf("with the query %q it is %d %s, want %d", query, a.status, a.body, want)
+			}
+		})
+	}
+}
+
 func TestForwardingIsForHostsOnly(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	leader := w.hosts[controltest.HostID(0)].server

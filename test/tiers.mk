@@ -108,13 +108,18 @@ test-unit: unit-deps ## the unit tests, also those with the tag programs, and th
 ##@ Parts of test-system (as root)
 
 # oasdiff runs for less than a second, so it is compiled without optimization.
+# The documents of 0.1 to 0.4 forbid unknown fields in answers, and 0.5 has allowed them. closed-answers.txt names the
+# four rules that report only this. They apply in full to later releases.
+API_PINS = daemon/httpapi/testdata/released
 lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps what releases promised
 	@deploy/install-deps lint
 	test/shellcheck/run
 	$(TOOL) $(STATICCHECK)
 	build/staticcheck -tags $(ALL_TAGS) ./...
 	$(TOOL) -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
-	build/oasdiff breaking --fail-on ERR "$$(printf '%s\n' daemon/httpapi/testdata/released/*.json | sort -V | tail -n 1)" docs/openapi.json
+	@for old in $(API_PINS)/*.json; do echo "$$old against docs/openapi.json"; \
+		case $$old in */0.[1-4].json) levels=--severity-levels=$(API_PINS)/closed-answers.txt ;; *) levels= ;; esac; \
+		build/oasdiff breaking --fail-on ERR $$levels $$old docs/openapi.json || exit 1; done
 	$(TOOL) -ldflags=-w $(APIDIFF)
 	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
 

@@ -91,7 +91,7 @@ func (tr *traveller) overTwoBreaks(what string, size int64, try func() bool) {
 	began := time.Now()
 	tr.turn = 0
 	for tries := 1; !try(); tries++ {
-		// A try also fails while the broken request still writes its last bytes. The next one then uses the same line.
+		// The line changes only after a break. A try can also fail with a conflict, while the broken request writes its last bytes.
 		_, breaks := total()
 		tr.turn = int(breaks - breaksBefore)
 		if tries == 20 {

@@ -168,7 +168,7 @@ func TestLeaderLostMidway(t *testing.T) {
 }
 
 // The leader may have carried out the change, so 503 would be untrue.
-func TestChangeWhoseAnswerIsLostAndThatCannotBeRepeatedHasAnUnknownOutcome(t *testing.T) {
+func TestChangeHasAnUnknownOutcomeIfItsAnswerIsLostAndNoLeaderFollows(t *testing.T) {
 	for query, want := range map[string]int{"": http.StatusGatewayTimeout, "?dryRun=true": http.StatusServiceUnavailable} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, controltest.Options{}, 3)

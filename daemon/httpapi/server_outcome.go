@@ -7,7 +7,7 @@ import "net/http"
 type changeAnswer struct {
 	http.ResponseWriter
 	when      repeat
-	mayBeDone bool // a leader has got the change, and its answer was not passed on
+	mayBeDone bool // a leader may have received the change, and the client has not got its answer
 	replaced  bool // the 504 has been written
 }
 

@@ -118,7 +118,7 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 	build/staticcheck -tags $(ALL_TAGS) ./...
 	$(TOOL) -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
 	@for old in $(API_PINS)/*.json; do echo "$$old against docs/openapi.json"; \
-		case $$old in */0.[1-4].json) levels=--severity-levels=$(API_PINS)/closed-answers.txt ;; *) levels= ;; esac; \
+		case $$old in */0.[1-4].json) levels=--severity-levels=daemon/httpapi/testdata/closed-answers.txt ;; *) levels= ;; esac; \
 		build/oasdiff breaking --fail-on ERR $$levels $$old docs/openapi.json || exit 1; done
 	$(TOOL) -ldflags=-w $(APIDIFF)
 	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run

@@ -19,6 +19,7 @@ type shortage struct {
 	of, short int   // number of nodes, and number of them without a host
 	largest   int   // the host with most room, or the one it is pinned to; -1 without
 	parts     parts // of one node on that host; none in a brief attempt
+	beyond    storageLack
 }
 
 // part is what a node needs of one resource or kind, beside what a host has free of it.
@@ -80,6 +81,7 @@ func (ps parts) free() string {
 func (a *attempt) miss(s shortage, free calendar.Amounts) {
 	if !a.brief {
 		s.parts = a.parts(&s.task, s.largest, free)
+		s.beyond = a.storageLack(&s.task, s.largest)
 	}
 	a.missing = append(a.missing, s)
 }
@@ -148,6 +150,10 @@ func (a *attempt) fact(s *shortage) Shortage {
 	f := Shortage{Class: s.class.String(), From: a.r.From, Until: a.r.Until, At: a.r.From,
 		Resource: HostUnusable, Of: s.of, Missing: s.short}
 	if s.largest < 0 || a.unfit(s) != "" {
+		return f
+	}
+	if s.beyond.bytes > 0 {
+		f.Resource, f.Short, f.At = calendar.Storage.Info(), s.beyond.bytes, s.beyond.at
 		return f
 	}
 	most := 0.0
@@ -229,6 +235,7 @@ func (a *attempt) reason(s *shortage, each string) string {
 		if by := a.shortBy(s.parts); by != "" {
 			fmt.Fprintf(&b, " (short by %s)", by)
 		}
+		b.WriteString(s.beyond.text())
 	}
 	if out := a.unusable(s.class); out != "" {
 		b.WriteString("; not used: " + out)
@@ -248,8 +255,11 @@ func (a *attempt) pinnedReason(s *shortage, each, slot string) string {
 	if why := a.unfit(s); why != "" {
 		return fmt.Sprintf("%s is bound to host %s, which %s", thing, label, why)
 	}
-	return fmt.Sprintf("%s (%s) is bound to host %s, which has %s free %s (short by %s)", thing,
-		each, label, s.parts.free(), slot, a.shortBy(s.parts))
+	text := fmt.Sprintf("%s (%s) is bound to host %s, which has %s free %s", thing, each, label, s.parts.free(), slot)
+	if s.beyond.bytes > 0 {
+		return text + s.beyond.text()
+	}
+	return fmt.Sprintf("%s (short by %s)", text, a.shortBy(s.parts))
 }
 
 // asked describes one of the nodes or volumes that are short, as its owner knows it. It names a node's

@@ -339,10 +339,11 @@ func (inv *Inventory) free(host int, from, until int64) calendar.Amounts {
 }
 
 // Bookings returns what a plan of r holds, in the order of host IDs: one booking of each host and
-// stock, and that of the identifiers. Where storage is kept longer than the slot, it has bookings of
-// its own.
+// stock, and that of the identifiers. Where storage is kept or retained longer than the slot, it has
+// bookings of its own.
 func (p Plan) Bookings(r Request) []Booking {
 	byHost, kept := map[string]*Booking{}, map[string]calendar.Amounts{}
+	var retained []Booking
 	get := func(id string) *Booking {
 		b := byHost[id]
 		if b == nil {
@@ -366,6 +367,10 @@ func (p Plan) Bookings(r Request) []Booking {
 			b := get(c.Kind.StockOf(a.Host))
 			b.Amounts = b.Plus(c.Amounts())
 		}
+		if bytes := min(n.RetainedBytes, disk[calendar.Storage]); bytes > 0 && r.Retention > 0 {
+			disk[calendar.Storage] -= bytes
+			retained = append(retained, Booking{Host: a.Storage, From: r.From, Until: r.RetainedUntil(), Amounts: calendar.Amounts{calendar.Storage: bytes}})
+		}
 		if r.KeepStorage == 0 {
 			get(a.Storage).Add(&disk)
 		} else {
@@ -380,8 +385,9 @@ func (p Plan) Bookings(r Request) []Booking {
 		out = append(out, *b)
 	}
 	for id, disks := range kept {
-		out = append(out, Booking{Host: id, From: r.From, Until: r.Until.Add(r.KeepStorage), Amounts: disks})
+		out = append(out, Booking{Host: id, From: r.From, Until: r.StorageUntil(), Amounts: disks})
 	}
+	out = append(out, retained...)
 	slices.SortFunc(out, func(a, b Booking) int { return cmp.Or(cmp.Compare(a.Host, b.Host), a.Until.Compare(b.Until)) })
 	return out
 }

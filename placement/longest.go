@@ -33,7 +33,7 @@ func (inv *Inventory) longest(r Request, min time.Duration) (time.Time, Plan, er
 		}
 		return nil
 	}
-	ends := inv.ends(&r, calendar.Instant(shortest.Until))
+	ends := inv.withRetentionEnds(&r, inv.ends(&r, calendar.Instant(shortest.Until)), calendar.Instant(shortest.Until))
 	tried := ends[max(len(ends)-EndsTriedMax, 0):]
 	for i := len(tried) - 1; i >= 0; i-- {
 		if a := try(tried[i]); a != nil {

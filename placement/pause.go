@@ -77,7 +77,8 @@ func (inv *Inventory) Earliest(r Request, last time.Time) (time.Time, Plan, erro
 }
 
 // Longest returns the latest end, at most r.Until and at least r.From+min, for which r fits from
-// r.From on. The only candidates are r.Until and the instants at which a booking begins.
+// r.From on. The only candidates are r.Until, the instants at which a booking begins, and the ends whose retention
+// lasts until such an instant.
 //
 // It is exact for requests of one shape per class. For mixed shapes it plans the EndsTriedMax
 // latest ends for which there is enough in total. If all of them fail it bisects the rest, and may

@@ -174,7 +174,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" || inv.noDisks || inv.paravirtual && (r.Full || n.Full) {
 			return false
 		}
-		if isBeyond(n.VolumeBytes, inv.anyHolds) {
+		if isBeyond(n.VolumeBytes, inv.anyHolds) || r.needsStorageBeyond(n) {
 			return false
 		}
 	}
@@ -194,8 +194,8 @@ func (r *Request) check() error {
 	if r.Policy != "" && r.Policy != Spread && r.Policy != Pack && r.Policy != Together {
 		return fmt.Errorf("%w: policy %q, want %s, %s or %s", ErrInvalid, r.Policy, Spread, Pack, Together)
 	}
-	if r.KeepStorage < 0 || r.Until.Add(r.KeepStorage).Year() > calendar.YearMax {
-		return fmt.Errorf("%w: storage kept for %s, want a time within the years %d-%d", ErrInvalid, r.KeepStorage, calendar.YearMin, calendar.YearMax)
+	if r.KeepStorage < 0 || r.Retention < 0 || r.RetainedUntil().Year() > calendar.YearMax {
+		return fmt.Errorf("%w: storage kept for %s, want a time within the years %d-%d", ErrInvalid, r.KeepStorage+r.Retention, calendar.YearMin, calendar.YearMax)
 	}
 	if r.Clusters < 0 || r.Clusters > 1 {
 		return fmt.Errorf("%w: %d clusters, want 0 or 1", ErrInvalid, r.Clusters)
@@ -310,13 +310,16 @@ type task struct {
 	diskClass string
 	full      bool
 	volume    int64 // see NodeRequest.VolumeBytes
+	retained  int64 // see NodeRequest.RetainedBytes
+	copied    int64 // see NodeRequest.CopiedBytes
 }
 
 // task returns the task of some nodes of one shape.
 func (r *Request) task(c class, nodes []int) task {
 	n := &r.Nodes[nodes[0]]
 	need, kinds := n.need(c)
-	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c), volume: n.volume(c), full: c != storage && (r.Full || n.Full)}
+	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c), volume: n.volume(c), full: c != storage && (r.Full || n.Full),
+		retained: r.retained(n, c), copied: min(n.CopiedBytes, need[calendar.Storage])}
 }
 
 func (n *NodeRequest) diskClass(c class) string {
@@ -359,14 +362,17 @@ func (r *Request) tasks() []task {
 	return append(pinned, free...)
 }
 
-// byShape appends a task for the nodes of each shape, large before small. Nodes that need kinds or full machines come
-// before all others, because fewer hosts can carry them.
+// byShape appends a task for the nodes of each shape, large before small. Nodes that need kinds, full machines or storage
+// beyond the slot come before all others, because fewer hosts can carry them.
 func (r *Request) byShape(c class, nodes []int, out []task) []task {
 	larger := func(x, y int) int {
 		xNeed, xKinds := r.Nodes[x].need(c)
 		yNeed, yKinds := r.Nodes[y].need(c)
 		if xClass, yClass := r.Nodes[x].diskClass(c), r.Nodes[y].diskClass(c); xClass != yClass {
 			return cmp.Compare(yClass, xClass)
+		}
+		if beyond := r.compareStorageBeyond(&r.Nodes[y], &r.Nodes[x], c); beyond != 0 {
+			return beyond
 		}
 		switch kinds := compareKinds(yKinds, xKinds); {
 		case kinds != 0:
@@ -435,7 +441,10 @@ func (a *attempt) layPinned(t task) {
 
 // fits reports whether a host and its stocks have room for one node of a task.
 func (a *attempt) fits(t *task, host int) bool {
-	return a.rooms[host].free.Covers(&t.need) && (len(t.kinds) == 0 || a.inv.timesOfKinds(t.kinds, a.rooms, host, 1) > 0)
+	if !a.rooms[host].free.Covers(&t.need) || len(t.kinds) > 0 && a.inv.timesOfKinds(t.kinds, a.rooms, host, 1) == 0 {
+		return false
+	}
+	return t.need[calendar.Storage] == 0 || a.lackForCopy(t, host) <= 0 && a.lackForRetention(t, host) <= 0
 }
 
 // mayCarry reports whether a host is of a class and usable. Nodes that stay do not need a usable
@@ -464,6 +473,8 @@ func (a *attempt) put(c class, node, host int) {
 // take lowers what a host and its stocks have free, by one node of a task.
 func (a *attempt) take(t *task, host int) {
 	a.rooms[host].free.Sub(&t.need)
+	a.rooms[host].retained += t.retained
+	a.rooms[host].copied = max(a.rooms[host].copied, t.copied)
 	for _, c := range t.kinds {
 		if s, need := a.inv.stocks[c.Kind].of(host), c.Amounts(); s >= 0 {
 			a.rooms[s].free.Sub(&need)

@@ -10,6 +10,8 @@ import (
 type room struct {
 	free    calendar.Amounts
 	workers int // number of workers of this request on it
+	// retained is the sum of the RetainedBytes, and copied the largest CopiedBytes, of this request's volumes on it.
+	retained, copied int64
 }
 
 // lodging keeps the rooms of one slot. A caller that is refused often asks for the same slot again,
@@ -27,7 +29,7 @@ type slot struct {
 }
 
 func slotOf(r *Request) slot {
-	return slot{calendar.Instant(r.From), calendar.Instant(r.Until), calendar.Instant(r.Until.Add(r.KeepStorage)), r.Stay}
+	return slot{calendar.Instant(r.From), calendar.Instant(r.Until), calendar.Instant(r.StorageUntil()), r.Stay}
 }
 
 // rooms returns the room of every usable host. The result is kept until two other slots are asked

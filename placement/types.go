@@ -70,6 +70,10 @@ type NodeRequest struct {
 	DiskClass string
 	// VolumeBytes is the size of the largest single volume among the storage that it needs.
 	VolumeBytes int64
+	// RetainedBytes is the part of that storage which stays booked for the request's Retention.
+	RetainedBytes int64
+	// CopiedBytes is the size of a volume among that storage which will get backups; see Request.CopySpace.
+	CopiedBytes int64
 	// Full bounds the hosts that Plan chooses for the node to those that are not Paravirtual.
 	Full bool
 	// Apart puts the volume on a host that has none of the request's other such volumes. They share
@@ -93,6 +97,11 @@ type Request struct {
 	// KeepStorage is how much longer than Until the volumes are held. Volumes may be kept when the
 	// nodes are gone. It is 0 to some years.
 	KeepStorage time.Duration
+	// Retention is how much longer than that the RetainedBytes of the nodes are held.
+	Retention time.Duration
+	// CopySpace has the IDs of the hosts that need free storage to back a volume up, with the size of the largest such volume
+	// of each. Plan leaves that much free there, or the CopiedBytes of a node if that is more.
+	CopySpace map[string]int64
 	// Stay allows pinned nodes and volumes on hosts that are not usable any more, because they are
 	// there already. Only Plan looks at it.
 	Stay bool

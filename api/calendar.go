@@ -319,7 +319,7 @@ type Policy struct {
 
 	LapseAfter string `json:"lapseAfter,omitempty" doc:"the roles of a person who has not logged in for so long lapse until the next login, 30d-2y; 0s: never, the default; left out: it stays"`
 
-	Snapshots     Schedule `json:"snapshots,omitzero" doc:"default schedule of snapshots, for homes and data volumes whose owners set none. These snapshots use only spare room, and count for no quota. A new site has 1d and keeps 3, an upgraded one never; left out: it stays"`
+	Snapshots     Schedule `json:"snapshots,omitzero" doc:"default schedule of snapshots, for homes and data volumes whose owners set none. These snapshots book no capacity, and count for no quota. A new site has 1d and keeps 3, an upgraded one never; left out: it stays"`
 	Backups       Schedule `json:"backups,omitzero" doc:"default schedule of backups, likewise. It begins once there is a repository. A new site has 1d and keeps 7, an upgraded one never; left out: it stays"`
 	ScheduleAfter string   `json:"scheduleAfter,omitempty" doc:"only homes and volumes that live longer than this get the default schedules, 0s-1y; default 3d; left out: it stays"`
 

@@ -25,7 +25,7 @@ const (
 	CauseSurplus  DeletionCause = "surplus"  // its schedule keeps only newer ones
 	CauseReplaced DeletionCause = "replaced" // a restore, a move or a reinstallation has made its successor
 	CauseEmpty    DeletionCause = "empty"    // it never got its content
-	CauseRoom     DeletionCause = "room"     // it was deleted before, and its store needs the room
+	CauseRoom     DeletionCause = "room"     // it is a snapshot by the site's schedule, and its store is full
 	CauseLost     DeletionCause = "lost"     // its store is gone for good
 )
 

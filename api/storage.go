@@ -71,7 +71,7 @@ type Store struct {
 
 	Room         RoomLevel `json:"room,omitempty" doc:"enough, low or full, by what its file system or pool has left; none: it has not measured"`
 	LeftBytes    int64     `json:"leftBytes,omitempty" doc:"what its file system or pool has left"`
-	DeletedBytes int64     `json:"deletedBytes,omitempty" doc:"size of the deleted volumes that it keeps until it needs their room"`
+	DeletedBytes int64     `json:"deletedBytes,omitempty" doc:"size of the deleted volumes that it keeps; they stay booked while they can be taken back"`
 	SoleBytes    int64     `json:"soleBytes,omitempty" doc:"size of the data volumes and homes that would be lost with it: it keeps one copy, and they have no recent backup"`
 	Warning      string    `json:"warning,omitempty" doc:"what is wrong with it, such as missing replicas"`
 }

@@ -31,18 +31,16 @@ var (
 // bookingsOf returns what a live reservation holds of each host over time, in the order of hosts.
 // It depends on the record alone.
 func bookingsOf(r *model.Reservation) []*Booking {
-	var out []*Booking
-	switch nodes := model.Fixed(r.Nodes); {
-	case r.State == api.StateWaitlisted || !r.Live():
+	if r.State == api.StateWaitlisted || !r.Live() {
 		return nil
-	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound: // volumes, and nothing else
-		out = promised(r.ID, nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(model.Turnaround), false)
-	case r.Kept, model.Resumed(r): // its volumes lie there already
-		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.ParkedAt, model.StorageUntil(r), !r.Spec.KeepAddress)
-	default:
-		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.Provision, model.StorageUntil(r), !r.Spec.KeepAddress)
 	}
-	out = withBookings(out, slices.Concat(extraBookings(r), heldNetworkBookings(r), formerRoomBookings(r)))
+	from, until := r.Provision, model.HeldUntil(r)
+	if holdsOnlyDisks(r) {
+		from, until = time.Time{}, time.Time{}
+	}
+	disksFrom, disksUntil := diskSpan(r)
+	out := promised(r.ID, model.Fixed(r.Nodes), from, until, disksFrom, disksUntil, !r.Spec.KeepAddress)
+	out = withBookings(withRetainedHomes(out, r), slices.Concat(extraBookings(r), heldNetworkBookings(r), formerRoomBookings(r)))
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {
 			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: model.HeldUntil(r)})

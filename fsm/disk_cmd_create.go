@@ -170,6 +170,7 @@ func (t *tx) sizeData(v *model.DataVolume, size int64, expires time.Time) error 
 		return nil
 	}
 	had := t.unbookAll(v.ID)
+	row.UndeletePeriod = t.undeletePeriod()
 	*v = *t.putData(row)
 	return t.admit(dataVolumeBookings(v), had)
 }

@@ -40,8 +40,10 @@ func (c VolumeDelete) apply(t *tx) error {
 	case c.Cause == "":
 		d.Cause = api.CauseAsked
 	case c.Cause == api.CauseSurplus && t.surplus(v) && !t.state.reprieves(v.Created):
-	case v.GivesWay() && (c.Cause == api.CauseRoom || c.Cause == api.CauseSurplus):
-	case c.Cause == api.CauseRoom && v.Deleted != nil:
+	case v.GivesWay() && c.Cause == api.CauseSurplus:
+	case v.GivesWay() && c.Cause == api.CauseRoom:
+		t.tellSnapshotLost(v)
+	case c.Cause == api.CauseRoom && v.Deleted != nil && !v.BooksCapacity(): // only leaders before log format 10 ask for this
 		d.Why = "host " + t.locationName(v.Location()) + " needs its room"
 	case c.Cause == api.CauseExpired && v.Deleted != nil && t.mayStopWaiting(v):
 		d.Why = "it has waited too long for its last copy"
@@ -50,6 +52,14 @@ func (c VolumeDelete) apply(t *tx) error {
 	}
 	t.deleteData(v, d)
 	return nil
+}
+
+// tellSnapshotLost tells the owners of a volume that one of the site's snapshots of it is deleted early.
+func (t *tx) tellSnapshotLost(s *model.DataVolume) {
+	if t.has(lostSnapshotEvents) {
+		t.transferTrouble(&model.Transfer{Volume: s.Origin}, "schedule_missed",
+			"its snapshot "+s.Name+" is deleted early, because the store on "+t.locationName(s.Location())+" is full")
+	}
 }
 
 // mayStopWaiting reports whether a deleted volume may go without its last copy.

@@ -11,11 +11,11 @@ import (
 // The site has default schedules for data whose owner has said nothing. The leader gives them to each volume, so they
 // are kept like any other. But nobody has asked for their copies, and so these cost nobody anything:
 //
-//	a snapshot    books no room, counts for no quota, and has no events. The leader deletes it when its store needs the
-//	              room. It becomes an ordinary one when it is changed, or a reservation names it
-//	a backup      books no room for its temporary copy. The leader cancels it when its store needs the room
+//	a snapshot    books no capacity, counts for no quota, and has no events. The leader deletes it early only if its store is
+//	              full. It becomes an ordinary one when it is changed, or a reservation names it
+//	a backup      books no capacity for its temporary copy. The leader cancels it if its store is full
 //	either        is cancelled when somebody asks for another copy of the volume, or for its move
-//	a failure     is noted in the schedule and told by the doctor. Nobody gets a mail
+//	a failure     is noted in the schedule and reported by the doctor. Owners are told if disk space is the cause
 //
 // A volume that is deleted gets no last copy.
 

@@ -32,12 +32,12 @@ func (c DiskMove) apply(t *tx) error {
 	}
 	v, err := &View{reader: t.reader}, error(nil)
 	if d, isData := v.DataVolume(c.Volume); isData {
-		x.Project, x.HeldBytes, x.Until, err = d.Project, d.SizeBytes, d.Until, t.makeWay(v.TransferOf(&d))
+		x.Project, x.HeldBytes, x.Until, err = d.Project, d.SizeBytes, d.BookedUntil(), t.makeWay(v.TransferOf(&d))
 		if d.Of != "" {
 			err = invalid("the homes of a cluster move with the disk of its frontend")
 		}
 	} else {
-		x.Project, x.HeldBytes, x.Until, err = r.Project, n.DiskBytes+n.HomeBytes, r.DisksUntil().Add(model.Turnaround), t.makeWay(v.TransferOfNode(r, n))
+		x.Project, x.HeldBytes, x.Until, err = r.Project, n.DiskBytes+n.HomeBytes, r.DiskBookedUntil(n), t.makeWay(v.TransferOfNode(r, n))
 		if n.LocalDisk {
 			err = invalid("the disk of %s is local", n.Name)
 		}

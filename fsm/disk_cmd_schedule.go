@@ -39,7 +39,9 @@ type VolumeSchedule struct {
 	Snapshots, Backups *model.Schedule `json:",omitempty"`
 	// Missed says why the leader cannot make a copy of this Kind. With it, the command changes no schedule.
 	Kind, Missed string `json:",omitempty"`
-	By           string
+	// Notify tells the owners that the copy was missed although the schedule is the site's.
+	Notify bool `json:",omitzero"`
+	By     string
 }
 
 var _ = register[VolumeSchedule](TypeVolumeSchedule)
@@ -52,7 +54,7 @@ func (c VolumeSchedule) apply(t *tx) error {
 	about := &model.Transfer{Volume: d.ID}
 	if c.Missed != "" {
 		t.missed(d.ID, c.Kind, c.Missed)
-		if !d.Schedule(c.Kind).Site {
+		if !d.Schedule(c.Kind).Site || c.Notify {
 			t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
 		}
 		return nil

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -8,11 +9,13 @@ import (
 	"vcn/fsm/model"
 )
 
-// VolumeUndelete makes a deleted volume a data volume of its project again. It has its schedules, and needs room
-// and quota as a new one does. To do it again changes nothing.
+// VolumeUndelete makes a deleted volume a data volume of its project again, with its schedules. It needs quota and
+// capacity as a new one does. To do it again changes nothing.
 type VolumeUndelete struct {
 	ID, Name string
 	Expires  time.Time // zero: never
+	// Overbook takes it back although its store is booked up after the time in which it can be taken back.
+	Overbook bool `json:",omitzero"`
 	By       string
 }
 
@@ -32,7 +35,10 @@ func (c VolumeUndelete) apply(t *tx) error {
 	size, was := v.SizeBytes, v.Name
 	v.Name, v.Deleted, v.SizeBytes = c.Name, nil, 0 // all of it is new to the project
 	v.Expires, v.Overdue, v.Origin = time.Time{}, false, ""
-	if err := t.sizeData(&v, size, c.Expires); err != nil {
+	if err := t.sizeData(&v, size, c.Expires); c.Overbook && errors.Is(err, ErrNoCapacity) {
+		t.holdData(v)
+		t.noteShort(v.Location().Server())
+	} else if err != nil {
 		return err
 	}
 	for _, o := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {

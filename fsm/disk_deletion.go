@@ -15,7 +15,8 @@ import (
 //	   ▲                        │
 //	   └──── VolumeUndelete ────┘
 //
-// A deleted volume has no name, booking or share of a quota. Its host keeps it, and serves it to nobody.
+// A deleted volume has no name and no share of a quota. Its host keeps it, and serves it to nobody. Its capacity stays
+// booked: see disk_undelete_period.go.
 
 const (
 	// LastCopyWait is how long a deleted volume waits at least for the last copies of its schedules.
@@ -94,8 +95,8 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 		t.dropData(v, d) // it holds its room until it is gone
 		return
 	}
-	t.unbookAll(v.ID)
-	t.putData(row)
+	row.UndeletePeriod = t.undeletePeriod()
+	t.holdDeleted(row)
 	t.touchDisk(v.Location())
 	switch {
 	case !stays:
@@ -109,8 +110,13 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	}
 }
 
+// undeleteAdvice says how a deleted volume is taken back, and until when. Before log format 10 it had no booking.
 func undeleteAdvice(v *model.DataVolume) string {
-	return fmt.Sprintf("vcnctl volume undelete %s takes it back until %s, unless its store needs the room", v.Name, v.Expires.Format(time.RFC3339))
+	advice := fmt.Sprintf("vcnctl volume undelete %s takes it back until %s", v.Name, v.Expires.Format(time.RFC3339))
+	if !v.BooksCapacity() {
+		advice += ", unless its store needs the room"
+	}
+	return advice
 }
 
 // lastCopies returns the kinds of copies that the schedules make of a volume that is deleted. An owner who deletes a
@@ -133,7 +139,7 @@ func (t *tx) purgeDeleted(v *model.DataVolume, by model.Deletion) {
 	}
 	d.Cause, d.Why, d.Purge, d.Owes = by.Cause, clip(by.Why), true, nil
 	row.Deleted, row.Expires, row.Overdue = &d, t.now, true
-	t.putData(row)
+	t.holdDeleted(row)
 }
 
 // Copying reports whether a deleted volume has to stay for a snapshot or a backup.
@@ -193,7 +199,7 @@ func (t *tx) reconcileDeleted() {
 		case t.copyBroke(v):
 			row := *v
 			row.Expires, row.Overdue = t.now.Add(api.KeepDeletedDefault), false
-			t.dataEvent(t.putData(row), "kept", "it stays, because its copy has failed; %s", undeleteAdvice(&row))
+			t.dataEvent(t.holdDeleted(row), "kept", "it stays, because its copy has failed; %s", undeleteAdvice(&row))
 		default:
 			t.dropData(v, *v.Deleted)
 		}

@@ -48,12 +48,12 @@ func TestOnlyOneFileLetsDataGo(t *testing.T) {
 	}
 }
 
-func TestDeletedVolumeHoldsNothingAndStaysForItsTime(t *testing.T) {
+func TestDeletedVolumeGivesUpItsNameAndStaysForItsTime(t *testing.T) {
 	w := course(t, 0)
 	w.keepDeleted(3 * day)
 	w.work(1, abc...)
 	w.must(VolumeDelete{ID: "d1"})
-	if v := w.f.View(); len(v.DataVolumes("")) != 0 || len(v.Bookings()) != 0 || len(v.DeletedVolumes("studio")) != 1 {
+	if v := w.f.View(); len(v.DataVolumes("")) != 0 || len(v.BookingsOf("d1")) != 1 || len(v.DeletedVolumes("studio")) != 1 {
 		t.Fatalf("there are the volumes %+v, and the bookings %+v", v.DataVolumes(""), v.Bookings())
 	}
 	w.must(VolumeCreate{ID: "d2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib})
@@ -68,8 +68,8 @@ func TestDeletedVolumeHoldsNothingAndStaysForItsTime(t *testing.T) {
 		t.Fatalf("it came back as %+v", w.volume("old"))
 	}
 	w.must(VolumeDelete{ID: "d1"})
-	if w.pass(3*day + time.Second); w.assigned("b", "d1") || !w.hasEvent("volume.purged") {
-		t.Error("it stays after its time, or goes without an event")
+	if w.pass(3*day + time.Second); w.assigned("b", "d1") || len(w.f.View().BookingsOf("d1")) > 0 || !w.hasEvent("volume.purged") {
+		t.Error("it stays or is booked after its time, or goes without an event")
 	}
 }
 

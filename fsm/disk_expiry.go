@@ -17,7 +17,7 @@ func (t *tx) expireData() {
 		row := *v
 		if v.Deleted != nil {
 			row.Overdue = true // see reconcileDeleted
-			t.putData(row)
+			t.holdDeleted(row)
 			continue
 		}
 		row.Warned = passedExpiryWarnings(v.Expires, t.now)

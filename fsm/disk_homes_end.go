@@ -25,12 +25,17 @@ func endOf(r *model.Reservation, why string) model.Deletion {
 	return model.Deletion{Cause: api.CauseEnded, Why: why}
 }
 
-// deleteHomes makes the homes of a cluster that has stopped for good a deleted volume.
-func (t *tx) deleteHomes(r *model.Reservation) {
+// deleteHomes makes the homes of a cluster that has stopped for good a deleted volume, which takes over their booking.
+func (e *edit) deleteHomes() {
+	t, r := e.t, e.r
 	v, ok := t.clusterHomes(r)
 	stillNeeded := r.Outcome == api.StateParked || r.Bound && !r.NodesGone
 	if !ok || !t.has(deferredDeletion) || stillNeeded {
 		return
+	}
+	if r.UndeletePeriod > 0 {
+		r.HomesDeleted, e.dirty = true, true
+		t.rehold(r)
 	}
 	row := *v
 	t.recordHomes(&row, r)

@@ -156,7 +156,7 @@ func (t *tx) reprieveDeleted(v model.DataVolume, until time.Time) {
 		return
 	}
 	v.Expires = until
-	t.dataEvent(t.putData(v), "kept", "it stays, because %s; %s", reprieveCause, undeleteAdvice(&v))
+	t.dataEvent(t.holdDeleted(v), "kept", "it stays, because %s; %s", reprieveCause, undeleteAdvice(&v))
 	t.touchDisk(v.Location())
 }
 

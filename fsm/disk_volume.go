@@ -52,7 +52,7 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 const dataVolumeIDMax = 20
 
 // Forever is the end of bookings without an end.
-var Forever = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+var Forever = model.Forever
 
 // expiryWarnings is how long before its expiry the owners of a data volume are warned.
 var expiryWarnings = []time.Duration{7 * 24 * time.Hour, 24 * time.Hour}
@@ -98,11 +98,11 @@ func dataVolumeByReservation(v *model.DataVolume) string {
 
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *model.DataVolume) (out []*Booking) {
-	if v.Of != "" || v.Deleted != nil || v.GivesWay() {
+	if !v.BooksCapacity() {
 		return nil
 	}
 	for host := range v.Location().Hosts() {
-		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, Amounts: model.DiskNeeds(v.SizeBytes)})
+		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.BookedUntil(), Amounts: model.DiskNeeds(v.SizeBytes)})
 	}
 	return out
 }

@@ -35,6 +35,7 @@ func (FormatRaise) apply(t *tx) error {
 	if t.has(CordonOwners) {
 		t.splitSingleCordons()
 	}
+	t.applyUndeletePeriod()
 	format := t.reworded("all hosts run a vcnd that reads log format %d: what is new with it can be used",
 		"all hosts run a vcnd that reads log format %d: its new features are available")
 	t.event("", "", "log.format", format, t.format)

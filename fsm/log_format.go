@@ -80,6 +80,7 @@ var dispensable = []string{
 	"fsm.Boot.PendingMicrocode", // the host says it again once the format is raised
 
 	"fsm.Reservation.ReplacesDisks", // its workers wait for their stores, as that release has promised
+	"fsm.VolumeSchedule.Notify",     // the schedule still has the cause
 	"fsm.VolumeCreate.BackupOf",     // no volume has a person or a last cluster yet
 }
 

@@ -193,6 +193,8 @@ const (
 	trimmedOccurrences    // an occurrence that is cancelled before it is provisioned loses its accounts and workers
 	boundedCancellations  // a project keeps only its latest cancellations
 	forgetSettlesReported // to forget a host settles each reservation that its last report names
+	bookedUndelete        // capacity is booked for the time in which deleted data can be taken back
+	lostSnapshotEvents    // owners are told of a snapshot that a full store has cost them
 	withheldAccounts      // the last occurrence records what a later one lacked that was cancelled
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.

@@ -111,6 +111,7 @@ func (c ReservationBook) apply(t *tx) error {
 // bookOne checks and writes one reservation with what it holds.
 func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	normalize(r, t.now)
+	r.UndeletePeriod, r.HomesDeleted = t.undeletePeriod(), false
 	if err := cmp.Or(t.joinCourse(r), t.checkIdentity(r), t.checkFileAccess(r)); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (c HoldPlace) apply(t *tx) error {
 	if have >= policy.HoldsMax {
 		return fmt.Errorf("project %s has %d holds: %w", h.Project, have, ErrQuota)
 	}
-	h.Created, h.Expires = t.now, h.Expires.UTC()
+	h.Created, h.Expires, h.UndeletePeriod = t.now, h.Expires.UTC(), t.undeletePeriod()
 	life := policy.HoldMax
 	if c.Asking != nil {
 		life = ApprovalLife
@@ -171,7 +171,8 @@ func heldBy(h *model.Hold) []*Booking {
 	for _, o := range h.Offers {
 		byHost := map[string][]*Booking{}
 		for _, p := range o.Parts {
-			r := model.Reservation{ID: h.ID, State: "booked", Start: p.Start, End: p.End, Provision: p.Provision, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
+			r := model.Reservation{ID: h.ID, State: "booked", Start: p.Start, End: p.End, Provision: p.Provision, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec,
+				UndeletePeriod: h.UndeletePeriod}
 			address := model.Address{From: h.Created}
 			if o.Spec.KeepAddress {
 				address.Until = addressUntil(&r)

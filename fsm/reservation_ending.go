@@ -102,7 +102,7 @@ func (e *edit) settleEnding() {
 		return
 	}
 	e.workersOff()
-	t.deleteHomes(r)
+	e.deleteHomes()
 	if !r.NodesGone {
 		waiting := t.unclean(r, t.carriers(r), model.KindNode)
 		for i := range r.Nodes {
@@ -131,7 +131,7 @@ func (e *edit) settleEnding() {
 		t.event(r.ID, "", "reservation.stopped", "%s: %s are %s", r.Name, which, then)
 		t.touchAll(r.ID)
 		t.detach(r)
-		t.deleteHomes(r)
+		e.deleteHomes()
 	}
 	waiting := t.unclean(r, t.involved(r.ID), "")
 	if r.HeldNetwork != nil {

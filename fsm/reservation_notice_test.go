@@ -115,7 +115,7 @@ func TestWarningOfTheEndSaysWhatHappensToTheHomes(t *testing.T) {
 		event, notice           string // their ends
 	}{
 		"they go at once":            {own, 0, 0, "deleted with all homes", "are deleted."},
-		"they can be taken back":     {own, 0, 3 * day, "back for 3d, unless their store needs the room", "are deleted."},
+		"they can be taken back":     {own, 0, 3 * day, "takes the homes back for 3d", "are deleted."},
 		"their volume stays":         {onVolume, 0, 3 * day, "stay on their data volume", "are kept."},
 		"their volume expires later": {onVolume, day, 0, "stay on their data volume until 2026-11-21T09:00:00Z", "are kept."},
 		"their volume has expired":   {onVolume, time.Hour, 0, "vcnctl volume keep course --for 30d keeps them", "are deleted."},

@@ -77,7 +77,10 @@ func (t *tx) releaseText(r *model.Reservation) string {
 	case expires:
 		return text + " until " + volume.Expires.Format(time.RFC3339)
 	case r.Spec.HomeVolume() == "" && r.OwnsHomes() && t.keepDeleted() > 0:
-		return fmt.Sprintf("%s; vcnctl volume undelete takes the homes back for %s, unless their store needs the room", text, api.FormatDuration(t.keepDeleted()))
+		text += "; vcnctl volume undelete takes the homes back for " + api.FormatDuration(t.keepDeleted())
+		if r.UndeletePeriod == 0 { // before log format 10 their capacity was not booked
+			text += ", unless their store needs the room"
+		}
 	}
 	return text
 }

@@ -137,6 +137,9 @@ func (c PolicySet) apply(t *tx) error {
 	if p.PatchWithin != old.Policy.PatchWithin {
 		t.followPatchPolicy(old.Policy.PatchWithin, p.PatchWithin)
 	}
+	if p.KeepDeleted != old.Policy.KeepDeleted {
+		t.applyUndeletePeriod()
+	}
 	if p.ExtraFor != old.Policy.ExtraFor {
 		t.touchHosts() // schedulers give time limits by it
 	}

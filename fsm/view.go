@@ -67,6 +67,9 @@ func (v *View) Hosts() []model.Host {
 	return out
 }
 
+// EachHost yields all hosts without copying them. They must not be changed.
+func (v *View) EachHost() iter.Seq[*model.Host] { return scan(v.reader, tabHosts, "id", "") }
+
 // HostStatus returns the host's last report; false if it never made one.
 func (v *View) HostStatus(host string) (model.HostStatus, bool) {
 	r, ok := first[reportRow](v.reader, tabReports, "id", key(host))
@@ -141,6 +144,11 @@ func (v *View) Reservations(f ReservationFilter) []model.Reservation {
 // must not be changed.
 func (v *View) EachReservation() iter.Seq[*model.Reservation] {
 	return scan[model.Reservation](v.reader, tabReservations, "id", "")
+}
+
+// EachLiveOf yields the live reservations of a project without copying them. They must not be changed.
+func (v *View) EachLiveOf(project string) iter.Seq[*model.Reservation] {
+	return scan(v.reader, tabReservations, "name", key(project))
 }
 
 // EachRunning yields the reservations whose nodes run, without copying them. They must not be changed.
@@ -302,7 +310,7 @@ func (v *View) Overruns() []Booking {
 		}
 	}
 	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
-		if !d.Until.After(v.st.Clock) {
+		if !d.BookedUntil().After(v.st.Clock) {
 			out = append(out, v.BookingsOf(d.ID)...)
 		}
 	}

@@ -104,7 +104,7 @@ func (f releaseFlags) homesStay(all ...api.Reservation) string {
 	if f.keep == 0 || !slices.ContainsFunc(all, copies.LeavesHomes) {
 		return ""
 	}
-	return "the homes can be taken back for " + wording.Elapsed(f.keep) + volume.UnlessRoom
+	return "the homes can be taken back for " + wording.Elapsed(f.keep)
 }
 
 func ReleaseCommand(a *app.App) *cobra.Command {

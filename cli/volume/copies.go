@@ -246,7 +246,7 @@ func StorageCommand(a *app.App) *cobra.Command {
 		&cobra.Command{
 			Use: "list", Short: "List the stores", Long: "Lists the stores with their classes. A disk in a store with one copy is lost with its host.\n" +
 				"FREE can be booked. LEFT is what the file system or pool really has left, and ROOM judges that:\n" +
-				"a full store takes no new disks. DELETED volumes give way when their room is needed.\n" +
+				"a full store takes no new disks. DELETED is the size of the volumes that can still be taken back. They stay booked.\n" +
 				"NOTE says how much data has no second copy, neither in its store nor in a recent backup.",
 			Example: app.Examples("All of them", "vcnctl storage list"), Args: app.ExactArgs(0, "no arguments"),
 			RunE: a.Run(func(ctx context.Context, _ []string) error {

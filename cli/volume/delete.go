@@ -16,9 +16,6 @@ import (
 	"vcn/cli/progress"
 )
 
-// UnlessRoom qualifies each promise that deleted data stays.
-const UnlessRoom = ", unless the store needs the room"
-
 type deleteFlags struct {
 	app.Consent
 	project        string
@@ -59,7 +56,7 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 		}
 		keep, err := copies.KeepDeleted(ctx, c)
 		if keep > 0 {
-			fate = "It can be taken back for " + wording.Elapsed(keep) + UnlessRoom + "."
+			fate = "It can be taken back for " + wording.Elapsed(keep) + "."
 		}
 		return v, err
 	})
@@ -92,7 +89,7 @@ func showDeletion(a *app.App, v api.Volume, purged bool) {
 	fmt.Fprintf(a.Stdout, "Deleting data volume %s.\n", app.Printable(v.Name))
 	switch {
 	case v.Deleted != nil && !purged && v.Expires != nil && v.Expires.After(v.Deleted.Time):
-		a.Note("it can be taken back %s%s: vcnctl volume undelete %s", volumeKept(a, v), UnlessRoom, app.Printable(v.Name))
+		a.Note("it can be taken back %s: vcnctl volume undelete %s", volumeKept(a, v), app.Printable(v.Name))
 	case v.Deleted != nil && v.Deleted.Copying:
 		a.Note("it goes for good when its snapshot or backup is whole")
 	default:

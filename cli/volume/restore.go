@@ -249,7 +249,7 @@ func restoreInPlace(ctx context.Context, a *app.App, f restoreFlags, from restor
 	case !slices.Contains(v.FormerIDs, old.ID):
 		err = app.Conflict(old.Name+" was not restored", "vcnctl events says why.")
 	case keep > 0 && !old.Lost && !old.Blank:
-		a.Note("its old content can be taken back for %s%s: vcnctl volume undelete %s NEW-NAME", wording.Elapsed(keep), UnlessRoom, app.Printable(old.ID))
+		a.Note("its old content can be taken back for %s: vcnctl volume undelete %s NEW-NAME", wording.Elapsed(keep), app.Printable(old.ID))
 	}
 	return v, err
 }
@@ -261,7 +261,7 @@ func replacedFate(old api.Volume, keep time.Duration) string {
 	case keep == 0:
 		return "What is on it now is lost for good."
 	}
-	return "What is on it now can be taken back for " + wording.Elapsed(keep) + UnlessRoom + "."
+	return "What is on it now can be taken back for " + wording.Elapsed(keep) + "."
 }
 
 func KeepDeleted(ctx context.Context, a *app.App) (time.Duration, error) {

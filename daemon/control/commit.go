@@ -80,7 +80,7 @@ func (c *Control) carryOut(ctx context.Context, a plan.Ask) (res fsm.Result, err
 	if err != nil {
 		return res, err
 	}
-	err = c.checkRecordsOfSteps(p)
+	err = c.checkBoundsOfSteps(p)
 	for i, s := range p.Steps {
 		if err == nil {
 			res, err = c.apply(ctx, s.Command)
@@ -117,7 +117,7 @@ func (c *Control) preview(ctx context.Context, a plan.Ask) (*previewed, error) {
 
 // try applies the steps of a proposal to a copy of the state.
 func (c *Control) try(trial fsm.DryRun, p *plan.Proposal) error {
-	if err := c.checkRecordsOfSteps(p); err != nil {
+	if err := c.checkBoundsOfSteps(p); err != nil {
 		return err
 	}
 	for i, s := range p.Steps {

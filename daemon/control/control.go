@@ -188,7 +188,7 @@ func New(cfg Config) (*Control, error) {
 // apply commits one command. It returns the FSM's refusal, or an *api.Problem if the command was
 // not committed or may not have been.
 func (c *Control) apply(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
-	if err := c.checkRecords(cmd); err != nil {
+	if err := c.checkBounds(cmd); err != nil {
 		return fsm.Result{}, err
 	}
 	c.heartbeats.happened()

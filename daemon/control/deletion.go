@@ -129,7 +129,7 @@ func (c *Control) DiscardVolume(ctx context.Context, who caller.Caller, host, id
 // remeasureTime is how long a store gets to measure its room after a volume is gone.
 const remeasureTime = 45 * time.Second
 
-// purgeTask removes the deleted volumes and the site's copies whose room is needed.
+// purgeTask removes the site's copies from stores that lack disk space, and deleted volumes that have waited too long for a copy.
 type purgeTask struct {
 	c    *Control
 	last map[string]purged // by store

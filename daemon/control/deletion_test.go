@@ -273,29 +273,6 @@ func TestSnapshotStaysOneUntilAClusterMayWriteToIt(t *testing.T) {
 	})
 }
 
-func TestDeletedVolumesGiveWayTheOldestFirst(t *testing.T) {
-	withData(t, "3d", func(t *testing.T, s *dataSite) {
-		h, _ := s.FSM.View().Host(controltest.HostID(1))
-		third := func(id string) {
-			s.Apply(fsm.VolumeCreate{ID: id, Name: id, Project: "studio", Host: h.ID, SizeBytes: h.StorageBytes / 3})
-			s.pass(1)
-		}
-		for _, id := range []string{"c", "b", "a"} {
-			third(id)
-			s.must(s.Control.DeleteVolume(t.Context(), op, id))
-		}
-		third("new")
-		if left := s.FSM.View().DeletedVolumes(""); len(left) != 2 || left[0].ID != "b" {
-			t.Fatalf("a promise has left %+v", left)
-		}
-		s.setRoom(h.ID, model.StoreRoom{Level: api.RoomFull})
-		time.Sleep(10 * time.Second)
-		if left := s.FSM.View().DeletedVolumes(""); len(left) != 1 || left[0].ID != "a" {
-			t.Errorf("before it has measured again, a full store has left %+v", left)
-		}
-	})
-}
-
 func TestFullStoreTakesNoDiskAndLetsThoseOfAPausedNodeMove(t *testing.T) {
 	withData(t, "0s", func(t *testing.T, s *dataSite) {
 		id, homes := s.lab(leftOut)

@@ -106,10 +106,10 @@ func (c *Control) RecordsUse(project string) api.RecordsUse {
 	return api.RecordsUse{Bytes: c.cfg.State.RecordSizes(project).Total(), BytesMax: m.Policy.RecordsLimit()}
 }
 
-// checkRecords returns a problem if the command would add to the records of a project that is full.
-func (c *Control) checkRecords(cmd fsm.Command) error {
+// checkBounds returns a problem if the command would add to a project that has too many records, or too much deleted data.
+func (c *Control) checkBounds(cmd fsm.Command) error {
 	v := c.cfg.State.View()
-	return c.checkGrowth(v, growthOf(v, cmd))
+	return cmp.Or(c.checkGrowth(v, growthOf(v, cmd)), checkDeletedLimit(v, cmd, c.now()))
 }
 
 func (c *Control) checkGrowth(v *fsm.View, g growth) error {
@@ -124,10 +124,10 @@ func (c *Control) checkGrowth(v *fsm.View, g growth) error {
 	return recordsProblem(g.project, sizes, limit)
 }
 
-// checkRecordsOfSteps checks all steps of a proposal, so that none is applied if a later one would be refused.
-func (c *Control) checkRecordsOfSteps(p *plan.Proposal) error {
+// checkBoundsOfSteps checks all steps of a proposal, so that none is applied if a later one would be refused.
+func (c *Control) checkBoundsOfSteps(p *plan.Proposal) error {
 	for _, s := range p.Steps {
-		if err := c.checkRecords(s.Command); err != nil {
+		if err := c.checkBounds(s.Command); err != nil {
 			return err
 		}
 	}

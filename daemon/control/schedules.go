@@ -129,7 +129,7 @@ func (t *scheduleTask) miss(ctx context.Context, d *model.DataVolume, kind strin
 	if known := map[string]string{model.TransferSnapshot: d.Snapshots.Missed, model.TransferBackup: d.Backups.Missed}[kind]; known == p.Detail {
 		return nil
 	}
-	_, err := t.c.apply(ctx, fsm.VolumeSchedule{ID: d.ID, Kind: kind, Missed: p.Detail})
+	_, err := t.c.apply(ctx, fsm.VolumeSchedule{ID: d.ID, Kind: kind, Missed: p.Detail, Notify: p.Code == api.CodeNoFit})
 	return err
 }
 

@@ -29,7 +29,7 @@ func (s deletionRoutes) registerDeletion() {
 	deleted, unknown := api.PathDeletedVolumes+"/{id}", api.PathUnknownVolumes+"/{host}/{id}"
 	refusals := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listDeletedVolumes", http.MethodGet, api.PathDeletedVolumes, "The data volumes and homes that can be taken back",
-		"The oldest deletion comes first. Each stays until it expires, or until its store needs the room.", 200, caller.Read), s.listVolumes(ownedDeleted))
+		"The oldest deletion comes first. Each stays until it expires, unless it is purged.", 200, caller.Read), s.listVolumes(ownedDeleted))
 	add(s, operation("getDeletedVolume", http.MethodGet, deleted, "One deleted volume, by id or name",
 		"A name means the one that was deleted last, but a blank one only if there is no other.", 200, caller.Read, refusals...),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {

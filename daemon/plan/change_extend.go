@@ -102,7 +102,7 @@ func (w *changePlan) longestInPlace(s *moveSearch, to time.Time) reach {
 		for _, b := range s.bookingsOn(host) {
 			all.moving[b.promise.r.ID] = true
 			leave = append(leave, b.Booking)
-			ends = append(ends, b.From.Add(-around), b.From.Add(-around-w.times.parkFor))
+			ends = append(ends, b.From.Add(-around), b.From.Add(-around-w.times.parkFor), b.From.Add(-around-w.times.parkFor-w.times.undeletePeriod))
 		}
 	}
 	emptied := s.inv.Clone()
@@ -167,7 +167,7 @@ func hostsOf(list []calendar.Booking) []string {
 }
 
 // prolong returns the latest end until which the bookings held can last on their hosts, and the blocks
-// in the way of a later one. Disks that are parked after the end must last for that time, too.
+// in the way of a later one. Parked disks must last beyond that end, and the homes for their undelete period, too.
 func (w *changePlan) prolong(inv *placement.Inventory, held []calendar.Booking, to time.Time) (time.Time, []placement.Block) {
 	around := w.times.grace + model.Turnaround
 	var nodes, disks []calendar.Booking
@@ -179,14 +179,24 @@ func (w *changePlan) prolong(inv *placement.Inventory, held []calendar.Booking, 
 	}
 	until, blocks := inv.Extend(nodes, to.Add(around))
 	end := until.Add(-around)
-	kept, more := inv.Extend(disks, to.Add(around+w.times.parkFor))
-	switch kept = kept.Add(-around - w.times.parkFor); {
-	case kept.Before(end):
-		end, blocks = kept, more
-	case kept.Equal(end):
-		blocks = append(blocks, more...)
+	outlast := func(bookings []calendar.Booking, after time.Duration) {
+		kept, more := inv.Extend(bookings, to.Add(after))
+		switch kept = kept.Add(-after); {
+		case kept.Before(end):
+			end, blocks = kept, more
+		case kept.Equal(end):
+			blocks = append(blocks, more...)
+		}
 	}
+	outlast(disks, around+w.times.parkFor)
+	outlast(w.retained(disks), around+w.times.parkFor+w.times.undeletePeriod)
 	return end, blocks
+}
+
+// retained returns those of the reservation's bookings that outlast its disks. That is the booking of its homes, if it has one.
+func (w *changePlan) retained(held []calendar.Booking) []calendar.Booking {
+	disksEnd := w.r.DisksUntil().Add(model.Turnaround)
+	return slices.DeleteFunc(slices.Clone(held), func(b calendar.Booking) bool { return !b.Until.After(disksEnd) })
 }
 
 // blockersMax limits the blockers that one refusal names.
@@ -234,7 +244,9 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 			} else if h, ok := w.holdSeen(id); ok {
 				out = append(out, fmt.Sprintf("the offer %s of project %s holds it until %s, give it up: vcnctl offer release %s",
 					h.Offers[0].Spec.Name, h.Project, w.clock(h.Expires), h.Offers[0].ID))
-			} else if d, ok := w.v.DataVolume(id); ok && w.sees(d.Project) {
+			} else if d, ok := w.v.DataVolume(id); ok && w.sees(d.Project) && d.Deleted != nil {
+				out = append(out, fmt.Sprintf("the deleted volume %s of project %s holds it %s, unless it is purged", d.Name, d.Project, w.until(k.Until)))
+			} else if ok && w.sees(d.Project) {
 				out = append(out, fmt.Sprintf("the data volume %s of project %s is kept there %s", d.Name, d.Project, w.until(k.Until)))
 			} else {
 				others++

@@ -73,7 +73,7 @@ func (w *changePlan) nearestPromise(inv *placement.Inventory, no *Refusal) error
 	for i := range nodes {
 		nodes[i].Host = ""
 	}
-	d := &draft{id: w.r.ID, spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
+	d := &draft{id: w.r.ID, spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, undeletePeriod: w.times.undeletePeriod, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
 		window: api.Window{Earliest: w.times.start, Latest: w.times.start, Length: w.times.end.Sub(w.times.start), Zone: Zone(w.r.Zone)}}
 	d.spec.Project, d.spec.Name = w.r.Project, w.r.Name
 	least := 1

@@ -57,7 +57,7 @@ func (w *changePlan) placeWaiting() error {
 	if err := subnetFits(w.v, len(w.cmd.Nodes)); err != nil {
 		return err
 	}
-	return w.couldFit(&draft{spec: w.cmd.Spec, owner: w.r.Owner, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes),
+	return w.couldFit(&draft{spec: w.cmd.Spec, owner: w.r.Owner, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, undeletePeriod: w.times.undeletePeriod, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes),
 		window: api.Window{Earliest: wait.Earliest, Latest: wait.Latest, Length: wait.Length}})
 }
 
@@ -133,13 +133,17 @@ func (w *changePlan) placeParked(s site) error {
 	}
 	s.inv.Add(s.held...)
 	until = until.Add(model.Turnaround)
-	if free, blocks := s.inv.Extend(s.held, until); free.Before(until) && until.After(w.r.ParkedUntil.Add(model.Turnaround)) {
+	free, blocks := s.inv.Extend(s.held, until)
+	if homesFree, more := s.inv.Extend(w.retained(s.held), until.Add(w.r.UndeletePeriod)); homesFree.Add(-w.r.UndeletePeriod).Before(free) {
+		free, blocks = homesFree.Add(-w.r.UndeletePeriod), more
+	}
+	if free.Before(until) && until.After(w.r.ParkedUntil.Add(model.Turnaround)) {
 		return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept for so long", Causes: w.blockers(reach{blocks: blocks}),
 			Until: w.clock(free.Add(-model.Turnaround)), Next: advice{wording.Do("keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most")}}
 	}
 	longer := slices.Clone(s.held)
 	for i := range longer {
-		longer[i].Until = until
+		longer[i].Until = longer[i].Until.Add(until.Sub(w.r.ParkedUntil.Add(model.Turnaround)))
 	}
 	w.keepBeyond(longer, s)
 	return nil

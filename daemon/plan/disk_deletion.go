@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -21,28 +22,17 @@ func deletedBytes(v *fsm.View) map[string]int64 {
 	return out
 }
 
-// Purges returns the deleted volumes that have to go now. They give way to what their store has promised, the oldest
-// first, and those that owe a last copy after all others. Nobody knows how much a thin one takes. So a store that is full
-// loses one at a time, and only if measured says that it has measured since it lost the last. The site's snapshots go before them.
-func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []fsm.VolumeDelete) {
-	out, eased := sparePurges(v, measured)
-	all, kept := v.DeletedVolumes(""), deletedBytes(v)
-	slices.SortStableFunc(all, func(a, b model.DataVolume) int { return min(len(a.Deleted.Owes), 1) - min(len(b.Deleted.Owes), 1) })
-	for _, d := range all {
+// Purges returns the deletions that are due: of the site's snapshots whose store needs their disk space, and of deleted
+// volumes that have waited too long for their last copy. measured reports whether a store has measured its free space since
+// it last lost a snapshot.
+func Purges(v *fsm.View, now time.Time, measured func(host string) bool) []fsm.VolumeDelete {
+	out := siteSnapshotPurges(v, now, measured)
+	for _, d := range v.DeletedVolumes("") {
 		h, _ := v.Host(d.Location().Server())
-		purge := fsm.VolumeDelete{ID: d.ID, Purge: true, Cause: api.CauseRoom, Modified: d.Modified}
-		switch size := h.Capacity()[calendar.Storage]; {
-		case v.BeingRead(&d) || h.Status != model.HostAlive:
-			continue
-		case d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait && !v.Reprieves(d.Deleted.At):
-			purge.Cause = api.CauseExpired
-		case size > 0 && v.Used(h.ID)[calendar.Storage]+kept[h.ID] > size: // a store that cannot say its size offers 0
-		case storeFull(h) != "" && !eased[h.ID] && measured(h.ID):
-		default:
-			continue
+		waitedTooLong := d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait && !v.Reprieves(d.Deleted.At)
+		if waitedTooLong && !v.BeingRead(&d) && h.Status == model.HostAlive {
+			out = append(out, fsm.VolumeDelete{ID: d.ID, Purge: true, Cause: api.CauseExpired, Modified: d.Modified})
 		}
-		out, eased[h.ID] = append(out, purge), true
-		kept[h.ID] -= d.SizeBytes
 	}
 	return out
 }
@@ -95,19 +85,22 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 	if err := VolumeNameFree(v, d.Project, a.Name); err != nil {
 		return nil, err
 	}
-	// Its store may be promised to others later. Then it comes back for as long as there is room, so that it can be copied.
-	cmd, inv := fsm.VolumeUndelete{ID: d.ID, Name: a.Name, By: a.By}, r.inv.sync(v)
-	life := api.VolumeLifeMax
-	if left := d.Deleted.Expires.Sub(r.now); left > expiryKeptMin {
-		cmd.Expires, life = d.Deleted.Expires, left
+	cmd := fsm.VolumeUndelete{ID: d.ID, Name: a.Name, By: a.By}
+	if d.Deleted.Expires.Sub(r.now) > expiryKeptMin {
+		cmd.Expires = d.Deleted.Expires
 	}
-	for life /= 2; ; life /= 2 {
-		if free, _ := inv.Free(d.Location().Server(), r.now, heldUntil(cmd.Expires)); free[calendar.Storage] >= d.SizeBytes {
-			break
-		} else if life < api.VolumeLifeMin {
-			return nil, &Refusal{Code: api.CodeNoFit, Detail: "the room of " + d.Name + " is promised to others", Next: advice{wording.Do("ask an operator at once to make room on its store")}}
-		}
+	inv := r.inv.sync(v).Clone()
+	inv.Remove(v.BookingsOf(d.ID)...)
+	fits := func() bool {
+		free, _ := inv.Free(d.Location().Server(), r.now, heldUntil(v, cmd.Expires))
+		return free[calendar.Storage] >= d.SizeBytes
+	}
+	// If its store is booked up later, it comes back for a shorter time, in which it can be copied. It was promised that it
+	// can come back, so the shortest time may overbook the store.
+	for life := min(cmp.Or(cmd.Expires, fsm.Forever).Sub(r.now), api.VolumeLifeMax); !cmd.Overbook && !fits(); {
+		life = max(life/2, expiryKeptMin)
 		cmd.Expires = r.now.Add(life).Truncate(time.Minute)
+		cmd.Overbook = life == expiryKeptMin && !fits()
 	}
 	return r.keep(nil, nil).with(cmd), nil
 }

@@ -232,13 +232,13 @@ func (w *changePlan) homesFit(s site) error {
 	}
 	switch {
 	case w.r.HomeVolume != "":
-		return room(size-disk.SizeBytes, w.now, disk.Until)
+		return room(size-disk.SizeBytes, w.now, disk.BookedUntil())
 	case !exists && kept:
 		return room(size, w.now, fsm.Forever)
 	case !exists:
 		return nil
 	}
-	end := w.r.DisksUntil().Add(model.Turnaround)
+	end := w.r.DiskBookedUntil(&w.r.Nodes[0])
 	if kept {
 		if err := room(size, end, fsm.Forever); err != nil {
 			return err

@@ -56,7 +56,7 @@ func (a *NewFrontendDisk) propose(r *round) (*Proposal, error) {
 		return nil, ErrNothingToDo
 	}
 	front := was.Nodes[0]
-	b := calendar.Booking{From: r.now, Until: was.DisksUntil().Add(model.Turnaround), Amounts: front.DiskNeeds()}
+	b := calendar.Booking{From: r.now, Until: was.DiskBookedUntil(&front), Amounts: front.DiskNeeds()}
 	if was.Running() {
 		b.Amounts = b.Amounts.Plus(front.DiskRates())
 	}
@@ -114,7 +114,7 @@ func (a *Refill) propose(r *round) (*Proposal, error) {
 		cmd.Host = own.ID
 		return r.keep(nil, nil).with(cmd), checkOwnStore(own, q)
 	}
-	b := calendar.Booking{From: r.now, Until: d.Until, Amounts: model.DiskNeeds(d.SizeBytes)}
+	b := calendar.Booking{From: r.now, Until: d.BookedUntil(), Amounts: model.DiskNeeds(d.SizeBytes)}
 	if b.Host, err = firstStore(v, r.inv.sync(v), b, storesForLost(v, &d, q)...); err != nil {
 		return nil, noRoomFor("the "+api.Quantity(d.SizeBytes).Short()+" of "+d.Name, err)
 	}

@@ -44,11 +44,11 @@ func placeMove(v *fsm.View, inv *placement.Inventory, way *givingWay, cmd fsm.Di
 	var largest int64
 	b.From = now
 	if d, ok := v.DataVolume(cmd.Volume); ok {
-		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, model.DiskNeeds(d.SizeBytes), underWay(v, &d)
+		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.BookedUntil(), model.DiskNeeds(d.SizeBytes), underWay(v, &d)
 	} else if r, ok := v.Reservation(cmd.Reservation); ok {
 		for i := range r.Nodes {
 			if n := &r.Nodes[i]; n.Name == cmd.Node {
-				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(model.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
+				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DiskBookedUntil(n), n.DiskNeeds().Plus(n.DiskRates())
 				largest = n.LargestVolume()
 			}
 		}

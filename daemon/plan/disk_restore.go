@@ -42,9 +42,9 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 		From: from.ID, Backup: q.Backup, BackupOf: a.BackupOf, Replaces: d.ID, By: a.By}
 	if !d.Expires.IsZero() {
 		cmd.Expires = latest(d.Until.Add(-model.Turnaround), r.now.Add(api.VolumeLifeMin))
-		b.Until = heldUntil(cmd.Expires)
+		b.Until = heldUntil(v, cmd.Expires)
 	}
-	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from); err != nil {
+	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from, storeFilter{}); err != nil {
 		return nil, err
 	}
 	cmd.Host = b.Host

@@ -88,6 +88,9 @@ type storeFilter struct {
 	exists           bool // the disk is there already, so only the calendar counts
 	// largestBytes is the size of the largest volume, if the booking is not just that of one whole volume.
 	largestBytes int64
+	// copySpace is what the disk must leave free. copiedBytes is its size if it will get backups itself.
+	copySpace   copySpace
+	copiedBytes int64
 }
 
 // cannotHold returns why a store can make no volume of a size however much is free, or "".
@@ -107,7 +110,7 @@ func checkGrowth(v *fsm.View, d *model.DataVolume, sizeBytes int64) error {
 	h, ok := v.Host(d.Location().Server())
 	why := cannotHold(&h, sizeBytes)
 	if !ok || sizeBytes <= d.SizeBytes || why == "" {
-		return nil
+		return checkCopySpace(v, d, sizeBytes)
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: v.DataName(d) + " cannot grow to " + api.Quantity(sizeBytes).Short() + " on its store " + h.Name,
 		Causes: wording.Plain(why), Next: advice{wording.Do("ask for less, or ask an operator to move it to another store")}}
@@ -126,8 +129,7 @@ func (w storeFilter) refuses(h model.Host) string {
 
 // roomiest returns the store that has most room during the whole time of a booking.
 func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w storeFilter) (string, error) {
-	best, most, deleted := "", int64(0), deletedBytes(v)
-	spare := spareBytes(v, allSnapshots)
+	best, most, snapshots := "", int64(0), siteSnapshotBytes(v)
 	var reasons []string
 	for _, h := range stores(v) {
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
@@ -138,15 +140,15 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 			continue
 		}
 		free, _ := inv.Free(h.ID, b.From, b.Until)
-		if !w.exists {
-			givesWay := deleted[h.ID] + spare[h.ID]
-			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-givesWay) + givesWay
+		if !w.exists { // the site's snapshots book nothing, so their disk space counts as free
+			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-snapshots[h.ID]) + snapshots[h.ID]
 		}
-		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
+		space := w.copySpace.on(h.ID, w.copiedBytes)
+		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s%s", h.Name,
+			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short(), copySpaceText(space)))
+		if free[calendar.Storage] -= space; calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
 			best, most = h.ID, free[calendar.Storage]
 		}
-		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s", h.Name,
-			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short()))
 	}
 	if best != "" {
 		return best, nil
@@ -167,7 +169,9 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *model.DataVolume, w storeFilter) (string, error) {
 	own, _ := v.Host(from.Location().Server())
 	if w.class = cmp.Or(w.class, own.Class()); w.class == own.Class() {
-		if host, err := roomiest(v, inv, b, storeFilter{host: own.ID, repository: w.repository}); err == nil || !v.ChangesDisks() {
+		onOwn := w
+		onOwn.host = own.ID
+		if host, err := roomiest(v, inv, b, onOwn); err == nil || !v.ChangesDisks() {
 			return host, err
 		}
 	}
@@ -175,22 +179,34 @@ func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *mod
 }
 
 // placeVolume returns the store for a new data volume. If its class has none, the refusal names a class that has.
-func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q api.VolumeRequest, from *model.DataVolume) (host string, err error) {
+// where has the copy space that the volume must leave.
+func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q api.VolumeRequest, from *model.DataVolume, where storeFilter) (host string, err error) {
 	restores := q.Backup != ""
+	where.repository = restores
+	inClass := where
 	if from.ID != "" {
-		host, err = beside(v, inv, b, from, storeFilter{class: q.Storage})
+		inClass.class = q.Storage
+		host, err = beside(v, inv, b, from, inClass)
 	} else {
-		host, err = roomiest(v, inv, b, storeFilter{class: cmp.Or(q.Storage, safestClass(v)), repository: restores})
+		inClass.class = cmp.Or(q.Storage, safestClass(v))
+		host, err = roomiest(v, inv, b, inClass)
 	}
 	if no, refused := errors.AsType[*Refusal](err); refused && v.ChangesDisks() {
-		if other, err := roomiest(v, inv, b, storeFilter{repository: restores}); err == nil {
+		if other, err := roomiest(v, inv, b, where); err == nil {
 			h, _ := v.Host(other)
 			no.Next = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}
 		} else if restores || from.ID != "" { // it cannot be smaller
 			no.Next = advice{wording.See("storage list", "shows what is free"), wording.Do("one that expires sooner (--for) may fit")}
+		} else if where.copiedBytes = 0; fitsSomeStore(v, inv, b, where) {
+			no.Next = advice{wording.Do("ask for a smaller one"), wording.Do("or do without backups: create it small, run vcnctl volume backup " + q.Name + " --every never, and resize it")}
 		}
 	}
 	return host, err
+}
+
+func fitsSomeStore(v *fsm.View, inv *placement.Inventory, b calendar.Booking, where storeFilter) bool {
+	_, err := roomiest(v, inv, b, where)
+	return err == nil
 }
 
 // VolumeByName returns a data volume of a project, or the homes of one of its clusters.

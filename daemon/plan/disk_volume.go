@@ -60,14 +60,14 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := v.DataQuota(model.DataVolume{Project: q.Project}, int64(q.Size)); err != nil {
 		return nil, err
 	}
-	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: model.DiskNeeds(int64(q.Size))}
+	b := calendar.Booking{From: r.now, Until: heldUntil(v, expires), Amounts: model.DiskNeeds(int64(q.Size))}
 	if err := quotaOf(v, q.Project, a.Owner, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
 		return nil, noFit(err)
 	}
 	if err := checkClass(v, "storage", q.Storage); err != nil {
 		return nil, err
 	}
-	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from); err != nil {
+	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from, copySpaceForVolume(v, q, cmp.Or(expires, fsm.Forever).Sub(r.now))); err != nil {
 		return nil, err
 	}
 	return r.keep(nil, landsAsVolume(a.ID, b)).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
@@ -117,12 +117,12 @@ func copied(v *fsm.View, q *api.VolumeRequest) (model.DataVolume, error) {
 	return from, nil
 }
 
-// heldUntil returns the time until which the storage of a data volume is booked.
-func heldUntil(expires time.Time) time.Time {
+// heldUntil returns the time until which a data volume with this expiry is booked. That includes its undelete period.
+func heldUntil(v *fsm.View, expires time.Time) time.Time {
 	if expires.IsZero() {
 		return fsm.Forever
 	}
-	return expires.Add(model.Turnaround)
+	return expires.Add(model.Turnaround + v.UndeletePeriod())
 }
 
 // expiryRefusal turns an error of api.VolumeExpiry into one that people can read.
@@ -138,7 +138,7 @@ func expiryRefusal(err error) error {
 func (p *Planner) VolumeSizeMax(d model.DataVolume, expires, now time.Time) int64 {
 	v, inv := p.snapshot()
 	inv.Remove(v.BookingsOf(d.ID)...)
-	free, _ := inv.Free(d.Location().Server(), now, heldUntil(expires))
+	free, _ := inv.Free(d.Location().Server(), now, heldUntil(v, expires))
 	return free[calendar.Storage]
 }
 

@@ -34,7 +34,7 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 		if !v.ChangesDisks() {
 			l.stays = "disks move once all hosts run this version"
 		}
-		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
+		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 && d.Deleted == nil {
 			l.move.Volume, l.sizeBytes = d.ID, d.SizeBytes
 			if l.last, _ = v.TransferOf(&d); !d.Filling || l.last.Active() { // a copy that has failed has nothing to move
 				out = append(out, l)

@@ -186,6 +186,7 @@ type slotTimes struct {
 	start, end, provision time.Time
 	lead, grace           time.Duration
 	parkFor               time.Duration // zero: released at its end
+	undeletePeriod        time.Duration // for which its homes stay booked after its other disks
 	keepsAddress          bool          // its identifiers are booked with its address, and not with the slot
 	pack                  bool          // its workers lie close together
 	paravirtual           bool          // its rolls work in such machines
@@ -197,7 +198,7 @@ func (s slotTimes) until() time.Time { return s.end.Add(s.grace + model.Turnarou
 // timesOf returns the slot of a reservation.
 func timesOf(r *model.Reservation) slotTimes {
 	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress, pack: packs(&r.Spec),
-		paravirtual: mayBeParavirtual(r.Rolls)}
+		paravirtual: mayBeParavirtual(r.Rolls), undeletePeriod: r.UndeletePeriod}
 	if r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark {
 		s.parkFor = r.Spec.ParkFor()
 	}

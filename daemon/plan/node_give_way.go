@@ -119,7 +119,7 @@ func (m *moving) tryEachHost(s *moveSearch, name string, choices []placement.Req
 // choicesForNow returns a request pinned to each host that has room for its first free node at present.
 func choicesForNow(inv *placement.Inventory, q placement.Request, now time.Time) (choices []placement.Request) {
 	soon := q
-	soon.Until, soon.KeepStorage, soon.Brief = earliest(q.Until, now.Add(MoveSoon)), 0, true
+	soon.Until, soon.KeepStorage, soon.Retention, soon.Brief = earliest(q.Until, now.Add(MoveSoon)), 0, 0, true
 	free := slices.IndexFunc(q.Nodes, func(n placement.NodeRequest) bool { return n.Host == "" })
 	for len(choices) < moveHostsMax {
 		plan, err := inv.Plan(soon)

@@ -201,7 +201,7 @@ func (m *moving) request(names []string) (q placement.Request, kept []calendar.B
 	}
 	kept = m.takeOutKept(q)
 	if last.Before(q.Until) {
-		q.Until, q.KeepStorage = last, 0
+		q.Until, q.KeepStorage, q.Retention = last, 0, 0
 	}
 	return q, kept, nil
 }
@@ -229,7 +229,7 @@ func (m *moving) takeOutKept(q placement.Request) []calendar.Booking {
 			part.Needs, part.Kinds, n.Needs, n.Kinds = n.Needs, n.Kinds, calendar.Amounts{}, nil
 		}
 		if n.Storage == part.Storage {
-			part.Disk, n.Disk = n.Disk, calendar.Amounts{}
+			part.Disk, part.RetainedBytes, n.Disk, n.RetainedBytes = n.Disk, n.RetainedBytes, calendar.Amounts{}, 0
 		}
 		kept.Nodes = append(kept.Nodes, part)
 	}

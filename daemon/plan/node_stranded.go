@@ -80,7 +80,7 @@ func (p *Planner) StoreForStrandedFrontend(r *model.Reservation, now time.Time) 
 	if why != "" {
 		return "", &Refusal{Code: api.CodeConflict, Detail: front.Name + " cannot get a new disk now: " + why}
 	}
-	b := calendar.Booking{From: now, Until: r.DisksUntil().Add(model.Turnaround), Amounts: front.DiskNeeds().Plus(front.DiskRates())}
+	b := calendar.Booking{From: now, Until: r.DiskBookedUntil(front), Amounts: front.DiskNeeds().Plus(front.DiskRates())}
 	store, err := roomiest(v, inv, b, storeFilter{host: homeStore(v, &r.Spec), class: front.DiskClass, largestBytes: front.LargestVolume()})
 	if err != nil {
 		store, err = roomiest(v, inv, b, storeFilter{class: front.DiskClass, largestBytes: front.LargestVolume()})

@@ -217,14 +217,14 @@ func (a *offerSearch) split() error {
 // on without them.
 func (a *offerSearch) beside(d *draft, held slotTimes, seats placement.Plan) (slotTimes, placement.Plan, error) {
 	near := *d
-	over := held.until().Add(held.parkFor + a.lead) // the first start that held does not disturb
+	over := held.until().Add(held.parkFor + held.undeletePeriod + a.lead) // the first start that held does not disturb
 	if last := over.Truncate(grain).Add(grain); last.Before(d.window.Latest) {
 		near.window.Latest = last // a whole minute: starts are rounded as in the whole window
 	}
 	at, first := slots(&near, a.lead, a.now)
 	end := at(near.window.Latest)
 	inv := a.inv.Clone()
-	inv.AddDuring(at(first).provision, end.until().Add(end.parkFor), seats.Bookings(a.d.request(held))...)
+	inv.AddDuring(at(first).provision, end.until().Add(end.parkFor+end.undeletePeriod), seats.Bookings(a.d.request(held))...)
 	times, plan, err := a.find(inv, &near)
 	if err == nil || !near.window.Latest.Before(d.window.Latest) {
 		return times, plan, err

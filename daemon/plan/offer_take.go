@@ -181,7 +181,8 @@ func partSpec(spec api.Spec, name string, i int, p model.Promise) api.Spec {
 
 // offerDraft returns one slot of an offer as a draft, with its times.
 func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft, slotTimes, error) {
-	s := slotTimes{start: p.Start, end: p.End, provision: p.Provision, lead: p.Lead, grace: p.Grace, keepsAddress: spec.KeepAddress, pack: packs(&spec)}
+	s := slotTimes{start: p.Start, end: p.End, provision: p.Provision, lead: p.Lead, grace: p.Grace, keepsAddress: spec.KeepAddress, pack: packs(&spec),
+		undeletePeriod: r.state.View().UndeletePeriod()}
 	if errs := spec.Validate(); len(errs) > 0 {
 		return nil, s, invalid("", errs)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -43,7 +44,12 @@ func pinnedNeeds(q placement.Request) map[string][]need {
 		out[host] = append(out[host], need{a, q.From, q.Until})
 	}
 	for host, d := range disks {
-		out[host] = append(out[host], need{d, q.From, q.Until.Add(q.KeepStorage)})
+		out[host] = append(out[host], need{d, q.From, q.StorageUntil()})
+	}
+	for i := range q.Nodes {
+		if n := &q.Nodes[i]; n.RetainedBytes > 0 && q.Retention > 0 {
+			out[n.Storage] = append(out[n.Storage], need{model.DiskNeeds(n.RetainedBytes), q.StorageUntil(), q.RetainedUntil()})
+		}
 	}
 	delete(out, "")
 	return out
@@ -271,7 +277,10 @@ func shapeOf(q placement.Request, short placement.Shortage) (calendar.Amounts, t
 	}
 	until := q.Until
 	if disk {
-		until = until.Add(q.KeepStorage)
+		until = q.StorageUntil()
+	}
+	if disk && !short.At.Before(until) { // the shortage is in the undelete period of the homes
+		until = q.RetainedUntil()
 	}
 	var best calendar.Amounts
 	for _, a := range order {

@@ -96,7 +96,7 @@ func newMoveSearch(v *fsm.View, inv *placement.Inventory, w wanted, now time.Tim
 		if i == 0 || q.From.Before(s.from) {
 			s.from = q.From
 		}
-		s.until = latest(s.until, q.Until.Add(q.KeepStorage))
+		s.until = latest(s.until, q.RetainedUntil())
 	}
 	for _, b := range w.bridge {
 		s.from = earliest(s.from, b.From)
@@ -239,10 +239,10 @@ type seating struct {
 
 // around returns the inventory with all promises but one. It may be asked only about that one's time.
 func (s *seating) around(p *movable) *placement.Inventory {
-	from, until := p.request.From, p.request.Until.Add(p.request.KeepStorage)
+	from, until := p.request.From, p.request.RetainedUntil()
 	var meanwhile []calendar.Booking
 	for other, bookings := range s.seats {
-		if q := &other.request; other != p && q.From.Before(until) && from.Before(q.Until.Add(q.KeepStorage)) {
+		if q := &other.request; other != p && q.From.Before(until) && from.Before(q.RetainedUntil()) {
 			meanwhile = append(meanwhile, bookings...)
 		}
 	}

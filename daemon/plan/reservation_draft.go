@@ -32,6 +32,9 @@ type draft struct {
 	asked   []api.User // the accounts before those of members were named
 	rolls   []string
 	recipes map[string]resolved // by appliance
+	// undeletePeriod is the time for which its homes stay booked after its other disks.
+	undeletePeriod time.Duration
+	copySpace      copySpace // that its disks must leave free
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
 	pinStorage bool
 	ownHomes   bool   // the homes get a disk of their own
@@ -74,7 +77,7 @@ func (d *draft) request(s slotTimes) placement.Request {
 	}
 	q := placeRequest(d.wants, s)
 	q.Brief, q.HomeStore = d.brief, d.homeStore
-	return q
+	return d.copySpace.leftFreeBy(q, &d.spec, s)
 }
 
 // newDraft validates a specification and returns its draft. The error is a *Refusal if the
@@ -110,6 +113,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	}
 	d := &draft{spec: spec, written: written, owner: owner, asked: asked, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
 	d.homeStore = homeStore(r.state.View(), &spec)
+	d.undeletePeriod, d.copySpace = r.state.View().UndeletePeriod(), copySpaceOf(r.state.View(), spec.Project)
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
 	}
@@ -229,7 +233,7 @@ func nodeRequests(nodes []model.Node, pinned bool) []placement.NodeRequest {
 func nodeRequest(n *model.Node) placement.NodeRequest {
 	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
 		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass, Full: needsFullMachine(n),
-		VolumeBytes: n.LargestVolume()}
+		VolumeBytes: n.LargestVolume(), RetainedBytes: n.HomeBytes}
 	if q.Local {
 		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
 	}

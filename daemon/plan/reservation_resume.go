@@ -25,7 +25,7 @@ func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, er
 	if err != nil {
 		return nil, SlotRefusal(err)
 	}
-	return &draft{spec: spec, window: window, id: r.ID, nodes: r.Nodes, grace: spec.Grace(), parkFor: timesOf(r).parkFor,
+	return &draft{spec: spec, window: window, id: r.ID, nodes: r.Nodes, grace: spec.Grace(), parkFor: timesOf(r).parkFor, undeletePeriod: r.UndeletePeriod,
 		rolls: r.Rolls, recipes: digests(r.Recipes), pinStorage: true}, nil
 }
 

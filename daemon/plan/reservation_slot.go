@@ -34,7 +34,7 @@ func slots(d *draft, lead time.Duration, now time.Time) (slotsAt, time.Time) {
 	}
 	return func(start time.Time) slotTimes {
 		t := slotTimes{start: start, end: w.EndOf(start), provision: start.Add(-lead), lead: lead, grace: d.grace, parkFor: d.parkFor, keepsAddress: d.spec.KeepAddress, pack: packs(&d.spec),
-			paravirtual: mayBeParavirtual(d.rolls)}
+			paravirtual: mayBeParavirtual(d.rolls), undeletePeriod: d.undeletePeriod}
 		t.provision = latest(t.provision, now)
 		return t
 	}, first
@@ -124,7 +124,8 @@ func rounded(inv *placement.Inventory, d *draft, at slotsAt, start time.Time, pl
 
 // placeRequest returns what nodes need of placement for a slot.
 func placeRequest(nodes []placement.NodeRequest, s slotTimes) placement.Request {
-	q := placement.Request{From: s.provision, Until: s.until(), Lead: max(s.start.Sub(s.provision), 0), Nodes: nodes, Clusters: 1, KeepStorage: s.parkFor, Full: !s.paravirtual}
+	q := placement.Request{From: s.provision, Until: s.until(), Lead: max(s.start.Sub(s.provision), 0), Nodes: nodes, Clusters: 1, KeepStorage: s.parkFor, Retention: s.undeletePeriod,
+		Full: !s.paravirtual}
 	if s.keepsAddress { // the state checks the pools for the whole time of the address
 		q.Clusters = 0
 	}

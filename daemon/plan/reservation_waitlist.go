@@ -114,7 +114,7 @@ func suspended(v *fsm.View, project string) bool {
 
 // claimDraft returns a waitlisted reservation as a draft.
 func claimDraft(r *model.Reservation, now time.Time) *draft {
-	d := &draft{spec: r.Spec, id: r.ID, nodes: r.Nodes, grace: r.Grace, parkFor: timesOf(r).parkFor, rolls: r.Rolls, recipes: digests(r.Recipes)}
+	d := &draft{spec: r.Spec, id: r.ID, nodes: r.Nodes, grace: r.Grace, parkFor: timesOf(r).parkFor, undeletePeriod: r.UndeletePeriod, rolls: r.Rolls, recipes: digests(r.Recipes)}
 	d.window = api.Window{Earliest: r.Wait.Earliest, Latest: r.Wait.Latest, Length: r.Wait.Length}
 	if !d.window.Earliest.After(now) {
 		d.window.Earliest, d.window.Asap = now, true

@@ -44,7 +44,7 @@ func (b volumeBody) Fate() string {
 func (b volumeBody) FateOfCopies() string { return copies.AfterDeletion(b.Volume) }
 
 func takeBackText(what string, keep time.Duration) string {
-	return what + " can be taken back on the page Volumes for " + wording.Span(keep) + ", unless the store needs the room."
+	return what + " can be taken back on the page Volumes for " + wording.Span(keep) + "."
 }
 
 // lastWord ends the question before a release. The homes stay for the time keep.

@@ -49,7 +49,7 @@ func (d volumeRow) chargedBytes() int64 {
 	return d.SizeBytes
 }
 
-// volumeRows gives volumes their costs. The snapshots of the site's default schedule use spare room, and cost nothing.
+// volumeRows gives volumes their costs. The snapshots of the site's default schedule book no capacity, and cost nothing.
 func volumeRows(all []api.Volume, price api.PriceList) (rows []volumeRow) {
 	const month = 30 * daily
 	bySiteSchedule := map[string]bool{}

@@ -126,8 +126,10 @@ type DataVolume struct {
 	Of      string `json:",omitempty"`
 	Created time.Time
 	Expires time.Time `json:",omitzero"` // zero: never
-	// Until is the end of the time for which its storage is booked.
+	// Until is when it is deleted at the latest, plus a Turnaround. Its project's quota counts it until then.
 	Until time.Time
+	// UndeletePeriod is the time for which its capacity stays booked after its deletion; see fsm/disk_undelete_period.go.
+	UndeletePeriod time.Duration `json:",omitzero"`
 	// Reprieve is the part of that time which an outage or a restore has added.
 	Reprieve Reprieve `json:",omitzero"`
 	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
@@ -190,6 +192,25 @@ type DataVolume struct {
 // Equal reports whether two states of a data volume have the same size and expiry.
 func (v *DataVolume) Equal(o *DataVolume) bool {
 	return v.SizeBytes == o.SizeBytes && v.Expires.Equal(o.Expires) && v.Until.Equal(o.Until)
+}
+
+// Forever is the end of bookings without an end.
+var Forever = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// BooksCapacity reports whether the volume has a booking of its own. A deleted one has while it can be taken back.
+func (v *DataVolume) BooksCapacity() bool {
+	if v.Deleted != nil {
+		return v.UndeletePeriod > 0 && !v.Overdue
+	}
+	return v.Of == "" && !v.GivesWay()
+}
+
+// BookedUntil returns the end of the volume's booking.
+func (v *DataVolume) BookedUntil() time.Time {
+	if v.Deleted != nil {
+		return v.Expires
+	}
+	return Earliest(v.Until.Add(v.UndeletePeriod), Forever)
 }
 
 // Schedule returns the schedule of snapshots or of backups.

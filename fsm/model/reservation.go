@@ -53,6 +53,10 @@ type Reservation struct {
 	// HomesStay says that the homes are read after the end, so that the nodes stop cleanly. Purge says that the owner
 	// wants them gone at once.
 	HomesStay, Purge bool `json:",omitempty"`
+	// UndeletePeriod is how long its homes stay booked after its other disks, so that they can be taken back. HomesDeleted says
+	// that they have become a deleted volume, which has that booking now. See fsm/disk_undelete_period.go.
+	UndeletePeriod time.Duration `json:",omitzero"`
+	HomesDeleted   bool          `json:",omitzero"`
 	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See fsm/node_boot.go.
 	WorkersWait bool      `json:",omitempty"`
 	StallAt     time.Time `json:",omitzero"`
@@ -305,6 +309,15 @@ func (r *Reservation) DisksUntil() time.Time {
 	return StorageUntil(r).Add(-Turnaround)
 }
 
+// DiskBookedUntil returns until when a store must have capacity for a node's disks. Homes are booked for their undelete period, too.
+func (r *Reservation) DiskBookedUntil(n *Node) time.Time {
+	until := r.DisksUntil().Add(Turnaround)
+	if n.HomeBytes > 0 {
+		return until.Add(r.UndeletePeriod)
+	}
+	return until
+}
+
 // InGrace reports whether the slot is over and the nodes still run. That time is booked, too: else a slot of
 // a minute with a grace of an hour would get around every budget.
 func (r *Reservation) InGrace() bool { return r.State == api.StateEnding && !r.StopAt.IsZero() }
@@ -351,6 +364,8 @@ type Hold struct {
 	Reasons            []string // why the request does not fit as it is
 	// Approval says that it is a request for approval, and Seatless that it books no hosts; see fsm/project_approval.go.
 	Approval, Seatless bool `json:",omitempty"`
+	// UndeletePeriod is that of the reservations which its offers would become.
+	UndeletePeriod time.Duration `json:",omitzero"`
 }
 
 // HeldOffer is one of the alternatives.

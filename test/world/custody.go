@@ -139,9 +139,6 @@ func (c *custody) check(before, v *fsm.View) error {
 				return fmt.Errorf("%s (%s) is deleted: %w", c.data[d.ID].name, d.ID, err)
 			}
 		}
-		if c.wanted(d.ID) == nil && !c.purges(d.ID) && c.w.host(d.Location().Server()).squeezed(v) {
-			c.allow(d.ID, true)
-		}
 	}
 	return c.checkCopies(before, v)
 }
@@ -243,7 +240,7 @@ func (c *custody) checkRemoval(h *host, id string) error {
 	case c.purges(id) || c.purges(d.cluster) || c.surplus(id):
 		return nil
 	case !over(d.expires) && !slices.ContainsFunc(c.consents[id], func(o *consent) bool { return over(o.since) }):
-		err = fmt.Errorf("it is to stay for %s after its deletion, and its store has room", c.keep)
+		err = fmt.Errorf("it is to stay for %s after its deletion", c.keep)
 	case d.backedUp && w.disks.used[id] && !w.backedUp(id, h.machine.Records(id)):
 		err = errors.New("its schedule has made no last backup")
 	default:

@@ -29,7 +29,7 @@ func (w *World) debts() []debt {
 	if v.Shutdown() != nil { // the other tasks rest
 		return slices.Concat(shutdownDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts())
 	}
-	return slices.Concat(shutdownDebts(v, now), maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), w.roomDebts(v), imageDebts(v, now), w.updateDebts(v), accountDebts(v), linkDebts(v, now), w.mail.debts(),
+	return slices.Concat(shutdownDebts(v, now), maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), imageDebts(v, now), w.updateDebts(v), accountDebts(v), linkDebts(v, now), w.mail.debts(),
 		w.queues.debts(v, now), w.bounds.debts(v, now), w.shares.debts(v, now), w.idling.debts(v, now), w.patching.debts(v, now), w.runs.debts(v), openingDebts(v, w.people.clicks), fileAccessDebts(v), w.guestDebts(), w.lostNodeDebts(v), w.lossDebts(v, now))
 }
 

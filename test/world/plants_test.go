@@ -383,7 +383,6 @@ var dataPlants = map[string]tamper{
 			_ = c.PurgeVolume(ctx, somebody(), d.ID)
 		}
 	}),
-	"deleted volumes give way to no promise": {asleep: "purges"},
 	"a read-only volume is opened for writing": assigns(func(_ *host, a *model.Assignment) {
 		for _, n := range a.Nodes {
 			for i := range n.Data {

@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops/fake"
-	"vcn/internal/calendar"
 )
 
 // fill has other files take all that a store has left, and returns a function that removes them.
@@ -54,33 +52,4 @@ func (w *World) refuses(writer fake.Writer) bool {
 func (h *host) lacksRoom(bytes int64) bool {
 	_, free, _ := h.machine.Volumes().Capacity(context.Background())
 	return free < bytes
-}
-
-// squeezed reports whether a store has said that it is full, or has no room for its deleted volumes beside its promises.
-func (h *host) squeezed(v *fsm.View) bool {
-	known, _ := v.Host(h.id)
-	free := known.StorageBytes
-	for _, b := range v.Bookings() {
-		if b.Host == h.id && !b.From.After(v.Clock()) {
-			free -= b.Amounts[calendar.Storage]
-		}
-	}
-	for _, d := range v.DeletedVolumes("") {
-		if d.Location().On(h.id) {
-			free -= d.SizeBytes
-		}
-	}
-	return free < 0 || known.Room.Level == api.RoomFull
-}
-
-// roomDebts lists the deleted volumes that are in the way of a promise.
-func (w *World) roomDebts(v *fsm.View) (out []debt) {
-	for _, d := range v.DeletedVolumes("") {
-		h, _ := v.Host(d.Location().Server())
-		inTheWay := h.Status == model.HostAlive && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes
-		if inTheWay && !v.BeingRead(&d) {
-			out = append(out, debt{"the deleted volume " + d.ID + " has room that is promised", examineEvery})
-		}
-	}
-	return out
 }

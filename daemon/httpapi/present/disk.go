@@ -68,7 +68,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.Message = fmt.Sprintf("its backup %.8s %s", d.BackupMissing, pr.v.BackupFault(d.BackupMissing))
 	}
 	if d.GivesWay() && out.Message == "" {
-		out.Message = "the site's: it counts for no quota, and goes when room is needed"
+		out.Message = "the site's: it counts for no quota, and is deleted early only if its store is full"
 	}
 	if d.Overdue && d.Deleted == nil && out.Message == "" {
 		out.Message = "it has expired, and is deleted when no reservation names it any more"

@@ -214,9 +214,6 @@ func (c *Config) checkStorage(bad func(field string, value any, want string)) {
 	if s.ThinPool != "" && s.VolumeGroup == "" {
 		bad("storage.thinPool", s.ThinPool, "storage.volumeGroup beside it")
 	}
-	if s.WriteThrough && s.Engine == "lio" {
-		bad("storage.writeThrough", s.WriteThrough, "storage.engine embedded beside it")
-	}
 }
 
 func (c *Config) checkSizes(bad func(field string, value any, want string)) {

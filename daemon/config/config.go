@@ -116,9 +116,9 @@ type Storage struct {
 	// Engine is embedded, lio or auto. Auto is lio where the kernel has it
 	// and initiator is kernel, else embedded; default auto.
 	Engine string `json:"engine,omitempty"`
-	// WriteThrough makes every write durable before it is acknowledged (embedded
-	// engine only). Without it, a crash of this host restarts the nodes that
-	// had unflushed writes; default false.
+	// WriteThrough makes every write durable before it is acknowledged, as the
+	// engine lio always does. Without it, a crash of this host restarts the nodes
+	// that had unflushed writes; default false.
 	WriteThrough bool `json:"writeThrough,omitempty"`
 	// Portal is the address:port at which volumes are served; default: address and port 3260.
 	Portal string `json:"portal,omitempty"`
@@ -322,12 +322,12 @@ func (c *Config) VolumeDriver() string {
 	return "file"
 }
 
-// TargetEngine is what the target process is asked for. LIO cannot write through.
-// And QEMU's initiator reconnects as another port: the embedded engine ends and
-// drains its old session first, LIO lets both write for a moment. So auto means LIO
-// only where hosts, which are configured alike, use the kernel's initiator.
+// TargetEngine returns the engine that the target process is asked for. When QEMU's
+// initiator reconnects, LIO lets the old and the new session write for a moment.
+// So auto means LIO only where the hosts use the kernel's initiator, and
+// WriteThrough is not set.
 func (c *Config) TargetEngine() string {
-	if c.Storage.WriteThrough || c.Storage.Engine == targetd.EngineAuto && c.Initiator != "kernel" {
+	if c.Storage.Engine == targetd.EngineAuto && (c.Storage.WriteThrough || c.Initiator != "kernel") {
 		return targetd.EngineEmbedded
 	}
 	return c.Storage.Engine

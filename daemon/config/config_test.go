@@ -86,7 +86,6 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"files with a volume group", good + "storage: {driver: file, volumeGroup: vg0}\n", []string{`storage.volumeGroup: "vg0": want nothing, because`}},
 		{"a pool without a volume group", good + "storage: {thinPool: p}\n", []string{`storage.thinPool: "p": want storage.volumeGroup`}},
 		{"a path for a volume group", good + "storage: {volumeGroup: /dev/vg0}\n", []string{`storage.volumeGroup: "/dev/vg0": want the name`}},
-		{"write-through by LIO", good + "storage: {engine: lio, writeThrough: true}\n", []string{`storage.writeThrough: "true": want storage.engine embedded`}},
 		{"a resolver on this host alone", good + "nodes: {resolvers: [127.0.0.53]}\n", []string{`nodes.resolvers[0]: "127.0.0.53": want the address of a name server`}},
 		{"a proxy without a scheme", good + "nodes: {proxy: 'proxy:3128', noProxy: ['*.org']}\n", []string{`nodes.proxy: "proxy:3128": want a URL`, `nodes.noProxy[0]: "*.org"`}},
 		{"a proxy beyond the last port", good + "nodes: {proxy: 'http://proxy:65536'}\n", []string{`want a URL with a port`}},
@@ -156,6 +155,7 @@ func TestAutoTakesTheKernelsTargetOnlyForTheKernelsInitiator(t *testing.T) {
 		{"initiator: kernel\n", "auto"},
 		{"initiator: kernel\nstorage: {writeThrough: true}\n", "embedded"},
 		{"storage: {engine: lio}\n", "lio"},
+		{"storage: {engine: lio, writeThrough: true}\n", "lio"},
 	} {
 		c, err := Load(writeConfig(t, "name: h1\naddress: 10.0.0.1\n"+tc.text))
 		if err != nil {

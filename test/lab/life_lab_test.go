@@ -58,7 +58,7 @@ var lifeDisks = []struct {
 	target int // index of lifeTargets
 	lvm    bool
 }{
-	{"file", 0, false}, {"lvm", 0, true}, {"through", 1, false}, {"lio", 2, true}, {lossVolume, 0, false},
+	{"file", 0, false}, {"lvm", 0, true}, {"through", 1, false}, {"lio", 2, true}, {"lio-file", 2, false}, {lossVolume, 0, false},
 }
 
 const lossVolume = "lost"
@@ -66,6 +66,10 @@ const lossVolume = "lost"
 func (l lifeTarget) dir() string    { return "/srv/" + l.name }
 func (l lifeTarget) socket() string { return l.dir() + "/target.sock" }
 func (l lifeTarget) portal() string { return fmt.Sprintf("%s:%d", lifeThere, l.port) }
+
+func (l lifeTarget) writesThrough() bool {
+	return l.engine == "lio" || strings.Contains(l.more, "writeThrough: true")
+}
 
 func (l lifeTarget) conf() string {
 	return fmt.Sprintf("name: one\naddress: %s\ndataDir: %s\nclasses: [storage]\nstorage: {engine: %s, portal: %q%s}\n",
@@ -93,7 +97,7 @@ func targetLife(t *testing.T, cable *lab.Cable, m *lab.Machine) {
 	l.serve(t)
 	for n, d := range lifeDisks {
 		if x := lifeTargets[d.target]; d.id != lossVolume {
-			l.writers = append(l.writers, newWriter(d.id, l.attach(t, n), strings.Contains(x.more, "writeThrough: true"), uint64(n)))
+			l.writers = append(l.writers, newWriter(d.id, l.attach(t, n), x.writesThrough(), uint64(n)))
 		}
 	}
 	stop := make(chan struct{})

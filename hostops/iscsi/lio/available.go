@@ -13,7 +13,7 @@ import (
 )
 
 // modules are the kernel's target, its kinds of backstores and iSCSI.
-var modules = []string{"target_core_mod", "target_core_iblock", "target_core_file", "iscsi_target_mod"}
+var modules = []string{"target_core_mod", "target_core_file", "iscsi_target_mod"}
 
 // Available tells why the kernel's target cannot be used here, or nil. It loads
 // the modules and mounts configfs where that is missing.

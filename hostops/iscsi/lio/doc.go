@@ -6,7 +6,7 @@
 //	Publish(export) ─▶ observe ─▶ fence ─▶ furnish ─▶ portals ─▶ enable
 //
 //	/sys/kernel/config/target
-//	  core/iblock_N/vcn.OWNER.VOLUME      a backstore: device, or file (fileio_N)
+//	  core/fileio_N/vcn.OWNER.VOLUME      a backstore: a device or a file, opened with O_DSYNC
 //	  iscsi/IQN/tpgt_1
 //	    auth/userid                       vcn.OWNER.VOLUME: the mark
 //	    lun/lun_1/unit ─▶ core/...

@@ -24,13 +24,15 @@ const (
 	hbaTries     = 64
 	// unmapBlocksMax is the most one descriptor gives back: 512 MiB.
 	unmapBlocksMax = 1 << 20
-	blockPlugin    = "iblock"
-	filePlugin     = "fileio"
+	// plugin is the kernel's backend for files and devices alike. Only this one can write through.
+	plugin = "fileio"
+	// writeThroughMode is what a backstore's info says if each write is durable before it is acknowledged.
+	writeThroughMode = "Mode: O_DSYNC"
 )
 
 // medium is what is at a volume's path.
 type medium struct {
-	plugin   string
+	device   bool   // it is a block device, and no file
 	identity string // of the device or file, which another at the same path has not
 	size     int64  // bytes, whole blocks
 }
@@ -47,11 +49,11 @@ func look(path string) (medium, error) {
 			return medium{}, fmt.Errorf("open volume %s: %w", path, err)
 		}
 	}
-	m := medium{plugin: filePlugin, identity: fmt.Sprintf("file %d:%d", st.Dev, st.Ino), size: fi.Size()}
+	m := medium{identity: fmt.Sprintf("file %d:%d", st.Dev, st.Ino), size: fi.Size()}
 	switch {
 	case fi.Mode().IsRegular():
 	case fi.Mode()&(os.ModeDevice|os.ModeCharDevice) == os.ModeDevice:
-		m.plugin, m.identity = blockPlugin, fmt.Sprintf("device %d", st.Rdev)
+		m.device, m.identity = true, fmt.Sprintf("device %d", st.Rdev)
 		if m.size, err = deviceSize(path); err != nil {
 			return medium{}, fmt.Errorf("size of volume: %w", err)
 		}
@@ -76,9 +78,9 @@ func deviceSize(path string) (int64, error) {
 	return n, errors.Join(err, f.Close())
 }
 
-// sameStore tells whether the backstore in the kernel is this very medium.
+// sameStore reports whether the backstore in the kernel serves this very medium, and writes through.
 func (e *Engine) sameStore(v *volume, path string, m medium) bool {
-	if !strings.HasPrefix(filepath.Base(filepath.Dir(v.dev)), m.plugin+"_") {
+	if info, err := get(filepath.Join(v.dev, "info")); err != nil || !strings.Contains(info, writeThroughMode) {
 		return false
 	}
 	for attr, want := range map[string]string{"udev_path": path, "alias": m.identity, "enable": "1"} {
@@ -97,7 +99,7 @@ func (e *Engine) makeStore(ctx context.Context, v *volume, path string, m medium
 	_, _ = h.Write([]byte(name))
 	var hba string
 	for try := range hbaTries {
-		hba = filepath.Join(e.root, "core", m.plugin+"_"+strconv.Itoa(int(h.Sum32()>>2)+try))
+		hba = filepath.Join(e.root, "core", plugin+"_"+strconv.Itoa(int(h.Sum32()>>2)+try))
 		if err = os.Mkdir(hba, 0o755); err == nil {
 			break
 		}
@@ -134,14 +136,10 @@ func (e *Engine) fillStore(ctx context.Context, v *volume, path string, m medium
 	if err := mkdir(v.dev); err != nil {
 		return fmt.Errorf("make backstore: %w", err)
 	}
-	control := "udev_path=" + path
-	if m.plugin == filePlugin {
-		// Buffered: the kernel says that there is a write cache, and flushes it by
-		// fdatasync when it is asked to.
-		control = fmt.Sprintf("fd_dev_name=%s,fd_dev_size=%d,fd_buffered_io=1", path, m.size)
-	}
 	if err := putAll(v.dev, []attribute{
-		{name: "control", value: control},
+		// Without fd_buffered_io the kernel opens the volume with O_DSYNC. After a crash it could not tell
+		// whether it has lost writes, so it must lose none.
+		{name: "control", value: fmt.Sprintf("fd_dev_name=%s,fd_dev_size=%d", path, m.size)},
 		{name: "udev_path", value: path},
 		{name: "alias", value: m.identity},
 		// As the embedded engine says, so that a guest sees the same disk.
@@ -170,12 +168,8 @@ func (e *Engine) tuneStore(v *volume, m medium) error {
 		{name: "attrib/emulate_3pc", value: "0"},
 		{name: "attrib/is_nonrot", value: "1"},
 	}
-	if m.plugin == filePlugin {
-		// Holes read as zeroes, always.
+	if !m.device { // the kernel takes the limits of a device from the device
 		l = append(l,
-			attribute{name: "attrib/emulate_tpu", value: "1"},
-			attribute{name: "attrib/emulate_tpws", value: "1"},
-			attribute{name: "attrib/unmap_zeroes_data", value: "1", optional: true},
 			attribute{name: "attrib/max_unmap_lba_count", value: strconv.Itoa(unmapBlocksMax)},
 			attribute{name: "attrib/unmap_granularity", value: "8"},
 		)
@@ -183,16 +177,13 @@ func (e *Engine) tuneStore(v *volume, m medium) error {
 	if err := putAll(v.dev, l); err != nil {
 		return fmt.Errorf("tune backstore: %w", err)
 	}
-	if m.plugin == filePlugin {
-		return nil
-	}
-	// A device may forget discards, so nothing is promised of what they leave,
-	// and zeroes are written. One without discard has no unmap either.
+	// A device without discard has no unmap either.
 	if err := put(filepath.Join(v.dev, "attrib/emulate_tpu"), "1"); errors.Is(err, unix.ENOSYS) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("tune backstore: %w", err)
 	}
+	// A device may ignore a discard, and a crash may undo a hole in a file. So UNMAP promises no zeroes, and zeroes are written.
 	return putAll(v.dev, []attribute{
 		{name: "attrib/emulate_tpws", value: "0"},
 		{name: "attrib/unmap_zeroes_data", value: "0", optional: true},
@@ -253,7 +244,7 @@ func (e *Engine) Resize(ctx context.Context, id string) error {
 	if m.size < old {
 		return fmt.Errorf("resize volume %s in LIO: it shrank from %d to %d bytes", id, old, m.size)
 	}
-	if m.plugin == filePlugin && m.size > old {
+	if !m.device && m.size > old {
 		if err := put(filepath.Join(v.dev, "control"), fmt.Sprintf("fd_dev_size=%d", m.size)); err != nil {
 			return fmt.Errorf("resize volume %s in LIO: %w", id, err)
 		}
@@ -265,7 +256,7 @@ func (e *Engine) Resize(ctx context.Context, id string) error {
 // servedSize is what initiators are told, in bytes. The kernel follows a
 // device by itself; of a file it keeps what it was told.
 func (e *Engine) servedSize(v *volume, m medium) (int64, error) {
-	if m.plugin == blockPlugin {
+	if m.device {
 		return v.size, nil
 	}
 	info, err := get(filepath.Join(v.dev, "info"))

@@ -84,9 +84,6 @@ func (s *Server) choose() (engine, string, error) {
 	case EngineEmbedded:
 		why = "the configuration asks for it"
 	case EngineLIO:
-		if s.cfg.WriteThrough {
-			return nil, "", fmt.Errorf("engine %s cannot write through: %w", EngineLIO, hostops.ErrInvalid)
-		}
 		why = "the configuration asks for it"
 		if err := lio.Available(ctx, c.Root); err != nil {
 			return nil, "", err
@@ -95,8 +92,6 @@ func (s *Server) choose() (engine, string, error) {
 	case EngineAuto, "":
 		err := lio.Available(ctx, c.Root)
 		switch {
-		case s.cfg.WriteThrough:
-			why = "the kernel's target cannot write through"
 		case err == nil && s.cfg.Open == nil:
 			return s.kernelEngine(c, "the kernel has LIO")
 		case err == nil:

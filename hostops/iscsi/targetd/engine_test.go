@@ -14,9 +14,8 @@ import (
 func TestEngineIsNamed(t *testing.T) {
 	t.Parallel()
 	for asked, c := range map[string]Config{
-		"embedded":             {Engine: EngineEmbedded},
-		"auto, own files":      {Open: scsi.OpenFile},
-		"auto, writes through": {Engine: EngineAuto, WriteThrough: true},
+		"embedded":        {Engine: EngineEmbedded},
+		"auto, own files": {Open: scsi.OpenFile},
 	} {
 		r := &rig{}
 		r.start(t, c)
@@ -31,7 +30,6 @@ func TestEngineThatCannotBeIsRefused(t *testing.T) {
 	t.Parallel()
 	for text, c := range map[string]Config{
 		"want auto, embedded or lio": {Engine: "tgtd"},
-		"cannot write through":       {Engine: EngineLIO, WriteThrough: true},
 	} {
 		dir := t.TempDir()
 		c.Socket, c.StateDir, c.Log = filepath.Join(dir, "s"), dir, quiet()

@@ -28,8 +28,8 @@ type Config struct {
 	// Engine is EngineAuto, EngineEmbedded or EngineLIO; empty is auto. A table
 	// that one engine wrote is served by the other.
 	Engine string
-	// WriteThrough makes every write durable before it is acknowledged; the
-	// embedded engine alone can.
+	// WriteThrough makes every write durable before it is acknowledged.
+	// LIO always does that.
 	WriteThrough bool
 	// Owner marks what is ours in the kernel's target: 1-32 of a-z 0-9. Empty
 	// derives it from StateDir, so that two processes never touch each other's.

@@ -83,9 +83,6 @@ func Pack(ctx context.Context, w io.Writer, content hostops.Content) error {
 		return err
 	}
 	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
-		if len(b) == 0 {
-			return 0, nil
-		}
 		if _, err := w.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64([]byte{'w'}, uint64(at)), uint64(len(b)))); err != nil {
 			return 0, err
 		}
@@ -113,7 +110,9 @@ func Unpack(ctx context.Context, dst io.WriterAt, stream io.Reader) error {
 		case kind == 's': // the size of the disk
 			err = binary.Read(r, binary.LittleEndian, &place.Bytes)
 		case kind == 'w' || kind == 'z':
-			if err = binary.Read(r, binary.LittleEndian, &place); err == nil && kind == 'w' {
+			if err = binary.Read(r, binary.LittleEndian, &place); err == nil && kind == 'w' && place.Bytes == 0 {
+				_, err = dst.WriteAt(nil, place.At) // the source is passing zeros
+			} else if err == nil && kind == 'w' {
 				err = CopyRange(ctx, dst, r, buffer, place.At, place.Bytes)
 			}
 		default:

@@ -3,6 +3,7 @@ package extents
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"testing"
@@ -59,5 +60,16 @@ func TestAFlatImageBecomesSparseAgain(t *testing.T) {
 	}
 	if err := Sparsify(t.Context(), got, bytes.NewReader(image[1:]), int64(len(image))); err == nil {
 		t.Error("a short image is taken")
+	}
+}
+
+// A receiver that heard nothing while the source reads zeros would report no progress, and its transfer would time out.
+func TestAPackedDiskShowsHowFarItsZerosReach(t *testing.T) {
+	var stream bytes.Buffer
+	err := Pack(t.Context(), &stream, func(_ context.Context, w io.WriterAt) error { return WriteData(w, make([]byte, 4096), 1<<40) })
+	reached := int64(0)
+	note := WriterAt(func(b []byte, at int64) (int, error) { reached = at; return len(b), nil })
+	if err := errors.Join(err, Unpack(t.Context(), note, &stream)); err != nil || reached != 1<<40 {
+		t.Errorf("it has reached %d: %v", reached, err)
 	}
 }

@@ -70,10 +70,11 @@ type Volume struct {
 	Backups   *VolumeSchedule `json:"backups,omitempty"`
 	Transfer  *Transfer       `json:"transfer,omitempty" doc:"the move, snapshot, backup or restore that reads or fills it"`
 
-	SnapshotOf *Original `json:"snapshotOf,omitempty" doc:"the volume that it is a snapshot of, until a cluster mounts it for writing"`
-	Blank      bool      `json:"blank,omitempty" doc:"no cluster has given it a file system yet, so its schedule makes no backup"`
-	FormerIDs  []string  `json:"formerIds,omitempty" doc:"its ids before it was restored in place; their backups are its own"`
-	Deleted    *Deletion `json:"deleted,omitempty" doc:"it is deleted, and can be taken back until it expires"`
+	SnapshotOf *Original  `json:"snapshotOf,omitempty" doc:"the volume that it is a snapshot of, until a cluster mounts it for writing"`
+	KeptUntil  *time.Time `json:"keptUntil,omitempty" doc:"of a scheduled snapshot: its schedule does not delete it before this time"`
+	Blank      bool       `json:"blank,omitempty" doc:"no cluster has given it a file system yet, so its schedule makes no backup"`
+	FormerIDs  []string   `json:"formerIds,omitempty" doc:"its ids before it was restored in place; their backups are its own"`
+	Deleted    *Deletion  `json:"deleted,omitempty" doc:"it is deleted, and can be taken back until it expires"`
 }
 
 // Original is the data volume of which a snapshot was made.

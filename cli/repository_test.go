@@ -48,6 +48,9 @@ func (r *repository) save(v *fsm.View, o *model.Object) {
 			r.transfers = append(r.transfers, x.ID)
 			r.backups = append(r.backups, api.Backup{ID: fmt.Sprintf("%08d", len(r.transfers)) + strings.Repeat("f", 56), Site: "c1", Project: d.Project,
 				Volume: v.DataName(&d), VolumeID: d.ID, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes, Time: x.Copied, Scheduled: x.Automatic})
+			if until := x.Try.Save.KeptUntil(x.Copied); !until.IsZero() {
+				r.backups[len(r.backups)-1].KeptUntil = &until
+			}
 		}
 		o.Digest = r.backups[slices.Index(r.transfers, x.ID)].ID
 	}

@@ -10,6 +10,8 @@ import (
 // spellingExceptions has the input whose old result was wrong or unsafe, or that two releases read differently.
 // docs/reference/compatibility.md tells users of each.
 var spellingExceptions = []spellings.Exception{
+	{Releases: "0.4 0.5 0.6", Case: `^volume snapshot mine .*--every`, Difference: `^lost \?project=studio$`,
+		Reason: "a first schedule deletes no snapshot, so the command does not list them"},
 	{
 		Releases:   "0.4",
 		Case:       `^reserve .*"reach(From)?": \[\]`,

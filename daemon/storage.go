@@ -67,8 +67,12 @@ func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, err
 		}
 		all, err := d.repository().List(ctx, project)
 		for _, b := range all {
-			out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, VolumeID: b.VolumeID, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
-				Time: b.Time, Scheduled: b.Scheduled, Site: b.Site})
+			listed := api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, VolumeID: b.VolumeID, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
+				Time: b.Time, Scheduled: b.Scheduled, Site: b.Site}
+			if !b.KeptUntil.IsZero() {
+				listed.KeptUntil = &b.KeptUntil
+			}
+			out = append(out, listed)
 		}
 		return out, err
 	}

@@ -63,7 +63,7 @@ func (r reader) describeTry(x *model.Transfer, try *model.Try) {
 		}
 	}
 	if x.Kind == model.TransferBackup {
-		if try.Save = (model.SaveWork{Project: d.Project, Volume: r.DataName(d)}); x.Automatic {
+		if try.Save = (model.SaveWork{Project: d.Project, Volume: r.DataName(d), Retention: x.Retention}); x.Automatic {
 			try.Save.Keep = d.Backups.Keep
 		}
 	}

@@ -31,6 +31,9 @@ func (c VolumeBackup) apply(t *tx) error {
 	}
 	x := model.Transfer{ID: c.ID, Kind: model.TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
 		HeldBytes: d.SizeBytes, Until: t.now.Add(model.BackupHeld), Automatic: c.Scheduled, By: c.By}
+	if c.Scheduled {
+		x.Retention = t.retention(d.Backups)
+	}
 	if c.Scheduled && d.Backups.Site {
 		x.Spare, x.HeldBytes = true, 0
 	}

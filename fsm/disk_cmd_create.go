@@ -74,6 +74,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	if c.Scheduled {
 		v.Origin, v.Spare = c.From, fill != nil && fill.Spare
+		t.retainSnapshot(v)
 	}
 	if fill != nil {
 		v.From, v.Filling, v.HomesKnown = "", true, false // a cluster that runs has not recorded its own

@@ -39,6 +39,10 @@ func (c VolumeDelete) apply(t *tx) error {
 	switch {
 	case c.Cause == "":
 		d.Cause = api.CauseAsked
+	case c.Cause == api.CauseSurplus && !v.KeptUntil.IsZero():
+		if !t.snapshotExpired(v) {
+			return fmt.Errorf("snapshot %s has not expired: %w", v.Name, ErrChanged)
+		}
 	case c.Cause == api.CauseSurplus && t.surplus(v) && !t.state.reprieves(v.Created):
 	case v.GivesWay() && c.Cause == api.CauseSurplus:
 	case v.GivesWay() && c.Cause == api.CauseRoom:

@@ -55,6 +55,7 @@ func (c VolumeRefill) apply(t *tx) error {
 	t.remember(d.Project, c.Requested, d.ID)
 	if c.Backup+c.From == "" {
 		d.Unused, d.Homes, d.HomesKnown = true, nil, true
+		t.noteEmptied(&d)
 		t.refilled(d, by("it starts empty, as was chosen", c.By))
 		return nil
 	}

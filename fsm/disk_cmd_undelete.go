@@ -48,6 +48,9 @@ func (c VolumeUndelete) apply(t *tx) error {
 			t.putData(row)
 		}
 	}
+	for _, id := range append([]string{v.ID}, v.Former...) {
+		t.forgetGone(id)
+	}
 	t.touchDisk(v.Location())
 	t.dataEvent(&v, "undeleted", "%s: kept %s", by(was+" was taken back", c.By), keptText(v.Expires))
 	return nil

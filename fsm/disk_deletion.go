@@ -73,6 +73,7 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 		t.dropData(v, d)
 		return
 	}
+	t.notePurge(v, d)
 	if v.Deleted != nil {
 		t.purgeDeleted(v, d)
 		return
@@ -175,18 +176,17 @@ func (t *tx) copyMade(x *model.Transfer) {
 	}
 }
 
-// expireSnapshotsOf gives the snapshots of a schedule that ends an expiry: the time that the schedule looks back.
+// expireSnapshotsOf gives an expiry to the snapshots that an owner's schedule has made of a volume that is deleted.
 func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 	if v.Snapshots.Every == 0 {
 		return
 	}
-	keep := time.Duration(v.Snapshots.Keep)
-	expires := t.now.Add(max(min(v.Snapshots.Every, api.VolumeLifeMax/keep)*keep, orphansKeptMin))
+	earliest := t.now.Add(max(v.Snapshots.Retention(), orphansKeptMin))
 	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(v.ID))) {
 		if s.Expires.IsZero() && !s.GivesWay() {
-			s.Expires, s.Warned = expires, 0
+			s.Expires, s.Warned = later(earliest, s.KeptUntil), 0
 			s.Until = t.keepUntil(&s)
-			t.dataEvent(t.holdData(s), "kept", "its original is deleted: kept %s", keptText(expires))
+			t.dataEvent(t.holdData(s), "kept", "its original is deleted: kept %s", keptText(s.Expires))
 		}
 	}
 }
@@ -219,6 +219,7 @@ func (t *tx) loseDeleted(h *model.Host) {
 
 // dropData has a data volume removed by its host.
 func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
+	t.noteGone(v)
 	row := *v
 	row.GoneIndex = t.index
 	if t.has(deletionCauses) {
@@ -283,14 +284,18 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 	}
 }
 
-// deleteSurplusBackups lets the leader forget backups, if the schedule still keeps the number that the leader saw.
-// Otherwise only an erasure that somebody asks for deletes a backup.
+// deleteSurplusBackups lets the leader forget backups of a volume that exists, if its schedule still keeps the number
+// that the leader saw. keep is 0 if the volume has no schedule any more.
 func (t *tx) deleteSurplusBackups(v *model.DataVolume, ids []string, keep int) error {
-	if v.Backups.Every == 0 || v.Backups.Keep != keep || t.keepsBack() {
+	if v.Backups.Keep != keep || t.keepsBack() {
 		return fmt.Errorf("backups of data volume %q: %w", v.ID, ErrChanged)
 	}
+	why := fmt.Sprintf("its schedule keeps the latest %d", keep)
+	if keep == 0 {
+		why = "its retention is over, and its schedule has ended"
+	}
 	for _, id := range ids {
-		t.transferEvent(&model.Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d (%s)", clip(id), keep, api.CauseSurplus)
+		t.transferEvent(&model.Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: %s (%s)", clip(id), why, api.CauseSurplus)
 	}
 	return nil
 }

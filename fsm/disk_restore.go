@@ -12,7 +12,7 @@ import (
 // A restore in place fills a new disk, which nobody sees. Once that is whole it takes the place of the data volume, and
 // the old disk is deleted as any volume is. So a restore that fails changes nothing, and a wrong one can be undone.
 
-// formerMax bounds DataVolume.Former. The backups of older ids stay until an operator forgets them.
+// formerMax bounds DataVolume.Former. The backups of older ids count as those of a volume that is gone.
 const formerMax = 50
 
 func dataVolumeByReplaced(v *model.DataVolume) string {

@@ -115,6 +115,7 @@ func (r reader) dataVolume(project, name string) (*model.DataVolume, bool) {
 func (t *tx) putData(v model.DataVolume) *model.DataVolume {
 	v.Modified = t.index
 	t.noteRest(&v)
+	t.noteScheduleChanges(&v)
 	t.meterData(&v)
 	t.put(tabDataVolumes, &v)
 	return &v

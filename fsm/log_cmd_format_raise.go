@@ -26,6 +26,9 @@ func (FormatRaise) apply(t *tx) error {
 	if t.has(PersonalHomes) && !PersonalHomes.in(before.format) { // once: later a name says nothing
 		t.giveEarlyHomesTheirPeople()
 	}
+	if t.has(CopyRetention) && !CopyRetention.in(before.format) {
+		t.giveEarlySnapshotsRetention()
+	}
 	if t.has(projectUIDs) {
 		t.beginProjectAccounts()
 	}

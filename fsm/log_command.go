@@ -147,6 +147,11 @@ const (
 	TypeTokensWarn          Type = 153
 	TypeSessionsUse         Type = 163
 	TypeJobsNote            Type = 166
+	TypeBackupsExpire       Type = 172
+	TypeGoneVolumesForget   Type = 173
+	TypePruneAsk            Type = 174
+	TypePruneDone           Type = 175
+	TypeTransferTimeout     Type = 176
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -192,6 +192,7 @@ const (
 
 	trimmedOccurrences    // an occurrence that is cancelled before it is provisioned loses its accounts and workers
 	boundedCancellations  // a project keeps only its latest cancellations
+	CopyRetention         // scheduled copies have a guaranteed retention, and the state records the volumes that are gone
 	forgetSettlesReported // to forget a host settles each reservation that its last report names
 	bookedUndelete        // capacity is booked for the time in which deleted data can be taken back
 	lostSnapshotEvents    // owners are told of a snapshot that a full store has cost them

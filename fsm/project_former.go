@@ -68,6 +68,8 @@ func (t *tx) rekey(gone removals) {
 	rekeyRows(t, gone, tabSeries, func(s *model.Series) (*string, time.Time) { return &s.Project, s.Created })
 	rekeyRows(t, gone, tabEvents, func(e *model.Event) (*string, time.Time) { return &e.Project, e.Time })
 	rekeyRows(t, gone, tabTransfers, func(x *model.Transfer) (*string, time.Time) { return &x.Project, x.Began })
+	rekeyRows(t, gone, tabGoneVolumes, func(g *model.GoneVolume) (*string, time.Time) { return &g.Project, g.Removed })
+	rekeyRows(t, gone, tabPrunes, func(p *model.PendingPrune) (*string, time.Time) { return &p.Project, p.Asked })
 	rekeyRows(t, gone, tabRefusals, func(r *api.RefusedRequest) (*string, time.Time) { return &r.Project, r.Time })
 	rekeyRows(t, gone, tabKeys, func(k *keyRow) (*string, time.Time) { return &k.Project, k.Expires.Add(-model.KeyLife) })
 	rekeyRows(t, gone, tabMailCounts, func(m *MailCount) (*string, time.Time) { return &m.Project, m.Expires.Add(-24 * time.Hour) })

@@ -69,6 +69,8 @@ type Backup struct {
 	SizeBytes             int64
 	Time                  time.Time
 	Scheduled             bool
+	// KeptUntil is the end of a scheduled backup's retention. It is zero for those of releases up to 0.6.
+	KeptUntil time.Time `json:",omitzero"`
 	// Sparse says that its holes are not stored. Releases up to 0.5 list such a backup, and fail to load it.
 	Sparse bool
 }

@@ -27,26 +27,6 @@ func (k Kind) Schedule(v api.Volume) *api.Schedule {
 	return v.Backups.Schedule()
 }
 
-// Surplus counts the copies of a volume that go because its schedule is changed.
-func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule) (int, error) {
-	old := k.Schedule(v)
-	next := change.Over(old)
-	if next == nil || next.Every == api.ScheduleSite || old != nil && next.Keep >= old.Keep {
-		return 0, nil
-	}
-	if k == Snapshots {
-		all, err := c.Volumes(ctx, v.Project)
-		all = slices.DeleteFunc(all, func(s api.Volume) bool { return !IsSnapshot(s, v) || !s.SnapshotOf.Scheduled })
-		return max(len(all)-next.Keep, 0), err
-	}
-	if old == nil && v.Saved == nil { // a first schedule must not depend on the repository
-		return 0, nil
-	}
-	all, err := c.Backups(ctx, v.Project, "")
-	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !b.Scheduled || !hadID(v, b.VolumeID) })
-	return max(len(all)-next.Keep, 0), err
-}
-
 func hadID(v api.Volume, id string) bool {
 	return id != "" && (v.ID == id || slices.Contains(v.FormerIDs, id))
 }
@@ -141,14 +121,6 @@ func KeepDeleted(ctx context.Context, c *client.Client) (time.Duration, error) {
 
 // Recoverable reports whether a volume has a content that can be taken back after its deletion.
 func Recoverable(v api.Volume) bool { return !v.Lost && v.State != api.VolumeCreating }
-
-// AfterDeletion says what becomes of the copies of a volume that is deleted.
-func AfterDeletion(v api.Volume) string {
-	if v.Snapshots != nil {
-		return "Its snapshots and backups stay, but the snapshots of its schedule get an expiry."
-	}
-	return "Its snapshots and backups stay."
-}
 
 // LeavesHomes reports whether the end of a reservation leaves its homes as a deleted volume, where the site keeps these.
 func LeavesHomes(r api.Reservation) bool {

@@ -117,10 +117,11 @@ disks are deleted. People who are logged in are told. At a terminal it asks befo
 unless --yes is given; a script is not asked.
 
 vcnctl volume undelete NAME.homes takes the homes back for as long as vcnctl policy
-show says. Data volumes, snapshots and backups stay, and a copy under way is finished.`,
+show says. Data volumes stay, and a copy under way is finished. Scheduled snapshots and backups of
+the homes stay until they expire, and those made by hand stay.`,
 		Example: app.Examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes --wait",
 			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
-			"Nobody is to get the homes back", "vcnctl release mine --purge",
+			"Delete the homes for good; only managers can restore their backups, until these expire", "vcnctl release mine --purge",
 			"All clusters of a class", "vcnctl release lab --series"),
 		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
 	}

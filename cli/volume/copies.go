@@ -200,7 +200,7 @@ volume goes on. CLUSTER.homes names the homes of a cluster.`,
 func volumeBackupsCommand(a *app.App) *cobra.Command {
 	var project string
 	c := &cobra.Command{
-		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.\nVOLUME ID tells apart the volumes that had one name.",
+		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.\nVOLUME ID tells apart the volumes that had one name. EXPIRES has no date while a backup is among the latest\nones of a volume that exists, or while its volume is lost.",
 		Example: app.Examples("Of one volume", "vcnctl volume backups course"),
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeVolume(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
@@ -217,12 +217,16 @@ func volumeBackupsCommand(a *app.App) *cobra.Command {
 				} else if b.Namesake {
 					notes[b.ID] = "of an earlier volume of this name"
 				}
+				if b.Purged {
+					notes[b.ID] = joinNotes("its volume was purged", notes[b.ID])
+				}
 				if b.Damaged {
 					notes[b.ID] = joinNotes("it needs damaged data", notes[b.ID])
 				}
 			}
-			return app.PrintList(a, list, []string{"ID", "PROJECT", "VOLUME", "SIZE", "TIME", "BY", "VOLUME ID", "NOTE"}, func(b api.Backup) []string {
-				return []string{b.ID[:min(len(b.ID), backupIDShown)], b.Project, b.Volume, b.Size.Short(), a.ClockTime(b.Time), map[bool]string{true: "schedule", false: "hand"}[b.Scheduled], b.VolumeID, notes[b.ID]}
+			return app.PrintList(a, list, []string{"ID", "PROJECT", "VOLUME", "SIZE", "TIME", "BY", "VOLUME ID", "EXPIRES", "NOTE"}, func(b api.Backup) []string {
+				return []string{b.ID[:min(len(b.ID), backupIDShown)], b.Project, b.Volume, b.Size.Short(), a.ClockTime(b.Time), map[bool]string{true: "schedule", false: "hand"}[b.Scheduled], b.VolumeID,
+					copies.BackupExpiry(b, a.Now(), a.ClockTime), notes[b.ID]}
 			})
 		}),
 	}

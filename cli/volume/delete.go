@@ -27,7 +27,8 @@ func volumeDeleteCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a data volume",
 		Long: `Deletes a data volume, by name or id. vcnctl volume undelete takes it back for as long as
-vcnctl policy show says. Its snapshots and backups stay, and one under way is finished.
+vcnctl policy show says. Snapshots and backups that were made by hand stay, and one under way is
+finished. Scheduled ones stay until they expire, also after --purge; vcnctl volume erase removes them.
 One that a reservation names is refused: release that first. At a terminal it asks before.`,
 		Example: app.Examples("It is not needed any more", "vcnctl volume delete course", "For good", "vcnctl volume delete course --purge",
 			"One that was deleted before, for good", "vcnctl volume delete course --deleted --purge"),
@@ -66,7 +67,11 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 	if cluster, homes := api.HomesOf(v.Name); homes && v.Deleted == nil {
 		return app.NotFound(v.Name+" is no data volume of its own", "The homes go with their cluster: vcnctl release "+cluster)
 	}
-	question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, whichVolume(a, v), fate, copies.AfterDeletion(v))
+	fateOfCopies := copies.AfterDeletion(v)
+	if f.purge {
+		fateOfCopies += " " + copies.AfterPurge
+	}
+	question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, whichVolume(a, v), fate, fateOfCopies)
 	if err := f.Obtain(ctx, a, v, question, v.Name+" was not deleted"); err != nil {
 		return err
 	}

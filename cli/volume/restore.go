@@ -97,7 +97,7 @@ func restoreLost(ctx context.Context, a *app.App, f restoreFlags, name string) (
 	if v.Lost && !f.yes && a.AtTerminal() { // the leader refuses any other
 		question := fmt.Sprintf("Let %s of project %s start empty?", v.Name, v.Project)
 		if v.Saved != nil {
-			question += " It has a backup of " + a.ClockTime(*v.Saved) + ", which a schedule replaces in time."
+			question += " It has a backup of " + a.ClockTime(*v.Saved) + ", which stays for 30 days at least."
 		}
 		if err := a.Confirm(ctx, question, v.Name+" stays lost"); err != nil {
 			return v, err

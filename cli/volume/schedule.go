@@ -46,7 +46,7 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	fl := c.Flags()
 	app.LengthVar(fl, &given.Every, "every", "", "make "+string(kind)+" at this interval, 15m-1y, such as 1d; never ends the schedule, and site restores the site's default")
 	fl.IntVar(&given.Keep, "keep", 0, keepHelp)
-	app.YesFlag(fl, &yes, "do not ask before a lower --keep deletes "+string(kind))
+	app.YesFlag(fl, &yes, "do not ask before a change of the schedule deletes "+string(kind))
 	once := c.RunE
 	schedule := a.Run(func(ctx context.Context, args []string) error {
 		if given.Every != api.ScheduleNever && fl.Changed("keep") && !validKeep(given.Keep) {
@@ -96,8 +96,12 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 	if given.Every == "" {
 		a.NoteOnce("--keep changes the schedule, and makes no copy now")
 	}
-	warning, err := app.Ask(ctx, a, "the "+string(kind), func(c *client.Client) (string, error) { return surplusWarning(ctx, c, v, kind, given), nil })
-	if warning != "" && !yes && a.AtTerminal() {
+	var atOnce bool
+	warning, err := app.Ask(ctx, a, "the "+string(kind), func(c *client.Client) (text string, _ error) {
+		text, atOnce = surplusWarning(ctx, a, c, v, kind, given)
+		return text, nil
+	})
+	if atOnce && !yes && a.AtTerminal() {
 		err = a.Confirm(ctx, "Change the schedule? Then "+warning+".", "the schedule was not changed")
 	} else if warning != "" {
 		a.Note("%s", warning)
@@ -113,16 +117,14 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 	return a.Print(v, func() { showVolume(a, v) })
 }
 
-// surplusWarning says how many copies the change of a schedule deletes. It is empty if none go.
-func surplusWarning(ctx context.Context, c *client.Client, v api.Volume, kind copies.Kind, change *api.Schedule) string {
-	n, err := kind.Surplus(ctx, c, v, change)
-	count := strconv.Itoa(n)
+// surplusWarning says how many copies the change of a schedule deletes, and whether any may be deleted at once. The
+// text is empty if the change deletes none.
+func surplusWarning(ctx context.Context, a *app.App, c *client.Client, v api.Volume, kind copies.Kind, change *api.Schedule) (text string, atOnce bool) {
+	surplus, err := kind.Surplus(ctx, c, v, change, a.Now())
 	if err != nil {
-		count = "an unknown number"
-	} else if n == 0 {
-		return ""
+		return fmt.Sprintf("vcn deletes an unknown number of the %s of %s when their retention has ended", kind, app.Printable(v.Name)), true
 	}
-	return fmt.Sprintf("the schedule deletes %s of the %s of %s, and keeps the latest %d", count, kind, app.Printable(v.Name), change.Over(kind.Schedule(v)).Keep)
+	return surplus.Text(app.Printable(v.Name)), surplus.Now > 0
 }
 
 // scheduleHomes puts a schedule into the specification of a cluster whose homes have no disk yet.
@@ -149,7 +151,9 @@ func WarnOfSurplus(ctx context.Context, a *app.App, c *client.Client, r api.Rese
 	if err != nil { // homes without a disk have no copies
 		return
 	}
-	if text := joinNotes(surplusWarning(ctx, c, v, copies.Snapshots, ch.HomeSnapshots), surplusWarning(ctx, c, v, copies.Backups, ch.HomeBackups)); text != "" {
+	snapshots, _ := surplusWarning(ctx, a, c, v, copies.Snapshots, ch.HomeSnapshots)
+	backups, _ := surplusWarning(ctx, a, c, v, copies.Backups, ch.HomeBackups)
+	if text := joinNotes(snapshots, backups); text != "" {
 		a.Note("with this change %s", text)
 	}
 }

@@ -178,6 +178,9 @@ func volumeFields(errs []api.FieldError) []api.FieldError {
 }
 
 func volumeKept(a *app.App, v api.Volume) string {
+	if v.Expires == nil && v.KeptUntil != nil {
+		return "at least until " + a.ClockTime(*v.KeptUntil)
+	}
 	if v.Expires == nil {
 		return "until it is deleted"
 	}

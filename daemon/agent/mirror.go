@@ -252,7 +252,7 @@ func (a *Agent) fillCopies(ctx context.Context, x model.TransferWork, n model.No
 			return errMirrorBroke
 		case time.Since(told) > progressEvery:
 			told = time.Now()
-			progress(fmt.Sprintf("copying, %d %% of the disk", 100*state.Done/max(state.Total, 1)))
+			progress(fmt.Sprintf("copying, %d %% of the disk, %d MiB so far", 100*state.Done/max(state.Total, 1), state.Done>>20))
 		}
 		if !pause.For(ctx, mirrorPoll) {
 			return ctx.Err()

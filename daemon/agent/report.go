@@ -38,7 +38,7 @@ func describe(acts []action, steps map[string]*step, ranBefore []model.Object) [
 			case s.running && act.overtakes && o.State == model.ObjOff: // until what is cancelled has ended
 				o.State = model.ObjStopping
 			case s.running && o.State == model.ObjWorking && s.object.Message != "":
-				o.Message = s.object.Message
+				o.Message, o.Queued = s.object.Message, s.object.Queued
 			case s.running && o.State == model.ObjStopping && s.what == act.what:
 				o.Message = s.object.Message
 			case !s.running && s.unchanged:

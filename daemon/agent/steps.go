@@ -127,7 +127,6 @@ func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
 		a.mu.Unlock()
 		a.poke()
 	}
-	slots := a.slots[act.pool]
 	if act.pool == buildSteps {
 		progress(hostops.BuildWaits)
 		end, err := a.builds.await(ctx, act.project)
@@ -136,12 +135,10 @@ func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
 		}
 		defer end()
 	}
-	select {
-	case slots <- struct{}{}:
-		defer func() { <-slots }()
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := a.takeSlot(ctx, s, act.pool); err != nil {
+		return err
 	}
+	defer func() { <-a.slots[act.pool] }()
 	if act.pool == buildSteps {
 		progress(act.object.Message)
 	}
@@ -153,6 +150,32 @@ func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
 		a.log.Info(stepName(act.what)+": done", "step", act.what, "object", act.key, "took", time.Since(began).Round(time.Millisecond).String())
 	}
 	return err
+}
+
+// takeSlot waits for a free slot of a pool. A transfer is reported as queued meanwhile, so that it does not time out.
+func (a *Agent) takeSlot(ctx context.Context, s *step, p pool) error {
+	select {
+	case a.slots[p] <- struct{}{}:
+		return nil
+	default:
+	}
+	if p == copySteps || p == backupSteps {
+		a.setQueued(s, true)
+		defer a.setQueued(s, false)
+	}
+	select {
+	case a.slots[p] <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (a *Agent) setQueued(s *step, queued bool) {
+	a.mu.Lock()
+	s.object.Queued = queued
+	a.mu.Unlock()
+	a.poke()
 }
 
 // stepName returns the fixed words that begin what a step does. A bug report keeps the messages of the log, so these

@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,18 +22,19 @@ const (
 	repositoryTimeMax = 10 * time.Minute
 )
 
-// backupTask forgets the backups that schedules keep no more, frees their room, checks the repository, and notices
-// the backups that it has lost.
+// backupTask forgets expired backups, prunes and checks the repository, and notices the backups that it has lost.
 type backupTask struct {
 	c       *Control
 	audited time.Time
 	thinned map[string]thinning // by volume
-	told    map[string]bool     // surplus backups that have their event, and are not forgotten yet
-	forgot  bool                // since the last prune
-	pruned  time.Time
+	told    map[string]bool     // expired backups that have their event, and are not forgotten yet
+	// forgotten has the backups that pending prunes name, and that the repository is known to lack.
+	forgotten map[string]bool
+	// pruned and prunedFully are when the last such prune of this task ended, with or without success.
+	pruned, prunedFully time.Time
 }
 
-// thinning is what decides which backups of a volume are surplus.
+// thinning is what makes backups of a volume expire between two audits.
 type thinning struct {
 	latest string
 	keep   int
@@ -42,17 +44,23 @@ func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	if due, ok := t.c.dueCheck(v); ok { // in this task, so that none of its forgets and prunes runs beside the check
 		return Next{Rest: drainEvery, Poll: drainEvery}, t.check(ctx, v, due)
 	}
-	volumes, now, next := v.BackedUp(), map[string]thinning{}, Next{Rest: drainEvery, Poll: idleEvery}
-	if len(volumes) == 0 || !t.c.HasRepository() || !v.KeepsDeleted() {
+	volumes, next := v.BackedUp(), Next{Rest: drainEvery, Poll: idleEvery}
+	switch {
+	case !v.KeepsDeleted() || len(volumes)+len(v.GoneVolumes())+len(v.PendingPrunes()) == 0:
 		return Next{}, nil
-	}
-	for _, d := range volumes {
-		now[d.ID] = thinning{d.SavedAs, d.Backups.Keep}
+	case !t.c.HasRepository():
+		return Next{}, t.forgetRecords(ctx, plan.NewRetention(v, nil).ObsoleteRecords(t.c.now(), false))
 	}
 	// restic forgets only while nobody else has the repository locked. A restore needs its backup until it is done.
 	busy := slices.ContainsFunc(v.Transfers(), func(x model.Transfer) bool { return x.Stage == model.StageSaving || isRestore(x) })
-	if !busy && t.owesPrune() {
-		return next, t.prune(ctx)
+	if !busy {
+		if tried, err := t.pruneIfDue(ctx, v); tried {
+			return next, err
+		}
+	}
+	now := map[string]thinning{}
+	for _, d := range volumes {
+		now[d.ID] = thinning{d.SavedAs, d.Backups.Keep}
 	}
 	audits := t.c.now().Sub(t.audited) >= auditEvery
 	if !audits && (busy || maps.Equal(now, t.thinned)) {
@@ -64,42 +72,78 @@ func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	if !busy {
 		t.thinned = now // the next audit repeats what fails
 	}
+	return next, t.compare(ctx, v, audits, busy)
+}
+
+// compare lists the repository. An audit reports the backups that are missing. Expired ones are forgotten unless
+// the repository is busy.
+func (t *backupTask) compare(ctx context.Context, v *fsm.View, audits, busy bool) error {
 	ctx, cancel := context.WithTimeout(ctx, repositoryTimeMax)
 	defer cancel()
 	all, err := t.c.cfg.Backups(ctx, "")
 	if err != nil {
-		return next, fmt.Errorf("list backups: %w", err)
+		return fmt.Errorf("list backups: %w", err)
 	}
-	var surplus []string
-	for _, d := range volumes {
-		note := plan.BackupsOf(v, &d, all)
-		if note.Missing != "" && !audits || note.Missing == "" && (busy || len(note.Surplus) == 0) {
-			continue
-		}
-		all := note.Surplus
-		note.Surplus = slices.DeleteFunc(slices.Clone(all), func(id string) bool { return t.told[id] })
-		if _, err := t.c.apply(ctx, note); err == nil {
-			surplus = append(surplus, all...)
-		} else if !plan.Stale(err) {
-			return next, err
+	t.noteForgotten(v, all)
+	retention, now := plan.NewRetention(v, all), t.c.now()
+	var expired []string
+	announce := func(cmd fsm.Command, ids []string) {
+		if _, failed := t.c.apply(ctx, cmd); failed == nil {
+			expired = append(expired, ids...)
+		} else if !plan.Stale(failed) {
+			err = errors.Join(err, failed)
 		}
 	}
-	return next, t.forget(ctx, surplus)
+	for _, d := range v.BackedUp() {
+		note := retention.Note(&d, now)
+		if ids := note.Surplus; note.Missing != "" && audits || len(ids) > 0 && !busy {
+			note.Surplus = t.untold(ids)
+			announce(note, ids)
+		}
+	}
+	if busy {
+		return err
+	}
+	for _, cmd := range retention.ExpiredOfGone(now) {
+		ids := cmd.Backups
+		cmd.Backups = t.untold(ids)
+		announce(cmd, ids)
+	}
+	return errors.Join(err, t.forget(ctx, v, expired), t.forgetRecords(ctx, retention.ObsoleteRecords(now, true)))
 }
 
-func (t *backupTask) forget(ctx context.Context, ids []string) error {
+// untold returns those backups whose deletion has no event yet.
+func (t *backupTask) untold(ids []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return t.told[id] })
+}
+
+func (t *backupTask) forget(ctx context.Context, v *fsm.View, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
 	for _, id := range ids {
 		t.told[id] = true
 	}
+	if err := t.askForPrune(ctx, v, ids); err != nil {
+		return err
+	}
 	if err := t.c.cfg.ForgetBackups(ctx, ids); err != nil {
 		return fmt.Errorf("forget backups: %w", err)
 	}
 	clear(t.told)
-	t.forgot = true
+	for _, id := range ids {
+		t.forgotten[id] = true
+	}
 	return nil
+}
+
+// forgetRecords deletes the records of some gone volumes.
+func (t *backupTask) forgetRecords(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	_, err := t.c.apply(ctx, fsm.GoneVolumesForget{IDs: ids})
+	return err
 }
 
 func (*backupTask) wakes(v *fsm.View, last lastRound) time.Duration {
@@ -121,8 +165,9 @@ func (c *Control) MissingBackups(ctx context.Context) (volumes []string, err err
 	if err != nil {
 		return nil, err
 	}
+	retention := plan.NewRetention(v, all)
 	for _, d := range v.BackedUp() {
-		if now, _ := c.cfg.State.View().DataVolume(d.ID); plan.BackupsOf(v, &d, all).Missing != "" && now.SavedAs == d.SavedAs {
+		if now, _ := c.cfg.State.View().DataVolume(d.ID); retention.Note(&d, c.now()).Missing != "" && now.SavedAs == d.SavedAs {
 			volumes = append(volumes, d.ID)
 		}
 	}

@@ -22,8 +22,8 @@ func withPrune(t *testing.T, mayDelete bool, prune func(context.Context) error, 
 		s.forget(ids...)
 		return nil
 	}
-	lead(t, controltest.Options{Backups: list, ForgetBackups: forget, PruneBackups: prune}, func(t *testing.T, r *controltest.Rig) {
-		s.Rig, s.t = r, t
+	leadInTurns(t, controltest.Options{Backups: list, ForgetBackups: forget, PruneBackups: prune}, func(t *testing.T, r *controltest.Rig, nextLeader func()) {
+		s.Rig, s.t, s.nextLeader = r, t, nextLeader
 		r.KeepDeleted("0s")
 		s.lab(func(s *api.Spec) {
 			s.Slot.For = "24h"
@@ -89,6 +89,24 @@ func TestAPruneGivesWayToARestore(t *testing.T) {
 		s.pass(8)
 		if !before || during || !pruning.Load() {
 			t.Errorf("it prunes before the restore: %t, during it: %t, after it: %t", before, during, pruning.Load())
+		}
+	})
+}
+
+func TestTheNextLeaderRepeatsAPruneThatHasFailed(t *testing.T) {
+	var prunes atomic.Int32
+	failOnce := func(context.Context) error {
+		if prunes.Add(1) == 1 {
+			return errors.New("no space left on device")
+		}
+		return nil
+	}
+	withPrune(t, true, failOnce, func(t *testing.T, s *dataSite) {
+		s.pass(25)
+		failed := prunes.Load()
+		s.nextLeader()
+		if s.pass(1); failed != 1 || prunes.Load() != 2 || len(s.FSM.View().PendingPrunes()) > 0 {
+			t.Errorf("%d prunes, then %d, and %+v are pending", failed, prunes.Load(), s.FSM.View().PendingPrunes())
 		}
 	})
 }

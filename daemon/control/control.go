@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -156,7 +157,7 @@ type Control struct {
 	cephAnswers  cephAnswers
 
 	pruneFailure atomic.Pointer[error]
-	erasures     erasurePrunes
+	pruningFully sync.Mutex // held during a full prune of the repository
 }
 
 // applyTimeMax bounds one command from here to its answer.

@@ -56,7 +56,7 @@ func (c *Control) UndeleteVolume(ctx context.Context, who caller.Caller, id stri
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if err := c.checkDecision(who, id, "take it back"); err != nil {
+	if err := cmp.Or(c.checkDecision(who, id, "take it back"), c.checkLeftover(who, id, "take it back")); err != nil {
 		return err
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {

@@ -19,6 +19,7 @@ import (
 
 // dataSite is a rig with a leader, whose hosts save backups.
 type dataSite struct {
+	nextLeader func() // set by withErasure and withPrune
 	*controltest.Rig
 	t       *testing.T
 	mu      sync.Mutex
@@ -55,6 +56,9 @@ func (s *dataSite) save(o *model.Object) {
 		o.Digest = fmt.Sprintf("%08x", x.Try.Index)
 		s.backups = append(s.backups, api.Backup{ID: o.Digest, Site: "cluster-1", Project: x.Project, Volume: x.Try.Save.Volume, VolumeID: x.Volume,
 			Size: api.Quantity(x.Try.Disks[0].SizeBytes), Time: x.Copied, Scheduled: x.Automatic})
+		if until := x.Try.Save.KeptUntil(x.Copied); !until.IsZero() {
+			s.backups[len(s.backups)-1].KeptUntil = &until
+		}
 	}
 }
 
@@ -190,9 +194,10 @@ func TestScheduleForgetsOnlyTheBackupsOfItsOwnVolume(t *testing.T) {
 		id, first := s.lab(backedUp)
 		s.release(id)
 		had := s.backupsOf(first)
+		had = had[len(had)-1:] // the earlier one expires
 		_, second := s.lab(backedUp)
 		s.pass(20)
-		if len(had) == 0 || !slices.Equal(s.backupsOf(first), had) || len(s.backupsOf(second)) != 1 || len(s.events("volume.backup_deleted")) != 1 {
+		if !slices.Equal(s.backupsOf(first), had) || len(s.backupsOf(second)) != 1 || len(s.events("volume.backup_deleted")) != 2 {
 			t.Fatalf("the repository has %+v, after %+v", s.forget(), s.events("volume.backup_deleted"))
 		}
 		s.must(s.Control.ChangeVolume(t.Context(), studio, second, api.VolumeChange{Backups: &api.VolumeSchedule{Every: api.ScheduleNever}}))

@@ -20,8 +20,9 @@
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   reboots      a host is free, empty or back     ──▶ RebootStep, RebootStopNodes
 //	   drain, disks nodes and disks of drained hosts  ──▶ NodesMove, DiskMove
+//	   disks        a transfer makes no progress      ──▶ TransferTimeout
 //	   schedules    snapshots and backups are due     ──▶ VolumeInherit, VolumeCreate, VolumeBackup, VolumeDelete
-//	   backups      backups are surplus or missing    ──▶ BackupsNote
+//	   backups      backups have expired or are missing ──▶ BackupsNote, BackupsExpire, PruneAsk, PruneDone, GoneVolumesForget
 //	   losses       volumes of forgotten hosts        ──▶ VolumeRefill, LossNote
 //	   reprieves    data that expires is out of reach ──▶ DataReprieve
 //	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel

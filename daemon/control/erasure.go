@@ -26,7 +26,7 @@ const (
 	erasurePollEvery = 200 * time.Millisecond
 )
 
-// eraser erases one volume. It commits only commands that people could ask for one by one.
+// eraser erases one volume. It deletes only by commands that people could ask for one by one.
 type eraser struct {
 	*plan.Erasure
 	c   *Control
@@ -37,6 +37,8 @@ type eraser struct {
 	unlisted bool         // the last list has failed
 	refused  bool         // the repository has refused to forget
 	pruning  bool         // a prune was due
+	unpruned bool         // that prune has not succeeded yet
+	pruneErr error        // of this erasure's last prune
 	stopped  []string     // ids of the backups that were under way
 }
 
@@ -68,14 +70,14 @@ func (c *Control) EraseVolume(ctx context.Context, who caller.Caller, id, projec
 	e.forgetBackups(waiting)
 	e.removeDisks(ctx) // those that led to backups
 	if e.needsPrune() {
-		c.erasures.owePrune(e.Subject)
+		e.requirePrune(ctx)
 	}
 	if e.awaitPrune(waiting) {
 		e.listBackups(waiting) // the prune had the repository for itself, so no earlier backup can still arrive
 	}
 	e.awaitHosts(waiting)
 	if e.mayStillSave(c.cfg.State.View()) {
-		c.erasures.owePrune(e.Subject)
+		e.requirePrune(ctx)
 	}
 	return e.report(), nil
 }
@@ -85,9 +87,10 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	backups, unlisted := c.siteBackups(ctx, who, project)
 	v := c.cfg.State.View()
 	found := plan.Subjects(v, backups, ref)
-	for _, s := range c.erasures.unpruned(ref) {
-		if !slices.ContainsFunc(found, func(o plan.Subject) bool { return o.ID == s.ID }) {
-			found = append(found, s)
+	for _, p := range v.PendingPrunes() {
+		named := p.Volume != "" && (p.Volume == ref || p.Name == ref)
+		if named && !slices.ContainsFunc(found, func(s plan.Subject) bool { return s.ID == p.Volume }) {
+			found = append(found, plan.Subject{ID: p.Volume, Name: p.Name, Project: p.Project})
 		}
 	}
 	found = slices.DeleteFunc(found, func(s plan.Subject) bool { return !who.Reaches(s.Project) || project != "" && s.Project != project })
@@ -247,7 +250,11 @@ func (e *eraser) forgetBackups(ctx context.Context) {
 	for _, b := range e.backups {
 		ids = append(ids, b.ID)
 	}
-	if err := e.c.cfg.ForgetBackups(ctx, ids); err != nil {
+	err := e.askForPrune(ctx, ids[0])
+	if err == nil {
+		err = e.c.cfg.ForgetBackups(ctx, ids)
+	}
+	if err != nil {
 		e.c.cfg.Log.Error("cannot forget the backups of a volume that is erased", "volume", e.ID, "err", err)
 		e.refused = true
 		e.listBackups(ctx) // some may be gone

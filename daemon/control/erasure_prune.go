@@ -3,113 +3,107 @@ package control
 import (
 	"context"
 	"errors"
-	"slices"
-	"sync"
 
-	"vcn/daemon/plan"
+	"vcn/fsm"
 	"vcn/internal/pause"
 )
 
 // ErrNoPrune is the error of Config.PruneBackupsFully if the operator prunes the repository.
 var ErrNoPrune = errors.New("vcn may not prune the repository")
 
-// erasurePrunes has the erased volumes whose data the repository keeps until it is pruned. A prune may outlast the
-// request. The next leader does not know of them, as it does not know of a schedule's forget.
-type erasurePrunes struct {
-	mu      sync.Mutex
-	owed    []*plan.Subject // a prune settles those that were there when it began
-	running bool
-	failure error // of the last prune
-}
+var errPruning = errors.New("the repository is being pruned")
 
-func (p *erasurePrunes) owePrune(s plan.Subject) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.owed = append(slices.DeleteFunc(p.owed, func(o *plan.Subject) bool { return *o == s }), &s)
-}
-
-// unpruned returns those with a name or an id.
-func (p *erasurePrunes) unpruned(ref string) (out []plan.Subject) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, s := range p.owed {
-		if s.ID == ref || s.Name == ref {
-			out = append(out, *s)
-		}
-	}
-	return out
-}
-
-func (p *erasurePrunes) state() (running bool, failure error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.running, p.failure
-}
-
-// start begins a prune, unless one runs. It reports whether it did.
-func (p *erasurePrunes) start(prune func() error) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.running {
-		return false
-	}
-	settles := slices.Clone(p.owed)
-	p.running = true
-	go func() {
-		err := prune()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if p.running, p.failure = false, err; err == nil {
-			p.owed = slices.DeleteFunc(p.owed, func(s *plan.Subject) bool { return slices.Contains(settles, s) })
-		}
-	}()
-	return true
-}
-
-func (e *eraser) owesPrune() bool { return slices.Contains(e.c.erasures.unpruned(e.ID), e.Subject) }
-
-// awaitPrune has the repository pruned if the volume needs that. It reports whether a prune has freed its data.
-func (e *eraser) awaitPrune(ctx context.Context) bool {
-	if e.pruning = e.owesPrune(); !e.pruning || e.unlisted || e.refused {
-		return false
-	}
-	for started := false; e.owesPrune(); {
-		if running, _ := e.c.erasures.state(); started && !running && e.owesPrune() {
-			return false
-		}
-		started = started || e.c.erasures.start(func() error { return e.c.pruneFully(context.WithoutCancel(ctx)) })
-		if !pause.For(ctx, erasurePollEvery) {
-			return false
-		}
-	}
-	return true
-}
-
-func (c *Control) pruneFully(ctx context.Context) error {
+// pruneFully removes all data of forgotten backups, and ends the pending prunes of some erased volumes. It returns
+// errPruning if another call is at work.
+func (c *Control) pruneFully(ctx context.Context, volumes []string) error {
 	if c.cfg.PruneBackupsFully == nil {
 		return ErrNoPrune
 	}
-	err := c.runPrune(ctx, c.cfg.PruneBackupsFully)
-	if err != nil {
+	if !c.pruningFully.TryLock() {
+		return errPruning
+	}
+	defer c.pruningFully.Unlock()
+	v := c.cfg.State.View()
+	if err := c.runPrune(ctx, c.cfg.PruneBackupsFully); err != nil {
 		c.cfg.Log.Error("cannot prune the backups of an erased volume", "err", err)
+		return err
+	}
+	c.pruneFailure.Store(nil)
+	if !v.Uses(fsm.CopyRetention) {
+		return nil
+	}
+	_, err := c.apply(ctx, fsm.PruneDone{Volumes: volumes, Began: v.Index()})
+	return err
+}
+
+// askForPrune records in the state that the volume needs a full prune. forgets is a backup that is about to be
+// forgotten, or "". While hosts of release 0.6 are alive, the state cannot record it.
+func (e *eraser) askForPrune(ctx context.Context, forgets string) error {
+	if !e.c.cfg.State.View().Uses(fsm.CopyRetention) {
+		return nil
+	}
+	_, err := e.c.apply(ctx, fsm.PruneAsk{Volume: e.ID, Name: e.Name, Project: e.Project, Forgets: forgets})
+	if err != nil {
+		e.c.cfg.Log.Error("cannot record that an erased volume needs a prune", "volume", e.ID, "err", err)
 	}
 	return err
 }
 
+// requirePrune notes that the repository has data of the volume that no backup names.
+func (e *eraser) requirePrune(ctx context.Context) {
+	e.pruning, e.unpruned = true, true
+	_ = e.askForPrune(ctx, "") // this erasure prunes in any case, and its report says whether that has succeeded
+}
+
+// hasPendingPrune reports whether the state records a prune for the volume.
+func (e *eraser) hasPendingPrune() bool {
+	p, pending := e.c.cfg.State.View().PendingPrune(e.ID)
+	return pending && p.Project == e.Project
+}
+
+// awaitPrune prunes the repository if the volume needs that, and reports whether its data was freed. The prune
+// continues after ctx has ended.
+func (e *eraser) awaitPrune(ctx context.Context) bool {
+	recorded := e.hasPendingPrune()
+	if recorded {
+		e.pruning, e.unpruned = true, true
+	}
+	if !e.unpruned || e.unlisted || e.refused {
+		return false
+	}
+	for {
+		result := make(chan error, 1)
+		go func() { result <- e.c.pruneFully(context.WithoutCancel(ctx), []string{e.ID}) }()
+		select {
+		case e.pruneErr = <-result:
+		case <-ctx.Done():
+			e.pruneErr = errPruning
+		}
+		if !errors.Is(e.pruneErr, errPruning) || !pause.For(ctx, erasurePollEvery) {
+			e.unpruned = e.pruneErr != nil
+			return !e.unpruned
+		}
+		if recorded && !e.hasPendingPrune() { // the other prune was for this volume
+			e.unpruned = false
+			return true
+		}
+	}
+}
+
 // pruneLeft says why the repository still has data of forgotten backups, or returns "".
 func (e *eraser) pruneLeft() string {
-	switch running, failure := e.c.erasures.state(); {
+	switch {
 	case len(e.backups) > 0:
 		return "the repository is pruned once the backups are forgotten"
-	case !e.owesPrune():
+	case !e.unpruned:
 		return ""
 	case e.mayStillSave(e.c.cfg.State.View()):
 		return "the repository is pruned once the backup has stopped"
-	case running:
+	case errors.Is(e.pruneErr, errPruning):
 		return "the repository is still being pruned"
-	case errors.Is(failure, errRestoreFirst):
+	case errors.Is(e.pruneErr, errRestoreFirst):
 		return "the repository is not pruned while a backup is being restored"
-	case errors.Is(failure, ErrNoPrune):
+	case errors.Is(e.pruneErr, ErrNoPrune):
 		return "vcn may not prune this repository: an operator runs restic prune --max-unused 0"
 	}
 	return "the repository was not pruned; the log of vcnd says why"

@@ -26,7 +26,7 @@ func (e *eraser) preview() api.Erasure {
 			out.Parts = append(out.Parts, api.ErasurePart{Kind: api.PartTransfer, ID: x.ID})
 		}
 	}
-	if e.needsPrune() || e.owesPrune() {
+	if e.needsPrune() || e.hasPendingPrune() {
 		out.Parts = append(out.Parts, api.ErasurePart{Kind: api.PartPrune})
 	}
 	return out

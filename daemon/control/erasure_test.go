@@ -31,7 +31,7 @@ type erasureSite struct {
 
 func withErasure(t *testing.T, f func(*testing.T, *erasureSite)) {
 	s := &erasureSite{dataSite: &dataSite{}}
-	lead(t, controltest.Options{
+	leadInTurns(t, controltest.Options{
 		Backups: func(context.Context, string) ([]api.Backup, error) { return s.forget(), s.listFails },
 		ForgetBackups: func(_ context.Context, ids []string) error {
 			if s.forgetFails == nil {
@@ -44,8 +44,8 @@ func withErasure(t *testing.T, f func(*testing.T, *erasureSite)) {
 			s.prunes++
 			return s.pruneErr
 		},
-	}, func(t *testing.T, r *controltest.Rig) {
-		s.Rig, s.t = r, t
+	}, func(t *testing.T, r *controltest.Rig, nextLeader func()) {
+		s.Rig, s.t, s.nextLeader = r, t, nextLeader
 		r.KeepDeleted("3d")
 		s.course = s.create("course", "")
 		f(t, s)
@@ -283,6 +283,24 @@ func TestASnapshotThatBecomesAVolumeOfItsOwnLeavesTheErasure(t *testing.T) {
 		s.pass(4)
 		if e.Update(s.FSM.View()); during != 2 || len(e.Records) != 1 || e.Has(s.named("other").ID) {
 			t.Errorf("it had %d records, and has %+v", during, e.Records)
+		}
+	})
+}
+
+func TestTheNextLeaderFinishesThePruneOfAnErasure(t *testing.T) {
+	withErasure(t, func(t *testing.T, s *erasureSite) {
+		s.backUp(s.course)
+		s.pruneErr = errors.New("the repository is locked")
+		s.erase(s.course, "not pruned")
+		s.nextLeader()
+		s.erase(s.course, "not pruned")
+		if s.pass(20); s.Control.PruneFailure() == nil {
+			t.Error("the doctor does not learn of the failure")
+		}
+		s.pruneErr = nil
+		s.pass(65)
+		if _, err := s.Control.PlanErasure(t.Context(), manager, "course", "studio"); err == nil || s.prunes != 4 || s.Control.PruneFailure() != nil {
+			t.Errorf("after %d prunes a dry run says %v, and the doctor %v", s.prunes, err, s.Control.PruneFailure())
 		}
 	})
 }

@@ -128,6 +128,13 @@ func (c *Control) checkChange(who caller.Caller, id string, ch api.Change) error
 	return homeguard.CheckChange(v, who, &r, ch)
 }
 
+// checkLeftover refuses to use a snapshot that a purged volume has left; see homeguard.CheckLeftover.
+func (c *Control) checkLeftover(who caller.Caller, id, what string) error {
+	v := c.cfg.State.View()
+	d, _ := v.DataVolume(id)
+	return homeguard.CheckLeftover(v, who, &d, what)
+}
+
 // checkDecision refuses to do something to the home of somebody else; see homeguard.CheckDecision.
 func (c *Control) checkDecision(who caller.Caller, id, what string) error {
 	v := c.cfg.State.View()

@@ -16,15 +16,27 @@ import (
 
 // lead runs f while the rig's control leads, in virtual time.
 func lead(t *testing.T, o controltest.Options, f func(*testing.T, *controltest.Rig)) {
+	leadInTurns(t, o, func(t *testing.T, r *controltest.Rig, _ func()) { f(t, r) })
+}
+
+// leadInTurns is lead for a test that changes the leader. nextLeader ends the term, and begins one that has only the state.
+func leadInTurns(t *testing.T, o controltest.Options, f func(t *testing.T, r *controltest.Rig, nextLeader func())) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, o)
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan struct{})
-		go func() { r.Control.RunLeader(ctx); close(done) }()
-		synctest.Wait()
-		f(t, r)
-		cancel()
-		<-done // the leader's tasks end with the term
+		beginTerm := func() (end func()) {
+			ctx, cancel := context.WithCancel(t.Context())
+			c, done := r.Control, make(chan struct{})
+			go func() { c.RunLeader(ctx); close(done) }()
+			synctest.Wait()
+			return func() { cancel(); <-done } // the leader's tasks end with the term
+		}
+		endTerm := beginTerm()
+		f(t, r, func() {
+			endTerm()
+			r.Restart()
+			endTerm = beginTerm()
+		})
+		endTerm()
 	})
 }
 

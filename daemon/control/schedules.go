@@ -24,7 +24,7 @@ const (
 )
 
 // scheduleTask gives volumes the site's default schedules, makes the snapshots and backups that are due, and
-// deletes the snapshots that are too many.
+// deletes the scheduled snapshots that have expired.
 type scheduleTask struct {
 	c       *Control
 	refused map[[2]string]time.Time // by volume and kind
@@ -40,6 +40,7 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 			err = errors.Join(err, failed)
 		}
 	}
+	t.deleteExpired(ctx, v, now)
 	volumes := v.Scheduled()
 	maps.DeleteFunc(t.refused, func(_ [2]string, at time.Time) bool { return now.Sub(at) >= scheduleAgain })
 	turns := turnsLeft(v)
@@ -47,12 +48,6 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 	slices.SortStableFunc(volumes, func(a, b model.DataVolume) int { return a.Saved.Compare(b.Saved) })
 	for i := range volumes {
 		d := &volumes[i]
-		// Several are surplus after a change of the schedule, which may have been a mistake.
-		surplus := plan.SurplusSnapshots(v, d)
-		for _, old := range surplus {
-			cmd := fsm.VolumeDelete{ID: old.ID, Cause: api.CauseSurplus, Purge: len(surplus) == 1, By: scheduleActor}
-			_, _ = t.c.apply(ctx, cmd) // one that somebody has just taken stays
-		}
 		for _, kind := range plan.DueCopies(v, d, now) {
 			if _, waits := t.refused[[2]string{d.ID, kind}]; waits || !turns.allow(d.Schedule(kind).Site) {
 				continue
@@ -68,9 +63,21 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 	return Next{Rest: drainEvery, Poll: idleEvery}, err
 }
 
+// deleteExpired deletes the expired snapshots of all schedules, including those that have ended.
+func (t *scheduleTask) deleteExpired(ctx context.Context, v *fsm.View, now time.Time) {
+	for _, origin := range v.SnapshotOrigins() {
+		expired := plan.ExpiredSnapshots(v, origin, now)
+		for _, old := range expired {
+			// Several expire at once after a change of the schedule, which may have been a mistake. These can be undeleted.
+			cmd := fsm.VolumeDelete{ID: old.ID, Cause: api.CauseSurplus, Purge: len(expired) == 1, By: scheduleActor}
+			_, _ = t.c.apply(ctx, cmd) // one that somebody has just taken stays
+		}
+	}
+}
+
 func usesSchedules(v *fsm.View) bool {
 	m, _ := v.Meta()
-	return m.Policy.HasSchedules() || v.HasSchedules()
+	return m.Policy.HasSchedules() || v.HasSchedules() || v.HasScheduledSnapshots()
 }
 
 // copyTurns counts the copies that may still begin: by any schedule, and by those of the site.

@@ -70,7 +70,7 @@ func (s *dataSite) hasSecondCopy(id string) bool {
 	return !slices.ContainsFunc(s.FSM.View().WithoutSecondCopy(time.Now()), func(d model.DataVolume) bool { return d.ID == id })
 }
 
-func TestSiteCopiesHomesThatLiveLongAndLeavesNoSnapshotAfterTheirEnd(t *testing.T) {
+func TestSiteCopiesHomesThatLiveLongAndKeepsTheCopiesAfterTheirEnd(t *testing.T) {
 	withSiteSchedules(t, func(t *testing.T, s *dataSite) {
 		_, short := s.lab(func(spec *api.Spec) { spec.Name, spec.Slot.For = "short", "3d" })
 		id, homes := s.lab(forAMonth)
@@ -81,7 +81,7 @@ func TestSiteCopiesHomesThatLiveLongAndLeavesNoSnapshotAfterTheirEnd(t *testing.
 		last := s.backupsOf(homes)
 		s.release(id)
 		s.pass(2 * 60)
-		if s.wantCopies(homes, 0, 2); !slices.Equal(s.backupsOf(homes), last) {
+		if s.wantCopies(homes, 2, 2); !slices.Equal(s.backupsOf(homes), last) {
 			t.Error("homes that are deleted got another backup")
 		}
 	})
@@ -140,7 +140,7 @@ func TestProjectWithoutSiteBackupsGetsNone(t *testing.T) {
 	})
 }
 
-func TestSitesScheduleDeletesNoCopyOfAnEarlierSchedule(t *testing.T) {
+func TestCopiesOfAnEarlierScheduleGoWhenTheirRetentionEnds(t *testing.T) {
 	withData(t, "3d", func(t *testing.T, s *dataSite) {
 		_, homes := s.lab(forAMonth)
 		own := &api.VolumeSchedule{Every: "15m", Keep: 3}
@@ -149,10 +149,12 @@ func TestSitesScheduleDeletesNoCopyOfAnEarlierSchedule(t *testing.T) {
 		site := &api.VolumeSchedule{Every: api.ScheduleSite}
 		s.changeVolume(homes, api.VolumeChange{Snapshots: site, Backups: site})
 		s.pass(5)
-		snapshots, backups := len(s.snapshotsOf(homes)), len(s.backupsOf(homes))
+		s.wantCopies(homes, 3, 3)
+		s.pass(60)
+		s.wantCopies(homes, 0, 1)
 		s.setPolicy(func(p *api.Policy) { p.Snapshots, p.Backups = hourly, hourly })
 		s.pass(3*60 + 30)
-		s.wantCopies(homes, snapshots+2, backups+2)
+		s.wantCopies(homes, 2, 2)
 	})
 }
 

@@ -79,6 +79,9 @@ func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string
 	if !c.HasRepository() {
 		return noRepository()
 	}
+	if err := c.checkLeftover(who, id, "back it up"); err != nil {
+		return err
+	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
 		v := c.cfg.State.View()
 		d, _ := v.DataVolume(id)
@@ -103,18 +106,19 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 	}
 	v := c.cfg.State.View()
 	meta, _ := v.Meta()
-	since := map[string]time.Time{}
+	retention, since := plan.NewRetention(v, slices.Clone(all)), map[string]time.Time{}
 	all = slices.DeleteFunc(all, func(b api.Backup) bool {
 		if _, known := since[b.Project]; !known {
 			since[b.Project] = v.ProjectSince(b.Project).Truncate(time.Second)
 		}
 		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(since[b.Project]))
 	})
-	owners := map[string]model.HomeOwner{} // by volume id
+	owners, purged := map[string]model.HomeOwner{}, map[string]bool{} // by volume id
 	for i, b := range all {
 		if _, known := owners[b.VolumeID]; !known || b.VolumeID == "" {
-			owners[b.VolumeID] = plan.OwnerOfBackup(v, b)
+			owners[b.VolumeID], purged[b.VolumeID] = plan.OwnerOfBackup(v, b), v.Purged(b.VolumeID)
 		}
+		all[i].Expires, all[i].Purged = retention.Expires(b), purged[b.VolumeID]
 		all[i].Damaged = v.RepositoryCheck().Damage.Hits(b.ID)
 		all[i].Person, all[i].Shared = owners[b.VolumeID].Person, owners[b.VolumeID].Shared
 	}
@@ -133,6 +137,9 @@ func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.Vo
 		return model.DataVolume{}, err
 	}
 	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person, Shared: b.Shared}
+	if err := homeguard.CheckPurgedBackup(who, b); err != nil {
+		return model.DataVolume{}, err
+	}
 	source.ID = plan.OwnerOfBackup(c.cfg.State.View(), b).Volume
 	return source, nil
 }

@@ -25,7 +25,8 @@ func (c *Control) tasks() []*Task {
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
-	backups := &backupTask{c: c, told: map[string]bool{}}
+	backups := &backupTask{c: c, told: map[string]bool{}, forgotten: map[string]bool{}}
+	disks := &diskTask{c: c}
 	losses := &lossTask{c: c}
 	purges := &purgeTask{c: c, last: map[string]purged{}}
 	links := &linkMailTask{c: c}
@@ -49,7 +50,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
 		{Name: "reboots", wakes: reboots.wakes, round: reboots.round},
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
-		{Name: "disks", wakes: onHostsOrWork, round: c.moveDisks},
+		{Name: "disks", wakes: onHostsOrWork, round: disks.round},
 		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},
 		{Name: "backups", wakes: backups.wakes, round: backups.round},
 		{Name: "losses", wakes: losses.wakes, round: losses.round},

@@ -92,6 +92,9 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 			return err
 		}
 	}
+	if err := c.checkLeftover(who, id, "keep or change it"); err != nil {
+		return err
+	}
 	if d, _ := c.cfg.State.View().DataVolume(id); d.IsSnapshot() { // a resize takes it out of its schedule
 		if err := c.checkDecision(who, id, "resize it"); err != nil {
 			return err

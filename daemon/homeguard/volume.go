@@ -30,10 +30,10 @@ func CheckDecision(v *fsm.View, who caller.Caller, d *model.DataVolume, what str
 		wording.Do("ask "+name+", or a manager of project "+d.Project))
 }
 
-// CheckReading refuses to mount or copy a private home. what is as for CheckDecision.
+// CheckReading refuses to mount or copy a private home, or a snapshot that a purged volume has left. what is as for CheckDecision.
 func CheckReading(v *fsm.View, who caller.Caller, d *model.DataVolume, what string) error {
 	if mayRead(who, d) {
-		return nil
+		return CheckLeftover(v, who, d, what)
 	}
 	name := PersonName(v, d.Person)
 	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what), askToShare(v, d))

@@ -62,7 +62,7 @@ func (s deletionRoutes) registerDeletion() {
 // PurgeIn names what is deleted.
 type PurgeIn struct {
 	FindIn
-	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy"`
+	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy. Its backups and scheduled snapshots stay, for managers and the person whose home it was"`
 }
 
 var ownedDeleted = owned[model.DataVolume]{

@@ -74,7 +74,7 @@ func isEarlyBackup(v *fsm.View, b api.Backup, d *model.DataVolume) bool {
 
 // Erasure is what belongs to one volume. It remembers the records that have gone meanwhile.
 //
-// The state keeps nothing of an erasure, so a later one must find the rest by the volume's id alone. Some copies are
+// The state keeps only an erasure's pending prune, so a later one must find the rest by the volume's id alone. Some copies are
 // found only by way of a record: those under a former id, and those of a snapshot. Such a record goes after them.
 type Erasure struct {
 	Subject

@@ -43,18 +43,15 @@ func DueCopies(v *fsm.View, d *model.DataVolume, now time.Time) (kinds []string)
 	return slices.DeleteFunc(kinds, func(kind string) bool { return has && x.Failed != "" && x.Kind == kind })
 }
 
-// SurplusSnapshots returns the snapshots that the schedule of a data volume has made, and keeps no more. Only whole
-// ones count. One that is in use stays.
-func SurplusSnapshots(v *fsm.View, d *model.DataVolume) []model.DataVolume {
-	if d.Snapshots.Every == 0 || v.KeepsBack() { // the owner may have changed the schedule in the time that the state has missed
+// ExpiredSnapshots returns the scheduled snapshots of a volume that are to be deleted now, the oldest first. The
+// volume may be gone. A snapshot that is in use stays.
+func ExpiredSnapshots(v *fsm.View, origin string, now time.Time) []model.DataVolume {
+	if v.KeepsBack() { // the owner may have changed the schedule in the time that the state has missed
 		return nil
 	}
-	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s model.DataVolume) bool {
-		// Before log format 7 a snapshot had no Original, and stayed in its schedule when a cluster wrote to it.
-		return !s.Made || s.Original.ID == "" && s.Last != "" || s.Created.Before(d.Snapshots.Since)
-	})
-	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s model.DataVolume) bool {
-		if v.Reprieves(s.Created) {
+	expiries := v.SnapshotExpiries(origin)
+	return slices.DeleteFunc(v.ScheduledSnapshots(&model.DataVolume{ID: origin}), func(s model.DataVolume) bool {
+		if at, expires := expiries[s.ID]; !expires || at.After(now) || v.Reprieves(s.Created) {
 			return true
 		}
 		x, has := v.TransferOf(&s)

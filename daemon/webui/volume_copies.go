@@ -30,6 +30,11 @@ func (backupsBody) InPlace(b copies.Listed) bool {
 	return b.Of != nil && (b.Of.Lost || !volumeBody{Volume: *b.Of}.OfCluster())
 }
 
+// Retained reports whether a backup without an expiry is still within its retention.
+func (backupsBody) Retained(b copies.Listed, now time.Time) bool {
+	return b.KeptUntil != nil && b.KeptUntil.After(now)
+}
+
 type backupsBody struct {
 	Backups []copies.Listed
 	Volume  string
@@ -114,7 +119,7 @@ func scheduleVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error)
 	return v.ChangeVolume(r.Context(), d.ID, "", api.VolumeChange{Snapshots: snapshots, Backups: backups})
 }
 
-// typedSchedule returns the schedule that the form asks for, or nil if it stays. One that deletes copies needs a tick.
+// typedSchedule returns the schedule that the form asks for, or nil if it stays. A change that deletes copies at once needs a tick.
 func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*api.VolumeSchedule, error) {
 	field, had := string(kind), kind.Schedule(d)
 	typed, keep := &api.Schedule{Every: api.NormalLength(typedIn(r, field))}, typedIn(r, field+"-keep")
@@ -125,18 +130,19 @@ func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*
 		return nil, api.Invalid(fmt.Sprintf("From 1 to %d %s can stay.", api.ScheduleKeepMax, kind), nil)
 	}
 	next := typed.Over(had)
+	if typedIn(r, field+"-fewer") == "" {
+		if surplus, err := kind.Surplus(r.Context(), v.Client, d, typed, time.Now()); err != nil {
+			return nil, err
+		} else if surplus.Now > 0 {
+			return nil, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict,
+				Detail: "With this change, " + surplus.Text(d.Name) + ".", Next: "Nothing was changed. To go on, tick the box under that number."}
+		}
+	}
 	switch {
 	case next == nil && (had != nil || typedIn(r, field) == api.ScheduleNever):
 		return &api.VolumeSchedule{Every: api.ScheduleNever}, nil
 	case next == nil || had != nil && *next == *had:
 		return nil, nil
-	case typedIn(r, field+"-fewer") == "":
-		if n, err := kind.Surplus(r.Context(), v.Client, d, typed); err != nil {
-			return nil, err
-		} else if n > 0 {
-			return nil, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict,
-				Detail: fmt.Sprintf("This schedule deletes %d of the %s, and keeps the latest %d.", n, kind, next.Keep), Next: "Nothing was changed. To go on, tick the box under that number."}
-		}
 	}
 	return &api.VolumeSchedule{Every: next.Every, Keep: next.Keep}, nil
 }

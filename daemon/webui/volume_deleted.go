@@ -43,6 +43,9 @@ func (b volumeBody) Fate() string {
 // FateOfCopies says what becomes of its snapshots and backups when it is deleted.
 func (b volumeBody) FateOfCopies() string { return copies.AfterDeletion(b.Volume) }
 
+// FateAfterPurge says who can use its copies once it is deleted for good.
+func (volumeBody) FateAfterPurge() string { return copies.AfterPurge }
+
 func takeBackText(what string, keep time.Duration) string {
 	return what + " can be taken back on the page Volumes for " + wording.Span(keep) + "."
 }

@@ -90,16 +90,17 @@ func TestAScheduleSaysHowManyOfItsOwnBackupsGo(t *testing.T) {
 		meta, _ := s.FSM.View().Meta()
 		d, _ := s.FSM.View().DataVolumeByName("studio", "course")
 		for i, id := range []string{"dv-earlier", d.ID, d.ID, d.ID} {
-			all = append(all, api.Backup{ID: strings.Repeat("abcd"[i:i+1], 64), Project: "studio", Volume: "course", VolumeID: id, Site: meta.ClusterID, Time: time.Now(), Scheduled: true})
+			all = append(all, api.Backup{ID: strings.Repeat("abcd"[i:i+1], 64), Project: "studio", Volume: "course", VolumeID: id, Site: meta.ClusterID, Time: time.Now(), Scheduled: true,
+				KeptUntil: new(time.Now().AddDate(0, 0, 2*i-3))})
 		}
 		return all, nil
 	}})
 	v := s.visitor(s.token("studio"))
 	volume := v.post("/volumes", url.Values{"name": {"course"}, "size": {"1"}}).path
-	v.get("/backups").wants(t, "Of an earlier volume of this name, dv-earlier", "Restore course in place")
+	v.get("/backups").wants(t, "Of an earlier volume of this name, dv-earlier", "Restore course in place", "Not before")
 	v.get(volume+"/restore").wants(t, "backup aaaaaaaa of an earlier volume", "backup bbbbbbbb<")
 	v.post(volume+"/schedule", url.Values{"backups": {"1d"}, "backups-keep": {"30"}})
 	v.post(volume+"/schedule", url.Values{"backups": {"12h"}}).wants(t, "Every 12h; 30 stay")
-	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}}).refused(t, 409, "deletes 2 of the backups", "30 stay")
+	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}}).refused(t, 409, "deletes 1 of the backups of course now, and 1 more", "30 stay")
 	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}, "backups-fewer": {"yes"}}).wants(t, "Every 12h; 1 stay")
 }

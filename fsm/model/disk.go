@@ -83,11 +83,21 @@ type Schedule struct {
 	Missed string `json:",omitempty"`
 	// Declined says that the owner wants none, so that the site's does not hold.
 	Declined bool `json:",omitzero"`
-	// Site says that it is the site's default, which the volume has had from Since on. Earlier copies are not its own.
-	// Latest is the time of its last whole snapshot. See fsm/disk_cmd_inherit.go.
-	Site   bool      `json:",omitzero"`
-	Since  time.Time `json:",omitzero"`
+	// Site says that it is the site's default. See fsm/disk_cmd_inherit.go.
+	Site bool `json:",omitzero"`
+	// Since is when the schedule began, or was last reduced. It deletes no earlier copy that lacks a retention time.
+	Since time.Time `json:",omitzero"`
+	// Latest is the time of the last whole snapshot of the site's schedule.
 	Latest time.Time `json:",omitzero"`
+}
+
+// Retention returns how long each copy that the schedule makes is guaranteed to stay.
+func (s Schedule) Retention() time.Duration {
+	if s.Keep == 0 {
+		return 0
+	}
+	keep := time.Duration(s.Keep)
+	return min(s.Every, api.VolumeLifeMax/keep) * keep
 }
 
 // ByOwner reports whether the volume's owner has set the schedule, or has declined any.
@@ -153,6 +163,10 @@ type DataVolume struct {
 	// Origin is the data volume whose schedule has made it, and will delete it.
 	Origin             string   `json:",omitempty"`
 	Snapshots, Backups Schedule `json:",omitzero"`
+	// KeptUntil is the end of a scheduled snapshot's retention. No schedule deletes it earlier; see fsm/disk_retention.go.
+	KeptUntil time.Time `json:",omitzero"`
+	// Emptied has the recent times at which the volume was lost and started empty.
+	Emptied []time.Time `json:",omitempty"`
 	// Spare says that the site's schedule has made it; see GivesWay.
 	Spare bool `json:",omitzero"`
 	// Rests is since when no cluster has had it. It is known only while it has a schedule of the site.

@@ -44,6 +44,8 @@ type Object struct {
 	Unchanged bool `json:",omitzero"`
 	// Damaged says that a backup or a restore has failed at damaged data of the repository, so that no later try helps.
 	Damaged bool `json:",omitempty"`
+	// Queued says that a step of a transfer waits until the host has finished other transfers.
+	Queued bool `json:",omitzero"`
 	// LostWrites says that a store refuses this generation of a volume, because a crash may have lost acknowledged writes.
 	LostWrites bool `json:",omitzero"`
 	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the

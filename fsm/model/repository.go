@@ -61,3 +61,14 @@ func (d *RepositoryDamage) Summary() string {
 	}
 	return "backups of these need the damaged data: " + strings.Join(hit, ", ")
 }
+
+// PendingPrune records that the repository may still have the data of forgotten backups.
+type PendingPrune struct {
+	// Volume, Name and Project name the erased volume, which needs a full prune. They are empty for expired backups.
+	Volume, Name, Project string `json:",omitempty"`
+	// Forgets is a backup that the leader was about to forget. The prune is not due while the repository has it.
+	Forgets string `json:",omitempty"`
+	// Asked and Index are the time and the Raft index of the latest request.
+	Asked time.Time
+	Index uint64
+}

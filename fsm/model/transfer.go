@@ -46,6 +46,8 @@ type Transfer struct {
 	Automatic bool   `json:",omitempty"` // a drain or a schedule has asked for it
 	Spare     bool   `json:",omitzero"`  // a schedule of the site has, so it books no room
 	By        string
+	// Retention is that of the schedule when it began this backup.
+	Retention time.Duration `json:",omitzero"`
 	// HeldBytes are booked on To from Began until Until. A copy that is a data volume books its own room.
 	Began, Until time.Time
 	HeldBytes    int64 `json:",omitzero"`
@@ -150,4 +152,17 @@ type CopyWork struct {
 type SaveWork struct {
 	Project, Volume string
 	Keep            int `json:",omitempty"` // backups by schedule that stay; 0: somebody has asked for this one
+	// Retention is how long a scheduled backup is guaranteed to stay. It is set even if the schedule has ended meanwhile.
+	Retention time.Duration `json:",omitzero"`
+}
+
+// Scheduled reports whether a schedule has begun the backup.
+func (s SaveWork) Scheduled() bool { return s.Keep > 0 || s.Retention > 0 }
+
+// KeptUntil returns the end of the retention of a backup that shows the time copied, or zero if it has none.
+func (s SaveWork) KeptUntil(copied time.Time) time.Time {
+	if s.Retention == 0 {
+		return time.Time{}
+	}
+	return copied.Add(s.Retention)
 }

@@ -100,6 +100,9 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 	var ids []string
 	for i, scheduled := range []bool{false, true, true} {
 		b.Time, b.Scheduled = began.Add(time.Duration(i)*time.Hour), scheduled
+		if scheduled {
+			b.KeptUntil = b.Time.AddDate(0, 0, 7)
+		}
 		id, _, err := r.Save(ctx, b, sample)
 		if err != nil {
 			t.Fatal(err)

@@ -23,6 +23,7 @@ import (
 const (
 	tagOurs       = "vcn"
 	tagScheduled  = "scheduled"
+	tagKeptUntil  = "kept-until" // its value is a time in RFC 3339
 	tagSparse     = "sparse"
 	idsPerCommand = 1000 // a command line is bounded
 	// repackMax bounds what one prune rewrites, and so how long it locks the repository. Packs that are wholly unused all go.
@@ -150,6 +151,9 @@ func tagsOf(b hostops.Backup) string {
 	}
 	if b.Scheduled {
 		tags += "," + tagScheduled
+	}
+	if !b.KeptUntil.IsZero() {
+		tags += "," + tagKeptUntil + "=" + b.KeptUntil.UTC().Format(time.RFC3339)
 	}
 	if b.Sparse {
 		tags += "," + tagSparse
@@ -332,8 +336,9 @@ func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.B
 	for _, s := range snapshots {
 		tags := s.tagValues()
 		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
+			keptUntil, _ := time.Parse(time.RFC3339, tags[tagKeptUntil]) // without a valid tag it is zero
 			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], VolumeID: tags["id"], SizeBytes: size,
-				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled), Sparse: slices.Contains(s.Tags, tagSparse)})
+				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled), KeptUntil: keptUntil.UTC(), Sparse: slices.Contains(s.Tags, tagSparse)})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b hostops.Backup) int { return a.Time.Compare(b.Time) })

@@ -56,6 +56,9 @@ func (w *World) listBackups(ctx context.Context, project string) (out []api.Back
 	for _, b := range all {
 		out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), Time: b.Time, Site: b.Site,
 			VolumeID: b.VolumeID, Scheduled: b.Scheduled})
+		if !b.KeptUntil.IsZero() {
+			out[len(out)-1].KeptUntil = &b.KeptUntil
+		}
 	}
 	if w.tamper.backups != nil {
 		w.tamper.backups(out)
@@ -96,22 +99,42 @@ func (w *World) backedUp(id string, records int64) (has bool) {
 	return has
 }
 
-// checkBackups returns an error if a backup has gone, unless its own volume has as many newer ones as its schedule keeps.
+// checkBackups returns an error if a backup was forgotten that its owner could count on.
 func (c *custody) checkBackups(had, has []hostops.Backup) error {
 	for _, b := range had {
 		if slices.Contains(has, b) {
 			continue
 		}
-		source := c.first(c.w.sourceOf(b))
-		keep, newer := c.keeps[series{source, model.TransferBackup}], 0
-		for _, o := range has {
-			if c.first(c.w.sourceOf(o)) == source && !o.Time.Before(b.Time) {
-				newer++
-			}
+		if err := c.mayForget(b, has); err != nil {
+			return fmt.Errorf("a backup of %s (%s) is forgotten: %w", b.Volume, c.first(c.w.sourceOf(b)), err)
 		}
-		if !b.Scheduled || keep == 0 || newer < keep {
-			return fmt.Errorf("a backup of %s (%s) is forgotten: its owner wants to keep %d, and it has %d newer ones", b.Volume, source, keep, newer)
+	}
+	return nil
+}
+
+// mayForget returns an error unless a backup's retention is over, and either its schedule has enough newer ones or its
+// volume is deleted.
+func (c *custody) mayForget(b hostops.Backup, has []hostops.Backup) error {
+	source, newer := c.first(c.w.sourceOf(b)), 0
+	for _, o := range has {
+		if c.first(c.w.sourceOf(o)) == source && !o.Time.Before(b.Time) {
+			newer++
 		}
+	}
+	keep, scheduled := c.keeps[series{source, model.TransferBackup}]
+	retention, promised := c.backupRetention[backupKey{b.Project, b.Volume, b.Time.UnixNano()}]
+	existed, deleted := c.deletedAfter(source)
+	switch {
+	case !b.Scheduled:
+		return errors.New("it was made by hand")
+	case promised && !c.w.expired(b.Time, b.Time.Add(retention)):
+		return fmt.Errorf("it is %s old, and was to stay for %s", time.Since(b.Time), retention)
+	case scheduled && newer >= max(keep, 1):
+		return nil
+	case !promised || !deleted:
+		return fmt.Errorf("its owner wants to keep %d, and it has %d newer ones", keep, newer)
+	case newer == 0 && !c.w.expired(b.Time, existed.Add(lastBackupStays)):
+		return fmt.Errorf("it is the last one, and its volume existed %s ago", time.Since(existed))
 	}
 	return nil
 }

@@ -17,6 +17,8 @@ var commandsFlag = flag.Bool("commands", false, "compare the commands that no wo
 // neverCommitted lists the commands that the state takes in none of the worlds of make test-world, each with its reason.
 var neverCommitted = map[string]string{
 	"AccountKeysSet":     "no user changes the keys of an account",
+	"GoneVolumesForget":  "a record stays for 30 days; a scenario lasts that long",
+	"TransferTimeout":    "no simulated copy hangs for hours",
 	"CodesChange":        "no owner hands out codes for accounts",
 	"HostCheckNote":      "the check of a host boots a real guest",
 	"HostPeerSet":        "worlds elect their leader without a Raft group",

@@ -24,6 +24,9 @@ type custody struct {
 	spoiled   map[string]time.Time  // by volume: when somebody last asked for what ends a copy of it
 	keptUntil map[string]time.Time  // by reservation: until when its owner was told that it has its homes
 	opened    map[string]bool       // the reservations that were ready once
+	// retention and backupRetention say how long scheduled copies must stay. The former is by the id of the copy's disk.
+	retention       map[string]time.Duration
+	backupRetention map[backupKey]time.Duration
 }
 
 // datum is a volume that was whole once.
@@ -32,6 +35,7 @@ type datum struct {
 	cluster  string // whose homes it has
 	origin   string // whose schedule has made it
 	created  time.Time
+	seen     time.Time // when it was last known to exist
 	deleted  time.Time // since when it can be taken back
 	restored bool      // its owner has asked for a restore in place
 	expires  time.Time // as its owner was told
@@ -103,6 +107,7 @@ func (c *custody) schedule(s series, keep int) {
 
 // check learns of the data that the last entry has made whole, and of the time that it has ended.
 func (c *custody) check(before, v *fsm.View) error {
+	c.noteRetention(before, v)
 	for r := range v.EachReservation() {
 		if r.Modified != v.Index() {
 			continue
@@ -170,6 +175,9 @@ func dropsDisks(r *model.Reservation) bool {
 func (c *custody) learn(v *fsm.View, d *model.DataVolume, cluster string) {
 	if c.data[d.ID] == nil && (d.Made && d.GoneIndex == 0 || cluster != "") {
 		c.data[d.ID] = &datum{name: v.DataName(d), cluster: cluster, origin: c.first(d.Origin), created: d.Created, expires: d.Expires}
+	}
+	if known := c.data[d.ID]; known != nil && d.Present() {
+		known.seen = time.Now()
 	}
 }
 
@@ -272,9 +280,17 @@ func (c *custody) timeIsOver(id string) bool {
 	return d != nil && c.w.expired(d.created, d.expires)
 }
 
-// surplus reports whether the schedule that has made a snapshot has made enough newer ones.
+// surplus reports whether the schedule that has made a snapshot lets it go: its retention is over, and there are
+// enough newer ones or its volume is deleted.
 func (c *custody) surplus(id string) bool {
 	d := c.data[id]
+	if retention, promised := c.retention[id]; promised && !c.w.expired(d.created, d.created.Add(retention)) {
+		return false
+	} else if promised && d.origin != "" && d.expires.IsZero() && !c.w.disks.used[id] {
+		if _, deleted := c.deletedAfter(d.origin); deleted {
+			return true
+		}
+	}
 	keep, scheduled := c.keeps[series{d.origin, model.TransferSnapshot}]
 	for _, o := range c.data {
 		if o.origin == d.origin && o.created.After(d.created) {

@@ -160,7 +160,7 @@ func (h *host) start() {
 	}
 	if p.control, err = control.New(control.Config{
 		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall, Notifier: notifier, Site: worldSite, MailLink: w.mailLink, Backups: w.listBackups, ForgetBackups: w.forgetBackups,
-		CheckBackups: w.checkRepository, ImagePackages: w.listPackages, OperatorMail: "operators@example.org",
+		PruneBackups: w.repository.Prune, CheckBackups: w.checkRepository, ImagePackages: w.listPackages, OperatorMail: "operators@example.org",
 		Trail: trail{h}, Errors: control.Errors{NotLeader: is(errNotLeader), Unknown: is(errUnknown)}, Log: c.Log,
 	}); err != nil {
 		w.fail("start the control of %s: %v", h.id, err)

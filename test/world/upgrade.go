@@ -26,6 +26,9 @@ const formatAllFeatures = 7
 // formatRecovers is the first log format in which outages and restores do not count against data.
 const formatRecovers = 8
 
+// formatRetains is the first log format in which scheduled copies have a guaranteed retention.
+const formatRetains = 10
+
 // formatRemovesPeople is the first log format in which people are removed from the site.
 const formatRemovesPeople = 9
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/homeguard"
@@ -27,6 +28,9 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, pr.v.DataName(&of)), Scheduled: true}
 	} else if d.Original.ID != "" {
 		out.SnapshotOf = &d.Original
+	}
+	if d.Origin != "" && d.Named() {
+		out.KeptUntil, out.Expires = timeOrNil(d.KeptUntil), cmp.Or(pr.snapshotExpiry(&d), out.Expires)
 	}
 	if d.Recoverable() {
 		out.Deleted = &api.Deletion{Time: d.Deleted.At, Cause: d.Deleted.Cause, Message: d.Deleted.Why, Copying: pr.v.Copying(&d)}
@@ -74,6 +78,18 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		out.Message = "it has expired, and is deleted when no reservation names it any more"
 	}
 	return out
+}
+
+// snapshotExpiry returns when the leader will delete a scheduled snapshot, or nil if that is not known yet.
+func (pr *Presenter) snapshotExpiry(s *model.DataVolume) *time.Time {
+	if pr.expiries[s.Origin] == nil {
+		pr.expiries[s.Origin] = pr.v.SnapshotExpiries(s.Origin)
+	}
+	at, expires := pr.expiries[s.Origin][s.ID]
+	if !expires || s.KeptUntil.IsZero() {
+		return nil
+	}
+	return new(pr.v.Postponed(s.Created, at))
 }
 
 // usersOf returns the reservations that name a data volume. It reads those of each project once.

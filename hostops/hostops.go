@@ -80,7 +80,7 @@ type Disk struct {
 
 // DataDisk is a further disk of a node. The guest finds it by its serial number.
 type DataDisk struct {
-	Serial string // at most 20 characters, a-z 0-9 '-'
+	Serial string // a volume's ID; the guest sees GuestSerial of it
 	Disk   Disk
 	// ReadOnly has the hypervisor refuse the guest's writes, also after Mirrors.Pivot and a migration.
 	ReadOnly bool `json:",omitempty"`

@@ -43,6 +43,10 @@ func TapName(reservation, node string, generation uint64, nic, attempt int) stri
 // TapAttempts is how many names a tap may get: see TapName.
 const TapAttempts = 4
 
+// GuestSerial returns the serial number of a data disk as its guest reads it. Virtio has room for 20 bytes, and QEMU
+// cuts off the rest. Only the replaced disks of nodes have longer IDs, and these differ in their first 20 bytes.
+func GuestSerial(serial string) string { return serial[:min(len(serial), serialMax)] }
+
 // TargetIQN names the iSCSI target of a volume.
 func TargetIQN(volume string) string { return iqnBase + ":volume." + volume }
 

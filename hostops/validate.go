@@ -117,10 +117,10 @@ func (s DomainSpec) validateDisks() error {
 	}
 	seen := map[string]bool{}
 	for _, d := range s.Data {
-		if seen[d.Serial] {
+		if seen[GuestSerial(d.Serial)] {
 			return fmt.Errorf("serial number %q of a data disk: want each once: %w", d.Serial, ErrInvalid)
 		}
-		seen[d.Serial] = true
+		seen[GuestSerial(d.Serial)] = true
 		if err := d.Validate(); err != nil {
 			return err
 		}
@@ -130,8 +130,8 @@ func (s DomainSpec) validateDisks() error {
 
 // Validate checks everything that can be checked without a host.
 func (d DataDisk) Validate() error {
-	if CheckVolumeID(d.Serial) != nil || len(d.Serial) > serialMax {
-		return fmt.Errorf("serial number %q of a data disk: want 1-%d of a-z 0-9 '-': %w", d.Serial, serialMax, ErrInvalid)
+	if err := CheckVolumeID(d.Serial); err != nil {
+		return fmt.Errorf("serial number of a data disk: %w", err)
 	}
 	if d.Disk.ISCSI == nil && d.Disk.RBD == nil && !filepath.IsAbs(d.Disk.Path) {
 		return fmt.Errorf("data disk %s: path %q is not absolute: %w", d.Serial, d.Disk.Path, ErrInvalid)

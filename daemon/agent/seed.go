@@ -152,7 +152,7 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 	}
 	out.AbsentUIDs, out.PatchWithin = c.AbsentUIDs, c.PatchWithin
 	for _, m := range c.Mounts {
-		out.Mounts = append(out.Mounts, rolls.Mount{Volume: m.Volume, Name: m.Name, Path: m.Path, FrontendOnly: m.FrontendOnly, SizeBytes: m.SizeBytes, ReadOnly: m.ReadOnly})
+		out.Mounts = append(out.Mounts, rolls.Mount{Volume: hostops.GuestSerial(m.Volume), Name: m.Name, Path: m.Path, FrontendOnly: m.FrontendOnly, SizeBytes: m.SizeBytes, ReadOnly: m.ReadOnly})
 	}
 	for _, s := range c.Shares {
 		out.Shares = append(out.Shares, rolls.Share(s))

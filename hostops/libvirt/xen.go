@@ -54,7 +54,7 @@ func agentSocket(reservation, node string) string {
 
 // diskLink is the path by which Xen opens a data disk. Xen's disks have no serial numbers, but a guest can read this path.
 func diskLink(reservation, node, serial string) string {
-	return filepath.Join(xenDir(reservation, node), "disk."+serial)
+	return filepath.Join(xenDir(reservation, node), "disk."+hostops.GuestSerial(serial))
 }
 
 // withXenLimits refuses what such a machine cannot have.

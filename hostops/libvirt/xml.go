@@ -154,7 +154,7 @@ func overlaid(disk libvirtxml.DomainDisk, base string) libvirtxml.DomainDisk {
 
 // dataDisk describes a further disk, under that number.
 func dataDisk(in input, data hostops.DataDisk, number int) libvirtxml.DomainDisk {
-	disk := virtioDisk(source(in, data.Disk, data.Serial), number)
+	disk := overlaid(virtioDisk(source(in, data.Disk, data.Serial), number), data.Disk.Base)
 	if in.accel == facts.Xen {
 		disk = xenDisk(diskLink(in.Reservation, in.Node, data.Serial), "x"+disk.Target.Dev)
 	}

@@ -151,6 +151,18 @@ func TestCPUAndCmdlineFollowTheAccelerator(t *testing.T) {
 	}
 }
 
+func TestReplacedDiskOfANodeIsAttachedAsAnOverlay(t *testing.T) {
+	const id = "v-0194a1b2-c3d4-7e5f-8a6b-7c8d9e0f1a2b"
+	data := hostops.DataDisk{Serial: id, Disk: hostops.Disk{Path: "/store/" + id + ".qcow2", Base: "/store/" + id + ".base"}}
+	if err := data.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	disk := dataDisk(nodeInput(facts.TCG, nodeSpec()), data, 1)
+	if disk.Serial != id || disk.Driver.Type != "qcow2" || disk.BackingStore.Source.File.File != data.Disk.Base {
+		t.Errorf("the disk is %+v", disk)
+	}
+}
+
 func TestDiskNeedsNoSecretWithoutCHAP(t *testing.T) {
 	s := nodeSpec()
 	s.Disk.ISCSI.User, s.Disk.ISCSI.Secret = "", ""

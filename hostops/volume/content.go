@@ -11,7 +11,6 @@ import (
 
 	"vcn/hostops"
 	"vcn/hostops/extents"
-	"vcn/hostops/qcow2"
 )
 
 // Read is hostops.Volumes.
@@ -21,12 +20,7 @@ func (f *File) Read(ctx context.Context, id string, w io.WriterAt) error {
 		return fmt.Errorf("read volume %s: %w", id, err)
 	}
 	if v.Base != "" {
-		overlay, err := qcow2.Open(v.Path)
-		if err != nil {
-			return err
-		}
-		defer overlay.Close()
-		return extents.Sparsify(ctx, w, io.NewSectionReader(overlay, 0, v.SizeBytes), v.SizeBytes)
+		return readOverlay(ctx, v.Path, v.SizeBytes, w)
 	}
 	src, err := os.Open(v.Path)
 	if err != nil {

@@ -158,7 +158,9 @@ func (f *File) stat(id string) (hostops.Volume, error) {
 func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 	var base *os.File
 	from := s.Base
-	if s.Copy != "" {
+	if original, err := f.stat(s.Copy); s.Copy != "" && err == nil && original.Base != "" {
+		s.Copy, s.Fill = "", f.overlayContent(s.ID, original)
+	} else if s.Copy != "" {
 		from = f.path(s.Copy)
 	}
 	if from != "" {

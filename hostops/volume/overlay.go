@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"vcn/hostops"
+	"vcn/hostops/extents"
 	"vcn/hostops/qcow2"
 	"vcn/internal/durable"
 )
@@ -66,6 +68,45 @@ func (f *File) linkCopy(ctx context.Context, s hostops.VolumeSpec, image *os.Fil
 		return fmt.Errorf("copy image into the store: %w", err)
 	}
 	return errors.Join(os.Link(part.Name(), base), os.Link(part.Name(), shared))
+}
+
+// readOverlay writes the content of the disk that an overlay and its base make up.
+func readOverlay(ctx context.Context, path string, size int64, w io.WriterAt) error {
+	overlay, err := qcow2.Open(path)
+	if err != nil {
+		return err
+	}
+	defer overlay.Close()
+	return extents.Sparsify(ctx, w, io.NewSectionReader(overlay, 0, size), size)
+}
+
+// overlayContent returns the content for the volume id, which becomes a raw copy of an overlay. A store that shares
+// blocks promises a copy of one instant, so there it reads a clone of the overlay's file.
+func (f *File) overlayContent(id string, original hostops.Volume) hostops.Content {
+	return func(ctx context.Context, w io.WriterAt) error {
+		src, err := os.Open(original.Path)
+		if err != nil {
+			return err
+		}
+		defer src.Close()
+		frozen, err := f.newPart(ctx, id)
+		if err != nil {
+			return err
+		}
+		defer os.Remove(frozen.Name())
+		defer frozen.Close()
+		if err := unix.IoctlFileClone(int(frozen.Fd()), int(src.Fd())); cannotClone(err) {
+			return readOverlay(ctx, original.Path, original.SizeBytes, w)
+		} else if err != nil {
+			return fmt.Errorf("clone %s: %w", original.Path, err)
+		}
+		base := qcow2.BaseOf(frozen.Name())
+		if err := os.Link(original.Base, base); err != nil {
+			return err
+		}
+		defer os.Remove(base)
+		return readOverlay(ctx, frozen.Name(), original.SizeBytes, w)
+	}
 }
 
 // removeBase removes the base of a volume that is not there, and the copies of images that no overlay has.

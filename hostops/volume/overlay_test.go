@@ -60,13 +60,17 @@ func TestOverlaysTakeNoCopyAndOutliveTheirImage(t *testing.T) {
 		if _, err := o.ReadAt(got, 0); o.Close() != nil || err != nil || !bytes.Equal(got, content) {
 			t.Errorf("%s: the overlay is not its image: %v", place, err)
 		}
+		copied, err := f.Ensure(t.Context(), hostops.VolumeSpec{ID: "copy", SizeBytes: 9 * mib, Copy: "b"})
+		if err != nil || copied.Base != "" || !bytes.HasPrefix(read(t, copied.Path), content) {
+			t.Errorf("%s: the copy of an overlay is %+v, and lacks its content: %v", place, copied, err)
+		}
 		list, err := f.List(t.Context())
 		for _, v := range list {
 			if err == nil {
 				err = f.Remove(t.Context(), v.ID)
 			}
 		}
-		if left, _ := os.ReadDir(dir); err != nil || len(list) != 2 || len(left) != 1 {
+		if left, _ := os.ReadDir(dir); err != nil || len(list) != 3 || len(left) != 1 {
 			t.Errorf("%s: after removing %d volumes the store has %v: %v", place, len(list), left, err)
 		}
 	}

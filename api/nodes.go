@@ -45,9 +45,10 @@ func (r PowerRequest) Validate() []FieldError {
 // ReinstallRequest gives nodes of a running cluster new disks. The server acts on all named
 // nodes, or on none.
 type ReinstallRequest struct {
-	Nodes    []string `json:"nodes" doc:"names of nodes, each once, such as compute-1 or frontend"`
-	Deadline string   `json:"deadline,omitempty" doc:"a worker gets its disk after this long even if jobs run on it; never if that is unknown; default: wait for ever"`
-	AtOnce   int      `json:"atOnce,omitempty" minimum:"0" doc:"how many of the cluster's workers may be away at the same time; the others wait for their turn, and the deadline counts from there; default: all"`
+	Nodes         []string `json:"nodes" doc:"names of nodes, each once, such as compute-1 or frontend"`
+	Deadline      string   `json:"deadline,omitempty" doc:"a worker gets its disk after this long even if jobs run on it; never if that is unknown; default: wait for ever"`
+	AtOnce        int      `json:"atOnce,omitempty" minimum:"0" doc:"how many of the cluster's workers may be away at the same time; the others wait for their turn, and the deadline counts from there; default: all"`
+	AllowDataLoss string   `json:"allowDataLoss,omitempty" doc:"the reservation's name: go on even if files of /scratch are lost, or if an old disk cannot be kept"`
 }
 
 // Validate checks the request. It cannot know whether the nodes exist.
@@ -56,6 +57,9 @@ func (r ReinstallRequest) Validate() []FieldError {
 	c.nodes(r.Nodes)
 	if r.Deadline != "" {
 		c.length("deadline", r.Deadline, 0, DeadlineMax, wantDeadline)
+	}
+	if r.AllowDataLoss != "" && !nameShape.MatchString(r.AllowDataLoss) {
+		c.bad("allowDataLoss", r.AllowDataLoss, "the name of the cluster")
 	}
 	if r.AtOnce < 0 {
 		c.bad("atOnce", fmt.Sprint(r.AtOnce), "1 or more, or nothing for all at once")

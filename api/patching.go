@@ -46,6 +46,7 @@ const (
 	PatchRun           PatchCause = "run"
 	PatchNetboot       PatchCause = "netboot"
 	PatchScratch       PatchCause = "scratch"
+	PatchOldDisk       PatchCause = "old_disk"
 	PatchStopped       PatchCause = "stopped"
 	PatchNotBack       PatchCause = "not_back"
 	PatchHeld          PatchCause = "held"
@@ -54,7 +55,7 @@ const (
 
 // PatchWarning is about nodes that vcn does not renew, or not in time.
 type PatchWarning struct {
-	Cause   PatchCause `json:"cause" doc:"old_rolls, imported, frontend_stays, run, netboot, scratch, stopped, not_back, held or overdue; later releases may add some"`
+	Cause   PatchCause `json:"cause" doc:"old_rolls, imported, frontend_stays, run, netboot, scratch, old_disk, stopped, not_back, held or overdue; later releases may add some"`
 	Message string     `json:"message"`
 }
 

@@ -160,8 +160,9 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"nodes":  {want: "a node's name, such as compute-1", shape: nameShape},
 	},
 	reflect.TypeFor[ReinstallRequest](): {
-		"nodes":    {want: "a worker's name, such as compute-1", shape: nameShape},
-		"deadline": {want: wantDeadline},
+		"nodes":         {want: "a worker's name, such as compute-1", shape: nameShape},
+		"deadline":      {want: wantDeadline},
+		"allowDataLoss": {want: "the name of the cluster", shape: nameShape},
 	},
 	reflect.TypeFor[FeedRequest](): {
 		"project": {want: wantName, shape: nameShape},

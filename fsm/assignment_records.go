@@ -30,13 +30,28 @@ func (w *work) records(placed []*model.Reservation) {
 			}
 		}
 	}
-	w.a.Records = w.recordsOf(clusters, volumes)
+	w.a.Records = w.recordsOf(clusters, append(volumes, w.oldDisksElsewhere(clusters)...))
 	for v := range scan(w.reader, tabVolumes, "movedFrom", key(w.self)) {
 		w.recordMove(&v.Disk)
 	}
 	for v := range scan(w.reader, tabDataVolumes, "movedFrom", key(w.self)) {
 		w.recordMove(&v.Disk)
 	}
+}
+
+// oldDisksElsewhere returns the replaced disks of some clusters that are in other stores. A store that was silent
+// when a disk was abandoned has no record of that, and a restored state would take the disk for a leftover.
+func (w *work) oldDisksElsewhere(clusters []*model.Reservation) (disks []model.DataVolume) {
+	if len(clusters) == 0 {
+		return nil
+	}
+	for d := range scan(w.reader, tabDataVolumes, "deleted", "") {
+		isOurs := slices.ContainsFunc(clusters, d.LastUsedBy)
+		if d.IsOldDisk() && isOurs && !d.Location().On(w.self) {
+			disks = append(disks, *d)
+		}
+	}
+	return disks
 }
 
 func (w *work) recordMove(d *model.Disk) {
@@ -124,6 +139,9 @@ func (t *tx) refreshRecords(cmd Command) {
 		case *model.DataVolume:
 			if decided {
 				t.touchDisk(row.Location())
+			}
+			if old, had := w.old.(*model.DataVolume); row.IsOldDisk() || had && old.IsOldDisk() {
+				t.touchAll(row.Last)
 			}
 		}
 	}

@@ -23,7 +23,7 @@ func (c VolumeAdopt) apply(t *tx) error {
 	switch {
 	case !ok || !t.unknown(o):
 		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
-	case !validDataID(c.ID) || o.SizeBytes < 1 || o.SizeBytes > model.BytesMax:
+	case !validDataID(c.ID) && model.IsDataID(c.ID) || o.SizeBytes < 1 || o.SizeBytes > model.BytesMax:
 		return invalid("volume %q of %d bytes", c.ID, o.SizeBytes)
 	case t.disk(c.ID).ID != "":
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
@@ -48,8 +48,12 @@ func (c VolumeAdopt) apply(t *tx) error {
 		return fmt.Errorf("the backup that has made %s is still being ended: %w", c.ID, ErrState)
 	}
 	home := t.HomeOwnerOf(c.ID) // private in any case: its original may have become so meanwhile
-	v := t.holdData(model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Person: home.Person, Created: t.now, Until: Forever,
-		Disk: model.Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
+	row := model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Person: home.Person, Created: t.now, Until: Forever,
+		Disk: model.Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}}
+	if !model.IsDataID(c.ID) { // a replaced disk, of which only the label is left
+		row.SystemOf = o.Label.Name
+	}
+	v := t.holdData(row)
 	t.noteShort(c.Host)
 	t.touch(c.Host)
 	t.dataEvent(v, "adopted", "%s: %s on host %s", by("adopted", c.By), api.Quantity(v.SizeBytes).Short(), t.hostName(c.Host))

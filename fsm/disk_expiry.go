@@ -15,6 +15,10 @@ func (t *tx) expireData() {
 		return ok && !at.After(t.now)
 	})) {
 		row := *v
+		if t.awaitsStore(v) {
+			t.keepOldDisk(row, t.now.Add(t.keepDeleted()))
+			continue
+		}
 		if v.Deleted != nil {
 			row.Overdue = true // see reconcileDeleted
 			t.holdDeleted(row)

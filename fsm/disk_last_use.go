@@ -74,14 +74,14 @@ func usedBefore(v *model.DataVolume) *model.LastUse {
 	return v.LastUse
 }
 
-// inheritUse gives a new volume the record of the one that it copies, or whose backup it restores.
+// inheritUse gives a new volume the record and the SystemOf of the one that it copies, or whose backup it restores.
 func (t *tx) inheritUse(v *model.DataVolume, original string) {
 	if original == "" {
 		return
 	}
 	for from := range scan(t.reader, tabDataVolumes, "id", "") {
 		if from.Project == v.Project && (from.ID == original || slices.Contains(from.Former, original)) {
-			v.LastUse = from.LastUse
+			v.LastUse, v.SystemOf = from.LastUse, from.SystemOf
 			return
 		}
 	}
@@ -183,6 +183,8 @@ func (r reader) filesOf(d *model.DataVolume, use *model.LastUse, person string) 
 	switch _, isMember := r.AccountHolder(d.Project, person); {
 	case !isMember:
 		return model.VolumeMember{}, false
+	case d.SystemOf != "" && d.Person == person:
+		m.Mount = dataMount
 	case d.Person == person, slices.ContainsFunc(d.Homes, func(h api.Home) bool { return h.Member == person }):
 		m.Mount = api.HomeMount
 	case recorded:

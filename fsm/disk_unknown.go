@@ -52,7 +52,7 @@ func (t *tx) releaseContested() {
 // serves no earlier one.
 func (t *tx) passGeneration(o *objectRow) {
 	d := t.disk(o.ID)
-	if model.IsDataID(o.ID) && d.Location().On(o.Host) && d.Generation < o.Generation {
+	if model.HoldsData(o.ID, o.Label) && d.Location().On(o.Host) && d.Generation < o.Generation {
 		t.editDisk(o.ID, func(d *model.Disk) { d.Generation = o.Generation + 1 })
 		t.touch(o.Host)
 		t.touchUserOf(o.ID)
@@ -99,13 +99,13 @@ func (t *tx) judgeRival(o *objectRow, d *model.Disk) {
 	mayBeHalf := d.Made && !whole && t.locationGone(d.Location())
 	switch {
 	case mayBeHalf && t.has(halfCopies):
-		if model.IsDataID(o.ID) && !o.Disputed {
+		if model.HoldsData(o.ID, o.Label) && !o.Disputed {
 			t.dispute(o)
 		}
 	case missing && !older, whole && !d.Made, d.Awaits == o.Host && o.Label.Moves > d.Moves:
 		t.foundDisk(o)
 	case !served || o.Disputed:
-	case older && (whole || !model.IsDataID(o.ID)):
+	case older && (whole || !model.HoldsData(o.ID, o.Label)):
 		t.discard(o, api.CauseReplaced)
 	default:
 		t.dispute(o)
@@ -211,7 +211,7 @@ func (t *tx) dispute(o *objectRow) {
 // unknown reports whether only an operator can decide about a kept volume.
 func (r reader) unknown(o *objectRow) bool {
 	d := r.disk(o.ID)
-	return o.State == model.ObjKept && o.Discard == "" && model.IsDataID(o.ID) && (d.ID == "" || !d.Location().On(o.Host) && (o.Disputed || !outdatedBy(&o.Object, &d)))
+	return o.State == model.ObjKept && o.Discard == "" && model.HoldsData(o.ID, o.Label) && (d.ID == "" || !d.Location().On(o.Host) && (o.Disputed || !outdatedBy(&o.Object, &d)))
 }
 
 // UnknownVolumes returns the data volumes and homes that hosts have, and that the state does not have there.

@@ -51,7 +51,7 @@ func unchanged(r *model.Reservation) ReservationChange {
 		Lead: r.Lead, Grace: r.Grace, Asap: r.Asap, Zone: r.Zone, Wait: r.Wait, Spec: r.Spec, Nodes: slices.Clone(r.Nodes), Rolls: r.Rolls, Recipes: r.Recipes}
 	for _, n := range r.Nodes {
 		if n.Leaving {
-			c.Leave = append(c.Leave, Leave{n.Name, n.LeaveBy})
+			c.Leave = append(c.Leave, Leave{Node: n.Name, By: n.LeaveBy})
 		}
 	}
 	return c

@@ -49,6 +49,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	h.SetStatus(c.Status, t.now)
 	t.put(tabHosts, &h)
 	t.event("", h.ID, "host."+h.Status, "%s", t.statusText(&h))
+	t.extendOldDisks(old)
 	t.keepImports()
 	t.hostMoved(h.ID)
 	if lost := t.LostTogether(); len(lost) > 0 && !many && t.has(manyLostEvent) {

@@ -197,6 +197,8 @@ const (
 	bookedUndelete        // capacity is booked for the time in which deleted data can be taken back
 	lostSnapshotEvents    // owners are told of a snapshot that a full store has cost them
 	withheldAccounts      // the last occurrence records what a later one lacked that was cancelled
+	ReplacedDisks         // the old disk of a node can become a deleted volume
+	scratchHandover       // a worker keeps its disk while other nodes cannot take its files of /scratch
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -24,6 +25,8 @@ type NodeReinstall struct {
 	Patience time.Duration `json:",omitempty"`
 	// Storage is for a frontend whose store is silent, and which is named alone; see FrontendAbandonRefused.
 	Storage string `json:",omitempty"`
+	// Discard names the nodes whose files the owner consents to lose; see Node.DiscardsDisk.
+	Discard []string `json:",omitempty"`
 	By      string
 }
 
@@ -92,6 +95,7 @@ func (c NodeReinstall) beginRenewals(t *tx, r *model.Reservation) error {
 			n.BeginRenewal(q.Volume(), t.index)
 			n.SetDeadline(c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now))
 		}
+		n.SetDiscardsDisk(slices.Contains(c.Discard, n.Name))
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
 	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), t.nodeList(names))

@@ -91,6 +91,7 @@ func (r reader) AwaitsNewDisk(n *model.Node) bool { return n.Renewed && !r.disk(
 // It tells the owner of the disks that had content.
 func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
 	var names, stores []string
+	kept := false
 	for _, name := range c.Abandons {
 		n, ok := nodeNamed(r, name)
 		if !ok || n.Role != api.RoleWorker {
@@ -102,13 +103,18 @@ func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
 		if !slices.ContainsFunc(c.Moves, func(m NodeMove) bool { return m.Node == name && m.Host == n.Host && m.Storage != "" }) {
 			return invalid("node %s: want a new disk, and the host that it has", name)
 		}
-		if t.disk(n.Volume).Made {
+		if disk, _ := get(t.reader, tabVolumes, key(n.Volume)); disk.Made {
+			kept = kept || t.oldDisk(r, n, &disk) == OldDiskAbandoned
 			names, stores = append(names, name), append(stores, t.locationName(n.Location()))
 		}
 	}
 	if slices.Sort(stores); len(names) > 0 {
+		files := "files on their own disks are lost"
+		if kept && t.has(ReplacedDisks) {
+			files = "their old disks can be taken back when that store answers again (vcnctl volume list --deleted)"
+		}
 		t.event(r.ID, "", "node.disk_replaced", "%s: new disks for %s, because the store %s does not answer. Jobs on these workers have ended, and "+
-			"files on their own disks are lost. Homes and data volumes are not touched", r.Name, t.nodeList(names), strings.Join(slices.Compact(stores), " or "))
+			"%s. Homes and data volumes are not touched", r.Name, t.nodeList(names), strings.Join(slices.Compact(stores), " or "), files)
 	}
 	return nil
 }

@@ -74,11 +74,17 @@ func (e *edit) depart(i int, why string) {
 // drained says why a worker that is being drained may be stopped now. While it may not, it
 // is empty, and the worker's message says what it waits for.
 func (e *edit) drained(n *model.Node) string {
+	if e.stoppedWithScratch(n) {
+		return ""
+	}
 	if n.Power.Off && e.t.has(stopEndsDrain) {
 		return e.poweredOff(n)
 	}
 	idle, busy, why := e.t.jobs(e.r, n)
 	switch {
+	case idle && why != "" && e.protectsScratch(n) && e.t.has(scratchHandover):
+		why = "it keeps its disk, because other nodes cannot take its files of /scratch. Delete files there or add nodes; " +
+			"or ask again with --allow-data-loss " + e.r.Name
 	case idle && why != "": // such as data that is lost with the worker
 		return e.t.reworded("no job runs on it", "no job runs on it ("+why+")")
 	case idle:
@@ -96,6 +102,20 @@ func (e *edit) drained(n *model.Node) string {
 	}
 	e.setNode(n, model.NodeDraining, why)
 	return ""
+}
+
+// protectsScratch reports whether a worker that is drained must not lose its files of /scratch. A deadline needs the
+// owner's consent, and an extra worker has a promised end.
+func (e *edit) protectsScratch(n *model.Node) bool {
+	losesDisk := n.Leaving || n.Renewal != nil
+	mayLoseFiles := n.DiscardsDisk || n.LeaveDue || n.Extra()
+	return losesDisk && !mayLoseFiles && e.r.KeepsScratch(n) && e.r.HasRunOnDisk(n)
+}
+
+// stoppedWithScratch reports whether a worker keeps its disk for now, because its owner has stopped it before it had
+// handed over its files of /scratch.
+func (e *edit) stoppedWithScratch(n *model.Node) bool {
+	return n.Power.OffCause() == model.OffByOwner && e.protectsScratch(n) && e.t.has(scratchHandover)
 }
 
 // poweredOff is drained for a worker that was told to stop.

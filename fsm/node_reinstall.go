@@ -11,8 +11,8 @@ import (
 // host keys:
 //
 //	Renewal   it is drained and shuts down, as a worker that leaves; one that was stopped runs no job anyway
-//	Renewed   its old volume is in no assignment any more, and it starts from a new one under
-//	          a new generation
+//	Renewed   it starts from a new volume under a new generation. The old one is removed, or is
+//	          kept as a deleted volume (disk_replaced.go)
 //
 // The scheduler gives it no jobs before it is ready again.
 
@@ -21,6 +21,7 @@ func (e *edit) advanceRenewals() {
 	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
 		switch {
+		case e.stoppedWithScratch(n):
 		case n.Renewal != nil && n.Power.Off:
 			if n.State == model.NodeStopped || n.Power.OffCause() == model.OffDrained && !e.t.alive(n.Host) {
 				e.renew(i, "it is stopped")
@@ -94,7 +95,7 @@ func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume, start
 		if v.ID == "" {
 			v.Disk = t.nextDisk(old)
 		}
-		t.deleteDisk(old.ID, api.CauseReplaced)
+		t.retireDisk(r, n, old)
 	}
 	n.TakeDisk(v.ID, start)
 	v.Fit(n)

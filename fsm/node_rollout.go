@@ -151,7 +151,7 @@ func (e *edit) needsRenewal(n *model.Node) bool {
 		return true
 	}
 	outdated := e.r.Rollout != nil && e.t.outdated(e.r, n)
-	return outdated && !e.t.awaitsFrontend(e.r, n)
+	return outdated && !e.t.awaitsFrontend(e.r, n) && !e.r.SparedByRollout(n)
 }
 
 // renewNextOutdated begins with the next outdated worker, unless one is away. A worker that is not back from an earlier
@@ -164,13 +164,20 @@ func (e *edit) renewNextOutdated() {
 	away := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Renews() })
 	for i := 1; i < len(r.Nodes); i++ {
 		n := &r.Nodes[i]
+		if r.SparedByRollout(n) {
+			continue
+		}
 		turn := !away && n.Queued == nil && n.Admits(model.OpRollout)
 		if !turn && !n.Renewed || !t.outdated(r, n) || t.awaitsFrontend(r, n) {
 			continue
 		}
 		away = true
 		n.EndNewDisk()
-		e.drain(n, &model.Volume{}, r.Rollout.Patience)
+		patience := r.Rollout.Patience
+		if r.Rollout.SparesScratch && r.KeepsScratch(n) {
+			patience = 0 // a deadline would end the handover of its files
+		}
+		e.drain(n, &model.Volume{}, patience)
 	}
 }
 
@@ -204,6 +211,7 @@ func (v *View) Rollout(r *model.Reservation) *api.Rollout {
 func (r reader) rollout(res *model.Reservation) *api.Rollout {
 	out := &api.Rollout{State: api.RolloutWaiting, Outdated: append([]string{}, r.Outdated(res)...)}
 	var moves, awaits, stopped bool
+	spared := ""
 	for i := range res.Nodes {
 		switch n := &res.Nodes[i]; {
 		case n.Renews() || n.Queued != nil:
@@ -213,6 +221,8 @@ func (r reader) rollout(res *model.Reservation) *api.Rollout {
 			awaits = true
 		case n.Power.Off || res.Nodes[0].Power.Off:
 			stopped = true
+		case res.SparedByRollout(n):
+			spared = n.Name
 		default:
 			moves = true
 		}
@@ -235,6 +245,8 @@ func (r reader) rollout(res *model.Reservation) *api.Rollout {
 		out.State, out.Message = api.RolloutRenewing, "workers get new disks, one after the other as they drain"
 	case stopped:
 		out.Message = "the renewal goes on when the stopped nodes are started"
+	case spared != "" && !r.outdated(res, front):
+		out.Message = "all nodes but one have the new software"
 	case res.Rollout.FrontendStays != "":
 		out.Message = "the frontend keeps its software: " + res.Rollout.FrontendStays
 	default:
@@ -245,6 +257,10 @@ func (r reader) rollout(res *model.Reservation) *api.Rollout {
 		if awaits {
 			out.Message += "; workers wait for the frontend's renewal, because their new software needs it"
 		}
+	}
+	if spared != "" {
+		out.Message += "; " + spared + " is skipped, because it has the only copy of /scratch (if that may be lost: " +
+			"vcnctl node reinstall " + res.Name + " " + spared + " --allow-data-loss " + res.Name + ")"
 	}
 	return out
 }
@@ -263,7 +279,8 @@ func (c ReservationChange) rollOut(t *tx, r *model.Reservation) error {
 	if err := c.content(t, r); err != nil {
 		return err
 	}
-	next := model.Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience}
+	next := model.Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience,
+		SparesScratch: c.Rollout.SparesScratch}
 	if r.Rollout != nil {
 		next.Served = r.Rollout.Served
 	}

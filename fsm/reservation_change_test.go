@@ -229,7 +229,7 @@ func TestWorkerThatIsGivenJobsAgainDoesNotSayThatItDrains(t *testing.T) {
 func TestWorkerWhoseDeadlineIsOverIsDrainedWhateverElseChanges(t *testing.T) {
 	w, c := running(t)
 	by := w.now.Add(time.Hour)
-	w.must(joining(c, Leave{"compute-1", by}))
+	w.must(joining(c, Leave{Node: "compute-1", By: by}))
 	w.now = w.now.Add(2 * time.Hour)
 	w.must(ClockAdvance{})
 	w.drains(model.ObjWaiting)

@@ -48,6 +48,8 @@ type ReservationChange struct {
 type Leave struct {
 	Node string
 	By   time.Time
+	// Discard says that the owner consents to losing the worker's files; see Node.DiscardsDisk.
+	Discard bool `json:",omitempty"`
 }
 
 var _ = register[ReservationChange](TypeReservationChange)
@@ -354,12 +356,12 @@ func (c ReservationChange) join(t *tx, r *model.Reservation) error {
 // leave marks the workers that are to be drained, and takes the mark from those
 // that are not to leave any more and have not been stopped yet.
 func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
-	by := map[string]time.Time{}
+	by, discards := map[string]time.Time{}, map[string]bool{}
 	for _, l := range c.Leave {
 		if l.By.After(t.now.Add(model.HorizonMax)) {
 			return invalid("node %s is to leave by %s: want at most %s from now", l.Node, l.By, model.HorizonMax)
 		}
-		by[l.Node] = l.By.UTC()
+		by[l.Node], discards[l.Node] = l.By.UTC(), l.Discard
 	}
 	staying := 0
 	for i := range r.Nodes {
@@ -374,6 +376,7 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 			return invalid("node %s is no worker", n.Name)
 		case leaves:
 			n.BeginLeave(t.index)
+			n.SetDiscardsDisk(discards[n.Name])
 			n.SetDeadline(at, !at.IsZero() && !at.After(t.now))
 			delete(by, n.Name)
 		case n.Renews() && i == 0:

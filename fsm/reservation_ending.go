@@ -266,7 +266,7 @@ func (x reader) uncleanBy(rules ruleSet, r *model.Reservation, hosts []string, k
 	bad := map[string]bool{}
 	for o := range scan[objectRow](x, tabObjects, "reservation", key(r.ID)) {
 		keeps := o.Kind == model.KindImage || o.Kind == model.KindDrain
-		keptData := o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID)
+		keptData := o.Kind == model.KindVolume && o.State == model.ObjKept && model.HoldsData(o.ID, o.Label)
 		switch {
 		case keptData && rules.has(restoreCensus):
 			keeps = true // it may wait for an operator

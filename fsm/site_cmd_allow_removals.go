@@ -25,7 +25,7 @@ func (c RemovalsAllow) apply(t *tx) error {
 	t.state.Allowed = t.index
 	for _, o := range all(scan[objectRow](t.reader, tabObjects, "kept", "")) {
 		unwanted := t.disk(o.ID).ID == "" || o.Disputed
-		if unwanted && !model.IsDataID(o.ID) && !t.infers() {
+		if unwanted && !model.HoldsData(o.ID, o.Label) && !t.infers() {
 			t.discard(o, api.CauseAsked)
 		}
 	}

@@ -24,8 +24,12 @@ func nodeReinstallCommand(a *app.App) *cobra.Command {
 		Use: "reinstall CLUSTER [NODE...]", Short: "Give workers or the frontend new disks",
 		Long: `Gives nodes a new disk, from the latest image of the cluster's rolls and packages: nodes
 whose system is damaged, or that are to get newer packages. Each keeps its name, addresses
-and keys. What was on its old disk is lost. The question and --dry-run name the packages
-and files that people have added.
+and keys. The question and --dry-run name the packages and files that people have added.
+
+The old disk of a plain worker is deleted. That of the frontend, of a login node or of a
+worker with kept disks becomes the deleted volume CLUSTER.NODE: vcnctl volume undelete
+takes it back. If its store cannot keep it, or if files of /scratch would be lost, the
+command needs --allow-data-loss and the cluster's name.
 
 The frontend takes along what its rolls keep, such as the queue and the accounting. The
 homes stay. Logins end, and jobs on workers wait for their files until it is back. A
@@ -36,7 +40,8 @@ ever or until --deadline; one whose jobs are not known is never stopped. One tha
 stopped by vcnctl node stop gets its new disk at once.
 
 --all takes all workers, one after the other, so that the cluster goes on meanwhile. With
---at-once 4 four are away at a time. If one does not come back, the others keep their disks.`,
+--at-once 4 four are away at a time. If one does not come back, the others keep their disks.
+The only data node of /scratch is skipped, unless --allow-data-loss is given.`,
 		Example: app.Examples("Make it anew, and wait until it is back", "vcnctl node reinstall mine compute-1 --wait",
 			"Bring the whole cluster up to date while it works", "vcnctl node reinstall mine --all",
 			"What would the frontend lose?", "vcnctl node reinstall mine frontend --dry-run",
@@ -50,6 +55,7 @@ stopped by vcnctl node stop gets its new disk at once.
 	fl.BoolVar(&all, "all", false, "all workers")
 	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
 	app.LengthVar(fl, &req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
+	fl.StringVar(&req.AllowDataLoss, "allow-data-loss", "", "the cluster's name: do it even if files of /scratch are lost, or an old disk cannot be kept")
 	consent.Register(fl)
 	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
@@ -72,11 +78,7 @@ stopped by vcnctl node stop gets its new disk at once.
 			if err != nil {
 				return err
 			}
-			for _, n := range r.Nodes {
-				if n.Role == api.RoleWorker {
-					req.Nodes = append(req.Nodes, n.Name)
-				}
-			}
+			req.Nodes = allWorkers(a, r, req.AllowDataLoss != "")
 			if !fl.Changed("at-once") {
 				req.AtOnce = 1
 			}
@@ -84,6 +86,23 @@ stopped by vcnctl node stop gets its new disk at once.
 		return reinstall(ctx, a, f, consent, args[0], req)
 	})
 	return c
+}
+
+// allWorkers returns the workers that --all means. Without consent it skips the only data node of /scratch, and says so.
+func allWorkers(a *app.App, r api.Reservation, mayLoseData bool) (names []string) {
+	scratch := r.Spec.ScratchSpace()
+	skipsScratch := !mayLoseData && scratch != nil && scratch.Over == 1
+	for _, n := range r.Nodes {
+		switch {
+		case n.Role != api.RoleWorker:
+		case skipsScratch && isScratchNode(n.Name):
+			fmt.Fprintln(a.Stderr, app.OneLine(fmt.Sprintf("%s is skipped, because it has the only copy of /scratch. If that may be lost: "+
+				"vcnctl node reinstall %s %[1]s --allow-data-loss %[2]s", n.Name, r.Name)))
+		default:
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
 
 func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consent, ref string, req api.ReinstallRequest) error {
@@ -122,6 +141,9 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 		lines = append(lines, "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.")
 	}
 	lines = append(lines, fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.", progress.SomeNodes(nodes), ref))
+	if slices.Contains(nodes, api.FrontendName) {
+		lines = append(lines, "The old disk of the frontend can be taken back like a deleted volume, if the site keeps those.")
+	}
 	updates, err := software.AskNodes(ctx, a, ref, nodes)
 	switch {
 	case err == nil:
@@ -135,4 +157,9 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 		lines[i] = app.OneLine(lines[i])
 	}
 	return consent.Obtain(ctx, a, updates, strings.Join(lines, "\n")+"\nGive them new disks?", "nothing was done")
+}
+
+// isScratchNode reports whether a node is of the group scratch. Workers are named GROUP-NUMBER.
+func isScratchNode(name string) bool {
+	return name[:max(strings.LastIndexByte(name, '-'), 0)] == api.ScratchGroup
 }

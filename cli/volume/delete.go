@@ -176,8 +176,10 @@ func volumeUndeleteCommand(a *app.App) *cobra.Command {
 		Long: `Takes back one of vcnctl volume list --deleted, by name or id. A name means the one that was
 deleted last, but a blank one only if there is no other. It counts against the quota again,
 and keeps an expiry that is more than a day ahead.
-CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.`,
+CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.
+CLUSTER.NODE is the disk that a node had before it got a new one, and becomes CLUSTER-NODE.`,
 		Example: app.Examples("After a release by mistake", "vcnctl volume undelete mine.homes\n  vcnctl reserve mine --for 8h --volume mine-homes:/home",
+			"Read files from the frontend's old disk", "vcnctl volume undelete mine.frontend\n  vcnctl change mine --add-volume mine-frontend:/old:ro",
 			"Its name is taken by now", "vcnctl volume undelete course course-old"),
 		Args:              cobra.MatchAll(app.MinArgs(1, "a NAME"), app.MaxArgs(2, "a NAME and at most a NEW-NAME")),
 		ValidArgsFunction: completeVolumeOf(a, (*client.Client).DeletedVolumes),

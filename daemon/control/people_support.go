@@ -34,7 +34,7 @@ func (c *Control) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person
 			HomeState: homeState(v, &d, volumes)})
 	}
 	for _, d := range v.DeletedVolumes("") {
-		if d.Recoverable() && !d.Deleted.Purge && !d.IsSnapshot() && hadHomeOf(v, &d, p) {
+		if d.Recoverable() && !d.Deleted.Purge && !d.IsSnapshot() && !d.IsOldDisk() && hadHomeOf(v, &d, p) {
 			out.Deleted = append(out.Deleted, api.DeletedHome{ID: d.ID, Project: d.Project, Name: v.DataName(&d), Expires: d.Expires})
 		}
 	}

@@ -48,10 +48,10 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
 			return nil, err
 		}
-		if err := scratchProblem(r, req); err != nil {
+		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
+		if cmd.Discard, err = c.planner.ReinstallLosses(r, req, c.now()); err != nil {
 			return nil, err
 		}
-		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
 		if req.Deadline != "" {
 			d, _ := api.ParseDuration(req.Deadline) // it was validated
 			if req.AtOnce > 0 {

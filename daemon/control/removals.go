@@ -15,7 +15,7 @@ import (
 func (c *Control) AllowRemovals(ctx context.Context, who caller.Caller) error {
 	// A host that follows an older format would remove unknown data, too.
 	v := c.cfg.State.View()
-	if !v.KeepsDeleted() && slices.ContainsFunc(v.ObjectsIn(model.ObjKept), func(o fsm.HostObject) bool { return o.Kind == model.KindVolume && model.IsDataID(o.ID) }) {
+	if !v.KeepsDeleted() && slices.ContainsFunc(v.ObjectsIn(model.ObjKept), func(o fsm.HostObject) bool { return o.Kind == model.KindVolume && model.HoldsData(o.ID, o.Label) }) {
 		return c.problem(fmt.Errorf("keep data volumes that the state does not know: %w", fsm.ErrFormat))
 	}
 	var err error

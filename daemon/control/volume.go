@@ -100,6 +100,9 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 			return err
 		}
 	}
+	if d, _ := c.cfg.State.View().DataVolume(id); req.Size != nil && int64(*req.Size) > d.SizeBytes && d.HasImageBelow() {
+		return advise(api.CodeConflict, d.Name+" was the disk of a node, and cannot grow", wording.Run("enlarge a copy of it", "volume clone "+d.Name+" NEW"))
+	}
 	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !req.Backups.Inherits() && !c.HasRepository() {
 		return noRepository()
 	}

@@ -25,6 +25,9 @@ func CheckDecision(v *fsm.View, who caller.Caller, d *model.DataVolume, what str
 	if mayDecide(who, d) {
 		return nil
 	}
+	if d.Person == model.SeveralPeople {
+		return managersOnly(v, d, what)
+	}
 	name := PersonName(v, d.Person)
 	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what),
 		wording.Do("ask "+name+", or a manager of project "+d.Project))
@@ -35,8 +38,15 @@ func CheckReading(v *fsm.View, who caller.Caller, d *model.DataVolume, what stri
 	if mayRead(who, d) {
 		return CheckLeftover(v, who, d, what)
 	}
+	if d.Person == model.SeveralPeople {
+		return managersOnly(v, d, what)
+	}
 	name := PersonName(v, d.Person)
 	return forbidden(fmt.Sprintf("%s, and only %s or a manager can %s", whose(v, d), name, what), askToShare(v, d))
+}
+
+func managersOnly(v *fsm.View, d *model.DataVolume, what string) error {
+	return forbidden(whose(v, d)+", and only a manager can "+what, wording.Do("ask a manager of project "+d.Project))
 }
 
 // CheckCopying is CheckReading for a copy that is made or read now. It also refuses the homes of a cluster that has a
@@ -133,6 +143,9 @@ func manages(v *fsm.View, owner, project string) bool {
 
 // PersonName returns how people call the person of a home.
 func PersonName(v *fsm.View, id string) string {
+	if id == model.SeveralPeople {
+		return "several members"
+	}
 	p, _ := v.Person(id)
 	return cmp.Or(p.Shown(), "a former member")
 }
@@ -142,6 +155,9 @@ func whose(v *fsm.View, d *model.DataVolume) string {
 	kind := "the home"
 	if d.Private() {
 		kind = "the private home"
+	}
+	if d.SystemOf != "" {
+		kind = "a node's disk with the keys to " + kind
 	}
 	if d.SnapshotOf() != "" {
 		kind = "a snapshot of " + kind

@@ -51,7 +51,9 @@ func (s nodeRoutes) registerNodes() {
 			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), onNodes(s, s.control.Power))
 	addRequest(s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",
 		"It is done to all nodes that are named, or to none. A worker is drained first, as one that leaves the cluster. Then it gets a new disk from the latest image of the cluster's rolls and packages, "+
-			"and starts under the same name, addresses and keys. What was on its old disk is lost. "+
+			"and starts under the same name, addresses and keys. "+
+			"The old disk of the frontend, of a login node, of a node with kept disks, or on a silent store becomes the deleted volume CLUSTER.NODE; that of a plain worker is removed. "+
+			"A request that would lose files of /scratch, or whose old disks cannot be kept, is refused with data_loss unless allowDataLoss has the reservation's name. "+
 			"The frontend takes along what its rolls keep, such as the queue; it is refused if the homes are on its own disk. "+
 			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), onNodes(s, s.control.Reinstall))
 	add(s, operation("nodeConsole", http.MethodGet, one+"/nodes/{node}/console", "What a node wrote to its serial console",

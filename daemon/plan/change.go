@@ -151,7 +151,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	if w.cmd.Spec = spec; was.Lingers() {
 		return w, w.accounts()
 	}
-	for _, step := range []func() error{w.opening, w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.access, w.siteLimitsStay, w.atEnd, w.content, w.keepPaths, w.elastic, w.noWorkers, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
+	for _, step := range []func() error{w.opening, w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.access, w.siteLimitsStay, w.atEnd, w.content, w.keepPaths, w.elastic, w.noWorkers, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.nodeLosses, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}

@@ -118,13 +118,15 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 	if waits != "" && plan.FrontendStays != "" {
 		return waits + ", but " + plan.FrontendStays, false
 	}
+	if why := w.spareScratch(&plan, d); why != "" {
+		return why, false
+	}
 	text = "workers are drained and get new disks, one after the other; what is on their own disks is deleted, and the homes stay"
 	if w.r.Kept {
 		text = "after it is resumed, " + text
 	}
-	if s := w.r.Spec.ScratchSpace(); s != nil && s.Over < 2 {
-		text += "; the files of /scratch are lost, because no other node can take them"
-	}
+	after.Rollout = &plan
+	text += w.rolloutExceptions(&after)
 	renew := "vcnctl node reinstall " + w.cmd.Name + " " + api.FrontendName
 	switch {
 	case plan.FrontendStays != "":

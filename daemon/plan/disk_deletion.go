@@ -50,6 +50,9 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 	if !ok || !d.Recoverable() {
 		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the volume cannot be taken back any more", Next: advice{wording.See("events", "says why, and vcnctl volume backups lists its backups")}}
 	}
+	if v.OldNodeMayWrite(&d) {
+		return nil, oldNodeMayWrite(v, &d)
+	}
 	if err := VolumeNameFree(v, d.Project, a.Name); err != nil {
 		return nil, err
 	}

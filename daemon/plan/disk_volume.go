@@ -167,6 +167,9 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s has no content, because its %s has failed: %s", d.Name, x.Purpose(), x.Failed),
 					Next: advice{wording.Do("delete it and make it again, or name another data volume")}}
 			}
+			if d.SystemOf != "" && spec.Image != "" {
+				return couldBootFrom(&d)
+			}
 			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
 				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: advice{wording.Do("mount it without :ro")}}
 			}

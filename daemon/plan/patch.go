@@ -134,19 +134,24 @@ func (p *patcher) exemptions() func(*model.Node) api.PatchCause {
 			return api.PatchNetboot
 		case n.Power.OffCause() == model.OffByOwner || r.Nodes[0].Power.OffCause() == model.OffByOwner:
 			return api.PatchStopped
-		case r.KeepsScratch(n) && !sharesScratch(r, n):
+		case r.AloneKeepsScratch(n):
 			return api.PatchScratch
+		case p.cannotKeep(n) != "":
+			return api.PatchOldDisk
 		}
 		return ""
 	}
 }
 
-// sharesScratch reports whether another node could take a node's files of /scratch.
-func sharesScratch(r *model.Reservation, n *model.Node) bool {
-	return slices.ContainsFunc(r.Nodes, func(o model.Node) bool {
-		stays := !o.Leaving && o.Power.OffCause() != model.OffByOwner
-		return o.Name != n.Name && stays && r.KeepsScratch(&o)
-	})
+// cannotKeep says why the old disk of a node could not be kept, or returns "". A renewal that has begun goes on.
+func (p *patcher) cannotKeep(n *model.Node) string {
+	if p.was.Cleared(n) {
+		return ""
+	}
+	if unkept := p.UnkeptDisks(p.r, []*model.Node{n}, p.now); len(unkept) > 0 {
+		return unkept[0].Why
+	}
+	return ""
 }
 
 func (p *patcher) node(name string) *model.Node {

@@ -35,7 +35,7 @@ func (p *patcher) planWarnings() {
 		}
 	}
 	for _, cause := range []api.PatchCause{api.PatchNotBack, api.PatchHeld, api.PatchOverdue, api.PatchOldRolls, api.PatchFrontendStays,
-		api.PatchRun, api.PatchNetboot, api.PatchScratch, api.PatchStopped} {
+		api.PatchRun, api.PatchNetboot, api.PatchScratch, api.PatchOldDisk, api.PatchStopped} {
 		if nodes := names[cause]; len(nodes) > 0 {
 			p.next.Warnings = append(p.next.Warnings, api.PatchWarning{Cause: cause, Message: p.warning(cause, nodes)})
 		}
@@ -61,7 +61,11 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 	case api.PatchNetboot:
 		return lacks + ". Workers that boot from the network keep their cluster's first image; their script can run apt upgrade"
 	case api.PatchScratch:
-		return lacks + ". vcn does not renew it, because no other node can take the files of /scratch. If they may be lost: vcnctl node reinstall " + name + " " + nodes[0]
+		return lacks + ". vcn does not renew it, because no other node can take the files of /scratch. If they may be lost: vcnctl node reinstall " + name + " " + nodes[0] +
+			" --allow-data-loss " + name
+	case api.PatchOldDisk:
+		return fmt.Sprintf("%s. vcn waits, because it could not keep the old disk: %s. Purge a deleted volume (vcnctl volume list --deleted), "+
+			"or renew without keeping the disk: vcnctl node reinstall %s %s --allow-data-loss %[3]s", lacks, p.cannotKeep(p.node(nodes[0])), name, nodes[0])
 	}
 	return lacks + ". vcn renews no node while it or its frontend is stopped"
 }

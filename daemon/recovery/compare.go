@@ -167,7 +167,7 @@ func (m *merger) describeUnknownClusters(h *host) {
 
 func (m *merger) describeUnknownDisk(h *host, d model.StoredDisk) {
 	action := "it stays until the next vcnctl doctor --fix"
-	if model.IsDataID(d.ID) {
+	if model.HoldsData(d.ID, d.Label) {
 		action = "it stays, for vcnctl volume adopt or vcnctl volume discard"
 	}
 	m.addDifference("disk", d.Label.Project, cmp.Or(d.Label.Name, d.ID), "it is on "+m.hostName(h.Host)+", and no record names it", action)

@@ -146,7 +146,8 @@ func (m *merger) locateNodeDisks(c *cluster) {
 		if disk == nil {
 			continue
 		}
-		switch found := m.locateDisk(&disk.Disk, c.index); {
+		replaced := slices.ContainsFunc(m.volumes, func(v *volume) bool { return v.ID == disk.ID }) // it is a data volume now
+		switch found := !replaced && m.locateDisk(&disk.Disk, c.index); {
 		case found:
 		case m.takeLaterDisk(c, n, disk):
 		case i == 0:

@@ -207,6 +207,9 @@ type sureBody struct {
 	Problem *api.Problem
 }
 
+// AsksForName reports whether the action was refused until somebody confirms a loss of data.
+func (b sureBody) AsksForName() bool { return b.Problem != nil && b.Problem.Code == api.CodeDataLoss }
+
 func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
 	if err != nil {
@@ -255,12 +258,14 @@ func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (su
 	case do == "reinstall" && of == api.FrontendName:
 		b.Title, b.Button = "Renew the frontend of "+c.Name+"?", "Renew frontend"
 		b.Lost = []string{"Whoever is logged in is cut off. Jobs on workers go on, and wait for their files until the frontend is back.",
-			"It starts with a new disk of the latest image. What people installed or changed on the old one is lost.",
+			"It starts with a new disk of the latest image. What people installed or changed on the old one is not on it.",
+			"If the site keeps deleted volumes, the old disk is listed among them as " + c.Name + "." + of + ", and can be taken back.",
 			"The homes, the queue, the accounting and the host key stay."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case do == "reinstall" && isNode:
 		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall "+of
-		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay."}
+		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay.",
+			"The old disk of a login node, or of a worker with kept disks, can be taken back like a deleted volume."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case do == api.PowerStart && isNode:
 		b.Title, b.Button = "Start "+of+" of "+c.Name+"?", "Start "+of
@@ -353,6 +358,7 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 	if err != nil {
 		return err
 	}
+	lossOf := strings.TrimSpace(r.PostFormValue(dataLossField))
 	switch do {
 	case "release":
 		err = releaseDates(ctx, v, c, r.PostFormValue(datesField) == datesFollowing, r.PostFormValue("purge") != "")
@@ -360,9 +366,9 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 		body.Keep = strings.TrimSpace(r.PostFormValue("for"))
 		_, err = v.Park(ctx, c.ID, api.ParkRequest{For: body.Keep})
 	case "reinstall":
-		_, err = v.Reinstall(ctx, c.ID, api.ReinstallRequest{Nodes: []string{of}}, "")
+		_, err = v.Reinstall(ctx, c.ID, api.ReinstallRequest{Nodes: []string{of}, AllowDataLoss: lossOf}, "")
 	case "leave":
-		_, err = v.Change(ctx, c.ID, api.Change{Remove: []string{of}}, "")
+		_, err = v.Change(ctx, c.ID, api.Change{Remove: []string{of}}, lossOf)
 	default:
 		_, err = v.Power(ctx, c.ID, api.PowerRequest{Action: do, Nodes: []string{of}}, "")
 	}

@@ -157,6 +157,18 @@ func TestNodesShowTheirLoad(t *testing.T) {
 	v.post(page(c)+"/sure", url.Values{"do": {"reinstall"}, "of": {"compute-0"}}).wants(t, "The worker gets a new disk", ", gets a new disk")
 }
 
+func TestOnlyNodeOfScratchIsReinstalledAfterTheNameIsTyped(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 1})
+	spec := controltest.Spec("render", 1)
+	spec.Scratch = &api.Scratch{Size: 10 * api.GiB}
+	c := s.reserve(spec)
+	s.Settle()
+	v, form := s.visitor(s.Operator), url.Values{"do": {"reinstall"}, "of": {"scratch-0"}}
+	v.post(page(c)+"/sure", form).wants(t, "no other node could take them", "type the name render")
+	form.Set("allowDataLoss", "render")
+	v.post(page(c)+"/sure", form).wants(t, "The worker gets a new disk")
+}
+
 func TestOutdatedFrontendIsRenewedFromThePage(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 1})
 	c := s.reserve(controltest.Spec("render", 1))

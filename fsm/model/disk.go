@@ -60,6 +60,12 @@ func (l DiskLabel) LeftSchedule(scheduled bool) bool {
 // IsDataID reports whether an ID is that of a data volume or of homes, and not that of a node's own disk.
 func IsDataID(id string) bool { return strings.HasPrefix(id, "dv-") || strings.HasPrefix(id, "h-") }
 
+// HoldsData reports whether a disk that a store keeps with this label is a data volume or has homes. A replaced disk
+// of a node keeps its ID when it becomes a data volume, and gets a name in its label.
+func HoldsData(id string, label DiskLabel) bool {
+	return IsDataID(id) || strings.HasPrefix(id, "v-") && label.Name != ""
+}
+
 // Volume is the disk of one node. Its generation is that of the node.
 type Volume struct {
 	Reservation string
@@ -151,8 +157,8 @@ type DataVolume struct {
 	Reservation string `json:",omitempty"`
 	Node        uint64 `json:",omitempty"`
 	Last        string `json:",omitempty"`
-	// Disk has an ID of at most 20 characters of a-z 0-9 '-'. Its generation rises whenever another node
-	// generation gets it.
+	// Disk has an ID of at most 20 characters of a-z 0-9 '-', unless it was a node's own disk. Its generation rises
+	// whenever another node generation gets it.
 	Disk
 	// ServedBytes is the size that its host has reported. It is less than SizeBytes while it grows.
 	ServedBytes int64 `json:",omitzero"`
@@ -183,6 +189,8 @@ type DataVolume struct {
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
 	GoneIndex uint64            `json:",omitempty"`
 	GoneCause api.DeletionCause `json:",omitempty"`
+	// SystemOf is the name of the node whose own disk it was, or is a copy of; see fsm/disk_replaced.go.
+	SystemOf string `json:",omitempty"`
 	// Deleted is set once it is deleted, unless it goes at once; see fsm/disk_deletion.go.
 	Deleted *Deletion `json:",omitempty"`
 	// Unused says that no cluster has given it a file system yet.
@@ -274,6 +282,12 @@ func (v *DataVolume) Present() bool { return v.GoneIndex == 0 && v.Deleted == ni
 
 // Recoverable reports whether the volume is deleted, and can be taken back.
 func (v *DataVolume) Recoverable() bool { return v.Deleted != nil && v.GoneIndex == 0 }
+
+// IsOldDisk reports whether the volume is a replaced disk of a node that can be taken back.
+func (v *DataVolume) IsOldDisk() bool { return v.Recoverable() && v.HasImageBelow() }
+
+// HasImageBelow reports whether the volume itself was a node's disk, and so may be an overlay on an image. Its copies are not.
+func (v *DataVolume) HasImageBelow() bool { return v.SystemOf != "" && !IsDataID(v.ID) }
 
 // HandedTo counts the data volume's own generations, because it goes from cluster to cluster.
 func (v *DataVolume) HandedTo(_ uint64, user, secret string) Disk {

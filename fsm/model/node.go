@@ -68,6 +68,9 @@ type Node struct {
 	// has not been ready since.
 	Renewal *Volume `json:",omitempty"`
 	Renewed bool    `json:",omitempty"`
+	// DiscardsDisk says that the owner has consented to losing the files on the node's disk with its present renewal
+	// or leave. The consent ends with that operation.
+	DiscardsDisk bool `json:",omitempty"`
 	// Queued is a disk that the worker gets after others (NodeReinstall.AtOnce).
 	Queued *Queued `json:",omitempty"`
 	// Successor says that the frontend's disk came while the cluster ran. Unrenewed says why its last

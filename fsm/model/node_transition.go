@@ -125,6 +125,7 @@ func (n *Node) BeginLeave(index uint64) {
 
 // CancelLeave lets a node stay. An eviction goes on, and asks the frontend anew.
 func (n *Node) CancelLeave(index uint64) {
+	n.DiscardsDisk = n.DiscardsDisk && !n.Leaving
 	n.Leaving = false
 	if n.endDrain(); n.Evict {
 		n.LeaveIndex = index
@@ -151,9 +152,13 @@ func (n *Node) BeginRenewal(disk *Volume, index uint64) {
 	}
 }
 
+// SetDiscardsDisk records whether the owner consents to losing the node's files with its present renewal or leave.
+func (n *Node) SetDiscardsDisk(consents bool) { n.DiscardsDisk = consents }
+
 // FailHandover lets the frontend keep its disk.
 func (n *Node) FailHandover(why string) {
 	n.Queued, n.Renewal, n.LeaveIndex, n.Unrenewed = nil, nil, 0, why
+	n.DiscardsDisk = false
 }
 
 // CancelMoves ends the node's way to a new disk or another host, at any stage.
@@ -162,6 +167,7 @@ func (n *Node) CancelMoves() {
 		n.endDrain()
 	}
 	n.Evict, n.Cold, n.Queued, n.Unrenewed, n.Renewal, n.Renewed = false, false, nil, "", nil, false
+	n.DiscardsDisk = n.DiscardsDisk && n.Leaving
 }
 
 // TakeDisk gives the node a new disk under a new generation. With start it forgets its power commands, and so runs.
@@ -281,6 +287,7 @@ func (n *Node) EndMigration(failed bool) { n.Migration, n.Cold = nil, n.Cold || 
 func (n *Node) EndOperations() {
 	n.Power, n.Renewal, n.Renewed, n.Queued, n.Loan = Power{}, nil, false, nil, ""
 	n.Evict, n.Migration, n.Cold, n.Fenced = false, nil, false, false
+	n.DiscardsDisk = false
 }
 
 // Park leaves the node nothing but its disk.

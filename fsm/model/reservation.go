@@ -444,6 +444,9 @@ type Rollout struct {
 	// FrontendStays says why the frontend cannot get a new disk. It is empty if it can.
 	FrontendStays string        `json:",omitempty"`
 	Patience      time.Duration `json:",omitempty"` // for the jobs of a worker, from its turn on; zero: for ever
+	// SparesScratch says that the cluster has files in /scratch. The rollout then skips a node whose files no other
+	// can take, and Patience does not apply to nodes with such files.
+	SparesScratch bool `json:",omitempty"`
 	// Served has the image of each appliance that the frontend serves since it got its new disk; see fsm/assignment_netboot.go.
 	Served map[string]string `json:",omitempty"`
 	Told   string            `json:",omitempty"` // the state of the last event

@@ -48,7 +48,7 @@ func (pr *Presenter) OwnFiles(person string) []api.OwnFiles {
 			if isOpen {
 				own.Access = access.ID
 			}
-			if d.Person == person && !d.IsSnapshot() {
+			if d.Person == person && !d.IsSnapshot() && d.SystemOf == "" {
 				homes = append(homes, own)
 				continue
 			}

@@ -383,6 +383,13 @@ var dataPlants = map[string]tamper{
 			_ = c.PurgeVolume(ctx, somebody(), d.ID)
 		}
 	}),
+	"the old disks of nodes go before their time": overdoes("purges", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, d := range v.DeletedVolumes("") {
+			if d.SystemOf != "" {
+				_ = c.PurgeVolume(ctx, somebody(), d.ID)
+			}
+		}
+	}),
 	"a read-only volume is opened for writing": assigns(func(_ *host, a *model.Assignment) {
 		for _, n := range a.Nodes {
 			for i := range n.Data {

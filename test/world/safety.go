@@ -42,7 +42,7 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 func (d *disks) remove(h *host, id string, v *fsm.View) {
 	beginsRestore := d.lost[id] && slices.Contains(h.incoming, id)
 	if h.hasLast(id) {
-		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
+		d.w.must("remove volume", cmp.Or(d.w.custody.checkRemoval(h, id), d.w.oldDisks.checkRemoval(h, id)))
 	}
 	if disk := diskOf(v, id); h.hasLast(id) && (disk.ID == "" || disk.Made || d.used[id]) {
 		d.lost[id] = true // a node that is ending may still have it
@@ -235,6 +235,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e), w.bounds.check(before, v, e)))
 	w.must("a commit", cmp.Or(w.checkReboots(before, v), w.patching.check(before, v, e)))
 	w.must("a commit", w.shares.check(before, v, e))
+	w.oldDisks.follow(before, v)
 	w.must("a commit", cmp.Or(checkBookingsKept(before, v, e), checkTokenWarnings(before, v)))
 	if w.renumbers() {
 		w.must("a commit", checkPools(before, v))

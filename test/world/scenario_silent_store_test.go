@@ -70,6 +70,45 @@ func TestWorkerOfALostStoreGetsANewDiskAfterTenMinutes(t *testing.T) {
 	})
 }
 
+func TestAbandonedDiskIsKeptForThreeDaysAfterItsStoreIsBack(t *testing.T) {
+	playScenario(t, func(site *scenario) {
+		site.keepDeletedData()
+		s := strandWorker(site, "")
+		powerOn := s.inflict("power", s.store)
+		s.require(s.within(15*time.Minute, s.isBack), "the worker is %+v", s.now())
+		s.run(4 * oneDay)
+		powerOn()
+		s.run(3*oneDay - time.Hour)
+		s.require(s.storeHasOldDisk(), "the old disk is gone early")
+		s.run(2 * time.Hour)
+		s.require(!s.storeHasOldDisk(), "the old disk is still there")
+	})
+}
+
+func TestOldDiskOfAFrontendIsMountedWithItsFiles(t *testing.T) {
+	playScenario(t, func(s *scenario) {
+		s.keepDeletedData()
+		s.startCluster(mailedLab("lab"))
+		old := s.node().Volume
+		s.do("reinstall", func(ctx context.Context, c *control.Control) error {
+			_, err := c.Reinstall(ctx, somebody(), s.id, api.ReinstallRequest{Nodes: []string{api.FrontendName}})
+			return err
+		})
+		s.awaitNewDisk(old)
+		records := s.storeOf(old).machine.Records(old)
+		s.do("undelete", func(ctx context.Context, c *control.Control) error {
+			return c.UndeleteVolume(ctx, somebody(), old, api.VolumeUndelete{})
+		})
+		s.do("mount", func(ctx context.Context, c *control.Control) error {
+			_, err := c.Change(ctx, somebody(), s.id, api.Change{AddVolumes: []api.VolumeMount{{Name: "lab-frontend", Mount: "/old"}}}, "")
+			return err
+		})
+		s.wantSoon("the mount", func() bool { return s.volume(old).Reservation == s.id && len(s.cluster().Plugs) == 0 })
+		s.wantClusterRunning()
+		s.require(records > 0 && s.storeOf(old).machine.Records(old) >= records, "the disk had %d records, and has lost some", records)
+	})
+}
+
 func TestClusterEndsOnceTheStoreOfAnAbandonedDiskIsForgotten(t *testing.T) {
 	playScenario(t, func(site *scenario) {
 		s := strandWorker(site, "")

@@ -44,6 +44,7 @@ type World struct {
 	log            *log
 	disks          disks
 	custody        custody
+	oldDisks       oldDisks
 	gaps           gaps
 	recovery       *recovery // nil unless a restore is under way
 	guests         []guest   // that ran before the last restore, and were not heard since
@@ -200,6 +201,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.access = access{w: w, denials: map[denial]uint64{}}
 	w.quotas.w, w.queues.w, w.idling.w, w.runs.w, w.villagers.w, w.visits.w = w, w, w, w, w, w
 	w.patching.w = w
+	w.oldDisks = oldDisks{w: w, ran: map[string]bool{}, promised: map[string]*oldDisk{}}
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{},
 		staleCaches: map[pageCache]lostWrite{}}
 	w.custody = custody{w: w, retention: map[string]time.Duration{}, backupRetention: map[backupKey]time.Duration{},

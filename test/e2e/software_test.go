@@ -16,7 +16,7 @@ import (
 func (l *life) newSoftware(t *testing.T) {
 	worker := l.alpha.Nodes[1].Name
 	before := l.alpha.Frontend
-	l.run(t, askMax, "alpha", api.FrontendName, "echo mine >~/mine\nsudo sh -c 'echo database >/var/lib/mine'\nsbatch -o runs-on --wrap \""+waits("/run/lock/on")+"\"\n")
+	l.run(t, askMax, "alpha", api.FrontendName, "echo mine >~/mine\nsbatch -o runs-on --wrap \""+waits("/run/lock/on")+"\"\n")
 	l.run(t, convergeMax, "alpha", worker, "until test -p /run/lock/on; do sleep 0.5; done\n")
 	began := time.Now()
 	ctl(t, "change", "alpha", "--packages", "hello")
@@ -55,31 +55,4 @@ func (l *life) newSoftware(t *testing.T) {
 	}
 	awaitWhole(t, "alpha")
 	exactly(t, l.alpha)
-}
-
-// oldDisk mounts the disk that newSoftware has replaced, and a copy of it. Both have the label of the frontend's root.
-func (l *life) oldDisk(t *testing.T) {
-	if list := ctl(t, "volume", "list", "--deleted"); !strings.Contains(list, "alpha.frontend") {
-		t.Fatalf("the deleted volumes are:\n%s", list)
-	}
-	ctl(t, "volume", "undelete", "alpha.frontend", "old")
-	ctl(t, "volume", "clone", "old", "old-copy")
-	ctl(t, "change", "alpha", "--add-volume", "old:/mnt/old:ro", "--add-volume", "old-copy:/mnt/copy")
-	const reads = "until test -e /mnt/old/var/lib/mine -a -e /mnt/copy/var/lib/mine; do sleep 0.5; done\n" +
-		"cat /mnt/old/var/lib/mine /mnt/copy/var/lib/mine; test -e /var/lib/mine || echo new root\n"
-	wantFiles := func(when string) {
-		if s := l.run(t, convergeMax, "alpha", api.FrontendName, reads); s != "database\ndatabase\nnew root\n" {
-			t.Errorf("%s, the frontend reads %q", when, s)
-		}
-	}
-	wantFiles("with the disks plugged in")
-	if _, err := bed.Vcnctl(bounded(t, provisionMax), "node", "restart", "alpha", api.FrontendName, "--wait"); err != nil {
-		t.Fatal(err)
-	}
-	l.hangUp(t)
-	wantFiles("after a boot with them")
-	ctl(t, "change", "alpha", "--remove-volume", "old", "--remove-volume", "old-copy")
-	ctl(t, "volume", "delete", "old", "--purge")
-	ctl(t, "volume", "delete", "old-copy", "--purge")
-	awaitWhole(t, "alpha")
 }

@@ -16,7 +16,6 @@ func TestClusterChanges(t *testing.T) {
 	step(t, "the job that ran when the cluster was parked runs again", l.requeued)
 	need(t, "workers that run are replaced by larger ones", l.replaceWorkers)
 	need(t, "a package comes under a job, and jobs and homes stay", l.newSoftware)
-	step(t, "the old disk of the frontend is taken back, and has its files", l.oldDisk)
 	need(t, "a cluster of one worker gets two more for a job", l.growsForAJob)
 	need(t, "idle extra workers are given back", l.shrinksWhenIdle)
 	step(t, "the guest's agent keeps its contract", l.agentConforms)

@@ -58,9 +58,9 @@ func (c VolumeDelete) apply(t *tx) error {
 	return nil
 }
 
-// tellSnapshotLost tells the owners of a volume that one of the site's snapshots of it is deleted early.
+// tellSnapshotLost tells the owners of a volume if one of the site's snapshots of it is deleted before its retention is over.
 func (t *tx) tellSnapshotLost(s *model.DataVolume) {
-	if t.has(lostSnapshotEvents) {
+	if t.now.Before(s.KeptUntil) {
 		t.transferTrouble(&model.Transfer{Volume: s.Origin}, "schedule_missed",
 			"its snapshot "+s.Name+" is deleted early, because the store on "+t.locationName(s.Location())+" is full")
 	}

@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -47,6 +48,14 @@ func checkDeletedLimit(v *fsm.View, cmd fsm.Command, now time.Time) error {
 		if !cmd.Scheduled && cmd.Replaces == "" { // it can be deleted at once
 			project, added = cmd.Project, append(added, retained(now, v.UndeletePeriod(), cmd.SizeBytes))
 		}
+	case fsm.NodeReinstall:
+		project, added = oldDisksOf(v, cmd.ID, now, func(node string) bool {
+			return slices.ContainsFunc(cmd.Volumes, func(disk model.Volume) bool { return disk.Node == node }) && !slices.Contains(cmd.Discard, node)
+		})
+	case fsm.ReservationChange:
+		if cmd.Rollout != nil {
+			project, added = oldDisksOf(v, cmd.ID, now, func(node string) bool { return node != api.FrontendName })
+		}
 	}
 	limit, limited := deletedLimit(v, project)
 	if !limited {
@@ -60,6 +69,17 @@ func checkDeletedLimit(v *fsm.View, cmd fsm.Command, now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// oldDisksOf returns the disks that would be kept if some nodes of a reservation got new ones now.
+func oldDisksOf(v *fsm.View, id string, now time.Time, renews func(node string) bool) (project string, disks []*calendar.Booking) {
+	r, _ := v.Reservation(id)
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; v.OldDisk(&r, n) == fsm.OldDiskKept && renews(n.Name) {
+			disks = append(disks, retained(now, v.UndeletePeriod(), n.DiskBytes))
+		}
+	}
+	return r.Project, disks
 }
 
 func retained(from time.Time, undeletePeriod time.Duration, bytes int64) *calendar.Booking {

@@ -25,7 +25,7 @@
 //	   backups      backups have expired or are missing ──▶ BackupsNote, BackupsExpire, PruneAsk, PruneDone, GoneVolumesForget
 //	   losses       volumes of forgotten hosts        ──▶ VolumeRefill, LossNote
 //	   reprieves    data that expires is out of reach ──▶ DataReprieve
-//	   purges       unbooked volumes are in the way   ──▶ VolumeDelete, TransferCancel
+//	   purges       a store lacks disk space          ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep

@@ -52,20 +52,6 @@ func (s *dataSite) changeVolume(id string, change api.VolumeChange) {
 	s.must(s.Control.ChangeVolume(s.t.Context(), op, id, change))
 }
 
-// fillStores books all that the stores have free, as data volumes, and returns these.
-func (s *dataSite) fillStores() (ids []string) {
-	s.t.Helper()
-	stores := plan.Stores(s.FSM.View())
-	slices.SortFunc(stores, func(a, b api.Store) int { return int(b.Free - a.Free) })
-	for i, store := range stores {
-		name := fmt.Sprint("filler", i)
-		_, err := s.Control.CreateVolume(s.t.Context(), op, api.VolumeRequest{Name: name, Project: "studio", Size: store.Free})
-		s.must(err)
-		ids = append(ids, s.named(name).ID)
-	}
-	return ids
-}
-
 func (s *dataSite) hasSecondCopy(id string) bool {
 	return !slices.ContainsFunc(s.FSM.View().WithoutSecondCopy(time.Now()), func(d model.DataVolume) bool { return d.ID == id })
 }
@@ -158,58 +144,6 @@ func TestCopiesOfAnEarlierScheduleGoWhenTheirRetentionEnds(t *testing.T) {
 	})
 }
 
-func TestSitesCopiesGiveWayToVolumesAndNobodyIsTold(t *testing.T) {
-	withSiteSchedules(t, func(t *testing.T, s *dataSite) {
-		_, homes := s.lab(forAMonth)
-		before := plan.Stores(s.FSM.View())
-		s.pass(150)
-		s.wantCopies(homes, 2, 2)
-		for i, store := range plan.Stores(s.FSM.View()) {
-			if store.Free != before[i].Free {
-				t.Errorf("%s has %s free, and had %s", store.Name, store.Free, before[i].Free)
-			}
-		}
-		for !slices.ContainsFunc(s.FSM.View().Transfers(), func(x model.Transfer) bool { return x.Kind == model.TransferBackup }) {
-			time.Sleep(time.Minute)
-		}
-		fillers := s.fillStores()
-		time.Sleep(time.Minute)
-		if x := s.FSM.View().Transfers(); len(x) != 1 || x[0].Active() {
-			t.Errorf("the backup goes on in a store without room: %+v", x)
-		}
-		s.pass(3 * 60)
-		s.wantCopies(homes, 0, 2)
-		if got := s.volume(homes).Backups.Missed; s.hasSecondCopy(homes) || !strings.Contains(got, "no store has room to spare") {
-			t.Errorf("the backup counts as recent, or the schedule says %q", got)
-		}
-		for _, kind := range []string{"volume.schedule_missed", "volume.backup_failed", "volume.snapshot_failed", "volume.deleting"} {
-			if told := s.events(kind); len(told) > 0 {
-				t.Errorf("the owner is told: %s", told[0].Message)
-			}
-		}
-		for _, id := range fillers {
-			s.must(s.Control.PurgeVolume(t.Context(), op, id))
-		}
-		s.pass(30)
-		if s.wantCopies(homes, 1, 2); !s.hasSecondCopy(homes) {
-			t.Error("there is no recent backup")
-		}
-	})
-}
-
-func TestStoreThatRunsLowLosesTheSitesSnapshots(t *testing.T) {
-	withSiteSchedules(t, func(t *testing.T, s *dataSite) {
-		_, homes := s.lab(forAMonth)
-		s.pass(150)
-		store := s.volume(homes).Host
-		s.setRoom(store, model.StoreRoom{Level: api.RoomLow, FreeBytes: int64(api.TiB)})
-		s.pass(5)
-		s.setRoom(store, model.StoreRoom{Level: api.RoomEnough, FreeBytes: int64(api.TiB)})
-		s.pass(5)
-		s.wantCopies(homes, 0, 2) // a new one before its time would fill the store again
-	})
-}
-
 func TestSitesSnapshotCountsForTheQuotaOnlyOnceItIsClaimed(t *testing.T) {
 	for name, claim := range map[string]func(s *dataSite, cluster string, snapshot model.DataVolume) error{
 		"kept": func(s *dataSite, _ string, snapshot model.DataVolume) error {
@@ -237,7 +171,7 @@ func TestSitesSnapshotCountsForTheQuotaOnlyOnceItIsClaimed(t *testing.T) {
 				s.setPolicy(func(p *api.Policy) { p.DataBytes = 2 * size })
 				s.must(claim(s, id, snapshot))
 				s.setPolicy(func(p *api.Policy) { p.DataBytes = 0 })
-				s.fillStores()
+				s.setRoom(snapshot.Host, model.StoreRoom{Level: api.RoomFull})
 				s.pass(5)
 				if left := s.snapshotsOf(homes); len(left) != 1 || left[0].ID != snapshot.ID {
 					t.Errorf("a full store has left %+v, want only %s", left, snapshot.Name)

@@ -42,8 +42,8 @@ func (a *SiteCopy) propose(r *round) (*Proposal, error) {
 		if why := unusable(own); why != "" {
 			return nil, &Refusal{Code: api.CodeConflict, Detail: "its store cannot be used: " + why}
 		}
-		if roomIsShort(&own) || spaceLeft(v, &own) < copyBytes(v, &d, &own)+spaceForBackups(v, &own) {
-			return nil, noSpace(v, "its store has too little free disk space for a snapshot")
+		if copyBytes(v, &d, &own) > spaceForSnapshots(v, &own) {
+			return nil, noSpace(v, own.ID, r.now, "its store has too little free disk space for a snapshot")
 		}
 		return r.keep(nil, nil).with(fsm.VolumeCreate{ID: id, Name: a.Name, Project: d.Project, Owner: d.Owner, Host: own.ID,
 			SizeBytes: d.SizeBytes, From: d.ID, Scheduled: true, By: a.By}), nil
@@ -57,24 +57,26 @@ func (a *SiteCopy) propose(r *round) (*Proposal, error) {
 	if why := unusable(own); why != "" {
 		return nil, &Refusal{Code: api.CodeConflict, Detail: "its store cannot be used (" + why + "), and no other store can take the copy that a backup reads"}
 	}
-	return nil, noSpace(v, "no store has enough free disk space for the copy that a backup reads")
+	return nil, noSpace(v, own.ID, r.now, "no store has enough free disk space for the copy that a backup reads")
 }
 
-// noSpace returns the refusal of a copy that lacks disk space. While another backup of the site is under way, the copy
-// only waits, because that backup will give its space back.
-func noSpace(v *fsm.View, detail string) error {
-	if slices.ContainsFunc(v.Transfers(), isSiteBackup) {
-		return &Refusal{Code: api.CodeConflict, Detail: "it waits for the disk space that another backup uses"}
+// noSpace returns the refusal of a copy that lacks disk space. The copy only waits if its store is about to get space back,
+// from a backup that ends or from an old snapshot.
+func noSpace(v *fsm.View, store string, now time.Time, detail string) error {
+	h, _ := v.Host(store)
+	space := spaceForSnapshots(v, &h)
+	backupEnds := slices.ContainsFunc(v.Transfers(), func(x model.Transfer) bool { return isSiteBackup(x) && x.To == store })
+	snapshotGoes := slices.ContainsFunc(v.DataRecords(), func(s model.DataVolume) bool {
+		return s.GivesWay() && s.Location().On(store) && (!s.Present() || isOldAndInTheWay(v, &s, &h, space, now))
+	})
+	if backupEnds || snapshotGoes {
+		return &Refusal{Code: api.CodeConflict, Detail: "it waits for the disk space that another copy uses"}
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: detail}
 }
 
 func isSiteBackup(x model.Transfer) bool {
 	return x.Spare && x.Kind == model.TransferBackup && x.Active()
-}
-
-func roomIsShort(h *model.Host) bool {
-	return h.Room.Level == api.RoomLow || h.Room.Level == api.RoomFull
 }
 
 // copyBytes returns the most disk space that a new copy of a volume takes on a store.
@@ -104,9 +106,20 @@ func spaceLeft(v *fsm.View, h *model.Host) int64 {
 	return max(free, 0)
 }
 
-// spaceForBackups returns the disk space that the site's snapshots must leave on a store, so that each of its volumes
-// can be backed up.
-func spaceForBackups(v *fsm.View, h *model.Host) int64 { return copySpaceOf(v, "").on(h.ID, 0) }
+// spaceForSnapshots returns the disk space that the site's snapshots may still take on a store. They leave enough for a
+// backup of each of its volumes. The result is negative if the store is to get no snapshots at all.
+func spaceForSnapshots(v *fsm.View, h *model.Host) int64 {
+	if h.Room.Level == api.RoomLow || h.Room.Level == api.RoomFull {
+		return -1
+	}
+	return spaceLeft(v, h) - copySpaceOf(v, "").on(h.ID, 0)
+}
+
+// isOldAndInTheWay reports whether the retention of a snapshot is over, and its store lacks the space for a newer one.
+// space is the store's spaceForSnapshots.
+func isOldAndInTheWay(v *fsm.View, s *model.DataVolume, store *model.Host, space int64, now time.Time) bool {
+	return !now.Before(s.KeptUntil) && !v.Reprieves(s.Created) && copyBytes(v, s, store) > space
+}
 
 // siteSnapshotBytes returns the size of the site's snapshots on each store.
 func siteSnapshotBytes(v *fsm.View) map[string]int64 {
@@ -117,23 +130,24 @@ func siteSnapshotBytes(v *fsm.View) map[string]int64 {
 	return out
 }
 
-// siteSnapshotPurges returns the site's snapshots whose store needs their disk space now, the oldest first. Nobody knows
-// how much a thin snapshot takes, so a store loses only one between two measurements. measured is that of Purges.
+// siteSnapshotPurges returns the site's snapshots whose store needs their disk space now, the oldest first. Only a full store
+// loses one before its retention is over. Nobody knows how much a thin snapshot takes, so a store loses only one between
+// two measurements. measured is that of Purges.
 func siteSnapshotPurges(v *fsm.View, now time.Time, measured func(host string) bool) (out []fsm.VolumeDelete) {
-	eased := map[string]bool{}
+	eased, space := map[string]bool{}, map[string]int64{}
 	for _, s := range v.SpareSnapshots() {
 		h, _ := v.Host(s.Location().Server())
-		of, _ := v.DataVolume(s.Origin)
-		switch {
-		case h.Status != model.HostAlive || v.BeingRead(&s):
-			continue
-		case storeFull(h) != "" && !eased[h.ID] && measured(h.ID):
-		case h.MustBeEmpty() && !h.DrainsOnlyForReboot() && !of.Location().On(h.ID):
-		default:
+		if h.Status != model.HostAlive || eased[h.ID] || !s.Made {
 			continue
 		}
-		eased[h.ID] = true
-		out = append(out, fsm.VolumeDelete{ID: s.ID, Purge: true, Cause: api.CauseRoom, Modified: s.Modified})
+		if _, known := space[h.ID]; !known {
+			space[h.ID] = spaceForSnapshots(v, &h)
+		}
+		inTheWay := storeFull(h) != "" || isOldAndInTheWay(v, &s, &h, space[h.ID], now)
+		if inTheWay && !v.BeingRead(&s) && measured(h.ID) {
+			eased[h.ID] = true
+			out = append(out, fsm.VolumeDelete{ID: s.ID, Purge: true, Cause: api.CauseRoom, Modified: s.Modified})
+		}
 	}
 	return out
 }

@@ -45,7 +45,6 @@ var rarelyCommitted = map[string]string{
 	"ReservationFail": "the build of an image seldom fails for good",
 	"ResizeCancel":    "a lost frontend seldom lacks room only for the size that it awaits; a scenario has that",
 	"RoomBorrow":      "a lost frontend seldom lacks room where one of its workers could give some",
-	"VolumeInherit":   "operators set no default schedules; scenarios do",
 	"RoomReturn":      "it follows RoomBorrow",
 	"VolumeAdopt":     "a merge seldom leaves an unknown volume",
 	"VolumeDiscard":   "a merge seldom leaves an unknown volume",

@@ -27,6 +27,7 @@ type custody struct {
 	// retention and backupRetention say how long scheduled copies must stay. The former is by the id of the copy's disk.
 	retention       map[string]time.Duration
 	backupRetention map[backupKey]time.Duration
+	siteCopies      map[string]*host // the store of each copy that a schedule of the site has begun
 }
 
 // datum is a volume that was whole once.
@@ -61,6 +62,10 @@ func (w *World) keepDeleted(at time.Time) {
 	policy := m.Policy.OrDefault()
 	policy.KeepDeleted = pick(w, []time.Duration{0, 90 * time.Minute, api.KeepDeletedDefault})
 	w.custody.keep = policy.KeepDeleted
+	if w.hasSiteSchedules() {
+		policy.Snapshots = model.Schedule{Every: 30 * time.Minute, Keep: 2}
+		policy.Backups = model.Schedule{Every: time.Hour, Keep: 2}
+	}
 	w.mustApply(fsm.PolicySet{Policy: policy}, at)
 }
 
@@ -284,6 +289,9 @@ func (c *custody) timeIsOver(id string) bool {
 // enough newer ones or its volume is deleted.
 func (c *custody) surplus(id string) bool {
 	d := c.data[id]
+	if c.yieldsSpace(id) {
+		return true
+	}
 	if retention, promised := c.retention[id]; promised && !c.w.expired(d.created, d.created.Add(retention)) {
 		return false
 	} else if promised && d.origin != "" && d.expires.IsZero() && !c.w.disks.used[id] {
@@ -309,6 +317,9 @@ func (c *custody) checkCopies(before, v *fsm.View) error {
 		}
 		now, there := v.Transfer(x.ID)
 		if there && now.Failed == "" || !there && w.host(x.To).holds(x.Into) {
+			continue
+		}
+		if c.siteCopies[x.Into] != nil && (w.host(x.To).wasFilledSince(x.Began) || hasNewCopy(before, v, x.Volume)) {
 			continue
 		}
 		since := x.Began.Add(-early)

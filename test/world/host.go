@@ -55,6 +55,7 @@ type host struct {
 	slow      int             // how much slower than usual
 	full      bool            // its disks
 	filled    bool            // its store alone
+	emptied   time.Time       // when its store was last no longer filled
 	room      model.StoreRoom // as it has measured last
 	troubled  bool            // its drivers fail now and then
 	kernel    kernel

@@ -18,6 +18,10 @@ func (c *custody) noteRetention(before, v *fsm.View) {
 			d, _ := before.DataVolume(x.Volume)
 			s := d.Schedule(x.Kind)
 			c.retention[x.Into] = s.Every * time.Duration(s.Keep)
+			if s.Site {
+				c.siteCopies[x.Into] = c.w.host(x.To)
+				c.schedule(series{x.Volume, x.Kind}, s.Keep)
+			}
 		}
 		if retention, promised := c.retention[x.Into]; promised && x.Stage == model.StageSaving {
 			c.backupRetention[backupKey{x.Try.Save.Project, x.Try.Save.Volume, x.Copied.UnixNano()}] = retention
@@ -41,4 +45,25 @@ func (c *custody) deletedAfter(first string) (existed time.Time, deleted bool) {
 		existed = model.Latest(existed, d.seen)
 	}
 	return existed, !existed.IsZero()
+}
+
+// hasSiteSchedules reports whether the operator sets default schedules. That is so in half of the risky worlds.
+func (w *World) hasSiteSchedules() bool { return w.seed%16 == 5 && w.log.format >= formatRetains }
+
+// yieldsSpace reports whether a snapshot of the site may go because other files have filled its store.
+func (c *custody) yieldsSpace(id string) bool {
+	store := c.siteCopies[id]
+	return store != nil && store.wasFilledSince(c.data[id].created) && !c.w.disks.used[id]
+}
+
+// hasNewCopy reports whether the last entry has begun a transfer or a copy, for which one of the site may be cancelled.
+func hasNewCopy(before, v *fsm.View, volume string) bool {
+	for _, x := range v.Transfers() {
+		if _, old := before.Transfer(x.ID); !old && !x.Spare {
+			return true
+		}
+	}
+	d, _ := v.DataVolume(volume)
+	_, copied := v.DataCopy(d)
+	return copied
 }

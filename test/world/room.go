@@ -17,10 +17,13 @@ func (h *host) fill() (end func()) {
 	h.filled = true
 	h.poke(0)
 	return func() {
-		h.filled = false
+		h.filled, h.emptied = false, time.Now()
 		h.poke(0)
 	}
 }
+
+// wasFilledSince reports whether other files have filled a store at some time since t, or shortly before.
+func (h *host) wasFilledSince(t time.Time) bool { return h.filled || h.emptied.After(t.Add(-early)) }
 
 // measure has a store of a risky world register anew when its room has changed.
 func (p *process) measure(ctx context.Context) {

@@ -204,7 +204,7 @@ func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Wr
 	w.oldDisks = oldDisks{w: w, ran: map[string]bool{}, promised: map[string]*oldDisk{}}
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{},
 		staleCaches: map[pageCache]lostWrite{}}
-	w.custody = custody{w: w, retention: map[string]time.Duration{}, backupRetention: map[backupKey]time.Duration{},
+	w.custody = custody{w: w, siteCopies: map[string]*host{}, retention: map[string]time.Duration{}, backupRetention: map[backupKey]time.Duration{},
 		data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{},
 		keptUntil: map[string]time.Time{}, opened: map[string]bool{}}
 	w.gaps = gaps{unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}

@@ -27,7 +27,7 @@ func (l *life) oldDisk(t *testing.T) {
 		t.Fatalf("the deleted volumes are:\n%s", list)
 	}
 	ctl(t, "volume", "undelete", "alpha.frontend", "old")
-	ctl(t, "volume", "clone", "old", "old-copy")
+	ctl(t, "volume", "clone", "old", "old-copy", "--project", "e2e")
 	ctl(t, "change", "alpha", "--add-volume", "old:/mnt/old:ro", "--add-volume", "old-copy:/mnt/copy")
 	const reads = "until test -e /mnt/old/var/lib/mine -a -e /mnt/copy/var/lib/mine; do sleep 0.5; done\n" +
 		"cat /mnt/old/var/lib/mine /mnt/copy/var/lib/mine; test -e /var/lib/mine || echo new root\n"

@@ -60,6 +60,7 @@ type Volume struct {
 
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
+	SiteSnapshot bool   `json:"siteSnapshot,omitempty" doc:"it is a snapshot by the site's schedule: it counts for no quota, and cannot be taken back after a deletion"`
 	NoRepository bool   `json:"noRepository,omitempty" doc:"only when one volume is asked for: the site has no repository, and makes no backups"`
 	HomesUnknown bool   `json:"homesUnknown,omitempty" doc:"it may have more homes: a version that did not record them made it"`
 

@@ -120,7 +120,9 @@ func KeepDeleted(ctx context.Context, c *client.Client) (time.Duration, error) {
 }
 
 // Recoverable reports whether a volume has a content that can be taken back after its deletion.
-func Recoverable(v api.Volume) bool { return !v.Lost && v.State != api.VolumeCreating }
+func Recoverable(v api.Volume) bool {
+	return !v.Lost && v.State != api.VolumeCreating && !v.SiteSnapshot
+}
 
 // LeavesHomes reports whether the end of a reservation leaves its homes as a deleted volume, where the site keeps these.
 func LeavesHomes(r api.Reservation) bool {

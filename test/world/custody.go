@@ -79,7 +79,7 @@ func (c *custody) first(id string) string {
 
 // ask makes a request that lets a volume, or the homes of a reservation, go. A request that is refused allows nothing.
 func (c *custody) ask(id string, purge bool, request func() error) error {
-	given := &consent{since: time.Now(), purge: purge, open: true}
+	given := &consent{since: time.Now(), purge: purge || c.isShownAsSiteSnapshot(id), open: true}
 	c.consents[id] = append(c.consents[id], given)
 	err := request()
 	if given.open = false; refused(err) {
@@ -95,7 +95,7 @@ func refused(err error) bool {
 }
 
 func (c *custody) allow(id string, purge bool) {
-	c.consents[id] = append(c.consents[id], &consent{since: time.Now(), purge: purge})
+	c.consents[id] = append(c.consents[id], &consent{since: time.Now(), purge: purge || c.isShownAsSiteSnapshot(id)})
 }
 
 func (c *custody) purges(id string) bool {

@@ -120,7 +120,7 @@ func stays(v *fsm.View) (out []stay) {
 		out = append(out, kept)
 	}
 	for _, d := range v.DataVolumes("studio") {
-		if d.GoneIndex == 0 {
+		if d.GoneIndex == 0 && !d.GivesWay() { // the site's snapshots count for no quota
 			until := model.Latest(cmp.Or(d.Expires, fsm.Forever), d.Until.Add(-model.Turnaround)) // it stays while a cluster names it
 			out = append(out, stay{from: d.Created, until: until, holding: holding{2: d.SizeBytes}})
 		}

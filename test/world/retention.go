@@ -50,10 +50,14 @@ func (c *custody) deletedAfter(first string) (existed time.Time, deleted bool) {
 // hasSiteSchedules reports whether the operator sets default schedules. That is so in half of the risky worlds.
 func (w *World) hasSiteSchedules() bool { return w.seed%16 == 5 && w.log.format >= formatRetains }
 
-// yieldsSpace reports whether a snapshot of the site may go because other files have filled its store.
+// yieldsSpace reports whether a snapshot of the site may go for lack of disk space. That is so if other files have filled its
+// store. Once its retention is over, it is also so if the store lacks the space to copy a large volume.
 func (c *custody) yieldsSpace(id string) bool {
-	store := c.siteCopies[id]
-	return store != nil && store.wasFilledSince(c.data[id].created) && !c.w.disks.used[id]
+	store, created := c.siteCopies[id], c.data[id].created
+	if store == nil || c.w.disks.used[id] {
+		return false
+	}
+	return store.wasFilledSince(created) || c.w.expired(created, created.Add(c.retention[id])) && store.lacksRoom(int64(largeVolume+largeVolume/10))
 }
 
 // hasNewCopy reports whether the last entry has begun a transfer or a copy, for which one of the site may be cancelled.
@@ -66,4 +70,10 @@ func hasNewCopy(before, v *fsm.View, volume string) bool {
 	d, _ := v.DataVolume(volume)
 	_, copied := v.DataCopy(d)
 	return copied
+}
+
+// isShownAsSiteSnapshot reports whether the question before a deletion says that the volume cannot be taken back.
+func (c *custody) isShownAsSiteSnapshot(id string) bool {
+	d, _ := c.w.log.view.DataVolume(id)
+	return c.siteCopies[id] != nil && d.GivesWay()
 }

@@ -71,7 +71,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	if d.BackupMissing != "" && out.Message == "" {
 		out.Message = fmt.Sprintf("its backup %.8s %s", d.BackupMissing, pr.v.BackupFault(d.BackupMissing))
 	}
-	if d.GivesWay() && out.Message == "" {
+	if out.SiteSnapshot = d.GivesWay(); out.SiteSnapshot && out.Message == "" {
 		out.Message = "the site's: it counts for no quota, and is deleted early only if its store is full"
 	}
 	if d.Overdue && d.Deleted == nil && out.Message == "" {

@@ -104,8 +104,7 @@ func TestSilenceOfItsStoreDoesNotCountAgainstAReplacedDisk(t *testing.T) {
 
 func TestWorkerKeepsItsDiskWhileItsScratchDoesNotFitElsewhere(t *testing.T) {
 	w := labWhere(t, scratchOnWorkers)
-	had, cmd := w.get("r1").Nodes[1].Volume, reinstall("compute-0")
-	w.must(cmd)
+	w.must(reinstall("compute-0"))
 	report := w.obedient("a")
 	for i := range report.Objects {
 		if o := &report.Objects[i]; o.Kind == model.KindDrain {
@@ -116,6 +115,12 @@ func TestWorkerKeepsItsDiskWhileItsScratchDoesNotFitElsewhere(t *testing.T) {
 	if n := w.get("r1").Nodes[1]; n.Power.Off || !strings.Contains(n.Message, "--allow-data-loss lab") {
 		t.Fatalf("the worker is %+v", n)
 	}
+}
+
+func TestWorkerThatIsStoppedKeepsItsScratchUntilItsOwnerConsents(t *testing.T) {
+	w := labWhere(t, scratchOnWorkers)
+	had, cmd := w.get("r1").Nodes[1].Volume, reinstall("compute-0")
+	w.must(cmd)
 	w.must(NodePower{ID: "r1", Action: api.PowerStop, Nodes: []string{"compute-0"}, By: "op"})
 	w.work(4, abc...)
 	if n := w.get("r1").Nodes[1]; n.Volume != had {

@@ -22,4 +22,6 @@ type Plan struct {
 	ReachFrom []string  `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
 
 	Sizes *GrownSizes `json:"sizes,omitempty" doc:"only if sizes that the specification leaves out have grown beyond their least defaults"`
+
+	Inherited Inherited `json:"inherited,omitzero" doc:"only in the answer to adding an occurrence to a series: where its accounts come from"`
 }

@@ -173,6 +173,8 @@ type Reservation struct {
 	Reach     []string `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to, by the rules of both its project and its specification"`
 	ReachFrom []string `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
 	Dropped   *int64   `json:"droppedPackets,omitempty" doc:"what the gateway of a closed cluster has dropped since the frontend started there. Absent in lists, with wait, and while the gateway does not say"`
+
+	Inherited Inherited `json:"inherited,omitzero" doc:"only in the answer to adding an occurrence to a series: where its accounts come from"`
 }
 
 // Wait is a place in the waitlist.

@@ -101,6 +101,9 @@ func (v *View) recordsOf(clusters []*model.Reservation, volumes []model.DataVolu
 	for i := range out.Images {
 		out.Images[i].Output = "" // it is long
 	}
+	for i := range out.Series {
+		out.Series[i].Ceiling = nil // it is long, and changes without a new assignment
+	}
 	return out
 }
 

@@ -137,7 +137,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	}
 	if err == nil {
 		t.reconcileRoles()
-		t.noteWithheld()
+		t.updateCeilings()
 		t.reconcileLingering()
 		t.forgetOldCancellations()
 		t.reconcileLinks()

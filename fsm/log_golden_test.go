@@ -41,7 +41,7 @@ func samples() []Command {
 		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
 	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		ReplacesDisks: true, UndeletePeriod: time.Hour, HomesDeleted: true, Trimmed: true, Withheld: model.Withheld{Accounts: []string{"guest"}, Sudo: []string{"tutor"}}, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
+		ReplacesDisks: true, UndeletePeriod: time.Hour, HomesDeleted: true, Trimmed: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run: model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true}, SocketsByMemory: true,
 		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t", Zone: "UTC"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, Rebuilding: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
@@ -135,7 +135,8 @@ func samples() []Command {
 		JobsNote{Host: "a", Record: model.JobRecord{Reservation: "r", Taken: at, Final: true, Jobs: "ada|1\n"}},
 		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
-		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at},
+		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at,
+			Ceiling: &model.Ceiling{From: "lab-2", Users: res.Spec.Users, AllMembers: true, Reach: []string{"none"}, ReachFrom: []string{"all"}, Expose: []string{"443"}, Volumes: res.Spec.Volumes}},
 			Reservations: []model.Reservation{res}, Images: []ImageWant{want}, Bind: &binding},
 		ReservationBind{ID: "r", Modified: 9, Seats: seats, Binding: binding},
 		ReservationReseat{Moves: []Move{{"r", 9, seats}}, Why: "w"},

@@ -195,7 +195,7 @@ const (
 	CopyRetention         // scheduled copies have a guaranteed retention, and the state records the volumes that are gone
 	forgetSettlesReported // to forget a host settles each reservation that its last report names
 	bookedUndelete        // capacity is booked for the time in which deleted data can be taken back
-	withheldAccounts      // the last occurrence records what a later one lacked that was cancelled
+	accessCeilings        // a series keeps the access of a last occurrence that was cancelled or moved
 	ReplacedDisks         // the old disk of a node can become a deleted volume
 	scratchHandover       // a worker keeps its disk while other nodes cannot take its files of /scratch
 

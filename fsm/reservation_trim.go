@@ -38,6 +38,6 @@ func (t *tx) trimCancelledOccurrences() {
 // trimmed returns a copy of r without accounts and workers. The frontend stays, because readers expect one.
 func trimmed(r *model.Reservation) *model.Reservation {
 	small := withoutAccounts(r)
-	small.Nodes, small.Withheld, small.Trimmed = slices.Clone(r.Nodes[:1]), model.Withheld{}, true
+	small.Nodes, small.Trimmed = slices.Clone(r.Nodes[:1]), true
 	return small
 }

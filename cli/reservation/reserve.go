@@ -224,6 +224,9 @@ func book(ctx context.Context, a *app.App, f reserveFlags, name string, call fun
 	if r.Unchecked != "" {
 		a.Note("%s", r.Unchecked)
 	}
+	if accounts := r.Inherited.String(); accounts != "" {
+		a.Note("the accounts are %s", app.OneLine(accounts))
+	}
 	if !f.wait {
 		return a.Print(r, func() { showBooked(a, r) })
 	}

@@ -42,8 +42,9 @@ func seriesAddCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME", Short: "Add a date to a series",
 		Long: `Books one more date like the last one, with the same people, homes and links. If the
-last dates were cancelled, nobody gets an account or sudo who lacked it there. Links that
-have ended do not come back; vcnctl series access keeps them after the last date.`,
+last date was cancelled, the new one has its keys, and no account, sudo, reach, port or
+volume that it lacked. The answer says who is left out. Links that have ended do not come
+back; vcnctl series access keeps them after the last date.`,
 		Example: app.Examples("A date for questions", "vcnctl series add course --start 2031-01-14T10:00 --for 90m", "Now", "vcnctl series add course --start asap --wait"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
 	}

@@ -113,15 +113,21 @@ func (s seriesRoutes) addDate(ctx context.Context, in *findBookingIn, when api.D
 	if err != nil {
 		return nil, err
 	}
+	_, inherited := v.OccurrenceTemplate(x.ID)
 	if in.DryRun {
 		plan, err := s.control.PlanDate(ctx, callerOf(ctx), x, when)
+		plan.Inherited = inherited
 		return &reserveOut{Status: http.StatusOK, Indexed: at(v.Index()), Body: plan}, err
 	}
 	r, err := s.control.AddDate(ctx, callerOf(ctx).WithKey(in.Key), x, when)
 	if err != nil {
 		return nil, err
 	}
+	_, isRepeated := v.Reservation(r.ID) // the series no longer shows what the first request has inherited
 	v = s.cfg.State.View()
-	return &reserveOut{Status: http.StatusCreated, Indexed: at(v.Index()), Location: api.PathReservations + "/" + r.ID,
-		Body: s.presenter(v).Reservation(*r)}, nil
+	added := s.presenter(v).Reservation(*r)
+	if !isRepeated {
+		added.Inherited = inherited
+	}
+	return &reserveOut{Status: http.StatusCreated, Indexed: at(v.Index()), Location: api.PathReservations + "/" + r.ID, Body: added}, nil
 }

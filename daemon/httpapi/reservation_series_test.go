@@ -137,3 +137,22 @@ func hides(t *testing.T, a answer, r api.Reservation) {
 		}
 	}
 }
+
+func TestAddedOccurrenceSaysWhoIsLeftOut(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	studio, h := w.token(api.TokenProject, "studio").Secret, controltest.HostID(0)
+	decode[api.SeriesResult](t, w.ask(h, studio, "POST", api.PathReservations, weekly("drill", "")), 201)
+	series := decode[api.Series](t, w.ask(h, studio, "GET", api.PathSeries+"/drill", nil), 200)
+	dates := w.rig.FSM.View().OfSeries(series.ID)
+	w.ask(h, studio, "DELETE", api.PathReservations+"/"+dates[2].ID, nil)
+	guest := api.Change{Users: []api.User{{Name: "guest", Admin: true, Keys: []string{controltest.Key}}}}
+	decode[api.Reservation](t, w.ask(h, studio, "PATCH", api.PathReservations+"/"+dates[1].ID, guest), 200)
+
+	path, when := api.PathSeries+"/drill/dates", api.DateRequest{Start: dates[2].Start.AddDate(0, 0, 7).Format(time.RFC3339)}
+	plan := decode[api.Plan](t, w.ask(h, studio, "POST", path+"?dryRun=true", when), 200)
+	added := decode[api.Reservation](t, w.ask(h, studio, "POST", path, when), 201)
+	want := api.Inherited{From: dates[1].Name, LimitedBy: dates[2].Name, LeftOut: []string{"guest"}}.String()
+	if plan.Inherited.String() != want || added.Inherited.String() != want {
+		t.Errorf("the dry run says %q and the answer %q, want %q", plan.Inherited, added.Inherited, want)
+	}
+}

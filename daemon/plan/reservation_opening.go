@@ -219,7 +219,10 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 	case c.Homes == nil && c.Last().Spec.HomeVolume() != "":
 		return nil, &Refusal{Code: api.CodeConflict, Detail: "the homes of " + a.Series.Name + " are deleted", Next: advice{wording.Do("book a new course")}}
 	}
-	last := c.Last()
+	last, inherited := v.OccurrenceTemplate(a.Series.ID)
+	if len(last.Spec.Users) == 0 && !last.Spec.AllMembers {
+		return nil, &Refusal{Code: api.CodeConflict, Detail: "the new date would have no accounts; they are " + inherited.String(), Next: advice{wording.Do("book a new course")}}
+	}
 	spec := last.Spec
 	spec.Slot = api.Slot{Start: a.When.Start, For: cmp.Or(a.When.For, api.FormatDuration(last.End.Sub(last.Start).Round(grain))), Zone: a.Series.Spec.Slot.Zone}
 	w, err := spec.ResolveWindow(r.now)
@@ -227,8 +230,7 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 		return nil, SlotRefusal(err)
 	}
 	spec.Name, spec.Rolls = nameInCourse(v, last, w.Earliest.In(w.Zone).Format("20060102")), last.Rolls
-	users, _ := v.AccountsDue(last)
-	d, err := r.draftLike(last, spec, last.Withheld.From(users), a.Owner)
+	d, err := r.draftLike(last, spec, last.Spec.Users, a.Owner)
 	if err != nil {
 		return nil, err
 	}

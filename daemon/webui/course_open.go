@@ -117,6 +117,9 @@ func previewDate(ctx context.Context, v *visit, c courseAt, when api.DateRequest
 	if err != nil {
 		return err
 	}
-	date := api.FieldChange{Field: "new date", To: slotText(plan.Start, plan.End, v)}
-	return &changePreview{ChangePlan: api.ChangePlan{Name: c.Label(), Fields: []api.FieldChange{date}, Cost: plan.Cost}}
+	fields := []api.FieldChange{{Field: "new date", To: slotText(plan.Start, plan.End, v)}}
+	if accounts := plan.Inherited.String(); accounts != "" {
+		fields = append(fields, api.FieldChange{Field: "its accounts", To: accounts})
+	}
+	return &changePreview{ChangePlan: api.ChangePlan{Name: c.Label(), Fields: fields, Cost: plan.Cost}}
 }

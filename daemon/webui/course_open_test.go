@@ -44,7 +44,7 @@ func TestStudentOpensTheCourseBetweenDatesAndAfterTheLast(t *testing.T) {
 	teacher.get(page).wants(t, "Material and work")
 	teacher.post(page+"/open", nil).wants(t, "Ready in about")
 	teacher.post(page+"/add", url.Values{"start": {"soon"}}).wants(t, "Add a date to", "asap")
-	teacher.post(page+"/add", url.Values{"now": {api.StartAsap}, "preview": {"1"}}).wants(t, "New date", "core hours")
+	teacher.post(page+"/add", url.Values{"now": {api.StartAsap}, "preview": {"1"}}).wants(t, "New date", "taken from", "core hours")
 	if runs := s.FSM.View().Course(course.ID).Running; runs == nil || runs.Opens == "" {
 		t.Fatalf("the preview has ended the opening, or booked a date: %+v", runs)
 	}

@@ -119,8 +119,6 @@ type Reservation struct {
 	LingersUntil time.Time `json:",omitzero"`
 	// Trimmed says that this cancelled occurrence no longer has its accounts and workers; see fsm/reservation_trim.go.
 	Trimmed bool `json:",omitzero"`
-	// Withheld is what a further occurrence does not take over from this one.
-	Withheld Withheld `json:",omitzero"`
 	// Files is set if it is access to files; see fsm/reservation_files.go.
 	Files FileAccess `json:",omitzero"`
 	// WorkersOwed is until when the workers are refunded because vcn owes the frontend.
@@ -351,6 +349,17 @@ type Series struct {
 	ID, Name, Project, Owner string
 	Spec                     api.Spec // with its slot, rule and exceptions; the accounts are in its reservations
 	Created                  time.Time
+	// Ceiling is set while an earlier occurrence has taken the place of the last one; see fsm/series_ceiling.go.
+	Ceiling *Ceiling `json:",omitempty"`
+}
+
+// Ceiling is the access that an added occurrence of a series gets. Its fields are those of [api.Spec].
+type Ceiling struct {
+	From                     string            // name of the occurrence that was the last
+	Users                    []api.User        `json:",omitempty"`
+	AllMembers               bool              `json:",omitzero"`
+	Reach, ReachFrom, Expose []string          `json:",omitempty"`
+	Volumes                  []api.VolumeMount `json:",omitempty"`
 }
 
 // Hold keeps the capacity of offers until one is taken or it expires. The offers

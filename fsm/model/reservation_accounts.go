@@ -146,27 +146,3 @@ type LinkMail struct {
 	Tries int           `json:",omitempty"`
 	Why   string        `json:",omitempty"` // the last try has failed
 }
-
-// Withheld names what an occurrence has, and a further occurrence of its series does not get; see fsm/reservation_withheld.go.
-type Withheld struct {
-	Accounts []string `json:",omitempty"` // sorted
-	Sudo     []string `json:",omitempty"` // sorted; these accounts stay
-}
-
-// Equal reports whether w and other withhold the same.
-func (w Withheld) Equal(other Withheld) bool {
-	return slices.Equal(w.Accounts, other.Accounts) && slices.Equal(w.Sudo, other.Sudo)
-}
-
-// From returns a copy of users without what is withheld.
-func (w Withheld) From(users []api.User) (left []api.User) {
-	for _, u := range users {
-		if _, found := slices.BinarySearch(w.Sudo, u.Name); found {
-			u.Admin = false
-		}
-		if _, found := slices.BinarySearch(w.Accounts, u.Name); !found {
-			left = append(left, u)
-		}
-	}
-	return left
-}

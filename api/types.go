@@ -136,7 +136,7 @@ type Reservation struct {
 	Early       *int64         `json:"earlySeconds,omitempty" doc:"how many seconds before its start it was ready; negative: late"`
 	Held        bool           `json:"held" doc:"false: hosts are promised by class and shape, and those shown may change until provisioning begins"`
 	Series      string         `json:"series,omitempty" doc:"id of the series it belongs to"`
-	Trimmed     bool           `json:"trimmed,omitempty" doc:"it is an occurrence of a series that was cancelled before it was provisioned. Its accounts and workers are no longer stored, so spec.users is empty and nodes has only the frontend"`
+	Trimmed     bool           `json:"trimmed,omitempty" doc:"it is an occurrence of a series, or a very large booking, that was cancelled before it was provisioned. Its accounts and workers are no longer stored, so spec.users is empty and nodes has only the frontend"`
 	Opens       string         `json:"opens,omitempty" doc:"id of the course that it opens outside its dates. It gets no workers"`
 	Files       *FileAccess    `json:"files,omitempty" doc:"it is access to files, which is free of charge and cannot be changed"`
 	Apps        []App          `json:"apps,omitempty" doc:"the web applications of its rolls"`

@@ -154,6 +154,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		}
 		// Trimming comes after the witness, which would take the dropped accounts for revocations.
 		t.trimCancelledOccurrences()
+		t.trimLargeCancellations()
 		b.awake = t.watched(b.awake)
 		b.writes = append(b.writes, t.writes...)
 		b.spare = t.writes[:0]

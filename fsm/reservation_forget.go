@@ -10,13 +10,12 @@ import (
 // The state keeps a closed reservation for model.ClosedLife. But booking and cancelling cost a project nothing, so a script
 // could fill the state with cancellations. A project therefore keeps only its latest cancellations.
 
-const (
-	// cancellationsWeightMax bounds the sum of weightOf over a project's cancellations. That is about 1 800 trimmed
-	// occurrences, or 20 lists of 1 000 people.
-	cancellationsWeightMax = 20_000
-	// rowWeight is the size of a reservation without its nodes and accounts, in units of one of these.
-	rowWeight = 10
-)
+// cancellationsWeightMax bounds the weight of a project's cancellations, apart from the latest one. It also bounds the weight
+// of each one, so together they take at most half of the project's limit.
+func (t *tx) cancellationsWeightMax() int {
+	m, _ := t.meta()
+	return int(m.Policy.RecordsLimit() / 4)
+}
 
 // forgetReservation removes a closed reservation from the state.
 func (t *tx) forgetReservation(r *model.Reservation) {
@@ -37,9 +36,6 @@ func reservationIfCancellation(r *model.Reservation) string {
 	}
 	return key(r.Project, r.Closed, r.Start, r.ID)
 }
-
-// weightOf estimates the size of a row. Unlike the length of its encoding, the weight is the same in all releases.
-func weightOf(r *model.Reservation) int { return rowWeight + len(r.Nodes) + len(r.Users) }
 
 // forgetOldCancellations runs after each command. It limits the cancellations of the projects to which the command has added one.
 func (t *tx) forgetOldCancellations() {
@@ -62,22 +58,41 @@ func (t *tx) limitCancellations(project string) {
 	weight := 0
 	for r := range scan(t.reader, tabReservations, "cancellation", key(project)) {
 		if r.Modified != t.index {
-			earlier, weight = append(earlier, r), weight+weightOf(r)
+			earlier, weight = append(earlier, r), weight+t.weightOf(r)
 		}
 	}
+	weightMax := t.cancellationsWeightMax()
 	for _, r := range earlier {
-		if weight <= cancellationsWeightMax {
+		if weight <= weightMax {
 			return
 		}
-		if weight -= weightOf(r); !t.standsForCourse(r) && t.has(boundedCancellations) {
+		if weight -= t.weightOf(r); !t.standsForCourse(r) && t.has(boundedCancellations) {
 			t.forgetReservation(r)
 		}
 	}
 }
 
-// standsForCourse reports whether personal links or other reservations of a course depend on the accounts of r.
+// trimLargeCancellations removes the accounts and the workers from a cancellation that alone is beyond the bound.
+func (t *tx) trimLargeCancellations() {
+	for _, w := range t.writes {
+		written, ok := w.row.(*model.Reservation)
+		if !ok || !isCancellation(written) {
+			continue
+		}
+		r, exists := first(t.reader, tabReservations, "id", key(written.ID))
+		if !exists || r.Trimmed || r.Lingers() {
+			continue
+		}
+		if t.weightOf(r) > t.cancellationsWeightMax() && !t.standsForCourse(r) && t.has(boundedCancellations) {
+			t.rewrite(trimmed(r))
+			t.updateCeiling(r.Series, nil)
+		}
+	}
+}
+
+// standsForCourse reports whether r has the accounts of a course of which another reservation has run.
 func (t *tx) standsForCourse(r *model.Reservation) bool {
 	course := t.Course(r.Course())
-	hasOthers := len(course.Dates)+len(course.Openings) > 1
-	return r.Lingers() || hasOthers && r == course.Last()
+	hasRun := func(other *model.Reservation) bool { return !isCancellation(other) }
+	return r == course.Last() && slices.ContainsFunc(slices.Concat(course.Dates, course.Openings), hasRun)
 }

@@ -2,17 +2,18 @@ package fsm
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"vcn/api"
 )
 
-// cancelLargeBookings books and cancels n clusters with 1 000 accounts each, a minute apart. It returns their ids.
+// cancelLargeBookings books and cancels n clusters with 1 000 accounts and 420 kB of keys each, a minute apart. It returns their ids.
 func (w *world) cancelLargeBookings(n int) (ids []string) {
 	users := make([]api.User, 1000)
 	for i := range users {
-		users[i] = api.User{Name: fmt.Sprint("u", i), Link: true}
+		users[i] = api.User{Name: fmt.Sprint("u", i), Keys: []string{strings.Repeat("k", 420)}}
 	}
 	for i := range n {
 		w.pass(time.Minute)
@@ -39,7 +40,7 @@ func TestProjectKeepsOnlyItsLatestCancellations(t *testing.T) {
 			revoked += len(a.AccessChanges())
 		}
 	})
-	ids := w.cancelLargeBookings(23)
+	ids := w.cancelLargeBookings(12)
 
 	v := w.f.View()
 	for i, id := range ids {
@@ -49,6 +50,9 @@ func TestProjectKeepsOnlyItsLatestCancellations(t *testing.T) {
 	}
 	if _, kept := v.Series("s"); kept || len(v.OfSeries("s")) > 0 {
 		t.Error("the series that was cancelled first is kept")
+	}
+	if size := w.f.RecordSizes("studio").Total(); size > int64(api.PolicyRecordsDefault)/3 {
+		t.Errorf("the cancellations take %d bytes", size)
 	}
 	if revoked > 0 {
 		t.Errorf("the audit trail records %d revocations", revoked)
@@ -64,7 +68,7 @@ func TestCancellationThatStandsForACourseIsKept(t *testing.T) {
 	w.work(6, abc...)
 	w.must(ReservationRelease{ID: "r2"})
 	w.must(ReservationRelease{ID: "r3"})
-	w.cancelLargeBookings(21)
+	w.cancelLargeBookings(10)
 
 	var kept []string
 	for _, r := range w.f.View().OfSeries("s") {
@@ -72,5 +76,16 @@ func TestCancellationThatStandsForACourseIsKept(t *testing.T) {
 	}
 	if fmt.Sprint(kept) != "[r1 r3]" {
 		t.Errorf("the series keeps %v, want the provisioned and the last occurrence", kept)
+	}
+}
+
+func TestOneCancellationCannotFillASmallLimit(t *testing.T) {
+	w := formed(t)
+	policy := NewSitePolicy()
+	policy.RecordsMax = int64(api.PolicyRecordsMin)
+	w.must(PolicySet{Policy: policy})
+	id := w.cancelLargeBookings(1)[0]
+	if size := w.f.RecordSizes("studio").Total(); size > policy.RecordsMax/4 || !w.get(id).Trimmed {
+		t.Errorf("the cancellation takes %d bytes", size)
 	}
 }

@@ -30,14 +30,19 @@ func (t *tx) updateCeilings() {
 		}
 	}
 	for _, id := range series {
-		s, _ := get(t.reader, tabSeries, key(id))
-		if s.Spec.Slot.Repeat == "" {
-			continue // it has a cluster for each person, and no occurrences
-		}
-		if ceiling := ceilingAfter(s.Ceiling, t.Course(id), before); !equalCeilings(ceiling, s.Ceiling) && t.has(accessCeilings) {
-			s.Ceiling = ceiling
-			t.put(tabSeries, &s)
-		}
+		t.updateCeiling(id, before)
+	}
+}
+
+// updateCeiling updates the ceiling of one series. before has the earlier versions of the rows that the command has written.
+func (t *tx) updateCeiling(series string, before map[string]*model.Reservation) {
+	s, _ := get(t.reader, tabSeries, key(series))
+	if s.Spec.Slot.Repeat == "" {
+		return // it has a cluster for each person, and no occurrences
+	}
+	if ceiling := ceilingAfter(s.Ceiling, t.Course(series), before); !equalCeilings(ceiling, s.Ceiling) && t.has(accessCeilings) {
+		s.Ceiling = ceiling
+		t.put(tabSeries, &s)
 	}
 }
 
@@ -49,7 +54,7 @@ func affectsCeiling(old, r *model.Reservation) bool {
 	return !equalCeilings(ceilingOf(old), ceilingOf(r))
 }
 
-// ceilingAfter returns the ceiling of a series after a command. before has the earlier versions of the rows that it has written.
+// ceilingAfter returns the ceiling of a series after a command.
 func ceilingAfter(ceiling *model.Ceiling, c Course, before map[string]*model.Reservation) *model.Ceiling {
 	earlierVersion := func(r *model.Reservation) *model.Reservation {
 		if old, written := before[r.ID]; written {

@@ -1,18 +1,32 @@
 package doctor
 
-import "vcn/api"
+import (
+	"slices"
 
-// Records returns a finding for the projects whose records are near the site's limit, or beyond it.
-func Records(projects []string, useOf func(project string) api.RecordsUse) []api.Finding {
-	f := api.Finding{Kind: api.FindingRecords, Problem: "the records of projects are near or beyond the limit at which a project can book nothing new",
-		Remedy: "ask their managers to cancel what is not needed, or raise the limit: vcnctl policy set --records-max SIZE"}
+	"vcn/api"
+)
+
+// RecordsMeter knows the size of each project's records, and how they can shrink.
+type RecordsMeter interface {
+	RecordsUse(project string) api.RecordsUse
+	RecordsRemedy(project string) string
+}
+
+// Records finds the projects whose records are near the site's limit, or beyond it. Projects with the same remedy share a finding.
+func Records(projects []string, meter RecordsMeter) (found []api.Finding) {
 	for _, name := range projects {
-		if use := useOf(name); use.NearlyFull() {
-			f.Things = append(f.Things, name+": "+use.String())
+		use := meter.RecordsUse(name)
+		if !use.NearlyFull() {
+			continue
 		}
+		remedy := meter.RecordsRemedy(name)
+		i := slices.IndexFunc(found, func(f api.Finding) bool { return f.Remedy == remedy })
+		if i < 0 {
+			i = len(found)
+			found = append(found, api.Finding{Kind: api.FindingRecords, Remedy: remedy,
+				Problem: "the records of projects are near or beyond the limit at which a project can book nothing new"})
+		}
+		found[i].Things = append(found[i].Things, name+": "+use.String())
 	}
-	if len(f.Things) == 0 {
-		return nil
-	}
-	return []api.Finding{f}
+	return found
 }

@@ -34,3 +34,21 @@ func TestProjectAndDoctorWarnBeforeTheRecordsAreFull(t *testing.T) {
 		decode[api.SeriesResult](t, w.op("POST", api.PathReservations, courseSpec(fmt.Sprint("course", i), 2, 500)), 201)
 	}
 }
+
+func TestDoctorAndRefusalGiveAFullProjectTheSameRemedy(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	decode[api.ProjectDetail](t, w.op("PUT", api.PathProjects+"/studio", api.ProjectSpec{Name: "studio", Quota: &api.Quota{}}), 200)
+	for i := 0; w.rig.Control.RecordsUse("studio").Bytes < int64(api.MiB); i++ {
+		decode[api.SeriesResult](t, w.op("POST", api.PathReservations, courseSpec(fmt.Sprint("course", i), 2, 500)), 201)
+	}
+	policy := decode[api.Policy](t, w.op("GET", api.PathPolicy, nil), 200)
+	policy.RecordsMax = api.MiB
+	decode[api.Policy](t, w.op("PUT", api.PathPolicy, policy), 200)
+
+	refusal := w.op("POST", api.PathReservations, courseSpec("more", 2, 1)).problem(t)
+	findings := decode[api.List[api.Finding]](t, w.op("GET", api.PathDoctor, nil), 200).Items
+	i := slices.IndexFunc(findings, func(f api.Finding) bool { return f.Kind == api.FindingRecords })
+	if i < 0 || findings[i].Remedy != refusal.Next || !strings.Contains(refusal.Next, "cancel bookings") {
+		t.Errorf("the doctor finds %+v, and the refusal advises %q", findings, refusal.Next)
+	}
+}

@@ -27,7 +27,7 @@ type doctorControl interface {
 	CA() api.CA
 	MissingBackups(ctx context.Context) (volumes []string, err error)
 	PruneFailure() error
-	RecordsUse(project string) api.RecordsUse
+	doctor.RecordsMeter
 	FollowsExtraFor(r *model.Reservation) bool
 	// Health says why what it does cannot go well on this host; nil for nothing.
 	Health() error
@@ -90,7 +90,7 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 	_, leftOut := s.catalogue(s.control)
 	out = slices.Concat(out, leftOut, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
 	projects := slices.Sorted(maps.Keys(knownProjects(v, callerOf(ctx))))
-	out = append(out, doctor.Records(projects, s.control.RecordsUse)...)
+	out = append(out, doctor.Records(projects, s.control)...)
 	return withManual(out)
 }
 

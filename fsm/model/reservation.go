@@ -117,7 +117,7 @@ type Reservation struct {
 	ByStaff      bool      `json:",omitzero"`
 	Access       Access    `json:",omitzero"`
 	LingersUntil time.Time `json:",omitzero"`
-	// Trimmed says that this cancelled occurrence no longer has its accounts and workers; see fsm/reservation_trim.go.
+	// Trimmed says that this cancelled reservation no longer has its accounts and workers; see fsm/reservation_trim.go.
 	Trimmed bool `json:",omitzero"`
 	// Files is set if it is access to files; see fsm/reservation_files.go.
 	Files FileAccess `json:",omitzero"`

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"vcn/internal/lazyregexp"
 )
@@ -176,11 +177,30 @@ func (c *checker) notify(field string, n *Notify) {
 		}
 	}
 	if n.Mail != "" {
-		local, _, _ := strings.Cut(n.Mail, "@")
-		if len(n.Mail) > MailSizeMax || len(local) > 64 || !mailShape.MatchString(n.Mail) {
+		local, domain, _ := strings.Cut(n.Mail, "@")
+		switch {
+		case !HasASCIIMailbox(n.Mail):
+			c.bad(field+".mail", n.Mail, wantASCIIMailbox)
+		case len(n.Mail) > MailSizeMax, len(local) > 64, !mailShape.MatchString(local + "@" + strings.Map(asASCIILetter, domain)):
 			c.bad(field+".mail", n.Mail, wantMail)
 		}
 	}
+}
+
+const wantASCIIMailbox = "an address with only ASCII before the @; vcn cannot send mail to others"
+
+// HasASCIIMailbox reports whether a mail address has only ASCII before the @. vcn sends mail to no other address.
+func HasASCIIMailbox(address string) bool {
+	local, _, _ := strings.Cut(address, "@")
+	return !strings.ContainsFunc(local, func(r rune) bool { return r > unicode.MaxASCII })
+}
+
+// asASCIILetter lets the letters of an international domain pass mailShape. The leader checks that it has an ASCII form.
+func asASCIILetter(r rune) rune {
+	if r > unicode.MaxASCII && unicode.In(r, unicode.Letter, unicode.Mark, unicode.Digit) {
+		return 'x'
+	}
+	return r
 }
 
 // checkWebhook says what is wrong with a webhook's address, or nothing. Whether

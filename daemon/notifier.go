@@ -45,6 +45,9 @@ func linkMailer(n config.Notify, q *notify.Queue) control.LinkMailer {
 		return nil
 	}
 	return func(ctx context.Context, m control.LinkMail) error {
+		if _, err := notify.Recipient(m.To); err != nil {
+			return errors.Join(control.ErrMailAddress, err)
+		}
 		err := q.SendLink(ctx, notify.Link(m))
 		if errors.Is(err, notify.ErrRefused) {
 			return errors.Join(control.ErrUntellable, err)

@@ -65,3 +65,10 @@ func TestTheNoteShowsNamesOfAnotherCodePage(t *testing.T) {
 		t.Errorf("got notes %q, want %s", l.Notes, want)
 	}
 }
+
+func TestANoteNamesAnAddressThatGetsNoMail(t *testing.T) {
+	l := read(t, "name,mail\nEva Lind,eva@universität.example\nJörg Roth,jörg@uni.example\n")
+	if len(l.Notes) != 1 || !strings.Contains(l.Notes[0], `line 3: vcn cannot send mail to "jörg@uni.example"`) {
+		t.Errorf("got notes %q", l.Notes)
+	}
+}

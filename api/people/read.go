@@ -187,6 +187,9 @@ func (r *reader) add(p Person) {
 	if strings.ContainsAny(p.Name, "&+/") || strings.Contains(p.Name, " and ") {
 		r.note("line %d: %q is read as one person", p.Line, shorten(p.Name))
 	}
+	if !api.HasASCIIMailbox(p.Mail) {
+		r.note("line %d: vcn cannot send mail to %q, because the part before the @ is not ASCII; give another address, or send the link yourself", p.Line, shorten(p.Mail))
+	}
 	r.open = true
 }
 

@@ -24,6 +24,9 @@ type LinkMail struct {
 	URL                      string
 }
 
+// ErrMailAddress is a LinkMailer's answer if vcn itself sends no mail to the address.
+var ErrMailAddress = errors.New("vcn cannot send mail to this address: it needs a valid domain, and before the @ only ASCII letters, digits and . _ - + = ~ '")
+
 const noLinkMail = "this site cannot mail links"
 
 func (c *Control) mailsLinks() bool { return c.cfg.MailLink != nil && c.cfg.Site != "" }
@@ -73,6 +76,9 @@ func (t *linkMailTask) send(ctx context.Context, v *fsm.View, l model.Link) (why
 		return "", false
 	}
 	t.c.cfg.Log.Warn("cannot mail a link", "course", l.Course, "account", l.Account, "err", api.HideIn(err.Error()))
+	if errors.Is(err, ErrMailAddress) {
+		return ErrMailAddress.Error(), false
+	}
 	if errors.Is(err, ErrUntellable) {
 		return "the mail system has refused this mail; check the address", false
 	}

@@ -35,6 +35,8 @@ func (p *postOffice) send(ctx context.Context, m control.LinkMail) error {
 	switch m.To {
 	case "unknown@example.org":
 		return fmt.Errorf("no such user: %w", control.ErrUntellable)
+	case "odd@example.org":
+		return control.ErrMailAddress
 	case "away@example.org":
 		return errors.New("try again")
 	}
@@ -135,4 +137,20 @@ func TestAMemberWithoutAKeyGetsAnAccount(t *testing.T) {
 			t.Errorf("%s: %v, or ann has no account", name, err)
 		}
 	}
+}
+
+func TestAnAddressThatVcnRefusesIsNotBlamedOnTheMailSystem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := controltest.New(t, controltest.Options{MailLink: new(postOffice).send})
+		id := linkedClass(t, r, "odd")
+		if err := r.Control.MakeLinks(t.Context(), caller.Caller{}, id, api.LinksRequest{Mail: true}); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		r.Control.RunLeader(ctx)
+		if l := r.Control.Links(id).Items[1]; l.State != api.LinkMailFailed || !strings.Contains(l.Message, "before the @ only ASCII") {
+			t.Errorf("the link is %s: %s", l.State, l.Message)
+		}
+	})
 }

@@ -8,8 +8,10 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
 
 	gomail "github.com/wneessen/go-mail"
+	"golang.org/x/net/idna"
 )
 
 const (
@@ -36,7 +38,20 @@ func (s *Sender) checkRecipient(address string) error {
 	if len(s.cfg.MailCommand) == 0 {
 		return fmt.Errorf("mail is off: no command is configured: %w", ErrRefused)
 	}
-	return CheckMail(address)
+	_, err := Recipient(address)
+	return err
+}
+
+// Recipient returns the address to which mail for a person is sent: an international domain is in its ASCII form.
+// Errors wrap ErrRefused.
+func Recipient(address string) (string, error) {
+	local, domain, _ := strings.Cut(address, "@")
+	if isInternational := strings.ContainsFunc(domain, func(r rune) bool { return r > unicode.MaxASCII }); isInternational && len(address) <= addressBytesMax {
+		if ascii, err := idna.Lookup.ToASCII(domain); err == nil {
+			address = local + "@" + ascii
+		}
+	}
+	return address, CheckMail(address)
 }
 
 // mail delivers by the command.
@@ -70,11 +85,15 @@ func (s *Sender) compose(m Message, subject, text string) ([]byte, error) {
 	return b, err
 }
 
-// encode returns the mail in one transfer encoding. The addresses and the ID were checked by clean, checkRecipient and New.
+// encode returns the mail in one transfer encoding. The sender and the ID were checked by clean and New.
 func (s *Sender) encode(m Message, subject, text string, encoding gomail.Encoding) ([]byte, error) {
+	to, err := Recipient(m.Mail)
+	if err != nil {
+		return nil, err
+	}
 	msg := gomail.NewMsg(gomail.WithEncoding(encoding), gomail.WithNoDefaultUserAgent())
 	msg.FromMailAddress(&netmail.Address{Name: s.cfg.Site, Address: s.cfg.MailFrom})
-	msg.ToMailAddress(&netmail.Address{Address: m.Mail})
+	msg.ToMailAddress(&netmail.Address{Address: to})
 	msg.Subject(literalSubject(subject))
 	msg.SetDateWithValue(m.Time.UTC())
 	msg.SetMessageIDWithValue(m.ID + "@" + s.domain)
@@ -83,7 +102,7 @@ func (s *Sender) encode(m Message, subject, text string, encoding gomail.Encodin
 	msg.SetGenHeader("X-Vcn-Delivery", m.ID)
 	msg.SetBodyString(gomail.TypeTextPlain, strings.ReplaceAll(text, "\n", "\r\n")) // RFC 2046 4.1.1 wants CRLF inside base64
 	var b bytes.Buffer
-	_, err := msg.WriteTo(&b)
+	_, err = msg.WriteTo(&b)
 	return bytes.ReplaceAll(b.Bytes(), []byte("\r\n"), []byte("\n")), err
 }
 

@@ -345,3 +345,18 @@ func TestMailOfALinkHasItsAddressAndNoEvent(t *testing.T) {
 		t.Errorf("an address of two lines: %v", err)
 	}
 }
+
+func TestMailToAnInternationalDomainHasItsASCIIForm(t *testing.T) {
+	path, dir := script(t, `cat >"$D/mail"`)
+	s := newSender(t, Config{MailCommand: []string{path}, MailFrom: "vcn@example.com"})
+	if err := s.mail(t.Context(), Message{ID: "1", Kind: "test", Text: "Hello.", Mail: "Eva@Universität.example"}); err != nil {
+		t.Fatal(err)
+	}
+	raw, err := os.ReadFile(filepath.Join(dir, "mail"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if header, _, _ := parsed(t, raw); header.Get("To") != "<Eva@xn--universitt-y5a.example>" {
+		t.Errorf("it is sent to %s", header.Get("To"))
+	}
+}

@@ -26,16 +26,16 @@ func StatusCommand(a *app.App) *cobra.Command {
 				case s.Forming:
 					state = fmt.Sprintf("forming: %d of %d voters are here", s.Voters, s.Expect)
 				case s.Leader == "":
-					state = "without a leader: read only"
+					state = "this host reaches no leader: read only"
 				case s.Trouble != "":
 					state = s.Trouble
 				}
-				leader := s.Leader
+				leader, hosts := s.Leader, fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts)
 				if leader == "" {
-					leader = "none"
+					leader, hosts = "none that this host reaches", fmt.Sprintf("this host reaches %d of %d", s.HostsAlive, s.Hosts)
 				}
 				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
-					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
+					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", hosts,
 					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", version.Display(s.Version)}
 				if s.Rotation != "" {
 					about = append(about, "Rotation", s.Rotation)

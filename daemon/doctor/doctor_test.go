@@ -66,7 +66,7 @@ func TestFindingsRestOnWhatHostsDo(t *testing.T) {
 		{"a host restarts", func(s *doctor.Sight) { s.Members[id(1)] = away }, "", nil},
 		{"a report is late", func(s *doctor.Sight) { s.Members[id(3)] = doctor.Member{Silent: 2 * time.Minute} }, "", nil},
 		{"no leader", func(s *doctor.Sight) { s.Leader, s.Leads, s.Members[id(1)], s.Members[id(2)] = "", false, away, away }, changes,
-			[]string{"no host leads (of 3 voters, h1 does not answer, h2 does not answer)", "h1: it does not answer", "h2: it does not answer"}},
+			[]string{"this host reaches no leader (of 3 voters, it cannot reach h1, it cannot reach h2)", "h1: this host cannot reach it", "h2: this host cannot reach it"}},
 		{"a full voter and a dead one", func(s *doctor.Sight) {
 			s.Stalled, s.Members[id(2)] = true, away
 			says(s, 1, vitals.Vitals{Unwritable: "no space left on device"})
@@ -240,5 +240,21 @@ func TestOnlyOperatorsLearnWhyAShareIsNotOffered(t *testing.T) {
 	wants(t, r, "h2: it does not offer the share genomes: /mnt/x is not mounted")
 	if len(r.Warnings) > 0 || r.Trouble != "" {
 		t.Errorf("the status says %q, %q", r.Trouble, r.Warnings)
+	}
+}
+
+func TestAHostThatIsCutOffAdvisesNothingDestructive(t *testing.T) {
+	s := well(controltest.New(t, controltest.Options{Hosts: 3}))
+	away := doctor.Member{Votes: true, Away: true}
+	s.Leader, s.Leads, s.Members[id(1)], s.Members[id(2)] = "", false, away, away
+	found := doctor.Examine(s).Findings
+	if len(found) == 0 {
+		t.Fatal("it finds nothing")
+	}
+	for _, f := range found {
+		isDestructive := strings.Contains(f.Remedy, "vcnd recover") || strings.Contains(f.Remedy, "host forget")
+		if isDestructive || !strings.HasPrefix(f.Remedy, "check this host's network, and ask another host first") {
+			t.Errorf("%s: the remedy is %q", f.Problem, f.Remedy)
+		}
 	}
 }

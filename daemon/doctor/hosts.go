@@ -37,6 +37,9 @@ func (e *exam) host(h *model.Host) {
 	case h.Status != model.HostAlive && h.RebootState() == api.RebootRebooting:
 		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: vcnctl host reboot --wait"))
 		return
+	case m.Away && e.Leader == "":
+		e.find(about("this host cannot reach it", "check this host's network, and ask another host first. If no host reaches it, start it; journalctl -u vcnd there says why it stopped"))
+		return
 	case h.Status != model.HostAlive:
 		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
 		return

@@ -8,13 +8,17 @@ import (
 	"vcn/api"
 )
 
+// remedyNoLeader is for a host that cannot tell whether the others are down, or whether it is cut off from them.
+const remedyNoLeader = "check this host's network, and ask another host first: the others may work without this one. " +
+	"If none of them reaches a leader, bring a majority of the voters back to work; if they are lost for good, see docs/howto/recover.md"
+
 // leader finds what keeps every change from being made.
 func (e *exam) leader() {
 	const remedy = "bring a majority of the voters back to work; if they are lost for good, run vcnd recover on one that is left"
 	f := api.Finding{Kind: api.FindingLeader, Remedy: remedy}
 	switch {
 	case e.Leader == "":
-		f.Problem = "no host leads" + e.unfitVoters()
+		f.Problem, f.Remedy = "this host reaches no leader"+e.unfitVoters(), remedyNoLeader
 	case e.Stalled || e.vitals(e.Leader).Stalled:
 		f.Problem = "changes do not commit: no majority of the voters writes the log of " + e.name(e.Leader) + e.unfitVoters()
 	case !e.Leads:
@@ -41,6 +45,8 @@ func (e *exam) unfitVoters() string {
 		}
 		voters++
 		switch {
+		case m.Away && e.Leader == "":
+			unfit = append(unfit, "it cannot reach "+h.Name)
 		case m.Away:
 			unfit = append(unfit, h.Name+" does not answer")
 		case m.Vitals.Unwritable != "":

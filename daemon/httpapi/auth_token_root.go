@@ -20,8 +20,8 @@ const PathOperatorToken = "/internal/token"
 func (s tokenRoutes) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
 	peer := s.peer(r)
 	if _, _, leads := s.cfg.Cluster.Leader(); !leads && !s.cfg.Cluster.IsLeader() {
-		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "no host leads now",
-			"start vcnd on a majority of the voters; if they are lost for good: vcnd recover"))
+		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "this host reaches no leader",
+			"check this host's network, and try on another host first. If no host leads, start vcnd on a majority of the voters; if they are lost for good: vcnd recover"))
 		return
 	}
 	var in api.TokenRequest

@@ -36,7 +36,11 @@ func (s hostRoutes) registerHosts() {
 	add(s, operation("listHosts", http.MethodGet, api.PathHosts, "The hosts there are, with what is free on each now", "", 200, caller.ReadHosts),
 		func(context.Context, *nothing) (*listOf[api.Host], error) {
 			v := s.cfg.State.View()
-			return listAt(v.Index(), s.presenter(v).Hosts(s.cfg.Cluster.Members())), nil
+			members := s.cfg.Cluster.Members()
+			if _, _, reachesLeader := s.cfg.Cluster.Leader(); !reachesLeader && !s.cfg.Cluster.IsLeader() {
+				members = present.WithoutLeader(members)
+			}
+			return listAt(v.Index(), s.presenter(v).Hosts(members)), nil
 		})
 	addRequest(s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
 		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, caller.ManageHosts, http.StatusNotFound)),

@@ -142,5 +142,5 @@ func outcomeUnknown(detail string) *api.Problem {
 // noLeader says that nobody leads now.
 func noLeader(detail string) *api.Problem {
 	return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, detail,
-		"try again in a moment; a new leader is usually chosen within a second. If it lasts, half of the voters or more may be down: tell the operator")
+		"try again in a moment; a new leader is usually chosen within a second. If it lasts, this host may be cut off, or half of the voters or more may be down: ask another host, and tell the operator")
 }

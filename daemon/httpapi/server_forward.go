@@ -97,7 +97,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		s.serveStale(w, r, body)
 		return
 	}
-	writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait))) // changeAnswer makes it 504 after a lost answer
+	writeProblem(w, noLeader(fmt.Sprintf("this host reaches no leader (waited %v)", s.cfg.LeaderWait))) // changeAnswer makes it 504 after a lost answer
 }
 
 // withShorterWait returns a long poll that ends when it would have ended at the leader that was lost. Its client

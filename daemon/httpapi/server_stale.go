@@ -152,7 +152,7 @@ func (s *Server) outOfDate() *api.Problem {
 	}
 	return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader,
 		fmt.Sprintf("host %s %s, so it does not know which tokens were revoked", s.cfg.HostName, cause),
-		"ask another host. If none leads, an operator has to start vcnd on a majority of the voters, or run vcnd recover if they are lost for good. "+
+		"ask another host, and check the network of "+s.cfg.HostName+". If no host leads, an operator has to start vcnd on a majority of the voters, or run vcnd recover if they are lost for good. "+
 			"On "+s.cfg.HostName+" itself, vcnctl status and vcnctl doctor still work with an operator's token")
 }
 

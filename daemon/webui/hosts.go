@@ -171,7 +171,7 @@ func verdict(b hostsBody) string {
 func findingsOfStatus(status api.Status, hosts []api.Host) []api.Finding {
 	out := []api.Finding{{Problem: "The hosts could not be examined in time, so this list may lack something."}}
 	if status.Leader == "" {
-		out = append(out, api.Finding{Problem: "No host leads: nothing can be reserved or changed until more voters answer."})
+		out = append(out, api.Finding{Problem: "This host reaches no leader, so nothing can be reserved or changed through it. Check its network, and ask another host."})
 	}
 	for _, h := range hosts {
 		if h.Status == "dead" {

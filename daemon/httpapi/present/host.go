@@ -40,6 +40,18 @@ type Program struct {
 // Votes reports whether a host with this Member.Raft is a voter.
 func Votes(raft string) bool { return raft == "leader" || raft == "voter" }
 
+// WithoutLeader returns the members as a host may show them that reaches no leader. That host may be the one that is cut
+// off, so it does not know whether the others are dead.
+func WithoutLeader(members []Member) []Member {
+	members = slices.Clone(members)
+	for i, m := range members {
+		if m.Status == model.HostDead {
+			members[i].Status = "unknown"
+		}
+	}
+	return members
+}
+
 // HostName returns the name of a host, also of a forgotten one, or else its id.
 func (pr *Presenter) HostName(id string) string { return cmp.Or(pr.host(id).name, id) }
 

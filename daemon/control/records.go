@@ -61,12 +61,13 @@ func growthOf(v *fsm.View, cmd fsm.Command) growth {
 			return growth{project: cmd.Project, reserve: reserveIf(cmd.From != "" || cmd.Backup != "")}
 		}
 	case fsm.ReservationChange:
-		if !onlyRemovesAccounts(cmd) {
-			return changeOf(cmd.ID)
-		}
-		if r, _ := v.Reservation(cmd.ID); !r.Running() {
+		switch r, _ := v.Reservation(cmd.ID); {
+		case onlyRemovesAccounts(cmd) && r.Running():
+			return growth{}
+		case onlyRemovesAccounts(cmd), !enlarges(cmd, &r):
 			return growth{project: r.Project, reserve: reserveForRemovals}
 		}
+		return changeOf(cmd.ID)
 	case fsm.ReservationResume:
 		return changeOf(cmd.ID)
 	case fsm.NodePower:
@@ -88,10 +89,25 @@ func growthOf(v *fsm.View, cmd fsm.Command) growth {
 	case fsm.VolumeRefill:
 		d, _ := v.DataVolume(cmd.Volume)
 		return growth{project: d.Project, reserve: reserveForChanges}
+	case fsm.InvitationSet:
+		if !cmd.Revoke && !cmd.Invitation.Again { // a manager who has lost the login must be able to make room
+			return growth{project: cmd.Invitation.Project, reserve: reserveForChanges}
+		}
 	case fsm.TokenCreate:
 		return growth{project: cmd.Token.Project, reserve: reserveForChanges}
 	}
 	return growth{}
+}
+
+// enlarges reports whether a change adds accounts, nodes or time to a reservation. Other changes may be needed to narrow
+// access or to save data.
+func enlarges(cmd fsm.ReservationChange, r *model.Reservation) bool {
+	users := cmd.Spec.Users
+	if cmd.Accounts != nil {
+		users = cmd.Accounts.Set
+	}
+	isNew := func(u api.User) bool { return !r.HasAccount(u.Name) }
+	return slices.ContainsFunc(users, isNew) || len(cmd.Nodes) > len(r.Nodes) || cmd.End.After(r.End)
 }
 
 // onlyRemovesAccounts reports whether a change removes accounts, and adds or changes none.

@@ -93,8 +93,21 @@ func TestProjectBeyondItsReserveCanStillLockOutAndRelease(t *testing.T) {
 	wantRefusalWith(t, fillRecords(t, r, 0), recordsRefusal)
 	setRecordsMax(t, r, api.MiB)
 
-	_, err := r.Control.Change(t.Context(), caller.Caller{}, running, api.Change{Title: new("Mine")}, "")
+	_, err := r.Control.Change(t.Context(), caller.Caller{}, running, api.Change{Extend: new("1h")}, "")
 	wantRefusalWith(t, err, recordsRefusal)
+	_, err = r.Control.Change(t.Context(), caller.Caller{}, running, api.Change{Users: []api.User{{Name: "guest", Keys: []string{secondKey}}}}, "")
+	wantRefusalWith(t, err, recordsRefusal)
+	_, err = r.Control.Invite(t.Context(), memberOperator, "studio", api.InvitationRequest{Name: "friend"}, false)
+	wantRefusalWith(t, err, recordsRefusal)
+	for _, narrows := range []api.Change{
+		{Reach: &[]string{"none"}},
+		{Users: []api.User{{Name: "bob", Keys: []string{secondKey}}}},
+		{Shorten: new("5m")},
+		{AtEnd: &api.AtEnd{KeepHomes: "saved"}},
+		{AtEnd: &api.AtEnd{Action: api.EndPark}},
+	} {
+		mustChange(t, r, running, narrows)
+	}
 	mustChange(t, r, running, api.Change{RemoveUsers: []string{"bob"}})
 	booked, _ := r.FSM.View().ReservationByName("studio", "large-0")
 	mustChange(t, r, booked.ID, api.Change{RemoveUsers: []string{booked.Spec.Users[1].Name}})

@@ -97,7 +97,7 @@ func (q Quantity) String() string {
 // Short is for people: rounded down to one digit after the point where the
 // exact text would be long, such as 15.5GiB. It is not for ParseQuantity.
 func (q Quantity) Short() string {
-	if s := q.String(); len(s) <= len("1023MiB") {
+	if s := q.String(); len(s) <= len("1023MiB") && (q < 10*KiB || q%KiB == 0) {
 		return s
 	}
 	for _, u := range quantityUnits {

@@ -57,7 +57,7 @@ func TestQuantityText(t *testing.T) {
 		q           Quantity
 		text, short string
 	}{
-		{0, "0", "0"}, {-5, "0", "0"}, {4 * GiB, "4GiB", "4GiB"}, {1536 * MiB, "1536MiB", "1536MiB"}, {1025, "1025B", "1025B"},
+		{0, "0", "0"}, {-5, "0", "0"}, {4 * GiB, "4GiB", "4GiB"}, {1536 * MiB, "1536MiB", "1536MiB"}, {1025, "1025B", "1025B"}, {713163, "713163B", "696.4KiB"},
 		{16*GiB - 4096, "16777212KiB", "15.9GiB"}, {512 * MiB, "512MiB", "512MiB"}, {3*TiB + 100*GiB, "3172GiB", "3172GiB"},
 	} {
 		if c.q.String() != c.text || c.q.Short() != c.short {

@@ -50,6 +50,7 @@ func TestReadRefusesGarbledNamesAndSaysWhy(t *testing.T) {
 		"UTF-8 that was encoded twice":   {"Anna MÃ¼ller", "wrong encoding"},
 		"UTF-8 mixed with Windows-1252":  {"Zo\xe9 Lind\nAnna Müller", "wrong encoding"},
 		"Windows-1250":                   {encode(t, charmap.Windows1250, "Lech Wałęsa"), "wrong encoding"},
+		"UTF-16 cut in a character":      {strings.TrimSuffix(encode(t, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "name,mail\nBen Roth,b@uni.example"), "\x00"), "cut off"},
 		"DOS":                            {encode(t, charmap.CodePage850, "Anna Müller"), "Save it as UTF-8"},
 		"UTF-16 with no byte-order mark": {encode(t, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "Anna"), "without a byte-order mark"},
 	} {

@@ -231,6 +231,8 @@ func (p Person) wrong() (value, want string) {
 		}
 	}
 	switch {
+	case strings.Contains(p.Mail+p.Number, "\ufffd"):
+		return p.Label(), "the whole row: a character of its address or number is broken. If the file is cut off, copy it again"
 	case shortened.MatchString(p.Login):
 		return p.Login, "the whole login: a spreadsheet has shortened the number. Format that column as text"
 	case p.Login == "" && accountOf(p.Name) == "" && accountOf(localPart(p.Mail)) == "",

@@ -80,7 +80,11 @@ func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
 }
 
 func wrongKind(b bearer, next string) *api.Problem {
-	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("a %s token may not do this", b.Kind), next)
+	article := "a"
+	if b.Kind == api.TokenOperator {
+		article = "an"
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("%s %s token may not do this", article, b.Kind), next)
 }
 
 // admitHeader admits the token in a header Authorization, by this host's state.

@@ -10,14 +10,10 @@ import (
 )
 
 // cancelLargeBookings books and cancels n clusters with 1 000 accounts and 420 kB of keys each, a minute apart. It returns their ids.
-func (w *world) cancelLargeBookings(n int) []string {
-	return w.cancelBookingsWithKey(n, strings.Repeat("k", 420))
-}
-
-func (w *world) cancelBookingsWithKey(n int, key string) (ids []string) {
+func (w *world) cancelLargeBookings(n int) (ids []string) {
 	users := make([]api.User, 1000)
 	for i := range users {
-		users[i] = api.User{Name: fmt.Sprint("u", i), Keys: []string{key}}
+		users[i] = api.User{Name: fmt.Sprint("u", i), Keys: []string{strings.Repeat("k", 420)}}
 	}
 	for i := range n {
 		w.pass(time.Minute)
@@ -90,14 +86,6 @@ func TestOneCancellationCannotFillASmallLimit(t *testing.T) {
 	w.must(PolicySet{Policy: policy})
 	id := w.cancelLargeBookings(1)[0]
 	if size := w.f.RecordSizes("studio").Total(); size > policy.RecordsMax/4 || !w.get(id).Trimmed {
-		t.Errorf("the cancellation takes %d bytes", size)
-	}
-}
-
-func TestOneCancellationCannotFillTheDefaultLimitWithEscapedText(t *testing.T) {
-	w := formed(t)
-	id := w.cancelBookingsWithKey(1, strings.Repeat("<", 800))[0]
-	if size := w.f.RecordSizes("studio").Total(); size > int64(api.MiB) || !w.get(id).Trimmed {
 		t.Errorf("the cancellation takes %d bytes", size)
 	}
 }

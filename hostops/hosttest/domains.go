@@ -238,8 +238,9 @@ func domainInvalid(t *testing.T, ctx context.Context, e DomainsEnv) {
 		"bad MAC":       func(s *hostops.DomainSpec) { s.NICs = []hostops.NIC{{MAC: "nonsense", Bridge: "b"}} },
 		"multicast MAC": func(s *hostops.DomainSpec) { s.NICs = []hostops.NIC{{MAC: "01:00:5e:00:00:01", Bridge: "b"}} },
 		"relative path": func(s *hostops.DomainSpec) { s.SeedPath = "seed.iso" },
-		"a long serial number": func(s *hostops.DomainSpec) {
-			s.Data = []hostops.DataDisk{{Serial: strings.Repeat("x", 21), Disk: hostops.Disk{Path: "/x"}}}
+		"serial numbers that a guest cannot tell apart": func(s *hostops.DomainSpec) {
+			seen := strings.Repeat("x", 20)
+			s.Data = []hostops.DataDisk{{Serial: seen + "a", Disk: hostops.Disk{Path: "/x"}}, {Serial: seen + "b", Disk: hostops.Disk{Path: "/y"}}}
 		},
 		"one serial number twice": func(s *hostops.DomainSpec) {
 			s.Data = []hostops.DataDisk{{Serial: "a", Disk: hostops.Disk{Path: "/x"}}, {Serial: "a", Disk: hostops.Disk{Path: "/y"}}}

@@ -89,7 +89,7 @@ func TestAfterAPowerCutALoneVoterRefusesRevokedTokens_Slow(t *testing.T) {
 			})
 		}
 	}
-	for path, want := range map[string]string{api.PathStatus: `"hostsAlive":1`, api.PathDoctor: "of 3 voters, h2 does not answer", api.PathHosts: `"h3"`} {
+	for path, want := range map[string]string{api.PathStatus: `"hostsAlive":1`, api.PathDoctor: "of 3 voters, h2 cannot be reached", api.PathHosts: `"h3"`} {
 		asks.Go(func() {
 			a := s.get(1, operator.Secret, path)
 			if a.Code != 200 || !strings.Contains(a.Body.String(), want) {

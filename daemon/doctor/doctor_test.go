@@ -66,7 +66,7 @@ func TestFindingsRestOnWhatHostsDo(t *testing.T) {
 		{"a host restarts", func(s *doctor.Sight) { s.Members[id(1)] = away }, "", nil},
 		{"a report is late", func(s *doctor.Sight) { s.Members[id(3)] = doctor.Member{Silent: 2 * time.Minute} }, "", nil},
 		{"no leader", func(s *doctor.Sight) { s.Leader, s.Leads, s.Members[id(1)], s.Members[id(2)] = "", false, away, away }, changes,
-			[]string{"this host reaches no leader (of 3 voters, it cannot reach h1, it cannot reach h2)", "h1: this host cannot reach it", "h2: this host cannot reach it"}},
+			[]string{"this host reaches no leader (of 3 voters, h1 cannot be reached, h2 cannot be reached)", "h1: this host cannot reach it", "h2: this host cannot reach it"}},
 		{"a full voter and a dead one", func(s *doctor.Sight) {
 			s.Stalled, s.Members[id(2)] = true, away
 			says(s, 1, vitals.Vitals{Unwritable: "no space left on device"})

@@ -46,7 +46,7 @@ func (e *exam) unfitVoters() string {
 		voters++
 		switch {
 		case m.Away && e.Leader == "":
-			unfit = append(unfit, "it cannot reach "+h.Name)
+			unfit = append(unfit, h.Name+" cannot be reached")
 		case m.Away:
 			unfit = append(unfit, h.Name+" does not answer")
 		case m.Vitals.Unwritable != "":

@@ -27,7 +27,7 @@ func (c *Control) PurgeVolume(ctx context.Context, who caller.Caller, id string)
 }
 
 func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.VolumeDelete) error {
-	if err := c.checkDecision(who, cmd.ID, "delete it"); err != nil {
+	if err := cmp.Or(c.checkDecision(who, cmd.ID, "delete it"), c.checkLeftover(who, cmd.ID, "delete it")); err != nil {
 		return err
 	}
 	_, err := c.apply(ctx, cmd)

@@ -116,6 +116,7 @@ func TestCopiesOfAPurgedVolumeStayForManagers(t *testing.T) {
 			"copy":    create(s.member, api.VolumeRequest{Name: "found", From: snapshot.Name}),
 			"keep":    c.ChangeVolume(ctx, s.member, snapshot.ID, api.VolumeChange{For: new("30d")}),
 			"back up": c.BackUpVolume(ctx, s.member, snapshot.ID),
+			"delete":  c.DeleteVolume(ctx, s.member, snapshot.ID),
 			"mount":   mountErr,
 			"open":    openErr,
 		} {

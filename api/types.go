@@ -229,6 +229,9 @@ type Node struct {
 	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
 	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
 
+	KeepsOldDisk bool `json:"keepsOldDisk,omitempty" doc:"if it gets a new disk, its present one becomes the deleted volume CLUSTER.NODE"`
+	OnlyScratch  bool `json:"onlyScratch,omitempty" doc:"it has files of /scratch that no other node could take over, so a new disk needs allowDataLoss"`
+
 	NextCPUs   int      `json:"nextCpus,omitempty" doc:"only of a running frontend whose size was changed: its cores from its next restart on"`
 	NextMemory Quantity `json:"nextMemory,omitempty" doc:"its memory from that restart on"`
 

@@ -71,10 +71,7 @@ The only data node of /scratch is skipped, unless --allow-data-loss is given.`,
 			return err
 		}
 		if all {
-			r, err := app.Ask(ctx, a, "the cluster", func(c *client.Client) (api.Reservation, error) {
-				r, _, err := c.Reservation(ctx, args[0], 0, 0)
-				return r, err
-			})
+			r, err := askCluster(ctx, a, args[0])
 			if err != nil {
 				return err
 			}
@@ -90,12 +87,10 @@ The only data node of /scratch is skipped, unless --allow-data-loss is given.`,
 
 // allWorkers returns the workers that --all means. Without consent it skips the only data node of /scratch, and says so.
 func allWorkers(a *app.App, r api.Reservation, mayLoseData bool) (names []string) {
-	scratch := r.Spec.ScratchSpace()
-	skipsScratch := !mayLoseData && scratch != nil && scratch.Over == 1
 	for _, n := range r.Nodes {
 		switch {
 		case n.Role != api.RoleWorker:
-		case skipsScratch && isScratchNode(n.Name):
+		case n.OnlyScratch && !mayLoseData:
 			fmt.Fprintln(a.Stderr, app.OneLine(fmt.Sprintf("%s is skipped, because it has the only copy of /scratch. If that may be lost: "+
 				"vcnctl node reinstall %s %[1]s --allow-data-loss %[2]s", n.Name, r.Name)))
 		default:
@@ -140,10 +135,11 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 	if slices.Contains(nodes, api.FrontendName) {
 		lines = append(lines, "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.")
 	}
-	lines = append(lines, fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.", progress.SomeNodes(nodes), ref))
-	if slices.Contains(nodes, api.FrontendName) {
-		lines = append(lines, "The old disk of the frontend can be taken back like a deleted volume, if the site keeps those.")
+	r, err := askCluster(ctx, a, ref)
+	if err != nil {
+		return err
 	}
+	lines = append(lines, fateOfDisks(r, nodes)...)
 	updates, err := software.AskNodes(ctx, a, ref, nodes)
 	switch {
 	case err == nil:
@@ -159,7 +155,24 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 	return consent.Obtain(ctx, a, updates, strings.Join(lines, "\n")+"\nGive them new disks?", "nothing was done")
 }
 
-// isScratchNode reports whether a node is of the group scratch. Workers are named GROUP-NUMBER.
-func isScratchNode(name string) bool {
-	return name[:max(strings.LastIndexByte(name, '-'), 0)] == api.ScratchGroup
+// fateOfDisks says which of the nodes' present disks are lost, and which can be taken back.
+func fateOfDisks(r api.Reservation, nodes []string) (lines []string) {
+	lost := slices.Clone(nodes)
+	for _, n := range r.Nodes {
+		if i := slices.Index(lost, n.Name); i >= 0 && n.KeepsOldDisk {
+			lost = slices.Delete(lost, i, i+1)
+			lines = append(lines, fmt.Sprintf("The old disk of %s becomes a deleted volume: vcnctl volume undelete %s.%[1]s takes it back.", n.Name, r.Name))
+		}
+	}
+	if len(lost) > 0 {
+		lines = append(lines, fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.", progress.SomeNodes(lost), r.Name))
+	}
+	return lines
+}
+
+func askCluster(ctx context.Context, a *app.App, ref string) (api.Reservation, error) {
+	return app.Ask(ctx, a, "the cluster", func(c *client.Client) (api.Reservation, error) {
+		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		return r, err
+	})
 }

@@ -56,6 +56,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, TakesNoJobs: whyNoJobs[n.Name], Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
 			NextCPUs: n.NextSize.CPUs, NextMemory: api.Quantity(n.NextSize.MemoryBytes),
 			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: pr.copies(n.Location()), Until: n.Until,
+			KeepsOldDisk: r.HasOwnFiles(&n) && pr.v.OldDisk(&r, &n) == fsm.OldDiskKept, OnlyScratch: r.AloneKeepsScratch(&n),
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: pr.source.HostKey(r, n.Name), Former: r.FormerAddress}

@@ -47,9 +47,15 @@ func (t *tx) purgeHomes(r *model.Reservation, who string) {
 	if r.Purge = true; r.Live() {
 		t.save(clone(r))
 	}
-	if v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(homeDiskID(r.ID))); ok && v.Recoverable() && v.Deleted.Of == r.ID {
+	if v, ok := t.deletedHomes(r); ok {
 		t.deleteData(v, endOf(r, by("deleted", who)))
 	}
+}
+
+// deletedHomes returns the homes that were deleted at the end of a reservation, if they can still be taken back.
+func (t *tx) deletedHomes(r *model.Reservation) (*model.DataVolume, bool) {
+	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(homeDiskID(r.ID)))
+	return v, ok && v.Recoverable() && v.Deleted.Of == r.ID
 }
 
 // leaveHomes is called when a reservation is closed. The cluster's disk is deleted by then. The

@@ -347,6 +347,9 @@ func (t *tx) close(r *model.Reservation) {
 	if r.VLAN != 0 && !t.has(plainEventTexts) {
 		text += fmt.Sprintf("; VLAN %d is free", r.VLAN)
 	}
+	if homes, ok := t.deletedHomes(r); ok && r.HomesDeleted && !homes.Overdue {
+		text += "; its homes are deleted; " + undeleteAdvice(homes)
+	}
 	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)
 	going := r.GivingBack()
 	r.Plugs = nil

@@ -62,7 +62,7 @@ var told = map[string]bool{
 	"reservation.degraded": true, "reservation.degraded.cleared": true, "reservation.missing_resources": true,
 	"reservation.missing_resources.cleared": true, "reservation.resources_changed": true, "reservation.shrunk": true, "reservation.maintenance": true,
 	"reservation.disk_full": true, "reservation.disk_full.cleared": true, "reservation.address_changed": true, "reservation.host_shutting_down": true,
-	"node.room_lent": true, "node.disk_replaced": true, "node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
+	"node.room_lent": true, "node.disk_replaced": true, "node.disk_kept": true, "node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
 	diskLost: true, cutOff: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
 	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,

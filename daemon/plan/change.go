@@ -53,9 +53,14 @@ func (w *changePlan) losesData() bool { return len(w.losses()) > 0 }
 func (w *changePlan) losses() []string {
 	var out []string
 	for _, f := range w.fields {
-		if f.How == api.HowLosesData {
-			out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %s → %s: %s", f.Field, f.From, f.To, f.Note), ": "))
+		if f.How != api.HowLosesData {
+			continue
 		}
+		change := f.To
+		if f.From != "" {
+			change = f.From + " → " + f.To
+		}
+		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", f.Field, change, f.Note), ": "))
 	}
 	return out
 }

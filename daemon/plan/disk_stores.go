@@ -130,6 +130,7 @@ func (w storeFilter) refuses(h model.Host) string {
 // roomiest returns the store that has most room during the whole time of a booking.
 func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w storeFilter) (string, error) {
 	best, most, snapshots := "", int64(0), siteSnapshotBytes(v)
+	var tried []string
 	var reasons []string
 	for _, h := range stores(v) {
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
@@ -139,6 +140,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 			reasons = append(reasons, h.Name+" cannot be used: "+why)
 			continue
 		}
+		tried = append(tried, h.ID)
 		free, _ := inv.Free(h.ID, b.From, b.Until)
 		if !w.exists { // the site's snapshots book nothing, so their disk space counts as free
 			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-snapshots[h.ID]) + snapshots[h.ID]
@@ -162,7 +164,8 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 		reasons = []string{"there is no other store of class " + w.class}
 	}
 	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
-		Causes: wording.Plain(reasons...), Next: advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
+		Causes: append(wording.Plain(reasons...), deletedCauses(v, b.From, tried)...),
+		Next:   advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.

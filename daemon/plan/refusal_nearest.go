@@ -34,6 +34,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 	if closed := closureCauses(v, no.short); closed != nil {
 		p.Causes = closed
 	}
+	p.Causes = slices.Concat(p.Causes, deletedCausesOf(v, no.short))
 	p.Next = slices.DeleteFunc(slices.Clone(p.Next), func(step api.Remedy) bool { return p.InVain && step.Kind == api.RemedyWaitlist })
 	if why, next := a.ownOffers(); why != "" {
 		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}

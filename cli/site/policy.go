@@ -126,7 +126,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 
 func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, kind string) {
 	app.LengthVar(fl, &s.Every, kind, "", "interval of the "+kind+" of homes and volumes whose owners set no schedule, 15m-1y, or never")
-	fl.IntVar(&s.Keep, kind+"-keep", 0, "how many of these "+kind+" stay, 1-400; a lower number deletes the older ones")
+	fl.IntVar(&s.Keep, kind+"-keep", 0, "how many of these "+kind+" stay, 1-400; those that exist keep their expiry")
 }
 
 func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.FlagSet) error {

@@ -29,7 +29,8 @@ func volumeDeleteCommand(a *app.App) *cobra.Command {
 		Long: `Deletes a data volume, by name or id. vcnctl volume undelete takes it back for as long as
 vcnctl policy show says. Snapshots and backups that were made by hand stay, and one under way is
 finished. Scheduled ones stay until they expire, also after --purge; vcnctl volume erase removes them.
-One that a reservation names is refused: release that first. At a terminal it asks before.`,
+A snapshot by the site's schedule counts for no quota, and cannot be taken back if you delete it.
+A volume that a reservation names is refused: release that first. At a terminal it asks before.`,
 		Example: app.Examples("It is not needed any more", "vcnctl volume delete course", "For good", "vcnctl volume delete course --purge",
 			"One that was deleted before, for good", "vcnctl volume delete course --deleted --purge"),
 		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a),
@@ -241,11 +242,8 @@ func awaitEnd(ctx context.Context, a *app.App, c *client.Client, cluster, projec
 	return err
 }
 
-// showUse says until when and how a volume can be used that is back. It had the name former.
+// showUse says how to mount a volume that was taken back. former is the name that it had while it was deleted.
 func showUse(a *app.App, v api.Volume, former string) {
-	if v.Expires != nil {
-		a.Note("%s expires at %s, because its store is promised to others after that", app.Printable(v.Name), a.ClockTime(*v.Expires))
-	}
 	cluster, m := "NAME", api.VolumeMount{Name: v.Name, Mount: "/data", ReadOnly: v.SnapshotOf != nil}
 	if of, homes := api.HomesOf(former); homes {
 		cluster, m.Mount = of, api.HomeMount

@@ -34,15 +34,15 @@ func BackupExpiry(b api.Backup, now time.Time, format func(time.Time) string) st
 	return "no date yet"
 }
 
-// Surplus counts the scheduled copies that a changed schedule no longer keeps.
-type Surplus struct {
+// Dropped counts the scheduled copies that a changed schedule no longer keeps.
+type Dropped struct {
 	Kind Kind
 	// Now are deleted at once, because their retention is over. Later are deleted when it ends.
 	Now, Later int
 }
 
 // Text says what becomes of the copies. It is empty if there are none.
-func (s Surplus) Text(volume string) string {
+func (s Dropped) Text(volume string) string {
 	switch {
 	case s.Now > 0 && s.Later > 0:
 		return fmt.Sprintf("vcn deletes %d of the %s of %s now, and %d more when their retention ends", s.Now, s.Kind, volume, s.Later)
@@ -54,9 +54,15 @@ func (s Surplus) Text(volume string) string {
 	return ""
 }
 
-// Surplus counts the copies that a volume's schedule keeps now, and would not keep after a change.
-func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule, now time.Time) (Surplus, error) {
-	out, old := Surplus{Kind: k}, k.Schedule(v)
+// Surplus counts the copies of a volume that a change of its schedule deletes at once.
+func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule) (int, error) {
+	dropped, err := k.DroppedBy(ctx, c, v, change, time.Now())
+	return dropped.Now, err
+}
+
+// DroppedBy counts the copies that a volume's schedule keeps now, and would not keep after a change.
+func (k Kind) DroppedBy(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule, now time.Time) (Dropped, error) {
+	out, old := Dropped{Kind: k}, k.Schedule(v)
 	if change == nil || old == nil {
 		return out, nil
 	}

@@ -120,7 +120,7 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 // surplusWarning says how many copies the change of a schedule deletes, and whether any may be deleted at once. The
 // text is empty if the change deletes none.
 func surplusWarning(ctx context.Context, a *app.App, c *client.Client, v api.Volume, kind copies.Kind, change *api.Schedule) (text string, atOnce bool) {
-	surplus, err := kind.Surplus(ctx, c, v, change, a.Now())
+	surplus, err := kind.DroppedBy(ctx, c, v, change, a.Now())
 	if err != nil {
 		return fmt.Sprintf("vcn deletes an unknown number of the %s of %s when their retention has ended", kind, app.Printable(v.Name)), true
 	}

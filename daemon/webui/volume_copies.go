@@ -131,11 +131,12 @@ func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*
 	}
 	next := typed.Over(had)
 	if typedIn(r, field+"-fewer") == "" {
-		if surplus, err := kind.Surplus(r.Context(), v.Client, d, typed, time.Now()); err != nil {
+		if surplus, err := kind.Surplus(r.Context(), v.Client, d, typed); err != nil {
 			return nil, err
-		} else if surplus.Now > 0 {
+		} else if surplus > 0 {
 			return nil, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict,
-				Detail: "With this change, " + surplus.Text(d.Name) + ".", Next: "Nothing was changed. To go on, tick the box under that number."}
+				Detail: "With this change, " + copies.Dropped{Kind: kind, Now: surplus}.Text(d.Name) + ".",
+				Next:   "Nothing was changed. To go on, tick the box under that number."}
 		}
 	}
 	switch {

@@ -105,7 +105,7 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consen
 		return app.Usage("invalid request", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
-	if err := confirmReinstall(ctx, a, consent, ref, req.Nodes); err != nil {
+	if err := confirmReinstall(ctx, a, consent, ref, req); err != nil {
 		return err
 	}
 	when := ", once no job runs there"
@@ -126,8 +126,8 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consen
 }
 
 // confirmReinstall asks before disks are deleted, and names what people have added to them.
-func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref string, nodes []string) error {
-	asks := !consent.Yes && a.AtTerminal()
+func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref string, req api.ReinstallRequest) error {
+	nodes, asks := req.Nodes, !consent.Yes && a.AtTerminal()
 	if !asks && !consent.DryRun {
 		return nil
 	}
@@ -140,6 +140,9 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 		return err
 	}
 	lines = append(lines, fateOfDisks(r, nodes)...)
+	if req.AllowDataLoss != "" {
+		lines = append(lines, "With --allow-data-loss, an old disk that its store cannot keep is lost, and so may be files of /scratch.")
+	}
 	updates, err := software.AskNodes(ctx, a, ref, nodes)
 	switch {
 	case err == nil:

@@ -87,15 +87,15 @@ func (l *life) comesUp(t *testing.T) {
 	l.alphaAlone = lookAround(t)
 }
 
-// purgeHomes removes the homes that a cluster has left at its end.
-func purgeHomes(t *testing.T, cluster string) {
+// purgeDeleted removes the only deleted volume, which must have the given name.
+func purgeDeleted(t *testing.T, name string) {
 	t.Helper()
 	kept := mustList[api.Volume](t, "volume", "list", "--deleted")
-	if len(kept) != 1 || kept[0].Name != api.HomesName(cluster) {
-		t.Fatalf("after the end of %s the deleted volumes are %+v", cluster, kept)
+	if len(kept) != 1 || kept[0].Name != name {
+		t.Fatalf("the deleted volumes are %+v, want only %s", kept, name)
 	}
 	ctl(t, "volume", "delete", kept[0].Name, "--deleted", "--purge")
-	until(t, releaseMax, "the homes to go", func(context.Context) (bool, string) {
+	until(t, releaseMax, name+" to go", func(context.Context) (bool, string) {
 		left := files(t, filepath.Join(places.run, "h*", "data", "volumes", kept[0].ID+"*"))
 		return len(left) == 0, fmt.Sprint(left)
 	})
@@ -214,7 +214,7 @@ func (l *life) betaEnds(t *testing.T) {
 		t.Errorf("beta was ended %v after its end", d)
 	}
 	t.Logf("end of the slot %s, ending %s, ended %s", l.beta.End.Format(time.TimeOnly), ending.Format(time.TimeOnly), ended.Format(time.TimeOnly))
-	purgeHomes(t, "beta")
+	purgeDeleted(t, api.HomesName("beta"))
 	same(t, l.alphaAlone)
 	exactly(t, l.alpha)
 	awaitWhole(t, "alpha")

@@ -53,6 +53,7 @@ func (l *life) newSoftware(t *testing.T) {
 	if *l.alpha.Frontend != *before {
 		t.Errorf("the frontend was %+v, and is %+v", before, l.alpha.Frontend)
 	}
+	purgeDeleted(t, "alpha.frontend")
 	awaitWhole(t, "alpha")
 	exactly(t, l.alpha)
 }

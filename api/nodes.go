@@ -3,7 +3,50 @@ package api
 import (
 	"fmt"
 	"slices"
+	"time"
 )
+
+// Node is one virtual machine of a cluster.
+type Node struct {
+	Name        string    `json:"name"`
+	Role        Role      `json:"role" enum:"frontend,worker"`
+	Host        string    `json:"host" doc:"name of the host that carries it"`
+	Storage     string    `json:"storage" doc:"name of the host that carries its volume"`
+	PrivateIP   string    `json:"privateIP"`
+	PublicIP    string    `json:"publicIP,omitempty"`
+	MAC         string    `json:"mac"`
+	HostKey     string    `json:"hostKey,omitempty" doc:"ssh public host key, to pin"`
+	CPUs        int       `json:"cpus"`
+	Memory      Quantity  `json:"memory"`
+	Disk        Quantity  `json:"disk"`
+	MemoryBytes int64     `json:"memoryBytes"`
+	DiskBytes   int64     `json:"diskBytes"`
+	Generation  uint64    `json:"generation"`
+	State       string    `json:"state" enum:"waiting,volume,starting,booting,ready,draining,stopping,gone,lost"`
+	Stopped     bool      `json:"stopped,omitempty" doc:"the node was stopped and is off until it is started; its state is stopping"`
+	Renewing    bool      `json:"renewing,omitempty" doc:"the node is getting a new disk: it is drained, and then starts anew"`
+	Since       time.Time `json:"since"`
+	Message     string    `json:"message,omitempty"`
+
+	Config        string `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the node has the latest change of its cluster. failed: its host tries again. deferred: it cannot be reached, and gets the change when it is ready. Absent while the cluster does not run, and while a host has an older version"`
+	ConfigMessage string `json:"configMessage,omitempty" doc:"why it lacks the latest change"`
+	DiskWarning   string `json:"diskWarning,omitempty" doc:"which of its file systems are nearly full, or full"`
+	TakesNoJobs   string `json:"takesNoJobs,omitempty" doc:"why a node that is ready takes no jobs, as Slurm has said a minute or two ago: it is drained or down there. A frontend takes none if Slurm does not answer"`
+	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
+	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
+
+	KeepsOldDisk bool `json:"keepsOldDisk,omitempty" doc:"if it gets a new disk, its present one becomes the deleted volume CLUSTER.NODE"`
+	OnlyScratch  bool `json:"onlyScratch,omitempty" doc:"it has files of /scratch that no other node could take over, so a new disk needs allowDataLoss"`
+
+	NextCPUs   int      `json:"nextCpus,omitempty" doc:"only of a running frontend whose size was changed: its cores from its next restart on"`
+	NextMemory Quantity `json:"nextMemory,omitempty" doc:"its memory from that restart on"`
+
+	Devices   Devices    `json:"devices,omitempty" doc:"by pool"`
+	Dedicated bool       `json:"dedicated,omitempty" doc:"it has whole cores to itself"`
+	Limits    NodeLimits `json:"limits,omitzero"`
+	Copies    int        `json:"copies,omitempty" doc:"how many copies of its disk the store keeps. No backup has that disk"`
+	Until     time.Time  `json:"until,omitzero" doc:"only of an extra worker, which follows the queue: its promised end. It goes earlier only when it is idle"`
+}
 
 // Actions of a PowerRequest.
 const (

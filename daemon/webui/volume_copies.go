@@ -135,7 +135,7 @@ func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*
 			return nil, err
 		} else if surplus > 0 {
 			return nil, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict,
-				Detail: "With this change, " + copies.Dropped{Kind: kind, Now: surplus}.Text(d.Name) + ".",
+				Detail: fmt.Sprintf("With this change, vcn deletes %d of the %s of %s now. Other surplus %[2]s go when their retention ends.", surplus, kind, d.Name),
 				Next:   "Nothing was changed. To go on, tick the box under that number."}
 		}
 	}

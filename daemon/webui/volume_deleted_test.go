@@ -101,6 +101,6 @@ func TestAScheduleSaysHowManyOfItsOwnBackupsGo(t *testing.T) {
 	v.get(volume+"/restore").wants(t, "backup aaaaaaaa of an earlier volume", "backup bbbbbbbb<")
 	v.post(volume+"/schedule", url.Values{"backups": {"1d"}, "backups-keep": {"30"}})
 	v.post(volume+"/schedule", url.Values{"backups": {"12h"}}).wants(t, "Every 12h; 30 stay")
-	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}}).refused(t, 409, "deletes 1 of the backups of course now, and 1 more", "30 stay")
+	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}}).refused(t, 409, "deletes 1 of the backups of course now. Other surplus backups go when their retention ends", "30 stay")
 	v.post(volume+"/schedule", url.Values{"backups-keep": {"1"}, "backups-fewer": {"yes"}}).wants(t, "Every 12h; 1 stay")
 }

@@ -164,7 +164,7 @@ func fateOfDisks(r api.Reservation, nodes []string) (lines []string) {
 	for _, n := range r.Nodes {
 		if i := slices.Index(lost, n.Name); i >= 0 && n.KeepsOldDisk {
 			lost = slices.Delete(lost, i, i+1)
-			lines = append(lines, fmt.Sprintf("The old disk of %s becomes a deleted volume: vcnctl volume undelete %s.%[1]s takes it back.", n.Name, r.Name))
+			lines = append(lines, "The old disk of "+n.Name+" becomes a deleted volume, which vcnctl volume list --deleted shows and vcnctl volume undelete takes back.")
 		}
 	}
 	if len(lost) > 0 {

@@ -304,28 +304,29 @@ type Policy struct {
 	SeriesMax   int      `json:"seriesMax" doc:"dates of one series, 1-400; default 100"`
 	WaitMax     int      `json:"waitMax" doc:"waitlisted reservations of one project, 0-1000; default 20"`
 	DataBytes   Quantity `json:"dataBytes" required:"false" doc:"data volumes of one project; 0: unlimited"`
-	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s or left out: never; a new site has 30d"`
-	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-13, or debian-12 on sites that an earlier release has made"`
+	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s: never; default 30d; left out: it stays"`
+	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-12 or debian-13, the default; left out: it stays"`
 
 	Limits NodeLimits `json:"limits,omitzero" doc:"rates of each new node that names none"`
 
 	IdleAfter string `json:"idleAfter,omitempty" doc:"a cluster without a login, a job or load for so long is warned, 5m-1y. It is parked as long again after that, at most an hour; 0s: never, the default"`
 
-	KeepDeleted string `json:"keepDeleted,omitempty" doc:"how long deleted data volumes, and the homes of clusters that have ended, can be taken back, 0s-90d; 3d, or 0s on sites that an earlier release has made; left out: it stays"`
+	KeepDeleted string `json:"keepDeleted,omitempty" doc:"how long deleted data volumes, and the homes of clusters that have ended, can be taken back, 0s-90d; default 3d; left out: it stays"`
 
 	Placement string `json:"placement,omitempty" doc:"spread: new nodes and their disks go to the emptiest hosts, the default. pack: they go to the fullest hosts that have room, so that others stay free; left out: it stays"`
 
 	NewPeers string `json:"newPeers,omitempty" doc:"allowed: hosts that join may become Raft peers, the default. barred: each is barred until an operator allows it; left out: it stays"`
 
-	LapseAfter string `json:"lapseAfter,omitempty" doc:"the roles of a person who has not logged in for so long lapse until the next login, 30d-2y; 0s: never, the default; left out: it stays"`
+	LapseAfter string `json:"lapseAfter,omitempty" doc:"the roles of a person who has not logged in for so long lapse until the next login, 30d-2y; 0s: never; default 180d; left out: it stays"`
+	LapseOf    string `json:"lapseOf,omitempty" doc:"whose roles lapse. provider: those of people who log in at an identity provider, the default. all: also those of invited people; left out: it stays"`
 
-	Snapshots     Schedule `json:"snapshots,omitzero" doc:"default schedule of snapshots, for homes and data volumes whose owners set none. These snapshots book no capacity, and count for no quota. A new site has 1d and keeps 3, an upgraded one never; left out: it stays"`
-	Backups       Schedule `json:"backups,omitzero" doc:"default schedule of backups, likewise. It begins once there is a repository. A new site has 1d and keeps 7, an upgraded one never; left out: it stays"`
+	Snapshots     Schedule `json:"snapshots,omitzero" doc:"default schedule of snapshots, for homes and data volumes whose owners set none. These snapshots book no capacity, and count for no quota. By default 1d, and 3 are kept; left out: it stays"`
+	Backups       Schedule `json:"backups,omitzero" doc:"default schedule of backups, likewise. It begins once there is a repository. By default 1d, and 7 are kept; left out: it stays"`
 	ScheduleAfter string   `json:"scheduleAfter,omitempty" doc:"only homes and volumes that live longer than this get the default schedules, 0s-1y; default 3d; left out: it stays"`
 
-	ExtraFor    string `json:"extraFor,omitempty" doc:"how far ahead extra workers are booked, and so the longest time limit of a job on them, 10m-1y; 0s: until their slots end. A new site has 2d, an upgraded one 0s; left out: it stays"`
-	KeepFree    string `json:"keepFree,omitempty" doc:"part of the site's cores and memory that extra workers leave free, 0%-90%. A new site has 10%, an upgraded one 0%; left out: it stays"`
-	PatchWithin string `json:"patchWithin,omitempty" doc:"running nodes get Debian's updates within this time, 10m-1y; 0s: only when their owners renew them, the default; left out: it stays"`
+	ExtraFor    string `json:"extraFor,omitempty" doc:"how far ahead extra workers are booked, and so the longest time limit of a job on them, 10m-1y; 0s: until their slots end; default 2d; left out: it stays"`
+	KeepFree    string `json:"keepFree,omitempty" doc:"part of the site's cores and memory that extra workers leave free, 0%-90%; default 10%; left out: it stays"`
+	PatchWithin string `json:"patchWithin,omitempty" doc:"running nodes get Debian's updates within this time, 10m-1y; 0s: only when their owners renew them; default 14d; left out: it stays"`
 
 	RecordsMax Quantity `json:"recordsMax,omitempty" doc:"size of one project's records in the control state, 1MiB-4GiB. A project that has reached it books nothing new; default 32MiB"`
 }

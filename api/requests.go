@@ -196,11 +196,25 @@ const (
 	PolicyRecordsMax     = 4 * GiB
 )
 
-// DefaultPolicy is the policy that holds until an operator sets another.
+// DefaultPolicy returns the policy of a site whose operator has set nothing.
 func DefaultPolicy() Policy {
-	return Policy{HoldMax: defaultHoldMax, HoldsMax: defaultHoldsMax, ParkMax: defaultParkMax, SeriesMax: defaultSeriesMax, WaitMax: defaultWaitMax,
-		RecordsMax: PolicyRecordsDefault}
+	return Policy{
+		HoldMax: defaultHoldMax, HoldsMax: defaultHoldsMax, ParkMax: defaultParkMax, SeriesMax: defaultSeriesMax, WaitMax: defaultWaitMax,
+		RecordsMax: PolicyRecordsDefault,
+		OS:         OSDebian13, FreshImages: "30d", PatchWithin: "14d",
+		Placement: PlacementSpread, NewPeers: NewPeersAllowed,
+		IdleAfter: "0s", LapseAfter: "180d", LapseOf: LapseOfProvider,
+		KeepDeleted: FormatDuration(KeepDeletedDefault),
+		Snapshots:   Schedule{Every: "1d", Keep: 3}, Backups: Schedule{Every: "1d", Keep: 7}, ScheduleAfter: "3d",
+		ExtraFor: "2d", KeepFree: "10%",
+	}
 }
+
+// The values of Policy.LapseOf.
+const (
+	LapseOfProvider = "provider"
+	LapseOfAll      = "all"
+)
 
 // Defaults fills in what cannot be nothing. Numbers of holds and of those that
 // wait can be 0: to keep what a text leaves out, read it with ReadStrict into
@@ -238,6 +252,9 @@ func (p Policy) Validate() []FieldError {
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)
 	c.lapseAfter(p.LapseAfter)
+	if p.LapseOf != "" && p.LapseOf != LapseOfProvider && p.LapseOf != LapseOfAll {
+		c.bad("lapseOf", p.LapseOf, LapseOfProvider+" or "+LapseOfAll)
+	}
 	c.siteSchedules(p)
 	c.standingPolicies(p)
 	if p.Placement != "" && p.Placement != PlacementSpread && p.Placement != PlacementPack {

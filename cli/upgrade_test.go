@@ -6,27 +6,29 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
 	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/fsm"
 	"vcn/internal/version"
 )
 
-// upgraded runs vcnctl upgrade on four hosts that run 0.1 and have 0.2 installed. h0 leads, and h3 does not vote.
+// upgraded runs vcnctl upgrade on four hosts that run one build and have another installed. h0 leads, and h3 does not vote.
 // It returns the exit code, the notes, and which hosts were restarted. change sees the hosts before the
 // first restart and after each.
 func upgraded(t *testing.T, change func(m *machines, restarts string), args ...string) (code int, notes, restarts string) {
 	inVirtualTimeWith(t, controltest.Options{Hosts: 4}, network{}, func(t *testing.T, h *realHost) {
 		for i := range h.members {
-			h.members[i].Program = httpapi.Program{Version: "0.1", Newer: "0.2", Started: time.Now().Add(-time.Hour)}
+			h.members[i].Program = httpapi.Program{Version: "old", Newer: "new", Started: time.Now().Add(-time.Hour)}
 		}
-		h.members[1].Program.NewerTarget, h.members[3].Raft = "0.2", "follower"
+		h.members[1].Program.NewerTarget, h.members[3].Raft = "new", "follower"
 		change(h.machines, "")
 		h.restart = func(i int, target bool) {
 			if m := &h.members[i]; target {
 				m.Program.NewerTarget = ""
 			} else {
-				m.Program.Version, m.Program.Newer, m.Program.Started = "0.2", "", time.Now()
+				m.Program.Version, m.Program.Newer, m.Program.Started = "new", "", time.Now()
 				if m.Raft == "leader" {
 					m.Raft, h.members[i+1].Raft = "voter", "leader"
 				}
@@ -69,9 +71,9 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 		restarts string
 		says     []string
 	}{
-		"followers first, the leader last": {nil, done(), app.ExitOK, "3120", []string{"h3: restarting vcnd, 0.1 → 0.2 (4 to go)", "h0: well again", "on 1 host the process that serves disks goes on"}},
+		"followers first, the leader last": {nil, done(), app.ExitOK, "3120", []string{"h3: restarting vcnd, old → new (4 to go)", "h0: well again", "on 1 host the process that serves disks goes on"}},
 		"with targets at the end":          {[]string{"--targets"}, done(), app.ExitOK, "31201", []string{"h1: restarting vcnd-target"}},
-		"a dry run restarts nothing":       {[]string{"--dry-run"}, done(), app.ExitOK, "", []string{"h0    leader    vcnd      0.1   0.2  vcnctl"}},
+		"a dry run restarts nothing":       {[]string{"--dry-run"}, done(), app.ExitOK, "", []string{"h0    leader    vcnd      old   new  vcnctl"}},
 		"what is done is not done again":   {nil, done(1, 3), app.ExitOK, "20", nil},
 		"nothing to do":                    {nil, done(0, 1, 2, 3), app.ExitOK, "", []string{"nothing to restart"}},
 		"a host that is off blocks nobody": {nil, away(2, "spare", "dead", ""), app.ExitOK, "310", []string{"h2 is away; it runs the program"}},
@@ -98,17 +100,17 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 
 func TestUpgradeWaitsUntilHostsNoticeThePackage(t *testing.T) {
 	const never = time.Hour
-	old := version.Commits["0.4"][:8]
+	old := version.Commits[version.Previous][:8]
 	for name, c := range map[string]struct {
 		runs           string
 		leader, others time.Duration // when they notice it
 		restarts, says string
 	}{
-		"no host has noticed it yet":        {old, 5 * time.Second, 5 * time.Second, "3120", "h3: restarting vcnd, 0.4 → "},
+		"no host has noticed it yet":        {old, 5 * time.Second, 5 * time.Second, "3120", "h3: restarting vcnd, 0.6 → "},
 		"the leader is still the last":      {old, 0, 5 * time.Second, "3120", "waiting for the hosts"},
 		"another build of the same version": {Version, 5 * time.Second, 7 * time.Second, "3120", "h0: well again"},
 		"adverts are lost":                  {old, 0, 37 * time.Second, "3120", "h0: well again"},
-		"a host did not get the package":    {old, never, 0, "312", "another version is installed on h0 (0.4)"},
+		"a host did not get the package":    {old, never, 0, "312", "another version is installed on h0 (0.6)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, notes, restarts := upgraded(t, func(m *machines, restarts string) {
@@ -125,6 +127,69 @@ func TestUpgradeWaitsUntilHostsNoticeThePackage(t *testing.T) {
 			if code != app.ExitOK || restarts != c.restarts || !strings.Contains(notes, c.says) {
 				t.Errorf("exit code %d after restarts of %q, want 0, %q and the note %q\n%s", code, restarts, c.restarts, c.says, notes)
 			}
+		})
+	}
+}
+
+func TestUpgradeShowsTheNewDefaultsBeforehandAndEndsWithTheStepsLeft(t *testing.T) {
+	inVirtualTimeWith(t, controltest.Options{Format: fsm.FormatPrevious}, network{}, func(t *testing.T, h *realHost) {
+		for i := range h.members {
+			h.members[i].Program = httpapi.Program{Version: version.Previous + "+1a2b3c4d", Newer: Version, Started: time.Now().Add(-time.Hour)}
+		}
+		h.restart = func(i int, _ bool) {
+			h.members[i].Program = httpapi.Program{Version: Version, Started: time.Now()}
+			h.Gossip.SetReads(h.members[i].HostID, fsm.FormatReads)
+		}
+		h.prepare(t, "policy set --patch-within 7d", "policy set --patch-within 0s")
+
+		_, _, notes := h.vcnctl(t.Context(), "upgrade", "--dry-run")
+		for _, undo := range []string{"--keep-deleted 0s", "--backups never", "--lapse-after 0s", "--os debian-12", "--keep-free 0%"} {
+			if !strings.Contains(notes, "(to undo: vcnctl policy set "+undo+")") {
+				t.Errorf("the dry run does not name %s:\n%s", undo, notes)
+			}
+		}
+		if strings.Contains(notes, "patch-within") || strings.Contains(notes, "%!") {
+			t.Errorf("the dry run names a setting that the operator has chosen, or is garbled:\n%s", notes)
+		}
+
+		code, _, notes := h.vcnctl(t.Context(), "upgrade")
+		if code != app.ExitOK || !strings.Contains(notes, "1. follow the upgrade steps of each release after 0.6") {
+			t.Errorf("exit code %d:\n%s", code, notes)
+		}
+		want := api.DefaultPolicy()
+		if want.PatchWithin = "0s"; h.Control.Policy() != want {
+			t.Errorf("the policy is %+v, want %+v", h.Control.Policy(), want)
+		}
+	})
+}
+
+func TestUpgradeOfAnOlderSiteAsksForAJointRestart(t *testing.T) {
+	for name, c := range map[string]struct {
+		restarted int // hosts that the operator restarts
+		code      int
+		says      string
+	}{
+		"all are restarted": {3, app.ExitOK, "each release after 0.5"},
+		"one is forgotten":  {2, app.ExitError, "not back with the new program: h2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTimeWith(t, controltest.Options{}, network{}, func(t *testing.T, h *realHost) {
+				for i := range h.members {
+					h.members[i].Program = httpapi.Program{Version: "0.5+1a2b3c4d", Newer: Version, Started: time.Now().Add(-time.Hour)}
+				}
+				h.restart = func(i int, _ bool) { t.Errorf("vcnctl has restarted h%d alone", i) }
+				time.AfterFunc(time.Minute, func() {
+					h.locked(func() {
+						for i := range c.restarted {
+							h.members[i].Program = httpapi.Program{Version: Version, Started: time.Now()}
+						}
+					})
+				})
+				code, _, notes := h.vcnctl(t.Context(), "upgrade")
+				if code != c.code || !strings.Contains(notes, c.says) || !strings.Contains(notes, "run on h0, h1, h2 at the same time: systemctl restart vcnd") {
+					t.Errorf("exit code %d, want %d and %q:\n%s", code, c.code, c.says, notes)
+				}
+			})
 		})
 	}
 }

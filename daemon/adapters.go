@@ -54,7 +54,7 @@ func (v clusterView) Members() []httpapi.Member {
 	var out []httpapi.Member
 	for _, m := range v.Node.Members() {
 		e := advert.Read(m)
-		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Vitals: m.Vitals, Blind: e.Blind, Installs: e.Installs}
+		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Vitals: m.Vitals, Reads: e.Reads, Blind: e.Blind, Installs: e.Installs}
 		if m.Status == cluster.StatusAlive {
 			seen.Warnings = e.Warnings
 			if !e.Started.IsZero() {

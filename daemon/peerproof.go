@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"vcn/daemon/control"
-	"vcn/fsm"
 )
 
 // provePeer has this host gossip its proof as soon as its state has the CA's key, and a new one after a rotation.
@@ -15,7 +14,7 @@ func (d *Daemon) provePeer(ctx context.Context) error {
 	var required bool
 	for ctx.Err() == nil {
 		v := d.state.View()
-		ca, upgraded := control.HostsCA(v), v.Uses(fsm.PeerProofs)
+		ca, upgraded := control.HostsCA(v), !v.NeedsJointRestart()
 		if len(ca.KeyPEM) > 0 && (!bytes.Equal(ca.CertPEM, signer) || upgraded != required) {
 			signer, required = ca.CertPEM, upgraded
 			if err := d.node.ProvePeer(ca, required); err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"vcn/cluster"
 	"vcn/daemon/advert"
-	"vcn/fsm"
 	"vcn/internal/pause"
 )
 
@@ -24,9 +23,9 @@ type sealing struct {
 	failed atomic.Pointer[error]
 }
 
-// allUpgraded reports whether this host's state says that all hosts know seals. Only such hosts gossip it. If the
-// others repeated it, each start of a host would cost one more advert.
-func (d *Daemon) allUpgraded() bool { return d.state.View().Uses(fsm.SealedFiles) }
+// allUpgraded reports whether this host's state says that all hosts can read sealed files. Only such hosts gossip it.
+// If the others repeated it, each start of a host would cost one more advert.
+func (d *Daemon) allUpgraded() bool { return !d.state.View().NeedsJointRestart() }
 
 // seal seals this host's Raft data as soon as all hosts are upgraded. Until then the operator may go back
 // to a program that knows no seals. A host without the state learns of that moment by gossip.

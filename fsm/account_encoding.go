@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 
@@ -26,17 +25,6 @@ func accountsEverMax(rules ruleSet) int {
 		return 1000
 	}
 	return 5000
-}
-
-// AccountsMax returns how many accounts and one-time codes a reservation may have now.
-func (v *View) AccountsMax() int { return accountsMax(v.rules()) }
-
-// CheckAccountCount returns ErrFormat if some hosts could not serve a cluster with n accounts.
-func (v *View) CheckAccountCount(n int) error {
-	if n > v.AccountsMax() {
-		return fmt.Errorf("a cluster has %d accounts, which is more than %d: %w", n, v.AccountsMax(), ErrFormat)
-	}
-	return nil
 }
 
 // repeater is a command that may have the same accounts several times.
@@ -82,11 +70,8 @@ type AccountChanges struct {
 	Set    []api.User `json:",omitempty"` // each replaces the account of its name, or comes last
 }
 
-// Against returns the same change of was for a log of a format: if it can, with only the accounts that differ.
-func (c ReservationChange) Against(was *model.Reservation, format byte) ReservationChange {
-	if !compactAccounts.in(format) {
-		return c
-	}
+// Against returns the same change of was, if possible with only the accounts that differ.
+func (c ReservationChange) Against(was *model.Reservation) ReservationChange {
 	var d AccountChanges
 	had, stays := byName(was.Spec.Users), byName(c.Spec.Users)
 	for _, u := range was.Spec.Users {

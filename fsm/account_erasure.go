@@ -89,9 +89,6 @@ func (t *tx) keepPerson(id string) { t.put(tabReviews, &personReview{id, erasure
 
 // erasureDeadlines tells when something is to be erased next.
 func (v *View) erasureDeadlines(tell func(time.Time)) {
-	if !v.Uses(personalDataErasure) {
-		return
-	}
 	tellFirst(scan(v.reader, tabEvents, "id", ""), eventErasure, tell)
 	tellFirst(scan(v.reader, tabInvitations, "due", ""), invitationErasure, tell)
 	tellFirst(scan(v.reader, tabDataVolumes, "erasure", ""), nextErasure, tell)

@@ -15,9 +15,6 @@ import (
 // MembersIndex returns the Raft index of the last change after which accounts may be behind.
 func (v *View) MembersIndex() uint64 { return v.state().MembersIndex }
 
-// KnowsOwnKeys reports whether all living hosts can follow a member's account that has keys of its own.
-func (v *View) KnowsOwnKeys() bool { return v.Uses(ownKeysOfMembers) }
-
 // movesAccounts reports whether a write may leave the accounts of some reservation behind.
 func movesAccounts(w write) bool {
 	switch now := w.row.(type) {

@@ -12,10 +12,9 @@ import (
 // Before release 0.6 a home did not record its member, and a uid was the account's place in its cluster. This file
 // catches up on both, once. Later it would be unsafe: anybody can put a name or a public key into a profile.
 
-// beginProjectAccounts runs when the log's format is raised, or a state of an earlier release is restored. The people of
-// data volumes are known by then.
+// beginProjectAccounts gives each account of a project its uid, and each home its member.
 func (t *tx) beginProjectAccounts() {
-	if t.count(tabUIDs) > 0 { // an earlier format has done it
+	if t.count(tabUIDs) > 0 { // a recovery has done it
 		return
 	}
 	rosters := map[string][]model.Person{} // of the projects with data volumes

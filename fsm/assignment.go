@@ -126,7 +126,7 @@ func (w *work) volumes(r *model.Reservation) {
 		work := w.serve(vol, user)
 		work.Reservation, work.Node, work.Recipe, work.Empty = r.ID, vol.Node, vol.Recipe, ok && n.Netboot
 		work.ImageDigest, _ = w.imageFor(vol.ID)
-		work.MayOverlay = !work.Made && w.Uses(overlayDisks)
+		work.MayOverlay = !work.Made
 		w.a.Volumes = append(w.a.Volumes, work)
 		if makesDisks := !r.Kept || r.Rebuilding; makesDisks && r.State != api.StateEnding && !work.Empty {
 			w.need(vol.Recipe, false)
@@ -151,9 +151,8 @@ func (w *work) serveData(v *model.DataVolume) {
 	} else {
 		work = w.serve(v, nil)
 	}
-	if work.Blank, work.Copy = true, v.From; w.KeepsDeleted() {
-		work.Label.Project, work.Label.Name, work.Label.Scheduled = v.Project, w.DataName(v), v.Origin != ""
-	}
+	work.Blank, work.Copy = true, v.From
+	work.Label.Project, work.Label.Name, work.Label.Scheduled = v.Project, w.DataName(v), v.Origin != ""
 	w.a.Volumes = append(w.a.Volumes, work)
 }
 
@@ -227,7 +226,7 @@ func (w *work) nodes(r *model.Reservation) {
 		work.StopsNext = r.Halted() && !work.Off
 		if r.State == api.StateEnding && r.StopAt.IsZero() {
 			work.Stop = i > 0 || r.FrontendStops
-			work.StopsNext = !work.Stop && w.Uses(stopOrder)
+			work.StopsNext = !work.Stop
 		}
 		w.a.Nodes = append(w.a.Nodes, work)
 		if !work.Imported {
@@ -247,7 +246,7 @@ func (w *work) need(recipe string, bootOnly bool) *model.ImageWork {
 		have = &model.ImageWork{
 			Recipe: recipe, Appliance: img.Appliance, OS: img.OS, Rolls: img.Rolls, Packages: img.Packages, Edition: img.Edition, Digest: img.Digest, BootOnly: bootOnly,
 		}
-		if img.Digest != "" && (!w.Uses(sourcesOnlyForFetchers) || !w.hasWhole(w.self, &img)) {
+		if img.Digest != "" && !w.hasWhole(w.self, &img) {
 			have.Sources = w.sources(&img, w.self, model.SourcesMax)
 		}
 		w.images[recipe] = have

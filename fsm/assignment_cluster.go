@@ -17,11 +17,9 @@ func (w *work) cluster(r *model.Reservation) {
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "", FileAccess: r.IsFileAccess(),
 		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
 	}
-	if w.Uses(slimAssignments) { // all peers must answer the same for one version
-		c.Secrets = w.secrets(c)
-		for i := range c.Nodes {
-			c.Nodes[i].StripPlacement()
-		}
+	c.Secrets = w.secrets(c)
+	for i := range c.Nodes {
+		c.Nodes[i].StripPlacement()
 	}
 	if !c.Imported {
 		c.PatchWithin = m.Policy.PatchWithin
@@ -49,9 +47,7 @@ func (w *work) cluster(r *model.Reservation) {
 	}
 	if r.Nodes[0].Host == w.self {
 		w.run(r)
-		if w.Uses(schedulerWork) {
-			c.Downtimes = w.Downtimes(r)
-		}
+		c.Downtimes = w.Downtimes(r)
 		for i := range r.Nodes {
 			switch n := &r.Nodes[i]; {
 			case n.Leaving && r.Relieved(n):
@@ -74,7 +70,7 @@ func (w *work) drainsToMove(n *model.Node) bool {
 	if !n.Evict || n.Migration != nil {
 		return false
 	}
-	return n.State != model.NodeReady || !w.Uses(schedulerWork)
+	return n.State != model.NodeReady
 }
 
 // seedNodes returns the nodes as seeds know them, without the workers that have been stopped to leave.

@@ -18,9 +18,6 @@ func keepsRecordOf(host string, r *model.Reservation) bool {
 
 // records adds the rows that this host keeps.
 func (w *work) records(placed []*model.Reservation) {
-	if !w.Uses(recoveryMode) {
-		return
-	}
 	clusters := slices.DeleteFunc(placed, func(r *model.Reservation) bool { return !keepsRecordOf(w.self, r) })
 	volumes := list(scan[model.DataVolume](w.reader, tabDataVolumes, "host", key(w.self)))
 	for _, r := range clusters {

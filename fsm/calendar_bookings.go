@@ -249,7 +249,7 @@ func (t *tx) checkHostFrom(id string, class api.Class, from time.Time) error {
 		return err
 	}
 	back, planned := h.BackAt()
-	returnsInTime := planned && from.After(later(back, t.now)) && t.has(CordonOwners)
+	returnsInTime := planned && from.After(later(back, t.now)) && t.has(cordonOwners)
 	switch {
 	case returnsInTime && slices.Contains(h.Classes, class):
 	case h.Status != model.HostAlive:

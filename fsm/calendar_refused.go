@@ -49,9 +49,6 @@ func (r reader) lateRefusals(project, name string, now time.Time) (count int, na
 
 // TakesRefusal reports whether a RefusalNote is worth a log entry. So a program that asks again and again makes few.
 func (v *View) TakesRefusal(project, name string, now time.Time) bool {
-	if !v.Uses(refusalRecords) {
-		return false
-	}
 	count, named := v.lateRefusals(project, name, now)
 	if named == nil {
 		return count < refusalsDailyMax

@@ -41,9 +41,6 @@ func dataVolumeIfGoing(v *model.DataVolume) string {
 	return key(v.ID)
 }
 
-// KeepsDeleted reports whether all hosts can follow deleted, adopted and restored volumes.
-func (v *View) KeepsDeleted() bool { return v.Uses(deferredDeletion) }
-
 // DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
 func (r reader) DeletedVolumes(project string) (out []model.DataVolume) {
 	for d := range scan[model.DataVolume](r, tabDataVolumes, "deleted", "") {

@@ -14,7 +14,7 @@ import (
 )
 
 func (w *world) keepDeleted(d time.Duration) {
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.KeepDeleted = d
 	w.must(PolicySet{Policy: p})
 }

@@ -23,9 +23,6 @@ import (
 // The cluster holds the volume in all stages, also in the calendar. So a node that cannot unmount it keeps it, and no
 // other cluster is promised it meanwhile. A frontend that migrates has no change, so its disks stay the same.
 
-// ChangesDisks reports whether all hosts can change the data volumes of a reservation, and the workers of a parked one.
-func (v *View) ChangesDisks() bool { return v.Uses(volumeHotplug) }
-
 // CanHotplug reports whether a node mounts, unmounts and grows data volumes while it runs.
 func (v *View) CanHotplug(n *model.Node) bool { return v.hasRolls(n, hotplugs) }
 

@@ -17,7 +17,7 @@ const dataMount = "/data"
 
 // reconcileLastUse runs after each command, so none can forget it.
 func (t *tx) reconcileLastUse() {
-	if !t.has(FileAccess) {
+	if !t.has(fileAccess) {
 		return
 	}
 	var clusters []string
@@ -53,7 +53,7 @@ func sameAccess(a, b *api.Spec) bool {
 func (t *tx) recordUse(r *model.Reservation) {
 	for _, m := range t.mounted(r) {
 		if m.data != nil && m.data.Reservation == r.ID {
-			t.setLastUse(*m.data, usedBefore(m.data).After(r, m.VolumeMount, t.Perimeter(r.Project, &r.Spec)))
+			t.setLastUse(*m.data, LastUseOf(m.data).After(r, m.VolumeMount, t.Perimeter(r.Project, &r.Spec)))
 		}
 	}
 }
@@ -66,8 +66,8 @@ func (t *tx) setLastUse(v model.DataVolume, use *model.LastUse) {
 	}
 }
 
-// usedBefore returns the record of a volume. A blank one has nothing to protect.
-func usedBefore(v *model.DataVolume) *model.LastUse {
+// LastUseOf returns what is known of the clusters that have had a volume. A blank volume has nothing to protect.
+func LastUseOf(v *model.DataVolume) *model.LastUse {
 	if v.LastUse == nil && v.Unused {
 		return &model.LastUse{}
 	}
@@ -85,14 +85,6 @@ func (t *tx) inheritUse(v *model.DataVolume, original string) {
 			return
 		}
 	}
-}
-
-// LastUse returns what is known of the clusters that have had a volume.
-func (v *View) LastUse(d *model.DataVolume) *model.LastUse {
-	if !v.Uses(FileAccess) {
-		return v.pastUse(d)
-	}
-	return usedBefore(d)
 }
 
 // recordPastUse gives the volumes of older log formats what the state still knows of their clusters.
@@ -113,9 +105,9 @@ func (t *tx) recordPastUse() {
 // pastUse works out the record of a volume from the reservations that the state still has. It is closed unless the
 // last cluster is certainly among them.
 func (r reader) pastUse(d *model.DataVolume) (use *model.LastUse) {
-	clusters := r.PastClusters(d)
+	clusters := r.pastClusters(d)
 	if len(clusters) == 0 {
-		return usedBefore(d)
+		return LastUseOf(d)
 	}
 	for _, c := range clusters {
 		mount, _ := c.MountOf(d)
@@ -131,8 +123,8 @@ func (r reader) pastUse(d *model.DataVolume) (use *model.LastUse) {
 	return use
 }
 
-// PastClusters returns the clusters that have run with a volume and are not forgotten, the latest last.
-func (r reader) PastClusters(d *model.DataVolume) (out []*model.Reservation) {
+// pastClusters returns the clusters that have run with a volume and are not forgotten, the latest last.
+func (r reader) pastClusters(d *model.DataVolume) (out []*model.Reservation) {
 	for c := range scan(r, tabReservations, "id", "") {
 		_, names := c.MountOf(d)
 		isNamesake := !c.Live() && !d.Created.Before(c.Closed)
@@ -165,7 +157,7 @@ func lastStart(c *model.Reservation) time.Time {
 // of a home has files there, and so has whoever made a volume of the project. Account is empty if the person has no
 // such name yet.
 func (v *View) FilesOf(d *model.DataVolume, person string) (model.VolumeMember, bool) {
-	m, ok := v.filesOf(d, v.LastUse(d), person)
+	m, ok := v.filesOf(d, LastUseOf(d), person)
 	if !ok {
 		return m, false
 	}

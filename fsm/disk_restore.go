@@ -101,7 +101,7 @@ func (t *tx) replaceData(restored model.DataVolume) {
 // takeRecords adds what is known of the homes and the clusters of some content to the volume that gets it.
 func takeRecords(v, content *model.DataVolume) {
 	if v.LastUse != nil || content.LastUse != nil {
-		v.LastUse = usedBefore(v).Restored(content.LastUse)
+		v.LastUse = LastUseOf(v).Restored(content.LastUse)
 	}
 	v.Homes, v.HomesKnown = mergeHomes(v.Homes, content.Homes), false
 }

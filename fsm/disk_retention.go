@@ -34,7 +34,7 @@ func (t *tx) giveEarlySnapshotsRetention() {
 		of, _ := get(t.reader, tabDataVolumes, key(s.Origin))
 		schedule := of.Snapshots
 		switch {
-		case wasWrittenTo(&s):
+		case wasWrittenTo(&s), !s.KeptUntil.IsZero():
 			continue
 		case schedule.Every > 0 && !s.Created.Before(schedule.Since):
 		case s.GivesWay():

@@ -226,7 +226,7 @@ func (v *View) UnknownVolumes() (out []HostObject) {
 
 // discards names the kept volumes that this host may remove.
 func (w *work) discards() {
-	w.a.Discards = w.st.Era > 0 && w.KeepsDeleted()
+	w.a.Discards = w.st.Era > 0
 	for o := range scan[objectRow](w.reader, tabObjects, "kept", key(w.self)) {
 		if o.Discard != "" {
 			w.a.Discard = append(w.a.Discard, o.ID)

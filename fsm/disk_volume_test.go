@@ -263,7 +263,7 @@ func TestDataVolumeIsKeptLongerAndBecomesLarger(t *testing.T) {
 
 func TestDataVolumesOfAProjectAreBounded(t *testing.T) {
 	w := course(t, 0)
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.DataBytes = 15 * gib
 	w.must(PolicySet{Policy: p})
 	more := VolumeCreate{ID: "d2", Name: "more", Project: "studio", Host: "a", SizeBytes: 6 * gib}

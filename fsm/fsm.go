@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -176,7 +175,7 @@ func (t *tx) check(cmd Command) error {
 	if typeOf(cmd) == TypeClusterInit {
 		return nil
 	}
-	if t.inRecovery() && !slices.Contains(allowedInRecovery, typeOf(cmd)) {
+	if t.inRecovery() && !t.allowsInRecovery(cmd) {
 		return ErrRecovery
 	}
 	if t.inShutdown() && refusedInShutdown(cmd) {

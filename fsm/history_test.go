@@ -98,7 +98,7 @@ func (h *history) change(*rapid.T) {
 	if c.Wait != nil {
 		c.Wait = &model.Wait{Earliest: c.Start, Latest: c.Start.Add(time.Hour), Length: c.End.Sub(c.Start)}
 	}
-	h.do(c.Against(&r, entryFormat))
+	h.do(c.Against(&r))
 }
 
 func (h *history) grow(c *ReservationChange) {
@@ -418,7 +418,7 @@ func (h *history) roll(*rapid.T) {
 }
 
 func (h *history) policy(*rapid.T) {
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.ParkBytes = rapid.SampledFrom([]int64{0, 0, 40 * gib}).Draw(h.rt, "park bytes")
 	p.DataBytes = rapid.SampledFrom([]int64{0, 0, 40 * gib}).Draw(h.rt, "data bytes")
 	p.HoldsMax = rapid.IntRange(1, 10).Draw(h.rt, "holds")

@@ -33,7 +33,7 @@ func (c HostCordon) apply(t *tx) error {
 		return err
 	}
 	switch {
-	case !t.has(CordonOwners):
+	case !t.has(cordonOwners):
 		return c.applyToSingleCordon(t, old)
 	case c.Off:
 		return c.lift(t, *old)

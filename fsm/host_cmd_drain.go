@@ -69,7 +69,7 @@ func (c HostDrain) apply(t *tx) error {
 }
 
 func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
-	if t.has(CordonOwners) {
+	if t.has(cordonOwners) {
 		cordon, _, err := t.cordonFor(h, c.Maintenance)
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
 
 // cancelDrain ends the drain of one owner, whose cordon stays.
 func (t *tx) cancelDrain(h *model.Host, c HostDrain) error {
-	if !t.has(CordonOwners) {
+	if !t.has(cordonOwners) {
 		return t.cancelSingleDrain(h, c)
 	}
 	cordon, _ := h.CordonOf(c.Maintenance)

@@ -29,7 +29,7 @@ func (c HostStatusSet) apply(t *tx) error {
 		return invalid("host status %q: want alive, dead or left", c.Status)
 	}
 	h := *old
-	if c.Status == model.HostAlive && t.has(HostAbsence) {
+	if c.Status == model.HostAlive && t.has(hostAbsence) {
 		h.Away = c.Away.UTC()
 	}
 	switch {

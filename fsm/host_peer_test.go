@@ -23,7 +23,7 @@ func neverPeerHost(id string) model.Host {
 }
 
 func (w *world) barNewPeers() {
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.BarNewPeers = true
 	w.must(PolicySet{Policy: p})
 }
@@ -44,7 +44,7 @@ func TestOnlyAnOperatorLiftsTheBarThatAHostAskedFor(t *testing.T) {
 
 func TestAHostOfAnEarlierReleaseIsBarredWhenItRegistersInTheNewFormat(t *testing.T) {
 	w := formed(t).inFormat(formatFifthRelease)
-	w.must(HostRegister{neverPeerHost("x")})
+	w.must(HostRegister{testHost("x", api.ClassCompute)}) // that release does not report the setting
 	w.wantBar("x", "")
 	w.upgrade()
 	w.must(HostRegister{neverPeerHost("x")})

@@ -149,7 +149,7 @@ func (t *tx) returnToService(h *model.Host, reboot model.Reboot) {
 	suspect := reboot.State == api.RebootFailed && reboot.BootID != ""
 	cordon, has := h.CordonOf(reboot.ID)
 	switch {
-	case !t.has(CordonOwners):
+	case !t.has(cordonOwners):
 		if suspect {
 			giveSingleCordonToOperator(h)
 		}

@@ -46,9 +46,6 @@ func clearSingleCordon(h *model.Host) {
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = "", "", time.Time{}, model.CordonCause{}
 }
 
-// KeepsCordonCause reports whether the log's format stores whose a cordon is.
-func (v *View) KeepsCordonCause() bool { return v.Uses(cordonCauses) }
-
 func (t *tx) cordonCause(maintenance string) model.CordonCause {
 	if !t.has(cordonCauses) {
 		return model.CordonCause{}

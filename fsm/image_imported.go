@@ -44,9 +44,6 @@ func (r reader) imported(project, name string) (*model.Image, bool) {
 	return nil, false
 }
 
-// KnowsFirmware reports whether all living hosts can follow an image that boots by UEFI alone.
-func (v *View) KnowsFirmware() bool { return v.Uses(imageFirmware) }
-
 // ImportedImage returns the image that a name means in a project: its own, or else the one for all.
 func (v *View) ImportedImage(project, name string) (model.Image, bool) {
 	for _, owner := range []string{project, ""} {

@@ -11,7 +11,7 @@ import (
 // noteAsker records who asks for an image without a reservation, and reports whether that is news.
 // With made the image would not be there without this request, and with built a build begins for it.
 func (t *tx) noteAsker(img *model.Image, project string, made, built bool) bool {
-	if !t.has(TrialBuilds) {
+	if !t.has(trialBuilds) {
 		return false
 	}
 	news := !img.Asked(project)

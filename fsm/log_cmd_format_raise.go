@@ -3,7 +3,7 @@ package fsm
 import "fmt"
 
 // FormatRaise says that the log goes on in a newer format, because all hosts read it. The command
-// is the first entry of that format.
+// is the first entry of that format, and migrates the rows.
 type FormatRaise struct{}
 
 var _ = register[FormatRaise](TypeFormatRaise)
@@ -13,40 +13,30 @@ func (FormatRaise) apply(t *tx) error {
 		return fmt.Errorf("log format %d is in use already: %w", t.state.Format, ErrState)
 	}
 	if t.has(overlayDisks) {
-		t.touchHosts() // see VolumeWork.MayOverlay
+		t.touchHosts() // a newer format has more in its assignments
 	}
-	// A state that is raised to a format before these rules has no removed projects and no people.
-	before := ruleSet{t.state.Format}
-	if !before.has(projectHistory) {
-		t.rekeyEarlierRemovals()
+	if t.inRecovery() && !t.state.Recovery.Merged {
+		t.migrateAtMerge(t.rowFormat())
+	} else {
+		t.migrate(t.rowFormat())
 	}
-	if !before.has(personalDataErasure) {
-		t.beginErasure()
-	}
-	if t.has(PersonalHomes) && !PersonalHomes.in(before.format) { // once: later a name says nothing
-		t.giveEarlyHomesTheirPeople()
-	}
-	if t.has(CopyRetention) && !CopyRetention.in(before.format) {
-		t.giveEarlySnapshotsRetention()
-	}
-	if t.has(projectUIDs) {
-		t.beginProjectAccounts()
-	}
-	if t.has(FileAccess) {
-		t.recordPastUse()
-	}
-	if t.has(CordonOwners) {
-		t.splitSingleCordons()
-	}
-	t.applyUndeletePeriod()
 	format := t.reworded("all hosts run a vcnd that reads log format %d: what is new with it can be used",
 		"all hosts run a vcnd that reads log format %d: its new features are available")
 	t.event("", "", "log.format", format, t.format)
 	return nil
 }
 
-// KnowsHomeDisks reports whether all living hosts can follow homes that have a disk of their own.
-func (v *View) KnowsHomeDisks() bool { return v.Uses(homeDisks) }
+// Format returns the format of the log. All living hosts read it.
+func (v *View) Format() byte { return v.st.logFormat() }
 
-// Format returns the format in which a leader writes the log. All living hosts read it.
-func (v *View) Format() byte { return max(v.st.Format, FormatUnsaid) }
+func (s *stateRow) logFormat() byte { return max(s.Format, FormatFirstRelease) }
+
+// NeedsJointRestart reports whether the log has a format that this program does not write. The site then takes no
+// command until all living hosts run this program, and the leader has raised the format.
+func (v *View) NeedsJointRestart() bool { return v.Format() < FormatPrevious }
+
+// Excludes reports whether a host is too old for the site. reads is the newest log format that its program reads, or 0
+// if that is unknown.
+func (v *View) Excludes(reads byte) bool {
+	return reads != 0 && reads < max(v.Format(), FormatPrevious)
+}

@@ -217,9 +217,12 @@ const (
 // error is ErrInvalid for an unregistered type or a time outside 1970-2262, and ErrTooLarge.
 func Encode(cmd Command, now time.Time) ([]byte, error) { return EncodeAs(cmd, now, FormatReads) }
 
-// EncodeAs does it for hosts that read formats up to the given one, which is View.Format for all
-// but FormatRaise. The error is also ErrFormat: they could not follow the command.
+// EncodeAs is Encode for hosts that read formats up to the given one. The error is ErrFormat if they could not follow
+// the command, or if the format is older than FormatPrevious.
 func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
+	if format < FormatPrevious {
+		return nil, fmt.Errorf("this program does not write log format %d: %w", format, ErrFormat)
+	}
 	k, ok := registry[typeOf(cmd)]
 	if !ok {
 		return nil, fmt.Errorf("encode command: %w", invalid("%T is not registered", cmd))
@@ -227,12 +230,12 @@ func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
 	if y := now.UTC().Year(); y < 1970 || y > 2261 {
 		return nil, fmt.Errorf("encode %s: %w", k.name, invalid("time %s", now))
 	}
-	if c, ok := cmd.(repeater); ok && compactAccounts.in(format) {
+	if c, ok := cmd.(repeater); ok {
 		cmd = c.withAccountsOnce()
 	}
 	body, err := json.Marshal(cmd, jsonOptions)
 	if err == nil && format != entryFormat {
-		body, err = fit(cmd, body, format)
+		body, err = fit(cmd, body)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", k.name, err)

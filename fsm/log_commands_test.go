@@ -407,7 +407,7 @@ func TestUnreadableEntriesStopTheProcess(t *testing.T) {
 func TestEventsSayWhoMadeATokenAndWhatOfThePolicyChanged(t *testing.T) {
 	w := formed(t)
 	w.must(TokenCreate{Token: model.Token{ID: "t1", Kind: api.TokenProject, Project: "studio", Note: "farm", Hash: make([]byte, 32), Expires: w.now.Add(time.Hour)}, By: "an operator"})
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.SeriesMax, p.ParkMax = 50, 24*time.Hour
 	w.must(PolicySet{Policy: p, By: "an operator"})
 	w.must(PolicySet{Policy: p, By: "an operator"}) // changes nothing

@@ -1,7 +1,7 @@
 package fsm
 
 import (
-	"embed"
+	_ "embed"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"errors"
@@ -17,7 +17,7 @@ import (
 const (
 	FormatFirstRelease    = 3
 	formatBetweenReleases = 4 // between the first and the second
-	FormatSecondRelease   = 5
+	formatSecondRelease   = 5
 	formatThirdRelease    = 6
 	formatFourthRelease   = 7
 	formatFifthRelease    = 8
@@ -25,9 +25,9 @@ const (
 	formatSeventhRelease  = 10
 )
 
-// FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The
-// first release reads it and says nothing.
-const FormatUnsaid = FormatFirstRelease
+// FormatPrevious is the format of the previous release. It is the oldest format that this program writes, so only
+// hosts of that release can run beside it. Entries of all earlier formats are still applied.
+const FormatPrevious = formatSixthRelease
 
 // FormatReads is the newest format of log entries that this program reads.
 var FormatReads = limited()
@@ -45,43 +45,17 @@ func limited() byte {
 // ErrFormat refuses a command that programs of the log's format cannot follow.
 var ErrFormat = errors.New("not all hosts can follow this yet")
 
-// The directory vocabulary has a file for each format that a leader may have to write: all
-// commands, and the fields of all structs in them. TestVocabulary writes the newest.
+// The directory vocabulary has a file for this release's format and one for FormatPrevious. Each lists all commands,
+// and the fields of all structs in them. TestVocabulary writes the newest.
 //
-//go:embed vocabulary/*.txt
-var vocabularyFiles embed.FS
+//go:embed vocabulary/9.txt
+var previousVocabularyText string
 
-// dispensable lists newer fields that are left out for older programs. A command does its work
-// without them. All other newer fields are refused.
+// dispensable lists the new fields that are left out for hosts of the previous release. A command does its work
+// without them. All other new fields are refused.
 var dispensable = []string{
-	"fsm.ImageImport.Firmware", // it boots by BIOS; see KnowsFirmware
-	"fsm.ImageWant.Unchecked",
-	"fsm.ImageWant.Project",                                        // builds take no turns
-	"fsm.PolicySet.By", "fsm.TokenCreate.By", "fsm.TokenRevoke.By", // the log of events names nobody
-	// The cluster is active from its start on, and not as soon as it is ready.
-	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
-	"api.Offer.name",
-	// Only the threads of a dedicated worker count for its sockets.
-	"fsm.Reservation.SocketsByMemory",
-	"fsm.SessionBegin.Account", "fsm.InvitationAccept.Account", // the profile stays without a name
-	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
-	"fsm.Claims.ACR",                               // hosts check it only at the login; see SessionACR
-	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
-	"fsm.Token.Author", "fsm.Invitation.Author", // they outlast the operator who made them
-	"fsm.Token.Replaces",                              // the old token gets its warning all the same
-	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
-	"fsm.Maintenance.SparesLater",                      // later bookings get a needless warning
-	"fsm.HostCordon.Maintenance",                       // the reason says it
-	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
-	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
-	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once
-
-	"api.HostCheck.link",        // the other results of the check stay
-	"fsm.Boot.PendingMicrocode", // the host says it again once the format is raised
-
-	"fsm.Reservation.ReplacesDisks", // its workers wait for their stores, as that release has promised
-	"fsm.VolumeSchedule.Notify",     // the schedule still has the cause
-	"fsm.VolumeCreate.BackupOf",     // no volume has a person or a last cluster yet
+	"fsm.VolumeSchedule.Notify", // the schedule still has the cause
+	"fsm.Policy.LapseOfInvited", // the roles of invited people always lapse in that release
 }
 
 // hostFields are what hosts say about themselves. No newer field of them is ever refused: the older
@@ -96,26 +70,15 @@ func isDispensable(field string) bool {
 // "command N" for each command.
 type vocabulary map[string]bool
 
-var vocabularies = sync.OnceValue(func() map[byte]vocabulary {
-	out := map[byte]vocabulary{}
-	files, err := vocabularyFiles.ReadDir("vocabulary")
-	for _, f := range files {
-		text, rerr := vocabularyFiles.ReadFile("vocabulary/" + f.Name())
-		n, nerr := strconv.ParseUint(strings.TrimSuffix(f.Name(), ".txt"), 10, 8)
-		err = errors.Join(err, rerr, nerr)
-		v := vocabulary{}
-		for line := range strings.Lines(string(text)) {
-			words := strings.Fields(line)
-			for _, w := range words[1:] {
-				v[words[0]+separator(words[0])+w] = true
-			}
+var previousVocabulary = sync.OnceValue(func() vocabulary {
+	v := vocabulary{}
+	for line := range strings.Lines(previousVocabularyText) {
+		words := strings.Fields(line)
+		for _, w := range words[1:] {
+			v[words[0]+separator(words[0])+w] = true
 		}
-		out[byte(n)] = v
 	}
-	if err != nil {
-		panic(fmt.Sprintf("fsm: read vocabularies: %v", err))
-	}
-	return out
+	return v
 })
 
 func separator(of string) string {
@@ -125,26 +88,12 @@ func separator(of string) string {
 	return "."
 }
 
-// FormatFor returns the newest format that a leader can write for programs that read up to reads.
-func FormatFor(reads byte) byte {
-	best := byte(FormatUnsaid)
-	for n := range vocabularies() {
-		if n <= reads && n > best {
-			best = n
-		}
-	}
-	return best
-}
-
-// fit returns the body of a command as programs of an older format read it. It returns ErrFormat
-// if the command, or something that matters in it, is unknown to them.
-func fit(cmd Command, body []byte, format byte) ([]byte, error) {
-	v, ok := vocabularies()[format]
-	if !ok {
-		return nil, fmt.Errorf("no vocabulary of log format %d", format)
-	}
+// fit returns the body of a command as hosts of the previous release read it. It returns ErrFormat if they do not know
+// the command, or a field of it that matters.
+func fit(cmd Command, body []byte) ([]byte, error) {
+	v := previousVocabulary()
 	if !v["command "+strconv.Itoa(int(typeOf(cmd)))] {
-		return nil, fmt.Errorf("it is new with log format %d, and format %d is in use: %w", entryFormat, format, ErrFormat)
+		return nil, fmt.Errorf("it is new with log format %d, and format %d is in use: %w", entryFormat, FormatPrevious, ErrFormat)
 	}
 	return v.fit(entryType(cmd), body)
 }

@@ -17,7 +17,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"vcn/api"
 	"vcn/fsm/model"
 )
 
@@ -57,12 +56,7 @@ func vocabularyNow() string {
 
 // releasedVocabularies has the SHA-256 of each released format's file in vocabulary.
 var releasedVocabularies = map[int]string{
-	FormatFirstRelease:  "6e24e805e64f64125632784d1ebe82668bab82ef4a849a9b15bac4d3579d861a",
-	FormatSecondRelease: "d41ec9716304fdf902bce41f41d71b400f87e490dd1cbda13eff8b674b46eab7",
-	formatThirdRelease:  "1010ec966a5fca0b0f44bb4492773d24a68d3e2108bc0761cc3ff0ec4f0bd503",
-	formatFourthRelease: "550e3fdddde366c77100e4df33074d8117a7546915bcb93240f1272adfd25966",
-	formatFifthRelease:  "1e5e252c24da52b1fcf56614408601e5932c0dcad19519f15713a8715206ac40",
-	formatSixthRelease:  "89d26ec261cec1f50641d4fe87edd77e9408c71ae0773126f8df9df4d20c78c6",
+	formatSixthRelease: "89d26ec261cec1f50641d4fe87edd77e9408c71ae0773126f8df9df4d20c78c6",
 }
 
 // frozen reports whether a release reads the format.
@@ -138,29 +132,43 @@ func TestFormatsAreComparedOnlyThroughRules(t *testing.T) {
 	}
 }
 
-// TestOlderProgramsGetWhatTheyRead writes commands in the first release's format.
-func TestOlderProgramsGetWhatTheyRead(t *testing.T) {
+// encodeInFormat is EncodeAs for tests of old rules. It also writes the formats before FormatPrevious, and leaves out no
+// field in them.
+func encodeInFormat(cmd Command, now time.Time, format byte) ([]byte, error) {
+	if format >= FormatPrevious {
+		return EncodeAs(cmd, now, format)
+	}
+	entry, err := Encode(cmd, now)
+	if err == nil {
+		entry[0] = format
+	}
+	return entry, err
+}
+
+func TestNoFormatBeforeThePreviousIsWritten(t *testing.T) {
+	if _, err := EncodeAs(ClockAdvance{}, epoch, FormatPrevious-1); !errors.Is(err, ErrFormat) {
+		t.Errorf("got %v, want ErrFormat", err)
+	}
+}
+
+func TestHostsOfThePreviousReleaseGetWhatTheyRead(t *testing.T) {
 	at := epoch
-	spec := api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}, Users: []api.User{{Name: "anna", Keys: []string{"k"}}}}
-	book := func(change func(r *model.Reservation)) ReservationBook {
-		r := model.Reservation{ID: "r", Name: "lab", Project: "p", Start: at, End: at.Add(time.Hour), Spec: spec, Nodes: LayOut(spec), Users: Accounts(spec)}
-		change(&r)
-		return ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reservations: []model.Reservation{r}}
+	report := func(queued bool) HostReport {
+		return HostReport{Host: "a", Objects: []model.Object{{Kind: model.KindVolume, ID: "v", Queued: queued}}}
 	}
 	for _, c := range []struct {
 		name string
 		cmd  Command
 		want Command // after it was written and read; nil: it is refused
 	}{
-		{"nothing new", book(func(*model.Reservation) {}), book(func(*model.Reservation) {})},
-		{"a new field that only makes it faster", book(func(r *model.Reservation) { r.Asap = true }), book(func(*model.Reservation) {})},
-		{"a new field for people", TokenRevoke{ID: "t", By: "op"}, TokenRevoke{ID: "t"}},
-		{"a new field of what a host says", HostRegister{model.Host{ID: "a", CordonedBy: "op"}}, HostRegister{model.Host{ID: "a"}}},
-		{"a new field that matters", book(func(r *model.Reservation) { r.Spec.Packages = []string{"gcc"} }), nil},
-		{"a new command", VolumeDelete{ID: "v"}, nil},
+		{"nothing new", TokenRevoke{ID: "t", By: "op"}, TokenRevoke{ID: "t", By: "op"}},
+		{"a dispensable field", PolicySet{Policy: Policy{LapseOfInvited: true}}, PolicySet{}},
+		{"a new field of what a host says", report(true), report(false)},
+		{"a new field that matters", PolicySet{Policy: Policy{RecordsMax: 1}}, nil},
+		{"a new command", GoneVolumesForget{}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b, err := EncodeAs(c.cmd, at, FormatUnsaid)
+			b, err := EncodeAs(c.cmd, at, FormatPrevious)
 			if c.want == nil {
 				if !errors.Is(err, ErrFormat) {
 					t.Errorf("got %v, want ErrFormat", err)
@@ -171,7 +179,7 @@ func TestOlderProgramsGetWhatTheyRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			got, _, err := decode(b)
-			if err != nil || b[0] != FormatUnsaid || !reflect.DeepEqual(got, c.want) {
+			if err != nil || b[0] != FormatPrevious || !reflect.DeepEqual(got, c.want) {
 				t.Errorf("format %d, %v:\n%+v\nwant\n%+v", b[0], err, got, c.want)
 			}
 		})
@@ -184,18 +192,18 @@ func TestFormatInUse(t *testing.T) {
 	index := uint64(0)
 	apply := func(cmd Command, format byte) error {
 		t.Helper()
-		b, err := EncodeAs(cmd, epoch, format)
+		b, err := encodeInFormat(cmd, epoch, format)
 		if err != nil {
 			t.Fatal(err)
 		}
 		index++
 		return f.Apply(&raft.Log{Index: index, Data: b}).(Result).Err
 	}
-	if err := apply(sampleInit(), FormatUnsaid); err != nil {
+	if err := apply(sampleInit(), FormatFirstRelease); err != nil {
 		t.Fatal(err)
 	}
-	if got := f.View().Format(); got != FormatUnsaid {
-		t.Fatalf("log format %d is in use, want %d", got, FormatUnsaid)
+	if got := f.View().Format(); got != FormatFirstRelease {
+		t.Fatalf("log format %d is in use, want %d", got, FormatFirstRelease)
 	}
 	if err := apply(FormatRaise{}, FormatReads); err != nil {
 		t.Fatal(err)

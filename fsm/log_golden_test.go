@@ -94,7 +94,7 @@ func samples() []Command {
 	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	schedule := model.Schedule{Every: time.Hour, Keep: 7, Missed: "why", Declined: true, Site: true, Since: at, Latest: at}
 	init := sampleInit()
-	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, LapseOfInvited: true, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
@@ -149,7 +149,7 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &model.Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}, Home: true}, Hold: model.Hold{ID: "h", Approval: true, Seatless: true, UndeletePeriod: time.Hour, Project: "studio", Owner: "op", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []model.Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []model.Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &model.Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, LapseOfInvited: true, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, Storage: "a", Discard: []string{"n"}, By: "op"},

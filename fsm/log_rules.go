@@ -15,12 +15,12 @@ const (
 
 // The rules of format 5 (release 0.2).
 const (
-	_ Rule = FormatSecondRelease
+	_ Rule = formatSecondRelease
 
-	MutableAccounts       // a change can add and remove accounts
+	mutableAccounts       // a change can add and remove accounts
 	drainSaysInUse        // a busy worker is called "in use", since logins count as well as jobs
 	fencingMessages       // a node says which store has yet to fence its old host
-	HostAbsence           // a host can announce that it is away for a while
+	hostAbsence           // a host can announce that it is away for a while
 	imageFailures         // an image keeps the reason of its last failed build
 	keptHostKeys          // a frontend's SSH host key outlives its reservation
 	leftWorkersNeedNoDisk // a worker that has left gets no disk
@@ -60,22 +60,11 @@ const (
 	removedAccountRecords // a reservation records the accounts that were removed
 	shutdownAfterDrain    // a drained worker is shut down before it is removed
 	stoppedWorkersLeave   // a stopped worker leaves without an answer from its stopped frontend
-	TrialBuilds           // an image records which projects asked for it
+	trialBuilds           // an image records which projects asked for it
 	unwantedImagesDropped // an image that nobody needs any more is not built
 	usageLedger           // usage is written to the ledger
 	volumeHotplug         // data volumes come, go and grow while a cluster runs
 	warningAfterChange    // a change that overtakes a warning of the end warns at once
-
-	// These decide what a leader writes or a host is told. Apply does not ask for them.
-
-	compactAccounts // an entry has each account once, and a change only those that differ
-	defaultOS       // a new site starts with Debian 13
-	ExtendedRolls   // a roll can name web applications, systems, sources and a kernel
-	homeDisks       // homes have a disk of their own
-	ImageImports    // owners can import images
-	keyRotation     // the hosts' keys have serial numbers
-	rollouts        // a node's software can differ from its reservation's
-	SealedFiles     // hosts encrypt their stored state
 )
 
 // The rules of format 7 (release 0.4).
@@ -109,14 +98,6 @@ const (
 	snapshotOrigins        // a copy names its original until a cluster may write to it
 	sourcesOnlyForFetchers // only hosts that lack an image are told its sources
 	stableDefaultProject   // a second role does not change a person's default project
-
-	// These decide what a leader writes or a host is told. Apply does not ask for them.
-
-	HostChecks       // hosts can check each other
-	imageFirmware    // an imported image can boot by UEFI alone
-	ownKeysOfMembers // a member's account can have keys of its own
-	slimAssignments  // an assignment leaves out secrets and seats that its host does not need
-	stopOrder        // an assignment says which nodes stop next
 )
 
 // The rules of format 8 (release 0.5).
@@ -129,32 +110,23 @@ const (
 	homesInEndTexts           // texts about an end know that homes can expire, or be taken back
 	workersOwedWithFrontend   // workers are refunded while their frontend is
 	plainEventTexts           // events say "1 node", use the usual terms, and leave out the VLAN
-
-	// These decide what a leader writes or a host is told. Apply does not ask for them.
-
-	DeepMounts       // volumes and shares can be mounted below the second level
-	GuestProgram     // hosts have vcn-guest, and the rolls of release 0.5
-	OutageNotes      // a leader records an outage of the site
-	StorageChecks    // the leader checks the repository of backups, and records damaged images
-	OverlayMigration // a node can migrate to the host that stores its overlay
-	RollingReboots   // hosts follow an order to reboot
 )
 
 // The rules of format 9 (release 0.6).
 const (
 	_ Rule = formatSixthRelease
 
-	CordonOwners       // the operator, each maintenance and each reboot have their own cordon of a host
+	cordonOwners       // the operator, each maintenance and each reboot have their own cordon of a host
 	degradedUntilBoot  // a degraded cluster stays so until the workers with new disks are ready
 	fenceBeforeRemoval // a node on a lost host is fenced when it leaves, or its cluster is parked
 	evictionCaveats    // owners are told that a node which is to migrate may restart
-	FileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings
+	fileAccess         // a data volume records its last cluster, which bounds access to files; only a course has openings
 	halfCopies         // a copy that may be unfinished does not replace the disk of a forgotten host
 	homeMembers        // a home records whose account it is, and a member's account is named after that home
 	lastLogins         // a person's record has the time of the last login
 	lossesNameBackups  // the owners of a volume that its store misses are told of its backup
 	pastInvitations    // a person's record has the links that they have used, and expired invitations stay
-	PersonalHomes      // a home records its person, and those of earlier releases get theirs
+	personalHomes      // a home records its person, and those of earlier releases get theirs
 	plainReasons       // the reason of a maintenance reaches owners as it was typed, and their disks count as well as their nodes
 	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead
 	projectUIDs        // an account has one uid in its project
@@ -162,28 +134,6 @@ const (
 	schedulerWork      // a frontend's host is told of downtimes, and drains no worker that is to migrate
 	startCauses        // a degraded cluster says that a node starts after the restart or the loss of its host
 	stopEndsDrain      // a leaving worker can be stopped, and a stopped one leaves without the scheduler's word
-
-	// These decide what a leader writes or a host is told. Apply does not ask for them.
-
-	AuditedBookings    // the audit trail says what a command has booked, and a merge tells of lost bookings and runs
-	GivingWay          // promises give way to the move of a node or a disk
-	HelpdeskTokens     // an operator's token can have the role helpdesk
-	HostReprieves      // data that nobody can reach does not expire
-	ImageKeepers       // several hosts keep the images of disks in a shared store
-	KeyFileCA          // vcnd restore reads a key file that names CAs
-	LinkChecks         // a check of hosts measures between two workers
-	PeerProofs         // hosts believe only those Raft peers that prove it
-	Rebuilds           // a cluster outlives the loss of its disks
-	RoomLoans          // a frontend can borrow the room of its workers
-	RunsWithoutWorkers // a run can have a frontend alone
-	SessionACR         // a session records the acr of its login
-	SessionUses        // a session records its last use
-	SilentStores       // a node can give up a disk whose store does not answer
-	SiteSchedules      // the site has default schedules, which an owner can decline
-	sparseBackups      // a backup leaves out the holes of its disk
-	StandingQueues     // the site bounds its extra workers, and shares them among projects
-	TokenWarnings      // holders are warned before their tokens expire, and a token can replace another
-	SixthReleaseRolls  // hosts have the rolls of release 0.6
 )
 
 // The rules of format 10 (release 0.7).
@@ -198,6 +148,9 @@ const (
 	accessCeilings        // a series keeps the access of a last occurrence that was cancelled or moved
 	ReplacedDisks         // the old disk of a node can become a deleted volume
 	scratchHandover       // a worker keeps its disk while other nodes cannot take its files of /scratch
+	restoreMigrations     // a restore runs the same migrations as an upgrade, and the format can be raised during a recovery
+	onePolicy             // an upgraded site gets the default policy wherever its operator has chosen nothing
+	providerLapses        // the roles of invited people lapse only if the policy says so
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 
@@ -207,7 +160,8 @@ const (
 // in reports whether a log format has the rule.
 func (r Rule) in(format byte) bool { return format >= byte(r) }
 
-// Uses reports whether the log's present format has the rule. All living hosts can then follow it.
+// Uses reports whether the log's present format has the rule. All living hosts can then follow it. Only rules of the
+// newest format need this question, because a leader writes no format before FormatPrevious.
 func (v *View) Uses(r Rule) bool { return r.in(v.Format()) }
 
 // ruleSet is the set of rules by which an entry is applied.

@@ -139,11 +139,10 @@ func lasting(r *model.Reservation) (texts []string) {
 	return texts
 }
 
-// Config returns api.Node.Config of a node, with its reason. It is empty while the cluster does not run,
-// and while hosts may be too old to report it.
+// Config returns api.Node.Config of a node, with its reason. It is empty while the cluster does not run.
 func (v *View) Config(r *model.Reservation, n *model.Node) (state, why string) {
 	switch {
-	case !r.Running() || !v.Uses(configTracking):
+	case !r.Running():
 		return "", ""
 	case n.Lag.State != "":
 		return n.Lag.State, n.Lag.Why

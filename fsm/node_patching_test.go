@@ -12,7 +12,7 @@ import (
 )
 
 func patchPolicy(within time.Duration) PolicySet {
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.PatchWithin = within
 	return PolicySet{Policy: p}
 }

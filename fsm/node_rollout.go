@@ -27,9 +27,6 @@ func reservationByRollout(r *model.Reservation) string {
 	return key(r.ID)
 }
 
-// KnowsRollouts reports whether all hosts can run nodes whose software is not that of their reservation.
-func (v *View) KnowsRollouts() bool { return v.Uses(rollouts) }
-
 // origin returns the recipe of the first edition of an image.
 func (r reader) origin(recipe string) string {
 	if img, ok := first[model.Image](r, tabImages, "id", key(recipe)); ok && img.First != "" {

@@ -28,9 +28,7 @@ func personByLapse(p *model.Person) string {
 
 func (v *View) groupsDeadline(due func(time.Time)) {
 	for p := range scan[model.Person](v.reader, tabPeople, "due", "") {
-		if v.Uses(groupExpiry) {
-			due(groupsDue(p))
-		}
+		due(groupsDue(p))
 		break
 	}
 }

@@ -50,7 +50,7 @@ func (t *tx) noteLogin(person string) {
 // restartLapse saves a person with all of the policy's time ahead. Roles count at least as long as a session lasts.
 func (t *tx) restartLapse(p model.Person) {
 	p.RolesUntil, p.LapseWarned = time.Time{}, false
-	if m, _ := get(t.reader, tabMeta, theOne); m.Policy.LapseAfter > 0 && !p.HasLapsed() {
+	if m, _ := get(t.reader, tabMeta, theOne); t.canLapse(m.Policy, &p) && !p.HasLapsed() {
 		until := t.now.Add(m.Policy.LapseAfter)
 		for _, s := range t.SessionsOf(p.ID) {
 			until = later(until, s.Expires)
@@ -58,6 +58,15 @@ func (t *tx) restartLapse(p model.Person) {
 		p.RolesUntil = ownHourAfter(p.ID, until)
 	}
 	t.putPerson(p)
+}
+
+// canLapse reports whether a policy lets a person's roles lapse. An invited person cannot log in again without a
+// manager's help, and is therefore left out by default.
+func (t *tx) canLapse(policy Policy, p *model.Person) bool {
+	if policy.LapseAfter == 0 {
+		return false
+	}
+	return p.Issuer != api.IssuerInvited || policy.LapseOfInvited || !t.has(providerLapses)
 }
 
 // ownHourAfter rounds a time up to the hour of the day that a person's id picks. So lapses take few log entries, and
@@ -68,7 +77,7 @@ func ownHourAfter(person string, at time.Time) time.Time {
 	return at.Add(-hour).Truncate(day).Add(day + hour).UTC()
 }
 
-// restartLapses is for a new Policy.LapseAfter. Roles that have lapsed still wait for a login.
+// restartLapses runs after a change of the policy for lapses. Roles that have lapsed still wait for a login.
 func (t *tx) restartLapses() {
 	for _, p := range list(scan(t.reader, tabPeople, "id", "")) {
 		if !p.HasLapsed() {

@@ -14,7 +14,7 @@ import (
 const lapseDay = 24 * time.Hour
 
 func (w *world) lapseAfter(d time.Duration) {
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.LapseAfter = d
 	w.must(PolicySet{Policy: p})
 }

@@ -240,7 +240,7 @@ func TestLedgerTakesOverThePeriodsOfARelease(t *testing.T) {
 		}
 		w.f, w.check = New(quiet()), false
 		for _, l := range w.log {
-			l.Data[0] = FormatSecondRelease
+			l.Data[0] = formatSecondRelease
 			w.f.Apply(l)
 		}
 		if n := w.f.View().count(tabLedger); n != 0 {

@@ -211,7 +211,7 @@ func (h *history) login(*rapid.T) {
 
 func TestGroupsOfAnOlderLoginLapseCountedFromTheUpgrade(t *testing.T) {
 	w := formed(t)
-	entry, err := EncodeAs(SessionBegin{Session: w.session("1"), Account: "ana", Claims: &Claims{Issuer: testIssuer, Subject: "ana", Groups: []string{"g"}, GroupsFor: time.Hour}}, w.now, formatThirdRelease)
+	entry, err := encodeInFormat(SessionBegin{Session: w.session("1"), Claims: &Claims{Issuer: testIssuer, Subject: "ana", Groups: []string{"g"}}}, w.now, formatThirdRelease)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func (r reader) Replacement(k *model.Token) string {
 // NeedsReplacing reports whether a token expires soon, or has expired after its warning, and nobody has replaced it.
 func (v *View) NeedsReplacing(k *model.Token, now time.Time) bool {
 	missed := k.WarnedIndex != 0 && !k.Expires.After(now)
-	return v.Uses(TokenWarnings) && (k.ExpiresSoon(now) || missed) && v.Replacement(k) == ""
+	return (k.ExpiresSoon(now) || missed) && v.Replacement(k) == ""
 }
 
 // ShowToken returns a token as the API lists it.

@@ -212,7 +212,7 @@ func (h *history) forget(*rapid.T) {
 	}
 	id := rapid.SampledFrom(h.hosts[1:]).Draw(h.rt, "forgotten")
 	h.must(HostStatusSet{Host: id, Status: model.HostDead})
-	h.must(HostForget{Host: id, Reason: "why", By: "op", Notice: "signed", KeepsClusters: h.f.View().Uses(Rebuilds) && rapid.Bool().Draw(h.rt, "keeps")})
+	h.must(HostForget{Host: id, Reason: "why", By: "op", Notice: "signed", KeepsClusters: h.f.View().Format() >= FormatPrevious && rapid.Bool().Draw(h.rt, "keeps")})
 	h.hosts = slices.DeleteFunc(slices.Clone(h.hosts), func(o string) bool { return o == id })
 }
 

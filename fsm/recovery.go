@@ -31,13 +31,22 @@ var allowedInRecovery = []Type{
 	TypeSnapshotKeySet, TypeRotationStep, TypeAccessRevoke, TypePersonRemove,
 }
 
+func (t *tx) allowsInRecovery(cmd Command) bool {
+	if typeOf(cmd) == TypeFormatRaise {
+		return t.has(restoreMigrations)
+	}
+	return slices.Contains(allowedInRecovery, typeOf(cmd))
+}
+
 // recoveryState is the part of stateRow that exists only in recovery. It is replaced, and never changed.
 type recoveryState struct {
 	Note    RecoveryNote
 	Allowed *RecoveryAllow `json:",omitempty"`
 	Upload  []byte         `json:",omitempty"` // the parts of a RecoveryMerge so far
 	Merged  bool           `json:",omitempty"`
-	// Early says that the state is from before release 0.6. No FormatRaise comes for it, so the merge catches up.
+	// MigrateFrom is the log format of the restored rows, from which the merge migrates them.
+	MigrateFrom byte `json:",omitzero"`
+	// Early stands in for MigrateFrom in log format 9. It says that the rows are of an earlier format.
 	Early bool `json:",omitempty"`
 }
 

@@ -82,7 +82,12 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.installAddresses(m)
 	t.installPublicNetworks(m)
 	t.installDataVolumes(m.DataVolumes)
-	if t.state.Recovery.Early {
+	if rows := t.state.Recovery.MigrateFrom; rows != 0 {
+		t.migrate(rows)
+		t.state.Recovery.MigrateFrom = 0
+	}
+	t.failUnfinishedCopies()
+	if t.state.Recovery.Early { // log format 9 has only these two migrations
 		t.giveEarlyHomesTheirPeople()
 		t.beginProjectAccounts()
 	}
@@ -243,6 +248,9 @@ func (t *tx) installDataVolumes(volumes []model.DataVolume) {
 		}
 		t.holdData(v)
 	}
+}
+
+func (t *tx) failUnfinishedCopies() {
 	for _, v := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
 		if v.Filling && v.GoneIndex == 0 {
 			t.failCopy(v, "the control state was restored before any host knew the copy to be whole")

@@ -132,7 +132,7 @@ func (t *tx) changeAccounts(old, r *model.Reservation) error {
 	if t.has(removedAccountRecords) {
 		r.Left = leftAfter(old, r.Spec)
 	}
-	if t.has(MutableAccounts) {
+	if t.has(mutableAccounts) {
 		r.Users = accountsAfter(r.Users, r.Spec)
 		if len(r.Users) > accountsEverMax(t.ruleSet) {
 			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.ruleSet), ErrTooLarge)

@@ -96,7 +96,7 @@ func (t *tx) joinCourse(r *model.Reservation) error {
 	if c.Homes == nil || c.Running != nil || r.Series != "" || !r.HasHomesOn(c.Homes) {
 		return fmt.Errorf("course %q runs, or has other homes: %w", r.Opens, ErrChanged)
 	}
-	if !t.has(FileAccess) {
+	if !t.has(fileAccess) {
 		return nil
 	}
 	if !c.HasOpenings() {

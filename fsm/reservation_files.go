@@ -50,7 +50,7 @@ func (r reader) FileAccessFault(res *model.Reservation, now time.Time) string {
 		if d == nil || d.Of != "" {
 			continue
 		}
-		files, _ := r.filesOf(d, usedBefore(d), asker)
+		files, _ := r.filesOf(d, LastUseOf(d), asker)
 		switch own := u.Member == asker; {
 		case d.Private() && !own && d.Person != asker:
 			return "data volume " + d.Name + " is a private home"
@@ -106,7 +106,7 @@ func isFrontendForFiles(r *model.Reservation) bool {
 // checkReachOnDemand refuses a frontend that could reach more than the last cluster of one of its volumes.
 func (t *tx) checkReachOnDemand(r *model.Reservation) error {
 	for _, m := range r.Mounts() {
-		if d, ok := t.dataVolume(r.Project, m.Name); ok && !usedBefore(d).Allows(t.Perimeter(r.Project, &r.Spec)) {
+		if d, ok := t.dataVolume(r.Project, m.Name); ok && !LastUseOf(d).Allows(t.Perimeter(r.Project, &r.Spec)) {
 			return fmt.Errorf("%s would reach more than the last cluster of data volume %s: %w", r.Name, d.Name, ErrChanged)
 		}
 	}

@@ -81,7 +81,7 @@ func TestCancellationThatStandsForACourseIsKept(t *testing.T) {
 
 func TestOneCancellationCannotFillASmallLimit(t *testing.T) {
 	w := formed(t)
-	policy := NewSitePolicy()
+	policy := DefaultPolicy()
 	policy.RecordsMax = int64(api.PolicyRecordsMin)
 	w.must(PolicySet{Policy: policy})
 	id := w.cancelLargeBookings(1)[0]

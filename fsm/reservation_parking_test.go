@@ -244,7 +244,7 @@ func TestWorkersThatWereLeavingAreNotParked(t *testing.T) {
 
 func TestParkingIsBoundedByTheProjectsQuota(t *testing.T) {
 	w := formed(t)
-	p := DefaultPolicy
+	p := Policy{}.OrDefault()
 	p.ParkBytes = 8 * gib // a lab has three disks of 4 GiB
 	w.must(PolicySet{Policy: p})
 	c := w.lab("lab")

@@ -30,8 +30,8 @@ type Meta struct {
 	Repository *model.RepositoryCheck `json:",omitempty"`
 }
 
-// Policy has the operator's settings for all projects. The zero value means
-// DefaultPolicy.
+// Policy has the operator's settings for all projects. Read it through OrDefault, because a site
+// of an early release may have stored none.
 type Policy struct {
 	HoldMax   time.Duration // longest hold of offers
 	HoldsMax  int           // holds of one project at a time
@@ -56,6 +56,8 @@ type Policy struct {
 	BarNewPeers bool `json:",omitzero"`
 	// LapseAfter is how long roles count without a login; 0 is for ever.
 	LapseAfter time.Duration `json:",omitzero"`
+	// LapseOfInvited says that LapseAfter also holds for people who log in by an invitation.
+	LapseOfInvited bool `json:",omitzero"`
 	// Snapshots and Backups are the default schedules of volumes and homes that live longer than ScheduleAfter.
 	Snapshots, Backups model.Schedule `json:",omitzero"`
 	ScheduleAfter      time.Duration  `json:",omitzero"`

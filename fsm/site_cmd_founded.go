@@ -30,12 +30,16 @@ func (c GroupFounded) apply(t *tx) error {
 	}
 	earlier, restored := t.state.Gap, ruleSet{t.state.Format}
 	isEarly := !restored.has(projectUIDs) || t.inRecovery() && t.state.Recovery.Early
+	rows := t.rowFormat()
 	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, model.Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()
 	if t.has(recoveryMode) {
 		t.beginRecovery(earlier)
 		t.state.Recovery.Early = isEarly && t.has(projectUIDs)
+		if t.has(restoreMigrations) {
+			t.migrateAtMerge(rows)
+		}
 	} else if t.has(restoreCensus) {
 		t.distrustData()
 		t.beginCensus()

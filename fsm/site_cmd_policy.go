@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/sitepolicy"
 	"vcn/fsm/model"
 )
 
@@ -23,69 +24,6 @@ var (
 	_ = register[PolicySet](TypePolicySet)
 	_ = register[NotifyDone](TypeNotifyDone)
 )
-
-// DefaultPolicy is what holds until the operator says otherwise.
-var DefaultPolicy = Policy{
-	HoldMax: time.Hour, HoldsMax: 10, ParkMax: 90 * 24 * time.Hour, SeriesMax: 100, WaitMax: 20,
-}
-
-// freshImagesDefault is the age at which a new site builds its images anew.
-const freshImagesDefault = 30 * 24 * time.Hour
-
-// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system and its images, keeps no deleted
-// volumes, and has no default schedules and no bounds for extra workers.
-func NewSitePolicy() Policy {
-	p := DefaultPolicy
-	if defaultOS.in(FormatReads) { // see formatLimit
-		p.OS = api.OSDebian13
-		p.FreshImages = freshImagesDefault
-	}
-	if deferredDeletion.in(FormatReads) {
-		p.KeepDeleted = api.KeepDeletedDefault
-	}
-	if SiteSchedules.in(FormatReads) {
-		const day = 24 * time.Hour
-		p.Snapshots, p.Backups, p.ScheduleAfter = model.Schedule{Every: day, Keep: 3}, model.Schedule{Every: day, Keep: 7}, ScheduleAfterDefault
-	}
-	if StandingQueues.in(FormatReads) {
-		p.ExtraFor, p.KeepFree = ExtraForDefault, KeepFreeDefault
-	}
-	return p
-}
-
-// The bounds of a new site's extra workers.
-const (
-	ExtraForDefault = 2 * 24 * time.Hour
-	KeepFreeDefault = 10
-)
-
-// ScheduleAfterDefault is Policy.ScheduleAfter of a site that has never had a default schedule.
-const ScheduleAfterDefault = 3 * 24 * time.Hour
-
-// HasSchedules reports whether the site has a default schedule.
-func (p Policy) HasSchedules() bool { return p.Snapshots.Every > 0 || p.Backups.Every > 0 }
-
-// OrDefault is the policy, or the default one where none was set.
-func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
-
-// RecordsLimit returns how many bytes the records of one project may take.
-func (p Policy) RecordsLimit() int64 { return cmp.Or(p.RecordsMax, int64(api.PolicyRecordsDefault)) }
-
-// Placement returns Pack as the API names it.
-func (p Policy) Placement() string {
-	if p.Pack {
-		return api.PlacementPack
-	}
-	return api.PlacementSpread
-}
-
-// NewPeers returns BarNewPeers as the API names it.
-func (p Policy) NewPeers() string {
-	if p.BarNewPeers {
-		return api.NewPeersBarred
-	}
-	return api.NewPeersAllowed
-}
 
 func (c PolicySet) apply(t *tx) error {
 	p := c.Policy
@@ -125,37 +63,57 @@ func (c PolicySet) apply(t *tx) error {
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
-	old, err := t.meta()
+	m, err := t.meta()
 	if err != nil {
 		return err
 	}
-	m := *old
+	changes := t.setPolicy(*m, p)
+	if !t.has(policyEventsListChanges) {
+		t.event("", "", sitepolicy.EventKind, "the operator's policy was changed")
+	} else if changes != "" {
+		t.event("", "", sitepolicy.EventKind, "%s: %s", by("the policy was changed", c.By), changes)
+	}
+	return nil
+}
+
+// setPolicy stores a valid policy, and updates the rows that depend on it. It returns the changes for an event.
+func (t *tx) setPolicy(m Meta, p Policy) (changes string) {
+	old := m.Policy
 	m.Policy = p
-	if t.put(tabMeta, &m); p.IdleAfter != old.Policy.IdleAfter {
+	t.put(tabMeta, &m)
+	if p.IdleAfter != old.IdleAfter {
 		t.withdrawIdleWarnings()
 	}
-	if p.PatchWithin != old.Policy.PatchWithin {
-		t.followPatchPolicy(old.Policy.PatchWithin, p.PatchWithin)
+	if p.PatchWithin != old.PatchWithin {
+		t.followPatchPolicy(old.PatchWithin, p.PatchWithin)
 	}
-	if p.KeepDeleted != old.Policy.KeepDeleted {
+	if p.KeepDeleted != old.KeepDeleted {
 		t.applyUndeletePeriod()
 	}
-	if p.ExtraFor != old.Policy.ExtraFor {
+	if p.ExtraFor != old.ExtraFor {
 		t.touchHosts() // schedulers give time limits by it
 	}
-	if p.LapseAfter != old.Policy.LapseAfter {
+	if p.LapseAfter != old.LapseAfter || p.LapseOfInvited != old.LapseOfInvited {
 		t.restartLapses()
 	}
-	text := "the operator's policy was changed"
-	if t.has(policyEventsListChanges) {
-		changes := old.Policy.OrDefault().changes(p.OrDefault())
-		if changes == "" {
-			return nil
+	return old.OrDefault().changes(p.OrDefault())
+}
+
+// applyDefaultPolicy gives a site of an earlier release the default of each setting that its operator has not chosen.
+func (t *tx) applyDefaultPolicy() {
+	var history []string
+	for e := range scan(t.reader, tabEvents, "id", "") {
+		if e.Kind == sitepolicy.EventKind {
+			history = append(history, e.Message)
 		}
-		text = by("the policy was changed", c.By) + ": " + changes
 	}
-	t.event("", "", "policy.set", "%s", text)
-	return nil
+	m, _ := get(t.reader, tabMeta, theOne)
+	upgraded, _ := sitepolicy.Upgrade(m.Policy.OrDefault().Spec(), history)
+	p := PolicyOf(upgraded)
+	m.Policy.LapseOfInvited = p.LapseOfInvited // it was implied, so no lapse begins anew for it
+	if changes := t.setPolicy(m, p); changes != "" {
+		t.event("", "", sitepolicy.EventKind, "the upgrade has applied the default policy: %s", changes)
+	}
 }
 
 func zeroOrWithin(d, least, most time.Duration) bool { return d == 0 || d >= least && d <= most }
@@ -178,6 +136,7 @@ func (p Policy) changes(now Policy) string {
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
 	note("lapseAfter", api.FormatDuration(p.LapseAfter), api.FormatDuration(now.LapseAfter))
+	note("lapseOf", p.LapseOf(), now.LapseOf())
 	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
 	note("snapshots", p.Snapshots.String(), now.Snapshots.String())
 	note("backups", p.Backups.String(), now.Backups.String())

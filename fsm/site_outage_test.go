@@ -51,7 +51,7 @@ func (w *world) reportQuiet() {
 
 func TestOutageIsNoIdleTime(t *testing.T) {
 	w := runningFor(t, 10*day)
-	policy := DefaultPolicy
+	policy := Policy{}.OrDefault()
 	policy.IdleAfter = time.Hour
 	w.must(PolicySet{Policy: policy})
 	w.reportQuiet()

@@ -27,7 +27,7 @@ var (
 // Keyring returns the keys of the hosts.
 func (v *View) Keyring() model.Keyring {
 	k := v.keyring()
-	if !v.Uses(keyRotation) {
+	if v.NeedsJointRestart() {
 		k.Serial = 0
 	}
 	return k

@@ -56,7 +56,7 @@ type stateRow struct {
 	Reprieve model.Reprieve `json:",omitzero"`
 	// PoolShortage is set while the pools are overbooked; see network_overbooked.go.
 	PoolShortage string `json:",omitempty"`
-	// Format is the newest format of any entry of the log; 0 is FormatUnsaid or older.
+	// Format is the newest format of any entry of the log; it is 0 before format 5.
 	Format  byte
 	Era     uint64    // see GroupFounded
 	Gap     model.Gap // the last one; zero if there was none

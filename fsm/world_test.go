@@ -93,7 +93,7 @@ func (w *world) do(c Command) Result {
 	w.t.Helper()
 	b, err := Encode(c, w.now)
 	if w.format != 0 {
-		b, err = EncodeAs(c, w.now, w.format)
+		b, err = encodeInFormat(c, w.now, w.format)
 	}
 	if err != nil {
 		w.t.Fatalf("encode %T: %v", c, err)
@@ -330,7 +330,7 @@ func (w *world) releasedBytes() []byte {
 		}
 	}
 	v := g.View()
-	v.st.Format = FormatUnsaid
+	v.st.Format = FormatFirstRelease
 	return snapshotOf(w.t, v)
 }
 

@@ -19,11 +19,6 @@ func (c *Catalog) HasAbility(ids []string, ability guestapi.Ability) bool {
 	return slices.ContainsFunc(c.rollsByID(ids), func(r *Roll) bool { return slices.Contains(r.Apply[AnyAppliance].Abilities, ability) })
 }
 
-// NamesAbilities reports whether the roll has this field, which releases before 0.5 do not read.
-func (r *Roll) NamesAbilities() bool {
-	return slices.ContainsFunc(r.Appliances(), func(a string) bool { return r.Apply[a].Abilities != nil })
-}
-
 // abilityLinks returns the paths that abilities take in an image, each with the first roll that declares it.
 func (r Recipe) abilityLinks() (links []File) {
 	r.each(func(roll *Roll, a Apply) {

@@ -37,7 +37,7 @@ type App struct {
 	Start string `json:"start,omitempty"`
 }
 
-// RunsAsJob reports whether each account starts the application on a worker. Releases before 0.5 read no such roll.
+// RunsAsJob reports whether each account starts the application on a worker.
 func (a App) RunsAsJob() bool { return a.Start != "" }
 
 func (c *checker) apps() {

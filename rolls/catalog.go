@@ -107,17 +107,6 @@ func (c *Catalog) addReleased(fsys fs.FS, dir string) error {
 	return nil
 }
 
-// Without returns the catalog less some rolls, each named as name@version.
-func (c *Catalog) Without(ids []string) *Catalog {
-	out := &Catalog{rolls: map[string][]*Roll{}}
-	for _, r := range c.Rolls() {
-		if !slices.Contains(ids, r.ID()) {
-			out.rolls[r.Name] = append(out.rolls[r.Name], r)
-		}
-	}
-	return out
-}
-
 // Rolls returns all rolls, by name, then version.
 func (c *Catalog) Rolls() []*Roll {
 	var all []*Roll

@@ -71,11 +71,6 @@ func keySuffix(b []byte) string {
 	return ""
 }
 
-// NamesSourcesOrKernel reports whether the roll has one of these fields, which earlier releases do not read.
-func (r *Roll) NamesSourcesOrKernel() bool {
-	return r.Sources != nil || slices.ContainsFunc(r.Appliances(), func(a string) bool { return r.Apply[a].Kernel != "" })
-}
-
 // None of these can leave its place in a line of sources.list(5).
 var (
 	reSourceURL = lazyregexp.New(`^https?://[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?(/[A-Za-z0-9._~:%+/-]{0,500})?$`)

@@ -74,7 +74,7 @@ func (r *Roll) WorksOn(s System) bool {
 	return len(r.Systems) == 0 || slices.Contains(r.Systems, s.String())
 }
 
-// NamesSystems reports whether the roll has systems or packagesOn, which earlier releases cannot read.
+// NamesSystems reports whether the roll has systems or packagesOn.
 func (r *Roll) NamesSystems() bool {
 	return len(r.Systems) > 0 || slices.ContainsFunc(r.Appliances(), func(a string) bool { return len(r.Apply[a].PackagesOn) > 0 })
 }

@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-first upgrade-second upgrade-third upgrade-fourth upgrade-fifth test-clients
+	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-0.1 upgrade-0.5 test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 fresh-worlds: WORLDS = 10000
@@ -67,20 +67,8 @@ lab-xen: TIMEOUT = 2h
 lab-xen: build build/vcn-lab ## the drivers' suites under Xen, and clusters on a host with QEMU and one with Xen
 	$(TEST) $(TAGGED)labguest,labxen -run TestLabXen $(LAB_GUESTS)
 
-upgrade-first: test-deps build ## hosts are upgraded from 0.1 (log format 3)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.1
-
-upgrade-second: test-deps build ## hosts are upgraded from 0.2 (log format 5)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.2
-
-upgrade-third: test-deps build ## hosts are upgraded from 0.3 (log format 6)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.3
-
-upgrade-fourth: test-deps build ## hosts are upgraded from 0.4 (log format 7)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.4
-
-upgrade-fifth: test-deps build ## hosts are upgraded from 0.5 (log format 8)
-	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from 0.5
+upgrade-%: test-deps build ## all daemons of an older release restart together under a job, as in upgrade-0.5
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from $*
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients

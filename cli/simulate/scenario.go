@@ -68,10 +68,10 @@ const ClusterModesText = "job, fixed, elastic, standing or split"
 // Stand reports whether each project has one cluster from the first job of the trace to the last.
 func (c Clusters) Stand() bool { return c == ClustersStanding || c == ClustersSplit }
 
-// The policies of a new site.
-const (
-	ExtraForDefault = fsm.ExtraForDefault
-	KeepFreeDefault = fsm.KeepFreeDefault
+// The default policies of a site.
+var (
+	ExtraForDefault = fsm.DefaultPolicy().ExtraFor
+	KeepFreeDefault = fsm.DefaultPolicy().KeepFree
 )
 
 // ErrInvalid says that a scenario cannot be run.

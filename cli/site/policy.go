@@ -43,7 +43,10 @@ func showPolicy(a *app.App, p api.Policy) {
 	fresh := lengthText(p.FreshImages, "when they are %s old", "never")
 	idle := lengthText(p.IdleAfter, "warned after %s", "never")
 	deleted := lengthText(p.KeepDeleted, "%s", "not at all")
-	lapse := lengthText(p.LapseAfter, "after %s", "never")
+	lapse := lengthText(p.LapseAfter, "after %s, for people of an identity provider", "never")
+	if p.LapseOf != api.LapseOfProvider {
+		lapse = lengthText(p.LapseAfter, "after %s", "never")
+	}
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
 		"Data volumes of one project", data, "Records of one project", p.RecordsMax.Short(),
@@ -62,16 +65,15 @@ func lengthText(length, format, off string) string {
 	return fmt.Sprintf(format, length)
 }
 
-// scheduleText is empty if the host is too old to know default schedules.
 func scheduleText(s api.Schedule, after string) string {
-	if s.Every == "" || s.Declines() {
+	if s.Declines() {
 		return s.Every
 	}
 	return fmt.Sprintf("every %s, %d stay; of data that lives longer than %s", s.Every, s.Keep, after)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after",
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted", "placement": "placement", "newPeers": "new-peers", "lapseAfter": "lapse-after", "lapseOf": "lapse-of",
 	"snapshots.every": "snapshots", "snapshots.keep": "snapshots-keep", "backups.every": "backups", "backups.keep": "backups-keep", "scheduleAfter": "schedule-after",
 	"extraFor": "extra-for", "keepFree": "keep-free", "patchWithin": "patch-within", "recordsMax": "records-max"}
 
@@ -82,13 +84,13 @@ func policySetCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
 			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
 			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
-			"People who have not logged in for half a year lose their roles", "vcnctl policy set --lapse-after 180d",
+			"People who have not logged in for three months lose their roles, invited people too", "vcnctl policy set --lapse-after 90d --lapse-of all",
 			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
 			"Back up each day what has no schedule of its own", "vcnctl policy set --backups 1d --backups-keep 14",
 			"Jobs of up to a week get extra workers, but never the last fifth of the site", "vcnctl policy set --extra-for 7d --keep-free 20%",
-			"Running clusters get Debian's updates within two weeks", "vcnctl policy set --patch-within 14d",
+			"Running clusters get Debian's updates within a week", "vcnctl policy set --patch-within 7d",
 			"Fill few hosts, so that others are free for a reboot", "vcnctl policy set --placement pack",
-			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
+			"New clusters get Debian 12", "vcnctl policy set --os debian-12"),
 		Args: app.ExactArgs(0, "no arguments"),
 	}
 	fl := c.Flags()
@@ -108,6 +110,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
 	fl.StringVar(&given.NewPeers, "new-peers", "", "whether hosts that join may become Raft peers: allowed or barred")
 	app.LengthVar(fl, &given.LapseAfter, "lapse-after", "", "time without a login after which a person's roles lapse until the next one, 30d-2y; 0s: never")
+	fl.StringVar(&given.LapseOf, "lapse-of", "", "whose roles lapse: provider (people who log in at an identity provider) or all (invited people too)")
 	scheduleFlags(fl, &given.Snapshots, "snapshots")
 	scheduleFlags(fl, &given.Backups, "backups")
 	app.LengthVar(fl, &given.ScheduleAfter, "schedule-after", "", "only homes and volumes that live longer than this get those snapshots and backups, 0s-1y")
@@ -116,7 +119,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	app.LengthVar(fl, &given.PatchWithin, "patch-within", "", "time within which running nodes get Debian's updates, 10m-1y; 0s: only when their owners renew them")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	app.GroupFlags(c, app.FlagGroup{Title: "New clusters", Flags: []string{"os", "limits", "placement", "fresh-images"}},
-		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "records-max", "idle-after", "lapse-after"}},
+		app.FlagGroup{Title: "Bookings", Flags: []string{"hold-max", "holds-max", "series-max", "wait-max", "records-max", "idle-after", "lapse-after", "lapse-of"}},
 		app.FlagGroup{Title: "Running clusters", Flags: []string{"extra-for", "keep-free", "patch-within"}},
 		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
 		app.FlagGroup{Title: "Default schedules", Flags: []string{"snapshots", "snapshots-keep", "backups", "backups-keep", "schedule-after"}},
@@ -137,7 +140,7 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "snapshots", "backups", "schedule-after",
+	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "lapse-of", "snapshots", "backups", "schedule-after",
 		"extra-for", "keep-free", "patch-within")
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
@@ -173,6 +176,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"placement":      func() { p.Placement = given.Placement },
 		"new-peers":      func() { p.NewPeers = given.NewPeers },
 		"lapse-after":    func() { p.LapseAfter = given.LapseAfter },
+		"lapse-of":       func() { p.LapseOf = given.LapseOf },
 		"snapshots":      func() { p.Snapshots = given.Snapshots },
 		"snapshots-keep": func() { p.Snapshots = given.Snapshots },
 		"backups":        func() { p.Backups = given.Backups },

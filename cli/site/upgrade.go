@@ -37,7 +37,7 @@ type upgradeStep struct {
 	Target bool   `json:"target"`           // the process that serves disks, and not the daemon
 	From   string `json:"from"`             // versions
 	To     string `json:"to"`               //
-	ByHand bool   `json:"byHand,omitempty"` // the program that runs cannot restart itself
+	ByHand bool   `json:"byHand,omitempty"` // the operator restarts it, together with all others
 	Done   bool   `json:"done"`
 
 	before api.Host
@@ -61,6 +61,11 @@ Hosts take some seconds to notice the package. This command waits for that, so a
 It restarts the daemons one at a time, that of the leader last. It waits until each is well, and stops at the
 first that is not. No guest stops. Ctrl-C leaves the remaining hosts as they are; the same command goes on later.
 
+Hosts of a release before ` + version.Previous + ` cannot run beside upgraded ones. The command then asks you to restart all daemons
+together, and waits until they are back.
+
+It first shows which settings of the policy the upgrade changes, and ends with the steps that are left for you.
+
 The process that serves a host's disks goes on with the old program. --targets restarts these processes too, when all
 daemons are done. Guests with a disk there pause for a moment.`,
 		Example: app.Examples("What would be restarted, and in which order", "vcnctl upgrade --dry-run", "Restart all daemons that run an old program", "vcnctl upgrade",
@@ -73,7 +78,7 @@ daemons are done. Guests with a disk there pause for a moment.`,
 			return a.WithClient(ctx, func(c *client.Client) error { return upgrade(ctx, a, c, targets, dryRun, timeout) })
 		}),
 	}
-	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the steps, and restart nothing")
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the steps and the changes of the policy, and restart nothing")
 	c.Flags().BoolVar(&targets, "targets", false, "restart the processes that serve disks too")
 	c.Flags().Var((*app.DurationValue)(&timeout), "timeout", "longest time until a host is well again")
 	app.AlwaysWaits(c)
@@ -81,9 +86,8 @@ daemons are done. Guests with a disk there pause for a moment.`,
 }
 
 // upgradeSteps returns what is to restart, in order: hosts outside the Raft group first and the
-// leader last, then the processes that serve disks. own is the version of vcnctl: release 0.1
-// does not say what is installed.
-func upgradeSteps(hosts []api.Host, own string, targets bool) []upgradeStep {
+// leader last, then the processes that serve disks.
+func upgradeSteps(hosts []api.Host, targets bool) []upgradeStep {
 	hosts = slices.SortedFunc(slices.Values(hosts), func(a, b api.Host) int {
 		return cmp.Or(cmp.Compare(raftRank(a), raftRank(b)), cmp.Compare(a.Name, b.Name))
 	})
@@ -92,12 +96,8 @@ func upgradeSteps(hosts []api.Host, own string, targets bool) []upgradeStep {
 		if h.Status != "alive" {
 			continue
 		}
-		s := upgradeStep{Host: h.Name, Raft: h.Raft, From: h.Version, To: h.Newer, before: h}
-		if h.Newer == "" && h.Started == nil && h.Version != own {
-			s.To, s.ByHand = own, true
-		}
-		if s.To != "" {
-			daemons = append(daemons, s)
+		if h.Newer != "" {
+			daemons = append(daemons, upgradeStep{Host: h.Name, Raft: h.Raft, From: h.Version, To: h.Newer, before: h})
 		}
 		if targets && h.NewerForTarget != "" {
 			disks = append(disks, upgradeStep{Host: h.Name, Raft: h.Raft, Target: true, From: "older", To: h.NewerForTarget, before: h})
@@ -111,31 +111,55 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 	if err != nil {
 		return err
 	}
-	steps := upgradeSteps(hosts, a.Version, targets)
-	if dryRun {
-		if len(steps) == 0 {
-			upgradeNotes(a, hosts, 0, targets)
+	from, isEarlier := oldestRelease(hosts)
+	if isEarlier {
+		if err := previewPolicy(ctx, a, c); err != nil {
+			return err
 		}
-		return showUpgrade(a, steps)
 	}
 	var done []upgradeStep
-	for len(steps) > 0 {
+	switch {
+	case isEarlier && from != version.Previous:
+		if done = jointSteps(a, hosts, from); !dryRun {
+			hosts, err = awaitJointRestart(ctx, a, c, done, timeout)
+		}
+	case dryRun:
+		done = upgradeSteps(hosts, targets)
+	}
+	if err == nil && !dryRun {
+		hosts, done, err = restartInTurn(ctx, a, c, hosts, done, targets, timeout)
+	}
+	if err != nil {
+		return err
+	}
+	if !dryRun || len(done) == 0 {
+		upgradeNotes(a, hosts, len(done), targets)
+	}
+	if err := showUpgrade(a, done); err != nil || dryRun || !isEarlier || len(done) == 0 {
+		return err
+	}
+	return stepsLeft(ctx, a, c, hosts, from)
+}
+
+// restartInTurn restarts each process for which another program is installed, and appends its step to done. It returns
+// the hosts as they are afterwards.
+func restartInTurn(ctx context.Context, a *app.App, c *client.Client, hosts []api.Host, done []upgradeStep, targets bool, timeout time.Duration) ([]api.Host, []upgradeStep, error) {
+	for steps := upgradeSteps(hosts, targets); len(steps) > 0; steps = upgradeSteps(hosts, targets) { // another host may lead each time
 		s := steps[0]
 		a.Note("%s: restarting %s, %s → %s (%d to go)", s.Host, s.process(), version.Display(s.From), version.Display(s.To), len(steps))
 		began := a.Now()
-		if err := upgradeOne(ctx, a, c, &s, timeout); err != nil {
-			return upgradeStopped(ctx, a, s, targets, err)
+		err := upgradeOne(ctx, a, c, &s, timeout)
+		if err != nil {
+			return nil, nil, upgradeStopped(ctx, a, s, targets, err)
 		}
 		a.Note("%s: well again after %s", s.Host, wording.Elapsed(a.Now().Sub(began)))
 		s.Done = true
 		done = append(done, s)
 		if hosts, err = hostsAgain(ctx, a, c, hosts, min(timeout, rejoinMax)); err != nil {
-			return err
+			return nil, nil, err
 		}
-		steps = upgradeSteps(hosts, a.Version, targets) // another host may lead now
 	}
-	upgradeNotes(a, hosts, len(done), targets)
-	return showUpgrade(a, done)
+	return hosts, done, nil
 }
 
 // awaitInstalled lists the hosts when each has reported a new program, or has had the time to. A host that runs
@@ -228,19 +252,16 @@ func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
 // upgradeOne restarts one process and waits until its host is well. It goes on asking while the host
 // or another one is away for a moment.
 func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeStep, timeout time.Duration) error {
-	if s.ByHand {
-		a.Note("%s runs %s, which cannot restart itself. Install the new package there, and run on it: systemctl restart %s", s.Host, version.Display(s.From), s.process())
-	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	asked, seen := s.ByHand, ""
+	asked, seen := false, ""
 	for range app.Poll(limited, a.PollEvery) {
 		hosts, err := c.ListHosts(limited)
 		i := slices.IndexFunc(hosts, func(h api.Host) bool { return h.ID == s.before.ID })
 		switch {
 		case err != nil:
 			seen = cmp.Or(seen, err.Error())
-		case i >= 0 && s.well(hosts, i):
+		case i >= 0 && s.well(hosts[i]):
 			return nil
 		case i >= 0:
 			seen = fmt.Sprintf("it is %s and runs %s", hosts[i].Status, version.Display(hosts[i].Version))
@@ -266,17 +287,13 @@ func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeSte
 	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is not well %s after its restart: %s", s.Host, wording.Elapsed(timeout), seen)}
 }
 
-// well reports whether a host of the list has come back with the new program.
-func (s *upgradeStep) well(hosts []api.Host, i int) bool {
-	h := hosts[i]
-	tells := slices.ContainsFunc(hosts, func(h api.Host) bool { return h.Started != nil })
+// well reports whether a host has come back with the new program.
+func (s *upgradeStep) well(h api.Host) bool {
 	switch {
 	case h.Status != "alive":
 		return false
 	case s.Target:
 		return h.NewerForTarget == "" && h.Ready
-	case !tells: // a leader of release 0.1 answers: it knows only the version
-		return s.ByHand && h.Version == s.To
 	case h.Started == nil:
 		return false
 	}

@@ -22,6 +22,9 @@ type Extra struct {
 	Warnings    []string  // problems that do not keep the host from serving, one line each
 }
 
+// firstReleaseReads is the log format of release 0.1, whose adverts do not name it.
+const firstReleaseReads = 3
+
 // Hosts of other releases read these keys.
 const (
 	keyReads       = "reads"
@@ -63,6 +66,8 @@ func Read(m cluster.Member) Extra {
 	}
 	if n, err := strconv.ParseUint(m.Extra[keyReads], 10, 8); err == nil {
 		e.Reads = byte(n)
+	} else if m.Version != "" {
+		e.Reads = firstReleaseReads
 	}
 	if text := m.Extra[keyWarnings]; text != "" {
 		e.Warnings = strings.Split(text, "\n")

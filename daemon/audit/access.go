@@ -27,12 +27,9 @@ type storedEntry struct {
 // CommandOf returns what the trail keeps of a command. It reports false if the command gets no entry.
 func CommandOf(a fsm.Applied, v *fsm.View) (model.AuditedCommand, bool) {
 	e, ok := entryOf(a, v)
-	c := model.AuditedCommand{Entry: e, Requested: e.Who != whoItself}
+	c := model.AuditedCommand{Entry: e, Requested: e.Who != whoItself, Bookings: bookingsOf(a)}
 	if !a.RepeatsLostChanges() {
 		c.Access = a.AccessChanges()
-	}
-	if v.Uses(fsm.AuditedBookings) { // earlier releases would take the MAC for wrong
-		c.Bookings = bookingsOf(a)
 	}
 	return c, ok
 }

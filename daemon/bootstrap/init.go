@@ -88,7 +88,7 @@ func Init(c config.Config, o InitOptions) (InitResult, error) {
 		Bootstrap: &fsm.ClusterInit{
 			Meta: fsm.Meta{
 				ClusterID: clusterID, Name: o.ClusterName, CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: gossipKey,
-				Expect: o.Expect, Pools: pools, Policy: fsm.NewSitePolicy(), Created: now,
+				Expect: o.Expect, Pools: pools, Policy: fsm.DefaultPolicy(), Created: now,
 			},
 			Token: token,
 		},

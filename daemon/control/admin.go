@@ -15,7 +15,6 @@ import (
 	"uuid"
 
 	"vcn/api"
-	"vcn/api/wording"
 	"vcn/cluster/pki"
 	"vcn/daemon/plan"
 	"vcn/fsm"
@@ -43,9 +42,6 @@ func (c *Control) CreateToken(ctx context.Context, who caller.Caller, req api.To
 	}
 	if len(errs) > 0 {
 		return api.Token{}, api.Invalid("the token request is not valid", errs)
-	}
-	if req.Role == api.RoleHelpdesk && !c.cfg.State.View().Uses(fsm.HelpdeskTokens) { // older hosts would refuse the log's entry
-		return api.Token{}, advise(api.CodeConflict, "a token can have the role helpdesk once all hosts run release 0.6", wording.Run("finish the upgrade", "upgrade"))
 	}
 	return c.makeToken(ctx, who, req.Defaults(), latest)
 }

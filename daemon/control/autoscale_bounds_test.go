@@ -30,7 +30,7 @@ func boundedQueueOf(t *testing.T, roll string, f func(*testing.T, *watched)) {
 	spec := controltest.Spec("lab", 1)
 	spec.Slot.For, spec.Workers[0].UpTo, spec.Rolls = "1y", 24, []string{roll}
 	watch(t, controltest.Options{CPUs: 8}, spec, func(t *testing.T, w *watched) {
-		w.setBounds(fsm.ExtraForDefault, fsm.KeepFreeDefault)
+		w.setBounds(fsm.DefaultPolicy().ExtraFor, fsm.DefaultPolicy().KeepFree)
 		f(t, w)
 	})
 }
@@ -305,7 +305,7 @@ func TestASmallSiteKeepsNothingThatNoNodeCouldUse(t *testing.T) {
 		spec := controltest.Spec("lab", 1)
 		spec.Workers[0].UpTo = 24
 		watch(t, controltest.Options{CPUs: cpus}, spec, func(t *testing.T, w *watched) {
-			w.setBounds(fsm.ExtraForDefault, fsm.KeepFreeDefault)
+			w.setBounds(fsm.DefaultPolicy().ExtraFor, fsm.DefaultPolicy().KeepFree)
 			var names []string
 			for _, n := range w.wantExtras(endlessQueue, want) {
 				names = append(names, n.Name)

@@ -46,7 +46,7 @@ func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	}
 	volumes, next := v.BackedUp(), Next{Rest: drainEvery, Poll: idleEvery}
 	switch {
-	case !v.KeepsDeleted() || len(volumes)+len(v.GoneVolumes())+len(v.PendingPrunes()) == 0:
+	case len(volumes)+len(v.GoneVolumes())+len(v.PendingPrunes()) == 0:
 		return Next{}, nil
 	case !t.c.HasRepository():
 		return Next{}, t.forgetRecords(ctx, plan.NewRetention(v, nil).ObsoleteRecords(t.c.now(), false))

@@ -30,7 +30,7 @@ type RepositoryChecker func(ctx context.Context, part, parts int, suspects []str
 
 // dueCheck returns the check that is due now, without its result.
 func (c *Control) dueCheck(v *fsm.View) (due fsm.RepositoryCheckNote, ok bool) {
-	if c.cfg.CheckBackups == nil || !c.HasRepository() || !v.Uses(fsm.StorageChecks) {
+	if c.cfg.CheckBackups == nil || !c.HasRepository() {
 		return due, false
 	}
 	last, now := v.RepositoryCheck(), c.now()

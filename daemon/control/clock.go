@@ -115,9 +115,6 @@ func (c *Control) believed() (time.Time, bool) {
 	if err != nil && c.clock.complain() {
 		c.cfg.Log.Error("the clock is not believed", "err", err)
 	}
-	if v := c.cfg.State.View(); c.awaitsFormat(v, now) {
-		return v.Clock(), false
-	}
 	return now, err == nil
 }
 
@@ -153,9 +150,6 @@ func (c *Control) Health() error {
 		return err
 	}
 	wall, at := c.cfg.Now(), c.cfg.State.View().Clock()
-	if c.awaitsFormat(c.cfg.State.View(), wall) {
-		return errAwaitsFormat
-	}
 	if at.Sub(wall) > clockJumpMax {
 		return fmt.Errorf("the wall clock of this host says %s, the cluster's time is %s already: check the clocks of all hosts (timedatectl)",
 			wall.UTC().Format(time.RFC3339), at.Format(time.RFC3339))

@@ -39,9 +39,6 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 	if len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
-	if err := v.CheckAccountCount(sum); err != nil {
-		return nil, c.problem(err)
-	}
 	meta, ok := v.Meta()
 	if !ok {
 		return nil, fmt.Errorf("create codes: %w", fsm.ErrNotInitialized)

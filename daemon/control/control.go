@@ -50,7 +50,7 @@ type Member struct {
 	// Wall is what the host's wall clock shows now, judged by what the host last said and when.
 	// It is zero if unknown.
 	Wall time.Time
-	// Reads is the newest format of the log that the host's program reads; 0 if it does not say.
+	// Reads is the newest format of the log that the host's program reads; 0 if the host has not been heard yet.
 	Reads byte
 	// Copies are the copies of data directories that told the host of their refusal.
 	Copies []vitals.Copy

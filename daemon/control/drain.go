@@ -21,7 +21,7 @@ func (c *Control) Drain(ctx context.Context, who caller.Caller, host string, req
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	drain := fsm.HostDrain{Host: host, Reason: c.operatorReason(req.Reason), Rate: int64(req.Rate), By: who.Name}
+	drain := fsm.HostDrain{Host: host, Reason: req.Reason, Rate: int64(req.Rate), By: who.Name}
 	if h, ok := c.cfg.State.View().Host(host); ok {
 		drain.Staying = c.planner.StayingOn(h, c.now())
 	}

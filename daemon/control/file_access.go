@@ -3,10 +3,8 @@ package control
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"vcn/daemon/plan"
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -26,21 +24,5 @@ func (c *Control) OpenFiles(ctx context.Context, who caller.Caller, volume, thro
 		c.NoteUse(a.Found)
 		return a.Found, false, nil
 	}
-	if v := c.cfg.State.View(); err != nil && !v.Uses(fsm.FileAccess) {
-		if cluster := lastClusterWithHome(v, volume, who.Person); cluster != nil { // older hosts know only openings
-			r, err = c.Open(ctx, cluster.Course(), who.Owner(), true)
-		}
-	}
 	return r, err == nil, err
-}
-
-// lastClusterWithHome returns the last cluster in which a member had their home on a volume, or nil.
-func lastClusterWithHome(v *fsm.View, volume, person string) *model.Reservation {
-	d, _ := v.DataVolume(volume)
-	for _, r := range slices.Backward(v.PastClusters(&d)) {
-		if _, ok := r.AccountOfMember(person); ok && r.HasHomesOn(&d) {
-			return r
-		}
-	}
-	return nil
 }

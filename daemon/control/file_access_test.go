@@ -346,34 +346,6 @@ func TestAccessToFilesSurvivesARestoreAndEndsWithTheRole(t *testing.T) {
 	})
 }
 
-func TestVolumesOfTheFifthReleaseAreClosedUnlessTheirLastClusterIsKnown(t *testing.T) {
-	for _, forgotten := range []bool{false, true} {
-		inAttic(t, controltest.Options{Format: 8}, func(t *testing.T, s *attic) {
-			s.ran("lab", "192.0.2.7")
-			opening := s.open(s.ana, "homes")
-			if opening.Opens == "" {
-				t.Error("hosts of release 0.5 get no opening")
-			}
-			if s.release(opening.ID); forgotten {
-				s.forgetClusters()
-			}
-			for n := range s.FSM.View().Hosts() {
-				s.Gossip.SetReads(controltest.HostID(n), fsm.FormatReads)
-			}
-			s.pass(2 * time.Minute)
-			homes := s.volume("homes")
-			reach, _ := s.FSM.View().LastUse(&homes).Perimeter().Texts()
-			if want := map[bool]string{false: "192.0.2.7", true: api.ReachNone}[forgotten]; !slices.Equal(reach, []string{want}) {
-				t.Errorf("the volume allows %v, want %s", reach, want)
-			}
-			if !forgotten {
-				s.wantAccess(s.open(s.ana, "homes"), "ana", true, api.HomeMount, "192.0.2.7")
-				s.wantAccess(s.open(s.ben, "data"), "ben", false, "/mnt/results", "192.0.2.7")
-			}
-		})
-	}
-}
-
 func TestASingleClusterWithAClassListIsOpenedWithItsStudents(t *testing.T) {
 	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
 		spec := s.spec("workshop")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -14,12 +15,10 @@ import (
 	"vcn/internal/version"
 )
 
-// behind returns the living hosts whose program reads no newer log than format, and the newest
-// format that all living hosts read. A host that names an older format than the one in use is left out:
-// it has stopped, or will, until it is upgraded. A host that names none counts as reading the one in use:
-// a leader that has just restarted may lack its advert.
-func behind(v *fsm.View, members []Member, format byte) (hosts []model.Host, all byte) {
-	all = fsm.FormatReads
+// behind returns the living hosts whose program reads only the log's present format. A host that names an older format
+// is left out, because the site refuses it. A host that names none counts as behind: a leader that has just restarted
+// may lack its advert.
+func behind(v *fsm.View, members []Member) (hosts []model.Host) {
 	reads, heard := map[string]byte{}, map[string]bool{}
 	for _, m := range members {
 		reads[m.HostID] = m.Reads
@@ -27,42 +26,39 @@ func behind(v *fsm.View, members []Member, format byte) (hosts []model.Host, all
 	}
 	for _, h := range v.Machines() {
 		// The state calls a host dead some seconds after gossip. So a restart lets nobody get ahead.
-		n := max(cmp.Or(reads[h.ID], v.Format()), fsm.FormatUnsaid)
 		back := h.Status == model.HostDead && heard[h.ID] // the state says so in a second
-		if h.Status != model.HostAlive && !back || n < v.Format() {
-			continue
-		}
-		if all = min(all, n); n <= format {
+		if (h.Status == model.HostAlive || back) && cmp.Or(reads[h.ID], v.Format()) == v.Format() {
 			hosts = append(hosts, h)
 		}
 	}
-	return hosts, all
+	return hosts
 }
 
-// raiseFormat lets the log go on in a newer format as soon as all living hosts read it.
+// raiseFormat ends a rolling upgrade: the log goes on in this program's format as soon as all living hosts read it.
 func (c *Control) raiseFormat(ctx context.Context, v *fsm.View) {
 	if m, ok := v.Meta(); !ok || !m.Formed && m.Expect > 1 || v.Format() == fsm.FormatReads {
 		return
 	}
-	_, all := behind(v, c.cfg.Members.Members(), v.Format())
-	next := fsm.FormatFor(all)
-	if next <= v.Format() {
+	if len(behind(v, c.cfg.Members.Members())) > 0 {
 		return
 	}
-	now, err := c.stampCommand(ctx)
-	if err != nil {
-		return // the next round tries again
+	if now, err := c.stampCommand(ctx); err == nil { // otherwise the next round tries again
+		c.commitRaise(ctx, now)
 	}
-	entry, err := fsm.EncodeAs(fsm.FormatRaise{}, now, next)
+}
+
+// commitRaise commits the first entry in this program's format, and logs the result.
+func (c *Control) commitRaise(ctx context.Context, at time.Time) {
+	entry, err := fsm.Encode(fsm.FormatRaise{}, at)
 	if err == nil {
 		_, err = c.applyEntry(ctx, fsm.FormatRaise{}, entry)
 	}
 	if err != nil {
-		c.cfg.Log.Warn("cannot raise the log's format", "to", next, "err", err)
+		c.cfg.Log.Warn("cannot raise the log's format", "to", fsm.FormatReads, "err", err)
 		return
 	}
 	c.heartbeats.reset() // hosts may have said what could not be written
-	c.cfg.Log.Info("all hosts read a newer log", "format", next)
+	c.cfg.Log.Info("all hosts read a newer log", "format", fsm.FormatReads)
 }
 
 // problem does what the function of this name does, and knows which hosts are still to be upgraded.
@@ -85,16 +81,24 @@ func (c *Control) problem(err error) error {
 // formatProblem refuses a change that hosts with an older program could not follow, and names them.
 func (c *Control) formatProblem(err error) error {
 	v := c.cfg.State.View()
-	hosts, _ := behind(v, c.cfg.Members.Members(), v.Format())
+	if v.NeedsJointRestart() {
+		return &causedProblem{c.jointRestartProblem(v), err}
+	}
+	hosts := behind(v, c.cfg.Members.Members())
+	p := refuse(api.CodeConflict, "this is new, and some hosts still run an older program that cannot follow it", "try again in some seconds")
+	p.Reasons = []string{err.Error()}
+	if len(hosts) > 0 {
+		p.Next = "wait until these hosts are upgraded: " + withVersions(hosts) + "; the operator does it with: vcnctl upgrade"
+	}
+	return &causedProblem{p, err}
+}
+
+// withVersions lists hosts by name, each with the version that it runs.
+func withVersions(hosts []model.Host) string {
 	var names []string
 	for _, h := range hosts {
 		names = append(names, fmt.Sprintf("%s (%s)", h.Name, version.Display(h.Version)))
 	}
 	slices.Sort(names)
-	p := refuse(api.CodeConflict, "this is new, and some hosts still run an older program that cannot follow it", "try again in some seconds")
-	p.Reasons = []string{err.Error()}
-	if len(names) > 0 {
-		p.Next = "wait until these hosts are upgraded: " + strings.Join(names, ", ") + "; the operator does it with: vcnctl upgrade"
-	}
-	return &causedProblem{p, err}
+	return strings.Join(names, ", ")
 }

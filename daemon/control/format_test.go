@@ -16,27 +16,25 @@ import (
 
 // TestNewFormatWaitsForLivingHosts upgrades two of three hosts, and loses the third.
 func TestNewFormatWaitsForLivingHosts(t *testing.T) {
-	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
+	lead(t, controltest.Options{Format: fsm.FormatPrevious}, func(t *testing.T, r *controltest.Rig) {
 		operator := caller.Caller{Name: "op"}
-		reserve := func(name string, change func(*api.Spec)) error {
-			spec := controltest.Spec(name, 1)
-			change(&spec)
-			_, err := r.Control.Reserve(t.Context(), operator, spec)
-			return err
+		limitRecords := func() error {
+			policy := r.Control.Policy()
+			policy.RecordsMax = api.GiB
+			return r.Control.SetPolicy(t.Context(), operator, policy)
 		}
-		packages := func(s *api.Spec) { s.Packages = []string{"gfortran"} }
 		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
 		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)
 		time.Sleep(2 * time.Second)
-		if got := r.FSM.View().Format(); got != fsm.FormatUnsaid {
+		if got := r.FSM.View().Format(); got != fsm.FormatPrevious {
 			t.Fatalf("log format %d is in use while h2 cannot read it", got)
 		}
-		if err := reserve("old", func(*api.Spec) {}); err != nil {
+		if _, err := r.Control.Reserve(t.Context(), operator, controltest.Spec("lab", 1)); err != nil {
 			t.Errorf("a cluster without anything new: %v", err)
 		}
 		var p *api.Problem
-		if err := reserve("new", packages); !errors.As(err, &p) || p.Code != api.CodeConflict || !strings.Contains(p.Next, "h2 (test)") {
-			t.Errorf("a cluster with packages: got %v, want a conflict that names h2", err)
+		if err := limitRecords(); !errors.As(err, &p) || p.Code != api.CodeConflict || !strings.Contains(p.Next, "h2 (test)") {
+			t.Errorf("a new setting: got %v, want a conflict that names h2", err)
 		}
 		r.Gossip.Set(controltest.HostID(2), model.HostDead)
 		time.Sleep(17 * time.Second)
@@ -44,25 +42,15 @@ func TestNewFormatWaitsForLivingHosts(t *testing.T) {
 		if got := r.FSM.View().Format(); got != fsm.FormatReads {
 			t.Errorf("log format %d is in use, want %d: the host that is off blocks the others", got, fsm.FormatReads)
 		}
-		if err := reserve("new", packages); err != nil {
-			t.Errorf("a cluster with packages, after all: %v", err)
-		}
-	})
-}
-
-// TestHostIsRestartedWhileOthersRunTheFirstRelease stops the vcnd of an upgraded host.
-func TestHostIsRestartedWhileOthersRunTheFirstRelease(t *testing.T) {
-	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
-		lasts, _, err := r.Control.Lease(t.Context(), controltest.HostID(1), model.LeaseRequest{Away: true})
-		if err != nil || lasts < 5*time.Second || lasts > time.Minute {
-			t.Errorf("its nodes may use their networks for %v, %v; want some seconds", lasts, err)
+		if err := limitRecords(); err != nil {
+			t.Errorf("a new setting, after all: %v", err)
 		}
 	})
 }
 
 // TestNewFormatWaitsForAHostThatHasJustReturned has an old host come back a moment before all others are upgraded.
 func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
-	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
+	lead(t, controltest.Options{Format: fsm.FormatPrevious}, func(t *testing.T, r *controltest.Rig) {
 		old := controltest.HostID(2)
 		r.Gossip.Set(old, model.HostDead)
 		time.Sleep(20*time.Second + 500*time.Millisecond)
@@ -71,7 +59,7 @@ func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
 		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
 		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)
 		time.Sleep(5 * time.Second)
-		if got := r.FSM.View().Format(); got != fsm.FormatUnsaid {
+		if got := r.FSM.View().Format(); got != fsm.FormatPrevious {
 			t.Errorf("log format %d is in use while h2 is alive and cannot read it", got)
 		}
 	})
@@ -79,14 +67,14 @@ func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
 
 // TestNewFormatWaitsForAHostThatTheLeaderHasNotHeard has a leader that has just restarted, and lacks one advert.
 func TestNewFormatWaitsForAHostThatTheLeaderHasNotHeard(t *testing.T) {
-	lead(t, controltest.Options{Format: fsm.FormatSecondRelease}, func(t *testing.T, r *controltest.Rig) {
+	lead(t, controltest.Options{Format: fsm.FormatPrevious}, func(t *testing.T, r *controltest.Rig) {
 		old := controltest.HostID(2)
 		r.Gossip.Set(old, "unknown")
 		r.Gossip.SetReads(old, 0)
 		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
 		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)
 		time.Sleep(10 * time.Second)
-		if got := r.FSM.View().Format(); got != fsm.FormatSecondRelease {
+		if got := r.FSM.View().Format(); got != fsm.FormatPrevious {
 			t.Fatalf("log format %d is in use while h2 may be alive and unable to read it", got)
 		}
 		time.Sleep(10 * time.Second)

@@ -155,23 +155,16 @@ func TestHomesThatCannotBeKeptAreRefusedWhenItIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestOlderRollsAndHostsKeepHomesOnTheFrontend(t *testing.T) {
-	for name, c := range map[string]struct {
-		format byte
-		rolls  []string
-	}{"rolls": {rolls: []string{"home@1.1"}}, "hosts": {format: fsm.FormatSecondRelease}} {
-		t.Run(name, func(t *testing.T) {
-			r := controltest.New(t, controltest.Options{Format: c.format})
-			spec := controltest.Spec("lab", 1)
-			spec.Rolls, spec.Home = c.rolls, api.GiB
-			res := reserve(t, r, spec)
-			r.Settle()
-			if res.HomesApart() || res.Nodes[0].DiskBytes != int64(api.DefaultDisk+api.GiB) {
-				t.Errorf("the frontend is %+v", res.Nodes[0])
-			}
-			for _, ch := range []api.Change{{Home: new(2 * api.GiB)}, {HomeQuota: new(api.GiB)}, keepAs("course")} {
-				problem(t, changeHomes(t, r, res.ID, ch), api.CodeConflict)
-			}
-		})
+func TestOlderRollsKeepHomesOnTheFrontend(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	spec := controltest.Spec("lab", 1)
+	spec.Rolls, spec.Home = []string{"home@1.1"}, api.GiB
+	res := reserve(t, r, spec)
+	r.Settle()
+	if res.HomesApart() || res.Nodes[0].DiskBytes != int64(api.DefaultDisk+api.GiB) {
+		t.Errorf("the frontend is %+v", res.Nodes[0])
+	}
+	for _, ch := range []api.Change{{Home: new(2 * api.GiB)}, {HomeQuota: new(api.GiB)}, keepAs("course")} {
+		problem(t, changeHomes(t, r, res.ID, ch), api.CodeConflict)
 	}
 }

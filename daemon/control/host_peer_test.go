@@ -27,10 +27,4 @@ func TestBarsOfPeersAreRefusedWithTheReason(t *testing.T) {
 	r.Apply(fsm.HostStatusSet{Host: id(2), Status: model.HostDead})
 	wantRefusal(r.Control.AllowPeer(t.Context(), op, id(1), api.PeerRequest{}), "h1 has raft.neverPeer")
 	wantRefusal(r.Control.BarPeer(t.Context(), op, id(0), api.PeerRequest{}), "h0 is the last living host")
-
-	old := controltest.New(t, controltest.Options{Format: 8})
-	wantRefusal(old.Control.BarPeer(t.Context(), op, id(1), api.PeerRequest{}), "older program")
-	policy := old.Control.Policy()
-	policy.NewPeers = api.NewPeersBarred
-	wantRefusal(old.Control.SetPolicy(t.Context(), op, policy), "older program")
 }

@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"fmt"
 
 	"vcn/api"
 	"vcn/daemon/plan"
@@ -10,14 +9,6 @@ import (
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
-
-// MayCheck refuses a check of hosts while some hosts are too old to take part.
-func (c *Control) MayCheck() error {
-	if !c.cfg.State.View().Uses(fsm.HostChecks) {
-		return c.formatProblem(fmt.Errorf("checks of hosts: %w", fsm.ErrFormat))
-	}
-	return nil
-}
 
 // ReserveOn books a cluster that starts at once, with each worker group on the host that on names for it.
 // A dry run returns only the error.

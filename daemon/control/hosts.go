@@ -20,7 +20,7 @@ func (c *Control) Cordon(ctx context.Context, who caller.Caller, host string, re
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Reason: c.operatorReason(req.Reason), By: who.Name})
+	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Reason: req.Reason, By: who.Name})
 	return problem(err)
 }
 
@@ -76,10 +76,6 @@ func (c *Control) lossOf(ctx context.Context, host string, restore bool) (api.Ho
 	} else if !ok {
 		return api.HostLoss{}, nil, noHost(host)
 	}
-	if restore && !v.Uses(fsm.Rebuilds) {
-		return api.HostLoss{}, nil, refuse(api.CodeConflict, "restore needs release 0.6 on all living hosts",
-			"upgrade them first: until then a cluster also fails with the disk of its frontend")
-	}
 	var all []api.Backup
 	var unlisted error
 	if len(v.LostWith(h.ID)) > 0 {
@@ -127,10 +123,7 @@ func (c *Control) Forget(ctx context.Context, who caller.Caller, host string, re
 	if err != nil {
 		return api.HostLoss{}, err
 	}
-	cmd := fsm.HostForget{Host: h.ID, Reason: req.Reason, By: who.Name, Notice: notice}
-	if v.Uses(fsm.Rebuilds) {
-		cmd.KeepsClusters, cmd.Restore, cmd.Backups = true, req.Restore, backups
-	}
+	cmd := fsm.HostForget{Host: h.ID, Reason: req.Reason, By: who.Name, Notice: notice, KeepsClusters: true, Restore: req.Restore, Backups: backups}
 	_, err = c.apply(ctx, cmd)
 	return loss, problem(err)
 }

@@ -135,7 +135,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	// Patience is a length of time, so a wall clock that jumps must not change it.
 	members := c.cfg.Members.Members()
 	w.announceShutdowns(ctx, v, members)
-	for _, cmd := range w.look(v.Machines(), members, time.Now()) {
+	for _, cmd := range w.look(v.Machines(), withoutOldHosts(v, members), time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("cannot set host status", "peer", cmd.Host, "status", cmd.Status, "err", err)
 		} else if cmd.Status == model.HostAlive {

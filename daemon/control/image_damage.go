@@ -8,9 +8,6 @@ import (
 
 // imageDamages returns the commands that record what hosts gossip of their damaged images.
 func imageDamages(v *fsm.View, members []Member) (out []fsm.Command) {
-	if !v.Uses(fsm.StorageChecks) {
-		return nil
-	}
 	for _, m := range members {
 		for _, d := range m.DamagedImages {
 			if img, ok := v.Image(d.Recipe); ok && !img.KnowsDamage(m.HostID, d.Found) {

@@ -10,7 +10,7 @@ import (
 // keepImage has as many living hosts keep an image as the shared store has copies of its disks. Otherwise a node could
 // not start elsewhere after the loss of the image's builder. It returns nothing if enough hosts have it or fetch it.
 func keepImage(v *fsm.View, img model.Image) []fsm.Command {
-	if !v.Uses(fsm.ImageKeepers) || img.Retired {
+	if img.Retired {
 		return nil
 	}
 	keepers := slices.DeleteFunc(slices.Concat(v.ImageHosts(img.Recipe), img.Keepers), func(id string) bool {

@@ -40,7 +40,7 @@ type updatesTask struct {
 
 func (u *updatesTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	next := Next{Rest: updatesRest}
-	if u.c.cfg.ImagePackages == nil || !v.Uses(fsm.StandingQueues) {
+	if u.c.cfg.ImagePackages == nil {
 		return next, nil
 	}
 	var failures []error

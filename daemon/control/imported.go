@@ -3,7 +3,6 @@ package control
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -14,9 +13,6 @@ import (
 // project means an image for all.
 func (c *Control) ImportRoom(project, name string) (int64, error) {
 	v := c.cfg.State.View()
-	if !v.Uses(fsm.ImageImports) {
-		return 0, c.formatProblem(fmt.Errorf("imported images: %w", fsm.ErrFormat))
-	}
 	room, err := v.ImportRoom(project, name)
 	return room, importProblem(err, name)
 }

@@ -113,9 +113,6 @@ func (c *Control) Lease(ctx context.Context, host string, req model.LeaseRequest
 	}
 	set := fsm.HostStatusSet{Host: host, Status: model.HostAlive}
 	switch {
-	case req.Away && !v.Uses(fsm.HostAbsence):
-		// The state cannot keep a long lease while hosts run release 0.1. A restart takes less
-		// time than a short one lasts.
 	case req.Away:
 		set.Away = c.now().Add(awayLasts + awayMargin)
 		lasts = c.longLeaseUntil(set.Away)

@@ -98,18 +98,6 @@ func TestASiteWithoutMailSaysSoAndMakesNothing(t *testing.T) {
 	}
 }
 
-func TestTitlesAndLinksWaitForOlderHosts(t *testing.T) {
-	r := controltest.New(t, controltest.Options{Format: fsm.FormatSecondRelease})
-	ctx, who, id := t.Context(), caller.Caller{Name: "op"}, linkedClass(t, r)
-	_, title := r.Control.Change(ctx, who, id, api.Change{Title: new("Numerik")}, "")
-	_, account := r.Control.Change(ctx, who, id, api.Change{Users: []api.User{{Name: "anna", Link: true}}}, "")
-	for name, err := range map[string]error{"a title": title, "an account without a key": account, "links": r.Control.MakeLinks(ctx, who, id, api.LinksRequest{})} {
-		if !errors.Is(err, fsm.ErrFormat) {
-			t.Errorf("%s: %v, want a refusal for older hosts", name, err)
-		}
-	}
-}
-
 func TestEachPersonWithALinkHasTheAccountOnTheOwnCluster(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	spec := controltest.Spec("lab", 1)

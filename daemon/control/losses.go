@@ -49,8 +49,6 @@ func (t *lossTask) round(ctx context.Context, v *fsm.View) (next Next, err error
 	t.due = plan.NextChoiceStep(lost, t.c.now())
 	if len(lost) == 0 {
 		return Next{}, nil
-	} else if !v.Uses(fsm.Rebuilds) {
-		return Next{Rest: drainEvery, Poll: idleEvery}, nil
 	}
 	t.c.rebuildFrontends(ctx, v) // homes get their place that way, so only then is it true that they have none
 	t.list(ctx, lost)
@@ -182,7 +180,7 @@ func (c *Control) rebuildFrontends(ctx context.Context, v *fsm.View) {
 // serveLostFirst gives free room to the clusters of forgotten hosts. The waitlist gets what they leave.
 func (c *Control) serveLostFirst(ctx context.Context, v *fsm.View) {
 	forgotten := func(h model.Host) bool { return h.Status == model.HostForgotten }
-	if !v.Uses(fsm.Rebuilds) || !slices.ContainsFunc(v.Hosts(), forgotten) {
+	if !slices.ContainsFunc(v.Hosts(), forgotten) {
 		return
 	}
 	c.rebuildFrontends(ctx, v)

@@ -73,14 +73,6 @@ const (
 	maintenanceEvery = time.Minute
 )
 
-// operatorReason returns the reason to store for an operator's cordon.
-func (c *Control) operatorReason(reason string) string {
-	if c.cfg.State.View().KeepsCordonCause() {
-		return reason
-	}
-	return model.OperatorReason(reason)
-}
-
 // drainTime returns when a host is to be drained for a maintenance. A drain that has begun goes on,
 // although the estimate shrinks with each node that leaves.
 func drainTime(v *fsm.View, h *model.Host, m *model.Maintenance, now time.Time) time.Time {
@@ -140,9 +132,8 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 // cordons come first, so that a host stays drained between two maintenances.
 func (c *Control) keepMaintenance(v *fsm.View, h *model.Host, now time.Time) (cmds []fsm.Command) {
 	due := maintenancesNow(v, h, now)
-	hasRoomForCordon := v.Uses(fsm.CordonOwners) || !h.IsCordoned()
 	for _, m := range due {
-		if _, begun := h.CordonOf(m.ID); !begun && hasRoomForCordon && h.Status == model.HostAlive {
+		if _, begun := h.CordonOf(m.ID); !begun && h.Status == model.HostAlive {
 			cmds = append(cmds, fsm.HostDrain{Host: h.ID, Reason: m.CordonReason(), By: m.By, Maintenance: m.ID, Staying: c.planner.StayingOn(*h, now)})
 		}
 	}

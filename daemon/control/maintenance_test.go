@@ -131,7 +131,7 @@ func TestDryRunWarnsWhileAllStoresAreUnderMaintenance(t *testing.T) {
 }
 
 func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {
-	for format := byte(fsm.FormatSecondRelease); format <= fsm.FormatReads; format++ {
+	for format := byte(fsm.FormatPrevious); format <= fsm.FormatReads; format++ {
 		lead(t, controltest.Options{Format: format}, func(t *testing.T, r *controltest.Rig) {
 			for i := range 3 {
 				r.Gossip.SetReads(controltest.HostID(i), format)

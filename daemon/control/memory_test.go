@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -55,15 +56,19 @@ func TestNodesBookTheirOverheadAndLeaveTheReserve(t *testing.T) {
 }
 
 func TestReservationsThatFillTheirHostsOutliveAnUpgrade(t *testing.T) {
-	lead(t, controltest.Options{Hosts: 6, Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
+	lead(t, controltest.Options{Hosts: 6}, func(t *testing.T, r *controltest.Rig) {
+		overhead := regexp.MustCompile(`,"Overhead(Bytes)?":(\[[^\]]*\]|\w+)`)
+		r.Applier.SetHook(func(entry []byte) error { // release 0.2 booked no overhead
+			for _, at := range overhead.FindAllIndex(entry, -1) {
+				copy(entry[at[0]:], strings.Repeat(" ", at[1]-at[0]))
+			}
+			return nil
+		})
 		registerAll(r, func(h *model.Host) { h.MemoryBytes = 65 << 30 }) // this planner counts what the old one did not
 		running := reserve(t, r, withMemory(controltest.Spec("running", 4), 64*api.GiB))
 		later := reserve(t, r, withMemory(specAt("later", 4, at(24*time.Hour, "4h")), 64*api.GiB))
 		settle(r, 3)
-		for i := range 6 {
-			r.Gossip.SetReads(controltest.HostID(i), fsm.FormatReads)
-		}
-		time.Sleep(time.Minute)
+		r.Applier.SetHook(nil)
 		registerAll(r, keepReserve)
 		settle(r, 3)
 		if h, _ := r.FSM.View().Host(controltest.HostID(1)); h.OfferedMemory() != 61<<30 {

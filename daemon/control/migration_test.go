@@ -193,44 +193,6 @@ func TestNodesAvoidHostsThatAreDrainedNext(t *testing.T) {
 	})
 }
 
-func TestNodeDoesNotMigrateToTheStoreOfItsOverlayDuringAnUpgrade(t *testing.T) {
-	for name, c := range map[string]struct {
-		options  controltest.Options
-		reflinks bool
-		stays    bool
-	}{
-		"overlays beside 0.4": {options: controltest.Options{Hosts: 2, Format: 7}, stays: true},
-		"reflinks beside 0.4": {options: controltest.Options{Hosts: 2, Format: 7}, reflinks: true},
-		"overlays with 0.5":   {options: controltest.Options{Hosts: 2}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			lead(t, c.options, func(t *testing.T, r *controltest.Rig) {
-				forNodes := []api.Class{api.ClassGateway, api.ClassCompute}
-				registerAll(r, func(h *model.Host) { h.Classes, h.Platform = forNodes, "EPYC" })
-				equip(r, 1, func(h *model.Host) {
-					h.Classes, h.VolumeDriver, h.SharesBlocks = []api.Class{api.ClassStorage}, "file", c.reflinks
-				})
-				s := &migrationSite{Rig: r, t: t, id: reserve(t, r, controltest.Spec("lab", 1)).ID}
-				s.work()
-				equip(r, 1, func(h *model.Host) { h.Classes = append(forNodes, api.ClassStorage) })
-
-				drained, _ := s.FSM.View().Host(controltest.HostID(0))
-				if told := s.Control.DrainOf(drained).Nodes[0]; strings.Contains(told.Why, "until all hosts run 0.5") != c.stays {
-					t.Errorf("the dry run says %+v", told)
-				}
-				s.Apply(fsm.HostDrain{Host: drained.ID, Reason: "a new kernel"})
-				s.work()
-				for _, n := range get(t, r, s.id).Nodes {
-					if stayed := n.Host == drained.ID; stayed != c.stays || n.State != model.NodeReady {
-						t.Errorf("after the drain a node is %+v", n)
-					}
-				}
-				s.wantRestarts(0)
-			})
-		})
-	}
-}
-
 func TestEachPauseOfAMigrationIsOneEventOfTheCluster(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 1}, func(t *testing.T, r *controltest.Rig) {
 		id := reserve(t, r, controltest.Spec("lab", 1)).ID

@@ -2,8 +2,6 @@ package control
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 
 	"vcn/fsm"
@@ -13,11 +11,6 @@ import (
 // While a site works, its hosts' reports keep the state's clock within clockLagMax of the time. So a larger gap is an
 // outage. The leader records it before the first command that would close the gap. If the leader is lost before that,
 // the gap is still there for the next one.
-
-// formatWaitMax bounds how long time stands still in one term for the sake of errAwaitsFormat.
-const formatWaitMax = 3 * bootWaitMax
-
-var errAwaitsFormat = errors.New("the site was upgraded while it was off; time stands still until each host is back or is called dead")
 
 func (c *Control) looksForOutage() bool { return c.cfg.LiveHosts || c.termIsNew.Load() }
 
@@ -35,10 +28,10 @@ func (c *Control) stampCommand(ctx context.Context) (time.Time, error) {
 	if now.Before(v.Clock()) {
 		now = v.Clock()
 	}
-	if !believed || !c.looksForOutage() {
+	if !believed || !c.looksForOutage() || v.NeedsJointRestart() {
 		return now, nil
 	}
-	if v.Uses(fsm.OutageNotes) && c.isOutage(now.Sub(v.Clock())) {
+	if c.isOutage(now.Sub(v.Clock())) {
 		entry, err := fsm.EncodeAs(fsm.OutageNote{}, now, v.Format())
 		if err != nil {
 			return now, err
@@ -49,19 +42,4 @@ func (c *Control) stampCommand(ctx context.Context) (time.Time, error) {
 	}
 	c.termIsNew.Store(false)
 	return now, nil
-}
-
-// awaitsFormat reports whether a long outage cannot be recorded in the log's format, and that format is about to be
-// raised. If time went on meanwhile, the old format would delete all that has expired.
-func (c *Control) awaitsFormat(v *fsm.View, now time.Time) bool {
-	if v.Uses(fsm.OutageNotes) || !c.looksForOutage() {
-		return false
-	}
-	if m, _ := v.Meta(); !m.Formed || now.Sub(v.Clock()) <= model.LongOutage {
-		return false
-	}
-	runsOlderProgram := func(m Member) bool {
-		return m.Status == model.HostAlive && m.Reads != 0 && m.Reads < byte(fsm.OutageNotes)
-	}
-	return c.leases.termAge() < formatWaitMax && !slices.ContainsFunc(c.cfg.Members.Members(), runsOlderProgram)
 }

@@ -1,6 +1,7 @@
 package control_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -16,9 +17,11 @@ import (
 // afterPowerCut runs f on a site that had a cluster for 8 hours, and was then off for a while. Its term has not begun.
 func afterPowerCut(t *testing.T, format byte, off time.Duration, f func(t *testing.T, r *controltest.Rig, id string)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := controltest.New(t, controltest.Options{Format: format, LiveHosts: true})
+		r := controltest.New(t, controltest.Options{Format: max(cmp.Or(format, fsm.FormatReads), fsm.FormatPrevious), LiveHosts: true})
 		id := reserve(t, r, controltest.Spec("lab", 1)).ID
-		r.Settle()
+		if r.Settle(); format != 0 {
+			setStoredFormat(t, r, format)
+		}
 		time.Sleep(off)
 		r.Restart()
 		f(t, r, id)
@@ -84,7 +87,7 @@ func TestOutageIsRecordedOnceTheClockIsBelieved(t *testing.T) {
 }
 
 func TestSiteThatIsUpgradedWhileItIsOffKeepsItsData(t *testing.T) {
-	const older = byte(fsm.OutageNotes) - 1
+	const older = 7 // the last format without records of outages
 	for name, c := range map[string]struct {
 		third control.Member
 		wait  time.Duration
@@ -92,8 +95,8 @@ func TestSiteThatIsUpgradedWhileItIsOffKeepsItsData(t *testing.T) {
 	}{
 		"all hosts are upgraded":     {control.Member{Status: model.HostAlive, Reads: fsm.FormatReads}, time.Minute, api.StateParked},
 		"one stays off":              {control.Member{Status: "unknown"}, time.Minute, api.StateParked},
-		"one runs the old program":   {control.Member{Status: model.HostAlive, Reads: older}, time.Minute, api.StateEnded},
-		"one never names its format": {control.Member{Status: model.HostAlive}, 16 * time.Minute, api.StateEnded},
+		"one never names its format": {control.Member{Status: model.HostAlive}, time.Minute, api.StateParked},
+		"one runs the old program":   {control.Member{Status: model.HostAlive, Reads: older}, time.Hour, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			afterPowerCut(t, older, week, func(t *testing.T, r *controltest.Rig, id string) {

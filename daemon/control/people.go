@@ -64,9 +64,6 @@ func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text stri
 	case errors.Is(err, fsm.ErrLastOperator):
 		return api.PersonRemoval{}, refuse(api.CodeConflict, p.Shown()+" is not removed: "+fsm.ErrLastOperator.Error(),
 			"let another operator log in first, or make a token that is nobody's: run vcnd token as root on a voter")
-	case errors.Is(err, fsm.ErrFormat):
-		return api.PersonRemoval{}, advise(api.CodeConflict, "people can be removed from the site once all hosts run release 0.6",
-			wording.Run("until then, remove them from each project", "member remove NAME --project PROJECT"))
 	case err != nil:
 		return api.PersonRemoval{}, problem(err)
 	}

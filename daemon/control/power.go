@@ -83,12 +83,7 @@ func (c *Control) reinstallRefused(r *model.Reservation, n *model.Node) string {
 	if why := fsm.ReinstallRefused(r, n); why != "" || n.Role == api.RoleWorker {
 		return why
 	}
-	v := c.cfg.State.View()
-	why := c.planner.FrontendStays(v, r)
-	if why == "" && !v.KnowsRollouts() {
-		why = "not all hosts are upgraded yet"
-	}
-	if why != "" {
+	if why := c.planner.FrontendStays(c.cfg.State.View(), r); why != "" {
 		return n.Name + " cannot get a new disk: " + why
 	}
 	return ""

@@ -27,7 +27,7 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		return api.RebootPlan{}, err
 	}
 	cmd := fsm.RebootsPlan{Deadline: req.DeadlineTime(), Disks: cmp.Or(req.Disks, api.RebootDisksMove), By: who.Name}
-	cmd.RebootTimes = rebootTimes(v, req, now)
+	cmd.RebootTimes = rebootTimes(req, now)
 	outlooks := c.scheduleWithNotice(hosts, &cmd, now)
 	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Start: cmd.NotBefore, Hours: cmd.Hours, Zone: cmd.Zone,
 		Warnings: slices.Concat(warnings, c.majorityWarnings(hosts), restartWarnings(hosts, outlooks, now))}
@@ -112,12 +112,6 @@ func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now tim
 	}
 	if len(errs) > 0 {
 		return api.Invalid("", errs)
-	}
-	if choosesTimes := req.StartTime(now).After(now) || req.Hours != ""; choosesTimes && !v.Uses(fsm.CordonOwners) {
-		return c.formatProblem(fmt.Errorf("a start or hours for reboots: %w", fsm.ErrFormat))
-	}
-	if !v.Uses(fsm.RollingReboots) {
-		return c.formatProblem(fmt.Errorf("reboots of hosts: %w", fsm.ErrFormat))
 	}
 	for _, h := range v.RebootHosts() {
 		if h.Reboot.State.Pending() {

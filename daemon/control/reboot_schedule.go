@@ -15,11 +15,8 @@ import (
 // rebootNotice is how long before a restart owners are told, unless the operator's start or deadline leaves less.
 const rebootNotice = 24 * time.Hour
 
-// rebootTimes returns the times of a valid request. Older hosts can follow none of them.
-func rebootTimes(v *fsm.View, req api.RebootRequest, now time.Time) model.RebootTimes {
-	if !v.Uses(fsm.CordonOwners) {
-		return model.RebootTimes{}
-	}
+// rebootTimes returns the times of a valid request.
+func rebootTimes(req api.RebootRequest, now time.Time) model.RebootTimes {
 	times := model.RebootTimes{NotBefore: req.StartTime(now).UTC(), Hours: req.Hours, Announces: true, Notice: rebootNotice}
 	if req.Hours != "" {
 		times.Zone = req.Zone

@@ -195,9 +195,7 @@ func (c *Control) commitMerge(ctx context.Context, m *model.Merge) error {
 	if err != nil {
 		return fmt.Errorf("read the audit trail: %w", err)
 	}
-	if v.Uses(fsm.AuditedBookings) {
-		m.Events = append(m.Events, recovery.LostBookings(v, m, audited, c.now())...)
-	}
+	m.Events = append(m.Events, recovery.LostBookings(v, m, audited, c.now())...)
 	commands, err := fsm.MergeCommands(m)
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func (c *Control) confirmFences(ctx context.Context, v *fsm.View) (again bool) {
 			continue
 		}
 		_, err := c.apply(ctx, fsm.FenceConfirm{Reservation: r.ID, Modified: r.Modified, Hosts: hosts})
-		again = again || err != nil && !errors.Is(err, fsm.ErrFormat)
+		again = again || err != nil
 	}
 	return again
 }
@@ -119,7 +119,7 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 					free--
 				}
 			}
-		case !errors.Is(err, plan.ErrNothingToDo) && !errors.Is(err, fsm.ErrFormat) && ctx.Err() == nil:
+		case !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil:
 			c.cfg.Log.Warn("cannot start nodes of lost hosts elsewhere; it is tried again", "reservation", l.ID, "err", err)
 			again = true
 		}

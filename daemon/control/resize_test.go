@@ -94,15 +94,6 @@ func TestStoppedFrontendIsResizedAtOnce(t *testing.T) {
 	wantFrontendCores(t, r, id, 2, 2)
 }
 
-func TestFrontendGrowsOnlyOnceAllHostsCanFollow(t *testing.T) {
-	r := controltest.New(t, controltest.Options{Format: 8})
-	id := inState(t, r, "active")
-	if _, err := change(t, r, id, frontendCores(2)); err == nil {
-		t.Error("hosts of 0.5 are sent a next size")
-	}
-	wantFrontendCores(t, r, id, 1, 1)
-}
-
 func refusedGrowth(t *testing.T, r *controltest.Rig, id string, cpus int, code api.Code, words ...string) *api.Problem {
 	t.Helper()
 	_, err := change(t, r, id, frontendCores(cpus))

@@ -24,7 +24,7 @@ type retentionSite struct {
 func withCopies(t *testing.T, f func(*testing.T, *retentionSite)) {
 	withData(t, "3d", func(t *testing.T, data *dataSite) {
 		s := &retentionSite{dataSite: data}
-		s.Apply(fsm.PolicySet{Policy: fsm.NewSitePolicy()})
+		s.Apply(fsm.PolicySet{Policy: fsm.DefaultPolicy()})
 		s.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 		s.member, s.manager = memberCaller(s.Member("studio", "anna", api.RoleMember)), manager
 		s.manager.Project = "studio"

@@ -107,21 +107,6 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 		return api.Roll{}, api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: name", Value: r.Name,
 			Want: "another name: this roll is in every cluster, and each version of vcn brings its own"}})
 	}
-	if len(r.Apps) > 0 && !c.cfg.State.View().Uses(fsm.ExtendedRolls) { // their programs would not read the roll
-		return api.Roll{}, c.formatProblem(fmt.Errorf("apps in a roll: %w", fsm.ErrFormat))
-	}
-	if r.NamesSystems() && !c.cfg.State.View().Uses(fsm.ExtendedRolls) {
-		return api.Roll{}, c.formatProblem(fmt.Errorf("systems in a roll: %w", fsm.ErrFormat))
-	}
-	if r.NamesSourcesOrKernel() && !c.cfg.State.View().Uses(fsm.ExtendedRolls) {
-		return api.Roll{}, c.formatProblem(fmt.Errorf("sources or a kernel in a roll: %w", fsm.ErrFormat))
-	}
-	if r.NamesAbilities() && !c.cfg.State.View().Uses(fsm.GuestProgram) {
-		return api.Roll{}, c.formatProblem(fmt.Errorf("abilities in a roll: %w", fsm.ErrFormat))
-	}
-	if slices.ContainsFunc(r.Apps, rolls.App.RunsAsJob) && !c.cfg.State.View().Uses(fsm.GuestProgram) {
-		return api.Roll{}, c.formatProblem(fmt.Errorf("an application that runs as a job: %w", fsm.ErrFormat))
-	}
 	owner, shared := rollOwner(who)
 	if !shared {
 		if err := projectsRoll(owner, r); err != nil {

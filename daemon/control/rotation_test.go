@@ -6,16 +6,13 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
 func TestARotationIsRefusedWhileItWouldShutHostsOut(t *testing.T) {
-	for format, want := range map[byte]string{fsm.FormatSecondRelease: "older program", fsm.FormatReads: "not known: h0, h1, h2"} {
-		r := controltest.New(t, controltest.Options{Format: format})
-		err := r.Control.RotateCA(t.Context(), caller.Caller{Name: "op"})
-		if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, want) || p.Next == "" {
-			t.Errorf("log format %d: %v, want %q", format, err, want)
-		}
+	r := controltest.New(t, controltest.Options{})
+	err := r.Control.RotateCA(t.Context(), caller.Caller{Name: "op"})
+	if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, "not known: h0, h1, h2") || p.Next == "" {
+		t.Errorf("got %v, want a refusal that names the hosts", err)
 	}
 }

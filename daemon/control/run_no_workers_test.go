@@ -1,7 +1,6 @@
 package control_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -95,17 +94,4 @@ func TestRunWithoutWorkersIsRefusedWhereItCannotStart(t *testing.T) {
 			t.Errorf("/scratch on a data node gives %d nodes; error: %v", len(plan.Nodes), err)
 		}
 	})
-}
-
-func TestRunWithoutWorkersWaitsForTheUpgrade(t *testing.T) {
-	r := controltest.New(t, controltest.Options{Format: 8})
-	if _, err := r.Control.Reserve(t.Context(), studioMember, specWithoutWorkers()); !errors.Is(err, fsm.ErrFormat) {
-		t.Errorf("a booking: %v", err)
-	}
-	spec := specWithoutWorkers()
-	spec.Workers[0].Count, spec.Slot.Start = 1, time.Now().Add(24*time.Hour).Format(time.RFC3339)
-	_, err := r.Control.Change(t.Context(), studioMember, reserve(t, r, spec).ID, api.Change{Workers: map[string]int{"compute": 0}}, "")
-	if !errors.Is(err, fsm.ErrFormat) {
-		t.Errorf("a change: %v", err)
-	}
 }

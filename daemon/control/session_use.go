@@ -62,7 +62,7 @@ func (u *sessionUses) unrecorded(v *fsm.View) (uses []fsm.SessionUse) {
 // recordSessionUses writes the uses into the log, so that the next leader knows them.
 func (c *Control) recordSessionUses(ctx context.Context, v *fsm.View) (Next, error) {
 	next, uses := Next{Poll: sessionUsesEvery}, c.sessionUses.unrecorded(v)
-	if len(uses) == 0 || !v.Uses(fsm.SessionUses) {
+	if len(uses) == 0 {
 		return next, nil
 	}
 	if _, err := c.apply(ctx, fsm.SessionsUse{Uses: uses[:min(len(uses), sessionUsesAtOnce)]}); err != nil {

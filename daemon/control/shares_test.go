@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"vcn/api"
@@ -265,16 +264,6 @@ func TestStateRefusesRoomForMoreWorkersThanUpTo(t *testing.T) {
 				t.Errorf("room for %d workers: %v", workers, err)
 			}
 		}
-	})
-}
-
-func TestHalfUpgradedSiteScalesAsBefore(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := newFarm(t, controltest.New(t, controltest.Options{Hosts: 3, CPUs: 4, Format: 8}), 2)
-		f.set(api.ProjectSpec{Name: "b", Weight: new(1)})
-		f.busy("a", workersOf(1, 8), smallJobs)
-		f.busy("b", workersOf(1, 8), smallJobs).wantReason("hosts are booked")
-		f.wantCores(0, 8, 0)
 	})
 }
 

@@ -239,7 +239,7 @@ func TestUpgradedSiteBacksUpOldDataOnceItIsTold(t *testing.T) {
 
 func TestPolicyOfAnOlderClientKeepsTheSitesSchedules(t *testing.T) {
 	withData(t, "3d", func(t *testing.T, s *dataSite) {
-		s.Apply(fsm.PolicySet{Policy: fsm.NewSitePolicy()})
+		s.Apply(fsm.PolicySet{Policy: fsm.DefaultPolicy()})
 		s.must(s.Control.SetPolicy(t.Context(), op, api.DefaultPolicy()))
 		if p := s.Control.Policy(); p.Snapshots != (api.Schedule{Every: "1d", Keep: 3}) || p.Backups != (api.Schedule{Every: "1d", Keep: 7}) || p.ScheduleAfter != "3d" {
 			t.Errorf("the policy is %+v", p)

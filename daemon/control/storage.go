@@ -176,7 +176,7 @@ func (c *Control) schedules(who caller.Caller, id string, req api.VolumeChange) 
 		case s.Inherits():
 			return &model.Schedule{}
 		case s.Every == api.ScheduleNever:
-			return &model.Schedule{Declined: v.Uses(fsm.SiteSchedules)}
+			return &model.Schedule{Declined: true}
 		case s.Every == "" && old.Every == 0:
 			err = api.Invalid("", []api.FieldError{{Field: field + ".every", Want: "how often, such as 1d: the volume has no such schedule yet"}})
 		}

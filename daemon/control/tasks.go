@@ -199,6 +199,7 @@ func (c *Control) beginTerm(ctx context.Context) []*Task {
 	c.answers.reset()
 	c.reporters.begin(time.Now())
 	c.leases.begin(time.Now())
+	c.awaitJointRestart(ctx)
 	if _, err := c.stampCommand(ctx); err != nil {
 		c.cfg.Log.Warn("cannot record an outage; the next command tries again", "err", err)
 	}

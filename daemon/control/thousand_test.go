@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +76,7 @@ func TestRunningClusterGetsSecretsOfTheNewAccountAlone_NoRace(t *testing.T) {
 
 func TestSeriesWhoseAccountsAreTooLargeSaysHowManyDatesFit_NoRace(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	policy := fsm.DefaultPolicy
+	policy := fsm.Policy{}.OrDefault()
 	policy.SeriesMax = model.SeriesMax
 	r.Apply(fsm.PolicySet{Policy: policy})
 	accounts, _ := json.Marshal(course(1000, 1).Users)
@@ -95,34 +94,6 @@ func TestSeriesWhoseAccountsAreTooLargeSaysHowManyDatesFit_NoRace(t *testing.T) 
 	}
 	_, err = change(t, r, r.FSM.View().OfSeries(row.ID)[0].ID, api.Change{Users: course(1000, 1).Users})
 	wantDates(err)
-}
-
-func TestMoreThanTwoHundredAccountsWaitForOlderHosts(t *testing.T) {
-	r, spec := controltest.New(t, controltest.Options{Format: fsm.FormatSecondRelease}), course(api.UsersMax, 2)
-	for i := range 3 {
-		r.Gossip.SetReads(controltest.HostID(i), fsm.FormatSecondRelease)
-	}
-	wantUpgrade := func(err error) {
-		t.Helper()
-		if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Next, "h2 (test)") {
-			t.Errorf("the refusal is %+v, want it to name the older hosts", p)
-		}
-	}
-	_, err := bookCourse(t.Context(), r, spec)
-	wantUpgrade(err)
-	spec.Users = slices.Delete(spec.Users, 1, 2)
-	row, err := bookCourse(t.Context(), r, spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	last := r.FSM.View().OfSeries(row.ID)[1]
-	_, err = change(t, r, last.ID, api.Change{Users: []api.User{bob}})
-	wantUpgrade(err)
-	_, err = r.Control.CreateCodes(t.Context(), caller.Caller{}, last.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "bob"}}})
-	wantUpgrade(err)
-	if now := mustChange(t, r, last.ID, api.Change{RemoveUsers: []string{"alice"}}); len(now.Spec.Users) != api.UsersMax-1 {
-		t.Errorf("%d accounts stay", len(now.Spec.Users))
-	}
 }
 
 // BenchmarkCourse books 1 000 people for 30 dates, and adds one to all of them.

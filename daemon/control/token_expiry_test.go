@@ -23,10 +23,10 @@ type tokenSite struct {
 	read int
 }
 
-func withTokens(t *testing.T, format byte, f func(*tokenSite)) {
+func withTokens(t *testing.T, f func(*tokenSite)) {
 	box := newMailbox()
 	synctest.Test(t, func(t *testing.T) {
-		r := controltest.New(t, controltest.Options{Notifier: box, Format: format})
+		r := controltest.New(t, controltest.Options{Notifier: box})
 		r.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 		f(&tokenSite{Rig: r, t: t, box: box})
 	})
@@ -68,7 +68,7 @@ func (s *tokenSite) mailsAfter(days int, to ...string) (mails []control.Telling)
 }
 
 func TestTokenIsAnnouncedOnceToItsMakerOrItsManagersOrTheOperators(t *testing.T) {
-	withTokens(t, 0, func(s *tokenSite) {
+	withTokens(t, func(s *tokenSite) {
 		s.createForStudio("nobody's", "12d")
 		s.mailsAfter(9)
 		s.mailsAfter(1, "operators@example.org")
@@ -90,7 +90,7 @@ func TestTokenIsAnnouncedOnceToItsMakerOrItsManagersOrTheOperators(t *testing.T)
 }
 
 func TestNoMailIsSentOfTokensThatAreShortLivedRevokedOrReplaced(t *testing.T) {
-	withTokens(t, 0, func(s *tokenSite) {
+	withTokens(t, func(s *tokenSite) {
 		op := caller.Caller{Grants: operators}
 		s.createForStudio("short", "7d")
 		if err := s.Control.RevokeToken(s.t.Context(), op, s.createForStudio("revoked", "8d").ID); err != nil {
@@ -104,28 +104,8 @@ func TestNoMailIsSentOfTokensThatAreShortLivedRevokedOrReplaced(t *testing.T) {
 	})
 }
 
-func TestUpgradeBringsOneMailOfAllTokensThatAreStillValid(t *testing.T) {
-	withTokens(t, 8, func(s *tokenSite) {
-		s.createForStudio("expired", "8d")
-		for _, life := range []string{"11d", "255h", "260h"} {
-			s.createForStudio("valid", life)
-		}
-		s.mailsAfter(10)
-		raise, err := fsm.EncodeAs(fsm.FormatRaise{}, time.Now(), fsm.FormatReads)
-		if err == nil {
-			_, _, err = s.Applier.Apply(s.t.Context(), raise)
-		}
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		if mail := s.mailsAfter(0, "operators@example.org")[0].Text; strings.Count(mail, "(valid)") != 3 || strings.Contains(mail, "(expired)") {
-			s.t.Errorf("the mail is:\n%s", mail)
-		}
-	})
-}
-
 func TestTokenReplacesNoneOfAnotherProject(t *testing.T) {
-	withTokens(t, 0, func(s *tokenSite) {
+	withTokens(t, func(s *tokenSite) {
 		req := s.createForStudio("farm", "30d").Successor(api.TokenRequest{Project: "physics"})
 		_, err := s.Control.CreateToken(s.t.Context(), caller.Caller{Grants: operators}, req)
 		if p := problem(s.t, err, api.CodeInvalid); p.Errors[0].Field != "replaces" {

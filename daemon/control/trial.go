@@ -2,12 +2,10 @@ package control
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
@@ -18,9 +16,6 @@ func (c *Control) TryImages(ctx context.Context, project string, req api.ImageRe
 	if req.Fresh {
 		return nil, api.Invalid("only an operator has images built anew, because other clusters get their new disks from them",
 			[]api.FieldError{{Field: "fresh", Value: "true", Want: "nothing; a new version of a roll is built from the packages of today"}})
-	}
-	if !c.cfg.State.View().Uses(fsm.TrialBuilds) { // the log would not say whose build it is
-		return nil, c.formatProblem(fmt.Errorf("a project's build: %w", fsm.ErrFormat))
 	}
 	recipes, err := c.wantImages(ctx, project, req)
 	if err != nil {

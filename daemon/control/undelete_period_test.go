@@ -18,7 +18,7 @@ const threeDays = 3 * 24 * time.Hour
 // withDefaults runs a test on a site with the policy of a new one. Each of its two stores has 2 TiB.
 func withDefaults(t *testing.T, f func(*testing.T, *dataSite)) {
 	withData(t, "3d", func(t *testing.T, s *dataSite) {
-		s.Apply(fsm.PolicySet{Policy: fsm.NewSitePolicy()})
+		s.Apply(fsm.PolicySet{Policy: fsm.DefaultPolicy()})
 		f(t, s)
 	})
 }

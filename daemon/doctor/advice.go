@@ -12,9 +12,6 @@ import (
 // Advise returns what an operator may want to change although nothing is wrong. followsExtraFor reports whether that
 // policy binds a cluster.
 func Advise(v *fsm.View, followsExtraFor func(*model.Reservation) bool) (advice []api.Finding) {
-	if !v.Uses(fsm.StandingQueues) { // the policies cannot be set yet
-		return nil
-	}
 	m, _ := v.Meta()
 	autoscale, unbound := 0, []string{}
 	for r := range v.Elastic() {
@@ -34,7 +31,7 @@ func Advise(v *fsm.View, followsExtraFor func(*model.Reservation) bool) (advice 
 	}
 	if m.Policy.ExtraFor == 0 {
 		advise("extra workers are booked without a bound, so one job without a time limit can block the calendar until its cluster ends",
-			"vcnctl policy set --extra-for "+api.FormatDuration(fsm.ExtraForDefault))
+			"vcnctl policy set --extra-for "+api.DefaultPolicy().ExtraFor)
 	} else if len(unbound) > 0 {
 		slices.Sort(unbound)
 		advise("extraFor does not bind "+wording.Count(len(unbound), "cluster")+" without the roll slurm 1.6 or later",
@@ -42,7 +39,7 @@ func Advise(v *fsm.View, followsExtraFor func(*model.Reservation) bool) (advice 
 	}
 	if m.Policy.KeepFree == 0 {
 		advise("extra workers may take the last core, so asap, access to files and the failover of a frontend may find no room",
-			"vcnctl policy set --keep-free "+api.FormatPercent(fsm.KeepFreeDefault))
+			"vcnctl policy set --keep-free "+api.DefaultPolicy().KeepFree)
 	}
 	return advice
 }

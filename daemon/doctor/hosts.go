@@ -31,6 +31,10 @@ func (e *exam) host(h *model.Host) {
 	}
 	start := "start it; journalctl -u vcnd there says why it stopped. If it runs, check the network between the hosts. If it is lost for good: vcnctl host forget " + h.Name
 	switch {
+	case e.View.Excludes(m.Reads):
+		e.alarm(about(fmt.Sprintf("it runs vcnd %s, which is too old for this site", version.Display(h.Version)),
+			"install release "+version.Number+" of vcn there, and run: systemctl restart vcnd"))
+		return
 	case m.Blind && !m.Away:
 		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
 		return

@@ -8,7 +8,7 @@ import (
 // KeyFile finds that the operator's key file does not name the hosts' present CA.
 func KeyFile(v *fsm.View, ca api.CA) []api.Finding {
 	m, _ := v.Meta()
-	if m.SnapshotKey == "" || !v.Uses(fsm.KeyFileCA) {
+	if m.SnapshotKey == "" {
 		return nil
 	}
 	f := api.Finding{Kind: api.FindingSnapshot, Remedy: "run vcnctl snapshot seal KEYFILE --add-ca with the file that you have, and replace its copies"}

@@ -16,9 +16,3 @@ func TestARotationOutdatesTheKeyFile(t *testing.T) {
 	wants(t, doctor.Report{Findings: doctor.KeyFile(rig.FSM.View(), api.CA{Fingerprint: "first"})})
 	wants(t, doctor.Report{Findings: doctor.KeyFile(rig.FSM.View(), api.CA{Fingerprint: "second"})}, "names a CA that was replaced")
 }
-
-func TestTheKeyFileIsNoFindingDuringAnUpgrade(t *testing.T) {
-	rig := controltest.New(t, controltest.Options{Format: byte(fsm.KeyFileCA) - 1})
-	rig.Apply(fsm.SnapshotKeySet{PublicKey: strings.Repeat("a", 64)})
-	wants(t, doctor.Report{Findings: doctor.KeyFile(rig.FSM.View(), api.CA{Fingerprint: "first"})})
-}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -26,9 +25,6 @@ func (e *exam) findExposedKernels() {
 	}
 	slices.Sort(exposed)
 	remedy := "run these commands, or ask the owners to; a node that is renewed loses its own disk and ends its notebooks, and the homes stay"
-	if !e.View.Uses(fsm.SixthReleaseRolls) {
-		remedy = "upgrade all hosts first; then " + remedy
-	}
 	e.find(api.Finding{Kind: api.FindingRoll, Things: slices.Compact(exposed), Remedy: remedy,
 		Problem: "accounts can read each other's notebooks in clusters whose roll users is older than 1.5"})
 }

@@ -92,7 +92,7 @@ func (e *exam) objects() {
 		} else if r, ok := v.Reservation(o.Reservation); ok {
 			what += " of " + r.Name
 		}
-		if o.State == model.ObjKept && o.Kind == model.KindVolume && model.HoldsData(o.ID, o.Label) && v.KeepsDeleted() {
+		if o.State == model.ObjKept && o.Kind == model.KindVolume && model.HoldsData(o.ID, o.Label) {
 			continue // see unknownVolumes
 		}
 		if o.State == model.ObjKept {

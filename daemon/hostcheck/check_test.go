@@ -210,20 +210,6 @@ func TestEachFaultIsSaidOnce(t *testing.T) {
 	}
 }
 
-func TestOlderHostsAreNeitherCheckedNorBlamed(t *testing.T) {
-	inVirtualTime(t, controltest.Options{Format: 6}, func(t *testing.T, s *site) {
-		s.Hosts["h2"].Older = true
-		if _, err := s.Start(t.Context(), api.HostCheckRequest{}); !errors.Is(err, fsm.ErrFormat) {
-			t.Errorf("a check during an upgrade: %v", err)
-		}
-		s.reserveOn(2, 1)
-		time.Sleep(time.Minute)
-		if f := s.NetworkFaults(); len(f) > 0 {
-			t.Errorf("%+v", f)
-		}
-	})
-}
-
 // reserveOn books an owner's cluster, whose worker is on that host.
 func (s *site) reserveOn(host, cpus int) *model.Reservation {
 	s.t.Helper()

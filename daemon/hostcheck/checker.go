@@ -20,7 +20,6 @@ import (
 
 // Control is what a check needs of the leader.
 type Control interface {
-	MayCheck() error
 	ReserveOn(ctx context.Context, who caller.Caller, spec api.Spec, on map[string]string, dryRun bool) (*model.Reservation, error)
 	Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
 	RemoveProject(ctx context.Context, who caller.Caller, name string) error
@@ -59,9 +58,6 @@ func (c *Checker) Run(ctx context.Context) {
 
 // Start begins a check of hosts, which req names by their ids.
 func (c *Checker) Start(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error) {
-	if err := c.Control.MayCheck(); err != nil {
-		return nil, err
-	}
 	v := c.State.View()
 	r := &run{Checker: c, id: strings.ToLower(rand.Text()[:12]), req: req, began: time.Now().UTC(), step: "asking the hosts", results: map[string]*api.HostCheck{}}
 	var started []api.HostCheck

@@ -2,7 +2,6 @@ package hostcheck
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -42,8 +41,6 @@ func (r *run) checkImages(ctx context.Context, able []model.Host) {
 	}) {
 		h := hosts[i]
 		switch {
-		case errors.Is(a.err, errOlder):
-			r.note(h, "its vcnd is too old to verify its images")
 		case a.err != nil:
 			r.fail(h, "its images cannot be read: "+a.err.Error(), "look at the disk of its data directory, and at dmesg on "+h.Name)
 		case len(a.Damaged) == 0 && a.Sound > 0:

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -34,9 +33,6 @@ type worker struct {
 // findPartner returns a host that has room for a second worker beside that of h. It tries the hosts that follow h
 // first, so that one bad host is not everybody's partner.
 func (r *run) findPartner(ctx context.Context, h model.Host) (_ model.Host, ok bool) {
-	if !r.State.View().Uses(fsm.LinkChecks) {
-		return model.Host{}, false
-	}
 	at := slices.IndexFunc(r.able, func(other model.Host) bool { return other.ID == h.ID })
 	for _, other := range slices.Concat(r.able[at+1:], r.able[:at]) {
 		if !r.mayBePartner(other) {
@@ -63,10 +59,6 @@ func computes(h model.Host) bool { return slices.Contains(h.Classes, api.ClassCo
 func (r *run) measureLinks(ctx context.Context, res model.Reservation, sound []worker, partner *model.Host) {
 	switch {
 	case len(sound) == 0:
-	case !r.State.View().Uses(fsm.LinkChecks):
-		for _, w := range sound {
-			r.note(w.host, noLink+"they need release 0.6 on all hosts")
-		}
 	case len(sound) > 1:
 		for i, w := range sound {
 			r.measureLink(ctx, res, w, sound[(i+1)%len(sound)])

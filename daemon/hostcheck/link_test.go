@@ -125,7 +125,6 @@ func TestAHostWithoutASecondWorkerPassesAndIsToldWhy(t *testing.T) {
 		"one host":          {controltest.Options{Hosts: 1}, func(*site) {}, "no other host"},
 		"full and cordoned": {controltest.Options{}, func(s *site) { s.fill(1); s.cordon(2) }, "no other host"},
 		"no boot":           {controltest.Options{}, func(s *site) { s.stuck = "h1" }, "has not started on h1; run vcnctl host check h1"},
-		"release 0.5":       {controltest.Options{Format: 8}, func(*site) {}, "they need release 0.6 on all hosts"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, c.options, func(t *testing.T, s *site) {

@@ -57,7 +57,7 @@ func (r *run) checkPortal(ctx context.Context, store model.Host, from []model.Ho
 	for i, err := range each(from, func(h model.Host) error { return callPortal.try(ctx, r.Checker, h.ID, p) }) {
 		if err == nil {
 			reached = append(reached, from[i].Name)
-		} else if !errors.Is(err, errOlder) {
+		} else {
 			failed = append(failed, from[i].Name)
 			cause = err
 		}

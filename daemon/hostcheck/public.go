@@ -2,7 +2,6 @@ package hostcheck
 
 import (
 	"context"
-	"errors"
 
 	"vcn/fsm/model"
 )
@@ -15,7 +14,7 @@ func (r *run) checkSetup(ctx context.Context, able []model.Host) {
 	hosts := only(r.checked(able), carriesNodes)
 	found := each(hosts, func(h model.Host) []string {
 		warnings, err := callSetup.ask(ctx, r.Checker, h.ID, none{})
-		if err != nil && !errors.Is(err, errOlder) {
+		if err != nil {
 			return []string{"it cannot try its firewall: " + err.Error()}
 		}
 		return warnings
@@ -44,7 +43,6 @@ func (r *run) checkPublicPath(ctx context.Context, res model.Reservation, gatewa
 		return
 	}
 	switch err := callPing.try(ctx, r.Checker, gateway.ID, ping{res.ID, router}); {
-	case errors.Is(err, errOlder):
 	case err != nil:
 		r.note(gateway, "a frontend cannot ping the public router %s: %v. If the router answers other pings, let the firewall of %s forward on its public bridge",
 			router, err, gateway.Name)

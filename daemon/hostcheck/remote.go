@@ -32,9 +32,6 @@ type call[In, Out any] struct {
 
 type none struct{}
 
-// errOlder is the answer of a host that does not know a call.
-var errOlder = errors.New("its vcnd is too old for this check")
-
 // ask returns a host's answer.
 func (k call[In, Out]) ask(ctx context.Context, c *Checker, host string, in In) (Out, error) {
 	out, release, err := k.hold(ctx, c, host, in)
@@ -63,9 +60,6 @@ func (k call[In, Out]) hold(ctx context.Context, c *Checker, host string, in In)
 	context.AfterFunc(ctx, func() { res.Body.Close() })
 	if res.StatusCode == http.StatusOK {
 		return out, release, json.NewDecoder(io.LimitReader(res.Body, bodyBytesMax)).Decode(&out)
-	}
-	if res.StatusCode == http.StatusNotFound {
-		return out, release, errOlder
 	}
 	text, _ := io.ReadAll(io.LimitReader(res.Body, bodyBytesMax)) // a part says enough
 	return out, release, errors.New(oneLine(string(text)))

@@ -2,7 +2,6 @@ package hostcheck
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"vcn/fsm/model"
@@ -44,7 +43,7 @@ func (r *run) checkStores(ctx context.Context, able []model.Host) bool {
 func (r *run) checkFences(ctx context.Context, able []model.Host) {
 	hosts := only(r.checked(able), func(h model.Host) bool { return carriesNodes(h) && h.StoreAddr != "" })
 	for i, err := range each(hosts, func(h model.Host) error { return callFence.try(ctx, r.Checker, h.ID, none{}) }) {
-		if err != nil && !errors.Is(err, errOlder) {
+		if err != nil {
 			r.fail(hosts[i], "it opens no disk in Ceph: "+err.Error(), "see docs/howto/ceph.md#one-source-address")
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
 )
 
 // helpdeskRoutes are all routes with a token that the helpdesk may call. Every other one must refuse it. A route belongs
@@ -183,16 +182,6 @@ func TestTheRoleHelpdeskEndsWithItsGroup(t *testing.T) {
 	hedda("GET", api.PathPeople, nil, "", 200, `"helpdesk":true`)
 	w.logIn("hedda")
 	hedda("GET", api.PathPeople, nil, "", 403, "in no project")
-}
-
-func TestNoHelpdeskTokenIsMadeWhileAHostRunsAnOlderRelease(t *testing.T) {
-	w := newWorld(t, controltest.Options{Format: byte(fsm.HelpdeskTokens) - 1}, 1)
-	w.unchanged(func() {
-		a := w.op("POST", api.PathTokens, api.TokenRequest{Kind: api.TokenOperator, Role: api.RoleHelpdesk})
-		if p := a.problem(t); p.Status != http.StatusConflict || !strings.Contains(p.Detail, "once all hosts run release 0.6") {
-			t.Errorf("the answer is %+v", p)
-		}
-	})
 }
 
 func TestAHelpdeskTokenIsNoSpareOperator(t *testing.T) {

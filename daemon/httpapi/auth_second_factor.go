@@ -15,9 +15,6 @@ func (s *Server) lacksSecondFactor(v *fsm.View, b bearer) bool {
 	if len(s.cfg.Login.ACR) == 0 || b.Person == "" {
 		return false
 	}
-	if !v.Uses(fsm.SessionACR) { // no session has one, so nobody could log in
-		return false
-	}
 	if p, _ := v.Person(b.Person); p.Issuer == api.IssuerInvited {
 		return false
 	}

@@ -80,7 +80,7 @@ func (s loginRoutes) me(ctx context.Context) api.Me {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	p, _ := v.Person(who.Person)
 	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, GroupsUntil: p.GroupsUntil, Operator: p.Operator,
-		CanOwnHomes: v.Uses(fsm.PersonalHomes), Warning: lapseWarning(v, who),
+		CanOwnHomes: true, Warning: lapseWarning(v, who),
 		Projects: present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
 	me.Helpdesk = s.isHelpdesk(v, p.ID)
 	if len(me.Projects) == 0 && !me.Operator && !me.Helpdesk {

@@ -35,7 +35,7 @@ func (f *families) tokens(v *fsm.View, now time.Time) {
 // expiryWarning tells a caller that their token expires soon. Otherwise it is empty.
 func expiryWarning(v *fsm.View, who caller.Caller, now time.Time) string {
 	k, ok := v.TokenByID(who.Token)
-	if !ok || !k.ExpiresSoon(now) || !v.Uses(fsm.TokenWarnings) {
+	if !ok || !k.ExpiresSoon(now) {
 		return ""
 	}
 	how := k.Shown().HowToReplace()

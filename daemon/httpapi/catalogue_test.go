@@ -10,7 +10,6 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
-	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -52,17 +51,6 @@ func TestABlueprintIsLeftOutWhileItsRollIsUnknown(t *testing.T) {
 	member := caller.Caller{Name: "ann", Project: "studio", Grants: []caller.Grant{{Role: caller.Member, Project: "studio"}}}
 	must[api.Roll](t)(w.rig.Control.AddRoll(t.Context(), member, archive)) // one project is enough
 	check([]string{"with-slurm", "with-studio-render"}, misspelt)
-}
-
-func TestRIsOfferedOnceAllHostsHaveItsRoll(t *testing.T) {
-	const formatFifthRelease = 8
-	for format, want := range map[byte]bool{formatFifthRelease: false, fsm.FormatReads: true} {
-		w := newWorld(t, controltest.Options{Format: format}, 1)
-		entries := decode[api.List[api.CatalogueEntry]](t, w.op("GET", api.PathCatalogue, nil), http.StatusOK).Items
-		if has := slices.ContainsFunc(entries, func(e api.CatalogueEntry) bool { return e.Name == "r" }); has != want || len(entries) < 5 {
-			t.Errorf("format %d has %d entries; with R: %v, want %v", format, len(entries), has, want)
-		}
-	}
 }
 
 func TestTheRollCondaGetsAWarningAtASiteWithoutConda(t *testing.T) {

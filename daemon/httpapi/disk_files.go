@@ -75,7 +75,7 @@ func hasSudo(r *model.Reservation) bool { return len(r.Spec.Users) > 0 && r.Spec
 // homesWithoutCourse returns the homes of a cluster that is no course, for which access to files takes the place of an opening.
 func homesWithoutCourse(v *fsm.View, course string) (volume string, ok bool) {
 	c := v.Course(course)
-	if c.Homes == nil || c.HasOpenings() || !v.Uses(fsm.FileAccess) {
+	if c.Homes == nil || c.HasOpenings() {
 		return "", false
 	}
 	return c.Homes.ID, true

@@ -21,6 +21,7 @@ type agentRoutes group[agentControl]
 
 // agentControl takes what the agent of a host tells.
 type agentControl interface {
+	AdmitHost(host string) error
 	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
 	RegisterHost(ctx context.Context, h model.Host) error
 	Lease(ctx context.Context, host string, req model.LeaseRequest) (lasts time.Duration, version uint64, err error)
@@ -62,6 +63,9 @@ func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait
 func (s *Server) awaitAssignment(ctx context.Context, host string, after uint64, wait time.Duration) (*fsm.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(max(wait, time.Second), waitSecondsMax*time.Second))
 	defer cancel()
+	if s.cfg.State.View().NeedsJointRestart() { // its rows are not migrated yet, and the asker may be too old for the answer
+		return nil, fmt.Errorf("%w: the site waits for its hosts to restart for an upgrade", errStale)
+	}
 	if after == 0 {
 		if err := s.cfg.Cluster.Barrier(ctx); err != nil {
 			return nil, fmt.Errorf("%w: %w", errStale, err)
@@ -79,8 +83,12 @@ func (s *Server) awaitAssignment(ctx context.Context, host string, after uint64,
 	return v, nil
 }
 
-func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
+func (s agentRoutes) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	host := s.peer(r)
+	if err := s.control.AdmitHost(host); err != nil {
+		writeProblem(w, err)
+		return
+	}
 	q := r.URL.Query()
 	after, err := strconv.ParseUint(q.Get("index"), 10, 64)
 	if err != nil && q.Get("index") != "" {
@@ -171,6 +179,9 @@ func (s agentRoutes) serveRegister(w http.ResponseWriter, r *http.Request) {
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		if in.Host.ID != sender {
 			return nil, foreign(sender, in.Host.ID)
+		}
+		if err := s.control.AdmitHost(sender); err != nil {
+			return nil, err
 		}
 		return nil, s.control.RegisterHost(ctx, in.Host)
 	})

@@ -21,7 +21,7 @@ type routeForHosts struct {
 // outside the Raft group hears of a new leader late.
 func (s *Server) internalRoutes(c Control) []routeForHosts {
 	return []routeForHosts{
-		{"GET " + agentclient.PathAssignment, hostroute.Self, s.serveAssignment},
+		{"GET " + agentclient.PathAssignment, hostroute.Self, agentRoutes{s, c}.serveAssignment},
 		{"POST " + agentclient.PathReport, hostroute.Self, agentRoutes{s, c}.serveReport},
 		{"POST " + agentclient.PathHoldings, hostroute.Self, agentRoutes{s, c}.serveHoldings},
 		{"POST " + agentclient.PathJobs, hostroute.Self, agentRoutes{s, c}.serveJobs},

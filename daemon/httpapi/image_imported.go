@@ -178,7 +178,7 @@ func (s imageRoutes) decideImport(ctx context.Context, q accessRequest) (grant i
 		return grant, err
 	}
 	if asked.Taken == nil {
-		grant.TakesUEFI = s.cfg.State.View().KnowsFirmware()
+		grant.TakesUEFI = true
 		grant.Warning = newProjectWarning(s.cfg.State.View(), grant.Project)
 		grant.RoomBytes, err = s.control.ImportRoom(grant.Project, asked.Image.Name)
 		return grant, err

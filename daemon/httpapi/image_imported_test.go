@@ -6,7 +6,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/hostops/hosttest"
 )
@@ -47,13 +46,4 @@ func TestAnImageIsImportedThroughAHostThatDoesNotLead(t *testing.T) {
 			t.Errorf("the user data shows: %d %s", a.status, a.body)
 		}
 	}
-}
-
-func TestOnlyImagesForBIOSAreImportedBesideOlderHosts(t *testing.T) {
-	w := newWorld(t, controltest.Options{Format: fsm.FormatSecondRelease + 1}, 1)
-	a := w.op("PUT", api.PathImported+"/rocky", string(hosttest.UEFIDisk()))
-	if kept := must[[]hostops.Image](t)(w.hosts[controltest.HostID(0)].images.List(t.Context())); a.status != 409 || !strings.Contains(a.problem(t).Detail, "UEFI") || len(kept) > 0 {
-		t.Errorf("%d %s, and the host has %+v", a.status, a.body, kept)
-	}
-	decode[api.Image](t, w.op("PUT", api.PathImported+"/rocky", rawDisk), 201)
 }

@@ -152,7 +152,8 @@ func (s doctorRoutes) leader() string {
 func (s doctorRoutes) examined() map[string]doctor.Member {
 	out := map[string]doctor.Member{}
 	for _, m := range s.cfg.Cluster.Members() {
-		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
+		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), Reads: m.Reads,
+			ClockAhead: m.ClockAhead, Vitals: m.Vitals}
 	}
 	return out
 }

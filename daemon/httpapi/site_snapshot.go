@@ -9,7 +9,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
@@ -65,7 +64,7 @@ func (s snapshotRoutes) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.Sna
 		return nil, err
 	}
 	s.cfg.Snapshots.Wake()
-	return answerOf(s, api.SnapshotKey{PublicKey: k.PublicKey, CA: k.CA, HostsReadCA: s.cfg.State.View().Uses(fsm.KeyFileCA)}, nil)
+	return answerOf(s, api.SnapshotKey{PublicKey: k.PublicKey, CA: k.CA, HostsReadCA: true}, nil)
 }
 
 // backupFindings says why the snapshots in the backup repository are not up to date.

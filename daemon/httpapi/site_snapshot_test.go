@@ -95,12 +95,3 @@ func TestDoctorAsksUntilTheKeyFileNamesThePresentCA(t *testing.T) {
 		}
 	}
 }
-
-func TestNoKeyFileGetsACAWhileHostsOfTheLastReleaseRun(t *testing.T) {
-	for format, want := range map[byte]bool{byte(fsm.KeyFileCA) - 1: false, byte(fsm.KeyFileCA): true} {
-		w := newWorld(t, controltest.Options{Format: format}, 1)
-		if got := decode[api.SnapshotKey](t, w.op("PUT", api.PathSnapshotKey, api.SnapshotKey{PublicKey: publicKey}), 200); got.HostsReadCA != want {
-			t.Errorf("log format %d: %+v", format, got)
-		}
-	}
-}

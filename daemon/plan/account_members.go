@@ -23,8 +23,8 @@ func bindOwn(v *fsm.View, project, asker string, u api.User, first bool) api.Use
 	}
 	nobodyElse := u.Person == api.Identity{} || u.Person == api.Identity{Name: p.Shown(), Mail: p.Mail}
 	own := u.KeysAmong(p.Keys) || nobodyElse && (u.Name == p.Account || first && u.Admin) || p.Mail != "" && strings.EqualFold(u.Person.Mail, p.Mail)
-	if ownKeys := len(u.Keys) > 0 && !u.KeysAmong(p.Keys); own && (!ownKeys || v.KnowsOwnKeys()) {
-		u.Member, u.OwnKeys = asker, ownKeys
+	if own {
+		u.Member, u.OwnKeys = asker, len(u.Keys) > 0 && !u.KeysAmong(p.Keys)
 	}
 	return u
 }
@@ -86,7 +86,7 @@ func withAllMembers(v *fsm.View, r *model.Reservation) ([]api.User, error) {
 	want := ""
 	switch {
 	case full:
-		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", v.AccountsMax(), r.Project)
+		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", api.AccountsMax, r.Project)
 	case len(users) == 0:
 		want = "also an account in users: no member of project " + r.Project + " has an account name in a profile yet"
 	case slices.Contains(r.Spec.Rolls, fixedUsers) && (r.Spec.AllMembers || slices.ContainsFunc(users, func(u api.User) bool { return u.Member != "" })):

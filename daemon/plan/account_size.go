@@ -6,7 +6,6 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/fsm"
 )
 
 const (
@@ -24,11 +23,8 @@ func accountBytes(users []api.User) int {
 	return len(text)
 }
 
-// accountsFit refuses accounts that are too many for the hosts, or too large for so many dates.
-func accountsFit(v *fsm.View, users []api.User, dates int) error {
-	if err := v.CheckAccountCount(len(users)); err != nil {
-		return err
-	}
+// accountsFit refuses accounts that are too large for so many dates.
+func accountsFit(users []api.User, dates int) error {
 	size := accountBytes(users)
 	wrong := api.FieldError{Field: "users", Value: wording.Count(len(users), "account")}
 	switch {
@@ -59,5 +55,5 @@ func (w *changePlan) accountsFit() error {
 			}
 		}
 	}
-	return accountsFit(w.v, users, dates)
+	return accountsFit(users, dates)
 }

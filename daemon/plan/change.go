@@ -85,7 +85,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 				fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name))}}
 	}
 	w.cmd.By, w.cmd.Requested = a.By, a.Asked
-	return w.proposal.with(w.cmd.Against(&w.r, w.v.Format())), nil
+	return w.proposal.with(w.cmd.Against(&w.r)), nil
 }
 
 // workOutMoving plans the change w, which did not fit, after promises of others have moved. If that

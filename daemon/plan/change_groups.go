@@ -1,13 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -64,9 +62,6 @@ func hasRoll(ids []string, name string) bool {
 func (w *changePlan) keptWorkers() error {
 	if len(w.ch.Workers)+len(w.ch.Remove)+len(w.ch.AddGroups) == 0 {
 		return nil
-	}
-	if !w.v.ChangesDisks() {
-		return fmt.Errorf("change the workers of a parked cluster: %w", fsm.ErrFormat)
 	}
 	leaving, err := w.chooseLeaving()
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // data asks for what that has always done: new disks for all nodes of a running cluster, at once.
 func (w *changePlan) mayRollOut() bool {
 	wasReady := w.r.State != api.StateProvisioning || !w.r.ParkedAt.IsZero()
-	return w.v.KnowsRollouts() && (w.r.Kept || w.r.Running() && wasReady && !w.confirmed)
+	return w.r.Kept || w.r.Running() && wasReady && !w.confirmed
 }
 
 // keepVersions returns d with the versions of rolls that the reservation has, where the change asks for no

@@ -1,13 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -23,9 +21,6 @@ func HasFixedAccounts(r *model.Reservation) bool {
 func (w *changePlan) accounts() error {
 	if len(w.ch.Users)+len(w.ch.RemoveUsers) == 0 {
 		return nil
-	}
-	if !w.v.Uses(fsm.MutableAccounts) {
-		return fmt.Errorf("change accounts: %w", fsm.ErrFormat)
 	}
 	if w.ch.Rolls == nil && HasFixedAccounts(&w.r) {
 		return w.conflict("its nodes were made with "+fixedUsers+", which cannot change accounts",

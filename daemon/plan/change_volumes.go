@@ -7,7 +7,6 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -17,9 +16,6 @@ func (w *changePlan) volumes() error {
 	come, gone := model.MountsWithout(now, old), model.MountsWithout(old, now)
 	if len(come)+len(gone) == 0 {
 		return nil
-	}
-	if !w.v.ChangesDisks() {
-		return fmt.Errorf("change data volumes: %w", fsm.ErrFormat)
 	}
 	if err := w.checkComing(come); err != nil {
 		return err

@@ -115,7 +115,7 @@ func (w *changePlan) ownHomes() bool {
 		return w.r.OwnsHomes()
 	}
 	asked := now.Home != old.Home || needsHomeDisk(now) || !slices.Equal(w.cmd.Rolls, w.r.Rolls)
-	return (asked || w.r.HomesApart()) && servesHomeDisk(w.cmd.Rolls) && w.v.KnowsHomeDisks()
+	return (asked || w.r.HomesApart()) && servesHomeDisk(w.cmd.Rolls)
 }
 
 // layOut returns the nodes of the specification after the change.

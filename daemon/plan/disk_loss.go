@@ -24,9 +24,6 @@ const (
 // FrontendsWithoutDisk returns the clusters whose frontend needs a new disk: those that run come first, and then
 // those that were booked first.
 func FrontendsWithoutDisk(v *fsm.View) (out []model.Reservation) {
-	if !v.Uses(fsm.Rebuilds) {
-		return nil
-	}
 	for _, h := range v.Forgotten() {
 		for _, id := range v.OwnersOn(h.ID) {
 			if r, ok := v.Reservation(id); ok && v.FrontendDiskLost(&r) && r.Nodes[0].Location().On(h.ID) {

@@ -118,7 +118,7 @@ func (a absences) nextLook(now time.Time) (wait time.Duration) {
 // Data is kept if it would expire now. Once a host has been away for model.LongOutage, it is also kept if it would
 // expire within model.ReprieveLength. wait is the longest pause until the next call, or 0 if only a change of hosts calls for one.
 func Reprieves(v *fsm.View, now time.Time) (cmd *fsm.DataReprieve, wait time.Duration) {
-	if !v.Uses(fsm.HostReprieves) || v.Shutdown() != nil { // a shutdown has its own reprieve
+	if v.Shutdown() != nil { // a shutdown has its own reprieve
 		return nil, 0
 	}
 	away := absencesIn(v)

@@ -12,7 +12,7 @@ import (
 
 // Inheritances returns the commands that bring the schedules of all volumes up to the site's policy.
 func Inheritances(v *fsm.View, now time.Time) (out []fsm.VolumeInherit) {
-	if !v.Uses(fsm.SiteSchedules) || v.KeepsBack() { // an owner may have declined in the time that the state has missed
+	if v.KeepsBack() { // an owner may have declined in the time that the state has missed
 		return nil
 	}
 	hasRepository := MakesBackups(v)

@@ -174,8 +174,8 @@ func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *mod
 	if w.class = cmp.Or(w.class, own.Class()); w.class == own.Class() {
 		onOwn := w
 		onOwn.host = own.ID
-		if host, err := roomiest(v, inv, b, onOwn); err == nil || !v.ChangesDisks() {
-			return host, err
+		if host, err := roomiest(v, inv, b, onOwn); err == nil {
+			return host, nil
 		}
 	}
 	return roomiest(v, inv, b, w)
@@ -194,7 +194,7 @@ func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q ap
 		inClass.class = cmp.Or(q.Storage, safestClass(v))
 		host, err = roomiest(v, inv, b, inClass)
 	}
-	if no, refused := errors.AsType[*Refusal](err); refused && v.ChangesDisks() {
+	if no, refused := errors.AsType[*Refusal](err); refused {
 		if other, err := roomiest(v, inv, b, where); err == nil {
 			h, _ := v.Host(other)
 			no.Next = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}

@@ -102,10 +102,6 @@ func copied(v *fsm.View, q *api.VolumeRequest) (model.DataVolume, error) {
 	if !ok {
 		return from, invalid("there is no such data volume", []api.FieldError{{Field: "from", Value: q.From, Want: wantVolume(v, q.Project)}})
 	}
-	if r, used := v.Reservation(from.Reservation); used && !v.ChangesDisks() {
-		return from, &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("cluster %s has the data volume %s now, and may write to it", r.Name, from.Name),
-			Next: advice{wording.Do("copy it when that cluster is parked (vcnctl park " + r.Name + ") or has ended")}}
-	}
 	if err := underWay(v, &from); err != nil {
 		return from, err
 	}

@@ -27,7 +27,7 @@ func placeHosts(v *fsm.View) []placement.Host {
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
 			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
-			Unusable: cmp.Or(unusable(h), unfit), Returns: planned && unfit == "" && v.Uses(fsm.CordonOwners), NoDisks: storeFull(h),
+			Unusable: cmp.Or(unusable(h), unfit), Returns: planned && unfit == "", NoDisks: storeFull(h),
 		})
 	}
 	return out

@@ -91,10 +91,7 @@ func CopyTime(v *fsm.View, host string) time.Duration {
 	if !ok {
 		return 0
 	}
-	var disks []diskToMove
-	if v.ChangesDisks() {
-		disks = disksToMove(v, &h)
-	}
+	disks := disksToMove(v, &h)
 	return copyTime(v, &h, disks, func(r *model.Reservation, n *model.Node) bool { return v.EvictRefused(r, n) == "" && v.MovesLive(n) })
 }
 

@@ -31,9 +31,6 @@ func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 	drain := h.Drain()
 	for _, owner := range v.OwnersOn(h.ID) {
 		l := diskToMove{owner: owner, move: fsm.DiskMove{Rate: drain.Rate, Drain: true, By: drain.By}}
-		if !v.ChangesDisks() {
-			l.stays = "disks move once all hosts run this version"
-		}
 		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 && d.Deleted == nil {
 			l.move.Volume, l.sizeBytes = d.ID, d.SizeBytes
 			if l.last, _ = v.TransferOf(&d); !d.Filling || l.last.Active() { // a copy that has failed has nothing to move

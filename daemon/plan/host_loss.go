@@ -58,8 +58,6 @@ func dataLossOf(v *fsm.View, d *model.DataVolume, b fsm.LatestBackup, restore bo
 		l.Saved, l.Restores = &b.Saved, restore || d.Loss != nil && d.Loss.Restore
 	}
 	switch {
-	case !v.Uses(fsm.Rebuilds):
-		l.Effect = "it is lost"
 	case restoreHasFailed(d, b.Backup):
 		l.Effect = "its restore from that backup has failed; --restore tries it again"
 	case v.RepositoryCheck().Damage.Hits(b.Backup):
@@ -123,13 +121,7 @@ func lossOf(v *fsm.View, r *model.Reservation, host string, data []api.DataLoss)
 		}
 	}
 	goesOn := r.State != api.StateEnding || r.Outcome == api.StateParked
-	l.Fails = frontend && goesOn && !v.Uses(fsm.Rebuilds)
 	switch {
-	case l.Fails:
-		l.Effect = "it fails: the disk of its frontend is lost"
-		if r.Nodes[0].HomeBytes > 0 {
-			l.Effect += ", and so are the homes"
-		}
 	case goesOn && (frontend || len(data) > 0):
 		l.Effect = rebuildText(r, frontend, data)
 	case r.State == api.StateEnding:

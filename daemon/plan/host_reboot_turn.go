@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -126,9 +125,6 @@ func (p *Planner) StrandedOn(h model.Host, now time.Time) (out []Stranded) {
 // power off in vain, and those whose restart a reboot has announced. Other nodes try their luck.
 func (p *Planner) StayingOn(h model.Host, now time.Time) (out []model.NodeName) {
 	v, _ := p.snapshot()
-	if !v.Uses(fsm.CordonOwners) {
-		return nil
-	}
 	h.KeepCordonsOf(&model.Host{})
 	fates := p.fatesOn(h, now)
 	for r, n := range nodesOn(v, h.ID) {

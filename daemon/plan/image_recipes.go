@@ -6,30 +6,12 @@ import (
 	"strings"
 	"sync"
 
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
 // recipesCachedMax bounds the cache of resolved recipes.
 const recipesCachedMax = 1024
-
-// The rolls that releases have brought.
-var (
-	rollsOfFifthRelease = []string{"accounting@1.3", "base@1.5", "conda@1.0", "jupyter@1.3", "modules@1.1", "python@1.2", "slurm@1.5", "users@1.4"}
-	rollsOfSixthRelease = []string{"base@1.6", "conda@1.1", "home@1.4", "htcondor@1.1", "jupyter@1.4", "openmpi@1.1", "r@1.0", "slurm@1.6", "users@1.5"}
-)
-
-// heldBackRolls returns the built-in rolls that some host may lack. Such a host could not start a node with one.
-func heldBackRolls(v *fsm.View) []string {
-	switch {
-	case !v.Uses(fsm.GuestProgram):
-		return slices.Concat(rollsOfFifthRelease, rollsOfSixthRelease)
-	case !v.Uses(fsm.SixthReleaseRolls):
-		return rollsOfSixthRelease
-	}
-	return nil
-}
 
 // recipes resolves rolls for appliances: those that come with vcn, and those that operators and projects added.
 // Digests cover whole rolls, so resolved recipes are kept until a roll is added or removed.
@@ -38,13 +20,12 @@ type recipes struct {
 	state   State
 	log     *slog.Logger
 
-	mu       sync.Mutex // of the fields below
-	mark     any        // fsm.View.RollsMark of the catalog
-	heldBack []string   // built-in rolls that the catalog lacks
-	catalog  *rolls.Catalog
-	own      map[string]*rolls.Catalog // of projects that have rolls of their own
-	added    map[string]*rolls.Roll    // by digest
-	cache    map[string]resolved
+	mu      sync.Mutex // of the fields below
+	mark    any        // fsm.View.RollsMark of the catalog
+	catalog *rolls.Catalog
+	own     map[string]*rolls.Catalog // of projects that have rolls of their own
+	added   map[string]*rolls.Roll    // by digest
+	cache   map[string]resolved
 }
 
 // resolved is a recipe with its digest and names, which are needed again and again.
@@ -63,8 +44,8 @@ func newRecipes(c *rolls.Catalog, state State, log *slog.Logger) *recipes {
 // now returns the catalog of all rolls that a project may use now. The lock is held.
 func (r *recipes) now(project string) *rolls.Catalog {
 	v := r.state.View()
-	if mark, heldBack := v.RollsMark(), heldBackRolls(v); mark != r.mark || !slices.Equal(heldBack, r.heldBack) {
-		r.mark, r.heldBack = mark, heldBack
+	if mark := v.RollsMark(); mark != r.mark {
+		r.mark = mark
 		r.sync(v.AddedRolls())
 	}
 	if own := r.own[project]; own != nil {
@@ -90,8 +71,7 @@ func (r *recipes) sync(rows []model.AddedRoll) {
 		added[row.Digest] = roll
 		lists[row.Project] = append(lists[row.Project], roll)
 	}
-	builtin := r.builtin.Without(r.heldBack)
-	r.added, r.catalog, r.cache = added, builtin.With(lists[""]...), map[string]resolved{}
+	r.added, r.catalog, r.cache = added, r.builtin.With(lists[""]...), map[string]resolved{}
 	r.own = map[string]*rolls.Catalog{}
 	for project, list := range lists {
 		if project != "" {

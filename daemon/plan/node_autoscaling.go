@@ -69,7 +69,7 @@ func (a *Autoscale) propose(r *round) (*Proposal, error) {
 	switch {
 	case len(queue.Jobs) == 0:
 	case a.Stuck:
-		cmd.Contest.Stuck = v.Uses(fsm.StandingQueues)
+		cmd.Contest.Stuck = true
 		queue.Jobs, cmd.Waiting.Reason = nil, "the scheduler does not start the waiting jobs on idle workers; they get none for an hour, or until the queue changes"
 	case suspended(v, was.Project):
 		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
@@ -13,11 +12,8 @@ import (
 // fittingHostsFull is why a node restarts although a host fits it.
 const fittingHostsFull = "the hosts to which it could migrate have no room for it"
 
-// Why a node stays on its host.
-const (
-	noRoomElsewhere = "no other host has room for it"
-	upgradeFirst    = "it cannot migrate to the store of its disk until all hosts run 0.5, and " + noRoomElsewhere
-)
+// noRoomElsewhere is why a node stays on its host.
+const noRoomElsewhere = "no other host has room for it"
 
 // moveGroup is nodes that can go to the same hosts.
 type moveGroup struct {
@@ -36,12 +32,9 @@ func (m *moving) place() ([]calendar.Booking, error) {
 			return nil, err
 		}
 		left = slices.DeleteFunc(left, m.awaitsMigrations)
-		switch {
-		case len(g.unfit) == 0:
+		if len(g.unfit) == 0 {
 			m.noteStays(left, noRoomElsewhere)
-		case !m.v.Uses(fsm.OverlayMigration):
-			m.noteStays(left, upgradeFirst)
-		default:
+		} else {
 			crowdedOut = append(crowdedOut, left...)
 		}
 	}
@@ -81,7 +74,7 @@ func (m *moving) groupByFit() (groups []moveGroup) {
 		n := m.node(name)
 		var unfit []string
 		if m.migrates(n) {
-			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" || m.mayDamageDisk(h, n) })
+			unfit = hostIDs(hosts, func(h *model.Host) bool { return m.v.MigrationRefused(n, h.ID) != "" })
 		}
 		i := slices.IndexFunc(groups, func(g moveGroup) bool { return slices.Equal(g.unfit, unfit) })
 		if i < 0 {
@@ -92,13 +85,6 @@ func (m *moving) groupByFit() (groups []moveGroup) {
 	}
 	slices.SortStableFunc(groups, func(a, b moveGroup) int { return len(b.unfit) - len(a.unfit) })
 	return groups
-}
-
-// mayDamageDisk reports whether a node's migration to a host may destroy its disk. Releases 0.3 and 0.4 open an overlay
-// in their own store as a raw disk then. The state does not say which disks are overlays, only which stores make them.
-func (m *moving) mayDamageDisk(h *model.Host, n *model.Node) bool {
-	makesOverlays := h.VolumeDriver == "file" && !h.SharesBlocks
-	return n.Location().On(h.ID) && makesOverlays && !m.v.Uses(fsm.OverlayMigration)
 }
 
 // hostIDs returns the IDs of the hosts for nodes that meet a condition.
@@ -152,7 +138,7 @@ func (m *moving) placeGroup(g moveGroup) (left []string, err error) {
 // placeAcrossMaintenances gives nodes of lost hosts a host whose maintenance is still to come. That drains them again, but
 // until then they run. It returns the nodes without room.
 func (m *moving) placeAcrossMaintenances(names, unfit []string) (left []string) {
-	if len(names) == 0 || !m.v.Uses(fsm.GivingWay) {
+	if len(names) == 0 {
 		return names
 	}
 	inv := m.inv.Without(unfit)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/placement"
 )
@@ -138,7 +137,7 @@ func choicesForNow(inv *placement.Inventory, q placement.Request, now time.Time)
 // awaitsMigrations reports whether a node without room is to be tried again when others have left its host. The booking
 // in its way may fit into their room.
 func (m *moving) awaitsMigrations(name string) bool {
-	if _, blocked := m.obstacles[name]; !blocked || m.dryRun || !m.v.Uses(fsm.GivingWay) {
+	if _, blocked := m.obstacles[name]; !blocked || m.dryRun {
 		return false
 	}
 	for _, n := range nodesOn(m.v, m.node(name).Host) {

@@ -30,9 +30,6 @@ func (d *draft) checkHardware(v *fsm.View, field string, groups []api.WorkerGrou
 	var pools, labels []string
 	var wrong []api.FieldError
 	for i, g := range groups {
-		if g.Disks == api.DisksKept && !v.Uses(fsm.SilentStores) {
-			wrong = append(wrong, api.FieldError{Field: fmt.Sprintf("%s[%d].disks", field, i), Value: g.Disks, Want: "shared or local, until all hosts run 0.6"})
-		}
 		if g.Devices == "" && g.Needs == "" {
 			continue
 		}

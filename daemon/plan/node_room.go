@@ -152,7 +152,7 @@ func (s roomSearch) cheapestLoan() loan {
 // planner's lock is held.
 func (r *round) borrowRoom(res *model.Reservation) (*Proposal, error) {
 	s, err := r.newRoomSearch(res)
-	if err != nil || res.State == api.StateProvisioning || !s.v.Uses(fsm.RoomLoans) {
+	if err != nil || res.State == api.StateProvisioning {
 		return nil, err
 	}
 	lenders := s.cheapestLoan()

@@ -53,7 +53,7 @@ func (r *round) divide(v *fsm.View, unstuck string) *division {
 	}
 	r.division = &division{index: v.Index(), at: r.now, unstuck: unstuck}
 	d := &divider{round: r, v: v, recent: map[recentKey]recentUse{}}
-	if v.Uses(fsm.StandingQueues) && d.findRivals(unstuck) {
+	if d.findRivals(unstuck) {
 		d.prepare()
 		d.decideClaims()
 		d.conclude(r.division)

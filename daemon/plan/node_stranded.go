@@ -15,7 +15,7 @@ const storePatience = 10 * time.Minute
 
 // abandonsDisk reports whether a worker is to get a new disk now, because the store of its old one does not answer.
 func abandonsDisk(v *fsm.View, r *model.Reservation, n *model.Node, now time.Time) bool {
-	if n.Role != api.RoleWorker || v.AbandonRefused(n) != "" || !v.Uses(fsm.SilentStores) || v.KeepsBack() || v.Shutdown() != nil {
+	if n.Role != api.RoleWorker || v.AbandonRefused(n) != "" || v.KeepsBack() || v.Shutdown() != nil {
 		return false
 	}
 	store, _ := v.Outage(n.Location())
@@ -59,7 +59,7 @@ func FrontendStranded(v *fsm.View, r *model.Reservation) bool {
 	front := &r.Nodes[0]
 	store, silent := v.Outage(front.Location())
 	isDown := r.Running() && front.State != model.NodeReady
-	return isDown && silent && store.Status != model.HostForgotten && v.Uses(fsm.SilentStores)
+	return isDown && silent && store.Status != model.HostForgotten
 }
 
 // StoreForStrandedFrontend returns the store for the new disk of such a frontend: that of its homes, if it has room.

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -18,17 +17,6 @@ func checkAccess(v *fsm.View, spec *api.Spec, reach, reachFrom []string) error {
 	p, _ := v.Project(spec.Project)
 	if errs := append(p.Perimeter().Widened(reach, reachFrom), v.AccessFaults(spec.Project, spec)...); len(errs) > 0 {
 		return invalid("", errs)
-	}
-	return checkMountDepth(v, spec)
-}
-
-// checkMountDepth refuses directories that a host of release 0.4 would not take.
-func checkMountDepth(v *fsm.View, spec *api.Spec) error {
-	isDeep := func(mount string) bool { return strings.Count(mount, "/") > 2 }
-	deepShare := slices.ContainsFunc(spec.Shares, func(m api.ShareMount) bool { return isDeep(m.Mount) })
-	deepVolume := slices.ContainsFunc(spec.Volumes, func(m api.VolumeMount) bool { return isDeep(m.Mount) })
-	if (deepShare || deepVolume) && !v.Uses(fsm.DeepMounts) {
-		return fmt.Errorf("a directory of more than two levels: %w", fsm.ErrFormat)
 	}
 	return nil
 }

@@ -51,9 +51,6 @@ func expectedBack(h *model.Host, now time.Time) time.Time {
 func (g *givingWay) search(v *fsm.View, inv *placement.Inventory, w wanted, now time.Time) *moveSearch {
 	s := newMoveSearch(v, inv, w, now)
 	s.way, s.limits = g, givingWayLimits
-	if !v.Uses(fsm.GivingWay) {
-		s.limits.moves = 0
-	}
 	s.limits.moves = min(s.limits.moves, model.MovesMax-len(g.moved))
 	for _, p := range g.moved {
 		s.known[p.r.ID] = p

@@ -102,7 +102,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if spec.Run, err = withRunUser(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
-	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
+	if err := accountsFit(spec.Users, 1); err != nil {
 		return nil, err
 	}
 	if spec.Image == "" {
@@ -132,10 +132,10 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers), d.checkElastic(r.state.View())); err != nil {
 		return nil, err
 	}
-	if err := checkNoWorkers(r.state.View(), spec, d.rolls); err != nil {
+	if err := checkNoWorkers(spec, d.rolls); err != nil {
 		return nil, err
 	}
-	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
+	d.ownHomes = servesHomeDisk(d.rolls)
 	d.nodes, d.users = d.layOut(), fsm.Accounts(spec)
 	d.id = uuid.NewV7().String()
 	return d, nil

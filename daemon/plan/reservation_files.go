@@ -45,9 +45,6 @@ func (a *OpenFiles) propose(r *round) (*Proposal, error) {
 	if err = cmp.Or(err, readableNow(v, &d)); err != nil {
 		return nil, err
 	}
-	if !v.Uses(fsm.FileAccess) {
-		return nil, fmt.Errorf("access to files: %w", fsm.ErrFormat)
-	}
 	ends, err := a.makeWay(v, &d, r.now)
 	if err != nil {
 		return nil, err
@@ -245,12 +242,12 @@ func (a *OpenFiles) draft(r *round, volume *model.DataVolume, user api.User, mou
 		Slot: api.Slot{Start: api.StartAsap, For: api.FormatDuration(OpeningLength)}, AtEnd: &api.AtEnd{Warn: []string{"10m"}},
 		Workers: []api.WorkerGroup{{Count: 1}}, Users: []api.User{{Name: "somebody", Link: true}}, // for the checks of a new cluster
 		Volumes: []api.VolumeMount{{Name: volume.Name, Mount: mount}}}
-	reach := v.Perimeter(volume.Project, &api.Spec{}).Narrow(v.LastUse(volume).Perimeter().Texts())
+	reach := v.Perimeter(volume.Project, &api.Spec{}).Narrow(fsm.LastUseOf(volume).Perimeter().Texts())
 	if volume.IsSnapshot() {
 		spec.Volumes[0].Mount, spec.Volumes[0].ReadOnly = snapshotMount, true
 		if original, files, ok := a.original(v, volume, user, r.now); ok {
 			spec.Volumes = append(spec.Volumes, api.VolumeMount{Name: original.Name, Mount: files.Mount})
-			reach, user.Admin = reach.Narrow(v.LastUse(original).Perimeter().Texts()), user.Admin && files.Admin
+			reach, user.Admin = reach.Narrow(fsm.LastUseOf(original).Perimeter().Texts()), user.Admin && files.Admin
 		}
 	}
 	if spec.HomeVolume() == "" {

@@ -1,24 +1,19 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
 )
 
 // slurmOfFifthRelease takes a job in a cluster without workers for one that may still start.
 const slurmOfFifthRelease = "slurm@1.5"
 
-// checkNoWorkers refuses a run without workers where hosts or rolls could not start its frontend.
-func checkNoWorkers(v *fsm.View, spec api.Spec, rolls []string) error {
+// checkNoWorkers refuses a run without workers whose rolls could not start its frontend.
+func checkNoWorkers(spec api.Spec, rolls []string) error {
 	if !spec.HasNoWorkers() {
 		return nil
-	}
-	if !v.Uses(fsm.RunsWithoutWorkers) {
-		return fmt.Errorf("a run without workers: %w", fsm.ErrFormat)
 	}
 	refuse := func(detail, want string) error {
 		return invalid(detail, []api.FieldError{{Field: "rolls", Value: strings.Join(spec.Rolls, " "), Want: want}})
@@ -32,4 +27,4 @@ func checkNoWorkers(v *fsm.View, spec api.Spec, rolls []string) error {
 	return nil
 }
 
-func (w *changePlan) noWorkers() error { return checkNoWorkers(w.v, w.cmd.Spec, w.cmd.Rolls) }
+func (w *changePlan) noWorkers() error { return checkNoWorkers(w.cmd.Spec, w.cmd.Rolls) }

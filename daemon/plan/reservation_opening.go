@@ -116,7 +116,7 @@ func (r *round) noRoom(c fsm.Course, d *draft, why *Refusal) error {
 // withinLastUse returns the current date of a course, with no more reach than the last cluster of its homes had.
 func withinLastUse(v *fsm.View, c fsm.Course) *model.Reservation {
 	date := *c.Current[0]
-	if last := v.LastUse(c.Homes).Perimeter(); last != nil && v.Uses(fsm.FileAccess) {
+	if last := fsm.LastUseOf(c.Homes).Perimeter(); last != nil {
 		date.Spec.Reach, date.Spec.ReachFrom = last.Narrow(date.Spec.Reach, date.Spec.ReachFrom).Texts()
 	}
 	return &date
@@ -130,7 +130,7 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 		Frontend: s.Frontend, Workers: []api.WorkerGroup{{Name: g.Name, Appliance: g.Appliance, NodeShape: g.NodeShape, Count: 1}},
 		Storage: s.Storage, HomeStorage: s.HomeStorage, OS: s.OS, Packages: s.Packages, HomeQuota: s.HomeQuota, Expose: s.Expose, Shares: s.Shares,
 		Volumes: []api.VolumeMount{{Name: s.HomeVolume(), Mount: api.HomeMount}}, AtEnd: &api.AtEnd{Warn: []string{"10m"}}}
-	takesLatest := needsLatestRolls(v, date)
+	takesLatest := needsLatestRolls(date)
 	for _, roll := range date.Rolls { // in the date's versions, whose image exists
 		name, _, _ := strings.Cut(roll, "@")
 		if takesLatest {
@@ -152,12 +152,12 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 }
 
 // needsLatestRolls reports whether the rolls of a date are too old for an opening.
-func needsLatestRolls(v *fsm.View, date *model.Reservation) bool {
+func needsLatestRolls(date *model.Reservation) bool {
 	if !servesHomeDisk(date.Rolls) { // rolls of that age need workers, and cannot tell that nobody is there
 		return true
 	}
 	// Nobody can change the rolls of a date that has ended.
-	return v.Uses(fsm.SixthReleaseRolls) && model.ExposesKernels(date.Rolls, date.Spec.Packages)
+	return model.ExposesKernels(date.Rolls, date.Spec.Packages)
 }
 
 // draftLike returns a draft for the course of a date. Accounts and receivers are not checked again: one key
@@ -316,8 +316,8 @@ func (w *changePlan) opening() error {
 		return w.conflict("an opening has the accounts of its course and no workers, and ends by itself", wording.Do("change the course's dates, or add one"))
 	}
 	changesReach := w.ch.Reach != nil || w.ch.ReachFrom != nil
-	if homes := w.v.Course(w.r.Opens).Homes; changesReach && homes != nil && w.v.Uses(fsm.FileAccess) {
-		if !w.v.LastUse(homes).Allows(w.v.Perimeter(w.r.Project, &now)) {
+	if homes := w.v.Course(w.r.Opens).Homes; changesReach && homes != nil {
+		if !fsm.LastUseOf(homes).Allows(w.v.Perimeter(w.r.Project, &now)) {
 			return w.conflict("an opening reaches no more than the last cluster that had its homes", wording.Do("change the course's dates, or add one"))
 		}
 	}

@@ -108,7 +108,7 @@ func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
 		}
 		d, err := r.newDraft(one, owner)
 		if err == nil && len(out) == 0 {
-			err = accountsFit(r.state.View(), d.spec.Users, len(occurrences))
+			err = accountsFit(d.spec.Users, len(occurrences))
 		}
 		if err != nil {
 			return nil, err

@@ -44,7 +44,7 @@ func (m *merger) followKeptHomes(c *cluster) {
 // followRunVolume ends a booked run whose volume it has had and given back since. Otherwise its command would start again.
 func (m *merger) followRunVolume(c *cluster) {
 	r := &c.Reservation
-	if r.Spec.Run == nil || model.Parks(r) || !m.state.Uses(fsm.AuditedBookings) {
+	if r.Spec.Run == nil || model.Parks(r) {
 		return
 	}
 	used := m.volume(func(v *volume) bool { return v.Project == r.Project && v.Last == r.ID && v.Reservation != r.ID })

@@ -69,7 +69,7 @@ func (k *Keeper) Working() *agent.Agent { return k.agent.Load() }
 func (k *Keeper) Run(ctx context.Context) {
 	defer k.fault.Store(nil)
 	for ctx.Err() == nil {
-		if m, ok := k.State.View().Meta(); !ok || !m.Formed || !k.State.View().ChangesDisks() {
+		if m, ok := k.State.View().Meta(); !ok || !m.Formed {
 			pause.For(ctx, waitEvery)
 			continue
 		}

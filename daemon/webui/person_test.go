@@ -33,7 +33,7 @@ func TestThePagesWarnBeforeRolesLapse(t *testing.T) {
 	s := newStage(t, controltest.Options{Now: func() time.Time { return began }})
 	s.Apply2(fsm.ProjectSet{Project: model.Project{Name: "ward"}})
 	ana := s.Member("ward", "ana", api.RoleMember)
-	policy := fsm.DefaultPolicy
+	policy := fsm.Policy{}.OrDefault()
 	policy.LapseAfter = api.LapseAfterMin
 	s.Apply2(fsm.PolicySet{Policy: policy})
 	session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, 25*24*time.Hour)

@@ -92,6 +92,7 @@ func policyFields(p *api.Policy) policyBody {
 		lengthPolicy("holdMax", "Longest hold of offers", "up to 1h", &p.HoldMax, "10m", "1h"),
 	}}, {"Access", []policyField{
 		lengthPolicy("lapseAfter", "Let roles lapse after", "without a login, 30d to 2y; 0s: never", &p.LapseAfter, "180d", "1y", "0s"),
+		choicePolicy("lapseOf", "Whose roles lapse", &p.LapseOf, choice{api.LapseOfProvider, "people of an identity provider"}, choice{api.LapseOfAll, "invited people too"}),
 		choicePolicy("newPeers", "New hosts as Raft peers", &p.NewPeers, choice{"allowed", "allowed"}, choice{"barred", "barred"}),
 	}}}
 }

@@ -78,12 +78,3 @@ func TestANewHomeGetsItsSchedulesAndOutlastsANewAccountName(t *testing.T) {
 	s.Apply2(fsm.ProfileSet{Person: home.Person, Account: "rlind"})
 	rita.get("/reserve/notebook").wants(t, "My home, home-rita-lind")
 }
-
-func TestFormsFindTheHomeWhileHostsAreBeingUpgraded(t *testing.T) {
-	s := newStage(t, controltest.Options{Format: 8})
-	rita := s.newcomer(t, api.RoleMember)
-	form := rita.get("/reserve/notebook")
-	form.wants(t, "All members of the project")
-	rita.post("/reserve/notebook", shortFormOf(t, form))
-	rita.get("/reserve/notebook").wants(t, "My home, home-rita-lind")
-}

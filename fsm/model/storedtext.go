@@ -83,15 +83,6 @@ func (m *Maintenance) CordonReason() string {
 	return plaintext.Clip(storedCordon+m.End.Format(time.RFC3339)+": "+m.Reason, api.ReasonBytesMax, "")
 }
 
-// OperatorReason returns an operator's reason for a cordon that is stored without a CordonCause. A capital
-// letter keeps leaders of any release from taking the cordon for their own.
-func OperatorReason(reason string) string {
-	if strings.HasPrefix(reason, storedCordon) {
-		return "U" + reason[1:]
-	}
-	return reason
-}
-
 // endInCordonReason returns the end of the maintenance that a reason from CordonReason names.
 func endInCordonReason(reason string) (time.Time, bool) {
 	head, _, more := strings.Cut(reason, ": ")

@@ -5,6 +5,9 @@ import "strings"
 // Number is the release that this source tree is, or will become. deploy/version reads this line.
 const Number = "0.7"
 
+// Previous is the release before Number. Only its hosts can run beside those of this one.
+const Previous = "0.6"
+
 // Commits has the commit of each earlier release, by its number.
 var Commits = map[string]string{
 	"0.1": "d7e2db09c666dd44d4c59ebf0310cf41549a3d1c",
@@ -27,4 +30,11 @@ func Display(reported string) string {
 		}
 	}
 	return reported
+}
+
+// Earlier returns the release of a reported version, if that is one before Number.
+func Earlier(reported string) (release string, ok bool) {
+	release, _, _ = strings.Cut(Display(reported), "+")
+	_, ok = Commits[release]
+	return release, ok
 }

@@ -10,7 +10,6 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
-	"vcn/daemon/control/controltest"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -56,14 +55,6 @@ func TestLoginsFromBeforeTheDemandEnd(t *testing.T) {
 	c.run(0, "whoami")
 	s.startHosts("gold")
 	c.run(app.ExitError, "whoami")
-}
-
-func TestTheDemandLocksNobodyOutDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	s := newSiteOf(t, controltest.Options{Format: byte(fsm.SessionACR) - 1}, true)
-	s.startHosts(mfa)
-	s.visitor().logIn("ana").says(needsFactor)
-	s.visitor().logIn("olga").says("olga Muster", "Operator of the site")
 }
 
 func TestTokensAndInvitedPeopleNeedNoSecondFactor(t *testing.T) {

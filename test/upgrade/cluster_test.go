@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/version"
 	"vcn/test/testbed"
 )
 
@@ -43,7 +44,7 @@ func (w *walk) cluster(ctx context.Context) *running {
 		w.t.Fatalf("make a key: %v: %s", err, out)
 	}
 	rolls := w.from.rolls
-	if *from == lastRelease { // as in the stories
+	if *from == version.Previous { // as in the stories
 		rolls += ",no-aslr"
 		if _, err := w.bed.Vcnctl(ctx, "roll", "add", filepath.Join("..", "e2e", "testdata", "no-aslr")); err != nil {
 			w.t.Fatal(err)

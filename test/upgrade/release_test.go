@@ -21,7 +21,7 @@ type release struct {
 	system rolls.System // of clusters that name none
 	// rolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
 	rolls    string
-	restarts bool // its programs restart themselves when they are asked to
+	restarts bool // its target process restarts itself when it is asked to
 }
 
 var releases = map[string]release{
@@ -33,9 +33,7 @@ var releases = map[string]release{
 	"0.6": {9, rolls.Debian13, "base@1.6,users@1.5,home@1.4", true},
 }
 
-const lastRelease = "0.6"
-
-var from = flag.String("from", lastRelease, "the release that hosts are upgraded from")
+var from = flag.String("from", version.Previous, "the release that hosts are upgraded from")
 
 // installRelease installs the programs of the release, and returns what they are. They are built
 // once and kept in the cache.
@@ -47,6 +45,9 @@ func (w *walk) installRelease(ctx context.Context) string {
 	what := "release " + *from
 	if _, err := os.Stat(filepath.Join(kept, "vcnctl")); err != nil {
 		if err := exec.CommandContext(ctx, "git", "cat-file", "-e", version.Commits[*from]+"^{commit}").Run(); err != nil {
+			if *from != version.Previous {
+				w.t.Fatalf("release %s is not in the repository's history: %v", *from, err)
+			}
 			what = "this program, made to read that release's log only, because the repository has no history"
 			kept = w.t.TempDir()
 			w.compile(ctx, filepath.Join("..", ".."), kept, fmt.Sprint("-X vcn/fsm.formatLimit=", w.from.format))

@@ -25,14 +25,18 @@ import (
 	"vcn/daemon/config"
 	"vcn/fsm"
 	"vcn/internal/qemupath"
+	"vcn/internal/version"
 	"vcn/test/testbed"
 )
 
-const bedMax = 5 * time.Minute
+const (
+	bedMax = 5 * time.Minute
+	// formatOfHomeDisks is the first log format in which homes have a disk of their own.
+	formatOfHomeDisks = 6
+)
 
-// TestHostsAreUpgradedOneAfterTheOther walks from a release to this program, and to another
-// build of it.
-func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
+// TestJobSurvivesTheUpgrade walks from a release to this program, and to another build of it.
+func TestJobSurvivesTheUpgrade(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*bedMax+clusterMax)
 	defer cancel()
 	w := newWalk(t)
@@ -45,14 +49,20 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	}
 	t.Logf("three hosts run %s after %v", old, time.Since(began).Round(time.Second))
 	kept := w.cluster(ctx)
-	if *from == lastRelease {
+	var people func()
+	if *from == version.Previous {
 		kept.mustServeConsolesWhileMixed(ctx, token)
+		people = w.work(ctx)
 	}
-	people := w.work(ctx)
 
 	began = time.Now()
 	w.install("vcnd", "vcnctl")
-	w.upgrade(ctx)
+	if *from == version.Previous {
+		w.upgrade(ctx)
+	} else {
+		w.restartTogether(ctx)
+		people = w.work(ctx)
+	}
 	t.Logf("from %s to this program: %v", old, time.Since(began).Round(time.Second))
 	w.mustRun(ctx, began)
 	if w.from.restarts {
@@ -61,14 +71,12 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 		w.renewTargets(ctx)
 	}
 	w.mustRaiseFormat(ctx)
-	if _, err := w.bed.Vcnctl(ctx, "policy", "set", "--keep-deleted", "3d"); err != nil { // it needs log format 7
-		t.Error(err)
-	}
+	w.mustHaveDefaultPolicy(ctx)
 	w.mustSeal(ctx)
 
 	began = time.Now()
 	w.rebuild()
-	w.killed, w.rebuilt = false, true
+	w.killed = false
 	w.upgrade(ctx)
 	t.Logf("to another build: %v", time.Since(began).Round(time.Second))
 	w.mustRun(ctx, began)
@@ -80,7 +88,7 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	}
 	kept.parkAndResume(ctx)
 	kept.release(ctx)
-	if w.from.format > fsm.FormatSecondRelease { // earlier clusters have their homes on the frontend's disk
+	if w.from.format >= formatOfHomeDisks { // earlier clusters have their homes on the frontend's disk
 		if _, err := w.bed.Vcnctl(ctx, "volume", "undelete", keptName+".homes"); err != nil {
 			t.Error(err)
 		}
@@ -96,8 +104,6 @@ type walk struct {
 	cache  string
 	bin    string // the programs of the testbed's hosts
 	killed bool   // a host was killed during this upgrade
-	// rebuilt says that hosts run a program that can restart itself.
-	rebuilt bool
 }
 
 func newWalk(t *testing.T) *walk {
@@ -116,7 +122,6 @@ func newWalk(t *testing.T) *walk {
 	if w.from = releases[*from]; w.from == (release{}) {
 		t.Fatalf("-from: %q: want one of %q", *from, slices.Sorted(maps.Keys(releases)))
 	}
-	w.rebuilt = w.from.restarts
 	run := filepath.Join(w.cache, "upgrade", "run")
 	w.bin = filepath.Join(w.cache, "upgrade", "bin")
 	if err := errors.Join(qemupath.Mkdir(w.cache), qemupath.Mkdir(filepath.Dir(run)), os.RemoveAll(w.bin), os.MkdirAll(w.bin, 0o755)); err != nil {
@@ -184,8 +189,7 @@ func (w *walk) rebuild() {
 	}
 }
 
-// upgrade runs vcnctl upgrade until it has nothing to do, and does by hand what it asks for. The
-// second host that is upgraded is killed on the way.
+// upgrade runs vcnctl upgrade until it has nothing to do. The second host that is upgraded is killed on the way.
 func (w *walk) upgrade(ctx context.Context) {
 	w.t.Helper()
 	for range 3 { // it stops when it meets the host that was killed
@@ -202,7 +206,44 @@ func (w *walk) upgrade(ctx context.Context) {
 }
 
 func (w *walk) upgradeOnce(ctx context.Context) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(w.bin, "vcnctl"), "upgrade", "--timeout", "1m")
+	well := 0
+	return w.runUpgrade(ctx, "1m", func(note string) {
+		if strings.Contains(note, "well again") {
+			well++
+		}
+		if name, _, restarts := strings.Cut(note, ": restarting"); restarts && well == 1 && !w.killed {
+			w.restart(ctx, name, true)
+		}
+	})
+}
+
+// restartTogether runs vcnctl upgrade, and restarts all daemons at once when it asks for that. One host is late, so
+// the others first have to wait for it.
+func (w *walk) restartTogether(ctx context.Context) {
+	w.t.Helper()
+	err := w.runUpgrade(ctx, "3m", func(note string) {
+		if !strings.Contains(note, "at the same time: systemctl restart vcnd") {
+			return
+		}
+		var hosts sync.WaitGroup
+		for i, h := range w.bed.Hosts {
+			hosts.Go(func() {
+				if i == 0 {
+					time.Sleep(5 * time.Second)
+				}
+				w.restart(ctx, h.Name, false)
+			})
+		}
+		hosts.Wait()
+	})
+	if err != nil {
+		w.t.Fatalf("vcnctl upgrade: %v", err)
+	}
+}
+
+// runUpgrade runs vcnctl upgrade, and calls follow with each line of its notes.
+func (w *walk) runUpgrade(ctx context.Context, timeout string, follow func(note string)) error {
+	cmd := exec.CommandContext(ctx, filepath.Join(w.bin, "vcnctl"), "upgrade", "--timeout", timeout)
 	cmd.Env = append(os.Environ(), "VCN_CONFIG="+w.bed.ContextFile())
 	notes, err := cmd.StderrPipe()
 	if err != nil {
@@ -211,23 +252,25 @@ func (w *walk) upgradeOnce(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	well := 0
 	for lines := bufio.NewScanner(notes); lines.Scan(); {
-		line := strings.TrimPrefix(lines.Text(), "vcnctl: ")
-		w.t.Log(line)
-		if strings.Contains(line, "well again") {
-			well++
-		}
-		host, _, byHand := strings.Cut(line, " runs ")
-		switch {
-		case byHand && strings.Contains(line, "run on it: systemctl restart vcnd"):
-			w.restart(ctx, host, well == 1)
-		case well == 1 && w.rebuilt && !w.killed && strings.Contains(line, "restarting"):
-			name, _, _ := strings.Cut(line, ":")
-			w.restart(ctx, name, true)
-		}
+		note := strings.TrimPrefix(lines.Text(), "vcnctl: ")
+		w.t.Log(note)
+		follow(note)
 	}
 	return cmd.Wait()
+}
+
+// mustHaveDefaultPolicy fails unless the site has the policy of a new one.
+func (w *walk) mustHaveDefaultPolicy(ctx context.Context) {
+	w.t.Helper()
+	out, err := w.bed.Vcnctl(ctx, "policy", "show", "-o", "json")
+	var policy api.Policy
+	if err == nil {
+		err = json.Unmarshal([]byte(out), &policy)
+	}
+	if err != nil || policy != api.DefaultPolicy() {
+		w.t.Errorf("the policy is %s, want %+v: %v", out, api.DefaultPolicy(), err)
+	}
 }
 
 // restart stops a host's vcnd, or kills it, and starts what is installed.
@@ -341,7 +384,7 @@ func (w *walk) work(ctx context.Context) (end func()) {
 			name := fmt.Sprintf("lab%d", done)
 			for _, args := range [][]string{
 				{"reserve", name, "--project", "studio", "--start", time.Now().Add(30 * 24 * time.Hour).Format(time.RFC3339), "--for", "1h", "--workers", "1", "--user", "anna", "--key", key,
-					"--rolls", w.from.rolls},
+					"--rolls", w.from.rolls, "--os", w.from.system.String()},
 				{"show", name},
 				{"release", name},
 			} {

@@ -63,14 +63,14 @@ func (a *access) begin() {
 // sendManager has the manager change somebody's access.
 func (a *access) sendManager() {
 	w := a.w
-	if !a.used || w.healed || w.log.format < formatAllFeatures {
+	if !a.used || w.healed {
 		return
 	}
 	requests := []func(context.Context, *control.Control) error{a.toggleProject, a.toggleCluster, a.toggleSuspension, a.replaceToken, a.removeAccount}
 	if w.staffed {
 		requests = append(requests, a.moveBen)
 	}
-	if w.staffed && w.log.view.Format() >= formatRemovesPeople {
+	if w.staffed {
 		requests = append(requests, a.toggleBensRemoval)
 	}
 	w.operator("change access", pick(w, requests))

@@ -15,8 +15,6 @@ import (
 const (
 	// followerRoll is the roll of the worlds' catalog whose scheduler lets limits follow workers.
 	followerRoll = "follower"
-	// formatBounds is the first format of the log with extraFor and keepFree.
-	formatBounds = 9
 	// planAgeMax is how long a plan may take to be committed. Meanwhile its policy and its hosts may have changed.
 	planAgeMax = 2 * time.Minute
 	// bootMax is more than the time that a world's planner allows for a worker's boot and a job's start.
@@ -33,7 +31,7 @@ type bounds struct {
 
 func (b *bounds) begin() {
 	w := b.w
-	if b.used = w.queues.used && w.log.format >= formatBounds && w.seed%56 != 3; !b.used {
+	if b.used = w.queues.used && w.seed%56 != 3; !b.used {
 		return
 	}
 	for at := time.Duration(0); at < busyFor; at += time.Duration(w.rng.Int64N(int64(3 * time.Hour))) {

@@ -38,7 +38,7 @@ type spender struct {
 // begin has the project's people come now and then, in one world of five.
 func (b *budgets) begin() {
 	w := b.w
-	if b.used = w.seed%5 == 0 && w.log.format >= formatAllFeatures; !b.used {
+	if b.used = w.seed%5 == 0; !b.used {
 		return
 	}
 	b.ran = map[spender]time.Duration{}

@@ -15,7 +15,7 @@ import (
 // beginCourse has a teacher book a course in one world of eleven. Its students open it, and go away again.
 func (p *people) beginCourse() {
 	w := p.w
-	if w.seed%11 != 7 || w.log.format < formatAllFeatures {
+	if w.seed%11 != 7 {
 		return
 	}
 	w.idling.forsaken, p.studying = map[string]bool{}, map[*control.Control]bool{}

@@ -55,7 +55,7 @@ type series struct{ volume, kind string }
 
 // keepDeleted sets the policy in the worlds in which people copy data, and in as many others.
 func (w *World) keepDeleted(at time.Time) {
-	if w.log.format < formatKeepsData || !w.copying && w.seed%8 != 0 && w.seed%8 != 6 {
+	if !w.copying && w.seed%8 != 0 && w.seed%8 != 6 {
 		return
 	}
 	m, _ := w.log.view.Meta()
@@ -312,7 +312,7 @@ func (c *custody) surplus(id string) bool {
 func (c *custody) checkCopies(before, v *fsm.View) error {
 	w := c.w
 	for _, x := range before.Transfers() {
-		if !x.Active() || x.Kind != model.TransferSnapshot && x.Kind != model.TransferBackup || w.log.format < formatKeepsData {
+		if !x.Active() || x.Kind != model.TransferSnapshot && x.Kind != model.TransferBackup {
 			continue
 		}
 		now, there := v.Transfer(x.ID)

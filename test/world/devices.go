@@ -16,7 +16,7 @@ const devicesEach = 2
 
 // equip gives the hosts devices in one world of three. Some of them break for a while.
 func (w *World) equip() {
-	if w.equipped = w.seed%3 == 0 && w.log.format >= formatAllFeatures; !w.equipped {
+	if w.equipped = w.seed%3 == 0; !w.equipped {
 		return
 	}
 	for _, h := range w.hosts {

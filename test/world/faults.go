@@ -241,7 +241,7 @@ func (w *World) forgetGone() {
 		return
 	}
 	if w.leader != nil {
-		if w.log.view.Format() >= firstFormatWithRebuilds && !w.forgetsKindly {
+		if !w.forgetsKindly {
 			w.forgetsKindly = true
 			w.sched.after(10*time.Minute, "choose for lost volumes", w.chooseForLost)
 		}

@@ -35,7 +35,7 @@ type visits struct {
 // introduce writes the project and its members, in one world of eleven.
 func (x *visits) introduce(at time.Time) {
 	w := x.w
-	if w.seed%11 != 9 || w.log.format < formatAllFeatures {
+	if w.seed%11 != 9 {
 		return
 	}
 	x.askedClosed, x.wardFiles, x.transferring = map[string]bool{}, map[string]bool{}, map[string]time.Time{}
@@ -82,7 +82,7 @@ func (x *visits) come(ctx context.Context) {
 	case n < 6 && w.log.view.RoleIn(attic, boID) == "":
 		_, err := c.SetMember(ctx, somebody(), attic, api.MemberRequest{Who: boID, Role: api.RoleMember})
 		w.people.hears("add bo", nil, err)
-	case w.log.view.Uses(fsm.FileAccess):
+	default:
 		x.open(ctx, c, who)
 	}
 }

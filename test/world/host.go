@@ -383,7 +383,7 @@ func (h *host) describe() model.Host {
 	}
 	return model.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.platform(), GuestCPU: h.cpu().Offer(), Network: "vxlan", Version: "test",
-		EnforcesReach: h.reads >= formatAllFeatures, Boot: model.Boot{ID: h.bootID(), Kernel: "6.12", CanReboot: true},
+		EnforcesReach: true, Boot: model.Boot{ID: h.bootID(), Kernel: "6.12", CanReboot: true},
 		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
 

@@ -177,26 +177,6 @@ func TestOwnersReadTheReasonOfAMaintenanceAsItWasTyped(t *testing.T) {
 	})
 }
 
-func TestCordonsOfTheLastReleaseGetTheirOwners(t *testing.T) {
-	playScenarioInFormat(t, 8, func(s *scenario) {
-		loud, maintained := s.hosts[1], s.stores[0]
-		s.cordon(loud)
-		s.maintain(maintained, time.Minute, "new disks")
-		loud.boot.takes = 10 * time.Minute
-		s.scheduleReboots(api.RebootRequest{}, loud)
-		s.awaitReboot(api.RebootRebooting)
-		s.upgradeInTurn(s.hosts)
-		s.await("the new format", func() bool { return s.log.view.Format() >= formatCordonOwners })
-		s.wantCordonOwners(loud, api.CordonByOperator, api.CordonByReboot)
-		s.wantCordonOwners(maintained, api.CordonByMaintenance)
-		s.run(3 * time.Hour)
-		s.wantCordonOwners(loud, api.CordonByOperator)
-		s.wantCordonOwners(maintained)
-		known, _ := s.log.view.Host(loud.id)
-		s.require(!known.MustBeEmpty(), "the drain of the reboot stays")
-	})
-}
-
 func (s *scenario) wantCordonOwners(h *host, want ...api.CordonOwner) {
 	known, _ := s.log.view.Host(h.id)
 	var owners []api.CordonOwner

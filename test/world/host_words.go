@@ -12,9 +12,6 @@ import (
 
 // The world keeps what its operators have said about each host, so that its checks need not ask the state.
 
-// formatCordonOwners is the first log format in which each owner has its own cordon.
-const formatCordonOwners = 9
-
 // requestLasts is how long after it was sent a request may still take effect.
 const requestLasts = time.Minute
 
@@ -28,15 +25,8 @@ func (h *host) drain(ctx context.Context, c *control.Control, reason string) err
 	return c.Drain(ctx, operator(), h.id, api.DrainRequest{Reason: reason})
 }
 
-// wasCalledOff reports whether an operator has cordoned the host since the site has missed it. In the formats
-// of releases up to 0.5 any cordon counts, which is a known fault of theirs.
+// wasCalledOff reports whether an operator has cordoned the host since the site has missed it.
 func (h *host) wasCalledOff(v *fsm.View) bool {
-	switch known, _ := v.Host(h.id); {
-	case known.Status == model.HostAlive:
-		return false
-	case v.Format() < formatCordonOwners:
-		return known.IsCordoned()
-	default:
-		return h.cordonAsked.Add(requestLasts).After(known.StatusSince)
-	}
+	known, _ := v.Host(h.id)
+	return known.Status != model.HostAlive && h.cordonAsked.Add(requestLasts).After(known.StatusSince)
 }

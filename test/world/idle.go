@@ -25,7 +25,7 @@ type idling struct {
 // begin sets the policy, in one world of eleven.
 func (i *idling) begin() {
 	w := i.w
-	if w.seed%11 != 3 || w.log.format < formatAllFeatures {
+	if w.seed%11 != 3 {
 		return
 	}
 	i.forsaken = map[string]bool{}

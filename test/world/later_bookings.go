@@ -17,8 +17,6 @@ import (
 // takes all its nodes on that host to one other host.
 
 const (
-	// formatGivesWay is the first log format in which bookings give way.
-	formatGivesWay = 9
 	// plainlyLater is when a booking begins at the earliest that can wait for a host: the manual's three days, and a day for wrong clocks.
 	plainlyLater = 4 * oneDay
 	// saysNoRoom is what owners read of a node that finds no host.
@@ -106,7 +104,7 @@ func (s siteRoom) clears(need size, from, to string, others []string) bool {
 
 // plainRoomFor names a host of a full site that could take a node, or returns "".
 func (w *World) plainRoomFor(v *fsm.View, r *model.Reservation, n *model.Node) string {
-	if !bookedUp(w.seed) || v.Format() < formatGivesWay {
+	if !bookedUp(w.seed) {
 		return ""
 	}
 	holdsPlainRoom := !needsSpecialHost(*n) && !n.Extra() && !r.Borrows()

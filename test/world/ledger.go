@@ -17,7 +17,6 @@ type books map[string]*account
 // unless their frontend is.
 type account struct {
 	booked, refundMin, refundMax int64
-	owesWorkers                  bool // it began in a log format that refunds workers with their frontend
 }
 
 func (b books) check(before, v *fsm.View) error {
@@ -49,7 +48,7 @@ func (b books) check(before, v *fsm.View) error {
 		switch a := b[r.ID]; {
 		case r.Metered.IsZero():
 		case a == nil:
-			b[r.ID] = &account{booked, refunded, refunded, v.Uses(fsm.OutageNotes)}
+			b[r.ID] = &account{booked, refunded, refunded}
 		case booked != a.booked || refunded < a.refundMin || refunded > a.refundMax:
 			return fmt.Errorf("the ledger has %d core seconds booked and %d refunded for %s, want %+v", booked, refunded, r.Name, *a)
 		}
@@ -78,7 +77,7 @@ func (a *account) pass(r *model.Reservation, from, until time.Time, outage bool)
 			a.refundMax += cores
 			continue
 		}
-		lacksFrontend := a.owesWorkers && !n.Power.Off && mustBeOwed(&r.Nodes[0])
+		lacksFrontend := !n.Power.Off && mustBeOwed(&r.Nodes[0])
 		if mustBeOwed(&n) || lacksFrontend {
 			a.refundMin += cores
 		}

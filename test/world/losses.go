@@ -29,16 +29,9 @@ func (h *host) storedAssignment() *storedAssignment {
 	return h.files.assignment
 }
 
-// firstFormatWithRecords is the oldest log format whose assignments carry rows. A host has an older assignment until
-// its first poll after an upgrade, which is why the manual asks for a new snapshot then.
-const firstFormatWithRecords = 8
-
 // keeps reports whether the host must have the rows of a data volume or a cluster: it has the volume, the cluster's
 // frontend, or the disk of that.
 func (s *storedAssignment) keeps(id string) bool {
-	if s.view.Format() < firstFormatWithRecords {
-		return false
-	}
 	runs := slices.ContainsFunc(s.Nodes, func(n model.NodeWork) bool { return n.Frontend && n.Reservation == id })
 	return runs || slices.ContainsFunc(s.Volumes, func(v model.VolumeWork) bool {
 		systemDisk := !v.Blank && v.Node == api.FrontendName

@@ -15,9 +15,6 @@ import (
 	"vcn/fsm/model"
 )
 
-// firstFormatWithRebuilds is the oldest log format in which a cluster outlives its disks.
-const firstFormatWithRebuilds = 9
-
 // checkLosses judges what an entry tells owners of disks that went with their host, and notes what they then expect.
 func (w *World) checkLosses(before, v *fsm.View) error {
 	if !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.gone }) {

@@ -103,7 +103,7 @@ func (w *World) endMaintenances(ctx context.Context) {
 // checkCordons returns an error if the entry e of the maintenance task has taken a host out of service
 // without need, or has touched an operator's cordon. before is the state that e was applied to.
 func checkCordons(before, v *fsm.View, e *entry) error {
-	if e.by != "maintenance" || e.cmd[0] < formatAllFeatures { // older formats cannot refuse a command that comes late
+	if e.by != "maintenance" {
 		return nil
 	}
 	for _, h := range v.Hosts() {
@@ -170,7 +170,6 @@ func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 				shown = append(shown, c.Reason)
 			}
 		}
-		waitsForOtherCordon := v.Format() < formatCordonOwners && h.IsCordoned() // a known fault of releases up to 0.5
 		for _, m := range h.Maintenance {
 			if !now.Before(m.End) || m.Reboot { // see rebootsLeft
 				continue
@@ -178,7 +177,7 @@ func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 			i := slices.Index(shown, underMaintenance+m.End.Format(time.RFC3339)+": "+m.Reason)
 			if i >= 0 {
 				shown = slices.Delete(shown, i, i+1)
-			} else if m.Start.Sub(now) <= drainAhead && h.Status == model.HostAlive && !waitsForOtherCordon {
+			} else if m.Start.Sub(now) <= drainAhead && h.Status == model.HostAlive {
 				out = append(out, debt{h.ID + " is not drained, and its maintenance is near", examineEvery})
 			}
 		}

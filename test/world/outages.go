@@ -19,7 +19,7 @@ type downtime struct{ from, until time.Time }
 
 // noteOutage is called when a term begins.
 func (w *World) noteOutage() {
-	if w.log.format >= formatRecovers && time.Since(w.ledUntil) > outageMin+early {
+	if time.Since(w.ledUntil) > outageMin+early {
 		w.downtimes = append(w.downtimes, downtime{w.ledUntil, time.Now()})
 	}
 }

@@ -111,7 +111,7 @@ func (p *people) schedule(ctx context.Context, c *control.Control, d *model.Data
 	p.w.custody.schedule(series{d.ID, kind}, every.Keep)
 	err := c.ChangeVolume(ctx, somebody(), d.ID, change)
 	p.hears("schedule a "+kind+" of "+d.Name, nil, err)
-	if known := p.w.custody.data[d.ID]; known != nil && err == nil && change.Backups != nil && p.w.log.format >= formatKeepsData {
+	if known := p.w.custody.data[d.ID]; known != nil && err == nil && change.Backups != nil {
 		known.backedUp = true
 	}
 }

@@ -61,7 +61,7 @@ func patches(seed uint64) bool { return seed%9 == 7 || seed%28 == 3 }
 // begin sets the policy.
 func (p *patching) begin() {
 	w := p.w
-	if !patches(w.seed) || !w.log.view.Uses(fsm.StandingQueues) {
+	if !patches(w.seed) {
 		return
 	}
 	*p = patching{w: w, used: true, disks: map[string]*ownersDisk{}, named: map[string]time.Time{}, restarts: map[string]toldRestart{},

@@ -133,18 +133,18 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if w.access.used {
 		spec.Users = append(spec.Users, mallory)
 	}
-	if p.made%5 == 3 && w.log.view.Format() >= formatAllFeatures {
+	if p.made%5 == 3 {
 		spec.Reach, spec.ReachFrom = []string{api.ReachNone}, []string{api.ReachNone}
 	}
-	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() >= formatAllFeatures
-	if p.made%4 == 1 && w.log.view.Format() >= formatAllFeatures {
+	spec.KeepAddress = p.made%3 == 0
+	if p.made%4 == 1 {
 		spec.Workers[0].Disks = api.DisksLocal
-	} else if p.made%4 == 2 && w.log.view.Format() >= formatAllFeatures {
+	} else if p.made%4 == 2 {
 		spec.MinWorkers = 1
 	}
-	if p.made%7 == 0 && w.log.view.KnowsHomeDisks() {
+	if p.made%7 == 0 {
 		spec.AtEnd = keepingHomes(spec)
-	} else if p.made%importEvery == 0 && w.log.view.Format() >= formatAllFeatures {
+	} else if p.made%importEvery == 0 {
 		p.importFor(ctx, c, who, &spec)
 	}
 	p.wantDevices(&spec)
@@ -271,7 +271,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	case pick < 5:
 		what = "extend"
 		got, err = c.Change(ctx, who, r.ID, api.Change{Extend: new(p.length()), Packages: p.otherPackages(&r)}, "")
-	case pick < 7 && r.Modified%2 == 0 && w.log.format >= formatResizes:
+	case pick < 7 && r.Modified%2 == 0:
 		what = "resize the frontend of"
 		got, err = p.resizeFrontend(ctx, c, &r)
 	case pick < 7:

@@ -33,7 +33,7 @@ type job struct {
 // begin has people submit jobs, in one world of 14.
 func (q *queues) begin() {
 	w := q.w
-	if q.used = w.seed%14 == 3 && w.log.format >= formatAllFeatures; !q.used {
+	if q.used = w.seed%14 == 3; !q.used {
 		return
 	}
 	for _, h := range w.hosts {

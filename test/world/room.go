@@ -28,7 +28,7 @@ func (h *host) wasFilledSince(t time.Time) bool { return h.filled || h.emptied.A
 // measure has a store of a risky world register anew when its room has changed.
 func (p *process) measure(ctx context.Context) {
 	h, w := p.h, p.h.w
-	if !risky(w.seed) || !h.has(api.ClassStorage) || w.log.format < formatKeepsData {
+	if !risky(w.seed) || !h.has(api.ClassStorage) {
 		return
 	}
 	total, free, err := h.machine.Volumes().Capacity(ctx)

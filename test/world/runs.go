@@ -35,7 +35,7 @@ type reportedRun struct {
 
 // begin has people book runs, in one world of 13.
 func (x *runs) begin() {
-	if x.w.seed%13 == 12 && x.w.log.view.Uses(fsm.GuestProgram) {
+	if x.w.seed%13 == 12 {
 		x.equipFrontends()
 	}
 }
@@ -64,7 +64,7 @@ func (x *runs) addCommand(spec *api.Spec) {
 		spec.Run.Command = append(spec.Run.Command, erasesRecord)
 	}
 	spec.Rolls = append(spec.Rolls, runnerRoll)
-	if rng.IntN(5) == 0 && !spec.Elastic() && x.w.log.view.Uses(fsm.RunsWithoutWorkers) {
+	if rng.IntN(5) == 0 && !spec.Elastic() {
 		spec.Workers[0].Count = 0
 	}
 }

@@ -35,17 +35,6 @@ func (s *scenario) awaitTransfer(volume, stage string) {
 	})
 }
 
-func TestScheduleKeepsASnapshotThatWasWrittenToBeforeAnUpgrade(t *testing.T) {
-	playScenarioInFormat(t, formatCopies, func(s *scenario) {
-		snapshot := s.scheduleSnapshots(s.createVolume(thesis))
-		s.startCluster(labWith(snapshot.Name))
-		s.releaseCluster()
-		s.upgradeInTurn(s.hosts)
-		s.run(2 * time.Hour)
-		s.wantFilesKept(snapshot.ID)
-	})
-}
-
 func TestBackupThatFailsLateLeavesItsNodeToTheNextTransfer(t *testing.T) {
 	playScenario(t, func(s *scenario) {
 		volume := s.createVolume(thesis)

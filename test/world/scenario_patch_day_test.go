@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -287,7 +288,7 @@ func TestSeriesGetsOneMailWhenItsHostGoes(t *testing.T) {
 // The site has three hosts of all classes that are four fifths full for a year, and forty later bookings.
 func TestFullSiteIsPatchedAsItsOwnersWereTold(t *testing.T) {
 	all := []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
-	playScenarioOn(t, formatCordonOwners, [][]api.Class{all, all, all}, func(s *scenario) {
+	playScenarioOn(t, fsm.FormatPrevious, [][]api.Class{all, all, all}, func(s *scenario) {
 		s.platform = "alike"
 		for _, h := range s.hosts {
 			h.machine.SetCPU(h.cpu())

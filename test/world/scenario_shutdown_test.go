@@ -9,7 +9,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -142,12 +141,6 @@ func TestRestoreDoesNotRepeatAShutdown(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestShutdownIsRefusedWhileOlderHostsAreAlive(t *testing.T) {
-	playScenarioInFormat(t, byte(fsm.OutageNotes)-1, func(s *scenario) {
-		s.require(!s.shutDown(), "it is granted")
-	})
 }
 
 func TestBackupThatIsBeingSavedHoldsUpTheShutdown(t *testing.T) {

@@ -130,27 +130,18 @@ func TestClusterEndsOnceTheStoreOfAnAbandonedDiskIsForgotten(t *testing.T) {
 
 func TestWorkerWaitsForItsLostStore(t *testing.T) {
 	for name, c := range map[string]struct {
-		format byte
-		disks  string
-		lose   func(stranded) (end func())
+		disks string
+		lose  func(stranded) (end func())
 	}{
-		"its disks are kept": {fsm.FormatReads, api.DisksKept, func(s stranded) func() { return s.inflict("power", s.store) }},
-		"it was booked by an earlier release": {8, "", func(s stranded) func() {
-			for _, h := range s.hosts {
-				s.inflict("upgrade", h)()
-			}
-			s.waitFor("the newest format", func() bool { return s.log.view.Uses(fsm.SilentStores) })
-			s.run(time.Minute)
-			return s.inflict("power", s.store)
-		}},
-		"the store still serves it": {fsm.FormatReads, "", func(s stranded) func() { return s.inflict("crash", s.store) }},
-		"the homes are away too": {fsm.FormatReads, "", func(s stranded) func() {
+		"its disks are kept":        {api.DisksKept, func(s stranded) func() { return s.inflict("power", s.store) }},
+		"the store still serves it": {"", func(s stranded) func() { return s.inflict("crash", s.store) }},
+		"the homes are away too": {"", func(s stranded) func() {
 			s.moveVolume(s.homes())
 			return s.inflict("power", s.store)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playScenarioInFormat(t, c.format, func(site *scenario) {
+			playScenario(t, func(site *scenario) {
 				s := strandWorker(site, c.disks)
 				end := c.lose(s)
 				s.wantDiskKeptFor(time.Hour)

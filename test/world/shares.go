@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// formatShares is the first format of the log with weights.
-	formatShares = 9
 	// rivalJobLimit is the time limit of the jobs with which rivals keep their queues full.
 	rivalJobLimit = 15 * time.Minute
 )
@@ -34,7 +32,7 @@ var rivalProjects = []string{"north", "south"}
 // begin has the rivals come, in every other world with queues.
 func (s *shares) begin() {
 	w := s.w
-	if s.used = w.queues.used && w.log.format >= formatShares && w.seed%28 == 3; !s.used {
+	if s.used = w.queues.used && w.seed%28 == 3; !s.used {
 		return
 	}
 	s.weights, s.lastWait = map[string]int{}, map[string]time.Time{}

@@ -14,9 +14,6 @@ import (
 	"vcn/internal/calendar"
 )
 
-// formatResizes is the first log format in which a frontend that runs can be given another size.
-const formatResizes = 9
-
 // resizes has the clusters whose owners have asked for another size of the frontend. The value is the size that a
 // restart has promised since, or zero.
 type resizes map[string]api.NodeShape

@@ -16,7 +16,7 @@ import (
 // owner renews the frontend.
 func (p *people) otherPackages(r *model.Reservation) *[]string {
 	w := p.w
-	if r.Modified%3 == 0 || !w.log.view.KnowsRollouts() || r.State == api.StateProvisioning {
+	if r.Modified%3 == 0 || r.State == api.StateProvisioning {
 		return nil
 	}
 	w.sched.spawn(p.life.ctx, p.life, w.some(20*time.Minute), "renew a frontend", func(ctx context.Context) {

@@ -25,7 +25,7 @@ import (
 
 // furnish has people move, copy and back up their data in one world of four. Half of these have a shared store.
 func (w *World) furnish(dir string) {
-	if w.copying = w.seed%4 == 1 && w.log.format >= formatCopies; !w.copying || w.seed%8 != 1 {
+	if w.copying = w.seed%4 == 1; !w.copying || w.seed%8 != 1 {
 		return
 	}
 	w.addStore(dir)

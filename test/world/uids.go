@@ -15,8 +15,6 @@ import (
 // volume that has had it survives. Nothing is promised after a second restore, or after one from before the upgrade.
 type uids struct {
 	given map[projectUID]givenUID
-	// older has the clusters that had their disks before the upgrade, and so keep their own numbers.
-	older map[string]bool
 	// lost has what the running recovery has yet to find again.
 	lost map[projectUID]givenUID
 	off  bool
@@ -34,9 +32,6 @@ type givenUID struct {
 	mayMove bool   // the account may have another uid by now
 }
 
-// formatProjectUIDs is that of release 0.6.
-const formatProjectUIDs = 9
-
 // visitor returns an account that few clusters share, so that the lists of accounts differ.
 func visitor(cluster int) api.User {
 	return api.User{Name: fmt.Sprint("visitor-", cluster%7), Keys: []string{aliceKey}}
@@ -44,17 +39,14 @@ func visitor(cluster int) api.User {
 
 func (u *uids) check(v *fsm.View) error {
 	if u.given == nil {
-		u.given, u.older = map[projectUID]givenUID{}, map[string]bool{}
+		u.given = map[projectUID]givenUID{}
 	}
 	if u.off || v.InRecovery() {
 		return nil
 	}
 	u.findLost(v)
 	for r := range v.EachReservation() {
-		if r.Placed() && v.Format() < formatProjectUIDs {
-			u.older[r.ID] = true
-		}
-		if r.Running() && !u.older[r.ID] {
+		if r.Running() {
 			if err := u.checkCluster(r, v.Index()); err != nil {
 				return err
 			}
@@ -85,7 +77,7 @@ func (u *uids) checkCluster(r *model.Reservation, index uint64) error {
 
 // restore forgets the uids that a snapshot may lack.
 func (u *uids) restore(saved *fsm.View, again bool) {
-	u.off = u.off || again || saved.Format() < formatProjectUIDs
+	u.off = u.off || again
 	u.lost = maps.Clone(u.given)
 	maps.DeleteFunc(u.lost, func(_ projectUID, g givenUID) bool { return g.index <= saved.Index() })
 	maps.DeleteFunc(u.given, func(_ projectUID, g givenUID) bool { return g.index > saved.Index() })

@@ -60,9 +60,6 @@ func (w *World) checkUpdates(v *fsm.View, e *entry) error {
 
 // updateDebts lists the nodes of which nobody knows what they lack or would lose, though hosts would tell.
 func (w *World) updateDebts(v *fsm.View) (out []debt) {
-	if !v.Uses(fsm.StandingQueues) {
-		return nil
-	}
 	for r := range v.EachReservation() {
 		for i := range r.Nodes {
 			if n := &r.Nodes[i]; v.Additions(n).Pending && n.State == model.NodeReady && !w.hurt(v, r) {

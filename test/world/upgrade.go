@@ -8,37 +8,16 @@ import (
 	"vcn/fsm/model"
 )
 
-// A world with an upgrade among its faults begins with the log format of a release. All hosts run
+// A world with an upgrade among its faults begins with the log format of the previous release. All hosts run
 // the code of this commit. An old one says that it reads only that format, and stops at a newer entry.
-
-// releasedFormats are those of releases 0.1 to 0.6.
-var releasedFormats = []byte{3, 5, 6, 7, 8, 9}
-
-// Disks are copied from the first of these log formats on. From the second on, an end waits for its copies.
-const (
-	formatCopies    = 6
-	formatKeepsData = 7
-)
-
-// formatAllFeatures is the first log format that has all that people in a world may ask for.
-const formatAllFeatures = 7
-
-// formatRecovers is the first log format in which outages and restores do not count against data.
-const formatRecovers = 8
 
 // formatRetains is the first log format in which scheduled copies have a guaranteed retention.
 const formatRetains = 10
 
-// formatRemovesPeople is the first log format in which people are removed from the site.
-const formatRemovesPeople = 9
-
-// olderFormats leaves out this program's own format, from which there is nothing to upgrade.
-var olderFormats = slices.DeleteFunc(slices.Clone(releasedFormats), func(f byte) bool { return f == fsm.FormatReads })
-
 // firstFormat returns the log format that all hosts read when a world begins.
 func firstFormat(faults []fault) byte {
-	if i := slices.IndexFunc(faults, func(f fault) bool { return f.kind == "upgrade" }); i >= 0 {
-		return olderFormats[faults[i].step%len(olderFormats)]
+	if slices.ContainsFunc(faults, func(f fault) bool { return f.kind == "upgrade" }) {
+		return fsm.FormatPrevious
 	}
 	return fsm.FormatReads
 }

@@ -77,7 +77,7 @@ func (h *villagers) begin() {
 
 func (h *villagers) sendVillager() {
 	w := h.w
-	if !h.used || w.healed || !w.log.view.Uses(fsm.PersonalHomes) {
+	if !h.used || w.healed {
 		return
 	}
 	w.operator("see to a home", func(ctx context.Context, c *control.Control) error {

@@ -261,7 +261,7 @@ func (w *World) form() {
 
 // found writes the log of a cluster that has formed.
 func (w *World) found() {
-	at, ages := w.began, w.log.format >= formatAllFeatures && w.rng.IntN(9) == 0
+	at, ages := w.began, w.rng.IntN(9) == 0
 	if ages {
 		at = at.Add(time.Duration(w.rng.Int64N(int64(busyFor))) - api.FreshMin)
 	}
@@ -281,11 +281,11 @@ func (w *World) found() {
 		w.mustApply(fsm.HostRegister{Host: h.describe()}, at)
 	}
 	w.mustApply(fsm.Formed{}, at)
-	if w.staffed = w.log.format >= formatAllFeatures && w.seed%5 == 2; w.staffed {
+	if w.staffed = w.seed%5 == 2; w.staffed {
 		w.links = linkMails{}
 		w.introduceBen(at)
 	}
-	if byChance := !w.calm && w.seed%5 == 4; byChance && w.log.format >= formatAllFeatures {
+	if byChance := !w.calm && w.seed%5 == 4; byChance {
 		w.villagers.foundVillage(at)
 	}
 	w.visits.introduce(at)

@@ -291,7 +291,7 @@ func (r *Rig) addHosts(o Options) {
 	}
 }
 
-// KeepDeleted sets how long deleted volumes stay. A new rig keeps none, as an upgraded site.
+// KeepDeleted sets how long deleted volumes stay. A new rig keeps none.
 func (r *Rig) KeepDeleted(length string) {
 	m, _ := r.FSM.View().Meta()
 	p, err := m.Policy.OrDefault(), error(nil)
@@ -318,8 +318,10 @@ func (r *Rig) Apply2(cmd fsm.Command) {
 // Apply commits a command and fails the test if it is refused.
 func (r *Rig) Apply(cmd fsm.Command) fsm.Result {
 	r.tb.Helper()
-	entry, err := fsm.EncodeAs(cmd, r.Gossip.now(), max(r.format, r.FSM.View().Format()))
+	format := max(r.format, r.FSM.View().Format())
+	entry, err := fsm.EncodeAs(cmd, r.Gossip.now(), max(format, fsm.FormatPrevious))
 	r.must(err)
+	entry[0] = format // a rig may begin as a site of an older release
 	answer, _, err := r.Applier.Apply(context.Background(), entry)
 	r.must(err)
 	res := answer.(fsm.Result)

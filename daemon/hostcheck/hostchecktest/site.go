@@ -36,7 +36,6 @@ type Site struct {
 type Host struct {
 	hostcheck.Server
 	Dir         string       // of its store
-	Older       bool         // it knows no checks
 	OtherLeader bool         // it follows another leader than the checker
 	Blocked     atomic.Int64 // the VLAN that its switch port drops
 	Probed      atomic.Int64 // counts the probes that it has taken part in
@@ -95,9 +94,7 @@ func (h *Host) RoundTrip(r *http.Request) (*http.Response, error) {
 		return hostroute.Sender{Peer: true, Leads: !h.OtherLeader}, true
 	}
 	mux, done := hostroute.NewMux(identify), make(chan struct{})
-	if !h.Older {
-		h.Register(mux)
-	}
+	h.Register(mux)
 	w := answer{httptest.NewRecorder(), sync.OnceFunc(func() { close(done) })}
 	go func() { mux.ServeHTTP(w, r); w.Flush() }()
 	<-done

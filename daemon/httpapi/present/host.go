@@ -23,6 +23,7 @@ type Member struct {
 	// Warnings are the host's own sentences. Each says what is wrong and what to do.
 	Warnings []string
 	Program  Program
+	Reads    byte // the newest log format that its program reads; 0 if unknown
 	Blind    bool // it does not see yet, or any more, which nodes and disks it runs
 	Installs bool // it has a card in an installation network, and installs machines there
 	Vitals   vitals.Vitals

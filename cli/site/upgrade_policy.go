@@ -1,0 +1,119 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/api/sitepolicy"
+	"vcn/cli/app"
+	"vcn/internal/version"
+)
+
+const (
+	// policyEventsMax is the most events that one request can list.
+	policyEventsMax = 1000
+	// migrationMax is how long the leader may take to migrate the state after the last restart.
+	migrationMax = time.Minute
+)
+
+// policyEffects says for each setting what its default does. The verb takes the new value.
+var policyEffects = map[string]string{
+	"os":          "new clusters get %s, unless they name a system",
+	"freshImages": "images are built anew when they are %s old",
+	"patchWithin": "running nodes get Debian's updates within %s; clusters that exist only get warnings",
+	"keepDeleted": "deleted volumes and homes can be taken back for %s, and book their store for that time",
+	"snapshots":   "homes and volumes without a schedule get a snapshot every %s",
+	"backups":     "homes and volumes without a schedule get a backup every %s, if the site has a repository",
+	"lapseAfter":  "roles of people from an identity provider lapse after %s without a login",
+	"extraFor":    "autoscaled workers are booked at most %s ahead, which also limits the time of jobs on them",
+	"keepFree":    "autoscaled workers leave %s of the site free",
+}
+
+// policyChanges returns the settings that the upgrade has yet to change.
+func policyChanges(ctx context.Context, c *client.Client) ([]sitepolicy.Change, error) {
+	policy, err := c.Policy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var history []string
+	if policy.OS != "" { // releases before 0.3 have none of the settings, and 0.1 cannot filter events
+		events, err := c.FindEvents(ctx, client.EventFilter{Last: policyEventsMax, Kind: sitepolicy.EventKind})
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range events.Items {
+			history = append(history, e.Message)
+		}
+	}
+	_, changes := sitepolicy.Upgrade(policy, history)
+	return changes, nil
+}
+
+// previewPolicy says what the upgrade will change, and how the operator gets each old value back.
+func previewPolicy(ctx context.Context, a *app.App, c *client.Client) error {
+	changes, err := policyChanges(ctx, c)
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+	a.Note("once all hosts run %s, the site gets these defaults, because it has no record of another choice:", version.Number)
+	for _, change := range changes {
+		flag := policyFlags[change.Field] + policyFlags[change.Field+".every"]
+		a.Note("  %s (to undo: vcnctl policy set --%s %s)", fmt.Sprintf(policyEffects[change.Field], change.To), flag, change.From)
+	}
+	return nil
+}
+
+// stepsLeft ends an upgrade from an earlier release with what the operator still has to do.
+func stepsLeft(ctx context.Context, a *app.App, c *client.Client, hosts []api.Host, from string) error {
+	if _, isEarlier := oldestRelease(hosts); isEarlier {
+		a.Note("the upgrade is not finished: install the new package on the remaining hosts, and run vcnctl upgrade again")
+		return nil
+	}
+	if err := awaitMigration(ctx, a, c); err != nil {
+		return err
+	}
+	findings, err := c.Findings(ctx)
+	if err != nil {
+		return err
+	}
+	steps := []string{fmt.Sprintf("follow the upgrade steps of each release after %s in /usr/share/doc/vcn/CHANGELOG.md", from)}
+	for _, f := range findings {
+		steps = append(steps, findingStep(f))
+	}
+	a.Note("the site runs %s. These steps are left for you:", version.Number)
+	for i, step := range slices.Compact(steps) {
+		a.Note("  %d. %s", i+1, step)
+	}
+	return nil
+}
+
+// findingStep words a finding of the doctor as one step.
+func findingStep(f api.Finding) string {
+	problem := f.Problem
+	if f.Host != "" {
+		problem = "host " + f.Host + ": " + problem
+	}
+	if len(f.Things) > 0 {
+		problem += " (vcnctl doctor has the list)"
+	}
+	return problem + ": " + f.Remedy
+}
+
+// awaitMigration waits until the leader has applied the defaults.
+func awaitMigration(ctx context.Context, a *app.App, c *client.Client) error {
+	limited, cancel := context.WithTimeout(ctx, migrationMax)
+	defer cancel()
+	for range app.Poll(limited, a.PollEvery) {
+		if changes, err := policyChanges(limited, c); err == nil && len(changes) == 0 {
+			return nil
+		}
+	}
+	if ctx.Err() == nil {
+		a.Note("the defaults are not applied yet. vcnctl policy show tells when they are")
+	}
+	return context.Cause(ctx)
+}

@@ -30,8 +30,7 @@ func commandLines(c *cobra.Command) []string {
 	return lines
 }
 
-// Each document holds the command lines of one release. Scripts that were written for
-// that release still run.
+// The pinned document has the commands and flags of the last release. Scripts that were written for it still run.
 func TestReleasedCommandsAndFlagsAreStillThere(t *testing.T) {
 	now := commandLines(rootCommand(&app.App{}))
 	kept.Each(t, func(t *testing.T, _ string, released []byte) {

@@ -37,10 +37,7 @@ Exit codes: 0 done; 1 error; 2 wrong usage or input; 3 no capacity (no fit);
 ssh's code, and vcnctl run with its command's.`
 
 // rootCommand builds the whole command tree.
-func rootCommand(a *app.App) *cobra.Command { return rootWith(a, allTasks) }
-
-// rootWith builds a tree with the commands of some tasks.
-func rootWith(a *app.App, tasks []task) *cobra.Command {
+func rootCommand(a *app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:     "vcnctl",
 		Short:   "Reserve and use virtual clusters",
@@ -71,7 +68,7 @@ func rootWith(a *app.App, tasks []task) *cobra.Command {
 	root.PersistentPreRunE = app.CheckExclusiveFlags
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
-	addCommands(a, root, tasks)
+	addCommands(a, root)
 	usualSpellings(root)
 	strictFlags(root)
 	completeFlags(a, root)
@@ -125,8 +122,8 @@ var allTasks = []task{
 	}},
 }
 
-func addCommands(a *app.App, root *cobra.Command, tasks []task) {
-	for _, t := range tasks {
+func addCommands(a *app.App, root *cobra.Command) {
+	for _, t := range allTasks {
 		root.AddGroup(&cobra.Group{ID: t.title, Title: t.title + ":"})
 		for _, newCommand := range t.commands {
 			c := newCommand(a)

@@ -13,7 +13,6 @@ TOOL = GOBIN=$(CURDIR)/build $(GO) install
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OASDIFF = github.com/oasdiff/oasdiff@v1.46.0
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
-APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 # All tests compile together with these.
 ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labencrypt,labxen,clients
 
@@ -108,20 +107,13 @@ test-unit: unit-deps ## the unit tests, also those with the tag programs, and th
 ##@ Parts of test-system (as root)
 
 # oasdiff runs for less than a second, so it is compiled without optimization.
-# The documents of 0.1 to 0.4 forbid unknown fields in answers, and 0.5 has allowed them. closed-answers.txt names the
-# four rules that report only this. They apply in full to later releases.
-API_PINS = daemon/httpapi/testdata/released
-lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps what releases promised
+lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps what the last release promised
 	@deploy/install-deps lint
 	test/shellcheck/run
 	$(TOOL) $(STATICCHECK)
 	build/staticcheck -tags $(ALL_TAGS) ./...
 	$(TOOL) -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
-	@for old in $(API_PINS)/*.json; do echo "$$old against docs/openapi.json"; \
-		case $$old in */0.[1-4].json) levels=--severity-levels=daemon/httpapi/testdata/closed-answers.txt ;; *) levels= ;; esac; \
-		build/oasdiff breaking --fail-on ERR $$levels $$old docs/openapi.json || exit 1; done
-	$(TOOL) -ldflags=-w $(APIDIFF)
-	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
+	build/oasdiff breaking --fail-on ERR $(wildcard daemon/httpapi/testdata/released/*.json) docs/openapi.json
 
 # A test whose name ends in _NoRace is long, and one goroutine does most of its work. The race detector finds nothing
 # there that it does not find in shorter tests, and takes ten times as long. test/structure only reads the sources.

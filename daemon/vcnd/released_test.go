@@ -7,8 +7,8 @@ import (
 	"vcn/internal/kept"
 )
 
-// Each document holds the command lines of one release, with the kind of value of each
-// flag. Units and scripts that were written for that release still run.
+// The pinned document has the commands of the last release, with the kind of value of each flag. Units and scripts
+// that were written for that release still run.
 func TestReleasedCommandsAndFlagsAreStillThere(t *testing.T) {
 	kept.Each(t, func(t *testing.T, _ string, released []byte) {
 		for line := range strings.Lines(string(released)) {

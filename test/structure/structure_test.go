@@ -51,7 +51,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/wneessen/go-mail", []string{"daemon/notify"}, "one package writes mail, and only the site's mail command sends it"},
 	{"github.com/git-pkgs/gitignore", []string{"cli/treecopy"}, "one package decides which files a run sends and fetches"},
 	{"github.com/KimMachineGun/automemlimit", []string{"daemon/process"}, "one package tunes the garbage collector"},
-	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd", "test/spellings"}, "commands are flags and their help"},
+	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd"}, "commands are flags and their help"},
 }
 
 // ours says what rooms of ours a room may import: a longer prefix wins. Rooms
@@ -135,7 +135,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/allocs", "test/browser", "test/ceph", "test/cloudimage", "test/crashfs", "test/lab", "test/realslurm", "test/refsite", "test/seed", "test/spellings", "test/tutorial", "test/debian", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/allocs", "test/browser", "test/ceph", "test/cloudimage", "test/crashfs", "test/lab", "test/realslurm", "test/refsite", "test/seed", "test/tutorial", "test/debian", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

@@ -8,8 +8,8 @@ import (
 	"vcn/test/tutorial"
 )
 
-func TestCommandsOfTheTutorialsParse(t *testing.T) {
-	for _, args := range tutorial.Commands(t, "vcnctl") {
+func TestCommandsOfTheTutorialsAndOfTheReleasedManualParse(t *testing.T) {
+	for _, args := range append(tutorial.Commands(t, "vcnctl"), tutorial.Released.Commands("vcnctl")...) {
 		c, rest, err := rootCommand(&app.App{}).Find(args)
 		if err == nil {
 			err = errors.Join(c.ParseFlags(rest), c.ValidateArgs(c.Flags().Args()), c.ValidateRequiredFlags())

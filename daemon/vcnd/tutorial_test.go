@@ -7,8 +7,8 @@ import (
 	"vcn/test/tutorial"
 )
 
-func TestCommandsOfTheTutorialsParse(t *testing.T) {
-	for _, args := range tutorial.Commands(t, "vcnd") {
+func TestCommandsOfTheTutorialsAndOfTheReleasedManualParse(t *testing.T) {
+	for _, args := range append(tutorial.Commands(t, "vcnd"), tutorial.Released.Commands("vcnd")...) {
 		c, rest, err := root().Find(args)
 		if err == nil {
 			err = errors.Join(c.ParseFlags(rest), c.ValidateArgs(c.Flags().Args()), c.ValidateRequiredFlags())

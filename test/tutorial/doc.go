@@ -7,5 +7,7 @@
 //	ceph-on-three-servers.md  startHostsWithCeph in test/e2e
 //
 // These take long, so the tests of vcnctl and vcnd also parse each command. [Programs] does a like job for
-// the commands that all pages show inside a cluster. Only tests import this package.
+// the commands that all pages show inside a cluster.
+//
+// [Released] has the examples of the whole manual of the last release, which must keep working. Only tests import this package.
 package tutorial

@@ -1,6 +1,7 @@
 package tutorial
 
 import (
+	_ "embed"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,11 @@ import (
 
 // Page is the text of a tutorial.
 type Page string
+
+// Released has the examples of the last release's manual, as the script pin has written them.
+//
+//go:embed testdata/released.txt
+var Released Page
 
 // dir returns docs/tutorial, from the directory of any package.
 func dir(t *testing.T) string {
@@ -67,18 +73,34 @@ func Commands(t *testing.T, program string) (calls [][]string) {
 	t.Helper()
 	files, err := os.ReadDir(dir(t))
 	for _, f := range files {
-		for _, b := range block.FindAllStringSubmatch(string(Read(t, f.Name())), -1) {
-			for line := range strings.Lines(strings.ReplaceAll(b[2], "\\\n", "")) {
-				if rest, ok := strings.CutPrefix(line, program+" "); ok && b[1] == "sh" {
-					calls = append(calls, arguments(rest))
-				}
-			}
-		}
+		calls = append(calls, Read(t, f.Name()).Commands(program)...)
 	}
 	if len(calls) == 0 {
 		t.Fatalf("no tutorial calls %s: %v", program, err)
 	}
 	return calls
+}
+
+// Commands returns the arguments of each call of a program on the page.
+func (p Page) Commands(program string) (calls [][]string) {
+	for _, text := range p.Blocks("sh") {
+		for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
+			if rest, ok := strings.CutPrefix(line, program+" "); ok {
+				calls = append(calls, arguments(rest))
+			}
+		}
+	}
+	return calls
+}
+
+// Blocks returns the page's blocks of code in one language.
+func (p Page) Blocks(language string) (texts []string) {
+	for _, b := range block.FindAllStringSubmatch(string(p), -1) {
+		if b[1] == language {
+			texts = append(texts, b[2])
+		}
+	}
+	return texts
 }
 
 // arguments returns the words of a line up to its first operator or comment.

@@ -124,13 +124,6 @@ func (b Budget) Period(t time.Time) (from, until time.Time) {
 	return from, from.AddDate(0, months, days)
 }
 
-// ValidateBudgets checks the budgets of one project or member.
-func ValidateBudgets(list []Budget) []FieldError {
-	var c checker
-	c.budgets("budgets", list)
-	return c.errs
-}
-
 func (b Budget) validate(c *checker, at string) {
 	if !slices.Contains(budgetResources, b.Of()) && !ValidPoolName(b.Pool()) {
 		c.bad(at+".resource", b.Resource, wantResource)

@@ -23,7 +23,9 @@ func TestWrongBudgetSaysWhatWouldBeRight(t *testing.T) {
 		}
 	}
 	twice := []Budget{{Hours: 1, Per: PerDay}, {Hours: 9, Per: PerWeek}, {Resource: BudgetCores, Hours: 2, Per: PerDay}}
-	if errs := ValidateBudgets(twice); len(errs) != 1 || errs[0].Field != "budgets[2]" {
+	var c checker
+	c.budgets("budgets", twice)
+	if errs := c.errs; len(errs) != 1 || errs[0].Field != "budgets[2]" {
 		t.Errorf("two budgets of cores for a day: %v", errs)
 	}
 }

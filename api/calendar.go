@@ -1,7 +1,6 @@
 package api
 
 import (
-	"slices"
 	"time"
 )
 
@@ -160,27 +159,6 @@ type SeriesResult struct {
 	Cost      *Cost  `json:"cost,omitempty" doc:"of a dry run; of a change, what it adds"`
 
 	Sizes *GrownSizes `json:"sizes,omitempty" doc:"of a dry run, and only if sizes that the specification leaves out have grown beyond their least defaults"`
-}
-
-// TakingCodes returns the reservations that were booked now and need one-time codes of their own. Of
-// a series of dates that is the first: a key that is set there is set for the later ones, too.
-func (r SeriesResult) TakingCodes() []Reservation {
-	if r.Series == nil {
-		return nil
-	}
-	var out []Reservation
-	for _, one := range r.Series.Reservations {
-		if !slices.ContainsFunc(r.Booked, func(d SeriesDate) bool { return d.Name == one.Name }) {
-			continue
-		}
-		switch {
-		case r.Series.Repeat == "" || len(out) == 0:
-			out = append(out, one)
-		case one.Start.Before(out[0].Start):
-			out[0] = one
-		}
-	}
-	return out
 }
 
 // SeriesDate is one date of a series.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestForIsTheClusterOfOnePerson(t *testing.T) {
@@ -52,30 +51,5 @@ func TestSameKeyIgnoresOptionsAndComments(t *testing.T) {
 	}
 	if SameKey("", "") || SameKey("hello", "hello") {
 		t.Error("what is no key is the same key")
-	}
-}
-
-func TestOfSeveralDatesTheFirstTakesTheCodes(t *testing.T) {
-	at := func(name string, day int) Reservation {
-		return Reservation{Name: name, Start: time.Date(2030, 1, day, 9, 0, 0, 0, time.UTC)}
-	}
-	made := SeriesResult{Booked: []SeriesDate{{Name: "c"}, {Name: "b"}},
-		Series: &Series{Repeat: "FREQ=DAILY;COUNT=3", Reservations: []Reservation{at("a", 1), at("c", 3), at("b", 2)}}}
-	names := func() (out []string) {
-		for _, r := range made.TakingCodes() {
-			out = append(out, r.Name)
-		}
-		return out
-	}
-	if got := names(); !slices.Equal(got, []string{"b"}) {
-		t.Errorf("of dates these take codes: %v", got)
-	}
-	made.Series.Repeat = "" // a cluster for each of several people
-	if got := names(); !slices.Equal(got, []string{"c", "b"}) {
-		t.Errorf("of people's clusters these take codes: %v", got)
-	}
-	made.Series = nil // a dry run
-	if got := names(); got != nil {
-		t.Errorf("of a dry run these take codes: %v", got)
 	}
 }

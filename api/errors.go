@@ -131,7 +131,7 @@ type Problem struct {
 	Nearest []Offer      `json:"nearest,omitempty" doc:"with no_fit: the nearest that would fit; nothing is held for it"`
 	Until   string       `json:"until,omitempty" doc:"with a refused extension: the longest possible end"`
 	Limit   string       `json:"limit,omitempty" doc:"with no_fit: which limit of the project refuses it, such as quota; absent if hosts are short"`
-	// Hosts of earlier releases send none of these.
+
 	WaitsInVain bool      `json:"waitsInVain,omitempty" doc:"with no_fit: the waitlist would refuse to let it wait for a week"`
 	Kind        CauseKind `json:"kind,omitempty" doc:"what detail says, such as field, shortage, too_large, limit, name_taken or waitlist_full"`
 	Causes      []Cause   `json:"causes,omitempty" doc:"reasons as data, in the same order"`

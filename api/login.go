@@ -106,7 +106,7 @@ type Me struct {
 
 	Helpdesk bool `json:"helpdesk,omitempty" doc:"the person may read the state of the whole site, and enlarge homes"`
 
-	CanOwnHomes bool `json:"canOwnHomes,omitempty" doc:"volumes record their person; false until all hosts run release 0.6"`
+	CanOwnHomes bool `json:"canOwnHomes,omitempty" doc:"volumes record their person; always true"`
 }
 
 // Membership is a person's role in one project.

@@ -48,12 +48,6 @@ func hasCounts(tree any) bool {
 	})
 }
 
-// ReadSpecFile is [DecodeSpecFile] without the warnings.
-func ReadSpecFile(r io.Reader) (s Spec, shown bool, err error) {
-	f, err := DecodeSpecFile(r)
-	return f.Spec, f.Shown, err
-}
-
 // ProjectFile is a project as a file has it.
 type ProjectFile struct {
 	Spec           ProjectSpec

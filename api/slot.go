@@ -72,19 +72,6 @@ func (w Window) check(s Slot, now time.Time) error {
 	return nil
 }
 
-// ResolveSlot is the earliest slot of ResolveWindow, with its errors. With
-// start: asap, asap is true and start is now, to be moved by whoever plans: the
-// length is what counts then, unless the slot has a fixed end.
-//
-// Deprecated: Use [Spec.ResolveWindow], which also returns the latest start.
-func (s Spec) ResolveSlot(now time.Time) (start, end time.Time, asap bool, err error) {
-	w, err := s.ResolveWindow(now)
-	if err != nil {
-		return time.Time{}, time.Time{}, false, err
-	}
-	return w.Earliest, w.EndOf(w.Earliest), w.Asap, nil
-}
-
 // parsedSlot is a slot's parts as values; end is zero if length is given.
 type parsedSlot struct {
 	asap               bool

@@ -361,9 +361,6 @@ func TestResolveWindowIsStable(t *testing.T) {
 		if (w.Length == 0) == w.End.IsZero() || !w.EndOf(w.Earliest).After(w.Earliest) || !w.Latest.IsZero() && w.Latest.Before(w.Earliest) || w.Latest.IsZero() && !w.Asap {
 			t.Fatalf("%+v", w)
 		}
-		if from, end, asap, err := spec.ResolveSlot(base); err != nil || !from.Equal(w.Earliest) || !end.Equal(w.EndOf(from)) || asap != w.Asap {
-			t.Fatal(from, end, asap, err)
-		}
 		if later, err := spec.ResolveWindow(base.Add(30 * time.Second)); !w.Asap && w.Earliest.After(base) && (err != nil || !sameWindow(w, later)) {
 			t.Fatalf("%+v, half a minute later %+v %v", w, later, err)
 		}

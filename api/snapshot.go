@@ -30,9 +30,9 @@ type Snapshot struct {
 type SnapshotKey struct {
 	PublicKey string `json:"publicKey" doc:"of X25519, as 64 small hexadecimal digits"`
 	Replace   bool   `json:"replace,omitempty" doc:"take it in place of another key"`
-	CA        string `json:"ca,omitempty" doc:"fingerprint of the site's CA that the key's file names; the doctor asks for the present one. Send it only after an answer with hostsReadCA"`
+	CA        string `json:"ca,omitempty" doc:"fingerprint of the site's CA that the key's file names; the doctor asks for the present one"`
 
-	HostsReadCA bool `json:"hostsReadCA,omitempty" doc:"in answers: all hosts can restore with a key file that names a CA"`
+	HostsReadCA bool `json:"hostsReadCA,omitempty" doc:"in answers: all hosts can restore with a key file that names a CA; always true"`
 }
 
 // SnapshotCopy is a snapshot that a host keeps.

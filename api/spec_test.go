@@ -284,7 +284,7 @@ func TestValidateRefuses(t *testing.T) {
 	}
 }
 
-func TestResolveSlot(t *testing.T) {
+func TestEarliestSlotOfAWindow(t *testing.T) {
 	now := time.Date(2026, 11, 23, 8, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
 		slot       Slot
@@ -305,7 +305,7 @@ func TestResolveSlot(t *testing.T) {
 		"what Validate refuses":    {Slot{Start: "asap"}, 0, 0, true, "slot.for"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			start, end, asap, err := Spec{Slot: c.slot}.ResolveSlot(now)
+			w, err := Spec{Slot: c.slot}.ResolveWindow(now)
 			var f FieldError
 			if c.field != "" {
 				if !errors.As(err, &f) || f.Field != c.field {
@@ -313,6 +313,7 @@ func TestResolveSlot(t *testing.T) {
 				}
 				return
 			}
+			start, end, asap := w.Earliest, w.EndOf(w.Earliest), w.Asap
 			if err != nil || !start.Equal(now.Add(c.start)) || !end.Equal(now.Add(c.end)) || asap != c.asap {
 				t.Fatal(start, end, asap, err)
 			}

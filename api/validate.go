@@ -18,7 +18,7 @@ const (
 	WorkersMax      = 1000 // in all groups together
 	WorkerGroupsMax = 100
 	AccountsMax     = 1100     // of a cluster: a course of 1 000 people, and those who teach it
-	UsersMax        = 200      // the same while a host of an older release is alive
+	UsersMax        = 200      // the same in old entries of the log, and in the lists that gave old homes their names
 	KeysMax         = 50       // of one user
 	KeySizeMax      = 16 << 10 // bytes
 	RollsMax        = 50
@@ -63,7 +63,7 @@ func (s Spec) Defaults() Spec {
 			g.Appliance = DefaultWorkerAppliance
 		}
 		if g.Boot == BootClone {
-			g.Boot = "" // hosts of release 0.1 do not know the field
+			g.Boot = "" // stored specifications leave the default out
 		}
 		if g.Disks == DisksShared {
 			g.Disks = ""

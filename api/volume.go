@@ -28,12 +28,6 @@ const (
 	wantVolumeExpires = "a time to come, such as 2031-02-28T18:00+01:00, or never"
 )
 
-// The largest sizes that hosts of 0.5 and before take. Later ones take VolumeSizeLimit.
-const (
-	VolumeSizeMax = 16 * TiB
-	HomeMax       = VolumeSizeMax
-)
-
 // Volume is a data volume: a disk of a project that outlives the clusters that use it. One cluster at
 // a time has it.
 type Volume struct {

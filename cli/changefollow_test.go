@@ -104,21 +104,6 @@ func TestCtrlCSaysThatTheChangeStands(t *testing.T) {
 	})
 }
 
-func TestOlderHostsAreNotWaitedFor(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, h *realHost) {
-		h.prepare(t, reserveMine+" --wait")
-		rewrite(t, h, "200 /v1/reservations/[^/]+", func(r *api.Reservation) {
-			for i := range r.Nodes {
-				r.Nodes[i].Config = ""
-			}
-		})
-		code, stdout, stderr := h.asMember(t.Context(), addCarol)
-		if code != 0 || !strings.Contains(stderr, "do not say whether the nodes have the change") || strings.Contains(stdout, "has the change") {
-			t.Errorf("exit code %d:\n%s%s", code, stdout, stderr)
-		}
-	})
-}
-
 func TestWorkerThatTakesNoJobsIsShown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveMine+" --wait")

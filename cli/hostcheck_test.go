@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"vcn/api"
 	"vcn/cli/app"
 )
 
@@ -43,11 +41,5 @@ func TestHostCheckTellsItsResultsAndTheDoctorRepeatsThem(t *testing.T) {
 		time.AfterFunc(stepEvery/2, func() { h.checks.Stop(h.checks.Checks()[0].ID) })
 		says("host check --all", app.ExitError, "ended without a result")
 		says("host check h1 -o json", 0, `"state": "passed".*"kind": "processor".*"link".*"latencyNanoseconds": 10000000`)
-
-		older := func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
-			writeProblem(w, http.StatusNotFound, api.CodeNotFound, "there is no "+r.URL.Path)
-		}
-		h.trouble.Store(&older)
-		says("host check --all", app.ExitError, "runs an older vcnd")
 	})
 }

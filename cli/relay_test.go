@@ -102,21 +102,13 @@ func TestRelayDoesNotWaitForAFirewallThatDrops(t *testing.T) {
 
 func TestRelayNamesWhatIsInItsWay(t *testing.T) {
 	c := newSSHCluster(t)
-	for says, trouble := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
-		"older vcnd": func(w http.ResponseWriter, r *http.Request, next http.Handler) {
-			r.URL.Path = strings.Replace(r.URL.Path, "/ssh", "/unknown", 1)
-			next.ServeHTTP(w, r)
-		},
-		"lets no websockets through": func(w http.ResponseWriter, r *http.Request, next http.Handler) {
-			r.Header.Del("Upgrade")
-			next.ServeHTTP(w, r)
-		},
-	} {
-		c.trouble.Store(&trouble)
-		var stderr safeBuffer
-		code := run(t.Context(), c.app(io.Discard, &stderr), []string{"relay", "mine", "--direct", deadAddress})
-		if got := stderr.String(); code == 0 || !strings.Contains(got, says) || !strings.Contains(got, "connection refused") {
-			t.Errorf("exit code %d with %q, want both reasons and %q", code, got, says)
-		}
+	c.trouble.Store(new(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		r.Header.Del("Upgrade")
+		next.ServeHTTP(w, r)
+	}))
+	var stderr safeBuffer
+	code := run(t.Context(), c.app(io.Discard, &stderr), []string{"relay", "mine", "--direct", deadAddress})
+	if got := stderr.String(); code == 0 || !strings.Contains(got, "lets no websockets through") || !strings.Contains(got, "connection refused") {
+		t.Errorf("exit code %d with %q, want both reasons", code, got)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/daemon/rescue"
 )
 
@@ -38,7 +39,7 @@ func TestADivergedPeerIsFoundAndTheRemedyRepairsIt_Slow(t *testing.T) {
 	var found []api.Finding
 	operator := s.client(1, 2)
 	wantFindings := func(count int) error {
-		all, err := operator.Findings(t.Context())
+		all, err := operator.Findings(t.Context(), client.DoctorQuery{})
 		found = slices.DeleteFunc(all, func(f api.Finding) bool { return f.Kind != api.FindingDiverged })
 		if err != nil || len(found) != count {
 			return fmt.Errorf("the doctor finds %+v (%v)", found, err)

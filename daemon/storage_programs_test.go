@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/snapshot"
 	"vcn/daemon/rescue"
 	"vcn/hostops/restic"
@@ -43,7 +44,7 @@ func TestTheManualGetsASnapshotBackWhenNoHostIsLeft_Slow(t *testing.T) {
 		return err
 	})
 	s.until("the doctor misses the repository", func() error {
-		found, _ := operator.Findings(ctx)
+		found, _ := operator.Findings(ctx, client.DoctorQuery{})
 		return missing(strings.Contains(fmt.Sprint(found), "the backup of the control state fails"))
 	})
 

@@ -20,15 +20,6 @@ const REntry = "r"
 // Icons are the drawings that an entry can have.
 var Icons = []string{"autoscaling", "chart", "dna", "flask", "globe", "gpu", "molecule", "mpi", "notebook", "people", "terminal"}
 
-// EntryName returns the present name of an entry. Until 0.5 the place of the standing queue had the blueprint
-// "autoscaling", which still books a day: a year may be more than a project may have.
-func EntryName(name string) string {
-	if name == "autoscaling" {
-		return QueueEntry
-	}
-	return name
-}
-
 // Catalogue returns the entries that come with vcn.
 func Catalogue() []api.CatalogueEntry {
 	all := []api.CatalogueEntry{

@@ -80,14 +80,9 @@ func (c *Client) Change(ctx context.Context, ref string, ch api.Change, allowDat
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: q, body: ch, key: NewKey(), repeatable: true})
 }
 
-// PlanChange answers what Change would do, field by field, and changes nothing.
-func (c *Client) PlanChange(ctx context.Context, ref string, ch api.Change) (api.ChangePlan, error) {
-	return c.PlanChangeAllowing(ctx, ref, ch, "")
-}
-
-// PlanChangeAllowing answers what Change would do with this allowDataLoss. With it, other software
+// PlanChange answers what Change would do, field by field, and changes nothing. With allowDataLoss, other software
 // reaches all nodes of a running cluster at once.
-func (c *Client) PlanChangeAllowing(ctx context.Context, ref string, ch api.Change, allowDataLoss string) (api.ChangePlan, error) {
+func (c *Client) PlanChange(ctx context.Context, ref string, ch api.Change, allowDataLoss string) (api.ChangePlan, error) {
 	query := given(params{"dryRun": "true", "allowDataLoss": allowDataLoss})
 	return ask[api.ChangePlan](ctx, c, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: query, body: ch, repeatable: true})
 }
@@ -123,14 +118,9 @@ func (c *Client) Explain(ctx context.Context, ref string) (api.Explanation, erro
 	return get[api.Explanation](ctx, c, reservationPath(ref, "/explain"), nil)
 }
 
-// ListSeries lists the series that the token may see.
-func (c *Client) ListSeries(ctx context.Context) ([]api.Series, error) {
-	return list[api.Series](ctx, c, api.PathSeries, nil)
-}
-
-// BriefSeries does the same, and leaves out the accounts of each date.
-func (c *Client) BriefSeries(ctx context.Context) ([]api.Series, error) {
-	return list[api.Series](ctx, c, api.PathSeries, url.Values{"brief": {"true"}})
+// ListSeries lists the series that the token may see. With brief it leaves out the accounts of each date.
+func (c *Client) ListSeries(ctx context.Context, brief bool) ([]api.Series, error) {
+	return list[api.Series](ctx, c, api.PathSeries, given(params{"brief": flag(brief)}))
 }
 
 // Series gets one by id or name.
@@ -138,10 +128,16 @@ func (c *Client) Series(ctx context.Context, ref string) (api.Series, error) {
 	return get[api.Series](ctx, c, api.PathSeries+"/"+url.PathEscape(ref), nil)
 }
 
-// ChangeSeries changes all reservations of a series that have not begun, or,
-// with dryRun, says which could be changed.
-func (c *Client) ChangeSeries(ctx context.Context, id string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	return c.changeSeries(ctx, id, url.Values{}, ch, dryRun)
+// ChangeSeries changes dates of a series. If from is empty, it changes all that have not begun. Otherwise from is the
+// id or the name of a date, a day such as 2030-12-02, or [api.FromNow]. It then changes that date and all that follow,
+// also a date that runs, and changes none if one of them refuses. With dryRun it says which dates could be changed.
+func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
+	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id),
+		query: given(params{"from": from, "dryRun": flag(dryRun)}), body: ch, repeatable: true}
+	if !dryRun {
+		k.key = NewKey()
+	}
+	return ask[api.SeriesResult](ctx, c, k)
 }
 
 // CancelSeries cancels all reservations of a series that have not begun.

@@ -33,7 +33,7 @@ func TestCalendarCallsUseTheirRoutes(t *testing.T) {
 		{"POST /v1/reservations?offer=o1", true, func() error { _, err := c.TakeOffer(ctx, "o1", "", ""); return err }},
 		{`PATCH /v1/reservations/x {"end":"2030-12-01T09:00Z"}`, true, func() error { _, err := c.Change(ctx, "x", api.Change{End: &end}, ""); return err }},
 		{`PATCH /v1/reservations/x?allowDataLoss=x {}`, true, func() error { _, err := c.Change(ctx, "x", api.Change{}, "x"); return err }},
-		{`PATCH /v1/reservations/x?dryRun=true {}`, false, func() error { _, err := c.PlanChange(ctx, "x", api.Change{}); return err }},
+		{`PATCH /v1/reservations/x?dryRun=true {}`, false, func() error { _, err := c.PlanChange(ctx, "x", api.Change{}, ""); return err }},
 		{`POST /v1/reservations/x/park {"for":"7d"}`, true, func() error { _, err := c.Park(ctx, "x", api.ParkRequest{For: "7d"}); return err }},
 		{`POST /v1/reservations/x/resume {"start":"asap","for":"8h"}`, true, func() error {
 			_, err := c.Resume(ctx, "x", api.Slot{Start: "asap", For: "8h"}, "")
@@ -54,10 +54,10 @@ func TestCalendarCallsUseTheirRoutes(t *testing.T) {
 			return err
 		}},
 		{"GET /v1/reservations/x/explain", false, func() error { _, err := c.Explain(ctx, "x"); return err }},
-		{"GET /v1/series", false, func() error { _, err := c.ListSeries(ctx); return err }},
+		{"GET /v1/series", false, func() error { _, err := c.ListSeries(ctx, false); return err }},
 		{"GET /v1/series/s1", false, func() error { _, err := c.Series(ctx, "s1"); return err }},
-		{"PATCH /v1/series/s1 {}", true, func() error { _, err := c.ChangeSeries(ctx, "s1", api.Change{}, false); return err }},
-		{"PATCH /v1/series/s1?dryRun=true {}", false, func() error { _, err := c.ChangeSeries(ctx, "s1", api.Change{}, true); return err }},
+		{"PATCH /v1/series/s1 {}", true, func() error { _, err := c.ChangeSeries(ctx, "s1", "", api.Change{}, false); return err }},
+		{"PATCH /v1/series/s1?dryRun=true {}", false, func() error { _, err := c.ChangeSeries(ctx, "s1", "", api.Change{}, true); return err }},
 		{"DELETE /v1/series/s1", false, func() error { _, err := c.CancelSeries(ctx, "s1"); return err }},
 		{"GET /v1/calendar?from=2030-12-01T00%3A00%3A00Z&project=p&until=2030-12-01T01%3A00%3A00Z", false, func() error {
 			_, err := c.Calendar(ctx, at, at.Add(time.Hour), "p")
@@ -102,7 +102,7 @@ func TestOnlyWhatIsMadeOnceIsRepeated(t *testing.T) {
 			return err
 		}},
 		"extend a series": {2, func(c *Client) error {
-			_, err := c.ChangeSeries(t.Context(), "x", api.Change{Extend: &more}, false)
+			_, err := c.ChangeSeries(t.Context(), "x", "", api.Change{Extend: &more}, false)
 			return err
 		}},
 		"a held offer":     {2, func(c *Client) error { _, err := c.Offers(t.Context(), api.OfferRequest{Hold: "10m"}); return err }},
@@ -110,7 +110,7 @@ func TestOnlyWhatIsMadeOnceIsRepeated(t *testing.T) {
 		"a feed":           {1, func(c *Client) error { _, err := c.CreateFeed(t.Context(), api.FeedRequest{}); return err }},
 		"an end":           {2, func(c *Client) error { _, err := c.Change(t.Context(), "x", api.Change{End: &end}, ""); return err }},
 		"an extension's plan": {2, func(c *Client) error {
-			_, err := c.PlanChange(t.Context(), "x", api.Change{Extend: &more})
+			_, err := c.PlanChange(t.Context(), "x", api.Change{Extend: &more}, "")
 			return err
 		}},
 		"an offer that is not held": {2, func(c *Client) error { _, err := c.Offers(t.Context(), api.OfferRequest{Hold: "0s"}); return err }},

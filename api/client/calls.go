@@ -100,12 +100,6 @@ func (c *Client) Events(ctx context.Context, ref string, after uint64, wait time
 	return ask[api.EventList](ctx, c, k)
 }
 
-// LastEvents returns the latest events whose kind begins with kind, oldest first, of one
-// reservation if ref is not empty. The list's index is the one to ask after next.
-func (c *Client) LastEvents(ctx context.Context, ref string, last int, kind string) (api.EventList, error) {
-	return c.FindEvents(ctx, EventFilter{Reservation: ref, Last: last, Kind: kind})
-}
-
 // EventFilter chooses among the latest events. Only Last is required.
 type EventFilter struct {
 	Last        int    // how many, 1-1000
@@ -115,7 +109,7 @@ type EventFilter struct {
 	Failures    bool   // only kinds of which api.IsFailure is true
 }
 
-// FindEvents is LastEvents with more to choose by.
+// FindEvents returns the latest events that match a filter, oldest first. The list's index is the one to ask after next.
 func (c *Client) FindEvents(ctx context.Context, f EventFilter) (api.EventList, error) {
 	query := given(params{"last": strconv.Itoa(f.Last), "kind": f.Kind, "host": f.Host, "failures": flag(f.Failures)})
 	return get[api.EventList](ctx, c, eventsPath(f.Reservation), query)
@@ -178,13 +172,9 @@ func (c *Client) RemoveRoll(ctx context.Context, ref string) error {
 	return c.tell(ctx, call{method: http.MethodDelete, path: api.PathRolls + "/" + url.PathEscape(ref), repeatable: true})
 }
 
-// SearchPackages finds Debian packages that a specification may ask for, best first.
-func (c *Client) SearchPackages(ctx context.Context, words string) ([]api.Package, error) {
-	return c.SearchPackagesOf(ctx, "", words)
-}
-
-// SearchPackagesOf does so for an operating system. The empty one is the default of new clusters.
-func (c *Client) SearchPackagesOf(ctx context.Context, os, words string) ([]api.Package, error) {
+// SearchPackages finds Debian packages that a specification may ask for, best first. An empty os means the default
+// of new clusters.
+func (c *Client) SearchPackages(ctx context.Context, os, words string) ([]api.Package, error) {
 	query := given(params{"search": words, "os": os})
 	return list[api.Package](ctx, c, api.PathPackages, query)
 }

@@ -193,10 +193,6 @@ type call struct {
 func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
 	header, err := c.send(ctx, k)
 	k.noteRevision(ctx, header)
-	if body, ok := forOlderHosts(k.body, err); ok {
-		k.body = body
-		return c.send(ctx, k)
-	}
 	return header, err
 }
 

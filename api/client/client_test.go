@@ -403,7 +403,7 @@ func TestCallsUseTheirRoutes(t *testing.T) {
 		`POST /v1/hosts/h1/uncordon {}`:       func() error { _, err := c.Uncordon(ctx, "h1", api.UncordonRequest{}); return err },
 		"GET /v1/leases":                      func() error { _, err := c.ListLeases(ctx); return err },
 		"GET /v1/images":                      func() error { _, err := c.ListImages(ctx); return err },
-		"GET /v1/packages?search=a+b":         func() error { _, err := c.SearchPackages(ctx, "a b"); return err },
+		"GET /v1/packages?search=a+b":         func() error { _, err := c.SearchPackages(ctx, "", "a b"); return err },
 		"GET /v1/rolls":                       func() error { _, err := c.ListRolls(ctx); return err },
 		"GET /v1/rolls/slurm@1.1":             func() error { _, err := c.Roll(ctx, "slurm@1.1"); return err },
 		"GET /v1/tokens":                      func() error { _, err := c.ListTokens(ctx); return err },

@@ -10,12 +10,6 @@ import (
 	"vcn/api"
 )
 
-// FindCourses lists series, and reservations outside any series, the most urgent first. It also says
-// how many there are beyond the limit.
-func (c *Client) FindCourses(ctx context.Context, f Find) (found []api.Course, total int, err error) {
-	return c.ListCourses(ctx, CourseQuery{Find: f})
-}
-
 // CourseQuery chooses some courses, and their order.
 type CourseQuery struct {
 	Find
@@ -24,7 +18,7 @@ type CourseQuery struct {
 	Offset int         // how many of the first are left out
 }
 
-// ListCourses is FindCourses with filters, an order and pages. Hosts of 0.5 and before ignore all three.
+// ListCourses lists series, and reservations outside any series. It also says how many there are beyond the limit.
 func (c *Client) ListCourses(ctx context.Context, q CourseQuery) (found []api.Course, total int, err error) {
 	var states []string
 	for _, s := range q.States {
@@ -39,23 +33,6 @@ func (c *Client) ListCourses(ctx context.Context, q CourseQuery) (found []api.Co
 // Course gets a course by the id or the name of its series, or of one of its reservations.
 func (c *Client) Course(ctx context.Context, ref string) (api.Course, error) {
 	return get[api.Course](ctx, c, api.PathCourses+"/"+url.PathEscape(ref), nil)
-}
-
-// ChangeSeriesFrom changes one date of a series and all that follow, also a date that runs. If one
-// of them refuses, none is changed. from is the id or the name of a date, a day such as 2030-12-02,
-// or [api.FromNow]. With dryRun it says which dates could be changed.
-func (c *Client) ChangeSeriesFrom(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	return c.changeSeries(ctx, id, url.Values{"from": {from}}, ch, dryRun)
-}
-
-func (c *Client) changeSeries(ctx context.Context, id string, query url.Values, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id), query: query, body: ch, repeatable: true}
-	if dryRun {
-		k.query.Set("dryRun", "true")
-	} else {
-		k.key = NewKey()
-	}
-	return ask[api.SeriesResult](ctx, c, k)
 }
 
 // OpenCourse books the frontend of a course with its homes. If a date or an opening runs, it returns that.

@@ -9,19 +9,15 @@ import (
 	"vcn/api"
 )
 
+// DoctorQuery changes what the doctor examines. Its zero value asks for the full examination.
+type DoctorQuery struct {
+	Passive bool // write no trial entry to the log; for callers that poll
+	Advice  bool // list what an operator may want to change although nothing is wrong, instead of faults
+}
+
 // Findings lists what is not as it should be.
-func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
-	return list[api.Finding](ctx, c, api.PathDoctor, nil)
-}
-
-// PassiveFindings is Findings without the trial entry in the log, for callers that poll. Older hosts refuse it.
-func (c *Client) PassiveFindings(ctx context.Context) ([]api.Finding, error) {
-	return list[api.Finding](ctx, c, api.PathDoctor, url.Values{"passive": {"true"}})
-}
-
-// Advice returns what an operator may want to change although nothing is wrong. Older hosts refuse it.
-func (c *Client) Advice(ctx context.Context) ([]api.Finding, error) {
-	return list[api.Finding](ctx, c, api.PathDoctor, url.Values{"advice": {"true"}})
+func (c *Client) Findings(ctx context.Context, q DoctorQuery) ([]api.Finding, error) {
+	return list[api.Finding](ctx, c, api.PathDoctor, given(params{"passive": flag(q.Passive), "advice": flag(q.Advice)}))
 }
 
 // Fix has done what can be done about findings, and returns those.

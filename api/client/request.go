@@ -48,7 +48,7 @@ func keyOr(key string) string {
 // params are optional query parameters. flag, number and instant write a zero value as "".
 type params map[string]string
 
-// given returns the parameters that are not empty. An older host refuses one that it does not know.
+// given returns the parameters that are not empty.
 func given(p params) url.Values {
 	query := url.Values{}
 	for name, value := range p {

@@ -7,19 +7,12 @@ import (
 	"net/url"
 
 	"github.com/coder/websocket"
-
-	"vcn/api"
 )
 
 // DialSSH connects to the ssh port of a frontend through a host. ctx bounds only the dialling. A read
 // fails with a *TerminalEnd if the host has ended the connection.
 func (c *Client) DialSSH(ctx context.Context, ref string) (net.Conn, error) {
 	t, err := c.openTerminal(ctx, call{path: reservationPath(ref, "/ssh"), query: url.Values{}}, ref)
-	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Code == api.CodeNotFound {
-		if _, _, unknown := c.Reservation(ctx, ref, 0, 0); unknown == nil { // so the route is missing
-			p.Detail, p.Next = "the hosts run an older vcnd, which does not relay ssh", "ask an operator to upgrade them"
-		}
-	}
 	if err != nil {
 		return nil, err
 	}

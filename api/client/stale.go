@@ -12,7 +12,7 @@ import (
 type Stale struct {
 	// Host is the address of the host that answered.
 	Host string
-	// LastChange is the time of the last change in that host's state. It is zero for hosts up to release 0.4.
+	// LastChange is the time of the last change in that host's state. It is zero if the state has had none.
 	LastChange time.Time
 }
 

@@ -17,7 +17,7 @@ type revisionsKey struct{}
 
 // Update runs a function that reads an object and then changes it, both with the context that it gets.
 // The hosts make the change only if the object is as it was first read. Otherwise the function runs again.
-// It may change one object, once. Hosts of earlier releases know no such condition.
+// It may change one object, once.
 func Update(ctx context.Context, readAndChange func(context.Context) error) (err error) {
 	for range updateTriesMax {
 		err = readAndChange(context.WithValue(ctx, revisionsKey{}, new(sync.Map)))

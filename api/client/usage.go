@@ -2,22 +2,17 @@ package client
 
 import (
 	"context"
-	"net/url"
 
 	"vcn/api"
 )
 
+// UsageQuery asks for the past load of a cluster. Its zero value asks for none.
+type UsageQuery struct {
+	History bool // the load of the last half hour
+	Day     bool // the load of the last day
+}
+
 // Usage returns what the nodes of a running cluster have used so far.
-func (c *Client) Usage(ctx context.Context, ref string) (api.Usage, error) {
-	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), nil)
-}
-
-// UsageWithHistory is Usage with the load of the last half hour. Hosts of earlier releases leave it out.
-func (c *Client) UsageWithHistory(ctx context.Context, ref string) (api.Usage, error) {
-	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"history": {"true"}})
-}
-
-// UsageWithDay is Usage with the load of the last day. A leader of an earlier release refuses it.
-func (c *Client) UsageWithDay(ctx context.Context, ref string) (api.Usage, error) {
-	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"day": {"true"}})
+func (c *Client) Usage(ctx context.Context, ref string, q UsageQuery) (api.Usage, error) {
+	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), given(params{"history": flag(q.History), "day": flag(q.Day)}))
 }

@@ -101,15 +101,6 @@ func Find(ctx context.Context, c *client.Client, ref, project string) (api.Volum
 	return v, err == nil && v.State != api.VolumeDeleting, err
 }
 
-// Deleted lists the deleted volumes of a project. A host of an earlier release lacks the route, and keeps none.
-func Deleted(ctx context.Context, c *client.Client, project string) ([]api.Volume, error) {
-	list, err := c.DeletedVolumes(ctx, project)
-	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
-		return nil, nil
-	}
-	return list, err
-}
-
 // KeepDeleted returns how long the site keeps deleted volumes.
 func KeepDeleted(ctx context.Context, c *client.Client) (time.Duration, error) {
 	p, err := c.Policy(ctx)

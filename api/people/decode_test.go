@@ -54,7 +54,7 @@ func TestReadRefusesGarbledNamesAndSaysWhy(t *testing.T) {
 		"DOS":                            {encode(t, charmap.CodePage850, "Anna Müller"), "Save it as UTF-8"},
 		"UTF-16 with no byte-order mark": {encode(t, unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "Anna"), "without a byte-order mark"},
 	} {
-		if _, err := Read([]byte(c.text), beside, AccountSizeMax); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := new(Known).Read(t.Context(), []byte(c.text), beside, AccountSizeMax); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

@@ -2,7 +2,7 @@
 // an account and its ssh keys.
 //
 //	.xlsx | CSV of any separator | lines of text | recipients of a mail     UTF-8, UTF-16, Windows-1252
-//	      │ [Read]: encoding, header, columns, lines that continue a person
+//	      │ [Known.Read]: encoding, header, columns, lines that continue a person
 //	      ▼
 //	[]Person{name, login, mail, number, keys, line} and []SkippedRow{line, reason}
 //	      │ [Known.Read]: beside the accounts, codes and homes that there are

@@ -115,7 +115,7 @@ func TestReadEndsOnLongLists_NoRace(t *testing.T) {
 		"too many people":     {rows("a%d\n") + "one more", "at most 10000 people"},
 		"too many nobodys":    {rows("#%d\n") + "#\nAnna", "at most 10000 rows"},
 	} {
-		_, err := Read([]byte(c.list), beside, AccountSizeMax)
+		_, err := new(Known).Read(t.Context(), []byte(c.list), beside, AccountSizeMax)
 		var f Fault
 		if errors.As(err, &f) && c.want != "" && strings.Contains(f[0].Want, c.want) || err == nil && c.want == "" {
 			continue
@@ -140,7 +140,7 @@ func TestReadEndsWithItsContext(t *testing.T) {
 	for _, list := range []string{"name;key\nA;anna.pub\nB;anna.pub\n", "A anna.pub\nB anna.pub\n", "A\nB\n"} {
 		ctx, cancel := context.WithCancel(t.Context())
 		files := &interrupting{cancel: cancel}
-		if _, err := ReadContext(ctx, []byte(list), files, AccountSizeMax); !errors.Is(err, context.Canceled) || files.opened != 1 {
+		if _, err := new(Known).Read(ctx, []byte(list), files, AccountSizeMax); !errors.Is(err, context.Canceled) || files.opened != 1 {
 			t.Errorf("%q: got %v after %d files", list, err, files.opened)
 		}
 	}

@@ -64,7 +64,7 @@ func OfCluster(ctx context.Context, hosts Hosts, r api.Reservation) (Known, erro
 func (k *Known) addCodes(ctx context.Context, hosts Hosts, id string) error {
 	codes, err := hosts.Codes(ctx, id)
 	k.Codes = append(k.Codes, codes...)
-	return unlessMissing(err) // hosts of an older version have no codes
+	return err
 }
 
 func (k *Known) addVolume(ctx context.Context, hosts Hosts, project string, mounts []api.VolumeMount) error {
@@ -74,13 +74,8 @@ func (k *Known) addVolume(ctx context.Context, hosts Hosts, project string, moun
 	}
 	v, err := hosts.Volume(ctx, mounts[i].Name, project)
 	k.Homes, k.HomesUnknown = v.Homes, v.HomesUnknown
-	return unlessMissing(err) // the booking says so
-}
-
-func unlessMissing(err error) error {
-	var p *api.Problem
-	if errors.As(err, &p) && p.Code == api.CodeNotFound {
-		return nil
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
+		return nil // the booking reports the missing volume
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func show(l List) string {
 
 func read(t *testing.T, text string) List {
 	t.Helper()
-	l, err := Read([]byte(text), beside, AccountSizeMax)
+	l, err := new(Known).Read(t.Context(), []byte(text), beside, AccountSizeMax)
 	if err != nil {
 		t.Fatalf("%v\nin %q", err, text)
 	}
@@ -90,7 +90,7 @@ func TestAccountsAreValid(t *testing.T) {
 		"Root": "u-root", "007": "", "Maximilian Alexander von Hohenzollern-Sigmaringen": "maximilian-sigmaringen",
 		"Wolfeschlegelsteinhausenbergerdorff Hubert": "wolfeschlegelsteinhausenbergerd",
 	} {
-		l, err := Read([]byte(name), beside, AccountSizeMax)
+		l, err := new(Known).Read(t.Context(), []byte(name), beside, AccountSizeMax)
 		if (err != nil) != (want == "") || err == nil && l.People[0].Account != want {
 			t.Errorf("%s: got %s, %v, want %s", name, show(l), err, want)
 		} else if err == nil && api.AccountFault(l.People[0].Account) != "" {
@@ -130,13 +130,13 @@ func TestReadNamesEachLineThatIsWrong(t *testing.T) {
 		"nothing":                   {"\n\n", "list: want at least one person"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l, err := Read([]byte(c.list), beside, AccountSizeMax)
+			l, err := new(Known).Read(t.Context(), []byte(c.list), beside, AccountSizeMax)
 			if err == nil || !strings.HasPrefix(err.Error(), c.want) {
 				t.Errorf("got %s, %v\nwant %s", show(l), err, c.want)
 			}
 		})
 	}
-	_, err := Read([]byte("name;key\nAnna;hunter2\nB?a;\nCarl;x.pub\n"), beside, AccountSizeMax)
+	_, err := new(Known).Read(t.Context(), []byte("name;key\nAnna;hunter2\nB?a;\nCarl;x.pub\n"), beside, AccountSizeMax)
 	var f Fault
 	if !errors.As(err, &f) || len(f) != 3 || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v, want all three lines, and no password", err)
@@ -154,7 +154,7 @@ func FuzzRead(f *testing.F) {
 	f.Add("name;key\nAnna;" + key1)
 	f.Add("Anna <a@b>; Bea <b@c>\n\"x\n---- BEGIN SSH2 PUBLIC KEY ----")
 	f.Fuzz(func(t *testing.T, text string) {
-		l, err := Read([]byte(text), beside, 20)
+		l, err := new(Known).Read(t.Context(), []byte(text), beside, 20)
 		if err != nil {
 			return
 		}

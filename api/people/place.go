@@ -2,7 +2,6 @@ package people
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"vcn/api"
@@ -19,27 +18,6 @@ const (
 	Taken                // somebody else has the account
 	Waits                // has a one-time code, and has not used it yet
 )
-
-// PlaceAmong returns the place of a person beside users, and the account that the person has or
-// would get. Somebody whose key an account has already keeps that account. It cannot tell namesakes
-// without keys apart.
-//
-// Deprecated: Use [Known.Read], which can.
-func PlaceAmong(users []api.User, account string, keys []string) (Place, string) {
-	if i := slices.IndexFunc(users, api.User{Keys: keys}.SharesKey); i >= 0 {
-		return Has, users[i].Name
-	}
-	taken := slices.ContainsFunc(users, func(u api.User) bool { return u.Name == account })
-	switch {
-	case taken && len(keys) == 0:
-		return Has, account
-	case taken:
-		return Taken, account
-	case len(keys) == 0:
-		return Keyless, account
-	}
-	return New, account
-}
 
 // place gives each person the account that is this person's already, and refuses a list by which
 // somebody would get another person's.

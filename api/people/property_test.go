@@ -96,7 +96,7 @@ func TestNoRowAndNoKeyIsDroppedWithoutAWord(t *testing.T) {
 			lines = append(lines, strings.Join(cells, sep))
 		}
 		text := strings.Join(lines, "\n")
-		if l, err := Read([]byte(text), beside, AccountSizeMax); err == nil {
+		if l, err := new(Known).Read(t.Context(), []byte(text), beside, AccountSizeMax); err == nil {
 			taken++
 			if what := lost(text, l); what != "" {
 				t.Fatalf("%s is lost of\n%s\n%s", what, text, outcome(l))
@@ -116,7 +116,7 @@ func TestNoRecipientIsDroppedWithoutAWord(t *testing.T) {
 			parts, want = append(parts, fmt.Sprintf(form, i)), append(want, fmt.Sprintf("mara%d-lind", i))
 		}
 		line := strings.Join(parts, "; ")
-		if l, err := Read([]byte(line), beside, AccountSizeMax); err != nil || outcome(l) != strings.Join(want, " ") {
+		if l, err := new(Known).Read(t.Context(), []byte(line), beside, AccountSizeMax); err != nil || outcome(l) != strings.Join(want, " ") {
 			t.Fatalf("%s\ngives %s, %v", line, outcome(l), err)
 		}
 	})
@@ -127,7 +127,7 @@ func FuzzNothingIsDropped(f *testing.F) {
 		f.Add(c.list)
 	}
 	f.Fuzz(func(t *testing.T, raw string) {
-		l, err := Read([]byte(raw), beside, AccountSizeMax)
+		l, err := new(Known).Read(t.Context(), []byte(raw), beside, AccountSizeMax)
 		text, _, _ := Text([]byte(raw))
 		if err != nil || strings.Contains(text, `"`) || strings.Contains(text, ssh2Begin) {
 			return
@@ -179,7 +179,7 @@ func TestAnAccountDoesNotDependOnOtherRows(t *testing.T) {
 		list := someOf(t, school(t))
 		alone, twice := map[string]string{}, false
 		for _, s := range list {
-			l, err := Read(listOf([]student{s}), beside, AccountSizeMax)
+			l, err := new(Known).Read(t.Context(), listOf([]student{s}), beside, AccountSizeMax)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -188,7 +188,7 @@ func TestAnAccountDoesNotDependOnOtherRows(t *testing.T) {
 			}
 			alone[s.mail] = l.People[0].Account
 		}
-		l, err := Read(listOf(list), beside, AccountSizeMax)
+		l, err := new(Known).Read(t.Context(), listOf(list), beside, AccountSizeMax)
 		if (err != nil) != twice || err != nil && !refusesNamesakes(err) || err == nil && len(l.People) != len(list) {
 			t.Fatalf("got %s, %v", outcome(l), err)
 		}

@@ -82,19 +82,8 @@ type reader struct {
 	open bool
 }
 
-// Read is [ReadContext] without an end.
-func Read(b []byte, files fs.FS, accountSize int) (List, error) {
-	return ReadContext(context.Background(), b, files, accountSize)
-}
-
-// ReadContext reads a list for a cluster without accounts. Keys that it only names are read from
-// files beside it. Accounts are at most accountSize long. An error is a [Fault], or the cause of the
-// context's end.
-func ReadContext(ctx context.Context, b []byte, files fs.FS, accountSize int) (List, error) {
-	return Known{}.Read(ctx, b, files, accountSize)
-}
-
-// Read is [ReadContext] for a cluster of which this is known. People keep the accounts that they have.
+// Read reads a list for a cluster of which k is known. People keep the accounts that they have. Keys that the list only
+// names are read from files. Accounts are at most accountSize long. An error is a [Fault], or the cause of the context's end.
 // Beside a [Fault] the list has only its columns, so that the user can correct them.
 func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int) (List, error) {
 	r := &reader{ctx: ctx, files: files}

@@ -60,7 +60,7 @@ func TestHostileWorkbooksAreRefusedWithinBounds_Slow(t *testing.T) {
 		}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := Read(file, beside, AccountSizeMax)
+		_, err := new(Known).Read(t.Context(), file, beside, AccountSizeMax)
 		runtime.ReadMemStats(&after)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)

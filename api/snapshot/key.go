@@ -30,12 +30,6 @@ func NewKey() (*Key, error) {
 	return &Key{private}, err
 }
 
-// ParseKey returns the key in what Key.Text or KeyFile.Text has returned.
-func ParseKey(text []byte) (*Key, error) {
-	f, err := ParseKeyFile(text)
-	return f.Key, err
-}
-
 func parseKeyLine(line string) (*Key, error) {
 	digits, ok := strings.CutPrefix(strings.TrimSpace(line), keyPrefix)
 	b, err1 := hex.DecodeString(digits)

@@ -18,7 +18,7 @@ const (
 var caLine = lazyregexp.New(`^(` + wordCA + `|` + wordReplacedCA + `) ([0-9a-f]{64})$`)
 
 // KeyFile is what the operator keeps for a restore. Its first line is the key. Each further line has the fingerprint
-// of a CA, by which a new machine knows the site's snapshots. Releases before 0.6 read only a file of one line.
+// of a CA, by which a new machine knows the site's snapshots. A file from before release 0.6 has only the key.
 type KeyFile struct {
 	Key         *Key
 	CAs         []string // one for each site that uses the key

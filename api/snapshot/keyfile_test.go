@@ -27,9 +27,6 @@ func TestKeyFileFollowsARotationAndKeepsOtherSites(t *testing.T) {
 	if again, err := ParseKeyFile(mailed); err != nil || string(again.Text()) != want {
 		t.Errorf("read again: %+v, %v", again, err)
 	}
-	if key, err := ParseKey(f.Text()); err != nil || key.Public() != f.Key.Public() {
-		t.Errorf("ParseKey does not find the key: %v", err)
-	}
 }
 
 func TestADamagedLineOfAKeyFileIsNotSkipped(t *testing.T) {

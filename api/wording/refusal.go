@@ -45,14 +45,6 @@ func Plain(texts ...string) (out []api.Cause) {
 	return out
 }
 
-// CausesOr returns the causes of an answer. If it has none, as that of an older host, its reasons stand in.
-func CausesOr(causes []api.Cause, reasons []string) []api.Cause {
-	if len(causes) > 0 {
-		return causes
-	}
-	return Plain(reasons...)
-}
-
 // Reasons words causes for the API's field reasons.
 func Reasons(causes []api.Cause) (out []string) {
 	for _, c := range causes {

@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -155,18 +154,7 @@ func askHost(ctx context.Context, a *app.App, hosts []string, ca []byte, token s
 	if err != nil {
 		return api.Status{}, nil, err
 	}
-	addresses := status.Addresses
-	if len(addresses) == 0 { // an older host: it tells those who may list the hosts
-		all, err := c.ListHosts(ctx)
-		var p *api.Problem
-		if err != nil && !errors.As(err, &p) {
-			return api.Status{}, nil, err
-		}
-		for _, h := range all {
-			addresses = append(addresses, h.APIAddress)
-		}
-	}
-	for _, text := range addresses {
+	for _, text := range status.Addresses {
 		if addr, err := client.NormalizeHost(text); err == nil && !slices.Contains(hosts, addr) && len(hosts) < contextHostsMax {
 			hosts = append(hosts, addr)
 		}

@@ -33,10 +33,10 @@ func TestAStaleAnswerGetsOneWarningWithItsAge(t *testing.T) {
 		host fixedHost
 		want string
 	}{
-		"current":       {fixedHost{200, http.Header{}}, ""},
-		"stale":         {fixedHost{200, dated}, warning + ", and its state is 41m old\n"},
-		"not found":     {fixedHost{404, dated}, warning + ", and its state is 41m old\n"},
-		"a host of 0.4": {fixedHost{200, http.Header{api.HeaderStale: {"true"}}}, warning + "\n"},
+		"current":     {fixedHost{200, http.Header{}}, ""},
+		"stale":       {fixedHost{200, dated}, warning + ", and its state is 41m old\n"},
+		"not found":   {fixedHost{404, dated}, warning + ", and its state is 41m old\n"},
+		"empty state": {fixedHost{200, http.Header{api.HeaderStale: {"true"}}}, warning + "\n"},
 	} {
 		var stderr strings.Builder
 		a := &App{Stderr: &stderr, Transport: tc.host, Getenv: func(string) string { return "" }, Now: func() time.Time { return now }}

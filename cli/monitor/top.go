@@ -89,7 +89,7 @@ func (f topFlags) check() error {
 func top(ctx context.Context, a *app.App, ref string, f topFlags) error {
 	return a.WithClient(ctx, func(c *client.Client) error {
 		done := a.Patience("the cluster's hosts")
-		first, err := c.Usage(ctx, ref)
+		first, err := c.Usage(ctx, ref, client.UsageQuery{})
 		done()
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func top(ctx context.Context, a *app.App, ref string, f topFlags) error {
 		if !pause.For(ctx, time.Duration(f.every)) {
 			return context.Cause(ctx)
 		}
-		second, err := c.Usage(ctx, first.ID)
+		second, err := c.Usage(ctx, first.ID, client.UsageQuery{})
 		if err != nil {
 			return err
 		}

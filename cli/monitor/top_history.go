@@ -3,6 +3,7 @@ package monitor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,17 +16,18 @@ import (
 
 // topHistory prints what a cluster has used lately.
 func topHistory(ctx context.Context, a *app.App, ref string, day bool) error {
-	ask, title, length := (*client.Client).UsageWithHistory, "LAST 30 MINUTES", api.LoadKept
+	title, length := "LAST 30 MINUTES", api.LoadKept
 	if day {
-		ask, title, length = (*client.Client).UsageWithDay, "LAST DAY", api.LoadDayKept
+		title, length = "LAST DAY", api.LoadDayKept
 	}
-	u, err := app.Ask(ctx, a, "the cluster's hosts", func(c *client.Client) (api.Usage, error) { return ask(c, ctx, ref) })
+	q := client.UsageQuery{History: !day, Day: day}
+	u, err := app.Ask(ctx, a, "the cluster's hosts", func(c *client.Client) (api.Usage, error) { return c.Usage(ctx, ref, q) })
 	if err != nil {
 		return err
 	}
 	history := cmp.Or(u.Day, u.History)
 	if history == nil {
-		return &api.Problem{Status: 409, Code: api.CodeConflict, Detail: "the hosts keep no history of the load", Next: "They do after an upgrade. Leave out --history."}
+		return errors.New("the answer of the hosts has no history of the load")
 	}
 	return a.Print(history, func() { fmt.Fprintln(a.Stdout, strings.Join(historyLines(*history, title, length), "\n")) })
 }

@@ -150,7 +150,7 @@ func sortAfter(by string, key byte) string {
 // rates.
 func look(ctx context.Context, c *client.Client, id string, every time.Duration, looks chan<- looked) {
 	for wait := topEveryMin; pause.For(ctx, wait); wait = every {
-		u, err := c.Usage(ctx, id)
+		u, err := c.Usage(ctx, id, client.UsageQuery{})
 		select {
 		case looks <- looked{u, err}:
 		case <-ctx.Done():

@@ -119,10 +119,6 @@ func stands(ctx context.Context, r api.Reservation) error {
 // judgeNodes says what there is to say of the nodes after a change, and returns an error if the change has not
 // reached a node that may run. A node of a lost host may: that matters of the frontend, and for accounts.
 func judgeNodes(a *app.App, r api.Reservation, accounts bool) error {
-	if Runs(r) && len(NodesIn(r, "")) == len(r.Nodes) {
-		a.Note("hosts of an older version do not say whether the nodes have the change")
-		return nil
-	}
 	var lack, later, notes []api.Node
 	for _, n := range r.Nodes {
 		switch {

@@ -82,10 +82,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
 	pairs = append(pairs, reachPairs(p.Reach, p.ReachFrom)...)
-	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "), "Site backups", p.SiteBackups)
-	if p.Weight > 0 { // older servers have none
-		pairs = append(pairs, "Weight", strconv.Itoa(p.Weight))
-	}
+	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "), "Site backups", p.SiteBackups, "Weight", strconv.Itoa(p.Weight))
 	if p.Records.Bytes > 0 {
 		pairs = append(pairs, "Records", p.Records.String())
 	}

@@ -43,7 +43,7 @@ func fetchJobs(ctx context.Context, c *client.Client, cluster, user string) (api
 		return f.Jobs(ctx, f.date.Reservation, f.account)
 	}
 	list, err := c.ClusterJobs(ctx, cluster, user)
-	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeNotFound { // it is a series, or the leader is older
+	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeNotFound { // cluster may name a series
 		return list, noLogin
 	}
 	return list, err

@@ -154,7 +154,7 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec 
 		return err
 	}
 	if reflect.ValueOf(ch).IsZero() {
-		plan, _ := c.PlanChange(ctx, r.ID, ch) // only for the note: the answer holds without it
+		plan, _ := c.PlanChange(ctx, r.ID, ch, "") // only for the note: the answer holds without it
 		done()
 		tellNewerRolls(a, plan)
 		switch codes := len(givenList(a).wanted())+len(givenList(a).left) > 0; {
@@ -183,7 +183,7 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec 
 		}
 		return app.UsageIf("invalid change", errs)
 	}
-	plan, err := c.PlanChangeAllowing(ctx, r.ID, ch, how.allow)
+	plan, err := c.PlanChange(ctx, r.ID, ch, how.allow)
 	if err != nil {
 		return asFarAsItGoes(a, err, r.Name)
 	}

@@ -353,7 +353,7 @@ func tryChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags,
 		return err
 	}
 	if f.dryRun {
-		plan, err := c.PlanChangeAllowing(ctx, ref, ch, f.allow)
+		plan, err := c.PlanChange(ctx, ref, ch, f.allow)
 		done()
 		if err != nil {
 			return asFarAsItGoes(a, err, ref)

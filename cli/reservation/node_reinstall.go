@@ -149,7 +149,7 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 		lines = append(lines, wording.DroppedLines(updates)...)
 	case consent.DryRun, ctx.Err() != nil:
 		return err
-	default: // a leader of release 0.5 cannot tell, and the request itself meets any other refusal
+	default: // if the hosts refuse the reinstall too, its own request reports that
 		lines = append(lines, "What people have added to them is not known.")
 	}
 	for i := range lines {

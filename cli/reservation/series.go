@@ -33,10 +33,7 @@ released by itself.`,
 func seriesListCommand(a *app.App) *cobra.Command {
 	return app.ListOf(a, "List series", "Lists the series that the token may see.", "vcnctl series list",
 		func(ctx context.Context, c *client.Client) ([]api.Series, error) {
-			if a.Flags.Output == "table" {
-				return c.BriefSeries(ctx)
-			}
-			return c.ListSeries(ctx)
+			return c.ListSeries(ctx, a.Flags.Output == app.OutputTable)
 		},
 		[]string{"NAME", "PROJECT", "REPEAT", "ZONE", "DATES", "NEXT", "ID"},
 		func(s api.Series) []string {
@@ -84,7 +81,8 @@ func firstToChange(a *app.App, s api.Series, from string) (first *api.Reservatio
 
 // completeSeries offers the names of series to the shell.
 func completeSeries(a *app.App) cobra.CompletionFunc {
-	return app.Complete(a, (*client.Client).BriefSeries, func(s api.Series) string { return s.Name })
+	list := func(c *client.Client, ctx context.Context) ([]api.Series, error) { return c.ListSeries(ctx, true) }
+	return app.Complete(a, list, func(s api.Series) string { return s.Name })
 }
 
 func seriesShowCommand(a *app.App) *cobra.Command {
@@ -259,12 +257,7 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		if err != nil {
 			return api.SeriesResult{}, err
 		}
-		var result api.SeriesResult
-		if from != "" {
-			result, err = c.ChangeSeriesFrom(ctx, s.ID, from, ch, dryRun)
-		} else {
-			result, err = c.ChangeSeries(ctx, s.ID, ch, dryRun)
-		}
+		result, err := c.ChangeSeries(ctx, s.ID, from, ch, dryRun)
 		if err == nil && !dryRun && len(result.Booked) > 0 {
 			err = giveLinks(ctx, a, c, s.ID, s.Name)
 		}

@@ -121,7 +121,7 @@ func ShowCommand(a *app.App) *cobra.Command {
 	}
 }
 
-// updatesOf returns what the nodes of a cluster run. The rest is shown without it, as a leader of release 0.5 has none.
+// updatesOf returns what the nodes of a cluster run. If that cannot be read, the cluster is shown without it.
 func updatesOf(ctx context.Context, a *app.App, r api.Reservation) (updates api.ClusterUpdates) {
 	if !app.IsOver(r.State) {
 		updates, _ = app.Ask(ctx, a, "the updates", func(c *client.Client) (api.ClusterUpdates, error) { return c.ClusterUpdates(ctx, r.ID) })

@@ -57,7 +57,7 @@ func userListCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			codes, err := app.Ask(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) { return c.Codes(ctx, r.ID) })
-			if err == nil { // hosts of an older version have no codes
+			if err == nil { // a viewer may not list the codes
 				showWaiting(a, codes)
 			}
 			if r.Frontend != nil && progress.Runs(r) {
@@ -404,7 +404,7 @@ func tryChangeUsers(ctx context.Context, a *app.App, c *client.Client, f userFla
 		return err
 	}
 	if f.dryRun {
-		plan, err := c.PlanChange(ctx, ref, ch)
+		plan, err := c.PlanChange(ctx, ref, ch, "")
 		if err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func calendarRequests(ctx context.Context, a *app.App, o simulate.TraceOptions) 
 	}
 	if a.Operator {
 		waste, err := app.Ask(ctx, a, "the refused requests", func(c *client.Client) (api.Waste, error) { return c.Waste(ctx, api.WasteWeeksMax) })
-		if p, ok := errors.AsType[*api.Problem](err); err != nil && (!ok || p.Code != api.CodeNotFound) { // an older host remembers none
+		if err != nil {
 			return nil, err
 		}
 		r.Requests = append(r.Requests, simulate.Refused(waste.Refused, a.Now(), options)...)

@@ -116,8 +116,8 @@ Clients notice nothing: they are shown the old CA until vcnctl ca retire.`,
 		caWaitCommand(a, (*client.Client).RetireCA, &cobra.Command{
 			Use: "retire", Short: "Show clients the new CA instead of the old one (operators)",
 			Long: `After a rotation, has hosts show clients the new CA. New tokens name it. Old tokens and
-contexts go on working with this version of vcnctl. An older vcnctl needs a new token, and
-browsers, curl and Prometheus need the new CA's certificate, which vcnctl ca status gives.`,
+contexts go on working with vcnctl. Browsers, curl and Prometheus need the new CA's
+certificate, which vcnctl ca status gives.`,
 			Example: app.Examples("All have the new CA", "vcnctl ca retire --wait"),
 		}),
 		{

@@ -41,7 +41,7 @@ checks, and recent events and logs. It has no secret, and no name of a person, p
 			if c.Flags().Changed("report") {
 				return saveReport(ctx, a, report)
 			}
-			found, err := app.Ask(ctx, a, "what is wrong", func(c *client.Client) ([]api.Finding, error) { return c.Findings(ctx) })
+			found, err := app.Ask(ctx, a, "what is wrong", func(c *client.Client) ([]api.Finding, error) { return c.Findings(ctx, client.DoctorQuery{}) })
 			if err == nil && fix {
 				return fixFindings(ctx, a, found, yes)
 			}
@@ -63,7 +63,9 @@ func askAdvice(ctx context.Context, a *app.App, found []api.Finding) []api.Findi
 	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingLeader }) {
 		return nil
 	}
-	advice, _ := app.Ask(ctx, a, "advice", func(c *client.Client) ([]api.Finding, error) { return c.Advice(ctx) })
+	advice, _ := app.Ask(ctx, a, "advice", func(c *client.Client) ([]api.Finding, error) {
+		return c.Findings(ctx, client.DoctorQuery{Advice: true})
+	})
 	return advice
 }
 

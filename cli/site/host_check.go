@@ -48,8 +48,6 @@ host's problems until its next check. The exit status is 1 unless all hosts have
 			return a.WithClient(ctx, func(c *client.Client) error {
 				checks, err := c.HostChecks(ctx)
 				switch {
-				case app.IsNotFound(err):
-					return app.Conflict("the host that leads runs an older vcnd, which has no checks", "Finish the upgrade: vcnctl upgrade")
 				case err != nil:
 				case cancel:
 					return cancelCheck(ctx, a, c, checks)

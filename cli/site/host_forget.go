@@ -99,10 +99,6 @@ func lossText(a *app.App, l api.HostLoss) string {
 	}
 	if len(l.Data) > 0 {
 		b.WriteString(dataLossText(a, l))
-	} else {
-		for _, v := range l.Volumes { // a leader of an earlier release says no more
-			fmt.Fprintf(&b, "Data volume %s is lost.\n", app.Printable(v))
-		}
 	}
 	for _, v := range l.Deleted {
 		fmt.Fprintf(&b, "Deleted volume %s cannot be taken back any more.\n", app.Printable(v))

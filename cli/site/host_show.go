@@ -77,7 +77,7 @@ func printHost(a *app.App, h api.Host) {
 
 func printCordons(a *app.App, h api.Host) {
 	var rows [][]string
-	for _, c := range cordonsOf(h) {
+	for _, c := range h.Cordons {
 		drains, until := "no", "uncordon"
 		if c.Drains {
 			drains = "yes"
@@ -90,14 +90,6 @@ func printCordons(a *app.App, h api.Host) {
 	if len(rows) > 0 {
 		fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{"CORDON OF", "DRAINS", "SINCE", "UNTIL", "BY", "REASON"}, rows))
 	}
-}
-
-// cordonsOf returns a host's cordons. A vcnd before 0.6 names one, without its owner.
-func cordonsOf(h api.Host) []api.HostCordon {
-	if c := h.Cordon; c != nil && len(h.Cordons) == 0 {
-		return []api.HostCordon{{Reason: c.Reason, By: c.By, Since: c.Since}}
-	}
-	return h.Cordons
 }
 
 // printUncordoned says what an uncordon has called off, and what still keeps the host out of service.

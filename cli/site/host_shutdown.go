@@ -54,15 +54,7 @@ func runShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 }
 
 func listShutdowns(ctx context.Context, a *app.App) ([]api.Shutdown, error) {
-	list, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) ([]api.Shutdown, error) { return c.ListShutdowns(ctx) })
-	return list, explainOlderHosts(err)
-}
-
-func explainOlderHosts(err error) error {
-	if app.IsNotFound(err) {
-		return app.Conflict("the hosts know no shutdown of the site", "Upgrade all hosts to 0.5 or later.")
-	}
-	return err
+	return app.Ask(ctx, a, "the hosts", func(c *client.Client) ([]api.Shutdown, error) { return c.ListShutdowns(ctx) })
 }
 
 func noShutdown() error {
@@ -98,7 +90,7 @@ func planShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 	s, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Shutdown, error) { return c.PlanShutdown(ctx, req, f.dryRun) })
 	switch {
 	case err != nil:
-		return explainOlderHosts(err)
+		return err
 	case f.wait:
 		return awaitPowerOff(ctx, a, s)
 	case f.dryRun:
@@ -118,7 +110,7 @@ func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req a
 	}
 	s, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Shutdown, error) { return c.PlanShutdown(ctx, req, true) })
 	if err != nil {
-		return explainOlderHosts(err)
+		return err
 	}
 	if hit := slices.Concat(s.Delays, s.Lapses); len(hit) > 0 && !req.Anyway {
 		// The hosts would refuse after the question. Their code is kept, because it decides the exit status.
@@ -164,7 +156,7 @@ func beginShutdown(ctx context.Context, a *app.App, req api.ShutdownRequest) (ap
 	for range app.Poll(ctx, a.PollEvery) {
 		s, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Shutdown, error) { return c.PlanShutdown(ctx, req, false) })
 		if !app.IsUnavailable(err) {
-			return s, explainOlderHosts(err)
+			return s, err
 		}
 		note("no leader answers; trying again")
 		list, _ := listShutdowns(ctx, a) // a host without a leader answers from its own state

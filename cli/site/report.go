@@ -40,7 +40,7 @@ func saveReport(ctx context.Context, a *app.App, file string) error {
 		}
 	}
 	if len(saved.Missing) > 0 {
-		a.Note("the report lacks the logs of hosts that are away or run an older vcnd: %s", strings.Join(saved.Missing, ", "))
+		a.Note("the report lacks the logs of hosts that are away: %s", strings.Join(saved.Missing, ", "))
 	}
 	if file == "-" {
 		_, err := a.Stdout.Write(data)

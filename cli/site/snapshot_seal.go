@@ -33,10 +33,10 @@ the earlier ones. No host can open them.
 snapshots: without it no snapshot can be restored.
 
 The file also names the site's CA, by which "vcnd restore" tells a forged snapshot. Repeat
-the command after the CA was replaced. A file from before vcn 0.6 gets the CA only with
---add-ca, because older programs cannot read it then.`,
+the command after the CA was replaced. A file from before vcn 0.6 names no CA, and gets it
+with --add-ca.`,
 		Example: app.Examples("Once", "vcnctl snapshot seal lab.key", "If the key was lost or stolen", "vcnctl snapshot seal new.key --replace",
-			"After an upgrade from vcn 0.5", "vcnctl snapshot seal lab.key --add-ca"),
+			"For a file that names no CA", "vcnctl snapshot seal lab.key --add-ca"),
 		Args: app.ExactArgs(1, "a KEYFILE"),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return sealSnapshots(ctx, a, args[0], o) }),
 	}
@@ -74,14 +74,11 @@ func sealSnapshots(ctx context.Context, a *app.App, path string, o sealOptions) 
 	if err != nil {
 		return err
 	}
-	switch {
-	case !set.HostsReadCA:
-		a.Note("once all hosts run vcn 0.6 or later, let the file name the site's CA: vcnctl snapshot seal %s --add-ca", path)
-	case made, o.addCA, file.NamesCA():
+	if made || o.addCA || file.NamesCA() {
 		if set, err = addSiteCA(ctx, a, path, file); err != nil {
 			return fmt.Errorf("snapshots are sealed; add the site's CA to %s: %w; repeat the command with --add-ca", path, err)
 		}
-	default:
+	} else {
 		a.Note("%s names no CA, so a restore on a new machine cannot tell a forged snapshot: repeat this with --add-ca", path)
 	}
 	return a.Print(set, func() {

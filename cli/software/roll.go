@@ -274,7 +274,7 @@ SIZE is what a package takes on a disk, without the packages that it needs.`,
 			if strings.TrimSpace(words) == "" {
 				return app.Usage("nothing to look for", "Try: vcnctl package search fortran")
 			}
-			ask := func(c *client.Client) ([]api.Package, error) { return c.SearchPackagesOf(ctx, system, words) }
+			ask := func(c *client.Client) ([]api.Package, error) { return c.SearchPackages(ctx, system, words) }
 			return app.ShowList(ctx, a, "the packages", ask, []string{"NAME", "VERSION", "SIZE", "DESCRIPTION"}, func(p api.Package) []string {
 				return []string{p.Name, p.Version, p.Size.Short(), p.Description}
 			})

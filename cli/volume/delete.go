@@ -130,7 +130,7 @@ func volumeToPurge(ctx context.Context, a *app.App, c *client.Client, f deleteFl
 
 // deletedAs returns the deleted volumes with this name or id, the oldest deletion first.
 func deletedAs(ctx context.Context, c *client.Client, ref, project string) ([]api.Volume, error) {
-	all, err := copies.Deleted(ctx, c, project)
+	all, err := c.DeletedVolumes(ctx, project)
 	return slices.DeleteFunc(all, func(v api.Volume) bool { return v.Name != ref && v.ID != ref }), err
 }
 
@@ -156,7 +156,7 @@ func whichVolume(a *app.App, v api.Volume) string {
 }
 
 func listDeleted(ctx context.Context, a *app.App, project string) error {
-	ask := func(c *client.Client) ([]api.Volume, error) { return copies.Deleted(ctx, c, project) }
+	ask := func(c *client.Client) ([]api.Volume, error) { return c.DeletedVolumes(ctx, project) }
 	return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "PROJECT", "SIZE", "HOST", "DELETED", "KEPT", "ID", "NOTE"}, func(v api.Volume) []string {
 		kept := volumeKept(a, v)
 		if v.Deleted.Copying {

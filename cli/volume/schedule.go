@@ -89,8 +89,7 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 	} else if err != nil {
 		return err
 	}
-	whole := cmp.Or(given.Over(kind.Schedule(v)), given) // hosts of earlier releases want both fields
-	if whole.Every == "" {
+	if given.Every == "" && kind.Schedule(v) == nil {
 		return errNoSchedule
 	}
 	if given.Every == "" {
@@ -108,7 +107,7 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 	}
 	if err == nil {
 		v, err = app.Ask(ctx, a, "the change", func(c *client.Client) (api.Volume, error) {
-			return c.ChangeVolume(ctx, v.ID, "", scheduleChange(kind, whole))
+			return c.ChangeVolume(ctx, v.ID, "", scheduleChange(kind, given))
 		})
 	}
 	if err != nil {

@@ -30,10 +30,19 @@ func (c Catalogue) check(bad func(field string, value any, want string)) {
 		}
 	}
 	for i, name := range c.Hide {
-		if !slices.ContainsFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return e.Name == blueprint.EntryName(name) }) {
+		if !slices.ContainsFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool { return e.Name == hiddenEntry(name) }) {
 			bad(fmt.Sprintf("catalogue.hide[%d]", i), name, "notebook, r, gpu, mpi, standing-queue or course")
 		}
 	}
+}
+
+// hiddenEntry returns the entry that a name in catalogue.hide means. Files that were written for release 0.5 call the
+// standing queue "autoscaling", and an upgrade must not stop at them.
+func hiddenEntry(name string) string {
+	if name == "autoscaling" {
+		return blueprint.QueueEntry
+	}
+	return name
 }
 
 // Entries reads the catalogue. With an error it returns all entries but the wrong ones. It never returns nil.
@@ -54,7 +63,7 @@ func (c Catalogue) Entries() ([]api.CatalogueEntry, error) {
 	}
 	shown := slices.DeleteFunc(blueprint.Catalogue(), func(e api.CatalogueEntry) bool {
 		isReplaced := slices.ContainsFunc(all, func(own api.CatalogueEntry) bool { return own.Name == e.Name })
-		return isReplaced || slices.ContainsFunc(c.Hide, func(name string) bool { return blueprint.EntryName(name) == e.Name })
+		return isReplaced || slices.ContainsFunc(c.Hide, func(name string) bool { return hiddenEntry(name) == e.Name })
 	})
 	return append(all, shown...), errors.Join(failures...)
 }

@@ -15,12 +15,12 @@ func TestBriefListsCountAccountsAndShowPromisedAddresses(t *testing.T) {
 	spec := controltest.Spec("lab", 1)
 	spec.Slot, spec.KeepAddress = api.Slot{Start: "2033-10-15T09:00", For: "2h", Zone: "UTC", Repeat: "FREQ=WEEKLY;COUNT=2"}, true
 	must[api.SeriesResult](t)(c.ReserveSeries(ctx, spec, false, client.NewKey()))
-	whole := must[[]api.Series](t)(c.ListSeries(ctx))[0].Reservations
+	whole := must[[]api.Series](t)(c.ListSeries(ctx, false))[0].Reservations
 	brief, _, err := c.FindReservations(ctx, client.Find{Brief: true})
 	if err != nil || len(brief) != 2 || len(whole[1].Spec.Users) != 1 || whole[1].KeptAddress == "" {
 		t.Fatalf("whole are %+v, and brief %+v, %v", whole, brief, err)
 	}
-	for _, r := range slices.Concat(brief, must[[]api.Series](t)(c.BriefSeries(ctx))[0].Reservations) {
+	for _, r := range slices.Concat(brief, must[[]api.Series](t)(c.ListSeries(ctx, true))[0].Reservations) {
 		if r.Accounts != 1 || len(r.Spec.Users) != 0 || r.KeptAddress != whole[1].KeptAddress {
 			t.Errorf("%s has %d accounts, lists %d, and keeps %q", r.Name, r.Accounts, len(r.Spec.Users), r.KeptAddress)
 		}

@@ -83,7 +83,7 @@ func TestTheClientAndTheServerAgreeOnOffersAndChanges(t *testing.T) {
 		t.Errorf("no id at all: %v", err)
 	}
 	extend := "1h"
-	if p := must[api.ChangePlan](t)(c.PlanChange(ctx, "mine", api.Change{Extend: &extend})); len(p.Fields) != 1 || p.End.Sub(res.End) != time.Hour {
+	if p := must[api.ChangePlan](t)(c.PlanChange(ctx, "mine", api.Change{Extend: &extend}, "")); len(p.Fields) != 1 || p.End.Sub(res.End) != time.Hour {
 		t.Errorf("the plan is %+v", p)
 	}
 	for i := 1; i <= 2; i++ { // two calls are two changes
@@ -110,7 +110,7 @@ func TestTheClientAndTheServerAgreeOnParking(t *testing.T) {
 	must[api.Reservation](t)(c.Reserve(ctx, spec, ""))
 	w.rig.Settle()
 	rolls := []string{"home"}
-	if p := must[api.ChangePlan](t)(c.PlanChangeAllowing(ctx, "lab", api.Change{Rolls: &rolls}, "lab")); !p.LosesData {
+	if p := must[api.ChangePlan](t)(c.PlanChange(ctx, "lab", api.Change{Rolls: &rolls}, "lab")); !p.LosesData {
 		t.Errorf("with a loss of data allowed, the plan is %+v", p)
 	}
 	if r := must[api.Reservation](t)(c.Change(ctx, "lab", api.Change{Rolls: &rolls}, "")); r.Rollout == nil || r.Rollout.Command == "" || !r.Nodes[1].Outdated {
@@ -166,12 +166,12 @@ func TestTheClientAndTheServerAgreeOnSeriesAndCalendars(t *testing.T) {
 	if got := must[api.Series](t)(c.Series(ctx, "drill")); got.ID != made.Series.ID {
 		t.Errorf("the series is %+v", got)
 	}
-	if l := must[[]api.Series](t)(c.ListSeries(ctx)); len(l) != 1 {
+	if l := must[[]api.Series](t)(c.ListSeries(ctx, false)); len(l) != 1 {
 		t.Errorf("the series are %+v", l)
 	}
 	start := "10:00"
 	for _, dry := range []bool{true, false} {
-		if r := must[api.SeriesResult](t)(c.ChangeSeries(ctx, made.Series.ID, api.Change{Start: &start}, dry)); len(r.Booked) != 3 || (r.Series == nil) != dry {
+		if r := must[api.SeriesResult](t)(c.ChangeSeries(ctx, made.Series.ID, "", api.Change{Start: &start}, dry)); len(r.Booked) != 3 || (r.Series == nil) != dry {
 			t.Errorf("dry %v: %+v", dry, r)
 		}
 	}

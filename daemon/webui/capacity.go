@@ -140,11 +140,11 @@ func overviewWithPast(ctx context.Context, v *visit, q api.OverviewRequest) (api
 		return o, err
 	}
 	past, err := v.Overview(ctx, api.OverviewRequest{From: q.From, Until: q.From.Add(time.Duration(over) * step), Steps: over, Slots: 1, Past: true})
-	if unknownToLeader(err) {
-		return o, nil
+	if err != nil {
+		return o, err
 	}
 	for _, row := range o.Rows {
 		copy(row.Steps, rowNamed(past, row.Name).Steps)
 	}
-	return o, err
+	return o, nil
 }

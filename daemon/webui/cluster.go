@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.
@@ -156,7 +157,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 			return nil, err
 		}
 	}
-	events, err := v.LastEvents(ctx, c.ID, clusterEvents, "reservation") // the table says how the nodes are
+	events, err := v.FindEvents(ctx, client.EventFilter{Reservation: c.ID, Last: clusterEvents, Kind: "reservation"}) // the table says how the nodes are
 	if err != nil {
 		return nil, err
 	}

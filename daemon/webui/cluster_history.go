@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 )
 
@@ -55,7 +56,7 @@ type dayBody struct {
 }
 
 func (s *Server) showDayOfLoad(w http.ResponseWriter, r *http.Request, v *visit) error {
-	u, err := v.UsageWithDay(r.Context(), r.PathValue("id"))
+	u, err := v.Usage(r.Context(), r.PathValue("id"), client.UsageQuery{Day: true})
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/internal/hostlist"
 )
@@ -86,11 +87,7 @@ func (m *meter) usage(ctx context.Context, v *visit, id string) api.Usage {
 		ctx, cancel = context.WithTimeout(ctx, loadHaste)
 		defer cancel()
 	}
-	ask := v.Usage
-	if v.Now.Sub(m.historyAt) >= api.LoadStep/2 {
-		ask = v.UsageWithHistory
-	}
-	u, err := ask(ctx, id)
+	u, err := v.Usage(ctx, id, client.UsageQuery{History: v.Now.Sub(m.historyAt) >= api.LoadStep/2})
 	if err != nil {
 		return api.Usage{}
 	}

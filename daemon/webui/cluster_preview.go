@@ -35,14 +35,14 @@ func (*changePreview) Label(field string) string { return wording.Capital(wordin
 
 // planDates says what changeDates would do.
 func planDates(ctx context.Context, v *visit, c api.Reservation, following bool, ch api.Change) (*changePreview, error) {
-	plan, err := v.PlanChange(ctx, c.ID, ch)
+	plan, err := v.PlanChange(ctx, c.ID, ch, "")
 	if !following {
 		return &changePreview{ChangePlan: plan}, err
 	}
 	if ch, err = changeOfDates(c, ch, v.Zone); err != nil { // the dates that follow may have been in the way of the first plan
 		return nil, err
 	}
-	all, err := v.ChangeSeriesFrom(ctx, c.Series, c.ID, ch, true)
+	all, err := v.ChangeSeries(ctx, c.Series, c.ID, ch, true)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func planDates(ctx context.Context, v *visit, c api.Reservation, following bool,
 		var days []string
 		var causes []api.Cause
 		for _, d := range all.Missing {
-			days, causes = append(days, courseDay(d.Start, v.Zone, v.Now)), append(causes, wording.CausesOr(d.Causes, d.Reasons)...)
+			days, causes = append(days, courseDay(d.Start, v.Zone, v.Now)), append(causes, d.Causes...)
 		}
 		return nil, &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Causes: causes}
 	}

@@ -47,7 +47,7 @@ func loadUpdates(r *http.Request, v *visit) (b updatesBody, err error) {
 	return b, err
 }
 
-// noteUpdates adds the summary of the cluster's page. A leader of release 0.5 has none.
+// noteUpdates adds the summary of the cluster's page. If that cannot be read, the page is shown without it.
 func (b *clusterBody) noteUpdates(ctx context.Context, v *visit) {
 	if updates, err := v.ClusterUpdates(ctx, b.ID); err == nil {
 		b.UpdateLines, b.AdditionLines = wording.UpdateLines(updates, v.Now), wording.AdditionLines(updates)

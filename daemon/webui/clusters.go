@@ -56,9 +56,6 @@ func clustersData(r *http.Request, v *visit) (any, error) {
 	if err := t.read(r); err != nil {
 		return nil, err
 	}
-	if r.URL.Query().Get("all") == "true" { // the address of earlier releases
-		t.query.Set("state", clustersAll)
-	}
 	state := t.Value("state")
 	if state == clustersOver {
 		t.defaultSort = "-start"
@@ -81,11 +78,6 @@ func clustersData(r *http.Request, v *visit) (any, error) {
 
 // AsCards reports whether the clusters are so few that each gets a card.
 func (b clustersBody) AsCards() bool { return !b.HasFilters() && b.Value("sort") == "" }
-
-// FromOlderLeader reports whether the list comes from a host that can neither sort nor filter it.
-func (b clustersBody) FromOlderLeader() bool {
-	return len(b.Rows) > 0 && !slices.ContainsFunc(b.Rows, func(c courseCard) bool { return c.Cores > 0 })
-}
 
 // clusterCard is one cluster at a glance.
 type clusterCard struct {

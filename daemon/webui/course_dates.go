@@ -73,7 +73,7 @@ func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Valu
 	}
 	ch, err := changeOfDates(c, ch, v.Zone)
 	if err == nil {
-		_, err = v.ChangeSeriesFrom(ctx, c.Series, c.ID, ch, false)
+		_, err = v.ChangeSeries(ctx, c.Series, c.ID, ch, false)
 	}
 	return err
 }

@@ -87,7 +87,7 @@ func (c courseAt) changePeople(r *http.Request, v *visit, ch api.Change) (err er
 	if !c.Several() || r.PostFormValue(datesField) == datesThis {
 		_, err = v.Change(r.Context(), c.Cluster.ID, ch, "")
 	} else {
-		_, err = v.ChangeSeriesFrom(r.Context(), c.ID, c.from(), ch, false)
+		_, err = v.ChangeSeries(r.Context(), c.ID, c.from(), ch, false)
 	}
 	return err
 }

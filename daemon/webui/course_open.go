@@ -96,7 +96,7 @@ func (s *Server) addDate(w http.ResponseWriter, r *http.Request, v *visit, c cou
 		if r.PostForm.Has(previewField) {
 			err = previewDate(r.Context(), v, c, when)
 		}
-		if err == nil || unknownToLeader(err) { // a leader of 0.4 has no preview
+		if err == nil {
 			_, err = v.AddDate(r.Context(), c.ID, when, formKey(reserveForm{r.PostForm}, fmt.Append(nil, when)))
 		}
 		if s.showPreview(w, r, v, err, "/courses/"+c.ID) {

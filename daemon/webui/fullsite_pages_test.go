@@ -9,7 +9,7 @@ import (
 // The main pages of the full site, as patterns of fullSite.address.
 var (
 	everybodysPages = []string{
-		"/overview", "/clusters", "/clusters?all=true", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}", "/clusters/{ended}/jobs",
+		"/overview", "/clusters", "/clusters?state=all", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}", "/clusters/{ended}/jobs",
 		"/reserve", "/reserve/notebook", "/reserve/mpi", "/reserve/course", "/reserve/full",
 		"/calendar", "/calendar?span=month", "/calendar?span=year",
 		"/volumes", "/volumes/{volume}", "/rolls", "/rolls/slurm", "/images", "/offers",

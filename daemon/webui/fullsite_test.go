@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
@@ -245,7 +246,7 @@ func TestTheFullSiteIsWhatItSays_NoRace(t *testing.T) {
 	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/4 {
 		t.Errorf("it has %d projects, %d people, %d bookings and %d busy cores", projects, people, live, busy)
 	}
-	if found, err := s.api.PassiveFindings(t.Context()); err != nil || len(found) != 1 || found[0].Kind != api.FindingSole {
+	if found, err := s.api.Findings(t.Context(), client.DoctorQuery{Passive: true}); err != nil || len(found) != 1 || found[0].Kind != api.FindingSole {
 		t.Errorf("the doctor finds %+v, %v; want only that the site makes no backups", found, err)
 	}
 	usage, err := s.api.Ledger(t.Context(), api.LedgerRequest{From: time.Now().AddDate(0, 0, -fullSitePastDays).Format("2006-01"), By: api.LedgerByMonth})

@@ -2,7 +2,6 @@ package webui
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -27,7 +26,6 @@ type hostBody struct {
 	Drain  api.Drain // zero unless the host is cordoned
 	Events []api.Event
 	Check  *api.HostCheck // nil if it has never been checked
-	Older  bool           // the host that leads cannot tell all of this
 }
 
 // guestLoad is a guest with what it uses.
@@ -47,7 +45,7 @@ func (g guestLoad) MemoryUsed() int64 {
 
 // Busy returns the percent of the host's cores that its guests keep busy, or -1 if that is not known.
 func (b hostBody) Busy() int {
-	sum, known := 0.0, len(b.Guests) == 0 && !b.Older
+	sum, known := 0.0, len(b.Guests) == 0
 	for _, g := range b.Guests {
 		if g.Rates != nil {
 			sum, known = sum+g.Rates.CPUPercent*float64(g.CPUs), true
@@ -64,9 +62,9 @@ func (b hostBody) Drains() bool {
 	return b.Drain.State == api.DrainRunning || b.Drain.State == api.DrainDone
 }
 
-// OperatorsCordon reports whether the operator has a cordon of the host. A vcnd before 0.6 names no owners.
+// OperatorsCordon reports whether the operator has a cordon of the host.
 func (b hostBody) OperatorsCordon() bool {
-	return b.Cordon != nil && (len(b.Cordons) == 0 || b.Cordons[0].Owner == api.CordonByOperator)
+	return len(b.Cordons) > 0 && b.Cordons[0].Owner == api.CordonByOperator
 }
 
 // MayCordon reports whether a cordon would say something new.
@@ -155,8 +153,7 @@ func (w *hostWatch) load(r *http.Request, v *visit) (b hostBody, err error) {
 	if b.Cordon != nil { // a drain cordons
 		ask.Go(func() (err error) { b.Drain, err = v.DrainOf(r.Context(), b.ID); return err })
 	}
-	err = ask.Wait()
-	if b.Older = unknownToLeader(err); err != nil && !b.Older {
+	if err := ask.Wait(); err != nil {
 		return b, err
 	}
 	fates := map[[2]string]*api.DrainNode{}
@@ -184,12 +181,6 @@ func (g guestLoad) ratesUntil(next *api.Counters) *api.Rates {
 		return g.Rates
 	}
 	return next.Since(*g.Counters)
-}
-
-// unknownToLeader reports whether a question that is right was refused, as an older vcnd does while it leads.
-func unknownToLeader(err error) bool {
-	p, ok := errors.AsType[*api.Problem](err)
-	return ok && (p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity)
 }
 
 // hostOf returns the host of a page's path, by id or name.

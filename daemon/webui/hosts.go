@@ -35,7 +35,6 @@ type hostsBody struct {
 	peaks    []rowPeak
 	All      bool // the visitor has asked for all hosts
 	Running  int  // clusters
-	Older    bool // the host that leads cannot tell all of this
 	Pools    []api.Pool
 	Policy   api.Policy
 	Failures []api.Event
@@ -98,15 +97,9 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		b.Installs = slices.DeleteFunc(b.Installs, func(i api.Install) bool { return i.State == api.InstallJoined })
 		return err
 	})
-	ask.Go(func() (err error) {
-		b.Pools, err = v.ListPools(ctx)
-		if unknownToLeader(err) {
-			return nil
-		}
-		return err
-	})
+	ask.Go(func() (err error) { b.Pools, err = v.ListPools(ctx); return err })
 	ask.Go(func() error {
-		b.Advice, _ = v.Advice(ctx) // an older leader gives none
+		b.Advice, _ = v.Findings(ctx, client.DoctorQuery{Advice: true}) // the page is shown without it
 		return nil
 	})
 	ask.Go(func() error {
@@ -119,10 +112,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	ask.Go(func() error {
 		ctx, cancel := context.WithTimeout(ctx, doctorPatience)
 		defer cancel()
-		all, err := v.PassiveFindings(ctx)
-		if unknownToLeader(err) {
-			all, err = v.Findings(ctx)
-		}
+		all, err := v.Findings(ctx, client.DoctorQuery{Passive: true})
 		found, examined = all, err == nil
 		return nil
 	})
@@ -133,9 +123,6 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v); return err })
 	ask.Go(func() (err error) {
 		b.Failures, err = latestEvents(ctx, v, client.EventFilter{Last: failuresShown, Failures: true})
-		if b.Older = unknownToLeader(err); b.Older {
-			return nil
-		}
 		return err
 	})
 	if err := ask.Wait(); err != nil {

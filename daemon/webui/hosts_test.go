@@ -134,42 +134,28 @@ func TestMaintenanceIsShownBeforeItIsPlanned(t *testing.T) {
 	}
 }
 
-func TestPagesOfHostsSayWhatAnOlderLeaderCannotTell(t *testing.T) {
+func TestPagesShowARefusalInsteadOfAnEmptyList(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	pages, err := webui.New(webui.Config{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch q := r.URL.Query(); {
-		case q.Has("host"), q.Has("failures"):
-			w.WriteHeader(http.StatusUnprocessableEntity)
-		case strings.HasSuffix(r.URL.Path, "/guests"), r.URL.Path == api.PathDoctor:
-			w.WriteHeader(http.StatusNotFound)
-		default:
-			s.server.ServeHTTP(w, r)
-		}
-	})})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.http.Config.Handler = pages
 	v := s.visitor(s.Operator)
-	for _, path := range []string{"/hosts", "/hosts/h1"} {
-		page := v.get(path)
-		if page.refused(t, 200, "an older version"); page.has("All is well") || page.has("Nothing has failed") || page.has("No node runs") {
-			t.Errorf("%s says what it cannot know:\n%s", path, page.text)
+	for _, c := range []struct{ page, route string }{
+		{"/hosts", api.PathPools},
+		{"/hosts/h1", "/guests"},
+		{"/volumes", api.PathDeletedVolumes},
+		{"/volumes", api.PathUnknownVolumes},
+		{"/volumes", api.PathPrices},
+	} {
+		pages, err := webui.New(webui.Config{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, c.route) {
+				r.URL.Path += "-missing"
+			}
+			s.server.ServeHTTP(w, r)
+		})})
+		if err != nil {
+			t.Fatal(err)
 		}
+		s.http.Config.Handler = pages
+		v.get(c.page).refused(t, http.StatusNotFound, c.route+"-missing")
 	}
-}
-
-func TestHostsPageHasTheFindingsOfALeaderThatKnowsNoPassiveDoctor(t *testing.T) {
-	s := newStage(t, controltest.Options{})
-	pages, err := webui.New(webui.Config{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "passive", "unknown", 1)
-		s.server.ServeHTTP(w, r)
-	})})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.http.Config.Handler = pages
-	s.visitor(s.Operator).get("/hosts").wants(t, "All is well")
 }
 
 func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {

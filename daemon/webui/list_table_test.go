@@ -96,7 +96,7 @@ func TestClustersAreFilteredByOwnerStateAndProject(t *testing.T) {
 	rita.get("/clusters?state=booked").wantsRows(t, "later")
 	rita.get("/clusters?state=running").wantsRows(t, "notebook-rita-lind")
 	rita.get("/clusters?state=ended").wantsRows(t, "dropped")
-	rita.get("/clusters?all=true").wantsRows(t, "notebook-rita-lind", "later", "dropped")
+	rita.get("/clusters?state=all").wantsRows(t, "notebook-rita-lind", "later", "dropped")
 	rita.get("/clusters?state=parked").wants(t, "No cluster matches these filters.", "Reset")
 	rita.get("/clusters?project=physics").lacks(t, "secret")
 	op.get("/clusters?search=Rita+Lind").wants(t, ">Rita Lind</td>")

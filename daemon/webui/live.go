@@ -5,6 +5,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"vcn/api/client"
 )
 
 const (
@@ -23,7 +25,7 @@ type follower func(ctx context.Context, r *http.Request, v *visit, index uint64)
 // followEvents follows everything that the visitor may see.
 func followEvents(ctx context.Context, _ *http.Request, v *visit, index uint64) (uint64, error) {
 	if index == 0 { // not from the first event of all
-		events, err := v.LastEvents(ctx, "", 1, "")
+		events, err := v.FindEvents(ctx, client.EventFilter{Last: 1})
 		return events.Index, err
 	}
 	events, err := v.Events(ctx, "", index, followWait)

@@ -31,16 +31,12 @@ func (s *Server) myFilesRoutes(mux *http.ServeMux) {
 	}, followEvents))
 }
 
-// myFiles returns the volumes on which the visitor has files. A leader of release 0.5 knows none.
+// myFiles returns the volumes on which the visitor has files.
 func myFiles(ctx context.Context, v *visit) ([]api.OwnFiles, error) {
 	if v.Me == nil {
 		return nil, nil
 	}
-	own, err := v.MyFiles(ctx)
-	if unknownToLeader(err) {
-		return nil, nil
-	}
-	return own, err
+	return v.MyFiles(ctx)
 }
 
 // filesRow is a volume under My files.

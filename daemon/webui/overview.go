@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 const (
@@ -67,7 +68,7 @@ func overviewData(r *http.Request, v *visit) (b overviewBody, err error) {
 		return b, err
 	}
 	b.Pending = pendingApprovals(r, v)
-	failures, err := v.LastEvents(ctx, "", overviewRowsMax, "reservation.failed")
+	failures, err := v.FindEvents(ctx, client.EventFilter{Last: overviewRowsMax, Kind: "reservation.failed"})
 	if err != nil {
 		return b, err
 	}

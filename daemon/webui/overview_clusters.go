@@ -46,13 +46,13 @@ type pastCluster struct{ courseCard }
 
 // readOverviewClusters tells the visitor's clusters from the others'. To a project's token, all are its own.
 func readOverviewClusters(ctx context.Context, v *visit) (o overviewClusters, err error) {
-	all, total, err := v.FindCourses(ctx, client.Find{Limit: clustersShown})
+	all, total, err := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Limit: clustersShown}})
 	if err != nil {
 		return o, err
 	}
 	own, isPerson := all, v.Me != nil
 	if isPerson {
-		if own, _, err = v.FindCourses(ctx, client.Find{Mine: true, Limit: clustersShown}); err != nil {
+		if own, _, err = v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Mine: true, Limit: clustersShown}}); err != nil {
 			return o, err
 		}
 	}
@@ -67,7 +67,7 @@ func readOverviewClusters(ctx context.Context, v *visit) (o overviewClusters, er
 	if !v.Books() {
 		return o, nil
 	}
-	over, _, err := v.FindCourses(ctx, client.Find{Mine: isPerson, Over: true, Limit: pastRead})
+	over, _, err := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Mine: isPerson, Over: true, Limit: pastRead}})
 	o.Past = pastClusters(own, over, v)
 	return o, err
 }

@@ -31,9 +31,6 @@ func (p *sitePlans) load(ctx context.Context, v *visit) (err error) {
 		return err
 	}
 	plan, err := v.Reboots(ctx)
-	if unknownToLeader(err) {
-		return nil
-	}
 	p.reboots = slices.DeleteFunc(plan.Hosts, func(h api.HostReboot) bool { return !h.State.Pending() })
 	return err
 }

@@ -16,7 +16,7 @@ func (s *Server) completePackage(w http.ResponseWriter, r *http.Request, v *visi
 	var found []api.Package
 	if words := form.words("packages"); len(words) > 0 && strings.HasSuffix(form.Get("packages"), words[len(words)-1]) {
 		word := strings.ToLower(words[len(words)-1])
-		found, _ = v.SearchPackagesOf(r.Context(), form.text("os"), word) // the field works without proposals
+		found, _ = v.SearchPackages(r.Context(), form.text("os"), word) // the field works without proposals
 	}
 	s.write(w, http.StatusOK, "packages", "completions", view{Body: found[:min(len(found), completionsShown)]})
 	return nil

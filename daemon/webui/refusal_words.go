@@ -29,7 +29,11 @@ const refusalLinesMax = 10
 // wordsOf words a refusal.
 func wordsOf(p *api.Problem) worded {
 	w := worded{Head: wording.Headline(p), Lines: wording.FieldLines(p.Errors), Help: helpWith(p)}
-	w.Lines = append(w.Lines, wording.CauseLines(wording.CausesOr(p.Causes, p.Reasons), p.Nearest)...)
+	causes := p.Causes
+	if len(causes) == 0 { // many refusals have their reasons only as text
+		causes = wording.Plain(p.Reasons...)
+	}
+	w.Lines = append(w.Lines, wording.CauseLines(causes, p.Nearest)...)
 	if more := len(w.Lines) - refusalLinesMax; more > 1 {
 		w.Lines = append(w.Lines[:refusalLinesMax], fmt.Sprintf("There are %d more.", more))
 	}

@@ -39,7 +39,7 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 			"Please correct this: Quota park bytes: “9GiB” does not work. Please give at most 5.5 GiB."},
 		"names": {api.Problem{Detail: "no", Causes: []api.Cause{{Kind: api.CauseNameTaken, Name: "lab-20300108"}, {Kind: api.CauseNameTaken, Name: "lab-20300115"}}},
 			"No. The project has a cluster named lab already."},
-		"an older leader": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
+		"reasons as text": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
 			"The hosts cannot carry this. Compute: 1 of 2 workers has no host. Ask again: vcnctl when."},
 		"a page":  {api.Problem{Detail: "there is no reservation x", Remedies: []api.Remedy{wording.Listed("list --all")}}, "There is no reservation x. See Clusters"},
 		"no page": {api.Problem{Detail: "it is too old", Remedies: []api.Remedy{wording.RunWith("the operator does it", "upgrade")}}, "It is too old. The operator does it with: vcnctl upgrade."},

@@ -55,7 +55,7 @@ func datesOf(r api.SeriesResult) *datesAnswer {
 	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
 	var causes []api.Cause
 	for _, date := range wording.LimitsOnce(r.Missing) {
-		causes = append(causes, wording.CausesOr(date.Causes, date.Reasons)...)
+		causes = append(causes, date.Causes...)
 	}
 	d.Why = wordsOf(&api.Problem{Causes: causes}).Lines
 	return d

@@ -32,8 +32,8 @@ const (
 // shortForms returns the site's catalogue.
 func shortForms(ctx context.Context, v *visit) (all []shortForm, err error) {
 	entries, err := v.Catalogue(ctx)
-	if unknownToLeader(err) {
-		entries, err = blueprint.Catalogue(), nil
+	if err != nil {
+		return nil, err
 	}
 	for _, entry := range entries {
 		spec, err := blueprint.SpecOf(entry)
@@ -51,12 +51,12 @@ func shortForms(ctx context.Context, v *visit) (all []shortForm, err error) {
 		}
 		all = append(all, form)
 	}
-	return all, err
+	return all, nil
 }
 
 func shortFormNamed(ctx context.Context, v *visit, name string) (shortForm, error) {
 	all, err := shortForms(ctx, v)
-	if i := slices.IndexFunc(all, func(s shortForm) bool { return blueprint.EntryName(s.Name) == blueprint.EntryName(name) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(s shortForm) bool { return s.Name == name }); i >= 0 {
 		return all[i], nil
 	}
 	return shortForm{}, cmp.Or[error](err, &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound,
@@ -194,7 +194,7 @@ func (b reserveBody) suggest(ctx context.Context) error {
 		f.Set("size", sizes[0].Value)
 	}
 	usual := v.nameFor(form.Name + "-")
-	live, _, err := v.FindCourses(ctx, client.Find{Search: usual})
+	live, _, err := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Search: usual}})
 	taken := map[string]bool{}
 	for _, c := range live {
 		taken[c.Name] = true

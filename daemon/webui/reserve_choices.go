@@ -113,7 +113,7 @@ func (b reserveBody) Mountable() []api.Volume { return b.visit.readable(b.Volume
 // FilesHint says who can read what the field "files" offers.
 func (b reserveBody) FilesHint() string {
 	const stays = " A volume stays until somebody deletes it, and serves one cluster at a time."
-	if !b.visit.person().CanOwnHomes || b.Form.isForGroup() {
+	if b.visit.Me == nil || b.Form.isForGroup() {
 		return "All members of the project, and the site's operators, can read them." + stays
 	}
 	const others = " All members can read a volume of the project, and homes that are deleted at the end."

@@ -28,7 +28,7 @@ func (r *formReader) keepHomes(me api.Me, w *wanted) {
 	if r.text("homes") != "use:"+w.Name {
 		ofCatalogue := r.Short() != nil || r.Any(homeNameField) // the full form keeps that field
 		personal := ofCatalogue && !r.isForGroup()
-		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project, Home: personal && me.CanOwnHomes}
+		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project, Home: personal && me.ID != ""}
 		w.Snapshots, w.Backups, w.HomeSnapshots, w.HomeBackups = w.HomeSnapshots, w.HomeBackups, nil, nil
 	}
 	w.Volumes = append(w.Volumes, api.VolumeMount{Name: name, Mount: api.HomeMount})

@@ -83,7 +83,7 @@ func searchPackages(r *http.Request, v *visit) (b packagesBody, _ error) {
 	b.OS = r.URL.Query().Get("os")
 	if b.Search = strings.TrimSpace(r.URL.Query().Get("search")); b.Search != "" {
 		var err error
-		if b.Found, err = v.SearchPackagesOf(r.Context(), b.OS, b.Search); err != nil {
+		if b.Found, err = v.SearchPackages(r.Context(), b.OS, b.Search); err != nil {
 			b.Problem = problemOf(err)
 		}
 	}

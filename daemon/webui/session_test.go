@@ -20,12 +20,12 @@ func newJar() http.CookieJar {
 func TestPagesLeadToTheLoginAndBack(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor("")
-	page := v.get("/clusters?all=true")
+	page := v.get("/clusters?state=all")
 	if !strings.HasPrefix(page.path, "/login?next=") {
 		t.Fatalf("a stranger sees %s", page.path)
 	}
-	page = v.post("/login", url.Values{"next": {"/clusters?all=true"}, "token": {" " + s.Operator[:40] + "\n" + s.Operator[40:]}})
-	if page.path != "/clusters?all=true" {
+	page = v.post("/login", url.Values{"next": {"/clusters?state=all"}, "token": {" " + s.Operator[:40] + "\n" + s.Operator[40:]}})
+	if page.path != "/clusters?state=all" {
 		t.Errorf("after the login one sees %s, want the page that was asked for", page.path)
 	}
 	v.post("/logout", url.Values{})

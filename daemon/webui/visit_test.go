@@ -107,17 +107,17 @@ func TestEachShortFormHasAtMostSixFieldsAndBooksAsItIs(t *testing.T) {
 	}
 }
 
-func TestStandingQueueHasTheGroupsOwnHomesAndAlsoItsFormerAddress(t *testing.T) {
+func TestStandingQueueHasTheGroupsOwnHomes(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.newcomer(t, api.RoleManager)
-	page := v.get("/reserve/autoscaling?project=studio")
+	page := v.get("/reserve/standing-queue?project=studio")
 	page.wants(t, "Standing queue")
 	form := shortFormOf(t, page)
 	if form.Get("for") != "1y" {
 		t.Errorf("it lasts for %s", form.Get("for"))
 	}
 	form.Set("for", "7d")
-	v.post("/reserve/autoscaling", form).wants(t, "<dd>standing-queue-rita-lind, in project studio")
+	v.post("/reserve/standing-queue", form).wants(t, "<dd>standing-queue-rita-lind, in project studio")
 	if homes, ok := s.FSM.View().DataVolumeByName("studio", "standing-queue-rita-lind"); !ok || homes.Person != "" {
 		t.Errorf("the homes are not the project's: %+v", homes)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/copies"
 )
 
@@ -41,7 +42,7 @@ func spaceOf(ctx context.Context, v *visit, d api.Volume) *volumeSpace {
 	if err != nil || i < 0 || !usable(c) {
 		return nil
 	}
-	usage, _ := v.Usage(ctx, c.ID) // the page does without it
+	usage, _ := v.Usage(ctx, c.ID, client.UsageQuery{}) // the page does without it
 	for _, f := range usage.FileSystems {
 		if f.Node == api.FrontendName && f.Path == c.Data[i].Mount {
 			return &volumeSpace{f}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/internal/earlyhome"
 )
 
 // toProject is the value of the field "to" that gives a home to its project. No person has such an id.
@@ -62,14 +61,10 @@ func (v *visit) ownHome(volumes []api.Volume) *api.Volume {
 }
 
 func (v *visit) isOwnHome(d api.Volume) bool {
-	switch me := v.person(); {
-	case v.Me == nil: // a token is nobody, and goes on with the volume that its first form has made
+	if v.Me == nil { // a token is nobody, and goes on with the volume that its first form has made
 		return v.hasMade(d) && d.Person == "" && d.Name == v.nameFor(newHomePrefix)
-	case !me.CanOwnHomes: // some hosts are not upgraded yet
-		return v.hasMade(d) && earlyhome.NamedAfter(d.Name, me.Profile.Account)
-	default:
-		return d.Person == me.ID
 	}
+	return d.Person == v.Me.ID
 }
 
 func (v *visit) hasMade(d api.Volume) bool { return d.Owner == cmp.Or(v.person().ID, v.Token.ID) }

@@ -75,7 +75,7 @@ type volumeList struct {
 
 func loadVolumeList(r *http.Request, v *visit, all []api.Volume, projects []api.Project) (volumeList, error) {
 	prices, err := v.Prices(r.Context())
-	if err != nil && !unknownToLeader(err) {
+	if err != nil {
 		return volumeList{}, err
 	}
 	var price api.PriceList

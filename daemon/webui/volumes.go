@@ -80,12 +80,12 @@ func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
 	if err != nil {
 		return b, err
 	}
-	if b.Deleted, err = copies.Deleted(r.Context(), v.Client, ""); err != nil {
+	if b.Deleted, err = v.DeletedVolumes(r.Context(), ""); err != nil {
 		return b, err
 	}
 	slices.Reverse(b.Deleted)
 	if v.Operator() {
-		if b.Unknown, err = v.UnknownVolumes(r.Context()); err != nil && !unknownToLeader(err) {
+		if b.Unknown, err = v.UnknownVolumes(r.Context()); err != nil {
 			return b, err
 		}
 	}

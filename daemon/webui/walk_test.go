@@ -26,7 +26,7 @@ var (
 // their parameters it follows one, because the calendar has no end.
 func (v *visitor) walk() map[string]shown {
 	pages, seen := map[string]shown{}, map[string]bool{}
-	for next := []string{"/clusters", "/clusters?all=true"}; len(next) > 0; next = next[1:] {
+	for next := []string{"/clusters", "/clusters?state=all"}; len(next) > 0; next = next[1:] {
 		u, _ := url.Parse(next[0])
 		kind := u.Path + " " + u.Query().Get("do") + strings.Join(slices.Sorted(maps.Keys(u.Query())), " ")
 		if seen[kind] || strings.HasPrefix(u.Path, "/download/") || strings.HasSuffix(u.Path, "/compute-0/console") { // no host of the stage serves it

@@ -169,7 +169,7 @@ func (w *ward) whole(t *testing.T) {
 	if err != nil {
 		t.Errorf("the terminal shows %q: %v", screen, err)
 	}
-	usage, err := c.Usage(ctx, "ward")
+	usage, err := c.Usage(ctx, "ward", client.UsageQuery{})
 	if err != nil || usage.Nodes[0].Counters == nil || usage.Nodes[0].Counters.DroppedPackets < int64(len(w.servers)) {
 		t.Errorf("too few dropped packets: %+v, %v", usage.Nodes, err)
 	}

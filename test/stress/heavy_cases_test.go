@@ -144,7 +144,7 @@ func (s heavySite) useFullCalendar() {
 	growth := api.Change{Workers: map[string]int{firstGroup: 2}}
 	for range 3 {
 		must(s.t, atOnce(burst, func(int) error {
-			plan, err := c.ChangeSeries(ctx, series.Series.ID, growth, true)
+			plan, err := c.ChangeSeries(ctx, series.Series.ID, "", growth, true)
 			return wantCount("occurrences that can grow", len(plan.Booked), occurrences, err)
 		}))
 	}

@@ -149,8 +149,8 @@ func TestEntriesDoWhatTheyDid(t *testing.T) {
 	}
 }
 
-// TestSnapshotsOfReleasesOpenWhole opens the state of real hosts, whose secrets were replaced. Each
-// RELEASE.jsonl has rows in every table of its release.
+// TestSnapshotsOfReleasesOpenWhole opens states that releases have written, with their secrets replaced. From 0.2 on,
+// each RELEASE.jsonl is of real hosts, and has rows in every table of its release.
 func TestSnapshotsOfReleasesOpenWhole(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join("testdata", "snapshots", "*"))
 	if err != nil || len(files) == 0 {

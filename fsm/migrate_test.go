@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,26 +16,6 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 )
-
-// releasedStates returns the pinned snapshot of each release by its file's name. For 0.1 it is the state after a
-// pinned log of its format, in which a leader has booked and changed a cluster.
-func releasedStates(t *testing.T) map[string][]byte {
-	files, _ := filepath.Glob(filepath.Join("testdata", "snapshots", "*"))
-	states := map[string][]byte{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		states[filepath.Base(file)] = text
-	}
-	logs := recordings(t, FormatFirstRelease)
-	planned := logs[slices.IndexFunc(logs, func(r recording) bool { return strings.Contains(r.Name, "TestClusterGrowsWhile") })]
-	f := planned.begin(t)
-	f.ApplyBatch(planned.Entries)
-	states["0.1"] = snapshotOf(t, f.View())
-	return states
-}
 
 // continued is a state that goes on from a snapshot, with no time passing.
 type continued struct {
@@ -100,8 +79,16 @@ func (c continued) rows() (rows []string) {
 // A restore changes rows by itself, for example by putting off expiries. So both ways have one restore, and differ in
 // whether the upgrade has migrated the rows before it.
 func TestUpgradeAndRestoreGiveTheSameRows(t *testing.T) {
-	for release, snapshot := range releasedStates(t) {
-		t.Run(release, func(t *testing.T) {
+	files, _ := filepath.Glob(filepath.Join("testdata", "snapshots", "*"))
+	if len(files) == 0 {
+		t.Fatal("there are no snapshots")
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			snapshot, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
 			upgraded, restored := continueFrom(t, snapshot), continueFrom(t, snapshot)
 			upgraded.must(FormatRaise{})
 			upgraded.restore()

@@ -69,7 +69,7 @@ func (h *host) resync() error {
 func TestARecordingGivesTheStateAtExactlyTheIndexOrNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := &ledger{}
-		f := newOnceFSM(inner)
+		f := newOnceFSM(inner, nil)
 		f.ApplyBatch(entries(1, 2))
 		f.startRecording(inner.view)
 		r := f.recording.Load()

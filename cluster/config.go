@@ -77,6 +77,9 @@ type Config struct {
 	FSM raft.FSM // required
 	// View returns the present state of FSM. It must be cheap. nil: the peers' states are not compared.
 	View func() StateView
+	// Format returns the log format of FSM's state, and must be cheap. When it rises, each peer takes a snapshot and
+	// drops the earlier entries. nil: only Raft decides on snapshots.
+	Format func() byte
 	// Version is that of the program. Only peers of one version compare their states.
 	Version string
 

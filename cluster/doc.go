@@ -27,6 +27,7 @@
 //   - Exactly one host is ever started with Config.Bootstrap. All others start as followers.
 //   - Several commands of one batch may share a log index.
 //   - The leader compares the peers' states, and gossips a difference in its vitals. Resync repairs a peer.
+//   - Each peer takes a snapshot, and drops its earlier entries, after Config.Format has risen.
 //   - VerifyLeader and StateAge say whether this host's state is, or lately was, up to date.
 //   - A connection reaches the host whose id was asked for, or fails.
 //   - Only a Granter hears from hosts whose certificates are not believed.

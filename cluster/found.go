@@ -75,7 +75,7 @@ func ReadRemains(c Config) (r Remains, err error) {
 	if known != nil {
 		r.Era = known.Era
 	}
-	return r, r.replay(stores, newOnceFSM(c.FSM))
+	return r, r.replay(stores, newOnceFSM(c.FSM, nil))
 }
 
 // openExisting opens and locks the Raft data of a stopped host. Errors: ErrNoRemains, ErrRuns, ErrDamaged.

@@ -19,8 +19,9 @@ var errCatchingUp = errors.New("cluster: state machine is ahead of raft, no snap
 // instance with an empty directory replays them. While it replays, no snapshot is
 // taken: it would hold more than its index says.
 type onceFSM struct {
-	inner raft.FSM
-	batch raft.BatchingFSM // inner, if it can
+	inner  raft.FSM
+	batch  raft.BatchingFSM // inner, if it can
+	format func() byte      // of inner's state
 
 	recording atomic.Pointer[recording] // nil unless the leader is comparing states
 
@@ -29,19 +30,29 @@ type onceFSM struct {
 	seen    uint64 // highest index the current instance has given us
 	apart   bool   // the current instance has not caught up yet
 	commit  func(index uint64)
+
+	restored bool         // the current instance has restored a snapshot
+	oldest   oldestFormat // of the current instance's storage
 }
 
-func newOnceFSM(inner raft.FSM) *onceFSM {
-	f := &onceFSM{inner: inner}
+// newOnceFSM wraps a state machine. format is Config.Format, and may be nil.
+func newOnceFSM(inner raft.FSM, format func() byte) *onceFSM {
+	f := &onceFSM{inner: inner, format: format}
+	if format == nil {
+		f.format = func() byte { return 0 }
+	}
 	f.batch, _ = inner.(raft.BatchingFSM)
 	return f
 }
 
-// begin is called before a new Raft instance starts.
-func (f *onceFSM) begin() {
+// begin is called before a new Raft instance starts. warm says that it goes on with the storage of the last one.
+func (f *onceFSM) begin(warm bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.seen, f.apart = 0, f.applied > 0
+	f.seen, f.apart, f.restored = 0, f.applied > 0, false
+	if !warm {
+		f.oldest = oldestFormat{known: f.apart} // entries that are skipped do not show their format
+	}
 }
 
 // onCommit sets what is called before entries are applied; it must not block.
@@ -66,7 +77,7 @@ func (f *onceFSM) ApplyBatch(logs []*raft.Log) []any {
 	out := make([]any, len(logs))
 	rest := logs[skip:]
 	if len(rest) > 0 {
-		copy(out[skip:], f.giveAndRecord(rest))
+		copy(out[skip:], f.giveAndNoteFormat(rest))
 	}
 	if len(logs) > 0 {
 		f.seen = max(f.seen, logs[len(logs)-1].Index)
@@ -157,6 +168,7 @@ func (f *onceFSM) Restore(r io.ReadCloser) error {
 		return err
 	}
 	f.applied, f.seen, f.apart = 0, 0, false
+	f.restored, f.oldest.known = true, true // after a snapshot from the leader, the log still has its old entries
 	if active := f.recording.Load(); active != nil {
 		active.addCurrentView()
 	}

@@ -168,11 +168,12 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 	}
 	teller := newCommitTeller(g.trans)
 	g.acks = newAckTransport(teller)
-	n.fsm.begin()
+	n.fsm.begin(n.warm)
 	n.fsm.onCommit(teller.committed)
 	if g.raft, err = raft.NewRaft(conf, n.fsm, cached, stores.Stable, stores.Snapshots, g.acks); err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
+	n.fsm.started()
 	g.watch()
 	n.group.Store(g)
 	n.log.Info("raft started", "group", g.id, "first", first)

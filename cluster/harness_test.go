@@ -127,6 +127,8 @@ type world struct {
 	measured bool
 	// compares has the leader compare the peers' states.
 	compares bool
+	// checkpoints has hosts know the format of their state from their next start on.
+	checkpoints bool
 }
 
 type host struct {
@@ -230,6 +232,9 @@ func (h *host) start() {
 	h.w.t.Helper()
 	if h.w.compares {
 		h.cfg.View = h.fsm.view
+	}
+	if h.w.checkpoints {
+		h.cfg.Format = h.fsm.format
 	}
 	n, err := New(h.cfg)
 	if err != nil {

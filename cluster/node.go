@@ -72,7 +72,7 @@ func New(cfg Config) (*Node, error) {
 	}
 	n := &Node{
 		cfg: cfg, log: cfg.Log, net: cfg.Net, storage: cfg.Storage, timing: cfg.Timing,
-		fsm: newOnceFSM(cfg.FSM), startedAt: time.Now(), inFlight: make(chan struct{}, applyInFlightMax),
+		fsm: newOnceFSM(cfg.FSM, cfg.Format), startedAt: time.Now(), inFlight: make(chan struct{}, applyInFlightMax),
 		watchers: map[chan struct{}]struct{}{}, done: make(chan struct{}),
 		comparing: make(chan struct{}, 1), peerAdded: make(chan struct{}, 1),
 	}
@@ -145,6 +145,9 @@ func (n *Node) start() (err error) {
 	n.spawn(func() { n.keepUp(ctx) })
 	n.spawn(func() { n.watchVitals(ctx) })
 	n.spawn(func() { n.confirmState(ctx) })
+	if n.cfg.Format != nil {
+		n.spawn(func() { n.takeCheckpoints(ctx) })
+	}
 	if n.cfg.MTU != nil {
 		n.spawn(func() { n.gossip.echo(ctx) })
 		n.spawn(func() { n.gossip.probePaths(ctx) })

@@ -48,5 +48,5 @@ func (n *Node) ReplayLog(into raft.FSM) error {
 	if g == nil {
 		return ErrNoRemains
 	}
-	return new(Remains).replay(g.stores, newOnceFSM(into))
+	return new(Remains).replay(g.stores, newOnceFSM(into, nil))
 }

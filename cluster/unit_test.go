@@ -20,13 +20,13 @@ func entries(from, to uint64) (out []*raft.Log) {
 
 func TestStateMachineOutlivesRaftInstances(t *testing.T) {
 	inner := &ledger{}
-	f := newOnceFSM(inner)
-	f.begin()
+	f := newOnceFSM(inner, nil)
+	f.begin(false)
 	f.ApplyBatch(entries(1, 5))
 	if _, err := f.Snapshot(); err != nil {
 		t.Fatalf("snapshot of a first instance: %v", err)
 	}
-	f.begin() // a second instance replays from the beginning
+	f.begin(false) // a second instance replays from the beginning
 	f.ApplyBatch(entries(1, 3))
 	if _, err := f.Snapshot(); !errors.Is(err, errCatchingUp) {
 		t.Errorf("snapshot while behind: %v", err)
@@ -40,7 +40,7 @@ func TestStateMachineOutlivesRaftInstances(t *testing.T) {
 	if got := inner.all(); len(got) != 7 || inner.fault != "" {
 		t.Errorf("applied %v, fault %q", got, inner.fault)
 	}
-	f.begin() // a third gets an older snapshot instead, and what follows it
+	f.begin(false) // a third gets an older snapshot instead, and what follows it
 	if err := f.Restore(io.NopCloser(strings.NewReader(`[{"Index":1,"Data":"1"},{"Index":2,"Data":"2"}]`))); err != nil {
 		t.Fatal(err)
 	}

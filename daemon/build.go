@@ -156,6 +156,7 @@ func (d *Daemon) buildNode() error {
 	conf.KnownHosts, conf.Bootstrap, conf.MTU = d.knownHosts, d.id.Bootstrap != nil, machine.LinkMTU(conf.GossipBind.Addr())
 	conf.Version = Version
 	conf.View = func() cluster.StateView { return d.state.View() }
+	conf.Format = func() byte { return d.state.View().Format() }
 	node, err := cluster.New(conf)
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", err)

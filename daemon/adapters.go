@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"vcn/cluster"
@@ -126,14 +127,15 @@ type controlMembers struct{ *cluster.Node }
 // Members lists hosts in control's words.
 func (v controlMembers) Members() []control.Member {
 	var out []control.Member
+	lagging := v.LocalAdvert().Vitals.Lagging // only the leader knows them
 	for _, m := range v.Node.Members() {
 		status, e := string(m.Status), advert.Read(m)
 		if m.Status == cluster.StatusAlive && e.Blind {
-			status = "blind" // control counts a status that it does not know as dead
+			status = control.StatusBlind
 		}
 		votes := m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader
 		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown,
-			DamagedImages: m.Vitals.DamagedImages})
+			DamagedImages: m.Vitals.DamagedImages, BehindLog: m.Vitals.Unwritable != "" || slices.Contains(lagging, m.HostID)})
 	}
 	return out
 }

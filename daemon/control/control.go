@@ -41,12 +41,17 @@ type Members interface {
 	Voters() int
 }
 
+// StatusBlind is the Status of a Member that answers, and cannot see its nodes and disks. It counts as dead, but still votes.
+const StatusBlind = "blind"
+
 // Member is a host as gossip sees it.
 type Member struct {
 	HostID string
 	Status string // alive, suspect, dead, left, or unknown if not seen since this vcnd started
 	Gossip string // ip:port
 	Votes  bool   // in the Raft group
+	// BehindLog says that the host cannot write its data directory, or has long not followed the leader's log.
+	BehindLog bool
 	// Wall is what the host's wall clock shows now, judged by what the host last said and when.
 	// It is zero if unknown.
 	Wall time.Time

@@ -152,7 +152,7 @@ func (c *Control) checkRebootPossible(v *fsm.View, h *model.Host, outlook plan.R
 			"set rebootCommand in its vcnd.yaml, and restart vcnd there. Only the systemd unit vcnd.service has a default")
 	}
 	if why := c.whyUnsafe(v, h); why != "" {
-		return refuse(api.CodeConflict, "host "+h.Name+" cannot reboot now: "+why, "bring back the hosts that are away; vcnctl doctor names them")
+		return refuse(api.CodeConflict, "host "+h.Name+" cannot reboot now: "+why, "bring back the hosts that are away, and repair those with a fault; vcnctl doctor names them")
 	}
 	if !missesDeadline(h, outlook.Turn) {
 		return nil

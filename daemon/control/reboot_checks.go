@@ -10,9 +10,6 @@ import (
 	"vcn/fsm/model"
 )
 
-// votersToSpareOne is the smallest Raft group that keeps its majority without one voter.
-const votersToSpareOne = 3
-
 func (c *Control) membersByID() map[string]Member {
 	members := map[string]Member{}
 	for _, m := range c.cfg.Members.Members() {
@@ -36,28 +33,20 @@ func (c *Control) rebootWaitsFor(v *fsm.View, h *model.Host) string {
 }
 
 // whyUnsafe says why the site cannot spare a host now. A host that is away counts unless it is cordoned, which shows that
-// an operator knows. A group of one or two voters can never spare one, so it goes without a leader for a while.
+// an operator knows.
 func (c *Control) whyUnsafe(v *fsm.View, h *model.Host) string {
 	members := c.membersByID()
-	votersLeft := 0
 	for _, other := range v.Machines() {
 		alive := other.Status == model.HostAlive && members[other.ID].staysUp()
 		switch {
-		case other.Status == model.HostForgotten:
-		case !alive && other.ID == h.ID:
+		case alive || other.Status == model.HostForgotten:
+		case other.ID == h.ID:
 			return "it does not answer"
-		case !alive && !other.IsCordoned():
+		case !other.IsCordoned():
 			return "host " + other.Name + " is away, and is not cordoned"
-		case !alive || other.ID == h.ID:
-		case members[other.ID].Votes && c.hostFault(other.ID) == "":
-			votersLeft++
 		}
 	}
-	voters := c.cfg.Members.Voters()
-	if members[h.ID].Votes && voters >= votersToSpareOne && votersLeft <= voters/2 {
-		return fmt.Sprintf("only %d of %d voters would be left, which is no majority", votersLeft, voters)
-	}
-	return ""
+	return c.WhyVoterMustStay(h.ID)
 }
 
 func (c *Control) hostFault(id string) string {

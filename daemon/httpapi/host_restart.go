@@ -10,7 +10,6 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/version"
@@ -19,13 +18,19 @@ import (
 // pathRestart is where the leader asks a host to restart: POST RestartRequest.
 const pathRestart = "/internal/restart"
 
-func (s *Server) registerRestart() {
+type restartRoutes group[restartControl]
+
+type restartControl interface {
+	WhyVoterMustStay(host string) string
+}
+
+func (s restartRoutes) registerRestart() {
 	addRequest(s, repeats(never, operation("restartHost", http.MethodPost, api.PathHosts+"/{id}/restart", "Restart the daemon of a host",
-		"The host goes on as the program that is installed there, and no guest stops. The answer is the host before that; listHosts tells when it is back. 409: the host cannot restart itself. 503: it is away, or the others would be left without a leader. Nothing was done.",
+		"The host goes on as the program that is installed there, and no guest stops. The answer is the host before that; listHosts tells when it is back. 409: the host cannot restart itself. 503: it is away, or the healthy voters that are left would be no majority. Nothing was done.",
 		202, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.restartHost)
 }
 
-func (s *Server) restartHost(ctx context.Context, in *hostIn, req api.RestartRequest) (*oneOf[api.Host], error) {
+func (s restartRoutes) restartHost(ctx context.Context, in *hostIn, req api.RestartRequest) (*oneOf[api.Host], error) {
 	v := s.cfg.State.View()
 	h, err := findHost(v, in.ID)
 	if err != nil {
@@ -43,7 +48,7 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn, req api.RestartReq
 		return &oneOf[api.Host]{at(v.Index()), shown}, nil
 	}
 	if !req.Target {
-		if err := spared(h, members); err != nil {
+		if err := s.checkRestart(h, members); err != nil {
 			return nil, err
 		}
 	}
@@ -54,27 +59,14 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn, req api.RestartReq
 	return &oneOf[api.Host]{at(v.Index()), shown}, nil
 }
 
-// spared refuses to restart a host that is away, or without which the others have no majority.
-func spared(h model.Host, members []Member) error {
-	voters, others, alive, votes := 0, 0, false, false
-	for _, m := range members {
-		lives, voter := m.Status == model.HostAlive, present.Votes(m.Raft)
-		if voter {
-			voters++
-		}
-		if m.HostID == h.ID {
-			alive, votes = lives, voter
-		} else if lives && voter {
-			others++
-		}
-	}
-	switch {
-	case !alive:
+// checkRestart refuses to restart a host that is away, or that the Raft group needs.
+func (s restartRoutes) checkRestart(h model.Host, members []Member) error {
+	if !slices.ContainsFunc(members, func(m Member) bool { return m.HostID == h.ID && m.Status == model.HostAlive }) {
 		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "host "+h.Name+" is away", "it runs the program that is installed there when it starts")
-	case votes && voters > 2 && others <= voters/2:
-		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader,
-			fmt.Sprintf("without host %s only %d of %d voters would be left, and nobody could lead", h.Name, others, voters), "").
-			Advise(wording.Run("bring back the hosts that are away first", "host list"))
+	}
+	if why := s.control.WhyVoterMustStay(h.ID); why != "" {
+		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "host "+h.Name+" cannot restart now: "+why, "").
+			Advise(wording.Run("first bring back the voters that are away, and repair or restart those with a fault", "doctor"))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm/model"
 )
 
 func TestLeaderRestartsHosts(t *testing.T) {
@@ -43,6 +44,7 @@ func TestLeaderRestartsHosts(t *testing.T) {
 	}
 	restarted = nil
 	w.away = controltest.HostID(2)
+	w.rig.Gossip.Set(w.away, model.HostDead)
 	if p := w.op("POST", path("h1"), `{}`).problem(t); p.Status != http.StatusServiceUnavailable || !strings.Contains(p.Detail, "only 1 of 3 voters") {
 		t.Errorf("a restart that leaves no majority: %+v", p)
 	}
@@ -51,5 +53,18 @@ func TestLeaderRestartsHosts(t *testing.T) {
 	}
 	if len(restarted) > 0 {
 		t.Errorf("restarted all the same: %v", restarted)
+	}
+}
+
+func TestOnlyTheFaultyOneOfThreeVotersMayRestart(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	for _, h := range w.hosts {
+		h.restart = func(context.Context, bool) error { return nil }
+	}
+	w.rig.Gossip.SetFault(controltest.HostID(2), "it cannot write", true)
+	for host, want := range map[string]int{"h0": http.StatusServiceUnavailable, "h1": http.StatusServiceUnavailable, "h2": http.StatusAccepted} {
+		if a := w.op("POST", api.PathHosts+"/"+host+"/restart", `{}`); a.status != want {
+			t.Errorf("restart of %s: %d %s; want %d", host, a.status, a.body, want)
+		}
 	}
 }

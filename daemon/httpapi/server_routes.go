@@ -31,6 +31,7 @@ type Control interface {
 	nodeControl
 	hostControl
 	rebootControl
+	restartControl
 	shutdownControl
 	agentControl
 	volumeControl
@@ -101,7 +102,7 @@ func (s *Server) registerOperations(c Control) {
 	caRoutes{s, c}.registerCA()
 	tokenRoutes{s, c}.registerTokens()
 	snapshotRoutes{s, c}.registerSnapshots()
-	s.registerRestart()
+	restartRoutes{s, c}.registerRestart()
 	s.registerPprof()
 	installRoutes{s, c}.registerInstalls()
 	doctorRoutes{s, c}.registerDoctor()

@@ -85,6 +85,7 @@ type Gossip struct {
 	changed  chan struct{}
 	skew     map[string]time.Duration
 	mute     map[string]bool
+	faults   map[string]string
 	now      func() time.Time
 	Internal map[string]string
 }
@@ -155,6 +156,24 @@ func (g *Gossip) SetShutdown(host string, phase vitals.Shutdown) {
 	g.tell()
 }
 
+// SetFault says what keeps a host from its work, and whether that keeps it from writing the log.
+func (g *Gossip) SetFault(host, fault string, behindLog bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.faults[host] = fault
+	for i := range g.members {
+		if g.members[i].HostID == host {
+			g.members[i].BehindLog = behindLog
+		}
+	}
+}
+
+func (g *Gossip) fault(host string) string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.faults[host]
+}
+
 func (g *Gossip) tell() {
 	select {
 	case g.changed <- struct{}{}:
@@ -220,7 +239,7 @@ func New(tb testing.TB, o Options) *Rig {
 			PublicFirst: "192.0.2.10", PublicLast: "192.0.2.250", PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}
 	}
 	r := &Rig{tb: tb, additions: new(sync.Map), FSM: fsm.New(o.Log), Catalog: o.Catalog, Gossip: &Gossip{
-		changed: make(chan struct{}, 1), voters: o.Hosts, skew: map[string]time.Duration{}, mute: map[string]bool{}, now: o.Now,
+		changed: make(chan struct{}, 1), voters: min(o.Hosts, 3), skew: map[string]time.Duration{}, mute: map[string]bool{}, faults: map[string]string{}, now: o.Now,
 	}}
 	r.Applier = &fsmtest.Local{FSM: r.FSM, Delay: o.Delay}
 	r.format = cmp.Or(o.Format, fsm.FormatReads)
@@ -246,7 +265,7 @@ func New(tb testing.TB, o Options) *Rig {
 	r.config = control.Config{BuildAhead: o.BuildAhead, LiveHosts: o.LiveHosts, Issuer: Issuer, Trail: o.Trail, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups,
 		PruneBackups: o.PruneBackups, PruneBackupsFully: o.PruneBackupsFully, AskCeph: o.AskCeph, ImagePackages: o.ImagePackages,
-		CheckBackups: o.CheckBackups, OperatorMail: "operators@example.org", Log: o.Log}
+		HostFault: r.Gossip.fault, CheckBackups: o.CheckBackups, OperatorMail: "operators@example.org", Log: o.Log}
 	r.Restart()
 	return r
 }

@@ -104,7 +104,8 @@ func (v clusterView) snapshotPeers() []snapshots.Peer {
 	var out []snapshots.Peer
 	for _, m := range v.Node.Members() {
 		if m.Status == cluster.StatusAlive {
-			out = append(out, snapshots.Peer{HostID: m.HostID, NeverPeer: m.NeverPeer, Votes: m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader})
+			out = append(out, snapshots.Peer{HostID: m.HostID, NeverPeer: m.NeverPeer, InGroup: m.Configured != cluster.RoleNone,
+				Votes: m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader})
 		}
 	}
 	return out

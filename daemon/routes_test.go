@@ -76,6 +76,7 @@ var routesBetweenHosts = map[string]routeEntry{
 
 	"PUT /internal/snapshots":            onlyLeader,
 	"POST /internal/snapshots":           onlyLeader,
+	"DELETE /internal/snapshots":         onlyLeader,
 	"POST /internal/audit/lost":          onlyLeader,
 	"GET /internal/backups":              onlyLeader,
 	"POST /internal/backups":             onlyLeader,

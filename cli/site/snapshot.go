@@ -129,7 +129,8 @@ func snapshotListCommand(a *app.App) *cobra.Command {
 		Use: "list", Short: "List the snapshots that hosts have saved",
 		Long: `Lists the snapshots that hosts have saved by themselves: one an hour on three hosts while
 something changes. Hosts keep the newest six, and one for each of 24 hours and seven days.
-Sealed snapshots also go to the backup repository: BACKUP is their id in restic.`,
+Plain snapshots stay on Raft peers. Sealed ones also go to other hosts, and to the backup
+repository: BACKUP is their id in restic.`,
 		Example: app.Examples("Where are they, and how old?", "vcnctl snapshot list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {

@@ -189,7 +189,7 @@ func (s doctorRoutes) serveHealth(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {
-	const remedy = "vcnctl snapshot save FILE makes one now; the log of the host that leads says why hosts have none"
+	remedy := "vcnctl snapshot save FILE makes one now; the log of the host that leads says why hosts have none"
 	bad := func(format string, a ...any) []api.Finding {
 		return []api.Finding{{Kind: api.FindingSnapshot, Problem: fmt.Sprintf(format, a...), Remedy: remedy}}
 	}
@@ -201,7 +201,11 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 	if err != nil {
 		return bad("it is not known whether hosts have copies of the control state: %v", err)
 	}
-	out := sealFindings(m.SnapshotKey, list)
+	peers := s.raftPeerNames(v)
+	out := sealFindings(m.SnapshotKey, list, peers)
+	if m.SnapshotKey == "" && len(peers) < snapshotsMin {
+		remedy = "the site has only one Raft peer, and other hosts get only sealed copies: vcnctl snapshot seal KEYFILE"
+	}
 	hosts := map[string]bool{}
 	for _, c := range list {
 		if c.Current || v.Clock().Sub(c.Time) < snapshotAgeMax {
@@ -212,6 +216,16 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 		return append(bad("%d hosts have a copy of the control state that is younger than %s; want %d or more", len(hosts), api.FormatDuration(snapshotAgeMax), want), out...)
 	}
 	return out
+}
+
+// raftPeerNames returns the names of the voters and spares.
+func (s doctorRoutes) raftPeerNames(v *fsm.View) (names []string) {
+	for _, m := range s.cfg.Cluster.Members() {
+		if h, ok := v.Host(m.HostID); ok && m.Raft != "follower" {
+			names = append(names, h.Name)
+		}
+	}
+	return names
 }
 
 // status returns the cluster of hosts at a glance. The doctor's warnings come first.

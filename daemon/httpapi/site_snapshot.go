@@ -77,14 +77,21 @@ func (s Snapshots) backupFindings() []api.Finding {
 		return nil
 	}
 	return []api.Finding{{Kind: api.FindingSnapshot, Problem: "the backup of the control state fails: " + err.Error(),
-		Remedy: "check the repository with restic snapshots on a storage host, which needs vcn 0.5 or later; the leader tries again every minute"}}
+		Remedy: "check the repository with restic snapshots on a storage host; the leader tries again every minute"}}
 }
 
-// sealFindings says which copies of the control state can be read without a key.
-func sealFindings(publicKey string, copies []api.SnapshotCopy) (out []api.Finding) {
+// sealFindings says which copies of the control state can be read without a key. peers are the names of the Raft peers.
+func sealFindings(publicKey string, copies []api.SnapshotCopy, peers []string) (out []api.Finding) {
+	problem := "it keeps snapshots that are not sealed"
+	remedy := "the leader has them sealed within an hour, and its log says why that fails; you may also remove them"
 	if publicKey == "" {
-		return []api.Finding{{Kind: api.FindingSnapshot, Problem: "snapshots are not sealed: whoever reads one has every secret",
-			Remedy: "vcnctl snapshot seal KEYFILE makes a key; keep that file safe, because vcnd restore needs it from then on"}}
+		out = []api.Finding{{Kind: api.FindingSnapshot,
+			Problem: "snapshots are not sealed, so only Raft peers get them, and none goes to a backup repository; whoever reads one has every secret",
+			Remedy:  "vcnctl snapshot seal KEYFILE makes a key; keep that file safe, because vcnd restore needs it from then on"}}
+		problem = "it is no Raft peer, and keeps snapshots that are not sealed"
+		remedy = "the leader has them removed a day after two peers have a newer one, unless a restore has lost their changes; " +
+			"you may also remove them, or seal them with vcnctl snapshot seal KEYFILE"
+		copies = slices.DeleteFunc(slices.Clone(copies), func(c api.SnapshotCopy) bool { return slices.Contains(peers, c.Host) })
 	}
 	plain := map[string][]string{}
 	for _, c := range copies {
@@ -93,8 +100,7 @@ func sealFindings(publicKey string, copies []api.SnapshotCopy) (out []api.Findin
 		}
 	}
 	for _, host := range slices.Sorted(maps.Keys(plain)) {
-		out = append(out, api.Finding{Kind: api.FindingSnapshot, Host: host, Problem: "it keeps snapshots that are not sealed", Things: plain[host],
-			Remedy: "the leader has them sealed within an hour, and its log says why that fails; you may also remove them"})
+		out = append(out, api.Finding{Kind: api.FindingSnapshot, Host: host, Problem: problem, Things: plain[host], Remedy: remedy})
 	}
 	return out
 }

@@ -95,3 +95,24 @@ func TestDoctorAsksUntilTheKeyFileNamesThePresentCA(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorNamesPlainSnapshotsOutsideTheRaftGroup(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 2)
+	later, err := fsm.Encode(fsm.ClockAdvance{}, time.Now().Add(3*time.Hour))
+	if err == nil {
+		_, _, err = w.rig.Applier.Apply(t.Context(), later)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a := w.op("GET", api.PathDoctor, nil); strings.Contains(string(a.body), "keeps snapshots") || strings.Contains(string(a.body), "only one Raft peer") {
+		t.Errorf("with a plain copy on one of two peers: %s", a.body)
+	}
+	w.follower = controltest.HostID(1)
+	a := w.op("GET", api.PathDoctor, nil)
+	for _, want := range []string{"it is no Raft peer, and keeps snapshots that are not sealed", "the site has only one Raft peer"} {
+		if !strings.Contains(string(a.body), want) {
+			t.Errorf("with the copy outside the group it does not say %q: %s", want, a.body)
+		}
+	}
+}

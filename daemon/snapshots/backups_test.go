@@ -60,7 +60,7 @@ func newKeeperRig(t *testing.T) *keeperRig {
 	r := &keeperRig{Rig: controltest.New(t, controltest.Options{}), t: t, repository: &faultyRepository{t: t}}
 	m, _ := r.FSM.View().Meta()
 	r.site = m.ClusterID
-	r.hosts = &counting{fleet: fleet{peers: []Peer{{HostID: controltest.HostID(0)}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), r.site)}}}
+	r.hosts = &counting{fleet: fleet{peers: []Peer{{HostID: controltest.HostID(0), InGroup: true}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), r.site)}}}
 	r.keeper = &Keeper{State: r.FSM.View, Hosts: r.hosts, Repository: func() Repository { return r.repository },
 		Woken: make(chan struct{}, 1), Log: slog.New(slog.DiscardHandler)}
 	go r.keeper.Run(t.Context())

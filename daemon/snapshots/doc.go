@@ -6,7 +6,8 @@
 //	                                                                          24 hourly, 7 daily
 //
 // A copy has secrets, the CA's key among them. So hosts cannot ask for one: the leader
-// chooses who gets it. Once the operator has set a public key, all copies are sealed to it.
-// Only then do they also go to hosts that may not be Raft peers, and to the backup repository,
-// which keeps as many as a host does.
+// chooses who gets it. Plain copies go only to Raft peers, and the leader has other hosts
+// remove those that they have. Once the operator has set a public key, all copies are sealed
+// to it. Only then do they also go to other hosts, and to the backup repository, which keeps
+// as many as a host does.
 package snapshots

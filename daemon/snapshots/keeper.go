@@ -30,9 +30,10 @@ const (
 
 // Peer is a living host as the leader sees it.
 type Peer struct {
-	HostID string
-	Votes  bool
-	// NeverPeer is the host's own word. The state has it only from log format 9 on.
+	HostID  string
+	InGroup bool // it is a Raft peer: a voter or a spare
+	Votes   bool
+	// NeverPeer is the host's own word, which the state gets only when the host registers.
 	NeverPeer bool
 }
 
@@ -45,6 +46,8 @@ type Hosts interface {
 	Send(ctx context.Context, host string, file []byte) error
 	// Seal has a host seal the plain snapshots that it keeps.
 	Seal(ctx context.Context, host, publicKey string) error
+	// RemovePlain has a host remove its plain snapshots with these indexes.
+	RemovePlain(ctx context.Context, host string, indexes []uint64) error
 }
 
 // Keeper makes snapshots.
@@ -99,7 +102,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		if err != nil {
 			wait = gapMin
 		}
-		if err := errors.Join(err, k.SealCopies(ctx)); err != nil && ctx.Err() == nil {
+		if err := errors.Join(err, k.SealCopies(ctx), k.RemoveStrayCopies(ctx)); err != nil && ctx.Err() == nil {
 			k.Log.Error("cannot save the control state", "err", err)
 		}
 	}
@@ -218,12 +221,15 @@ func (k *Keeper) Round(ctx context.Context, v *fsm.View) error {
 	return failed
 }
 
-// trusted returns the hosts that may get a copy of v. A plain copy gives away as much as being a Raft peer does.
+// trusted returns the hosts that may get a copy of v. A plain copy has the CA's key. So it goes only to Raft peers,
+// which have that key anyway, and not to a peer that is barred and about to leave.
 func trusted(v *fsm.View, peers []Peer) []Peer {
 	if m, _ := v.Meta(); m.SnapshotKey != "" {
 		return peers
 	}
-	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.NeverPeer || !v.MayBecomePeer(p.HostID) })
+	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
+		return !p.InGroup || p.NeverPeer || !v.MayBecomePeer(p.HostID)
+	})
 }
 
 // rank orders hosts by how much a copy there is worth: voters have the state anyway.

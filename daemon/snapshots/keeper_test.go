@@ -33,7 +33,7 @@ func TestAMoveOrARotationIsSavedSoon(t *testing.T) {
 			rig.Apply(fsm.HostRegister{Host: h})
 		}
 		m, _ := rig.FSM.View().Meta()
-		hosts := &counting{fleet: fleet{peers: []Peer{{HostID: controltest.HostID(0)}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), m.ClusterID)}}}
+		hosts := &counting{fleet: fleet{peers: []Peer{{HostID: controltest.HostID(0), InGroup: true}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), m.ClusterID)}}}
 		go (&Keeper{State: rig.FSM.View, Hosts: hosts, Log: slog.New(slog.DiscardHandler)}).Run(ctx)
 		after := func(what string, err error, wait time.Duration, want int32) {
 			t.Helper()

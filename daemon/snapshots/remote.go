@@ -22,7 +22,8 @@ import (
 
 const (
 	// pathSnapshots is where hosts ask each other what copies of the control state they keep
-	// (GET), and where the leader has them keep another (PUT) or seal them to a public key (POST).
+	// (GET), and where the leader has them keep another (PUT), seal them to a public key (POST), or remove the plain
+	// ones with a list of indexes (DELETE).
 	pathSnapshots = "/internal/snapshots"
 
 	snapshotBytesMax = 1 << 30
@@ -60,6 +61,21 @@ func (h Remote) Seal(ctx context.Context, host, publicKey string) error {
 	return err
 }
 
+// errNoMethod is the answer of a host of release 0.6 to DELETE.
+var errNoMethod = errors.New("the host does not know this request")
+
+// RemovePlain has a host remove plain snapshots. A host of release 0.6 keeps them until it is upgraded, which is no error.
+func (h Remote) RemovePlain(ctx context.Context, host string, indexes []uint64) error {
+	body, err := json.Marshal(indexes)
+	if err == nil {
+		_, err = h.call(ctx, http.MethodDelete, host, body)
+	}
+	if errors.Is(err, errNoMethod) {
+		return nil
+	}
+	return err
+}
+
 func (h Remote) call(ctx context.Context, method, host string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+pathSnapshots, bytes.NewReader(body))
 	if err != nil {
@@ -70,6 +86,9 @@ func (h Remote) call(ctx context.Context, method, host string, body []byte) ([]b
 		return nil, err
 	}
 	defer res.Body.Close()
+	if res.StatusCode == http.StatusMethodNotAllowed {
+		return nil, errNoMethod
+	}
 	answer, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
 	if err == nil && res.StatusCode != http.StatusOK {
 		err = errors.New(strings.TrimSpace(string(answer)))
@@ -88,6 +107,16 @@ func (s Server) Register(mux *hostroute.Mux) {
 	mux.Handle("GET "+pathSnapshots, hostroute.Peers, s.serveCopies)
 	mux.Handle("PUT "+pathSnapshots, hostroute.Leader, s.obey(s.Store.Save))
 	mux.Handle("POST "+pathSnapshots, hostroute.Leader, s.obey(func(publicKey []byte) error { return s.Store.Seal(string(publicKey)) }))
+	mux.Handle("DELETE "+pathSnapshots, hostroute.Leader, s.obey(s.removePlain))
+}
+
+func (s Server) removePlain(body []byte) error {
+	var indexes []uint64
+	if err := json.Unmarshal(body, &indexes); err != nil {
+		return fmt.Errorf("read the indexes of the snapshots to remove: %w", err)
+	}
+	s.Log.Info("removing plain snapshots, because this host is no raft peer", "count", len(indexes))
+	return s.Store.RemovePlain(indexes)
 }
 
 // serveCopies tells another host what this one keeps.

@@ -50,7 +50,7 @@ func TestKeyOfTheOperatorSealsNewAndEarlierCopies(t *testing.T) {
 			secrets = append(secrets, s)
 		}
 	}
-	f := &fleet{peers: []Peer{{HostID: controltest.HostID(0)}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), m.ClusterID)}}
+	f := &fleet{peers: []Peer{{HostID: controltest.HostID(0), InGroup: true}}, stores: map[string]*Store{controltest.HostID(0): NewStore(t.TempDir(), m.ClusterID)}}
 	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
 	plain, err := k.Make()
 	if err != nil || len(secrets) < 3 || !shows(t, plain, secrets[0]) || !shows(t, plain, secrets[2]) {

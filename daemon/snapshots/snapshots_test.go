@@ -47,7 +47,7 @@ func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
 	f := &fleet{stores: map[string]*Store{}, down: controltest.HostID(3)}
 	for i := range 5 {
 		id := controltest.HostID(i)
-		f.peers = append(f.peers, Peer{HostID: id, Votes: i < 3})
+		f.peers = append(f.peers, Peer{HostID: id, InGroup: true, Votes: i < 3})
 		f.stores[id] = NewStore(filepath.Join(t.TempDir(), id), m.ClusterID)
 	}
 	k := &Keeper{State: rig.FSM.View, Hosts: f, Log: slog.New(slog.DiscardHandler)}
@@ -87,11 +87,13 @@ func TestThreeHostsGetACopyWhenSomethingChanged(t *testing.T) {
 	}
 }
 
-func TestOnlySealedCopiesGoToHostsThatMayNotBePeers(t *testing.T) {
-	rig, id := controltest.New(t, controltest.Options{}), controltest.HostID
+func TestOnlySealedCopiesGoToHostsOutsideTheGroupAndToBarredPeers(t *testing.T) {
+	rig, id := controltest.New(t, controltest.Options{Hosts: 4}), controltest.HostID
 	rig.Apply(fsm.HostPeerSet{Host: id(1)})
 	m, _ := rig.FSM.View().Meta()
-	f := &fleet{stores: map[string]*Store{}, peers: []Peer{{HostID: id(0), Votes: true}, {HostID: id(1)}, {HostID: id(2), NeverPeer: true}, {HostID: "unregistered"}}}
+	f := &fleet{stores: map[string]*Store{}, peers: []Peer{
+		{HostID: id(0), InGroup: true, Votes: true}, {HostID: id(1), InGroup: true}, {HostID: id(2), InGroup: true, NeverPeer: true}, {HostID: id(3)},
+	}}
 	for _, p := range f.peers {
 		f.stores[p.HostID] = NewStore(t.TempDir(), m.ClusterID)
 	}
@@ -107,8 +109,10 @@ func TestOnlySealedCopiesGoToHostsThatMayNotBePeers(t *testing.T) {
 	}
 	rig.Apply(fsm.SnapshotKeySet{PublicKey: key.Public()})
 	err = k.Round(t.Context(), k.State())
-	if list, _ := f.stores[id(1)].List(); err != nil || len(list) != 1 || list[0].SealedTo == "" {
-		t.Errorf("the barred host has %+v, want a sealed copy: %v", list, err)
+	for _, host := range []string{id(1), id(3)} {
+		if list, _ := f.stores[host].List(); err != nil || len(list) != 1 || list[0].SealedTo == "" {
+			t.Errorf("%s has %+v, want a sealed copy: %v", host, list, err)
+		}
 	}
 }
 

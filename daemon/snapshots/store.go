@@ -78,6 +78,19 @@ func (s *Store) Seal(publicKey string) error {
 	return failed
 }
 
+// RemovePlain removes the plain snapshots of this cluster of hosts that have one of these indexes.
+func (s *Store) RemovePlain(indexes []uint64) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	all, failed := s.List()
+	for _, c := range all {
+		if c.SealedTo == "" && c.ClusterID == s.cluster && slices.Contains(indexes, c.Index) {
+			failed = errors.Join(failed, os.Remove(c.File))
+		}
+	}
+	return failed
+}
+
 // List describes the snapshots that are kept here, newest first.
 func (s *Store) List() ([]api.SnapshotCopy, error) {
 	names, err := os.ReadDir(s.dir)

@@ -63,7 +63,7 @@ func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api
 	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if text := c.planner.PatchWarning(v, &r, shown.Start, shown.End); err == nil && text != "" {
+	if text := plan.PatchWarning(c.planner, v, &r, shown.Start, shown.End); err == nil && text != "" {
 		shown.Warning = strings.TrimPrefix(shown.Warning+"; "+text, "; ")
 	}
 	if lost := v.LostDataText(&r); err == nil && lost != "" {

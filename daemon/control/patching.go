@@ -47,7 +47,7 @@ func (t *patchTask) round(ctx context.Context, v *fsm.View) (next Next, err erro
 		if !plan.Patches(v, r) {
 			continue
 		}
-		_, failed := t.c.carryOut(ctx, &plan.Patch{ID: r.ID, Trials: trials})
+		_, failed := t.c.carryOut(ctx, plan.NextPatch(t.c.planner, r.ID, trials))
 		if failed != nil && !errors.Is(failed, plan.ErrNothingToDo) && !errors.Is(failed, fsm.ErrChanged) {
 			err = errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 		}
@@ -105,7 +105,7 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 
 // PatchWarning says what the policy patchWithin will do to a cluster that is resumed, or returns "".
 func (c *Control) PatchWarning(r *model.Reservation) string {
-	return c.planner.PatchWarning(c.cfg.State.View(), r, r.Start, r.End)
+	return plan.PatchWarning(c.planner, c.cfg.State.View(), r, r.Start, r.End)
 }
 
 // restartMessages returns the mails about a restart that vcn has decided on, for updates or after lost writes. The owner

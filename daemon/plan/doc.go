@@ -7,7 +7,7 @@
 //
 // An Ask is something that somebody wants. People ask for Reserve, Change, Resume, Series, Offers,
 // Take, AskApproval, NewVolume, Undelete and Restore; the leader's tasks for Claim, Bind, Reseat, Elsewhere,
-// SyncAccounts and Autoscale; both for Images, DiskMove and NewBackup.
+// SyncAccounts and Autoscale; both for Images, DiskMove and NewBackup. Other packages ask with Decide.
 // Propose plans an Ask on the latest state and returns the commands that make it so. Promises of
 // others that have to move are the first of these commands.
 // Until a Step has landed, other plans leave its room alone. Preview plans in the same way and

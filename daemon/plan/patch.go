@@ -23,22 +23,30 @@ const (
 	backWithin = 3 * model.StallAfter
 )
 
-// Patch asks for the next step that brings a cluster its updates. docs/design/patching.md has the reasons.
-type Patch struct {
-	ID     string
-	Trials *Trials
+// NextPatch asks for the next step that brings a cluster its updates. The error of the plan is ErrNothingToDo if there
+// is none.
+func NextPatch(planner *Planner, reservation string, trials *Trials) Ask {
+	return Decide(func(v *fsm.View, now time.Time) (fsm.Command, error) {
+		r, ok := v.Reservation(reservation)
+		if !ok || !Patches(v, &r) {
+			return nil, ErrNothingToDo
+		}
+		p := &patcher{planner: planner, now: now, v: v, r: &r, pace: v.PatchPace(), trials: trials, was: &r.Patching}
+		return p.step()
+	})
 }
 
-// patcher works out one Patch.
+// patcher works out one step of one cluster.
 type patcher struct {
-	*round
-	v      *fsm.View
-	r      *model.Reservation
-	pace   model.PatchPace
-	trials *Trials
-	was    *model.Patching
-	next   model.Patching
-	behind []laggard // in the order of the nodes
+	planner *Planner
+	now     time.Time
+	v       *fsm.View
+	r       *model.Reservation
+	pace    model.PatchPace
+	trials  *Trials
+	was     *model.Patching
+	next    model.Patching
+	behind  []laggard // in the order of the nodes
 	// notBack are the nodes that have not come back from their new disks. The cluster's renewals stop for them.
 	notBack []*model.Node
 	// needsFailed says that a node needs an edition which has failed in some cluster.
@@ -56,31 +64,26 @@ type laggard struct {
 	image  string         // of its new disk; empty while there is none to be had
 }
 
-func (a *Patch) propose(r *round) (*Proposal, error) {
-	v := r.state.View()
-	res, ok := v.Reservation(a.ID)
-	if !ok || !Patches(v, &res) {
-		return nil, ErrNothingToDo
-	}
-	p := &patcher{round: r, v: v, r: &res, pace: v.PatchPace(), trials: a.Trials, was: &res.Patching}
+// step returns the command that records the next step.
+func (p *patcher) step() (fsm.Command, error) {
 	p.findLaggards()
 	p.keepRenewals()
 	p.planRestart(p.planDrops())
 	p.planTurns()
 	slices.SortFunc(p.next.Turns, func(a, b model.PatchTurn) int { return cmp.Compare(a.Node, b.Node) })
 	p.planWarnings()
-	if reflect.DeepEqual(p.next, res.Patching) {
+	if reflect.DeepEqual(p.next, p.r.Patching) {
 		return nil, ErrNothingToDo
 	}
-	cmd := fsm.PatchStep{ID: res.ID, Modified: res.Modified, Patching: p.next, Why: p.why}
-	if front := &res.Nodes[0]; p.next.Cleared(front) && !p.was.Cleared(front) {
-		disks, err := NewDisks(res.ID, []string{front.Name})
+	cmd := fsm.PatchStep{ID: p.r.ID, Modified: p.r.Modified, Patching: p.next, Why: p.why}
+	if front := &p.r.Nodes[0]; p.next.Cleared(front) && !p.was.Cleared(front) {
+		disks, err := NewDisks(p.r.ID, []string{front.Name})
 		if err != nil {
 			return nil, err
 		}
 		cmd.Disk = disks[0].Disk
 	}
-	return &Proposal{Steps: []Step{{Command: cmd}}}, nil
+	return cmd, nil
 }
 
 // Patches reports whether the policy patchWithin applies to a cluster now.
@@ -119,14 +122,14 @@ func (p *patcher) findLaggards() {
 
 // exemptions returns a function that says why vcn does not renew a node by itself, or returns "".
 func (p *patcher) exemptions() func(*model.Node) api.PatchCause {
-	r, catalog := p.r, p.Catalog(p.r.Project)
+	r, catalog := p.r, p.planner.Catalog(p.r.Project)
 	return func(n *model.Node) api.PatchCause {
 		rolls, _ := p.v.Software(r, n)
 		isFrontend := n.Role == api.RoleFrontend
 		switch {
 		case !catalog.HasAbility(rolls, guestapi.Inventory):
 			return api.PatchOldRolls
-		case isFrontend && p.FrontendStays(p.v, r) != "":
+		case isFrontend && p.planner.FrontendStays(p.v, r) != "":
 			return api.PatchFrontendStays
 		case isFrontend && r.HasOpenRun():
 			return api.PatchRun
@@ -148,7 +151,7 @@ func (p *patcher) cannotKeep(n *model.Node) string {
 	if p.was.Cleared(n) {
 		return ""
 	}
-	if unkept := p.UnkeptDisks(p.r, []*model.Node{n}, p.now); len(unkept) > 0 {
+	if unkept := p.planner.UnkeptDisks(p.r, []*model.Node{n}, p.now); len(unkept) > 0 {
 		return unkept[0].Why
 	}
 	return ""

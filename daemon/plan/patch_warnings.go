@@ -55,7 +55,7 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 	case api.PatchOldRolls:
 		return lacks + ", and the rolls there are too old to say what a new disk would drop. So vcn renews nothing by itself. To do it: vcnctl node reinstall " + name + " NODE"
 	case api.PatchFrontendStays:
-		return lacks + ", which cannot get a new disk: " + p.FrontendStays(p.v, p.r) + ". A new kernel needs a new cluster"
+		return lacks + ", which cannot get a new disk: " + p.planner.FrontendStays(p.v, p.r) + ". A new kernel needs a new cluster"
 	case api.PatchRun:
 		return lacks + ". vcn does not restart it, because that would end the run"
 	case api.PatchNetboot:
@@ -72,7 +72,7 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 
 // PatchWarning tells the owner of a cluster that comes back what the policy patchWithin will do to it. It is empty if
 // that is nothing, and the cluster lacks no known update.
-func (p *Planner) PatchWarning(v *fsm.View, r *model.Reservation, start, end time.Time) string {
+func PatchWarning(planner *Planner, v *fsm.View, r *model.Reservation, start, end time.Time) string {
 	pace := v.PatchPace()
 	if pace.Within == 0 || r.Spec.Image != "" {
 		return ""
@@ -81,11 +81,14 @@ func (p *Planner) PatchWarning(v *fsm.View, r *model.Reservation, start, end tim
 	known := start
 	for i := range r.Nodes {
 		if updates := v.Updates(&r.Nodes[i]); updates.Count() > 0 {
-			lacking, known = append(lacking, r.Nodes[i].Name), earliest(known, updates.Since)
+			lacking = append(lacking, r.Nodes[i].Name)
+			if updates.Since.Before(known) {
+				known = updates.Since
+			}
 		}
 	}
 	rolls, _ := v.Software(r, &r.Nodes[0])
-	renews := p.Catalog(r.Project).HasAbility(rolls, guestapi.Inventory) && pace.Deadline(known, start).Before(end)
+	renews := planner.Catalog(r.Project).HasAbility(rolls, guestapi.Inventory) && pace.Deadline(known, start).Before(end)
 	switch {
 	case renews:
 		return fmt.Sprintf("this site gives nodes their updates within %s. Once the cluster runs, workers that lack some get new disks between jobs, "+

@@ -17,6 +17,17 @@ type Ask interface {
 	propose(r *round) (*Proposal, error)
 }
 
+// Decide is an Ask for one command that takes no capacity, so that other packages can plan. It gets the latest state.
+type Decide func(v *fsm.View, now time.Time) (fsm.Command, error)
+
+func (decide Decide) propose(r *round) (*Proposal, error) {
+	cmd, err := decide(r.state.View(), r.now)
+	if err != nil {
+		return nil, err
+	}
+	return &Proposal{Steps: []Step{{Command: cmd}}}, nil
+}
+
 // round is one attempt to plan.
 type round struct {
 	*Planner

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/patch"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -63,7 +64,7 @@ func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api
 	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if text := plan.PatchWarning(c.planner, v, &r, shown.Start, shown.End); err == nil && text != "" {
+	if text := patch.Warning(c.planner, v, &r, shown.Start, shown.End); err == nil && text != "" {
 		shown.Warning = strings.TrimPrefix(shown.Warning+"; "+text, "; ")
 	}
 	if lost := v.LostDataText(&r); err == nil && lost != "" {

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/homeguard"
+	"vcn/daemon/patch"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -42,12 +43,12 @@ func (t *patchTask) round(ctx context.Context, v *fsm.View) (next Next, err erro
 		return Next{}, nil
 	}
 	t.checkImages(ctx, v, pace)
-	trials := plan.NewTrials(v, t.last)
+	trials := patch.NewTrials(v, t.last)
 	for r := range v.EachReservation() {
-		if !plan.Patches(v, r) {
+		if !patch.Applies(v, r) {
 			continue
 		}
-		_, failed := t.c.carryOut(ctx, plan.NextPatch(t.c.planner, r.ID, trials))
+		_, failed := t.c.carryOut(ctx, patch.Next(t.c.planner, r.ID, trials))
 		if failed != nil && !errors.Is(failed, plan.ErrNothingToDo) && !errors.Is(failed, fsm.ErrChanged) {
 			err = errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 		}
@@ -90,7 +91,7 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 		}
 	}
 	want := ""
-	if _, conflict := plan.RestartConflict(v, nodes, at); conflict != "" {
+	if _, conflict := patch.RestartConflict(v, nodes, at); conflict != "" {
 		want = "another time, because " + conflict
 	}
 	if at.After(restart.Latest) && at.After(now) {
@@ -105,7 +106,7 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 
 // PatchWarning says what the policy patchWithin will do to a cluster that is resumed, or returns "".
 func (c *Control) PatchWarning(r *model.Reservation) string {
-	return plan.PatchWarning(c.planner, c.cfg.State.View(), r, r.Start, r.End)
+	return patch.Warning(c.planner, c.cfg.State.View(), r, r.Start, r.End)
 }
 
 // restartMessages returns the mails about a restart that vcn has decided on, for updates or after lost writes. The owner

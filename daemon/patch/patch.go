@@ -1,4 +1,4 @@
-package plan
+package patch
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/rolls/guestapi"
@@ -23,13 +24,13 @@ const (
 	backWithin = 3 * model.StallAfter
 )
 
-// NextPatch asks for the next step that brings a cluster its updates. The error of the plan is ErrNothingToDo if there
+// Next asks for the next step that brings a cluster its updates. The error of the plan is plan.ErrNothingToDo if there
 // is none.
-func NextPatch(planner *Planner, reservation string, trials *Trials) Ask {
-	return Decide(func(v *fsm.View, now time.Time) (fsm.Command, error) {
+func Next(planner *plan.Planner, reservation string, trials *Trials) plan.Ask {
+	return plan.Decide(func(v *fsm.View, now time.Time) (fsm.Command, error) {
 		r, ok := v.Reservation(reservation)
-		if !ok || !Patches(v, &r) {
-			return nil, ErrNothingToDo
+		if !ok || !Applies(v, &r) {
+			return nil, plan.ErrNothingToDo
 		}
 		p := &patcher{planner: planner, now: now, v: v, r: &r, pace: v.PatchPace(), trials: trials, was: &r.Patching}
 		return p.step()
@@ -38,7 +39,7 @@ func NextPatch(planner *Planner, reservation string, trials *Trials) Ask {
 
 // patcher works out one step of one cluster.
 type patcher struct {
-	planner *Planner
+	planner *plan.Planner
 	now     time.Time
 	v       *fsm.View
 	r       *model.Reservation
@@ -73,11 +74,11 @@ func (p *patcher) step() (fsm.Command, error) {
 	slices.SortFunc(p.next.Turns, func(a, b model.PatchTurn) int { return cmp.Compare(a.Node, b.Node) })
 	p.planWarnings()
 	if reflect.DeepEqual(p.next, p.r.Patching) {
-		return nil, ErrNothingToDo
+		return nil, plan.ErrNothingToDo
 	}
 	cmd := fsm.PatchStep{ID: p.r.ID, Modified: p.r.Modified, Patching: p.next, Why: p.why}
 	if front := &p.r.Nodes[0]; p.next.Cleared(front) && !p.was.Cleared(front) {
-		disks, err := NewDisks(p.r.ID, []string{front.Name})
+		disks, err := plan.NewDisks(p.r.ID, []string{front.Name})
 		if err != nil {
 			return nil, err
 		}
@@ -86,8 +87,8 @@ func (p *patcher) step() (fsm.Command, error) {
 	return cmd, nil
 }
 
-// Patches reports whether the policy patchWithin applies to a cluster now.
-func Patches(v *fsm.View, r *model.Reservation) bool {
+// Applies reports whether the policy patchWithin applies to a cluster now.
+func Applies(v *fsm.View, r *model.Reservation) bool {
 	usable := r.State == api.StateReady || r.State == api.StateActive
 	return usable && !r.OnDemand() && v.PatchPace().Within > 0
 }
@@ -184,4 +185,11 @@ func (p *patcher) unread(told, due time.Time) bool {
 // afterNotice returns the earliest time of what is announced now.
 func (p *patcher) afterNotice() time.Time {
 	return p.now.Add(p.pace.Notice() + time.Second).Truncate(time.Second).UTC()
+}
+
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }

@@ -1,10 +1,11 @@
-package plan
+package patch
 
 import (
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -145,7 +146,7 @@ func (p *patcher) pickTime(nodes []*model.Node, earliest, latestStart time.Time)
 
 func (p *patcher) firstFreeTime(nodes []*model.Node, from time.Time, hours api.DailyHours) time.Time {
 	for {
-		at := hours.Next(from, 0, Zone(p.r.Zone)).Add(time.Second - 1).Truncate(time.Second).UTC()
+		at := hours.Next(from, 0, plan.Zone(p.r.Zone)).Add(time.Second - 1).Truncate(time.Second).UTC()
 		over, what := RestartConflict(p.v, nodes, at)
 		if what == "" {
 			return at

@@ -1,10 +1,11 @@
-package plan
+package patch
 
 import (
 	"fmt"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
@@ -70,9 +71,9 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 	return lacks + ". vcn renews no node while it or its frontend is stopped"
 }
 
-// PatchWarning tells the owner of a cluster that comes back what the policy patchWithin will do to it. It is empty if
+// Warning tells the owner of a cluster that comes back what the policy patchWithin will do to it. It is empty if
 // that is nothing, and the cluster lacks no known update.
-func PatchWarning(planner *Planner, v *fsm.View, r *model.Reservation, start, end time.Time) string {
+func Warning(planner *plan.Planner, v *fsm.View, r *model.Reservation, start, end time.Time) string {
 	pace := v.PatchPace()
 	if pace.Within == 0 || r.Spec.Image != "" {
 		return ""

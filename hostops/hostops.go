@@ -165,7 +165,7 @@ type Domains interface {
 	Send(ctx context.Context, reservation, node string, link Outgoing) (pausedAt time.Time, err error)
 	// Receive makes a paused copy of the machine that Send wrote, on a processor like the one it had. The
 	// copy opens its disks, and writes nothing before Resume. Without an error the original is paused for
-	// sure, since pausedAt if its host says so. After an error there is no copy, and the text has the
+	// sure, since pausedAt. After an error there is no copy, and the text has the
 	// reason of a Send that gave up. ErrBusy: the node has a process here.
 	Receive(ctx context.Context, s DomainSpec, link Incoming) (pausedAt time.Time, err error)
 	// Resume lets a machine go on that Send, Receive or Mirrors.Hold has left paused; Ensure does not. One that

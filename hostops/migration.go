@@ -11,8 +11,8 @@ import (
 type Outgoing struct {
 	Memory  io.Writer
 	Answers io.Reader
-	// Channel returns a further connection, as soon as the new host opens the one with that number. It is nil if that host
-	// runs release 0.5. Numbers are below ChannelsMax.
+	// Channel returns a further connection, as soon as the new host opens the one with that number. Numbers
+	// are below ChannelsMax.
 	Channel func(ctx context.Context, number int) (io.WriteCloser, error)
 	// PauseMax is how long the copy may keep the machine paused.
 	PauseMax time.Duration
@@ -22,7 +22,7 @@ type Outgoing struct {
 type Incoming struct {
 	Memory  io.ReadCloser
 	Answers io.WriteCloser
-	// Channel opens a further connection. It is nil if the old host runs release 0.5.
+	// Channel opens a further connection.
 	Channel func(ctx context.Context, number int) (io.ReadCloser, error)
 }
 

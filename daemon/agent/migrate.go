@@ -35,9 +35,6 @@ const (
 	offerEvery    = 500 * time.Millisecond
 
 	progressBytes = 64 << 20
-	// copiesMax is how many times its size a host of release 0.5 may send a memory. Such a host never gives up, and
-	// slows the node down meanwhile.
-	copiesMax = 5
 )
 
 // ErrNoOffer is the answer of a host that sends no memory for a ticket, or not yet.
@@ -215,19 +212,13 @@ func receiveNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 // receiveMemory makes the copy of a node, and says how far it is.
 func receiveMemory(ctx context.Context, d hostops.Domains, spec hostops.DomainSpec, link hostops.Incoming, progress func(string)) (pausedAt time.Time, err error) {
 	count := &byteCount{progress: progress}
-	limited := &io.LimitedReader{R: link.Memory, N: copiesMax * spec.MemoryBytes}
-	link.Memory = counted{limited, link.Memory, count}
-	if open := link.Channel; open != nil {
-		link.Channel = func(ctx context.Context, number int) (io.ReadCloser, error) {
-			channel, err := open(ctx, number)
-			return counted{channel, channel, count}, err
-		}
+	link.Memory = counted{link.Memory, count}
+	open := link.Channel
+	link.Channel = func(ctx context.Context, number int) (io.ReadCloser, error) {
+		channel, err := open(ctx, number)
+		return counted{channel, count}, err
 	}
-	pausedAt, err = d.Receive(ctx, spec, link)
-	if err != nil && limited.N == 0 {
-		err = fmt.Errorf("it changes its memory faster than the network copies it: %d times its %d MiB were not enough", copiesMax, spec.MemoryBytes>>20)
-	}
-	return pausedAt, err
+	return d.Receive(ctx, spec, link)
 }
 
 // openMemory asks the old host until it has heard of the migration, too.
@@ -263,13 +254,12 @@ func (c *byteCount) add(n int64) {
 
 // counted is one such connection.
 type counted struct {
-	io.Reader
-	io.Closer
+	io.ReadCloser
 	count *byteCount
 }
 
 func (c counted) Read(b []byte) (int, error) {
-	n, err := c.Reader.Read(b)
+	n, err := c.ReadCloser.Read(b)
 	c.count.add(int64(n))
 	return n, err
 }

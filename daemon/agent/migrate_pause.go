@@ -13,7 +13,7 @@ import (
 // migrationPause is the last time for which a migration has paused a node. Only an event depends on it, so it is not
 // kept over a restart of vcnd. Agent.mu guards it.
 type migrationPause struct {
-	since  time.Time // zero if there was no pause, if nobody knows its start, and once it is over
+	since  time.Time // zero if there was no pause, and once it is over
 	failed bool      // the copy has failed, so the hypervisor may resume the node unasked
 	text   string    // see model.Object.Pause
 }

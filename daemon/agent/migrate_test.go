@@ -198,30 +198,6 @@ func TestBrokenStreamFailsTheMigration(t *testing.T) {
 	})
 }
 
-// restless is a node whose memory changes for ever, and a hypervisor that waits for its end.
-type restless struct {
-	hostops.Domains
-	sent int64
-}
-
-func (r *restless) Read(b []byte) (int, error) {
-	r.sent += int64(len(b))
-	return len(b), nil
-}
-
-func (*restless) Receive(_ context.Context, _ hostops.DomainSpec, link hostops.Incoming) (time.Time, error) {
-	_, err := io.Copy(io.Discard, link.Memory)
-	return time.Time{}, errors.Join(err, io.ErrUnexpectedEOF)
-}
-
-func TestEndlessCopyFromAHostOfTheLastReleaseIsGivenUp(t *testing.T) {
-	node := &restless{}
-	_, err := receiveMemory(t.Context(), node, hostops.DomainSpec{MemoryBytes: 256 << 20}, hostops.Incoming{Memory: io.NopCloser(node)}, func(string) {})
-	if err == nil || !strings.Contains(err.Error(), "faster than the network copies it: 5 times its 256 MiB") || node.sent != 5*256<<20 {
-		t.Errorf("after %d MiB: %v", node.sent>>20, err)
-	}
-}
-
 func TestReferenceSiteHasTimeForItsSlowestMigration(t *testing.T) {
 	const gigabit = 110 << 20
 	copying := time.Duration(precopy.LiveCopiesMax*refsite.WorkerMemoryBytes/gigabit) * time.Second

@@ -17,7 +17,7 @@ const (
 	// pathMemory is where hosts fetch the memories of nodes that migrate: POST {ticket}. Both bodies are
 	// under way at the same time, which HTTP/2 allows.
 	pathMemory = "/internal/memories/"
-	// headerChannels is in the request and in its answer if both hosts have channels. Release 0.5 has none.
+	// headerChannels is in the request and in its answer. A host of release 0.6 uses no channels without it.
 	headerChannels = "Vcn-Channels"
 )
 
@@ -37,13 +37,10 @@ func (f Fetcher) Memory(ctx context.Context, host, ticket string) (hostops.Incom
 		res.Body.Close()
 		return hostops.Incoming{}, fmt.Errorf("ask for its memory: host %s answered %s", host, res.Status)
 	}
-	link := hostops.Incoming{Memory: res.Body, Answers: answers}
-	if res.Header.Get(headerChannels) == channelProtocol {
-		link.Channel = func(ctx context.Context, number int) (io.ReadCloser, error) {
-			return f.openChannel(ctx, host, ticket, number)
-		}
+	openChannel := func(ctx context.Context, number int) (io.ReadCloser, error) {
+		return f.openChannel(ctx, host, ticket, number)
 	}
-	return link, nil
+	return hostops.Incoming{Memory: res.Body, Answers: answers, Channel: openChannel}, nil
 }
 
 func (s Server) serveMemory(w http.ResponseWriter, r *http.Request) {
@@ -51,18 +48,15 @@ func (s Server) serveMemory(w http.ResponseWriter, r *http.Request) {
 	ended := make(chan struct{})
 	ticket := r.PathValue("ticket")
 	err := s.Memories.SendMemory(r.Context(), ticket, func(ctx context.Context) hostops.Outgoing {
-		link := hostops.Outgoing{Memory: stream, Answers: r.Body}
-		if r.Header.Get(headerChannels) == channelProtocol {
-			link.Channel = s.fetches.admit(ctx, fetcher{hostroute.SenderOf(r.Context()).Host, ticket}).await
-			w.Header().Set(headerChannels, channelProtocol)
-		}
+		fetch := s.fetches.admit(ctx, fetcher{hostroute.SenderOf(r.Context()).Host, ticket})
+		w.Header().Set(headerChannels, channelProtocol)
 		w.Header().Set("Content-Type", "application/octet-stream")
 		_ = stream.Flush() // if this fails, so does the next write
 		context.AfterFunc(ctx, func() {
 			defer close(ended)
 			_ = stream.SetWriteDeadline(time.Now().Add(lastWriteMax))
 		})
-		return link
+		return hostops.Outgoing{Memory: stream, Answers: r.Body, Channel: fetch.await}
 	})
 	if errors.Is(err, agent.ErrNoOffer) {
 		http.Error(w, err.Error(), http.StatusNotFound)

@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// BenchmarkMigrationStream carries a memory over the loopback: on a channel, in the stream of release 0.5, and on a plain
-// TLS connection. The CPU time is that of both ends. "alone" has the bytes come from and go to memory. With "sockets" all
-// three also relay them between sockets like those of QEMU, whose side of these is counted too.
+// BenchmarkMigrationStream carries a memory over the loopback: on a channel, and on a plain TLS connection. The CPU time
+// is that of both ends. "alone" has the bytes come from and go to memory. With "sockets" both also relay them between
+// sockets like those of QEMU, whose side of these is counted too.
 func BenchmarkMigrationStream(b *testing.B) {
 	bytes := int64(512 << 20)
 	if testing.Short() {
@@ -24,20 +24,18 @@ func BenchmarkMigrationStream(b *testing.B) {
 	}
 	for _, name := range []string{"alone", "sockets"} {
 		b.Run(name, func(b *testing.B) {
-			var plain, channel, released cost
+			var plain, channel cost
 			for b.Loop() {
 				plain.add(b, bytes, name == "sockets", copyPlainly)
-				channel.add(b, bytes, name == "sockets", migrating(false))
-				released.add(b, bytes, name == "sockets", migrating(true))
+				channel.add(b, bytes, name == "sockets", migrate)
 			}
 			gib := float64(bytes) * float64(b.N) / (1 << 30)
 			b.ReportMetric(0, "ns/op")
-			for prefix, c := range map[string]cost{"": channel, "TLS-": plain, "0.5-": released} {
+			for prefix, c := range map[string]cost{"": channel, "TLS-": plain} {
 				b.ReportMetric(gib/c.cpu.Seconds(), prefix+"GiB/cpu-s")
 				b.ReportMetric(gib/c.clock.Seconds(), prefix+"GiB/s")
 			}
 			b.ReportMetric(plain.cpu.Seconds()/channel.cpu.Seconds(), "of-TLS")
-			b.ReportMetric(plain.cpu.Seconds()/released.cpu.Seconds(), "0.5-of-TLS")
 		})
 	}
 }
@@ -45,11 +43,9 @@ func BenchmarkMigrationStream(b *testing.B) {
 // carrier copies one socket of QEMU to another, and closes both.
 type carrier func(b *testing.B, from, to io.ReadWriteCloser)
 
-func migrating(lastRelease bool) carrier {
-	return func(b *testing.B, from, to io.ReadWriteCloser) {
-		_, err := newHostPair(b, sending(from), lastRelease).receive(b.Context(), to)
-		must(b, err)
-	}
+func migrate(b *testing.B, from, to io.ReadWriteCloser) {
+	_, err := newHostPair(b, sending(from)).receive(b.Context(), to)
+	must(b, err)
 }
 
 func copyPlainly(b *testing.B, from, to io.ReadWriteCloser) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
@@ -59,8 +58,8 @@ type hostPair struct {
 	asker   atomic.Value // the id of the host whose requests arrive
 }
 
-// newHostPair starts the old host. With lastRelease it does not understand the header that asks for channels.
-func newHostPair(tb testing.TB, memories Memories, lastRelease bool) *hostPair {
+// newHostPair starts the old host.
+func newHostPair(tb testing.TB, memories Memories) *hostPair {
 	p := &hostPair{}
 	p.asker.Store("new")
 	mux := hostroute.NewMux(func(*http.Request) (hostroute.Sender, bool) {
@@ -68,10 +67,10 @@ func newHostPair(tb testing.TB, memories Memories, lastRelease bool) *hostPair {
 	})
 	Server{Memories: memories, Log: slog.New(slog.DiscardHandler)}.Register(mux)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if lastRelease {
-			r.Header.Del(headerChannels)
-		}
 		mux.ServeHTTP(w, r)
+		if r.Method == http.MethodPost && (r.Header.Get("Vcn-Channels") != "vcn-memory" || w.Header().Get("Vcn-Channels") != "vcn-memory") {
+			tb.Error("a host of release 0.6 would use no channels, because a header is missing")
+		}
 	}))
 	s.EnableHTTP2, s.TLS = true, &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
 	s.StartTLS()
@@ -130,7 +129,7 @@ func TestEachSocketOfQEMUArrivesWholeAndInItsPlace(t *testing.T) {
 	for i := range want {
 		from, to = append(from, writing(bytes.NewReader(want[i]))), append(to, reading(&got[i]))
 	}
-	pausedAt, err := newHostPair(t, sending(from...), false).receive(t.Context(), to...)
+	pausedAt, err := newHostPair(t, sending(from...)).receive(t.Context(), to...)
 	if err != nil || time.Since(pausedAt) < time.Minute || pausedAt.IsZero() {
 		t.Fatalf("paused at %v, want a minute ago; %v", pausedAt, err)
 	}
@@ -164,13 +163,13 @@ func TestMemoryIsNotWholeIfAChannelEndsEarly(t *testing.T) {
 		}
 		return sending(writing(bytes.NewReader(randomBytes(1<<20))))(ctx, link)
 	}
-	if _, err := newHostPair(t, sendFunc(send), false).receive(t.Context(), reading(io.Discard)); !errors.Is(err, io.EOF) {
+	if _, err := newHostPair(t, sendFunc(send)).receive(t.Context(), reading(io.Discard)); !errors.Is(err, io.EOF) {
 		t.Errorf("the new host says %v", err)
 	}
 }
 
 func TestChannelIsOnlyForTheHostThatFetchesTheMemory(t *testing.T) {
-	p := newHostPair(t, source{}, false)
+	p := newHostPair(t, source{})
 	refused := func(what, ticket string, number int) {
 		t.Helper()
 		if _, err := p.openChannel(t.Context(), p.address, ticket, number); err == nil || !strings.Contains(err.Error(), "404") {
@@ -195,47 +194,4 @@ func TestChannelIsOnlyForTheHostThatFetchesTheMemory(t *testing.T) {
 	}
 	defer channel.Close()
 	refused("a second time", "t1", 0)
-}
-
-// releasedFrame is what release 0.5 writes and reads.
-type releasedFrame struct {
-	Definition string
-	Memory     []byte
-	Paused     bool
-}
-
-func TestMemoryArrivesFromAHostOfTheLastRelease(t *testing.T) {
-	want := randomBytes(256 << 10)
-	send := func(_ context.Context, link hostops.Outgoing) error {
-		out := gob.NewEncoder(link.Memory)
-		return errors.Join(out.Encode(releasedFrame{Definition: "<domain/>"}), out.Encode(releasedFrame{Memory: want}), out.Encode(releasedFrame{Paused: true}))
-	}
-	var got bytes.Buffer
-	pausedAt, err := newHostPair(t, sendFunc(send), true).receive(t.Context(), reading(&got))
-	if err != nil || !bytes.Equal(got.Bytes(), want) || !pausedAt.IsZero() {
-		t.Errorf("%d bytes have arrived, paused at %v; %v", got.Len(), pausedAt, err)
-	}
-}
-
-func TestMemoryReachesAHostOfTheLastRelease(t *testing.T) {
-	want := randomBytes(1 << 20)
-	p := newHostPair(t, sending(writing(bytes.NewReader(want))), false)
-	silence, answers := io.Pipe()
-	defer answers.Close()
-	res, err := p.HTTPClient("").Post("https://"+p.address+"/internal/memories/t1", "", silence)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	var all releasedFrame
-	for in := gob.NewDecoder(res.Body); !all.Paused; {
-		var f releasedFrame
-		if err := in.Decode(&f); err != nil {
-			t.Fatal(err)
-		}
-		all = releasedFrame{all.Definition + f.Definition, append(all.Memory, f.Memory...), f.Paused}
-	}
-	if all.Definition != "<domain/>" || !bytes.Equal(all.Memory, want) {
-		t.Errorf("it has got %q and %d bytes", all.Definition, len(all.Memory))
-	}
 }

@@ -17,8 +17,6 @@ type Link struct {
 	PauseMax       time.Duration // default: Patience
 	// Breaks is asked before each write, with the bytes that will have passed then. True cuts all connections.
 	Breaks func(passed int64) bool
-	// LastRelease has each host take the other for one of release 0.5.
-	LastRelease bool
 
 	// These are results.
 	SenderPausedAt, ReceiverPausedAt time.Time
@@ -44,17 +42,15 @@ func (l *Link) Migrate(ctx context.Context, from, to hostops.Domains, s hostops.
 	back, answers := pipe()
 	out := hostops.Outgoing{Memory: wire{memoryEnd, l}, Answers: back, PauseMax: cmp.Or(l.PauseMax, Patience)}
 	in := hostops.Incoming{Memory: memory, Answers: answers}
-	if !l.LastRelease {
-		var readers [hostops.ChannelsMax]*io.PipeReader
-		var writers [hostops.ChannelsMax]*io.PipeWriter
-		for i := range readers {
-			readers[i], writers[i] = pipe()
-		}
-		out.Channel = func(_ context.Context, i int) (io.WriteCloser, error) { return wire{writers[i], l}, nil }
-		in.Channel = func(_ context.Context, i int) (io.ReadCloser, error) {
-			l.Channels.Add(1)
-			return readers[i], nil
-		}
+	var readers [hostops.ChannelsMax]*io.PipeReader
+	var writers [hostops.ChannelsMax]*io.PipeWriter
+	for i := range readers {
+		readers[i], writers[i] = pipe()
+	}
+	out.Channel = func(_ context.Context, i int) (io.WriteCloser, error) { return wire{writers[i], l}, nil }
+	in.Channel = func(_ context.Context, i int) (io.ReadCloser, error) {
+		l.Channels.Add(1)
+		return readers[i], nil
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {

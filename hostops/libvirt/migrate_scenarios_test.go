@@ -102,7 +102,6 @@ func TestGuestThatOutrunsItsLinkMovesWithAllItsPages(t *testing.T) {
 	startRestless(t, g.from, &g.spec)
 
 	g.move("on one channel", &hosttest.Link{BytesPerSecond: rate}, 1)
-	g.move("in the stream of release 0.5", &hosttest.Link{BytesPerSecond: rate, LastRelease: true}, 0)
 	g.failInEachWay(rate)
 
 	g.from.streams = func(int64) int { return streams }
@@ -110,8 +109,8 @@ func TestGuestThatOutrunsItsLinkMovesWithAllItsPages(t *testing.T) {
 	t.Log("with multifd")
 	g.failInEachWay(rate)
 	g.move("on several channels", &hosttest.Link{BytesPerSecond: rate}, 1+streams)
-	g.from.liveFrom = math.MaxUint64
-	g.move("paused for the whole copy, to a host of release 0.5", &hosttest.Link{BytesPerSecond: rate, LastRelease: true}, 0)
+	g.from.liveFrom, g.from.streams = math.MaxUint64, func(int64) int { return 1 }
+	g.move("paused for the whole copy", &hosttest.Link{BytesPerSecond: rate}, 1)
 }
 
 // failInEachWay has migrations fail, most of them during the pause.

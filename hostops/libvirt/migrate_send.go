@@ -78,7 +78,7 @@ func (d *Driver) Send(ctx context.Context, reservation, node string, link hostop
 	return pausedAt, err
 }
 
-// run copies a machine, on several connections if both hosts can.
+// run copies a machine, on several connections if both hosts have the same series of QEMU.
 func (p *departure) run(ctx context.Context, have *found) error {
 	d := p.d
 	version, err := p.c.ConnectGetVersion()

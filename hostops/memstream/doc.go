@@ -5,8 +5,5 @@
 //	Memory    old ─▶ new   frames in gob: the definition and the number of channels; at the end Paused or Failure
 //	channel   old ─▶ new   one socket of QEMU, as chunks: length (4 bytes), bytes. Length 0 ends it
 //
-// A host of release 0.5 has no channels, and does not name its hypervisor. QEMU then has one socket, which is carried in
-// the frames.
-//
 // Decisions: docs/design/migration.md.
 package memstream

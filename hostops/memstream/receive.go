@@ -23,18 +23,16 @@ type Receiver struct {
 
 // NewReceiver names this host's hypervisor to the old host, and reads what that is about to send.
 func NewReceiver(link hostops.Incoming, hypervisor uint64) (*Receiver, error) {
-	if link.Channel != nil {
-		_ = binary.Write(link.Answers, binary.BigEndian, hypervisor) // if this fails, the first frame may say why
-	}
+	_ = binary.Write(link.Answers, binary.BigEndian, hypervisor) // if this fails, the first frame may say why
 	r := &Receiver{link: link, frames: gob.NewDecoder(link.Memory)}
 	var first frame
 	if err := r.next(&first); err != nil {
 		return nil, err
 	}
-	if first.Channels > hostops.ChannelsMax || first.Channels > 0 != (link.Channel != nil) {
+	if first.Channels < 1 || first.Channels > hostops.ChannelsMax {
 		return nil, fmt.Errorf("%w: the old host offers %d channels", hostops.ErrInvalid, first.Channels)
 	}
-	r.Definition, r.Sockets = first.Definition, max(first.Channels, 1)
+	r.Definition, r.Sockets = first.Definition, first.Channels
 	return r, nil
 }
 
@@ -52,7 +50,7 @@ func (r *Receiver) next(f *frame) error {
 }
 
 // Copy feeds the sockets of the new QEMU, the main one first, and closes them. It succeeds if all that was sent has
-// arrived, and the old host has said that its machine stays paused. pausedAt is zero if that host does not say since when.
+// arrived, and the old host has said that its machine stays paused.
 func (r *Receiver) Copy(ctx context.Context, sockets []io.ReadWriteCloser) (pausedAt time.Time, err error) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -60,21 +58,19 @@ func (r *Receiver) Copy(ctx context.Context, sockets []io.ReadWriteCloser) (paus
 	defer fail(nil)
 	for number, socket := range sockets {
 		context.AfterFunc(ctx, func() { socket.Close() })
-		if r.link.Channel != nil {
-			wg.Go(func() {
-				if err := r.copyChannel(ctx, number, socket); err != nil {
-					fail(fmt.Errorf("read its memory: %w", err))
-				}
-			})
-		}
+		wg.Go(func() {
+			if err := r.copyChannel(ctx, number, socket); err != nil {
+				fail(fmt.Errorf("read its memory: %w", err))
+			}
+		})
 	}
 	go func() {
 		// The old process would wait for ever for the last answer of one that has died.
 		_, _ = io.Copy(r.link.Answers, sockets[0])
 		r.link.Answers.Close()
 	}()
-	// After a channel has failed, the old host fails too. Its reason says more, so the frames are read to their end.
-	if pausedAt, err = r.copyFrames(sockets[0]); err != nil {
+	// After a channel has failed, the old host fails too. Its reason says more, so its last frame is read first.
+	if pausedAt, err = r.awaitPause(); err != nil {
 		return time.Time{}, err
 	}
 	wg.Wait()
@@ -91,19 +87,14 @@ func (r *Receiver) copyChannel(ctx context.Context, number int, qemu io.Writer) 
 	return readChunks(qemu, channel)
 }
 
-func (r *Receiver) copyFrames(qemu io.Writer) (pausedAt time.Time, err error) {
-	for b := make([]byte, 0, lengthBytes+chunkBytes); ; {
-		f := frame{Memory: b}
-		switch err := r.next(&f); {
-		case err != nil:
-			return time.Time{}, err
-		case f.Paused && f.PausedFor == 0:
-			return time.Time{}, nil
-		case f.Paused:
-			return time.Now().Add(-f.PausedFor), nil
-		}
-		if _, err := qemu.Write(f.Memory); err != nil {
-			return time.Time{}, err
-		}
+// awaitPause reads the old host's last frame, and returns since when its machine is paused.
+func (r *Receiver) awaitPause() (time.Time, error) {
+	var last frame
+	if err := r.next(&last); err != nil {
+		return time.Time{}, err
 	}
+	if !last.Paused {
+		return time.Time{}, fmt.Errorf("%w: the old host does not say that its machine stays paused", hostops.ErrInvalid)
+	}
+	return time.Now().Add(-last.PausedFor), nil
 }

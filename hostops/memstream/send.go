@@ -20,7 +20,7 @@ const endPatience = 15 * time.Second
 
 // Sender is the old host's part. Its user calls Copy once, and then End or Fail.
 type Sender struct {
-	// Hypervisor is what the new host has passed to NewReceiver. It is 0 for a host of release 0.5.
+	// Hypervisor is what the new host has passed to NewReceiver.
 	Hypervisor uint64
 
 	link   hostops.Outgoing
@@ -30,17 +30,14 @@ type Sender struct {
 // NewSender waits until the new host has named its hypervisor.
 func NewSender(link hostops.Outgoing) (*Sender, error) {
 	s := &Sender{link: link, frames: gob.NewEncoder(link.Memory)}
-	if link.Channel != nil {
-		if err := binary.Read(link.Answers, binary.BigEndian, &s.Hypervisor); err != nil {
-			return nil, fmt.Errorf("read the greeting of the new host: %w", err)
-		}
+	if err := binary.Read(link.Answers, binary.BigEndian, &s.Hypervisor); err != nil {
+		return nil, fmt.Errorf("read the greeting of the new host: %w", err)
 	}
 	return s, nil
 }
 
 // Copy sends the machine's definition, and then what QEMU writes to its sockets, until these end. The main socket comes
-// first, and is the only one for a host of release 0.5. If a connection fails or ctx ends, Copy calls abort, which must
-// end QEMU's migration and close the sockets.
+// first. If a connection fails or ctx ends, Copy calls abort, which must end QEMU's migration and close the sockets.
 func (s *Sender) Copy(ctx context.Context, definition string, sockets []io.ReadWriteCloser, abort func()) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -62,11 +59,7 @@ func (s *Sender) Copy(ctx context.Context, definition string, sockets []io.ReadW
 }
 
 func (s *Sender) copySockets(ctx context.Context, definition string, sockets []io.ReadWriteCloser, fail func(error)) {
-	first := frame{Definition: definition}
-	if s.link.Channel != nil {
-		first.Channels = len(sockets)
-	}
-	if err := s.frames.Encode(first); err != nil {
+	if err := s.frames.Encode(frame{Definition: definition, Channels: len(sockets)}); err != nil {
 		fail(err)
 		return
 	}
@@ -88,15 +81,6 @@ func (s *Sender) copySockets(ctx context.Context, definition string, sockets []i
 }
 
 func (s *Sender) copySocket(ctx context.Context, number int, qemu io.Reader) error {
-	if s.link.Channel == nil {
-		b := make([]byte, chunkBytes)
-		return readAll(qemu, b, func(n int) error {
-			if n == 0 {
-				return nil
-			}
-			return s.frames.Encode(frame{Memory: b[:n]})
-		})
-	}
 	channel, err := s.link.Channel(ctx, number)
 	if err != nil {
 		return err

@@ -10,15 +10,14 @@ import (
 
 const (
 	lengthBytes = 4
-	// chunkBytes is the most that a chunk or a frame carries. With its length, a chunk fills whole records of TLS.
+	// chunkBytes is the most that a chunk carries. With its length, a chunk fills whole records of TLS.
 	chunkBytes = 256<<10 - lengthBytes
 )
 
-// frame is one message of the old host. Release 0.5 knows Definition, Memory and Paused, and skips the other fields.
+// frame is one message of the old host. It sends two: one before the memory, and one after it.
 type frame struct {
 	Definition string
 	Channels   int
-	Memory     []byte
 	// Paused says that the old process has stopped for good. QEMU's stream can be whole without that,
 	// because libvirt resumes a guest after any error.
 	Paused    bool
@@ -33,27 +32,23 @@ type GivenUp string
 
 func (g GivenUp) Error() string { return string(g) }
 
-// writeChunks copies a socket of QEMU to a channel, until the socket ends.
+// writeChunks copies a socket of QEMU to a channel. When the socket ends, it writes an empty chunk.
 func writeChunks(channel io.Writer, qemu io.Reader) error {
 	b := make([]byte, lengthBytes+chunkBytes)
-	return readAll(qemu, b[lengthBytes:], func(n int) error {
+	write := func(n int) error {
 		binary.BigEndian.PutUint32(b, uint32(n))
 		_, err := channel.Write(b[:lengthBytes+n])
 		return err
-	})
-}
-
-// readAll fills b again and again, and calls use with the number of bytes. The last call, at the end, has none.
-func readAll(qemu io.Reader, b []byte, use func(n int) error) error {
+	}
 	for {
-		n, err := qemu.Read(b)
+		n, err := qemu.Read(b[lengthBytes:])
 		if n > 0 {
-			if err := use(n); err != nil {
+			if err := write(n); err != nil {
 				return err
 			}
 		}
 		if errors.Is(err, io.EOF) {
-			return use(0)
+			return write(0)
 		} else if err != nil {
 			return err
 		}

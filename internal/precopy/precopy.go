@@ -20,8 +20,7 @@ const (
 	// bytesPerStream is how much memory earns a node a further stream.
 	bytesPerStream = 4 << 30
 
-	// LiveCopiesMax is how many times its size a memory is copied while the node runs. With the rest that stays below the
-	// five times after which a host of release 0.5 gives up.
+	// LiveCopiesMax is how many times its size a memory is copied while the node runs.
 	LiveCopiesMax = 3
 	// gainMin is the share by which a pass must shrink what is left, to be worth another.
 	gainMin = 0.1

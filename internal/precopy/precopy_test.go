@@ -90,8 +90,8 @@ func TestNodeIsPausedOnlyIfThatHelpsAndIsShortEnough(t *testing.T) {
 		if got.live > c.liveMost || got.pause > c.pauseMost {
 			t.Errorf("%s: it is copied for %v and paused for %v, want at most %v and %v", name, got.live, got.pause, c.liveMost, c.pauseMost)
 		}
-		if got.copied >= 5*c.memory {
-			t.Errorf("%s: a new host of release 0.5 would give up before these %d GiB", name, got.copied/gib)
+		if got.copied >= (LiveCopiesMax+2)*c.memory {
+			t.Errorf("%s: %d GiB are copied, which is more than the live copies and the pause need", name, got.copied/gib)
 		}
 	}
 }

@@ -103,7 +103,6 @@ func (*machines) StateAge() (time.Duration, bool)    { return 0, true }
 func (*machines) VerifyLeader(context.Context) error { return nil }
 func (m *machines) HTTPClient(string) *http.Client   { return &http.Client{Transport: m} }
 
-func (*machines) PeersAreProven() bool            { return true }
 func (*machines) SignByCA([]byte) ([]byte, error) { return nil, nil }
 func (*machines) SignedByCA(_, _ []byte) bool     { return false }
 

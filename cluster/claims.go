@@ -180,7 +180,7 @@ func (q *Inquiry) Ask(ctx context.Context) (heard place.Heard) {
 	return heard
 }
 
-// runsAt reports whether something at addr has this host's key. A handshake shows that for older programs, too.
+// runsAt reports whether something at addr has this host's key. A handshake is enough to show that.
 func (q *Inquiry) runsAt(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, inquiryTimeMax)
 	defer cancel()

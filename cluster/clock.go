@@ -12,11 +12,11 @@ import (
 // Each advert says what its host's wall clock showed when it was sent. Others count on from that, so they
 // must know the advert's age. Broadcasts are taken as new. A full exchange ends with the ages of its adverts:
 //
-//	4 bytes  agesMark, a length that no advert has; earlier releases stop reading here
+//	4 bytes  agesMark, a length that no advert has
 //	8 bytes  for each advert, in their order: its age in nanoseconds
 const agesMark = math.MaxUint32
 
-// keyWall is the key of the reading in Advert.Extra, where earlier releases read it.
+// keyWall is the key of the reading in Advert.Extra.
 const keyWall = "wall"
 
 // readingEvery returns after how long a host sends its advert again, for the drift of clocks. The whole

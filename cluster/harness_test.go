@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
 	"vcn/cluster/pki"
 )
 
@@ -129,6 +130,8 @@ type world struct {
 	compares bool
 	// checkpoints has hosts know the format of their state from their next start on.
 	checkpoints bool
+	// unproven has hosts start without a proof, as those do whose state has no CA yet.
+	unproven bool
 }
 
 type host struct {
@@ -241,6 +244,11 @@ func (h *host) start() {
 		h.w.t.Fatalf("start %s: %v", h.cfg.HostID, err)
 	}
 	h.Node = n
+	if !h.cfg.NeverPeer && !h.w.unproven {
+		if err := n.ProvePeer(h.w.ca); err != nil {
+			h.w.t.Fatal(err)
+		}
+	}
 	// A restart finds the same addresses again, as a real host does.
 	h.cfg.Bind = netip.MustParseAddrPort(n.Addr().String())
 	h.cfg.GossipBind = netip.MustParseAddrPort(n.GossipAddr())

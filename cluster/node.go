@@ -96,9 +96,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n.follows.Store(known)
-	if n.proofs, err = openPeerProofs(cfg.DataDir); err != nil {
-		return nil, err
-	}
+	n.proofs = &peerProofs{byHost: map[string]PeerProof{}}
 	n.saved = openPeersFile(cfg.DataDir, n.log)
 	n.gossip = newGossip(n)
 	if err := n.start(); err != nil {

@@ -14,7 +14,7 @@ import (
 	"vcn/cluster/pki"
 )
 
-// provenSite returns two hosts outside a Raft group of three, once all hosts require proofs.
+// provenSite returns two hosts outside a Raft group of three, once they have the leader's proof.
 func (w *world) provenSite() (rogue, follower *host) {
 	for range 3 {
 		w.add()
@@ -22,10 +22,6 @@ func (w *world) provenSite() (rogue, follower *host) {
 	outside := func(c *Config) { c.NeverPeer = true }
 	rogue, follower = w.add(outside), w.add(outside)
 	w.wantRoles(3, 0, 10*time.Second)
-	w.provePeers(w.ca)
-	w.eventually("all hosts require proofs", 10*time.Second, func() bool {
-		return !slices.ContainsFunc(w.up(), func(h *host) bool { return !h.PeersAreProven() })
-	})
 	// Each broadcast misses a host by chance, and then only memberlist's full exchange brings it.
 	// The follower may learn all anew from the rogue.
 	w.eventually("both have the leader's proof", 3*follower.Node.cfg.Timing.PushPull, func() bool {
@@ -38,7 +34,7 @@ func (w *world) provenSite() (rogue, follower *host) {
 func (w *world) provePeers(ca pki.CA) {
 	for _, h := range w.up() {
 		if h.IsPeer() {
-			if err := h.ProvePeer(ca, true); err != nil {
+			if err := h.ProvePeer(ca); err != nil {
 				w.t.Fatal(err)
 			}
 		}
@@ -73,9 +69,6 @@ func TestHostThatOnlyClaimsToLeadIsNotFollowed(t *testing.T) {
 			if restarted {
 				follower.kill()
 				follower.restart()
-				if !follower.PeersAreProven() {
-					t.Error("a restarted host requires no proofs")
-				}
 				follower.join(rogue)
 				w.wantFollowed(follower, w.leader())
 			}
@@ -90,16 +83,23 @@ func TestHostThatOnlyClaimsToLeadIsNotFollowed(t *testing.T) {
 	})
 }
 
-func TestPeersWithoutProofsAreFollowedDuringAnUpgrade(t *testing.T) {
+// After a joint restart, peers without a snapshot have no state, and so no proof, until they have elected a leader.
+func TestPeersElectALeaderWithoutProofs(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
-		old, upgraded := w.add(), w.add()
-		w.wantRoles(1, 1, 10*time.Second)
-		if err := upgraded.ProvePeer(w.ca, false); err != nil {
-			t.Fatal(err)
+		_, follower := w.provenSite()
+		w.unproven = true
+		w.restartAll()
+		w.commit("after the restart", 20*time.Second)
+		w.same(5 * time.Second)
+		w.eventually("the leader's advert is heard", 3*follower.Node.cfg.Timing.PushPull, func() bool {
+			m, _ := follower.member(w.leader().cfg.HostID)
+			return m.LeaderHint == m.HostID && m.HasAdvert
+		})
+		if id, _, ok := follower.Leader(); ok {
+			t.Errorf("a host outside the group follows %s, which has no proof", id)
 		}
-		follower := w.add(func(c *Config) { c.NeverPeer = true })
-		w.eventually("the proof is heard", 10*time.Second, func() bool { m, _ := follower.member(upgraded.cfg.HostID); return m.Proof != nil })
-		w.wantFollowed(follower, old)
+		w.provePeers(w.ca)
+		w.wantFollowed(follower, w.leader())
 	})
 }
 
@@ -127,9 +127,10 @@ func TestHostOutsideTheGroupCannotCommandAPeer(t *testing.T) {
 	})
 }
 
-func TestGroupGrowsAndChangesItsLeaderWhileProofsAreRequired(t *testing.T) {
+func TestGroupGrowsByAHostWithoutAProofAndChangesItsLeader(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
 		_, follower := w.provenSite()
+		w.unproven = true
 		w.add()
 		w.wantRoles(3, 1, 20*time.Second)
 		w.provePeers(w.ca)

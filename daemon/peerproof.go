@@ -11,13 +11,11 @@ import (
 // A host without the state gossips none.
 func (d *Daemon) provePeer(ctx context.Context) error {
 	var signer []byte // the certificate of the CA that has signed the last proof
-	var required bool
 	for ctx.Err() == nil {
 		v := d.state.View()
-		ca, upgraded := control.HostsCA(v), !v.NeedsJointRestart()
-		if len(ca.KeyPEM) > 0 && (!bytes.Equal(ca.CertPEM, signer) || upgraded != required) {
-			signer, required = ca.CertPEM, upgraded
-			if err := d.node.ProvePeer(ca, required); err != nil {
+		if ca := control.HostsCA(v); len(ca.KeyPEM) > 0 && !bytes.Equal(ca.CertPEM, signer) {
+			signer = ca.CertPEM
+			if err := d.node.ProvePeer(ca); err != nil {
 				d.log.Error("other hosts will not follow this one if it leads", "err", err)
 			}
 		}

@@ -173,9 +173,9 @@ func TestUnrelatedHostGetsNothingFromAnyRoute_Slow(t *testing.T) {
 		s.start(n)
 	}
 	leader, unrelated, follower := s.hosts[1], s.hosts[4], s.hosts[5]
-	s.until("all hosts require proofs, and know the leader", func() error {
+	s.until("all hosts know the leader", func() error {
 		for _, h := range s.hosts {
-			if _, _, led := h.node.Leader(); !led || !h.node.PeersAreProven() {
+			if _, _, led := h.node.Leader(); !led {
 				return fmt.Errorf("%s does not", h.cfg.Name)
 			}
 		}

@@ -107,8 +107,6 @@ func (h hostSlots) bound(next http.HandlerFunc) http.HandlerFunc {
 type Hosts interface {
 	// Identify is a hostroute.Identify.
 	Identify(*http.Request) (hostroute.Sender, bool)
-	// PeersAreProven is false while hosts of release 0.5 may run. Every host then passes for a Raft peer.
-	PeersAreProven() bool
 	// SignByCA signs a statement with the key of the site's CA. Only Raft peers have it.
 	SignByCA(statement []byte) ([]byte, error)
 	// SignedByCA reports whether a signature is from SignByCA of any host.
@@ -119,7 +117,6 @@ type Hosts interface {
 type noHosts struct{}
 
 func (noHosts) Identify(*http.Request) (hostroute.Sender, bool) { return hostroute.Sender{}, false }
-func (noHosts) PeersAreProven() bool                            { return false }
 func (noHosts) SignByCA([]byte) ([]byte, error)                 { return nil, errors.ErrUnsupported }
 func (noHosts) SignedByCA(_, _ []byte) bool                     { return false }
 

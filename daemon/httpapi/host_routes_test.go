@@ -72,23 +72,20 @@ func TestNodesHostGivesASeatOnlyForAValidTokenAndWhileItIsValid(t *testing.T) {
 	}
 }
 
-func TestTerminalHasOneAuditEntryAlsoDuringAnUpgrade(t *testing.T) {
-	for _, upgrading := range []bool{false, true} {
-		w := newWorld(t, controltest.Options{}, 3)
-		w.upgrading = upgrading
-		r, _ := lab(w)
-		w.terminals(r)
-		c := newClient(t, w, w.token(api.TokenProject, "studio").Secret)
-		w.keepTrail()
-		for i, n := range r.Nodes {
-			at, err := c.Terminal(t.Context(), r.Name, n.Name)
-			if err != nil {
-				t.Fatalf("upgrading %t: %s on %s: %v", upgrading, n.Name, n.Host, err)
-			}
-			at.Close()
-			if got := w.audit(w.rig.Operator, ""); len(got) != i+1 {
-				t.Errorf("upgrading %t: %d entries after %d terminals: %+v", upgrading, len(got), i+1, got)
-			}
+func TestTerminalHasOneAuditEntry(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	r, _ := lab(w)
+	w.terminals(r)
+	c := newClient(t, w, w.token(api.TokenProject, "studio").Secret)
+	w.keepTrail()
+	for i, n := range r.Nodes {
+		at, err := c.Terminal(t.Context(), r.Name, n.Name)
+		if err != nil {
+			t.Fatalf("%s on %s: %v", n.Name, n.Host, err)
+		}
+		at.Close()
+		if got := w.audit(w.rig.Operator, ""); len(got) != i+1 {
+			t.Errorf("%d entries after %d terminals: %+v", len(got), i+1, got)
 		}
 	}
 }

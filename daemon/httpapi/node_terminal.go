@@ -14,7 +14,6 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
-	"vcn/internal/hostroute"
 )
 
 // pathTerminal is an operation for plain requests, and a raw route for websockets.
@@ -90,7 +89,7 @@ func (s *Server) askPlace(ctx context.Context, q accessRequest) (place, error) {
 
 // placeFor returns where the bearer of a token may sit.
 func (s *Server) placeFor(ctx context.Context, q accessRequest) (_ place, err error) {
-	q.route = "GET " + pathTerminal // older hosts name none
+	q.route = "GET " + pathTerminal
 	defer func() { s.auditAccess(ctx, q, err) }()
 	who, p := s.admitHeader(q.auth, caller.OpenConsole)
 	if p != nil {
@@ -148,16 +147,13 @@ func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 	ctx, end := s.untilStop(r)
 	defer end(nil)
 	v := r.URL.Query()
-	at := place{Host: s.cfg.HostID, Reservation: v.Get("reservation"), Node: v.Get("node"), Name: v.Get("name")}
-	if auth := r.Header.Get("Authorization"); auth != "" || !hostroute.SenderOf(ctx).Peer {
-		q := accessRequest{auth: auth, from: v.Get("from"), ref: FindIn{ID: at.Reservation}, node: at.Node}
-		var err error
-		if at, err = s.askPlace(ctx, q); err != nil {
-			writeProblem(w, err)
-			return
-		}
-		go s.watchPlace(ctx, end, q, at)
+	q := accessRequest{auth: r.Header.Get("Authorization"), from: v.Get("from"), ref: FindIn{ID: v.Get("reservation")}, node: v.Get("node")}
+	at, err := s.askPlace(ctx, q)
+	if err != nil {
+		writeProblem(w, err)
+		return
 	}
+	go s.watchPlace(ctx, end, q, at)
 	seat, err := s.sitHere(ctx, at)
 	if err != nil {
 		writeProblem(w, err)
@@ -172,25 +168,17 @@ func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 	talk(ctx, ws, seat, hearAt(seat))
 }
 
-// sit takes a seat for the bearer of a token, wherever the node is. The audit trail gets one entry: for the question
-// of the node's host, or for this host's question while the other may be of release 0.5, which asks nobody.
+// sit takes a seat for the bearer of a token, wherever the node is. It asks the leader twice: first where the node is,
+// and then from the node's host. Only the second question gets an entry in the audit trail.
 func (s *Server) sit(ctx context.Context, q accessRequest) (at place, seat Terminal, err error) {
-	carrierAsks := s.cfg.Hosts.PeersAreProven()
 	lookup := q
-	lookup.again = carrierAsks
+	lookup.again = true
 	if at, err = s.askPlace(ctx, lookup); err != nil {
 		return at, nil, err
 	}
-	switch {
-	case at.Host != s.cfg.HostID && carrierAsks:
+	if at.Host != s.cfg.HostID {
 		seat, err = s.sitThere(ctx, at, q.auth, q.from)
-	case at.Host != s.cfg.HostID:
-		seat, err = s.sitThere(ctx, at, "", "")
-	case carrierAsks:
-		if at, err = s.askPlace(ctx, q); err == nil {
-			seat, err = s.sitHere(ctx, at)
-		}
-	default:
+	} else if at, err = s.askPlace(ctx, q); err == nil {
 		seat, err = s.sitHere(ctx, at)
 	}
 	return at, seat, err
@@ -209,14 +197,14 @@ func (s *Server) sitHere(ctx context.Context, at place) (Terminal, error) {
 	return seat, err
 }
 
-// sitThere takes a seat at another host, which checks auth unless that is empty.
+// sitThere takes a seat at another host, which has the leader check auth.
 func (s *Server) sitThere(ctx context.Context, at place, auth, from string) (Terminal, error) {
 	hosts := &http.Client{Transport: &http.Transport{DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return s.cfg.Cluster.DialContext(ctx, at.Host)
 	}}}
 	ctx, cancel := context.WithTimeout(ctx, decisionTimeMax+placeTimeMax+consoleSlack)
 	defer cancel()
-	query := url.Values{"reservation": {at.Reservation}, "node": {at.Node}, "name": {at.Name}, "from": {from}}
+	query := url.Values{"reservation": {at.Reservation}, "node": {at.Node}, "from": {from}}
 	ws, res, err := websocket.Dial(ctx, "https://"+at.Host+pathSeat+"?"+query.Encode(), &websocket.DialOptions{HTTPClient: hosts, HTTPHeader: http.Header{"Authorization": {auth}}})
 	if err == nil {
 		ws.SetReadLimit(stateBytesMax)

@@ -34,15 +34,14 @@ import (
 // world is some hosts' servers in one process: they find each other through
 // it, without sockets, so that virtual time works. Host 0 has the state.
 type world struct {
-	t         testing.TB
-	rig       *controltest.Rig
-	mu        sync.Mutex
-	leader    string
-	hosts     map[string]*host
-	log       bytes.Buffer
-	away      string // the host that gossip calls dead
-	follower  string // the host that does not vote
-	upgrading bool   // hosts of release 0.5 run, so all hosts pass for Raft peers
+	t        testing.TB
+	rig      *controltest.Rig
+	mu       sync.Mutex
+	leader   string
+	hosts    map[string]*host
+	log      bytes.Buffer
+	away     string // the host that gossip calls dead
+	follower string // the host that does not vote
 
 	frontends *frontendtest.Frontends
 	configure func(*httpapi.Config) // of the servers that are added; may be nil
@@ -228,10 +227,8 @@ func (h *host) Identify(r *http.Request) (hostroute.Sender, bool) {
 	id, ok := r.Context().Value(peerKey{}).(string)
 	leader, _, _ := h.Leader()
 	other := h.w.hosts[id]
-	return hostroute.Sender{Host: id, Peer: h.w.upgrading || id == leader || other != nil && other.peer, Leads: id == leader}, ok
+	return hostroute.Sender{Host: id, Peer: id == leader || other != nil && other.peer, Leads: id == leader}, ok
 }
-
-func (h *host) PeersAreProven() bool { return !h.w.upgrading }
 
 func (h *host) SignByCA(statement []byte) ([]byte, error) {
 	sum := sha256.Sum256(statement)

@@ -75,6 +75,7 @@ func newTrio(b *testing.B, ca pki.CA, voters int, change func(i int, c *cluster.
 		n, err := cluster.New(c)
 		t.must(err)
 		t.nodes = append(t.nodes, n)
+		t.must(n.ProvePeer(ca))
 		if i > 0 {
 			ctx, cancel := context.WithTimeout(context.Background(), waitMax)
 			t.must(n.Join(ctx, []string{t.nodes[0].GossipAddr()}))

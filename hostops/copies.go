@@ -71,7 +71,7 @@ type Backup struct {
 	Scheduled             bool
 	// KeptUntil is the end of a scheduled backup's retention. It is zero for those of releases up to 0.6.
 	KeptUntil time.Time `json:",omitzero"`
-	// Sparse says that its holes are not stored. Releases up to 0.5 list such a backup, and fail to load it.
+	// Sparse says that its holes are not stored. Save ignores it: only backups of earlier releases are raw images.
 	Sparse bool
 }
 

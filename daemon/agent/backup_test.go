@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"io"
 	"strings"
 	"testing"
@@ -9,10 +8,7 @@ import (
 	"time"
 
 	"vcn/fsm"
-	"vcn/fsm/model"
-	"vcn/hostops"
 	"vcn/hostops/extents"
-	"vcn/hostops/fake"
 	"vcn/test/refsite"
 )
 
@@ -62,20 +58,5 @@ func TestReferenceSiteBackupThatMovesIsNotCalledStalled(t *testing.T) {
 				t.Errorf("after %s it says %q", name, last)
 			}
 		})
-	}
-}
-
-// blankDisks are volumes without data.
-type blankDisks struct{ hostops.Volumes }
-
-func (blankDisks) Read(context.Context, string, io.WriterAt) error { return nil }
-
-func TestABackupIsSparseIfItsAssignmentSaysSo(t *testing.T) {
-	for _, sparse := range []bool{false, true} {
-		a := &Agent{cfg: Config{Backups: new(fake.Repository), Volumes: blankDisks{}}, transfers: transfers{saved: map[string]saved{}}}
-		check(t, saveBackup(model.TransferWork{Sparse: sparse}, model.CopyWork{})(t.Context(), a, func(string) {}))
-		if all, err := a.cfg.Backups.List(t.Context(), ""); err != nil || len(all) != 1 || all[0].Sparse != sparse {
-			t.Errorf("told %t, it has saved %+v: %v", sparse, all, err)
-		}
 	}
 }

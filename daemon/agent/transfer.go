@@ -336,7 +336,7 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 			return errNoRepository
 		}
 		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, VolumeID: c.Source,
-			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Scheduled(), KeptUntil: x.Save.KeptUntil(x.Copied), Sparse: x.Sparse}
+			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Scheduled(), KeptUntil: x.Save.KeptUntil(x.Copied)}
 		progress, stop := noteStalls(progress, "saving")
 		defer stop()
 		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {

@@ -142,34 +142,6 @@ func CopyRange(ctx context.Context, dst io.WriterAt, r io.Reader, buffer []byte,
 	return nil
 }
 
-// Flatten writes the first sizeBytes of a disk as a raw image.
-func Flatten(ctx context.Context, w io.Writer, content hostops.Content, sizeBytes int64) error {
-	written := int64(0)
-	pad := func(to int64) error {
-		for written < min(to, sizeBytes) {
-			n, err := w.Write(zeros[:min(min(to, sizeBytes)-written, BufferBytes)])
-			if written += int64(n); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
-		if err := checkOrder(at, len(b), written, sizeBytes); err != nil {
-			return 0, err
-		}
-		if err := pad(at); err != nil {
-			return 0, err
-		}
-		written += int64(len(b))
-		return w.Write(b)
-	}))
-	if err != nil {
-		return err
-	}
-	return pad(sizeBytes)
-}
-
 // checkOrder returns an error unless n bytes at an offset lie between what is written and the end of a disk.
 func checkOrder(at int64, n int, written, sizeBytes int64) error {
 	if at < written || at > sizeBytes-int64(n) {

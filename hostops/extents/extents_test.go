@@ -46,16 +46,9 @@ func TestAPackedDiskHasOnlyItsDataAndArrivesWhole(t *testing.T) {
 }
 
 func TestAFlatImageBecomesSparseAgain(t *testing.T) {
-	image, content := sparse()
-	var flat bytes.Buffer
-	if err := Flatten(t.Context(), &flat, content, int64(len(image))); err != nil || !bytes.Equal(flat.Bytes(), image) {
-		t.Fatalf("the image has other bytes: %v", err)
-	}
-	if err := Flatten(t.Context(), io.Discard, content, BufferBytes); err == nil {
-		t.Error("data beyond the size is dropped in silence")
-	}
+	image, _ := sparse()
 	got := &disk{b: make([]byte, len(image))}
-	if err := Sparsify(t.Context(), got, &flat, int64(len(image))); err != nil || !bytes.Equal(got.b, image) || got.written > 4*PieceBytes {
+	if err := Sparsify(t.Context(), got, bytes.NewReader(image), int64(len(image))); err != nil || !bytes.Equal(got.b, image) || got.written > 4*PieceBytes {
 		t.Errorf("%d bytes are written: %v", got.written, err)
 	}
 	if err := Sparsify(t.Context(), got, bytes.NewReader(image[1:]), int64(len(image))); err == nil {

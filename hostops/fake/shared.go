@@ -112,7 +112,7 @@ func (r *Repository) Save(ctx context.Context, b hostops.Backup, content hostops
 	if r.content == nil {
 		r.content = map[string]first{}
 	}
-	b.ID = fmt.Sprintf("%08x%056d", len(r.content)+1, 0)
+	b.ID, b.Sparse = fmt.Sprintf("%08x%056d", len(r.content)+1, 0), true
 	r.backups, r.content[b.ID] = append(r.backups, b), data
 	return b.ID, int64(len(data)), nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -22,12 +23,24 @@ func sample(_ context.Context, w io.WriterAt) error {
 	return err
 }
 
+// RawImage returns all bytes of a disk. It fails unless the content is written in order, and within the size.
+func RawImage(ctx context.Context, content hostops.Content, sizeBytes int64) ([]byte, error) {
+	image, written := make([]byte, sizeBytes), int64(0)
+	err := content(ctx, extents.WriterAt(func(b []byte, at int64) (int, error) {
+		if at < written || at+int64(len(b)) > sizeBytes {
+			return 0, fmt.Errorf("%d bytes at %d come after %d, of %d in all", len(b), at, written, sizeBytes)
+		}
+		written = at + int64(len(b))
+		return copy(image[at:], b), nil
+	}))
+	return image, err
+}
+
 // checkSample checks that a content is the sample, and nothing else.
 func checkSample(t *testing.T, ctx context.Context, content hostops.Content, sizeBytes int64) {
 	t.Helper()
-	var image bytes.Buffer
-	if err := extents.Flatten(ctx, &image, content, sizeBytes); err != nil || string(bytes.TrimRight(image.Bytes(), "\x00")) != "a record" {
-		t.Errorf("it has %.40q: %v", image.Bytes(), err)
+	if image, err := RawImage(ctx, content, sizeBytes); err != nil || string(bytes.TrimRight(image, "\x00")) != "a record" {
+		t.Errorf("it has %.40q: %v", image, err)
 	}
 }
 
@@ -92,10 +105,8 @@ func domainMirror(t *testing.T, ctx context.Context, e DomainsEnv) {
 func TestBackups(t *testing.T, r hostops.Backups) {
 	ctx, began := t.Context(), time.Date(2030, 10, 8, 9, 0, 0, 0, time.UTC)
 	b := hostops.Backup{Site: "here", Project: "studio", Volume: "mine.homes", SizeBytes: 4 * mib, Time: began}
-	for _, b.Sparse = range []bool{true, false} {
-		if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
-			t.Errorf("a content that breaks off: %v", err)
-		}
+	if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
+		t.Errorf("a content that breaks off: %v", err)
 	}
 	var ids []string
 	for i, scheduled := range []bool{false, true, true} {
@@ -107,7 +118,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids, b.VolumeID, b.Sparse = append(ids, id), "h-1", true // the first is as release 0.3 made them
+		ids, b.VolumeID = append(ids, id), "h-1" // the first has none, like those of release 0.3
 	}
 	for _, forget := range [][]string{nil, {strings.Repeat("f", 64), ids[1]}, {ids[1]}} {
 		if err := r.Forget(ctx, forget); err != nil {
@@ -118,7 +129,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 	if err != nil || len(all) != 2 || all[0].ID[:8] != ids[0][:8] || all[0].Scheduled || all[0].VolumeID != "" {
 		t.Fatalf("of %v, the first and the last stay: %+v, %v", ids, all, err)
 	}
-	if b.ID = all[1].ID; all[1] != b || b.ID[:8] != ids[2][:8] {
+	if b.ID, b.Sparse = all[1].ID, true; all[1] != b || b.ID[:8] != ids[2][:8] {
 		t.Errorf("the last is %+v, want %+v", all[1], b)
 	}
 	if others, err := r.List(ctx, "forge"); err != nil || len(others) != 0 {

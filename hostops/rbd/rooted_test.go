@@ -18,7 +18,6 @@ import (
 	"testing"
 
 	"vcn/hostops"
-	"vcn/hostops/extents"
 	"vcn/hostops/hosttest"
 	"vcn/test/ceph"
 )
@@ -126,9 +125,8 @@ func (p pool) sparseClone(t *testing.T) {
 	scatter(p.ensure(t, hostops.VolumeSpec{ID: "original", SizeBytes: size}))
 	clone := p.ensure(t, hostops.VolumeSpec{ID: "clone", SizeBytes: size, Copy: "original"})
 	scatter(clone)
-	var image bytes.Buffer
-	err := extents.Flatten(t.Context(), &image, func(ctx context.Context, w io.WriterAt) error { return p.Read(ctx, clone.ID, w) }, size)
-	if err != nil || !bytes.Equal(image.Bytes(), p.export(t, clone)) {
+	image, err := hosttest.RawImage(t.Context(), func(ctx context.Context, w io.WriterAt) error { return p.Read(ctx, clone.ID, w) }, size)
+	if err != nil || !bytes.Equal(image, p.export(t, clone)) {
 		t.Errorf("it has other bytes than rbd exports: %v", err)
 	}
 }

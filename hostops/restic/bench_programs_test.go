@@ -88,7 +88,7 @@ func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
 	var id string
 	costs := map[string]cost{}
 	costs["save"] = measure(b, func() (err error) {
-		id, _, err = r.Save(ctx, hostops.Backup{SizeBytes: sizeBytes, Time: time.Now(), Sparse: true},
+		id, _, err = r.Save(ctx, hostops.Backup{SizeBytes: sizeBytes, Time: time.Now()},
 			func(ctx context.Context, w io.WriterAt) error { return store.Read(ctx, "original", w) })
 		return err
 	})
@@ -136,20 +136,15 @@ func packBytes(b *testing.B, r Repository) (sum int64) {
 
 func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8, counts []int) {
 	size := len(disk)
-	save := func(b *testing.B, r Repository, sparse bool) float64 {
+	r := made(b, "")
+	save := func(b *testing.B) float64 {
 		before := packBytes(b, r)
-		_, _, err := r.Save(b.Context(), hostops.Backup{SizeBytes: int64(size), Time: time.Now(), Sparse: sparse},
+		_, _, err := r.Save(b.Context(), hostops.Backup{SizeBytes: int64(size), Time: time.Now()},
 			func(_ context.Context, w io.WriterAt) error { return extents.WriteData(w, disk, 0) })
 		must(b, err)
 		return 100 * float64(packBytes(b, r)-before) / float64(size)
 	}
-	// restic cuts each repository's pieces in its own way, so the sparse backups go to a copy.
-	raw := made(b, "")
-	sparse := raw
-	sparse.Location, sparse.CacheDir = b.TempDir(), b.TempDir()
-	save(b, raw, false)
-	must(b, os.CopyFS(sparse.Location, os.DirFS(raw.Location)))
-	upgrade := save(b, sparse, true)
+	save(b)
 	for _, runs := range counts {
 		b.Run("runs="+strconv.Itoa(runs), func(b *testing.B) {
 			for b.Loop() {
@@ -157,9 +152,7 @@ func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8, counts []
 					at := rand.New(random).IntN(size - size/100)
 					_, _ = random.Read(disk[at : at+size/100/runs])
 				}
-				b.ReportMetric(save(b, sparse, true), "%stored")
-				b.ReportMetric(save(b, raw, false), "%stored-raw")
-				b.ReportMetric(upgrade, "%stored-after-raw")
+				b.ReportMetric(save(b), "%stored")
 			}
 		})
 	}

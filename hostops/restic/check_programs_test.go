@@ -32,7 +32,7 @@ func diskOf(volume string) []byte {
 func backUp(t *testing.T, r Repository, volume string) string {
 	t.Helper()
 	size := int64(diskBytes + len(volume)*extents.Align) // archives of one size may share their last piece
-	id, _, err := r.Save(t.Context(), hostops.Backup{Project: "lab", Volume: volume, SizeBytes: size, Time: time.Now(), Sparse: true}, func(_ context.Context, w io.WriterAt) error {
+	id, _, err := r.Save(t.Context(), hostops.Backup{Project: "lab", Volume: volume, SizeBytes: size, Time: time.Now()}, func(_ context.Context, w io.WriterAt) error {
 		_, err := w.WriteAt(diskOf(volume), 0)
 		return err
 	})

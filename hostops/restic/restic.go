@@ -155,31 +155,18 @@ func tagsOf(b hostops.Backup) string {
 	if !b.KeptUntil.IsZero() {
 		tags += "," + tagKeptUntil + "=" + b.KeptUntil.UTC().Format(time.RFC3339)
 	}
-	if b.Sparse {
-		tags += "," + tagSparse
-	}
-	return tags
+	return tags + "," + tagSparse
 }
 
-// format is how a snapshot holds a disk.
-type format struct {
-	// fileName differs between formats, so that a program which knows only another one finds no file.
-	fileName string
-	write    func(ctx context.Context, w io.Writer, content hostops.Content, sizeBytes int64) error
-	read     func(ctx context.Context, dst io.WriterAt, r io.Reader, sizeBytes int64) error
-}
-
-func formatOf(b hostops.Backup) format {
-	if b.Sparse {
-		return format{"disk.tar", extents.Archive, extents.Unarchive}
-	}
-	return format{"disk.raw", extents.Flatten, extents.Sparsify}
-}
+// The file that holds the disk in a snapshot. Earlier releases wrote raw images.
+const (
+	fileSparse = "disk.tar"
+	fileRaw    = "disk.raw"
+)
 
 // Save is hostops.Backups.
 func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
-	f := formatOf(b)
-	return r.saveFile(ctx, f.fileName, b.Time, tagsOf(b), func(w io.Writer) error { return f.write(ctx, w, content, b.SizeBytes) })
+	return r.saveFile(ctx, fileSparse, b.Time, tagsOf(b), func(w io.Writer) error { return extents.Archive(ctx, w, content, b.SizeBytes) })
 }
 
 // saveFile stores a snapshot with one file, unless write fails. It waits for a prune.
@@ -355,8 +342,11 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	f := formatOf(found[0])
-	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+f.fileName)
+	file, read := fileSparse, extents.Unarchive
+	if !found[0].Sparse {
+		file, read = fileRaw, extents.Sparsify
+	}
+	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+file)
 	if err != nil {
 		return err
 	}
@@ -367,7 +357,7 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	if err != nil {
 		return err
 	}
-	if err = f.read(ctx, w, image, found[0].SizeBytes); err != nil {
+	if err = read(ctx, w, image, found[0].SizeBytes); err != nil {
 		cancel()
 	}
 	ended := explain(cmd, cmd.Wait())

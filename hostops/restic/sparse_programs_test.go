@@ -54,29 +54,35 @@ func wantRestored(t *testing.T, r Repository, id string, content hostops.Content
 func TestReferenceSiteVolumeIsSavedAndRestoredWithoutItsHoles(t *testing.T) {
 	t.Parallel()
 	r, content := emptyRepository(t), scattered(refsite.VolumeBytes)
-	id, added, err := r.Save(t.Context(), hostops.Backup{SizeBytes: refsite.VolumeBytes, Time: time.Now(), Sparse: true}, content)
+	id, added, err := r.Save(t.Context(), hostops.Backup{SizeBytes: refsite.VolumeBytes, Time: time.Now()}, content)
 	if err != nil || added > 8*diskBytes {
 		t.Fatalf("it has added %d bytes: %v", added, err)
 	}
 	wantRestored(t, r, id, content)
-	if out, err := r.output(t.Context(), "dump", "--no-lock", id, "/disk.raw"); err == nil || len(out) > 0 {
-		t.Errorf("the command by which release 0.5 restores gets %d bytes: %v", len(out), err)
+}
+
+// saveRaw stores a backup as releases up to 0.5 did.
+func saveRaw(t *testing.T, r Repository, sizeBytes int64) (id string) {
+	t.Helper()
+	image := make([]byte, sizeBytes)
+	if err := scattered(sizeBytes)(t.Context(), writerTo(image)); err != nil {
+		t.Fatal(err)
 	}
+	tags := "vcn,site=here,project=lab,volume=course,size=" + strconv.FormatInt(sizeBytes, 10) + ",id=dv-1,scheduled"
+	id, _, err := r.saveFile(t.Context(), "disk.raw", time.Now(), tags, func(w io.Writer) error { _, err := w.Write(image); return err })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
 }
 
 func TestABackupOfTheFifthReleaseIsRestored(t *testing.T) {
 	t.Parallel()
 	const size = 16 << 20
-	r, image := emptyRepository(t), make([]byte, size)
-	cmd, err := r.command(t.Context(), "backup", "--json", "--quiet", "--stdin", "--stdin-filename", "disk.raw", "--host", "vcn",
-		"--tag", "vcn,site=here,project=lab,volume=course,size="+strconv.Itoa(size)+",id=dv-1,scheduled")
-	if err := errors.Join(err, scattered(size)(t.Context(), writerTo(image))); err != nil {
-		t.Fatal(err)
-	}
-	cmd.Stdin = bytes.NewReader(image)
-	err = explain(cmd, cmd.Run())
-	all, unlisted := r.List(t.Context(), "lab")
-	if err := errors.Join(err, unlisted); err != nil || len(all) != 1 {
+	r := emptyRepository(t)
+	saveRaw(t, r, size)
+	all, err := r.List(t.Context(), "lab")
+	if err != nil || len(all) != 1 {
 		t.Fatalf("it has %+v: %v", all, err)
 	}
 	wantRestored(t, r, all[0].ID, scattered(size))
@@ -90,17 +96,17 @@ func TestTheManualGetsADiskBackWithoutVcn(t *testing.T) {
 	t.Parallel()
 	const size = 40 << 20
 	r, want := emptyRepository(t), make([]byte, size)
-	for comment, sparse := range map[string]bool{"a backup with the tag sparse": true, "a backup without it": false} {
-		id, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: size, Time: time.Now(), Sparse: sparse}, scattered(size))
-		if err := errors.Join(err, scattered(size)(t.Context(), writerTo(want))); err != nil {
-			t.Fatal(err)
-		}
+	sparse, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: size, Time: time.Now()}, scattered(size))
+	if err := errors.Join(err, scattered(size)(t.Context(), writerTo(want))); err != nil {
+		t.Fatal(err)
+	}
+	for comment, id := range map[string]string{"a backup with the tag sparse": sparse, "a backup without it": saveRaw(t, r, size)} {
 		path := filepath.Join(followManual(t, r, "backups.md", comment, strings.NewReplacer("ID", id)), "disk.raw")
 		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: the image has %d bytes, or others: %v", comment, len(got), err)
 		}
 		var st syscall.Stat_t
-		if err := syscall.Stat(path, &st); err != nil || sparse && st.Blocks*512 > 2*diskBytes {
+		if err := syscall.Stat(path, &st); err != nil || id == sparse && st.Blocks*512 > 2*diskBytes {
 			t.Errorf("%s: the image takes %d blocks: %v", comment, st.Blocks, err)
 		}
 	}

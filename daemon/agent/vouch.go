@@ -81,7 +81,7 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 			}
 		}
 	}
-	delete(ask, "") // a leader of an earlier version does not say which host it is
+	delete(ask, "") // an assignment that an earlier release has stored does not name the host
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, vouchAnswerMax)
 	defer cancel()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -74,9 +73,6 @@ func (t *Trail) FetchLost(ctx context.Context, host string, log model.LostLog) (
 		}
 		var part lostPart
 		err = t.call(ctx, host, http.MethodPost, pathLost, body, &part)
-		if errors.Is(err, errNoRoute) { // its vcnd is older
-			return false, nil
-		}
 		if err != nil || len(part.Records) == 0 {
 			return part.Survived, err
 		}

@@ -86,8 +86,6 @@ func (t *Trail) answerInJSON(serve func(*http.Request) (any, error)) http.Handle
 	}
 }
 
-var errNoRoute = errors.New("the host lacks this route")
-
 // call sends a request to a peer, and reads its answer into out.
 func (t *Trail) call(ctx context.Context, host, method, path string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeMax)
@@ -101,9 +99,6 @@ func (t *Trail) call(ctx context.Context, host, method, path string, body []byte
 		return err
 	}
 	defer res.Body.Close()
-	if res.StatusCode == http.StatusNotFound {
-		return errNoRoute
-	}
 	if res.StatusCode != http.StatusOK {
 		return fmt.Errorf("host %s answers %s", host, res.Status)
 	}

@@ -63,8 +63,6 @@ func (s entranceRoutes) collect(w http.ResponseWriter, r *http.Request, at entra
 		return oneWrong("path", in.Path, "a folder inside each home, such as week1")
 	case in.Homes != "" && !path.IsAbs(in.Homes):
 		return oneWrong("homes", in.Homes, "the directory at which a snapshot is mounted, such as /mnt/old")
-	case at.Students == nil:
-		return olderHost("the leader")
 	}
 	title := at.Cluster
 	if course, isOpening := strings.CutSuffix(title, "-open"); isOpening { // only the names of dates have their day

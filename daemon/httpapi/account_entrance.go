@@ -37,10 +37,10 @@ type entrance struct {
 	sshpool.Login
 	Cluster string // the reservation's name
 	Zone    string // of its slot
-	// Students are the accounts whose work is collected, for a route that uses sudo. An older leader leaves it nil.
+	// Students are the accounts whose work is collected, for a route that uses sudo.
 	Students []string
 	Removed  []string   // accounts whose homes are not collected
-	Jobs     *jobsGrant // for the routes of jobs; an older leader leaves it nil
+	Jobs     *jobsGrant // for the routes of jobs
 }
 
 // askEntrance asks the leader whether the bearer of a token may use an account.

@@ -118,9 +118,6 @@ func (s entranceRoutes) startApp(w http.ResponseWriter, r *http.Request, at entr
 	if err != nil || memory != 0 && memory < 64*api.MiB {
 		return oneWrong("memory", in.Memory, "a size of at least 64MiB, such as 8GiB")
 	}
-	if at.Jobs == nil {
-		return olderHost("the leader")
-	}
 	start := guestapi.AppStart{App: in.App, JobSize: guestapi.JobSize{CPUs: in.CPUs, MemoryMiB: int(memory / api.MiB), GPUs: in.GPUs}}
 	var names []string
 	for _, a := range at.Jobs.Apps {
@@ -161,9 +158,6 @@ func (s entranceRoutes) cancelJob(w http.ResponseWriter, r *http.Request, at ent
 
 // askAboutJobs has the frontend carry out a request, as the account.
 func (s entranceRoutes) askAboutJobs(ctx context.Context, at entrance, request guestapi.JobsRequest) (answer guestapi.JobsAnswer, err error) {
-	if at.Jobs == nil {
-		return answer, olderHost("the leader")
-	}
 	ch, err := s.frontends.Command(ctx, at.Login, guestapi.UserJobs.Path()+" ask")
 	if err != nil {
 		return answer, err

@@ -37,9 +37,6 @@ func (s entranceRoutes) registerSSH() {
 		http.StatusSwitchingProtocols, http.StatusUpgradeRequired)
 	op.Responses["101"] = &huma.Response{Description: "The connection is open"}
 	addForFrontend(s, op, func(w http.ResponseWriter, r *http.Request, end context.CancelCauseFunc, q accessRequest, _ *FindIn) error {
-		if r.Header.Get(api.HeaderForwarded) != "" { // only a host that lacks this route forwards it
-			return olderHost("the host that was asked")
-		}
 		to, err := askLeader(r.Context(), s.Server, pathSSHGrant, q, s.sshGrantFor)
 		if err != nil {
 			return err

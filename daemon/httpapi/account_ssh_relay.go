@@ -76,7 +76,7 @@ func (s *Server) dialFrontend(ctx context.Context, l sshpool.Login) (net.Conn, e
 	}
 	defer conn.Close()
 	if p := (&api.Problem{}); err == nil && json.NewDecoder(io.LimitReader(res.Body, problemBytesMax)).Decode(p) == nil && p.Detail != "" {
-		return nil, unlessOlder(p, pathRelay, "the host that carries the frontend")
+		return nil, p
 	}
 	return nil, carrierSilent()
 }

@@ -88,7 +88,7 @@ func (s *Server) askSlices(ctx context.Context, r *model.Reservation, end string
 		s.cfg.Log.Debug("cannot ask for slices", "peer", host, "err", err)
 		return nil, carrierSilent()
 	}
-	return all, unlessOlder(err, pathSlices, "the host of the frontend")
+	return all, err
 }
 
 func (s *Server) ownSlices(ctx context.Context, q sliceRequest) ([]api.AccountUsage, error) {

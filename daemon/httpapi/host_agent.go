@@ -113,7 +113,7 @@ func (s agentRoutes) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	if !q.Has("delta") || after == 0 || before.AssignmentVersion(host) != after {
 		before = nil // this host does not know what the other has
 	}
-	body, err := s.encodeAssignment(r.Context(), host, v, before, q)
+	body, err := s.encodeAssignment(r.Context(), host, v, before)
 	if err != nil {
 		writeProblem(w, err)
 		return

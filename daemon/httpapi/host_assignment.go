@@ -3,18 +3,15 @@ package httpapi
 import (
 	"context"
 	"encoding/json"
-	"net/url"
 	"sync"
 	"time"
 
-	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
-// encodeAssignment returns a host's assignment, without what it had before, unless that is nil. The query says
-// which forms the host can read.
-func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *fsm.View, query url.Values) ([]byte, error) {
+// encodeAssignment returns a host's assignment, without what it had before, unless that is nil.
+func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *fsm.View) ([]byte, error) {
 	// All hosts of a large cluster are woken at once. Raft's heartbeats would wait behind them, and the leader would be deposed.
 	select {
 	case s.encoders <- struct{}{}:
@@ -25,13 +22,7 @@ func (s *Server) encodeAssignment(ctx context.Context, host string, v, before *f
 	a := v.AssignmentFor(host)
 	if before != nil {
 		old := before.AssignmentFor(host)
-		a = a.Since(old)
-		if query.Get("delta") == agentclient.DeltaVolumes {
-			a = a.VolumesSince(old)
-		}
-	}
-	if !query.Has(agentclient.ParamFolded) {
-		return json.Marshal(a)
+		a = a.Since(old).VolumesSince(old)
 	}
 	a, err := new(model.AccountFolder).Fold(a)
 	if err != nil {

@@ -29,15 +29,12 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 		}
 		return a
 	}
-	had := ask(0)
+	had := must[model.Assignment](t)(ask(0).Onto(model.Assignment{}))
 	w.reserve(controltest.Spec("second", 2))
 	w.rig.Settle()
 	next := ask(had.Version)
 	if c := next.Clusters[r.ID]; next.Version == had.Version || c.Same == nil || len(c.Nodes) > 0 {
 		t.Errorf("version %d after %d has the first cluster again: %+v", next.Version, had.Version, c)
-	}
-	if next.SameVolumes != nil {
-		t.Error("a host of release 0.5 is not told all its volumes")
 	}
 	if whole, err := next.Onto(had); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(id)) {
 		t.Errorf("put together it is %+v: %v", whole, err)
@@ -47,7 +44,7 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 	}
 }
 
-func TestOnlyAHostThatAsksGetsFoldedAccounts(t *testing.T) {
+func TestHostGetsFoldedAccounts(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	store, spec := controltest.HostID(1), controltest.Spec("course", 1)
 	w.rig.Apply(fsm.VolumeCreate{ID: "dv-homes", Name: "homes", Project: spec.Project, Host: store, SizeBytes: 1 << 30})
@@ -57,16 +54,14 @@ func TestOnlyAHostThatAsksGetsFoldedAccounts(t *testing.T) {
 	w.rig.Settle()
 	w.op("DELETE", api.PathReservations+"/"+r.ID, "")
 	w.rig.Settle()
-	for param, folded := range map[string]bool{"": false, agentclient.ParamFolded: true} {
-		rec, got := httptest.NewRecorder(), model.Assignment{}
-		w.hosts[controltest.HostID(0)].server.Internal().ServeHTTP(rec,
-			httptest.NewRequestWithContext(asPeer(t.Context(), store), "GET", agentclient.PathAssignment+"?index=0&"+param, nil))
-		if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || folded != (got.Accounts != nil) {
-			t.Fatalf("with %q it gets %s: %v", param, rec.Body, err)
-		}
-		if whole, err := got.Onto(model.Assignment{}); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(store)) {
-			t.Errorf("with %q it has %+v: %v", param, whole, err)
-		}
+	rec, got := httptest.NewRecorder(), model.Assignment{}
+	w.hosts[controltest.HostID(0)].server.Internal().ServeHTTP(rec,
+		httptest.NewRequestWithContext(asPeer(t.Context(), store), "GET", agentclient.PathAssignment+"?index=0", nil))
+	if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || got.Accounts == nil {
+		t.Fatalf("it gets %s: %v", rec.Body, err)
+	}
+	if whole, err := got.Onto(model.Assignment{}); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(store)) {
+		t.Errorf("it has %+v: %v", whole, err)
 	}
 }
 

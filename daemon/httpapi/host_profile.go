@@ -56,7 +56,7 @@ func (s *Server) fetchPprof(ctx context.Context, in *pprofIn) (*fileAnswer, erro
 	if _, refused := errors.AsType[*api.Problem](err); err != nil && !refused {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "host "+h.Name+" does not answer", "its own log may say why: journalctl -u vcnd")
 	}
-	return &fileAnswer{at(v.Index()), contentType, profile}, unlessOlder(err, pathPprof, "host "+h.Name)
+	return &fileAnswer{at(v.Index()), contentType, profile}, err
 }
 
 func (s *Server) servePprof(w http.ResponseWriter, r *http.Request) {

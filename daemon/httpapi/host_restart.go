@@ -12,7 +12,6 @@ import (
 	"vcn/api/wording"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
-	"vcn/internal/version"
 )
 
 // pathRestart is where the leader asks a host to restart: POST RestartRequest.
@@ -81,11 +80,8 @@ func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartReq
 		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, fmt.Sprintf("host %s cannot be asked to restart: %v", h.Name, err), "see on it: journalctl -u vcnd")
 	}
 	defer res.Body.Close()
-	switch res.StatusCode {
-	case http.StatusAccepted:
+	if res.StatusCode == http.StatusAccepted {
 		return nil
-	case http.StatusNotFound: // release 0.1 has no such route
-		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s runs %s, which cannot restart itself", h.Name, version.Display(h.Version)), "run on it: systemctl restart vcnd")
 	}
 	return fmt.Errorf("ask host %s to restart: %w", h.Name, refusalIn(res))
 }

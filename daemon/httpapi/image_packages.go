@@ -119,7 +119,7 @@ func (s *Server) AskPackages(ctx context.Context, v *fsm.View, digest string, ho
 			return image, nil
 		}
 	}
-	return image, newProblem(http.StatusServiceUnavailable, api.CodeInternal, fmt.Sprintf("no host that has the image %.12s answers", digest), "try again when its hosts are back, and run release 0.5")
+	return image, newProblem(http.StatusServiceUnavailable, api.CodeInternal, fmt.Sprintf("no host that has the image %.12s answers", digest), "try again when its hosts are back")
 }
 
 func (s *Server) ownImagePackages(ctx context.Context, digest string) (api.ImagePackages, error) {

@@ -57,7 +57,7 @@ type usageQuery struct {
 	Day     bool `query:"day" doc:"also the load of the last day; all hosts are asked for it"`
 }
 
-// historyKind says which history a host sends with its counters. Hosts before 0.5 know only the first two.
+// historyKind says which history a host sends with its counters. The values are those of the parameter history.
 type historyKind string
 
 const (

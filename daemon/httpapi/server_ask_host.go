@@ -54,25 +54,13 @@ func askLeader[T any](ctx context.Context, s *Server, path string, q accessReque
 		err = s.askHost(ctx, leader, path+"?"+query.Encode(), q.auth, decisionBytesMax, &granted)
 		var p *api.Problem
 		if err == nil || errors.As(err, &p) && p.Code != api.CodeNoLeader {
-			return granted, unlessOlder(err, path, "the leader")
+			return granted, err
 		}
 		s.cfg.Log.Debug("cannot ask the leader for a decision", "leader", leader, "path", path, "err", err)
 		if time.Now().After(deadline) || !pause.For(ctx, forwardRetryEvery) {
 			return granted, noLeader("the leader does not answer")
 		}
 	}
-}
-
-// unlessOlder returns the error of another host, unless it says that the host lacks the route.
-func unlessOlder(err error, path, host string) error {
-	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Detail == "there is no "+path {
-		return olderHost(host)
-	}
-	return err
-}
-
-func olderHost(host string) error {
-	return newProblem(http.StatusServiceUnavailable, api.CodeInternal, host+" runs an older vcnd, which cannot do this", "an operator has to finish the upgrade: vcnctl upgrade")
 }
 
 // serveDecision returns the leader's side of askLeader.

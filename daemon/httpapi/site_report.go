@@ -63,7 +63,7 @@ func (s *Server) reportPartOf(ctx context.Context, host string, lines int) (part
 		err = s.askHost(ctx, host, pathReportPart+"?lines="+strconv.Itoa(lines), "", 2*bugreport.LinesMax*bugreport.LineBytesMax, &part)
 	}
 	if err != nil {
-		return bugreport.HostPart{Missing: "The host is away, or runs an older vcnd: " + bugreport.Cause(err) + "\n"}
+		return bugreport.HostPart{Missing: "The host does not answer: " + bugreport.Cause(err) + "\n"}
 	}
 	return part
 }

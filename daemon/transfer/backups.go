@@ -18,7 +18,7 @@ const (
 	// forgotten (POST with their IDs).
 	pathBackups     = "/internal/backups"
 	pathPrune       = pathBackups + "/prune" // POST
-	pathPruneFully  = pathPrune + "-fully"   // POST; the answer is false with noPrune. Hosts of release 0.5 lack it
+	pathPruneFully  = pathPrune + "-fully"   // POST; the answer is false with noPrune
 	backupsBytesMax = 256 << 20
 	// repositoryTries is at how many hosts the repository may fail. One of them may merely lack a mount.
 	repositoryTries = 3
@@ -80,7 +80,7 @@ func (b RemoteBackups) PruneFully(ctx context.Context) error {
 	return err
 }
 
-// askAny passes over hosts that do not answer, or whose release lacks the route. It prefers the repository's own error.
+// askAny passes over hosts that do not answer, or that have no repository. It prefers the repository's own error.
 func (b RemoteBackups) askAny(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	failed, tries := errors.New("no living host has the section backup in its vcnd.yaml"), 0
 	for _, host := range b.Hosts() {

@@ -9,7 +9,7 @@ import (
 )
 
 // pathCheckBackups is where a leader without the password of the backups has them checked: POST hostops.CheckSpec
-// answers hostops.Damage. Hosts of release 0.5 lack it, and the leader asks the next host.
+// answers hostops.Damage.
 const pathCheckBackups = pathBackups + "/check"
 
 // Check is hostops.Backups.

@@ -71,12 +71,6 @@ const (
 	refusalBytesMax = 4 << 10
 )
 
-// unawareLease is the lease that a leader without leases stands for.
-const unawareLease = 10 * time.Second
-
-// errNoRoute: the peer is of a version without this route.
-var errNoRoute = errors.New("no such route")
-
 // ErrRefused: the peer understood and will not do it; repeating is no use.
 var ErrRefused = errors.New("refused")
 
@@ -107,12 +101,11 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// DeltaVolumes is the value of the parameter delta by which a host asks for model.Assignment.VolumesSince, too.
-// Hosts before release 0.6 send no value, and ignore it.
-const DeltaVolumes = "volumes"
-
-// ParamFolded is the parameter by which a host asks for the form of model.AccountFolder. Peers before release 0.6 ignore it.
-const ParamFolded = "folded"
+// A peer of release 0.6 sends the short forms of an assignment only to a host that asks for them with these parameters.
+const (
+	queryFolded = "&folded"        // the form of model.AccountFolder
+	queryDelta  = "&delta=volumes" // only what has changed, also of the volumes
+)
 
 // Client is an agent's way to the replicated state. It may be used by many
 // goroutines.
@@ -143,12 +136,12 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment
 			a, err = c.cfg.Local.Assignment(ctx, c.cfg.Host, after, c.cfg.Wait)
 			return err
 		}
-		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String() + "&" + ParamFolded
+		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String() + queryFolded
 		ctx, cancel := context.WithTimeout(ctx, c.cfg.Wait+requestTimeMax)
 		defer cancel()
 		var base model.Assignment
 		if last := c.last.Load(); last != nil && last.Version == after {
-			base, url = *last, url+"&delta="+DeltaVolumes
+			base, url = *last, url+queryDelta
 		}
 		a = model.Assignment{}
 		err := c.do(ctx, peer, http.MethodGet, url, nil, &a)
@@ -175,12 +168,8 @@ func (c *Client) Report(ctx context.Context, r model.HostReport) error {
 
 // Holdings hands the leader of a restored state what the host has. It tries until ctx ends.
 func (c *Client) Holdings(ctx context.Context, h model.Holdings) error {
-	// A leader before release 0.6 would drop folded accounts. So only what it could not have sent is folded.
-	plain, err := json.Marshal(h.Assignment)
-	if err == nil && len(plain) > answerBytesMax {
-		h.Assignment, err = new(model.AccountFolder).Fold(h.Assignment)
-	}
-	if err != nil {
+	var err error
+	if h.Assignment, err = new(model.AccountFolder).Fold(h.Assignment); err != nil {
 		return fmt.Errorf("send holdings: %w", err)
 	}
 	return c.post(ctx, "send holdings", PathHoldings, h, nil)
@@ -206,14 +195,10 @@ func (c *Client) Renew(ctx context.Context, csr, old []byte) (cert []byte, err e
 	return out.Cert, nil
 }
 
-// Lease asks how long, from the call on, this host counts as alive whatever happens. A leader of an
-// earlier version knows no leases, and starts no node elsewhere: it stands for a lease, too.
+// Lease asks how long, from the call on, this host counts as alive whatever happens.
 func (c *Client) Lease(ctx context.Context, req model.LeaseRequest) (lasts time.Duration, version uint64, err error) {
 	var out Lease
 	err = c.post(ctx, "get lease", PathLease, req, &out)
-	if errors.Is(err, errNoRoute) {
-		return unawareLease, 0, nil
-	}
 	return time.Duration(out.Milliseconds) * time.Millisecond, out.Version, err
 }
 
@@ -335,9 +320,5 @@ func refusal(res *http.Response) error {
 	case c == http.StatusRequestTimeout, c == http.StatusMisdirectedRequest, c == http.StatusTooManyRequests, c >= 500:
 		return fmt.Errorf("answer %s: %s", res.Status, bytes.TrimSpace(text))
 	}
-	err := ErrRefused
-	if res.StatusCode == http.StatusNotFound && p.Detail == "" { // from the router, not from a handler
-		err = errors.Join(ErrRefused, errNoRoute)
-	}
-	return fmt.Errorf("answer %s: %s: %w", res.Status, bytes.TrimSpace(text), err)
+	return fmt.Errorf("answer %s: %s: %w", res.Status, bytes.TrimSpace(text), ErrRefused)
 }

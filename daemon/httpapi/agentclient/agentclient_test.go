@@ -92,35 +92,31 @@ func TestAssignmentOfAnotherHostIsRefused(t *testing.T) {
 	}
 }
 
-func TestLeaderWithoutLeasesStandsForOne(t *testing.T) {
-	p := &peers{leader: "b", answer: func(string, *http.Request) (int, string) { return 404, "404 page not found\n" }}
-	if lasts, version, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); err != nil || lasts != unawareLease || version != 0 {
-		t.Errorf("%v, version %d, %v", lasts, version, err)
-	}
-	p.answer = func(string, *http.Request) (int, string) { return 409, `{"detail":"host me is not known as alive"}` }
-	if lasts, _, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); !errors.Is(err, ErrRefused) || lasts != 0 {
-		t.Errorf("%v, %v: want it refused", lasts, err)
+func TestRefusalIsNoLease(t *testing.T) {
+	for status, body := range map[int]string{404: "404 page not found\n", 409: `{"detail":"host me is not known as alive"}`} {
+		p := &peers{leader: "b", answer: func(string, *http.Request) (int, string) { return status, body }}
+		if lasts, _, err := New(Config{Host: "me", Peers: p}).Lease(t.Context(), model.LeaseRequest{}); !errors.Is(err, ErrRefused) || lasts != 0 {
+			t.Errorf("status %d: %v, %v: want it refused", status, lasts, err)
+		}
 	}
 }
 
-func TestHoldingsAreFoldedOnlyIfAnOlderLeaderCannotHaveSentThem(t *testing.T) {
-	homes := []api.Home{{Account: "ana"}, {Account: strings.Repeat("b", 1<<20)}}
-	for copies, folded := range map[int]bool{2: false, answerBytesMax >> 20: true} {
-		var sent, got model.Holdings
-		for i := range copies {
-			sent.Assignment.Records.DataVolumes = append(sent.Assignment.Records.DataVolumes, model.DataVolume{Disk: model.Disk{ID: strconv.Itoa(i)}, Homes: homes})
+func TestHoldingsAreFolded(t *testing.T) {
+	homes := []api.Home{{Account: "ana"}, {Account: "ben"}}
+	var sent, got model.Holdings
+	for i := range 2 {
+		sent.Assignment.Records.DataVolumes = append(sent.Assignment.Records.DataVolumes, model.DataVolume{Disk: model.Disk{ID: strconv.Itoa(i)}, Homes: homes})
+	}
+	p := &peers{leader: "b", answer: func(_ string, r *http.Request) (int, string) {
+		if err := json.NewDecoder(r.Body).Decode(&got); err != nil {
+			t.Error(err)
 		}
-		p := &peers{leader: "b", answer: func(_ string, r *http.Request) (int, string) {
-			if err := json.NewDecoder(r.Body).Decode(&got); err != nil {
-				t.Error(err)
-			}
-			return 204, ""
-		}}
-		if err := New(Config{Host: "me", Peers: p}).Holdings(t.Context(), sent); err != nil || folded != (got.Assignment.Accounts != nil) {
-			t.Errorf("%d copies are folded: %t, %v", copies, !folded, err)
-		}
-		if a, whole := got.Assignment.Unfold(); !whole || !reflect.DeepEqual(a, sent.Assignment) {
-			t.Errorf("of %d copies the leader gets other records", copies)
-		}
+		return 204, ""
+	}}
+	if err := New(Config{Host: "me", Peers: p}).Holdings(t.Context(), sent); err != nil || got.Assignment.Accounts == nil {
+		t.Errorf("the accounts are not folded: %v", err)
+	}
+	if a, whole := got.Assignment.Unfold(); !whole || !reflect.DeepEqual(a, sent.Assignment) {
+		t.Error("the leader gets other records")
 	}
 }

@@ -29,7 +29,7 @@ type Member struct {
 	Vitals   vitals.Vitals
 }
 
-// Program is what a host says of the programs that it runs. It is empty for release 0.1.
+// Program is what a host says of the programs that it runs. It is empty while the host is away.
 type Program struct {
 	Version string
 	Started time.Time

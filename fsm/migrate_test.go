@@ -143,6 +143,10 @@ func TestUpgradeAppliesTheDefaultsThatTheOperatorHasNotChosen(t *testing.T) {
 				p.OS, p.PatchWithin, p.Snapshots = api.OSDebian12, "0s", api.Schedule{Every: api.ScheduleNever}
 			},
 		},
+		"no patching where replaced disks are not kept": {
+			[]func(*api.Policy){func(p *api.Policy) { p.KeepDeleted = "3d" }, func(p *api.Policy) { p.KeepDeleted = "0s" }},
+			func(p *api.Policy) { p.KeepDeleted, p.PatchWithin = "0s", "0s" },
+		},
 		"lapses stay on for invited people": {
 			[]func(*api.Policy){func(p *api.Policy) { p.LapseAfter = "90d" }},
 			func(p *api.Policy) { p.LapseAfter, p.LapseOf = "90d", api.LapseOfAll },

@@ -48,6 +48,9 @@ func (c RecoveryMerge) apply(t *tx) error {
 	if r.Merged || c.Offset != len(r.Upload) {
 		return fmt.Errorf("part of a merge at byte %d: %w", c.Offset, ErrState)
 	}
+	if r.MigrateFrom != 0 && t.format < t.state.Format { // it would skip the migrations of the newer format
+		return fmt.Errorf("part of a merge from before the format was raised: %w", ErrState)
+	}
 	r.Upload = slices.Concat(r.Upload, c.Part)
 	if !c.Last {
 		return nil

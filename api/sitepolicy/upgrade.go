@@ -41,6 +41,9 @@ func Upgrade(p api.Policy, events []string) (api.Policy, []Change) {
 		p.LapseOf = api.LapseOfAll // that is what the operator has chosen
 	}
 	defaults, chosen := api.DefaultPolicy(), changedFields(events)
+	if chosen["keepDeleted"] && p.KeepDeleted == "0s" {
+		chosen["patchWithin"] = true // patching replaces disks, and this site would not keep the old ones
+	}
 	var changes []Change
 	for _, s := range settings {
 		value := s.value(&p)

@@ -24,7 +24,7 @@ const (
 var policyEffects = map[string]string{
 	"os":          "new clusters get %s, unless they name a system",
 	"freshImages": "images are built anew when they are %s old",
-	"patchWithin": "running nodes get Debian's updates within %s; clusters that exist only get warnings",
+	"patchWithin": "running nodes get Debian's updates within %s, by new disks and announced restarts",
 	"keepDeleted": "deleted volumes and homes can be taken back for %s, and book their store for that time",
 	"snapshots":   "homes and volumes without a schedule get a snapshot every %s",
 	"backups":     "homes and volumes without a schedule get a backup every %s, if the site has a repository",

@@ -76,7 +76,7 @@ func stepsLeft(ctx context.Context, a *app.App, c *client.Client, hosts []api.Ho
 	if err := awaitMigration(ctx, a, c); err != nil {
 		return err
 	}
-	findings, err := c.Findings(ctx)
+	findings, err := c.Findings(ctx, client.DoctorQuery{})
 	if err != nil {
 		return err
 	}

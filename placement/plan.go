@@ -448,11 +448,11 @@ func (a *attempt) fits(t *task, host int) bool {
 }
 
 // mayCarry reports whether a host is of a class and usable. Nodes that stay do not need a usable
-// host.
+// host. A frontend also stays on a host that is no gateway any more.
 func (a *attempt) mayCarry(host int, c class) bool {
 	roles := a.inv.roles[host]
 	if a.r.Stay {
-		roles = rolesOf(&a.inv.hosts[host])
+		roles = rolesOf(&a.inv.hosts[host]) | gateway.role()
 	}
 	return roles&c.role() != 0
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -75,7 +76,11 @@ func (e *exam) host(h *model.Host) {
 			"turn virtualisation on in its firmware, or set libvirt.accel to tcg there to accept slow nodes"))
 	}
 	if h.NoBuilds != "" {
-		e.find(about("it builds no images: "+h.NoBuilds, "mend that and restart vcnd there. Until then other hosts build them, if one can"))
+		remedy := "mend that and restart vcnd there"
+		if why := m.Vitals.Sandbox.NoBubblewrap; why != "" && strings.HasSuffix(h.NoBuilds, why) {
+			remedy = remedyBubblewrap
+		}
+		e.find(about("it builds no images: "+h.NoBuilds, remedy+". Until then other hosts build them, if one can"))
 	}
 	for _, s := range m.Vitals.Shares {
 		if s.Fault != "" {

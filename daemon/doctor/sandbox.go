@@ -2,7 +2,10 @@ package doctor
 
 import "vcn/api"
 
-// findUnconfinedBuilds finds hosts that build images without the sandbox, or without its limit on memory.
+const remedyBubblewrap = "run apt install bubblewrap there. In a container, also let vcnd mount /proc and use seccomp. vcnd tries again each minute"
+
+// findUnconfinedBuilds finds hosts that build images without the limit on memory, and hosts of release 0.6 that build
+// them without the sandbox. A later host registers with NoBuilds in that case.
 func (e *exam) findUnconfinedBuilds() {
 	for i := range e.hosts {
 		h := &e.hosts[i]
@@ -10,10 +13,10 @@ func (e *exam) findUnconfinedBuilds() {
 			continue
 		}
 		faults := e.vitals(h.ID).Sandbox
-		if faults.NoBubblewrap != "" {
+		if faults.NoBubblewrap != "" && h.Version != e.Version {
 			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,
 				Problem: "it builds images without a sandbox, so the scripts of packages run there with all of root's rights: " + faults.NoBubblewrap,
-				Remedy:  "run apt install bubblewrap there. In a container, also let vcnd mount /proc and use seccomp. vcnd tries again each minute"})
+				Remedy:  remedyBubblewrap})
 		}
 		if faults.NoMemoryLimit != "" {
 			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
+	"slices"
 	"sync/atomic"
 
 	"vcn/api"
@@ -99,6 +100,10 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	m.openShares(c)
 	m.rebootCommand = rebootCommand(c.RebootCommand, os.DirFS("/"), os.Getppid())
 	m.record.EnforcesReach = m.Networks.CanClose()
+	if why := m.Networks.NoFrontends(); why != "" { // the agent goes on serving the frontends that run here
+		log.Warn("this host does not register as a gateway", "why", why)
+		m.record.Classes = slices.DeleteFunc(slices.Clone(c.Classes), func(class api.Class) bool { return class == api.ClassGateway })
+	}
 	if err := errors.Join(m.openServices(c), m.openHardware(ctx, c, log)); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
 	}
@@ -202,6 +207,9 @@ func (m *Machine) Record(ctx context.Context) model.Host {
 	m.addHypervisor(&h)
 	h.Shares, _ = m.ShareHealth()
 	h.Boot = m.Boot()
+	if err := m.Images.CheckSandbox(); err != nil && h.NoBuilds == "" {
+		h.NoBuilds = err.Error()
+	}
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
 	h.CephDaemons = m.CephDaemons()
 	if m.CephAccess != nil {

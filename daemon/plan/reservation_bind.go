@@ -48,6 +48,9 @@ func seatsGood(v *fsm.View, owner string, nodes []model.Node) bool {
 		if seat.Host == "" || !seat.Location().Placed() {
 			return false
 		}
+		if h, _ := v.Host(seat.Host); !slices.Contains(h.Classes, nodes[i].Class()) { // it has registered without the class since
+			return false
+		}
 		if store, _ := v.Host(seat.Location().Server()); nodes[i].Volume == "" && storeFull(store) != "" {
 			return false
 		}

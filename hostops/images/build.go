@@ -43,8 +43,8 @@ func checkTools(look func(string) (string, error)) error {
 }
 
 // Build makes the image of a recipe, or returns the one that is here. One build
-// at a time; it needs root. Errors wrap a *hostops.BuildError, and ErrNotRoot, ErrTool, ErrBuild,
-// ErrCorrupt or hostops.ErrUnchanged.
+// at a time; it needs root. Errors wrap a *hostops.BuildError, and ErrNotRoot, ErrTool, ErrNoSandbox,
+// ErrBuild, ErrCorrupt or hostops.ErrUnchanged.
 func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func(string)) (hostops.Image, error) {
 	if progress == nil {
 		progress = func(string) {}

@@ -42,6 +42,8 @@ var (
 	ErrTool = errors.New("a needed program is missing")
 	// ErrCorrupt: a stream or an image does not have the digest it should have.
 	ErrCorrupt = errors.New("content does not have its digest")
+	// ErrNoSandbox: bubblewrap does not work on this host, so the scripts of packages cannot be confined.
+	ErrNoSandbox = errors.New("builds need a working bubblewrap")
 	// ErrBuild: a step of a build failed.
 	ErrBuild = errors.New("build failed")
 )

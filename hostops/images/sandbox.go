@@ -40,10 +40,9 @@ confine() {
 // trialScript succeeds if bubblewrap works on this machine.
 const trialScript = "set -eu\nmount --make-rprivate /\n" + bubblewrapScript + "confine $programs $proc -- /bin/true\n"
 
-// sandbox confines the steps of one build as far as the machine can. The zero value does not confine them.
+// sandbox confines the steps of one build.
 type sandbox struct {
-	bubblewrap bool
-	memory     *cgroup // nil without a limit
+	memory *cgroup // nil without a limit
 }
 
 // run runs a step within the limit on memory.
@@ -85,7 +84,7 @@ func tryBubblewrap(ctx context.Context) error {
 	return err
 }
 
-// openSandbox returns as much of a sandbox as the machine provides, and records what is missing.
+// openSandbox returns a sandbox, and records what it lacks. Without bubblewrap it returns ErrNoSandbox.
 // The caller has dir to itself until it has closed the sandbox.
 func (s *Store) openSandbox(ctx context.Context, dir string) (sandbox, error) {
 	noBubblewrap := tryBubblewrap(ctx)
@@ -98,7 +97,23 @@ func (s *Store) openSandbox(ctx context.Context, dir string) (sandbox, error) {
 		s.log.Warn("the sandbox of builds is incomplete", "bubblewrap", noBubblewrap, "memory_limit", noLimit)
 	}
 	s.sandboxFaults.Store(&faults)
-	return sandbox{bubblewrap: noBubblewrap == nil, memory: memory}, nil
+	box := sandbox{memory: memory}
+	if noBubblewrap != nil {
+		return sandbox{}, errors.Join(noSandbox(faults), box.close())
+	}
+	return box, nil
+}
+
+func noSandbox(faults vitals.Sandbox) error {
+	return fmt.Errorf("%w: %s", ErrNoSandbox, faults.NoBubblewrap)
+}
+
+// CheckSandbox returns ErrNoSandbox if bubblewrap failed when it was last tried.
+func (s *Store) CheckSandbox() error {
+	if faults := s.SandboxFaults(); faults.NoBubblewrap != "" {
+		return noSandbox(faults)
+	}
+	return nil
 }
 
 // close removes the sandbox, whose steps have all ended.
@@ -130,7 +145,7 @@ func (s *Store) SandboxFaults() vitals.Sandbox {
 func (s *Store) watchSandbox(ctx context.Context) {
 	for first := true; ctx.Err() == nil; first = false {
 		if first || s.SandboxFaults() != (vitals.Sandbox{}) {
-			box, _ := s.openSandbox(ctx, s.cfg.Dir) // it fails only when ctx has ended
+			box, _ := s.openSandbox(ctx, s.cfg.Dir) // SandboxFaults has the reason of a failure
 			if err := box.close(); err != nil {
 				s.log.Warn("cannot remove the trial of the sandbox", "err", err)
 			}
@@ -139,13 +154,10 @@ func (s *Store) watchSandbox(ctx context.Context) {
 	}
 }
 
-// confine gives the build its sandbox, and says what that lacks. The caller has locked the cache.
+// confine gives the build its sandbox, and says if that has no limit on memory. The caller has locked the cache.
 func (b *builder) confine(ctx context.Context) (err error) {
 	if b.sandbox, err = b.store.openSandbox(ctx, b.store.cfg.CacheDir); err != nil {
 		return err
-	}
-	if !b.sandbox.bubblewrap {
-		b.say("building without a sandbox: %s", b.store.SandboxFaults().NoBubblewrap)
 	}
 	if b.sandbox.memory == nil {
 		b.say("building without a limit on memory: %s", b.store.SandboxFaults().NoMemoryLimit)

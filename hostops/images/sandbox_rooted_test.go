@@ -178,19 +178,6 @@ touch /boot/vmlinuz-probe modules.builtin; truncate -s 300M modules.dep`
 			t.Errorf("error %v", err)
 		}
 	})
-
-	t.Run("without bubblewrap a package installs as well", func(t *testing.T) {
-		path := os.Getenv("PATH")
-		t.Setenv("PATH", t.TempDir())
-		b := sandboxedBuilder(t, s, 0)
-		t.Setenv("PATH", path)
-		if faults := b.store.SandboxFaults(); faults.NoBubblewrap != "bwrap is not installed" || faults.NoMemoryLimit != "" {
-			t.Errorf("the host reports %+v", faults)
-		}
-		if out, err := installPackage(ctx, t, b, usualWork); err != nil || !strings.Contains(out, usualResults) {
-			t.Errorf("%v:\n%s", err, out)
-		}
-	})
 }
 
 func fileExists(name string) bool {

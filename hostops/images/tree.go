@@ -61,11 +61,6 @@ set -- /usr/bin/env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 	VCN_APPLIANCE="${VCN_APPLIANCE-}" VCN_ROLL="${VCN_ROLL-}" VCN_OS="${VCN_OS-}" "$@"
 `
 
-// chrootScript runs its arguments in the tree, with all capabilities.
-const chrootScript = systemScript + `mount -t proc -o nosuid,nodev,noexec proc "$ROOT/proc"
-exec chroot "$ROOT" "$@"
-`
-
 // insideScript runs its arguments in the tree, in the sandbox.
 const insideScript = systemScript + bubblewrapScript + `confine --bind "$ROOT" / --dev-bind "$ROOT/dev" /dev $proc -- "$@"
 `
@@ -83,10 +78,6 @@ func (t *tree) env() []string {
 // inside runs a command in the tree.
 func (t *tree) inside(ctx context.Context, s step) ([]byte, error) {
 	s.env = append(t.env(), s.env...)
-	if !t.sandbox.bubblewrap {
-		s.script = chrootScript
-		return t.sandbox.run(ctx, s)
-	}
 	s.script = insideScript
 	return t.sandbox.runBubblewrap(ctx, s)
 }
@@ -95,10 +86,6 @@ func (t *tree) inside(ctx context.Context, s step) ([]byte, error) {
 // it but its own files. The script may write to $ROOT, $OUT and $MODS.
 func (t *tree) merged(ctx context.Context, s step) ([]byte, error) {
 	s.env = append(t.env(), s.env...)
-	if !t.sandbox.bubblewrap {
-		s.script = overlayScript + s.script
-		return t.sandbox.run(ctx, s)
-	}
 	s.script, s.args = besideScript, append([]string{"/bin/sh", "-euc", s.script, "sh"}, s.args...)
 	return t.sandbox.runBubblewrap(ctx, s)
 }

@@ -66,7 +66,7 @@ func New(c Config) (*Driver, error) {
 			return err
 		}
 		d.askFirewall(h, true)
-		return d.openPublic(u)
+		return d.openPublic(h)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("set up networks: %w", err)

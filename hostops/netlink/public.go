@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +22,8 @@ type publicTaps struct {
 	// cutOff drops all frames. It is nil without a public bridge, or if the kernel takes no guard.
 	cutOff   *guard
 	canClose bool
+	// hasHostAddress says that the address at which other hosts reach this one is on the public bridge.
+	hasHostAddress bool
 
 	mu      sync.Mutex
 	byTap   map[string]*guard // of the cards of the last Bind, by each name that a card's tap may have
@@ -28,20 +31,41 @@ type publicTaps struct {
 }
 
 // openPublic prepares the guards. The taps of running frontends keep theirs until the first Bind.
-func (d *Driver) openPublic(u underlay) error {
-	if d.cfg.PublicBridge == "" || d.can.guardWhy != "" {
+func (d *Driver) openPublic(h *nl.Handle) (err error) {
+	if d.cfg.PublicBridge == "" {
 		return nil
 	}
-	if u.name == d.cfg.PublicBridge {
-		d.log.Warn("frontends share a network with the hosts' own traffic, and can reach the hosts' ports",
-			"link", u.name, "next", "give the hosts' addresses a VLAN or a card of their own")
+	if d.public.hasHostAddress, err = linkHasAddress(h, d.cfg.PublicBridge, d.cfg.Local); err != nil || d.can.guardWhy != "" {
+		return err
 	}
-	err := newPublicGuard([6]byte{}, [4]byte{}, nil, &hostops.Perimeter{}).learn()
+	err = newPublicGuard([6]byte{}, [4]byte{}, nil, &hostops.Perimeter{}).learn()
 	if d.public.canClose = err == nil; err != nil {
 		d.log.Warn("this gateway takes no closed clusters", "err", err)
 	}
 	d.public.cutOff = newHostGuard()
 	return d.public.cutOff.learn()
+}
+
+// linkHasAddress reports whether the link with a name has an address. A link that does not exist has none.
+func linkHasAddress(h *nl.Handle, name string, address netip.Addr) (bool, error) {
+	l, err := link(h, name)
+	if err != nil || l == nil {
+		return false, err
+	}
+	all, err := dump(func() ([]nl.Addr, error) { return h.AddrList(l, nl.FAMILY_ALL) })
+	if err != nil {
+		return false, fmt.Errorf("read the addresses of %s: %w", name, err)
+	}
+	return slices.ContainsFunc(all, func(a nl.Addr) bool { return a.IP.Equal(address.AsSlice()) }), nil
+}
+
+// NoFrontends says why this host must take no new frontends, with the remedy. It is empty if it may take them.
+func (d *Driver) NoFrontends() string {
+	if !d.public.hasHostAddress {
+		return ""
+	}
+	return "it takes no frontends, because its address is on the public bridge " + d.cfg.PublicBridge +
+		", where they could reach the hosts' ports: give the hosts' addresses a VLAN or a NIC of their own, and restart vcnd"
 }
 
 // Bind implements hostops.Guards. It also puts back guards that somebody has taken away.

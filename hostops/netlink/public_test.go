@@ -73,6 +73,9 @@ func publicTapsCarryOnlyTheirOwn(t *testing.T, driver string, l publicLayout) {
 	card := hostops.PublicCard{Node: hostops.LeasedNode{Reservation: "r", Node: "frontend", Generation: 1}, MAC: own.mac, Address: own.ip}
 	front := plug(t, h[0], card.Node)
 	d := driverIn(t, driver, h[0], 1, func(c *Config) { c.PublicBridge = "pub" })
+	if why := d.NoFrontends(); (why != "") != (l.underlay == "pub") || why != "" && !slices.Contains(d.Warnings(), why) {
+		t.Errorf("with the host's address on %s it says %q, and warns of %q", l.underlay, why, d.Warnings())
+	}
 	for _, d := range []*Driver{d, driverIn(t, driver, h[1], 2, nil)} {
 		if _, err := d.Ensure(t.Context(), specOf(21)); err != nil {
 			t.Fatal(err)

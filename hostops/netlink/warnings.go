@@ -7,12 +7,12 @@ import (
 	nl "github.com/vishvananda/netlink"
 )
 
-// Warnings returns what was last found wrong with this host's firewall and underlay. Each text names its remedy.
+// Warnings returns what was last found wrong with this host's firewall, underlay and public bridge. Each text names its remedy.
 func (d *Driver) Warnings() []string {
 	private := d.Hinders()
 	d.firewall.mu.Lock()
 	defer d.firewall.mu.Unlock()
-	return slices.DeleteFunc([]string{private, d.firewall.public, d.doubleTags}, func(text string) bool { return text == "" })
+	return slices.DeleteFunc([]string{private, d.firewall.public, d.doubleTags, d.NoFrontends()}, func(text string) bool { return text == "" })
 }
 
 // RenewWarnings tries the firewall now, and returns Warnings.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -10,7 +11,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
 )
 
 // exposedNotebooks returns the doctor's finding about old rolls, which is empty if there is none.
@@ -41,39 +41,36 @@ func (h *realHost) followAdvice(t *testing.T, name string) {
 	time.Sleep(time.Minute) // workers follow their frontend
 }
 
-// upgradeHosts lets all hosts read the newest log format.
-func (h *realHost) upgradeHosts() {
-	for _, host := range h.FSM.View().Hosts() {
-		h.Gossip.SetReads(host.ID, fsm.FormatReads)
+// giveOldRolls makes a reservation one that release 0.5 has booked with the rolls asked.
+func (h *realHost) giveOldRolls(name string, asked ...string) {
+	old := map[string]string{"slurm": "slurm@1.5", "jupyter": "jupyter@1.3", "conda": "conda@1.0"}
+	versions := []string{"base@1.5", "users@1.4", "home@1.3"}
+	for _, roll := range asked {
+		if !slices.Contains(versions, roll) {
+			versions = append(versions, cmp.Or(old[roll], roll))
+		}
 	}
+	r, _ := h.FSM.View().ReservationByName("studio", name)
+	h.ForceRolls(r.ID, asked, versions)
 	time.Sleep(time.Minute)
 }
 
-// withRollsOfFifthRelease runs a test against hosts that have yet to be upgraded from 0.5.
-func withRollsOfFifthRelease(t *testing.T, test func(*testing.T, *realHost)) {
-	inVirtualTimeWith(t, controltest.Options{Format: 8, CPUs: 64}, network{}, test)
-}
-
 func TestDoctorsCommandsRenewClustersThatExposeNotebooks_Slow(t *testing.T) {
-	withRollsOfFifthRelease(t, func(t *testing.T, h *realHost) {
+	inVirtualTimeWith(t, controltest.Options{CPUs: 64}, network{}, func(t *testing.T, h *realHost) {
 		const small = " --workers 1 --for 8h --key KEY --os debian-13"
-		h.prepare(t,
-			"reserve running --rolls slurm,jupyter --wait"+small,
-			"reserve pinned --rolls users@1.4,jupyter@1.3 --wait"+small,
-			"reserve parked --rolls slurm,conda --wait"+small, "park parked",
-			"reserve booked --rolls slurm,jupyter --start 2026-12-01T09:00"+small,
-			"reserve farm --rolls slurm --wait"+small,
+		h.prepare(t, "reserve running --wait"+small, "reserve pinned --wait"+small, "reserve parked --wait"+small, "reserve farm --wait"+small,
 			"volume create homes --size 2GiB",
-			"reserve course --rolls slurm,jupyter --start 2026-11-23T08:12 --zone UTC --repeat FREQ=WEEKLY;COUNT=3 --volume homes:/home"+small)
+			"reserve course --start 2026-11-23T08:12 --zone UTC --repeat FREQ=WEEKLY;COUNT=2 --volume homes:/home"+small)
 		time.Sleep(time.Until(testNow.Add(12 * time.Minute))) // the first date begins
-		if f := h.exposedNotebooks(t); !strings.HasPrefix(f.Remedy, "upgrade all hosts first") {
-			t.Errorf("before the upgrade the doctor finds %+v", f)
-		}
+		h.giveOldRolls("running", "slurm", "jupyter")
+		h.giveOldRolls("pinned", "users@1.4", "jupyter@1.3")
+		h.giveOldRolls("parked", "slurm", "conda")
+		h.giveOldRolls("farm", "slurm")
+		h.giveOldRolls("course-20261123", "slurm", "jupyter")
+		h.prepare(t, "park parked")
+		time.Sleep(time.Minute)
 
-		h.upgradeHosts()
 		want := []string{
-			"booked (booked): vcnctl change booked --project studio --rolls slurm,jupyter",
-			"course (series): vcnctl series change course --project studio --rolls slurm,jupyter",
 			"course-20261123 (active): vcnctl change course-20261123 --project studio --rolls slurm,jupyter --wait; vcnctl node reinstall course-20261123 frontend --project studio --wait",
 			"parked (parked): vcnctl change parked --project studio --rolls slurm,conda; when it runs again: vcnctl node reinstall parked frontend --project studio --wait",
 			"pinned (active): vcnctl change pinned --project studio --rolls jupyter@1.3 --wait; vcnctl node reinstall pinned frontend --project studio --wait",
@@ -87,7 +84,6 @@ func TestDoctorsCommandsRenewClustersThatExposeNotebooks_Slow(t *testing.T) {
 		}
 		h.prepare(t, "resume parked --for 8h --wait")
 		h.followAdvice(t, "parked")
-		h.prepare(t, "series add course --start 2026-12-21T08:30")
 
 		if left := h.exposedNotebooks(t).Things; len(left) > 0 {
 			t.Errorf("the doctor still names %q", left)
@@ -101,18 +97,19 @@ func TestDoctorsCommandsRenewClustersThatExposeNotebooks_Slow(t *testing.T) {
 	})
 }
 
-func TestOpeningOfAnEndedClusterDoesNotExposeNotebooks(t *testing.T) {
-	withRollsOfFifthRelease(t, func(t *testing.T, h *realHost) {
+func TestNewDatesAndOpeningsOfAnOldCourseDoNotExposeNotebooks(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, "volume create homes --size 2GiB",
-			"reserve mine --workers 1 --for 8h --key KEY --rolls slurm,jupyter --volume homes:/home --wait",
-			"release mine")
+			"reserve course --workers 1 --for 8h --key KEY --os debian-13 --start 2026-11-23T08:12 --zone UTC --repeat FREQ=WEEKLY;COUNT=1 --volume homes:/home")
+		time.Sleep(time.Until(testNow.Add(12 * time.Minute)))
+		h.giveOldRolls("course-20261123", "users@1.4", "slurm", "jupyter")
+		h.prepare(t, "release course-20261123")
 		time.Sleep(time.Minute)
-		h.prepare(t, "series open mine --wait")
-		h.upgradeHosts()
-		h.followAdvice(t, "mine-open")
-		h.prepare(t, "series open mine --wait")
-		if r, _ := h.FSM.View().ReservationByName("studio", "mine-open"); r.State != api.StateActive || !slices.Contains(r.Rolls, "users@1.5") {
-			t.Errorf("the next opening is %s, with the rolls %v", r.State, r.Rolls)
+		h.prepare(t, "series open course --wait", "series add course --start 2026-12-21T08:30")
+		for _, name := range []string{"course-open", "course-20261221"} {
+			if r, _ := h.FSM.View().ReservationByName("studio", name); !slices.Contains(r.Rolls, "users@1.5") {
+				t.Errorf("%s has the rolls %v", name, r.Rolls)
+			}
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -50,7 +51,7 @@ func (b *bindTask) round(ctx context.Context, v *fsm.View) (next Next, _ error) 
 				continue
 			}
 		}
-		_, err := b.c.commitAsk(ctx, request{}, &plan.Bind{ID: r.ID})
+		err := b.bind(ctx, &r)
 		if err == nil || errors.Is(err, plan.ErrNothingToDo) {
 			delete(still, r.ID)
 			continue
@@ -65,4 +66,18 @@ func (b *bindTask) round(ctx context.Context, v *fsm.View) (next Next, _ error) 
 		next.Poll = min(cmp.Or(next.Poll, bindRetryEvery), at.Add(bindRetryEvery).Sub(now))
 	}
 	return next, nil
+}
+
+// bind begins the provisioning of a promise. No cluster begins with rolls that expose its notebooks: it gets the
+// latest rolls first, and fails if it cannot have them.
+func (b *bindTask) bind(ctx context.Context, r *model.Reservation) error {
+	err := b.c.fixNotebooksOf(ctx, r)
+	switch {
+	case isInvalid(err):
+		_, err = b.c.apply(ctx, fsm.ReservationFail{ID: r.ID,
+			Message: "with its rolls, accounts could read each other's notebooks, and it cannot have the latest ones: " + err.Error()})
+	case err == nil:
+		_, err = b.c.commitAsk(ctx, request{}, &plan.Bind{ID: r.ID})
+	}
+	return err
 }

@@ -59,6 +59,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "updates", wakes: onAnyChange, round: updates.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
+		{Name: "notebooks", wakes: onNoChange, round: c.fixNotebooks},
 		{Name: "tokens", wakes: onNoChange, round: c.warnOfTokens},
 		{Name: "sessions", wakes: onNoChange, round: c.recordSessionUses},
 		{Name: "patching", wakes: patching.wakes, round: patching.round},

@@ -25,19 +25,18 @@ func (e *exam) findExposedKernels() {
 	}
 	slices.Sort(exposed)
 	remedy := "run these commands, or ask the owners to; a node that is renewed loses its own disk and ends its notebooks, and the homes stay"
-	e.find(api.Finding{Kind: api.FindingRoll, Things: slices.Compact(exposed), Remedy: remedy,
+	e.find(api.Finding{Kind: api.FindingRoll, Things: exposed, Remedy: remedy,
 		Problem: "accounts can read each other's notebooks in clusters whose roll users is older than 1.5"})
 }
 
-// adviseRenewal returns the name of a reservation and the commands that end its leak, or "" if it has none. Dates
-// that one command renews have the same text.
+// adviseRenewal returns the name of a reservation and the commands that end its leak, or "" if it has none.
 func (e *exam) adviseRenewal(r *model.Reservation) string {
 	booksLeak := model.ExposesKernels(r.Rolls, r.Spec.Packages)
 	if !booksLeak && !e.hasExposedNode(r, api.RoleFrontend) && !e.hasExposedNode(r, api.RoleWorker) {
 		return ""
 	}
 	name := r.Name + " --project " + r.Project
-	change := fmt.Sprintf("vcnctl change %s --rolls %s", name, withLatestUsers(r.Spec.Rolls))
+	change := fmt.Sprintf("vcnctl change %s --rolls %s", name, strings.Join(model.WithLatestUsers(r.Spec.Rolls), ","))
 	reinstall := fmt.Sprintf("vcnctl node reinstall %s %s --project %s --wait", r.Name, api.FrontendName, r.Project)
 	var steps []string
 	if booksLeak {
@@ -49,9 +48,7 @@ func (e *exam) adviseRenewal(r *model.Reservation) string {
 	case r.Opens != "":
 		steps = []string{"vcnctl release " + name}
 	case !r.Placed():
-		if series, ok := e.seriesOfEqualDates(r); ok {
-			return fmt.Sprintf("%s (series): vcnctl series change %[1]s --project %s --rolls %s", series, r.Project, withLatestUsers(r.Spec.Rolls))
-		}
+		steps = []string{"vcn gives it the latest rolls; if it stays in this list, it fails at its start unless its rolls are changed: " + change}
 	case !r.HomesApart():
 		steps = []string{"its frontend has the homes and cannot be renewed, so copy the files to a new cluster"}
 	case r.Running() && booksLeak:
@@ -69,25 +66,4 @@ func (e *exam) hasExposedNode(r *model.Reservation, role api.Role) bool {
 	return r.Rollout != nil && slices.ContainsFunc(r.Nodes, func(n model.Node) bool {
 		return n.Role == role && model.ExposesKernels(e.View.Software(r, &n))
 	})
-}
-
-// seriesOfEqualDates returns the name of a booked date's series, if all its booked dates ask for the same rolls.
-// Otherwise a change of the series would take rolls from some of them.
-func (e *exam) seriesOfEqualDates(date *model.Reservation) (name string, ok bool) {
-	series, ok := e.View.Series(date.Series)
-	if !ok || date.State != api.StateBooked {
-		return "", false
-	}
-	return series.Name, !slices.ContainsFunc(e.View.OfSeries(series.ID), func(r model.Reservation) bool {
-		return r.State == api.StateBooked && !slices.Equal(r.Spec.Rolls, date.Spec.Rolls)
-	})
-}
-
-// withLatestUsers returns a value of --rolls that asks for the same rolls, and for no old version of users.
-func withLatestUsers(rolls []string) string {
-	rolls = slices.DeleteFunc(slices.Clone(rolls), func(roll string) bool { return strings.HasPrefix(roll, "users@") })
-	if len(rolls) == 0 {
-		return "users"
-	}
-	return strings.Join(rolls, ",")
 }

@@ -66,6 +66,9 @@ func (w *changePlan) software() (*draft, error) {
 			d = w.keepVersions(d)
 			d.unchecked, err = w.checkSoftware(d)
 		}
+		if err == nil {
+			err = d.checkNotebooks()
+		}
 		return d, err
 	}
 	for a, digest := range w.r.Recipes {

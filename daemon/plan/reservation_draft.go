@@ -129,7 +129,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers), d.checkElastic(r.state.View())); err != nil {
+	if err := cmp.Or(d.checkNotebooks(), checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers), d.checkElastic(r.state.View())); err != nil {
 		return nil, err
 	}
 	if err := checkNoWorkers(spec, d.rolls); err != nil {

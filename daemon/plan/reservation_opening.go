@@ -230,11 +230,16 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 		return nil, SlotRefusal(err)
 	}
 	spec.Name, spec.Rolls = nameInCourse(v, last, w.Earliest.In(w.Zone).Format("20060102")), last.Rolls
+	asked := last.Spec.Rolls
+	if model.ExposesKernels(last.Rolls, last.Spec.Packages) {
+		asked = model.WithLatestUsers(asked)
+		spec.Rolls = asked
+	}
 	d, err := r.draftLike(last, spec, last.Spec.Users, a.Owner)
 	if err != nil {
 		return nil, err
 	}
-	d.spec.Rolls = last.Spec.Rolls
+	d.spec.Rolls = asked
 	return r.book([]*draft{d}, &a.Series, a.Asked)
 }
 

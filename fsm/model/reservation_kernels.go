@@ -22,3 +22,12 @@ func ExposesKernels(rolls, packages []string) bool {
 	hasKernels := slices.ContainsFunc(rolls, isNotebookRoll) || slices.ContainsFunc(packages, notebookPackage.MatchString)
 	return hasKernels && slices.ContainsFunc(rolls, usersWithOpenLoopback.MatchString)
 }
+
+// WithLatestUsers returns a list that asks for the same rolls, and for no old version of users.
+func WithLatestUsers(rolls []string) []string {
+	rolls = slices.DeleteFunc(slices.Clone(rolls), func(roll string) bool { return strings.HasPrefix(roll, "users@") })
+	if len(rolls) == 0 {
+		return []string{"users"}
+	}
+	return rolls
+}

@@ -108,11 +108,13 @@ type PersonRemoval struct {
 	DryRun bool         `json:"dryRun,omitempty"`
 	Person PersonDetail `json:"person" doc:"as before the removal. Its roles, sessions, accounts, tokens and invitations end"`
 	Leaves []Leftover   `json:"leaves,omitempty"`
+	// Cancelled has an entry for each run or series of runs. Its Dates counts the cancelled ones.
+	Cancelled []PersonBooking `json:"cancelled,omitempty" doc:"the person's runs that had not begun"`
 }
 
 // Leftover is something that a person leaves behind, and that somebody must hand over or end.
 type Leftover struct {
-	Kind    string   `json:"kind" doc:"home, cluster, series, runs, manager (a project has none), keys (in other accounts), operator, or the kind of a Remainder. More may come"`
+	Kind    string   `json:"kind" doc:"home, cluster, series, manager (a project has none), keys (in other accounts), operator, or the kind of a Remainder. More may come"`
 	Project string   `json:"project,omitempty"`
 	Of      string   `json:"of,omitempty" doc:"name of the volume, the cluster, the series or the project"`
 	Names   []string `json:"names,omitempty" doc:"of the accounts, tokens or people"`
@@ -187,6 +189,9 @@ func (r PersonRemoval) Ends() (lines []string) {
 	}
 	for _, i := range p.Invitations {
 		lines = append(lines, fmt.Sprintf("the invitation of %s to project %s", i.Name, i.Project))
+	}
+	for _, b := range r.Cancelled {
+		lines = append(lines, fmt.Sprintf("the booked runs of %s in project %s (%d)", b.Name, b.Project, b.Dates))
 	}
 	return lines
 }

@@ -139,7 +139,8 @@ func personRemoveCommand(a *app.App) *cobra.Command {
 in all clusters and courses, and the tokens and invitations that they made. Their sessions and
 jobs end within seconds. They cannot log in until vcnctl person admit.
 
-It deletes no data, and ends no booking. It lists what is left, each with its command.
+It cancels their runs that have not begun. It deletes no data, and ends no other booking.
+It lists what is left, each with its command.
 It shows all this first, and asks. A script needs --yes.
 
 ` + personLong,

@@ -49,7 +49,7 @@ func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, erro
 	return detail, nil
 }
 
-// RemovePerson takes all access from a person. With dryRun it does that to a copy of the state.
+// RemovePerson takes all access from a person, and cancels their runs that have not begun. With dryRun it does that to a copy of the state.
 func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error) {
 	before := c.cfg.State.View()
 	p, err := c.findPerson(before, text)
@@ -57,8 +57,19 @@ func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text stri
 		return api.PersonRemoval{}, err
 	}
 	cmd, trial := fsm.PersonRemove{Person: p.ID, By: who.Name}, before.DryRun()
-	if err = trial.Apply(cmd, c.now()); !dryRun {
-		_, err = c.apply(ctx, cmd)
+	// The runs go first, or the removal would tell their projects that they stay booked.
+	releases, cancelled := cancelRuns(before, &p, who.Name)
+	for _, release := range releases {
+		err = cmp.Or(err, trial.Apply(release, c.now()))
+	}
+	withoutRuns := trial.View()
+	if err = cmp.Or(err, trial.Apply(cmd, c.now())); err == nil && !dryRun {
+		for _, release := range releases {
+			_, failed := c.apply(ctx, release)
+			err = cmp.Or(err, failed)
+		}
+		_, failed := c.apply(ctx, cmd) // a run that could not be cancelled must not keep the person's access alive
+		err = cmp.Or(failed, err)
 	}
 	switch {
 	case errors.Is(err, fsm.ErrLastOperator):
@@ -67,7 +78,22 @@ func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text stri
 	case err != nil:
 		return api.PersonRemoval{}, problem(err)
 	}
-	return api.PersonRemoval{DryRun: dryRun, Person: c.personDetail(before, &p), Leaves: remaindersAtSite(before, trial.View(), &p)}, nil
+	return api.PersonRemoval{DryRun: dryRun, Person: c.personDetail(before, &p), Cancelled: cancelled,
+		Leaves: remaindersAtSite(withoutRuns, trial.View(), &p)}, nil
+}
+
+// cancelRuns returns the commands that cancel a person's runs that have not begun, and describes these runs.
+func cancelRuns(v *fsm.View, p *model.Person, by string) (releases []fsm.ReservationRelease, cancelled []api.PersonBooking) {
+	for _, b := range v.BookedBy(p) {
+		b.Dates = slices.DeleteFunc(b.Dates, func(r *model.Reservation) bool { return r.Spec.Run == nil || r.Placed() })
+		for _, r := range b.Dates {
+			releases = append(releases, fsm.ReservationRelease{ID: r.ID, By: by})
+		}
+		if len(b.Dates) > 0 {
+			cancelled = append(cancelled, showBooking(b))
+		}
+	}
+	return releases, cancelled
 }
 
 // AdmitPerson lets a removed person log in again. For anybody else it writes nothing.

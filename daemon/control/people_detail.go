@@ -47,11 +47,15 @@ func (c *Control) personDetail(v *fsm.View, p *model.Person) api.PersonDetail {
 
 func bookingsOf(v *fsm.View, p *model.Person) (bookings []api.PersonBooking) {
 	for _, b := range v.BookedBy(p) {
-		r := b.Next()
-		bookings = append(bookings, api.PersonBooking{Project: r.Project, Name: b.Name, ID: r.ID, Series: r.Series, Dates: len(b.Dates),
-			Run: r.Spec.Run != nil, State: r.State, Start: r.Start, End: b.Dates[len(b.Dates)-1].End})
+		bookings = append(bookings, showBooking(b))
 	}
 	return bookings
+}
+
+func showBooking(b fsm.Booked) api.PersonBooking {
+	r := b.Next()
+	return api.PersonBooking{Project: r.Project, Name: b.Name, ID: r.ID, Series: r.Series, Dates: len(b.Dates),
+		Run: r.Spec.Run != nil, State: r.State, Start: r.Start, End: b.Dates[len(b.Dates)-1].End}
 }
 
 func ownHomesOf(v *fsm.View, p *model.Person) (homes []api.PersonHome) {

@@ -53,15 +53,17 @@ func belongings(v *fsm.View, p *model.Person) (out []api.Leftover) {
 	for _, h := range ownHomesOf(v, p) {
 		out = append(out, remainder("home", h.Project, h.Name, nil))
 	}
-	for _, b := range bookingsOf(v, p) {
-		kind, facts := "cluster", string(b.State)
-		if b.Series != "" {
-			kind, facts = "series", wording.Count(b.Dates, "date")
-			if b.Run {
-				kind = "runs"
-			}
+	left := func(kind, project, of, facts string) {
+		out = append(out, api.Leftover{Kind: kind, Project: project, Of: of, Text: remainderText(kind, project, of, facts)})
+	}
+	for _, b := range v.BookedBy(p) {
+		if r := b.Next(); r.Series != "" && r.Spec.Run == nil {
+			left("series", r.Project, b.Name, wording.Count(len(b.Dates), "date"))
+			continue
 		}
-		out = append(out, api.Leftover{Kind: kind, Project: b.Project, Of: b.Name, Text: remainderText(kind, b.Project, b.Name, facts)})
+		for _, r := range b.Dates { // of a series of runs, only those that have begun are left
+			left("cluster", r.Project, r.Name, string(r.State))
+		}
 	}
 	return out
 }

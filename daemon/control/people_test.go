@@ -236,3 +236,38 @@ func TestPeopleAreMailedBeforeAndAfterTheirRolesLapse(t *testing.T) {
 		}
 	}
 }
+
+func TestARemovalCancelsThePersonsRunsThatHaveNotBegun(t *testing.T) {
+	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
+		ctx, spec := t.Context(), controltest.Spec("nightly", 1)
+		spec.Users, spec.Run = []api.User{{Name: "ana", Admin: true}}, &api.Run{Command: []string{"make"}}
+		spec.Slot = api.Slot{Start: "2000-01-01T00:30", For: "2h", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=5"}
+		_, series, err := s.Control.ReserveSeries(ctx, s.ana, spec, false, false)
+		s.must(err)
+		lab := controltest.Spec("lab", 1)
+		lab.Slot = at(24*time.Hour, "2h")
+		booked := granted(s.Control.Reserve(ctx, s.ana, lab))(t)
+		s.pass(30 * time.Minute)
+		states := func() (all []api.State) {
+			for _, r := range s.FSM.View().OfSeries(series.ID) {
+				all = append(all, r.State)
+			}
+			return all
+		}
+
+		planned := granted(s.Control.RemovePerson(ctx, op, "ana", true))(t)
+		if slices.Contains(states(), api.StateCancelled) {
+			t.Errorf("after a dry run the runs are %v", states())
+		}
+		done := granted(s.Control.RemovePerson(ctx, op, "ana", false))(t)
+		if planned.DryRun = false; !reflect.DeepEqual(planned, done) || !slices.Contains(done.Ends(), "the booked runs of nightly in project studio (4)") {
+			t.Errorf("planned %+v, done %+v", planned, done)
+		}
+		if slices.Contains(states(), api.StateBooked) || get(t, s.Rig, booked.ID).State != api.StateBooked {
+			t.Errorf("the runs are %v, and her cluster is %s", states(), get(t, s.Rig, booked.ID).State)
+		}
+		if kinds := remainderKinds(done.Leaves); !slices.Contains(kinds, "cluster:lab") || !slices.Contains(kinds, "cluster:nightly-20000101") {
+			t.Errorf("it leaves %v", kinds)
+		}
+	})
+}

@@ -8,8 +8,9 @@ import (
 	"vcn/fsm/model"
 )
 
-// findRunsWithoutPerson finds the runs that will start although their person has left. Nobody fetches their results,
-// and each costs its project a cluster.
+// findRunsWithoutPerson finds the runs that will start although their person has left the project, or
+// their role has lapsed. Nobody fetches the results, and each run costs its project a cluster. A removal from the site
+// cancels such runs.
 func (e *exam) findRunsWithoutPerson() {
 	for _, b := range e.View.BookedWhere(e.hasLostItsPerson) {
 		r, end := b.Next(), "release"

@@ -135,20 +135,8 @@ func (r *reader) settle(p *Person, h *holder, sure, rekey bool) {
 		}
 	case h.kind == ofCode && p.Place == Keyless:
 		p.Place = Waits
-	case h.kind == ofHome && !said && h.Person == api.Identity{}:
-		r.unsure = append(r.unsure, p.Account)
-	}
-}
-
-// noteUnsure names the homes that people get by their names alone.
-func (r *reader) noteUnsure() {
-	const most = 10
-	if n := len(r.unsure); n > 0 {
-		more := ""
-		if n > most {
-			more = fmt.Sprintf(" and %d more", n-most)
-		}
-		r.note(`these homes are there, and nothing but the name says whose they are: %s%s. Give a new namesake another account in a column "login"`,
-			strings.Join(r.unsure[:min(n, most)], ", "), more)
+	case h.kind == ofHome && !said:
+		r.bad(p.Line, p.Label(), fmt.Sprintf(`an account in a column "login", because the home %[1]s exists and only the name links it to this row. `+
+			`Write %[1]s there if it is the same person, and another account for a namesake`, h.Account))
 	}
 }

@@ -40,8 +40,8 @@ func TestPeopleKeepTheAccountsOfEarlierVersions(t *testing.T) {
 		users, homes := unrecorded(accounts)
 		for name, k := range map[string]Known{"cluster": {Users: users}, "volume": {Homes: homes, HomesUnknown: true}, "forgotten": {HomesUnknown: true}} {
 			l, err := k.Read(t.Context(), []byte(list), beside, AccountSizeMax)
-			// Nothing says which namesake has which home. The refusal has the accounts to write down.
-			if doubt := name == "volume" && list == ids || name == "forgotten" && (list == ids || list == week2 || strings.Contains(list, "Bo Li")); doubt {
+			// Nothing but a name says whose a home is. The refusal has the accounts to write down.
+			if doubt := name == "volume" || name == "forgotten" && (list == ids || list == week2 || strings.Contains(list, "Bo Li")); doubt {
 				if err == nil || !refusesNamesakes(err) || !strings.Contains(err.Error(), users[0].Name) {
 					t.Errorf("%s: %q gives %s, %v", name, list, outcome(l), err)
 				}
@@ -71,6 +71,10 @@ func TestAListIsPlacedBesideWhatIsKnown(t *testing.T) {
 		"he gets a login":                     {Known{Users: old}, newcomer + "wwang,\nWei Wang,ww101@uni.example", "wwang", Keyless},
 		"an old namesake is left alone":       {known: Known{Users: both}, list: week1, account: "wei-wang, or ww101"},
 		"he comes after the first has left":   {known: Known{Homes: []api.Home{wei.Home()}}, list: newcomer, account: "namesake (Wei Wang, ww101@uni.example)"},
+		"a name alone gets no home":           {known: Known{Homes: []api.Home{wei.Home()}}, list: "Name\nWei Wang", account: "only the name links it"},
+		"nor does it with links":              {known: Known{Homes: oldHomes, Apart: true, Links: true}, list: "Name\nWei Wang", account: "Write wei-wang there"},
+		"a name and its account get the home": {Known{Homes: oldHomes}, "Name,login\nWei Wang,wei-wang", "wei-wang", Keyless},
+		"a namesake of a home has a login":    {Known{Homes: oldHomes, HomesUnknown: true}, "Name,login\nWei Wang,wwang", "wwang", Keyless},
 		"his login looks like the name":       {known: Known{Users: []api.User{wei}}, list: newcomer + "wei.wang", account: "the account wei-wang is that of a namesake"},
 		"the list says that it is the same":   {Known{Homes: []api.Home{wei.Home()}}, newcomer + "wei-wang," + key2, "wei-wang", New},
 		"a later list has logins":             {Known{Users: []api.User{wei}}, "Name,Email,login\nWei Wang,WW101@uni.example,ww101", "wei-wang", Has},

@@ -77,7 +77,6 @@ type reader struct {
 	choices []choice
 	faults  Fault
 	notes   []string
-	unsure  []string // accounts whose homes go to people by their names alone
 	// open says that the last entry is a person. A key on a line of its own belongs to this person.
 	open bool
 }
@@ -104,7 +103,6 @@ func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int)
 		func() { r.nameFormer(text, accountSize) },
 		r.findKeys,
 		func() { r.place(k, accountSize) },
-		r.noteUnsure,
 		r.noteShared,
 	} {
 		step()

@@ -10,12 +10,23 @@ func TestEmptyRulesOfASpecificationCloseTheCluster(t *testing.T) {
 	for _, text := range []string{"reach: []\nreachFrom: []", `{"reach": [], "reachFrom": []}`} {
 		f, err := DecodeSpecFile(strings.NewReader(text))
 		none := []string{ReachNone}
-		if err != nil || !slices.Equal(f.Spec.Reach, none) || !slices.Equal(f.Spec.ReachFrom, none) || len(f.Warnings) != 2 {
-			t.Errorf("%s is read as %q and %q, with %q, %v", text, f.Spec.Reach, f.Spec.ReachFrom, f.Warnings, err)
+		if err != nil || !slices.Equal(f.Spec.Reach, none) || !slices.Equal(f.Spec.ReachFrom, none) {
+			t.Errorf("%s is read as %q and %q: %v", text, f.Spec.Reach, f.Spec.ReachFrom, err)
 		}
 	}
-	if f, err := DecodeSpecFile(strings.NewReader("reach:\n")); err != nil || f.Spec.Reach != nil || len(f.Warnings) != 1 {
-		t.Errorf("no value is read as %q, with %q, %v", f.Spec.Reach, f.Warnings, err)
+}
+
+func TestAmbiguousInputIsRefusedUnlessItIsStored(t *testing.T) {
+	for text, want := range map[string]string{
+		"reach:\n": "reach: want a value: none", `{"reachFrom": null}`: "reachFrom: want a value: none", "frontend: {cpus: 2.000}": "2000 or 2 in place of 2.000",
+	} {
+		if _, err := ReadSpec(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q gives %v, want %s", text, err, want)
+		}
+	}
+	var s Spec
+	if err := ReadStored(strings.NewReader("{reach: null, frontend: {cpus: 2.000}}"), SpecSizeMax, &s); err != nil || s.Reach != nil || s.Frontend.CPUs != 2 {
+		t.Errorf("a stored file is read as %+v, %v", s, err)
 	}
 }
 
@@ -33,10 +44,6 @@ func TestAdviceAboutRulesCanBeTypedBackIn(t *testing.T) {
 	}
 	if got := RuleWarnings([]string{"192.0.2.1:53", "192.0.2.0/24:53/udp", "127.0.0.1:3128"}); len(got) != 1 || !strings.HasPrefix(got[0], "127.") {
 		t.Errorf("the warnings are %q", got)
-	}
-	f, _ := ReadProjectFile(strings.NewReader("name: clinic\nreach:\n"))
-	if len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0], "write none") {
-		t.Errorf("a project without a value gets %q", f.Warnings)
 	}
 }
 

@@ -54,7 +54,7 @@ func TestDevicesAndRatesAreReadAsPeopleWriteThem(t *testing.T) {
 	if d, err := ParseDevices("IB; a100=2"); err != nil || d != "a100=2,ib=1" {
 		t.Errorf("devices are %q, %v", d, err)
 	}
-	if l, err := ParseNodeLimits("iops=100,IOPS=500, disk-rate=200 MiB/s"); err != nil || l.String() != "iops=500,diskRate=200MiB" {
+	if l, err := ParseNodeLimits("IOPS=500, disk-rate=200 MiB/s"); err != nil || l.String() != "iops=500,diskRate=200MiB" {
 		t.Errorf("rates are %q, %v", l, err)
 	}
 	for _, text := range []string{"a100=two", "a100,a100", "2"} {
@@ -62,7 +62,7 @@ func TestDevicesAndRatesAreReadAsPeopleWriteThem(t *testing.T) {
 			t.Errorf("%q is read as %q", text, d)
 		}
 	}
-	for _, text := range []string{"iops", "speed=1", "netRate=10Gb"} {
+	for _, text := range []string{"iops", "speed=1", "netRate=10Gb", "netRate=10G", "diskRate=1.500GiB", "iops=100,IOPS=500"} {
 		if l, err := ParseNodeLimits(text); err == nil {
 			t.Errorf("%q is read as %q", text, l)
 		}

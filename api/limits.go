@@ -112,6 +112,11 @@ func (l Limits) With(t LimitsText) (Limits, []FieldError) {
 		anyCount, anySize = new(quotaCountMax), new(Quantity(quotaBytesMax))
 		if t.Devices == Usual {
 			t.Devices = Unlimited // the period names no pool
+		} else if t.Devices == Unlimited && q.Devices != "" {
+			c.bad("devices", t.Devices, "a number for each pool, or "+Usual+" for "+string(q.Devices))
+		}
+		if t.Budgets != nil {
+			c.bad("budget", strings.Join(t.Budgets, ", "), wantNoPeriod)
 		}
 		p := q.periodNamed(t)
 		cores, memory, storage, clusters, devices = &p.Cores, &p.Memory, &p.Storage, &p.Clusters, &p.Devices
@@ -185,11 +190,13 @@ func (c *checker) setDevices(text string, limits *Devices) {
 	}
 }
 
+const wantNoPeriod = "no period beside it: this limit holds at all times"
+
 func (c *checker) setLength(field, text, period string, length *string) {
 	switch {
 	case text == "":
 	case period != "":
-		c.bad(field, text, "no period beside it: this limit holds at all times")
+		c.bad(field, text, wantNoPeriod)
 	case text == Unlimited:
 		*length = ""
 	default:

@@ -87,7 +87,7 @@ func ParseNodeLimits(text string) (NodeLimits, error) {
 }
 
 // ParseLimitsChange is ParseNodeLimits that also names the rates which the text removes, by 0 or Unlimited.
-// An empty text removes all, and so does Unlimited alone. The last value of a rate counts.
+// An empty text removes all, and so does Unlimited alone. Each rate may be named once.
 func ParseLimitsChange(text string) (l NodeLimits, removed []string, err error) {
 	if text == "" || text == Unlimited {
 		return l, slices.Clone(rateNames), nil
@@ -97,12 +97,11 @@ func ParseLimitsChange(text string) (l NodeLimits, removed []string, err error) 
 		name, value, _ := strings.Cut(part, "=")
 		name, value = strings.ReplaceAll(strings.TrimSpace(name), "-", ""), strings.TrimSuffix(strings.TrimSpace(value), "/s")
 		i := slices.IndexFunc(rateNames, func(known string) bool { return strings.EqualFold(known, name) })
-		wrong := FieldError{Value: Hide(text), Want: "rates such as iops=5000,diskRate=200MiB,netRate=1GiB, in bytes a second"}
+		wrong := FieldError{Value: Hide(text), Want: "rates such as iops=5000,diskRate=200MiB,netRate=1GiB, in bytes a second, each once"}
 		switch {
-		case i < 0 || value == "":
+		case i < 0 || value == "" || slices.Contains(named, rateNames[i]):
 			err = wrong
-		case value == Unlimited:
-			l = l.Without(rateNames[i])
+		case value == Unlimited: // it stays zero
 		case rateNames[i] == "iops":
 			l.IOPS, err = strconv.Atoi(value)
 		case rateNames[i] == "diskRate":
@@ -115,9 +114,7 @@ func ParseLimitsChange(text string) (l NodeLimits, removed []string, err error) 
 			wrong.Want = cmp.Or(own.Want, wrong.Want)
 			return NodeLimits{}, nil, wrong
 		}
-		if !slices.Contains(named, rateNames[i]) {
-			named = append(named, rateNames[i])
-		}
+		named = append(named, rateNames[i])
 	}
 	return l, slices.DeleteFunc(named, func(name string) bool { return l.Without(name) != l }), nil
 }

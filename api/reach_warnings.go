@@ -32,24 +32,18 @@ func RuleWarnings(texts []string) (warnings []string) {
 	return warnings
 }
 
-// closeEmptyRules reads an empty list of rules in a specification as none. Left out, they are the project's.
-func (w *walker) closeEmptyRules(prefix string, m map[string]any) {
+// wantRules says what to write in place of rules that have no value.
+const wantRules = "a value: none to allow nothing, all, or rules; or leave the field out"
+
+// emptyRules reads an empty list of rules in a specification as none. It refuses rules without a value, which
+// would leave the cluster as open as its project.
+func (w *walker) emptyRules(prefix string, m map[string]any) {
 	for _, field := range []string{"reach", "reachFrom"} {
 		value, given := m[field]
 		if list, ok := value.([]any); ok && len(list) == 0 {
 			m[field] = []any{ReachNone}
-			w.warn(prefix+field, "[] is read as none; for the project's rules leave the field out")
-		} else if given && value == nil {
-			w.warn(prefix+field, "it has no value, so the cluster is as open as its project; to close it write none")
+		} else if given && value == nil && !w.stored {
+			w.bad(prefix+field, "", wantRules)
 		}
-	}
-}
-
-func (w *walker) warnOfRules(reach, reachFrom []string) {
-	for _, text := range RuleWarnings(reach) {
-		w.warn("reach", text)
-	}
-	for _, text := range RuleWarnings(reachFrom) {
-		w.warn("reachFrom", text)
 	}
 }

@@ -43,12 +43,20 @@ func ReadSpec(r io.Reader) (Spec, error) {
 // ReadStrict reads one YAML or JSON document of at most max bytes into the
 // struct that v points to, as ReadSpec does. max also bounds the document with
 // its aliases expanded, and the number of its values: see [yamltree.Limit].
-func ReadStrict(r io.Reader, max int64, v any) error {
+func ReadStrict(r io.Reader, max int64, v any) error { return readWith(&walker{}, r, max, v) }
+
+// ReadStored is [ReadStrict] for a file that a site keeps, such as vcnd.yaml or a blueprint. Such a file must still
+// open after an upgrade. So 5.000 is five in it, and rules without a value count as left out.
+func ReadStored(r io.Reader, max int64, v any) error {
+	return readWith(&walker{stored: true}, r, max, v)
+}
+
+func readWith(w *walker, r io.Reader, max int64, v any) error {
 	tree, err := readTree(r, max)
 	if err != nil {
 		return err
 	}
-	return decodeTree(tree, v, &walker{})
+	return decodeTree(tree, v, w)
 }
 
 func readTree(r io.Reader, max int64) (any, error) {
@@ -103,16 +111,10 @@ func countErrors(n int) string {
 // walker checks a plain tree against Go types and collects what is wrong.
 type walker struct {
 	errs []FieldError
-	// warnings name what is accepted, and looks like a mistake.
-	warnings []string
-	// warnOfNull is for files in which "none" and "as it is" are different things.
-	warnOfNull bool
-}
-
-func (w *walker) warn(field, text string) {
-	if len(w.warnings) < fieldErrorsMax {
-		w.warnings = append(w.warnings, field+": "+text)
-	}
+	// stored is set by ReadStored.
+	stored bool
+	// refusesNull is for files in which "none" and "as it is" are different things.
+	refusesNull bool
 }
 
 func (w *walker) bad(field, value, want string) {
@@ -131,8 +133,8 @@ var (
 // that v belongs to.
 func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 	if v == nil {
-		if w.warnOfNull {
-			w.warn(path, "it has no value, and is read as "+meaningOfNull(t, rule))
+		if w.refusesNull {
+			w.bad(path, "", wantValue(t, rule))
 		}
 		return nil
 	}
@@ -191,8 +193,8 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 			w.bad(path, rule.shown(v), wantNumber(v))
 		} else if _, err := strconv.ParseInt(n.String(), 10, 64); err != nil {
 			w.bad(path, s.Text, "a whole number")
-		} else if warning := DecimalPointWarning(s.Text); warning != "" {
-			w.warn(path, warning)
+		} else if err := CheckDecimalPoint(s.Text); err != nil && !w.stored {
+			w.bad(path, s.Text, wantOf(err))
 		}
 	}
 	return v
@@ -218,18 +220,17 @@ func (w *walker) tooLong(path string, entries int, rule fieldRule) bool {
 	return entries > most
 }
 
-// meaningOfNull says how a field of a type is read if it has no value.
-func meaningOfNull(t reflect.Type, rule fieldRule) string {
-	switch t.Kind() {
-	case reflect.Slice:
-		if rule.want == wantReach {
-			return "left out, so the rules stay; write none to allow nothing, or all"
-		}
-		return "left out; write [] for none"
-	case reflect.String:
-		return "empty"
+// wantValue says what to write in a field that has no value.
+func wantValue(t reflect.Type, rule fieldRule) string {
+	switch {
+	case rule.want == wantReach:
+		return wantRules
+	case t.Kind() == reflect.Slice:
+		return "a value, or [] for none; or leave the field out"
+	case t.Kind() == reflect.String:
+		return `a value, or "" for none; or leave the field out`
 	}
-	return "left out"
+	return "a value; or leave the field out"
 }
 
 // text reads a text. Words that only YAML 1.1 takes for true or false are text; so are numbers
@@ -243,7 +244,7 @@ func (w *walker) text(path string, v any, rule fieldRule) any {
 		w.bad(path, rule.shown(v), rule.wantText(plainText(v)))
 		return v
 	}
-	if rule.length && !thousands.MatchString(s) {
+	if rule.length {
 		return NormalLength(s)
 	}
 	if rule.read != nil {
@@ -267,9 +268,8 @@ func (w *walker) quantity(path string, v any, rule fieldRule) any {
 		return nil
 	}
 	q, err := ParseSize(s)
-	if rule.rate && !thousands.MatchString(s) {
+	if rule.rate {
 		q, err = ParseRate(s)
-		err = cmp.Or(err, CheckRateUnits("rate="+s))
 	}
 	if err != nil {
 		w.bad(path, Hide(s), wantOf(err))
@@ -303,13 +303,13 @@ func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 	case specType:
 		prefix := strings.TrimPrefix(path+".", ".")
 		w.homeVolume(prefix, m)
-		w.closeEmptyRules(prefix, m)
+		w.emptyRules(prefix, m)
 	case reflect.TypeFor[Quota](), reflect.TypeFor[QuotaPeriod](), reflect.TypeFor[NodeLimits](), reflect.TypeFor[ProjectSpec]():
 		readUnlimited(m, t)
 	case reflect.TypeFor[Budget]():
 		if m["hours"] == nil {
 			delete(m, "hours")
-			w.warn(path+".hours", "it is missing, so this budget has 0 hours")
+			w.bad(path+".hours", "", "a whole number of hours, such as 5000; 0 allows nothing")
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {

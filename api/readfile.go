@@ -27,14 +27,17 @@ func DecodeSpecFile(r io.Reader) (f SpecFile, err error) {
 	if m, _ := tree.(map[string]any); m["id"] != nil && m["spec"] != nil {
 		tree, f.Shown = m["spec"], true
 	}
-	var w walker
 	counted := hasCounts(tree)
-	err = decodeTree(tree, &f.Spec, &w)
+	err = decodeTree(tree, &f.Spec, &walker{})
 	if !counted && f.Spec.Run != nil && f.Spec.HasNoWorkers() {
-		w.warn("workers", "a group has no count, so this run has no workers; write count: 0 if that is meant")
+		f.Warnings = append(f.Warnings, "workers: a group has no count, so this run has no workers; write count: 0 if that is meant")
 	}
-	w.warnOfRules(f.Spec.Reach, f.Spec.ReachFrom)
-	f.Warnings = w.warnings
+	for _, text := range RuleWarnings(f.Spec.Reach) {
+		f.Warnings = append(f.Warnings, "reach: "+text)
+	}
+	for _, text := range RuleWarnings(f.Spec.ReachFrom) {
+		f.Warnings = append(f.Warnings, "reachFrom: "+text)
+	}
 	return f, err
 }
 
@@ -52,8 +55,7 @@ func hasCounts(tree any) bool {
 type ProjectFile struct {
 	Spec           ProjectSpec
 	HasDescription bool
-	Suspended      bool     // no specification can change this
-	Warnings       []string // what looks like a mistake, for people
+	Suspended      bool // no specification can change this
 }
 
 // ReadProjectFile reads a ProjectSpec, or a ProjectDetail without what only the hosts can say. Its errors
@@ -81,9 +83,7 @@ func ReadProjectFile(r io.Reader) (f ProjectFile, err error) {
 			return byRule && member["role"] == nil
 		})
 	}
-	w := walker{warnOfNull: true}
-	err = decodeTree(tree, &f.Spec, &w)
-	f.Warnings = w.warnings
+	err = decodeTree(tree, &f.Spec, &walker{refusesNull: true})
 	return f, err
 }
 

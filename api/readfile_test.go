@@ -10,12 +10,13 @@ import (
 
 func TestAProjectsFileIsReadAsItIsMeant(t *testing.T) {
 	for text, want := range map[string]string{
-		"members:":                              "members: it has no value, and is read as left out; write [] for none",
-		"quota:\n  cores:":                      "quota.cores: it has no value",
-		"groups:\n-":                            "groups[0]: it has no value",
-		"budgets: [{hours: 5.000, per: month}]": "decimal point, not as 5000",
+		"members:":                              "members: want a value, or [] for none",
+		"reach:":                                "reach: want a value: none to allow nothing",
+		"quota:\n  cores:":                      "quota.cores: want a value",
+		"groups:\n-":                            "groups[0]: want a value",
+		"budgets: [{hours: 5.000, per: month}]": "5000 or 5 in place of 5.000",
 		"quota: {storage: 1.000 GB}":            `quota.storage: "1.000 GB"`,
-		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: it is missing",
+		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: want a whole number",
 		"members: [{subject: a, mail: b}]":      "members[0].mail: want a known field",
 		"description: >\n  a\n  b\n":            `"description":"a b"`,
 		"shares: none":                          "want an empty list: []",

@@ -44,6 +44,29 @@ func SnapshotName(volume string, at time.Time) string {
 	return derivedName(volume, at.UTC().Format("-20060102-150405"))
 }
 
+// snapshotSuffix matches the end of each SnapshotName.
+var snapshotSuffix = lazyregexp.New(`-\d{8}-\d{6}$`)
+
+// IsSnapshotName reports whether a name ends as those of [SnapshotName] do. A copy with such a name is a snapshot,
+// which clusters can only read. A copy with any other name is a clone, unless a schedule has made it.
+func IsSnapshotName(name string) bool { return snapshotSuffix.MatchString(name) }
+
+// IsClone reports whether the volume is a clone that no cluster has mounted for writing yet.
+func (v Volume) IsClone() bool {
+	return v.SnapshotOf != nil && !v.SnapshotOf.Scheduled && !IsSnapshotName(v.Name)
+}
+
+// CopyKind returns "snapshot" or "clone" for a volume that has a SnapshotOf.
+func (v Volume) CopyKind() string {
+	if v.IsClone() {
+		return "clone"
+	}
+	return "snapshot"
+}
+
+// IsReadOnly reports whether the volume is a snapshot, which clusters can only read.
+func (v Volume) IsReadOnly() bool { return v.SnapshotOf != nil && !v.IsClone() }
+
 // derivedName returns a valid name that is made of a volume's name and a suffix. A name that has to be cut gets a
 // hash of the whole, so that two with the same beginning stay apart.
 func derivedName(volume, suffix string) string {

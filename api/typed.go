@@ -30,8 +30,11 @@ var lengthWords = map[string]time.Duration{
 }
 
 // NormalLength returns a length such as "2 hours", "1:30", "1.5h" or "1 day 6 h" as [ParseDuration] reads
-// it. It returns any other text as it is.
+// it. It returns any other text as it is, and so one that [CheckDecimalPoint] refuses.
 func NormalLength(text string) string {
+	if thousands.MatchString(text) {
+		return text
+	}
 	rest := strings.Join(strings.Fields(text), " ")
 	if _, err := ParseDuration(rest); err == nil {
 		return rest
@@ -63,10 +66,10 @@ func NormalLength(text string) string {
 	return FormatDuration(time.Duration(math.Round(seconds)) * time.Second)
 }
 
-// NormalSize returns a size such as "2 GB", "512m" or "1.5 GiB" as [ParseQuantity] reads it. All units are
+// normalSize returns a size such as "2 GB", "512m" or "1.5 GiB" as [ParseQuantity] reads it. All units are
 // binary, as they are for memory, and a fraction is rounded up to the next smaller unit. It returns any
 // other text as it is.
-func NormalSize(text string) string {
+func normalSize(text string) string {
 	m := typedSize.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
 	if m == nil {
 		return text
@@ -79,47 +82,43 @@ func NormalSize(text string) string {
 	return (n * smaller).String()
 }
 
-// ParseSize reads a size as people type it. It refuses 1.000GB, which [NormalSize] takes for one GiB.
-// The error is a FieldError without a field.
+// ParseSize reads a size as people type it. The error is a FieldError without a field.
 func ParseSize(text string) (Quantity, error) {
-	if thousands.MatchString(text) {
-		return ParseQuantity(text)
+	if err := CheckDecimalPoint(text); err != nil {
+		return 0, err
 	}
-	return ParseQuantity(NormalSize(text))
+	return ParseQuantity(normalSize(text))
 }
 
-// DecimalPointWarning returns a warning if a text has a number such as 5.000. Otherwise it is empty.
-func DecimalPointWarning(text string) string {
+// CheckDecimalPoint refuses a text with a number such as 5.000, whose point may separate thousands.
+// The error is a FieldError without a field.
+func CheckDecimalPoint(text string) error {
 	m := thousands.FindStringSubmatch(text)
 	if m == nil {
-		return ""
+		return nil
 	}
-	return m[1] + " is read with a decimal point, not as " + strings.ReplaceAll(m[1], ".", "")
+	fraction := strings.TrimSuffix(strings.TrimRight(m[1], "0"), ".")
+	if fraction == m[1] {
+		fraction += "0" // a fourth digit shows that it is a fraction
+	}
+	return FieldError{Value: text, Want: strings.ReplaceAll(m[1], ".", "") + " or " + fraction + " in place of " + m[1] + ", which can mean both"}
 }
 
 // WantRate says what a rate is.
 const WantRate = "bytes a second, not bits, with a unit such as MiB or GiB: 10 Gbit/s are 1192MiB"
 
-// ParseRate reads bytes a second, such as 200MiB or "1 GB/s". It refuses 10Gb, which are bits.
-// The error is a FieldError without a field.
+// ParseRate reads bytes a second, such as 200MiB or "1 GB/s". The unit must end in B, because 10G and 10Gb may
+// mean bits. The error is a FieldError without a field.
 func ParseRate(text string) (Quantity, error) {
+	if err := CheckDecimalPoint(text); err != nil {
+		return 0, err
+	}
 	size := strings.TrimSuffix(strings.TrimSpace(text), "/s")
-	q, err := ParseQuantity(NormalSize(size))
-	if err != nil || strings.HasSuffix(size, "b") {
+	q, err := ParseQuantity(normalSize(size))
+	if err != nil || q != 0 && !strings.HasSuffix(size, "B") {
 		return 0, FieldError{Value: text, Want: WantRate}
 	}
 	return q, nil
-}
-
-var rateInBits = lazyregexp.New(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?(?-i:b)?)\b`)
-
-// CheckRateUnits finds a rate such as netRate=10G or rate=100Mb in a text. It may mean bits, by which links are named.
-// The error is a FieldError without a field.
-func CheckRateUnits(text string) error {
-	if m := rateInBits.FindStringSubmatch(text); m != nil {
-		return FieldError{Value: m[1], Want: WantRate}
-	}
-	return nil
 }
 
 // decimal reads a typedNumber.

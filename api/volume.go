@@ -65,7 +65,7 @@ type Volume struct {
 	Backups   *VolumeSchedule `json:"backups,omitempty"`
 	Transfer  *Transfer       `json:"transfer,omitempty" doc:"the move, snapshot, backup or restore that reads or fills it"`
 
-	SnapshotOf *Original  `json:"snapshotOf,omitempty" doc:"the volume that it is a snapshot of, until a cluster mounts it for writing"`
+	SnapshotOf *Original  `json:"snapshotOf,omitempty" doc:"the volume that it is a snapshot or a clone of; a clone loses this when a cluster mounts it for writing"`
 	KeptUntil  *time.Time `json:"keptUntil,omitempty" doc:"of a scheduled snapshot: its schedule does not delete it before this time"`
 	Blank      bool       `json:"blank,omitempty" doc:"no cluster has given it a file system yet, so its schedule makes no backup"`
 	FormerIDs  []string   `json:"formerIds,omitempty" doc:"its ids before it was restored in place; their backups are its own"`
@@ -93,7 +93,7 @@ type VolumeMount struct {
 	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
 	Mount string `json:"mount" doc:"/home, or a new directory, such as /data or /mnt/results"`
 
-	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot that is mounted for writing is no snapshot any more; default false"`
+	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot needs it; default false"`
 }
 
 // VolumeUse is a reservation that names a data volume.
@@ -109,7 +109,7 @@ type VolumeUse struct {
 type VolumeRequest struct {
 	Name    string   `json:"name" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's data volumes"`
 	Project string   `json:"project,omitempty" doc:"whose it is; default: the token's project"`
-	From    string   `json:"from,omitempty" doc:"name of the project's data volume that it becomes a copy of, or CLUSTER.homes; a cluster may be using it; default: it is blank"`
+	From    string   `json:"from,omitempty" doc:"name of the project's data volume that it becomes a copy of, or CLUSTER.homes; a cluster may be using it. The copy is a read-only snapshot if its name ends in a time such as -20301008-091500, and else a clone; default: it is blank"`
 	Size    Quantity `json:"size,omitempty" doc:"256MiB-60TiB; default: that of from"`
 	For     string   `json:"for,omitempty" doc:"how long it is kept, 1h-10y; default: until somebody deletes it"`
 	Expires string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`

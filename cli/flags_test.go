@@ -27,7 +27,7 @@ func allFlags() map[string]*pflag.Flag {
 	return all
 }
 
-func TestARepeatedFlagIsKeptOrNamed(t *testing.T) {
+func TestARepeatedFlagIsKeptOrRefused(t *testing.T) {
 	samples := map[string][2]string{"bool": {"true", "false"}, "size": {"1GiB", "2GiB"}, "length": {"1h", "2h"}, "duration": {"1h", "2h"},
 		"rates": {"iops=100", "netRate=1GiB"}, "pool=n": {"a=1", "b=2"}, "NAME:/MOUNT": {"a:/a", "b:/b"}}
 	passedOn := regexp.MustCompile(`^(ssh|cp) --(option-.|output)$`) // ssh gets each of them
@@ -41,7 +41,7 @@ func TestARepeatedFlagIsKeptOrNamed(t *testing.T) {
 		}
 		if err := f.Value.Set(values[0]); err != nil {
 			t.Errorf("%s needs samples of its type %s: %v", name, f.Value.Type(), err)
-		} else if f.Value.Set(values[1]) == nil && app.FlagNotes(f) == nil && !(strings.Contains(f.Value.String(), values[0]) && strings.Contains(f.Value.String(), values[1])) {
+		} else if f.Value.Set(values[1]) == nil && app.CheckFlag(f) == nil && !(strings.Contains(f.Value.String(), values[0]) && strings.Contains(f.Value.String(), values[1])) {
 			t.Errorf("%s takes %q, and keeps %s", name, values, f.Value)
 		}
 	}
@@ -72,44 +72,50 @@ func TestEveryFlagOfAnAmountTakesEverySpelling(t *testing.T) {
 func TestAValueThatWouldBeLostIsRefusedOrNamed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveLater, reserveCourse, "change course-20261209 --grace 5m")
-		h.says(t, "project change studio --cores 1 --cores 200", 0, "--cores is given more than once", "200")
-		h.says(t, "project change studio --cores= --clusters 20", 0, "--cores is empty")
-		h.says(t, "project change studio --period p --from 2031-01-01 --until 2031-02-01 --cores 1 --budget 500h/week", 0, "holds at all times")
-		h.says(t, "policy set --idle-after=", 0, "--idle-after is empty")
-		h.says(t, "change mine --limits netRate=10G", 0, "not bits")
-		h.says(t, "change mine --shape compute:netRate=1G", 0, "not bits")
 		h.says(t, "series change course --at-end park", 1, "course-20261209 has settings of its own")
 		h.says(t, "series change course --at-end park --grace 1m", 0)
 		h.says(t, "project change studio --devices a100=4 --devices h100=0 --budget device:gpu=5h/week", 0, "4 a100, 0 h100", "no host has a pool of devices a100", "devices gpu")
 		h.says(t, "project change studio --devices h100=1 --budget 500h/week", 0, "a100=4 is removed", "device:gpu=5h/week is removed")
 		h.says(t, "policy set --limits iops=100", 0)
 		h.says(t, "change mine --limits iops=0", 1, "policy limits each node")
-		h.says(t, "change mine --limits= --extend 1h", 0, "--limits is empty", "policy limits iops of each node")
+		h.says(t, "change mine --limits unlimited --extend 1h", 1, "policy limits each node")
 	})
 }
 
-func TestDoubtfulInputIsAcceptedWithAWarning(t *testing.T) {
+func TestAmbiguousInputIsRefusedWithWhatToWrite(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveLater, "volume create data --size 1GiB --project studio")
+		h.says(t, "project change studio --devices a=1", 0)
 		time.Sleep(5 * stepEvery) // virtual time, in which the agents make the volume
-		const change = "change mine --dry-run "
-		apply := "project apply -f " + h.file(t, "project.yaml", "{name: p, quota: {cores: 5.000, memory: null}}")
-		for _, c := range []struct{ line, warning, result string }{
-			{change + "--workers 1 --workers compute=3", "compute is given more than once", "compute-2"},
-			{change + "--limits iops=100 --limits iops=200", "is read as iops=200", `"iops": 200`},
-			{change + "--cpus 2 --shape compute:cpus=4", "cpus is given more than once", `"cpus": 4`},
-			{change + "--add-group big:count=1,count=2", "count is given more than once", "big-1"},
-			{change + "--memory 1.125GiB", "not as 1125", "1152MiB"},
-			{change + "--for 1.500h", "not as 1500", ":30:00"},
-			{"host drain h1 --reason old --rate 100Mb --dry-run", "not bits", "h1"},
-			{"volume snapshot data --keep 3", "--keep is ignored", "snapshotOf"},
-			{"project change studio --devices a=1 --devices a=2", "only the last one counts", `"a": 2`},
-			{apply, "quota.memory: it has no value", `"cores": 5`},
+		const period = "project change studio --period p --from 2031-01-01 --until 2031-02-01 "
+		apply := "project apply -f " + h.file(t, "project.yaml", "{name: p, quota: {cores: 5.000, memory: null}, budgets: [{per: month}]}")
+		for line, want := range map[string]string{
+			"change mine --workers 1 --workers compute=3":       "one number for the group compute",
+			"change mine --limits iops=100 --limits iops=200":   "each once",
+			"change mine --limits=":                             "unlimited for none",
+			"change mine --limits netRate=10G":                  "not bits",
+			"change mine --shape compute:netRate=1G":            "not bits",
+			"change mine --shape compute:cpus=2,cpus=4":         "cpus only once",
+			"change mine --cpus 2 --shape compute:cpus=4":       "cpus only once",
+			"change mine --add-group big:count=1,count=2":       "each once",
+			"change mine --memory 1.500GiB":                     "1500 or 1.5 in place of 1.500",
+			"change mine --for 1.125h":                          "1125 or 1.1250 in place of 1.125",
+			"change mine --home-backups=":                       "or never",
+			"change mine --reach=":                              "project for the rules of the project",
+			"reserve new --reach none --reach-from=":            "--reach-from: .*none, all, rules",
+			"host drain h1 --reason old --rate 100Mb":           "not bits",
+			"volume snapshot data --keep 3":                     "add --every",
+			"volume snapshot data --keep 3 --for 1d":            "--keep is for a schedule",
+			"policy set --idle-after=":                          "--idle-after: want a value",
+			"project change studio --reach=":                    "none, all, or rules",
+			"project change studio --cores 1 --cores 200":       "--cores is given more than once",
+			"project change studio --cores= --clusters 20":      "--cores: want a limit",
+			"project change studio --devices a=1 --devices a=2": "each once",
+			period + "--cores 1 --budget 500h/week":             "holds at all times",
+			period + "--devices unlimited":                      "usual for a=1",
+			apply:                                               `(?s)hours: want a whole number.*5000 or 5 .*quota.memory: want a value`,
 		} {
-			code, stdout, stderr := h.vcnctl(t.Context(), strings.Fields(c.line+" -o json")...)
-			if code != 0 || strings.Count(stderr, c.warning) != 1 || !strings.Contains(stdout, c.result) {
-				t.Errorf("%s: exit code %d; want %q, and one warning %q\n%s%s", c.line, code, c.result, c.warning, stdout, stderr)
-			}
+			h.says(t, line, 2, want)
 		}
 	})
 }

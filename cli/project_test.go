@@ -54,15 +54,17 @@ func TestProjectIsCreatedChangedAndRemoved(t *testing.T) {
 	})
 }
 
-func TestAMistypedProjectIsNamedAndCanBeRemoved(t *testing.T) {
+func TestAMistypedProjectIsRefusedOnceTheSiteHasProjects(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
-		h.says(t, "project create physics --cores 64", 0)
 		lab := " lab --workers 1 --start " + time.Now().UTC().AddDate(0, 0, 2).Format(time.RFC3339) + " --for 1h --key " + h.file(t, "key.pub", controltest.Key)
-		if _, _, notes := h.vcnctl(t.Context(), strings.Fields("reserve --dry-run --project physics"+lab)...); strings.Contains(notes, "is new") {
-			t.Errorf("a project that exists: %s", notes)
+		h.says(t, "reserve --project phisics"+lab, 0) // the site has set up no project
+		h.says(t, "project default --cores 8", 0)
+		h.says(t, "reserve --project physics"+lab, 2, "vcnctl project create physics")
+		h.says(t, "project create physics --cores 64", 0)
+		h.says(t, "reserve --dry-run --project physics"+lab, 0)
+		for _, command := range []string{"reserve" + lab, "reserve --dry-run" + lab, "when" + lab, "volume create data --size 1GiB"} {
+			h.says(t, command+" --project physcs", 2, "there is no project physcs", `did you mean "physics"`)
 		}
-		h.says(t, "reserve --dry-run --project phisics"+lab, 0, "warning: the project phisics is new")
-		h.says(t, "reserve --project phisics"+lab, 0, "warning: the project phisics is new")
 		h.says(t, "release lab", 0)
 		h.says(t, "project remove phisics", 0, "is removed")
 		h.says(t, "list --all --project phisics~1", 0, `^lab `)

@@ -39,8 +39,8 @@ func Catalogue() []api.CatalogueEntry {
 
 // Read reads the text of a blueprint.
 func Read(name, text string) (Blueprint, error) {
-	spec, err := api.ReadSpec(strings.NewReader(text))
-	if err != nil {
+	var spec api.Spec
+	if err := api.ReadStored(strings.NewReader(text), api.SpecSizeMax, &spec); err != nil {
 		return Blueprint{}, fmt.Errorf("read blueprint %s: %w", name, err)
 	}
 	h := headerOf(text)

@@ -119,23 +119,3 @@ func Recoverable(v api.Volume) bool {
 func LeavesHomes(r api.Reservation) bool {
 	return r.HomeDisk > 0 && r.Spec.HomeVolume() == "" && (r.Held || r.ParkedUntil != nil)
 }
-
-// MountWarnings returns a warning for each snapshot that is to be mounted for writing. It leaves errors to the
-// request that has the mounts.
-func MountWarnings(ctx context.Context, c *client.Client, project string, mounts []api.VolumeMount) (out []string) {
-	for _, m := range mounts {
-		if m.ReadOnly {
-			continue
-		}
-		v, err := c.Volume(ctx, m.Name, project)
-		if err != nil || v.SnapshotOf == nil {
-			continue
-		}
-		remedy := "mount it as " + m.Text() + ":ro"
-		if m.Mount == api.HomeMount {
-			remedy = "mount a copy of it"
-		}
-		out = append(out, "the snapshot "+v.Name+" of "+v.SnapshotOf.Name+" is no snapshot any more once it is mounted for writing; to keep it as it is, "+remedy)
-	}
-	return out
-}

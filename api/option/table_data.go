@@ -105,14 +105,14 @@ var networkOptions = inGroup(Network, []Option{
 	{
 		Flag: "reach", Path: "reach", Label: "May reach", Input: "reach", Syntax: Rules,
 		Help:       reachHelp + " (default and limit: the project's)",
-		ChangeHelp: reachHelp + " ('' for the project's rules)",
+		ChangeHelp: reachHelp + " (project: the project's rules)",
 		Value: inSpec(func(s *api.Spec) *[]string { return &s.Reach }).
 			inChange(func(c *api.Change) **[]string { return &c.Reach }),
 	},
 	{
 		Flag: "reach-from", Path: "reachFrom", Label: "Reached from", Input: "reachfrom", Syntax: Rules,
 		Help:       reachFromHelp + " (default and limit: the project's)",
-		ChangeHelp: reachFromHelp + " ('' for the project's rules)",
+		ChangeHelp: reachFromHelp + " (project: the project's rules)",
 		Value: inSpec(func(s *api.Spec) *[]string { return &s.ReachFrom }).
 			inChange(func(c *api.Change) **[]string { return &c.ReachFrom }),
 	},

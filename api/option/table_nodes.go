@@ -15,7 +15,7 @@ var (
 
 const (
 	ratesHelp       = ", and that it cannot exceed, as iops=5000,diskRate=200MiB,netRate=1GiB"
-	ratesChangeHelp = ratesHelp + "; iops=0 removes one, and '' all"
+	ratesChangeHelp = ratesHelp + "; iops=0 removes one, and unlimited all"
 )
 
 var workersOptions = inGroup(Workers, []Option{

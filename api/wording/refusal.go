@@ -131,8 +131,3 @@ func LimitsOnce(missing []api.SeriesDate) []api.SeriesDate {
 	n := slices.IndexFunc(missing, BeyondLimit) + 1
 	return slices.Concat(missing[:n], slices.DeleteFunc(slices.Clone(missing[n:]), BeyondLimit))
 }
-
-// UnknownProject warns of a request that makes a project by naming it.
-func UnknownProject(name string) string {
-	return "the project " + name + " is new, and has no quota, budget or members; check the name if you meant one that exists"
-}

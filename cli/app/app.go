@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"vcn/api"
 	"vcn/api/client"
 )
 
@@ -82,15 +83,28 @@ func (a *App) Run(f func(ctx context.Context, args []string) error) func(*cobra.
 		if f := cmd.Flags().Lookup("project"); f != nil && f.Changed { // some commands have a flag of their own
 			a.Flags.Project, a.Flags.ProjectGiven = f.Value.String(), true
 		}
-		cmd.Flags().Visit(func(f *pflag.Flag) {
-			for _, note := range FlagNotes(f) {
-				a.NoteOnce(note)
-			}
-		})
+		if err := a.checkFlags(cmd.Flags()); err != nil {
+			return err
+		}
 		a.running = true
 		if err := f(cmd.Context(), args); !errors.Is(err, errDryRunDone) {
 			return err
 		}
 		return nil
 	}
+}
+
+// checkFlags refuses repeated flags, and notes the firewall rules that cannot do what is probably meant.
+func (a *App) checkFlags(set *pflag.FlagSet) (err error) {
+	set.Visit(func(f *pflag.Flag) {
+		if err == nil {
+			err = CheckFlag(f)
+		}
+		if rules, ok := f.Value.(rulesValue); ok {
+			for _, warning := range api.RuleWarnings(*rules.ListValue) {
+				a.NoteOnce("--" + f.Name + ": " + warning)
+			}
+		}
+	})
+	return err
 }

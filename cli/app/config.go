@@ -119,7 +119,7 @@ func (a *App) LoadConfig() (Config, error) {
 	if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" { // its files have no such modes
 		a.Note("%s holds tokens and others may read it; run: chmod 600 %s", path, path)
 	}
-	if err := api.ReadStrict(f, configSizeMax, &c); err != nil {
+	if err := api.ReadStored(f, configSizeMax, &c); err != nil {
 		var p *api.Problem
 		if errors.As(err, &p) {
 			p.Detail = path + ": " + p.Detail

@@ -23,67 +23,39 @@ func (d *DevicesValue) Set(s string) error {
 
 func (*DevicesValue) Repeatable() {}
 
-// DeviceLimitsValue is a flag of limits by pool that may be repeated. Its values add up if they name
-// different pools. Otherwise the last one counts.
-type DeviceLimitsValue struct {
-	To       *string
-	texts    []string
-	replaced bool
-}
+// DeviceLimitsValue is a flag of limits by pool that may be repeated. It joins its values, which
+// api.Limits.With then checks.
+type DeviceLimitsValue string
 
-func (d *DeviceLimitsValue) String() string { return *d.To }
+func (d *DeviceLimitsValue) String() string { return string(*d) }
 func (d *DeviceLimitsValue) Type() string   { return "string" }
 func (*DeviceLimitsValue) Repeatable()      {}
 func (d *DeviceLimitsValue) Set(s string) error {
-	d.texts = append(d.texts, s)
-	*d.To = strings.TrimLeft(strings.Join(d.texts, ","), ",")
-	_, wrong := api.Limits{}.With(api.LimitsText{Devices: *d.To})
-	d.replaced = len(wrong) > 0 && *d.To != s
-	if d.replaced {
-		*d.To = s
+	if s == "" {
+		return api.FieldError{Want: "pools with numbers, such as a100=4, or " + api.Unlimited}
 	}
+	*d = DeviceLimitsValue(strings.TrimPrefix(string(*d)+","+s, ","))
 	return nil
 }
 
-// LimitsValue is a flag of rates that may be repeated. A later rate replaces an earlier one. A value
-// removes no rate that another value sets.
+// LimitsValue is a flag of rates that may be repeated. All its values together may name each rate once.
 type LimitsValue struct {
 	To      *api.NodeLimits
 	Removed []string // rates that were given as 0 or unlimited
 	texts   []string
-	empty   bool // the last value was, as that of an unset variable is
 }
 
 func (l *LimitsValue) String() string { return l.To.String() }
 func (l *LimitsValue) Type() string   { return "rates" }
 func (*LimitsValue) Repeatable()      {}
 func (l *LimitsValue) Set(s string) error {
-	given, _, err := api.ParseLimitsChange(s)
-	if err != nil {
-		return err
-	}
-	*l.To = given.Or(*l.To)
-	l.empty = s == ""
-	if s == api.Unlimited {
-		s = ""
+	if s == "" {
+		return api.FieldError{Want: "rates such as iops=5000, or " + api.Unlimited + " for none"}
 	}
 	l.texts = slices.Compact(append(l.texts, s))
-	_, removed, err := api.ParseLimitsChange(strings.Join(l.texts, ","))
-	l.Removed = RatesNotIn(*l.To, removed)
+	given, removed, err := api.ParseLimitsChange(strings.Join(l.texts, ","))
+	*l.To, l.Removed = given.Or(*l.To), removed
 	return err
-}
-
-// overlaps reports whether the values name a rate more than once. An empty value names all.
-func (l *LimitsValue) overlaps() bool {
-	if len(l.texts) > 1 && slices.Contains(l.texts, "") {
-		return true
-	}
-	return KeyTwice(strings.ReplaceAll(strings.Join(l.texts, ","), ";", ",")) != ""
-}
-
-// RatesNotIn returns those of the named rates that the limits do not set.
-func RatesNotIn(limits api.NodeLimits, names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(limits.Names(), name) })
 }
 
 // RemovedLimits returns the rates that a flag removes. A command without the flag removes none.
@@ -119,18 +91,18 @@ func (q *QuantityValue) String() string {
 }
 func (q *QuantityValue) Type() string { return "size" }
 func (q *QuantityValue) Set(s string) error {
-	v, err := api.ParseQuantity(api.NormalSize(s))
+	v, err := api.ParseSize(s)
 	*q = QuantityValue(v)
 	return err
 }
 
-// RateValue is a flag of bytes a second. It takes every size, and FlagNotes warns of those that may mean bits.
+// RateValue is a flag of bytes a second.
 type RateValue api.Quantity
 
 func (r *RateValue) String() string { return (*QuantityValue)(r).String() }
 func (r *RateValue) Type() string   { return "size" }
 func (r *RateValue) Set(s string) error {
-	v, err := api.ParseRate(api.NormalSize(s))
+	v, err := api.ParseRate(s)
 	*r = RateValue(v)
 	return err
 }
@@ -138,7 +110,12 @@ func (r *RateValue) Set(s string) error {
 // lengthText is a flag whose length of time is sent as text. The check of the request refuses a wrong one.
 type lengthText struct{ pflag.Value }
 
-func (l lengthText) Set(s string) error { return l.Value.Set(api.NormalLength(s)) }
+func (l lengthText) Set(s string) error {
+	if err := api.CheckDecimalPoint(s); err != nil {
+		return err
+	}
+	return l.Value.Set(api.NormalLength(s))
+}
 
 // LengthVar is StringVar for a length of time, in any spelling.
 func LengthVar(fl *pflag.FlagSet, to *string, name, value, usage string) {
@@ -152,7 +129,7 @@ type DurationValue time.Duration
 func (d *DurationValue) String() string { return time.Duration(*d).String() }
 func (d *DurationValue) Type() string   { return "duration" }
 func (d *DurationValue) Set(s string) error {
-	if v, err := time.ParseDuration(s); err == nil {
+	if v, err := time.ParseDuration(s); err == nil && api.CheckDecimalPoint(s) == nil {
 		*d = DurationValue(v)
 		return nil
 	}
@@ -169,6 +146,9 @@ func (d *SpanValue) String() string {
 }
 func (d *SpanValue) Type() string { return "length" }
 func (d *SpanValue) Set(s string) error {
+	if err := api.CheckDecimalPoint(s); err != nil {
+		return err
+	}
 	v, err := api.ParseDuration(api.NormalLength(s))
 	*d = SpanValue(v)
 	return err
@@ -201,18 +181,37 @@ func (l *ListValue) Set(s string) error {
 	return nil
 }
 
-// rulesValue is a flag of firewall rules.
-type rulesValue struct{ *ListValue }
+// ProjectRules is the value of --reach and --reach-from that gives a cluster the rules of its project.
+const ProjectRules = "project"
 
-// RulesVar makes a flag of firewall rules.
+// rulesValue is a flag of firewall rules. It refuses an empty value, because an unset variable must not open a cluster.
+type rulesValue struct {
+	*ListValue
+	ofCluster bool // it takes ProjectRules
+}
+
+func (r rulesValue) Set(s string) error {
+	switch empty := len(NamesIn(strings.Split(s, ","))) == 0; {
+	case empty && r.ofCluster:
+		return api.FieldError{Want: "none, all, rules, or " + ProjectRules + " for the rules of the project"}
+	case empty:
+		return api.FieldError{Want: "none, all, or rules"}
+	case s == ProjectRules && r.ofCluster && len(*r.ListValue) == 0:
+		*r.ListValue = ListValue{}
+		return nil
+	}
+	return r.ListValue.Set(s)
+}
+
+// RulesVar makes a flag of a cluster's firewall rules.
 func RulesVar(fl *pflag.FlagSet, to *[]string, name, usage string) {
-	fl.Var(rulesValue{(*ListValue)(to)}, name, usage)
+	fl.Var(rulesValue{ListValue: (*ListValue)(to), ofCluster: true}, name, usage)
 }
 
 // ReachFlags makes the flags --reach and --reach-from of projects.
 func ReachFlags(fl *pflag.FlagSet, reach, from *[]string, of string) {
-	RulesVar(fl, reach, "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp")
-	RulesVar(fl, from, "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22")
+	fl.Var(rulesValue{ListValue: (*ListValue)(reach)}, "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp")
+	fl.Var(rulesValue{ListValue: (*ListValue)(from)}, "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22")
 }
 
 // sliceFunc is a flag of strings that hands its list on after each value.

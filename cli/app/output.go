@@ -144,13 +144,6 @@ func (a *App) NoteOnce(text string) {
 	}
 }
 
-// NoteFileWarnings notes what looks like a mistake in a file.
-func (a *App) NoteFileWarnings(path string, warnings []string) {
-	for _, text := range warnings {
-		a.Note("%s: %s", FileName(path), Printable(text))
-	}
-}
-
 // ClockTime shows a moment in the user's zone, as the API reads it.
 func (a *App) ClockTime(t time.Time) string {
 	if t.IsZero() {

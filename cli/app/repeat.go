@@ -1,20 +1,18 @@
 package app
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"vcn/api"
-	"vcn/internal/lazyregexp"
 )
 
 // Repeatable marks a flag that keeps every value which it is given.
 type Repeatable interface{ Repeatable() }
 
-// WatchRepeats makes each flag that keeps one value remember the others, for FlagNotes.
+// WatchRepeats makes each flag that keeps one value remember the others, for CheckFlag.
 func WatchRepeats(set *pflag.FlagSet) {
 	set.VisitAll(func(f *pflag.Flag) {
 		switch f.Value.(type) {
@@ -35,66 +33,13 @@ func (s *single) Set(text string) error {
 	return s.Value.Set(text)
 }
 
-// FlagNotes says where a flag may not do what was meant. Such flags are not refused, because scripts rely on them.
-func FlagNotes(f *pflag.Flag) (notes []string) {
-	flag := "--" + f.Name
-	var amounts []string // the values that may have sizes, lengths or rates
-	switch v := f.Value.(type) {
-	case *single:
-		if len(v.texts) > 1 { // the values may be secrets
-			notes = append(notes, flag+" is given more than once, and only its last value counts")
-		}
-		if takesAmount(v.Value) {
-			amounts = v.texts
-		}
-	case *LimitsValue:
-		amounts = v.texts
-		if v.overlaps() {
-			notes = append(notes, flag+" gives a rate more than once, and is read as "+cmp.Or(v.String(), api.Unlimited))
-		} else if v.empty {
-			notes = append(notes, flag+" is empty, and is read as "+api.Unlimited)
-		}
-	case rulesValue:
-		if len(*v.ListValue) == 0 {
-			notes = append(notes, flag+" is empty, which leaves a cluster as open as its project; to close it write "+flag+" none")
-		}
-		for _, warning := range api.RuleWarnings(*v.ListValue) {
-			notes = append(notes, flag+": "+warning)
-		}
-	case *DeviceLimitsValue:
-		if v.replaced {
-			notes = append(notes, flag+" has values that do not go together, and only the last one counts")
-		}
-	case pflag.SliceValue:
-		for _, text := range v.GetSlice() {
-			if strings.Contains(text, "=") {
-				amounts = append(amounts, text)
-			}
-			if key := KeyTwice(groupPrefix.ReplaceAllString(text, "")); key != "" {
-				notes = append(notes, KeyTwiceNote(flag, key))
-			}
-		}
+// CheckFlag refuses a flag that keeps one value and was given several.
+func CheckFlag(f *pflag.Flag) error {
+	if v, ok := f.Value.(*single); ok && len(v.texts) > 1 { // the values may be secrets, so none is repeated
+		return Usage("--"+f.Name+" is given more than once", "Give it once")
 	}
-	all := strings.Join(amounts, ",")
-	if err := api.CheckRateUnits(f.Name + "=" + all); err != nil {
-		notes = append(notes, flag+" is read as "+api.WantRate)
-	}
-	if warning := api.DecimalPointWarning(all); warning != "" {
-		notes = append(notes, flag+": "+warning)
-	}
-	return notes
+	return nil
 }
-
-func takesAmount(v pflag.Value) bool {
-	switch v.(type) {
-	case *QuantityValue, *RateValue, *SpanValue, *DurationValue, lengthText:
-		return true
-	}
-	return false
-}
-
-// groupPrefix matches what stands before the pairs in big:count=2,cpus=4.
-var groupPrefix = lazyregexp.New(`^[^=:,]*:`)
 
 // KeyTwice returns a key that a text such as cpus=2,memory=4GiB has twice. It is empty if there is none.
 func KeyTwice(text string) string {
@@ -110,16 +55,13 @@ func KeyTwice(text string) string {
 	return ""
 }
 
-// KeyTwiceNote returns the note for a flag that gives one key several values.
-func KeyTwiceNote(flag, key string) string {
-	return flag + ": " + key + " is given more than once, and only one value counts"
-}
-
-// NoteEmpty names those of some flags that were given an empty text, which changes nothing.
-func (a *App) NoteEmpty(set *pflag.FlagSet, want string, names ...string) {
+// RefuseEmpty refuses those of some flags that were given an empty text, as that of an unset variable is.
+func RefuseEmpty(set *pflag.FlagSet, want string, names ...string) error {
+	var errs []api.FieldError
 	for _, name := range names {
 		if set.Changed(name) && set.Lookup(name).Value.String() == "" {
-			a.Note("--%s is empty, and changes nothing; it takes %s", name, want)
+			errs = append(errs, api.FieldError{Field: "--" + name, Want: want + "; or leave the flag out"})
 		}
 	}
+	return UsageIf("a flag is empty", errs)
 }

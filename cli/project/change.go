@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,23 +22,17 @@ are for that time only. A budget is what the project may spend; --budget replace
 budgets. The value "unlimited" removes a limit. In a period, "usual" gives an amount
 the limit of all other times again.`
 
-func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
+func limitFlags(c *cobra.Command, t *api.LimitsText) {
 	fl := c.Flags()
-	c.PreRun = func(*cobra.Command, []string) {
-		a.NoteEmpty(fl, "a limit, or "+api.Unlimited, "cores", "memory", "storage", "clusters", "devices", "longest", "ahead")
-		a.NoteEmpty(fl, "a value", "period", "from", "until", "remove-period")
-		if t.Period != "" && t.Budgets != nil {
-			a.Note("--budget holds at all times, not only in the period")
-		}
-		if t.Period != "" && t.Devices == api.Unlimited {
-			a.Note("--devices %s gives the period the limits of all other times; to lift one, give its pool a higher number", api.Unlimited)
-		}
+	c.PreRunE = func(*cobra.Command, []string) error {
+		return cmp.Or(app.RefuseEmpty(fl, "a limit, or "+api.Unlimited, "cores", "memory", "storage", "clusters", "longest", "ahead"),
+			app.RefuseEmpty(fl, "a value", "period", "from", "until", "remove-period"))
 	}
 	fl.StringVar(&t.Cores, "cores", "", "cores of all nodes together")
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
 	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
 	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
-	fl.Var(&app.DeviceLimitsValue{To: &t.Devices}, "devices", "devices by pool, such as a100=4,h100=0; may be repeated; a pool that is not named has no limit")
+	fl.Var((*app.DeviceLimitsValue)(&t.Devices), "devices", "devices by pool, such as a100=4,h100=0; may be repeated; a pool that is not named has no limit")
 	app.LengthVar(fl, &t.Longest, "longest", "", "length of one slot, such as 30d")
 	app.LengthVar(fl, &t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
 	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")
@@ -93,7 +88,7 @@ func projectCreateCommand(a *app.App) *cobra.Command {
 			"With a budget", "vcnctl project create course --budget 5000h/month"),
 		Args: app.ExactArgs(1, "the project's name"),
 	}
-	limitFlags(a, c, &text)
+	limitFlags(c, &text)
 	c.Flags().StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	accessFlags(c.Flags(), &access)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
@@ -126,7 +121,7 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 		Args: app.ExactArgs(1, "the project's name"),
 	}
 	fl := c.Flags()
-	limitFlags(a, c, &text)
+	limitFlags(c, &text)
 	fl.StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	accessFlags(fl, &access)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
@@ -166,7 +161,7 @@ token names it for the first time. Projects that exist keep their limits.
 			"Closed, until the operator opens them", "vcnctl project default --reach none --reach-from 198.51.100.0/24"),
 		Args: app.ExactArgs(0, "no arguments"),
 	}
-	limitFlags(a, c, &text)
+	limitFlags(c, &text)
 	app.ReachFlags(c.Flags(), &reach, &reachFrom, "their clusters")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
 		onlyShows := reflect.ValueOf(text).IsZero() && reach == nil && reachFrom == nil
@@ -251,7 +246,6 @@ func readProjectFile(a *app.App, path string) (f api.ProjectFile, err error) {
 	if f, err = api.ReadProjectFile(in); err == nil {
 		err = app.UsageIf("invalid project", f.Spec.Validate())
 	}
-	a.NoteFileWarnings(path, f.Warnings)
 	if p, ok := errors.AsType[*api.Problem](err); ok {
 		p.Detail, p.Next = app.FileName(path)+": "+p.Detail, "Nothing was changed. An example is in: vcnctl project apply --help"
 	}

@@ -117,6 +117,9 @@ func valueArg(o option.Option, words []string) string {
 
 // zeroArg returns what follows an option's flag to empty it.
 func zeroArg(o option.Option) string {
+	if o.Syntax == option.Rules {
+		return " " + app.ProjectRules
+	}
 	switch o.Value.(type) {
 	case option.Field[bool]:
 		return "=false"

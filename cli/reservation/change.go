@@ -158,8 +158,10 @@ func (f *changeFlags) registerSeries(c *cobra.Command) {
 
 // check refuses what can be seen to be wrong without asking. A size of 0 would
 // silently mean that it stays.
-func (f *changeFlags) check(a *app.App, set *pflag.FlagSet) error {
-	a.NoteEmpty(set, "a length such as 1d, or never", "home-snapshots", "home-backups")
+func (f *changeFlags) check(set *pflag.FlagSet) error {
+	if err := app.RefuseEmpty(set, "a length such as 1d, or never", "home-snapshots", "home-backups"); err != nil {
+		return err
+	}
 	if err := f.WaitFlags.Check(set, f.dryRun); err != nil {
 		return err
 	}
@@ -229,13 +231,13 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	if err := f.plug.addTo(&ch); err != nil {
 		return ch, err
 	}
-	if ch.Workers, err = f.counts(a, spec, "--workers", f.workers); err != nil {
+	if ch.Workers, err = f.counts(spec, "--workers", f.workers); err != nil {
 		return ch, err
 	}
-	if ch.UpTo, err = f.counts(a, spec, "--up-to", f.upTo); err != nil {
+	if ch.UpTo, err = f.counts(spec, "--up-to", f.upTo); err != nil {
 		return ch, err
 	}
-	if err := f.addShapes(a, &ch, spec, set); err != nil {
+	if err := f.addShapes(&ch, spec, set); err != nil {
 		return ch, err
 	}
 	if ch.AtEnd != nil && ch.AtEnd.Action == api.EndRelease && !set.Changed("park-for") {
@@ -289,7 +291,7 @@ func onlyGroup(spec api.Spec, flag, value, form string) (string, error) {
 }
 
 // counts reads N and GROUP=N.
-func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []string) (map[string]int, error) {
+func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[string]int, error) {
 	var out map[string]int
 	for _, text := range texts {
 		group, number, named := strings.Cut(text, "=")
@@ -320,7 +322,8 @@ func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []str
 				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
 		}
 		if had, twice := out[group]; twice && had != n {
-			a.NoteOnce(app.KeyTwiceNote(flag, group))
+			return nil, app.Usage("invalid change", "Nothing was changed.",
+				api.FieldError{Field: flag, Value: text, Want: "one number for the group " + group})
 		}
 		if out == nil {
 			out = map[string]int{}
@@ -331,7 +334,7 @@ func (f *changeFlags) counts(a *app.App, spec api.Spec, flag string, texts []str
 }
 
 func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pflag.FlagSet) error {
-	if err := f.check(a, set); err != nil {
+	if err := f.check(set); err != nil {
 		return err
 	}
 	c, err := a.Connect(ctx)
@@ -347,9 +350,6 @@ func tryChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags,
 	defer done()
 	ch, err := readAndChange(ctx, a, c, f, ref, set)
 	if err != nil {
-		return err
-	}
-	if err := keepPolicyLimits(ctx, a, c, &ch); err != nil {
 		return err
 	}
 	if f.dryRun {
@@ -382,7 +382,7 @@ func asFarAsItGoes(a *app.App, err error, ref string) error {
 // readAndChange reads what is there only if the change builds on it.
 func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
 	var r api.Reservation
-	if optionsIn(set).under("workers[0]", "shapes", "frontend.limits", "addVolumes", "homeSnapshots", "homeBackups", "atEnd", "notify") {
+	if optionsIn(set).under("workers[0]", "shapes", "frontend.limits", "homeSnapshots", "homeBackups", "atEnd", "notify") {
 		var err error
 		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil {
 			return api.Change{}, err
@@ -390,7 +390,6 @@ func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFl
 	}
 	ch, err := changeOf(a, f, r.Spec, set)
 	if err == nil {
-		volume.WarnOfMounts(ctx, a, r.Project, ch.AddVolumes)
 		volume.WarnOfSurplus(ctx, a, c, r, ch)
 	}
 	return ch, err

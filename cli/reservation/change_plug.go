@@ -32,7 +32,7 @@ func (f *plugFlags) addTo(ch *api.Change) error {
 		g, ok := parseGroup(text)
 		if !ok {
 			return app.Usage("invalid change", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
-				Want: "a name, then count, upTo, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, such as bigmem:count=2,memory=64GiB"})
+				Want: "a name, then count, upTo, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, each once, such as bigmem:count=2,memory=64GiB"})
 		}
 		ch.AddGroups = append(ch.AddGroups, g)
 	}
@@ -69,7 +69,7 @@ func parseGroup(text string) (g api.WorkerGroup, ok bool) {
 			return g, false
 		}
 	}
-	return g, name != ""
+	return g, name != "" && app.KeyTwice(rest) == ""
 }
 
 // plugArgs returns the flags for the groups and data volumes of a change.

@@ -1,27 +1,20 @@
 package reservation
 
 import (
-	"context"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"vcn/api"
-	"vcn/api/client"
 	"vcn/cli/app"
 )
 
 // addShapes puts what was given of shapes into a change; the rest of them stays.
-func (f *changeFlags) addShapes(a *app.App, ch *api.Change, spec api.Spec, set *pflag.FlagSet) error {
+func (f *changeFlags) addShapes(ch *api.Change, spec api.Spec, set *pflag.FlagSet) error {
 	parts := map[string][]string{} // by group, as --shape has them
 	removed := app.RemovedLimits(set, "limits")
-	if len(removed) > 0 && len(spec.Workers) != 1 {
-		a.NoteOnce("--limits removes rates only where there is one worker group; use --shape GROUP:iops=0")
-		removed = nil
-	}
 	if f.workerShape() != (api.NodeShape{}) || len(removed) > 0 {
 		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
 		if err != nil {
@@ -45,9 +38,6 @@ func (f *changeFlags) addShapes(a *app.App, ch *api.Change, spec api.Spec, set *
 	ch.Shapes = map[string]api.NodeShape{}
 	for _, group := range slices.Sorted(maps.Keys(parts)) {
 		text := strings.Join(parts[group], ",")
-		if key := app.KeyTwice(text); key != "" {
-			a.NoteOnce(app.KeyTwiceNote("--shape", key))
-		}
 		var n api.NodeShape
 		if err := parseShape("--shape", text, &n); err != nil {
 			return wrong(err.(api.FieldError))
@@ -56,7 +46,7 @@ func (f *changeFlags) addShapes(a *app.App, ch *api.Change, spec api.Spec, set *
 		}
 		for _, part := range parts[group] {
 			_, removed, _ := api.ParseLimitsChange(part) // a part that is no rate removes none
-			removeLimits(ch, group, app.RatesNotIn(n.Limits, removed))
+			removeLimits(ch, group, removed)
 		}
 	}
 	removeLimits(ch, api.FrontendName, app.RemovedLimits(set, "frontend-limits"))
@@ -70,30 +60,4 @@ func removeLimits(ch *api.Change, group string, rates []string) {
 		ch.RemoveLimits = map[string][]string{}
 	}
 	ch.RemoveLimits[group] = append(ch.RemoveLimits[group], rates...)
-}
-
-// keepPolicyLimits takes the rates that the operator's policy names out of those that a change removes, so
-// that the rest of the change is made. If nothing would be left, it leaves the change for the hosts to refuse.
-func keepPolicyLimits(ctx context.Context, a *app.App, c *client.Client, ch *api.Change) error {
-	if len(ch.RemoveLimits) == 0 {
-		return nil
-	}
-	policy, err := c.Policy(ctx)
-	if err != nil {
-		return err
-	}
-	rest := *ch
-	rest.RemoveLimits = nil
-	if len(rest.Shapes) == 0 {
-		rest.Shapes = nil
-	}
-	for group, rates := range ch.RemoveLimits {
-		removeLimits(&rest, group, app.RatesNotIn(policy.Limits, rates))
-	}
-	if reflect.ValueOf(rest).IsZero() || maps.EqualFunc(rest.RemoveLimits, ch.RemoveLimits, slices.Equal) {
-		return nil
-	}
-	a.NoteOnce("the operator's policy limits " + strings.Join(policy.Limits.Names(), " and ") + " of each node, so this change does not remove that")
-	*ch = rest
-	return nil
 }

@@ -56,9 +56,6 @@ long that is.`,
 			return app.Usage("invalid change", "Nothing was changed.",
 				api.FieldError{Field: "LENGTH", Value: args[1], Want: "a length such as 90m, 8h, 30d or 2w"})
 		}
-		if warning := api.DecimalPointWarning(args[1]); warning != "" {
-			a.Note("%s", warning)
-		}
 		if err := fl.Set("extend", api.NormalLength(args[1])); err != nil {
 			return err
 		}

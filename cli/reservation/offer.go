@@ -161,6 +161,9 @@ func offerFlag(field string) string {
 // FieldError.
 func parseShape(field, text string, n *api.NodeShape) error {
 	bad := api.FieldError{Field: field, Value: text, Want: "cpus=N, memory=SIZE, disk=SIZE, iops=N, diskRate=SIZE and netRate=SIZE with commas, such as cpus=4,memory=8GiB"}
+	if key := app.KeyTwice(text); key != "" {
+		return api.FieldError{Field: field, Value: text, Want: key + " only once"}
+	}
 	for _, part := range strings.Split(text, ",") {
 		key, value, ok := strings.Cut(part, "=")
 		if !ok {
@@ -192,7 +195,7 @@ func parseShape(field, text string, n *api.NodeShape) error {
 }
 
 func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
-	q, err := api.ParseQuantity(api.NormalSize(text))
+	q, err := api.ParseSize(text)
 	if err == nil && (q < lo || q > hi) {
 		err = api.FieldError{Want: fmt.Sprintf("%s to %s", lo, hi)}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,7 +16,6 @@ import (
 	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/cli/app"
-	"vcn/cli/volume"
 )
 
 func SeriesCommand(a *app.App) *cobra.Command {
@@ -215,17 +213,15 @@ them refuses, none is changed.`,
 const fromFlagText = "change this `date` and all that follow, also one that runs, or else none: its name, a day such as 2030-12-02, or now"
 
 func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from string, set *pflag.FlagSet) error {
-	if err := f.check(a, set); err != nil {
+	if err := f.check(set); err != nil {
 		return err
 	}
 	if _, err := time.Parse("15:04", f.timeOfDay); set.Changed("start") && err != nil {
 		return app.Usage("invalid change", "Nothing was changed.",
 			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
 	}
-	var warn sync.Once
 	return changeDates(ctx, a, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
 		ch, err := changeOf(a, f, spec, set)
-		warn.Do(func() { volume.WarnOfMounts(ctx, a, spec.Project, ch.AddVolumes) })
 		if set.Changed("start") {
 			ch.Start = &f.timeOfDay
 		}
@@ -250,9 +246,6 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		ch, err := of(spec)
 		if err == nil {
 			err = sameForAllDates(a, s, from, ch, of)
-		}
-		if err == nil {
-			err = keepPolicyLimits(ctx, a, c, &ch)
 		}
 		if err != nil {
 			return api.SeriesResult{}, err

@@ -18,7 +18,6 @@ import (
 	"vcn/api/people"
 	"vcn/cli/app"
 	"vcn/cli/software"
-	"vcn/cli/volume"
 )
 
 // specFlags are the short form of a specification.
@@ -131,7 +130,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	if f.blueprint != "" {
 		tellBlueprint(a, f.blueprint, spec)
 	}
-	warnOfSpec(ctx, a, spec, set, command)
+	warnOfSpec(a, spec, set, command)
 	return written, nil
 }
 
@@ -147,12 +146,11 @@ func specErrors(spec api.Spec, getsRun bool) []api.FieldError {
 }
 
 // warnOfSpec notes what is valid, and probably not meant.
-func warnOfSpec(ctx context.Context, a *app.App, spec api.Spec, set *pflag.FlagSet, command string) {
+func warnOfSpec(a *app.App, spec api.Spec, set *pflag.FlagSet, command string) {
 	warnOfUserData(a, spec, set)
 	if warning := spec.Run.CommandWarning(); warning != "" && command != runCommand {
 		a.Note("%s", warning)
 	}
-	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 }
 
 func warnOfUserData(a *app.App, spec api.Spec, set *pflag.FlagSet) {
@@ -191,7 +189,9 @@ func readSpecFile(a *app.App, path string) (api.Spec, error) {
 		in = file
 	}
 	read, err := api.DecodeSpecFile(in)
-	a.NoteFileWarnings(path, read.Warnings)
+	for _, text := range read.Warnings {
+		a.Note("%s: %s", app.FileName(path), app.Printable(text))
+	}
 	if read.Shown {
 		a.Note("%s is a whole reservation; only its field spec counts", app.FileName(path))
 	}

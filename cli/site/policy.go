@@ -104,7 +104,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 	fl.Var((*app.QuantityValue)(&given.RecordsMax), "records-max", "size of one project's records in the control state, 1MiB-4GiB")
 	app.LengthVar(fl, &given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
 	fl.Var((*app.OSValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
-	fl.Var(&app.LimitsValue{To: &given.Limits}, "limits", "rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; iops=0 removes one, and '' all")
+	fl.Var(&app.LimitsValue{To: &given.Limits}, "limits", "rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; iops=0 removes one, and unlimited all")
 	app.LengthVar(fl, &given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
 	app.LengthVar(fl, &given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
 	fl.StringVar(&given.Placement, "placement", "", "where new nodes and their disks go: spread (the emptiest hosts) or pack (the fullest that have room)")
@@ -140,8 +140,10 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
-	a.NoteEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "lapse-of", "snapshots", "backups", "schedule-after",
-		"extra-for", "keep-free", "patch-within")
+	if err := app.RefuseEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted", "placement", "new-peers", "lapse-after", "lapse-of", "snapshots", "backups", "schedule-after",
+		"extra-for", "keep-free", "patch-within"); err != nil {
+		return err
+	}
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {

@@ -130,7 +130,7 @@ func volumeSnapshotCommand(a *app.App) *cobra.Command {
 		Use: "snapshot NAME", Short: "Keep a dated copy of a data volume",
 		Long: `Copies a data volume to one that has the time in UTC in its name, such as course-20301008-091500.
 A cluster that has the volume goes on: its writes wait for a moment. CLUSTER.homes names the
-homes of a cluster. A cluster can mount the snapshot read-only, and
+homes of a cluster. A cluster can mount the snapshot only read-only, and
 vcnctl volume restore goes back to it. It lies in the same store if that has room, so it is no backup.`,
 		Example: app.Examples("Before a risky step", "vcnctl volume snapshot course --for 30d",
 			"The homes of a cluster, each day, for a week", "vcnctl volume snapshot mine.homes --every 1d --keep 7",

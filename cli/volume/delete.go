@@ -244,7 +244,7 @@ func awaitEnd(ctx context.Context, a *app.App, c *client.Client, cluster, projec
 
 // showUse says how to mount a volume that was taken back. former is the name that it had while it was deleted.
 func showUse(a *app.App, v api.Volume, former string) {
-	cluster, m := "NAME", api.VolumeMount{Name: v.Name, Mount: "/data", ReadOnly: v.SnapshotOf != nil}
+	cluster, m := "NAME", api.VolumeMount{Name: v.Name, Mount: "/data", ReadOnly: v.IsReadOnly()}
 	if of, homes := api.HomesOf(former); homes {
 		cluster, m.Mount = of, api.HomeMount
 	}

@@ -3,7 +3,6 @@ package volume
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -36,9 +35,6 @@ func (k *KeepValue) Set(s string) error {
 
 var keepHelp = fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault)
 
-// errNoSchedule says that --keep was given without --every, for a volume that has no schedule.
-var errNoSchedule = errors.New("no schedule")
-
 // orSchedule lets a command that makes one copy change the schedule instead, if --every or --keep is given.
 func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	var given api.Schedule
@@ -57,18 +53,22 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 		})
 	})
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		a.NoteEmpty(fl, "a length such as 1d, or never", "every")
-		oneCopy := fl.Changed("for") || fl.Changed("expires")
-		if given.Every != "" || validKeep(given.Keep) && !oneCopy {
-			if err := schedule(cmd, args); !errors.Is(err, errNoSchedule) {
-				return err
-			}
+		if err := app.RefuseEmpty(fl, "a length such as 1d, or never", "every"); err != nil {
+			return err
 		}
-		if fl.Changed("keep") {
-			a.Note("--keep is ignored, and one copy is made now; for a schedule add --every, such as --every 1d")
+		if fl.Changed("keep") && (fl.Changed("for") || fl.Changed("expires")) {
+			return app.Usage("--keep is for a schedule, and --for and --expires are for one copy", "Leave one of them out")
+		}
+		if fl.Changed("every") || fl.Changed("keep") {
+			return schedule(cmd, args)
 		}
 		return once(cmd, args)
 	}
+}
+
+// noSchedule refuses --keep without --every, for a volume that has no schedule.
+func noSchedule(volume string, kind copies.Kind) error {
+	return app.Usage(fmt.Sprintf("%s has no schedule of %s", volume, kind), "For a schedule add --every, such as --every 1d. For one copy leave --keep out")
 }
 
 func scheduleChange(kind copies.Kind, s *api.Schedule) api.VolumeChange {
@@ -90,7 +90,7 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 		return err
 	}
 	if given.Every == "" && kind.Schedule(v) == nil {
-		return errNoSchedule
+		return noSchedule(v.Name, kind)
 	}
 	if given.Every == "" {
 		a.NoteOnce("--keep changes the schedule, and makes no copy now")

@@ -11,7 +11,6 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/api/copies"
 	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/progress"
@@ -115,12 +114,16 @@ func volumeCloneCommand(a *app.App) *cobra.Command {
 		Use: "clone NAME NEW", Short: "Copy a data volume",
 		Long: `Makes a data volume with all that is on another one, in the same store if that has room.
 Later the two have no files in common. A cluster that has the original goes on. The copy of
-a home belongs to the same person.`,
+a home belongs to the same person. To write to what a snapshot has, clone it.`,
 		Example:           app.Examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              app.ExactArgs(2, "the NAME of a data volume and a NEW name"),
 		ValidArgsFunction: completeVolume(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.From, req.Name = args[0], args[1]
+			if api.IsSnapshotName(req.Name) {
+				return app.Usage("invalid name", "Nothing was changed.",
+					api.FieldError{Field: "NEW", Value: req.Name, Want: "a name that does not end in a date and a time, as those of read-only snapshots do"})
+			}
 			v, err := makeVolume(ctx, a, req, "clone")
 			if err == nil {
 				v, err = awaitTransfer(ctx, a, &f, v)
@@ -283,14 +286,17 @@ func showVolume(a *app.App, v api.Volume) {
 	for _, u := range v.Uses {
 		uses = append(uses, fmt.Sprintf("%s (%s, %s to %s)", u.Name, u.State, a.ClockTime(u.Start), a.ClockTime(u.End)))
 	}
-	original, backups := "", scheduleText(v.Backups)
+	copyOf, original, backups := "Snapshot of", "", scheduleText(v.Backups)
+	if v.IsClone() {
+		copyOf = "Clone of"
+	}
 	if o := v.SnapshotOf; o != nil {
 		original = o.Name + " (" + o.ID + ")"
 	}
 	if backups != "" && v.Blank {
 		backups += "; none is made until a cluster has had it"
 	}
-	a.Pairs("Name", v.Name, "ID", v.ID, "Snapshot of", original, "Project", v.Project, "Home of", wording.HomeOf(v), "Open in", strings.Join(v.OpenIn, ", "),
+	a.Pairs("Name", v.Name, "ID", v.ID, copyOf, original, "Project", v.Project, "Home of", wording.HomeOf(v), "Open in", strings.Join(v.OpenIn, ", "),
 		"Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.ClockTime(v.Created), "Kept", volumeKept(a, v),
 		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", savedText(a, v.Safety), "Backups", backups, "Snapshots", scheduleText(v.Snapshots))
@@ -353,24 +359,12 @@ unless a reservation names it: then it goes with the last of these.`,
 	return c
 }
 
-// WarnOfMounts warns of each snapshot that is to be mounted for writing.
-func WarnOfMounts(ctx context.Context, a *app.App, project string, mounts []api.VolumeMount) {
-	if len(mounts) == 0 {
-		return
-	}
-	// The request that follows reports a host that does not answer.
-	warnings, _ := app.Ask(ctx, a, "the data volumes", func(c *client.Client) ([]string, error) { return copies.MountWarnings(ctx, c, project, mounts), nil })
-	for _, w := range warnings {
-		a.Note("warning: %s", app.Printable(w))
-	}
-}
-
-// snapshotNote names the original of a snapshot.
+// snapshotNote names the original of a snapshot or a clone.
 func snapshotNote(v api.Volume) string {
 	if v.SnapshotOf == nil {
 		return ""
 	}
-	return "snapshot of " + v.SnapshotOf.Name
+	return v.CopyKind() + " of " + v.SnapshotOf.Name
 }
 
 // VolumesValue is the flag --volume.

@@ -244,7 +244,7 @@ func Read(path string) (Config, error) {
 	if err != nil {
 		return c, fmt.Errorf("read configuration: %w", err)
 	}
-	if err := api.ReadStrict(bytes.NewReader(b), configBytesMax, &c); err != nil {
+	if err := api.ReadStored(bytes.NewReader(b), configBytesMax, &c); err != nil {
 		return c, fmt.Errorf("read configuration %s: %w", path, err)
 	}
 	return c, nil

@@ -161,8 +161,8 @@ func TestTheHelpdeskEnlargesHomesAndChangesNothingElseOfAVolume(t *testing.T) {
 
 func TestAMemberAtTheHelpdeskActsOnlyInTheOwnProject(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 2)
-	w.rule("forge", api.RoleManager)
 	lab := w.reserve(controltest.Spec("lab", 1))
+	w.rule("forge", api.RoleManager)
 	hedda := w.asks(w.helpdeskPerson("forge"))
 	hedda("GET", api.PathMe, nil, "", 200, `"helpdesk":true`)
 	hedda("GET", api.PathReservations+"/"+lab.ID, nil, "", 200, `"name":"lab"`)

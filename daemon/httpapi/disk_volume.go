@@ -73,7 +73,7 @@ type createVolumeIn struct {
 
 func (s volumeRoutes) createVolume(ctx context.Context, in *createVolumeIn, req api.VolumeRequest) (*oneOf[api.Volume], error) {
 	who := callerOf(ctx)
-	if err := checkOwner(who, req.Project); err != nil {
+	if err := s.checkMaker(who, req.Project); err != nil {
 		return nil, err
 	}
 	d, err := s.control.CreateVolume(ctx, who.WithKey(in.Key), req)

@@ -55,7 +55,6 @@ type importGrant struct {
 	Project   string
 	RoomBytes int64
 	TakesUEFI bool      // an older leader or log would record such an image as one for BIOS
-	Warning   string    `json:",omitempty"`
 	Image     api.Image // once it is recorded
 	Index     uint64    // of the state that has the image
 }
@@ -137,7 +136,6 @@ func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.
 		return api.Image{}, newProblem(http.StatusConflict, api.CodeConflict, "this host is busy with other imports", "try again when they are done, or ask another host")
 	}
 	defer s.importers.leave(grant.Project)
-	warn(w, grant.Warning)
 	im, err := s.cfg.Images.Take(ctx, patientReader{w, r}, grant.RoomBytes)
 	if err != nil {
 		return api.Image{}, err
@@ -179,7 +177,9 @@ func (s imageRoutes) decideImport(ctx context.Context, q accessRequest) (grant i
 	}
 	if asked.Taken == nil {
 		grant.TakesUEFI = true
-		grant.Warning = newProjectWarning(s.cfg.State.View(), grant.Project)
+		if err := checkProjectExists(s.cfg.State.View(), grant.Project); err != nil {
+			return grant, err
+		}
 		grant.RoomBytes, err = s.control.ImportRoom(grant.Project, asked.Image.Name)
 		return grant, err
 	}

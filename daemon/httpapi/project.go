@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/spelling"
 )
 
 type projectRoutes group[projectControl]
@@ -142,16 +143,35 @@ func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 	return by
 }
 
-// makingActions make something for a project. An operator may name one that does not exist.
-var makingActions = []caller.Action{caller.Book, caller.CreateVolume}
-
-// newProjectWarning returns the warning for a request that names an unknown project, or "". A site that has set up no
-// project gets none, because it has no limits to get around.
-func newProjectWarning(v *fsm.View, project string) string {
-	if len(api.ProjectSpec{Name: project}.Validate()) > 0 || v.HasProject(project) || len(v.Projects()) == 0 {
-		return ""
+// checkProjectExists refuses to make something for an unknown project, which would have none of the limits and rules
+// of the others. Only an operator can name one. A site that has set up neither a project nor the default of new ones
+// has no limits to get around, so there a request may begin a project.
+func checkProjectExists(v *fsm.View, project string) error {
+	if len(api.ProjectSpec{Name: project}.Validate()) > 0 || v.HasProject(project) {
+		return nil // the request's own check refuses a name that is missing or invalid
 	}
-	return wording.UnknownProject(project)
+	var names []string
+	for _, p := range v.Projects() {
+		names = append(names, p.Name)
+	}
+	if m, _ := v.Meta(); len(names) == 0 && m.NewProjects == nil {
+		return nil
+	}
+	want := "a project that exists"
+	if near := spelling.Nearest(project, names); near != "" {
+		want += fmt.Sprintf("; did you mean %q?", near)
+	}
+	p := api.Invalid("there is no project "+project, []api.FieldError{{Field: "project", Value: project, Want: want}})
+	p.Next = "correct the name, or create the project first: vcnctl project create " + project
+	return p
+}
+
+// checkMaker is checkOwner for a request that makes something for a project.
+func (s *Server) checkMaker(who caller.Caller, project string) error {
+	if err := checkOwner(who, project); err != nil {
+		return err
+	}
+	return checkProjectExists(s.cfg.State.View(), cmp.Or(project, who.Project))
 }
 
 // noteSuspension tells a bearer that one of its projects is suspended, if it is.

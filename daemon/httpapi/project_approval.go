@@ -79,7 +79,7 @@ func (s approvalRoutes) approvalAnswer(a model.Approval, err error) (*oneOf[api.
 
 func (s approvalRoutes) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {
 	who := callerOf(ctx)
-	if err := checkOwner(who, req.Spec.Project); err != nil {
+	if err := s.checkMaker(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
 	return s.approvalAnswer(s.control.AskApproval(ctx, who.WithKey(in.Key), req))

@@ -114,7 +114,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	if err != nil {
 		return nil, err
 	}
-	if err := checkOwner(who, spec.Project); err != nil {
+	if err := s.checkMaker(who, spec.Project); err != nil {
 		return nil, err
 	}
 	if spec.Several() {

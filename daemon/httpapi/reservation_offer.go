@@ -51,7 +51,7 @@ type offersOut struct {
 
 func (s bookingRoutes) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*offersOut, error) {
 	who := callerOf(ctx)
-	if err := checkOwner(who, req.Spec.Project); err != nil {
+	if err := s.checkMaker(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
 	list, err := s.control.Offers(ctx, who.WithKey(in.Key), req)

@@ -81,10 +81,6 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 		s.sessions.NoteSessionUse(who.Token)
 	}
 	warn(w, strings.Trim(lapseWarning(v, who)+"; "+expiryWarning(v, who, time.Now()), "; "))
-	if op != nil && r.Method == http.MethodPost && slices.Contains(makingActions, actionOf(op)) && who.Sees(caller.Site) {
-		project, _ := s.aimOf(who, op.Path, FindIn{}, body)
-		warn(w, newProjectWarning(v, cmp.Or(project, who.Project)))
-	}
 	if op == nil || servedHere(op) || s.cfg.Audit == nil {
 		s.local.ServeHTTP(w, r)
 		return

@@ -147,8 +147,8 @@ func newDataID() (string, error) {
 	return "dv-" + strings.ToLower(base32.StdEncoding.EncodeToString(b[:])), nil
 }
 
-// volumesMissing refuses a specification that names data volumes which its project does not have, or
-// whose content is not there.
+// volumesMissing refuses a specification that names data volumes which its project does not have,
+// whose content is not there, or that cannot be mounted as it asks.
 func volumesMissing(v *fsm.View, spec api.Spec) error {
 	var errs []api.FieldError
 	for i, m := range spec.Volumes {
@@ -165,6 +165,9 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 			}
 			if d.SystemOf != "" && spec.Image != "" {
 				return couldBootFrom(&d)
+			}
+			if !m.ReadOnly && isReadOnly(&d) {
+				return snapshotIsReadOnly(i, m)
 			}
 			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
 				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: advice{wording.Do("mount it without :ro")}}
@@ -183,6 +186,23 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 			p.Next = advice{wording.Do("it was deleted"), wording.See("volume undelete "+d.Name, "takes it back")}
 		}
 	}
+	return p
+}
+
+// isReadOnly reports whether a data volume is a snapshot. The state also records the original of a clone, until
+// a cluster mounts the clone for writing. The name tells the two apart.
+func isReadOnly(d *model.DataVolume) bool {
+	return d.Origin != "" || d.IsSnapshot() && api.IsSnapshotName(d.Name)
+}
+
+// snapshotIsReadOnly refuses the mount m of a snapshot for writing. i is its index in the specification.
+func snapshotIsReadOnly(i int, m api.VolumeMount) *Refusal {
+	want := m.Text() + ":ro (readOnly: true)"
+	if m.Mount == api.HomeMount {
+		want = "a clone of it, because homes are written to"
+	}
+	p := invalid(m.Name+" is a snapshot, and snapshots are read-only", []api.FieldError{{Field: fmt.Sprintf("volumes[%d]", i), Value: m.Text(), Want: want}})
+	p.Next = advice{wording.Run("to write to its files, mount a clone", "volume clone "+m.Name+" NEW")}
 	return p
 }
 

@@ -79,7 +79,7 @@ func changeVolumes(ctx context.Context, v *visit, c api.Reservation, f url.Value
 			if err != nil {
 				return err
 			}
-			m.ReadOnly = d.SnapshotOf != nil
+			m.ReadOnly = d.IsReadOnly()
 		}
 		ch.AddVolumes = []api.VolumeMount{m}
 	}

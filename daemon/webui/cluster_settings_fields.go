@@ -130,7 +130,7 @@ func shapeSettings(group string, now api.NodeShape) []setting {
 		}
 	}
 	setLimits := func(r *formReader, field string, ch *api.Change) {
-		limits, err := parseRates(r.text(field))
+		limits, err := api.ParseNodeLimits(r.text(field))
 		if err != nil && r.Any(field) {
 			r.bad(field, r.text(field), err)
 		}

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 var rowHead = regexp.MustCompile(`<th scope="row">(?:<a [^>]*>)?([^<]*)`)
@@ -86,6 +87,7 @@ func TestClustersAreFilteredByOwnerStateAndProject(t *testing.T) {
 	rita := s.newcomer(t, api.RoleMember)
 	rita.post("/reserve/notebook", shortFormOf(t, rita.get("/reserve/notebook")))
 	s.bookDaily([]string{"later", "dropped"})
+	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "physics"}})
 	other := controltest.Spec("secret", 1)
 	other.Project = "physics"
 	s.reserve(other)
@@ -115,6 +117,7 @@ func TestVolumesSortFilterAndSayTheirCost(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	rita := s.newcomer(t, api.RoleMember)
 	rita.post("/reserve/notebook", shortFormOf(t, rita.get("/reserve/notebook")))
+	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "physics"}})
 	for i, name := range numberedNames("data", 1, 26) {
 		project := []string{"studio", "physics"}[i/25]
 		if _, err := s.api.CreateVolume(t.Context(), api.VolumeRequest{Name: name, Project: project, Size: api.Quantity(11+i) * api.GiB}, ""); err != nil {
@@ -174,9 +177,9 @@ func TestMembersAndPeopleAreSortedAndFiltered(t *testing.T) {
 func TestALongReportOfUsageHasPages(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	projects := numberedNames("lab", 1, 6)
+	s.reserve(controltest.Spec("render", 1))
 	s.token(projects[0])
 	s.Member(projects[0], "ana", api.RoleMember)
-	s.reserve(controltest.Spec("render", 1))
 	s.Settle()
 	s.FillUsage(projects, 1)
 	v, month := s.visitor(s.Operator), time.Now().UTC().AddDate(0, 0, -time.Now().UTC().Day()).Format("2006-01")

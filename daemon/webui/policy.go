@@ -60,7 +60,7 @@ func schedulePolicy(name, everyLabel, keepLabel string, at *api.Schedule) []poli
 func policyFields(p *api.Policy) policyBody {
 	readLimits := func(r *formReader) {
 		var err error
-		if p.Limits, err = parseRates(cmp.Or(r.text("limits"), "none")); err != nil {
+		if p.Limits, err = api.ParseNodeLimits(cmp.Or(r.text("limits"), "none")); err != nil {
 			r.bad("limits", r.text("limits"), err)
 		}
 	}

@@ -240,16 +240,3 @@ func changeWeight(r *http.Request, v *visit, name string) error {
 		return err
 	})
 }
-
-// newProjectNotes warns an operator who names an unknown project at a site that has others.
-func newProjectNotes(ctx context.Context, v *visit, name string) []string {
-	if !v.Operator() {
-		return nil
-	}
-	if _, err := v.Project(ctx, name); err != nil && problemOf(err).Code == api.CodeNotFound {
-		if others, _ := v.ListProjects(ctx); len(others) > 0 {
-			return []string{wording.UnknownProject(name)}
-		}
-	}
-	return nil
-}

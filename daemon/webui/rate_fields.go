@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"strings"
 
 	"vcn/api"
@@ -47,9 +46,4 @@ func (f reserveForm) withRateParts(in formInput) formInput {
 		in.Parts = append(in.Parts, part)
 	}
 	return in
-}
-
-func parseRates(text string) (api.NodeLimits, error) {
-	l, err := api.ParseNodeLimits(text)
-	return l, cmp.Or(err, api.CheckRateUnits(text))
 }

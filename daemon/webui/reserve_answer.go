@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/api/copies"
 	"vcn/api/wording"
 )
 
@@ -109,8 +108,6 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 		return a
 	}
 	spec := want.asked()
-	a.Notes = append(a.Notes, copies.MountWarnings(ctx, v.Client, spec.Project, spec.Volumes)...)
-	a.Notes = append(a.Notes, newProjectNotes(ctx, v, spec.Project)...)
 	var err error
 	a.OldHomes, err = oldHomesOf(ctx, v, f, want)
 	switch {

@@ -117,7 +117,7 @@ func bindOption(o option.Option) binding {
 	case option.Field[api.Quantity]:
 		return bindValue(o.Flag, v, (*formReader).size)
 	case option.Field[api.NodeLimits]:
-		return bindValue(o.Flag, v, readWith(parseRates))
+		return bindValue(o.Flag, v, readWith(api.ParseNodeLimits))
 	case option.Field[api.Devices]:
 		return bindValue(o.Flag, v, readWith(api.ParseDevices))
 	case option.Field[api.Labels]:

@@ -218,6 +218,7 @@ func TestTheOverviewJoinsClustersDatesBudgetAndWarnings(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.get("/").wants(t, "scans</a> will be deleted", "over its quota", "used up")
+	s.token("physics")
 	doomed := controltest.Spec("doomed", 1)
 	doomed.Project = "physics"
 	s.Apply(fsm.ReservationFail{ID: s.reserve(doomed).ID, Message: "no disk"})

@@ -68,12 +68,14 @@ func TestASnapshotIsMountedReadOnlyAndRestoredInPlace(t *testing.T) {
 	spec.Volumes, spec.HomeSnapshots = []api.VolumeMount{{Name: "course", Mount: "/data"}}, &api.Schedule{Every: "6h"}
 	c := s.reserve(spec)
 	s.Settle()
-	v.post(volume+"/copy", url.Values{"name": {"before"}}).wants(t, "<dt>Snapshot of</dt>", ">course</a>")
+	before := api.SnapshotName("course", time.Now())
+	v.post(volume+"/copy", url.Values{"name": {before}}).wants(t, "<dt>Snapshot of</dt>", ">course</a>")
 	s.Settle()
-	v.post("/reserve/answer", url.Values{"name": {"next"}, "workers": {"1"}, "for": {"1h"}, "volumes": {"before:/data"}}).wants(t, "before:/data:ro")
-	v.post(page(c)+"/volumes", url.Values{"add": {"before"}, "mount": {"/mnt/old"}}).wants(t, "before at /mnt/old (read-only)", "every 6h; 7 stay")
-	source := url.Values{"source": {"before"}}
-	v.post(volume+"/restore", source).refused(t, 409, "snapshot before", "Park or release lab first")
+	v.post("/reserve/answer", url.Values{"name": {"next"}, "workers": {"1"}, "for": {"1h"}, "volumes": {before + ":/data"}}).wants(t, before+":/data:ro")
+	v.post(page(c)+"/volumes", url.Values{"add": {before}, "mount": {"/mnt/old"}, "mode": {"rw"}}).refused(t, 422, before+":/mnt/old:ro")
+	v.post(page(c)+"/volumes", url.Values{"add": {before}, "mount": {"/mnt/old"}}).wants(t, before+" at /mnt/old (read-only)", "every 6h; 7 stay")
+	source := url.Values{"source": {before}}
+	v.post(volume+"/restore", source).refused(t, 409, "snapshot "+before, "Park or release lab first")
 	v.post(page(c)+"/sure", url.Values{"do": {"release"}})
 	s.Settle()
 	v.post(volume+"/restore", source).wants(t, `/cancel"><button class="quiet">Cancel `)

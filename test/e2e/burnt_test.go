@@ -37,7 +37,7 @@ func TestOneCommandBringsBackWhatABurntHostHad(t *testing.T) {
 func (b *burntHost) gather(t *testing.T) {
 	// The worker needs a host of its own. So it survives, with what it has cached of the database.
 	ctl(t, slices.Concat([]string{"reserve", "lab", "--project", "e2e", "--user", "alice", "--key", b.key + ".pub", "--mail", ownerMail,
-		"--for", "100d", "--workers", "1", "--cpus", "3"}, withSQLite, emulated)...)
+		"--for", "100d", "--workers", "1"}, withSQLite, emulatedWith("--cpus", "3"))...)
 	b.before = awaitState(t, "lab", api.StateActive, provisionMax)
 	b.host = b.before.Nodes[0].Host
 	until(t, convergeMax, "the homes to move", func(ctx context.Context) (bool, string) {

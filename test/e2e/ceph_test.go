@@ -29,7 +29,7 @@ func TestAnyOfThreeServersMayDieWithCeph(t *testing.T) {
 	s := cephLab{startHostsWithCeph(t), newLogin(t)}
 	// The worker fills a host, so the frontend runs on another.
 	ctl(t, slices.Concat([]string{"reserve", "lab", "--project", "e2e", "--user", "alice", "--key", s.login.key + ".pub", "--for", "4h", "--workers", "1",
-		"--storage", "ceph"}, withSQLite, emulated, []string{"--cpus", "3"})...)
+		"--storage", "ceph"}, withSQLite, emulatedWith("--cpus", "3"))...)
 	awaitState(t, "lab", api.StateActive, provisionMax)
 	need(t, "all hosts reboot", s.rebootAll)
 	need(t, "the site is shut down", s.shutDown)

@@ -97,6 +97,7 @@ func TestClosedCluster(t *testing.T) {
 	new(life).serveNames(t)
 	ctl(t, "host", "cordon", "host4", "--reason", "both frontends shall have one gateway")
 	ctl(t, "project", "create", "ward", "--reach", "none", "--reach-from", "none")
+	ctl(t, "project", "create", "e2e")
 	ctl(t, w.reserve("ward", "ward", 1)...)
 	ctl(t, w.reserve("open", "e2e", 0)...)
 	awaitState(t, "ward", api.StateActive, provisionMax)

@@ -56,7 +56,7 @@ func TestPatchDayOnAFullSite(t *testing.T) {
 
 func (s fullSite) reserveArgs(name, project string, more ...string) []string {
 	return slices.Concat([]string{"reserve", name, "--project", project, "--user", "alice", "--key", s.key + ".pub", "--rolls", "slurm", "--mail", ownerMail},
-		emulated, more)
+		emulatedWith(more...))
 }
 
 func (s fullSite) book(t *testing.T) {

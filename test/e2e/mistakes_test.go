@@ -77,7 +77,7 @@ func (m *mistakes) fill(t *testing.T, store string) {
 }
 
 func (m *mistakes) reserve(t *testing.T, name string, more ...string) {
-	ctl(t, slices.Concat([]string{"reserve", name, "--project", "e2e", "--user", "alice", "--key", m.key + ".pub", "--for", "3h", "--rolls", "slurm", "--workers", "1"}, emulated, more)...)
+	ctl(t, slices.Concat([]string{"reserve", name, "--project", "e2e", "--user", "alice", "--key", m.key + ".pub", "--for", "3h", "--rolls", "slurm", "--workers", "1"}, emulatedWith(more...))...)
 	awaitState(t, name, api.StateActive, provisionMax)
 }
 

@@ -53,7 +53,7 @@ func TestDataOutlivesHosts(t *testing.T) {
 }
 
 func (k *keeper) reserve(t *testing.T, more ...string) {
-	ctl(t, slices.Concat([]string{"reserve", "keep", "--project", "e2e", "--user", "alice", "--key", k.key + ".pub", "--for", "3h", "--rolls", "slurm", "--workers", "1"}, emulated, more)...)
+	ctl(t, slices.Concat([]string{"reserve", "keep", "--project", "e2e", "--user", "alice", "--key", k.key + ".pub", "--for", "3h", "--rolls", "slurm", "--workers", "1"}, emulatedWith(more...))...)
 	awaitState(t, "keep", api.StateActive, provisionMax)
 }
 

@@ -20,11 +20,22 @@ import (
 // emulated makes the nodes of a blueprint small enough for processors that are emulated.
 var emulated = []string{"--frontend-cpus", "1", "--frontend-memory", "1GiB", "--cpus", "1", "--memory", "768MiB"}
 
+// emulatedWith returns some flags, and those of emulated that are not among them.
+func emulatedWith(flags ...string) []string {
+	var defaults []string
+	for flag := range slices.Chunk(emulated, 2) {
+		if !slices.Contains(flags, flag[0]) {
+			defaults = append(defaults, flag...)
+		}
+	}
+	return append(defaults, flags...)
+}
+
 // reserveBlueprint books what a blueprint asks for, for alice.
 func reserveBlueprint(t *testing.T, alice login, name, blueprint string, more ...string) string {
 	t.Helper()
 	args := []string{"reserve", name, "--blueprint", blueprint, "--project", "e2e", "--user", "alice", "--key", alice.key + ".pub"}
-	return ctl(t, slices.Concat(args, emulated, more)...)
+	return ctl(t, slices.Concat(args, emulatedWith(more...))...)
 }
 
 // typeIn runs commands of a tutorial in a directory, and returns their output.

@@ -18,7 +18,7 @@ func TestDataCopiedJustBeforeAReleaseIsWhole(t *testing.T) {
 	startHosts(t)
 	reserve := func(name string, more ...string) {
 		ctl(t, slices.Concat([]string{"reserve", name, "--project", "e2e", "--user", "alice", "--key", alice.key + ".pub", "--for", "2h",
-			"--rolls", "slurm", "--workers", "1", "--volume", "results:/data"}, emulated, more)...)
+			"--rolls", "slurm", "--workers", "1", "--volume", "results:/data"}, emulatedWith(more...))...)
 		awaitState(t, name, api.StateActive, provisionMax)
 	}
 	ctl(t, "volume", "create", "results", "--project", "e2e", "--size", "256MiB")

@@ -88,7 +88,7 @@ func TestTwoProjectsShareTheSite(t *testing.T) {
 
 func (s *rivals) reserve(t *testing.T, name string, more ...string) api.Reservation {
 	args := []string{"reserve", name, "--project", name, "--user", "alice", "--key", s.key + ".pub", "--rolls", "slurm"}
-	return must[api.Reservation](t, slices.Concat(args, emulated, more)...)
+	return must[api.Reservation](t, slices.Concat(args, emulatedWith(more...))...)
 }
 
 func (s *rivals) book(t *testing.T) {

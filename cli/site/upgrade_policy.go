@@ -40,7 +40,7 @@ func policyChanges(ctx context.Context, c *client.Client) ([]sitepolicy.Change, 
 		return nil, err
 	}
 	var history []string
-	if policy.OS != "" { // releases before 0.3 have none of the settings, and 0.1 cannot filter events
+	if policy.OS != "" { // releases before 0.3 have no events about these settings, and 0.1 cannot filter events
 		events, err := c.FindEvents(ctx, client.EventFilter{Last: policyEventsMax, Kind: sitepolicy.EventKind})
 		if err != nil {
 			return nil, err

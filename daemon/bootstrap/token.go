@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -85,8 +84,6 @@ func askForToken(ctx context.Context, c config.Config, req api.TokenRequest) (t 
 	switch {
 	case res.StatusCode == http.StatusOK:
 		return t, answer.Decode(&t)
-	case res.StatusCode == http.StatusNotFound:
-		return t, errors.New("this host or the one that leads still runs an older vcnd: install this version on all voters, and restart vcnd there")
 	case answer.Decode(&p) != nil || p.Detail == "":
 		return t, fmt.Errorf("vcnd answers %s: try again in a moment", res.Status)
 	}

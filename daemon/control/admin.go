@@ -72,7 +72,7 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 	}
 	row.Project, row.Note, row.Replaces = req.Project, req.Note, req.Replaces
 	row.Maker, row.Author = c.personBehind(who), c.authorBehind(who)
-	if req.Role != api.RoleMember { // older hosts know no roles, and their tokens are members
+	if req.Role != api.RoleMember { // a stored token without a role is a member
 		row.Role = req.Role
 	}
 	row.Created, row.Expires = c.now(), c.now().Add(life)

@@ -163,7 +163,7 @@ func diffImages(own, latest api.ImagePackages, before model.ImageUpdates, editio
 		}
 	}
 	addPackages(true)
-	// A roll's kernel may be in a package of any name. Hosts of 0.5 do not tell the release.
+	// A roll's kernel may be in a package of any name. Images that 0.5 has built do not record its release.
 	if len(out.Packages) == 0 && own.Kernel != "" {
 		add("kernel", own.Kernel, latest.Kernel, true)
 	}

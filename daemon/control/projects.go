@@ -57,7 +57,7 @@ func replaced[T any](old, given []T) []T {
 	return given
 }
 
-// unlessAll returns nil for rules that allow everything, so that an open project has no field that older hosts refuse.
+// unlessAll returns nil for rules that allow everything, so that an open project stores no rules.
 func unlessAll(rules []string) []string {
 	if slices.Contains(rules, api.ReachAll) {
 		return nil

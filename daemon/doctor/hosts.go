@@ -94,7 +94,7 @@ func (e *exam) host(h *model.Host) {
 	}
 }
 
-// unobserved says that a host cannot read its nodes and disks, and why. Hosts of release 0.5 give no reason.
+// unobserved says that a host cannot read its nodes and disks, and why if it has said so.
 func unobserved(v vitals.Vitals) string {
 	if v.Unobserved == "" {
 		return "it cannot see its nodes and disks"

@@ -44,7 +44,7 @@ func (e *exam) recovery(r api.Recovery) {
 	}
 	if len(r.Awaited) > 0 {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Awaited, Problem: "the recovery waits for the answer of " + wording.Count(len(r.Awaited), "host"),
-			Remedy: "that takes some seconds, unless a host cannot answer. A host with an older release never answers: upgrade it. Else read its log, or switch it off"})
+			Remedy: "that takes some seconds, unless a host cannot answer. Then read its log, or switch it off"})
 	}
 	if len(r.Absent) > 0 {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Absent, Problem: "the recovery lacks the answer of " + wording.Count(len(r.Absent), "host") + " that cannot be reached",

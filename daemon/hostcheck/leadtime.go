@@ -81,7 +81,7 @@ func (c *Checker) probeCluster(ctx context.Context, v *fsm.View, r model.Reserva
 			Things: []string{r.Project + "/" + r.Name}})
 		if !told && len(found) <= problemsMax {
 			c.Log.Warn("a cluster's network has a fault", "reservation", r.ID, "fault", f.problem, "remedy", f.remedy)
-			_ = c.Control.NoteNetworkFault(ctx, r.ID, f.host.ID, f.problem) // older hosts cannot follow it; the doctor tells all the same
+			_ = c.Control.NoteNetworkFault(ctx, r.ID, f.host.ID, f.problem) // the doctor has the finding even if this fails
 		}
 	}
 	c.mu.Lock()

@@ -54,7 +54,7 @@ type importQuestion struct {
 type importGrant struct {
 	Project   string
 	RoomBytes int64
-	TakesUEFI bool      // an older leader or log would record such an image as one for BIOS
+	TakesUEFI bool      // always true; without it, hosts of release 0.6 refuse an image that boots only by UEFI
 	Image     api.Image // once it is recorded
 	Index     uint64    // of the state that has the image
 }
@@ -142,11 +142,7 @@ func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.
 	}
 	ctx = context.WithoutCancel(ctx) // from here on the image is either recorded or removed
 	im.Host = s.cfg.HostID
-	if im.Firmware == api.FirmwareUEFI && !grant.TakesUEFI {
-		err = newProblem(http.StatusConflict, api.CodeConflict, "the image boots only by UEFI, and some hosts run a vcnd that is too old for that", "import it when all hosts are upgraded")
-	} else {
-		grant, err = ask(ctx, &im)
-	}
+	grant, err = ask(ctx, &im)
 	switch {
 	case err == nil:
 		w.Header().Set(api.HeaderIndex, strconv.FormatUint(grant.Index, 10))

@@ -37,11 +37,11 @@ func (d *draft) checkRunRolls() error {
 		return invalid(detail, []api.FieldError{{Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: want}})
 	}
 	if !slices.Contains(frontend.Abilities(), guestapi.Run) {
-		return refuse("its rolls cannot start a command", "the roll users in version 1.4 or later, which needs hosts of release 0.5")
+		return refuse("its rolls cannot start a command", "the roll users in version 1.4 or later")
 	}
 	needsSixthRelease := d.spec.Run.Variables || d.spec.Run.IgnoreFailedJobs
 	if needsSixthRelease && slices.Contains(frontend.Names(), usersOfFifthRelease) {
-		return refuse("its rolls cannot pass variables or ignore failed jobs", "the roll users in version 1.5 or later, which needs hosts of release 0.6")
+		return refuse("its rolls cannot pass variables or ignore failed jobs", "the roll users in version 1.5 or later")
 	}
 	if roll := frontend.SchedulerWithoutJobsHook(); roll != nil {
 		return refuse("the roll "+roll.ID()+" cannot tell when its queue is empty, so the cluster would end under its jobs", "slurm without a version, or no scheduler")

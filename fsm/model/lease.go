@@ -4,6 +4,6 @@ package model
 type LeaseRequest struct {
 	// Away says that vcnd is being stopped, and that the host goes on.
 	Away bool
-	// Inherited says that the kernel may still have the lease of an earlier vcnd. Hosts before release 0.5 never say so.
+	// Inherited says that the kernel may still have the lease of an earlier vcnd.
 	Inherited bool `json:",omitempty"`
 }

@@ -52,7 +52,7 @@ type Handover struct{ Former, Link []byte }
 // Keyring has the keys of the hosts, and the rotation that replaces them. Until the first rotation they are those
 // of Meta. Afterwards Meta keeps the CA that clients are shown.
 type Keyring struct {
-	// Serial rises with each step. It is 0 while hosts with older programs keep the state from knowing their keys.
+	// Serial rises with each step. It is 0 until the hosts of an old site have restarted together.
 	Serial uint64
 	Phase  string   // one of api.RotationPhases or api.PhaseRetire; empty while nothing is under way
 	Used   SiteKeys // sign certificates and encrypt gossip

@@ -214,7 +214,7 @@ var restartNotice = regexp.MustCompile(`at (\S+) or later, these nodes are power
 // read of a later time.
 func checkRestartsTold(before, v *fsm.View, h *model.Host) error {
 	othersDrain := slices.ContainsFunc(h.AllCordons(), func(c model.Cordon) bool { return c.Drains && c.Owner != api.CordonByReboot })
-	if othersDrain || !h.Reboot.Announces { // releases up to 0.5 give no notice
+	if othersDrain {
 		return nil
 	}
 	for r, was := range before.NodesUsing(h.ID) {

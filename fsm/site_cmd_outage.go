@@ -53,6 +53,10 @@ func (t *tx) refundCluster(r *model.Reservation, from time.Time) {
 	for m := range metersOf(r) {
 		m.accrued(t.now, func(s Span) { t.record(clusterAccount(r, m.pool), s.refund(from, t.now)) })
 	}
+	if len(r.Periods) == 0 && t.has(restoreMigrations) { // release 0.1 stored none, and the ledger counts from the stored one
+		t.updatePeriods(r)
+		t.putReservation(clone(r))
+	}
 	countPeriod(r, from)
 	t.save(r)
 	if p := r.OpenPeriod(); p != nil { // after the save, which would write the skipped time into the ledger

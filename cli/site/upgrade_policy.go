@@ -18,6 +18,8 @@ const (
 	policyEventsMax = 1000
 	// migrationMax is how long the leader may take to migrate the state after the last restart.
 	migrationMax = time.Minute
+	// settleMax is how long hosts may take to register and report after their restart.
+	settleMax = 15 * time.Second
 )
 
 // policyEffects says for each setting what its default does. The verb takes the new value.
@@ -76,7 +78,7 @@ func stepsLeft(ctx context.Context, a *app.App, c *client.Client, hosts []api.Ho
 	if err := awaitMigration(ctx, a, c); err != nil {
 		return err
 	}
-	findings, err := c.Findings(ctx, client.DoctorQuery{})
+	findings, err := settledFindings(ctx, a, c)
 	if err != nil {
 		return err
 	}
@@ -89,6 +91,19 @@ func stepsLeft(ctx context.Context, a *app.App, c *client.Client, hosts []api.Ho
 		a.Note("  %d. %s", i+1, step)
 	}
 	return nil
+}
+
+// settledFindings returns the doctor's findings. It waits a while if there are any, because a restart causes some that
+// end by themselves.
+func settledFindings(ctx context.Context, a *app.App, c *client.Client) (findings []api.Finding, err error) {
+	limited, cancel := context.WithTimeout(ctx, settleMax)
+	defer cancel()
+	for range app.Poll(limited, a.PollEvery) {
+		if findings, err = c.Findings(ctx, client.DoctorQuery{Passive: true}); err == nil && len(findings) == 0 {
+			break
+		}
+	}
+	return findings, err
 }
 
 // findingStep words a finding of the doctor as one step.

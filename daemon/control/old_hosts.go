@@ -21,12 +21,18 @@ import (
 const (
 	// jointRestartWait is how long the leader waits for a host that it has not seen since the restart.
 	jointRestartWait = 30 * time.Second
+	// registrationsWait covers two attempts of a host to register.
+	registrationsWait = 12 * time.Second
 	// oldHostsLogEvery is how often the leader logs which hosts it waits for.
 	oldHostsLogEvery = time.Minute
 )
 
 // awaitJointRestart returns when the log has a format that this program writes, or when ctx ends.
 func (c *Control) awaitJointRestart(ctx context.Context) {
+	if !c.cfg.State.View().NeedsJointRestart() {
+		return
+	}
+	defer c.awaitRegistrations(ctx)
 	var logged time.Time
 	for v := c.cfg.State.View(); v.NeedsJointRestart(); v = c.cfg.State.View() {
 		old, unseen := unrestarted(v, c.cfg.Members.Members())
@@ -42,6 +48,20 @@ func (c *Control) awaitJointRestart(ctx context.Context) {
 		if c.cfg.State.View().NeedsJointRestart() && !pause.For(ctx, hostWatchEvery) {
 			return
 		}
+	}
+}
+
+// awaitRegistrations waits a while until each living host has registered with its new program. The record that an old
+// program has made lacks facts that the leader's tasks rely on, such as whether the host can make backups.
+func (c *Control) awaitRegistrations(ctx context.Context) {
+	hasOldRecord := func(h model.Host) bool {
+		_, isEarlier := version.Earlier(h.Version)
+		return isEarlier && h.Status == model.HostAlive
+	}
+	ctx, cancel := context.WithTimeout(ctx, registrationsWait)
+	defer cancel()
+	for v := c.cfg.State.View(); ctx.Err() == nil && slices.ContainsFunc(v.Machines(), hasOldRecord); v = c.cfg.State.View() {
+		c.cfg.State.WatchIndex(ctx, v.Index())
 	}
 }
 

@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -18,6 +19,12 @@ const ageingEvery = time.Hour
 
 // catalogueRetry is how soon the images of the catalogue are asked for again. At first no host may be able to build.
 const catalogueRetry = 5 * time.Minute
+
+// renewSoftware is the round of the task "ageing". It replaces old images, and rolls that must not be used any more.
+func (c *Control) renewSoftware(ctx context.Context, v *fsm.View) (Next, error) {
+	next, err := c.ageImages(ctx, v)
+	return next, errors.Join(err, c.fixNotebooks(ctx, v))
+}
 
 // ageImages has hosts remove the images that nobody needs any more, and has stale images built anew.
 // New disks are cloned from the old ones until that is done.

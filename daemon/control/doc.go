@@ -27,7 +27,7 @@
 //	   reprieves    data that expires is out of reach ──▶ DataReprieve
 //	   purges       a store lacks disk space          ──▶ VolumeDelete, TransferCancel
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ImageKeep, ReservationFail
-//	   ageing, notebooks  images are old or unused; booked rolls leak ──▶ ImageWant, ImageRetire, ReservationChange
+//	   ageing       images or booked rolls are old    ──▶ ImageWant, ImageRetire, ReservationChange
 //	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep
 //	   accounts, sessions  roles, profiles and requests of people  ──▶ AccountsFollow, SessionsUse
 //	   tokens, tell tokens expire; people want to know ──▶ TokensWarn, Notifier, NotifyDone

@@ -13,7 +13,7 @@ import (
 
 // fixNotebooks gives the latest rolls to the bookings whose accounts could read each other's notebooks. Only earlier
 // releases made such bookings. It runs long before they begin, so that their images are built in time.
-func (c *Control) fixNotebooks(ctx context.Context, v *fsm.View) (Next, error) {
+func (c *Control) fixNotebooks(ctx context.Context, v *fsm.View) error {
 	var failed error
 	for r := range v.EachReservation() {
 		// The doctor names a booking whose rolls are refused, and its owner can change them until it is due.
@@ -21,7 +21,7 @@ func (c *Control) fixNotebooks(ctx context.Context, v *fsm.View) (Next, error) {
 			failed = fmt.Errorf("give %s the latest rolls: %w", r.Name, err)
 		}
 	}
-	return Next{}, failed
+	return failed
 }
 
 // fixNotebooksOf applies plan.NotebookFix, if the reservation needs it.

@@ -114,7 +114,7 @@ type PersonRemoval struct {
 
 // Leftover is something that a person leaves behind, and that somebody must hand over or end.
 type Leftover struct {
-	Kind    string   `json:"kind" doc:"home, cluster, series, manager (a project has none), keys (in other accounts), operator, or the kind of a Remainder. More may come"`
+	Kind    string   `json:"kind" doc:"home, cluster, series, runs, manager (a project has none), keys (in other accounts), operator, or the kind of a Remainder. More may come"`
 	Project string   `json:"project,omitempty"`
 	Of      string   `json:"of,omitempty" doc:"name of the volume, the cluster, the series or the project"`
 	Names   []string `json:"names,omitempty" doc:"of the accounts, tokens or people"`

@@ -74,6 +74,7 @@ var editors = []struct {
 		{"--limits iops=500", "iops", "--limits=unlimited"}, {"--limits diskRate=1GB", "diskRate", "--limits diskRate=0"},
 		{"--idle-after 1:30", "idleAfter", "--idle-after 0"}, {"--keep-deleted 3days", "keepDeleted", "--keep-deleted 0"},
 		{"--placement pack", "placement", "--placement spread"}, {"--new-peers barred", "newPeers", "--new-peers allowed"}, {"--lapse-after 180d", "lapseAfter", "--lapse-after 0"},
+		{"--lapse-of all", "lapseOf", "--lapse-of provider"},
 		{"--backups 1d --backups-keep 3", "backups", "--backups never"}, {"--snapshots 1d --snapshots-keep 3", "snapshots", "--snapshots never"},
 		{"--schedule-after 7d", "scheduleAfter", "--schedule-after 3d"},
 		{"--extra-for 7d", "extraFor", "--extra-for 0"}, {"--keep-free 20%", "keepFree", "--keep-free 0"}, {"--patch-within 14d", "patchWithin", "--patch-within 0"}}},

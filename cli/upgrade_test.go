@@ -145,7 +145,8 @@ func TestUpgradeShowsTheNewDefaultsBeforehandAndEndsWithTheStepsLeft(t *testing.
 			h.members[i].Program = httpapi.Program{Version: Version, Started: time.Now()}
 			h.Gossip.SetReads(h.members[i].HostID, fsm.FormatReads)
 		}
-		h.prepare(t, "policy set --patch-within 7d", "policy set --patch-within 0s")
+		h.says(t, "policy set --patch-within 7d", app.ExitOK)
+		h.says(t, "policy set --patch-within 0s", app.ExitOK)
 
 		_, _, notes := h.vcnctl(t.Context(), "upgrade", "--dry-run")
 		for _, undo := range []string{"--keep-deleted 0s", "--backups never", "--lapse-after 0s", "--os debian-12", "--keep-free 0%"} {

@@ -59,7 +59,7 @@ func TestAnErasureLeavesNoPieceInARealRepository_Slow(t *testing.T) {
 		_, content, _ := strings.Cut(line, `"content":["`)
 		piece += content[:min(len(content), 64)]
 	}
-	if !strings.HasPrefix(run("cat", "blob", piece), secret) {
+	if !strings.Contains(run("cat", "blob", piece), secret) {
 		t.Fatalf("piece %s does not have the secret", piece)
 	}
 

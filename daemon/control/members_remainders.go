@@ -15,6 +15,7 @@ var remainderTexts = map[string]string{
 	"home":    "their home stays. To give it to somebody else: vcnctl volume hand-over OF --to PERSON --project PROJECT",
 	"cluster": "their cluster stays (NAMES). To end it: vcnctl release OF --project PROJECT",
 	"series":  "their series stays booked (NAMES). To end it: vcnctl series cancel OF --project PROJECT",
+	"runs":    "their runs stay booked (NAMES), and fail if their account is gone. To end them: vcnctl series cancel OF --project PROJECT",
 	"manager": "the project has no other manager. Name one: vcnctl member add WHO --role manager --project PROJECT",
 
 	"keys":     "these accounts have a key of theirs (NAMES). Give each other keys, or remove it: vcnctl user remove OF ACCOUNT --project PROJECT",

@@ -57,12 +57,15 @@ func belongings(v *fsm.View, p *model.Person) (out []api.Leftover) {
 		out = append(out, api.Leftover{Kind: kind, Project: project, Of: of, Text: remainderText(kind, project, of, facts)})
 	}
 	for _, b := range v.BookedBy(p) {
-		if r := b.Next(); r.Series != "" && r.Spec.Run == nil {
-			left("series", r.Project, b.Name, wording.Count(len(b.Dates), "date"))
-			continue
-		}
-		for _, r := range b.Dates { // of a series of runs, only those that have begun are left
-			left("cluster", r.Project, r.Name, string(r.State))
+		switch r, dates := b.Next(), wording.Count(len(b.Dates), "date"); {
+		case r.Series != "" && r.Spec.Run == nil:
+			left("series", r.Project, b.Name, dates)
+		case r.Series != "" && !b.Dates[len(b.Dates)-1].Placed():
+			left("runs", r.Project, b.Name, dates)
+		default: // a single cluster, or the runs of a series that have begun
+			for _, r := range b.Dates {
+				left("cluster", r.Project, r.Name, string(r.State))
+			}
 		}
 	}
 	return out

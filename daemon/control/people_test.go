@@ -155,9 +155,10 @@ func TestNightlyRunsOfSomebodyWhoLeftAreNamed(t *testing.T) {
 		t.Errorf("%+v remain", m.Leaves)
 	}
 	granted(r.Control.RemovePerson(ctx, memberOperator, "ann", false))(t)
-	told := slices.DeleteFunc(r.FSM.View().Events(0, 1000, ""), func(e model.Event) bool { return e.Kind != "reservation.person_left" })
-	if len(told) != 1 || told[0].Reservation == "" {
-		t.Errorf("want one event for the series, got %+v", told)
+	for run := range r.FSM.View().EachReservation() {
+		if run.State != api.StateCancelled {
+			t.Errorf("after her removal from the site, %s is %s", run.Name, run.State)
+		}
 	}
 }
 

@@ -42,10 +42,14 @@ func completePolicy(p, now api.Policy) (_ api.Policy, errs []api.FieldError) {
 	p.KeepDeleted, p.ScheduleAfter = cmp.Or(p.KeepDeleted, now.KeepDeleted), cmp.Or(p.ScheduleAfter, now.ScheduleAfter)
 	p.ExtraFor, p.KeepFree = cmp.Or(p.ExtraFor, now.ExtraFor), cmp.Or(p.KeepFree, now.KeepFree)
 	complete := func(field string, s, old api.Schedule) api.Schedule {
-		if staysOff := old.Declines() && (s.Every == "" || s.Declines()); staysOff && s.Keep != 0 {
+		staysOff := old.Declines() && (s.Every == "" || s.Declines())
+		if staysOff && s.Keep != 0 {
 			errs = append(errs, api.FieldError{Field: field + ".every", Want: "how often, such as 1d: the site has no such schedule yet"})
 		}
-		return *cmp.Or(s.Over(fsm.ScheduleOf(&old).Spec()), &api.Schedule{Every: api.ScheduleNever})
+		if staysOff || s.Declines() {
+			return api.Schedule{Every: api.ScheduleNever}
+		}
+		return *s.Over(&old)
 	}
 	p.Snapshots, p.Backups = complete("snapshots", p.Snapshots, now.Snapshots), complete("backups", p.Backups, now.Backups)
 	return p, errs

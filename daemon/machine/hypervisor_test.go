@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"vcn/hostops"
+	"vcn/hostops/images"
 	"vcn/internal/vcpu"
 )
 
 func TestRecordFollowsAnUpgradeOfQEMU(t *testing.T) {
-	m := &Machine{facts: hostops.Facts{Processor: "EPYC"}}
+	m := &Machine{Images: new(images.Store), facts: hostops.Facts{Processor: "EPYC"}}
 	for _, step := range []struct {
 		installed string
 		fault     error

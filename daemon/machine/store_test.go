@@ -16,6 +16,7 @@ import (
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
 	"vcn/hostops"
+	"vcn/hostops/images"
 	"vcn/hostops/rbd"
 	"vcn/hostops/restic"
 	"vcn/hostops/volume"
@@ -153,7 +154,7 @@ func TestAHostSaysWhichKeysItLacks(t *testing.T) {
 	if h := new(Machine).Record(t.Context()); !h.NoBackups || h.NoStoreKey {
 		t.Errorf("without either section: %+v", h)
 	}
-	m := &Machine{Backups: restic.Repository{}, Ceph: &rbd.Client{Keyring: filepath.Join(t.TempDir(), "absent")}}
+	m := &Machine{Images: new(images.Store), Backups: restic.Repository{}, Ceph: &rbd.Client{Keyring: filepath.Join(t.TempDir(), "absent")}}
 	if h := m.Record(t.Context()); h.NoBackups || !h.NoStoreKey {
 		t.Errorf("with both sections and no keyring: %+v", h)
 	}

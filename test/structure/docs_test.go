@@ -185,7 +185,8 @@ const pageLinesMax = 300
 
 func TestWrittenPagesAreShort(t *testing.T) {
 	for _, d := range readDocs(t) {
-		if d.lines > pageLinesMax && !generated.MatchString(d.text) {
+		growsWithReleases := filepath.Base(d.path) == "CHANGELOG.md"
+		if d.lines > pageLinesMax && !growsWithReleases && !generated.MatchString(d.text) {
 			t.Errorf("%s has %d lines, want at most %d: give each task or subject a page", d.path, d.lines, pageLinesMax)
 		}
 	}

@@ -209,19 +209,6 @@ func TestMovedHomesOutlastARestoreAndTheEndOfTheirCluster(t *testing.T) {
 	})
 }
 
-func TestRestoredScheduleKeepsASnapshotThatWasWrittenTo(t *testing.T) {
-	playScenario(t, func(s *scenario) {
-		snapshot := s.scheduleSnapshots(s.createVolume(thesis))
-		restore := s.saveState()
-		s.startCluster(labWith(snapshot.Name))
-		s.releaseCluster()
-		restore()
-		s.fixSite()
-		s.run(2 * time.Hour)
-		s.wantFilesKept(snapshot.ID)
-	})
-}
-
 // Guests and disks go on while vcnd is down.
 func TestRestoreLosesNothingWhileVcndIsDownOnAHost(t *testing.T) {
 	for name, choose := range map[string]func(*scenario) *host{

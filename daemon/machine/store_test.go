@@ -129,7 +129,7 @@ func (s fillingStore) Warning() string { return s.warning }
 
 func TestAStoreThatFillsIsRegisteredAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := &Machine{storageMax: 1 << 30} // what it offers does not change the levels
+		m := &Machine{Images: new(images.Store), storageMax: 1 << 30} // what it offers does not change the levels
 		for _, step := range []struct {
 			store fillingStore
 			level api.RoomLevel

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -23,10 +24,27 @@ func (t DryRun) View() *View { return t.f.View() }
 // Apply does to the copy what the log would do with a command. Its errors are those of EncodeAs, and
 // the command's refusals.
 func (t DryRun) Apply(cmd Command, now time.Time) error {
-	v := t.View()
-	entry, err := EncodeAs(cmd, now, v.Format())
+	entry, err := EncodeAs(cmd, now, t.View().Format())
 	if err != nil {
 		return err
 	}
-	return t.f.ApplyCommand(v.Index()+1, entry).Err
+	return t.ApplyEntry(entry).Err
+}
+
+// ApplyEntry applies an encoded command to the copy.
+func (t DryRun) ApplyEntry(entry []byte) Result { return t.f.ApplyCommand(t.f.Index()+1, entry) }
+
+// WatchIndex is [FSM.WatchIndex] on the copy.
+func (t DryRun) WatchIndex(ctx context.Context, after uint64) uint64 {
+	return t.f.WatchIndex(ctx, after)
+}
+
+// WatchHost is [FSM.WatchHost] on the copy.
+func (t DryRun) WatchHost(ctx context.Context, host string, after uint64) *View {
+	return t.f.WatchHost(ctx, host, after)
+}
+
+// WatchReservation is [FSM.WatchReservation] on the copy.
+func (t DryRun) WatchReservation(ctx context.Context, id string, after uint64) *View {
+	return t.f.WatchReservation(ctx, id, after)
 }

@@ -191,6 +191,9 @@ type call struct {
 // do runs a call until a host answers for good. It returns the answer's
 // headers.
 func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
+	if IsDryRun(ctx) && changes(k.method, k.query) {
+		return nil, c.try(ctx, k)
+	}
 	header, err := c.send(ctx, k)
 	k.noteRevision(ctx, header)
 	return header, err
@@ -340,6 +343,9 @@ func verifyChain(chain []*x509.Certificate, pool *x509.CertPool) error {
 
 // roundTrip sends one request, and passes its warning and its staleness on.
 func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
+	if IsDryRun(req.Context()) && changes(req.Method, req.URL.Query()) {
+		return nil, ErrNoDryRun // an upload, which does not pass through do
+	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, err

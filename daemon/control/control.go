@@ -186,9 +186,14 @@ func New(cfg Config) (*Control, error) {
 	if cfg.Errors.Unknown == nil {
 		cfg.Errors.Unknown = never
 	}
+	return newControl(cfg), nil
+}
+
+// newControl returns a Control for a Config that has its defaults.
+func newControl(cfg Config) *Control {
 	c := &Control{cfg: cfg, started: time.Now(), clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
 	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
-	return c, nil
+	return c
 }
 
 // apply commits one command. It returns the FSM's refusal, or an *api.Problem if the command was

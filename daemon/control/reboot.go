@@ -46,9 +46,10 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 	}
 	sortByStart(out.Hosts)
 	out.Warnings = append(out.Warnings, c.cephWarnings(ctx, hosts)...)
-	if !dryRun {
-		_, err = c.apply(ctx, cmd)
+	if dryRun {
+		c, _ = c.OnCopy()
 	}
+	_, err = c.apply(ctx, cmd)
 	return out, problem(err)
 }
 

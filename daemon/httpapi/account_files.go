@@ -87,7 +87,7 @@ func (s entranceRoutes) registerFiles() {
 		http.StatusNoContent, http.StatusBadRequest, http.StatusInsufficientStorage)
 	addForAccount(s, up, s.upload)
 	// huma would read a body that the operation has when it is registered.
-	s.api.OpenAPI().Paths[up.Path].Put.RequestBody = &huma.RequestBody{Required: true, Content: binaryContent(contentType)}
+	s.describeStreamedBody(up, &huma.RequestBody{Required: true, Content: binaryContent(contentType)})
 }
 
 func binaryContent(mediaType string) map[string]*huma.MediaType {

@@ -90,8 +90,8 @@ func (s entranceRoutes) registerUploads() {
 			return answerDone(w, s.uploadProblem(r.Context(), at, api.FileUpload{}, s.programFor(at).DiscardUpload(r.Context(), in.Upload)))
 		})
 	// huma would read a body that the operation has when it is registered.
-	s.api.OpenAPI().Paths[create.Path].Post.RequestBody = &huma.RequestBody{Content: binaryContent(tusType)}
-	s.api.OpenAPI().Paths[add.Path].Patch.RequestBody = &huma.RequestBody{Required: true, Content: binaryContent(tusType)}
+	s.describeStreamedBody(create, &huma.RequestBody{Content: binaryContent(tusType)})
+	s.describeStreamedBody(add, &huma.RequestBody{Required: true, Content: binaryContent(tusType)})
 
 	space := accountOperation("getFileSpace", http.MethodGet, pathSpace, "The room in a folder, and the unfinished uploads", "Uploads that have expired are deleted first.", http.StatusOK)
 	space.Responses["200"].Content = jsonAnswer(s, "", reflect.TypeFor[api.FileSpace]()).Content

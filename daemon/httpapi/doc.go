@@ -22,6 +22,7 @@
 //	          else 503 no_leader
 //
 // server_flight.go bounds each caller's requests. Code that waits during a request calls limit.Yield.
+// server_dryrun.go serves a dry run with the operation's own handler, on a copy of the state.
 // server_stale.go says what a host answers without a leader. Shells and files of accounts are not forwarded:
 // the leader only decides, and the host that was asked enters the frontend by ssh (docs/design/way-in.md).
 //

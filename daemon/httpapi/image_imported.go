@@ -85,8 +85,8 @@ func (s imageRoutes) registerImported() {
 		}}, nil
 	})
 	// huma would read a body that the operation has when it is registered.
-	s.api.OpenAPI().Paths[one].Put.RequestBody = &huma.RequestBody{Required: true,
-		Content: map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
+	s.describeStreamedBody(put, &huma.RequestBody{Required: true,
+		Content: map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}})
 
 	add(s, repeats(never, operation("removeImage", http.MethodDelete, one, "Remove an imported image",
 		"409: a reservation that is not over has it.", http.StatusNoContent, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),

@@ -182,6 +182,9 @@ type Server struct {
 	life     context.Context
 	stop     context.CancelFunc
 
+	copyControl func() (Control, State) // for one dry run
+	only        string                  // the one operation that the Server of a dry run has; empty in the real Server
+
 	frontends *sshpool.Pool // opens channels for entrances
 	apps      appproxy.Gate
 	importers importers
@@ -192,7 +195,7 @@ type Server struct {
 }
 
 // New makes a server. It starts nothing.
-func New(control Control, cfg Config) (*Server, error) {
+func New[C Copier[C]](control C, cfg Config) (*Server, error) {
 	installErrors()
 	if cfg.LeaderWait <= 0 {
 		cfg.LeaderWait = DefaultLeaderWait
@@ -211,6 +214,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, source: control, sessions: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), gates: newGates(),
 		encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s.copyControl = func() (Control, State) { return control.OnCopy() }
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	s.apps = appGate{entranceRoutes{s, control}}
@@ -218,7 +222,7 @@ func New(control Control, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.api = humago.New(s.local, apiConfig())
-	s.api.UseMiddleware(s.guard, s.checkQuery, s.checkRevision)
+	s.api.UseMiddleware(s.guard, s.checkQuery, s.serveDryRun, s.checkRevision)
 	s.registerOperations(control)
 	completeDocument(s.api.OpenAPI())
 	s.routes = operationsByPattern(s.api.OpenAPI())

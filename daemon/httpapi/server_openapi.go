@@ -26,6 +26,7 @@ func completeDocument(doc *huma.OpenAPI) {
 	schemas.describeDefaults(doc)
 	for _, op := range operationsByPattern(doc) {
 		describeProjectHeader(op)
+		describeDryRun(op)
 		for _, answer := range op.Responses {
 			for _, content := range answer.Content {
 				schemas.allowNewFields(content.Schema)
@@ -120,8 +121,8 @@ func setBodySchema(op *huma.Operation, name string) {
 	}
 }
 
-// describeProjectHeader adds api.HeaderProject to an operation, unless its caller chooses no project. It comes last,
-// so that generated functions keep the order of their arguments.
+// describeProjectHeader adds api.HeaderProject to an operation, unless its caller chooses no project. It follows the
+// operation's own parameters, so that generated functions keep the order of their arguments.
 func describeProjectHeader(op *huma.Operation) {
 	switch actionOf(op) {
 	case caller.LogIn, caller.BePerson, caller.ReadFeed:

@@ -124,6 +124,10 @@ func jsonAnswer(g anyGroup, description string, types ...reflect.Type) *huma.Res
 // add registers an operation whose handler may return any error. An answer beside an error is dropped.
 // It panics if no token may do the operation's action, or if a change lacks repeats.
 func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*O, error)) {
+	s := g.server()
+	if s.only != "" && s.only != op.OperationID {
+		return
+	}
 	if kindsFor(actionOf(&op)) == "" {
 		panic("operation " + op.OperationID + " names no action that a token may do: see internal/caller/rights.go")
 	}
@@ -132,7 +136,6 @@ func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*
 	}
 	describeRevision(&op)
 	op.MaxBodyBytes = bodyLimit(&op) + 1 // huma refuses a body of exactly this size
-	s := g.server()
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		if p := admissionOf(ctx).refusal; p != nil {
 			return nil, s.failure(op.OperationID, p)
@@ -143,6 +146,14 @@ func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*
 		}
 		return out, nil
 	})
+}
+
+// describeStreamedBody adds a body to the description of an operation that is registered already, so that huma does not
+// read the body.
+func (s *Server) describeStreamedBody(op huma.Operation, body *huma.RequestBody) {
+	if s.only == "" {
+		operationsByPattern(s.api.OpenAPI())[op.Method+" "+op.Path].RequestBody = body
+	}
 }
 
 // websocketResponse describes an open websocket and its text messages. OpenAPI has no place for them, and huma leaves

@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"net/http"
+	"strings"
+	"time"
+)
 
 // Maintenance is a time in which a host is not to be used.
 type Maintenance struct {
@@ -47,5 +51,16 @@ type MaintenancePlan struct {
 	Moves           []string    `json:"moves" doc:"reservations that move to other hosts, as PROJECT/NAME"`
 	Stays           []string    `json:"stays" doc:"booked reservations without room elsewhere, as PROJECT/NAME"`
 	Runs            []string    `json:"runs" doc:"clusters that run on the host now and will then, as PROJECT/NAME; their owners are told"`
+	Drain           *Drain      `json:"drain,omitempty" doc:"what a drain would do now to the nodes and disks that are on the host until then; absent from a leader of release 0.6"`
 	DisplacesReboot bool        `json:"displacesReboot,omitempty" doc:"the host's planned reboot has to wait. Its plan fails if that takes it past its deadline"`
+}
+
+// Refusal returns why a request with this plan is refused, or nil. A dry run answers with the plan in either case.
+func (p MaintenancePlan) Refusal(req MaintenanceRequest) error {
+	if len(p.Stays) == 0 || req.Anyway {
+		return nil
+	}
+	return &Problem{Status: http.StatusConflict, Title: http.StatusText(http.StatusConflict), Code: CodeNoFit, Reasons: p.Stays,
+		Detail: "reservations that are booked then have no room on other hosts: " + strings.Join(p.Stays, ", "),
+		Next:   "choose another time, or plan it anyway (--anyway): they keep their place on " + p.Maintenance.Host + ", and say so"}
 }

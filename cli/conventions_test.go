@@ -29,15 +29,7 @@ func hasSwitch(c *cobra.Command, name string) bool {
 
 // withoutDryRun has the commands that ask first and have no dry run, and why.
 var withoutDryRun = map[string]string{
-	"doctor":           "without --fix it is one",
-	"member leave":     "the question says all that is known before the hosts act",
-	"member remove":    "the same",
-	"node restart":     "the same",
-	"node stop":        "the same",
-	"volume hand-over": "the same",
-	"volume backup":    "it asks only before a lower --keep",
-	"volume snapshot":  "the same",
-	"volume restore":   "only the hosts know whether a copy can be restored",
+	"doctor": "without --fix it is one",
 }
 
 // Each of these commands starts something on the hosts that a script's next line may need.
@@ -126,7 +118,7 @@ func TestAWordOfAnotherToolGetsTheRightHintAndDoesNothing(t *testing.T) {
 			"reserve x --gpus 2": {"--device POOL=COUNT"}, "reserve x --nodes=4": {"--workers COUNT"}, "run -N 4 -- id": {"--workers COUNT"}, "when --time 2:00:00": {"--for LENGTH"},
 			"reserve x --mem 4G": {"--memory SIZE"}, "change mine --gpus 1": {"--add-group NAME:"}, "project change studio --gpus 4": {"--devices POOL=COUNT"},
 			"reserve --name x": {`The name is an argument: vcnctl reserve \[NAME\]`}, "reserve x --wokers 2": {"Did you mean --workers"},
-			"release mine --force": {"--yes"}, "list --json": {"--output json"}, "keep mine -y": {"leave the flag out"}, "park mine --dry-run": {"no dry run"},
+			"release mine --force": {"--yes"}, "list --json": {"--output json"}, "keep mine -y": {"leave the flag out"}, "host check h1 --dry-run": {"no dry run"},
 			"upgrade --no-wait": {"always waits"}, "list --all-namespaces": {"in all projects"}, "project switch studio": {"vcnctl context use"},
 			"extend mine --time 1h": {"The length is an argument"}, "host drain h1 --cancel --dry-run": {"--cancel and --dry-run exclude each other"},
 		} {

@@ -119,7 +119,10 @@ func TestEveryFlagOfAnEditorIsTried(t *testing.T) {
 		}
 	}
 	for name := range allFlags() {
-		command, _, _ := strings.Cut(name, " --")
+		command, flag, _ := strings.Cut(name, " --")
+		if flag == "dry-run" && slices.Contains(singleChanges, command) {
+			continue // it edits nothing; see TestDryRunsAgreeWithTheirCommands
+		}
 		if !tried[name] && !slices.ContainsFunc(otherCommands, func(c string) bool { return strings.TrimSpace(c) == command }) {
 			t.Errorf("add %s to editors, or its command to otherCommands", name)
 		}

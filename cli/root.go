@@ -69,6 +69,7 @@ func rootCommand(a *app.App) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
 	addCommands(a, root)
+	addDryRuns(a, root)
 	usualSpellings(root)
 	strictFlags(root)
 	completeFlags(a, root)

@@ -42,7 +42,7 @@ func limitFlags(c *cobra.Command, t *api.LimitsText) {
 	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
 	app.GroupFlags(c, app.CommonFlags("cores", "memory", "storage", "clusters", "devices", "budget", "longest", "ahead", "weight", "description"),
 		app.FlagGroup{Title: "Other limits for a period", Flags: []string{"period", "from", "until", "remove-period"}},
-		app.FlagGroup{Title: "Network and data", Flags: []string{"reach", "reach-from", "shares", "site-backups"}})
+		app.FlagGroup{Title: "Network and data", Flags: []string{"reach", "reach-from", "shares", "site-backups"}}, app.DryRunFlags)
 }
 
 // withFlags returns limits as the flags change them.
@@ -302,11 +302,12 @@ and homes are purged, and cannot be taken back. At a terminal it names them and 
 		if err != nil {
 			return err
 		}
-		if err := consent.Obtain(ctx, a, p, "Remove project "+name+"? Its members leave, and its tokens end."+purgeNote(p), name+" was not removed"); err != nil {
+		remove := func(ctx context.Context, c *client.Client) error { return c.RemoveProject(ctx, name) }
+		if err := consent.Obtain(ctx, a, p, "Remove project "+name+"? Its members leave, and its tokens end."+purgeNote(p), name+" was not removed", remove); err != nil {
 			return err
 		}
 		return app.Show(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
-			return p, c.RemoveProject(ctx, name)
+			return p, remove(ctx, c)
 		}, func(p api.ProjectDetail) { fmt.Fprintf(a.Stdout, "Project %s is removed.%s\n", p.Name, purgeNote(p)) })
 	})
 	return c

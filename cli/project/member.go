@@ -117,14 +117,19 @@ bookings, and the access that vcn cannot end. At a terminal the command asks fir
 	c.Flags().StringVar(&issuer, "issuer", "", "issuer of the subject, where several members have it")
 	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		project, err := askAbout(ctx, a, project, "the project", func(_ *client.Client, project string) (string, error) { return project, nil })
+		if err != nil {
+			return err
+		}
+		remove := app.Request[api.ProjectMember](func(ctx context.Context, c *client.Client) (api.ProjectMember, error) {
+			return c.RemoveMember(ctx, project, args[0], issuer)
+		})
 		if !yes && a.AtTerminal() {
-			if err := a.Confirm(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now; homes stay.", args[0]), "nobody was removed"); err != nil {
+			if err := a.ConfirmChange(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now; homes stay.", args[0]), "nobody was removed", remove.Change); err != nil {
 				return err
 			}
 		}
-		m, err := askAbout(ctx, a, project, "the removal", func(c *client.Client, project string) (api.ProjectMember, error) {
-			return c.RemoveMember(ctx, project, args[0], issuer)
-		})
+		m, err := remove.Send(ctx, a, "the removal")
 		if err != nil {
 			return err
 		}
@@ -165,12 +170,13 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 	}
 	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		leave := app.Request[api.Me](func(ctx context.Context, c *client.Client) (api.Me, error) { return c.LeaveProject(ctx, args[0]) })
 		if !yes && a.AtTerminal() {
-			if err := a.Confirm(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now; homes stay.", args[0]), "you have not left"); err != nil {
+			if err := a.ConfirmChange(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now; homes stay.", args[0]), "you have not left", leave.Change); err != nil {
 				return err
 			}
 		}
-		me, err := app.Ask(ctx, a, "the removal", func(c *client.Client) (api.Me, error) { return c.LeaveProject(ctx, args[0]) })
+		me, err := leave.Send(ctx, a, "the removal")
 		if err != nil {
 			return err
 		}

@@ -125,14 +125,17 @@ func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.Po
 	if errs := req.Validate(); len(errs) > 0 {
 		return app.Usage("invalid request", "Try: vcnctl node "+req.Action+" --help", ofNodes(errs)...)
 	}
+	send := app.Request[api.Reservation](func(ctx context.Context, c *client.Client) (api.Reservation, error) {
+		return c.Power(ctx, ref, req, client.NewKey())
+	})
 	if slices.Contains(req.Nodes, api.FrontendName) && req.Action != api.PowerStart && !f.yes && a.AtTerminal() {
-		if err := a.Confirm(ctx, frontendQuestion(ref, req.Action), "nothing was done"); err != nil {
+		if err := a.ConfirmChange(ctx, frontendQuestion(ref, req.Action), "nothing was done", send.Change); err != nil {
 			return err
 		}
 	}
 	return sendToNodes(ctx, a, f, ref, nodeRequest{
 		nodes: req.Nodes, does: words.does, did: words.did, mayLeave: req.Action == api.PowerStop,
-		send: func(c *client.Client) (api.Reservation, error) { return c.Power(ctx, ref, req, client.NewKey()) },
+		send: send,
 		done: func(n api.Node) bool { return wording.NodeState(n) == words.state },
 	})
 }
@@ -143,7 +146,7 @@ type nodeRequest struct {
 	does, did string // "Stopping", "Stopped"
 	when      string // ends the sentence with does, if they do not begin at once
 	mayLeave  bool   // a node that leaves its cluster meanwhile is done
-	send      func(*client.Client) (api.Reservation, error)
+	send      app.Request[api.Reservation]
 	done      func(api.Node) bool
 	failure   func(api.Reservation) error // judges the cluster once all are done; may be nil
 }
@@ -156,7 +159,7 @@ func sendToNodes(ctx context.Context, a *app.App, f powerFlags, ref string, req 
 	}
 	defer c.Close()
 	done := a.Patience("the request to be taken")
-	r, err := req.send(c)
+	r, err := req.send(ctx, c)
 	done()
 	if err != nil {
 		if ctx.Err() != nil {

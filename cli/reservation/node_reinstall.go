@@ -105,7 +105,10 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consen
 		return app.Usage("invalid request", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
-	if err := confirmReinstall(ctx, a, consent, ref, req); err != nil {
+	send := app.Request[api.Reservation](func(ctx context.Context, c *client.Client) (api.Reservation, error) {
+		return c.Reinstall(ctx, ref, req, client.NewKey())
+	})
+	if err := confirmReinstall(ctx, a, consent, ref, req, send.Change); err != nil {
 		return err
 	}
 	when := ", once no job runs there"
@@ -114,7 +117,7 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consen
 	}
 	return sendToNodes(ctx, a, f, ref, nodeRequest{
 		nodes: req.Nodes, does: "Reinstalling", did: "Reinstalled", when: when,
-		send: func(c *client.Client) (api.Reservation, error) { return c.Reinstall(ctx, ref, req, client.NewKey()) },
+		send: send,
 		done: func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" },
 		failure: func(r api.Reservation) error {
 			if why := r.Nodes[0].NotRenewed; frontend && why != "" {
@@ -126,7 +129,7 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, consent app.Consen
 }
 
 // confirmReinstall asks before disks are deleted, and names what people have added to them.
-func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref string, req api.ReinstallRequest) error {
+func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref string, req api.ReinstallRequest, reinstall app.Change) error {
 	nodes, asks := req.Nodes, !consent.Yes && a.AtTerminal()
 	if !asks && !consent.DryRun {
 		return nil
@@ -149,13 +152,13 @@ func confirmReinstall(ctx context.Context, a *app.App, consent app.Consent, ref 
 		lines = append(lines, wording.DroppedLines(updates)...)
 	case consent.DryRun, ctx.Err() != nil:
 		return err
-	default: // if the hosts refuse the reinstall too, its own request reports that
+	default: // if the hosts refuse the reinstall too, Obtain reports that
 		lines = append(lines, "What people have added to them is not known.")
 	}
 	for i := range lines {
 		lines[i] = app.OneLine(lines[i])
 	}
-	return consent.Obtain(ctx, a, updates, strings.Join(lines, "\n")+"\nGive them new disks?", "nothing was done")
+	return consent.Obtain(ctx, a, updates, strings.Join(lines, "\n")+"\nGive them new disks?", "nothing was done", reinstall)
 }
 
 // fateOfDisks says which of the nodes' present disks are lost, and which can be taken back.

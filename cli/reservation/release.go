@@ -99,6 +99,14 @@ func (f releaseFlags) release(ctx context.Context, c *client.Client, id string) 
 	return c.Release(ctx, id)
 }
 
+// releasing returns the release of a reservation, for the leader to try.
+func (f releaseFlags) releasing(id string) app.Change {
+	return func(ctx context.Context, c *client.Client) error {
+		_, err := f.release(ctx, c, id)
+		return err
+	}
+}
+
 // homesStay says how long the homes of these reservations stay. It is empty if none do.
 func (f releaseFlags) homesStay(all ...api.Reservation) string {
 	if f.keep == 0 || !slices.ContainsFunc(all, copies.LeavesHomes) {
@@ -174,11 +182,15 @@ func release(ctx context.Context, a *app.App, ref string, f releaseFlags) error 
 	if err != nil {
 		return err
 	}
-	asked := was
-	if f.keepHomes != "" {
+	asked, changes := was, []app.Change{f.releasing(was.ID)}
+	if f.keepHomes != "" && f.keepHomes != was.Spec.KeptHomes() {
 		asked.Spec.AtEnd = keepingHomes(was, f.keepHomes)
+		changes = append(changes, func(ctx context.Context, c *client.Client) error {
+			_, err := c.Change(ctx, was.ID, api.Change{AtEnd: asked.Spec.AtEnd}, "")
+			return err
+		})
 	}
-	if err := f.Obtain(ctx, a, was, releaseQuestion(a, asked, f), was.Name+" was not released"); err != nil {
+	if err := f.Obtain(ctx, a, was, releaseQuestion(a, asked, f), was.Name+" was not released", changes...); err != nil {
 		return err
 	}
 	if f.keepHomes != "" {

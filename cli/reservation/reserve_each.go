@@ -121,7 +121,11 @@ func releaseSeries(ctx context.Context, a *app.App, ref string, f releaseFlags) 
 		question = fmt.Sprintf("Release all %d reservations of %s? Whoever is logged in is cut off, and their disks, with all data on them, are deleted; %s.", all, s.Name,
 			cmp.Or(stay, "only data volumes and backups stay"))
 	}
-	if err := f.Obtain(ctx, a, s, question, s.Name+" was not released"); err != nil {
+	var changes []app.Change
+	for _, r := range s.Reservations {
+		changes = append(changes, f.releasing(r.ID))
+	}
+	if err := f.Obtain(ctx, a, s, question, s.Name+" was not released", changes...); err != nil {
 		return err
 	}
 	for i := range s.Reservations {

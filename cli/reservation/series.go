@@ -150,10 +150,11 @@ func cancelSeries(ctx context.Context, a *app.App, ref string, consent app.Conse
 	if question == "" {
 		done = "Nothing was left to cancel"
 	}
-	if err := consent.Obtain(ctx, a, s, question, s.Name+" was not cancelled"); err != nil {
+	cancel := app.Request[api.Series](func(ctx context.Context, c *client.Client) (api.Series, error) { return c.CancelSeries(ctx, s.ID) })
+	if err := consent.Obtain(ctx, a, s, question, s.Name+" was not cancelled", cancel.Change); err != nil {
 		return err
 	}
-	s, err = app.Ask(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) { return c.CancelSeries(ctx, s.ID) })
+	s, err = cancel.Send(ctx, a, "the cancellation")
 	if err != nil {
 		return seriesGone(err)
 	}

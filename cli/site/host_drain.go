@@ -42,11 +42,8 @@ service until vcnctl host uncordon, also if a maintenance or a reboot ends meanw
 					return err
 				}
 			}
-			if !dryRun && !cancel {
-				if err := app.FlagErrors(req.Validate()); err != nil {
-					return err
-				}
-				if err := a.WithClient(ctx, func(c *client.Client) error { _, err := c.Drain(ctx, args[0], req); return err }); err != nil {
+			if !cancel {
+				if err := beginDrain(ctx, a, args[0], req, dryRun); err != nil {
 					return err
 				}
 			}
@@ -68,6 +65,25 @@ service until vcnctl host uncordon, also if a maintenance or a reboot ends meanw
 	c.Flags().BoolVar(&wait, "wait", false, "wait until nothing is left that can move, with progress")
 	c.MarkFlagsMutuallyExclusive("dry-run", "cancel", "wait")
 	return c
+}
+
+// beginDrain begins a drain. A dry run only has the leader try it. A dry run without a reason just looks at the
+// host, so nothing is tried.
+func beginDrain(ctx context.Context, a *app.App, host string, req api.DrainRequest, dryRun bool) error {
+	if dryRun && req.Reason == "" {
+		return nil
+	}
+	if err := app.FlagErrors(req.Validate()); err != nil {
+		return err
+	}
+	drain := func(ctx context.Context, c *client.Client) error {
+		_, err := c.Drain(ctx, host, req)
+		return err
+	}
+	if dryRun {
+		return a.Precheck(ctx, drain)
+	}
+	return a.WithClient(ctx, func(c *client.Client) error { return drain(ctx, c) })
 }
 
 // awaitDrain returns how far a drain is. With wait it waits until it is over, and says what changes.
@@ -118,11 +134,16 @@ func drainTable(a *app.App, d api.Drain) {
 		state = "drained but for " + wording.Count(d.Stay, "node")
 	}
 	fmt.Fprintf(a.Stdout, "Host %s is %s.\n", app.Printable(d.Host), state)
-	if len(d.Nodes) == 0 {
+	nodeTable(a, d.Nodes)
+}
+
+// nodeTable lists the nodes of a host, and what a drain does to them.
+func nodeTable(a *app.App, nodes []api.DrainNode) {
+	if len(nodes) == 0 {
 		return
 	}
 	var rows [][]string
-	for _, n := range d.Nodes {
+	for _, n := range nodes {
 		what, took := "stays", ""
 		if n.Moves {
 			what = "restarts elsewhere"

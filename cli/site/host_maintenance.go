@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/reservation"
 )
@@ -37,7 +38,8 @@ func maintenanceCommand(a *app.App) *cobra.Command {
 that are booked then move to other hosts. If some have no room there, the command names
 them and changes nothing; --anyway plans it all the same. The owners of clusters that run
 on the host now, and will then, are told. The host is drained half an hour before, or
-earlier if its nodes need longer to migrate. Afterwards it takes new clusters again.
+earlier if its nodes need longer to migrate. The command shows the plan of that drain, with
+the nodes that cannot move. Afterwards the host takes new clusters again.
 
 Without a time it lists what is planned, of one host or of each.
 
@@ -105,18 +107,32 @@ func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanc
 	if err := slotFlagErrors(f.req.Validate()); err != nil {
 		return err
 	}
-	ask := func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) }
-	return app.Show(ctx, a, "the hosts", ask, func(p api.MaintenancePlan) {
-		verb := "is"
-		if f.dryRun {
-			verb = "would be"
-		}
-		fmt.Fprintf(a.Stdout, "Host %s %s under maintenance from %s to %s.\n", app.Printable(p.Maintenance.Host), verb, a.ClockTime(p.Maintenance.Start), a.ClockTime(p.Maintenance.End))
-		a.Pairs("Move to other hosts", strings.Join(p.Moves, ", "), "Have no room elsewhere", strings.Join(p.Stays, ", "), "Run there then", strings.Join(p.Runs, ", "))
-		if p.DisplacesReboot {
-			fmt.Fprintln(a.Stdout, "Its planned reboot has to wait, and fails if that takes it past its deadline: see vcnctl host reboot.")
-		}
-	})
+	p, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) })
+	if err != nil {
+		return err
+	}
+	return cmp.Or(a.Print(p, func() { printMaintenance(a, p, f.dryRun) }), p.Refusal(f.req))
+}
+
+func printMaintenance(a *app.App, p api.MaintenancePlan, dryRun bool) {
+	verb := "is"
+	if dryRun {
+		verb = "would be"
+	}
+	fmt.Fprintf(a.Stdout, "Host %s %s under maintenance from %s to %s.\n", app.Printable(p.Maintenance.Host), verb, a.ClockTime(p.Maintenance.Start), a.ClockTime(p.Maintenance.End))
+	a.Pairs("Move to other hosts", strings.Join(p.Moves, ", "), "Have no room elsewhere", strings.Join(p.Stays, ", "), "Run there then", strings.Join(p.Runs, ", "))
+	if p.DisplacesReboot {
+		fmt.Fprintln(a.Stdout, "Its planned reboot has to wait, and fails if that takes it past its deadline: see vcnctl host reboot.")
+	}
+	if p.Drain == nil || len(p.Drain.Nodes)+len(p.Drain.Disks) == 0 {
+		return
+	}
+	fmt.Fprintln(a.Stdout, "\nThe host is drained before. With the capacity that is free now, the drain would do this:")
+	nodeTable(a, p.Drain.Nodes)
+	diskTable(a, p.Drain.Disks)
+	if p.Drain.Stay > 0 {
+		fmt.Fprintf(a.Stdout, "\n%s cannot move, and would still be on the host when the maintenance begins.\n", wording.Count(p.Drain.Stay, "node"))
+	}
 }
 
 // slotFlagErrors reports the wrong fields of a request with a slot by their flags.
@@ -184,9 +200,13 @@ func endMaintenance(ctx context.Context, a *app.App, host string, slot reservati
 		return app.Usage(fmt.Sprintf("%d maintenances of %s are planned", len(list), host), "Say which with --start: vcnctl host maintenance "+host+" shows them.")
 	}
 	m, verb := list[0], "is"
+	end := func(ctx context.Context, c *client.Client) error { return c.EndMaintenance(ctx, host, m.ID) }
 	if dryRun {
-		verb = "would be"
-	} else if err := a.WithClient(ctx, func(c *client.Client) error { return c.EndMaintenance(ctx, host, m.ID) }); err != nil {
+		verb, err = "would be", a.Precheck(ctx, end)
+	} else {
+		err = a.WithClient(ctx, func(c *client.Client) error { return end(ctx, c) })
+	}
+	if err != nil {
 		return err
 	}
 	return a.Print(m, func() {

@@ -94,7 +94,7 @@ func planShutdown(ctx context.Context, a *app.App, f *maintenanceFlags) error {
 	case f.wait:
 		return awaitPowerOff(ctx, a, s)
 	case f.dryRun:
-		return a.Print(s, func() { printShutdown(a, s, "would be") })
+		return cmp.Or(a.Print(s, func() { printShutdown(a, s, "would be") }), shutdownRefusal(s, req))
 	}
 	return a.Print(s, func() { printShutdown(a, s, "is") })
 }
@@ -112,10 +112,8 @@ func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req a
 	if err != nil {
 		return err
 	}
-	if hit := slices.Concat(s.Delays, s.Lapses); len(hit) > 0 && !req.Anyway {
-		// The hosts would refuse after the question. Their code is kept, because it decides the exit status.
-		return &api.Problem{Status: http.StatusConflict, Code: api.CodeNoFit, Detail: "these bookings were to begin in that time: " + strings.Join(hit, ", "),
-			Next: "Choose another time, or add --anyway: they begin late or not at all, and their owners are told."}
+	if err := shutdownRefusal(s, req); err != nil {
+		return err
 	}
 	question := fmt.Sprintf("Shut the whole site down from %s to %s? Every cluster that runs then stops, with its jobs and logins.", a.ClockTime(s.Start), a.ClockTime(s.End))
 	effects := shutdownEffects(s)
@@ -125,6 +123,17 @@ func confirmShutdown(ctx context.Context, a *app.App, f *maintenanceFlags, req a
 		}
 	}
 	return a.Confirm(ctx, question, declined)
+}
+
+// shutdownRefusal returns the refusal that the hosts would give a request with this plan, or nil. It has their code,
+// because that decides the exit status.
+func shutdownRefusal(s api.Shutdown, req api.ShutdownRequest) error {
+	hit := slices.Concat(s.Delays, s.Lapses)
+	if len(hit) == 0 || req.Anyway {
+		return nil
+	}
+	return &api.Problem{Status: http.StatusConflict, Code: api.CodeNoFit, Detail: "these bookings were to begin in that time: " + strings.Join(hit, ", "),
+		Next: "Choose another time, or add --anyway: they begin late or not at all, and their owners are told."}
 }
 
 // shutdownEffects returns pairs of what happens and the clusters to which it does.

@@ -123,7 +123,7 @@ func policySetCommand(a *app.App) *cobra.Command {
 		app.FlagGroup{Title: "Running clusters", Flags: []string{"extra-for", "keep-free", "patch-within"}},
 		app.FlagGroup{Title: "Data", Flags: []string{"park-max", "park-bytes", "data-bytes", "keep-deleted"}},
 		app.FlagGroup{Title: "Default schedules", Flags: []string{"snapshots", "snapshots-keep", "backups", "backups-keep", "schedule-after"}},
-		app.FlagGroup{Title: "Hosts", Flags: []string{"new-peers"}})
+		app.FlagGroup{Title: "Hosts", Flags: []string{"new-peers"}}, app.DryRunFlags)
 	return c
 }
 

@@ -73,10 +73,7 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 		fateOfCopies += " " + copies.AfterPurge
 	}
 	question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, whichVolume(a, v), fate, fateOfCopies)
-	if err := f.Obtain(ctx, a, v, question, v.Name+" was not deleted"); err != nil {
-		return err
-	}
-	v, err = app.Ask(ctx, a, "the deletion", func(c *client.Client) (api.Volume, error) {
+	deletion := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
 		switch {
 		case v.Deleted != nil:
 			return c.PurgeDeletedVolume(ctx, v.ID)
@@ -85,7 +82,10 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 		}
 		return c.DeleteVolume(ctx, v.ID, "")
 	})
-	if err != nil {
+	if err := f.Obtain(ctx, a, v, question, v.Name+" was not deleted", deletion.Change); err != nil {
+		return err
+	}
+	if v, err = deletion.Send(ctx, a, "the deletion"); err != nil {
 		return err
 	}
 	return a.Print(v, func() { showDeletion(a, v, f.purge) })

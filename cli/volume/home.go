@@ -81,18 +81,19 @@ func handOver(ctx context.Context, a *app.App, f handOverFlags, ref string) erro
 	if len(f.Validate()) > 0 {
 		return app.Usage("who gets it is not clear", "Add either --to PERSON or --to-project")
 	}
+	give := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
+		return c.HandOverVolume(ctx, ref, f.project, f.VolumeHandOver)
+	})
 	if !f.yes && a.AtTerminal() {
 		question := fmt.Sprintf("Give %s to %s, who can then read and delete it? Only they or a manager can give it back.", ref, f.To)
 		if f.ToProject {
 			question = fmt.Sprintf("Give %s to its project, whose members can then all read and delete it? Only a manager can give it back.", ref)
 		}
-		if err := a.Confirm(ctx, question, ref+" was not handed over"); err != nil {
+		if err := a.ConfirmChange(ctx, question, ref+" was not handed over", give.Change); err != nil {
 			return err
 		}
 	}
-	v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) {
-		return c.HandOverVolume(ctx, ref, f.project, f.VolumeHandOver)
-	})
+	v, err := give.Send(ctx, a, "the data volume")
 	if err != nil {
 		return err
 	}

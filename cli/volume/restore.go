@@ -94,18 +94,19 @@ func restoreLost(ctx context.Context, a *app.App, f restoreFlags, name string) (
 		f.req.Project, f.req.Name = v.Project, v.Name
 		return restore(ctx, a, f, v.Name)
 	}
+	empty := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
+		return c.RestoreVolume(ctx, v.ID, "", api.VolumeRestore{Empty: true, Storage: f.req.Storage})
+	})
 	if v.Lost && !f.yes && a.AtTerminal() { // the leader refuses any other
 		question := fmt.Sprintf("Let %s of project %s start empty?", v.Name, v.Project)
 		if v.Saved != nil {
 			question += " It has a backup of " + a.ClockTime(*v.Saved) + ", which stays for 30 days at least."
 		}
-		if err := a.Confirm(ctx, question, v.Name+" stays lost"); err != nil {
+		if err := a.ConfirmChange(ctx, question, v.Name+" stays lost", empty.Change); err != nil {
 			return v, err
 		}
 	}
-	return app.Ask(ctx, a, "the restore", func(c *client.Client) (api.Volume, error) {
-		return c.RestoreVolume(ctx, v.ID, "", api.VolumeRestore{Empty: true, Storage: f.req.Storage})
-	})
+	return empty.Send(ctx, a, "the restore")
 }
 
 func restore(ctx context.Context, a *app.App, f restoreFlags, ref string) (api.Volume, error) {
@@ -231,15 +232,16 @@ func restoreInPlace(ctx context.Context, a *app.App, f restoreFlags, from restor
 	if err != nil {
 		return old, err
 	}
+	replace := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
+		return c.RestoreVolume(ctx, old.ID, "", from.VolumeRestore)
+	})
 	if !f.yes && a.AtTerminal() {
 		question := fmt.Sprintf("Restore data volume %s of project %s from %s? %s", old.Name, old.Project, from.text, replacedFate(old, keep))
-		if err := a.Confirm(ctx, question, old.Name+" was not restored"); err != nil {
+		if err := a.ConfirmChange(ctx, question, old.Name+" was not restored", replace.Change); err != nil {
 			return old, err
 		}
 	}
-	v, err := app.Ask(ctx, a, "the restore", func(c *client.Client) (api.Volume, error) {
-		return c.RestoreVolume(ctx, old.ID, "", from.VolumeRestore)
-	})
+	v, err := replace.Send(ctx, a, "the restore")
 	if err == nil {
 		v, err = awaitTransfer(ctx, a, &f.copyFlags, v)
 	}

@@ -100,15 +100,16 @@ func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind c
 		text, atOnce = surplusWarning(ctx, a, c, v, kind, given)
 		return text, nil
 	})
+	reschedule := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
+		return c.ChangeVolume(ctx, v.ID, "", scheduleChange(kind, given))
+	})
 	if atOnce && !yes && a.AtTerminal() {
-		err = a.Confirm(ctx, "Change the schedule? Then "+warning+".", "the schedule was not changed")
+		err = a.ConfirmChange(ctx, "Change the schedule? Then "+warning+".", "the schedule was not changed", reschedule.Change)
 	} else if warning != "" {
 		a.Note("%s", warning)
 	}
 	if err == nil {
-		v, err = app.Ask(ctx, a, "the change", func(c *client.Client) (api.Volume, error) {
-			return c.ChangeVolume(ctx, v.ID, "", scheduleChange(kind, given))
-		})
+		v, err = reschedule.Send(ctx, a, "the change")
 	}
 	if err != nil {
 		return err

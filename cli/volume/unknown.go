@@ -98,11 +98,14 @@ func volumeDiscardCommand(a *app.App) *cobra.Command {
 				return app.Usage("there is nobody to ask", "Look at vcnctl volume list --unknown, and repeat with --yes")
 			}
 			u, err := unknownVolume(ctx, a, args[0], store)
+			discard := app.Request[api.UnknownVolume](func(ctx context.Context, c *client.Client) (api.UnknownVolume, error) {
+				return u, c.DiscardVolume(ctx, u.Host, u.ID)
+			})
 			if err == nil {
-				err = consent.Obtain(ctx, a, u, "Discard "+unknownText(u)+"? It may be the only copy. All data on it is lost for good.", u.ID+" was not discarded")
+				err = consent.Obtain(ctx, a, u, "Discard "+unknownText(u)+"? It may be the only copy. All data on it is lost for good.", u.ID+" was not discarded", discard.Change)
 			}
 			if err == nil {
-				u, err = app.Ask(ctx, a, "the removal", func(c *client.Client) (api.UnknownVolume, error) { return u, c.DiscardVolume(ctx, u.Host, u.ID) })
+				u, err = discard.Send(ctx, a, "the removal")
 			}
 			if err != nil {
 				return err

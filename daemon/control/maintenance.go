@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 	"uuid"
 
@@ -39,17 +38,28 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 	moves, stays, runs := c.planner.Maintenance(h, start, end, c.now())
 	out.Moves, out.Stays, out.Runs = append([]string{}, moves...), append([]string{}, stays...), append([]string{}, runs...)
 	out.DisplacesReboot = h.RebootState() == api.RebootWaiting && h.Reboot.Turn.Overlaps(model.RebootTurn{Start: start.Add(-maintenanceDrainMin), End: end})
-	switch {
-	case dryRun:
-		return out, nil
-	case len(stays) > 0 && !req.Anyway:
-		p := refuse(api.CodeNoFit, "reservations that are booked then have no room on other hosts: "+strings.Join(stays, ", "),
-			"choose another time, or plan it anyway (--anyway): they keep their place on "+h.Name+", and say so")
-		p.Reasons = stays
-		return out, p
+	out.Drain = new(drainAt(c.DrainOf(h), runs, start))
+	if dryRun {
+		c, _ = c.OnCopy()
+	} else if err := out.Refusal(req); err != nil {
+		return out, err
 	}
 	_, err = c.apply(ctx, fsm.MaintenanceSet{Host: h.ID, Maintenance: m})
 	return out, problem(err)
+}
+
+// drainAt removes from the plan of a drain the nodes and disks that are gone before a maintenance starts. runs are the
+// clusters that still run then.
+func drainAt(d api.Drain, runs []string, start time.Time) api.Drain {
+	d.Nodes = slices.DeleteFunc(d.Nodes, func(n api.DrainNode) bool { return !slices.Contains(runs, n.Cluster) })
+	d.Disks = slices.DeleteFunc(d.Disks, func(x api.DrainDisks) bool { return x.Until != nil && !x.Until.After(start) })
+	d.Stay = 0
+	for _, n := range d.Nodes {
+		if !n.Moves {
+			d.Stay++
+		}
+	}
+	return d
 }
 
 // EndMaintenance takes a maintenance back, or ends it early.

@@ -56,7 +56,7 @@ mkdir -p /opt/tool/bin; : >/opt/tool/bin/run; rm /etc/issue.net'`)
 		on(t, "compute-0", "sudo touch /usr/local/bin/mine")
 		const ofFrontend = "package mine, the hold on package rsync, /etc/slurm/slurm.conf (edited), /etc/ssh/sshd_config (edited), /opt/tool/ (added), /etc/issue.net (deleted)"
 		wantAdditions(t, ofFrontend, "/usr/local/bin/mine (added)")
-		if question := ctl(t, "node", "reinstall", "kept", "frontend", "--dry-run"); !strings.Contains(question, ofFrontend) {
+		if question := ctl(t, "node", "reinstall", "kept", "frontend", "--allow-data-loss", "kept", "--dry-run"); !strings.Contains(question, ofFrontend) {
 			t.Errorf("the dry run says:\n%s", question)
 		}
 		t.Log(ctl(t, "show", "kept"), ctl(t, "image", "updates", "kept"))

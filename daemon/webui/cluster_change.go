@@ -205,10 +205,17 @@ type sureBody struct {
 	Which   whichDates // only for do=release
 	Purges  bool       // the homes stay, unless a box is ticked; only for do=release
 	Problem *api.Problem
+	Refused bool // the action would be refused whatever the form says, so the page has no form
 }
 
 // AsksForName reports whether the action was refused until somebody confirms a loss of data.
 func (b sureBody) AsksForName() bool { return b.Problem != nil && b.Problem.Code == api.CodeDataLoss }
+
+// canMend reports whether an answer in the form can lift the refusal: the cluster's name, or a shorter time for parking.
+func (b sureBody) canMend() bool {
+	isOfState := slices.Contains([]api.Code{api.CodeConflict, api.CodeForbidden, api.CodeNotFound}, b.Problem.Code) && b.Problem.Limit == ""
+	return b.AsksForName() || b.Do == "park" && !isOfState
+}
 
 func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
@@ -222,6 +229,10 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	body, err := sureOf(r.Context(), c, v, q.Get("do"), q.Get("of"))
 	if err != nil {
 		return err
+	}
+	body.Problem = refusalOf(r.Context(), func(ctx context.Context) error { return body.act(ctx, v, nil) })
+	if body.Refused = body.Problem != nil && !body.canMend(); body.Refused {
+		return s.show(w, v, "cluster-sure", body.Title, "clusters", body)
 	}
 	if body.Do == "reinstall" {
 		body.Lost = append(body.Lost, droppedByNewDisk(r.Context(), v, c, body.Of)...)
@@ -347,6 +358,24 @@ func releaseDates(ctx context.Context, v *visit, c api.Reservation, following, p
 	return err
 }
 
+// act does the action of a question, with the answers in its form.
+func (b sureBody) act(ctx context.Context, v *visit, form url.Values) (err error) {
+	id, lossOf := b.Cluster.ID, strings.TrimSpace(form.Get(dataLossField))
+	switch b.Do {
+	case "release":
+		err = releaseDates(ctx, v, b.Cluster, form.Get(datesField) == datesFollowing, form.Get("purge") != "")
+	case "park":
+		_, err = v.Park(ctx, id, api.ParkRequest{For: b.Keep})
+	case "reinstall":
+		_, err = v.Reinstall(ctx, id, api.ReinstallRequest{Nodes: []string{b.Of}, AllowDataLoss: lossOf}, "")
+	case "leave":
+		_, err = v.Change(ctx, id, api.Change{Remove: []string{b.Of}}, lossOf)
+	default:
+		_, err = v.Power(ctx, id, api.PowerRequest{Action: b.Do, Nodes: []string{b.Of}}, "")
+	}
+	return err
+}
+
 // doSure does what somebody is sure of.
 func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	ctx, do, of := r.Context(), r.PostFormValue("do"), r.PostFormValue("of")
@@ -358,21 +387,10 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 	if err != nil {
 		return err
 	}
-	lossOf := strings.TrimSpace(r.PostFormValue(dataLossField))
-	switch do {
-	case "release":
-		err = releaseDates(ctx, v, c, r.PostFormValue(datesField) == datesFollowing, r.PostFormValue("purge") != "")
-	case "park":
+	if do == "park" {
 		body.Keep = strings.TrimSpace(r.PostFormValue("for"))
-		_, err = v.Park(ctx, c.ID, api.ParkRequest{For: body.Keep})
-	case "reinstall":
-		_, err = v.Reinstall(ctx, c.ID, api.ReinstallRequest{Nodes: []string{of}, AllowDataLoss: lossOf}, "")
-	case "leave":
-		_, err = v.Change(ctx, c.ID, api.Change{Remove: []string{of}}, lossOf)
-	default:
-		_, err = v.Power(ctx, c.ID, api.PowerRequest{Action: do, Nodes: []string{of}}, "")
 	}
-	if err != nil {
+	if err := body.act(ctx, v, r.PostForm); err != nil {
 		if body.Problem = problemOf(err); do == "release" {
 			body.Which, _ = askWhichDates(ctx, v, c, r.PostForm) // the refusal says enough if this fails, too
 		}

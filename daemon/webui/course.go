@@ -165,17 +165,22 @@ type courseQuestion struct {
 	Back    string
 	Command string
 	Problem *api.Problem
+	Refused bool // the action would be refused, so the page does not ask
 }
 
-// askOrDo shows a question. When its form is sent, it acts and leads back, where done says so.
-func (s *Server) askOrDo(w http.ResponseWriter, r *http.Request, v *visit, q courseQuestion, done string, act func() error) error {
+// askOrDo shows a question, or the refusal that its action would get. When its form is sent, it acts and leads back,
+// where done says so. act must make its calls with the context that it gets, because that may be a dry run.
+func (s *Server) askOrDo(w http.ResponseWriter, r *http.Request, v *visit, q courseQuestion, done string, act func(context.Context) error) error {
 	if r.Method == http.MethodPost {
-		err := act()
+		err := act(r.Context())
 		if err == nil {
 			leadBack(w, r, done, q.Back)
 			return nil
 		}
 		q.Problem, q.Which.Following = problemOf(err), r.PostFormValue(datesField) == datesFollowing
+	} else if q.Begun == nil && !q.Which.Following { // otherwise the visitor's choices decide what is changed
+		q.Problem = refusalOf(r.Context(), act)
+		q.Refused = q.Problem != nil
 	}
 	return s.showCourseForm(w, v, "course-sure", q.Title, q.Problem, q)
 }

@@ -145,7 +145,7 @@ func (s *Server) cancelCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 	}
 	q := cancelQuestion(c, ahead, begun, homes, v)
 	q.Follows = append(q.Follows, lastWord(keep))
-	return s.askOrDo(w, r, v, q, "cancelled", func() error {
+	return s.askOrDo(w, r, v, q, "cancelled", func(ctx context.Context) error {
 		if r.PostFormValue("begun") != "end" {
 			if len(ahead) == 0 {
 				return api.Invalid("It has begun meanwhile. Read again what happens.", nil)
@@ -153,13 +153,13 @@ func (s *Server) cancelCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 			begun = nil
 		}
 		if c.Several() && !c.Chosen {
-			if _, err := v.CancelSeries(r.Context(), c.ID); err != nil {
+			if _, err := v.CancelSeries(ctx, c.ID); err != nil {
 				return err
 			}
 			ahead = nil
 		}
 		for _, d := range slices.Concat(ahead, begun) {
-			if _, err := v.Release(context.WithoutCancel(r.Context()), d.ID); err != nil {
+			if _, err := v.Release(context.WithoutCancel(ctx), d.ID); err != nil {
 				return err
 			}
 		}

@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"context"
 	"net/http"
 	"slices"
 
@@ -13,7 +14,7 @@ func (s *Server) changeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 	if err != nil {
 		return err
 	}
-	ctx, account := r.Context(), r.PathValue("account")
+	account := r.PathValue("account")
 	i := slices.IndexFunc(all, func(p invitee) bool { return p.Account == account })
 	if i < 0 { // also after Back, or a second click
 		leadBack(w, r, "nobody", c.table(r))
@@ -25,14 +26,14 @@ func (s *Server) changeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 	case "replace":
 		q.Title, q.Button = "Give "+p.Label()+" a new link?", "Create new link"
 		q.Follows = []string{"The old link stops working now, and what was opened with it closes.", stays, "Hand the new link out afterwards: it is not mailed by itself."}
-		return s.askOrDo(w, r, v, q, "replaced", func() error {
+		return s.askOrDo(w, r, v, q, "replaced", func(ctx context.Context) error {
 			_, err := v.MakeLinks(ctx, c.ID, api.LinksRequest{Accounts: []string{account}, Replace: true})
 			return err
 		})
 	case "revoke":
 		q.Title, q.Button = "Revoke the link of "+p.Label()+"?", "Revoke the link"
 		q.Follows = []string{"The link stops working now, and what was opened with it closes.", stays, "You can make a new link later."}
-		return s.askOrDo(w, r, v, q, "revoked", func() error { return v.RevokeLink(ctx, c.ID, account) })
+		return s.askOrDo(w, r, v, q, "revoked", func(ctx context.Context) error { return v.RevokeLink(ctx, c.ID, account) })
 	case "end":
 		return s.endPrograms(w, r, v, c, p)
 	case "remove":
@@ -46,7 +47,7 @@ func (s *Server) removeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 		Command: command("vcnctl", "user", "remove", c.Cluster.Name, p.Account)}
 	if p.Code {
 		q.Follows = []string{"The one-time code stops working."}
-		return s.askOrDo(w, r, v, q, "removed", func() error { return v.RevokeCode(r.Context(), c.Cluster.ID, p.Account) })
+		return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error { return v.RevokeCode(ctx, c.Cluster.ID, p.Account) })
 	}
 	if i := slices.IndexFunc(c.Dates, func(d api.CourseDate) bool { return d.Left() && d.Account == p.Account }); i >= 0 {
 		http.Redirect(w, r, "/courses/"+c.ID+"/cancel?date="+c.Dates[i].ID, http.StatusSeeOther) // the cluster is this person's
@@ -70,7 +71,9 @@ func (s *Server) removeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 		q.Follows = append(q.Follows, "The personal link stops working when no date has the account any more.")
 	}
 	q.Follows = append(q.Follows, "Removing deletes no files. As long as the home is kept, this person gets it back when you add them again.")
-	return s.askOrDo(w, r, v, q, "removed", func() error { return c.changePeople(r, v, api.Change{RemoveUsers: []string{p.Account}}) })
+	return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error {
+		return c.changePeople(r.WithContext(ctx), v, api.Change{RemoveUsers: []string{p.Account}})
+	})
 }
 
 // from names the first date that a change of people reaches. From the current date on, parked dates

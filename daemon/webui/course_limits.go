@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 
 	"vcn/api"
@@ -63,5 +64,5 @@ func (s *Server) endPrograms(w http.ResponseWriter, r *http.Request, v *visit, c
 	q := courseQuestion{Title: "End the programs of " + p.Label() + "?", Button: "End the programs", Back: c.Below("/people/limits"),
 		Command: command("vcnctl", "user", "kill", c.InUse(c.Cluster).Name, p.Account),
 		Follows: []string{"Their terminals and notebooks end now. Unsaved work is lost.", "Files and batch jobs stay. The person is told, and can start again at once."}}
-	return s.askOrDo(w, r, v, q, "programs", func() error { return v.EndPrograms(r.Context(), c.InUse(c.Cluster).ID, p.Account) })
+	return s.askOrDo(w, r, v, q, "programs", func(ctx context.Context) error { return v.EndPrograms(ctx, c.InUse(c.Cluster).ID, p.Account) })
 }

@@ -3,6 +3,7 @@ package webui
 import (
 	"net/http"
 	"net/url"
+	"time"
 
 	"vcn/api"
 )
@@ -12,6 +13,17 @@ type maintenanceBody struct {
 	api.Host
 	Plan    *api.MaintenancePlan
 	Problem *api.Problem
+}
+
+// drainPlan is what a drain does to the nodes and disks of a host, with the visitor's zone and time.
+type drainPlan struct {
+	Drain api.Drain
+	Zone  *time.Location
+	Now   time.Time
+}
+
+func newDrainPlan(d api.Drain, zone *time.Location, now time.Time) drainPlan {
+	return drainPlan{d, zone, now}
 }
 
 // hostServiceRoutes serves the pages that show what a drain or a maintenance would do, before it is done.

@@ -34,6 +34,8 @@ type projectBody struct {
 	Member  memberForm
 	Access  url.Values // the form of rules and grants
 	Problem *api.Problem
+	// Unremovable is the refusal that the project's removal would get. It is set only for operators.
+	Unremovable *api.Problem
 }
 
 func (s *Server) projectRoutes(mux *http.ServeMux) {
@@ -140,6 +142,9 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 	}
 	body.Shown = limitFields(p.Limits(), p.Description)
 	body.Access = accessForm(p, r)
+	if v.Operator() {
+		body.Unremovable = refusalOf(r.Context(), func(ctx context.Context) error { return v.RemoveProject(ctx, p.Name) })
+	}
 	if typed := typedLimits(r); r.PostForm.Has("period") {
 		body.Period = typed
 	} else if r.PostForm.Has("cores") {

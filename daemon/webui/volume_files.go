@@ -58,6 +58,12 @@ func loadVolumePage(r *http.Request, v *visit) (volumeBody, error) {
 		return b, err
 	}
 	b.Space = spaceOf(r.Context(), v, b.Volume)
+	if v.Releases(b.Project) && v.Decides(b.Project, b.Person) { // the page offers the deletion
+		b.Undeletable = refusalOf(r.Context(), func(ctx context.Context) error {
+			_, err := v.DeleteVolume(ctx, b.ID, "")
+			return err
+		})
+	}
 	if b.SnapshotOf == nil {
 		b.Earlier, b.MoreEarlier, err = latestSnapshots(r.Context(), v, b.Volume)
 	}

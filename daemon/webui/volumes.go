@@ -51,6 +51,7 @@ type volumeBody struct {
 	Space       *volumeSpace // nil unless a frontend tells it
 	Earlier     []api.Volume // its latest snapshots
 	MoreEarlier int
+	Undeletable *api.Problem // the refusal that its deletion would get
 }
 
 // GiB is the size as the form that grows it takes it.

@@ -128,13 +128,14 @@ func TestEveryPageForAViewerASuspendedProjectAndASuccessor_Slow(t *testing.T) {
 			offered[u.Path[strings.LastIndex(u.Path, "/")+1:]] = true
 		}
 	}
-	if got := slices.Sorted(maps.Keys(offered)); !slices.Equal(got, []string{"cancel", "delete", "logout", "sure"}) {
+	if got := slices.Sorted(maps.Keys(offered)); !slices.Equal(got, []string{"cancel", "logout", "sure"}) {
 		t.Errorf("a suspended project is offered the forms %q", got)
 	}
 	manager.get("/reserve").wants(t, "is suspended: unpaid")
 	manager.post("/clusters/"+lab.ID+"/sure", url.Values{"do": {"release"}})
 	manager.post("/courses/optics/cancel", url.Values{})
 	s.Settle()
+	manager.get("/volumes/optics-homes").wants(t, "Type optics-homes to confirm") // no cluster uses it any more
 	manager.post("/volumes/optics-homes/delete", url.Values{"sure": {"optics-homes"}})
 
 	done(nil, s.api.RemoveProject(ctx, "studio"))

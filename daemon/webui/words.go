@@ -21,6 +21,7 @@ var functions = template.FuncMap{
 	"at":            clock,
 	"span":          wording.Span,
 	"say":           say,
+	"drainPlan":     newDrainPlan,
 	"worded":        wordsOf,
 	"problemPage":   problemPageOf,
 	"pieces":        piecesOf,

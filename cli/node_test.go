@@ -45,7 +45,7 @@ func TestFrontendGoesOffOnlyOnceItIsConfirmedAtATerminal(t *testing.T) {
 			if code != c.code || strings.Contains(shown, "[y/N]") != c.asked {
 				t.Errorf("exit code %d, and the terminal shows\n%s\nwant %d, asked: %v", code, shown, c.code, c.asked)
 			}
-			if done := strings.Contains(strings.Join(h.asked()[before:], " "), "/power"); done != (c.code == app.ExitOK) {
+			if done := strings.Contains(strings.Join(h.asked()[before:], " "), "/power {"); done != (c.code == app.ExitOK) {
 				t.Errorf("the host was asked for it: %v", done)
 			}
 		})

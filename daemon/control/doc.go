@@ -34,8 +34,7 @@
 //	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
-// request, makes a plan.Ask or a command, and commits it; a dry run that answers with a plan previews the same Ask.
-// Any other dry run is the use case itself, on a Control that has a copy of the state: dryrun.go.
+// request, makes a plan.Ask or a command, and commits it; a dry run previews that Ask, or runs the use case on a copy (dryrun.go).
 // The first command after an outage of the site is preceded by an OutageNote: outage.go.
 // Refusals of the planner and of the state machine become an *api.Problem in problems.go. docs/design/control.md has the reasons.
 package control

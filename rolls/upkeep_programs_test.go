@@ -227,6 +227,7 @@ func TestOnlyServicesThatHoldNobodyAreRestarted(t *testing.T) {
 	n.want("allowed", "101\n")
 	n.want("told", "try-restart -- chrony.service\ntry-restart -- cron.service\ntry-restart dnsmasq.service\nreload shell\ntry-restart -- web.service\n")
 	n.want("run/vcn-update/asked", "")
+	n.want("run/vcn-update/unrestarted", "9\n7\n4\n6")
 	for action, want := range map[string]int{"restart": 0, "(start)": 101} {
 		if _, code := n.run(nil, policy, "--quiet", "web", action); code != want {
 			t.Errorf("%s for the owner's own apt: %d, want %d", action, code, want)

@@ -29,9 +29,11 @@ const (
 type baseline struct {
 	// Image has the packages of the image. Adopted has the versions that vcn has installed since; empty for a removal.
 	Image, Adopted map[string]string
-	Held           map[string]bool
-	Accounts       map[string]bool
-	Files          map[string]fingerprint
+	// Former has the versions that updates in place have replaced.
+	Former   map[string]string `json:",omitempty"`
+	Held     map[string]bool
+	Accounts map[string]bool
+	Files    map[string]fingerprint
 	// Booted says that the work of the first-boot scripts has been adopted.
 	Booted bool
 }
@@ -76,7 +78,7 @@ func loadBaseline(n node.Node) (*baseline, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", baselineFile, node.Reason(err))
 	}
-	b := &baseline{Adopted: map[string]string{}, Accounts: map[string]bool{}, Files: map[string]fingerprint{}}
+	b := &baseline{Adopted: map[string]string{}, Former: map[string]string{}, Accounts: map[string]bool{}, Files: map[string]fingerprint{}}
 	if err := json.Unmarshal(content, b); err != nil {
 		return nil, fmt.Errorf("%s: %w", baselineFile, err)
 	}
@@ -147,11 +149,13 @@ func Adopt(n node.Node, install func() error) error {
 		return warn(err, install())
 	}
 	packages, accounts, owners := s.packages, s.localAccounts(), s.changedInEtc()
+	outdated := s.outdatedPackages()
 	installErr := install()
 	if s.packages, err = readPackages(n); err != nil {
 		return warn(err, installErr)
 	}
 	s.adoptPackages(packages)
+	s.noteFormerVersions(packages, outdated)
 	s.adoptAccounts(accounts)
 	s.adoptGenerated(owners)
 	return warn(s.save(n), installErr)

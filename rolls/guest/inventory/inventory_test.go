@@ -249,3 +249,33 @@ func TestWhatAHandoverHasBroughtIsAnAdditionOnceItIsNoLongerKept(t *testing.T) {
 	m.seed(keepList, "")
 	m.want("added /opt/dropped-before-the-first-report/", "added /srv/")
 }
+
+func TestAnUpdateIsMissingWhileAServiceRunsTheFormerFiles(t *testing.T) {
+	m := booted(t)
+	update := func(version string) {
+		m.must(Adopt(m.Node, func() error {
+			m.install("ssh", version, "install")
+			m.install("less", version, "install")
+			m.write("/var/lib/dpkg/info/ssh.list", "/lib\n/lib/libssh.so.1."+version+"\n")
+			return nil
+		}))
+	}
+	want := func(ssh, less string) {
+		t.Helper()
+		if got := m.want().Versions; got["ssh"] != ssh || got["less"] != less {
+			t.Errorf("versions: %v; want ssh %s and less %s", got, ssh, less)
+		}
+	}
+	update("2")
+	want("2", "2")
+
+	update("3")
+	m.write("/proc/7/maps", "1-2 r-xp 0 fe:00 7   /usr/lib/libssh.so.1.2 (deleted)\n")
+	m.must(NoteUnrestarted(m.Node, []string{"7"}))
+	want("2", "3")
+	update("4")
+	want("2", "4")
+
+	m.remove("/proc/7")
+	want("4", "4")
+}

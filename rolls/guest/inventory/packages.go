@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"os"
@@ -97,11 +98,15 @@ func shippedFiles(n node.Node, packages map[string]installed) map[string]string 
 	return sums
 }
 
-// versions returns guestapi.InventoryReport.Versions.
+// versions returns guestapi.InventoryReport.Versions. An update counts only when no service runs the former files.
 func (s *survey) versions() map[string]string {
-	differ := map[string]string{}
+	differ, outdated := map[string]string{}, s.outdatedPackages()
 	for name, version := range s.Image {
-		if now := s.packages[name].version; now != version {
+		now := s.packages[name].version
+		if outdated[name] {
+			now = cmp.Or(s.Former[name], version)
+		}
+		if now != version {
 			differ[name] = now
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"vcn/rolls/guest/inventory"
 )
 
 // rulesDir has files with lines "UNIT COMMAND". UNIT is a pattern, and the last line that matches counts.
@@ -20,7 +22,8 @@ type service struct {
 	sparesChildren    bool // a restart ends the main process alone
 }
 
-// restartServices restarts the services that use replaced files, or whose packages have asked for it.
+// restartServices restarts the services that use replaced files, or whose packages have asked for it. It tells
+// the inventory which of them it has not restarted.
 func (u updater) restartServices() error {
 	services, err := u.services()
 	if err != nil {
@@ -29,6 +32,7 @@ func (u updater) restartServices() error {
 	asked := strings.Fields(u.node.Text(askedFile))
 	var errs []error
 	var failed strings.Builder
+	var unrestarted []string
 	for _, s := range services {
 		if u.ctx.Err() != nil {
 			return u.ctx.Err()
@@ -37,21 +41,23 @@ func (u updater) restartServices() error {
 		if !u.node.Exists("/proc/" + s.pid) {
 			continue
 		}
-		if !slices.Contains(asked, s.name) && !u.usesReplacedFiles(s.pid) {
+		if !slices.Contains(asked, s.name) && len(inventory.ReplacedFiles(u.node, s.pid)) == 0 {
 			continue
 		}
 		command := u.restartCommand(s)
 		if command == "" {
 			fmt.Println(s.name, "uses its former files until it is restarted")
+			unrestarted = append(unrestarted, s.pid)
 			continue
 		}
 		fmt.Println("restarting", s.name)
 		if _, err := u.output("sh", "-c", command); err != nil {
 			errs = append(errs, fmt.Errorf("restart %s: %w", s.name, err))
 			fmt.Fprintln(&failed, s.name)
+			unrestarted = append(unrestarted, s.pid)
 		}
 	}
-	return errors.Join(append(errs, u.node.Write(askedFile, failed.String(), os.O_TRUNC))...)
+	return errors.Join(append(errs, inventory.NoteUnrestarted(u.node, unrestarted), u.node.Write(askedFile, failed.String(), os.O_TRUNC))...)
 }
 
 // services returns the running services, sorted by name.
@@ -71,16 +77,6 @@ func (u updater) services() (all []service, err error) {
 	}
 	slices.SortFunc(all, func(a, b service) int { return strings.Compare(a.name, b.name) })
 	return all, err
-}
-
-// usesReplacedFiles reports whether a process runs a program or a library that is no longer on the disk.
-func (u updater) usesReplacedFiles(pid string) bool {
-	for line := range strings.Lines(u.node.Text("/proc/" + pid + "/maps")) {
-		if strings.Contains(line, " /usr/") && strings.HasSuffix(line, " (deleted)\n") {
-			return true
-		}
-	}
-	return false
 }
 
 // restartCommand returns the shell command that restarts a service, or "" if that might end a job or a session.

@@ -59,6 +59,9 @@ func TestTheLastJobsAreSeenAfterTheEnd(t *testing.T) {
 	if cut := strings.Count(jobs.text, "the cluster ended before it was done"); cut != 3 {
 		t.Errorf("%d jobs have ended with the cluster", cut)
 	}
+	if unsure := strings.Count(jobs.text, "it is not known whether it began"); unsure != 1 {
+		t.Errorf("%d jobs may have begun in the last minute; want the one that waited", unsure)
+	}
 	member.get(bookmark).wants(t, "it ran out of memory")
 	member.get(jobs.path+"?account=lena").lacks(t, "fit.sh")
 

@@ -105,10 +105,14 @@ func afterStop(j *guestapi.Job, r *model.Reservation, stop time.Time, isFinal bo
 	case goesOn && j.State == guestapi.JobWaiting:
 		j.Reason = "it waits until the cluster is resumed"
 	default:
-		j.State, j.Cause, j.Reason = guestapi.JobCancelled, guestapi.CauseClusterEnd, "the cluster ended before it was done"
+		j.Reason = "the cluster ended before it was done"
 		if goesOn {
 			j.Reason = "the cluster was parked before it was done"
 		}
+		if j.State == guestapi.JobWaiting { // the frontend reads the queue only once a minute
+			j.Reason += "; it is not known whether it began in the last minute"
+		}
+		j.State, j.Cause = guestapi.JobCancelled, guestapi.CauseClusterEnd
 		if j.Ended.IsZero() {
 			j.Ended = stop
 		}

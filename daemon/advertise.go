@@ -108,7 +108,7 @@ func (d *Daemon) warnings() []string {
 	if d.blueprintsErr != nil {
 		out = append(out, strings.Split(d.blueprintsErr.Error(), "\n")...)
 	}
-	for _, text := range []string{d.cert.Warning(), d.webCert.Warning(), d.sealing.warning(), d.trail.Warning(), d.pool.Warning()} {
+	for _, text := range []string{d.cert.Warning(), d.webCert.Warning(), d.sealing.warning(), d.trail.Warning(), d.pool.Warning(), d.machine.StorageWarning()} {
 		if text != "" {
 			out = append(out, text)
 		}

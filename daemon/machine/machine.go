@@ -201,6 +201,17 @@ func (m *Machine) Sized(ctx context.Context) model.Host {
 	return h
 }
 
+// StorageWarning says that capacity.storage is more than the store has, or returns "". vcnd starts anyway, because
+// a store can shrink while nodes need its disks.
+func (m *Machine) StorageWarning() string {
+	size := m.room.size()
+	if size == 0 || m.storageMax <= size {
+		return ""
+	}
+	return fmt.Sprintf("capacity.storage is %s, but the store has only %s, and the host offers no more; lower or remove that setting in vcnd.yaml, or enlarge the store",
+		api.Quantity(m.storageMax).Short(), api.Quantity(size).Short())
+}
+
 // Record returns the record that this host registers: Sized, which keys it lacks, its devices and shares, and the engine of the target process.
 func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)

@@ -161,6 +161,13 @@ func (r *storeRoom) look(ctx context.Context, v hostops.Volumes, changed func())
 	return r.totalBytes, left
 }
 
+// size returns the size of the store at the last look, or 0 if it is unknown.
+func (r *storeRoom) size() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.totalBytes
+}
+
 // health says what is wrong with the store, nil for nothing.
 func (r *storeRoom) health() error {
 	r.mu.Lock()

@@ -142,7 +142,7 @@ func TestAStoreThatFillsIsRegisteredAtOnce(t *testing.T) {
 			{fillingStore{freeBytes: 20 << 20}, api.RoomFull, 1},
 		} {
 			m.Volumes, m.Changed = step.store, make(chan struct{}, 1)
-			if room := m.Record(t.Context()).Room; room.Level != step.level || room.Warning != step.store.warning || len(m.Changed) != step.news {
+			if room := m.Sized(t.Context()).Room; room.Level != step.level || room.Warning != step.store.warning || len(m.Changed) != step.news {
 				t.Errorf("%+v: %+v, with %d news", step, room, len(m.Changed))
 			}
 			time.Sleep(roomEvery)
@@ -157,5 +157,15 @@ func TestAHostSaysWhichKeysItLacks(t *testing.T) {
 	m := &Machine{Images: new(images.Store), Backups: restic.Repository{}, Ceph: &rbd.Client{Keyring: filepath.Join(t.TempDir(), "absent")}}
 	if h := m.Record(t.Context()); h.NoBackups || !h.NoStoreKey {
 		t.Errorf("with both sections and no keyring: %+v", h)
+	}
+}
+
+func TestMoreStorageThanTheStoreHasIsReported(t *testing.T) {
+	for configured, want := range map[int64]string{0: "", 100 << 30: "", 200 << 30: "capacity.storage is 200GiB, but the store has only 100GiB"} {
+		m := &Machine{storageMax: configured, Volumes: fillingStore{freeBytes: 50 << 30}}
+		offered := m.Sized(t.Context()).StorageBytes
+		if got, _, _ := strings.Cut(m.StorageWarning(), ", and"); got != want || offered != 100<<30 {
+			t.Errorf("with %d bytes configured, it offers %d and warns %q; want %q", configured, offered, got, want)
+		}
 	}
 }

@@ -62,7 +62,7 @@ func TestAMistypedProjectIsRefusedOnceTheSiteHasProjects(t *testing.T) {
 		h.says(t, "reserve --project physics"+lab, 2, "vcnctl project create physics")
 		h.says(t, "project create physics --cores 64", 0)
 		h.says(t, "reserve --dry-run --project physics"+lab, 0)
-		for _, command := range []string{"reserve" + lab, "reserve --dry-run" + lab, "when" + lab, "volume create data --size 1GiB"} {
+		for _, command := range []string{"reserve" + lab, "reserve --dry-run" + lab, "when" + lab, "volume create data --size 1GiB", "list", "volume list"} {
 			h.says(t, command+" --project physcs", 2, "there is no project physcs", `did you mean "physics"`)
 		}
 		h.says(t, "release lab", 0)

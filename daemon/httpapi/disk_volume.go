@@ -58,7 +58,7 @@ type listVolumesIn struct {
 func (s *Server) listVolumes(kind owned[model.DataVolume]) func(context.Context, *listVolumesIn) (*listOf[api.Volume], error) {
 	return func(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
 		who := callerOf(ctx)
-		if err := checkListed(who, in.Project); err != nil {
+		if err := checkListedProject(s.cfg.State.View(), who, in.Project); err != nil {
 			return nil, err
 		}
 		v := s.cfg.State.View()

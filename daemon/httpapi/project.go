@@ -166,6 +166,24 @@ func checkProjectExists(v *fsm.View, project string) error {
 	return p
 }
 
+// checkListedProject is checkListed that also refuses an unknown project, whose empty list would look like a true answer.
+// A removed project stays known while it has past clusters or usage.
+func checkListedProject(v *fsm.View, who caller.Caller, project string) error {
+	if err := checkListed(who, project); err != nil || project == "" || v.HasProject(project) {
+		return err
+	}
+	if slices.Contains(v.LedgerProjects(), project) {
+		return nil
+	}
+	for range ownedReservations.list(v, who, project) {
+		return nil
+	}
+	if errs := (api.ProjectSpec{Name: fsm.ProjectName(project)}).Validate(); len(errs) > 0 {
+		return oneWrong("project", project, errs[0].Want)
+	}
+	return checkProjectExists(v, project)
+}
+
 // checkMaker is checkOwner for a request that makes something for a project.
 func (s *Server) checkMaker(who caller.Caller, project string) error {
 	if err := checkOwner(who, project); err != nil {

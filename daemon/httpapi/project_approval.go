@@ -53,7 +53,7 @@ type listApprovalsIn struct {
 
 func (s approvalRoutes) listApprovals(ctx context.Context, in *listApprovalsIn) (*listOf[api.Approval], error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
-	if err := checkListed(who, in.Project); err != nil {
+	if err := checkListedProject(s.cfg.State.View(), who, in.Project); err != nil {
 		return nil, err
 	}
 	rows := slices.SortedFunc(ownedApprovals.list(v, who, in.Project), func(a, b *model.Approval) int {

@@ -35,7 +35,7 @@ type courseList struct {
 
 func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[api.Course], error) {
 	who, v := callerOf(ctx), s.cfg.State.View()
-	if err := checkListed(who, in.Project); err != nil {
+	if err := checkListedProject(s.cfg.State.View(), who, in.Project); err != nil {
 		return nil, err
 	}
 	in.Search = strings.ToLower(strings.TrimSpace(in.Search))

@@ -31,7 +31,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	case api.StateEnded, api.StateFailed, api.StateCancelled:
 		closed = true
 	}
-	if err := checkListed(who, in.Project); err != nil {
+	if err := checkListedProject(s.cfg.State.View(), who, in.Project); err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()

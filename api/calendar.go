@@ -154,6 +154,7 @@ type SeriesResult struct {
 	Series  *Series      `json:"series,omitempty" doc:"empty for a dry run, and for a change from a date on"`
 	Booked  []SeriesDate `json:"booked"`
 	Missing []SeriesDate `json:"missing,omitempty" doc:"those that do not fit, with why"`
+	Skipped []string     `json:"skipped,omitempty" doc:"local times of the rule, such as 2031-03-30T02:30, that get no reservation because the clocks are put forward then"`
 	// Unchecked is that of [Reservation], for all of them.
 	Unchecked string `json:"unchecked,omitempty" doc:"why it is not known whether their packages can be installed"`
 	Cost      *Cost  `json:"cost,omitempty" doc:"of a dry run; of a change, what it adds"`

@@ -28,19 +28,13 @@ type Expansion struct {
 	Skipped []string // wall times that the rule gives and clocks never show, such as 2030-03-31T02:30
 }
 
-// Expand is the dates of ExpandAll.
-func Expand(slot api.Slot, now time.Time, max int) ([]Occurrence, error) {
-	e, err := ExpandAll(slot, now, max)
-	return e.Dates, err
-}
-
-// ExpandAll is the dates of a slot that repeats, at the moment now, in order; at
+// Expand returns the dates of a slot that repeats, at the moment now, in order; at
 // most max (and api.SeriesDatesMax) without those that are left out, from the
 // first start to the last at most api.SeriesYearsMax. It returns at least one.
 // Errors are FieldErrors of slot's fields: those of ResolveWindow; a first start
 // that the rule does not give; too many dates, or too few before the limit;
 // dates that overlap; an exception that leaves nothing out.
-func ExpandAll(slot api.Slot, now time.Time, max int) (Expansion, error) {
+func Expand(slot api.Slot, now time.Time, max int) (Expansion, error) {
 	if slot.Repeat == "" {
 		return Expansion{}, api.FieldError{Field: "slot.repeat", Want: "a recurrence rule, such as FREQ=WEEKLY;COUNT=20"}
 	}

@@ -2,7 +2,6 @@ package recur
 
 import (
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -124,13 +123,9 @@ func TestExpand(t *testing.T) {
 			"2026-12-06T16:30 15:30, 2026-12-07T16:30 15:30", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, err := ExpandAll(c.slot, now, 100)
+			e, err := Expand(c.slot, now, 100)
 			if err != nil || text(e.Dates) != c.want || strings.Join(e.Skipped, ", ") != c.skipped {
 				t.Errorf("got %v, skipped %v, %v\nwant %s", text(e.Dates), e.Skipped, err, c.want)
-			}
-			dates, err := Expand(c.slot, now, 100)
-			if err != nil || !slices.Equal(dates, e.Dates) {
-				t.Error(dates, err)
 			}
 		})
 	}
@@ -142,7 +137,8 @@ func TestDatesAreNamedByDayAndByHourWhereADayHasSeveral(t *testing.T) {
 		"FREQ=DAILY;BYHOUR=0,12;COUNT=3":        "a-20261231-0030, a-20261231-1230, a-20270101-0030",
 		"FREQ=WEEKLY;BYDAY=TH;BYHOUR=0;COUNT=2": "a-20261231, a-20270107",
 	} {
-		dates, err := Expand(berlin("2026-12-31T00:30", "1h", rule), now, 100)
+		e, err := Expand(berlin("2026-12-31T00:30", "1h", rule), now, 100)
+		dates := e.Dates
 		var names []string
 		for _, d := range dates {
 			names = append(names, d.Name("a"))
@@ -187,7 +183,8 @@ func TestExpandRefuses(t *testing.T) {
 		"a wrong zone":                     {api.Slot{Start: "2026-12-07T09:00", For: "1h", Zone: "Local", Repeat: daily}, 100, "slot.zone", "IANA"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dates, err := Expand(c.slot, now, c.max)
+			e, err := Expand(c.slot, now, c.max)
+			dates := e.Dates
 			var f api.FieldError
 			if !errors.As(err, &f) || f.Field != c.field || !strings.Contains(f.Want, c.want) || dates != nil {
 				t.Errorf("got %v %v, want an error about %s: %s", dates, err, c.field, c.want)
@@ -199,7 +196,8 @@ func TestExpandRefuses(t *testing.T) {
 // Exceptions are what makes a long rule fit: those left out do not count
 // against the limit.
 func TestLeftOutDatesDoNotCountAgainstTheLimit(t *testing.T) {
-	dates, err := Expand(berlin("2026-12-07T09:00", "1h", "FREQ=DAILY;COUNT=5", "2026-12-08"), now, 4)
+	e, err := Expand(berlin("2026-12-07T09:00", "1h", "FREQ=DAILY;COUNT=5", "2026-12-08"), now, 4)
+	dates := e.Dates
 	if err != nil || len(dates) != 4 {
 		t.Error(dates, err)
 	}
@@ -224,7 +222,7 @@ func TestExpandKeepsTheWallClock(t *testing.T) {
 		}
 		option := api.Slot{Start: wall.Format("2006-01-02T15:04"), For: "30m", Zone: name,
 			Repeat: "FREQ=DAILY;INTERVAL=" + strconv.Itoa(step) + ";COUNT=" + strconv.Itoa(count)}
-		e, err := ExpandAll(option, now, 400)
+		e, err := Expand(option, now, 400)
 		if err != nil {
 			t.Fatalf("%+v: %v", option, err)
 		}
@@ -264,7 +262,7 @@ func FuzzExpand(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, rule, start string, minutes uint16) {
 		slot := api.Slot{Start: start, For: api.FormatDuration(time.Duration(minutes) * time.Minute), Zone: "Europe/Berlin", Repeat: rule}
-		e, err := ExpandAll(slot, now, 100)
+		e, err := Expand(slot, now, 100)
 		if err != nil {
 			var f api.FieldError
 			if !errors.As(err, &f) || f.Field == "" || f.Want == "" {
@@ -305,7 +303,8 @@ func BenchmarkRuleThatNeverGivesADate(b *testing.B) {
 }
 
 func TestZoneOfDatesIsTheSlots(t *testing.T) {
-	dates, err := Expand(berlin("2026-12-07T09:00+09:00", "1h", "FREQ=DAILY;COUNT=1"), now, 1)
+	e, err := Expand(berlin("2026-12-07T09:00+09:00", "1h", "FREQ=DAILY;COUNT=1"), now, 1)
+	dates := e.Dates
 	if err != nil || dates[0].Start.Location().String() != "Europe/Berlin" || dates[0].End.Location().String() != "Europe/Berlin" {
 		t.Error(dates, err)
 	}

@@ -96,8 +96,8 @@ func TestRewrittenRulesGiveWhatWalkingOverTheDaysGives(t *testing.T) {
 			t.Fatalf("%s from %s: %v", rule, slot.Start, err)
 		}
 		for i := range want {
-			if got[i].Start.Format(time.DateOnly) != want[i].Format(time.DateOnly) {
-				t.Fatalf("%s from %s: date %d is %s, want %s", rule, slot.Start, i, got[i].Start, want[i])
+			if got.Dates[i].Start.Format(time.DateOnly) != want[i].Format(time.DateOnly) {
+				t.Fatalf("%s from %s: date %d is %s, want %s", rule, slot.Start, i, got.Dates[i].Start, want[i])
 			}
 		}
 	})

@@ -247,6 +247,9 @@ func (b *runBooking) reserve(ctx context.Context, spec api.Spec) (api.Reservatio
 	for _, date := range result.Missing {
 		b.app.Note("%s does not fit: %s", date.Name, app.OneLine(app.SomeOf(date.Reasons)))
 	}
+	for _, local := range result.Skipped {
+		b.app.Note("%s", wording.SkippedOccurrence(local))
+	}
 	if len(result.Booked) == 0 {
 		return api.Reservation{}, &app.SilentExit{Code: app.ExitNoFit}
 	}

@@ -322,6 +322,9 @@ func showSeriesResult(a *app.App, r api.SeriesResult, did string) {
 	if len(rows) > 0 {
 		fmt.Fprint(a.Stdout, app.RenderTable([]string{"RESERVATION", "START", "END", "NOTE"}, rows))
 	}
+	for _, local := range r.Skipped {
+		fmt.Fprintln(a.Stdout, app.Printable(wording.SkippedOccurrence(local)))
+	}
 }
 
 // seriesGone says where to look for a series, instead of for a reservation.

@@ -55,7 +55,7 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	}
 	made, row, err := c.seriesResult(r)
 	if a.Dates != nil {
-		made.Missing, made.Unchecked = a.Dates.Missing, a.Dates.Unchecked
+		made.Missing, made.Skipped, made.Unchecked = a.Dates.Missing, a.Dates.Skipped, a.Dates.Unchecked
 	}
 	return made, row, err
 }

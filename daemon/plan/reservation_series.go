@@ -30,7 +30,7 @@ type Series struct {
 
 func (a *Series) propose(r *round) (*Proposal, error) {
 	a.Dates, a.Short = nil, false
-	drafts, err := r.several(a.Spec, a.Owner)
+	drafts, skipped, err := r.several(a.Spec, a.Owner)
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +39,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	result, fit := found.result, found.fit
+	result.Skipped = skipped
 	a.Dates = &result
 	a.adviseSize(r)
 	if a.Short = len(result.Missing) > 0 && !a.Partial || len(fit) == 0; a.Short {
@@ -65,7 +66,7 @@ func (a *Series) adviseSize(r *round) {
 		spec := a.Spec
 		spec.Workers = slices.Clone(spec.Workers)
 		scaleWorkers(&spec, n+1)
-		drafts, err := r.several(spec, a.Owner)
+		drafts, _, err := r.several(spec, a.Owner)
 		if err != nil {
 			return true
 		}
@@ -83,23 +84,23 @@ func newSeries(spec api.Spec, owner string) *model.Series {
 	return &model.Series{ID: id, Name: spec.Name, Project: spec.Project, Owner: owner, Spec: spec}
 }
 
-// several returns one draft for each reservation.
-func (r *round) several(spec api.Spec, owner string) ([]*draft, error) {
+// several returns one draft for each reservation, and api.SeriesResult.Skipped.
+func (r *round) several(spec api.Spec, owner string) (drafts []*draft, skipped []string, err error) {
 	if len(spec.Each) > 0 {
-		return r.clusters(spec, owner)
+		drafts, err = r.clusters(spec, owner)
+		return drafts, nil, err
 	}
 	return r.dates(spec, owner)
 }
 
-// dates returns one draft for each date.
-func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
+// dates returns one draft for each occurrence, and the local times of those that do not exist.
+func (r *round) dates(spec api.Spec, owner string) (drafts []*draft, skipped []string, err error) {
 	m, _ := r.state.View().Meta()
-	occurrences, err := recur.Expand(spec.Slot, r.now, m.Policy.OrDefault().SeriesMax)
+	expansion, err := recur.Expand(spec.Slot, r.now, m.Policy.OrDefault().SeriesMax)
 	if err != nil {
-		return nil, SlotRefusal(err)
+		return nil, nil, SlotRefusal(err)
 	}
-	var out []*draft
-	for _, o := range occurrences {
+	for _, o := range expansion.Dates {
 		one := spec
 		one.Name = o.Name(spec.Name)
 		one.Slot = api.Slot{Start: o.Start.Format(time.RFC3339), End: o.End.Format(time.RFC3339), Zone: spec.Slot.Zone}
@@ -107,15 +108,15 @@ func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
 			one.Slot.Start = api.StartAsap
 		}
 		d, err := r.newDraft(one, owner)
-		if err == nil && len(out) == 0 {
-			err = accountsFit(d.spec.Users, len(occurrences))
+		if err == nil && len(drafts) == 0 {
+			err = accountsFit(d.spec.Users, len(expansion.Dates))
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		out = append(out, d)
+		drafts = append(drafts, d)
 	}
-	return out, nil
+	return drafts, expansion.Skipped, nil
 }
 
 // seriesFit says which drafts of a series fit.

@@ -47,11 +47,15 @@ type datesAnswer struct {
 	All          []api.SeriesDate // by their start; those that do not fit have reasons
 	Fit, Missing int
 	Why          []string // each reason once
+	Skipped      []string // a sentence for each occurrence that does not exist
 }
 
 func datesOf(r api.SeriesResult) *datesAnswer {
 	d := &datesAnswer{All: slices.Concat(r.Booked, r.Missing), Fit: len(r.Booked), Missing: len(r.Missing)}
 	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
+	for _, local := range r.Skipped {
+		d.Skipped = append(d.Skipped, wording.SkippedOccurrence(local))
+	}
 	var causes []api.Cause
 	for _, date := range wording.LimitsOnce(r.Missing) {
 		causes = append(causes, date.Causes...)

@@ -43,9 +43,12 @@ const (
 	FindingRecords  = "records"  // the records of a project are near the limit of their size
 	FindingAdvice   = "advice"   // nothing is wrong; only those who ask for advice get it
 	FindingDiverged = "diverged" // Raft peers have different control states
+
+	FindingMaintenance = "maintenance" // a maintenance has begun, and nodes still depend on its host
+	FindingRestore     = "restore"     // the restore of a volume has failed
 )
 
-// Finding is something that is not as it should be.
+// Finding is something that is not as it should be. The site is healthy exactly if the doctor has no finding.
 type Finding struct {
 	Kind    string   `json:"kind"`
 	Host    string   `json:"host,omitempty"`

@@ -79,6 +79,7 @@ type OverviewRequest struct {
 	Skip        int       // hosts, by name
 	Slots       int       // at most so many reservations; default 200
 	Past        bool      // the rows count what has run, instead of what is booked
+	Load        bool      // the rows also count hosts that take nothing new, and a maintenance uses nothing
 }
 
 // Share returns which part of the row is free in a step, 0 to 1: at least and on average, of the

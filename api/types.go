@@ -434,6 +434,8 @@ type Status struct {
 	// when theirs is lost.
 	Addresses []string `json:"addresses" doc:"API addresses of the hosts that are alive; any of them answers"`
 
+	Healthy *bool `json:"healthy,omitempty" doc:"only with health=true: whether the doctor has no finding"`
+
 	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`
 	OutOfService []string `json:"outOfService,omitempty" doc:"hosts that take nothing new, each with who said so and why"`
 	Rotation     string   `json:"rotation,omitempty" doc:"how far the replacement of the CA is, while something is under way or left to do"`

@@ -155,8 +155,13 @@ func (c *Client) Calendar(ctx context.Context, from, until time.Time, project st
 // Overview is the calendar at a glance. What q leaves out has the host's defaults.
 func (c *Client) Overview(ctx context.Context, q api.OverviewRequest) (api.Overview, error) {
 	query := given(params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "by": q.By,
-		"steps": number(q.Steps), "skip": number(q.Skip), "slots": number(q.Slots), "past": flag(q.Past)})
-	return get[api.Overview](ctx, c, api.PathOverview, query)
+		"steps": number(q.Steps), "skip": number(q.Skip), "slots": number(q.Slots), "past": flag(q.Past), "load": flag(q.Load)})
+	o, err := get[api.Overview](ctx, c, api.PathOverview, query)
+	if q.Load && refusesParameter(err, "load") {
+		q.Load = false
+		return c.Overview(ctx, q)
+	}
+	return o, err
 }
 
 // ICalendar is a project's feed as text (RFC 5545).

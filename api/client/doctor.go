@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -18,6 +20,21 @@ type DoctorQuery struct {
 // Findings lists what is not as it should be.
 func (c *Client) Findings(ctx context.Context, q DoctorQuery) ([]api.Finding, error) {
 	return list[api.Finding](ctx, c, api.PathDoctor, given(params{"passive": flag(q.Passive), "advice": flag(q.Advice)}))
+}
+
+// StatusWithHealth is Status with the field Healthy. That field stays nil while a host of release 0.6 leads.
+func (c *Client) StatusWithHealth(ctx context.Context) (api.Status, error) {
+	status, err := get[api.Status](ctx, c, api.PathStatus, given(params{"health": flag(true)}))
+	if refusesParameter(err, "health") {
+		return c.Status(ctx)
+	}
+	return status, err
+}
+
+// refusesParameter reports whether a host has refused a query parameter, as an older release does with a new one.
+func refusesParameter(err error, name string) bool {
+	p, refused := errors.AsType[*api.Problem](err)
+	return refused && p.Code == api.CodeInvalid && slices.ContainsFunc(p.Errors, func(e api.FieldError) bool { return e.Field == name })
 }
 
 // Fix has done what can be done about findings, and returns those.

@@ -15,26 +15,18 @@ import (
 
 func StatusCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "status", Short: "Show the cluster of hosts at a glance", Long: "Shows the cluster of hosts at a glance: who leads, how many hosts live.",
-		Example: app.Examples("At a glance", "vcnctl status", "Is there a leader?", "vcnctl status -o json | jq -r .leader"),
-		Args:    app.NoArgsBut("show"),
+		Use: "status", Short: "Show the cluster of hosts at a glance", Long: "Shows the cluster of hosts at a glance: whether it is healthy, who leads, how many hosts live.",
+		Example: app.Examples("At a glance", "vcnctl status", "Is there a leader?", "vcnctl status -o json | jq -r .leader",
+			"Does the doctor find nothing?", "vcnctl status -o json | jq .healthy"),
+		Args: app.NoArgsBut("show"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			ask := func(c *client.Client) (api.Status, error) { return c.Status(ctx) }
+			ask := func(c *client.Client) (api.Status, error) { return c.StatusWithHealth(ctx) }
 			return app.Show(ctx, a, "the status", ask, func(s api.Status) {
-				state := "ready"
-				switch {
-				case s.Forming:
-					state = fmt.Sprintf("forming: %d of %d voters are here", s.Voters, s.Expect)
-				case s.Leader == "":
-					state = "this host reaches no leader: read only"
-				case s.Trouble != "":
-					state = s.Trouble
-				}
 				leader, hosts := s.Leader, fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts)
 				if leader == "" {
 					leader, hosts = "none that this host reaches", fmt.Sprintf("this host reaches %d of %d", s.HostsAlive, s.Hosts)
 				}
-				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
+				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", siteState(s), "Answered by", s.Host, "Leader", leader,
 					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", hosts,
 					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", version.Display(s.Version)}
 				if s.Rotation != "" {
@@ -53,4 +45,21 @@ func StatusCommand(a *app.App) *cobra.Command {
 			})
 		}),
 	}
+}
+
+// siteState returns the line State. It is a plain "ready" only if the site is healthy.
+func siteState(s api.Status) string {
+	switch {
+	case s.Forming:
+		return fmt.Sprintf("forming: %d of %d voters are here", s.Voters, s.Expect)
+	case s.Leader == "":
+		return "this host reaches no leader: read only"
+	case s.Trouble != "":
+		return s.Trouble
+	case s.Healthy == nil:
+		return "ready; the leader's release does not say whether the site is healthy"
+	case !*s.Healthy:
+		return "ready, but not healthy: vcnctl doctor tells an operator why"
+	}
+	return "ready"
 }

@@ -127,6 +127,9 @@ func (c *Control) now() time.Time {
 	return now
 }
 
+// Now returns the site's time. On a quiet site, the state's clock is up to clockLagMax behind it.
+func (c *Control) Now() time.Time { return c.now() }
+
 // medianClocks returns the lower and the upper median of the living hosts' clocks. They differ only among an even number
 // of hosts. Without any clock, both are the time of commands.
 func (c *Control) medianClocks() (lower, upper time.Time) {

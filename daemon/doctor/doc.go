@@ -8,11 +8,15 @@
 //	                                    ├─ checks.go   what checks of hosts have found
 //	                                    ├─ divergence.go  Raft peers whose states differ
 //	                                    ├─ peers.go    hosts that are barred from the Raft group
+//	                                    ├─ maintenance.go  nodes on a host under maintenance
+//	                                    ├─ restores.go  restores of volumes that have failed
 //	                                    ├─ ageing.go   old images, package sources that are gone
 //	                                    ├─ sandbox.go  builds that are not confined
 //	                                    ├─ notebooks.go  old rolls that expose notebooks
 //	                                    ├─ workers.go  workers that take no jobs
 //	                                    └─ work.go     images, objects and reservations
+//
+// The site is healthy exactly if there is no finding. No other package judges that.
 //
 // Advise returns what is no fault, such as the policies that autoscaling lacks.
 //

@@ -45,6 +45,7 @@ type Member struct {
 
 // Report is the result of an examination.
 type Report struct {
+	// Findings is empty only if the site is healthy.
 	Findings []api.Finding
 	// Warnings are for the status. Every project may read them, so they name no reservation and no roll.
 	Warnings []string
@@ -88,6 +89,7 @@ func Examine(s Sight) Report {
 	e.findDifferentACR()
 	e.findPeerBars()
 	e.findMissingVoters()
+	e.findUnformedSite()
 	e.stores()
 	if inRecovery { // what the state says of the hosts' work is out of date
 		return e.Report
@@ -95,7 +97,9 @@ func Examine(s Sight) Report {
 	if shutdown != nil { // no work is to go on
 		return e.Report
 	}
+	e.findOccupiedMaintenances()
 	e.findLostVolumes()
+	e.findFailedRestores()
 	e.findRepositoryFaults()
 	e.backups()
 	e.findSoleCopies()

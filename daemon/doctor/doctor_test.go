@@ -52,6 +52,12 @@ func wants(t *testing.T, r doctor.Report, texts ...string) {
 	}
 }
 
+func TestHostIsMissedAsSoonAsGossipLosesIt(t *testing.T) {
+	sight := well(controltest.New(t, controltest.Options{}))
+	sight.Members[id(1)] = doctor.Member{Votes: true, Away: true}
+	wants(t, doctor.Examine(sight), "host h1: it does not answer")
+}
+
 func TestFindingsRestOnWhatHostsDo(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{Hosts: 5})
 	away := doctor.Member{Votes: true, Away: true}
@@ -63,7 +69,6 @@ func TestFindingsRestOnWhatHostsDo(t *testing.T) {
 		want    []string
 	}{
 		{"all is well", func(*doctor.Sight) {}, "", nil},
-		{"a host restarts", func(s *doctor.Sight) { s.Members[id(1)] = away }, "", nil},
 		{"a report is late", func(s *doctor.Sight) { s.Members[id(3)] = doctor.Member{Silent: 2 * time.Minute} }, "", nil},
 		{"no leader", func(s *doctor.Sight) { s.Leader, s.Leads, s.Members[id(1)], s.Members[id(2)] = "", false, away, away }, changes,
 			[]string{"this host reaches no leader (of 3 voters, h1 cannot be reached, h2 cannot be reached)", "h1: this host cannot reach it", "h2: this host cannot reach it"}},

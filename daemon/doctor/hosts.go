@@ -39,7 +39,7 @@ func (e *exam) host(h *model.Host) {
 	case m.Blind && !m.Away:
 		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
 		return
-	case h.Status != model.HostAlive && h.RebootState() == api.RebootRebooting:
+	case (m.Away || h.Status != model.HostAlive) && h.RebootState() == api.RebootRebooting:
 		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: vcnctl host reboot --wait"))
 		return
 	case m.Away && e.Leader == "":
@@ -49,10 +49,7 @@ func (e *exam) host(h *model.Host) {
 		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
 		return
 	case m.Away:
-		// While changes commit, the state says so itself once the time for a restart is over.
-		if e.Trouble == troubleChanges || m.Silent > silentMax {
-			e.find(about("it does not answer", start))
-		}
+		e.find(about("it does not answer", start))
 		return
 	}
 	faults, warnings := own(m.Vitals, slices.Contains(e.vitals(e.Leader).Lagging, h.ID))

@@ -59,3 +59,11 @@ func (e *exam) findMissingVoters() {
 	e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site has %d of its %d voters, so %s", voters, want, risk),
 		Remedy: "let another host join: vcnctl token create --kind join. A host that has just joined or was resynced votes within a minute, unless it is barred"})
 }
+
+// findUnformedSite finds a new site that still waits for its voters.
+func (e *exam) findUnformedSite() {
+	if m, ok := e.View.Meta(); ok && !m.Formed {
+		e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site is still forming, and books nothing until it has %d voters", m.Expect),
+			Remedy: "let the other hosts join it: vcnd join"})
+	}
+}

@@ -25,5 +25,5 @@ func TestOperatorsAloneLearnWhichHostsDifferInTheSecondFactor(t *testing.T) {
 
 	says(&sight, 1, vitals.Vitals{ACR: []string{"2", "3"}})
 	sight.Members[id(3)] = doctor.Member{Away: true}
-	wants(t, doctor.Examine(sight))
+	wants(t, doctor.Examine(sight), "h3: it does not answer")
 }

@@ -95,6 +95,7 @@ type overviewIn struct {
 	Skip  int    `query:"skip" minimum:"0" doc:"by=host: leave out the first ones; an answer has at most 50"`
 	Slots int    `query:"slots" minimum:"0" maximum:"1000" default:"200" doc:"at most so many reservations, those that take most of the time"`
 	Past  bool   `query:"past" doc:"the rows count what has run in the last 30 days, instead of what is booked. Nodes count as they were last"`
+	Load  bool   `query:"load" doc:"the rows show the load instead of what can be booked: they also count cordoned and dead hosts, and a maintenance uses nothing"`
 }
 
 func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
@@ -103,7 +104,7 @@ func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[ap
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots, Past: in.Past})
+	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots, Past: in.Past, Load: in.Load})
 	return &oneOf[api.Overview]{at(index), o}, err
 }
 
@@ -141,7 +142,7 @@ type feedOut struct {
 
 func (s calendarRoutes) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
-	if err := checkListed(who, in.Project); err != nil {
+	if err := checkListedProject(v, who, in.Project); err != nil {
 		return nil, err
 	}
 	name := "vcn"

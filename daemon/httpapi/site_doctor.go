@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -26,6 +25,7 @@ type doctorControl interface {
 	AllowRemovals(ctx context.Context, who caller.Caller) error
 	CA() api.CA
 	MissingBackups(ctx context.Context) (volumes []string, err error)
+	Now() time.Time
 	PruneFailure() error
 	doctor.RecordsMeter
 	FollowsExtraFor(r *model.Reservation) bool
@@ -47,6 +47,10 @@ type findingsQuery struct {
 	Advice  bool `query:"advice" doc:"answer with advice instead: what an operator may want to change although nothing is wrong"`
 }
 
+type statusQuery struct {
+	Health bool `query:"health" doc:"also say whether the site is healthy. That may read the repository of backups, and take some seconds"`
+}
+
 func (s doctorRoutes) registerDoctor() {
 	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, caller.ReadHosts),
 		func(ctx context.Context, in *findingsQuery) (*listOf[api.Finding], error) {
@@ -60,8 +64,11 @@ func (s doctorRoutes) registerDoctor() {
 		"In a recovery, the restored state is merged with what the hosts know, without the hosts that are down; the status shows when that is done. "+
 			"Otherwise hosts remove the disks of nodes that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
 	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
-		func(ctx context.Context, _ *nothing) (*oneOf[api.Status], error) {
+		func(ctx context.Context, in *statusQuery) (*oneOf[api.Status], error) {
 			st := s.status()
+			if in.Health {
+				st.Healthy = new(s.isHealthy(ctx))
+			}
 			st.Recovery = s.recoveryFor(callerOf(ctx))
 			return &oneOf[api.Status]{at(st.Index), st}, nil
 		})
@@ -80,6 +87,18 @@ func (s doctorRoutes) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding]
 // findings returns all that is wrong. stalled says that a trial entry has just failed to commit.
 func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding {
 	v := s.cfg.State.View()
+	return withManual(append(s.localFindings(v, stalled), s.remoteFindings(ctx, v)...))
+}
+
+// isHealthy reports whether there is no finding. It asks other machines only if this host knows of none, so the status
+// stays quick while they are down.
+func (s doctorRoutes) isHealthy(ctx context.Context) bool {
+	v := s.cfg.State.View()
+	return len(s.localFindings(v, false)) == 0 && len(s.remoteFindings(ctx, v)) == 0
+}
+
+// localFindings returns the findings that follow from what this host knows. They do not depend on the caller.
+func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 	out := s.examine(v, stalled).Findings
 	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
@@ -88,10 +107,18 @@ func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding 
 		out = append(out, f)
 	}
 	_, leftOut := s.catalogue(s.control)
-	out = slices.Concat(out, leftOut, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v), doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings())
-	projects := slices.Sorted(maps.Keys(knownProjects(v, callerOf(ctx))))
-	out = append(out, doctor.Records(projects, s.control)...)
-	return withManual(out)
+	projects := slices.Clone(v.LedgerProjects())
+	for _, p := range v.Projects() {
+		projects = append(projects, p.Name)
+	}
+	slices.Sort(projects)
+	return slices.Concat(out, leftOut, doctor.KeyFile(v, s.control.CA()), s.cfg.Snapshots.backupFindings(), doctor.Records(slices.Compact(projects), s.control))
+}
+
+// remoteFindings returns the findings for which the repository of backups and other hosts must be asked.
+func (s doctorRoutes) remoteFindings(ctx context.Context, v *fsm.View) []api.Finding {
+	defer limit.Yield(ctx)()
+	return append(s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v)...)
 }
 
 func withManual(found []api.Finding) []api.Finding {
@@ -122,7 +149,7 @@ func (s doctorRoutes) stalled(ctx context.Context) bool {
 
 // examine gives the doctor what this host knows.
 func (s doctorRoutes) examine(v *fsm.View, stalled bool) doctor.Report {
-	in := doctor.Sight{View: v, Now: v.Clock(), Version: s.cfg.Version, Leader: s.leader(), Leads: s.cfg.Cluster.IsLeader(),
+	in := doctor.Sight{View: v, Now: s.control.Now(), Version: s.cfg.Version, Leader: s.leader(), Leads: s.cfg.Cluster.IsLeader(),
 		Stalled: stalled, ClockFault: s.control.Health(), Members: s.examined()}
 	if in.Leads && s.cfg.Silence != nil {
 		for _, h := range v.Machines() {

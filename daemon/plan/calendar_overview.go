@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
@@ -19,6 +20,9 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 		return api.Overview{}, err
 	}
 	v, inv := p.snapshot()
+	if q.Load {
+		inv = loadInventory(v)
+	}
 	out := api.Overview{From: from.UTC(), Until: until.UTC(), Rows: []api.OverviewRow{}}
 	slots := slotsWithin(v, from, until, q.Project, sees)
 	kept := longest(slots, from, until, q.Slots)
@@ -63,6 +67,28 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	}
 	slices.SortFunc(out.Maintenance, func(a, b api.Maintenance) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Host, b.Host)) })
 	return out, nil
+}
+
+// loadInventory returns an inventory for measuring the load. All hosts of the site are usable in it, and no maintenance
+// holds anything.
+func loadInventory(v *fsm.View) *placement.Inventory {
+	hosts := placeHosts(v)
+	var maintenances []calendar.Booking
+	for i := range hosts {
+		h, _ := v.Host(hosts[i].ID)
+		if h.Status != model.HostForgotten {
+			hosts[i].Unusable = ""
+		}
+		for _, m := range h.Maintenance {
+			maintenances = append(maintenances, *m.Booking(h.ID))
+		}
+	}
+	inv := placement.New(hosts, nil)
+	for _, id := range holders(hosts) {
+		inv.SetSteps(id, v.Steps(id))
+	}
+	inv.Remove(maintenances...)
+	return inv
 }
 
 type overview struct {

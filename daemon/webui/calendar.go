@@ -215,7 +215,7 @@ func loadCalendar(ctx context.Context, v *visit, c calendarView) (d calendarData
 			return err
 		})
 	}
-	ask.Go(func() (err error) { d.now, err = overviewNow(ctx, v); return err })
+	ask.Go(func() (err error) { d.now, err = overviewNow(ctx, v, bookable); return err })
 	ask.Go(func() (err error) { d.projects, err = v.ListProjects(ctx); return err })
 	ask.Go(func() (err error) {
 		d.offers, err = v.HeldOffers(ctx)

@@ -125,9 +125,17 @@ func stepsWithin(r api.OverviewRow, from, until time.Time) []api.OverviewStep {
 	return r.Steps[first:max(first, end)]
 }
 
+// capacityBasis says which hosts an overview counts.
+type capacityBasis int
+
+const (
+	bookable  capacityBasis = iota // the hosts that take new clusters, less their maintenances
+	wholeSite                      // all hosts; see api.OverviewRequest.Load
+)
+
 // overviewNow returns an overview with one step, which has what is free at this moment.
-func overviewNow(ctx context.Context, v *visit) (api.Overview, error) {
-	return v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: v.Now.Add(time.Second), Steps: 1, Slots: 1})
+func overviewNow(ctx context.Context, v *visit, basis capacityBasis) (api.Overview, error) {
+	return v.Overview(ctx, api.OverviewRequest{From: v.Now, Until: v.Now.Add(time.Second), Steps: 1, Slots: 1, Load: basis == wholeSite})
 }
 
 // overviewWithPast returns an overview by class. The calendar forgets what has ended, so if the overview begins more
@@ -139,7 +147,7 @@ func overviewWithPast(ctx context.Context, v *visit, q api.OverviewRequest) (api
 	if err != nil || over < 1 || v.Now.Sub(q.From) < daily {
 		return o, err
 	}
-	past, err := v.Overview(ctx, api.OverviewRequest{From: q.From, Until: q.From.Add(time.Duration(over) * step), Steps: over, Slots: 1, Past: true})
+	past, err := v.Overview(ctx, api.OverviewRequest{From: q.From, Until: q.From.Add(time.Duration(over) * step), Steps: over, Slots: 1, Past: true, Load: q.Load})
 	if err != nil {
 		return o, err
 	}

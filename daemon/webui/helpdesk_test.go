@@ -47,6 +47,7 @@ var helpdeskPages = []string{
 	"GET /live/images",
 	"GET /live/offers",
 	"GET /live/overview",
+	"GET /live/site",
 	"GET /live/volumes",
 	"GET /live/volumes/{id}",
 	"GET /offers",

@@ -28,7 +28,8 @@ const (
 type hostsBody struct {
 	Status   api.Status
 	Verdict  string
-	Troubles []trouble
+	Troubles []trouble // the doctor's findings
+	Impaired []trouble // the conditions of clusters, which an owner may have caused
 	Advice   []api.Finding
 	Hosts    []api.Host
 	More     int // hosts that are not shown
@@ -120,7 +121,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		urgent, _, err = v.FindReservations(ctx, client.Find{Limit: urgentMax, Brief: true})
 		return err
 	})
-	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v); return err })
+	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v, bookable); return err })
 	ask.Go(func() (err error) {
 		b.Failures, err = latestEvents(ctx, v, client.EventFilter{Last: failuresShown, Failures: true})
 		return err
@@ -129,12 +130,12 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 		return b, err
 	}
 	if !examined {
-		found = findingsOfStatus(b.Status, b.Hosts)
+		found = findingsOfStatus(b.Status)
 	}
 	slices.SortFunc(b.Hosts, func(a, b api.Host) int {
 		return cmp.Or(cmp.Compare(b.Status, a.Status), cmp.Compare(len(b.Warnings), len(a.Warnings)), cmp.Compare(a.Name, b.Name))
 	})
-	b.Troubles = troubles(b.Status, found, urgent)
+	b.Troubles, b.Impaired = troubles(found), impairedClusters(urgent)
 	if !b.All && len(b.Hosts) > hostsShown {
 		b.Hosts, b.More = b.Hosts[:hostsShown], len(b.Hosts)-hostsShown
 	}
@@ -154,17 +155,9 @@ func verdict(b hostsBody) string {
 	return fmt.Sprintf("%s: %s alive, %s running.", well, count(b.Status.HostsAlive, "host"), count(b.Running, "cluster"))
 }
 
-// findingsOfStatus stands in for the doctor when it does not answer.
-func findingsOfStatus(status api.Status, hosts []api.Host) []api.Finding {
+// findingsOfStatus returns what to show when the doctor does not answer. The status has some of its findings as warnings.
+func findingsOfStatus(status api.Status) []api.Finding {
 	out := []api.Finding{{Problem: "The hosts could not be examined in time, so this list may lack something."}}
-	if status.Leader == "" {
-		out = append(out, api.Finding{Problem: "This host reaches no leader, so nothing can be reserved or changed through it. Check its network, and ask another host."})
-	}
-	for _, h := range hosts {
-		if h.Status == "dead" {
-			out = append(out, api.Finding{Host: h.Name, Problem: "it does not answer"})
-		}
-	}
 	for _, text := range status.Warnings {
 		out = append(out, api.Finding{Problem: text})
 	}
@@ -174,11 +167,8 @@ func findingsOfStatus(status api.Status, hosts []api.Host) []api.Finding {
 // conditionMoved says that vcn has found other hosts for a booking. Nothing is left to do.
 const conditionMoved = "resources_changed"
 
-// troubles lists what is wrong, or soon will be, with its remedy where there is one.
-func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) (out []trouble) {
-	if status.Forming {
-		out = append(out, trouble{Finding: api.Finding{Problem: fmt.Sprintf("The cluster of hosts is forming: %d of %d voters have joined.", status.Voters, status.Expect)}})
-	}
+// troubles prepares the doctor's findings for a page.
+func troubles(found []api.Finding) (out []trouble) {
 	for _, f := range found {
 		if len(f.Things) > thingsShown && f.Kind != api.FindingRecovery { // the operator decides by that list
 			f.Things = append(f.Things[:thingsShown], fmt.Sprintf("and %d more", len(f.Things)-thingsShown))
@@ -199,6 +189,12 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		}
 		out = append(out, t)
 	}
+	return out
+}
+
+// impairedClusters lists the conditions of clusters. They do not count for the health of the site, because a node
+// that its owner has stopped causes one, too.
+func impairedClusters(urgent []api.Reservation) (out []trouble) {
 	for _, r := range urgent {
 		for _, c := range r.Conditions {
 			if c.Type == conditionMoved {

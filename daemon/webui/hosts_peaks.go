@@ -74,13 +74,13 @@ func (p rowPeak) CalendarURL(zone *time.Location) string {
 func (p rowPeak) length() time.Duration { return p.Until.Sub(p.From) }
 
 // peaksAhead returns the peak of each row that has hosts.
-func peaksAhead(ctx context.Context, v *visit) (peaks []rowPeak, err error) {
+func peaksAhead(ctx context.Context, v *visit, basis capacityBasis) (peaks []rowPeak, err error) {
 	from := v.Now.Truncate(scarceStep)
-	o, err := v.Overview(ctx, api.OverviewRequest{From: from, Until: from.Add(scarceAhead), Steps: int(scarceAhead / scarceStep), Slots: 1})
+	o, err := v.Overview(ctx, api.OverviewRequest{From: from, Until: from.Add(scarceAhead), Steps: int(scarceAhead / scarceStep), Slots: 1, Load: basis == wholeSite})
 	if err != nil {
 		return nil, err
 	}
-	looks := closerLooks{}
+	looks := closerLooks{basis, map[api.OverviewRequest]api.Overview{}}
 	for _, row := range o.Rows {
 		if row.Hosts == 0 {
 			continue
@@ -95,15 +95,18 @@ func peaksAhead(ctx context.Context, v *visit) (peaks []rowPeak, err error) {
 }
 
 // closerLooks has the overviews of short times that were asked for. Rows are often scarce at the same time.
-type closerLooks map[api.OverviewRequest]api.Overview
+type closerLooks struct {
+	basis   capacityBasis
+	answers map[api.OverviewRequest]api.Overview
+}
 
 // peaks returns the peaks of a row within a time, in steps of some length.
 func (looks closerLooks) peaks(ctx context.Context, v *visit, row string, from, until time.Time, step time.Duration) (_ []rowPeak, err error) {
-	q := api.OverviewRequest{From: from, Until: until, Steps: int(until.Sub(from) / step), Slots: 1}
-	if _, ok := looks[q]; !ok {
-		looks[q], err = v.Overview(ctx, q)
+	q := api.OverviewRequest{From: from, Until: until, Steps: int(until.Sub(from) / step), Slots: 1, Load: looks.basis == wholeSite}
+	if _, ok := looks.answers[q]; !ok {
+		looks.answers[q], err = v.Overview(ctx, q)
 	}
-	return peaksIn(rowNamed(looks[q], row), step, v.Now), err
+	return peaksIn(rowNamed(looks.answers[q], row), step, v.Now), err
 }
 
 // worstOf returns the worst of a row's peaks. A long step adds up each host's own peak, so it can look worse than any

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/webui"
@@ -201,4 +202,28 @@ func TestHostsPageSetsThePlacementAndKeepsTheRestOfThePolicy(t *testing.T) {
 	if got := s.Control.Policy(); got != want {
 		t.Errorf("the policy is %+v, want %+v", got, want)
 	}
+}
+
+func TestStatusDoctorAndPagesAgreeOnTheHealth(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	want := func(healthy bool) {
+		t.Helper()
+		status, err := s.api.StatusWithHealth(t.Context())
+		if err != nil || status.Healthy == nil || *status.Healthy != healthy {
+			t.Errorf("the status is %+v, %v; want healthy: %t", status, err, healthy)
+		}
+		if found, err := s.api.Findings(t.Context(), client.DoctorQuery{}); err != nil || (len(found) == 0) != healthy {
+			t.Errorf("the doctor finds %+v, %v; want healthy: %t", found, err, healthy)
+		}
+		for _, path := range []string{"/overview", "/hosts"} {
+			if s.visitor(s.Operator).get(path).has("All is well") != healthy {
+				t.Errorf("%s disagrees; want healthy: %t", path, healthy)
+			}
+		}
+	}
+	want(true)
+	s.Gossip.Set(controltest.HostID(1), model.HostDead)
+	want(false)
+	s.Gossip.Set(controltest.HostID(1), model.HostAlive)
+	want(true)
 }

@@ -46,11 +46,17 @@ func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
 func (s *Server) overviewRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+firstPage, s.page(s.showOverview))
 	mux.HandleFunc("GET /live"+firstPage, s.live("overview", func(r *http.Request, v *visit) (any, error) { return overviewData(r, v) }, followEvents))
+	// The loss of a host by gossip causes no event, so this stream polls.
+	mux.HandleFunc("GET "+liveSite, s.live("overview-site", func(r *http.Request, v *visit) (any, error) { return siteData(r, v) }, followSlowly))
 }
 
 func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if v.SeesSite() {
-		return s.showSite(w, r, v)
+		site, err := siteData(r, v)
+		if err != nil {
+			return err
+		}
+		return s.show(w, v, "overview-site", "Overview", "overview", site)
 	}
 	body, err := overviewData(r, v)
 	if err != nil {

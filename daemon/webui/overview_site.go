@@ -18,6 +18,8 @@ const (
 	siteChartDays = 14
 	siteChartStep = 3 * time.Hour
 
+	liveSite = "/live/site"
+
 	siteRowsMax = 8
 	// projectDetailsMax bounds the requests for the list of projects.
 	projectDetailsMax = 100
@@ -34,6 +36,8 @@ type siteBody struct {
 	Measures []calendarLink
 	Tasks    []siteTask
 	Projects []projectUse // the largest
+	Live     string       // the URL of the stream that updates the page
+	peaks    []rowPeak    // of the load
 }
 
 // siteLoad is how much of a measure is in use.
@@ -49,8 +53,8 @@ func loadWithin(m measure, from, until time.Time) siteLoad {
 
 // PeakAhead returns the peak of the compute hosts. It is nil if there are none.
 func (b siteBody) PeakAhead() *rowPeak {
-	if i := slices.IndexFunc(b.Health.peaks, func(p rowPeak) bool { return p.row.Name == string(api.ClassCompute) }); i >= 0 {
-		return &b.Health.peaks[i]
+	if i := slices.IndexFunc(b.peaks, func(p rowPeak) bool { return p.row.Name == string(api.ClassCompute) }); i >= 0 {
+		return &b.peaks[i]
 	}
 	return nil
 }
@@ -84,8 +88,10 @@ func (p projectUse) Managers() (names []string) {
 	return names
 }
 
-func (s *Server) showSite(w http.ResponseWriter, r *http.Request, v *visit) error {
-	var b siteBody
+// siteData loads the operator's overview. Its figures count all hosts, also those that take nothing new.
+func siteData(r *http.Request, v *visit) (siteBody, error) {
+	key := r.URL.Query().Get(measureField)
+	b := siteBody{Live: liveSite + "?" + url.Values{measureField: {key}}.Encode()}
 	var plans sitePlans
 	var weeks api.Overview
 	ask, ctx := errgroup.WithContext(r.Context())
@@ -98,28 +104,29 @@ func (s *Server) showSite(w http.ResponseWriter, r *http.Request, v *visit) erro
 		}
 		return err
 	})
+	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v, wholeSite); return err })
 	ask.Go(func() error { return plans.load(ctx, v) })
 	ask.Go(func() (err error) { weeks, err = weeksAround(ctx, v); return err })
 	ask.Go(func() error {
-		now, err := overviewNow(ctx, v)
+		now, err := overviewNow(ctx, v, wholeSite)
 		b.Load = loadWithin(measuresOf(now)[0], now.From, now.Until)
 		return err
 	})
 	if err := ask.Wait(); err != nil {
-		return err
+		return b, err
 	}
-	b.drawChart(weeks, r.URL.Query().Get(measureField), v)
+	b.drawChart(weeks, key, v)
 	plans.maintenance = slices.DeleteFunc(weeks.Maintenance, func(m api.Maintenance) bool { return m.Reboot || m.End.Before(v.Now) })
 	b.Projects = b.Projects[:min(len(b.Projects), siteRowsMax)]
 	b.Tasks = siteTasks(v, b.Health, plans, b.Projects)
-	return s.show(w, v, "overview-site", "Overview", "overview", b)
+	return b, nil
 }
 
 // weeksAround returns the overview from which the chart is drawn.
 func weeksAround(ctx context.Context, v *visit) (api.Overview, error) {
 	const length = 2 * siteChartDays * daily
 	from := midnightOf(v.Now.In(v.Zone)).AddDate(0, 0, -siteChartDays+1)
-	return overviewWithPast(ctx, v, api.OverviewRequest{From: from, Until: from.Add(length), Steps: int(length / siteChartStep), Slots: api.OverviewSlotsMax})
+	return overviewWithPast(ctx, v, api.OverviewRequest{From: from, Until: from.Add(length), Steps: int(length / siteChartStep), Slots: api.OverviewSlotsMax, Load: true})
 }
 
 // drawChart draws the measure with a key. It needs all projects in b.Projects.

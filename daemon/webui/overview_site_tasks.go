@@ -37,13 +37,16 @@ func (p *sitePlans) load(ctx context.Context, v *visit) (err error) {
 
 // siteTasks returns the things to do, the most urgent kinds first.
 func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUse) []siteTask {
-	var faults, approvals, scarce, waiting, limits, planned []siteTask
+	var faults, impaired, approvals, scarce, waiting, limits, planned []siteTask
 	for _, t := range health.Troubles {
 		text := say(t.Problem, v.Zone, v.Now)
 		if t.Host != "" {
 			text = t.Host + ": " + text
 		}
 		faults = append(faults, siteTask{"Fault", "bad", text, cmp.Or(t.LinkText, "Show the remedy"), cmp.Or(t.Link, "/hosts")})
+	}
+	for _, t := range health.Impaired {
+		impaired = append(impaired, siteTask{"Cluster", "warn", say(t.Problem, v.Zone, v.Now), t.LinkText, t.Link})
 	}
 	if n := pendingOf(v); n > 0 {
 		approvals = append(approvals, siteTask{"Approval", "warn", count(n, "request") + " to decide", "Show the requests", "/approvals"})
@@ -73,8 +76,8 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 		text := "Maintenance of " + m.Host + ", " + slotText(m.Start, m.End, v) + ": " + m.Reason
 		planned = append(planned, siteTask{"Planned", "", text, "Show the calendar", calendarFrom(m.Start, v.Zone, "by", api.OverviewByHost)})
 	}
-	return slices.Concat(fewTasks(faults, "/hosts"), approvals, scarce, fewTasks(waiting, "/clusters"), fewTasks(limits, "/projects"),
-		fewTasks(planned, "/calendar?span=month"))
+	return slices.Concat(fewTasks(faults, "/hosts"), fewTasks(impaired, "/hosts"), approvals, scarce, fewTasks(waiting, "/clusters"),
+		fewTasks(limits, "/projects"), fewTasks(planned, "/calendar?span=month"))
 }
 
 // pendingOf returns the number of requests that the visitor could decide.

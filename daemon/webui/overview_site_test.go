@@ -1,17 +1,21 @@
 package webui_test
 
 import (
+	"bufio"
 	"fmt"
 	"html"
 	"math"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // peakInCalendar adds up the calendar's spans: the most that each host of a class holds at one instant of a time.
@@ -117,4 +121,44 @@ func TestAMemberMakesACalendarFeed(t *testing.T) {
 	s.reserve(controltest.Spec("render", 1))
 	made := s.visitor(s.token("studio")).post("/feed", url.Values{})
 	s.visitor("").get(html.UnescapeString(made.between("<code>"+s.http.URL, "<"))).wants(t, "BEGIN:VEVENT", "render")
+}
+
+func TestTheOperatorsFiguresCountAHostUnderMaintenance(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.reserve(controltest.Spec("render", 2))
+	s.Settle()
+	start := time.Now().Add(24 * time.Hour)
+	for i := range 2 {
+		s.Apply2(fsm.HostCordon{Host: controltest.HostID(i), Reason: "new memory", By: "operator"})
+	}
+	s.Apply2(fsm.MaintenanceSet{Host: controltest.HostID(2), Maintenance: model.Maintenance{ID: "m1", Start: start, End: start.Add(time.Hour), Reason: "new disks", By: "operator"}})
+	page := s.visitor(s.Operator).get("/overview")
+	shown{text: page.between(`<li id="load"`, "</li>")}.wants(t, "3 of 48 cores")
+	shown{text: page.between(`<li id="peak"`, "</li>")}.wants(t, "<strong>6 %<")
+}
+
+func TestAnOpenOverviewShowsAHostThatGossipHasLost(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	v.get("/overview?of=memory").wants(t, `hx-sse:connect="/live/site?of=memory"`)
+	res, err := v.http.Get(s.http.URL + "/live/site?of=memory")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	lines := bufio.NewScanner(res.Body)
+	lines.Buffer(nil, 1<<20)
+	await := func(text string) {
+		t.Helper()
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), text) {
+				return
+			}
+		}
+		t.Fatalf("the stream has ended without %q: %v", text, lines.Err())
+	}
+	await("All is well")
+	s.Gossip.Set(controltest.HostID(1), model.HostDead)
+	await("1 thing to look at")
+	await("h1: it does not answer")
 }

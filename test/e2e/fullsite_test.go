@@ -49,9 +49,10 @@ func TestPatchDayOnAFullSite(t *testing.T) {
 			t.Errorf("%s is %s with %+v", r.Name, r.State, r.Conditions)
 		}
 	}
-	if out, err := bed.Vcnctl(bounded(t, askMax), "doctor"); err != nil {
-		t.Errorf("the doctor says %v:\n%s", err, out)
-	}
+	until(t, convergeMax, "the doctor to find nothing", func(ctx context.Context) (bool, string) { // gossip may suspect a busy host
+		out, err := bed.Vcnctl(ctx, "doctor")
+		return err == nil, fmt.Sprint(out, err)
+	})
 }
 
 func (s fullSite) reserveArgs(name, project string, more ...string) []string {

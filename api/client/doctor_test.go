@@ -1,0 +1,29 @@
+package client
+
+import (
+	"net/http"
+	"testing"
+
+	"vcn/api"
+)
+
+func TestNewParametersAreLeftOutForAnOlderLeader(t *testing.T) {
+	ca := newAuthority(t)
+	older := ca.server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for _, name := range []string{"health", "load"} {
+			if r.URL.Query().Has(name) {
+				unknown := api.Invalid("", []api.FieldError{{Field: name, Want: "nothing; there is no such query parameter"}})
+				refuse(http.StatusUnprocessableEntity, *unknown).ServeHTTP(w, r)
+				return
+			}
+		}
+		statusOf("h1").ServeHTTP(w, r)
+	}))
+	c := connect(t, ca.pem(), 0, older.URL)
+	if status, err := c.StatusWithHealth(t.Context()); err != nil || status.Host != "h1" || status.Healthy != nil {
+		t.Errorf("the status is %+v, %v", status, err)
+	}
+	if _, err := c.Overview(t.Context(), api.OverviewRequest{Load: true}); err != nil {
+		t.Error(err)
+	}
+}

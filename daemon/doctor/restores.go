@@ -1,0 +1,29 @@
+package doctor
+
+import (
+	"cmp"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// findFailedRestores finds the restores of volumes that have failed, for as long as the state keeps their transfers.
+// A new try or the deletion of the volume ends the finding. Lost volumes have a finding of their own.
+func (e *exam) findFailedRestores() {
+	for _, x := range e.View.Transfers() {
+		// The state does not record whether a restore in place was cancelled, so each that has not finished counts.
+		hasFailed := x.Broke || x.Replaces != "" && x.Failed != ""
+		if x.Purpose() != model.TransferRestore || !hasFailed {
+			continue
+		}
+		d, ok := e.View.DataVolume(cmp.Or(x.Replaces, x.Into))
+		if !ok || !d.Present() || d.Loss != nil {
+			continue
+		}
+		if latest, _ := e.View.TransferOf(&d); latest.ID != x.ID && !latest.Automatic {
+			continue
+		}
+		e.find(api.Finding{Kind: api.FindingRestore, Problem: "the restore of " + d.Project + "/" + e.View.DataName(&d) + " has failed: " + x.Failed,
+			Remedy: "repair the cause, and restore the volume again; vcnctl storage check finds damaged backups"})
+	}
+}

@@ -55,11 +55,16 @@ func (w *World) findings() (found []api.Finding, ok bool) {
 	if w.tamper.bookish {
 		clear(s.Members)
 	}
-	return doctor.Examine(s).Findings, true
+	return slices.DeleteFunc(doctor.Examine(s).Findings, func(f api.Finding) bool { return f.Kind == w.tamper.overlooks }), true
 }
 
-// examine fails if a fault keeps a reservation from going on, and the doctor finds nothing.
+// examine fails if the doctor finds nothing, although a host is missing, a maintenance has guests, or a fault keeps a
+// reservation from going on.
 func (w *World) examine() {
+	for _, h := range w.hosts {
+		w.checkMissingHost(h)
+	}
+	w.checkMaintenances()
 	v, now := w.log.view, time.Now()
 	for r := range v.EachReservation() {
 		why := w.behind(r)
@@ -106,13 +111,17 @@ func (w *World) outlastsFaults(f api.Finding) bool {
 	return f.Kind == api.FindingPeer && left < 3 || f.Kind == api.FindingLost && left < len(w.hosts)
 }
 
-// alarmed returns a finding of the doctor. An image that failed stays one for a day, and most owners make no backups.
+// isAlarm reports whether a finding is unexpected in a world without faults. An image that failed stays a finding for
+// a day, and most owners make no backups.
+func (w *World) isAlarm(f api.Finding) bool {
+	return f.Kind != api.FindingImage && f.Kind != api.FindingSole && !w.outlastsFaults(f)
+}
+
+// alarmed returns the first unexpected finding of the doctor as an error.
 func (w *World) alarmed() error {
 	found, _ := w.findings()
-	for _, f := range found {
-		if f.Kind != api.FindingImage && f.Kind != api.FindingSole && !w.outlastsFaults(f) {
-			return fmt.Errorf("the doctor finds %+v", f)
-		}
+	if i := slices.IndexFunc(found, w.isAlarm); i >= 0 {
+		return fmt.Errorf("the doctor finds %+v", found[i])
 	}
 	return nil
 }

@@ -343,6 +343,7 @@ func (h *host) heard() {
 		if w.leader == h && status != model.HostAlive {
 			w.loseLeader()
 		}
+		w.checkMissingHost(h)
 		w.duties.gossip()
 	})
 }

@@ -38,8 +38,10 @@ func (w *World) announce(h *host) {
 	w.operator("announce a maintenance of "+h.id, func(ctx context.Context, c *control.Control) error {
 		start := time.Now().Add(time.Duration(2+w.rng.IntN(90)) * time.Minute).UTC()
 		req := api.MaintenanceRequest{Slot: api.Slot{Start: start.Format(time.RFC3339), For: fmt.Sprintf("%dm", 10+w.rng.IntN(50))}, Reason: "new memory", Anyway: w.rng.IntN(3) > 0}
+		era := w.gaps.era
 		made, err := c.Maintain(ctx, operator(), h.id, req, false)
 		if err == nil {
+			w.announced = append(w.announced, &announcement{Maintenance: made.Maintenance, host: h, era: era})
 			w.follow(h, made.Maintenance)
 		}
 		return err

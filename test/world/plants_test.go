@@ -66,6 +66,7 @@ var plantedFrom = map[string]uint64{
 	"backups are counted by the name of their volume": 993,
 	"deleted volumes give way to no promise":          1489,
 	"weights count for nothing":                       339,
+	"the doctor overlooks nodes in a maintenance":     71,
 	"workers do not follow the queue":                 367,
 }
 
@@ -136,6 +137,7 @@ var plants = map[string]tamper{
 	"a copy is taken for its host":                     {trusting: true},
 	"a store does not notice that it has lost writes":  {unmarked: true},
 	"the doctor sees only the state":                   {bookish: true},
+	"the doctor overlooks nodes in a maintenance":      {overlooks: api.FindingMaintenance},
 	"a command is acknowledged before it is committed": {hasty: true},
 	"the log is raised before all hosts read it":       {forward: true},
 	"no host is drained for its maintenance":           {asleep: "maintenance"},

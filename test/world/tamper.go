@@ -27,6 +27,7 @@ type tamper struct {
 	forward    bool                                                          // all hosts seem to read what the leader reads
 	gullible   bool                                                          // the clocks of all hosts seem to agree with the leader's
 	trusting   bool                                                          // vcnd starts with any data directory
+	overlooks  string                                                        // a kind of finding that the doctor leaves out
 	bookish    bool                                                          // the doctor sees only the replicated state
 	lavish     bool                                                          // the state does not check what the leader has planned against budgets
 	weightless bool                                                          // all projects seem to have the weight 1

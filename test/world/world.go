@@ -93,6 +93,7 @@ type World struct {
 	addresses []address                       // room for checkAddresses
 	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
 
+	announced    []*announcement       // maintenances that the operator has announced
 	still        map[string]standstill // by reservation
 	owing        map[string]time.Time  // by debt: since when
 	workedBefore map[string]int        // at the last examination

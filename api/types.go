@@ -434,6 +434,8 @@ type Status struct {
 	// when theirs is lost.
 	Addresses []string `json:"addresses" doc:"API addresses of the hosts that are alive; any of them answers"`
 
+	Upgrading bool `json:"upgrading,omitempty" doc:"the site still works as under an earlier release, because a host that counts as alive is not upgraded"`
+
 	Healthy *bool `json:"healthy,omitempty" doc:"only with health=true: whether the doctor has no finding"`
 
 	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`

@@ -99,6 +99,7 @@ func TestAmbiguousInputIsRefusedWithWhatToWrite(t *testing.T) {
 			"change mine --cpus 2 --shape compute:cpus=4":       "cpus only once",
 			"change mine --add-group big:count=1,count=2":       "each once",
 			"change mine --memory 1.500GiB":                     "1500 or 1.5 in place of 1.500",
+			"policy set --data-bytes=":                          "a size, such as 4GiB",
 			"change mine --for 1.125h":                          "1125 or 1.1250 in place of 1.125",
 			"change mine --home-backups=":                       "or never",
 			"change mine --reach=":                              "project for the rules of the project",

@@ -162,6 +162,7 @@ func TestUpgradeShowsTheNewDefaultsBeforehandAndEndsWithTheStepsLeft(t *testing.
 		if code != app.ExitOK || !strings.Contains(notes, "1. follow the upgrade steps of each release after 0.6") {
 			t.Errorf("exit code %d:\n%s", code, notes)
 		}
+		h.says(t, "events --kind policy.set", app.ExitOK, "the upgrade has applied the default policy")
 		want := api.DefaultPolicy()
 		if want.PatchWithin = "0s"; h.Control.Policy() != want {
 			t.Errorf("the policy is %+v, want %+v", h.Control.Policy(), want)
@@ -198,4 +199,16 @@ func TestUpgradeOfAnOlderSiteAsksForAJointRestart(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHostThatIsTooOldIsListedAsDeadAndNamed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.locked(func() {
+			h.members[2].Reads = fsm.FormatPrevious - 1
+			h.members[2].Program = httpapi.Program{Version: "0.5+1a2b3c4d", Started: time.Now()}
+		})
+		h.says(t, "host list", app.ExitOK, `^h2 +dead`)
+		h.says(t, "doctor", app.ExitError, `h2: it runs vcnd 0\.5\S*, which is too old`)
+		h.says(t, "upgrade", app.ExitOK, `h2 has last run 0\.5, and is away or refused`)
+	})
 }

@@ -135,7 +135,8 @@ func (v controlMembers) Members() []control.Member {
 			status = control.StatusBlind
 		}
 		votes := m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown,
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Votes: votes, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Version: m.Version,
+			Copies: m.Vitals.Copies, Shutdown: m.Vitals.Shutdown,
 			DamagedImages: m.Vitals.DamagedImages, BehindLog: m.Vitals.Unwritable != "" || slices.Contains(lagging, m.HostID)})
 	}
 	return out

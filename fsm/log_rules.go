@@ -150,7 +150,7 @@ const (
 	scratchHandover       // a worker keeps its disk while other nodes cannot take its files of /scratch
 	restoreMigrations     // a restore runs the same migrations as an upgrade, and the format can be raised during a recovery
 	onePolicy             // an upgraded site gets the default policy wherever its operator has chosen nothing
-	providerLapses        // the roles of invited people lapse only if the policy says so
+	ProviderLapses        // the roles of invited people lapse only if the policy says so
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

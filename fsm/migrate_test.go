@@ -105,6 +105,9 @@ func TestFormatIsRaisedDuringARecoveryOfThePreviousRelease(t *testing.T) {
 	w.must(GroupFounded{Era: 1, From: w.now})
 	w.format = 0
 	w.must(FormatRaise{})
+	if len(w.f.View().DefaultsAtMerge()) == 0 {
+		t.Error("the recovery does not announce the defaults")
+	}
 	w.endRecovery(w.unchanged())
 	if m, _ := w.f.View().Meta(); m.Policy != DefaultPolicy() {
 		t.Errorf("the policy is %+v, so the migrations have not run", m.Policy)

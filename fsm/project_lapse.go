@@ -66,7 +66,7 @@ func (t *tx) canLapse(policy Policy, p *model.Person) bool {
 	if policy.LapseAfter == 0 {
 		return false
 	}
-	return p.Issuer != api.IssuerInvited || policy.LapseOfInvited || !t.has(providerLapses)
+	return p.Issuer != api.IssuerInvited || policy.LapseOfInvited || !t.has(ProviderLapses)
 }
 
 // ownHourAfter rounds a time up to the hour of the day that a person's id picks. So lapses take few log entries, and

@@ -99,16 +99,32 @@ func (t *tx) setPolicy(m Meta, p Policy) (changes string) {
 	return old.OrDefault().changes(p.OrDefault())
 }
 
-// applyDefaultPolicy gives a site of an earlier release the default of each setting that its operator has not chosen.
-func (t *tx) applyDefaultPolicy() {
+// upgradedPolicy returns what applyDefaultPolicy makes of the policy.
+func (r reader) upgradedPolicy() (api.Policy, []sitepolicy.Change) {
 	var history []string
-	for e := range scan(t.reader, tabEvents, "id", "") {
+	for e := range scan(r, tabEvents, "id", "") {
 		if e.Kind == sitepolicy.EventKind {
 			history = append(history, e.Message)
 		}
 	}
+	m, _ := get(r, tabMeta, theOne)
+	return sitepolicy.Upgrade(m.Policy.OrDefault().Spec(), history)
+}
+
+// DefaultsAtMerge returns the settings that the merge of a restored state will turn on, because an earlier release
+// has saved that state.
+func (v *View) DefaultsAtMerge() []sitepolicy.Change {
+	if r := v.st.Recovery; r == nil || r.MigrateFrom == 0 || onePolicy.in(r.MigrateFrom) {
+		return nil
+	}
+	_, changes := v.upgradedPolicy()
+	return changes
+}
+
+// applyDefaultPolicy gives a site of an earlier release the default of each setting that its operator has not chosen.
+func (t *tx) applyDefaultPolicy() {
 	m, _ := get(t.reader, tabMeta, theOne)
-	upgraded, _ := sitepolicy.Upgrade(m.Policy.OrDefault().Spec(), history)
+	upgraded, _ := t.upgradedPolicy()
 	p := PolicyOf(upgraded)
 	m.Policy.LapseOfInvited = p.LapseOfInvited // it was implied, so no lapse begins anew for it
 	if changes := t.setPolicy(m, p); changes != "" {

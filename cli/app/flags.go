@@ -91,6 +91,9 @@ func (q *QuantityValue) String() string {
 }
 func (q *QuantityValue) Type() string { return "size" }
 func (q *QuantityValue) Set(s string) error {
+	if strings.TrimSpace(s) == "" { // as from a variable that is not set; it would count as 0, which often means unlimited
+		return api.FieldError{Want: "a size, such as 4GiB, or 0"}
+	}
 	v, err := api.ParseSize(s)
 	*q = QuantityValue(v)
 	return err

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -33,7 +34,7 @@ func EventsCommand(a *app.App) *cobra.Command {
 				ref = args[0]
 			}
 			if only.Last > 0 || only.Kind != "" || only.Host != "" || only.Failures {
-				only.Reservation = ref
+				only.Reservation, only.Last = ref, cmp.Or(only.Last, eventsLastMax)
 				return lastEvents(ctx, a, only, follow)
 			}
 			return events(ctx, a, ref, after, follow)
@@ -42,9 +43,9 @@ func EventsCommand(a *app.App) *cobra.Command {
 	c.Flags().BoolVarP(&follow, "follow", "F", false, "go on with what happens")
 	c.Flags().Uint64Var(&after, "after", 0, "only what came after this index")
 	c.Flags().IntVar(&only.Last, "last", 0, "only so many of the latest, 1-1000")
-	c.Flags().StringVar(&only.Kind, "kind", "", "with --last: only those whose kind begins so, such as host or reservation.failed")
-	c.Flags().StringVar(&only.Host, "on", "", "with --last: only those of the host with this name")
-	c.Flags().BoolVar(&only.Failures, "failures", false, "with --last: only what has failed, is lost, or has run full")
+	c.Flags().StringVar(&only.Kind, "kind", "", "only those whose kind begins so, such as host or reservation.failed")
+	c.Flags().StringVar(&only.Host, "on", "", "only those of the host with this name")
+	c.Flags().BoolVar(&only.Failures, "failures", false, "only what has failed, is lost, or has run full")
 	c.MarkFlagsMutuallyExclusive("last", "after")
 	c.MarkFlagsMutuallyExclusive("follow", "on")
 	c.MarkFlagsMutuallyExclusive("follow", "failures")

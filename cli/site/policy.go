@@ -49,7 +49,7 @@ func showPolicy(a *app.App, p api.Policy) {
 	}
 	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Records of one project", p.RecordsMax.Short(),
+		"Data volumes of one project", data, "Records of one project", p.Defaults().RecordsMax.Short(),
 		"Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
 		"Deleted volumes are kept", deleted, "Placement of new nodes", p.Placement, "New hosts as Raft peers", p.NewPeers, "Roles lapse without a login", lapse,
 		"Default snapshots", scheduleText(p.Snapshots, p.ScheduleAfter), "Default backups", scheduleText(p.Backups, p.ScheduleAfter),

@@ -234,7 +234,9 @@ func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
 		if keepsOtherVersion(h, a.Version) {
 			others = append(others, fmt.Sprintf("%s (%s)", h.Name, version.Display(h.Version)))
 		}
-		switch {
+		switch release, isEarlier := version.Earlier(h.Version); {
+		case h.Status != "alive" && isEarlier:
+			a.Note("%s has last run %s, and is away or refused. Install the new package there, and run: systemctl restart vcnd", h.Name, release)
 		case h.Status != "alive":
 			a.Note("%s is away; it runs the program that is installed there when it starts", h.Name)
 		case h.NewerForTarget != "":

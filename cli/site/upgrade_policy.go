@@ -14,6 +14,8 @@ import (
 )
 
 const (
+	// changelogPath is where the package installs the changelog.
+	changelogPath = "/usr/share/doc/vcn/CHANGELOG.md"
 	// policyEventsMax is the most events that one request can list.
 	policyEventsMax = 1000
 	// migrationMax is how long the leader may take to migrate the state after the last restart.
@@ -35,7 +37,7 @@ var policyEffects = map[string]string{
 	"keepFree":    "autoscaled workers leave %s of the site free",
 }
 
-// policyChanges returns the settings that the upgrade has yet to change.
+// policyChanges returns the settings that the upgrade will change.
 func policyChanges(ctx context.Context, c *client.Client) ([]sitepolicy.Change, error) {
 	policy, err := c.Policy(ctx)
 	if err != nil {
@@ -66,6 +68,7 @@ func previewPolicy(ctx context.Context, a *app.App, c *client.Client) error {
 		flag := policyFlags[change.Field] + policyFlags[change.Field+".every"]
 		a.Note("  %s (to undo: vcnctl policy set --%s %s)", fmt.Sprintf(policyEffects[change.Field], change.To), flag, change.From)
 	}
+	a.Note("to keep a setting off from the start, set it to another value and back before the upgrade: only a change is recorded")
 	return nil
 }
 
@@ -75,14 +78,18 @@ func stepsLeft(ctx context.Context, a *app.App, c *client.Client, hosts []api.Ho
 		a.Note("the upgrade is not finished: install the new package on the remaining hosts, and run vcnctl upgrade again")
 		return nil
 	}
-	if err := awaitMigration(ctx, a, c); err != nil {
+	if finished, err := awaitMigration(ctx, a, c); err != nil {
 		return err
+	} else if !finished {
+		a.Note("the upgrade is not finished: it waits for a host that is away, until that is upgraded or counts as dead. "+
+			"Then follow the upgrade steps of each release after %s in %s, and run vcnctl doctor", from, changelogPath)
+		return nil
 	}
 	findings, err := settledFindings(ctx, a, c)
 	if err != nil {
 		return err
 	}
-	steps := []string{fmt.Sprintf("follow the upgrade steps of each release after %s in /usr/share/doc/vcn/CHANGELOG.md", from)}
+	steps := []string{fmt.Sprintf("follow the upgrade steps of each release after %s in %s", from, changelogPath)}
 	for _, f := range findings {
 		steps = append(steps, findingStep(f))
 	}
@@ -118,17 +125,14 @@ func findingStep(f api.Finding) string {
 	return problem + ": " + f.Remedy
 }
 
-// awaitMigration waits until the leader has applied the defaults.
-func awaitMigration(ctx context.Context, a *app.App, c *client.Client) error {
+// awaitMigration waits a while until the leader has migrated the state, and reports whether it has.
+func awaitMigration(ctx context.Context, a *app.App, c *client.Client) (finished bool, err error) {
 	limited, cancel := context.WithTimeout(ctx, migrationMax)
 	defer cancel()
 	for range app.Poll(limited, a.PollEvery) {
-		if changes, err := policyChanges(limited, c); err == nil && len(changes) == 0 {
-			return nil
+		if status, err := c.Status(limited); err == nil && !status.Upgrading {
+			return true, nil
 		}
 	}
-	if ctx.Err() == nil {
-		a.Note("the defaults are not applied yet. vcnctl policy show tells when they are")
-	}
-	return context.Cause(ctx)
+	return false, context.Cause(ctx)
 }

@@ -57,6 +57,8 @@ type Member struct {
 	Wall time.Time
 	// Reads is the newest format of the log that the host's program reads; 0 if the host has not been heard yet.
 	Reads byte
+	// Version is that of the host's running program, or empty.
+	Version string
 	// Copies are the copies of data directories that told the host of their refusal.
 	Copies []vitals.Copy
 	// Shutdown is what the host last said of its reboot or power-off. It may be of the boot before.

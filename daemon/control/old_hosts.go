@@ -68,18 +68,19 @@ func (c *Control) awaitRegistrations(ctx context.Context) {
 // unrestarted returns the living hosts that run an older program than this one. unseen counts the hosts that the state
 // has as alive, and whose program is not known yet.
 func unrestarted(v *fsm.View, members []Member) (old []model.Host, unseen int) {
-	reads := map[string]byte{}
+	seen := map[string]Member{}
 	for _, m := range members {
 		if m.Status != model.HostLeft && m.Status != model.HostDead {
-			reads[m.HostID] = m.Reads
+			seen[m.HostID] = m
 		}
 	}
 	for _, h := range v.Machines() {
-		switch format := reads[h.ID]; {
+		switch format := seen[h.ID].Reads; {
 		case h.Status == model.HostForgotten:
 		case format == 0 && h.Status == model.HostAlive:
 			unseen++
 		case format != 0 && format < fsm.FormatReads:
+			h.Version = cmp.Or(seen[h.ID].Version, h.Version) // it may have gone back since it registered
 			old = append(old, h)
 		}
 	}

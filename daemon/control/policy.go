@@ -13,8 +13,13 @@ import (
 
 // Policy returns the operator's policy.
 func (c *Control) Policy() api.Policy {
-	m, _ := c.cfg.State.View().Meta()
-	return m.Policy.OrDefault().Spec()
+	v := c.cfg.State.View()
+	m, _ := v.Meta()
+	p := m.Policy.OrDefault()
+	if p.LapseAfter > 0 && !v.Uses(fsm.ProviderLapses) {
+		p.LapseOfInvited = true
+	}
+	return p.Spec()
 }
 
 // SetPolicy replaces the operator's policy. Settings that api.Policy marks so keep their values if they are left out.

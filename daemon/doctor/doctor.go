@@ -35,7 +35,9 @@ type Member struct {
 	Away  bool // gossip has lost it
 	Blind bool // it cannot see which nodes and disks it runs
 	Votes bool
-	Reads byte // the newest log format that its program reads; 0 if unknown
+	// Version is that of its running program, or empty. The state has that of its last registration.
+	Version string
+	Reads   byte // the newest log format that its program reads; 0 if unknown
 	// ClockAhead is how far its wall clock is before that of this host.
 	ClockAhead time.Duration
 	// Silent is how long the leader has had no report from it that keeps up with its assignment.

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -30,10 +31,11 @@ func (e *exam) host(h *model.Host) {
 	about := func(problem, remedy string) api.Finding {
 		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy}
 	}
+	runs := cmp.Or(m.Version, h.Version)
 	start := "start it; journalctl -u vcnd there says why it stopped. If it runs, check the network between the hosts. If it is lost for good: vcnctl host forget " + h.Name
 	switch {
 	case e.View.Excludes(m.Reads):
-		e.alarm(about(fmt.Sprintf("it runs vcnd %s, which is too old for this site", version.Display(h.Version)),
+		e.alarm(about(fmt.Sprintf("it runs vcnd %s, which is too old for this site", version.Display(runs)),
 			"install release "+version.Number+" of vcn there, and run: systemctl restart vcnd"))
 		return
 	case m.Blind && !m.Away:
@@ -62,8 +64,8 @@ func (e *exam) host(h *model.Host) {
 	for _, f := range warnings {
 		e.warn(about(f.Problem, f.Remedy))
 	}
-	if h.Version != e.Version {
-		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", version.Display(h.Version), e.Version), "upgrade the older one"))
+	if runs != e.Version {
+		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", version.Display(runs), e.Version), "upgrade the older one"))
 	}
 	if h.System != "" && !slices.Contains(api.Systems(), h.System) {
 		e.find(about("its system is "+h.System+": vcn is not tested with that system's kernel, QEMU, libvirt and LVM", "install Debian 13 or 12 there"))

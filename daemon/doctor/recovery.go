@@ -54,6 +54,14 @@ func (e *exam) recovery(r api.Recovery) {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Lines(), Problem: "the hosts know of " + wording.Count(n, "difference") + " from the restored state",
 			Remedy: "--fix does what each line says. It removes no data volume and no homes"})
 	}
+	var defaults []string
+	for _, c := range e.View.DefaultsAtMerge() {
+		defaults = append(defaults, c.Field+" "+c.From+" → "+c.To)
+	}
+	if len(defaults) > 0 {
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: defaults, Problem: "an earlier release has saved the restored state, so the merge turns these defaults on",
+			Remedy: "change them afterwards with vcnctl policy set. If a project's data must not reach the repository, run now: vcnctl project change NAME --site-backups off"})
+	}
 }
 
 func recoveryRemedy(r api.Recovery) string {

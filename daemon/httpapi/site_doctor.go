@@ -179,7 +179,7 @@ func (s doctorRoutes) leader() string {
 func (s doctorRoutes) examined() map[string]doctor.Member {
 	out := map[string]doctor.Member{}
 	for _, m := range s.cfg.Cluster.Members() {
-		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), Reads: m.Reads,
+		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), Reads: m.Reads, Version: m.Program.Version,
 			ClockAhead: m.ClockAhead, Vitals: m.Vitals}
 	}
 	return out

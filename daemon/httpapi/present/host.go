@@ -91,6 +91,9 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 		})
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)
+		if isRefused := pr.v.Excludes(m.Reads) && !pr.v.NeedsJointRestart(); isRefused && m.Status == model.HostAlive {
+			out[len(out)-1].Status, out[len(out)-1].Ready = model.HostDead, false
+		}
 	}
 	slices.SortFunc(out, func(a, b api.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return out

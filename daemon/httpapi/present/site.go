@@ -19,6 +19,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 	out := api.Status{
 		ClusterID: meta.ClusterID, Name: meta.Name, Forming: !meta.Formed, Expect: meta.Expect,
 		Reservations: pr.v.ReservationCount(), Index: pr.v.Index(), Addresses: []string{},
+		Upgrading: meta.ClusterID != "" && pr.v.Format() < fsm.FormatReads,
 	}
 	hosts := pr.Hosts(members)
 	out.Warnings = upgradeWarnings(hosts)
@@ -94,7 +95,7 @@ func upgradeWarnings(hosts []api.Host) []string {
 	}
 	switch {
 	case len(old) > 0:
-		return []string{"an older program than is installed runs on " + strings.Join(old, ", ") + "; restart one host after the other with: vcnctl upgrade"}
+		return []string{"an older program than is installed runs on " + strings.Join(old, ", ") + "; to finish the upgrade, run: vcnctl upgrade"}
 	case len(versions) > 1:
 		var all []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {

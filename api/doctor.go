@@ -41,6 +41,7 @@ const (
 	FindingPeer     = "peer"     // a barred host that still votes, or that has lost raft.neverPeer
 	FindingLeft     = "left"     // runs stay booked although their person has left
 	FindingRecords  = "records"  // the records of a project are near the limit of their size
+	FindingMail     = "mail"     // the site cannot send mail
 	FindingAdvice   = "advice"   // nothing is wrong; only those who ask for advice get it
 	FindingDiverged = "diverged" // Raft peers have different control states
 

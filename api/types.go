@@ -65,7 +65,7 @@ type Spec struct {
 	AllMembers  bool          `json:"allMembers,omitempty" change:"in place" doc:"every member and manager of the project has an account, also those who join later; users may be empty then; default: only those in users"`
 	Each        []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
 	AtEnd       *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
-	Notify      *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
+	Notify      *Notify       `json:"notify,omitempty" change:"in place" doc:"further receivers of notifications; the owner gets mail without it"`
 
 	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" change:"in place" doc:"how often a snapshot of the homes is made. The last one is made after the end; default: never"`
 	HomeBackups   *Schedule `json:"homeBackups,omitempty" change:"in place" doc:"how often the homes are backed up. The last backup is made after the end; default: never"`
@@ -98,7 +98,7 @@ const (
 	EndPark    = "park"
 )
 
-// Notify says who is told of a reservation's booking, readiness, trouble and end.
+// Notify names receivers besides the owner. They are told of a reservation's booking, readiness, trouble and end.
 type Notify struct {
 	Webhook string `json:"webhook,omitempty" doc:"https URL that gets a POST of each event; the operator says which may be reached"`
 	Mail    string `json:"mail,omitempty" doc:"address that gets a mail for each important event, by the operator's mail command"`
@@ -121,7 +121,9 @@ type Reservation struct {
 	ID          string         `json:"id"`
 	Name        string         `json:"name"`
 	Project     string         `json:"project"`
-	Owner       string         `json:"owner" doc:"id of the token that made it"`
+	Owner       string         `json:"owner" doc:"id of the person or token that made it"`
+	OwnerName   string         `json:"ownerName,omitempty" doc:"the person's name, or the token's note"`
+	Receivers   []string       `json:"receivers,omitempty" doc:"who gets mail about it: the name of the owner or those of the managers, and notify.mail"`
 	State       State          `json:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked,ended,failed,cancelled"`
 	Message     string         `json:"message,omitempty" doc:"why, for people"`
 	Conditions  []Condition    `json:"conditions,omitempty"`

@@ -140,7 +140,8 @@ func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
 	if v.Deleted != nil && about == "" {
 		about = v.Deleted.Of
 	}
-	t.eventOf(v.Project, about, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
+	e := model.Event{Project: v.Project, Reservation: about, Host: v.Location().Server(), Kind: "volume." + kind, Volume: v.ForEvent()}
+	t.addEvent(e, "data volume %s: %s", v.Name, fmt.Sprintf(format, args...))
 }
 
 // usersOf returns the reservations that name a data volume, by when their hosts are held. It reads all live

@@ -116,7 +116,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if l.Index == b.state.Index {
 		t.sub = b.subs
 	}
-	t.before = b.state.Clock
+	t.before, t.requester = b.state.Clock, requesterOf(cmd, l.Data)
 	t.state.Index, t.state.Clock = l.Index, t.now
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)

@@ -424,7 +424,7 @@ func (h *history) policy(*rapid.T) {
 	p.HoldsMax = rapid.IntRange(1, 10).Draw(h.rt, "holds")
 	h.must(PolicySet{Policy: p})
 	h.do(PriceSet{Change: api.PriceList{From: h.now.Add(time.Duration(p.HoldsMax) * time.Minute), Currency: "EUR", Rates: map[string]string{"cores": "0.02"}}})
-	h.must(NotifyDone{h.f.Index()})
+	h.must(NotifyDone{Index: h.f.Index()})
 	h.must(ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(rapid.IntRange(1, 9).Draw(h.rt, "default"))}}})
 	h.do(ProjectRemove{Name: "studio"})
 }

@@ -16,7 +16,7 @@ import (
 // field and every release skips unknown fields, so entries of any format may carry it.
 const originMember = `{"@origin":`
 
-// WithOrigin returns an encoded command with its origin. The origin changes nothing in the state.
+// WithOrigin returns an encoded command with its origin. The origin changes nothing in the state but Event.By.
 func WithOrigin(entry []byte, o caller.Origin) ([]byte, error) {
 	origin, err := json.Marshal(o, jsonOptions)
 	if err != nil {
@@ -41,6 +41,16 @@ func originOf(entry []byte) (o caller.Origin) {
 // routine lists the commands that a witness is not told of, unless a request has caused them. They
 // record what hosts see and that time passes. Events tell what follows from them.
 var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse, TypeJobsNote}
+
+// requesterOf returns the id of the person or token that asked for a command, or "". A routine command has none,
+// even if a request set it off.
+func requesterOf(cmd Command, entry []byte) string {
+	if slices.Contains(routine, typeOf(cmd)) {
+		return ""
+	}
+	o := originOf(entry)
+	return cmp.Or(o.Person, o.Token)
+}
 
 // sideTables are written by the way, and tell a witness nothing about a command.
 var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name(),

@@ -52,7 +52,7 @@ func TestNoCommandIsWithoutAWitness(t *testing.T) {
 	}
 }
 
-func TestOriginsChangeNoStateInAnyFormat(t *testing.T) {
+func TestOriginsChangeNothingButTheRequesterOfEvents(t *testing.T) {
 	for format := FormatFirstRelease; format <= entryFormat; format++ {
 		plain, marked := New(quiet()), New(quiet())
 		var told []uint64
@@ -66,7 +66,11 @@ func TestOriginsChangeNoStateInAnyFormat(t *testing.T) {
 			if l.Type != raft.LogCommand {
 				continue
 			}
-			if plain.ApplyCommand(l.Index, l.Data).Err == nil {
+			bare := l.Data
+			if EventFacts.in(l.Data[0]) {
+				bare, _ = WithOrigin(l.Data, caller.Origin{Person: anna.Person, Token: anna.Token})
+			}
+			if plain.ApplyCommand(l.Index, bare).Err == nil {
 				accepted = append(accepted, l.Index)
 			}
 			entry, err := WithOrigin(l.Data, anna)

@@ -54,8 +54,10 @@ var previousVocabularyText string
 // dispensable lists the new fields that are left out for hosts of the previous release. A command does its work
 // without them. All other new fields are refused.
 var dispensable = []string{
-	"fsm.VolumeSchedule.Notify", // the schedule still has the cause
-	"fsm.Policy.LapseOfInvited", // the roles of invited people always lapse in that release
+	"fsm.VolumeSchedule.Notify",     // the schedule still has the cause
+	"fsm.Policy.LapseOfInvited",     // the roles of invited people always lapse in that release
+	"fsm.ReservationChange.Changes", // the event still says that there was a change
+	"fsm.NotifyDone.Reminded",       // a new leader then begins with the reminders that are due next
 }
 
 // hostFields are what hosts say about themselves. No newer field of them is ever refused: the older

@@ -41,6 +41,8 @@ type ReservationChange struct {
 	Reinstall bool
 	// Rollout says that Rolls and Recipes reach the disks one by one.
 	Rollout *model.Rollout `json:",omitempty"`
+	// Changes lists what the command changes. Only its event uses the list.
+	Changes []model.FieldChange `json:",omitempty"`
 }
 
 // Leave is a worker that is to leave a running cluster, once no job runs on it.
@@ -111,7 +113,8 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
-	t.event(r.ID, "", "reservation.changed", "%s: %s: %s from %s to %s", r.Name, by("changed", c.By), t.countText(len(r.Nodes), "node"),
+	changed := model.Event{Reservation: r.ID, Kind: "reservation.changed", Changes: c.Changes}
+	t.addEvent(changed, "%s: %s: %s from %s to %s", r.Name, by("changed", c.By), t.countText(len(r.Nodes), "node"),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	if r.Running() {
 		c.announce(t, r, old)

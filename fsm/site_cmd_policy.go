@@ -18,7 +18,11 @@ type PolicySet struct {
 }
 
 // NotifyDone says that the owners have been told of all events up to an index.
-type NotifyDone struct{ Index uint64 }
+type NotifyDone struct {
+	Index uint64
+	// Reminded is the time up to which the reminders that were due have been sent.
+	Reminded time.Time `json:",omitzero"`
+}
 
 var (
 	_ = register[PolicySet](TypePolicySet)
@@ -168,10 +172,17 @@ func (p Policy) changes(now Policy) string {
 	return strings.Join(out, ", ")
 }
 
+// Notified returns the index up to which owners have been told of events.
+func (v *View) Notified() uint64 { return v.st.Notified }
+
+// Reminded returns the time up to which reminders have been sent. It is zero until a leader records it in log format 10.
+func (v *View) Reminded() time.Time { return v.st.Reminded }
+
 func (c NotifyDone) apply(t *tx) error {
 	if c.Index > t.index {
 		return invalid("told of events up to %d, which is ahead of %d", c.Index, t.index)
 	}
 	t.state.Notified = max(t.state.Notified, c.Index)
+	t.state.Reminded = later(t.state.Reminded, c.Reminded.UTC())
 	return nil
 }

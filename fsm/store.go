@@ -38,6 +38,7 @@ type stateRow struct {
 	MembersIndex uint64 `json:",omitempty"` // see View.MembersIndex
 	// Notified: owners have been told of the events up to this index.
 	Notified uint64
+	Reminded time.Time `json:",omitzero"` // see NotifyDone
 	// The identifiers leased last: the next search starts after them, so that
 	// one just freed is not handed out again at once.
 	LastVLAN   int

@@ -21,7 +21,8 @@ type tx struct {
 	state     stateRow  // written with the batch
 	previous  uint64    // the index before this command
 	writes    []write
-	sub       int // events so far
+	requester string // id of the person or token that asked for the command, if any
+	sub       int    // events so far
 	eventsMax int
 	result    *model.Reservation
 	asks      bool  // the command has asked hosts for room, so limits may refuse it: see enforce
@@ -204,6 +205,9 @@ func (t *tx) eventOf(project, reservation, host, kind, format string, args ...an
 // addEvent gives an event its place and its message, and records it.
 func (t *tx) addEvent(e model.Event, format string, args ...any) {
 	e.Index, e.Sub, e.Time, e.Message = t.index, t.sub, t.now, fmt.Sprintf(format, args...)
+	if e.By = t.requester; !t.has(EventFacts) {
+		e.By, e.Volume = "", model.EventVolume{}
+	}
 	t.put(tabEvents, &e)
 	t.sub++
 	t.state.Events++

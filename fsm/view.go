@@ -448,9 +448,6 @@ func (v *View) LastReady(limit int) []model.Reservation {
 	return out
 }
 
-// Notified returns the index up to which owners have been told of events.
-func (v *View) Notified() uint64 { return v.st.Notified }
-
 // Used returns what is held of a host at the state's clock.
 func (v *View) Used(host string) Amounts {
 	now := calendar.Instant(v.st.Clock)

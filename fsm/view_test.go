@@ -3,7 +3,7 @@ package fsm
 import (
 	"context"
 	"errors"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -72,7 +72,7 @@ func TestEventsAreBoundedAndPagedWithoutGaps(t *testing.T) {
 		paged = append(paged, page...)
 		after = page[len(page)-1].Index
 	}
-	if !slices.Equal(paged, every) {
+	if !reflect.DeepEqual(paged, every) {
 		t.Fatalf("%d events by pages, %d at once", len(paged), len(every))
 	}
 	if mine := w.f.View().Events(0, 1000, "r10"); len(mine) != 2 || mine[1].Kind != "reservation.cancelled" {

@@ -116,8 +116,8 @@ var endOptions = inGroup(End, []Option{
 	},
 	{
 		Flag: "mail", Path: "notify.mail", Label: "Mail address for notices", BesideFile: true,
-		Help:       "address that gets a mail for each important event",
-		ChangeHelp: "address that gets a mail for each important event",
+		Help:       "address, besides the owner's, that gets a mail for each important event",
+		ChangeHelp: "address, besides the owner's, that gets a mail for each important event",
 		Value:      inSpec(func(s *api.Spec) *string { return &orNew(&s.Notify).Mail }),
 	},
 })

@@ -144,7 +144,7 @@ func (b *runBooking) book(ctx context.Context) (id string, err error) {
 	if b.spec.Several() {
 		b.app.Note("all dates work in one directory, so each replaces the results of the last; to keep them apart, put $VCN_RUN_ID into their names")
 	}
-	if b.lacksReceiver() {
+	if unattended := b.Detach || b.spec.Slot.Start != api.StartAsap || b.waitFor != ""; unattended && len(first.Receivers) == 0 && b.spec.Notify == nil {
 		b.app.Note("no mail will tell of the outcome: that needs --mail ADDRESS, which vcnctl change takes too")
 	}
 	return first.ID, nil
@@ -163,35 +163,12 @@ func (b *runBooking) awaitFreeName(ctx context.Context) error {
 	return err
 }
 
-// lacksReceiver reports whether nobody may learn of the outcome.
-func (b *runBooking) lacksReceiver() bool {
-	unattended := b.Detach || b.spec.Slot.Start != api.StartAsap || b.waitFor != ""
-	return unattended && b.spec.Notify == nil
-}
-
-// addOwnersMail has the person who is logged in told of an unattended run, if the site can send mail there.
-func (b *runBooking) addOwnersMail(ctx context.Context) {
-	if !b.lacksReceiver() {
-		return
-	}
-	address := b.app.LoggedIn(ctx).Mail
-	if address == "" {
-		return
-	}
-	b.spec.Notify = &api.Notify{Mail: address}
-	_, err := b.estimate(ctx)
-	if p, refused := errors.AsType[*api.Problem](err); refused && p.Code == api.CodeInvalid {
-		b.spec.Notify = nil
-	}
-}
-
-// plan is estimate, once the name is free and the owner's mail is known.
+// plan is estimate, once the name is free.
 func (b *runBooking) plan(ctx context.Context) (api.Plan, error) {
 	if err := b.awaitFreeName(ctx); err != nil {
 		return api.Plan{}, err
 	}
 	defer b.app.Patience("the run to be planned")()
-	b.addOwnersMail(ctx)
 	return b.estimate(ctx)
 }
 

@@ -142,7 +142,7 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 	if r.State == api.StateWaitlisted || r.State == api.StateParked {
 		begins = "" // nothing is booked
 	}
-	a.Pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "State", state,
+	a.Pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "Owner", wording.Owner(r), "Mail goes to", wording.Receivers(r), "State", state,
 		"Slot", a.ClockTime(r.Start) + " to " + a.ClockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", usableLine(a, r), "Hosts", heldText(a, r),
 		"Waitlist", waitLine(a, r), "At end", atEndText(a, r), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/notice"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -122,7 +123,7 @@ func (c *Control) operatorAddresses(v *fsm.View) []string {
 // addressesOf returns the addresses of some people and some more, sorted and each once.
 func addressesOf(people []model.Person, more ...string) []string {
 	for i := range people {
-		more = append(more, addressOf(&people[i]))
+		more = append(more, notice.Address(&people[i]))
 	}
 	slices.Sort(more)
 	return slices.DeleteFunc(slices.Compact(more), func(to string) bool { return to == "" })

@@ -30,7 +30,7 @@
 //	   ageing       images or booked rolls are old    ──▶ ImageWant, ImageRetire, ReservationChange
 //	   updates, patching  the mirror or nodes have updates  ──▶ ImageUpdatesNote, ImageCheck, PatchStep
 //	   accounts, sessions  roles, profiles and requests of people  ──▶ AccountsFollow, SessionsUse
-//	   tokens, tell tokens expire; people want to know ──▶ TokensWarn, Notifier, NotifyDone
+//	   tokens, tell tokens expire; people must be told ──▶ TokensWarn, Notifier, NotifyDone
 //	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/patch"
 	"vcn/daemon/plan"
 	"vcn/fsm"
@@ -107,40 +105,4 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 // PatchWarning says what the policy patchWithin will do to a cluster that is resumed, or returns "".
 func (c *Control) PatchWarning(r *model.Reservation) string {
 	return patch.Warning(c.planner, c.cfg.State.View(), r, r.Start, r.End)
-}
-
-// restartMessages returns the mails about a restart that vcn has decided on, for updates or after lost writes. The owner
-// gets them also if the cluster names no address.
-func restartMessages(v *fsm.View, e model.Event) (out []Telling) {
-	if !strings.HasPrefix(e.Kind, "reservation.patch.") && e.Kind != fsm.EventWritesLost {
-		return nil
-	}
-	r, ok := v.Reservation(e.Reservation)
-	if hasAddress := r.Spec.Notify != nil && r.Spec.Notify.Mail != ""; !ok || hasAddress {
-		return nil
-	}
-	for i, p := range answerableFor(v, &r) {
-		m := messageAbout(&r, e)
-		m.ID, m.Mail = fmt.Sprintf("%s-owner-%d", m.ID, i), addressOf(&p)
-		if _, restricted := homeguard.Restriction(v, caller.Caller{Person: p.ID}, &r); restricted {
-			m.Text = e.Message
-		}
-		out = append(out, m)
-	}
-	return out
-}
-
-// answerableFor returns the person who has booked a cluster, or whose token has, as long as they may still change it.
-// Otherwise it returns the managers of its project.
-func answerableFor(v *fsm.View, r *model.Reservation) []model.Person {
-	id := r.Owner
-	if token, ok := v.TokenByID(id); ok {
-		id = token.Maker
-	}
-	owner, _ := v.Person(id)
-	mayChange := slices.Contains([]api.ProjectRole{api.RoleMember, api.RoleManager}, v.RoleIn(r.Project, id))
-	if mayChange && addressOf(&owner) != "" {
-		return []model.Person{owner}
-	}
-	return slices.DeleteFunc(managersOf(v, r.Project), func(p model.Person) bool { return addressOf(&p) == "" })
 }

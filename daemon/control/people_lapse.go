@@ -3,9 +3,9 @@ package control
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"vcn/api"
+	"vcn/daemon/notice"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -35,7 +35,7 @@ vcnctl user add CLUSTER --members ACCOUNT`
 // for a person without an address, and if a login has overtaken the event.
 func (c *Control) lapseMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
 	p, _ := v.Person(e.Person)
-	m = Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Mail: addressOf(&p)}
+	m = Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Mail: notice.Address(&p)}
 	switch {
 	case e.Kind == fsm.EventRolesLapsing && p.LapseWarned:
 		m.Text = fmt.Sprintf(lapsingMail, p.NextLapse().UTC().Format("2006-01-02 15:04 MST"), c.howToLogIn(&p))
@@ -43,14 +43,6 @@ func (c *Control) lapseMessage(v *fsm.View, e model.Event) (m Telling, ok bool) 
 		m.Text = fmt.Sprintf(lapsedMail, c.howToLogIn(&p))
 	}
 	return m, m.Text != "" && m.Mail != ""
-}
-
-// addressOf returns where a person gets mail. Somebody who came by an invitation has an address only if it was their name.
-func addressOf(p *model.Person) string {
-	if _, name, _ := strings.Cut(p.Subject, "/"); p.Issuer == api.IssuerInvited && strings.Contains(name, "@") {
-		return name
-	}
-	return p.Mail
 }
 
 func (c *Control) howToLogIn(p *model.Person) string {

@@ -23,7 +23,7 @@ func (c *Control) tasks() []*Task {
 	maintenance := &maintenanceTask{c: c}
 	reboots := &rebootTask{c: c}
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
-	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
+	tell := newTellTask(c)
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
 	backups := &backupTask{c: c, told: map[string]bool{}, forgotten: map[string]bool{}}
 	disks := &diskTask{c: c}

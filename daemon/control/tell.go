@@ -1,15 +1,14 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/notice"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -47,30 +46,17 @@ const (
 	tellQuiet = 500
 	// tellPace is the pause before the leader looks at deliveries again, or repeats what failed.
 	tellPace = time.Second
+	// seriesSettles is how long the leader waits for more events of a series, so that they share one mail. A request
+	// changes the occurrences one by one.
+	seriesSettles = 10 * time.Second
+	// remindEvery is the shortest pause between two searches for reminders.
+	remindEvery = 20 * time.Second
+	// remindLateMax is how late a new leader still sends a reminder.
+	remindLateMax = 24 * time.Hour
+	// upgradeBacklog is the age of the oldest event that people get mail about after an upgrade from 0.6. That release
+	// did not record its progress while it sent nothing.
+	upgradeBacklog = 10 * time.Minute
 )
-
-const (
-	diskLost = "node.disk_lost"
-	cutOff   = "node.cut_off"
-)
-
-// told has the kinds of events that owners are told about.
-var told = map[string]bool{
-	"reservation.waitlisted": true, "reservation.booked": true, "reservation.changed": true, "reservation.provisioning": true,
-	"reservation.ready": true, "reservation.active": true, "reservation.ends_soon": true, "reservation.end_moved": true,
-	"reservation.image_failed": true, "reservation.ending": true, "reservation.ended": true, "reservation.failed": true, "reservation.cancelled": true, "reservation.parked": true,
-	"reservation.degraded": true, "reservation.degraded.cleared": true, "reservation.missing_resources": true,
-	"reservation.missing_resources.cleared": true, "reservation.resources_changed": true, "reservation.shrunk": true, "reservation.maintenance": true,
-	"reservation.disk_full": true, "reservation.disk_full.cleared": true, "reservation.address_changed": true, "reservation.host_shutting_down": true,
-	"node.room_lent": true, "node.disk_replaced": true, "node.disk_kept": true, "node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
-	"reservation.rollout.waiting": true, "reservation.rollout.failed": true, "reservation.rollout.done": true, "node.reinstall_failed": true,
-	diskLost: true, cutOff: true, "volume.lost": true, "reservation.idle": true, "reservation.idle.cleared": true, "reservation.reprieved": true,
-	"volume.still_lost": true, "volume.recovered": true, "reservation.restarted": true,
-	"reservation.recovered": true, "run.finished": true, "reservation.person_left": true,
-	"volume.backup_failed": true, "volume.snapshot_failed": true, "volume.restore_failed": true, "volume.schedule_missed": true, "volume.backup_missing": true,
-	"node.image_damaged": true, fsm.EventWritesLost: true, "node.resize_cancelled": true, fsm.EventPatchAnnounced: true, "reservation.patch.moved": true, "reservation.patch.called_off": true,
-	fsm.EventPatchDrops: true, "reservation.patch.warning": true, fsm.EventPatchStopped: true, fsm.EventPatchOverdue: true,
-}
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves
 // such a message out. It takes any other error for one that passes.
@@ -91,51 +77,95 @@ func (c *Control) untellable(n *api.Notify) (errs []api.FieldError) {
 	return errs
 }
 
-// tellTask gives the notifier the events of reservations whose owners want to be told, one page of
-// events after the other. It records in the state how far it is, so that the next leader goes on
-// from there.
+// tellTask gives the notifier the messages about events and reminders, one page after the other. It records its progress
+// in the state, so that the next leader goes on from there.
 type tellTask struct {
-	c    *Control
-	seen uint64    // events up to this index are settled
-	page *tellings // nil between two pages
+	c        *Control
+	seen     uint64    // events up to this index are settled
+	reminded time.Time // reminders up to this time are settled
+	oldest   time.Time // earlier events go only to the receivers that notify names
+	page     *tellings // nil between two pages
+}
+
+func newTellTask(c *Control) *tellTask {
+	v, now := c.cfg.State.View(), c.now()
+	t := &tellTask{c: c, seen: v.Notified(), reminded: v.Reminded()}
+	switch {
+	case t.reminded.IsZero():
+		t.reminded, t.oldest = now, now.Add(-upgradeBacklog)
+	case now.Sub(t.reminded) > remindLateMax:
+		t.reminded = now.Add(-remindLateMax)
+	}
+	return t
 }
 
 // tellings are the messages of one page of events.
 type tellings struct {
-	last   uint64 // index of the page's last event
+	done   fsm.NotifyDone // the progress after this page
 	all    []Telling
 	handed int       // so many went to the notifier, or were left out
 	until  time.Time // the end of the wait for a busy notifier, and then for deliveries
 }
 
+// wakes ignores reminders. The rounds that each idle task does are frequent enough for them.
 func (t *tellTask) wakes(v *fsm.View, _ lastRound) time.Duration {
 	return nowIf(t.c.cfg.Notifier != nil && (t.page != nil || len(v.Events(t.seen, 1, "")) > 0))
 }
 
 func (t *tellTask) round(ctx context.Context, v *fsm.View) (Next, error) {
-	if t.wakes(v, lastRound{}) == Never {
+	if t.c.cfg.Notifier == nil {
 		return Next{}, nil
 	}
+	again := Next{Rest: tellPace}
 	if t.page == nil {
 		events := v.Events(t.seen, tellPage, "")
-		if awaitsReseating(v, events, t.c.now()) {
-			return Next{Rest: tellPace}, nil
+		if awaitsSeries(v, events, t.c.now()) {
+			return again, nil
 		}
-		t.page = &tellings{last: events[len(events)-1].Index, all: spareMails(v, t.c.messagesOf(v, events)), until: time.Now().Add(tellWait)}
+		t.page = t.nextPage(v, events)
 	}
-	p, again := t.page, Next{Rest: tellPace}
+	p := t.page
 	pending := func(m Telling) bool { return t.c.cfg.Notifier.Pending(m.ID) }
 	if !t.handOver(p) || time.Now().Before(p.until) && slices.ContainsFunc(p.all, pending) {
 		return again, nil
 	}
-	// Record progress only if there were messages, or after tellQuiet entries.
-	if len(p.all) > 0 || p.last-v.Notified() >= tellQuiet {
-		if _, err := t.c.apply(ctx, fsm.NotifyDone{Index: p.last}); err != nil {
+	if p.needsRecord(v) {
+		if _, err := t.c.apply(ctx, p.done); err != nil {
 			return again, fmt.Errorf("note who was told: %w", err)
 		}
 	}
-	t.seen, t.page = p.last, nil
+	t.seen, t.reminded, t.page = p.done.Index, p.done.Reminded, nil
 	return Next{}, nil
+}
+
+// nextPage returns the messages about some events, and about the reminders that have become due.
+func (t *tellTask) nextPage(v *fsm.View, events []model.Event) *tellings {
+	p := &tellings{done: fsm.NotifyDone{Index: t.seen, Reminded: t.reminded}, until: time.Now().Add(tellWait)}
+	if len(events) > 0 {
+		p.done.Index = events[len(events)-1].Index
+	}
+	if now := t.c.now(); now.Sub(t.reminded) >= remindEvery {
+		events, p.done.Reminded = append(events, notice.Reminders(v, t.reminded, now)...), now
+	}
+	p.all = t.c.messagesOf(v, events, t.oldest)
+	return p
+}
+
+// needsRecord reports whether the progress is to be recorded after the page: if it had messages, after tellQuiet
+// entries, and once to end the time of upgradeBacklog.
+func (p *tellings) needsRecord(v *fsm.View) bool {
+	isFirst := v.Reminded().IsZero() && v.Uses(fsm.EventFacts)
+	return len(p.all) > 0 || p.done.Index >= v.Notified()+tellQuiet || isFirst
+}
+
+// awaitsSeries reports whether the first notice of a series among some events is too young for its mail.
+func awaitsSeries(v *fsm.View, events []model.Event, now time.Time) bool {
+	for _, e := range events {
+		if r, _ := v.Reservation(e.Reservation); r.Series != "" && notice.MayConcern(e) {
+			return now.Sub(e.Time).Abs() < seriesSettles
+		}
+	}
+	return false
 }
 
 // handOver gives the notifier the messages that it has not taken yet. It returns false while it
@@ -154,78 +184,4 @@ func (t *tellTask) handOver(p *tellings) bool {
 		}
 	}
 	return true
-}
-
-// wanted returns the reservation of an event if its owner wants to be told about it, or else nil.
-// Of an opening only the homes matter.
-func wanted(v *fsm.View, e model.Event) *model.Reservation {
-	if e.Reservation == "" || !told[e.Kind] {
-		return nil
-	}
-	r, ok := v.Reservation(e.Reservation)
-	if !ok || r.Spec.Notify == nil || *r.Spec.Notify == (api.Notify{}) || r.Opens != "" && !strings.HasPrefix(e.Kind, "volume.") {
-		return nil
-	}
-	return &r
-}
-
-// joinLosses makes one event of those about the disks that a cluster has lost together, and one of those about
-// the nodes that a host has cut off together. There may be hundreds.
-func joinLosses(page []model.Event) (out []model.Event) {
-	for _, e := range page {
-		if n := len(out) - 1; n >= 0 && sameLoss(out[n], e) {
-			out[n].Message += "\n" + e.Message
-			continue
-		}
-		out = append(out, e)
-	}
-	return out
-}
-
-func sameLoss(a, b model.Event) bool {
-	if a.Kind != diskLost && a.Kind != cutOff {
-		return false
-	}
-	return a.Kind == b.Kind && a.Index == b.Index && a.Reservation == b.Reservation
-}
-
-func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
-
-// messagesOf returns a message for each event that an owner wants to know, or that a person must know.
-func (c *Control) messagesOf(v *fsm.View, events []model.Event) (out []Telling) {
-	for _, e := range joinLosses(events) {
-		if m, ok := c.lapseMessage(v, e); ok {
-			out = append(out, m)
-		}
-		if m, ok := lossMessage(v, e); ok {
-			out = append(out, m)
-		}
-		out = append(out, c.operatorMessages(v, e)...)
-		out = append(out, c.tokenMessages(v, e)...)
-		out = append(out, restartMessages(v, e)...)
-		if r := wanted(v, e); r != nil {
-			m := messageAbout(r, e)
-			m.Webhook, m.Mail = r.Spec.Notify.Webhook, r.Spec.Notify.Mail
-			out = append(out, m)
-		}
-	}
-	return out
-}
-
-// messageAbout returns the message about an event of a reservation, without a receiver.
-func messageAbout(r *model.Reservation, e model.Event) Telling {
-	return Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
-		State: string(r.State), Text: fsm.MessageWithDrops(r, e), Start: r.Start, End: r.End, Zone: r.Zone}
-}
-
-// lossMessage returns the mail about a loss of which no reservation tells: a booking that a restore has lost, or a
-// private home. Without an address in the event, it goes to its person.
-func lossMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
-	aboutHome := e.Person != "" && strings.HasPrefix(e.Kind, "volume.") && told[e.Kind]
-	if e.Kind != fsm.EventBookingLost && !aboutHome {
-		return m, false
-	}
-	p, _ := v.Person(e.Person)
-	m = Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Project: fsm.ProjectName(e.Project), Text: e.Message, Mail: cmp.Or(e.Mail, addressOf(&p))}
-	return m, m.Mail != ""
 }

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/notice"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -62,21 +63,13 @@ func (c *Control) tokenMessages(v *fsm.View, e model.Event) (out []Telling) {
 // holdersOf returns the addresses of those who are to replace a token: the member who made it, or else the managers
 // of its project, or else the operators.
 func (c *Control) holdersOf(v *fsm.View, k *model.Token) []string {
-	if maker, _ := v.Person(k.Maker); addressOf(&maker) != "" {
-		return []string{addressOf(&maker)}
+	if maker, _ := v.Person(k.Maker); notice.Address(&maker) != "" {
+		return []string{notice.Address(&maker)}
 	}
-	if to := addressesOf(managersOf(v, k.Project)); len(to) > 0 {
+	if to := addressesOf(notice.Managers(v, k.Project)); len(to) > 0 {
 		return to
 	}
 	return c.operatorAddresses(v)
-}
-
-// managersOf returns the managers of a project. The empty name has none.
-func managersOf(v *fsm.View, project string) []model.Person {
-	if project == "" {
-		return nil
-	}
-	return slices.DeleteFunc(v.AllPeople(), func(p model.Person) bool { return v.RoleIn(project, p.ID) != api.RoleManager })
 }
 
 // tokenMail returns the mail about some tokens. Its first line is the subject.

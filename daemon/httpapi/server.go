@@ -123,6 +123,8 @@ type Config struct {
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string
+	// MailOff says that this host has no mail command.
+	MailOff bool
 	// ReportPart returns this host's part of a bug report, with so many lines of its log. Nil: it adds nothing.
 	ReportPart func(lines int) (bugreport.HostPart, error)
 	// Zone is the domain in which clusters have names; empty if the site has none.

@@ -106,6 +106,10 @@ func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 	if f, found := siteTokenFinding(v, time.Now()); found {
 		out = append(out, f)
 	}
+	if s.cfg.MailOff {
+		out = append(out, api.Finding{Kind: api.FindingMail, Problem: "the site cannot send mail, so nobody is warned before clusters and volumes are deleted",
+			Remedy: "set notify.mailCommand and notify.mailFrom in vcnd.yaml on every host, and restart vcnd"})
+	}
 	_, leftOut := s.catalogue(s.control)
 	projects := slices.Clone(v.LedgerProjects())
 	for _, p := range v.Projects() {

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -50,5 +51,18 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 	}
 	if a := w.ask(controltest.HostID(0), w.token(api.TokenProject, "studio").Secret, "POST", api.PathDoctor+"/fix", nil); a.status != 403 {
 		t.Errorf("a project may remove things: %d", a.status)
+	}
+}
+
+func TestASiteWithoutMailIsAFinding(t *testing.T) {
+	for _, off := range []bool{false, true} {
+		w := newWorldWith(t, func(c *httpapi.Config) { c.MailOff = off })
+		var l api.List[api.Finding]
+		if a := w.op("GET", api.PathDoctor, nil); json.Unmarshal(a.body, &l) != nil {
+			t.Fatalf("%d %s", a.status, a.body)
+		}
+		if found := slices.ContainsFunc(l.Items, func(f api.Finding) bool { return f.Kind == api.FindingMail }); found != off {
+			t.Errorf("mail is off: %t, and the doctor finds %+v", off, l.Items)
+		}
 	}
 }

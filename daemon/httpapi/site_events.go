@@ -8,11 +8,16 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
+	"vcn/daemon/notice"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
 )
+
+// noticeLife is how long a notice is listed.
+const noticeLife = 7 * 24 * time.Hour
 
 type EventsIn struct {
 	WaitIn
@@ -22,6 +27,7 @@ type EventsIn struct {
 
 	Host     string `query:"host" maxLength:"100" doc:"with last: only those of the host with this name"`
 	Failures bool   `query:"failures" doc:"with last: only those that tell that something has failed, is lost, or has run full"`
+	Notices  bool   `query:"notices" doc:"with last: only the notices of the last week for the person who asks, as in their mails. Reminders have the index 0"`
 }
 
 type reservationEventsIn struct {
@@ -44,7 +50,7 @@ func (s *Server) events(ctx context.Context, in *EventsIn) (*oneOf[api.EventList
 // eventPage answers with the events after an index that the asker may see, and
 // waits for the first one if there is none yet.
 func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
-	if in.Last > 0 || in.Kind != "" || in.Host != "" || in.Failures {
+	if in.Last > 0 || in.Kind != "" || in.Host != "" || in.Failures || in.Notices {
 		return s.lastEvents(ctx, in, reservation)
 	}
 	wait, err := in.duration()
@@ -83,7 +89,7 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
 	switch {
 	case in.Last == 0 && in.Kind == "":
-		return nil, oneWrong("last", "", "a number from 1 to 1000, with host or failures")
+		return nil, oneWrong("last", "", "a number from 1 to 1000, with host, failures or notices")
 	case in.Last == 0:
 		return nil, oneWrong("kind", in.Kind, "to be used with last")
 	case in.After != 0:
@@ -92,10 +98,19 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	v := s.cfg.State.View()
 	sees := eventsSeenBy(v, callerOf(ctx))
 	show := s.presenter(v)
-	rows := v.LastEvents(in.Last, func(e *model.Event) bool {
+	matches := func(e *model.Event) bool {
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
 			(in.Host == "" || show.HostName(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
-	})
+	}
+	var rows []model.Event
+	if in.Notices {
+		now := present.Now(v)
+		rows = notice.ForPerson(v, callerOf(ctx).Person, now.Add(-noticeLife), now)
+		rows = slices.DeleteFunc(rows, func(e model.Event) bool { return !matches(&e) })
+		rows = rows[max(len(rows)-in.Last, 0):]
+	} else {
+		rows = v.LastEvents(in.Last, matches)
+	}
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: show.Events(rows), Index: v.Index()}}, nil
 }
 

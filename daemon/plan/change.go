@@ -84,7 +84,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 			Causes: wording.Plain(w.losses()...), Next: advice{wording.Flag(api.RemedyConfirm, "confirm it",
 				fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name))}}
 	}
-	w.cmd.By, w.cmd.Requested = a.By, a.Asked
+	w.cmd.By, w.cmd.Requested, w.cmd.Changes = a.By, a.Asked, w.summary()
 	return w.proposal.with(w.cmd.Against(&w.r)), nil
 }
 

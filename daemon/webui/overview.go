@@ -25,6 +25,7 @@ type overviewBody struct {
 	OverQuota string
 	Pending   int          // requests for approval
 	Failures  []api.Event  // of the last day
+	Notices   []api.Event  // what the visitor has got mail about, the latest first
 	AtRisk    []api.Volume // lost, or about to expire
 	// Files are the volumes on which the visitor has files. The page folds MoreFiles.
 	Files, MoreFiles []api.OwnFiles
@@ -79,6 +80,9 @@ func overviewData(r *http.Request, v *visit) (b overviewBody, err error) {
 		return b, err
 	}
 	b.Failures = slices.DeleteFunc(failures.Items, func(e api.Event) bool { return v.Now.Sub(e.Time) > daily })
+	if b.Notices, err = readNotices(ctx, v); err != nil {
+		return b, err
+	}
 	p, err := v.Project(ctx, v.Token.Project)
 	if err != nil {
 		return b, err

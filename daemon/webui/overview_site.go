@@ -35,6 +35,7 @@ type siteBody struct {
 	Was      siteLoad // the peak of the chart's past
 	Measures []calendarLink
 	Tasks    []siteTask
+	Notices  []api.Event  // the visitor's own
 	Projects []projectUse // the largest
 	Live     string       // the URL of the stream that updates the page
 	peaks    []rowPeak    // of the load
@@ -106,6 +107,7 @@ func siteData(r *http.Request, v *visit) (siteBody, error) {
 	})
 	ask.Go(func() (err error) { b.peaks, err = peaksAhead(ctx, v, wholeSite); return err })
 	ask.Go(func() error { return plans.load(ctx, v) })
+	ask.Go(func() (err error) { b.Notices, err = readNotices(ctx, v); return err })
 	ask.Go(func() (err error) { weeks, err = weeksAround(ctx, v); return err })
 	ask.Go(func() error {
 		now, err := overviewNow(ctx, v, wholeSite)

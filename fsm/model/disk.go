@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -315,4 +316,13 @@ type Deletion struct {
 	Expires time.Time `json:",omitzero"`
 	// Owes has the kinds of which a schedule has yet to make the last copy.
 	Owes []string `json:",omitempty"`
+}
+
+// ForEvent returns what an event records of the volume.
+func (v *DataVolume) ForEvent() EventVolume {
+	out := EventVolume{Owner: cmp.Or(v.Person, v.Owner), Private: v.Private(), Scheduled: v.Origin != "", Deleted: v.GoneCause}
+	if v.Deleted != nil {
+		out.Deleted = v.Deleted.Cause
+	}
+	return out
 }

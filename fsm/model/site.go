@@ -1,6 +1,10 @@
 package model
 
-import "time"
+import (
+	"time"
+
+	"vcn/api"
+)
 
 // Address is the public address of a keeper that has a live reservation.
 type Address struct {
@@ -32,7 +36,36 @@ type Event struct {
 	Mail        string `json:",omitempty"` // where the owner of a lost booking wanted to be told
 	Kind        string
 	Message     string
+	// By is the id of the person or token whose request caused the event. By, Volume and Changes are empty before log format 10.
+	By      string        `json:",omitempty"`
+	Volume  EventVolume   `json:",omitzero"`
+	Changes []FieldChange `json:",omitempty"` // of the event "reservation.changed"
 }
+
+// EventVolume describes the data volume of an event. The volume's record may be gone when the event is read.
+type EventVolume struct {
+	// Owner is the id of the person whose home it is, or else of the person or token that created it.
+	Owner   string `json:",omitempty"`
+	Private bool   `json:",omitzero"`
+	// Scheduled is true of a snapshot that a schedule has made.
+	Scheduled bool `json:",omitzero"`
+	// Deleted is the cause of its deletion, if it is deleted.
+	Deleted api.DeletionCause `json:",omitempty"`
+}
+
+// FieldChange is one setting of a reservation before and after a change. Field is as in api.FieldChange, or one of
+// the constants below. The values of those are the names of accounts.
+type FieldChange struct {
+	Field    string
+	From, To string `json:",omitempty"`
+}
+
+// The fields of a FieldChange that are about accounts. From lists those that lost the property, and To those that got it.
+const (
+	FieldAccounts = "accounts"
+	FieldSudo     = "sudo"
+	FieldKeys     = "keys" // To lists the accounts whose keys have changed
+)
 
 // Lease holds a scarce identifier. Kind is vlan, subnet, mac or public.
 type Lease struct {

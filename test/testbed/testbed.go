@@ -203,6 +203,9 @@ func (t *Testbed) writeConfig(i int) error {
 		DNS:           config.DNS{Zone: Zone},
 		LogLevel:      "debug",
 	}
+	if n := &c.Notify; len(n.MailCommand) == 0 { // the doctor objects to a site without mail
+		n.MailCommand, n.MailFrom = []string{"/bin/sh", "-c", `cat >>"$0"`, filepath.Join(h.Dir, "mails")}, "vcn@example.org"
+	}
 	if t.cfg.Nodes != nil {
 		c.Nodes = t.cfg.Nodes(t.PublicAddress())
 	}

@@ -17,6 +17,7 @@ type mail struct {
 	used bool              // owners of this world want to be told
 	owed []model.Event     // not delivered yet, oldest first
 	read []control.Telling // for a script: the mails that were delivered
+	announcements
 }
 
 // mailed has kinds of events that an owner must hear of. Owners are told of more.
@@ -25,6 +26,20 @@ var mailed = []string{"reservation.waitlisted", "reservation.booked", "reservati
 	"node.writes_lost"}
 
 func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
+
+// covers reports whether a message tells a subscriber of an event. The occurrences of a series share their mails.
+func covers(v *fsm.View, m control.Telling, e model.Event) bool {
+	return messageID(e) == m.ID || m.Mail == subscriberAddress && m.Kind == e.Kind && !e.Time.Before(m.Time) && sameSeries(v, m.Reservation, e.Reservation)
+}
+
+func sameSeries(v *fsm.View, a, b string) bool {
+	x, _ := v.Reservation(a)
+	y, _ := v.Reservation(b)
+	return x.Series != "" && x.Series == y.Series
+}
+
+// subscriberAddress is what owners put into notify.mail.
+const subscriberAddress = "alice@example.org"
 
 // check notes the events of the last entry. It returns an error if the state calls an event told that
 // no owner has got.
@@ -37,18 +52,22 @@ func (m *mail) check(before, v *fsm.View) error {
 			m.owed = append(m.owed, e)
 		}
 	}
+	if err := m.announcements.check(before, v); err != nil {
+		return err
+	}
 	if len(m.owed) > 0 && m.owed[0].Index <= v.Notified() {
 		return fmt.Errorf("the state says that owners were told, and nobody got %s of entry %d", m.owed[0].Kind, m.owed[0].Index)
 	}
 	return nil
 }
 
-// debts lists the oldest message that is not delivered.
+// debts lists the oldest message that is not delivered, and the oldest deletion that is not announced.
 func (m *mail) debts() []debt {
-	if len(m.owed) == 0 {
-		return nil
+	out := m.announcements.debts()
+	if len(m.owed) > 0 {
+		out = append(out, debt{fmt.Sprintf("no owner is told of %s of entry %d", m.owed[0].Kind, m.owed[0].Index), examineEvery})
 	}
-	return []debt{{fmt.Sprintf("no owner is told of %s of entry %d", m.owed[0].Kind, m.owed[0].Index), examineEvery}}
+	return out
 }
 
 // outbox is the control.Notifier of one process. Its messages are lost with the process.
@@ -72,7 +91,8 @@ func (o *outbox) Tell(m control.Telling) error {
 			if w.calm && m.Mail != "" {
 				w.mail.read = append(w.mail.read, m)
 			}
-			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool { return messageID(e) == m.ID })
+			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool { return covers(w.log.view, m, e) })
+			w.mail.announcements.deliver(w.log.view, m)
 		}
 	})
 	return nil

@@ -117,7 +117,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		spec.AtEnd = &api.AtEnd{Action: api.EndRelease, Grace: "10m"}
 	}
 	if w.mail.used && w.rng.IntN(2) == 0 {
-		spec.Notify = &api.Notify{Mail: "alice@example.org"}
+		spec.Notify = &api.Notify{Mail: subscriberAddress}
 	}
 	if len(p.disks) > 0 && w.rng.IntN(2) == 0 {
 		if d, ok := w.log.view.DataVolume(p.disks[w.rng.IntN(len(p.disks))]); ok && d.GoneIndex == 0 {

@@ -276,10 +276,11 @@ func TestSeriesGetsOneMailWhenItsHostGoes(t *testing.T) {
 		s.cordon(s.hosts[1]) // the other gateway takes its dates at once
 		s.wantMails(0, "cordoned")
 		s.wantMails(0, "no longer")
-		s.wantMails(1, "h1")
+		s.wantMails(0, "h1")
 		s.cordon(s.hosts[0]) // no other host takes workers
+		s.run(10*time.Minute + pollsWithin)
 		s.wantMails(1, "cordoned")
-		s.wantMails(1, "5 dates of its series")
+		s.wantMails(1, "cordoned: nothing new goes here\nThis concerns 5 bookings of the series")
 		s.uncordon(s.hosts[0])
 		s.wantMails(1, "no longer")
 	})

@@ -286,6 +286,9 @@ func (w *World) found() {
 		w.links = linkMails{}
 		w.introduceBen(at)
 	}
+	if w.mail.used && !w.calm {
+		w.introduceManager(at)
+	}
 	if byChance := !w.calm && w.seed%5 == 4; byChance {
 		w.villagers.foundVillage(at)
 	}

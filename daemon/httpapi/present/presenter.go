@@ -24,14 +24,15 @@ type Source interface {
 
 // Presenter builds API types from one view. One goroutine at a time may use it.
 type Presenter struct {
-	v        *fsm.View
-	source   Source
-	hosts    map[string]hostFacts            // by id, those that were asked for
-	users    map[string]*fsm.VolumeUsers     // by project, those that were asked for
-	expiries map[string]map[string]time.Time // of scheduled snapshots by their origin, those that were asked for
-	waiting  map[string]int                  // places in the waitlist by id, once one was asked for
-	reader   *caller.Caller                  // set on routes that viewers may call
-	Brief    bool                            // count a reservation's accounts, and leave them out
+	v         *fsm.View
+	source    Source
+	hosts     map[string]hostFacts            // by id, those that were asked for
+	users     map[string]*fsm.VolumeUsers     // by project, those that were asked for
+	expiries  map[string]map[string]time.Time // of scheduled snapshots by their origin, those that were asked for
+	waiting   map[string]int                  // places in the waitlist by id, once one was asked for
+	reader    *caller.Caller                  // set on routes that viewers may call
+	Brief     bool                            // count a reservation's accounts, and leave them out
+	receivers map[ownerInProject][]string     // see receiverNames
 }
 
 type hostFacts struct {

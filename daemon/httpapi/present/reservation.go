@@ -31,6 +31,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	} else if r.OwnsHomes() {
 		out.HomeDisk = r.Spec.HomeSize()
 	}
+	pr.addPeople(&out, &r)
 	outdated := map[string]bool{}
 	if out.Rollout = pr.v.Rollout(&r); out.Rollout != nil {
 		for _, name := range out.Rollout.Outdated {

@@ -1,0 +1,16 @@
+package wording
+
+import (
+	"cmp"
+	"strings"
+
+	"vcn/api"
+)
+
+// Owner returns the name of a reservation's owner, or its id if it has no name.
+func Owner(r api.Reservation) string { return cmp.Or(r.OwnerName, r.Owner) }
+
+// Receivers lists who gets mail about a reservation.
+func Receivers(r api.Reservation) string {
+	return cmp.Or(strings.Join(r.Receivers, ", "), "nobody")
+}

@@ -1,0 +1,212 @@
+package notice
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// Notice is an event together with what its receivers and its text depend on.
+type Notice struct {
+	model.Event
+	// Cluster is the event's reservation. It is zero if there is none.
+	Cluster model.Reservation
+	v       *fsm.View
+}
+
+// Of returns the notice of an event or a reminder.
+func Of(v *fsm.View, e model.Event) *Notice {
+	r, _ := v.Reservation(e.Reservation)
+	return &Notice{Event: e, Cluster: r, v: v}
+}
+
+// ForPerson returns the events and reminders of a period of which a person is told, oldest first. Their messages are
+// those of the mails.
+func ForPerson(v *fsm.View, person string, from, to time.Time) (out []model.Event) {
+	p, ok := v.Person(person)
+	if !ok {
+		return nil
+	}
+	inProject := map[string]bool{}
+	for _, m := range v.RolesOf(person) {
+		inProject[m.Project] = true
+	}
+	events := v.LastEvents(math.MaxInt, func(e *model.Event) bool { return e.Time.After(from) && has(*e, owners) })
+	for _, e := range append(events, Reminders(v, from, to)...) {
+		n := Of(v, e)
+		if !inProject[n.ProjectID()] && !p.Operator {
+			continue
+		}
+		if slices.ContainsFunc(n.People(), func(q model.Person) bool { return q.ID == person }) {
+			e.Message = n.TextFor(&p)
+			out = append(out, e)
+		}
+	}
+	slices.SortStableFunc(out, func(a, b model.Event) int { return a.Time.Compare(b.Time) })
+	// The state has one event about a volume for each cluster that subscribes to it.
+	return slices.CompactFunc(out, func(a, b model.Event) bool { return a.Index == b.Index && a.Message == b.Message })
+}
+
+// ProjectID returns the project that the event belongs to.
+func (n *Notice) ProjectID() string { return cmp.Or(n.Project, n.Cluster.Project) }
+
+func (n *Notice) aboutVolume() bool { return strings.HasPrefix(n.Kind, "volume.") }
+
+// People returns who is told without any setting.
+func (n *Notice) People() []model.Person {
+	if !n.concernsOwners() {
+		return nil
+	}
+	requester := n.requester()
+	var people []model.Person
+	for _, owner := range n.owners() {
+		if owner == "" || owner != requester {
+			people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))
+		}
+	}
+	return slices.DeleteFunc(people, func(p model.Person) bool { return p.ID == requester })
+}
+
+// owners returns the ids of the people and tokens whose cluster or volume the event is about. An unknown owner is "".
+func (n *Notice) owners() []string {
+	switch {
+	case n.Person != "":
+		return []string{n.Person}
+	case n.Volume.Owner == "":
+		return []string{n.Cluster.Owner}
+	case n.Cluster.Live() && n.Cluster.ID != "" && !n.Volume.Private:
+		return []string{n.Volume.Owner, n.Cluster.Owner}
+	}
+	return []string{n.Volume.Owner}
+}
+
+// concernsOwners reports whether the event is worth a mail that nobody has asked for.
+func (n *Notice) concernsOwners() bool {
+	switch {
+	case !has(n.Event, owners), has(n.Event, requested) && n.By == "", n.alarmsNeedlessly():
+		return false
+	case n.Kind == kindDeleting:
+		return n.deletionIsNews()
+	case n.aboutVolume():
+		return !n.Volume.Scheduled || n.By != ""
+	case n.Kind == fsm.EventBookingLost:
+		return true
+	case n.Cluster.ID == "", n.Cluster.Opens != "", n.Cluster.IsFileAccess():
+		return false
+	case n.Kind == kindEndsSoon:
+		return !n.endsAsRoutine() && !n.repeatsWarning()
+	case n.Kind == kindEnded:
+		return n.requester() != "" || !n.endsAsRoutine() && !n.endsFinishedRun()
+	}
+	return true
+}
+
+// deletionIsNews reports whether the deletion of a volume needs a notice of its own.
+func (n *Notice) deletionIsNews() bool {
+	switch n.Volume.Deleted {
+	case "", api.CauseSurplus, api.CauseEmpty:
+		return false
+	case api.CauseEnded: // the notice of the cluster's end says it. A reminder does if that end is held up
+		return n.IsReminder()
+	}
+	return !n.Volume.Scheduled || n.By != ""
+}
+
+// endsAsRoutine reports whether the cluster is an occurrence of a series whose homes outlive it.
+func (n *Notice) endsAsRoutine() bool {
+	return n.Cluster.Series != "" && n.Cluster.Spec.HomeVolume() != ""
+}
+
+// endsFinishedRun reports whether the owner has had the notice of the run's outcome, and loses no files with the end.
+func (n *Notice) endsFinishedRun() bool {
+	_, finished := n.previous(kindRunFinished)
+	return finished && n.Cluster.Spec.HomeVolume() != ""
+}
+
+// repeatsWarning reports whether an earlier default warning has announced the same end. The short ones are meant for
+// those who work in the cluster. An owner who has chosen the warnings gets each.
+func (n *Notice) repeatsWarning() bool {
+	if n.IsReminder() || !hasDefaultWarnings(&n.Cluster) {
+		return false
+	}
+	last, _ := n.previous(kindEndsSoon, kindEndMoved, kindChanged, kindParked)
+	return last.Kind == kindEndsSoon
+}
+
+// alarmsNeedlessly reports whether the event is about hosts of a booking that vcn replaces by itself. People hear of a
+// lack from its reminder, and of the end of a lack only after that reminder.
+func (n *Notice) alarmsNeedlessly() bool {
+	switch n.Kind {
+	case kindOtherHosts:
+		return true
+	case kindLacksResources:
+		return !n.IsReminder()
+	case kindHasResources:
+		lack, ok := n.previous(kindLacksResources)
+		return ok && n.Time.Before(lackAlarm(&n.Cluster, lack.Time))
+	}
+	return false
+}
+
+// requester returns the id of the person or token that asked for what the event reports, or "".
+func (n *Notice) requester() string {
+	if !has(n.Event, action) {
+		return ""
+	}
+	completesEnd := slices.Contains([]string{kindEnded, kindCancelled, kindParked}, n.Kind) || n.Volume.Deleted == api.CauseEnded
+	if !completesEnd {
+		return n.By
+	}
+	// A cluster ends some time after the request, when its hosts have removed it.
+	if last, _ := n.previous(kindEnding, kindParked); last.Kind == kindEnding {
+		return last.By
+	}
+	return n.By
+}
+
+// previous returns the cluster's last event of some kinds before this one.
+func (n *Notice) previous(kinds ...string) (last model.Event, ok bool) {
+	if n.Reservation == "" {
+		return last, false
+	}
+	for _, e := range n.v.Events(0, math.MaxInt, n.Reservation) {
+		if !n.IsReminder() && cmp.Or(cmp.Compare(e.Index, n.Index), cmp.Compare(e.Sub, n.Sub)) >= 0 {
+			break
+		}
+		if slices.Contains(kinds, e.Kind) {
+			last, ok = e, true
+		}
+	}
+	return last, ok
+}
+
+// Subscribed returns the receivers that the reservation's notify names for the event. Both may be empty. Of an
+// on-demand cluster only the homes matter.
+func (n *Notice) Subscribed() (to api.Notify) {
+	r := &n.Cluster
+	if n.Mail != "" {
+		return api.Notify{Mail: n.Mail}
+	}
+	if r.Spec.Notify == nil || !has(n.Event, subscribers) || r.Opens != "" && !n.aboutVolume() {
+		return to
+	}
+	if hasOwnEvent := n.IsReminder() && n.Kind == kindLacksResources; !hasOwnEvent {
+		to.Webhook = r.Spec.Notify.Webhook
+	}
+	if address := Subscriber(n.v, r); !n.alarmsNeedlessly() && !n.requestedBy(address) {
+		to.Mail = address
+	}
+	return to
+}
+
+// requestedBy reports whether the person with this address asked for what the event reports.
+func (n *Notice) requestedBy(address string) bool {
+	p, ok := n.v.Person(n.requester())
+	return ok && strings.EqualFold(Address(&p), address)
+}

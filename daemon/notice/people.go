@@ -1,0 +1,70 @@
+package notice
+
+import (
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+// Address returns where a person gets mail, or "". An invited person has an address only if it was the name in the invitation.
+func Address(p *model.Person) string {
+	if _, name, _ := strings.Cut(p.Subject, "/"); p.Issuer == api.IssuerInvited && strings.Contains(name, "@") {
+		return name
+	}
+	return p.Mail
+}
+
+// Managers returns the managers of a project. The empty name has none.
+func Managers(v *fsm.View, project string) []model.Person {
+	if project == "" {
+		return nil
+	}
+	return slices.DeleteFunc(v.AllPeople(), func(p model.Person) bool { return v.RoleIn(project, p.ID) != api.RoleManager })
+}
+
+// Answerable returns the people who are told about what an owner has in a project. That is the owner, or the member who
+// made the owning token. The managers stand in if there is no such person, or if that person has left or has no address.
+func Answerable(v *fsm.View, project, owner string) []model.Person {
+	if token, ok := v.TokenByID(owner); ok {
+		owner = token.Maker
+	}
+	p, known := v.Person(owner)
+	if !known || !mayChange(v, project, &p) {
+		return Managers(v, project)
+	}
+	if Address(&p) != "" {
+		return []model.Person{p}
+	}
+	return withPeople([]model.Person{p}, Managers(v, project))
+}
+
+func mayChange(v *fsm.View, project string, p *model.Person) bool {
+	role := v.RoleIn(project, p.ID)
+	return p.Operator || role == api.RoleMember || role == api.RoleManager
+}
+
+// withPeople appends those of more who are not in people yet.
+func withPeople(people, more []model.Person) []model.Person {
+	for _, p := range more {
+		if !slices.ContainsFunc(people, func(q model.Person) bool { return q.ID == p.ID }) {
+			people = append(people, p)
+		}
+	}
+	return people
+}
+
+// Subscriber returns a reservation's notify.mail, or "". The address of an owner who has left the project does not count.
+func Subscriber(v *fsm.View, r *model.Reservation) string {
+	if r.Spec.Notify == nil {
+		return ""
+	}
+	owner, known := v.Person(r.Owner)
+	hasLeft := known && !owner.Operator && v.RoleIn(r.Project, owner.ID) == ""
+	if hasLeft && strings.EqualFold(r.Spec.Notify.Mail, Address(&owner)) {
+		return ""
+	}
+	return r.Spec.Notify.Mail
+}

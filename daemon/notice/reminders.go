@@ -1,0 +1,120 @@
+package notice
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+)
+
+const (
+	day   = 24 * time.Hour
+	week  = 7 * day
+	month = 30 * day
+
+	// lackGrace is how long vcn has to move a booking to other hosts before people are told. It begins five minutes
+	// after a host has died. A booking whose provisioning is less than lackUrgent away gets only lackGraceUrgent.
+	lackGrace       = 10 * time.Minute
+	lackUrgent      = time.Hour
+	lackGraceUrgent = 20 * time.Second
+
+	// endGrace is how long the notice of deleted homes waits for the notice of their cluster's end.
+	endGrace = 2 * time.Minute
+)
+
+// IsReminder reports whether the notice comes from Reminders, and not from the state's events.
+func (n *Notice) IsReminder() bool { return n.Index == 0 }
+
+// period is the time after from, up to and including to.
+type period struct{ from, to time.Time }
+
+func (p period) has(t time.Time) bool { return t.After(p.from) && !t.After(p.to) }
+
+// warning returns the time of the last warning that is due in the period, of something that lasts from start to end.
+// A warning applies only if the thing lasts at least twice as long as the warning is ahead.
+func (p period) warning(start, end time.Time, ahead ...time.Duration) (at time.Time, due bool) {
+	for _, d := range ahead {
+		if end.Sub(start) >= 2*d && p.has(end.Add(-d)) {
+			at, due = end.Add(-d), true
+		}
+	}
+	return at, due
+}
+
+// Reminders returns the notices that become due after from and up to to, only because time passes. They have the form of
+// events, with the index 0. The state itself warns of an end a day ahead, and of an expiry a week ahead.
+func Reminders(v *fsm.View, from, to time.Time) (out []model.Event) {
+	p := period{from, to}
+	for r := range v.EachReservation() {
+		out = append(out, p.remindersOf(r)...)
+		if r.State == api.StateEnding {
+			out = append(out, p.deletedHomes(v, r)...)
+		}
+	}
+	for _, d := range v.DataVolumes("") {
+		if at, due := p.warning(d.Created, d.Expires, month); due && d.GoneIndex == 0 {
+			out = append(out, model.Event{Time: at, Project: d.Project, Reservation: d.Reservation, Kind: kindExpiresSoon, Volume: d.ForEvent(),
+				Message: fmt.Sprintf("data volume %s expires at %s. Then it is deleted with all its files. To keep it longer: vcnctl volume keep %[1]s --for 1y", d.Name, stamp(d.Expires))})
+		}
+	}
+	return out
+}
+
+func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
+	add := func(at time.Time, kind, text string) {
+		out = append(out, model.Event{Time: at, Reservation: r.ID, Kind: kind, Message: text})
+	}
+	for _, c := range r.Conditions {
+		if at := lackAlarm(r, c.Since); c.Type == model.CondMissing && p.has(at) {
+			add(at, kindLacksResources, r.Name+": "+c.Message)
+		}
+	}
+	switch {
+	case r.Running():
+		if at, due := p.warning(r.Start, r.End, month, week); due && hasDefaultWarnings(r) {
+			add(at, kindEndsSoon, fmt.Sprintf("%s ends at %s. Then %s. To extend it: vcnctl change %[1]s --extend 30d", r.Name, stamp(r.End), fate(r)))
+		}
+	case r.State == api.StateParked:
+		if at, due := p.warning(r.ParkedAt, r.ParkedUntil, month, week, day); due {
+			add(at, kindParkingEnds, fmt.Sprintf("%s stays parked until %s. Then its disks are deleted. To keep them, resume it or run: vcnctl change %[1]s --park-for LENGTH", r.Name, stamp(r.ParkedUntil)))
+		}
+	}
+	return out
+}
+
+// deletedHomes repeats the event about the deletion of a cluster's homes, if the cluster is slow to end. A host that is
+// away can hold up the notice of the end for longer than the homes can be taken back.
+func (p period) deletedHomes(v *fsm.View, r *model.Reservation) (out []model.Event) {
+	for _, e := range v.Events(0, math.MaxInt, r.ID) {
+		if e.Kind == kindDeleting && e.Volume.Deleted == api.CauseEnded && p.has(e.Time.Add(endGrace)) {
+			e.Index, e.Sub, e.Time = 0, 0, e.Time.Add(endGrace)
+			out = append(out, e)
+		}
+	}
+	return out
+}
+
+func fate(r *model.Reservation) string {
+	if model.Parks(r) {
+		return "it is parked, and its disks are kept"
+	}
+	return "it is released: " + r.Spec.Fate(false)
+}
+
+// lackAlarm returns when people are told that a booking has lacked resources since a time.
+func lackAlarm(r *model.Reservation, since time.Time) time.Time {
+	if r.Provision.Sub(since) < lackUrgent {
+		return since.Add(lackGraceUrgent)
+	}
+	return since.Add(lackGrace)
+}
+
+func hasDefaultWarnings(r *model.Reservation) bool {
+	return slices.Equal(r.Spec.Warnings(), api.Spec{}.Warnings())
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

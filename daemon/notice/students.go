@@ -1,0 +1,79 @@
+package notice
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// courseKnownAfter is the age of a booking from which its students are assumed to know of it, even without a link.
+const courseKnownAfter = day
+
+// ToStudents returns the addresses from a class list that are told of a moved or cancelled occurrence, and their text.
+// The text has no words that a person chose but the course's name, because nobody has verified these addresses.
+func (n *Notice) ToStudents() (to []string, text string) {
+	r := &n.Cluster
+	if r.ID == "" || r.Opens != "" {
+		return nil, ""
+	}
+	if text = n.studentText(); text == "" {
+		return nil, ""
+	}
+	for _, u := range n.classList() {
+		if u.Person.Mail != "" && n.knowsCourse(u) && !n.requestedBy(u.Person.Mail) {
+			to = append(to, u.Person.Mail)
+		}
+	}
+	return to, text
+}
+
+// studentText returns "" unless the event moves or cancels an occurrence.
+func (n *Notice) studentText() string {
+	r := &n.Cluster
+	name := n.v.CourseName(r.Course())
+	if n.Kind == kindCancelled {
+		return fmt.Sprintf("%s: a date is cancelled\nCancelled: %s.", name, localTime(r.Start, r.Zone))
+	}
+	i := slices.IndexFunc(n.Changes, func(c model.FieldChange) bool { return c.Field == "start" })
+	if i < 0 {
+		return ""
+	}
+	was, err := time.Parse(time.RFC3339, n.Changes[i].From)
+	if err != nil || was.Equal(r.Start) {
+		return ""
+	}
+	return fmt.Sprintf("%s: a date has moved\nMoved from %s to %s.", name, localTime(was, r.Zone), localTime(r.Start, r.Zone))
+}
+
+// classList returns the accounts of the occurrence. A cancelled one may have lost them. Another one then stands for it.
+func (n *Notice) classList() []api.User {
+	if !n.Cluster.Trimmed {
+		return n.Cluster.Spec.Users
+	}
+	for _, r := range slices.Backward(n.v.Course(n.Cluster.Series).Dates) {
+		if !r.Trimmed {
+			return r.Spec.Users
+		}
+	}
+	return nil
+}
+
+// knowsCourse reports whether a student is likely to know of the course. So a teacher can correct a new booking quietly.
+func (n *Notice) knowsCourse(u api.User) bool {
+	l, hasLink := n.v.Link(n.Cluster.Course(), u.Name)
+	if hasLink && (l.Used || l.Mail.State == api.LinkMailed) {
+		return true
+	}
+	return n.Time.Sub(n.Cluster.Created) >= courseKnownAfter
+}
+
+func localTime(t time.Time, zone string) string {
+	place, err := time.LoadLocation(zone)
+	if err != nil {
+		place = time.UTC
+	}
+	return t.In(place).Format("Monday, 2 January 2006, 15:04 MST")
+}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"net/http"
 	"strings"
 	"time"
 )
@@ -60,7 +59,7 @@ func (p MaintenancePlan) Refusal(req MaintenanceRequest) error {
 	if len(p.Stays) == 0 || req.Anyway {
 		return nil
 	}
-	return &Problem{Status: http.StatusConflict, Title: http.StatusText(http.StatusConflict), Code: CodeNoFit, Reasons: p.Stays,
+	return &Problem{Status: 409, Title: "Conflict", Code: CodeNoFit, Reasons: p.Stays,
 		Detail: "reservations that are booked then have no room on other hosts: " + strings.Join(p.Stays, ", "),
 		Next:   "choose another time, or plan it anyway (--anyway): they keep their place on " + p.Maintenance.Host + ", and say so"}
 }

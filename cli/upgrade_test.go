@@ -207,7 +207,7 @@ func TestHostThatIsTooOldIsListedAsDeadAndNamed(t *testing.T) {
 			h.members[2].Reads = fsm.FormatPrevious - 1
 			h.members[2].Program = httpapi.Program{Version: "0.5+1a2b3c4d", Started: time.Now()}
 		})
-		h.says(t, "host list", app.ExitOK, `^h2 +dead`)
+		h.says(t, "host list", app.ExitOK, `^h2 +\S+ +dead`)
 		h.says(t, "doctor", app.ExitError, `h2: it runs vcnd 0\.5\S*, which is too old`)
 		h.says(t, "upgrade", app.ExitOK, `h2 has last run 0\.5, and is away or refused`)
 	})

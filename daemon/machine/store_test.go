@@ -108,7 +108,7 @@ func TestABrokenStoreIsSaidInHealth(t *testing.T) {
 }
 
 func TestAHostWithoutARouteToCephSaysWhyItDoesNotStart(t *testing.T) {
-	err := new(Machine).noteStoreAddr(nil, syscall.ENETUNREACH)
+	err := (&Machine{Images: new(images.Store)}).noteStoreAddr(nil, syscall.ENETUNREACH)
 	if !errors.Is(err, syscall.ENETUNREACH) || !strings.Contains(err.Error(), "fenced") || !strings.Contains(err.Error(), "ceph.monitors") {
 		t.Errorf("the error is %v", err)
 	}
@@ -151,7 +151,7 @@ func TestAStoreThatFillsIsRegisteredAtOnce(t *testing.T) {
 }
 
 func TestAHostSaysWhichKeysItLacks(t *testing.T) {
-	if h := new(Machine).Record(t.Context()); !h.NoBackups || h.NoStoreKey {
+	if h := (&Machine{Images: new(images.Store)}).Record(t.Context()); !h.NoBackups || h.NoStoreKey {
 		t.Errorf("without either section: %+v", h)
 	}
 	m := &Machine{Images: new(images.Store), Backups: restic.Repository{}, Ceph: &rbd.Client{Keyring: filepath.Join(t.TempDir(), "absent")}}

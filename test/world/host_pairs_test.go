@@ -176,12 +176,3 @@ func TestOwnersReadTheReasonOfAMaintenanceAsItWasTyped(t *testing.T) {
 		s.require(strings.HasSuffix(told[0].Message, ": disk is 95% full"), "the owner reads %q", told[0].Message)
 	})
 }
-
-func (s *scenario) wantCordonOwners(h *host, want ...api.CordonOwner) {
-	known, _ := s.log.view.Host(h.id)
-	var owners []api.CordonOwner
-	for _, c := range known.AllCordons() {
-		owners = append(owners, c.Owner)
-	}
-	s.require(slices.Equal(owners, want), "%s is cordoned by %q, want %q", h.id, owners, want)
-}

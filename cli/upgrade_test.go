@@ -24,11 +24,13 @@ func upgraded(t *testing.T, change func(m *machines, restarts string), args ...s
 		}
 		h.members[1].Program.NewerTarget, h.members[3].Raft = "new", "follower"
 		change(h.machines, "")
-		for _, m := range h.members {
-			if m.Raft == "voter" {
-				h.Gossip.Set(m.HostID, m.Status)
+		h.locked(func() {
+			for _, m := range h.members {
+				if m.Raft == "voter" {
+					h.Gossip.Set(m.HostID, m.Status)
+				}
 			}
-		}
+		})
 		h.restart = func(i int, target bool) {
 			if m := &h.members[i]; target {
 				m.Program.NewerTarget = ""

@@ -12,6 +12,8 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/test/browser"
 )
 
@@ -61,6 +63,7 @@ func TestTheOperatorsOverviewSuitsEverybody(t *testing.T) {
 	s.invitation(api.RoleManager)
 	s.changeHost(1, twoGPUs)
 	s.busyProject()
+	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "physics"}})
 	for day, workers := range []int{12, 30, 45, 20} {
 		spec := controltest.Spec(fmt.Sprint("run-", day), workers)
 		spec.Project, spec.Slot = "physics", api.Slot{Start: time.Now().AddDate(0, 0, day+1).UTC().Format(time.RFC3339), For: "10h"}

@@ -117,26 +117,34 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 			return err
 		}
 	}
-	var done []upgradeStep
-	switch {
-	case isEarlier && from != version.Previous:
-		if done = jointSteps(a, hosts, from); !dryRun {
-			hosts, err = awaitJointRestart(ctx, a, c, done, timeout)
+	isJoint := isEarlier && from != version.Previous
+	var steps []upgradeStep
+	if isJoint {
+		steps = jointSteps(a, hosts, from)
+	}
+	if dryRun {
+		if !isJoint {
+			steps = upgradeSteps(hosts, targets)
 		}
-	case dryRun:
-		done = upgradeSteps(hosts, targets)
+		if len(steps) == 0 {
+			upgradeNotes(a, hosts, 0, targets)
+		}
+		return showUpgrade(a, steps)
 	}
-	if err == nil && !dryRun {
-		hosts, done, err = restartInTurn(ctx, a, c, hosts, done, targets, timeout)
+	if isJoint {
+		if hosts, err = awaitJointRestart(ctx, a, c, steps, timeout); err != nil {
+			return err
+		}
 	}
-	if err != nil {
+	if hosts, steps, err = restartInTurn(ctx, a, c, hosts, steps, targets, timeout); err != nil {
 		return err
 	}
-	if !dryRun || len(done) == 0 {
-		upgradeNotes(a, hosts, len(done), targets)
-	}
-	if err := showUpgrade(a, done); err != nil || dryRun || !isEarlier || len(done) == 0 {
+	upgradeNotes(a, hosts, len(steps), targets)
+	if err := showUpgrade(a, steps); err != nil {
 		return err
+	}
+	if !isEarlier || len(steps) == 0 {
+		return nil
 	}
 	return stepsLeft(ctx, a, c, hosts, from)
 }

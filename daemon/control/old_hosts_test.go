@@ -49,17 +49,18 @@ func TestLeaderOfAnOldSiteWritesNothingBeforeTheRaise(t *testing.T) {
 				t.Fatalf("the leader has written %d entries beside an old host", r.FSM.Index()-before)
 			}
 
-			var first []byte
+			firstEntry := make(chan []byte, 1)
 			r.Applier.SetHook(func(entry []byte) error {
-				if first == nil {
-					first = entry
+				select {
+				case firstEntry <- entry:
+				default:
 				}
 				return nil
 			})
 			r.Gossip.SetReads(controltest.HostID(2), fsm.FormatReads)
 			time.Sleep(5 * time.Second)
 			raise, _ := fsm.Encode(fsm.FormatRaise{}, time.Now())
-			if !strings.HasPrefix(string(first), string(raise[:3])) {
+			if first := <-firstEntry; !strings.HasPrefix(string(first), string(raise[:3])) {
 				t.Errorf("the first entry is %q, want the raise to this program's format", first)
 			}
 			if got := r.Control.Policy(); got != api.DefaultPolicy() {

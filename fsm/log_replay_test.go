@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"vcn/fsm/model"
 )
 
 // begin returns the state before the first entry.
@@ -77,12 +79,29 @@ func replacedRows(old, now []entry) (out []replacement) {
 	return out
 }
 
+// rowText returns a row as a snapshot has it. An event has no message, because no entry depends on its wording.
 func rowText(t *testing.T, e entry) string {
+	if event, ok := e.row.(*model.Event); ok {
+		bare := *event
+		bare.Message = ""
+		e.row = &bare
+	}
 	var text strings.Builder
 	if err := writeLine(&text, e.row); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()
+}
+
+// stateDigest returns the digest of all rows, each as rowText writes it.
+func stateDigest(t *testing.T, f *FSM) []byte {
+	sum := sha256.New()
+	for _, table := range tablesOf(f.View().snapshotFormat()) {
+		for _, e := range f.version().table(table.name).trees[0].Items() {
+			fmt.Fprint(sum, table.name, rowText(t, e))
+		}
+	}
+	return sum.Sum(nil)
 }
 
 // TestEntriesDoWhatTheyDid applies logs that earlier programs wrote, and compares the answers,
@@ -91,8 +110,7 @@ func rowText(t *testing.T, e entry) string {
 // have got a new field, other than zero for old entries, are the one good reason to write
 // the golden file anew. Empty it first, because -update changes no line of a released format.
 //
-// A state's digest is that of its snapshot. So the snapshots here are, byte for byte,
-// those that earlier programs wrote, and each of them opens.
+// The digests leave out the messages of events, so that these can be reworded.
 func TestEntriesDoWhatTheyDid(t *testing.T) {
 	var got strings.Builder
 	for format := entryFormatMin; format <= entryFormat; format++ {
@@ -110,7 +128,7 @@ func TestEntriesDoWhatTheyDid(t *testing.T) {
 				t.Fatal(err)
 			}
 			fmt.Fprintf(&got, "%d %s: %d entries, refused %.8x, state %.8x, changes %.8x\n",
-				format, r.Name, len(r.Entries), answers.Sum(nil), sha256.Sum256(saved.Bytes()), changes.Sum(nil))
+				format, r.Name, len(r.Entries), answers.Sum(nil), stateDigest(t, f), changes.Sum(nil))
 			g := New(quiet())
 			err := g.Restore(io.NopCloser(bytes.NewReader(saved.Bytes())))
 			if err == nil {

@@ -188,22 +188,3 @@ func WallTime(wall time.Time, zone *time.Location) (time.Time, bool) {
 	at, _, _, ok := inZone(time.Date(y, m, d, wall.Hour(), wall.Minute(), wall.Second(), 0, time.UTC), zone)
 	return at, ok
 }
-
-// timesInText matches the times in texts of the hosts. They are in UTC or in the slot's zone.
-var timesInText = lazyregexp.New(`\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)`)
-
-// ReplaceTimes writes each time in a text of the hosts as the reader wants it. write also
-// gets the layout that the text has it in.
-func ReplaceTimes(text string, write func(t time.Time, layout string) string) string {
-	return timesInText.ReplaceAllStringFunc(text, func(s string) string {
-		layout := "2006-01-02T15:04Z07:00"
-		if s[len("2006-01-02T15:04")] == ':' {
-			layout = time.RFC3339
-		}
-		t, err := time.Parse(layout, s)
-		if err != nil {
-			return s
-		}
-		return write(t, layout)
-	})
-}

@@ -222,7 +222,8 @@ type Event struct {
 	Cluster     string    `json:"cluster,omitempty" doc:"name of the reservation, as long as the hosts keep it"`
 	Host        string    `json:"host,omitempty"`
 	Kind        string    `json:"kind" doc:"dotted word, such as reservation.ready"`
-	Message     string    `json:"message"`
+	Message     string    `json:"message" doc:"for people; it may be reworded"`
+	Parts       Text      `json:"parts,omitempty" doc:"message in typed parts, for programs that format times and sizes themselves"`
 }
 
 // Host is a physical machine as the API shows it.

@@ -86,7 +86,7 @@ func TestWhatReleasesStoredOfPeopleIsErasedAfterTheUpgrade(t *testing.T) {
 			t.Errorf("%s: %v", file, err)
 		}
 		if events := v.Events(0, 1, ""); len(events) > 0 && events[0].Index <= old.Index() {
-			t.Errorf("%s keeps the event %q", file, events[0].Message)
+			t.Errorf("%s keeps the event %q", file, events[0].Message())
 		}
 		for m := range scan(old.reader, tabMembers, "id", "") {
 			if _, had := old.Person(m.Person); had != exists(scan(v.reader, tabPeople, "id", key(m.Person))) {

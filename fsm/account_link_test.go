@@ -148,8 +148,8 @@ func TestOnlyReplacingChangesALinkOrBringsARevokedOneBack(t *testing.T) {
 		t.Errorf("replaced: the old link works: %t; ben has %+v", ok, w.link("ben"))
 	}
 	for _, e := range w.f.View().Events(0, 1000, "") {
-		if strings.Contains(e.Message, anna.Code) {
-			t.Errorf("an event has a code: %s", e.Message)
+		if strings.Contains(e.Message(), anna.Code) {
+			t.Errorf("an event has a code: %s", e.Message())
 		}
 	}
 }

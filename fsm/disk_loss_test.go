@@ -13,8 +13,8 @@ import (
 // losses returns the texts of the events that say "lost", without those of a degraded cluster.
 func (w *world) losses() (texts []string) {
 	for _, e := range w.f.View().Events(0, 10000, "") {
-		if (e.Kind == "node.disk_lost" || e.Kind == "volume.lost") && strings.Contains(e.Message, " is lost") {
-			texts = append(texts, strings.SplitN(e.Message, " is lost", 2)[0])
+		if (e.Kind == "node.disk_lost" || e.Kind == "volume.lost") && strings.Contains(e.Message(), " is lost") {
+			texts = append(texts, strings.SplitN(e.Message(), " is lost", 2)[0])
 		}
 	}
 	slices.Sort(texts)

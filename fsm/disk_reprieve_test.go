@@ -22,7 +22,7 @@ func (w *world) outage(d time.Duration) time.Time {
 func (w *world) wantEvent(kind, text string) {
 	w.t.Helper()
 	last := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == kind })
-	if len(last) == 0 || !strings.Contains(last[0].Message, text) {
+	if len(last) == 0 || !strings.Contains(last[0].Message(), text) {
 		w.t.Fatalf("the last event %s is %+v, want %q in it", kind, last, text)
 	}
 }

@@ -107,7 +107,7 @@ func TestEventSaysWhenACopyMayNotBeOfAFrozenFileSystem(t *testing.T) {
 			w.work(1, "a")
 			w.pass(time.Minute) // the file system need not be frozen while a backup is saved
 			done("b", model.KindBackup, "d2", "")
-			got := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == c.event })[0].Message
+			got := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == c.event })[0].Message()
 			if !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "power cut") {
 				t.Errorf("the event says %q, want %q", got, c.want)
 			}

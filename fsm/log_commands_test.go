@@ -415,7 +415,7 @@ func TestEventsSayWhoMadeATokenAndWhatOfThePolicyChanged(t *testing.T) {
 	var got []string
 	events := w.f.View().Events(0, 1000, "")
 	for _, e := range events[len(events)-3:] {
-		got = append(got, e.Kind+": "+e.Message)
+		got = append(got, e.Kind+": "+e.Message())
 	}
 	want := []string{
 		"token.created: project token t1 of project studio (farm) is valid until " + w.now.Add(time.Hour).Format(time.RFC3339) + ", made by an operator",

@@ -17,7 +17,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
+	"vcn/fsm/testdata/recorder/pinned"
 )
 
 // begin returns the state before the first entry.
@@ -81,9 +83,9 @@ func replacedRows(old, now []entry) (out []replacement) {
 
 // rowText returns a row as a snapshot has it. An event has no message, because no entry depends on its wording.
 func rowText(t *testing.T, e entry) string {
-	if event, ok := e.row.(*model.Event); ok {
-		bare := *event
-		bare.Message = ""
+	if row, ok := e.row.(*model.Event); ok {
+		bare := *row
+		bare.StoredText, bare.Data = "", event.Data{}
 		e.row = &bare
 	}
 	var text strings.Builder
@@ -91,17 +93,6 @@ func rowText(t *testing.T, e entry) string {
 		t.Fatal(err)
 	}
 	return text.String()
-}
-
-// stateDigest returns the digest of all rows, each as rowText writes it.
-func stateDigest(t *testing.T, f *FSM) []byte {
-	sum := sha256.New()
-	for _, table := range tablesOf(f.View().snapshotFormat()) {
-		for _, e := range f.version().table(table.name).trees[0].Items() {
-			fmt.Fprint(sum, table.name, rowText(t, e))
-		}
-	}
-	return sum.Sum(nil)
 }
 
 // TestEntriesDoWhatTheyDid applies logs that earlier programs wrote, and compares the answers,
@@ -127,10 +118,14 @@ func TestEntriesDoWhatTheyDid(t *testing.T) {
 			if err := f.View().WriteSnapshot(&saved); err != nil {
 				t.Fatal(err)
 			}
+			state, err := pinned.StateDigest(saved.Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
 			fmt.Fprintf(&got, "%d %s: %d entries, refused %.8x, state %.8x, changes %.8x\n",
-				format, r.Name, len(r.Entries), answers.Sum(nil), stateDigest(t, f), changes.Sum(nil))
+				format, r.Name, len(r.Entries), answers.Sum(nil), state, changes.Sum(nil))
 			g := New(quiet())
-			err := g.Restore(io.NopCloser(bytes.NewReader(saved.Bytes())))
+			err = g.Restore(io.NopCloser(bytes.NewReader(saved.Bytes())))
 			if err == nil {
 				err = g.View().WriteSnapshot(&again)
 			}

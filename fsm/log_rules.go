@@ -151,7 +151,7 @@ const (
 	restoreMigrations     // a restore runs the same migrations as an upgrade, and the format can be raised during a recovery
 	onePolicy             // an upgraded site gets the default policy wherever its operator has chosen nothing
 	ProviderLapses        // the roles of invited people lapse only if the policy says so
-	EventFacts            // an event records who asked for it, and whose data volume it is about
+	EventFacts            // an event is stored as data, and records who asked for it and whose data volume it is about
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

@@ -55,7 +55,7 @@ func (w *world) configIs(want string) {
 func (w *world) told(kind string) (texts []string) {
 	for _, e := range w.f.View().Events(0, 1000, "r1") {
 		if e.Kind == kind {
-			texts = append(texts, e.Message)
+			texts = append(texts, e.Message())
 		}
 	}
 	return texts

@@ -98,14 +98,14 @@ func dropsHint(r *model.Reservation) string {
 }
 
 // MessageWithDrops returns the message of an event for the cluster's owner. It names all that the event says will be dropped.
-func MessageWithDrops(r *model.Reservation, e model.Event) string {
-	text := e.Message
+func MessageWithDrops(r *model.Reservation, e model.Event) api.Text {
+	text := e.Text()
 	for _, d := range r.Patching.Drops {
 		drop := api.PatchDrop{Nodes: model.NodeNames(d.Nodes), Items: d.Items, More: d.More, Unknown: d.Unknown}
 		ofRestart := e.Kind == EventPatchAnnounced && restartsWith(&d, &r.Patching.Restart)
 		ofEvent := e.Kind == EventPatchDrops && d.Told.Equal(e.Time)
 		if ofRestart || ofEvent {
-			text += "\n\n" + strings.Join(drop.Lines(r.Name), "\n")
+			text = api.Textf("%s\n\n%s", text, strings.Join(drop.Lines(r.Name), "\n"))
 		}
 	}
 	return text

@@ -54,7 +54,7 @@ func (t *tx) rekeyEarlierRemovals() {
 	gone := removals{}
 	for e := range scan(t.reader, tabEvents, "id", "") {
 		if e.Kind == eventProjectRemoved {
-			name := strings.Fields(e.Message)[1]
+			name := strings.Fields(e.StoredText)[1]
 			gone[name] = append(gone[name], removal{t.freeName(name, e.Time), e.Time})
 		}
 	}

@@ -82,7 +82,7 @@ func TestEachProjectOfANameHasItsOwnHistory(t *testing.T) {
 		}
 		for _, e := range v.Events(0, 1000, "") {
 			if e.Project == "studio" && e.Time.Before(v.ProjectSince("studio")) {
-				t.Errorf("format %d: the last project has the event %q", format, e.Message)
+				t.Errorf("format %d: the last project has the event %q", format, e.Message())
 			}
 		}
 		if w.loggedIn("ana") || w.loggedIn("ben") || !w.loggedIn("cem") {

@@ -50,7 +50,7 @@ func TestNothingReachesClockRandomnessEnvironmentOrNetwork(t *testing.T) {
 		}
 	}
 	for pkg := range done {
-		if !slices.Contains([]string{"vcn/fsm", "vcn/fsm/model", "vcn/api", "vcn/api/sitepolicy"}, pkg) && !strings.HasPrefix(pkg, "vcn/internal/") {
+		if !slices.Contains([]string{"vcn/fsm", "vcn/fsm/model", "vcn/api", "vcn/api/event", "vcn/api/sitepolicy"}, pkg) && !strings.HasPrefix(pkg, "vcn/internal/") {
 			t.Errorf("fsm reaches %s: it may import api and internal leaves", pkg)
 		}
 	}

@@ -105,7 +105,7 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.keepImports()
 	t.settleAll()
 	for _, e := range m.Events {
-		t.addEvent(model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}, "%s", clip(e.Message))
+		t.addEvent(model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}, "%s", clip(e.StoredText))
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func TestLargeMergeComesInPartsAndCanBeginAgain(t *testing.T) {
 	w := inRecovery(t)
 	m := w.unchanged()
 	m.DataVolumes[0].Name = "renamed"
-	m.Events = []model.Event{{Kind: "long", Message: strings.Repeat("x", 2*mergePartBytes)}}
+	m.Events = []model.Event{{Kind: "long", StoredText: strings.Repeat("x", 2*mergePartBytes)}}
 	parts := w.mergeCommands(m)
 	w.must(parts[0])
 	w.refusedWith(ErrState, parts[2])

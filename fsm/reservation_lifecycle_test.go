@@ -223,7 +223,7 @@ func TestWhatIsWrongWithAVolumeIsAnEventOnce(t *testing.T) {
 	volumes := map[string]int{}
 	for _, e := range w.f.View().Events(0, 1000, "") {
 		if e.Kind == "volume.damaged" {
-			volumes[e.Message]++
+			volumes[e.Message()]++
 		}
 	}
 	if len(volumes) != len(w.f.View().AssignmentFor("a").Volumes) {

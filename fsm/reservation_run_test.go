@@ -46,7 +46,7 @@ func TestVolumeThatOnlyHasTheNameOfARunsVolumeHasNoResults(t *testing.T) {
 	w.pass(day)
 	w.wantEvent("volume.expires_soon", "data volume course")
 	last := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == "volume.expires_soon" })
-	if strings.Contains(last[0].Message, "render") {
-		t.Errorf("the warning is %q", last[0].Message)
+	if strings.Contains(last[0].Message(), "render") {
+		t.Errorf("the warning is %q", last[0].Message())
 	}
 }

@@ -108,7 +108,7 @@ func (r reader) upgradedPolicy() (api.Policy, []sitepolicy.Change) {
 	var history []string
 	for e := range scan(r, tabEvents, "id", "") {
 		if e.Kind == sitepolicy.EventKind {
-			history = append(history, e.Message)
+			history = append(history, e.StoredText)
 		}
 	}
 	m, _ := get(r, tabMeta, theOne)

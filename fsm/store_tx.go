@@ -204,20 +204,8 @@ func (t *tx) eventOf(project, reservation, host, kind, format string, args ...an
 
 // addEvent gives an event its place and its message, and records it.
 func (t *tx) addEvent(e model.Event, format string, args ...any) {
-	e.Index, e.Sub, e.Time, e.Message = t.index, t.sub, t.now, fmt.Sprintf(format, args...)
-	if e.By = t.requester; !t.has(EventFacts) {
-		e.By, e.Volume = "", model.EventVolume{}
-	}
-	t.put(tabEvents, &e)
-	t.sub++
-	t.state.Events++
-	for t.state.Events > t.eventsMax {
-		for e := range from[model.Event](t.reader, tabEvents, "id", key(uint64(0))) {
-			t.del(tabEvents, e)
-			break
-		}
-		t.state.Events--
-	}
+	e.StoredText = fmt.Sprintf(format, args...)
+	t.storeEvent(e)
 }
 
 // clip bounds a text from outside. What is not UTF-8, or is cut to pieces here,

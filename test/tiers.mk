@@ -70,7 +70,7 @@ list-stories:
 	@printf '%s\n' $(STORIES) $(call tests-of,$(SCENARIO_FILES))
 
 update: unit-deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
-	$(TEST) -count=1 $(TAGS)programs ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update
+	$(TEST) -count=1 $(TAGS)programs ./api/event ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update
 
 test-runner:
 	@$(GO) build -o build/vcn-batch ./test/batch

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // UnknownZone is the reader's where TZ names one that nobody knows. Times are shown
@@ -58,11 +59,13 @@ func posixZone(rule string) (*time.Location, bool) {
 	return zone, name != noRule
 }
 
-// InReaderZone rewrites the times in a text of the hosts in the reader's zone, the zone of
-// all other times on the screen.
-func (a *App) InReaderZone(text string) string {
-	return api.ReplaceTimes(text, func(t time.Time, form string) string { return t.In(a.Zone).Format(form) })
+// Reader returns the reader who formats messages for the command line, in the zone of all other times on the screen.
+func (a *App) Reader() wording.Reader {
+	return wording.Reader{Medium: wording.CommandLine, Zone: a.Zone}
 }
+
+// InReaderZone formats a message that exists only as a string.
+func (a *App) InReaderZone(text string) string { return a.Reader().Stored(text) }
 
 // ZoneName is the IANA name of the reader's zone; empty if it has none.
 func (a *App) ZoneName() string {

@@ -112,7 +112,7 @@ func streamEvents(a *app.App, items []api.Event) {
 func eventLines(a *app.App, items []api.Event) {
 	for _, e := range items {
 		about := strings.TrimSpace(e.Reservation + " " + e.Host)
-		line := fmt.Sprintf("%s  %-24s  %s%s", e.Time.In(a.Zone).Format("2006-01-02T15:04:05Z07:00"), e.Kind, a.InReaderZone(e.Message), bracket(about))
+		line := fmt.Sprintf("%s  %-24s  %s%s", e.Time.In(a.Zone).Format("2006-01-02T15:04:05Z07:00"), e.Kind, a.Reader().Event(e), bracket(about))
 		fmt.Fprintln(a.Stdout, app.OneLine(line))
 	}
 }

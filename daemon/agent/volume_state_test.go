@@ -76,7 +76,7 @@ func TestDataVolumeGoesFromClusterToCluster(t *testing.T) {
 		}
 		for _, e := range s.FSM.View().Events(0, 1000, "") {
 			if e.Kind == "volume.damaged" || e.Kind == "volume.failed" {
-				t.Errorf("nothing was wrong with it, and an event says: %s", e.Message)
+				t.Errorf("nothing was wrong with it, and an event says: %s", e.Message())
 			}
 		}
 		if err := s.Control.DeleteVolume(ctx, who, d.ID); err != nil {

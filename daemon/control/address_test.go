@@ -121,7 +121,7 @@ func TestResumedClusterHasItsAddressUnlessThePoolRanOut(t *testing.T) {
 		}
 		told := 0
 		for _, e := range s.FSM.View().Events(0, 1000, lab) {
-			if e.Kind == "reservation.address_changed" && strings.Contains(e.Message, had) {
+			if e.Kind == "reservation.address_changed" && strings.Contains(e.Message(), had) {
 				told++
 			}
 		}

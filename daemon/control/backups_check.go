@@ -110,7 +110,7 @@ func (c *Control) operatorMessages(v *fsm.View, e model.Event) (out []Telling) {
 		return nil
 	}
 	for i, to := range c.operatorAddresses(v) {
-		out = append(out, Telling{ID: fmt.Sprintf("%s-%d", messageID(e), i), Kind: e.Kind, Time: e.Time, Text: e.Message + "\n\n" + advice, Mail: to})
+		out = append(out, Telling{ID: fmt.Sprintf("%s-%d", messageID(e), i), Kind: e.Kind, Time: e.Time, Text: mailText(e.Text(), "") + "\n\n" + advice, Mail: to})
 	}
 	return out
 }

@@ -94,7 +94,7 @@ func TestALastingFailureIsToldAtOnceAndNotTriedAgain(t *testing.T) {
 			t.Errorf("the one that was being provisioned is to be %q: %s", got.Outcome, got.Message)
 		}
 		told := slices.ContainsFunc(r.FSM.View().Events(0, 100, later.ID), func(e model.Event) bool {
-			return e.Kind == "reservation.image_failed" && strings.Contains(e.Message, typo)
+			return e.Kind == "reservation.image_failed" && strings.Contains(e.Message(), typo)
 		})
 		if got := booked(t, r, later.ID); got.State != api.StateBooked || !told {
 			t.Errorf("the one that has not begun is %s; told: %t", got.State, told)

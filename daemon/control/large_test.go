@@ -31,7 +31,7 @@ func passes(d time.Duration) {
 
 func eventsOf(r *controltest.Rig, kind string) (texts []string) {
 	for _, e := range r.FSM.View().LastEvents(1000, func(e *model.Event) bool { return strings.HasPrefix(e.Kind, kind) }) {
-		texts = append(texts, e.Message)
+		texts = append(texts, e.Message())
 	}
 	return texts
 }

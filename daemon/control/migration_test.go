@@ -99,8 +99,8 @@ func (s *migrationSite) wantRestarts(want int) {
 	s.t.Helper()
 	var stops []string
 	for _, e := range s.FSM.View().Events(0, 1000, s.id) {
-		if strings.Contains(e.Message, "is stopped to start on another host") {
-			stops = append(stops, e.Message)
+		if strings.Contains(e.Message(), "is stopped to start on another host") {
+			stops = append(stops, e.Message())
 		}
 	}
 	if len(stops) != want {
@@ -207,7 +207,7 @@ func TestEachPauseOfAMigrationIsOneEventOfTheCluster(t *testing.T) {
 		var told []string
 		for _, e := range r.FSM.View().Events(0, 1000, id) {
 			if e.Kind == "node.migration.paused" {
-				told = append(told, e.Message)
+				told = append(told, e.Message())
 			}
 		}
 		if len(told) != 2 || !strings.Contains(told[1], "paused frontend for 40s from midnight") {

@@ -91,8 +91,8 @@ func TestFrontendRestartsForAKernelAtTheAnnouncedQuietHour(t *testing.T) {
 		}
 		s.wantMails("announced", 1, "frontend,login-0", "package htop", "--packages", "--keep-paths", "vcnctl patch lab --at")
 		for _, e := range s.FSM.View().Events(0, 1000, s.ids["lab"]) {
-			if strings.Contains(e.Message, "htop") {
-				t.Errorf("viewers read: %s", e.Message)
+			if strings.Contains(e.Message(), "htop") {
+				t.Errorf("viewers read: %s", e.Message())
 			}
 		}
 		notices := func() []model.NoticeWork {

@@ -7,7 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/notice"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -16,7 +19,8 @@ import (
 // notify names.
 func (c *Control) messagesOf(v *fsm.View, events []model.Event, oldest time.Time) []Telling {
 	var b outbox
-	for _, e := range joinLosses(events) {
+	for _, group := range groupLosses(events) {
+		e := group[0]
 		if m, ok := c.lapseMessage(v, e); ok {
 			b.all = append(b.all, m)
 		}
@@ -26,6 +30,7 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event, oldest time.Time
 			continue
 		}
 		n := notice.Of(v, e)
+		n.Joined = group[1:]
 		b.addSubscribers(n)
 		if !e.Time.Before(oldest) {
 			b.addPeople(n)
@@ -67,18 +72,24 @@ func causeOf(n *notice.Notice, address string) mailCause {
 // occurrences of a series share their mails.
 func (b *outbox) addSubscribers(n *notice.Notice) {
 	to, m := n.Subscribed(), messageAbout(n)
-	m.Text, m.Webhook, m.Mail = n.Text(), to.Webhook, to.Mail
-	if to.Mail != "" {
-		cause := causeOf(n, to.Mail)
-		if n.Cluster.Series != "" && b.join(cause, n, m.Text) {
-			m.Mail = ""
-		} else {
-			b.open(cause, n)
-		}
+	if to.Webhook != "" {
+		call := m
+		call.Webhook, call.Text = to.Webhook, n.Text().String()
+		b.all, m.ID = append(b.all, call), m.ID+"-"+shortHash(to.Mail)
 	}
-	if m.Mail != "" || m.Webhook != "" {
+	if to.Mail == "" {
+		return
+	}
+	m.Mail, m.Text = to.Mail, mailText(n.Text(), m.Zone)
+	if cause := causeOf(n, to.Mail); n.Cluster.Series == "" || !b.join(cause, n, m.Text) {
+		b.open(cause, n)
 		b.all = append(b.all, m)
 	}
+}
+
+// mailText formats a text for a mail. Its times are in the cluster's zone, or else in UTC.
+func mailText(t api.Text, zone string) string {
+	return wording.Reader{Medium: wording.Mail, Zone: plan.Zone(zone)}.Format(t)
 }
 
 // addPeople adds the mails for those who are told without any setting. Nobody gets two texts about one event.
@@ -97,7 +108,7 @@ func (b *outbox) addPeople(n *notice.Notice) {
 	}
 	about := messageAbout(n)
 	for _, p := range n.People() {
-		add(about, notice.Address(&p), n.TextFor(&p))
+		add(about, notice.Address(&p), mailText(n.TextFor(&p), about.Zone))
 	}
 	students, text := n.ToStudents()
 	for _, address := range students {
@@ -120,12 +131,6 @@ func (b *outbox) join(cause mailCause, n *notice.Notice, text string) bool {
 		return false
 	}
 	m := &b.all[j.at]
-	if m.Webhook != "" { // a webhook gets each event unchanged
-		mail := *m
-		mail.ID, mail.Webhook, m.Mail = m.ID+"-"+shortHash(m.Mail), "", ""
-		j.at, b.all = len(b.all), append(b.all, mail)
-		m = &b.all[j.at]
-	}
 	j.clusters[n.Reservation] = true
 	had := strings.Split(m.Text, "\n")
 	for line := range strings.SplitSeq(text, "\n") {
@@ -153,7 +158,7 @@ func messageAbout(n *notice.Notice) Telling {
 	m := Telling{ID: messageID(n.Event), Kind: n.Kind, Time: n.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(n.ProjectID()),
 		State: string(r.State), Start: r.Start, End: r.End, Zone: r.Zone}
 	if n.IsReminder() {
-		m.ID = fmt.Sprintf("reminder-%d-%s", n.Time.Unix(), shortHash(m.Project+m.Reservation+n.Message))
+		m.ID = fmt.Sprintf("reminder-%d-%s", n.Time.Unix(), shortHash(m.Project+m.Reservation+n.Kind+string(n.Data.Args)+n.StoredText))
 	}
 	return m
 }
@@ -163,17 +168,17 @@ func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Su
 // shortHash returns a part of a message's id that is the same under each leader.
 func shortHash(s string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(s))) }
 
-// joinLosses makes one event of those about the disks that a cluster has lost together, and one of those about
-// the nodes that a host has cut off together. There may be hundreds.
-func joinLosses(page []model.Event) (out []model.Event) {
+// groupLosses groups the events about the disks that a cluster has lost together, and those about the nodes that a host
+// has cut off together. There may be hundreds. Each other event is a group of its own.
+func groupLosses(page []model.Event) (groups [][]model.Event) {
 	for _, e := range page {
-		if n := len(out) - 1; n >= 0 && sameLoss(out[n], e) {
-			out[n].Message += "\n" + e.Message
-			continue
+		if last := len(groups) - 1; last >= 0 && sameLoss(groups[last][0], e) {
+			groups[last] = append(groups[last], e)
+		} else {
+			groups = append(groups, []model.Event{e})
 		}
-		out = append(out, e)
 	}
-	return out
+	return groups
 }
 
 func sameLoss(a, b model.Event) bool {

@@ -117,7 +117,7 @@ func TestOwnerIsToldBeforeAndAfterHerDataIsDeleted(t *testing.T) {
 
 		var listed []string
 		for _, e := range notice.ForPerson(s.FSM.View(), s.ana.Person, lab.End.Add(oneDay/2), time.Now()) {
-			listed = append(listed, e.Message)
+			listed = append(listed, e.Text.String())
 		}
 		if !slices.Equal(listed, []string{mails[0].Text, mails[1].Text}) {
 			t.Errorf("her notices differ from her mails: %q", listed)

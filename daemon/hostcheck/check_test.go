@@ -281,7 +281,7 @@ func TestANewClustersNetworkIsProbedBetweenItsHostsUntilItPasses(t *testing.T) {
 		s.Hosts["h2"].Blocked.Store(int64(r.VLAN))
 		time.Sleep(time.Minute)
 		v, want := s.State.View(), fmt.Sprintf("VXLAN %d does not pass between h0 and h2", r.VLAN)
-		events := v.LastEvents(9, func(e *model.Event) bool { return strings.Contains(e.Message, want) })
+		events := v.LastEvents(9, func(e *model.Event) bool { return strings.Contains(e.Message(), want) })
 		if f := s.NetworkFaults(); len(f) != 1 || !strings.Contains(f[0].Problem, want) || len(events) != 1 {
 			t.Errorf("findings %+v, events %+v", f, events)
 		}

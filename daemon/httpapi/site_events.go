@@ -102,16 +102,19 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
 			(in.Host == "" || show.HostName(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
 	}
-	var rows []model.Event
+	items := []api.Event{}
 	if in.Notices {
 		now := present.Now(v)
-		rows = notice.ForPerson(v, callerOf(ctx).Person, now.Add(-noticeLife), now)
-		rows = slices.DeleteFunc(rows, func(e model.Event) bool { return !matches(&e) })
-		rows = rows[max(len(rows)-in.Last, 0):]
+		for _, n := range notice.ForPerson(v, callerOf(ctx).Person, now.Add(-noticeLife), now) {
+			if matches(&n.Event) {
+				items = append(items, show.Event(n.Event, n.Text))
+			}
+		}
+		items = items[max(len(items)-in.Last, 0):]
 	} else {
-		rows = v.LastEvents(in.Last, matches)
+		items = show.Events(v.LastEvents(in.Last, matches))
 	}
-	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: show.Events(rows), Index: v.Index()}}, nil
+	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: items, Index: v.Index()}}, nil
 }
 
 // aboutPeople begins the kinds of the events that are about people.

@@ -17,7 +17,9 @@ type Notice struct {
 	model.Event
 	// Cluster is the event's reservation. It is zero if there is none.
 	Cluster model.Reservation
-	v       *fsm.View
+	// Joined are further events of the same kind and cause. They share this notice.
+	Joined []model.Event
+	v      *fsm.View
 }
 
 // Of returns the notice of an event or a reminder.
@@ -26,9 +28,14 @@ func Of(v *fsm.View, e model.Event) *Notice {
 	return &Notice{Event: e, Cluster: r, v: v}
 }
 
-// ForPerson returns the events and reminders of a period of which a person is told, oldest first. Their messages are
-// those of the mails.
-func ForPerson(v *fsm.View, person string, from, to time.Time) (out []model.Event) {
+// Personal is an event or a reminder, with the text of a person's mail about it.
+type Personal struct {
+	model.Event
+	Text api.Text
+}
+
+// ForPerson returns the events and reminders of a period of which a person is told, oldest first.
+func ForPerson(v *fsm.View, person string, from, to time.Time) (out []Personal) {
 	p, ok := v.Person(person)
 	if !ok {
 		return nil
@@ -44,13 +51,12 @@ func ForPerson(v *fsm.View, person string, from, to time.Time) (out []model.Even
 			continue
 		}
 		if slices.ContainsFunc(n.People(), func(q model.Person) bool { return q.ID == person }) {
-			e.Message = n.TextFor(&p)
-			out = append(out, e)
+			out = append(out, Personal{e, n.TextFor(&p)})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b model.Event) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(out, func(a, b Personal) int { return a.Time.Compare(b.Time) })
 	// The state has one event about a volume for each cluster that subscribes to it.
-	return slices.CompactFunc(out, func(a, b model.Event) bool { return a.Index == b.Index && a.Message == b.Message })
+	return slices.CompactFunc(out, func(a, b Personal) bool { return a.Index == b.Index && slices.Equal(a.Text, b.Text) })
 }
 
 // ProjectID returns the project that the event belongs to.

@@ -1,12 +1,12 @@
 package notice
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -57,30 +57,30 @@ func Reminders(v *fsm.View, from, to time.Time) (out []model.Event) {
 	}
 	for _, d := range v.DataVolumes("") {
 		if at, due := p.warning(d.Created, d.Expires, month); due && d.GoneIndex == 0 {
-			out = append(out, model.Event{Time: at, Project: d.Project, Reservation: d.Reservation, Kind: kindExpiresSoon, Volume: d.ForEvent(),
-				Message: fmt.Sprintf("data volume %s expires at %s. Then it is deleted with all its files. To keep it longer: vcnctl volume keep %[1]s --for 1y", d.Name, stamp(d.Expires))})
+			subject := model.Event{Time: at, Project: d.Project, Reservation: d.Reservation, Volume: d.ForEvent()}
+			out = append(out, subject.With(event.VolumeExpiryReminder{Volume: d.Name, Expires: d.Expires}))
 		}
 	}
 	return out
 }
 
 func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
-	add := func(at time.Time, kind, text string) {
-		out = append(out, model.Event{Time: at, Reservation: r.ID, Kind: kind, Message: text})
+	add := func(at time.Time, e event.Event) {
+		out = append(out, model.Event{Time: at, Reservation: r.ID}.With(e))
 	}
 	for _, c := range r.Conditions {
 		if at := lackAlarm(r, c.Since); c.Type == model.CondMissing && p.has(at) {
-			add(at, kindLacksResources, r.Name+": "+c.Message)
+			add(at, event.ShortageReminder{Cluster: r.Name, Missing: api.Stored(c.Message)})
 		}
 	}
 	switch {
 	case r.Running():
 		if at, due := p.warning(r.Start, r.End, month, week); due && hasDefaultWarnings(r) {
-			add(at, kindEndsSoon, fmt.Sprintf("%s ends at %s. Then %s. To extend it: vcnctl change %[1]s --extend 30d", r.Name, stamp(r.End), fate(r)))
+			add(at, event.ClusterEndReminder{Cluster: r.Name, End: r.End, Parks: model.Parks(r), Fate: r.Spec.Fate(false)})
 		}
 	case r.State == api.StateParked:
 		if at, due := p.warning(r.ParkedAt, r.ParkedUntil, month, week, day); due {
-			add(at, kindParkingEnds, fmt.Sprintf("%s stays parked until %s. Then its disks are deleted. To keep them, resume it or run: vcnctl change %[1]s --park-for LENGTH", r.Name, stamp(r.ParkedUntil)))
+			add(at, event.ParkingEndReminder{Cluster: r.Name, Until: r.ParkedUntil})
 		}
 	}
 	return out
@@ -98,13 +98,6 @@ func (p period) deletedHomes(v *fsm.View, r *model.Reservation) (out []model.Eve
 	return out
 }
 
-func fate(r *model.Reservation) string {
-	if model.Parks(r) {
-		return "it is parked, and its disks are kept"
-	}
-	return "it is released: " + r.Spec.Fate(false)
-}
-
 // lackAlarm returns when people are told that a booking has lacked resources since a time.
 func lackAlarm(r *model.Reservation, since time.Time) time.Time {
 	if r.Provision.Sub(since) < lackUrgent {
@@ -116,5 +109,3 @@ func lackAlarm(r *model.Reservation, since time.Time) time.Time {
 func hasDefaultWarnings(r *model.Reservation) bool {
 	return slices.Equal(r.Spec.Warnings(), api.Spec{}.Warnings())
 }
-
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -2,9 +2,10 @@ package notice
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
+	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -12,27 +13,37 @@ import (
 )
 
 // Text returns the message for the receivers that notify names. Its first line is the subject of a mail.
-func (n *Notice) Text() string {
+func (n *Notice) Text() api.Text {
 	if len(n.Changes) > 0 {
 		return n.changeText()
 	}
-	return fsm.MessageWithDrops(&n.Cluster, n.Event)
+	return n.withJoined(fsm.MessageWithDrops(&n.Cluster, n.Event))
+}
+
+// withJoined adds a line for each joined event.
+func (n *Notice) withJoined(text api.Text) api.Text {
+	lines := []api.Text{text}
+	for _, e := range n.Joined {
+		lines = append(lines, e.Text())
+	}
+	return api.JoinTexts("\n", lines...)
 }
 
 // TextFor returns the message for a person. It names no files of a cluster in which a private home restricts that person.
-func (n *Notice) TextFor(p *model.Person) string {
+func (n *Notice) TextFor(p *model.Person) api.Text {
 	_, restricted := homeguard.Restriction(n.v, caller.Caller{Person: p.ID}, &n.Cluster)
 	if restricted && len(n.Changes) == 0 {
-		return n.Message
+		return n.withJoined(n.Event.Text())
 	}
 	return n.Text()
 }
 
 // changeText says who has changed a reservation, and has one line for each change.
-func (n *Notice) changeText() string {
-	var fields, lines []string
+func (n *Notice) changeText() api.Text {
+	var fields []string
+	var lines []api.Text
 	for _, c := range n.Changes {
-		fields, lines = append(fields, c.Field), append(lines, changeLines(c)...)
+		fields, lines = append(fields, strings.ToLower(wording.FieldLabel(c.Field))), append(lines, changeLines(c)...)
 	}
 	by := ""
 	if p, ok := n.v.Person(n.By); ok {
@@ -40,7 +51,7 @@ func (n *Notice) changeText() string {
 	} else if n.By != "" {
 		by = " by token " + n.By
 	}
-	return fmt.Sprintf("%s was changed%s (%s).\n%s", n.Cluster.Name, by, strings.Join(fields, ", "), strings.Join(lines, "\n"))
+	return api.Textf("Cluster %s was changed%s (%s).\n%s", n.Cluster.Name, by, strings.Join(fields, ", "), api.JoinTexts("\n", lines...))
 }
 
 // accountLabels has the words for the two lists of a change of accounts.
@@ -50,16 +61,16 @@ var accountLabels = map[string]struct{ from, to string }{
 	model.FieldKeys:     {to: "Changed ssh keys"},
 }
 
-func changeLines(c model.FieldChange) (lines []string) {
+func changeLines(c model.FieldChange) (lines []api.Text) {
 	labels, aboutAccounts := accountLabels[c.Field]
 	if !aboutAccounts {
-		return []string{fmt.Sprintf("%s is now %s, and was %s.", c.Field, cmp.Or(c.To, "none"), cmp.Or(c.From, "none"))}
+		return []api.Text{api.Textf("%s: now %s, before %s.", wording.FieldLabel(c.Field), api.Stored(cmp.Or(c.To, "none")), api.Stored(cmp.Or(c.From, "none")))}
 	}
 	if c.To != "" {
-		lines = append(lines, labels.to+": "+c.To+".")
+		lines = append(lines, api.Textf("%s: %s.", labels.to, c.To))
 	}
 	if c.From != "" {
-		lines = append(lines, labels.from+": "+c.From+".")
+		lines = append(lines, api.Textf("%s: %s.", labels.from, c.From))
 	}
 	return lines
 }

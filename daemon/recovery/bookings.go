@@ -97,7 +97,7 @@ func (m *merger) warnOfLostChanges() {
 		if r.Series != "" {
 			what = "the dates of its series that have not begun"
 		}
-		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", Message: fmt.Sprintf(
+		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", StoredText: fmt.Sprintf(
 			"%s: the control state was restored. If you have changed or cancelled %s since %s, do that again", r.Name, what, utc(m.state.Gap().From))})
 	}
 }

@@ -78,7 +78,7 @@ func (m *merger) compareCluster(c *cluster) {
 		m.addDifference("cluster", r.Project, r.Name, found.or(mayDiffer), done.or(takeOver))
 	}
 	if len(done) > 0 {
-		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", Message: r.Name + ", after a restore of the control state: " + done.or("")})
+		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", StoredText: r.Name + ", after a restore of the control state: " + done.or("")})
 	}
 }
 
@@ -128,7 +128,7 @@ func (m *merger) compareVolume(v *volume) {
 	}
 	done := changes(v.notes)
 	if len(done) > 0 {
-		m.out.Events = append(m.out.Events, model.Event{Project: v.Project, Kind: "volume.recovered", Message: "data volume " + v.Name + ", after a restore of the control state: " + done.or("")})
+		m.out.Events = append(m.out.Events, model.Event{Project: v.Project, Kind: "volume.recovered", StoredText: "data volume " + v.Name + ", after a restore of the control state: " + done.or("")})
 	}
 	found.addIf(v.Filling, "it is a copy that is not whole")
 	done.addIf(v.Filling, "the copy is given up")
@@ -184,7 +184,7 @@ func (m *merger) describeTransfers(h *host) {
 		if v := m.volume(func(v *volume) bool { return v.ID == name }); v != nil {
 			project, name = v.Project, cmp.Or(m.state.DataName(&v.DataVolume), name)
 			m.out.Events = append(m.out.Events, model.Event{Project: project, Reservation: v.Reservation, Kind: "volume." + x.Kind + "_failed",
-				Message: "data volume " + name + ": its " + x.Kind + " is given up, because the control state was restored"})
+				StoredText: "data volume " + name + ": its " + x.Kind + " is given up, because the control state was restored"})
 		}
 		m.addDifference("disk", project, name, "its "+x.Kind+" is under way", "that is given up, and must be asked for again")
 	}

@@ -41,7 +41,7 @@ func LostBookings(state *fsm.View, m *model.Merge, commands []model.AuditedComma
 		}
 		if !settled[b.ID] && b.End.After(now) {
 			events = append(events, model.Event{Project: b.Project, Person: c.Entry.Person, Mail: b.Mail, Kind: fsm.EventBookingLost,
-				Message: lostBookingText(&b, c.Entry.Time)})
+				StoredText: lostBookingText(&b, c.Entry.Time)})
 		}
 	}
 	return events

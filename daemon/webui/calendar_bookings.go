@@ -64,7 +64,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 			b := booking{Title: cmp.Or(o.Name, "Offer"), Project: o.Project, Start: p.Start, End: p.End, Kind: "unsure", State: "offer",
 				Size: count(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
 			if o.Expires != nil {
-				b.State = "offer, held until " + clock(*o.Expires, v.Zone, v.Now)
+				b.State = "offer, held until " + wording.Clock(*o.Expires, v.Zone, v.Now)
 			}
 			out = append(out, b)
 		}
@@ -109,7 +109,7 @@ func bookingOf(r api.CalendarSlot, v *visit) booking {
 // slotText says from when to when, and names a day only once.
 func slotText(start, end time.Time, v *visit) string {
 	start, end = start.In(v.Zone), end.In(v.Zone)
-	from := clock(start, v.Zone, v.Now)
+	from := wording.Clock(start, v.Zone, v.Now)
 	if midnightOf(start).Equal(midnightOf(v.Now.In(v.Zone))) {
 		from = "today " + from
 	}
@@ -119,7 +119,7 @@ func slotText(start, end time.Time, v *visit) string {
 	case midnightOf(end).Equal(midnightOf(v.Now.In(v.Zone))):
 		return from + " to today " + end.Format("15:04")
 	}
-	return from + " to " + clock(end, v.Zone, v.Now)
+	return from + " to " + wording.Clock(end, v.Zone, v.Now)
 }
 
 // lanesOf gives each course a row. If there are too many, those that start next go first, and those that are over last.

@@ -163,11 +163,11 @@ func (c calendarView) open(t time.Time, v *visit) string {
 func (c calendarView) openTitle(t time.Time, v *visit) string {
 	switch {
 	case c.ZoomsTo != "":
-		return "Show the " + c.ZoomsTo + " from " + clock(t, v.Zone, v.Now)
+		return "Show the " + c.ZoomsTo + " from " + wording.Clock(t, v.Zone, v.Now)
 	case !t.After(v.Now):
 		return "Reserve from now on"
 	}
-	return "Reserve from " + clock(t, v.Zone, v.Now)
+	return "Reserve from " + wording.Clock(t, v.Zone, v.Now)
 }
 
 // table says the same in words: what each row has free between the marks.
@@ -180,7 +180,7 @@ func table(c calendarView, o api.Overview, name func(api.OverviewRow) string, v 
 		if !end.After(v.Now) {
 			continue
 		}
-		text := clock(from, v.Zone, v.Now)
+		text := wording.Clock(from, v.Zone, v.Now)
 		if !from.After(v.Now) && c.ZoomsTo == "" {
 			text = "now"
 		}

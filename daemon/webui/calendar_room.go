@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // questionFields say for which cluster the visitor wants room. They are fields of the booking form, which reads them.
@@ -249,7 +250,7 @@ func (p *roomPeriod) showFit(fit *roomFit, v *visit) {
 		return
 	}
 	start := fit.Start.In(v.Zone)
-	p.Figure, p.Note, p.URL, p.Title = start.Format("15:04"), "fits", fit.URL, "Reserve from "+clock(start, v.Zone, v.Now)
+	p.Figure, p.Note, p.URL, p.Title = start.Format("15:04"), "fits", fit.URL, "Reserve from "+wording.Clock(start, v.Zone, v.Now)
 	if p.isLong() {
 		p.Figure, p.Note = start.Format("2 Jan"), "at "+start.Format("15:04")
 	}

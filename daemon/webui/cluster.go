@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.
@@ -173,7 +174,7 @@ func usable(r api.Reservation) bool {
 
 // waits says what a cluster waits for, or what became of it.
 func waits(r api.Reservation, v *visit) string {
-	at := func(t time.Time) string { return clock(t, v.Zone, v.Now) }
+	at := func(t time.Time) string { return wording.Clock(t, v.Zone, v.Now) }
 	switch r.State {
 	case api.StateWaitlisted:
 		if w := r.Wait; w != nil {

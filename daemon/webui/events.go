@@ -109,6 +109,6 @@ func (eventList) Kind(e api.Event) string { return kindWords(e.Kind) }
 
 // Text returns the first line of an event's message as the page writes it. Further lines are a build's log.
 func (l eventList) Text(e api.Event) string {
-	line, _, _ := strings.Cut(e.Message, "\n")
-	return say(wording.Sizes(shortHashes(line)), l.Zone, l.Now)
+	line, _, _ := strings.Cut(l.Reader().Event(e), "\n")
+	return line
 }

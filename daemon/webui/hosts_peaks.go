@@ -53,11 +53,11 @@ func (p rowPeak) Words(zone *time.Location, now time.Time) string {
 	case hasBegun && hasNoEnd:
 		when = "for " + wording.Span(scarceAhead) + " or more"
 	case hasBegun:
-		when = "until " + clock(p.Until, zone, now)
+		when = "until " + wording.Clock(p.Until, zone, now)
 	case hasNoEnd:
-		when = "from " + clock(p.From, zone, now) + " on"
+		when = "from " + wording.Clock(p.From, zone, now) + " on"
 	default:
-		when = "from " + clock(p.From, zone, now) + " for " + wording.Span(p.length())
+		when = "from " + wording.Clock(p.From, zone, now) + " for " + wording.Span(p.length())
 	}
 	return rowTitle(p.row) + " are nearly full " + when + ". Free at the peak: " + amounts(p.row, p.least) + "."
 }

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/copies"
+	"vcn/api/wording"
 )
 
 // materialBody is the page on which a teacher hands out material and collects work.
@@ -20,7 +21,7 @@ type materialBody struct {
 }
 
 // When words a time for an option, which takes no markup.
-func (b materialBody) When(t, now time.Time) string { return clock(t, b.Zone, now) }
+func (b materialBody) When(t, now time.Time) string { return wording.Clock(t, b.Zone, now) }
 
 func (s *Server) materialPage(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
 	return s.showMaterial(w, r, v, nil)

@@ -98,11 +98,11 @@ func whileRunning(c courseCard, v *visit) string {
 	case c.Opening != nil:
 		return "Open outside its dates"
 	case now.Left > 0:
-		return wording.Span(now.Left) + " left, until " + clock(now.End, v.Zone, v.Now)
+		return wording.Span(now.Left) + " left, until " + wording.Clock(now.End, v.Zone, v.Now)
 	case now.State != api.StateProvisioning:
 		return ""
 	case now.Expected != nil && now.Expected.After(v.Now):
-		return "Starting, usable at about " + clock(*now.Expected, v.Zone, v.Now)
+		return "Starting, usable at about " + wording.Clock(*now.Expected, v.Zone, v.Now)
 	}
 	return "Starting"
 }
@@ -111,7 +111,7 @@ func whenNext(d api.CourseDate, v *visit) string {
 	if d.State != api.StateBooked {
 		return wording.Capital(stateWord(d.State))
 	}
-	return clock(d.Start, v.Zone, v.Now) + ", for " + wording.Span(d.End.Sub(d.Start))
+	return wording.Clock(d.Start, v.Zone, v.Now) + ", for " + wording.Span(d.End.Sub(d.Start))
 }
 
 // pastClusters returns what the visitor can start again. Of each name only the latest counts, so a cluster that

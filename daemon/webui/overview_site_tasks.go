@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // tasksOfAKindMax bounds the lines that one kind of thing takes in the list of things to do.
@@ -55,7 +56,7 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 		scarce = append(scarce, siteTask{"Peak", "warn", p.Words(v.Zone, v.Now), "Show the calendar", p.CalendarURL(v.Zone)})
 	}
 	for _, r := range plans.waitlist {
-		text := r.Project + "/" + r.Name + " waits for room since " + clock(r.Created, v.Zone, v.Now)
+		text := r.Project + "/" + r.Name + " waits for room since " + wording.Clock(r.Created, v.Zone, v.Now)
 		waiting = append(waiting, siteTask{"Waitlist", "", text, "Show the cluster", "/clusters/" + r.ID})
 	}
 	for _, p := range projects {
@@ -65,7 +66,7 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 	}
 	if len(plans.reboots) > 0 {
 		first := plans.reboots[0]
-		text := count(len(plans.reboots), "host") + " to reboot; " + first.Host + " is " + string(first.State) + ", from " + clock(first.Start, v.Zone, v.Now)
+		text := count(len(plans.reboots), "host") + " to reboot; " + first.Host + " is " + string(first.State) + ", from " + wording.Clock(first.Start, v.Zone, v.Now)
 		task := siteTask{"Planned", "", text, "Show the reboots", "/reboots"}
 		if !v.Operator() {
 			task.Action, task.URL = "Show the hosts", "/hosts"

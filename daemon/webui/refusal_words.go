@@ -105,10 +105,12 @@ type textPiece struct{ Words, Time string }
 
 // piecesOf cuts a text at its times.
 func piecesOf(text string) (out []textPiece) {
-	const cut = "\x00"
-	marked := api.ReplaceTimes(strings.ReplaceAll(withCounts(text), cut, ""), func(t time.Time, _ string) string { return cut + t.UTC().Format(time.RFC3339) + cut })
-	for parts := range slices.Chunk(append(strings.Split(marked, cut), ""), 2) {
-		out = append(out, textPiece{parts[0], parts[1]})
+	for _, p := range api.Stored(withCounts(text)).Text() {
+		if p.Kind == api.PartTime {
+			out = append(out, textPiece{Time: p.Value})
+		} else {
+			out = append(out, textPiece{Words: p.Value})
+		}
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/copies"
+	"vcn/api/wording"
 )
 
 // backupSource begins the value of a choice that is a backup. Any other value is the name of a snapshot.
@@ -34,7 +35,7 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 	slices.SortFunc(all, func(a, b api.Volume) int { return b.Created.Compare(a.Created) })
 	for _, s := range all {
 		if copies.IsSnapshot(s, b.Volume) && !s.Lost {
-			b.Sources = append(b.Sources, choice{s.Name, clock(s.Created, v.Zone, v.Now) + ": snapshot " + s.Name})
+			b.Sources = append(b.Sources, choice{s.Name, wording.Clock(s.Created, v.Zone, v.Now) + ": snapshot " + s.Name})
 		}
 	}
 	backups, err := copies.List(r.Context(), v.Client, b.Project, b.Name)
@@ -45,7 +46,7 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 		if !v.Reads(s.Project, s.Person, s.Shared) {
 			continue
 		}
-		text := fmt.Sprintf("%s: backup %.8s", clock(s.Time, v.Zone, v.Now), s.ID)
+		text := fmt.Sprintf("%s: backup %.8s", wording.Clock(s.Time, v.Zone, v.Now), s.ID)
 		if !copies.IsBackup(s.Backup, b.Volume) {
 			text += " of an earlier volume of this name"
 		}

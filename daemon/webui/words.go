@@ -18,7 +18,7 @@ var functions = template.FuncMap{
 	"icon":          icon,
 	"keyName":       keyName,
 	"profileFields": profileFields,
-	"at":            clock,
+	"at":            wording.Clock,
 	"span":          wording.Span,
 	"say":           say,
 	"drainPlan":     newDrainPlan,
@@ -63,23 +63,16 @@ var functions = template.FuncMap{
 	"sizes":         wording.Sizes,
 }
 
-// clock is a time in a zone as people write it. Where it says a date, it is not of today.
-func clock(t time.Time, zone *time.Location, now time.Time) string {
-	t, now = t.In(zone), now.In(zone)
-	switch y, d := t.Year(), t.YearDay(); {
-	case t.IsZero():
-		return "never"
-	case y == now.Year() && d == now.YearDay():
-		return t.Format("15:04")
-	case y == now.Year():
-		return t.Format("Mon 2 Jan 15:04")
-	}
-	return t.Format("Mon 2 Jan 2006 15:04")
+// Reader returns the reader who formats messages for the page.
+func (v view) Reader() wording.Reader { return webReader(v.Zone, v.Now) }
+
+func webReader(zone *time.Location, now time.Time) wording.Reader {
+	return wording.Reader{Medium: wording.WebUI, Zone: zone, Now: now}
 }
 
 // say writes the times and counts in a text of the hosts as the rest of the page does.
 func say(text string, zone *time.Location, now time.Time) string {
-	return api.ReplaceTimes(withCounts(text), func(t time.Time, _ string) string { return clock(t, zone, now) })
+	return webReader(zone, now).Stored(withCounts(text))
 }
 
 // stateWord says a reservation's state to people who do not know its life.

@@ -164,7 +164,7 @@ type dateLine struct {
 func (b workspaceBody) Line(d api.WorkspaceDate, now time.Time) dateLine {
 	start, end := d.Start.In(b.Zone), d.End.In(b.Zone)
 	line := dateLine{WorkspaceDate: d, Day: start.Format("Monday, 2 January"), Here: b.Date != nil && b.Date.Reservation == d.Reservation,
-		Hours: start.Format("15:04") + " to " + clock(end, b.Zone, start)}
+		Hours: start.Format("15:04") + " to " + wording.Clock(end, b.Zone, start)}
 	if start.Year() != now.In(b.Zone).Year() {
 		line.Day += start.Format(" 2006")
 	}

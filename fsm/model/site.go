@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 )
 
 // Address is the public address of a keeper that has a live reservation.
@@ -35,12 +36,31 @@ type Event struct {
 	Person      string `json:",omitempty"` // of the events "person.…", and whose booking or home is lost
 	Mail        string `json:",omitempty"` // where the owner of a lost booking wanted to be told
 	Kind        string
-	Message     string
-	// By is the id of the person or token whose request caused the event. By, Volume and Changes are empty before log format 10.
+	// StoredText is the message of an event from before log format 10. Such an event has none of the fields below.
+	StoredText string     `json:"Message"`
+	Data       event.Data `json:",omitzero"`
+	// By is the id of the person or token whose request caused the event.
 	By      string        `json:",omitempty"`
 	Volume  EventVolume   `json:",omitzero"`
 	Changes []FieldChange `json:",omitempty"` // of the event "reservation.changed"
 }
+
+// With returns the event with the kind and the arguments of what.
+func (e Event) With(what event.Event) Event {
+	e.Kind, e.Data = what.Kind(), event.Encode(what)
+	return e
+}
+
+// Text returns the event's message.
+func (e Event) Text() api.Text {
+	if e.Data.Type == "" {
+		return api.Stored(e.StoredText).Text()
+	}
+	return e.Data.Text()
+}
+
+// Message returns the event's message as plain text.
+func (e Event) Message() string { return e.Text().String() }
 
 // EventVolume describes the data volume of an event. The volume's record may be gone when the event is read.
 type EventVolume struct {

@@ -26,7 +26,7 @@ func (w *World) checkLosses(before, v *fsm.View) error {
 		ends := slices.Contains([]string{"reservation.ending", "reservation.failed", "reservation.cancelled"}, e.Kind)
 		was, _ := before.Reservation(e.Reservation)
 		if forgets && ends && was.State != api.StateEnding && w.forgetsKindly {
-			return fmt.Errorf("the loss of a host ends a reservation: %s", e.Message)
+			return fmt.Errorf("the loss of a host ends a reservation: %s", e.Message())
 		}
 	}
 	for _, d := range v.LostVolumes() {
@@ -46,7 +46,7 @@ func (w *World) checkLosses(before, v *fsm.View) error {
 func (w *World) noteRecovered(d *model.DataVolume, name string, events []model.Event) error {
 	says := func(text string) bool {
 		return slices.ContainsFunc(events, func(e model.Event) bool {
-			return e.Kind == "volume.recovered" && strings.Contains(e.Message, name) && strings.Contains(e.Message, text)
+			return e.Kind == "volume.recovered" && strings.Contains(e.Message(), name) && strings.Contains(e.Message(), text)
 		})
 	}
 	switch store := w.host(d.Location().Server()); {

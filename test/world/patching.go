@@ -176,8 +176,8 @@ var (
 )
 
 // read notes what an event tells an owner.
-func (p *patching) read(e model.Event) {
-	at, _ := time.Parse(time.RFC3339, instantText.FindString(e.Message))
+func (p *patching) read(e model.Event, text string) {
+	at, _ := time.Parse(time.RFC3339, instantText.FindString(text))
 	switch told := p.restarts[e.Reservation]; e.Kind {
 	case "reservation.patch.announced":
 		if told.at.IsZero() || at.Before(told.at) {
@@ -198,8 +198,8 @@ func (p *patching) read(e model.Event) {
 	default:
 		return
 	}
-	names := toolText.FindAllString(e.Message, -1)
-	if strings.Contains(e.Message, "cannot tell all that was added") {
+	names := toolText.FindAllString(text, -1)
+	if strings.Contains(text, "cannot tell all that was added") {
 		names = append(names, e.Reservation)
 	}
 	for _, name := range names {
@@ -216,8 +216,7 @@ func (p *patching) check(before, v *fsm.View, e *entry) error {
 	}
 	for _, event := range v.Events(before.Index(), math.MaxInt, "") {
 		r, _ := v.Reservation(event.Reservation)
-		event.Message = fsm.MessageWithDrops(&r, event)
-		p.read(event)
+		p.read(event, fsm.MessageWithDrops(&r, event).String())
 	}
 	for old := range before.EachReservation() {
 		r, _ := v.Reservation(old.ID)

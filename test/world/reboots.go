@@ -226,12 +226,12 @@ func checkRestartsTold(before, v *fsm.View, h *model.Host) error {
 			continue
 		}
 		told := v.LastEvents(1, func(e *model.Event) bool {
-			return e.Reservation == r.ID && e.Host == h.ID && restartNotice.MatchString(e.Message)
+			return e.Reservation == r.ID && e.Host == h.ID && restartNotice.MatchString(e.Message())
 		})
 		if len(told) == 0 {
 			return fmt.Errorf("%s of %s is shut down for the reboot of %s without notice", was.Name, r.Name, h.ID)
 		}
-		read := restartNotice.FindStringSubmatch(told[0].Message)
+		read := restartNotice.FindStringSubmatch(told[0].Message())
 		at, err := time.Parse(time.RFC3339, read[1])
 		names, _ := hostlist.Expand(strings.ReplaceAll(read[2], "; ", ","), model.NodesMax)
 		if err != nil || at.After(v.Clock()) || !slices.Contains(names, was.Name) {

@@ -71,7 +71,7 @@ func TestVolumeThatNobodyCanReachIsKeptForSevenDaysFromTheReturn(t *testing.T) {
 				s.wantFilesKept(id)
 				record, _ := s.log.view.Host(store.id)
 				told := s.log.view.LastEvents(100, func(e *model.Event) bool {
-					return strings.Contains(e.Message, "postponed, because host "+record.Name+" was out of service")
+					return strings.Contains(e.Message(), "postponed, because host "+record.Name+" was out of service")
 				})
 				s.require(len(told) == 1, "its owner is told of the cause %d times", len(told))
 				s.passAllOf(oneDay + 3*time.Hour)

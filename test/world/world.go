@@ -353,7 +353,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 	}
 	if w.story != nil {
 		for _, event := range w.log.view.Events(before.Index(), math.MaxInt, "") {
-			fmt.Fprintf(w.story, "%12s  event %s: %s\n", time.Since(w.began).Round(time.Millisecond), event.Kind, event.Message)
+			fmt.Fprintf(w.story, "%12s  event %s: %s\n", time.Since(w.began).Round(time.Millisecond), event.Kind, event.Message())
 		}
 	}
 	if w.recovery == nil { // else rows jump from one history to another

@@ -110,10 +110,16 @@ func upgradeWarnings(hosts []api.Host) []string {
 func (pr *Presenter) Events(rows []model.Event) []api.Event {
 	out := []api.Event{}
 	for _, e := range rows {
-		r, _ := pr.v.Reservation(e.Reservation)
-		out = append(out, api.Event{Index: e.Index, Time: e.Time, Reservation: e.Reservation, Cluster: r.Name, Host: pr.HostName(e.Host), Kind: e.Kind, Message: e.Message})
+		out = append(out, pr.Event(e, e.Text()))
 	}
 	return out
+}
+
+// Event returns an event with a text, and with the names of its host and its cluster.
+func (pr *Presenter) Event(e model.Event, text api.Text) api.Event {
+	r, _ := pr.v.Reservation(e.Reservation)
+	return api.Event{Index: e.Index, Time: e.Time, Reservation: e.Reservation, Cluster: r.Name, Host: pr.HostName(e.Host), Kind: e.Kind,
+		Message: text.String(), Parts: text}
 }
 
 // Pools returns the pools of identifiers.

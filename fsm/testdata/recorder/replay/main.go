@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"vcn/fsm"
+	"vcn/fsm/testdata/recorder/pinned"
 )
 
 type recording struct {
@@ -47,15 +48,20 @@ func replay(r recording) error {
 			return err
 		}
 	}
-	refused, state := sha256.New(), sha256.New()
+	refused := sha256.New()
 	for _, l := range r.Entries {
 		if res, ok := f.Apply(l).(fsm.Result); ok && res.Err != nil {
 			fmt.Fprintln(refused, l.Index)
 		}
 	}
-	if err := f.View().WriteSnapshot(state); err != nil {
+	var saved bytes.Buffer
+	if err := f.View().WriteSnapshot(&saved); err != nil {
 		return err
 	}
-	fmt.Printf("%s: %d entries, refused %.8x, state %.8x\n", r.Name, len(r.Entries), refused.Sum(nil), state.Sum(nil))
+	state, err := pinned.StateDigest(saved.Bytes())
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%s: %d entries, refused %.8x, state %.8x\n", r.Name, len(r.Entries), refused.Sum(nil), state)
 	return nil
 }

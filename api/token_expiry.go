@@ -13,16 +13,20 @@ func (t Token) ReplaceCommand() string {
 	return "vcnctl token create --replaces " + t.ID
 }
 
-// HowToReplace says who can make a successor of the token, and by which command.
-func (t Token) HowToReplace() string {
-	who := "an operator"
+// Replacer says who can make a successor of the token.
+func (t Token) Replacer() string {
 	switch t.Kind {
 	case TokenFeed:
-		who = "a member"
+		return "a member"
 	case TokenProject:
-		who = "a manager who is logged in, or an operator," // a project's token makes none that outlives it
+		return "an operator or a manager who is logged in" // a project's token makes none that outlives it
 	}
-	return who + " replaces it with: " + t.ReplaceCommand()
+	return "an operator"
+}
+
+// HowToReplace says who can make a successor of the token, and by which command.
+func (t Token) HowToReplace() string {
+	return t.Replacer() + " replaces it with: " + t.ReplaceCommand()
 }
 
 // Successor returns the request for a token that replaces this one. What given leaves out is as in this token.

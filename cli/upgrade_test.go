@@ -164,7 +164,7 @@ func TestUpgradeShowsTheNewDefaultsBeforehandAndEndsWithTheStepsLeft(t *testing.
 		if code != app.ExitOK || !strings.Contains(notes, "1. follow the upgrade steps of each release after 0.6") {
 			t.Errorf("exit code %d:\n%s", code, notes)
 		}
-		h.says(t, "events --kind policy.set", app.ExitOK, "the upgrade has applied the default policy")
+		h.says(t, "events --kind policy.set", app.ExitOK, "The upgrade has applied the default policy")
 		want := api.DefaultPolicy()
 		if want.PatchWithin = "0s"; h.Control.Policy() != want {
 			t.Errorf("the policy is %+v, want %+v", h.Control.Policy(), want)

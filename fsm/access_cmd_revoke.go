@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -26,7 +27,7 @@ func (c AccessRevoke) apply(t *tx) error {
 	for _, r := range c.Revocations {
 		if d := t.repeatRevocation(r); d.Found != "" && len(repeated) < repeatedListMax {
 			repeated = append(repeated, d)
-			t.event("", "", "access.revoked", "%s %s: %s before the restore; %s", d.Kind, d.Name, d.Found, d.Action)
+			t.emit("", "", event.RevocationRepeated{Object: string(d.Kind), Name: d.Name, Found: api.Stored(d.Found), Action: api.Stored(d.Action)})
 		}
 	}
 	lost := t.state.lostAccess()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -61,10 +62,10 @@ func (c CodesChange) apply(t *tx) error {
 		return fmt.Errorf("reservation %q would have %d accounts and codes, at most %d: %w", r.ID, sum, accountsMax(t.ruleSet), ErrTooLarge)
 	}
 	if len(names) > 0 {
-		t.event(r.ID, "", "codes.created", "%s: %s: %s", r.Name, by("one-time codes made", c.By), fewOf(names))
+		t.emit(r.ID, "", event.CodesCreated{Cluster: r.Name, Accounts: event.Few(names), By: actorOf(c.By)})
 	}
 	if len(c.End) > 0 {
-		t.event(r.ID, "", "codes.revoked", "%s: %s: %s", r.Name, by("one-time codes revoked", c.By), fewOf(c.End))
+		t.emit(r.ID, "", event.CodesRevoked{Cluster: r.Name, Accounts: event.Few(c.End), By: actorOf(c.By)})
 	}
 	t.save(r)
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -46,8 +47,7 @@ func (c AccountKeysSet) apply(t *tx) error {
 		}
 		if !told {
 			told = true
-			format := t.reworded("%s: %s has other keys, %s", "%s: the keys of %s were %s")
-			t.event(old.ID, "", "accounts.changed", format, old.Name, c.Holder.Account, by("set", c.By))
+			t.emit(old.ID, "", event.AccountKeysSet{Cluster: old.Name, Account: c.Holder.Account, By: actorOf(c.By)})
 		}
 	}
 	if !found {

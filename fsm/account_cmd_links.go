@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -94,9 +95,9 @@ func (e linksEdit) store(a *CourseAccount, l model.Link) {
 	e.put(tabLinks, a.Link)
 }
 
-func (e linksEdit) tell(kind, what string, accounts []string) {
+func (e linksEdit) tell(change event.LinksChange, accounts []string) {
 	if len(accounts) > 0 {
-		e.event(e.next.ID, "", kind, "%s: %s: %s", e.next.Name, by(what, e.By), fewOf(accounts))
+		e.emit(e.next.ID, "", event.LinksChanged{Cluster: e.next.Name, Change: change, Accounts: event.Few(accounts), By: actorOf(e.By)})
 	}
 }
 
@@ -117,9 +118,9 @@ func (e linksEdit) give(links []NewLink, replace bool) error {
 		names = append(names, n.Account)
 	}
 	if replace {
-		e.tell("links.replaced", "personal links replaced", names)
+		e.tell(event.LinksReplaced, names)
 	} else {
-		e.tell("links.created", "personal links made", names)
+		e.tell(event.LinksCreated, names)
 	}
 	return nil
 }
@@ -136,7 +137,7 @@ func (e linksEdit) revoke() error {
 			names = append(names, name)
 		}
 	}
-	e.tell("links.revoked", "personal links revoked", names)
+	e.tell(event.LinksRevoked, names)
 	return nil
 }
 
@@ -167,7 +168,7 @@ func (e linksEdit) mail() error {
 	if len(names) == 0 {
 		return nil
 	}
-	e.tell("links.mailing", "mails of personal links asked for", names)
+	e.tell(event.LinksMailing, names)
 	return e.countMails(e.next.Project, len(names))
 }
 

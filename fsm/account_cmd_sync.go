@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -44,11 +45,7 @@ func (c AccountsFollow) apply(t *tx) error {
 	if r.Placed() { // also in its grace
 		t.touchAll(r.ID)
 	}
-	whom := "the project's members"
-	if r.Opens != "" {
-		whom = "the course"
-	}
-	t.event(r.ID, "", "accounts.changed", "%s: accounts follow %s: %s", r.Name, whom, fewOf(accountNews(old, r)))
+	t.emit(r.ID, "", event.AccountsSynced{Cluster: r.Name, ToCourse: r.Opens != "", Changes: accountChanges(old, r)})
 	t.save(r)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
@@ -71,4 +68,23 @@ func accountNews(old, r *model.Reservation) (news []string) {
 		}
 	}
 	return news
+}
+
+// accountChanges returns the accounts that a change removes and adds, and those whose keys it replaces.
+func accountChanges(old, r *model.Reservation) event.AccountChanges {
+	var removed, added, rekeyed []string
+	for _, u := range old.Spec.Users {
+		if !r.HasAccount(u.Name) {
+			removed = append(removed, u.Name)
+		}
+	}
+	for _, u := range r.Spec.Users {
+		switch {
+		case !old.HasAccount(u.Name):
+			added = append(added, u.Name)
+		case !slices.ContainsFunc(old.Spec.Users, func(had api.User) bool { return sameAccount(had, u) }):
+			rekeyed = append(rekeyed, u.Name)
+		}
+	}
+	return event.AccountChanges{Removed: event.Few(removed), Added: event.Few(added), Rekeyed: event.Few(rekeyed)}
 }

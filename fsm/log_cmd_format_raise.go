@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/api/event"
+)
 
 // FormatRaise says that the log goes on in a newer format, because all hosts read it. The command
 // is the first entry of that format, and migrates the rows.
@@ -20,9 +24,7 @@ func (FormatRaise) apply(t *tx) error {
 	} else {
 		t.migrate(t.rowFormat())
 	}
-	format := t.reworded("all hosts run a vcnd that reads log format %d: what is new with it can be used",
-		"all hosts run a vcnd that reads log format %d: its new features are available")
-	t.event("", "", "log.format", format, t.format)
+	t.emit("", "", event.FormatRaised{Format: int(t.format)})
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -143,7 +144,7 @@ func (t *tx) applyAccess(old, p *model.Project) error {
 			case r.Running() || r.State == api.StateEnding && r.Bound && !r.NodesGone:
 				return &AccessError{"cluster " + r.Name + " runs with the share " + m.Name, "park or release that cluster, and wait until its nodes have stopped"}
 			default:
-				t.event(r.ID, "", "reservation.changed", "%s has lost the share %s, which its project may no longer use", r.Name, m.Name)
+				t.emit(r.ID, "", event.ShareWithdrawn{Cluster: r.Name, Share: m.Name})
 			}
 		}
 		if err := t.reconform(r); err != nil {

@@ -3,10 +3,10 @@ package fsm
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -83,7 +83,7 @@ func (t *tx) ask(h *model.Hold, q model.Asking) error {
 	h.Approval, h.Seatless = true, !t.requestsMayHold(h)
 	t.put(tabApprovals, &model.Approval{ID: h.ID, Project: h.Project, Owner: h.Owner, Asking: q, Offer: offer, Held: !h.Seatless,
 		State: api.ApprovalPending, Created: t.now, Expires: h.Expires})
-	t.eventOf(h.Project, "", "", "approval.pending", "%s of project %s: %s: %s", offer.Name, h.Project, by("approval is asked for", q.By), q.Reason)
+	t.emitForProject(h.Project, event.ApprovalRequested{Cluster: offer.Name, Project: h.Project, Reason: q.Reason, By: actorOf(q.By)})
 	return nil
 }
 
@@ -119,8 +119,7 @@ func (t *tx) closeApproval(id string, state api.ApprovalState, d model.Decision,
 	a := *old
 	a.State, a.Closed, a.Held, a.Decision, a.Reservation = state, t.now, false, model.Decision{By: clip(d.By), Reason: clip(d.Reason)}, reservation
 	t.put(tabApprovals, &a)
-	text := strings.TrimSuffix(by(string(state), d.By)+": "+a.Decision.Reason, ": ")
-	t.eventOf(a.Project, "", "", "approval."+string(state), "the request for %s of project %s is %s", a.Offer.Name, a.Project, text)
+	t.emitForProject(a.Project, event.ApprovalClosed{Cluster: a.Offer.Name, Project: a.Project, State: state, Reason: a.Decision.Reason, By: actorOf(d.By)})
 	return nil
 }
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -24,7 +25,7 @@ func (c ProjectDefaultSet) apply(t *tx) error {
 	m := *old
 	m.NewProjects = &c.Limits
 	t.put(tabMeta, &m)
-	t.event("", "", "project.default", "%s", by("the limits of new projects were changed", c.By))
+	t.emit("", "", event.ProjectDefaultsSet{By: actorOf(c.By)})
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -39,7 +40,7 @@ func (c InvitationSet) apply(t *tx) error {
 		if !had {
 			return fmt.Errorf("invitation of %q: %w", i.Name, ErrNotFound)
 		}
-		t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s was %s", i.Name, i.Project, by("revoked", i.By))
+		t.emitForProject(i.Project, event.InvitationRevoked{Project: i.Project, Person: i.Name, By: actorOf(i.By)})
 		return nil
 	}
 	if errs := (api.InvitationRequest{Name: i.Name, Role: i.Role, Again: i.Again}).Validate(); len(errs) > 0 {
@@ -62,11 +63,7 @@ func (c InvitationSet) apply(t *tx) error {
 	}
 	i.By, i.Expires = clip(i.By), i.Expires.UTC()
 	t.put(tabInvitations, &i)
-	what := "invited as " + string(i.Role)
-	if i.Again {
-		what = "given a new link"
-	}
-	t.eventOf(i.Project, "", "", "invitation.created", "project %s: %s was %s", i.Project, i.Name, by(what, i.By))
+	t.emitForProject(i.Project, event.InvitationCreated{Project: i.Project, Person: i.Name, Role: i.Role, Again: i.Again, By: actorOf(i.By)})
 	return nil
 }
 
@@ -89,7 +86,7 @@ func (c InvitationAccept) apply(t *tx) error {
 	case !i.Provider || !known:
 		return invalid("the invitation of %s is for another way to log in", i.Name)
 	}
-	t.eventOf(i.Project, "", "", "invitation.accepted", "project %s: the link for %s was %s", i.Project, i.Name, by("used", p.Shown()))
+	t.emitForProject(i.Project, event.InvitationAccepted{Project: i.Project, Person: i.Name, By: actorOf(p.Shown())})
 	t.nameAccount(p.ID, c.Account)
 	t.noteUsedLink(p.ID, i)
 	if i.Again {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -26,7 +27,7 @@ func (c MemberSet) apply(t *tx) error {
 			return fmt.Errorf("member %q: %w", m.Person, ErrNotFound)
 		}
 		t.del(tabMembers, old)
-		t.eventOf(m.Project, "", "", "member.removed", "project %s: %s was %s", m.Project, t.memberName(old), by("removed", c.By))
+		t.emitForProject(m.Project, event.MemberRemoved{Project: m.Project, Person: t.memberName(old), By: actorOf(c.By)})
 		return nil
 	}
 	if errs := (api.MemberRequest{Who: m.Person, Role: m.Role, Budgets: m.Budgets}).Validate(); len(errs) > 0 {
@@ -44,11 +45,11 @@ func (c MemberSet) apply(t *tx) error {
 	}
 	t.keepDefault(m.Person)
 	t.put(tabMembers, &m)
-	kind, what := "member.added", "added as "+string(m.Role)
 	if had {
-		kind, what = "member.changed", "changed to "+string(m.Role)
+		t.emitForProject(m.Project, event.MemberChanged{Project: m.Project, Person: t.memberName(&m), Role: m.Role, By: actorOf(c.By)})
+	} else {
+		t.emitForProject(m.Project, event.MemberAdded{Project: m.Project, Person: t.memberName(&m), Role: m.Role, By: actorOf(c.By)})
 	}
-	t.eventOf(m.Project, "", "", kind, "project %s: %s was %s", m.Project, t.memberName(&m), by(what, c.By))
 	return nil
 }
 

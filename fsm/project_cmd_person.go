@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -65,11 +65,11 @@ func (c PersonRemove) apply(t *tx) error {
 	}
 	hadOperator := t.hasOperator()
 	p := t.personOrID(c.Person)
-	t.removePerson(p, t.now, by("removed from the site", c.By))
+	t.removePerson(p, t.now, event.MemberLeftSite{By: actorOf(c.By)})
 	if hadOperator && !t.hasOperator() {
 		return ErrLastOperator
 	}
-	t.personEvent(p.ID, "person.removed", "%s was %s", p.Shown(), by("removed from the site", c.By))
+	t.emitForPerson(p.ID, event.PersonRemoved{Person: p.Shown(), By: actorOf(c.By)})
 	return nil
 }
 
@@ -80,7 +80,7 @@ func (c PersonAdmit) apply(t *tx) error {
 	}
 	t.del(tabPersonBars, &bar)
 	p := t.personOrID(c.Person)
-	t.personEvent(p.ID, "person.admitted", "%s was %s", p.Shown(), by("allowed to log in again", c.By))
+	t.emitForPerson(p.ID, event.PersonAdmitted{Person: p.Shown(), By: actorOf(c.By)})
 	return nil
 }
 
@@ -104,26 +104,27 @@ func (t *tx) hasOperator() bool {
 	return false
 }
 
-// removePerson bars a person as of a time, and ends all that lets them in. how is for events. The profile stays: its
+// removePerson bars a person as of a time, and ends all that lets them in. It completes left for each project. The profile stays: its
 // keys open nothing without a role, and show which other accounts still have them.
-func (t *tx) removePerson(p model.Person, since time.Time, how string) {
+func (t *tx) removePerson(p model.Person, since time.Time, left event.MemberLeftSite) {
 	if _, barred := t.PersonBar(p.ID); !barred {
 		t.put(tabPersonBars, &model.PersonBar{Person: p.ID, Since: since})
 	}
-	t.tellOfBookings(&p, "has left the site")
+	t.tellOfBookings(&p, event.OwnerLeft{})
 	for _, s := range t.StandingsOf(p.ID) {
 		if s.Added.Role != "" {
 			t.del(tabMembers, &s.Added)
 		}
-		t.eventOf(s.Project, "", "", "member.removed", "project %s: %s was %s", s.Project, p.Shown(), how)
+		left.Project, left.Person = s.Project, p.Shown()
+		t.emitForProject(s.Project, left)
 	}
 	for _, k := range t.TokensBy(p.ID) {
 		t.del(tabTokens, &k)
-		t.eventOf(k.Project, "", "", "token.revoked", "%s token %s has ended: the person who made it has left the site", k.Kind, k.ID)
+		t.emitForProject(k.Project, event.TokenVoided{Token: eventToken(&k)})
 	}
 	for _, i := range t.InvitationsOf(&p) {
 		t.del(tabInvitations, &i)
-		t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s has ended: %s has left the site", i.Name, i.Project, p.Shown())
+		t.emitForProject(i.Project, event.InvitationVoided{Project: i.Project, Person: i.Name, Leaver: p.Shown()})
 	}
 	t.endSessions(p.ID)
 	t.endAccounts(&p)
@@ -146,8 +147,8 @@ func (t *tx) endAccounts(p *model.Person) {
 		r := clone(old)
 		r.Spec.Users, _ = without(r.Spec.Users, p.Holds)
 		r.Codes, _ = without(r.Codes, isTheirs)
-		if news := accountNews(old, r); r.Placed() && len(news) > 0 {
-			t.event(r.ID, "", "accounts.changed", "%s: a person has left the site: %s", r.Name, strings.Join(news, ", "))
+		if r.Placed() && len(r.Spec.Users) < len(old.Spec.Users) {
+			t.emit(r.ID, "", event.AccountsOfLeaverRemoved{Cluster: r.Name, Changes: accountChanges(old, r)})
 		}
 		t.saveNarrowed(old, r)
 	}
@@ -159,7 +160,7 @@ func (t *tx) repeatRemoval(person string, at time.Time) (none api.Difference) {
 		return none
 	}
 	p := t.personOrID(person)
-	t.removePerson(p, at, "removed from the site before the restore")
+	t.removePerson(p, at, event.MemberLeftSite{BeforeRestore: true})
 	return repetition("person", "", p.Shown(), "the person was removed from the site")
 }
 

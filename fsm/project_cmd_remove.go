@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -50,6 +51,6 @@ func (c ProjectRemove) apply(t *tx) error {
 		}
 		t.deleteData(&v, model.Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
 	}
-	t.event("", "", eventProjectRemoved, "project %s was %s", c.Name, by("removed", c.By))
+	t.emit("", "", event.ProjectRemoved{Project: c.Name, By: actorOf(c.By)})
 	return nil
 }

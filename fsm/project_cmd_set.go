@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -46,15 +47,15 @@ func (c ProjectSet) apply(t *tx) error {
 			return err
 		}
 	}
-	kind, what := "project.changed", "changed"
+	set := event.ProjectSet{Project: p.Name, Change: event.ProjectChanged, By: actorOf(c.By)}
 	switch {
 	case p.Suspended != "" && old.Suspended == "":
-		kind, what = "project.suspended", "suspended ("+clip(p.Suspended)+")"
+		set.Change, set.Reason = event.ProjectSuspended, clip(p.Suspended)
 	case p.Suspended == "" && old.Suspended != "":
-		kind, what = "project.resumed", "resumed"
+		set.Change = event.ProjectResumed
 	case !known:
-		kind, what = "project.created", "created"
+		set.Change = event.ProjectCreated
 	}
-	t.eventOf(p.Name, "", "", kind, "project %s was %s", p.Name, by(what, c.By))
+	t.emitForProject(p.Name, set)
 	return nil
 }

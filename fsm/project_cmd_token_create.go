@@ -3,9 +3,9 @@ package fsm
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -31,17 +31,7 @@ func (c TokenCreate) apply(t *tx) error {
 	}
 	if t.has(tokenEvents) {
 		k := c.Token
-		what := fmt.Sprintf("%s token %s", k.Kind, k.ID)
-		if k.Project != "" {
-			what += " of project " + k.Project
-		}
-		if k.Role != "" {
-			what += " with the role " + string(k.Role)
-		}
-		if k.Note != "" {
-			what += fmt.Sprintf(" (%s)", clip(k.Note))
-		}
-		t.event("", "", "token.created", "%s", by(fmt.Sprintf("%s is valid until %s, made", what, k.Expires.UTC().Format(time.RFC3339)), c.By))
+		t.emit("", "", event.TokenCreated{Token: eventToken(&k), Project: k.Project, Role: k.Role, Note: clip(k.Note), Expires: k.Expires.UTC(), By: actorOf(c.By)})
 	}
 	return nil
 }
@@ -81,3 +71,5 @@ func (t *tx) addToken(k model.Token) error {
 	t.put(tabTokens, &k)
 	return nil
 }
+
+func eventToken(k *model.Token) event.Token { return event.Token{Type: k.Kind, ID: k.ID} }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -20,6 +21,6 @@ func (c TokenRevoke) apply(t *tx) error {
 		return fmt.Errorf("token %q: %w", c.ID, ErrNotFound)
 	}
 	t.del(tabTokens, k)
-	t.event("", "", "token.revoked", "%s", by(fmt.Sprintf("%s token %s is revoked", k.Kind, k.ID), c.By))
+	t.emit("", "", event.TokenRevoked{Token: eventToken(k), By: actorOf(c.By)})
 	return nil
 }

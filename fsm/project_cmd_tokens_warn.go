@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"fmt"
-	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -26,8 +26,7 @@ func (c TokensWarn) apply(t *tx) error {
 		}
 		k.WarnedIndex = t.index
 		t.put(tabTokens, &k)
-		// Viewers read a project's events, and may not read the notes of its tokens.
-		t.eventOf(k.Project, "", "", EventTokenExpiring, "%s token %s expires at %s; %s", k.Kind, k.ID, k.Expires.Format(time.RFC3339), k.Shown().HowToReplace())
+		t.emitForProject(k.Project, event.TokenExpiring{Token: eventToken(&k), Project: k.Project, Expires: k.Expires})
 	}
 	return nil
 }

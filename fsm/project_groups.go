@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -47,7 +48,7 @@ func (t *tx) lapseGroups() {
 		}
 		for _, m := range t.RolesOf(p.ID) {
 			if group := t.Standing(m.Project, p.ID).Group; group != "" {
-				t.eventOf(m.Project, "", "", "member.changed", "project %s: %s has not logged in for too long, and the role %s by the group %s has lapsed", m.Project, p.Shown(), m.Role, group)
+				t.emitForProject(m.Project, event.MemberLapsed{Project: m.Project, Person: p.Shown(), Role: m.Role, Group: group})
 			}
 		}
 		p.Groups, p.Operator, p.GroupsUntil = nil, false, time.Time{}

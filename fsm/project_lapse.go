@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -112,7 +113,7 @@ func (t *tx) warnOfLapse(p model.Person) {
 	t.putPerson(p)
 	atStake := func(s ProjectStanding) bool { return s.Group != "" || p.NextLapse().Equal(p.RolesUntil) }
 	if p.Operator || slices.ContainsFunc(t.StandingsOf(p.ID), atStake) {
-		t.personEvent(p.ID, EventRolesLapsing, "%s has not logged in for long, and loses roles at %s without a login", p.Shown(), p.NextLapse().Format(time.RFC3339))
+		t.emitForPerson(p.ID, event.RolesLapsing{Person: p.Shown(), At: p.NextLapse()})
 	}
 }
 
@@ -122,10 +123,10 @@ func (t *tx) announceLapse(p *model.Person) {
 		return
 	}
 	for _, m := range roles {
-		t.eventOf(m.Project, "", "", "member.changed", "project %s: %s has not logged in for too long, and the role %s has lapsed", m.Project, p.Shown(), m.Role)
+		t.emitForProject(m.Project, event.MemberLapsed{Project: m.Project, Person: p.Shown(), Role: m.Role})
 	}
-	t.tellOfBookings(p, "has not logged in for too long")
-	t.personEvent(p.ID, EventRolesLapsed, "%s has not logged in for too long, and all their roles have lapsed", p.Shown())
+	t.tellOfBookings(p, event.OwnerLeft{Lapsed: true})
+	t.emitForPerson(p.ID, event.RolesLapsed{Person: p.Shown()})
 }
 
 // lapse lets a person's roles rest. reconcileRoles and the leader end what rested on them.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -165,20 +166,11 @@ func (v *View) HoldsHomes(d *model.DataVolume) bool {
 	return d.Person != "" || d.Of != "" || len(v.Homes(*d)) > 0
 }
 
-// tellOfBookings tells the project, and whoever gets a cluster's messages, that it stays booked without its person.
-// what says what has become of the person. Viewers see the event, so it names nobody.
-func (t *tx) tellOfBookings(p *model.Person, what string) {
+// tellOfBookings records for each booking of a person that it stays without her. It completes left with the booking.
+func (t *tx) tellOfBookings(p *model.Person, left event.OwnerLeft) {
 	for _, b := range t.BookedBy(p) {
-		r, end := b.Next(), "release"
-		if r.Series != "" {
-			end = "series cancel"
-		}
-		t.event(r.ID, "", "reservation.person_left", "%s stays booked, and the person who booked or runs it %s. If nobody needs it: vcnctl %s %s --project %s",
-			b.Name, what, end, b.Name, r.Project)
+		r := b.Next()
+		left.Name, left.Project, left.Series = b.Name, r.Project, r.Series != ""
+		t.emit(r.ID, "", left)
 	}
-}
-
-// personEvent records an event of the site that is about a person.
-func (t *tx) personEvent(person, kind, format string, args ...any) {
-	t.addEvent(model.Event{Person: person, Kind: kind}, format, args...)
 }

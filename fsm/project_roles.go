@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -109,13 +110,13 @@ func (t *tx) reconcileRoles() {
 		for _, i := range all(scan[model.Invitation](t.reader, tabInvitations, "maker", prefix)) {
 			if t.Standing(i.Project, i.Maker).Role != api.RoleManager {
 				t.del(tabInvitations, i)
-				t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s has ended: the person who made it has lost the role manager", i.Name, i.Project)
+				t.emitForProject(i.Project, event.InvitationVoided{Project: i.Project, Person: i.Name})
 			}
 		}
 		for _, k := range all(scan[model.Token](t.reader, tabTokens, "maker", prefix)) {
 			if !t.backed(k) {
 				t.del(tabTokens, k)
-				t.eventOf(k.Project, "", "", "token.revoked", "%s token %s has ended: the person who made it has lost the role %s", k.Kind, k.ID, k.MakerRole())
+				t.emitForProject(k.Project, event.TokenVoided{Token: eventToken(k), LostRole: k.MakerRole()})
 			}
 		}
 	}

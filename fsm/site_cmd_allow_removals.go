@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -30,9 +31,7 @@ func (c RemovalsAllow) apply(t *tx) error {
 		}
 	}
 	t.touchHosts()
-	format := t.reworded("hosts may remove what no reservation names, said %s",
-		"%s allowed the hosts to remove nodes and disks that belong to no reservation")
-	t.event("", "", "removals.allowed", format, c.By)
+	t.emit("", "", event.RemovalsAllowed{By: actorOf(c.By)})
 	return nil
 }
 

@@ -1,5 +1,7 @@
 package fsm
 
+import "vcn/api/event"
+
 // Formed says that the expected voters have joined, once.
 type Formed struct{}
 
@@ -16,7 +18,6 @@ func (Formed) apply(t *tx) error {
 	c := *m
 	c.Formed = true
 	t.put(tabMeta, &c)
-	format := t.reworded("%s have joined; reservations are accepted", "%s joined; reservations are accepted")
-	t.event("", "", "cluster.formed", format, t.countText(c.Expect, "voter"))
+	t.emit("", "", event.SiteFormed{Voters: c.Expect})
 	return nil
 }

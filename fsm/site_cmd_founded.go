@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -47,10 +48,7 @@ func (c GroupFounded) apply(t *tx) error {
 	if err := t.skipIdentifiers(); err != nil {
 		return err
 	}
-	format := t.reworded("the control state goes on from %s; what happened later, until %s, is unknown",
-		"the control state was restored as of %s; what happened later, until %s, is unknown")
-	t.event("", "", "cluster.founded", format,
-		c.From.UTC().Format(time.RFC3339), t.now.UTC().Format(time.RFC3339))
+	t.emit("", "", event.SiteRestored{Snapshot: c.From.UTC(), Restored: t.now.UTC()})
 	return nil
 }
 

@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -37,7 +38,6 @@ func (c ClusterInit) apply(t *tx) error {
 	if err := t.addToken(c.Token); err != nil {
 		return err
 	}
-	format := t.reworded("cluster %s made; waiting for %s", "site %s created; waiting for %s")
-	t.event("", "", "cluster.init", format, m.Name, t.countText(m.Expect, "voter"))
+	t.emit("", "", event.SiteCreated{Site: m.Name, Voters: m.Expect})
 	return nil
 }

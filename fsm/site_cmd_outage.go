@@ -3,7 +3,7 @@ package fsm
 import (
 	"time"
 
-	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -22,8 +22,7 @@ func (OutageNote) apply(t *tx) error {
 		return nil
 	}
 	t.state.Outage = model.Gap{From: t.before, To: t.now}
-	t.event("", "", "site.outage", "the site was out of service for %s, from %s until %s; that time is not charged",
-		api.FormatDuration(length.Round(time.Minute)), t.before.Format(time.RFC3339), t.now.Format(time.RFC3339))
+	t.emit("", "", event.SiteOutage{From: t.before, To: t.now})
 	t.refundSince(t.before)
 	t.restartIdleTimes()
 	t.postponeLapses(t.before)

@@ -3,10 +3,10 @@ package fsm
 import (
 	"cmp"
 	"strconv"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/api/sitepolicy"
 	"vcn/fsm/model"
 )
@@ -73,15 +73,15 @@ func (c PolicySet) apply(t *tx) error {
 	}
 	changes := t.setPolicy(*m, p)
 	if !t.has(policyEventsListChanges) {
-		t.event("", "", sitepolicy.EventKind, "the operator's policy was changed")
-	} else if changes != "" {
-		t.event("", "", sitepolicy.EventKind, "%s: %s", by("the policy was changed", c.By), changes)
+		t.emit("", "", event.PolicyChanged{})
+	} else if len(changes) > 0 {
+		t.emit("", "", event.PolicyChanged{Changes: changes, By: actorOf(c.By)})
 	}
 	return nil
 }
 
 // setPolicy stores a valid policy, and updates the rows that depend on it. It returns the changes for an event.
-func (t *tx) setPolicy(m Meta, p Policy) (changes string) {
+func (t *tx) setPolicy(m Meta, p Policy) (changes []event.Setting) {
 	old := m.Policy
 	m.Policy = p
 	t.put(tabMeta, &m)
@@ -131,19 +131,18 @@ func (t *tx) applyDefaultPolicy() {
 	upgraded, _ := t.upgradedPolicy()
 	p := PolicyOf(upgraded)
 	m.Policy.LapseOfInvited = p.LapseOfInvited // it was implied, so no lapse begins anew for it
-	if changes := t.setPolicy(m, p); changes != "" {
-		t.event("", "", sitepolicy.EventKind, "the upgrade has applied the default policy: %s", changes)
+	if changes := t.setPolicy(m, p); len(changes) > 0 {
+		t.emit("", "", event.PolicyChanged{Changes: changes, ByUpgrade: true})
 	}
 }
 
 func zeroOrWithin(d, least, most time.Duration) bool { return d == 0 || d >= least && d <= most }
 
 // changes names the fields in which another policy differs, with both values.
-func (p Policy) changes(now Policy) string {
-	var out []string
+func (p Policy) changes(now Policy) (out []event.Setting) {
 	note := func(field, from, to string) {
 		if from != to {
-			out = append(out, field+" "+from+" → "+to)
+			out = append(out, event.Setting{Field: field, From: from, To: to})
 		}
 	}
 	note("holdMax", api.FormatDuration(p.HoldMax), api.FormatDuration(now.HoldMax))
@@ -169,7 +168,7 @@ func (p Policy) changes(now Policy) string {
 	note("newPeers", p.NewPeers(), now.NewPeers())
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
-	return strings.Join(out, ", ")
+	return out
 }
 
 // Notified returns the index up to which owners have been told of events.

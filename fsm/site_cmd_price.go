@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -38,7 +39,7 @@ func (c PriceSet) apply(t *tx) error {
 		return api.FieldError{Field: "from", Value: when, Want: "the time of a change of prices that is still to come"}
 	case len(c.Change.Rates) == 0:
 		t.del(tabPrices, old)
-		t.event("", "", "price.removed", "%s", by("the prices from "+when+" were taken back", c.By))
+		t.emit("", "", event.PricesWithdrawn{From: from, By: actorOf(c.By)})
 		return t.checkCurrencies()
 	case from.After(now.Add(model.HorizonMax)):
 		return api.FieldError{Field: "from", Value: when, Want: "a time before " + now.Add(model.HorizonMax).Format(time.DateOnly)}
@@ -61,7 +62,7 @@ func (c PriceSet) apply(t *tx) error {
 		row.Rates = overlay(old.Rates, row.Rates)
 	}
 	t.put(tabPrices, &row)
-	t.event("", "", "price.set", "%s: %s in %s", by("the prices from "+when+" were set", c.By), row, row.Currency)
+	t.emit("", "", event.PricesSet{From: from, Rates: row.String(), Currency: row.Currency, By: actorOf(c.By)})
 	return t.checkCurrencies()
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -54,7 +55,7 @@ func (c RotationStep) apply(t *tx) error {
 		if err := t.pinHosts(); err != nil {
 			return err
 		}
-		t.event("", "", "ca.rotating", "the CA and the key of the gossip %s", by("are being replaced", c.By))
+		t.emit("", "", event.KeysRotating{By: actorOf(c.By)})
 	case api.PhaseOffer:
 		if len(c.Next.CACert) == 0 || len(c.Next.CAKey) == 0 || len(c.Next.GossipKey) == 0 || len(c.Link) == 0 {
 			return invalid("the keys that are offered are incomplete")
@@ -70,10 +71,10 @@ func (c RotationStep) apply(t *tx) error {
 			return fmt.Errorf("clients get certificates of the newest CA already: %w", ErrState)
 		}
 		m.CACert, m.CAKey = k.Used.CACert, k.Used.CAKey
-		t.event("", "", "ca.retired", "the CA that clients knew %s", by("was retired", c.By))
+		t.emit("", "", event.CARetired{By: actorOf(c.By)})
 	default:
 		if k.Phase == api.PhaseWithdraw {
-			t.event("", "", "ca.rotated", "the CA and the key of the gossip are replaced; hosts refuse the old ones")
+			t.emit("", "", event.KeysRotated{})
 		}
 	}
 	k.Serial, k.Phase, k.Since = k.Serial+1, c.To, t.now

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -50,18 +51,18 @@ func (c ShutdownSet) apply(t *tx) error {
 	}
 	s.Reminded = s.Start.Sub(t.now) <= model.ShutdownReminder
 	t.planShutdown(s)
-	t.event("", "", "site.shutdown.planned", "%s: %s", by("a shutdown of the site "+s.Span()+" is planned", s.By), s.Reason)
+	t.emit("", "", event.ShutdownPlanned{Start: s.Start, End: s.End, Reason: s.Reason, By: actorOf(s.By)})
 	t.warnOfShutdown(&s)
 	return nil
 }
 
 func (c ShutdownEnd) apply(t *tx) error {
 	if s := t.state.Shutdown; s != nil && s.ID == c.ID && s.Stage != api.ShutdownStarting {
-		t.awaitHosts(*s, by("ended early", c.By))
+		t.awaitHosts(*s, event.ShutdownOver{Early: true, By: actorOf(c.By)})
 	}
 	for _, s := range t.state.PlannedShutdowns {
 		if s.ID == c.ID {
-			t.cancelShutdown(&s, by("cancelled", c.By))
+			t.cancelShutdown(&s, event.ShutdownCancelled{By: actorOf(c.By)})
 		}
 	}
 	return nil
@@ -97,12 +98,18 @@ func (t *tx) unplanShutdown(id string) {
 }
 
 // cancelShutdown removes a shutdown that has not begun, and tells those who were warned.
-func (t *tx) cancelShutdown(s *model.Shutdown, how string) {
+func (t *tx) cancelShutdown(s *model.Shutdown, cancelled event.ShutdownCancelled) {
 	t.unplanShutdown(s.ID)
-	text := "the shutdown of the site " + s.Span() + " is " + how
-	t.event("", "", "site.shutdown.cancelled", "%s", text)
+	cancelled.Start, cancelled.End = s.Start, s.End
+	t.emit("", "", cancelled)
+	how := by("cancelled", string(cancelled.By))
+	if cancelled.ByRestore {
+		how = "cancelled by a restore"
+	}
 	for _, r := range t.MetByShutdown(s) {
-		t.tellOfShutdown(r, text)
+		cancelled.Cluster = r.Name
+		t.emit(r.ID, "", cancelled)
+		t.noticeOfShutdown(r, "the shutdown of the site "+s.Span()+" is "+how)
 	}
 }
 
@@ -120,22 +127,22 @@ func (r reader) MetByShutdown(s *model.Shutdown) (out []*model.Reservation) {
 // warnOfShutdown tells owners and users what a shutdown does to their clusters.
 func (t *tx) warnOfShutdown(s *model.Shutdown) {
 	for _, r := range t.MetByShutdown(s) {
-		fate := "Its nodes are off for that time, which is not charged. Save your work"
+		effect, fate := event.ShutdownStopsNodes, "Its nodes are off for that time, which is not charged. Save your work"
 		if s.Delays(r) && r.End.After(s.End) {
-			fate = "It begins afterwards"
+			effect, fate = event.ShutdownDelaysStart, "It begins afterwards"
 		} else if s.Delays(r) {
-			fate = "It loses its whole slot, so book another one"
+			effect, fate = event.ShutdownTakesSlot, "It loses its whole slot, so book another one"
 		}
-		t.tellOfShutdown(r, s.Text()+". "+fate)
+		t.emit(r.ID, "", event.ShutdownAffectsCluster{Cluster: r.Name, Start: s.Start, End: s.End, Reason: s.Reason, Effect: effect})
+		t.noticeOfShutdown(r, s.Text()+". "+fate)
 	}
 }
 
-func (t *tx) tellOfShutdown(old *model.Reservation, text string) {
-	text = old.Name + ": " + text
-	t.event(old.ID, "", "reservation.maintenance", "%s", text)
+// noticeOfShutdown shows a text to the users of a cluster that may be running.
+func (t *tx) noticeOfShutdown(old *model.Reservation, text string) {
 	if old.MayHaveGuests() {
 		r := clone(old)
-		t.notice(r, text)
+		t.notice(r, r.Name+": "+text)
 		t.save(r)
 	}
 }

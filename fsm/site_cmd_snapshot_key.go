@@ -3,6 +3,8 @@ package fsm
 import (
 	"fmt"
 	"regexp"
+
+	"vcn/api/event"
 )
 
 // SnapshotKeySet names the public key that copies of the control state are sealed to from now on.
@@ -38,6 +40,6 @@ func (c SnapshotKeySet) apply(t *tx) error {
 		return fmt.Errorf("snapshots are sealed to key %.16s already: %w", old.SnapshotKey, ErrExists)
 	}
 	t.put(tabMeta, &m)
-	t.event("", "", "snapshots.sealed", "%s", by(fmt.Sprintf("snapshots were sealed to key %.16s", c.PublicKey), c.By))
+	t.emit("", "", event.SnapshotsSealed{Key: c.PublicKey, By: actorOf(c.By)})
 	return nil
 }

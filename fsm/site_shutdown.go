@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -92,16 +93,16 @@ func (t *tx) advanceShutdown(s model.Shutdown) {
 	waitIsOver := !s.WaitUntil.IsZero() && !s.WaitUntil.After(t.now)
 	switch {
 	case s.Stage == api.ShutdownStarting && !t.holdsUp(&s):
-		t.finishShutdown("the hosts are back")
+		t.finishShutdown(event.ShutdownEnded{})
 	case s.Stage == api.ShutdownStarting && waitIsOver:
-		t.finishShutdown("they wait no longer, although " + fewOf(slices.Collect(t.ShutdownWaits(&s))))
+		t.finishShutdown(event.ShutdownEnded{StillAwaited: event.Few(slices.Collect(t.ShutdownWaits(&s)))})
 	case s.Stage == api.ShutdownStarting:
 	case !s.End.After(t.now):
-		t.awaitHosts(s, "over")
+		t.awaitHosts(s, event.ShutdownOver{})
 	case s.Stage == api.ShutdownStopping && !t.holdsUp(&s):
 		s.Stage, s.WaitUntil = api.ShutdownOff, time.Time{}
 		t.putShutdown(&s)
-		t.event("", "", "site.shutdown.off", "all clusters have stopped: the power may go until %s", s.End.Format(time.RFC3339))
+		t.emit("", "", event.ShutdownOff{End: s.End})
 	case waitIsOver:
 		s.WaitUntil = time.Time{}
 		t.putShutdown(&s)
@@ -117,7 +118,7 @@ func (t *tx) beginShutdown(s model.Shutdown) {
 		return
 	}
 	t.putShutdown(&s)
-	t.event("", "", "site.shutdown.stopping", "the clusters stop, because %s", s.Text())
+	t.emit("", "", event.ShutdownBegun{Start: s.Start, End: s.End, Reason: s.Reason})
 	t.cancelReboots(haltMessage, api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
 	t.postponeExpiries()
 	if !s.Reminded {
@@ -135,7 +136,7 @@ func (t *tx) joinShutdown(s model.Shutdown, other *model.Shutdown) {
 	}
 	if other.End.After(s.End) {
 		s.End = other.End
-		t.event("", "", "site.shutdown.extended", "%s: %s", by("the shutdown of the site is extended until "+s.End.Format(time.RFC3339), other.By), other.Reason)
+		t.emit("", "", event.ShutdownExtended{End: s.End, Reason: other.Reason, By: actorOf(other.By)})
 	}
 	t.putShutdown(&s)
 	// Each host of a UPS adds some seconds, and owners shall not get a message for each.
@@ -146,12 +147,12 @@ func (t *tx) joinShutdown(s model.Shutdown, other *model.Shutdown) {
 }
 
 // awaitHosts begins the stage "starting". A host counts as back once it has answered this entry.
-func (t *tx) awaitHosts(s model.Shutdown, how string) {
+func (t *tx) awaitHosts(s model.Shutdown, over event.ShutdownOver) {
 	s.Stage, s.Index = api.ShutdownStarting, t.index
 	s.End = model.Earliest(s.End, t.now)
 	s.WaitUntil = t.now.Add(model.HostsReturnMax)
 	t.putShutdown(&s)
-	t.event("", "", "site.shutdown.starting", "the shutdown of the site is %s; the clusters go on when the hosts are back", how)
+	t.emit("", "", over)
 	t.touchHosts()
 	t.settleAll()
 }
@@ -159,26 +160,26 @@ func (t *tx) awaitHosts(s model.Shutdown, how string) {
 // awaitHostsAnew is called after an outage, which hosts that were back may not have survived.
 func (t *tx) awaitHostsAnew() {
 	if s := t.state.Shutdown; s != nil && s.Stage == api.ShutdownStarting {
-		t.awaitHosts(*s, "over")
+		t.awaitHosts(*s, event.ShutdownOver{})
 	}
 }
 
 // finishShutdown lets the clusters go on.
-func (t *tx) finishShutdown(why string) {
+func (t *tx) finishShutdown(ended event.ShutdownEnded) {
 	t.notePatchPause(t.state.Shutdown)
 	t.putShutdown(nil)
-	t.event("", "", "site.shutdown.ended", "the clusters go on: %s", why)
+	t.emit("", "", ended)
 	t.settleAll()
 }
 
 // dropBegunShutdowns is called at the end of a recovery. The restored state cannot know whether they have ended.
 func (t *tx) dropBegunShutdowns() {
 	if t.inShutdown() {
-		t.finishShutdown("a restore ends a shutdown of the site")
+		t.finishShutdown(event.ShutdownEnded{ByRestore: true})
 	}
 	for _, s := range t.state.PlannedShutdowns {
 		if s.Start.Sub(t.now) <= model.ShutdownReminder {
-			t.cancelShutdown(&s, "cancelled by a restore")
+			t.cancelShutdown(&s, event.ShutdownCancelled{ByRestore: true})
 		}
 	}
 }

@@ -15,6 +15,11 @@ func (t *tx) emitForProject(project string, e event.Event) {
 	t.emitAbout(model.Event{Project: project}, e)
 }
 
+// emitForPerson records an event of the site that is about a person.
+func (t *tx) emitForPerson(person string, e event.Event) {
+	t.emitAbout(model.Event{Person: person}, e)
+}
+
 // emitAbout records an event. The fields of subject say what it is about.
 func (t *tx) emitAbout(subject model.Event, e event.Event) { t.storeEvent(subject.With(e)) }
 
@@ -36,3 +41,6 @@ func (t *tx) storeEvent(e model.Event) {
 		t.state.Events--
 	}
 }
+
+// actorOf returns the name of whoever made a request, within the bounds of the state.
+func actorOf(name string) event.Actor { return event.Actor(clip(name)) }

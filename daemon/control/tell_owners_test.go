@@ -135,7 +135,7 @@ func TestOwnerIsToldWhatOthersChangeAndNotWhatSheDoes(t *testing.T) {
 		change := api.Change{Users: []api.User{{Name: "guest", Keys: []string{guestKey}, Admin: true}}, Extend: new("1h")}
 		granted(s.Control.Change(s.request(s.ben), s.ben, lab.ID, change, ""))(t)
 		s.pass(time.Minute)
-		s.wantText(s.wantMails("ana reservation.changed")[0], "lab was changed by ", "ben", "New accounts: guest.", "Now has sudo: guest.", "end is now")
+		s.wantText(s.wantMails("ana reservation.changed")[0], "lab was changed by ", "ben", "New accounts: guest.", "Now has sudo: guest.", "End: now")
 
 		granted(s.Control.Release(s.request(s.ana), s.ana, lab.ID))(t)
 		s.pass(5 * time.Minute)

@@ -115,7 +115,7 @@ func TestEventsNameWhoMadeATokenAndSetThePolicy(t *testing.T) {
 	made := w.token(api.TokenProject, "studio")
 	w.op("PUT", api.PathPolicy, `{"seriesMax": 7}`)
 	text := string(w.op("GET", api.PathEvents, nil).body)
-	for _, want := range []string{"project token " + made.ID + " of project studio", "made by an operator", "the policy was changed by an operator: seriesMax 100 → 7"} {
+	for _, want := range []string{"project token " + made.ID + " of project studio", "was created by an operator", "The policy was changed by an operator: seriesMax 100 → 7"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("events do not say %q: %s", want, text)
 		}

@@ -18,7 +18,7 @@ func checkTokenWarnings(before, v *fsm.View) error {
 		if e.Kind != fsm.EventTokenExpiring {
 			continue
 		}
-		k, known := before.TokenByID(strings.Fields(e.Message())[2])
+		k, known := before.TokenByID(strings.Fields(e.Message())[3])
 		if left := k.Expires.Sub(e.Time); !known || k.WarnedIndex != 0 || left > 2*oneDay {
 			return fmt.Errorf("a token with %s left, which was warned of at entry %d, gets the warning %q", left, k.WarnedIndex, e.Message())
 		}

@@ -1,0 +1,145 @@
+package event
+
+import (
+	"vcn/api"
+)
+
+var _ = register(
+	CodesCreated{}, CodesRevoked{}, AccountKeysSet{}, AccountsSynced{}, AccountsOfLeaverRemoved{},
+	LinksChanged{}, ShareWithdrawn{}, OwnerLeft{},
+)
+
+// CodesCreated says that accounts have got one-time codes.
+type CodesCreated struct {
+	Cluster  string
+	Accounts Names
+	By       Actor
+}
+
+func (CodesCreated) Kind() string { return "codes.created" }
+
+func (e CodesCreated) Text() api.Text {
+	return api.Textf("One-time codes for cluster %s were created%s, for %s.", e.Cluster, e.By, e.Accounts)
+}
+
+// CodesRevoked says that one-time codes no longer work.
+type CodesRevoked struct {
+	Cluster  string
+	Accounts Names
+	By       Actor
+}
+
+func (CodesRevoked) Kind() string { return "codes.revoked" }
+
+func (e CodesRevoked) Text() api.Text {
+	return api.Textf("One-time codes for cluster %s were revoked%s, for %s.", e.Cluster, e.By, e.Accounts)
+}
+
+// AccountKeysSet says that an account has other SSH keys.
+type AccountKeysSet struct {
+	Cluster, Account string
+	By               Actor
+}
+
+func (AccountKeysSet) Kind() string { return "accounts.changed" }
+
+func (e AccountKeysSet) Text() api.Text {
+	return api.Textf("In cluster %s, the keys of %s were set%s.", e.Cluster, e.Account, e.By)
+}
+
+// AccountsSynced says that vcn has adapted the accounts of a cluster to its project or its course.
+type AccountsSynced struct {
+	Cluster  string
+	ToCourse bool
+	Changes  AccountChanges
+}
+
+func (AccountsSynced) Kind() string { return "accounts.changed" }
+
+func (e AccountsSynced) Text() api.Text {
+	source := "the members of its project"
+	if e.ToCourse {
+		source = "its course"
+	}
+	return sentences(api.Textf("The accounts of cluster %s were updated to match %s.", e.Cluster, source), e.Changes.Text())
+}
+
+// AccountsOfLeaverRemoved says that a cluster has lost the accounts of a person who was removed from the site.
+type AccountsOfLeaverRemoved struct {
+	Cluster string
+	Changes AccountChanges
+}
+
+func (AccountsOfLeaverRemoved) Kind() string { return "accounts.changed" }
+
+func (e AccountsOfLeaverRemoved) Text() api.Text {
+	return sentences(api.Textf("The accounts of cluster %s were changed, because a person has left the site.", e.Cluster), e.Changes.Text())
+}
+
+// LinksChanged is about the personal links of some accounts.
+type LinksChanged struct {
+	Cluster  string
+	Change   LinksChange
+	Accounts Names
+	By       Actor
+}
+
+func (e LinksChanged) Kind() string {
+	return "links." + string(e.Change)
+}
+
+func (e LinksChanged) Text() api.Text {
+	if e.Change == LinksMailing {
+		return api.Textf("Mails with personal links to cluster %s were requested%s, for %s.", e.Cluster, e.By, e.Accounts)
+	}
+	return api.Textf("Personal links to cluster %s were %s%s, for %s.", e.Cluster, e.Change, e.By, e.Accounts)
+}
+
+// ShareWithdrawn says that a booking has lost a share.
+type ShareWithdrawn struct{ Cluster, Share string }
+
+func (ShareWithdrawn) Kind() string { return "reservation.changed" }
+
+func (e ShareWithdrawn) Text() api.Text {
+	return api.Textf("Cluster %s has lost the share %s, because its project may no longer use that share.", e.Cluster, e.Share)
+}
+
+// OwnerLeft says that a cluster or a series stays booked without its person. Viewers see it, so it names nobody.
+type OwnerLeft struct {
+	Name, Project string
+	Series        bool
+	Lapsed        bool // the person was not removed, but has lost all roles
+}
+
+func (OwnerLeft) Kind() string { return "reservation.person_left" }
+
+func (e OwnerLeft) Text() api.Text {
+	what, command, why := "Cluster", "release", "has left the site"
+	if e.Series {
+		what, command = "Series", "series cancel"
+	}
+	if e.Lapsed {
+		why = "has not logged in for too long"
+	}
+	return api.Textf("%s %s stays booked, but the person who booked or runs it %s. If nobody needs it, end it%s.",
+		what, e.Name, why, api.Hint("vcnctl %s %s --project %s", command, e.Name, e.Project))
+}
+
+// LinksChange says what was done to personal links.
+type LinksChange string
+
+// The changes of links.
+const (
+	LinksCreated  LinksChange = "created"
+	LinksReplaced LinksChange = "replaced"
+	LinksRevoked  LinksChange = "revoked"
+	LinksMailing  LinksChange = "mailing"
+)
+
+// AccountChanges names the accounts that a cluster has lost and gained, and those with other keys.
+type AccountChanges struct{ Removed, Added, Rekeyed Names }
+
+// Text returns a sentence for each list that has names.
+func (c AccountChanges) Text() api.Text {
+	return sentences(labelled("Removed", c.Removed.Text()), labelled("Added", c.Added.Text()), labelled("Changed SSH keys", c.Rekeyed.Text()))
+}

@@ -71,10 +71,9 @@ func problem(err error) error {
 	case err == nil || errors.As(err, &known):
 		return err
 	case refused != nil:
-		p := advise(refused.Code, refused.Detail, refused.Next...)
-		p.Errors, p.Causes, p.Nearest, p.Until = refused.Errors, refused.Causes, refused.Nearest, refused.Until
-		p.Kind, p.Limit, p.Reasons, p.WaitsInVain = refused.Kind, refused.Limit, wording.Reasons(refused.Causes), refused.InVain
-		return &causedProblem{p, refused}
+		p := refused.Problem
+		p.Status, p.Title, p.Reasons = status(p.Code), http.StatusText(status(p.Code)), wording.Reasons(p.Causes)
+		return &causedProblem{p.Advise(p.Remedies...), refused}
 	case errors.As(err, &access):
 		return refuse(api.CodeConflict, access.Reason, access.Next)
 	case errors.As(err, &address):

@@ -81,7 +81,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 	case w.losesData() && !w.confirmed && !r.dry:
 		r.drop(w.proposal)
 		return nil, &Refusal{Code: api.CodeDataLoss, Detail: "this change deletes what is on the disks of " + w.r.Name,
-			Causes: wording.Plain(w.losses()...), Next: advice{wording.Flag(api.RemedyConfirm, "confirm it",
+			Causes: wording.Plain(w.losses()...), Remedies: advice{wording.Flag(api.RemedyConfirm, "confirm it",
 				fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name))}}
 	}
 	w.cmd.By, w.cmd.Requested, w.cmd.Changes = a.By, a.Asked, w.summary()
@@ -169,7 +169,7 @@ func (w *changePlan) leaves(worker string) bool {
 }
 
 func (w *changePlan) conflict(why string, next ...api.Remedy) error {
-	return &Refusal{Code: api.CodeConflict, Name: w.r.Name, Detail: fmt.Sprintf("%s cannot be changed so: %s", w.r.Name, why), Next: next}
+	return &Refusal{Code: api.CodeConflict, Name: w.r.Name, Detail: fmt.Sprintf("%s cannot be changed so: %s", w.r.Name, why), Remedies: next}
 }
 
 func (w *changePlan) note(field, from, to, how, text string) {

@@ -31,9 +31,9 @@ func (w *changePlan) refused(err error) error {
 	p.Kind, p.Detail = api.CauseHeld, fmt.Sprintf("%s cannot be extended to %s", w.r.Name, w.clock(w.times.end))
 	p.Until = w.clock(x.end)
 	p.Causes = append(w.blockers(x), p.Causes...)
-	p.Next = advice{wording.Do("the longest possible end is " + p.Until), wording.Do("what stands in its way is named above")}
+	p.Remedies = advice{wording.Do("the longest possible end is " + p.Until), wording.Do("what stands in its way is named above")}
 	if !x.end.After(w.r.End) {
-		p.Next = advice{wording.Do("it cannot be any longer"), wording.Do("what stands in its way is named above")}
+		p.Remedies = advice{wording.Do("it cannot be any longer"), wording.Do("what stands in its way is named above")}
 	}
 	return &p
 }

@@ -90,7 +90,7 @@ func (w *changePlan) refusedGrowth(no *Refusal) error {
 	p := *no
 	p.Kind, p.Causes = api.CauseHeld, w.blockers(reach{blocks: blocks})
 	p.Detail = fmt.Sprintf("the frontend of %s cannot get %s: its host %s has no room for that", w.r.Name, wording.Guest(w.cmd.Spec.Frontend), hostName(w.v, front.Host))
-	p.Next = advice{wording.Do("ask for less")}
+	p.Remedies = advice{wording.Do("ask for less")}
 
 	withoutExtras := inv.Clone()
 	withoutExtras.Remove(extraBookingsOn(w.v, front.Host)...)
@@ -100,10 +100,10 @@ func (w *changePlan) refusedGrowth(no *Refusal) error {
 		caveat = ", unless extra workers are prolonged for waiting jobs"
 	}
 	if from, ok := w.firstFree(inv, front.Host, more); ok {
-		p.Next = append(p.Next, wording.Do("ask again at "+w.clock(from)+": from then on it fits"+caveat))
+		p.Remedies = append(p.Remedies, wording.Do("ask again at "+w.clock(from)+": from then on it fits"+caveat))
 	}
 	if host := w.gatewayWithRoom(inv, front.Restarted()); host != "" {
-		p.Next = append(p.Next, wording.Do("host "+host+" has room: park the cluster, change it and resume it, which ends its running jobs"))
+		p.Remedies = append(p.Remedies, wording.Do("host "+host+" has room: park the cluster, change it and resume it, which ends its running jobs"))
 	}
 	return &p
 }

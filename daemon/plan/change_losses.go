@@ -147,6 +147,6 @@ func (w *changePlan) checkOldDisks() error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeDataLoss, Name: w.r.Name, Detail: "other software needs new disks, and the old ones cannot all be kept",
-		Causes: wording.Plain(lossTexts(unkept)...), Next: advice{freeCapacity,
+		Causes: wording.Plain(lossTexts(unkept)...), Remedies: advice{freeCapacity,
 			wording.Flag(api.RemedyConfirm, "or give all nodes new disks at once, which keeps no old disk and ends all jobs,", "with --allow-data-loss "+w.r.Name)}}
 }

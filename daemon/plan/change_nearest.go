@@ -36,7 +36,7 @@ func (w *changePlan) nearest(no *Refusal) error {
 	})
 	if len(holds) > 0 && w.sees(w.r.Project) {
 		why, next := heldText(holds, Zone(w.r.Zone))
-		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
+		p.Causes, p.Remedies = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
 	}
 	allowed := sort.Search(all, func(n int) bool { return !allows(left, n+1) })
 	if most, _, err := inv.Most(w.withJoining(1), w.withJoining, 1, allowed); err == nil && len(w.reshaped()) == 0 {

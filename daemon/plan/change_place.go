@@ -139,7 +139,7 @@ func (w *changePlan) placeParked(s site) error {
 	}
 	if free.Before(until) && until.After(w.r.ParkedUntil.Add(model.Turnaround)) {
 		return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept for so long", Causes: w.blockers(reach{blocks: blocks}),
-			Until: w.clock(free.Add(-model.Turnaround)), Next: advice{wording.Do("keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most")}}
+			Until: w.clock(free.Add(-model.Turnaround)), Remedies: advice{wording.Do("keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most")}}
 	}
 	longer := slices.Clone(s.held)
 	for i := range longer {

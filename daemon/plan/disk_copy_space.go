@@ -103,7 +103,7 @@ func checkCopySpace(v *fsm.View, d *model.DataVolume, sizeBytes int64) error {
 		next = append(next, wording.Run("or do without its backups", "volume backup "+v.DataName(d)+" --every never"))
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: v.DataName(d) + " cannot grow to " + api.Quantity(sizeBytes).Short() + " on its store " + h.Name,
-		Causes: wording.Plain(fmt.Sprintf("%s has %s free%s", h.Name, api.Quantity(free).Short(), copySpaceText(space))), Next: next}
+		Causes: wording.Plain(fmt.Sprintf("%s has %s free%s", h.Name, api.Quantity(free).Short(), copySpaceText(space))), Remedies: next}
 }
 
 // copySpaceText returns the end of a sentence about what a store has free.

@@ -47,7 +47,7 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 	v := r.state.View()
 	d, ok := v.DataVolume(a.ID)
 	if !ok || !d.Recoverable() {
-		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the volume cannot be taken back any more", Next: advice{wording.See("events", "says why, and vcnctl volume backups lists its backups")}}
+		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the volume cannot be taken back any more", Remedies: advice{wording.See("events", "says why, and vcnctl volume backups lists its backups")}}
 	}
 	if v.OldNodeMayWrite(&d) {
 		return nil, oldNodeMayWrite(v, &d)

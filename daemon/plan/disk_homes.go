@@ -84,7 +84,7 @@ func homesNameFree(v *fsm.View, spec api.Spec) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the homes cannot be kept as %s: project %s has a data volume of that name", name, spec.Project),
-		Next: advice{wording.Do("choose another name"), {Text: "a new cluster gets the homes of that volume with --volume " + name + ":/home",
+		Remedies: advice{wording.Do("choose another name"), {Text: "a new cluster gets the homes of that volume with --volume " + name + ":/home",
 			Action: "a new cluster can have that volume as its homes"}}}
 }
 
@@ -98,10 +98,10 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: model.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
 	if no, ok := err.(*Refusal); ok {
 		const less = "ask for smaller homes (--home)"
-		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", advice{wording.Do(less)}
+		no.Detail, no.Remedies = "there is no room for "+api.Quantity(size).Short()+" of homes", advice{wording.Do(less)}
 		if until.Equal(fsm.Forever) {
 			no.Detail += " that are kept without an end"
-			no.Next = advice{wording.Do(less + ", or copy them to a data volume that expires (vcnctl volume create --for)")}
+			no.Remedies = advice{wording.Do(less + ", or copy them to a data volume that expires (vcnctl volume create --for)")}
 		}
 	}
 	return err

@@ -142,13 +142,13 @@ func storesForLost(v *fsm.View, d *model.DataVolume, q api.VolumeRequest) []stor
 func checkOwnStore(h model.Host, q api.VolumeRequest) error {
 	switch {
 	case h.Status == model.HostForgotten:
-		return &Refusal{Code: api.CodeNoFit, Detail: "no store has room for the homes and the new disk of the frontend", Next: advice{wording.See("storage list", "shows what is free")}}
+		return &Refusal{Code: api.CodeNoFit, Detail: "no store has room for the homes and the new disk of the frontend", Remedies: advice{wording.See("storage list", "shows what is free")}}
 	case h.Status != model.HostAlive:
-		return &Refusal{Code: api.CodeConflict, Detail: "its new store " + h.Name + " is " + h.Status, Next: advice{wording.Do("try again when that host is back")}}
+		return &Refusal{Code: api.CodeConflict, Detail: "its new store " + h.Name + " is " + h.Status, Remedies: advice{wording.Do("try again when that host is back")}}
 	case q.Storage != "" && q.Storage != h.Class():
 		return invalid("", []api.FieldError{{Field: "storage", Value: q.Storage, Want: "nothing: the homes of a cluster lie beside the disk of its frontend"}})
 	case q.Backup != "" && h.NoBackups:
-		return &Refusal{Code: api.CodeConflict, Detail: "the vcnd.yaml of its new store " + h.Name + " has no section backup", Next: advice{wording.Do("ask an operator to add it")}}
+		return &Refusal{Code: api.CodeConflict, Detail: "the vcnd.yaml of its new store " + h.Name + " has no section backup", Remedies: advice{wording.Do("ask an operator to add it")}}
 	}
 	return nil
 }
@@ -158,10 +158,10 @@ func refillable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	name := v.DataName(d)
 	switch x, _ := v.TransferOf(d); {
 	case !d.Lost():
-		return &Refusal{Code: api.CodeConflict, Detail: name + " was not lost with a forgotten host, so it is not made empty", Next: advice{wording.See("volume show "+name, "")}}
+		return &Refusal{Code: api.CodeConflict, Detail: name + " was not lost with a forgotten host, so it is not made empty", Remedies: advice{wording.See("volume show "+name, "")}}
 	case int64(size) > d.SizeBytes:
 		return &Refusal{Code: api.CodeConflict, Detail: name + " is smaller than the " + size.Short() + " that are to be restored",
-			Next: advice{wording.Do("restore that under a new name")}}
+			Remedies: advice{wording.Do("restore that under a new name")}}
 	case x.Kind == model.TransferMove: // it has nothing to copy, and gives way
 		return nil
 	}

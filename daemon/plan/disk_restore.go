@@ -68,7 +68,7 @@ func volumeAndSource(v *fsm.View, id string, q *api.VolumeRequest, check volumeC
 func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	if r, own := v.Reservation(d.Of); own {
 		return &Refusal{Code: api.CodeConflict, Detail: "the homes of " + r.Name + " are no data volume",
-			Next: advice{wording.Do("make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that")}}
+			Remedies: advice{wording.Do("make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that")}}
 	}
 	if r, used := v.Reservation(d.Reservation); used && v.DataLost(*d) == "" && !d.Filling {
 		free := "park it (vcnctl park " + r.Name + ")"
@@ -76,11 +76,11 @@ func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 			free = "end it (vcnctl release " + r.Name + ")"
 		}
 		return &Refusal{Code: api.CodeConflict, Detail: "cluster " + r.Name + " uses the data volume " + d.Name,
-			Next: advice{wording.Do(free + ", or restore under a new name")}}
+			Remedies: advice{wording.Do(free + ", or restore under a new name")}}
 	}
 	if int64(size) > d.SizeBytes {
 		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is smaller than the " + size.Short() + " that are to be restored",
-			Next: advice{{Text: "make it larger with vcnctl volume resize, or restore under a new name", Action: "make it larger, or restore under a new name", Command: "volume resize"}}}
+			Remedies: advice{{Text: "make it larger with vcnctl volume resize, or restore under a new name", Action: "make it larger, or restore under a new name", Command: "volume resize"}}}
 	}
 	return transferring(v, d)
 }

@@ -41,6 +41,6 @@ func (p *Planner) checkDisks(ctx context.Context, d *draft) error {
 		return nil
 	}
 	refusal := invalid("the packages do not fit the disks", errs)
-	refusal.Next = advice{wording.Do("ask for larger disks, or for fewer packages")}
+	refusal.Remedies = advice{wording.Do("ask for larger disks, or for fewer packages")}
 	return refusal
 }

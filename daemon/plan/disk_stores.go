@@ -113,7 +113,7 @@ func checkGrowth(v *fsm.View, d *model.DataVolume, sizeBytes int64) error {
 		return checkCopySpace(v, d, sizeBytes)
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: v.DataName(d) + " cannot grow to " + api.Quantity(sizeBytes).Short() + " on its store " + h.Name,
-		Causes: wording.Plain(why), Next: advice{wording.Do("ask for less, or ask an operator to move it to another store")}}
+		Causes: wording.Plain(why), Remedies: advice{wording.Do("ask for less, or ask an operator to move it to another store")}}
 }
 
 // refuses returns why a store cannot take the disk whatever room the calendar has, or "".
@@ -165,7 +165,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 	}
 	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
 		Causes: append(wording.Plain(reasons...), deletedCauses(v, b.From, tried)...),
-		Next:   advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
+		Remedies:   advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
@@ -197,11 +197,11 @@ func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q ap
 	if no, refused := errors.AsType[*Refusal](err); refused {
 		if other, err := roomiest(v, inv, b, where); err == nil {
 			h, _ := v.Host(other)
-			no.Next = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}
+			no.Remedies = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}
 		} else if restores || from.ID != "" { // it cannot be smaller
-			no.Next = advice{wording.See("storage list", "shows what is free"), wording.Do("one that expires sooner (--for) may fit")}
+			no.Remedies = advice{wording.See("storage list", "shows what is free"), wording.Do("one that expires sooner (--for) may fit")}
 		} else if where.copiedBytes = 0; fitsSomeStore(v, inv, b, where) {
-			no.Next = advice{wording.Do("ask for a smaller one"), wording.Do("or do without backups: create it small, run vcnctl volume backup " + q.Name + " --every never, and resize it")}
+			no.Remedies = advice{wording.Do("ask for a smaller one"), wording.Do("or do without backups: create it small, run vcnctl volume backup " + q.Name + " --every never, and resize it")}
 		}
 	}
 	return host, err
@@ -229,7 +229,7 @@ func VolumeByName(v *fsm.View, project, name string) (model.DataVolume, bool) {
 func transferring(v *fsm.View, d *model.DataVolume) error {
 	if x, ok := v.TransferOf(d); ok && x.Active() && !x.Spare {
 		name := v.DataName(d)
-		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: advice{wording.Run("try again when that is done", "volume show "+name)}}
+		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Remedies: advice{wording.Run("try again when that is done", "volume show "+name)}}
 	}
 	return nil
 }
@@ -241,10 +241,10 @@ func underWay(v *fsm.View, d *model.DataVolume) error {
 		return err
 	}
 	if why := v.DataLost(*d); why != "" {
-		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is lost: " + why, Next: advice{wording.Run("restore it from a backup", "volume backups "+name)}}
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is lost: " + why, Remedies: advice{wording.Run("restore it from a backup", "volume backups "+name)}}
 	}
 	if !d.Made {
-		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Next: advice{wording.Do("try again in a moment")}}
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Remedies: advice{wording.Do("try again in a moment")}}
 	}
 	return nil
 }
@@ -291,7 +291,7 @@ func (a *NewBackup) propose(r *round) (*Proposal, error) {
 // noRoomFor rewords a refusal of roomiest.
 func noRoomFor(what string, err error) error {
 	if p, ok := errors.AsType[*Refusal](err); ok {
-		p.Detail, p.Next = "no store has room for "+what, advice{wording.See("storage list", "shows what is free")}
+		p.Detail, p.Remedies = "no store has room for "+what, advice{wording.See("storage list", "shows what is free")}
 	}
 	return err
 }

@@ -81,7 +81,7 @@ func VolumeNameFree(v *fsm.View, project, name string) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("project %s has a data volume named %s", project, name),
-		Next: advice{{Text: "see it with vcnctl volume show " + name + ", or choose another name", Action: "see it, or choose another name", Command: "volume show " + name}}}
+		Remedies: advice{{Text: "see it with vcnctl volume show " + name + ", or choose another name", Action: "see it, or choose another name", Command: "volume show " + name}}}
 }
 
 // landsAsVolume returns a data volume's booking, which is pending until the state has the volume.
@@ -157,11 +157,11 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 			hasIt := slices.ContainsFunc(v.DataUsers(d), func(r model.Reservation) bool { return r.Name == spec.Name })
 			if h, lost := v.ForgottenHost(LossOfVolume(v, &d).Host); lost && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
-					Next: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
+					Remedies: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
 			}
 			if x, _ := v.TransferOf(&d); d.Filling && x.Failed != "" && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s has no content, because its %s has failed: %s", d.Name, x.Purpose(), x.Failed),
-					Next: advice{wording.Do("delete it and make it again, or name another data volume")}}
+					Remedies: advice{wording.Do("delete it and make it again, or name another data volume")}}
 			}
 			if d.SystemOf != "" && spec.Image != "" {
 				return couldBootFrom(&d)
@@ -170,7 +170,7 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 				return snapshotIsReadOnly(i, m)
 			}
 			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
-				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: advice{wording.Do("mount it without :ro")}}
+				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Remedies: advice{wording.Do("mount it without :ro")}}
 			}
 			continue
 		}
@@ -180,10 +180,10 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 		return nil
 	}
 	p := invalid("there is no such data volume", errs)
-	p.Next = advice{wording.Run("make one", "volume create "+errs[0].Value+" --size 20GiB")}
+	p.Remedies = advice{wording.Run("make one", "volume create "+errs[0].Value+" --size 20GiB")}
 	for _, d := range v.DeletedVolumes(spec.Project) {
 		if api.OwnName(d.Name) == errs[0].Value {
-			p.Next = advice{wording.Do("it was deleted"), wording.See("volume undelete "+d.Name, "takes it back")}
+			p.Remedies = advice{wording.Do("it was deleted"), wording.See("volume undelete "+d.Name, "takes it back")}
 		}
 	}
 	return p
@@ -202,7 +202,7 @@ func snapshotIsReadOnly(i int, m api.VolumeMount) *Refusal {
 		want = "a clone of it, because homes are written to"
 	}
 	p := invalid(m.Name+" is a snapshot, and snapshots are read-only", []api.FieldError{{Field: fmt.Sprintf("volumes[%d]", i), Value: m.Text(), Want: want}})
-	p.Next = advice{wording.Run("to write to its files, mount a clone", "volume clone "+m.Name+" NEW")}
+	p.Remedies = advice{wording.Run("to write to its files, mount a clone", "volume clone "+m.Name+" NEW")}
 	return p
 }
 
@@ -247,7 +247,7 @@ func (e *volumeError) Unwrap() error { return &placement.NoFit{Reasons: []string
 
 func (e *volumeError) refusal() *Refusal {
 	return &Refusal{Code: api.CodeNoFit, Detail: "a data volume is in use at that time", Causes: wording.Plain(e.why),
-		short: &placement.NoFit{Reasons: []string{e.why}}, Next: advice{wording.Do("ask for a slot before or after it (vcnctl when shows the next one), or wait for it (reserve --wait-for)")}}
+		short: &placement.NoFit{Reasons: []string{e.why}}, Remedies: advice{wording.Do("ask for a slot before or after it (vcnctl when shows the next one), or wait for it (reserve --wait-for)")}}
 }
 
 // untilVolumesTaken returns the latest end, at most to, that leaves the data volumes to the next
@@ -278,10 +278,10 @@ func volumesTaken(v *fsm.View, r *model.Reservation, s slotTimes) error {
 	if err := v.VolumeClash(r.Project, r.ID, r.Mounts(), s.provision, s.until()); errors.As(err, &clash) {
 		p := (&volumeError{clash.Error()}).refusal()
 		p.short = nil
-		p.Next = advice{wording.Do("choose a slot before or after that, or change the other reservation")}
+		p.Remedies = advice{wording.Do("choose a slot before or after that, or change the other reservation")}
 		if end := clash.From.Add(-s.grace - model.Turnaround); s.start.Equal(r.Start) && !end.Before(r.End) {
 			p.Until = end.In(Zone(r.Zone)).Truncate(time.Second).Format(time.RFC3339)
-			p.Next = advice{wording.Do("the longest possible end is " + p.Until)}
+			p.Remedies = advice{wording.Do("the longest possible end is " + p.Until)}
 		}
 		return p
 	}

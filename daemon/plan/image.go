@@ -227,5 +227,5 @@ func (r *round) edition(v *fsm.View, rec resolved, want *fsm.ImageWant) {
 
 func noBuilder() *Refusal {
 	return &Refusal{Code: api.CodeNoFit, Detail: "no host can build images now",
-		Causes: wording.Plain("no registered host is alive and not cordoned"), Next: advice{wording.Do("start vcnd on a host"), wording.See("host list", "shows all")}}
+		Causes: wording.Plain("no registered host is alive and not cordoned"), Remedies: advice{wording.Do("start vcnd on a host"), wording.See("host list", "shows all")}}
 }

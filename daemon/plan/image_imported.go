@@ -22,7 +22,7 @@ func (d *draft) useImported(v *fsm.View, now time.Time) error {
 	img, ok := v.ImportedImage(d.spec.Project, d.spec.Image)
 	if !ok {
 		p := invalid("there is no such image", []api.FieldError{{Field: "image", Value: d.spec.Image, Want: "an image that was imported for this project or for all"}})
-		p.Next = advice{wording.See("image list", "shows those there are, and vcnctl image import adds one")}
+		p.Remedies = advice{wording.See("image list", "shows those there are, and vcnctl image import adds one")}
 		return p
 	}
 	d.recipes, d.firmware = importedRecipes(img.Recipe), img.Imported.Firmware
@@ -37,9 +37,9 @@ func checkImageLives(v *fsm.View, img model.Image, now time.Time) error {
 	if v.ImageLives(img, now) {
 		return nil
 	}
-	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Next: advice{wording.Do("import it again, under another name or after vcnctl image remove")}}
+	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Remedies: advice{wording.Do("import it again, under another name or after vcnctl image remove")}}
 	if len(v.ImageHosts(img.Recipe)) > 0 {
-		p.Next = advice{wording.Do("wait until a host that has it is back, or " + p.Next[0].Text)}
+		p.Remedies = advice{wording.Do("wait until a host that has it is back, or " + p.Remedies[0].Text)}
 	}
 	return p
 }
@@ -61,7 +61,7 @@ func checkImportedDisks(spec api.Spec, img model.Image) error {
 		return nil
 	}
 	p := invalid("the image does not fit the disks", errs)
-	p.Next = advice{wording.Do("ask for larger disks")}
+	p.Remedies = advice{wording.Do("ask for larger disks")}
 	return p
 }
 

@@ -68,6 +68,6 @@ func checkSystem(r rolls.Recipe) error {
 	possible := rolls.SystemNames(r.Systems())
 	refusal := invalid("the roll "+unfit.ID()+" does not work on "+r.System.String(), []api.FieldError{{Field: "os", Value: r.System.String(),
 		Want: cmp.Or(strings.Join(possible, " or "), "a system on which all its rolls work, and there is none")}})
-	refusal.Next = advice{wording.Do("choose other rolls, or another system for a new cluster"), wording.See("roll list", "says where each roll works")}
+	refusal.Remedies = advice{wording.Do("choose other rolls, or another system for a new cluster"), wording.See("roll list", "says where each roll works")}
 	return refusal
 }

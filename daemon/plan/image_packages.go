@@ -25,7 +25,7 @@ func ended(request context.Context) error {
 	if request.Err() == nil {
 		return nil
 	}
-	return &Refusal{Code: api.CodeNoLeader, Detail: "the request ended before it was planned: nothing was changed", Next: advice{wording.Do("try again")}}
+	return &Refusal{Code: api.CodeNoLeader, Detail: "the request ended before it was planned: nothing was changed", Remedies: advice{wording.Do("try again")}}
 }
 
 // Packages is what this host knows of the Debian packages that images can have.
@@ -49,7 +49,7 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	for _, a := range d.appliances() {
 		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
-				Next: advice{wording.Do("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes))}}
+				Remedies: advice{wording.Do("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes))}}
 		}
 	}
 	return unchecked, cmp.Or(r.checkDisks(ctx, d), ended(r.ctx))
@@ -152,7 +152,7 @@ func (p *Planner) packageRefusal(asked []string, problems []rolls.PackageProblem
 		errs = append(errs, e)
 	}
 	r := invalid(detail, errs)
-	r.Next = searchNext
+	r.Remedies = searchNext
 	return r
 }
 

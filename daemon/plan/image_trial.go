@@ -24,7 +24,7 @@ func (p *Planner) checkTrial(ctx context.Context, recipes map[string]resolved) e
 			continue
 		}
 		if size, _ := p.installed(ctx, r.recipe); api.Quantity(size) > trialBytesMax { // 0 if this host cannot tell
-			return &Refusal{Code: api.CodeConflict, Next: advice{wording.Do("try fewer packages, or ask an operator. A larger image is built when a cluster is booked with it")},
+			return &Refusal{Code: api.CodeConflict, Remedies: advice{wording.Do("try fewer packages, or ask an operator. A larger image is built when a cluster is booked with it")},
 				Detail: fmt.Sprintf("the packages of %s take %s, and a project tries images of at most %s", appliance, api.Quantity(size).Short(), trialBytesMax)}
 		}
 	}
@@ -76,7 +76,7 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 		refusal.Detail, refusal.Errors = cmp.Or(refusal.Detail, "the roll cannot be added: "+f.detail), append(refusal.Errors, f.FieldError)
 	}
 	if len(refusal.Errors) > 0 {
-		refusal.Next = searchNext
+		refusal.Remedies = searchNext
 		return nil, refusal
 	}
 	return notes, ended(request)

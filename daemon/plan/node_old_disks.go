@@ -53,7 +53,7 @@ func oldNodeMayWrite(v *fsm.View, d *model.DataVolume) error {
 	if store.Status != model.HostAlive {
 		next = "try again when that store answers; the disk does not expire meanwhile"
 	}
-	return &Refusal{Code: api.CodeConflict, Next: advice{wording.Do(next)},
+	return &Refusal{Code: api.CodeConflict, Remedies: advice{wording.Do(next)},
 		Detail: "the store " + store.Name + " has not yet confirmed that the old node has stopped writing to " + d.Name}
 }
 
@@ -61,5 +61,5 @@ func oldNodeMayWrite(v *fsm.View, d *model.DataVolume) error {
 // UUID or label, and so could boot from that disk. The images that vcn builds always boot from their first disk.
 func couldBootFrom(d *model.DataVolume) error {
 	return &Refusal{Code: api.CodeConflict, Detail: d.Name + " was the disk of a node, and a frontend with an imported image could boot from it",
-		Next: advice{wording.Do("mount it in a cluster without --image")}}
+		Remedies: advice{wording.Do("mount it in a cluster without --image")}}
 }

@@ -64,5 +64,5 @@ func refuseLosses(r *model.Reservation, scratch, unkept []NodeLoss, turnsHelp bo
 	}
 	next = append(next, wording.Flag(api.RemedyConfirm, "if the files may be lost, confirm it", fmt.Sprintf("with --allow-data-loss %s (or allowDataLoss)", r.Name)))
 	return &Refusal{Code: api.CodeDataLoss, Name: r.Name, Detail: "new disks would destroy the only copy of files in " + r.Name,
-		Causes: wording.Plain(lossTexts(slices.Concat(scratch, unkept))...), Next: next}
+		Causes: wording.Plain(lossTexts(slices.Concat(scratch, unkept))...), Remedies: next}
 }

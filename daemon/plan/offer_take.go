@@ -192,7 +192,7 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 	s.provision, s.start = latest(s.provision, r.now), latest(s.start, r.now) // time went on since it was offered
 	if s.end.Sub(s.start) < api.SlotLengthMin {
 		return nil, s, &Refusal{Code: api.CodeExpired,
-			Detail: "the slot of this offer is over", Next: advice{wording.Run("ask again", "when")}}
+			Detail: "the slot of this offer is over", Remedies: advice{wording.Run("ask again", "when")}}
 	}
 	var err error
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {

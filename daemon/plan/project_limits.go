@@ -19,11 +19,11 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 	r := &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit, storage: e.Storage,
 		Causes: []api.Cause{{Kind: api.CauseLimit, Text: reason}}, short: &placement.NoFit{Reasons: []string{reason}},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
-		Next: advice{wording.Do("ask for less or for another time"),
+		Remedies: advice{wording.Do("ask for less or for another time"),
 			wording.Run("see the limits, and give back what is not needed", "project show "+e.Project), approval}}
 	if e.Member != "" {
 		r.Detail = fmt.Sprintf("this is beyond the own budget of %s in project %s", e.Member, e.Project)
-		r.Next = advice{r.Next[0], wording.Do("a manager of the project can raise it")}
+		r.Remedies = advice{r.Remedies[0], wording.Do("a manager of the project can raise it")}
 	}
 	return r
 }
@@ -31,7 +31,7 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 // UndeleteRefusal is LimitRefusal for a deleted volume, whose size and time are not the asker's choice.
 func UndeleteRefusal(e *fsm.LimitError) *Refusal {
 	r := LimitRefusal(e)
-	r.Next = advice{wording.Run("give back what is not needed, or ask an operator for a higher "+e.Limit, "project show "+e.Project),
+	r.Remedies = advice{wording.Run("give back what is not needed, or ask an operator for a higher "+e.Limit, "project show "+e.Project),
 		wording.Run("try again before the volume is purged", "volume list --deleted")}
 	return r
 }

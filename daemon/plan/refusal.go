@@ -37,20 +37,12 @@ func Stale(err error) bool {
 	return slices.ContainsFunc(stale, func(known error) bool { return errors.Is(err, known) })
 }
 
-// Refusal says why something cannot be planned, for the person who asked for it.
+// Refusal is a problem together with what the planner needs to look for alternatives. The planner fills Causes and
+// Remedies, and package control derives the fields that repeat them as text.
 type Refusal struct {
-	Code    api.Code
-	Kind    api.CauseKind // what Detail says
-	Name    string        // the reservation that Detail is about, if it matters
-	Detail  string
-	Errors  []api.FieldError // with api.CodeInvalid
-	Causes  []api.Cause
-	Next    advice      // what to do about it
-	Nearest []api.Offer // that would fit; nothing is held for them
-	Until   string      // the longest possible end
-	Limit   string      // the project's limit that refuses it; see fsm.LimitError
-	Pools   bool        // the pools of identifiers are used up
-	InVain  bool        // see api.Problem.WaitsInVain
+	api.Problem
+	Name    string // the reservation that Detail is about, if it matters
+	Pools   bool   // the pools of identifiers are used up
 	short   *placement.NoFit
 	storage *fsm.StorageShortage // nil unless a quota of storage refuses it
 }
@@ -103,11 +95,11 @@ func nameTaken(other *model.Reservation) *Refusal {
 	project, name := other.Project, other.Name
 	if other.State == api.StateEnding && other.Outcome != api.StateParked {
 		return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the reservation %s of project %s is still ending", name, project),
-			Next: advice{wording.Do("its name is free when it has ended"), wording.RunWith("wait for that", "watch "+name)}}
+			Remedies: advice{wording.Do("its name is free when it has ended"), wording.RunWith("wait for that", "watch "+name)}}
 	}
 	return &Refusal{Code: api.CodeConflict, Kind: api.CauseNameTaken, Name: name,
 		Detail: fmt.Sprintf("project %s has a live reservation named %s", project, name),
-		Next: advice{{Text: "to change that one: vcnctl change " + name + " (with --dry-run it says what that would do)", Command: "change " + name},
+		Remedies: advice{{Text: "to change that one: vcnctl change " + name + " (with --dry-run it says what that would do)", Command: "change " + name},
 			wording.Do("for another cluster choose another name")}}
 }
 
@@ -138,7 +130,7 @@ func noFit(err error) error {
 		next = advice{wording.Flag(api.RemedyAskOther, "ask for another time", when), wait, wording.Do("an operator can enlarge the pool (vcnctl pool add)")}
 	}
 	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseShortage, Detail: "the hosts cannot carry this in that slot",
-		Causes: causesOf(short), Pools: pools, short: short, Next: next}
+		Causes: causesOf(short), Pools: pools, short: short, Remedies: next}
 }
 
 // shortage returns err if it refuses something that the hosts cannot carry, or else nil.
@@ -168,11 +160,11 @@ func wantsRoom(err error) bool {
 
 func OfferGone() *Refusal {
 	return &Refusal{Code: api.CodeExpired,
-		Detail: "this offer is not held any more: its time is over, or one of its alternatives was taken", Next: advice{wording.Run("ask again", "when")}}
+		Detail: "this offer is not held any more: its time is over, or one of its alternatives was taken", Remedies: advice{wording.Run("ask again", "when")}}
 }
 
 func NoReservation(id string) *Refusal {
-	return &Refusal{Code: api.CodeNotFound, Detail: "there is no reservation " + id, Next: advice{wording.Listed("list --all")}}
+	return &Refusal{Code: api.CodeNotFound, Detail: "there is no reservation " + id, Remedies: advice{wording.Listed("list --all")}}
 }
 
 // SlotRefusal turns an error of reading a slot into one that people can read.
@@ -189,7 +181,7 @@ func SlotRefusal(err error) error {
 func keptTooShort(until time.Time, zone string) error {
 	return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept until that slot",
 		Causes: wording.Plain("the storage of its disks is promised to others from " + until.In(Zone(zone)).Format(time.RFC3339)),
-		Next:   advice{wording.Do("ask for an earlier slot")}}
+		Remedies:   advice{wording.Do("ask for an earlier slot")}}
 }
 
 // endsTooSoon refuses a fixed end that leaves no slot.
@@ -226,7 +218,7 @@ func rollProblem(field string, names []string, err error) error {
 		}
 	}
 	p.Errors = []api.FieldError{{Field: field, Value: value, Want: want}}
-	p.Next = advice{wording.Run("list the rolls", "roll list")}
-	p.Next[0].Text += ", or GET " + api.PathRolls
+	p.Remedies = advice{wording.Run("list the rolls", "roll list")}
+	p.Remedies[0].Text += ", or GET " + api.PathRolls
 	return p
 }

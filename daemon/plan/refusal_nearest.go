@@ -35,9 +35,9 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 		p.Causes = closed
 	}
 	p.Causes = slices.Concat(p.Causes, deletedCausesOf(v, no.short))
-	p.Next = slices.DeleteFunc(slices.Clone(p.Next), func(step api.Remedy) bool { return p.InVain && step.Kind == api.RemedyWaitlist })
+	p.Remedies = slices.DeleteFunc(slices.Clone(p.Remedies), func(step api.Remedy) bool { return p.WaitsInVain && step.Kind == api.RemedyWaitlist })
 	if why, next := a.ownOffers(); why != "" {
-		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
+		p.Causes, p.Remedies = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
 	}
 	for _, o := range a.out {
 		p.Nearest = append(p.Nearest, o.offer)

@@ -164,7 +164,7 @@ const smaller = "ask for smaller nodes, and for more of them; waiting will not h
 // outsized returns the refusal of a node that is larger than any host.
 func outsized(no *Refusal, why *misfit) error {
 	p := *no
-	p.Kind, p.Detail, p.Causes, p.Next = api.CauseTooLarge, why.detail, why.causes, advice{wording.Do(why.next)}
+	p.Kind, p.Detail, p.Causes, p.Remedies = api.CauseTooLarge, why.detail, why.causes, advice{wording.Do(why.next)}
 	return &p
 }
 

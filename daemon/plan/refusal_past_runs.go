@@ -25,7 +25,7 @@ func (r Refusal) WithPastRuns(v *fsm.View) *Refusal {
 		return &r
 	}
 	r.Causes = slices.Concat(r.Causes, pastRunCauses(left))
-	r.Next = slices.Concat(pastRunRemedies(left), r.Next)
+	r.Remedies = slices.Concat(pastRunRemedies(left), r.Remedies)
 	return &r
 }
 
@@ -64,5 +64,5 @@ func pastRunRemedies(left []fsm.RunVolume) (next advice) {
 // DataQuotaRefusal says to a person that the site allows a project no more data volumes.
 func DataQuotaRefusal(e *fsm.DataQuotaError) *Refusal {
 	return &Refusal{Code: api.CodeConflict, Detail: e.Error(), storage: &fsm.StorageShortage{Project: e.Project},
-		Next: advice{wording.Do("give back what is not needed, or ask the operator (vcnctl policy show)")}}
+		Remedies: advice{wording.Do("give back what is not needed, or ask the operator (vcnctl policy show)")}}
 }

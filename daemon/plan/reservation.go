@@ -50,12 +50,12 @@ func (a *Reserve) propose(r *round) (*Proposal, error) {
 		return p, err
 	case a.WaitFor == nil:
 		waiting := *a.draft
-		why.InVain = r.waitUntil(&waiting, "7d") == nil && r.couldFit(&waiting) != nil
+		why.WaitsInVain = r.waitUntil(&waiting, "7d") == nil && r.couldFit(&waiting) != nil
 		return nil, r.nearest(a.draft, why)
 	}
 	if err := r.couldFit(a.draft); err != nil {
 		if never := shortage(err); never != nil {
-			never.InVain = true
+			never.WaitsInVain = true
 			return nil, r.nearest(a.draft, never)
 		}
 		return nil, err

@@ -55,7 +55,7 @@ func formed(v *fsm.View) error {
 	}
 	return &Refusal{Code: api.CodeForming,
 		Detail: fmt.Sprintf("this cluster of hosts is still forming: it waits for %d voters", meta.Expect),
-		Next:   advice{wording.Do("try again when the operator has joined the other hosts (vcnd join)"), wording.See("status", "shows how many there are")}}
+		Remedies:   advice{wording.Do("try again when the operator has joined the other hosts (vcnd join)"), wording.See("status", "shows how many there are")}}
 }
 
 func subnetFits(v *fsm.View, nodes int) *Refusal {
@@ -67,5 +67,5 @@ func subnetFits(v *fsm.View, nodes int) *Refusal {
 	return &Refusal{Code: api.CodeNoFit,
 		Detail: fmt.Sprintf("%d nodes do not fit into a subnet of /%d", nodes, meta.Pools.SubnetBits),
 		Causes: wording.Plain(fmt.Sprintf("the operator gives each cluster a subnet of /%d: room for %d nodes", meta.Pools.SubnetBits, fit)),
-		Next:   advice{wording.Do("ask for fewer workers")}}
+		Remedies:   advice{wording.Do("ask for fewer workers")}}
 }

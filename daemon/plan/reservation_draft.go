@@ -163,7 +163,7 @@ func (r *round) validate(spec api.Spec) error {
 		return nil
 	}
 	p := invalid("", errs)
-	p.Next = advice{wording.Do("correct the fields named above")}
+	p.Remedies = advice{wording.Do("correct the fields named above")}
 	return p
 }
 

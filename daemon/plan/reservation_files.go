@@ -82,7 +82,7 @@ func (a *OpenFiles) account(v *fsm.View, d *model.DataVolume) (u api.User, mount
 	case hasOwn:
 		u = own
 	case hasFiles && files.Account == "":
-		return u, "", &Refusal{Code: api.CodeConflict, Detail: "your profile has no account name yet", Next: advice{wording.Do("set one in your profile")}}
+		return u, "", &Refusal{Code: api.CodeConflict, Detail: "your profile has no account name yet", Remedies: advice{wording.Do("set one in your profile")}}
 	case hasFiles:
 		u, mount = api.User{Name: files.Account, Member: a.Asker}, files.Mount
 	case mayTakeMain:
@@ -115,7 +115,7 @@ func noFiles(d *model.DataVolume) error {
 	if d.Private() {
 		next = wording.Do("it is a private home: ask its person")
 	}
-	return &Refusal{Code: api.CodeConflict, Detail: "you have no files on the data volume " + d.Name + ": none of its clusters has had an account of yours", Next: advice{next}}
+	return &Refusal{Code: api.CodeConflict, Detail: "you have no files on the data volume " + d.Name + ": none of its clusters has had an account of yours", Remedies: advice{next}}
 }
 
 // running returns the reservation in which the asker reaches the volume now, or nil. user is the account that a new
@@ -142,7 +142,7 @@ func (a *OpenFiles) running(v *fsm.View, d *model.DataVolume, user api.User) *mo
 // readableNow refuses a volume for which a frontend would wait.
 func readableNow(v *fsm.View, d *model.DataVolume) error {
 	refuse := func(why, next string) error {
-		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " " + why, Next: advice{wording.Do(next)}}
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " " + why, Remedies: advice{wording.Do(next)}}
 	}
 	switch h, down := v.Outage(d.Location()); {
 	case v.DataLost(*d) != "":
@@ -170,13 +170,13 @@ func (a *OpenFiles) makeWay(v *fsm.View, d *model.DataVolume, now time.Time) (en
 		case !r.IsFileAccess():
 			return nil, &Refusal{Code: api.CodeConflict, Name: r.Name,
 				Detail: fmt.Sprintf("cluster %s has the data volume %s until %s, and has no account of yours", r.Name, d.Name, r.End.Format(time.RFC3339)),
-				Next:   advice{wording.Do("join that cluster, or try again after its end")}}
+				Remedies:   advice{wording.Do("join that cluster, or try again after its end")}}
 		case idle:
 			ends = append(ends, Step{Command: fsm.OpeningEnd{ID: r.ID, Why: "it was idle, and somebody else has opened the data volume " + d.Name}})
 		default:
 			return nil, &Refusal{Code: api.CodeConflict, Name: r.Name,
 				Detail: fmt.Sprintf("%s works with the data volume %s now, and only one frontend at a time can have it", askerName(v, &r), d.Name),
-				Next:   advice{wording.Do("try again when they have closed it, or have not used it for " + wording.Span(model.QuietAfter))}}
+				Remedies:   advice{wording.Do("try again when they have closed it, or have not used it for " + wording.Span(model.QuietAfter))}}
 		}
 	}
 	return ends, nil
@@ -196,7 +196,7 @@ func (a *OpenFiles) mayReplace(v *fsm.View, own *model.Reservation, now time.Tim
 	}
 	return &Refusal{Code: api.CodeConflict, Kind: api.CauseBusy, Name: own.Name,
 		Detail: fmt.Sprintf("you can have one access to files at a time, and %s of project %s %s", own.Name, own.Project, why),
-		Next:   advice{wording.Do("try again when its transfer is done"), wording.Run("to end it now", "release "+own.ID)}}
+		Remedies:   advice{wording.Do("try again when its transfer is done"), wording.Run("to end it now", "release "+own.ID)}}
 }
 
 func askerName(v *fsm.View, r *model.Reservation) string {
@@ -220,13 +220,13 @@ func (a *OpenFiles) book(r *round, volume *model.DataVolume, user api.User, moun
 		return nil, &Refusal{Code: api.CodeNoFit, Name: holds[0].Reservation,
 			Detail: fmt.Sprintf("cluster %s has the data volume %s from %s until %s, which leaves no time for another frontend",
 				holds[0].Reservation, volume.Name, holds[0].From.Format(time.RFC3339), holds[0].Until.Format(time.RFC3339)),
-			Next: advice{wording.Do("reach your files in that cluster, or try again after its end")}}
+			Remedies: advice{wording.Do("reach your files in that cluster, or try again after its end")}}
 	}
 	next := "ask the operator"
 	if again := r.nextRoom(d); !again.IsZero() {
 		next = "try again at " + again.Add(grain-1).Truncate(grain).UTC().Format(time.RFC3339)
 	}
-	return nil, &Refusal{Code: api.CodeNoFit, Detail: "the hosts have no room for a frontend now", Causes: why.Why(), Next: advice{wording.Do(next)}}
+	return nil, &Refusal{Code: api.CodeNoFit, Detail: "the hosts have no room for a frontend now", Causes: why.Why(), Remedies: advice{wording.Do(next)}}
 }
 
 // holdsBefore returns the times in which reservations need a volume, as far as they begin before a time.

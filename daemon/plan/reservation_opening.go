@@ -30,7 +30,7 @@ func Openable(v *fsm.View, id string) (fsm.Course, error) {
 	c := v.Course(id)
 	if c.Homes == nil {
 		return c, &Refusal{Code: api.CodeConflict, Detail: "this course has no data volume with its homes, so there is nothing to open outside its dates",
-			Next: advice{wording.Flag("", "book a course that keeps its homes", "with --keep-homes")}}
+			Remedies: advice{wording.Flag("", "book a course that keeps its homes", "with --keep-homes")}}
 	}
 	return c, nil
 }
@@ -43,7 +43,7 @@ func closed(c fsm.Course, why string, again time.Time) *Refusal {
 	} else if !again.IsZero() && again.Before(c.Until()) {
 		next = "try again at " + again.Add(grain-1).Truncate(grain).UTC().Format(time.RFC3339)
 	}
-	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseClosed, Detail: why, Next: advice{wording.Do(next)}}
+	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseClosed, Detail: why, Remedies: advice{wording.Do(next)}}
 }
 
 // allowed returns the longest opening that the asker may have.
@@ -213,15 +213,15 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 	c := v.Course(a.Series.ID)
 	switch m, _ := v.Meta(); {
 	case a.Series.Spec.Slot.Repeat == "" || len(c.Dates) == 0:
-		return nil, &Refusal{Code: api.CodeConflict, Detail: a.Series.Name + " is no series of dates", Next: advice{wording.Do("reserve it again")}}
+		return nil, &Refusal{Code: api.CodeConflict, Detail: a.Series.Name + " is no series of dates", Remedies: advice{wording.Do("reserve it again")}}
 	case len(c.Current) >= m.Policy.OrDefault().SeriesMax:
 		return nil, fmt.Errorf("%s has %d dates to come: %w", a.Series.Name, len(c.Current), fsm.ErrQuota)
 	case c.Homes == nil && c.Last().Spec.HomeVolume() != "":
-		return nil, &Refusal{Code: api.CodeConflict, Detail: "the homes of " + a.Series.Name + " are deleted", Next: advice{wording.Do("book a new course")}}
+		return nil, &Refusal{Code: api.CodeConflict, Detail: "the homes of " + a.Series.Name + " are deleted", Remedies: advice{wording.Do("book a new course")}}
 	}
 	last, inherited := v.OccurrenceTemplate(a.Series.ID)
 	if len(last.Spec.Users) == 0 && !last.Spec.AllMembers {
-		return nil, &Refusal{Code: api.CodeConflict, Detail: "the new date would have no accounts; they are " + inherited.String(), Next: advice{wording.Do("book a new course")}}
+		return nil, &Refusal{Code: api.CodeConflict, Detail: "the new date would have no accounts; they are " + inherited.String(), Remedies: advice{wording.Do("book a new course")}}
 	}
 	spec := last.Spec
 	spec.Slot = api.Slot{Start: a.When.Start, For: cmp.Or(a.When.For, api.FormatDuration(last.End.Sub(last.Start).Round(grain))), Zone: a.Series.Spec.Slot.Zone}

@@ -14,7 +14,7 @@ import (
 func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, error) {
 	if r.State != api.StateParked {
 		return nil, &Refusal{Code: api.CodeConflict, Detail: r.Name + " is " + string(r.State) + ", not parked",
-			Next: advice{wording.See("show "+r.Name, "")}}
+			Remedies: advice{wording.See("show "+r.Name, "")}}
 	}
 	if slot.Repeat != "" {
 		return nil, invalid("", []api.FieldError{{Field: "slot.repeat", Value: slot.Repeat, Want: "nothing: it can come back once"}})

@@ -184,7 +184,7 @@ func missing(r api.SeriesResult, spec api.Spec, storage *fsm.StorageShortage) er
 		next.Text = "book those that fit with --partial, or ask for less or for another time"
 	}
 	p := &Refusal{Code: api.CodeNoFit, Detail: fmt.Sprintf("%d of %d %s do not fit, and nothing was booked", len(r.Missing), len(r.Missing)+len(r.Booked), what),
-		Next: advice{next}, storage: storage}
+		Remedies: advice{next}, storage: storage}
 	for i, d := range wording.LimitsOnce(r.Missing) {
 		if i == blockersMax {
 			p.Causes = append(p.Causes, api.Cause{Text: fmt.Sprintf("and %d more", len(r.Missing)-blockersMax)})

@@ -17,13 +17,10 @@ var (
 	pathInText   = lazyregexp.New(`\b(slot|atEnd|notify|frontend|scratch|[a-z]+\[\d+\])\.[a-zA-Z]+\b`)
 )
 
-// Sentence makes a sentence of a text of the hosts: with a capital letter and a full stop, with sizes as
-// people write them, and without paths and asides for the command line.
+// Sentence makes a sentence of a text of the hosts: with a capital letter and a full stop, and without paths and
+// asides for the command line. It leaves sizes as they are, because a rounded limit would be wrong.
 func Sentence(text string) string {
 	text = strings.TrimSpace(commandAside.ReplaceAllString(text, ""))
-	if !strings.Contains(text, "vcnctl ") {
-		text = Sizes(text)
-	}
 	text = pathInText.ReplaceAllStringFunc(text, func(path string) string { return cmp.Or(strings.ToLower(KnownField(path)), path) })
 	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:?!") {
 		text += "."

@@ -160,7 +160,7 @@ func askRoom(ctx context.Context, v *visit, c calendarView, project string, peri
 	f.Set("project", project)
 	want := f.read(ctx, v)
 	if flaws := want.flaws(f); len(flaws) > 0 {
-		return &roomAnswer{Flaws: flaws}, nil
+		return &roomAnswer{Flaws: v.localFlaws(flaws)}, nil
 	}
 	s := roomSearch{c, want.asked(), v}
 	a, err := s.from(ctx, c.from, min(s.spec.Workers[0].Count, 1))

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -171,10 +172,10 @@ func (s *Server) part(page, part string, data view) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data.Site = s.cfg.Site
+	data.Site, data.Now = s.cfg.Site, cmp.Or(data.Now, s.cfg.Now())
 	var b bytes.Buffer
 	err = t.ExecuteTemplate(&b, part, data)
-	return fillTimes(data.Site.dropManualLinks(b.Bytes()), data.Zone, s.cfg.Now()), err
+	return b.Bytes(), err
 }
 
 func writeProblem(w http.ResponseWriter, p *api.Problem) {

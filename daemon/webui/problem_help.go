@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"bytes"
 	"cmp"
 	"net/http"
 	"regexp"
@@ -115,7 +114,7 @@ func problemTitle(p *api.Problem) string {
 		return "Invalid input: " + wording.FieldLabel(p.Errors[0].Field)
 	}
 	clause := clauseEnd.Split(wording.Headline(p), 2)[0]
-	hasTime := len(piecesOf(clause)) > 1
+	hasTime := slices.ContainsFunc(api.Stored(clause).Text(), func(p api.Part) bool { return p.Kind == api.PartTime })
 	if hasTime || len(clause) > titleSizeMax || !strings.Contains(clause, " ") {
 		return codeHelp[codeOf(p)].title
 	}
@@ -130,17 +129,4 @@ func problemPageOf(p *api.Problem) worded {
 	}
 	w.Help = cmp.Or(w.Help, helpWithAnything)
 	return w
-}
-
-const manualLinkStart = `<p class="manual">`
-
-var manualLink = regexp.MustCompile(manualLinkStart + `.*?</p>`)
-
-// dropManualLinks takes the links to the manual out of a page's refusals if this host has no manual. Their template
-// gets only the refusal, so it cannot know that.
-func (s Site) dropManualLinks(page []byte) []byte {
-	if !bytes.Contains(page, []byte(manualLinkStart)) || s.ManualPage("") != "" {
-		return page
-	}
-	return manualLink.ReplaceAll(page, nil)
 }

@@ -1,19 +1,15 @@
 package webui
 
 import (
-	"bytes"
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
 )
 
-// worded is a refusal as pages/shared/problem.html shows it. Its times are still those of the hosts.
+// worded is a refusal as pages/shared/problem.html shows it.
 type worded struct {
 	Head     string
 	Lines    []string // what is wrong, each thing once
@@ -100,30 +96,20 @@ func pageOf(command string) (remedyPage, bool) {
 	return remedyPage{}, false
 }
 
-// textPiece is some words, and the time that follows them.
-type textPiece struct{ Words, Time string }
+// Refusal returns a problem as the page shows it.
+func (v view) Refusal(p *api.Problem) worded { return v.forVisitor(wordsOf(p)) }
 
-// piecesOf cuts a text at its times.
-func piecesOf(text string) (out []textPiece) {
-	for _, p := range api.Stored(withCounts(text)).Text() {
-		if p.Kind == api.PartTime {
-			out = append(out, textPiece{Time: p.Value})
-		} else {
-			out = append(out, textPiece{Words: p.Value})
-		}
+// ProblemPage is Refusal for a problem that has a page of its own.
+func (v view) ProblemPage(p *api.Problem) worded { return v.forVisitor(problemPageOf(p)) }
+
+// forVisitor formats the times of a refusal in the visitor's zone. It drops the link to the manual if this host has none.
+func (v view) forVisitor(w worded) worded {
+	w.Head, w.Next = say(w.Head, v.Zone, v.Now), say(w.Next, v.Zone, v.Now)
+	for i, line := range w.Lines {
+		w.Lines[i] = say(line, v.Zone, v.Now)
 	}
-	return out
-}
-
-var emptyTime = regexp.MustCompile(`<time class="said" datetime="([^"]+)">`)
-
-// fillTimes writes the times of a page's refusals in the visitor's zone. Their template gets only the
-// refusal, so it cannot know the zone.
-func fillTimes(page []byte, zone *time.Location, now time.Time) []byte {
-	if !bytes.Contains(page, []byte(`<time class="said"`)) {
-		return page
+	if v.Site.ManualPage("") == "" {
+		w.Help = manualSection{}
 	}
-	return emptyTime.ReplaceAllFunc(page, func(tag []byte) []byte {
-		return append(slices.Clone(tag), say(string(emptyTime.FindSubmatch(tag)[1]), cmp.Or(zone, time.UTC), now)...)
-	})
+	return w
 }

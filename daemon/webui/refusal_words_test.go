@@ -36,7 +36,7 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 		"keys": {*api.Invalid("", []api.FieldError{{Field: "keys[0]", Want: "a key"}, {Field: "keys[1]", Want: "a key"}}),
 			"Please correct this: Public key: Please give a key."},
 		"sizes": {*api.Invalid("", []api.FieldError{{Field: "quota.parkBytes", Value: "9GiB", Want: "at most 5632MiB (vcnctl policy show)"}}),
-			"Please correct this: Quota park bytes: “9GiB” does not work. Please give at most 5.5 GiB."},
+			"Please correct this: Quota park bytes: “9GiB” does not work. Please give at most 5632MiB."},
 		"names": {api.Problem{Detail: "no", Causes: []api.Cause{{Kind: api.CauseNameTaken, Name: "lab-20300108"}, {Kind: api.CauseNameTaken, Name: "lab-20300115"}}},
 			"No. The project has a cluster named lab already."},
 		"reasons as text": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
@@ -54,15 +54,15 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 func problemText(t *testing.T, p *api.Problem) string {
 	t.Helper()
 	problem, err := pageTemplates["problem"]()
+	v := view{Zone: time.FixedZone("CET", 3600), Now: time.Date(2030, 1, 8, 9, 0, 0, 0, time.UTC)}
 	var page strings.Builder
 	if err == nil {
-		err = problem.ExecuteTemplate(&page, "problem", p)
+		err = problem.ExecuteTemplate(&page, "problem", v.Refusal(p))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	filled := fillTimes(Site{}.dropManualLinks([]byte(page.String())), time.FixedZone("CET", 3600), time.Date(2030, 1, 8, 9, 0, 0, 0, time.UTC))
-	return strings.Join(strings.Fields(tags.ReplaceAllString(string(filled), "")), " ")
+	return strings.Join(strings.Fields(tags.ReplaceAllString(page.String(), "")), " ")
 }
 
 var tags = regexp.MustCompile(`<[^>]*>`)

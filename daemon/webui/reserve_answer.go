@@ -104,7 +104,7 @@ func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
 // askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held or made.
 func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	want := f.read(ctx, v)
-	a := &reserveAnswer{Want: want, Flaws: want.flaws(f), Notes: remarks(want.People), Spec: specText(want.Spec), Commands: reserveCommands(f, want)}
+	a := &reserveAnswer{Want: want, Flaws: v.localFlaws(want.flaws(f)), Notes: remarks(want.People), Spec: specText(want.Spec), Commands: reserveCommands(f, want)}
 	if want.Defaults().Frontend.Memory < want.Course.MemoryNeeded() {
 		a.Memory = want.Course.Frontend().Memory
 	}
@@ -134,7 +134,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	a.Plan, a.Dates = nil, nil
 	p := problemOf(err)
 	if len(p.Errors) > 0 {
-		a.Flaws = f.flawsOf(f.byFields(p.Errors))
+		a.Flaws = v.localFlaws(f.flawsOf(f.byFields(p.Errors)))
 		return a
 	}
 	a.Refused = p
@@ -235,6 +235,14 @@ func (f reserveForm) flawsOf(errs []api.FieldError) (out []flaw) {
 		}
 	}
 	return out
+}
+
+// localFlaws formats the times in flaws in the visitor's zone.
+func (v *visit) localFlaws(flaws []flaw) []flaw {
+	for i := range flaws {
+		flaws[i].Text = say(flaws[i].Text, v.Zone, v.Now)
+	}
+	return flaws
 }
 
 // localTimes writes the times in texts as the rest of the page does.

@@ -23,7 +23,7 @@
 //	calendar_      the bookings of hosts over time, and whether there is room
 //	disk_          disks, data volumes and their copies; only disk_deletion.go lets data go
 //	host_, image_  hosts and stores; images and rolls
-//	log_, store_   entries, formats and their rules; tables, transactions and snapshots
+//	log_, store_   entries, formats and their rules; tables, transactions, events and snapshots
 //	network_       VLANs, subnets and addresses
 //	node_          the operations of a node, one file each
 //	project_       people, roles, quotas, budgets and the ledger; only project_limits.go refuses by a limit

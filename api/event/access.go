@@ -136,3 +136,5 @@ type Token struct {
 
 // Text returns a name such as "project token t1".
 func (t Token) Text() api.Text { return api.Textf("%s token %s", t.Type, t.ID) }
+
+func (t Token) String() string { return t.Text().String() }

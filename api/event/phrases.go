@@ -14,6 +14,8 @@ type Size int64
 // Text returns the size as a typed part.
 func (s Size) Text() api.Text { return api.Textf("%s", api.Quantity(s)) }
 
+func (s Size) String() string { return s.Text().String() }
+
 // Actor is the person or token that asked for something, as people know them. It is empty if vcn acted by itself.
 type Actor string
 
@@ -39,6 +41,8 @@ func (n Names) Text() api.Text {
 	}
 	return api.Words(english.WordSeries(n.First, "and"))
 }
+
+func (n Names) String() string { return n.Text().String() }
 
 // count returns a number of things, such as "1 node" or "2 nodes".
 func count(n int, thing string) api.Text {

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"fmt"
-
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -29,11 +27,6 @@ func checkHostSize(h *model.Host) error {
 func ratesWithin(l api.NodeLimits, most int64) bool {
 	iops, disk, net := int64(l.IOPS), int64(l.DiskRate), int64(l.NetRate)
 	return min(iops, disk, net) >= 0 && max(iops, disk, net) <= most
-}
-
-// hostSizeText returns what the host offers, for events.
-func hostSizeText(h *model.Host) string {
-	return fmt.Sprintf("%d cores, %d MiB memory, %d GiB storage", h.CPUs, h.OfferedMemory()>>20, h.StorageBytes>>30)
 }
 
 // guestSizeText returns the size of a guest, for events.

@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/api"
+import (
+	"vcn/api"
+	"vcn/api/event"
+)
 
 // HostCheckNote keeps the result of a host's check, in place of the last one.
 type HostCheckNote struct {
@@ -15,11 +18,11 @@ func (c HostCheckNote) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	h, result := *old, string(c.Check.State)
+	h, checked := *old, event.HostChecked{Host: old.Name, Outcome: event.HostCheckOutcome(c.Check.State)}
 	if h.Check = &c.Check; len(c.Check.Problems) > 0 {
-		result += ": " + c.Check.Problems[0].Problem
+		checked.Problem = api.Stored(clip(c.Check.Problems[0].Problem))
 	}
 	t.put(tabHosts, &h)
-	t.event("", h.ID, "host.check."+string(c.Check.State), "host %s was checked: %s", h.Name, clip(result))
+	t.emit("", h.ID, checked)
 	return nil
 }

@@ -1,6 +1,10 @@
 package fsm
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"vcn/api/event"
+)
 
 // HostCopyRefused records that vcnd refused to start on another machine with a copy of a host's data directory.
 // It changes nothing but the events.
@@ -20,7 +24,6 @@ func (c HostCopyRefused) apply(t *tx) error {
 	if err != nil {
 		return invalid("address %q of a copy of host %s", c.Address, h.Name)
 	}
-	t.event("", h.ID, "host.copy_refused", "a machine at %s has a copy of the data directory of host %s, and was refused; empty the directory there, and join anew",
-		at.Addr(), h.Name)
+	t.emit("", h.ID, event.HostCopyRefused{Host: h.Name, Address: at.Addr().String()})
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -54,7 +55,7 @@ func (c HostCordon) add(t *tx, h model.Host) error {
 		return nil
 	}
 	t.put(tabHosts, &h)
-	t.event("", h.ID, c.eventKind(), "host %s %s", h.Name, c.eventText())
+	t.emit("", h.ID, c.event(h.Name))
 	t.hostMoved(h.ID)
 	return nil
 }
@@ -68,9 +69,9 @@ func (c HostCordon) lift(t *tx, h model.Host) error {
 	}
 	t.changeCordons(&h, func() { h.LiftCordon(c.Maintenance) })
 	if h.IsCordoned() {
-		t.event("", h.ID, "host.cordon.lifted", "host %s: %s; it stays cordoned: %s", h.Name, by("one cordon is lifted", c.By), h.WhyCordoned())
+		t.emit("", h.ID, event.HostCordonLifted{Host: h.Name, By: event.Actor(clip(c.By)), Remaining: h.WhyCordoned()})
 	} else {
-		t.event("", h.ID, c.eventKind(), "host %s %s", h.Name, c.eventText())
+		t.emit("", h.ID, c.event(h.Name))
 	}
 	t.hostMoved(h.ID)
 	return nil
@@ -115,22 +116,11 @@ func (t *tx) changeCordons(h *model.Host, change func()) {
 	}
 }
 
-func (c HostCordon) eventKind() string {
+func (c HostCordon) event(host string) event.Event {
 	if c.Off {
-		return "host.uncordoned"
+		return event.HostUncordoned{Host: host, By: event.Actor(clip(c.By)), Reason: c.Reason}
 	}
-	return "host.cordoned"
-}
-
-func (c HostCordon) eventText() string {
-	text := by("is cordoned", c.By)
-	if c.Off {
-		text = by("is uncordoned", c.By)
-	}
-	if c.Reason != "" {
-		text += ": " + c.Reason
-	}
-	return text
+	return event.HostCordoned{Host: host, By: event.Actor(clip(c.By)), Reason: c.Reason}
 }
 
 // checkReason checks why something is done to a host.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -82,11 +83,7 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
 	}
 	t.put(tabHosts, h)
 	t.retryDrainMoves(h.ID)
-	what := "is being drained"
-	if !t.has(drainBeginsEvent) {
-		what = "is drained"
-	}
-	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)
+	t.emit("", h.ID, event.HostDrainStarted{Host: h.Name, By: event.Actor(clip(c.By)), Reason: c.Reason})
 	return nil
 }
 
@@ -109,11 +106,7 @@ func (t *tx) cancelDrain(h *model.Host, c HostDrain) error {
 }
 
 func (t *tx) tellDrainCancelled(h *model.Host, who string) {
-	text := by("its drain is cancelled", who)
-	if h.MustBeEmpty() {
-		text += "; another goes on: " + h.Drain().Reason
-	}
-	t.event("", h.ID, "host.drain.cancelled", "host %s: %s", h.Name, text)
+	t.emit("", h.ID, event.HostDrainCancelled{Host: h.Name, By: event.Actor(clip(who)), Continues: h.MustBeEmpty(), Remaining: h.Drain().Reason})
 }
 
 // endDrain lets the nodes that are still on a host stay there.

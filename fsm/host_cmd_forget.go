@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -61,11 +62,7 @@ func (c HostForget) apply(t *tx) error {
 	h.Status, h.StatusSince, h.Maintenance = model.HostForgotten, t.now, nil
 	t.put(tabHosts, &h)
 	t.put(tabForgotten, &model.Forgotten{ID: h.ID, Name: h.Name, Time: t.now, Reason: c.Reason, By: clip(c.By), Notice: c.Notice})
-	text := by("was forgotten", c.By)
-	if c.Reason != "" {
-		text += ": " + c.Reason
-	}
-	t.event("", h.ID, "host.forgotten", "host %s %s", h.Name, text)
+	t.emit("", h.ID, event.HostForgotten{Host: h.Name, By: event.Actor(clip(c.By)), Reason: c.Reason})
 	if c.KeepsClusters {
 		c.markLosses(t, &h, old.StatusSince)
 	} else if t.has(lossReports) {
@@ -176,8 +173,7 @@ func (t *tx) dropLostDisks(r *model.Reservation) (any bool) {
 		}
 		t.deleteDisk(n.Volume, api.CauseLost)
 		if !t.has(lossReports) { // tellLosses has said so otherwise
-			t.event(r.ID, n.Location().Server(), "node.disk_lost",
-				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))
+			t.emit(r.ID, n.Location().Server(), event.HostTookWorkerDisk{Cluster: r.Name, Node: n.Name, Host: t.locationName(n.Location())})
 		}
 		n.Volume = ""
 		n.Sit(model.Seat{Host: n.Host})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -55,8 +56,10 @@ func (c MaintenanceSet) apply(t *tx) error {
 	t.put(tabHosts, &h)
 	t.book(m.Booking(h.ID))
 	t.touchSchedulersOn(h.ID)
-	t.event("", h.ID, "host.maintenance", "host %s: %s: %s", h.Name, by("maintenance "+m.Span()+" planned", m.By), m.Reason)
-	t.tellMaintenance(&h, &m, "which is under maintenance "+m.Span()+": "+m.Reason)
+	t.emit("", h.ID, event.HostMaintenancePlanned{Host: h.Name, Start: m.Start, End: m.End, By: event.Actor(m.By), Reason: m.Reason})
+	t.tellMaintenance(&h, &m, "which is under maintenance "+m.Span()+": "+m.Reason, func(cluster string) event.Event {
+		return event.HostMaintenanceAnnounced{Cluster: cluster, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason}
+	})
 	t.hostMoved(h.ID)
 	return nil
 }
@@ -78,8 +81,10 @@ func (c MaintenanceEnd) apply(t *tx) error {
 	t.put(tabHosts, &h)
 	t.unbookAll(m.Owner())
 	t.touchSchedulersOn(h.ID)
-	t.event("", h.ID, "host.maintenance.cancelled", "host %s: %s", h.Name, by("maintenance "+m.Span()+" cancelled", c.By))
-	t.tellMaintenance(&h, &m, "and its maintenance "+m.Span()+" is cancelled")
+	t.emit("", h.ID, event.HostMaintenanceCancelled{Host: h.Name, Start: m.Start, End: m.End, By: event.Actor(clip(c.By))})
+	t.tellMaintenance(&h, &m, "and its maintenance "+m.Span()+" is cancelled", func(cluster string) event.Event {
+		return event.HostMaintenanceWithdrawn{Cluster: cluster, Host: h.Name, Start: m.Start, End: m.End}
+	})
 	t.hostMoved(h.ID)
 	return nil
 }
@@ -87,9 +92,9 @@ func (c MaintenanceEnd) apply(t *tx) error {
 // IsMaintenance reports whether a booking is for the maintenance of a host.
 func IsMaintenance(b *Booking) bool { return strings.HasPrefix(b.Owner, model.MaintenanceOwner) }
 
-// tellMaintenance tells the owners of the clusters that use a host, and will at the time of a
-// maintenance. news ends the sentence.
-func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, news string) {
+// tellMaintenance notifies the running clusters that will use a host during a maintenance. news ends the sentence of the
+// notice for their users, and about returns the event for a cluster.
+func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, news string, about func(cluster string) event.Event) {
 	for _, id := range t.ownersOn(h.ID) {
 		old, err := t.reservation(id)
 		if err != nil || !old.Running() || !m.Meets(old) {
@@ -100,7 +105,7 @@ func (t *tx) tellMaintenance(h *model.Host, m *model.Maintenance, news string) {
 		if !t.has(plainReasons) { // these entries use the operator's reason as a format
 			text = fmt.Sprintf("%s runs on host %s, "+news, r.Name, h.Name)
 		}
-		t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
+		t.emit(r.ID, h.ID, about(r.Name))
 		t.notice(r, text)
 		t.save(r)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -35,7 +36,6 @@ func (c HostPeerSet) apply(t *tx) error {
 		return err
 	}
 	old, barred := t.PeerBar(h.ID)
-	var kind, text string
 	switch {
 	case h.Shared:
 		return fmt.Errorf("%s is a store, and no host: %w", h.Name, ErrState)
@@ -45,17 +45,13 @@ func (c HostPeerSet) apply(t *tx) error {
 		return nil
 	case c.Allow:
 		t.liftPeerBar(h.ID)
-		kind, text = "host.allowed", by("is allowed to be a Raft peer", c.By)
+		t.emit("", h.ID, event.HostPeerAllowed{Host: h.Name, By: event.Actor(clip(c.By)), Reason: c.Reason})
 	case old.Cause == model.BarredByOperator && old.Reason == c.Reason:
 		return nil
 	default:
 		t.putPeerBar(model.PeerBar{Host: h.ID, Cause: model.BarredByOperator, Reason: c.Reason, By: clip(c.By), Since: t.now})
-		kind, text = "host.barred", by("is barred from the Raft group", c.By)
+		t.emit("", h.ID, event.HostPeerBarred{Host: h.Name, Cause: event.HostBarByOperator, By: event.Actor(clip(c.By)), Reason: c.Reason})
 	}
-	if c.Reason != "" {
-		text += ": " + c.Reason
-	}
-	t.event("", h.ID, kind, "host %s %s", h.Name, text)
 	return nil
 }
 
@@ -97,10 +93,10 @@ func (t *tx) barAtRegistration(old, h *model.Host) {
 	switch {
 	case h.NeverPeer:
 		t.putPeerBar(model.PeerBar{Host: h.ID, Cause: model.BarredByConfig, Since: t.now})
-		t.event("", h.ID, "host.barred", "host %s is barred from the Raft group by raft.neverPeer in its configuration", h.Name)
+		t.emit("", h.ID, event.HostPeerBarred{Host: h.Name, Cause: event.HostBarByConfig})
 	case isNew && m.Policy.BarNewPeers:
 		t.putPeerBar(model.PeerBar{Host: h.ID, Cause: model.BarredByPolicy, Since: t.now})
-		t.event("", h.ID, "host.barred", "host %s is barred from the Raft group by the policy for new hosts", h.Name)
+		t.emit("", h.ID, event.HostPeerBarred{Host: h.Name, Cause: event.HostBarByPolicy})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
@@ -89,7 +90,7 @@ func (c RebootsPlan) apply(t *tx) error {
 		t.storeReboot(new(*h), model.Reboot{ID: planned.ID, By: clip(c.By), Deadline: c.Deadline.UTC(), Disks: c.Disks, Turn: planned.Turn,
 			RebootTimes: c.RebootTimes, Announced: planned.Announced, State: api.RebootWaiting})
 	}
-	t.event("", "", "host.reboot.planned", "the reboot of %s is %s", clip(hostlist.Fold(names)), by("planned", c.By))
+	t.emit("", "", event.RebootsPlanned{Hosts: clip(hostlist.Fold(names)), By: event.Actor(clip(c.By))})
 	return nil
 }
 
@@ -130,7 +131,7 @@ func (c RebootStep) apply(t *tx) error {
 	case api.RebootChecking:
 		return t.beginRebootCheck(h)
 	case api.RebootDone:
-		t.event("", h.ID, "host.reboot.done", "host %s has rebooted: %s", h.Name, c.Message)
+		t.emit("", h.ID, event.RebootDone{Host: h.Name, Result: api.Stored(clip(c.Message))})
 		t.endReboot(*h, api.RebootDone, c.Message)
 	default:
 		t.failReboot(*h, c.Message)
@@ -144,7 +145,7 @@ func (t *tx) postponeReboot(h *model.Host, turn model.RebootTurn, announced []mo
 	}
 	reboot := *h.Reboot
 	reboot.State, reboot.Turn, reboot.Announced = api.RebootWaiting, turn, announced
-	t.event("", h.ID, "host.reboot.postponed", "the reboot of host %s is postponed until %s", h.Name, turn.Start.UTC().Format(time.RFC3339))
+	t.emit("", h.ID, event.RebootPostponed{Host: h.Name, Until: turn.Start.UTC()})
 	t.returnToService(h, reboot)
 	return nil
 }
@@ -184,15 +185,15 @@ func (t *tx) announcePause(h *model.Host) {
 		}
 	}
 	for _, r := range slices.Compact(clusters) {
-		t.announceReboot(clone(r), h, "nodes will stand still for some minutes and then go on, because the host of their disks reboots")
+		t.announceReboot(clone(r), h, event.RebootPausesNodes{Cluster: r.Name},
+			"nodes will stand still for some minutes and then go on, because the host of their disks reboots")
 	}
 }
 
-// announceReboot tells the owner and the users of a cluster, and saves it.
-func (t *tx) announceReboot(r *model.Reservation, h *model.Host, text string) {
-	text = r.Name + ": " + text
-	t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
-	t.notice(r, text)
+// announceReboot records an event for the owner of a cluster and a notice for its users, and saves the cluster.
+func (t *tx) announceReboot(r *model.Reservation, h *model.Host, e event.Event, notice string) {
+	t.emit(r.ID, h.ID, e)
+	t.notice(r, r.Name+": "+notice)
 	t.save(r)
 }
 
@@ -206,7 +207,7 @@ func (t *tx) orderReboot(h *model.Host) error {
 	reboot := *h.Reboot
 	reboot.State = api.RebootRebooting
 	reboot.BootID, reboot.Accel, reboot.Devices = h.Boot.ID, h.Accel, h.Pools()
-	t.event("", h.ID, "host.reboot.ordered", "host %s is empty, and is told to reboot", h.Name)
+	t.emit("", h.ID, event.RebootOrdered{Host: h.Name})
 	t.storeReboot(h, reboot)
 	return nil
 }
@@ -249,7 +250,8 @@ func (t *tx) stopForReboot(r *model.Reservation, h *model.Host) {
 		return
 	}
 	t.touchAll(r.ID)
-	t.announceReboot(r, h, "these nodes are off while their host reboots, workers when no job runs on them: "+t.nodeList(names))
+	t.announceReboot(r, h, event.RebootStopsNodes{Cluster: r.Name, Nodes: clip(hostlist.Fold(names))},
+		"these nodes are off while their host reboots, workers when no job runs on them: "+t.nodeList(names))
 	t.settle(r.ID)
 }
 
@@ -259,6 +261,7 @@ func MayStopForReboot(n *model.Node) bool {
 }
 
 func (c RebootsCancel) apply(t *tx) error {
-	t.cancelReboots(by("called off", c.By), api.RebootWaiting, api.RebootDraining, api.RebootFailed)
+	t.cancelReboots(by("called off", c.By), event.RebootsCancelled{Cause: event.RebootCancelRequested, By: event.Actor(clip(c.By))},
+		api.RebootWaiting, api.RebootDraining, api.RebootFailed)
 	return nil
 }

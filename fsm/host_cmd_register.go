@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/place"
@@ -64,9 +65,9 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	switch {
 	case !known:
-		t.event("", h.ID, "host.registered", "host %s: %s, classes %v", h.Name, hostSizeText(&h), h.Classes)
+		t.emit("", h.ID, hostRegistered(&h))
 	case h.Short != "" && h.Short != old.Short:
-		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
+		t.emit("", h.ID, event.HostOverbooked{Host: h.Name, Shortage: api.Stored(h.Short)})
 	}
 	t.barAtRegistration(old, &h)
 	if known {
@@ -85,6 +86,14 @@ func (c HostRegister) apply(t *tx) error {
 		}
 	}
 	return nil
+}
+
+func hostRegistered(h *model.Host) event.HostRegistered {
+	e := event.HostRegistered{Host: h.Name, Cores: h.CPUs, Memory: event.Size(h.OfferedMemory()), Storage: event.Size(h.StorageBytes)}
+	for _, class := range h.Classes {
+		e.Classes = append(e.Classes, string(class))
+	}
+	return e
 }
 
 // registeredAgain settles what a known host's record concerns. Hosts register every minute, so a record that
@@ -108,10 +117,9 @@ func (t *tx) relocate(old, h *model.Host) error {
 	}
 	switch h.Incarnation = max(h.Incarnation, old.Incarnation); {
 	case h.Internal != old.Internal:
-		t.event("", h.ID, "host.address_changed", "host %s has changed its address from %s to %s", h.Name, old.Internal, h.Internal)
+		t.emit("", h.ID, event.HostAddressChanged{Host: h.Name, From: old.Internal, To: h.Internal})
 	case h.Incarnation > old.Incarnation && old.Incarnation > 0:
-		format := t.reworded("host %s goes on on another machine", "host %s has moved to another machine")
-		t.event("", h.ID, "host.adopted", format, h.Name)
+		t.emit("", h.ID, event.HostAdopted{Host: h.Name})
 	}
 	return nil
 }
@@ -167,7 +175,7 @@ func (t *tx) noteShort(id string) {
 	if short := t.short(&h); short != "" && short != h.Short {
 		h.Short = short
 		t.put(tabHosts, &h)
-		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
+		t.emit("", h.ID, event.HostOverbooked{Host: h.Name, Shortage: api.Stored(h.Short)})
 		t.hostMoved(h.ID)
 	}
 }
@@ -192,7 +200,7 @@ func (t *tx) ease() {
 		}
 		t.put(tabHosts, &h)
 		if h.Short == "" {
-			t.event("", h.ID, "host.short.cleared", "host %s offers what is booked on it again", h.Name)
+			t.emit("", h.ID, event.HostNoLongerOverbooked{Host: h.Name})
 		}
 		t.hostMoved(h.ID)
 	}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -18,7 +19,7 @@ func (c HostShutdownNote) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	t.event("", h.ID, "host.shutting_down", "host %s shuts down", h.Name)
+	t.emit("", h.ID, event.HostShuttingDown{Host: h.Name})
 	if t.inShutdown() { // owners know that, and no node will move
 		return nil
 	}
@@ -27,9 +28,7 @@ func (c HostShutdownNote) apply(t *tx) error {
 	}
 	for _, r := range t.clustersUsing(h.ID) {
 		if r.Running() && t.hasNodeOrDiskOn(r, h.ID) {
-			t.event(r.ID, h.ID, "reservation.host_shutting_down",
-				"%s: host %s shuts down. Nodes there are powered off, and start on other hosts if they can. Nodes with a disk there wait for the host",
-				r.Name, h.Name)
+			t.emit(r.ID, h.ID, event.HostOfClusterShuttingDown{Cluster: r.Name, Host: h.Name})
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -48,14 +49,33 @@ func (c HostStatusSet) apply(t *tx) error {
 	many := len(t.LostTogether()) > 0 || t.inShutdown() // then it is no news
 	h.SetStatus(c.Status, t.now)
 	t.put(tabHosts, &h)
-	t.event("", h.ID, "host."+h.Status, "%s", t.statusText(&h))
+	t.emit("", h.ID, hostStatusEvent(&h))
 	t.extendOldDisks(old)
 	t.keepImports()
 	t.hostMoved(h.ID)
 	if lost := t.LostTogether(); len(lost) > 0 && !many && t.has(manyLostEvent) {
-		t.event("", h.ID, "host.many_lost", "%s", ManyLost(lost))
+		names := make([]string, len(lost))
+		for i := range lost {
+			names[i] = lost[i].Name
+		}
+		t.emit("", h.ID, event.HostsLostTogether{Hosts: event.Few(names)})
 	}
 	return nil
+}
+
+// hostStatusEvent returns the event for a host whose status has changed.
+func hostStatusEvent(h *model.Host) event.Event {
+	if h.Status == model.HostAlive {
+		return event.HostAlive{Host: h.Name}
+	}
+	e := event.HostDown{Host: h.Name, Left: h.Status == model.HostLeft}
+	switch h.PlannedAbsence() {
+	case model.AbsentForReboot:
+		e.For = event.HostAbsenceReboot
+	case model.AbsentForMaintenance:
+		e.For = event.HostAbsenceMaintenance
+	}
+	return e
 }
 
 // hostMoved settles whatever has to do with a host that came or went. Its

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -128,9 +129,9 @@ func (t *tx) tellDevices(old, h *model.Host) {
 		i := slices.IndexFunc(old.Devices, func(o model.Device) bool { return o.Address == d.Address })
 		switch failed := i >= 0 && old.Devices[i].Fault != ""; {
 		case d.Fault != "" && !failed:
-			t.event("", h.ID, "host.device.failed", "host %s: %s %s is out of service: %s", h.Name, d.Pool, d.Address, d.Fault)
+			t.emit("", h.ID, event.HostDeviceFailed{Host: h.Name, Pool: d.Pool, Address: d.Address, Fault: api.Stored(clip(d.Fault))})
 		case d.Fault == "" && failed:
-			t.event("", h.ID, "host.device.restored", "host %s: %s %s is in service again", h.Name, d.Pool, d.Address)
+			t.emit("", h.ID, event.HostDeviceRestored{Host: h.Name, Pool: d.Pool, Address: d.Address})
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -71,23 +72,13 @@ func (t *tx) clustersOn(host string) (out []*model.Reservation) {
 }
 
 func (t *tx) tellNodeDisksLost(r *model.Reservation, h *model.Host) {
-	why := "it was on host " + h.Name + ", which is gone for good; it gets a new one"
 	for _, n := range r.DisksOn(h.ID) {
 		if n.Role != api.RoleFrontend {
-			t.tellDiskLost(r, n.Name, h.ID, why)
+			t.emit(r.ID, h.ID, event.HostTookWorkerDisk{Cluster: r.Name, Node: n.Name, Host: h.Name})
 			continue
 		}
-		with := "the queue of jobs, and what was installed there by hand"
-		if !r.HomesApart() {
-			with = "the homes, " + with
-		}
-		next := r.Name + " stays parked"
-		if r.Running() {
-			next = "All nodes restart, and " + r.Name + " keeps its slot and its address"
-		} else if r.State == api.StateBooked {
-			next = r.Name + " keeps its slot"
-		}
-		t.event(r.ID, h.ID, "node.disk_lost", "the system disk of %s of %s is lost, with %s: %s. %s", n.Name, r.Name, with, why, next)
+		t.emit(r.ID, h.ID, event.HostTookFrontendDisk{Cluster: r.Name, Host: h.Name, Homes: !r.HomesApart(),
+			Running: r.Running(), Booked: r.State == api.StateBooked})
 	}
 }
 

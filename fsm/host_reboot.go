@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
@@ -175,13 +176,14 @@ func (t *tx) endReboot(h model.Host, state api.RebootState, message string) {
 
 // failReboot ends the plan.
 func (t *tx) failReboot(h model.Host, why string) {
-	t.event("", h.ID, "host.reboot.failed", "the reboot of host %s has failed: %s", h.Name, why)
+	t.emit("", h.ID, event.RebootFailed{Host: h.Name, Cause: api.Stored(clip(why))})
 	t.endReboot(h, api.RebootFailed, why)
-	t.cancelReboots("the reboot of "+h.Name+" has failed", api.RebootWaiting)
+	t.cancelReboots("the reboot of "+h.Name+" has failed", event.RebootsCancelled{Cause: event.RebootCancelAfterFailure, Failed: h.Name}, api.RebootWaiting)
 }
 
-// cancelReboots cancels the reboots that are in one of some states.
-func (t *tx) cancelReboots(why string, states ...api.RebootState) {
+// cancelReboots cancels the reboots that are in one of some states. why becomes their status line. e is recorded with
+// the names of their hosts.
+func (t *tx) cancelReboots(why string, e event.RebootsCancelled, states ...api.RebootState) {
 	var names []string
 	for _, listed := range t.RebootHosts() {
 		if h, err := t.host(listed.ID); err == nil && slices.Contains(states, h.Reboot.State) {
@@ -190,7 +192,8 @@ func (t *tx) cancelReboots(why string, states ...api.RebootState) {
 		}
 	}
 	if len(names) > 0 {
-		t.event("", "", "host.reboot.cancelled", "the reboot of %s is cancelled: %s", clip(hostlist.Fold(names)), why)
+		e.Hosts = clip(hostlist.Fold(names))
+		t.emit("", "", e)
 	}
 }
 
@@ -199,15 +202,15 @@ func (t *tx) cancelReboot(h model.Host, who string) error {
 	if h.Reboot.BootID != "" {
 		return fmt.Errorf("host %s was told to reboot, and its maintenance ends when it is checked: %w", h.Name, ErrState)
 	}
-	why := by("called off", who)
-	t.event("", h.ID, "host.reboot.cancelled", "the reboot of %s is cancelled: %s", h.Name, why)
-	t.endReboot(h, api.RebootCancelled, why)
+	t.emit("", h.ID, event.RebootsCancelled{Hosts: h.Name, Cause: event.RebootCancelRequested, By: event.Actor(clip(who))})
+	t.endReboot(h, api.RebootCancelled, by("called off", who))
 	return nil
 }
 
 // cancelRestoredReboots ends the plan of a restored state, which cannot know which hosts have rebooted since.
 func (t *tx) cancelRestoredReboots() {
-	t.cancelReboots("the control state was restored", api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
+	t.cancelReboots("the control state was restored", event.RebootsCancelled{Cause: event.RebootCancelAfterRestore},
+		api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
 }
 
 // dropReboot takes a host that is about to be forgotten out of the plan. It returns the host as it is then.

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
+	"vcn/internal/hostlist"
 )
 
 // tellRestarts tells owners and users what has changed about the restarts that a host's reboot has announced. was is nil
@@ -22,11 +24,12 @@ func (t *tx) tellRestarts(h *model.Host, was, now *model.Reboot) {
 		switch {
 		case len(after) == 0:
 			if len(before) > 0 && was.BootID == "" {
-				t.announceReboot(clone(r), h, "the restart of "+t.nodeList(before)+" is called off")
+				t.announceReboot(clone(r), h, event.RebootRestartsWithdrawn{Cluster: r.Name, Nodes: clip(hostlist.Fold(before))},
+					"the restart of "+t.nodeList(before)+" is called off")
 			}
 		case now.State != api.RebootWaiting:
 		case !slices.Equal(before, after), now.Turn.Start.After(t.now) && !now.Turn.Start.Equal(was.Turn.Start):
-			t.announceReboot(clone(r), h, t.restartText(after, now))
+			t.announceReboot(clone(r), h, restartsAnnounced(r, after, now), t.restartText(after, now))
 		}
 	}
 }
@@ -41,6 +44,18 @@ func nodesOnHost(r *model.Reservation, h *model.Host, nodes []model.NodeName) (n
 	return names
 }
 
+// restartsAnnounced returns the event that announces the restart of some nodes for a reboot.
+func restartsAnnounced(r *model.Reservation, nodes []string, reboot *model.Reboot) event.RebootRestartsAnnounced {
+	takes := reboot.Turn.End.Sub(reboot.Turn.Start)
+	e := event.RebootRestartsAnnounced{Cluster: r.Name, Nodes: clip(hostlist.Fold(nodes)), Start: reboot.Turn.Start.UTC().Truncate(time.Second),
+		Takes: takes.Round(time.Minute), Frontend: nodes[0] == api.FrontendName}
+	if !e.Frontend || len(nodes) > 1 {
+		e.JobsEnd = reboot.Deadline.Add(-takes)
+	}
+	return e
+}
+
+// restartText returns the same announcement as a notice for the cluster's users.
 func (t *tx) restartText(nodes []string, reboot *model.Reboot) string {
 	turn := reboot.Turn
 	text := fmt.Sprintf("at %s or later, these nodes are powered off for the reboot of their host, unless they can migrate then: %s. The reboot takes about %s",

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -51,9 +52,7 @@ func (t *tx) bar(r *model.Reservation, n *model.Node) {
 			continue
 		}
 		if _, is := first[model.Bar](t.reader, tabBars, "id", key(h.StoreAddr)); !is {
-			format := t.reworded("host %s is barred from %s until it is back and has removed its old nodes",
-				"host %s is fenced off from %s until it is back and has removed its old nodes")
-			t.event("", h.ID, "host.barred", format, h.Name, t.locationName(d.Location()))
+			t.emit("", h.ID, event.HostFenced{Host: h.Name, Store: t.locationName(d.Location())})
 		}
 		t.put(tabBars, &model.Bar{Host: h.ID, Addr: h.StoreAddr, Index: t.index})
 		t.touchDisk(d.Location())
@@ -74,7 +73,7 @@ func (t *tx) unbar(c HostReport) {
 		}
 		t.del(tabBars, b)
 		t.touchStores()
-		t.event("", h.ID, "host.unbarred", "host %s may use the shared store again", h.Name)
+		t.emit("", h.ID, event.HostUnfenced{Host: h.Name})
 	}
 }
 

@@ -37,7 +37,7 @@ func (c HostCordon) applyToSingleCordon(t *tx, old *model.Host) error {
 		}
 	}
 	t.put(tabHosts, &h)
-	t.event("", h.ID, c.eventKind(), "host %s %s", h.Name, c.eventText())
+	t.emit("", h.ID, c.event(h.Name))
 	t.hostMoved(h.ID)
 	return nil
 }

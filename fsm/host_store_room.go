@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -24,14 +25,14 @@ func (r reader) Blocked(res *model.Reservation, n *model.Node) string {
 
 // tellRoom records that a store fills up, or has room again.
 func (t *tx) tellRoom(old, h *model.Host) {
-	left := api.Quantity(h.Room.FreeBytes).Short()
+	free := event.Size(h.Room.FreeBytes)
 	switch was, is := old.Room.Level, h.Room.Level; {
 	case was == is || is == "":
 	case is == api.RoomFull:
-		t.event("", h.ID, "host.store_full", "the store %s is nearly full, and takes no new disks: %s are left", h.Name, left)
+		t.emit("", h.ID, event.HostStoreFull{Store: h.Name, Free: free})
 	case is == api.RoomLow:
-		t.event("", h.ID, "host.store_low", "the store %s has only %s left", h.Name, left)
+		t.emit("", h.ID, event.HostStoreLow{Store: h.Name, Free: free})
 	case was != "":
-		t.event("", h.ID, "host.store_low.cleared", "the store %s has %s left again", h.Name, left)
+		t.emit("", h.ID, event.HostStoreRecovered{Store: h.Name, Free: free})
 	}
 }

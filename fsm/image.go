@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -72,20 +74,31 @@ func (t *tx) learnImage(host, recipe string) bool {
 	}
 	t.put(tabImages, &img)
 	if quiet := img.IsCheck() && img.State == model.ImageBuilding; moved && !quiet {
-		text := img.Message
-		if img.Digest != "" {
-			text = "digest " + img.Digest
-		}
-		t.event("", host, "image."+img.State, "image of %s (%s) on %s: %s", img.Appliance, recipe, t.hostName(host), text)
+		t.emit("", host, imageStateEvent(&img, t.hostName(host)))
 	}
 	return moved
+}
+
+func imageRecipe(img *model.Image) event.ImageRecipe {
+	return event.ImageRecipe{Appliance: img.Appliance, Recipe: img.Recipe}
+}
+
+// imageStateEvent returns the event for an image that a host has reported as ready, failed or building.
+func imageStateEvent(img *model.Image, host string) event.Event {
+	switch img.State {
+	case model.ImageReady:
+		return event.ImageReady{Image: imageRecipe(img), Host: host, Digest: img.Digest}
+	case model.ImageFailed:
+		return event.ImageFailed{Image: imageRecipe(img), Host: host, Cause: api.Stored(img.Message)}
+	}
+	return event.ImageBuilding{Image: imageRecipe(img), Host: host, Step: api.Stored(img.Message)}
 }
 
 // tellUnbuildable tells the reservations that have not begun of a lasting failure. They keep their slots.
 func (t *tx) tellUnbuildable(img *model.Image) {
 	for _, r := range all(t.naming(img.Recipe)) {
 		if !r.Placed() {
-			t.event(r.ID, "", "reservation.image_failed", "%s: %s", r.Name, img.Unbuildable())
+			t.emit(r.ID, "", event.ImageUnbuildable{Cluster: r.Name, Appliance: img.Appliance, Cause: api.Stored(img.Cause())})
 			t.save(clone(r)) // for those who watch it
 		}
 	}

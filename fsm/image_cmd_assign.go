@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -19,13 +20,13 @@ func (c ImageAssign) apply(t *tx) error {
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
 	}
-	what := "is given up until it is wanted again"
+	assigned := event.ImageAssigned{Image: imageRecipe(old)}
 	if c.Builder != "" {
 		h, err := t.host(c.Builder)
 		if err != nil {
 			return err
 		}
-		what = "is to be built by " + h.Name
+		assigned.Builder = h.Name
 	}
 	if old.Imported != nil || old.Digest != "" && len(t.sources(old, "", 1)) > 0 {
 		return fmt.Errorf("image %q is built: %w", c.Recipe, ErrState)
@@ -46,7 +47,7 @@ func (c ImageAssign) apply(t *tx) error {
 		}
 	}
 	if have := t.sources(&img, "", 1); len(have) == 0 || !t.findImage(have[0], c.Recipe) {
-		t.event("", c.Builder, "image.assigned", "image of %s (%s) %s", img.Appliance, img.Recipe, what)
+		t.emit("", c.Builder, assigned)
 	}
 	t.imageChanged(c.Recipe)
 	return nil

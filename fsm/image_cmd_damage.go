@@ -3,10 +3,11 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
+	"vcn/internal/hostlist"
 )
 
 // damagesMax bounds Image.Damages.
@@ -35,10 +36,9 @@ func (c ImageDamageNote) apply(t *tx) error {
 	img.Damages = append(slices.Clone(img.Damages[max(len(img.Damages)+1-damagesMax, 0):]), damage)
 	t.put(tabImages, &img)
 	host := t.hostName(c.Host)
-	t.event("", c.Host, "image.damaged", "host %s has set its copy of the image %.12s aside, because %s is damaged", host, c.Digest, clip(c.File))
+	t.emit("", c.Host, event.ImageDamaged{Host: host, Digest: clip(c.Digest), File: clip(c.File)})
 	for _, hit := range (&View{reader: t.reader}).NodesWithDamage(damage) {
-		t.event(hit.Reservation, c.Host, "node.image_damaged", "%s: the disks of these nodes come from an image that host %s has found damaged, so programs in them may fail: %s. "+
-			"Give each a new disk: vcnctl node reinstall %s NODE", hit.Cluster, host, strings.Join(hit.Nodes, ", "), hit.Cluster)
+		t.emit(hit.Reservation, c.Host, event.ImageDamageInNodes{Cluster: hit.Cluster, Host: host, Nodes: clip(hostlist.Fold(hit.Nodes))})
 	}
 	return nil
 }

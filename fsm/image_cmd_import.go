@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -48,6 +49,6 @@ func (c ImageImport) apply(t *tx) error {
 	t.put(tabImages, img)
 	t.touch(c.Host)
 	t.chooseKeepers(img)
-	t.eventOf(c.Project, "", "", "image.imported", "image %s: %s", c.Name, by("imported", c.By))
+	t.emitForProject(c.Project, event.ImageImported{Name: c.Name, By: event.Actor(clip(c.By))})
 	return nil
 }

@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/api/event"
+)
 
 // ImageRemove has hosts remove an imported image that nobody needs. Its name is free at once. ImageRetire
 // forgets it when no host has it any more.
@@ -20,7 +24,7 @@ func (c ImageRemove) apply(t *tx) error {
 	img.Retired, img.Imported, imported.Keepers = true, &imported, nil
 	t.put(tabImages, &img)
 	t.touchHosts()
-	t.eventOf(c.Project, "", "", "image.removed", "image %s: %s", c.Name, by("removed", c.By))
+	t.emitForProject(c.Project, event.ImageRemoved{Name: c.Name, By: event.Actor(clip(c.By))})
 	return nil
 }
 

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -25,7 +26,7 @@ func (c ImageRetire) apply(t *tx) error {
 		if old.Builder != "" {
 			t.touch(old.Builder)
 		}
-		t.event("", old.Builder, "image.dropped", "nobody needs the image of %s (%s) any more: it is not built", old.Appliance, old.Recipe)
+		t.emit("", old.Builder, event.ImageDropped{Image: imageRecipe(old)})
 		return nil
 	}
 	if !t.retires(old, t.now) {
@@ -39,6 +40,6 @@ func (c ImageRetire) apply(t *tx) error {
 	img := *old
 	img.Retired, img.Builder = true, ""
 	t.put(tabImages, &img)
-	t.event("", "", "image.retired", "nobody needs the image of %s (%s) any more: hosts remove it", img.Appliance, img.Recipe)
+	t.emit("", "", event.ImageRetired{Image: imageRecipe(&img)})
 	return nil
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -28,6 +29,6 @@ func (c RollRemove) apply(t *tx) error {
 	t.del(tabAddedRolls, r)
 	t.put(tabRolls, &model.Roll{Name: r.Name, Version: r.Version, Registered: t.now}) // see checkRolls
 	t.abandonImages(r.ID())
-	t.eventOf(r.Project, "", "", "roll.removed", "roll %s: %s", r.ID(), by("removed", c.By))
+	t.emitForProject(r.Project, event.RollRemoved{Name: r.Name, Version: r.Version, By: event.Actor(clip(c.By))})
 	return nil
 }

@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/fsm/model"
+import (
+	"vcn/api/event"
+	"vcn/fsm/model"
+)
 
 // RollsRegister records the rolls the leader knows.
 type RollsRegister struct{ Rolls []model.Roll }
@@ -22,9 +25,9 @@ func (c RollsRegister) apply(t *tx) error {
 		r.Registered = t.now
 		t.put(tabRolls, &r)
 		if had {
-			t.event("", "", "roll.changed", "roll %s@%s has new content", r.Name, r.Version)
+			t.emit("", "", event.RollChanged{Name: r.Name, Version: r.Version})
 		} else {
-			t.event("", "", "roll.registered", t.reworded("roll %s@%s is known", "roll %s@%s is available"), r.Name, r.Version)
+			t.emit("", "", event.RollRegistered{Name: r.Name, Version: r.Version})
 		}
 	}
 	return nil

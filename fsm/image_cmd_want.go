@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -95,8 +96,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		t.findImage(have[0], c.Recipe)
 	}
 	if !had {
-		format := t.reworded("image of %s (%s) is wanted", "image of %s (%s) will be built")
-		t.event("", c.Builder, "image.wanted", format, c.Appliance, c.Recipe)
+		t.emit("", c.Builder, event.ImageWanted{Image: event.ImageRecipe{Appliance: c.Appliance, Recipe: c.Recipe}})
 	}
 	t.imageChanged(c.Recipe)
 	return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -215,7 +216,7 @@ func (t *tx) promiseAddress(a *model.Address, r *model.Reservation) (err error) 
 		return err
 	}
 	if a.Value, err = t.nextAddress(); err == nil {
-		t.event(r.ID, "", "reservation.address_promised", "%s keeps the public address %s", a.Name, a.Value)
+		t.emit(r.ID, "", event.PublicAddressPromised{Name: a.Name, Address: a.Value})
 	}
 	return err
 }
@@ -288,17 +289,16 @@ func (t *tx) addressFor(r *model.Reservation, publics pool) (string, error) {
 	if !had {
 		return t.nextAddress()
 	}
-	why := "is not in the pool any more"
-	if publics.has(old.Value) {
+	inPool := publics.has(old.Value)
+	if inPool {
 		if taken, _ := t.claims(old.Value); !taken {
 			return old.Value, nil
 		}
-		why = "is taken"
 	}
 	value, err := t.nextAddress()
 	if err == nil {
 		r.FormerAddress = old.Value
-		t.event(r.ID, "", "reservation.address_changed", "%s has the public address %s now, because its former one, %s, %s", r.Name, value, old.Value, why)
+		t.emit(r.ID, "", event.PublicAddressChanged{Cluster: r.Name, Address: value, Former: old.Value, Taken: inPool})
 	}
 	return value, err
 }

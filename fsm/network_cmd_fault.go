@@ -1,5 +1,10 @@
 package fsm
 
+import (
+	"vcn/api"
+	"vcn/api/event"
+)
+
 // NetworkFaultNote records that a cluster's network does not pass to one of its hosts. It changes nothing but the events.
 type NetworkFaultNote struct {
 	Reservation, Host string
@@ -13,6 +18,6 @@ func (c NetworkFaultNote) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	t.event(r.ID, c.Host, "network.failed", "the network of %s has a fault: %s", r.Name, clip(c.Fault))
+	t.emit(r.ID, c.Host, event.NetworkFailed{Cluster: r.Name, Fault: api.Stored(clip(c.Fault))})
 	return nil
 }

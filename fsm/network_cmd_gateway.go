@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -21,12 +22,12 @@ func (c PoolGatewaySet) apply(t *tx) error {
 	if !changed {
 		return err
 	}
-	t.event("", "", "pool.gateway_changed", "%s", by("the gateway of "+network.String()+" is set to "+c.Gateway, c.By))
+	t.emit("", "", event.PoolGatewayChanged{Network: network.String(), Gateway: c.Gateway, By: event.Actor(clip(c.By))})
 	for _, l := range all(scan[model.Lease](t.reader, tabLeases, "id", key(LeasePublic))) {
 		address, _ := netip.ParseAddr(l.Value)
 		r, err := t.reservation(l.Reservation)
 		if err == nil && r.Running() && network.Contains(address) {
-			t.event(r.ID, "", "reservation.gateway_changed", "the frontend of %s takes the new gateway %s with: vcnctl node restart %s %s", r.Name, c.Gateway, r.Name, l.Node)
+			t.emit(r.ID, "", event.GatewayNeedsRestart{Cluster: r.Name, Node: l.Node, Gateway: c.Gateway})
 		}
 	}
 	return nil

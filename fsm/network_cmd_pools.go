@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -27,9 +28,9 @@ func (c PoolsChange) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	m, change, did := *old, t.addRange, "added"
+	m, change := *old, t.addRange
 	if c.Remove {
-		change, did = t.removeRange, "removed"
+		change = t.removeRange
 	}
 	for _, r := range c.Ranges {
 		had := len(m.Pools.Added)
@@ -40,7 +41,7 @@ func (c PoolsChange) apply(t *tx) error {
 			m.Pools.stopRetiring(m.Pools.Added[had])
 		}
 		if len(m.Pools.Added) != had {
-			t.event("", "", "pool."+did, "%s", by(fmt.Sprintf("%s %s are %s", PoolNames[r.Kind], r.Text, did), c.By))
+			t.emit("", "", c.event(r))
 		}
 	}
 	if booked := t.clustersBooked(t.now); c.Remove && booked > m.Pools.Clusters() {
@@ -49,6 +50,13 @@ func (c PoolsChange) apply(t *tx) error {
 	t.put(tabMeta, &m)
 	t.state.HostsIndex = t.index // the pools are a host to the waitlist
 	return nil
+}
+
+func (c PoolsChange) event(r PoolRange) event.Event {
+	if c.Remove {
+		return event.PoolRangeRemoved{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: event.Actor(clip(c.By))}
+	}
+	return event.PoolRangeAdded{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: event.Actor(clip(c.By))}
 }
 
 func tooFewLeft(booked, left int, what string) error {

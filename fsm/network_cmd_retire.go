@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -33,7 +34,7 @@ func (c PoolsRetire) apply(t *tx) error {
 			return err
 		}
 		for _, piece := range retired {
-			t.event("", "", "pool.retired", "%s", by(fmt.Sprintf("%s %s are retired", PoolNames[r.Kind], piece.Text), c.By))
+			t.emit("", "", event.PoolRangeRetired{Pool: event.PoolKind(r.Kind), Range: piece.Text, By: event.Actor(clip(c.By))})
 		}
 	}
 	t.put(tabMeta, &m)
@@ -131,7 +132,7 @@ func (t *tx) dropFreeRanges() {
 			if len(t.holdersOf(x)) > 0 {
 				m.Pools.Retiring = append(m.Pools.Retiring, x.PoolRange)
 			} else {
-				t.event("", "", "pool.removed", "the retired %s %s are free, and are removed", PoolNames[kind], x.Text)
+				t.emit("", "", event.PoolRangeFreed{Pool: event.PoolKind(kind), Range: x.Text})
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -25,10 +26,9 @@ func (t *tx) holdNetwork(r *model.Reservation, hosts []string) {
 	r.Message = r.EndReason()
 	names := make([]string, len(hosts))
 	for i, host := range hosts {
-		names[i] = "host " + t.hostName(host)
+		names[i] = t.hostName(host)
 	}
-	t.event(r.ID, "", "reservation.network_held", "%s: its disks are fenced off; no other cluster gets VLAN %d until a report of %s",
-		r.Name, r.VLAN, fewOf(names))
+	t.emit(r.ID, "", event.NetworkHeld{Cluster: r.Name, VLAN: r.VLAN, Hosts: event.Few(names)})
 }
 
 // heldLeases returns the leases of a held network.
@@ -103,7 +103,7 @@ func (e *edit) releaseHeldNetwork() {
 		r.HeldNetwork = nil
 		t.unlease(r.ID, "")
 		t.rehold(r)
-		t.event(r.ID, "", "reservation.network_freed", "%s: VLAN %d is free", r.Name, held.VLAN)
+		t.emit(r.ID, "", event.NetworkFreed{Cluster: r.Name, VLAN: held.VLAN})
 	}
 }
 

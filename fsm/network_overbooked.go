@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -28,10 +29,22 @@ func (t *tx) notePoolShortage() {
 	t.state.PoolShortage = is
 	switch {
 	case was == "" && is != "":
-		t.event("", "", "pool.short", "%s", is)
+		t.emit("", "", t.poolsOverbooked())
 	case was != "" && is == "":
-		t.event("", "", "pool.short.cleared", "the pools suffice for all that is booked again")
+		t.emit("", "", event.PoolsNoLongerOverbooked{})
 	}
+}
+
+// poolsOverbooked returns the event for pools that are overbooked.
+func (t *tx) poolsOverbooked() event.PoolsOverbooked {
+	m, _ := get(t.reader, tabMeta, theOne)
+	e := event.PoolsOverbooked{Booked: t.clustersBooked(t.now), Available: m.Pools.Clusters()}
+	for _, kind := range PoolKinds {
+		if m.Pools.size(kind) == e.Available {
+			e.Scarcest = append(e.Scarcest, event.PoolKind(kind))
+		}
+	}
+	return e
 }
 
 // PoolShortage says how far the pools are overbooked. It is empty if they are not.

@@ -29,7 +29,7 @@ func TestReprieveOfAKeptAddressOverbooksAFullPoolAndSaysSo(t *testing.T) {
 	if address, _ := w.f.View().PromisedAddress(&r); address.Until.Before(until) {
 		t.Errorf("the address is booked until %s, and the disks until %s", address.Until, until)
 	}
-	w.wantEvent("pool.short", "2 clusters are booked for one time")
+	w.wantEvent("pool.short", "2 clusters are booked at once")
 	later.name = "latest"
 	w.refusedWith(ErrNoCapacity, w.create(later))
 	w.refusedWith(ErrAddress, resumeOf(&r, w.now, time.Hour, 2*day))

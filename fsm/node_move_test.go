@@ -245,7 +245,7 @@ func TestHostsThatVanishTogetherAreTold(t *testing.T) {
 	w.must(HostStatusSet{Host: "d", Status: model.HostDead})
 	lost("cd")
 	events := w.f.View().Events(0, 1000, "")
-	if n := len(events); n == 0 || !strings.Contains(events[n-1].Message(), "2 hosts vanished together (host-c, host-d)") {
+	if n := len(events); n == 0 || !strings.Contains(events[n-1].Message(), "hosts vanished together: host-c and host-d.") {
 		t.Errorf("the last event is %+v", events[len(events)-1])
 	}
 	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})

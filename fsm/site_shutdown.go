@@ -119,7 +119,8 @@ func (t *tx) beginShutdown(s model.Shutdown) {
 	}
 	t.putShutdown(&s)
 	t.emit("", "", event.ShutdownBegun{Start: s.Start, End: s.End, Reason: s.Reason})
-	t.cancelReboots(haltMessage, api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
+	t.cancelReboots(haltMessage, event.RebootsCancelled{Cause: event.RebootCancelForShutdown},
+		api.RebootWaiting, api.RebootDraining, api.RebootRebooting, api.RebootChecking)
 	t.postponeExpiries()
 	if !s.Reminded {
 		t.warnOfShutdown(&s)

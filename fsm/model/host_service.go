@@ -86,6 +86,12 @@ func (h *Host) LeavesAlone(node NodeName) bool { return slices.Contains(h.Stayin
 // SetStaying sets the nodes that the present drain leaves alone.
 func (h *Host) SetStaying(nodes []NodeName) { h.Staying = nodes }
 
+// The results of PlannedAbsence.
+const (
+	AbsentForReboot      = "its reboot"
+	AbsentForMaintenance = "maintenance"
+)
+
 // PlannedAbsence names the reboot or the maintenance for which a silent host has gone off. It is empty if there is none.
 func (h *Host) PlannedAbsence() string {
 	if h.Status == HostAlive || h.Status == HostForgotten {
@@ -93,11 +99,11 @@ func (h *Host) PlannedAbsence() string {
 	}
 	// A host registers its new boot a moment before it counts as alive.
 	if state := h.RebootState(); state == api.RebootRebooting || state == api.RebootChecking && h.StatusSince.Before(h.Reboot.Since) {
-		return "its reboot"
+		return AbsentForReboot
 	}
 	for _, m := range h.Maintenance {
 		if c, has := h.CordonOf(m.ID); has && c.Owner == api.CordonByMaintenance && !h.StatusSince.Before(m.Start) {
-			return "maintenance"
+			return AbsentForMaintenance
 		}
 	}
 	return ""

@@ -107,7 +107,7 @@ func (s fullSite) patch(t *testing.T) {
 	}
 }
 
-var restartNotice = regexp.MustCompile(`^(\S+): at .* or later, these nodes are powered off for the reboot of their host, unless they can migrate then: (.*?)\. `)
+var restartNotice = regexp.MustCompile(`^Nodes of cluster (\S+) are powered off for the reboot of their host on .*? or later, unless they can migrate then\. This affects (.*?)\. `)
 
 // checkRestartWasTold checks that each stop of a node came two minutes or more after a mail that has announced it.
 func checkRestartWasTold(t *testing.T, mails []ownersMail, cluster, node string) {
@@ -120,7 +120,7 @@ func checkRestartWasTold(t *testing.T, mails []ownersMail, cluster, node string)
 			if read == nil || read[1] != cluster {
 				return false
 			}
-			nodes, _ := hostlist.Expand(strings.ReplaceAll(read[2], "; ", ","), 10)
+			nodes, _ := hostlist.Expand(read[2], 10)
 			return slices.Contains(nodes, node) && e.Time.Sub(m.date) >= 2*time.Minute
 		})
 		if told {

@@ -128,7 +128,7 @@ func cycleAllHosts(t *testing.T, late string) {
 	}
 	until(t, convergeMax, late+" to be dead", func(ctx context.Context) (bool, string) {
 		out, err := bed.Vcnctl(ctx, "events")
-		return strings.Contains(out, "host "+late+" is dead"), fmt.Sprint(tail(out, 5), err)
+		return strings.Contains(out, "Host "+late+" is dead"), fmt.Sprint(tail(out, 5), err)
 	})
 	t.Log(ctl(t, "host", "maintenance", "--all", "--cancel"))
 	until(t, convergeMax, late+" alone to be awaited", func(ctx context.Context) (bool, string) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -208,7 +207,7 @@ func (w *World) checkJobsKept(before, v *fsm.View, host string) error {
 }
 
 // restartNotice matches the mail that announces restarts, with their time and their nodes.
-var restartNotice = regexp.MustCompile(`at (\S+) or later, these nodes are powered off for the reboot of their host, unless they can migrate then: (.*?)\. `)
+var restartNotice = regexp.MustCompile(`are powered off for the reboot of their host on (\S+) or later, unless they can migrate then\. This affects (.*?)\. `)
 
 // checkRestartsTold returns an error if a host's reboot has just shut down a node whose owner has not read of it, or has
 // read of a later time.
@@ -233,9 +232,9 @@ func checkRestartsTold(before, v *fsm.View, h *model.Host) error {
 		}
 		read := restartNotice.FindStringSubmatch(told[0].Message())
 		at, err := time.Parse(time.RFC3339, read[1])
-		names, _ := hostlist.Expand(strings.ReplaceAll(read[2], "; ", ","), model.NodesMax)
+		names, _ := hostlist.Expand(read[2], model.NodesMax)
 		if err != nil || at.After(v.Clock()) || !slices.Contains(names, was.Name) {
-			return fmt.Errorf("%s of %s is shut down at %s, and its owner has read: %s", was.Name, r.Name, v.Clock(), told[0].Message)
+			return fmt.Errorf("%s of %s is shut down at %s, and its owner has read: %s", was.Name, r.Name, v.Clock(), told[0].Message())
 		}
 	}
 	return nil

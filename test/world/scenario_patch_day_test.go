@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/control"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -52,7 +54,8 @@ func TestOwnersAreToldADayBeforeARestartWithinTheHours(t *testing.T) {
 		turn := s.scheduleReboots(api.RebootRequest{Deadline: deadlineIn(7 * oneDay), Hours: "22-6", Zone: "Asia/Tokyo"}, workers).Hosts[0]
 		hour := turn.Start.UTC().Hour()
 		s.require(turn.Start.Sub(planned) >= oneDay && hour >= 13 && hour < 21, "its turn is %+v", turn)
-		s.wantMails(1, "at "+turn.Start.UTC().Format(time.RFC3339)+" or later")
+		owner := wording.Reader{Medium: wording.Mail, Zone: plan.Zone(s.cluster().Zone)}
+		s.wantMails(1, owner.Format(api.Textf("on %s or later", turn.Start)))
 		down := s.log.view.Downtimes(s.cluster())
 		s.require(len(down) == 1 && down[0].Start.Equal(turn.Start) && down[0].Covers("compute-0"), "the scheduler is told of %+v", down)
 		s.run(time.Until(turn.Start) - time.Minute)

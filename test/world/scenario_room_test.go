@@ -89,7 +89,7 @@ func (s *scenario) wantFinding(kind, text string) {
 
 func (s *scenario) wantEvent(kind, text string) {
 	last := s.log.view.LastEvents(1, func(e *model.Event) bool { return e.Kind == kind })
-	s.require(len(last) == 1 && strings.Contains(last[0].Message, text), "the last event %s is %+v, want %q", kind, last, text)
+	s.require(len(last) == 1 && strings.Contains(last[0].Message(), text), "the last event %s is %+v, want %q", kind, last, text)
 }
 
 func TestFrontendTakesTheRoomOfAWorkerThatReturnsWithTheHost(t *testing.T) {

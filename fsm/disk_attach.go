@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -27,12 +28,12 @@ func (t *tx) attachDataVolumes(r *model.Reservation) {
 		}
 		if t.has(snapshotOrigins) && !m.ReadOnly && v.IsSnapshot() {
 			row.Original, row.Origin = api.Original{}, ""
-			t.dataEvent(&row, "writable", "%s may write to it, so it is no snapshot any more, and no schedule deletes it", r.Name)
+			t.dataEvent(&row, event.SnapshotMadeWritable{Volume: v.Name, Cluster: r.Name})
 		}
 		t.putData(row)
 		t.touchAll(r.ID)
 		if v.Reservation == "" {
-			t.dataEvent(&row, "attached", "%s uses it, at %s", r.Name, m.Mount)
+			t.dataEvent(&row, event.VolumeAttached{Volume: v.Name, Cluster: r.Name, Mount: m.Mount})
 		}
 	}
 }
@@ -57,7 +58,7 @@ func (t *tx) detach(r *model.Reservation) {
 }
 
 func (t *tx) detachOne(r *model.Reservation, v *model.DataVolume) {
-	t.dataEvent(v, "detached", "%s does not use it any more", r.Name)
+	t.dataEvent(v, event.VolumeDetached{Volume: v.Name, Cluster: r.Name})
 	t.touchAll(r.ID)
 	row := *v
 	row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -56,7 +57,7 @@ func (c VolumeAdopt) apply(t *tx) error {
 	v := t.holdData(row)
 	t.noteShort(c.Host)
 	t.touch(c.Host)
-	t.dataEvent(v, "adopted", "%s: %s on host %s", by("adopted", c.By), api.Quantity(v.SizeBytes).Short(), t.hostName(c.Host))
+	t.dataEvent(v, event.VolumeAdopted{Volume: v.Name, Host: t.hostName(c.Host), Size: event.Size(v.SizeBytes), By: event.Actor(clip(c.By))})
 	return nil
 }
 
@@ -68,6 +69,6 @@ func (c VolumeDiscard) apply(t *tx) error {
 		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
 	}
 	t.discard(o, api.CauseAsked)
-	t.event("", c.Host, "volume.discarded", "the unknown volume %s (%s/%s) on host %s is %s", c.ID, o.Label.Project, o.Label.Name, t.hostName(c.Host), by("deleted", c.By))
+	t.emit("", c.Host, event.UnknownVolumeDiscarded{ID: c.ID, Project: o.Label.Project, Name: o.Label.Name, Host: t.hostName(c.Host), By: event.Actor(clip(c.By))})
 	return nil
 }

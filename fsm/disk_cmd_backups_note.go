@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -28,12 +29,12 @@ func (c BackupsNote) apply(t *tx) error {
 	case c.Missing == "":
 		return t.deleteSurplusBackups(&d, c.Surplus, c.Keep)
 	}
-	left := "it has no other"
+	missing := event.BackupMissing{Disk: t.eventDisk(&d), Backup: c.Missing, Damaged: t.RepositoryCheck().Damage.Hits(c.Missing)}
 	if c.SavedAs != "" {
-		left = "the latest one is now that of " + c.Saved.UTC().Format(time.RFC3339)
+		missing.Latest = c.Saved.UTC()
 	}
 	d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
 	t.putData(d)
-	t.transferTrouble(&model.Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s %s; %s", c.Missing, t.BackupFault(c.Missing), left))
+	t.transferTrouble(&model.Transfer{Volume: d.ID}, missing)
 	return nil
 }

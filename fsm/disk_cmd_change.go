@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -40,17 +40,17 @@ func (c VolumeChange) apply(t *tx) error {
 	}
 	if v.SizeBytes != old.SizeBytes {
 		t.touchDisk(v.Location())
-		t.dataEvent(&v, "resized", "%s: %s, before %s", by("resized", c.By), api.Quantity(v.SizeBytes).Short(), api.Quantity(old.SizeBytes).Short())
+		t.dataEvent(&v, event.VolumeResized{Volume: v.Name, From: event.Size(old.SizeBytes), To: event.Size(v.SizeBytes), By: event.Actor(clip(c.By))})
 	}
 	if !v.Expires.Equal(old.Expires) {
-		t.dataEvent(&v, "kept", "%s: kept %s", by("changed", c.By), keptText(v.Expires))
+		t.dataEvent(&v, event.VolumeExpiryChanged{Volume: v.Name, Expires: v.Expires, By: event.Actor(clip(c.By))})
 	}
 	if v.Origin != "" { // also if nothing else changes: a schedule's snapshots have no expiry
 		v.Origin = ""
 		if t.has(diskLabels) {
 			t.touchDisk(v.Location()) // for its label
 		}
-		t.dataEvent(t.putData(v), "kept", "%s: its schedule will not delete it", by("changed", c.By))
+		t.dataEvent(t.putData(v), event.SnapshotUnscheduled{Volume: v.Name, By: event.Actor(clip(c.By))})
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -87,9 +88,9 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	t.remember(c.Project, c.Requested, c.ID)
 	t.touchDisk(v.Location())
-	t.dataEvent(v, "created", "%s: %s on host %s, kept %s", by("created", c.By), api.Quantity(v.SizeBytes).Short(), t.locationName(v.Location()), keptText(v.Expires))
+	t.dataEvent(v, event.VolumeCreated{Volume: v.Name, Host: t.locationName(v.Location()), Size: event.Size(v.SizeBytes), Expires: v.Expires, By: event.Actor(clip(c.By))})
 	if c.Replaces != "" {
-		t.transferEvent(fill, "restoring", "%s", by("it is being restored", c.By))
+		t.transferEvent(fill, event.VolumeRestoring{Disk: t.transferDisk(fill), By: event.Actor(clip(c.By))})
 		t.settleUsers(c.Replaces)
 	}
 	return nil
@@ -142,13 +143,6 @@ func (t *tx) checkCopy(c VolumeCreate) error {
 		return fmt.Errorf("%w: %s is in use, or is not ready yet", ErrVolumeBooked, from.Name)
 	}
 	return nil
-}
-
-func keptText(expires time.Time) string {
-	if expires.IsZero() {
-		return "until it is deleted"
-	}
-	return "until " + expires.Format(time.RFC3339)
 }
 
 // sizeData sets the size and the expiry of a data volume, and books its storage.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -61,8 +62,8 @@ func (c VolumeDelete) apply(t *tx) error {
 // tellSnapshotLost tells the owners of a volume if one of the site's snapshots of it is deleted before its retention is over.
 func (t *tx) tellSnapshotLost(s *model.DataVolume) {
 	if t.now.Before(s.KeptUntil) {
-		t.transferTrouble(&model.Transfer{Volume: s.Origin}, "schedule_missed",
-			"its snapshot "+s.Name+" is deleted early, because the store on "+t.locationName(s.Location())+" is full")
+		about := &model.Transfer{Volume: s.Origin}
+		t.transferTrouble(about, event.SnapshotDeletedEarly{Disk: t.transferDisk(about), Snapshot: s.Name, Host: t.locationName(s.Location())})
 	}
 }
 

@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -29,15 +30,15 @@ func (c HomeSet) apply(t *tx) error {
 	receiver, isMember := t.AccountHolder(v.Project, c.Person)
 	switch {
 	case handsOver && c.Person == "":
-		t.dataEvent(v, "handed_over", "%s", by("handed over to its project", c.By))
+		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, By: event.Actor(clip(c.By))})
 	case handsOver && !isMember:
 		return fmt.Errorf("the receiver of %s is no member of project %s: %w", v.Name, v.Project, ErrRole)
 	case handsOver:
-		t.dataEvent(v, "handed_over", "%s", by("handed over to "+receiver.Shown(), c.By))
+		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, To: clip(receiver.Shown()), By: event.Actor(clip(c.By))})
 	case c.Shared:
-		t.dataEvent(v, "shared", "%s", by("shared with the members of its project", c.By))
+		t.dataEvent(v, event.VolumeShared{Volume: v.Name, By: event.Actor(clip(c.By))})
 	default:
-		t.dataEvent(v, "unshared", "%s", by("made private", c.By))
+		t.dataEvent(v, event.VolumeUnshared{Volume: v.Name, By: event.Actor(clip(c.By))})
 	}
 	t.setHomeOwner(v, c.HomeOwner)
 	return nil

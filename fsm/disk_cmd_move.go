@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -54,8 +55,7 @@ func (c DiskMove) apply(t *tx) error {
 	case !x.Until.After(t.now) || c.Drain && !from.MustBeEmpty():
 		return fmt.Errorf("it need not leave host %s any more: %w", from.Name, ErrChanged)
 	}
-	what := t.reworded("it is moved", "it is being moved")
-	t.transferEvent(&x, "moving", "%s from host %s to %s", by(what, c.By), from.Name, t.hostName(c.To))
+	t.transferEvent(&x, event.DiskMoving{Disk: t.transferDisk(&x), From: from.Name, To: t.hostName(c.To), By: event.Actor(clip(c.By))})
 	way, err := t.beginGivingWay(c.GiveWay)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (t *tx) switchDisks(x *model.Transfer) error {
 		return err
 	}
 	x.HeldBytes = 0
-	t.transferEvent(x, "moved", "it is on host %s now, after %s", t.hostName(x.To), t.now.Sub(x.Began).Round(time.Second))
+	t.transferEvent(x, event.DiskMoved{Disk: t.transferDisk(x), Host: t.hostName(x.To), Took: t.now.Sub(x.Began).Round(time.Second)})
 	from, _ := t.host(x.From)
 	for _, id := range concerned {
 		t.touchAll(id)

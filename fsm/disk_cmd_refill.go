@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -56,7 +57,7 @@ func (c VolumeRefill) apply(t *tx) error {
 	if c.Backup+c.From == "" {
 		d.Unused, d.Homes, d.HomesKnown = true, nil, true
 		t.noteEmptied(&d)
-		t.refilled(d, by("it starts empty, as was chosen", c.By))
+		t.refilled(d, event.LostVolumeEmptied{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By))})
 		return nil
 	}
 	return c.begin(t, d)
@@ -110,30 +111,30 @@ func (c VolumeRefill) begin(t *tx, d model.DataVolume) error {
 	if err := t.beginTransfer(x); err != nil {
 		return err
 	}
-	t.transferEvent(&model.Transfer{Volume: d.ID, To: c.Host}, "restoring", "%s", by("it is being restored", c.By))
+	t.transferEvent(&model.Transfer{Volume: d.ID, To: c.Host}, event.VolumeRestoring{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By))})
 	t.settleHolders(&d)
 	return nil
 }
 
-// refilled ends the loss of a volume. how says what it has now.
-func (t *tx) refilled(d model.DataVolume, how string) {
+// refilled ends the loss of a volume. The event says what content it has now.
+func (t *tx) refilled(d model.DataVolume, e event.Event) {
 	d.Loss, d.Rests = nil, time.Time{}
 	t.touchDisk(d.Location())
-	t.tellHolders(t.putData(d), "recovered", how)
+	t.tellHolders(t.putData(d), e)
 	t.restartUser(&d)
 	t.settleHolders(&d)
 }
 
 // refillArrived puts a volume to use whose transfer is whole.
 func (t *tx) refillArrived(x *model.Transfer, d model.DataVolume) {
-	source := fmt.Sprintf("backup %.8s", x.Backup)
+	restored := event.LostVolumeRestored{Disk: t.eventDisk(&d), Backup: event.LastBackup{ID: x.Backup}}
 	if from, ok := get(t.reader, tabDataVolumes, key(x.Volume)); ok {
-		source = from.Name
+		restored.Original = from.Name
 	} else if x.Backup == d.Loss.Backup {
-		source = d.Loss.BackupText()
+		restored.Backup = lastBackup(d.Loss)
 	}
 	d.Made, d.Unused = true, false
-	t.refilled(d, "it is restored from "+source+"; what was written after that is lost")
+	t.refilled(d, restored)
 }
 
 // refillFailed leaves the next choice to people, unless the new store is what has failed. It returns false for
@@ -145,7 +146,7 @@ func (t *tx) refillFailed(x *model.Transfer, unreadable bool) bool {
 	}
 	if !d.Present() {
 		if d.Deleted != nil && d.Deleted.Of != "" {
-			t.event(d.Deleted.Of, x.To, "volume.restore_failed", "%s is not restored, because its cluster has ended. Its backups stay: vcnctl volume backups %[1]s", d.Name)
+			t.emit(d.Deleted.Of, x.To, event.HomesRestoreAbandoned{Volume: d.Name})
 		}
 		return true
 	}
@@ -154,11 +155,11 @@ func (t *tx) refillFailed(x *model.Transfer, unreadable bool) bool {
 		loss.Restore = false
 		if unreadable && x.Backup != "" {
 			loss.Failed = append(slices.Clip(loss.Failed), x.Backup)
-			t.event("", x.To, EventBackupUnreadable, "%s/%s is still lost, because its backup %.8s cannot be read: %s", d.Project, t.DataName(&d), x.Backup, x.Failed)
+			t.emit("", x.To, event.BackupUnreadable{Project: d.Project, Volume: t.DataName(&d), Backup: x.Backup, Cause: api.Stored(x.Failed)})
 			t.askForCheck(true, "vcn")
 		}
 	}
-	t.tellHolders(t.putData(d), "restore_failed", "its restore has failed: "+x.Failed)
+	t.tellHolders(t.putData(d), event.DiskOperationFailed{Disk: t.eventDisk(&d), Operation: event.DiskRestore, Cause: api.Stored(x.Failed)})
 	return true
 }
 
@@ -185,7 +186,9 @@ func (c LossNote) apply(t *tx) error {
 	loss.Waits, d.Loss = clip(loss.Waits), &loss
 	t.putData(d)
 	if !c.Quiet {
-		t.tellHolders(&d, "still_lost", "it is lost: "+t.lossText(&d))
+		lost := t.lossEvent(&d)
+		lost.Again = true
+		t.tellHolders(&d, lost)
 	}
 	t.settleHolders(&d)
 	return nil
@@ -207,19 +210,19 @@ func (t *tx) settleHolders(d *model.DataVolume) {
 }
 
 // tellHolders is tellOwners, also for the homes of a cluster.
-func (t *tx) tellHolders(d *model.DataVolume, kind, text string) {
+func (t *tx) tellHolders(d *model.DataVolume, e event.Event) {
 	if own, err := t.reservation(d.Of); err == nil {
-		t.event(own.ID, d.Location().Server(), "volume."+kind, "%s, the disk of the homes of %s: %s", api.HomesName(own.Name), own.Name, text)
+		t.emit(own.ID, d.Location().Server(), e)
 	} else if d.Private() {
-		t.tellPerson(*d, kind, text)
+		t.tellPerson(*d, e)
 	} else {
-		t.tellOwners(d, kind, text)
+		t.tellOwners(d, e)
 	}
 }
 
 // tellPerson tells the person of a private home, and the clusters that wait for it. A colleague whose cluster had it
 // last has no choice to make.
-func (t *tx) tellPerson(home model.DataVolume, kind, text string) {
+func (t *tx) tellPerson(home model.DataVolume, e event.Event) {
 	users := t.usersOf(&home)
 	if last, err := t.reservation(home.Last); err == nil && last.Owner == home.Person {
 		users = append(users, last)
@@ -227,10 +230,10 @@ func (t *tx) tellPerson(home model.DataVolume, kind, text string) {
 		home.Last = ""
 	}
 	if len(users) > 0 {
-		t.tellOwners(&home, kind, text)
+		t.tellOwners(&home, e)
 	}
 	reachesPerson := func(r *model.Reservation) bool { return r.Owner == home.Person && r.Spec.Notify != nil }
 	if !slices.ContainsFunc(users, reachesPerson) {
-		t.addEvent(model.Event{Project: home.Project, Person: home.Person, Kind: "volume." + kind}, "data volume %s: %s", home.Name, text)
+		t.emitAbout(model.Event{Project: home.Project, Person: home.Person}, e)
 	}
 }

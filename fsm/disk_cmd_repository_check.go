@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -35,7 +37,7 @@ func (t *tx) askForCheck(all bool, who string) {
 	}
 	check.Asked, check.AskedAll = t.now, all
 	t.putRepositoryCheck(check)
-	t.event("", "", "repository.check_asked", "%s", by("a check of the repository of backups was asked for", who))
+	t.emit("", "", event.RepositoryCheckAsked{By: event.Actor(clip(who))})
 }
 
 // RepositoryCheckNote records the end of a check of the repository of backups.
@@ -64,7 +66,7 @@ func (c RepositoryCheckNote) apply(t *tx) error {
 	if c.Failure != "" {
 		t.putRepositoryCheck(check)
 		if old.Failure == "" {
-			t.event("", "", EventRepositoryCheckFailed, "the repository of backups cannot be checked: %s", check.Failure)
+			t.emit("", "", event.RepositoryCheckFailed{Cause: api.Stored(check.Failure)})
 		}
 		return nil
 	}
@@ -75,18 +77,23 @@ func (c RepositoryCheckNote) apply(t *tx) error {
 	t.putRepositoryCheck(check)
 	t.followDamage(old.Damage, c.Damage)
 	if c.Damage == nil && c.Parts > 0 {
-		t.event("", "", "repository.checked", "part %d of %d of the repository of backups was read, and is sound", c.Part, c.Parts)
+		t.emit("", "", event.RepositoryChecked{Part: c.Part, Parts: c.Parts})
 	}
 	return nil
 }
+
+// damagedVolumesNamed is how many volumes an event about damage names at most.
+const damagedVolumesNamed = 10
 
 // followDamage tells operators, saving hosts and data volumes what has changed about the damage.
 func (t *tx) followDamage(old, now *model.RepositoryDamage) {
 	switch {
 	case now == nil && old != nil:
-		t.event("", "", EventRepositoryRepaired, "the damage in the repository of backups is gone")
+		t.emit("", "", event.RepositoryRepaired{})
 	case now != nil && (old == nil || hasMore(now.Packs, old.Packs) || hasMore(now.Volumes, old.Volumes)):
-		t.event("", "", EventRepositoryDamaged, "the repository of backups is damaged; %s", now.Summary())
+		named := min(len(now.Volumes), damagedVolumesNamed)
+		volumes := event.Names{First: now.Volumes[:named], More: len(now.Volumes) - named}
+		t.emit("", "", event.RepositoryDamaged{Volumes: volumes, States: now.States, Partial: now.Partial})
 	}
 	if !slices.Equal(old.DamagedPacks(), now.DamagedPacks()) {
 		for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -55,7 +56,7 @@ func (c VolumeSchedule) apply(t *tx) error {
 	if c.Missed != "" {
 		t.missed(d.ID, c.Kind, c.Missed)
 		if !d.Schedule(c.Kind).Site || c.Notify {
-			t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
+			t.transferTrouble(about, event.ScheduledCopyMissed{Disk: t.eventDisk(&d), Operation: event.DiskOperation(clip(c.Kind)), Cause: api.Stored(clip(c.Missed))})
 		}
 		return nil
 	}
@@ -72,7 +73,9 @@ func (c VolumeSchedule) apply(t *tx) error {
 	}
 	t.putData(d)
 	t.respecifyHomes(&d)
-	t.transferEvent(about, "scheduled", "%s: snapshots: %s; backups: %s", by("changed", c.By), d.Snapshots, d.Backups)
+	t.transferEvent(about, event.VolumeSchedulesChanged{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By)),
+		Snapshots: event.CopySchedule{Every: d.Snapshots.Every, Keep: d.Snapshots.Keep},
+		Backups:   event.CopySchedule{Every: d.Backups.Every, Keep: d.Backups.Keep}})
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -52,7 +53,7 @@ func (c VolumeUndelete) apply(t *tx) error {
 		t.forgetGone(id)
 	}
 	t.touchDisk(v.Location())
-	t.dataEvent(&v, "undeleted", "%s: kept %s", by(was+" was taken back", c.By), keptText(v.Expires))
+	t.dataEvent(&v, event.VolumeUndeleted{Volume: v.Name, Former: was, Expires: v.Expires, By: event.Actor(clip(c.By))})
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -100,12 +101,15 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	case !stays:
 		t.dropData(&row, d)
 	case keep > 0:
-		t.dataEvent(&row, "deleting", t.reworded("it is deleted: %s; %s", "deleted: %s; %s"), d.Why, undeleteAdvice(&row))
+		t.dataEvent(&row, event.VolumeDeleted{Volume: row.Name, Reason: api.Stored(d.Why), Undelete: undeleteOffer(&row)})
 	default:
-		format := t.reworded("it is deleted once its snapshot or backup is whole: %s",
-			"it will be deleted once its snapshot or backup is complete: %s")
-		t.dataEvent(&row, "deleting", format, d.Why)
+		t.dataEvent(&row, event.VolumeDeletedAfterCopy{Volume: row.Name, Reason: api.Stored(d.Why)})
 	}
+}
+
+// undeleteOffer returns until when a deleted volume can be undeleted, for an event.
+func undeleteOffer(v *model.DataVolume) event.UndeletePeriod {
+	return event.UndeletePeriod{Until: v.Expires, Unbooked: !v.BooksCapacity()}
 }
 
 // undeleteAdvice says how a deleted volume is taken back, and until when. Before log format 10 it had no booking.
@@ -133,7 +137,7 @@ func lastCopies(v *model.DataVolume, cause api.DeletionCause) (kinds []string) {
 func (t *tx) purgeDeleted(v *model.DataVolume, by model.Deletion) {
 	row, d := *v, *v.Deleted
 	for _, kind := range d.Owes {
-		t.tellOwners(v, "schedule_missed", "its schedule makes no last "+kind+": "+by.Why)
+		t.tellOwners(v, event.ScheduledCopyMissed{Disk: t.eventDisk(v), Operation: event.DiskOperation(kind), Last: true, Cause: api.Stored(by.Why)})
 	}
 	d.Cause, d.Why, d.Purge, d.Owes = by.Cause, clip(by.Why), true, nil
 	row.Deleted, row.Expires, row.Overdue = &d, t.now, true
@@ -183,7 +187,7 @@ func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 		if s.Expires.IsZero() && !s.GivesWay() {
 			s.Expires, s.Warned = later(earliest, s.KeptUntil), 0
 			s.Until = t.keepUntil(&s)
-			t.dataEvent(t.holdData(s), "kept", "its original is deleted: kept %s", keptText(s.Expires))
+			t.dataEvent(t.holdData(s), event.SnapshotOrphaned{Volume: s.Name, Expires: s.Expires})
 		}
 	}
 }
@@ -196,7 +200,7 @@ func (t *tx) reconcileDeleted() {
 		case t.copyBroke(v):
 			row := *v
 			row.Expires, row.Overdue = t.now.Add(api.KeepDeletedDefault), false
-			t.dataEvent(t.holdDeleted(row), "kept", "it stays, because its copy has failed; %s", undeleteAdvice(&row))
+			t.dataEvent(t.holdDeleted(row), event.DeletedVolumeKept{Volume: row.Name, Cause: event.UndeleteCopyFailed, Undelete: undeleteOffer(&row)})
 		default:
 			t.dropData(v, *v.Deleted)
 		}
@@ -225,9 +229,9 @@ func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
 	t.putData(row)
 	t.touchDisk(v.Location())
 	if v.Deleted != nil && v.Deleted.Index != t.index {
-		t.dataEvent(&row, "purged", "it cannot be taken back any more: %s", d.Why)
+		t.dataEvent(&row, event.VolumePurged{Volume: row.Name, Reason: api.Stored(d.Why)})
 	} else {
-		t.dataEvent(&row, "deleting", t.reworded("it is deleted: %s", "deleted: %s"), d.Why)
+		t.dataEvent(&row, event.VolumeDeleted{Volume: row.Name, Reason: api.Stored(d.Why)})
 	}
 	for host := range v.Location().Hosts() {
 		if t.forgotten(host) { // which reports no more
@@ -244,7 +248,7 @@ func (t *tx) dataGone(host string) {
 	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
 		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
 			t.forgetData(v)
-			t.dataEvent(v, "deleted", t.reworded("it is gone from host %s", "removed from host %s"), t.hostName(host))
+			t.dataEvent(v, event.VolumeRemoved{Volume: v.Name, Host: t.hostName(host)})
 		}
 	}
 }
@@ -277,7 +281,7 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 		return
 	}
 	if v.Made && v.Node == api.FrontendName && !r.HomesApart() {
-		t.event(r.ID, v.Location().Server(), "volume.deleting", "the homes of %s are deleted with the disk of its frontend (%s)", r.Name, cause)
+		t.emit(r.ID, v.Location().Server(), event.HomesDeletedWithFrontend{Cluster: r.Name, Cause: cause})
 	}
 }
 
@@ -287,12 +291,8 @@ func (t *tx) deleteSurplusBackups(v *model.DataVolume, ids []string, keep int) e
 	if v.Backups.Keep != keep || t.keepsBack() {
 		return fmt.Errorf("backups of data volume %q: %w", v.ID, ErrChanged)
 	}
-	why := fmt.Sprintf("its schedule keeps the latest %d", keep)
-	if keep == 0 {
-		why = "its retention is over, and its schedule has ended"
-	}
 	for _, id := range ids {
-		t.transferEvent(&model.Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: %s (%s)", clip(id), why, api.CauseSurplus)
+		t.transferEvent(&model.Transfer{Volume: v.ID}, event.BackupPruned{Disk: t.eventDisk(v), Backup: clip(id), Keep: keep})
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package fsm
 import (
 	"time"
 
-	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -27,37 +27,35 @@ func (t *tx) expireData() {
 		row.Warned = passedExpiryWarnings(v.Expires, t.now)
 		if v.Expires.After(t.now) {
 			t.putData(row)
-			t.warnOfExpiry(row, "")
+			t.warnOfExpiry(row, event.VolumeExpiresSoon{})
 			continue
 		}
 		if users := t.usersOf(v); len(users) > 0 {
 			row.Overdue = true
 			t.putData(row)
-			t.dataEvent(&row, "overdue", "it has expired, and is kept as long as reservation %s is there", users[0].Name)
+			t.dataEvent(&row, event.VolumeOverdueInUse{Volume: row.Name, Cluster: users[0].Name})
 			continue
 		}
 		if to, ok := t.copyOf(v); ok {
 			row.Overdue = true
 			t.putData(row)
-			t.dataEvent(&row, "overdue", "it has expired, and is kept until it is copied to %s", to.Name)
+			t.dataEvent(&row, event.VolumeOverdueInCopy{Volume: row.Name, Copy: to.Name})
 			continue
 		}
 		t.deleteData(t.putData(row), expiry)
 	}
 }
 
-// warnOfExpiry tells the owners of a data volume when it is deleted. preface begins the sentence.
-func (t *tx) warnOfExpiry(v model.DataVolume, preface string) {
+// warnOfExpiry tells the owners of a data volume when it is deleted. The caller says in warning whether the expiry
+// was postponed.
+func (t *tx) warnOfExpiry(v model.DataVolume, warning event.VolumeExpiresSoon) {
 	v.Reservation = v.Last // its owner wants to be told, perhaps
-	results := ""
+	warning.Volume, warning.Expires, warning.Left = v.Name, v.Expires, v.Expires.Sub(t.now).Round(time.Minute)
 	if run := t.resultsOn(&v); run != nil && t.has(runsByID) {
-		results = resultsText(run)
+		warning.Results = event.RunOnVolume{ID: run.ID, Name: run.Name, State: string(run.Run.Status.State)}
 		if last, err := t.reservation(v.Last); err == nil && last.Opens == run.Course() {
 			v.Reservation = run.ID // its owner does not know the opening's name
 		}
 	}
-	format := t.reworded("%sit is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it%s",
-		"%sit will be deleted in %s, at %s, with all its files; vcnctl volume keep %s --for 30d keeps it%s")
-	t.dataEvent(&v, "expires_soon", format,
-		preface, api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name, results)
+	t.dataEvent(&v, warning)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -107,7 +108,7 @@ func (c BackupsExpire) apply(t *tx) error {
 		return fmt.Errorf("backups of the deleted volume %q: %w", c.Volume, ErrChanged)
 	}
 	for _, id := range c.Backups {
-		t.eventOf(g.Project, "", "", "volume.backup_deleted", "deleted volume %s: its backup %.8s is deleted: its retention is over (%s)", clip(c.Name), clip(id), api.CauseExpired)
+		t.emitForProject(g.Project, event.BackupExpired{Volume: clip(c.Name), Backup: clip(id)})
 	}
 	return nil
 }

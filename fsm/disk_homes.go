@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -167,7 +168,7 @@ func (t *tx) fitHomes(r, old *model.Reservation) error {
 		}
 	}
 	if name != "" && name != v.Name {
-		t.dataEvent(had, "renamed", "its name is %s now", name)
+		t.dataEvent(had, event.VolumeRenamed{From: had.Name, To: name})
 		v.Name, r.HomeVolume = name, name
 		t.putData(v)
 	}
@@ -227,7 +228,7 @@ func (t *tx) keepHomes(r, old *model.Reservation) error {
 		return err
 	}
 	t.touchDisk(v.Location())
-	t.dataEvent(&v, "created", "it has the homes of %s: %s on host %s, kept %s", r.Name, api.Quantity(size).Short(), t.locationName(v.Location()), keptText(v.Expires))
+	t.dataEvent(&v, event.VolumeCreatedForHomes{Volume: v.Name, Cluster: r.Name, Host: t.locationName(v.Location()), Size: event.Size(size), Expires: v.Expires})
 	return nil
 }
 

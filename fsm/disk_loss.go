@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -48,43 +49,73 @@ func (r reader) NothingToLose(d *model.DataVolume) bool {
 func (v *View) LossText(d *model.DataVolume) string { return v.lossText(d) }
 
 func (r reader) lossText(d *model.DataVolume) string {
-	l, name := d.Loss, r.DataName(d)
+	e, name := r.lossEvent(d), r.DataName(d)
 	text, waits := r.dataLost(d)+". ", ""
-	if l.Waits != "" {
-		waits = " That has to wait: " + l.Waits
-	}
-	if x, ok := (&View{reader: r}).TransferOf(d); ok && x.Active() && (x.Into == d.ID || x.Replaces == d.ID) {
-		return text + "It is being restored"
+	if e.Waits != "" {
+		waits = " That has to wait: " + string(e.Waits)
 	}
 	restore := name
 	switch {
-	case r.NothingToLose(d) && l.Backup == "":
+	case e.Next == event.LossRestoring:
+		return text + "It is being restored"
+	case e.Next == event.LossRecreate:
 		return text + "vcn makes it again, empty." + waits
-	case l.Restore:
-		return text + "vcn restores " + l.BackupText() + "." + waits
-	case l.Backup == "" && len(l.Failed) > 0:
+	case e.Next == event.LossRestore:
+		return text + "vcn restores " + d.Loss.BackupText() + "." + waits
+	case e.Backup.ID == "" && e.Unreadable:
 		text += "No backup of it could be read. To try again: vcnctl volume restore " + name + ". "
-	case l.Backup == "":
+	case e.Backup.ID == "":
 		text += "It has no backup. "
-	case len(l.Failed) > 0:
-		restore = fmt.Sprintf("%.8s %s", l.Backup, name)
+	case e.Unreadable:
+		restore = fmt.Sprintf("%.8s %s", e.Backup.ID, name)
 		fallthrough
 	default:
-		text += "To restore " + l.BackupText() + ": vcnctl volume restore " + restore + ". "
+		text += "To restore " + d.Loss.BackupText() + ": vcnctl volume restore " + restore + ". "
 	}
 	text += "To start empty: vcnctl volume restore " + name + " --empty."
-	if user, ok := r.WaitsFor(d); ok && !l.ChooseBy.IsZero() {
+	if cluster := e.Deadline.Cluster; cluster != "" {
 		then := "restores it"
-		if l.Backup == "" {
+		if e.Backup.ID == "" {
 			then = "makes it empty"
 		}
-		then = "vcn " + then + " at " + l.ChooseBy.UTC().Format(time.RFC3339)
-		if !l.ChooseBy.Before(user.End) {
-			then = user.Name + " waits until its slot ends"
+		then = "vcn " + then + " at " + e.Deadline.At.Format(time.RFC3339)
+		if e.Deadline.At.IsZero() {
+			then = cluster + " waits until its slot ends"
 		}
-		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice %s.", user.Name, then)
+		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice %s.", cluster, then)
 	}
 	return text + waits
+}
+
+// lossEvent returns the facts about a volume with a Loss: where it was, what is left of it, and what happens next.
+func (r reader) lossEvent(d *model.DataVolume) event.VolumeLostWithHost {
+	l := d.Loss
+	h, _ := get(r, tabForgotten, key(l.Host))
+	e := event.VolumeLostWithHost{Disk: r.eventDisk(d), Host: cmp.Or(h.Name, l.Host), Next: event.LossChoose,
+		Backup: lastBackup(l), Unreadable: len(l.Failed) > 0, Waits: api.Stored(l.Waits)}
+	switch x, ok := (&View{reader: r}).TransferOf(d); {
+	case ok && x.Active() && (x.Into == d.ID || x.Replaces == d.ID):
+		e.Next, e.Waits = event.LossRestoring, ""
+	case r.NothingToLose(d) && l.Backup == "":
+		e.Next = event.LossRecreate
+	case l.Restore:
+		e.Next = event.LossRestore
+	}
+	if user, ok := r.WaitsFor(d); ok && !l.ChooseBy.IsZero() {
+		e.Deadline.Cluster = user.Name
+		if l.ChooseBy.Before(user.End) {
+			e.Deadline.At = l.ChooseBy.UTC()
+		}
+	}
+	return e
+}
+
+// lastBackup returns the backup that a loss has left, for an event.
+func lastBackup(l *model.Loss) event.LastBackup {
+	if l.Saved.IsZero() {
+		return event.LastBackup{ID: l.Backup}
+	}
+	return event.LastBackup{ID: l.Backup, Time: l.Saved.UTC(), Age: l.Since.Sub(l.Saved)}
 }
 
 // DataLost says why the content of a data volume is lost. It is empty if it is not.
@@ -99,13 +130,9 @@ func (r reader) dataLost(d *model.DataVolume) string {
 		return "it was on host " + r.locationName(d.Location()) + ", which is gone for good"
 	}
 	if o, ok := r.diskReport(&d.Disk); ok && o.Missing() {
-		return missingOn(r.locationName(d.Location()))
+		return "host " + r.locationName(d.Location()) + " does not find it in its storage any more"
 	}
 	return ""
-}
-
-func missingOn(host string) string {
-	return "host " + host + " does not find it in its storage any more"
 }
 
 // tellLosses records an event for each disk and data volume of a host that is forgotten.
@@ -119,11 +146,8 @@ func (t *tx) tellLosses(h *model.Host) {
 			continue
 		}
 		for _, n := range r.DisksOn(h.ID) {
-			next := "; it gets a new one"
-			if r.Nodes[0].Location().On(h.ID) {
-				next = "" // the cluster fails
-			}
-			t.tellDiskLost(r, n.Name, h.ID, "it was on host "+h.Name+", which is gone for good"+next)
+			clusterFails := r.Nodes[0].Location().On(h.ID)
+			t.emit(r.ID, h.ID, event.ClusterDiskLost{Disk: event.Disk{Cluster: r.Name, Node: n.Name}, Host: h.Name, Replaced: !clusterFails})
 		}
 	}
 }
@@ -132,43 +156,28 @@ func (t *tx) tellLosses(h *model.Host) {
 func (t *tx) tellGone(host, volume string) {
 	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) && (d.Made || !t.tookCensus()) {
 		if r, err := t.reservation(d.Of); t.has(lossesNameBackups) {
-			t.tellHolders(d, "lost", "it is lost: "+missingOn(t.hostName(host))+". "+t.whatIsLeft(d))
+			backup := lastBackup(&model.Loss{Since: t.now, Backup: d.SavedAs, Saved: d.Saved})
+			t.tellHolders(d, event.VolumeMissingOnHost{Disk: t.eventDisk(d), Host: t.hostName(host), Backup: backup})
 		} else if err == nil {
-			t.tellDiskLost(r, "the homes", host, missingOn(t.hostName(host)))
+			t.emit(r.ID, host, event.ClusterDiskLost{Disk: t.eventDisk(d), Host: t.hostName(host), Missing: true})
 		} else {
 			t.tellDataLost(d)
 		}
 	}
 	if v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Location().On(host) {
 		if r, err := t.reservation(v.Reservation); err == nil {
-			t.tellDiskLost(r, v.Node, host, missingOn(t.hostName(host)))
+			t.emit(r.ID, host, event.ClusterDiskLost{Disk: event.Disk{Cluster: r.Name, Node: v.Node}, Host: t.hostName(host), Missing: true})
 		}
 	}
 }
 
-// whatIsLeft names the backup of a volume that its living host has lost.
-func (t *tx) whatIsLeft(d *model.DataVolume) string {
-	if d.SavedAs == "" {
-		return "It has no backup"
-	}
-	name := t.DataName(d)
-	if d.Of != "" { // they can be restored in place only when their host is forgotten
-		name += " NEW-NAME"
-	}
-	return "To restore " + (&model.Loss{Since: t.now, Saved: d.Saved}).BackupText() + ": vcnctl volume restore " + name
-}
-
-func (t *tx) tellDiskLost(r *model.Reservation, node, host, why string) {
-	t.event(r.ID, host, "node.disk_lost", "the disk of %s of %s is lost, with all that was on it: %s", node, r.Name, why)
-}
-
 func (t *tx) tellDataLost(d *model.DataVolume) {
-	t.tellOwners(d, "lost", "it is lost, with all that was on it: "+t.dataLost(d))
+	t.tellOwners(d, event.VolumeContentLost{Volume: d.Name, Cause: api.Stored(t.dataLost(d))})
 }
 
 // tellOwners records one event for each receiver that a reservation of the volume names, because
 // messages go to the receivers of reservations. Without any it records one for the project.
-func (t *tx) tellOwners(d *model.DataVolume, kind, text string) {
+func (t *tx) tellOwners(d *model.DataVolume, e event.Event) {
 	users := t.usersOf(d)
 	if last, err := t.reservation(d.Last); err == nil {
 		users = append(users, last)
@@ -186,6 +195,6 @@ func (t *tx) tellOwners(d *model.DataVolume, kind, text string) {
 	for _, id := range about {
 		told := *d
 		told.Reservation = id
-		t.dataEvent(&told, kind, "%s", text)
+		t.dataEvent(&told, e)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -73,8 +74,7 @@ func (t *tx) retireDisk(r *model.Reservation, n *model.Node, disk *model.Volume)
 	}
 	t.deleteData(&row, model.Deletion{Cause: api.CauseReplaced, Why: n.Name + " of " + r.Name + " has got a new disk"})
 	if kept, ok := first(t.reader, tabDataVolumes, "id", key(row.ID)); ok && kept.Recoverable() {
-		t.event(r.ID, disk.Location().Server(), "node.disk_kept", "the old disk of %s of %s is kept until %s. To read its files, run "+
-			"vcnctl volume undelete %s, and mount that volume in a cluster", n.Name, r.Name, kept.Expires.Format(time.RFC3339), kept.Name)
+		t.emit(r.ID, disk.Location().Server(), event.OldDiskKept{Cluster: r.Name, Node: n.Name, Volume: kept.Name, Until: kept.Expires})
 	}
 }
 
@@ -132,7 +132,7 @@ func (t *tx) keepOldDisk(v model.DataVolume, until time.Time) {
 		return
 	}
 	v.Expires = until
-	t.dataEvent(t.holdData(v), "kept", "it stays longer, because its store did not answer; %s", undeleteAdvice(&v))
+	t.dataEvent(t.holdData(v), event.DeletedVolumeKept{Volume: v.Name, Cause: event.UndeleteStoreSilent, Undelete: undeleteOffer(&v)})
 	t.noteShort(v.Location().Server())
 	t.touchDisk(v.Location())
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -37,7 +38,7 @@ func (t *tx) postponeExpiries() {
 		}
 	}
 	t.noteOverbooking()
-	t.event("", "", "site.expiries_postponed", "no data that exists now expires before %s, because %s", until.Format(time.RFC3339), reprieveCause)
+	t.emit("", "", event.ExpiriesPostponed{Until: until})
 }
 
 // noteOverbooking notes the stores and the pools of addresses that a reprieve has overbooked.
@@ -116,12 +117,7 @@ func (t *tx) announceReprieve(r *model.Reservation) {
 		_, notice := t.endTexts(r)
 		t.notice(r, notice)
 	}
-	what := "its disks are kept"
-	if r.Reprieved() {
-		what = "the end of its slot parks it, and its disks are kept"
-	}
-	t.event(r.ID, "", "reservation.reprieved", "%s: %s at least until %s, because %s", r.Name, what,
-		r.Reprieve.Until.Format(time.RFC3339), reprieveText(r.Reprieve.Cause))
+	t.emit(r.ID, "", event.ClusterDisksKeptLonger{Cluster: r.Name, Until: r.Reprieve.Until, Cause: api.Stored(r.Reprieve.Cause), Parks: r.Reprieved()})
 }
 
 // reprieveVolume keeps a data volume until a time at least, and tells its owner.
@@ -131,7 +127,7 @@ func (t *tx) reprieveVolume(v model.DataVolume, until time.Time, cause string) {
 		v.Expires, v.Warned, v.Overdue = until, passedExpiryWarnings(until, t.now), false
 	}
 	if postponed && !v.Reprieve.Renews(cause, t.now) {
-		t.warnOfExpiry(v, postponementPreface(cause))
+		t.warnOfExpiry(v, event.VolumeExpiresSoon{Postponed: true, Cause: api.Stored(cause)})
 	}
 	if booked := t.keepUntil(&v); booked.After(v.Until) {
 		v.Reprieve = v.Reprieve.Extended(v.Until, booked, cause)
@@ -143,20 +139,13 @@ func (t *tx) reprieveVolume(v model.DataVolume, until time.Time, cause string) {
 	t.touchDisk(v.Location())
 }
 
-func postponementPreface(cause string) string {
-	if cause == "" {
-		return "its expiry is postponed, because " + reprieveCause + ": "
-	}
-	return "its expiry is postponed, because " + cause + ", and moves on while nobody can reach it. Otherwise "
-}
-
 // reprieveDeleted lets a deleted volume be taken back until a time, unless its time was over already.
 func (t *tx) reprieveDeleted(v model.DataVolume, until time.Time) {
 	if v.Overdue || !v.Expires.Before(until) {
 		return
 	}
 	v.Expires = until
-	t.dataEvent(t.holdDeleted(v), "kept", "it stays, because %s; %s", reprieveCause, undeleteAdvice(&v))
+	t.dataEvent(t.holdDeleted(v), event.DeletedVolumeKept{Volume: v.Name, Cause: event.UndeleteSiteOutage, Undelete: undeleteOffer(&v)})
 	t.touchDisk(v.Location())
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -55,14 +56,14 @@ func (t *tx) checkReplace(c VolumeCreate) error {
 	return t.makeWay(v.TransferOf(&old))
 }
 
-// filled puts a data volume to use whose content is whole. note ends the sentence of its event.
-func (t *tx) filled(v model.DataVolume, note string) {
+// filled puts a data volume to use whose content is complete. unfrozen is the result of tx.unfrozen, or empty.
+func (t *tx) filled(v model.DataVolume, unfrozen string) {
 	v.Filling, v.Made = false, true
 	if v.Replaces != "" {
 		t.replaceData(v)
 		return
 	}
-	t.dataEvent(t.putData(v), "ready", "it is ready on host %s%s", t.locationName(v.Location()), note)
+	t.dataEvent(t.putData(v), event.VolumeReady{Volume: v.Name, Host: t.locationName(v.Location()), Unfrozen: unfrozenWarning(unfrozen)})
 	t.missed(v.Origin, model.TransferSnapshot, "")
 	t.noteSiteSnapshot(&v)
 	t.touchAll(v.Reservation)
@@ -72,7 +73,7 @@ func (t *tx) filled(v model.DataVolume, note string) {
 // replaceData gives a restored disk all that its data volume has but the content.
 func (t *tx) replaceData(restored model.DataVolume) {
 	old, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(restored.Replaces))
-	v, note := old, ""
+	v := old
 	takeRecords(&v, &restored)
 	v.Disk, v.ServedBytes, v.From, v.Filling, v.Unused, v.Origin, v.Original = restored.Disk, 0, "", false, false, "", api.Original{}
 	v.Rests, v.Loss = time.Time{}, nil
@@ -80,9 +81,7 @@ func (t *tx) replaceData(restored model.DataVolume) {
 	if v.Reservation != "" {
 		v.Disk = v.HandedTo(0, old.User, old.Secret)
 	}
-	if v.Reservation != "" && old.Loss == nil {
-		note = "; a frontend that ran with the lost disk needs vcnctl node restart"
-	}
+	needsRestart := v.Reservation != "" && old.Loss == nil
 	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(old.ID))) {
 		s.Origin = v.ID
 		t.putData(s)
@@ -90,7 +89,7 @@ func (t *tx) replaceData(restored model.DataVolume) {
 	old.Reservation, old.Node, old.User, old.Secret = "", 0, "", ""
 	old.Snapshots, old.Backups, old.Former = model.Schedule{}, model.Schedule{}, nil
 	t.deleteData(&old, model.Deletion{Cause: api.CauseReplaced, Why: "a restore has replaced this content"})
-	t.dataEvent(t.holdData(v), "restored", "it is restored on host %s%s", t.locationName(v.Location()), note)
+	t.dataEvent(t.holdData(v), event.VolumeRestored{Volume: v.Name, Host: t.locationName(v.Location()), NeedsRestart: needsRestart})
 	t.noteShort(v.Location().Server())
 	if old.Loss != nil {
 		t.restartUser(&v)

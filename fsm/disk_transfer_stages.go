@@ -2,11 +2,12 @@ package fsm
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -190,6 +191,9 @@ func (t *tx) unfrozen(x *model.Transfer) string {
 	return ""
 }
 
+// unfrozenWarning returns the result of tx.unfrozen without its separator, which is part of the state.
+func unfrozenWarning(note string) api.Stored { return api.Stored(strings.TrimPrefix(note, "; ")) }
+
 // holdsNode reports whether a node's host may have something of the transfer in hand.
 func holdsNode(x *model.Transfer) bool {
 	return x.Try.User.Host != "" && x.Stage != model.StageWaiting && x.Stage != model.StageSaving && x.Stage != model.StageFailed
@@ -237,7 +241,7 @@ func (t *tx) awaitBackup(x *model.Transfer) bool {
 		d.Saved, d.SavedAs, d.Backups.Missed, d.BackupMissing = x.Copied, clip(o.Digest), "", ""
 		t.putData(d)
 		t.copyMade(x)
-		t.transferEvent(x, "saved", "it is backed up as %.8s; the repository has grown by %s%s", d.SavedAs, api.Quantity(o.SizeBytes).Short(), x.Unfrozen)
+		t.transferEvent(x, event.VolumeBackedUp{Disk: t.transferDisk(x), Backup: d.SavedAs, Added: event.Size(o.SizeBytes), Unfrozen: unfrozenWarning(x.Unfrozen)})
 	}
 	return false
 }
@@ -253,7 +257,7 @@ func (t *tx) failTransfer(x *model.Transfer, why string) {
 		return
 	}
 	if !x.Spare {
-		t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
+		t.transferTrouble(x, event.DiskOperationFailed{Disk: t.transferDisk(x), Operation: event.DiskOperation(x.Purpose()), Cause: api.Stored(x.Failed)})
 	}
 	t.abandonRestore(x)
 	if x.Automatic && x.Kind != model.TransferMove {
@@ -273,27 +277,43 @@ func (t *tx) dropBlankCopy(x *model.Transfer) bool {
 	return true
 }
 
-// transferEvent records something about the disk that a transfer reads, or restores.
-func (t *tx) transferEvent(x *model.Transfer, kind, format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	d, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume, x.Into)))
-	of, disk := x.Reservation, "the disk of "+x.Node
+// transferVolume returns the data volume that a transfer reads or restores. It returns false for the disk of a node.
+func (r reader) transferVolume(x *model.Transfer) (*model.DataVolume, bool) {
+	return first[model.DataVolume](r, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume, x.Into)))
+}
+
+// transferDisk names the disk that a transfer reads or restores, for an event.
+func (r reader) transferDisk(x *model.Transfer) event.Disk {
+	if d, isData := r.transferVolume(x); isData {
+		return r.eventDisk(d)
+	}
+	disk := event.Disk{Node: x.Node}
+	if res, err := r.reservation(x.Reservation); err == nil {
+		disk.Cluster = res.Name
+	}
+	return disk
+}
+
+// transferEvent records an event about the disk that a transfer reads or restores.
+func (t *tx) transferEvent(x *model.Transfer, e event.Event) {
+	d, isData := t.transferVolume(x)
+	of := x.Reservation
 	if isData && d.Of == "" {
-		t.dataEvent(d, kind, "%s", text)
+		t.dataEvent(d, e)
 		return
 	} else if isData {
-		of, disk = d.Of, "the disk of the homes"
+		of = d.Of
 	}
 	if r, err := t.reservation(of); err == nil {
-		t.event(r.ID, x.To, "volume."+kind, "%s of %s: %s", disk, r.Name, text)
+		t.emit(r.ID, x.To, e)
 	}
 }
 
 // transferTrouble is transferEvent for what owners must hear, also while no cluster has the volume.
-func (t *tx) transferTrouble(x *model.Transfer, kind, text string) {
+func (t *tx) transferTrouble(x *model.Transfer, e event.Event) {
 	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.has(failedCopyReports) {
-		t.tellOwners(d, kind, text)
+		t.tellOwners(d, e)
 	} else {
-		t.transferEvent(x, kind, "%s", text)
+		t.transferEvent(x, e)
 	}
 }

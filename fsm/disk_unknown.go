@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -85,7 +86,7 @@ func (t *tx) judgeOwn(o *objectRow) {
 // leaveToOperator makes an unknown volume of one that the state has deleted without knowing all about it.
 func (t *tx) leaveToOperator(o *objectRow, v *model.DataVolume) {
 	t.forgetData(v)
-	t.dataEvent(v, "kept", "host %s keeps it as an unknown volume, because the control state was restored; an operator can adopt it", t.hostName(o.Host))
+	t.dataEvent(v, event.VolumeLeftUnknown{Volume: v.Name, Host: t.hostName(o.Host)})
 	t.settle(o.Reservation)
 }
 
@@ -167,7 +168,7 @@ func (t *tx) foundDisk(o *objectRow) {
 		concerned = t.foundData(v)
 	}
 	t.noteShort(o.Host)
-	t.transferEvent(x, "found", "it is on host %s; the restored state had it on %s", t.hostName(o.Host), t.locationName(disks[0].Location()))
+	t.transferEvent(x, event.DiskFoundElsewhere{Disk: t.transferDisk(x), Host: t.hostName(o.Host), Expected: t.locationName(disks[0].Location())})
 	for _, id := range concerned {
 		t.touchAll(id)
 		t.settle(id)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -131,8 +132,16 @@ func (t *tx) holdData(row model.DataVolume) *model.DataVolume {
 	return v
 }
 
-// dataEvent records something about a data volume. Its project sees it.
-func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
+// eventDisk names a data volume or the homes of a cluster, for an event.
+func (r reader) eventDisk(d *model.DataVolume) event.Disk {
+	if own, err := r.reservation(d.Of); err == nil {
+		return event.Disk{Volume: api.HomesName(own.Name), Cluster: own.Name}
+	}
+	return event.Disk{Volume: d.Name}
+}
+
+// dataEvent records an event about a data volume. Its project sees it.
+func (t *tx) dataEvent(v *model.DataVolume, e event.Event) {
 	if v.Of != "" || v.Replaces != "" || v.GivesWay() {
 		return
 	}
@@ -140,8 +149,7 @@ func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
 	if v.Deleted != nil && about == "" {
 		about = v.Deleted.Of
 	}
-	e := model.Event{Project: v.Project, Reservation: about, Host: v.Location().Server(), Kind: "volume." + kind, Volume: v.ForEvent()}
-	t.addEvent(e, "data volume %s: %s", v.Name, fmt.Sprintf(format, args...))
+	t.emitAbout(model.Event{Project: v.Project, Reservation: about, Host: v.Location().Server(), Volume: v.ForEvent()}, e)
 }
 
 // usersOf returns the reservations that name a data volume, by when their hosts are held. It reads all live

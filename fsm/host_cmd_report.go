@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -147,7 +148,7 @@ func (s *survey) made(o *objectRow) {
 	if d, ok := first[model.DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made && !d.Filling {
 		now := *d
 		now.Made, now.From = true, ""
-		s.t.dataEvent(s.t.putData(now), "ready", "it is ready on host %s", s.t.hostName(s.host))
+		s.t.dataEvent(s.t.putData(now), event.VolumeReady{Volume: d.Name, Host: s.t.hostName(s.host)})
 		s.t.touch(s.host)
 		if d.From != "" {
 			s.t.copied(d)
@@ -223,12 +224,8 @@ func (s *survey) changed(old, now *objectRow) {
 		t.touchAll(data.Reservation)
 		s.concerned[data.Reservation] = true
 	}
-	tell := func(kind, format string, args ...any) {
-		if isData && data.Of == "" {
-			t.dataEvent(data, kind, format, args...)
-			return
-		}
-		t.event(o.Reservation, s.host, o.Kind+"."+kind, o.Kind+" "+o.ID+" on "+t.hostName(s.host)+": "+format, args...)
+	if !isData || data.Of != "" {
+		data = nil // homes are reported like the other disks of their cluster
 	}
 	switch o.Kind {
 	case model.KindVolume:
@@ -261,7 +258,7 @@ func (s *survey) changed(old, now *objectRow) {
 		}
 	}
 	if now != nil && now.Kind == model.KindVolume && now.State == model.ObjReady && now.Message != "" && (old == nil || old.Message != now.Message) {
-		tell("damaged", "%s", now.Message)
+		s.tellFault(now, data, event.DiskDamaged{Disk: s.reportedDisk(now, data), Report: api.Stored(now.Message)})
 	}
 	if now != nil && now.Missing() && t.keepsBack() {
 		return // another host may have it; RemovalsAllow tells of those that none has
@@ -271,8 +268,31 @@ func (s *survey) changed(old, now *objectRow) {
 	if isMissing && !wasMissing && t.has(lossReports) {
 		t.tellGone(s.host, o.ID)
 	}
-	if now != nil && now.State == model.ObjFailed && moved && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {
-		tell("failed", "%s", now.Message)
+	if now != nil && now.State == model.ObjFailed && moved {
+		switch now.Kind {
+		case model.KindVolume:
+			s.tellFault(now, data, event.DiskFailed{Disk: s.reportedDisk(now, data), Report: api.Stored(now.Message)})
+		case model.KindNetwork:
+			t.emit(now.Reservation, s.host, event.NetworkFailedOnHost{ID: now.ID, Host: t.hostName(s.host), Report: api.Stored(now.Message)})
+		}
+	}
+}
+
+// reportedDisk names a disk of the report for an event. data is its data volume, or nil.
+func (s *survey) reportedDisk(o *objectRow, data *model.DataVolume) event.ReportedDisk {
+	disk := event.ReportedDisk{ID: o.ID, Host: s.t.hostName(s.host)}
+	if data != nil {
+		disk.Volume = data.Name
+	}
+	return disk
+}
+
+// tellFault records an event about a disk of the report. data is its data volume, or nil.
+func (s *survey) tellFault(o *objectRow, data *model.DataVolume, e event.Event) {
+	if data != nil {
+		s.t.dataEvent(data, e)
+	} else {
+		s.t.emit(o.Reservation, s.host, e)
 	}
 }
 

@@ -45,7 +45,7 @@ func (c HostForget) markLosses(t *tx, h *model.Host, since time.Time) {
 			loss.Since, loss.Restore = d.Loss.Since, loss.Restore || d.Loss.Restore
 		}
 		d.Loss = &loss
-		t.tellHolders(t.putData(d), "lost", "it is lost: "+t.lossText(&d))
+		t.tellHolders(t.putData(d), t.lossEvent(&d))
 	}
 	for _, r := range t.clustersOn(h.ID) {
 		t.tellNodeDisksLost(r, h)

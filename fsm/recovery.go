@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -143,15 +144,11 @@ func (c RecoveryAllow) apply(t *tx) error {
 		return err
 	}
 	r.Allowed = &c
-	text := "the merge of the restored state is " + by("allowed", c.By)
-	if len(c.Without) > 0 {
-		names := slices.Clone(c.Without)
-		for i, id := range names {
-			names[i] = t.hostName(id)
-		}
-		text += ", without " + fewOf(names)
+	names := slices.Clone(c.Without)
+	for i, id := range names {
+		names[i] = t.hostName(id)
 	}
-	t.event("", "", "recovery.allowed", "%s", text)
+	t.emit("", "", event.RecoveryAllowed{Without: event.Few(names), By: event.Actor(clip(c.By))})
 	return nil
 }
 
@@ -166,7 +163,7 @@ func (RecoveryEnd) apply(t *tx) error {
 	t.endMergedAccounts()
 	t.state.Recovery = nil
 	t.endAccessCheck()
-	t.event("", "", "recovery.ended", "the restored state is merged with what the hosts knew, and takes changes again")
+	t.emit("", "", event.RecoveryEnded{})
 	t.cancelRestoredReboots()
 	t.touchHosts()
 	t.settleAll()
@@ -186,7 +183,7 @@ func (t *tx) renameReplacedHost(h model.Host) bool {
 	if _, taken := first(t.reader, tabHosts, "name", key(name)); taken || !t.inRecovery() || h.Status == model.HostAlive {
 		return false
 	}
-	t.event("", h.ID, "host.renamed", "host %s is named %s now, because a later host has its name; forget it after the recovery", h.Name, name)
+	t.emit("", h.ID, event.ReplacedHostRenamed{From: h.Name, To: name})
 	h.Name = name
 	t.put(tabHosts, &h)
 	return true

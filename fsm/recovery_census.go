@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -181,7 +182,7 @@ func (t *tx) startAnew(reservation, node string, beyond uint64) {
 	t.editDisk(n.Volume, func(d *model.Disk) {
 		*d = d.ServedTo(n.Generation, d.User, model.DataSecret(d.Secret, d.ID, n.Generation))
 	})
-	t.event(r.ID, n.Host, "node.restarting", "%s of %s starts anew: its disk was used in the time that the restored state has missed", n.Name, r.Name)
+	t.emit(r.ID, n.Host, event.NodeRestartedByRecovery{Cluster: r.Name, Node: n.Name})
 	t.save(r)
 	t.touchAll(r.ID)
 }
@@ -305,7 +306,7 @@ func (t *tx) grewInGap(v *model.DataVolume, size int64) *model.DataVolume {
 	grown := t.holdData(row)
 	t.noteShort(v.Location().Server())
 	t.touchDisk(v.Location())
-	t.dataEvent(grown, "resized", "it has %s; the restored state knew of %s", api.Quantity(size).Short(), api.Quantity(v.SizeBytes).Short())
+	t.dataEvent(grown, event.VolumeFoundLarger{Volume: v.Name, From: event.Size(v.SizeBytes), To: event.Size(size)})
 	return grown
 }
 
@@ -349,7 +350,7 @@ func (s *survey) unscheduled(o *objectRow) {
 			s.t.holdData(v)
 		}
 		s.t.touchDisk(v.Location())
-		s.t.dataEvent(s.t.putData(v), "kept", "no schedule deletes it: it was changed or mounted for writing in the time that the restored state has missed")
+		s.t.dataEvent(s.t.putData(v), event.SnapshotFoundUnscheduled{Volume: v.Name})
 	}
 }
 

@@ -23,9 +23,15 @@ const mergePartBytes = 256 << 10
 // EventBookingLost is about a reservation that a restore has lost. The state has no row of it.
 const EventBookingLost = "reservation.lost"
 
-// MergeCommands returns the commands that apply a merge, in their order.
+// MergeCommands returns the commands that apply a merge, in their order. Each event also gets its message as text,
+// because hosts of the previous release ignore its data.
 func MergeCommands(m *model.Merge) ([]RecoveryMerge, error) {
-	text, err := json.Marshal(m, jsonOptions)
+	worded := *m
+	worded.Events = slices.Clone(m.Events)
+	for i, e := range m.Events {
+		worded.Events[i].StoredText = e.Message()
+	}
+	text, err := json.Marshal(&worded, jsonOptions)
 	if err != nil {
 		return nil, fmt.Errorf("encode merge: %w", err)
 	}
@@ -105,9 +111,21 @@ func (t *tx) installMerge(m *model.Merge) error {
 	t.keepImports()
 	t.settleAll()
 	for _, e := range m.Events {
-		t.addEvent(model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}, "%s", clip(e.StoredText))
+		t.storeMergedEvent(e)
 	}
 	return nil
+}
+
+// storeMergedEvent records an event of a merge. Before format 10 it stores the leader's text, as hosts of the previous
+// release do.
+func (t *tx) storeMergedEvent(e model.Event) {
+	row := model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}
+	if t.has(EventFacts) && e.Data.Type != "" {
+		row.Data = e.Data
+	} else {
+		row.StoredText = clip(e.StoredText)
+	}
+	t.storeEvent(row)
 }
 
 // continueMetering lets a newer row go on from the ledger, which has the periods of the restored one and is written up to now.

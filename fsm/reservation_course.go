@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -206,6 +207,6 @@ func (t *tx) keepHomesAfter(r *model.Reservation) error {
 	if after == 0 || !expiresTooSoon {
 		return nil
 	}
-	t.dataEvent(v, "kept", "it has the homes of %s: kept %s", r.Name, keptText(until))
+	t.dataEvent(v, event.VolumeKeptForHomes{Volume: v.Name, Cluster: r.Name, Expires: until})
 	return t.sizeData(new(*v), v.SizeBytes, until)
 }

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 
 	"vcn/fsm/model"
@@ -51,9 +50,4 @@ func (r reader) resultsOn(v *model.DataVolume) *model.Reservation {
 		return run
 	}
 	return nil
-}
-
-// resultsText returns the sentences that end a warning about the volume of a run.
-func resultsText(run *model.Reservation) string {
-	return fmt.Sprintf(". It has the results of the run %s (%s). To fetch them: vcnctl run --attach %s", run.Name, run.Run.Status.State, run.ID)
 }

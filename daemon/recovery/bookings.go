@@ -2,10 +2,10 @@ package recovery
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -93,11 +93,7 @@ func (m *merger) warnOfLostChanges() {
 			continue
 		}
 		warned[r.Course()] = true
-		what := "this booking"
-		if r.Series != "" {
-			what = "the dates of its series that have not begun"
-		}
-		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", StoredText: fmt.Sprintf(
-			"%s: the control state was restored. If you have changed or cancelled %s since %s, do that again", r.Name, what, utc(m.state.Gap().From))})
+		stale := event.BookingMayBeStale{Cluster: r.Name, Series: r.Series != "", Since: m.state.Gap().From.UTC()}
+		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID}.With(stale))
 	}
 }

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/api/wording"
 	"vcn/fsm/model"
+	"vcn/internal/plaintext"
 )
 
 // compare lists how the merged rows differ from the restored ones. Owners get an event only for what the merge
@@ -52,6 +54,11 @@ func (c *changes) addIf(differs bool, format string, args ...any) {
 
 func (c changes) or(none string) string { return cmp.Or(strings.Join(c, "; "), none) }
 
+// forEvent returns the changes, cut to the size of a message.
+func (c changes) forEvent() api.Stored {
+	return api.Stored(plaintext.Clip(c.or(""), model.MessageBytesMax, ""))
+}
+
 const (
 	takeOver  = "the state takes that over"
 	mayDiffer = "a host may know more of it than its last record"
@@ -78,7 +85,7 @@ func (m *merger) compareCluster(c *cluster) {
 		m.addDifference("cluster", r.Project, r.Name, found.or(mayDiffer), done.or(takeOver))
 	}
 	if len(done) > 0 {
-		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID, Kind: "reservation.recovered", StoredText: r.Name + ", after a restore of the control state: " + done.or("")})
+		m.out.Events = append(m.out.Events, model.Event{Reservation: r.ID}.With(event.ClusterChangedByRecovery{Cluster: r.Name, Actions: done.forEvent()}))
 	}
 }
 
@@ -128,7 +135,7 @@ func (m *merger) compareVolume(v *volume) {
 	}
 	done := changes(v.notes)
 	if len(done) > 0 {
-		m.out.Events = append(m.out.Events, model.Event{Project: v.Project, Kind: "volume.recovered", StoredText: "data volume " + v.Name + ", after a restore of the control state: " + done.or("")})
+		m.out.Events = append(m.out.Events, model.Event{Project: v.Project}.With(event.VolumeChangedByRecovery{Volume: v.Name, Actions: done.forEvent()}))
 	}
 	found.addIf(v.Filling, "it is a copy that is not whole")
 	done.addIf(v.Filling, "the copy is given up")
@@ -183,8 +190,8 @@ func (m *merger) describeTransfers(h *host) {
 		project, name := "", x.Copies[0].Source
 		if v := m.volume(func(v *volume) bool { return v.ID == name }); v != nil {
 			project, name = v.Project, cmp.Or(m.state.DataName(&v.DataVolume), name)
-			m.out.Events = append(m.out.Events, model.Event{Project: project, Reservation: v.Reservation, Kind: "volume." + x.Kind + "_failed",
-				StoredText: "data volume " + name + ": its " + x.Kind + " is given up, because the control state was restored"})
+			abandoned := event.DiskOperationAbandoned{Volume: name, Operation: event.DiskOperation(x.Kind)}
+			m.out.Events = append(m.out.Events, model.Event{Project: project, Reservation: v.Reservation}.With(abandoned))
 		}
 		m.addDifference("disk", project, name, "its "+x.Kind+" is under way", "that is given up, and must be asked for again")
 	}

@@ -1,10 +1,10 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -40,18 +40,9 @@ func LostBookings(state *fsm.View, m *model.Merge, commands []model.AuditedComma
 			b.End, b.Mail = latest.End, latest.Mail
 		}
 		if !settled[b.ID] && b.End.After(now) {
-			events = append(events, model.Event{Project: b.Project, Person: c.Entry.Person, Mail: b.Mail, Kind: fsm.EventBookingLost,
-				StoredText: lostBookingText(&b, c.Entry.Time)})
+			lost := event.BookingLostByRestore{Cluster: b.Name, Booked: c.Entry.Time.UTC(), Start: b.Start.UTC(), End: b.End.UTC(), Count: b.Count}
+			events = append(events, model.Event{Project: b.Project, Person: c.Entry.Person, Mail: b.Mail}.With(lost))
 		}
 	}
 	return events
-}
-
-func lostBookingText(b *model.AuditedBooking, booked time.Time) string {
-	what := "this reservation"
-	if b.Count > 1 {
-		what = fmt.Sprintf("those of these %d reservations that do not run now", b.Count)
-	}
-	return fmt.Sprintf("%s, booked at %s for %s to %s: the control state was restored from before that booking. vcn has lost %s, "+
-		"and nothing will start. Book again if you still need it", b.Name, utc(booked), utc(b.Start), utc(b.End), what)
 }

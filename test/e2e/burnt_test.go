@@ -106,7 +106,7 @@ func (b *burntHost) checkMails(t *testing.T) {
 			t.Errorf("the homes have a backup, and a mail says: %s", m.text)
 		}
 	}
-	for _, want := range []string{"vcn restores its backup of", "it is restored from its backup of"} {
+	for _, want := range []string{"vcn restores its backup of", "is restored from its backup of"} {
 		if !slices.ContainsFunc(mails, func(m ownersMail) bool { return strings.Contains(m.text, want) }) {
 			t.Errorf("no mail says %q", want)
 		}

@@ -22,7 +22,7 @@ func TestStoreThatHangsOrIsFull(t *testing.T) {
 	h := b.voter()
 	for _, name := range []string{"moves", "goes"} {
 		b.says("volume create "+name+" --project lab --size 256MiB", name)
-		b.says("events --last 3", "data volume "+name+": it is ready")
+		b.says("events --last 3", "Data volume "+name+" is ready")
 		if b.hostOf(name) != h.Name {
 			b.ctl("volume move " + name + " --to " + h.Name)
 		}

@@ -87,7 +87,7 @@ func (a *announcements) deliver(v *fsm.View, m control.Telling) {
 	}
 	a.unannounced = slices.DeleteFunc(a.unannounced, func(d deletion) bool {
 		if d.cluster == "" {
-			return strings.Contains(m.Text, "data volume "+d.name+": ") && strings.Contains(m.Text, "deleted")
+			return strings.Contains(m.Text, "Data volume "+d.name+" ") && strings.Contains(m.Text, "deleted")
 		}
 		return slices.Contains(endKinds, m.Kind) && (m.Reservation == d.cluster || sameSeries(v, m.Reservation, d.cluster))
 	})

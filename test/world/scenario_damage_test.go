@@ -43,7 +43,7 @@ func TestNoBackupCountsThatNeedsKnownDamage(t *testing.T) {
 		s.require(strings.Contains(s.transferOf(volume).Failed, "the new backup needs damaged data") && savedAs() == "", "the backup is %+v", s.transferOf(volume))
 
 		s.wantFinding(api.FindingBackup, "the repository of backups is damaged")
-		s.wantMails(1, "backups of these need the damaged data")
+		s.wantMails(1, "Backups of these volumes need the damaged data")
 
 		var restored model.DataVolume
 		s.do("restore", func(ctx context.Context, c *control.Control) (err error) {

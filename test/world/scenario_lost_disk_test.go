@@ -127,7 +127,7 @@ func TestOneCommandBringsAClusterBackFromItsBackup(t *testing.T) {
 				s.require(len(loss.Data) == 1 && loss.Data[0].Restores && !loss.Reservations[0].Fails, "the operator reads %+v", loss)
 				s.wantBackWith(homes, saved[1])
 				s.wantMails(1, "vcn restores its backup of")
-				s.wantMails(1, "it is restored from its backup of")
+				s.wantMails(1, "is restored from its backup of")
 				for _, m := range s.mailsWith("with all that was on it") {
 					s.require(m.Kind == "node.disk_lost" && !strings.Contains(m.Text, "homes"), "the owner reads: %s", m.Text)
 				}
@@ -152,7 +152,7 @@ func TestFrontendGetsANewDiskBesideSafeHomes(t *testing.T) {
 		s.forget(store, false)
 		s.wantClusterRunning()
 		s.wantMails(1, "lab keeps its slot and its address")
-		s.wantMails(0, "thesis: it is lost")
+		s.wantMails(0, "Data volume thesis is lost")
 	})
 }
 
@@ -196,7 +196,7 @@ func TestClusterWaitsFreeOfChargeForItsOwnersChoice(t *testing.T) {
 				store, saved := s.loseHomes(mailedLab("lab"), 1)
 				s.forget(store, false)
 				s.wantCondition("vcnctl volume restore lab.homes --empty")
-				s.wantMails(1, "Without a choice vcn restores it at")
+				s.wantMails(1, "Without a choice vcn restores it on")
 				s.wantFreeFor(time.Hour)
 				s.require(s.countHeardGuests("compute-0") == 0, "a worker goes on with what it has cached of the lost homes")
 				choose(s, store, saved[0])
@@ -241,7 +241,7 @@ func TestOwnerIsOfferedTheBackupBeforeADamagedOne(t *testing.T) {
 		s.damagedBackup = s.volume(s.homes()).SavedAs
 		s.forget(store, true)
 		s.run(10 * time.Minute)
-		s.wantMails(1, "its restore has failed")
+		s.wantMails(1, "could not be restored")
 		all, _ := s.listBackups(context.Background(), "")
 		s.wantMails(1, "vcnctl volume restore "+all[0].ID[:8]+" lab.homes")
 		s.choose(s.homes(), api.VolumeRestore{Backup: all[0].ID})

@@ -345,7 +345,7 @@ func TestOwnerIsToldOfABookingThatARestoreHasLost(t *testing.T) {
 		s.fixSite()
 		s.run(10 * time.Minute)
 		s.wantMails(1, "the control state was restored from before that booking")
-		mails := s.mailsWith("lost, booked at")
+		mails := s.mailsWith("Booking lost is lost")
 		s.require(len(mails) == 1 && mails[0].Mail == "bob@example.org", "the mails are %+v", mails)
 	})
 }

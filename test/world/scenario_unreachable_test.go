@@ -48,7 +48,7 @@ func TestHomesThatNobodyCanReachAreKeptForSevenDaysFromTheReturn_NoRace(t *testi
 				s.passAllOf(7*oneDay - time.Hour)
 				s.wantState(api.StateParked)
 				s.require(store.holds(homes), "the homes are gone")
-				s.wantMails(1, "its disks are kept at least until")
+				s.wantMails(1, "keeps its disks at least until")
 				s.passAllOf(oneDay + 2*time.Hour)
 				s.wantState(api.StateEnded)
 			})

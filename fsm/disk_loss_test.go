@@ -34,7 +34,7 @@ func TestEachLossOfAForgottenHostIsToldOnce(t *testing.T) {
 	w.must(ReservationPark{ID: runs, For: 24 * time.Hour})
 	w.work(4, "a", "c")
 	w.state(runs, api.StateParked)
-	want := []string{"data volume course: it", "the disk of compute-0 of kept", "the disk of compute-0 of runs", "the disk of frontend of fails"}
+	want := []string{"Data volume course", "The disk of node compute-0 of cluster kept", "The disk of node compute-0 of cluster runs", "The disk of node frontend of cluster fails"}
 	if got := w.losses(); !slices.Equal(got, want) {
 		t.Errorf("lost are %q, want %q", got, want)
 	}
@@ -51,7 +51,7 @@ func TestVolumesThatTheirHostDoesNotFindAreToldAsLost(t *testing.T) {
 	}
 	w.must(report)
 	w.must(report)
-	if got, want := w.losses(), []string{"data volume course: it", "the disk of compute-0 of lab"}; !slices.Equal(got, want) {
+	if got, want := w.losses(), []string{"Data volume course", "The disk of node compute-0 of cluster lab"}; !slices.Equal(got, want) {
 		t.Errorf("lost are %q, want %q", got, want)
 	}
 	if d, _ := w.f.View().DataVolume("d"); w.f.View().DataLost(d) == "" {
@@ -70,7 +70,7 @@ func TestOwnerOfAMissingVolumeIsToldOfItsBackup(t *testing.T) {
 		w.reportWith("b", model.Object{Kind: kind, ID: id, State: model.ObjReady, Migration: x.Try.Index, SizeBytes: gib, Digest: "4f2a91c7"})
 	}
 	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "d", Generation: 1, State: model.ObjFailed, Message: model.DataGone})
-	w.wantEvent("volume.lost", "before the loss: vcnctl volume restore course")
+	w.wantEvent("volume.lost", "before the loss (vcnctl volume restore course)")
 }
 
 func TestLostVolumeIsRefilledAlthoughItsStoreWasCopyingIt(t *testing.T) {

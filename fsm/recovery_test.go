@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -103,6 +104,24 @@ func TestLargeMergeComesInPartsAndCanBeginAgain(t *testing.T) {
 	w.volume("course")
 	w.endRecovery(m)
 	w.volume("renamed")
+}
+
+func TestEventsOfAMergeAreStoredAsHostsOfThatFormatDo(t *testing.T) {
+	lost := event.BookingLostByRestore{Cluster: "lab", Booked: epoch, Start: epoch, End: epoch.Add(time.Hour), Count: 1}
+	for _, format := range []byte{FormatPrevious, entryFormat} {
+		w := formedIn(t, format)
+		w.must(GroupFounded{Era: 1, From: w.now})
+		m := w.unchanged()
+		m.Events = []model.Event{model.Event{Project: "studio"}.With(lost)}
+		w.endRecovery(m)
+		got := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == EventBookingLost })
+		if len(got) != 1 || got[0].Message() != lost.Text().String() {
+			t.Fatalf("format %d: the events are %+v", format, got)
+		}
+		if asText := format == FormatPrevious; (got[0].StoredText != "") != asText || (got[0].Data.Type == "") != asText {
+			t.Errorf("format %d: the event is stored as %+v", format, got[0])
+		}
+	}
 }
 
 func TestStoreGetsTheRecordOfAChangedSchedule(t *testing.T) {

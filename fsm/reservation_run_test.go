@@ -35,7 +35,7 @@ func TestEventsOfARunNameItsID(t *testing.T) {
 
 	w.must(w.lab("render"))
 	w.pass(7 * day)
-	w.wantEvent("volume.expires_soon", "It has the results of the run render (failed). To fetch them: vcnctl run --attach r1")
+	w.wantEvent("volume.expires_soon", "It has the results of the run render (failed). You can still fetch them (vcnctl run --attach r1)")
 }
 
 func TestVolumeThatOnlyHasTheNameOfARunsVolumeHasNoResults(t *testing.T) {
@@ -44,7 +44,7 @@ func TestVolumeThatOnlyHasTheNameOfARunsVolumeHasNoResults(t *testing.T) {
 	w.work(2, abc...)
 	w.must(VolumeCreate{ID: "d2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, Expires: w.now.Add(8 * day)})
 	w.pass(day)
-	w.wantEvent("volume.expires_soon", "data volume course")
+	w.wantEvent("volume.expires_soon", "Data volume course")
 	last := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == "volume.expires_soon" })
 	if strings.Contains(last[0].Message(), "render") {
 		t.Errorf("the warning is %q", last[0].Message())

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -29,9 +30,9 @@ func ratesWithin(l api.NodeLimits, most int64) bool {
 	return min(iops, disk, net) >= 0 && max(iops, disk, net) <= most
 }
 
-// guestSizeText returns the size of a guest, for events.
-func (t *tx) guestSizeText(s model.GuestSize) string {
-	return t.countText(s.CPUs, "core") + " and " + api.Quantity(s.MemoryBytes).String()
+// eventNodeSize returns the size of a guest as an argument of an event.
+func eventNodeSize(s model.GuestSize) event.NodeSize {
+	return event.NodeSize{Cores: s.CPUs, Memory: event.Size(s.MemoryBytes)}
 }
 
 // Capacity returns what the pseudo host Identifiers has: a unit for each cluster that may exist at once.

@@ -114,8 +114,7 @@ func (t *tx) announceReprieve(r *model.Reservation) {
 	if r.InGrace() {
 		t.noticeGrace(r)
 	} else if r.Running() && wasWarned(r) && r.End.After(t.now) {
-		_, notice := t.endTexts(r)
-		t.notice(r, notice)
+		t.noticeEnd(r)
 	}
 	t.emit(r.ID, "", event.ClusterDisksKeptLonger{Cluster: r.Name, Until: r.Reprieve.Until, Cause: api.Stored(r.Reprieve.Cause), Parks: r.Reprieved()})
 }

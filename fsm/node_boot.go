@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
-	"vcn/internal/hostlist"
 )
 
 // A cluster boots in this order: the frontend starts, then the workers do, and it is ready when
@@ -90,13 +90,13 @@ func (t *tx) unstall(r *model.Reservation) {
 			restarted = append(restarted, n.Name)
 		}
 	}
-	tell := func(kind, what string, names []string) {
+	tell := func(remedy event.StallRemedy, names []string) {
 		if len(names) > 0 {
-			t.event(r.ID, "", "node."+kind, "%s: %s: %s, so %s", r.Name, hostlist.Fold(names), stalled, what)
+			t.emit(r.ID, "", event.BootStalled{Cluster: r.Name, Nodes: nodeSet(names), For: model.StallAfter, Remedy: remedy})
 		}
 	}
-	tell("restart", "it is restarted", restarted)
-	tell("reinstalling", "it gets a new disk", replaced)
-	tell("stalled", "vcn gives up; vcnctl node console shows what it said last", givenUp)
+	tell(event.StallRestart, restarted)
+	tell(event.StallNewDisk, replaced)
+	tell(event.StallGiveUp, givenUp)
 	t.touchAll(r.ID)
 }

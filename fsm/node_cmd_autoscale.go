@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
-	"vcn/internal/hostlist"
 	"vcn/internal/jobqueue"
 )
 
@@ -145,6 +145,6 @@ func (c WorkersFollow) join(t *tx, r *model.Reservation) error {
 		return err
 	}
 	r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
-	t.event(r.ID, "", "reservation.grown", "%s gets %s for its queue, until %s at the latest", r.Name, hostlist.Fold(names), last.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterGrown{Cluster: r.Name, Nodes: nodeSet(names), Until: last})
 	return t.giveVolumes(r, c.Binding.Volumes)
 }

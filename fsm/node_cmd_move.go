@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -124,7 +125,7 @@ func (c NodesMove) move(t *tx, r *model.Reservation, n *model.Node, m NodeMove) 
 	if slices.Contains(c.Abandons, n.Name) {
 		return t.replaceDisk(r, n, m, true)
 	}
-	return t.moveNode(r, n, m, c.Why)
+	return t.moveNode(r, n, m, event.MoveReason{Cause: event.MovePlanned, Detail: api.Stored(c.Why)})
 }
 
 // rebook books the cluster on its new hosts. Its owner is told of each maintenance that it crosses there.
@@ -138,7 +139,7 @@ func (c NodesMove) rebook(t *tx, r *model.Reservation) error {
 		for _, m := range h.MaintenancesAfter(t.now) {
 			held := t.unbookAll(m.Owner())
 			if crossed = append(crossed, held...); len(held) > 0 && m.Meets(r) {
-				t.event(r.ID, h.ID, "reservation.maintenance", "%s gets a node on host %s, which is under maintenance %s: %s", r.Name, h.Name, m.Span(), m.Reason)
+				t.emit(r.ID, h.ID, event.NodeMeetsMaintenance{Cluster: r.Name, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason})
 			}
 		}
 	}
@@ -153,7 +154,7 @@ func (c NodesMove) rebook(t *tx, r *model.Reservation) error {
 
 // moveNode gives a node its new host. Data volumes follow their frontend when the reservation is
 // settled: see attach.
-func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
+func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why event.MoveReason) error {
 	if m.Storage != "" || n.LocalDisk {
 		return t.replaceDisk(r, n, m, false)
 	}
@@ -183,17 +184,17 @@ func (t *tx) checkDestination(n *model.Node, m NodeMove) error {
 	return nil
 }
 
-func (t *tx) beginMigration(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
+func (t *tx) beginMigration(r *model.Reservation, n *model.Node, m NodeMove, why event.MoveReason) error {
 	if no := t.MigrationRefused(n, m.Host); no != "" {
 		return fmt.Errorf("node %s cannot migrate: %s: %w", n.Name, no, ErrState)
 	}
 	n.BeginMigration(m.Host, m.User, m.Secret, t.index)
-	t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
+	t.emit(r.ID, m.Host, event.NodeMigrates{Cluster: r.Name, Node: n.Name, From: t.hostName(n.Host), To: t.hostName(m.Host), Reason: why})
 	return nil
 }
 
 // handOver gives a node and its disk to another host, under the next generation.
-func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why string) {
+func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why event.MoveReason) {
 	old := n.Host
 	t.bar(r, n)
 	if !t.alive(old) {
@@ -206,7 +207,7 @@ func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why strin
 		row.Disk = vol.HandedTo(n.Generation, m.User, m.Secret)
 		t.put(tabVolumes, &row)
 	}
-	t.event(r.ID, m.Host, "node.moved", "%s of %s moves from host %s to %s, with its disk: %s", n.Name, r.Name, t.hostName(old), t.hostName(m.Host), why)
+	t.emit(r.ID, m.Host, event.NodeMoved{Cluster: r.Name, Node: n.Name, From: t.hostName(old), To: t.hostName(m.Host), Reason: why})
 }
 
 // MoveRefused says why a node cannot start on another host in its present state, wherever there is

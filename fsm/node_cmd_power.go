@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -21,7 +22,7 @@ type NodePower struct {
 
 var _ = register[NodePower](TypeNodePower)
 
-// done names the action in events and messages. It is empty for an unknown action.
+// done names the action in the status of a node. It is empty for an unknown action.
 func (c NodePower) done() string {
 	switch {
 	case c.Action == api.PowerStart:
@@ -126,5 +127,5 @@ func (c NodePower) tell(t *tx, r *model.Reservation, nodes []*model.Node) {
 			host = ""
 		}
 	}
-	t.event(r.ID, host, "node."+c.Action, "%s: %s: %s", r.Name, c.done(), t.nodeList(names))
+	t.emit(r.ID, host, event.NodesPowered{Cluster: r.Name, Nodes: nodeSet(names), Action: c.Action, Forced: c.Now, By: event.Actor(clip(c.By))})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -74,7 +75,7 @@ func (c FrontendRebuild) apply(t *tx) error {
 		return err
 	}
 	r.Rebuilding = true
-	t.event(r.ID, c.Storage, "node.reinstalling", "%s of %s gets a new disk on host %s: the host of the old one is gone for good", n.Name, r.Name, t.locationName(to))
+	t.emit(r.ID, c.Storage, event.NodeDiskRecreated{Cluster: r.Name, Node: n.Name, Store: t.locationName(to), Cause: event.NewDiskHostGone})
 	t.touchAll(r.ID)
 	t.save(r)
 	t.settle(r.ID)
@@ -106,7 +107,11 @@ func (t *tx) restartUser(d *model.DataVolume) {
 	for _, m := range t.mounted(r) {
 		if m.data != nil && m.data.ID == d.ID && r.Plugged(m.VolumeMount) {
 			t.beginRebuild(clone(r), m.title()+" has new content")
-			t.event(r.ID, "", "reservation.restarted", "the nodes of %s restart, which ends their jobs: %s has new content", r.Name, m.title())
+			restarts := event.ClusterRestartsForVolume{Cluster: r.Name}
+			if m.data.Of == "" {
+				restarts.Volume = m.Name
+			}
+			t.emit(r.ID, "", restarts)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -98,7 +99,7 @@ func (c NodeReinstall) beginRenewals(t *tx, r *model.Reservation) error {
 		n.SetDiscardsDisk(slices.Contains(c.Discard, n.Name))
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
-	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), t.nodeList(names))
+	t.emit(r.ID, "", event.ReinstallRequested{Cluster: r.Name, Nodes: nodeSet(names), By: event.Actor(clip(c.By))})
 	return nil
 }
 

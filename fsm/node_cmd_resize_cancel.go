@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -26,8 +27,9 @@ func (c ResizeCancel) apply(t *tx) error {
 	if t.alive(n.Host) {
 		return fmt.Errorf("the host of the frontend of %s is alive: %w", r.Name, ErrState)
 	}
-	t.event(r.ID, n.Host, "node.resize_cancelled", "%s of %s keeps %s: its host %s is lost, and no other host has room for %s. "+
-		"Ask for that size again when there is room", n.Name, r.Name, t.guestSizeText(n.Size()), t.hostName(n.Host), t.guestSizeText(n.NextSize))
+	t.emit(r.ID, n.Host, event.NodeResizeCancelled{
+		Cluster: r.Name, Node: n.Name, Host: t.hostName(n.Host), Size: eventNodeSize(n.Size()), Wanted: eventNodeSize(n.NextSize),
+	})
 	n.PlanSize(model.GuestSize{})
 	r.Spec.Frontend = n.Size().Onto(r.Spec.Frontend)
 	t.rehold(r)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -50,7 +51,7 @@ func (c RoomBorrow) apply(t *tx) error {
 		n.SetLoan(model.LoanStopping)
 	}
 	t.touchAll(r.ID)
-	if err := t.moveNode(r, front, c.Move, "its host is lost"); err != nil {
+	if err := t.moveNode(r, front, c.Move, event.MoveReason{Cause: event.MoveHostLost}); err != nil {
 		return err
 	}
 	c.tell(t, r, lost, running)
@@ -59,12 +60,9 @@ func (c RoomBorrow) apply(t *tx) error {
 
 // tell writes the owner's event. running are the lenders that were not off.
 func (c RoomBorrow) tell(t *tx, r *model.Reservation, lost string, running []string) {
-	cost := "No job ends for that"
-	if len(running) > 0 {
-		cost = "vcn powers off " + t.nodeList(running) + " for that, which ends any jobs there"
-	}
-	t.event(r.ID, c.Move.Host, "node.room_lent", "%s: the frontend's host %s is lost, and no other host has room. So the frontend starts on host %s, in the room of %s. %s. "+
-		"vcn gives the room back as soon as it can", r.Name, t.hostName(lost), t.hostName(c.Move.Host), t.nodeList(c.Lenders), cost)
+	t.emit(r.ID, c.Move.Host, event.FrontendBorrowsCapacity{
+		Cluster: r.Name, From: t.hostName(lost), To: t.hostName(c.Move.Host), Lenders: nodeSet(c.Lenders), Running: nodeSet(running),
+	})
 }
 
 // RoomReturn ends loans of room. It names either lenders or the frontend. A lender may stay on its host, if that
@@ -114,7 +112,7 @@ func (t *tx) giveRoom(r *model.Reservation, n *model.Node, m NodeMove) error {
 		if err := t.checkDestination(n, m); err != nil {
 			return err
 		}
-		t.handOver(r, n, m, "the frontend has its room")
+		t.handOver(r, n, m, event.MoveReason{Cause: event.MoveLender})
 	}
 	t.endLoan(r, n)
 	return nil
@@ -122,7 +120,7 @@ func (t *tx) giveRoom(r *model.Reservation, n *model.Node, m NodeMove) error {
 
 // moveBorrower takes the frontend out of the room of its workers.
 func (t *tx) moveBorrower(r *model.Reservation, m NodeMove) error {
-	const why = "workers wait for its room"
+	why := event.MoveReason{Cause: event.MoveBorrower}
 	n := &r.Nodes[0]
 	if no := t.borrowerStays(r); no != "" {
 		return fmt.Errorf("%s stays on its host: %s: %w", n.Name, no, ErrState)

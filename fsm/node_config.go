@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -125,7 +126,7 @@ func (t *tx) overdue(r *model.Reservation) {
 	// The condition has an event only when it begins, and it may have begun for another reason.
 	degraded := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == model.CondDegraded })
 	if now := lasting(r); degraded && len(before) == 0 && len(now) > 0 {
-		t.event(r.ID, "", "reservation."+model.CondDegraded, "%s: %s", r.Name, clip(fewOf(now)))
+		t.emit(r.ID, "", event.ClusterConditionSet{Cluster: r.Name, Condition: event.ClusterDegraded, Status: api.Stored(clip(fewOf(now)))})
 	}
 }
 

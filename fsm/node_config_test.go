@@ -143,7 +143,7 @@ func TestLagThatLastsDegradesTheClusterUntilItEnds(t *testing.T) {
 			w.addUser("dave") // a newer change does not hide it
 			c.report(w)
 			want := "frontend lacks the latest change: " + c.says
-			if cs, told := w.get("r1").Conditions, w.told("reservation.degraded"); len(cs) != 1 || cs[0].Message != want || !slices.Equal(told, []string{"lab: " + want}) {
+			if cs, told := w.get("r1").Conditions, w.told("reservation.degraded"); len(cs) != 1 || cs[0].Message != want || !slices.Equal(told, []string{"Cluster lab is degraded. Cause: " + want + "."}) {
 				t.Fatalf("conditions %+v, events %q", cs, told)
 			}
 			w.work(1, abc...)
@@ -174,7 +174,10 @@ func TestFullDisksAreToldOnce(t *testing.T) {
 			w.work(1, host) // its vcnd was restarted, and has not measured yet
 		}
 	}
-	want := []string{"frontend of lab: / is nearly full", "compute-0 of lab: / is nearly full"}
+	want := []string{
+		"Node frontend of cluster lab is running out of disk space. Details: / is nearly full.",
+		"Node compute-0 of cluster lab is running out of disk space. Details: / is nearly full.",
+	}
 	if got := w.told("reservation.disk_full"); !slices.Equal(got, want) || len(w.told("node.disk_full")) != 1 {
 		t.Errorf("owners are told %q, and of nodes %q", got, w.told("node.disk_full"))
 	}

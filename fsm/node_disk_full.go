@@ -3,6 +3,8 @@ package fsm
 import (
 	"slices"
 
+	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -19,15 +21,8 @@ func (e *edit) updateDiskWarnings() {
 		if !ok || o.Generation != n.Generation || !o.Measured || o.Full == n.Full {
 			continue
 		}
-		// Owners are told of a reservation's events. Workers fill up together, so the first stands for all.
-		kind := "reservation.disk_full"
-		if i > 0 && slices.ContainsFunc(r.Nodes[1:], func(w model.Node) bool { return w.Full != "" && w.Name != n.Name }) {
-			kind = "node.disk_full"
-		}
-		if n.Full, e.dirty = o.Full, true; n.Full != "" {
-			t.event(r.ID, n.Host, kind, "%s of %s: %s", n.Name, r.Name, n.Full)
-		} else {
-			t.event(r.ID, n.Host, kind+".cleared", "%s of %s: its disks have room again", n.Name, r.Name)
-		}
+		othersFull := i > 0 && slices.ContainsFunc(r.Nodes[1:], func(w model.Node) bool { return w.Full != "" && w.Name != n.Name })
+		n.Full, e.dirty = o.Full, true
+		t.emit(r.ID, n.Host, event.NodeDiskFull{Cluster: r.Name, Node: n.Name, Report: api.Stored(n.Full), OthersFull: othersFull})
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -73,13 +73,12 @@ func (c NodeReinstall) abandonFrontendDisk(t *tx, r *model.Reservation) error {
 	if err := cmp.Or(t.checkNewVolume(&disk, map[string]bool{}), t.checkLocation(model.LocationOn(c.Storage))); err != nil {
 		return err
 	}
-	why := "the store " + t.locationName(n.Location()) + " does not answer"
-	t.event(r.ID, n.Host, "node.disk_replaced", "%s: %s, because %s. The state of its services is lost, such as the queue of jobs. Homes and data volumes are not touched",
-		r.Name, by("a new disk for "+n.Name+" was asked for", c.By), why)
+	store := t.locationName(n.Location())
+	t.emit(r.ID, n.Host, event.FrontendDiskAbandoned{Cluster: r.Name, Node: n.Name, Store: store, By: event.Actor(clip(c.By))})
 	n.Sit(model.Seat{Host: n.Host, Storage: c.Storage})
 	n.CancelMoves()
 	n.BeginRenewal(&model.Volume{Disk: model.Disk{ID: disk.ID, User: disk.User, Secret: disk.Secret}}, t.index)
-	(&edit{t: t, r: r}).succeed(why)
+	(&edit{t: t, r: r}).succeed(event.StopReason{Cause: event.StopStoreSilent, Store: store})
 	t.approved = true // its project has had this room all along
 	return t.rebook(r.ID, bookingsOf(r))
 }
@@ -109,12 +108,7 @@ func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
 		}
 	}
 	if slices.Sort(stores); len(names) > 0 {
-		files := "files on their own disks are lost"
-		if kept && t.has(ReplacedDisks) {
-			files = "their old disks can be taken back when that store answers again (vcnctl volume list --deleted)"
-		}
-		t.event(r.ID, "", "node.disk_replaced", "%s: new disks for %s, because the store %s does not answer. Jobs on these workers have ended, and "+
-			"%s. Homes and data volumes are not touched", r.Name, t.nodeList(names), strings.Join(slices.Compact(stores), " or "), files)
+		t.emit(r.ID, "", event.WorkerDisksAbandoned{Cluster: r.Name, Nodes: nodeSet(names), Stores: event.Few(slices.Compact(stores)), Kept: kept && t.has(ReplacedDisks)})
 	}
 	return nil
 }
@@ -123,17 +117,17 @@ func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
 // A local disk is lost whenever its worker leaves its host. No storage host shuts the old worker out then:
 // it is off, or its lease of the network has run out.
 func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove, abandons bool) error {
-	why := "the host of the old one is gone for good"
+	recreated := event.NodeDiskRecreated{Cluster: r.Name, Node: n.Name, Cause: event.NewDiskHostGone}
 	switch no := t.MoveRefused(r, n, t.now); {
 	case t.DiskLost(n):
 	case abandons:
-		why = "the store " + t.locationName(n.Location()) + " does not answer"
+		recreated.Cause, recreated.Former = event.NewDiskStoreSilent, t.locationName(n.Location())
 	case !n.LocalDisk || m.Host == n.Host:
 		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Location().Server())
 	case no != "":
 		return fmt.Errorf("%s: %w", no, ErrState)
 	default:
-		why = "it leaves host " + t.hostName(n.Host) + ", and its disk was local"
+		recreated.Cause, recreated.Former = event.NewDiskWasLocal, t.hostName(n.Host)
 	}
 	stays := m.Host == n.Host && t.alive(n.Host) && t.has(newDiskOnCordonedHost) // a cordon keeps only new nodes away
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil && !stays {
@@ -163,6 +157,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove, abando
 		n.EndNewDisk()
 	}
 	n.SetState(model.NodeVolume, "", t.now)
-	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: %s", n.Name, r.Name, t.locationName(n.Location()), why)
+	recreated.Store = t.locationName(n.Location())
+	t.emit(r.ID, m.Host, recreated)
 	return nil
 }

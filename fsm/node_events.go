@@ -1,11 +1,10 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
@@ -46,16 +45,7 @@ func (e *edit) tellStep(n *model.Node, state, message string) {
 }
 
 func (e *edit) writeStepEvent(s nodeStep) {
-	var text strings.Builder
-	text.WriteString(hostlist.Fold(s.nodes))
-	if s.host != "" || len(s.nodes) == 1 {
-		text.WriteString(" on " + e.t.hostName(s.host))
-	}
-	fmt.Fprintf(&text, ": %s → %s", s.from, s.to)
-	if s.message != "" {
-		text.WriteString(" (" + s.message + ")")
-	}
-	e.t.event(e.r.ID, s.host, "node."+s.to, "%s", text.String())
+	e.t.emit(e.r.ID, s.host, event.NodeStateChanged{Nodes: nodeSet(s.nodes), Host: e.t.hostName(s.host), From: s.from, To: s.to, Status: api.Stored(s.message)})
 }
 
 // tellRepair writes an event if a host reports a new repair of a node. Either report may be nil.
@@ -64,7 +54,7 @@ func (t *tx) tellRepair(old, now *objectRow) {
 		return
 	}
 	if old == nil || old.Repair != now.Repair {
-		t.event(now.Reservation, now.Host, "node.repaired", "%s on %s: %s", now.Node, t.hostName(now.Host), now.Repair)
+		t.emit(now.Reservation, now.Host, event.NodeRepaired{Node: now.Node, Host: t.hostName(now.Host), Report: api.Stored(now.Repair)})
 	}
 }
 
@@ -74,7 +64,7 @@ func (t *tx) tellCutOff(old, now *objectRow) {
 		return
 	}
 	if old == nil || old.CutOff != now.CutOff {
-		t.event(now.Reservation, now.Host, "node.cut_off", "%s on %s was cut off %s. Files that it wrote last may be incomplete", now.Node, t.hostName(now.Host), now.CutOff)
+		t.emit(now.Reservation, now.Host, event.NodeCutOff{Node: now.Node, Host: t.hostName(now.Host), Report: api.Stored(now.CutOff)})
 	}
 }
 
@@ -84,11 +74,16 @@ func (t *tx) tellPause(old, now *objectRow) {
 		return
 	}
 	if old == nil || old.Pause != now.Pause {
-		t.event(now.Reservation, now.Host, "node.migration.paused", "a migration paused %s %s; it was resumed on %s", now.Node, now.Pause, t.hostName(now.Host))
+		t.emit(now.Reservation, now.Host, event.NodeMigrationPaused{Node: now.Node, Host: t.hostName(now.Host), Report: api.Stored(now.Pause)})
 	}
 }
 
-// nodeList names nodes in a text.
+// nodeSet returns the names of nodes as an argument of an event.
+func nodeSet(names []string) event.NodeSet {
+	return event.NodeSet{Names: clip(hostlist.Fold(names)), Count: len(names)}
+}
+
+// nodeList names nodes in a notice for the users of a cluster.
 func (t *tx) nodeList(names []string) string {
 	if !t.has(groupedNodeEvents) || len(names) <= 4 {
 		return fewOf(names)

@@ -1,11 +1,11 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -62,9 +62,11 @@ func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, 
 	if len(texts) == 0 {
 		return false
 	}
-	text := r.Name + ": " + strings.Join(texts, "; ") + " (" + reason + ")"
-	t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
-	t.notice(r, text)
+	t.emit(r.ID, h.ID, event.NodesEvicted{
+		Cluster: r.Name, Host: h.Name, Reason: reason,
+		LiveOrStay: nodeSet(liveOrStay), Live: nodeSet(live), Restart: nodeSet(restart), Reinstall: nodeSet(renew),
+	})
+	t.notice(r, r.Name+": "+strings.Join(texts, "; ")+" ("+reason+")")
 	t.touchAll(r.ID)
 	return true
 }
@@ -125,19 +127,19 @@ func (e *edit) advanceEvictions() {
 		if !n.Evict || n.Power.Off || !n.Admits(model.OpEvict) || e.t.MovesLive(n) || !e.t.mayRestart(e.r, n) {
 			continue
 		}
-		why := ""
+		var why event.StopReason
 		if i > 0 {
 			why = e.drained(n)
 		} else if !slices.ContainsFunc(e.r.Nodes[1:], e.t.holdsUpFrontend) {
-			why = "no worker waits for it"
+			why.Cause = event.StopWorkersDone
 		}
 		switch {
-		case why == "":
+		case why.IsZero():
 		case e.t.stopsForReboot(e.r, n):
 			e.change(n).ShutDownForReboot(e.t.index)
-			e.tellShutDown(i, fmt.Sprintf("%s: %s is stopped for the reboot of its host: %s", e.r.Name, n.Name, why))
+			e.tellShutDown(i, event.NodeStopsForHost{Cluster: e.r.Name, Node: n.Name, Reboot: true, Reason: why})
 		default:
-			e.shutDown(i, model.OffEvicted, fmt.Sprintf("%s: %s is stopped to start on another host: %s", e.r.Name, n.Name, why))
+			e.shutDown(i, model.OffEvicted, event.NodeStopsForHost{Cluster: e.r.Name, Node: n.Name, Reason: why})
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestLeavingWorkerCanBeStopped(t *testing.T) {
 		t.Errorf("its host is told %+v", work)
 	}
 	w.work(4, "b", "c")
-	w.wantEvent("node.stopping", "compute-1 leaves lab: it is stopped")
+	w.wantEvent("node.stopping", "compute-1 leaves cluster lab, because it is stopped")
 	if r := w.get("r1"); len(r.Nodes) != 2 {
 		t.Errorf("it is %+v", r.Nodes[2])
 	}

@@ -3,6 +3,8 @@ package fsm
 import (
 	"maps"
 
+	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -33,7 +35,7 @@ func (e *edit) handingOver() {
 	t, r, n := e.t, e.r, &e.r.Nodes[0]
 	if n.Renewed && n.State == model.NodeReady {
 		e.change(n).EndNewDisk()
-		t.event(r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, r.Name)
+		t.emit(r.ID, n.Host, event.NodeReinstalled{Cluster: r.Name, Node: n.Name})
 		t.evictLate(r, n)
 	}
 	switch img := t.unbuilt(r); {
@@ -49,24 +51,24 @@ func (e *edit) handingOver() {
 	rep, reported := first[reportRow](t.reader, tabReports, "id", key(n.Host))
 	seen := reported && rep.Applied >= n.LeaveIndex
 	o, answered := t.object(n.Host, model.KindDrain, nodeID(r.ID, n.Name))
-	why := ""
+	var why event.StopReason
 	switch {
 	case n.Power.OffCause() == model.OffDrained:
-		why = "it is stopped"
+		why.Cause = event.StopStopped
 	case n.Power.Off:
 		e.keepsDisk("it was " + n.Power.Last)
 	case !seen:
 	case n.Renewed:
-		why = "it has not become ready with the last one"
+		why.Cause = event.StopDiskFailed
 	case n.State != model.NodeReady && t.diskGone(n):
-		why = "the last one is lost"
+		why.Cause = event.StopDiskLost
 	case n.State != model.NodeReady || !answered:
 	case o.State == model.ObjReady:
-		why = "it has packed the state of its services"
+		why.Cause = event.StopStateSaved
 	case o.State == model.ObjFailed:
 		e.keepsDisk("it could not pack the state of its services, which go on: " + o.Message)
 	}
-	if why != "" && e.retire(0, why) {
+	if !why.IsZero() && e.retire(0, why) {
 		e.succeed(why)
 	}
 }
@@ -83,12 +85,12 @@ func (e *edit) keepsDisk(why string) {
 	n := &e.r.Nodes[0]
 	e.change(n).FailHandover(clip(why))
 	e.t.touch(n.Host)
-	e.t.event(e.r.ID, n.Host, "node.reinstall_failed", "%s of %s keeps its disk: %s", n.Name, e.r.Name, n.Unrenewed)
+	e.t.emit(e.r.ID, n.Host, event.NodeReinstallFailed{Cluster: e.r.Name, Node: n.Name, Reason: api.Stored(n.Unrenewed)})
 	e.t.evictLate(e.r, n)
 }
 
 // succeed gives the frontend its new disk.
-func (e *edit) succeed(why string) {
+func (e *edit) succeed(why event.StopReason) {
 	t, r, n := e.t, e.r, &e.r.Nodes[0]
 	t.serveRollout(r)
 	e.renew(0, why)

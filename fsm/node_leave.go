@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -31,12 +32,12 @@ func (e *edit) advanceLeaves() {
 		}
 		switch {
 		case n.LeftIndex == 0 && n.Power.OffCause() == model.OffDrained:
-			e.depart(i, "it was shut down")
+			e.depart(i, event.StopReason{Cause: event.StopShutDown})
 		case n.LeftIndex == 0 && r.Relieved(n):
 			if n.LeaveIndex == 0 {
 				e.change(n).DrainFrom(t.index)
 			}
-			if why := e.drained(n); why != "" {
+			if why := e.drained(n); !why.IsZero() {
 				e.depart(i, why)
 			}
 		case n.LeftIndex == 0: // it is given jobs: what was said of them before counts no more
@@ -59,7 +60,7 @@ func (e *edit) advanceLeaves() {
 }
 
 // depart takes a drained worker out of the assignments, once it has shut down.
-func (e *edit) depart(i int, why string) {
+func (e *edit) depart(i int, why event.StopReason) {
 	if !e.retire(i, why) {
 		return
 	}
@@ -67,15 +68,15 @@ func (e *edit) depart(i int, why string) {
 	e.change(n).Remove(e.t.index)
 	e.t.reconfigure(e.r.Nodes) // the others forget it
 	e.t.touchAll(e.r.ID)
-	e.t.event(e.r.ID, n.Host, "node.stopping", "%s leaves %s: %s", n.Name, e.r.Name, why)
+	e.t.emit(e.r.ID, n.Host, event.NodeLeaves{Cluster: e.r.Name, Node: n.Name, Reason: why})
 	e.fence(n)
 }
 
-// drained says why a worker that is being drained may be stopped now. While it may not, it
-// is empty, and the worker's message says what it waits for.
-func (e *edit) drained(n *model.Node) string {
+// drained returns why a worker that is being drained may be stopped now. While it may not, the
+// result is zero, and the worker's message says what it waits for.
+func (e *edit) drained(n *model.Node) event.StopReason {
 	if e.stoppedWithScratch(n) {
-		return ""
+		return event.StopReason{}
 	}
 	if n.Power.Off && e.t.has(stopEndsDrain) {
 		return e.poweredOff(n)
@@ -85,23 +86,21 @@ func (e *edit) drained(n *model.Node) string {
 	case idle && why != "" && e.protectsScratch(n) && e.t.has(scratchHandover):
 		why = "it keeps its disk, because other nodes cannot take its files of /scratch. Delete files there or add nodes; " +
 			"or ask again with --allow-data-loss " + e.r.Name
-	case idle && why != "": // such as data that is lost with the worker
-		return e.t.reworded("no job runs on it", "no job runs on it ("+why+")")
-	case idle:
-		return "no job runs on it"
+	case idle: // why may name data that is lost with the worker
+		return event.StopReason{Cause: event.StopIdle, Status: api.Stored(why)}
 	case n.Extra() && !n.Until.After(e.t.now):
-		return "its promised end has come"
+		return event.StopReason{Cause: event.StopBookingOver}
 	case n.State == model.NodeStopped && e.r.Nodes[0].State == model.NodeStopped && e.t.has(stoppedWorkersLeave):
-		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
+		return event.StopReason{Cause: event.StopClusterStopped} // the frontend cannot answer, and no job is left to lose
 	case e.r.Halted():
-		return ""
+		return event.StopReason{}
 	case busy && n.LeaveDue:
-		return "its deadline is over; " + why
+		return event.StopReason{Cause: event.StopDeadline, Status: api.Stored(why)}
 	case n.LeaveDue:
 		why += "; it is not stopped until that is known"
 	}
 	e.setNode(n, model.NodeDraining, why)
-	return ""
+	return event.StopReason{}
 }
 
 // protectsScratch reports whether a worker that is drained must not lose its files of /scratch. A deadline needs the
@@ -119,17 +118,15 @@ func (e *edit) stoppedWithScratch(n *model.Node) bool {
 }
 
 // poweredOff is drained for a worker that was told to stop.
-func (e *edit) poweredOff(n *model.Node) (why string) {
+func (e *edit) poweredOff(n *model.Node) event.StopReason {
+	why := event.StopReason{LosesScratch: e.r.KeepsScratch(n)}
 	switch {
 	case n.State == model.NodeStopped:
-		why = "it is stopped"
+		why.Cause = event.StopStopped
 	case !e.t.alive(n.Host):
-		why = "it was told to stop, and its host is lost"
+		why.Cause = event.StopHostLost
 	default:
-		return ""
-	}
-	if e.r.KeepsScratch(n) {
-		why += " (what it has of /scratch is lost with it)"
+		return event.StopReason{}
 	}
 	return why
 }
@@ -184,13 +181,9 @@ func (e *edit) left(i int) {
 	r.Nodes = slices.Delete(r.Nodes, i, i+1)
 	t.rehold(r)
 	e.dirty = true
-	if n.Extra() { // owners get no mail for each of these
-		t.event(r.ID, n.Host, "node.given_back", "%s has left %s", n.Name, r.Name)
-		return
-	}
-	t.event(r.ID, n.Host, "node.left", "%s has left %s", n.Name, r.Name)
-	if !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Leaving && !n.Extra() }) {
-		t.event(r.ID, "", "reservation.shrunk", "%s has %s now", r.Name, t.countText(len(r.Nodes), "node"))
+	t.emit(r.ID, n.Host, event.NodeLeft{Cluster: r.Name, Node: n.Name, Autoscaled: n.Extra()})
+	if !n.Extra() && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Leaving && !n.Extra() }) {
+		t.emit(r.ID, "", event.ClusterShrunk{Cluster: r.Name, Nodes: len(r.Nodes)})
 	}
 }
 
@@ -208,7 +201,7 @@ func (e *edit) completeJoins() {
 			e.change(n).SetJoining(false)
 			e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
 			if (e.r.State == api.StateActive || e.r.State == api.StateReady) && !n.Extra() {
-				e.t.event(e.r.ID, n.Host, "node.joined", "%s has joined %s", n.Name, e.r.Name)
+				e.t.emit(e.r.ID, n.Host, event.NodeJoined{Cluster: e.r.Name, Node: n.Name})
 			}
 		}
 	}

@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -39,9 +39,7 @@ func (e *edit) restartAfterLostWrites() {
 		return
 	}
 	slices.Sort(stores)
-	t.event(r.ID, "", EventWritesLost, "%s: vcn restarts %s, because the storage host %s has crashed and may have lost the latest writes. "+
-		"As after a power failure, programs and jobs on a restarted node have ended. Data that programs had synced is safe",
-		r.Name, t.nodeList(restarted), strings.Join(slices.Compact(stores), " and "))
+	t.emit(r.ID, "", event.NodeWritesLost{Cluster: r.Name, Nodes: nodeSet(restarted), Stores: event.Few(slices.Compact(stores))})
 }
 
 // storeThatLostWrites returns the name of a store that refuses a disk of a node. It leaves out nodes that are being
@@ -65,7 +63,7 @@ func (e *edit) bootAgain(n *model.Node) {
 	var migrationGeneration uint64
 	if n.Destination() != "" {
 		migrationGeneration = n.Migration.Generation
-		e.abortMigration(n, false, "its disk has lost writes")
+		e.abortMigration(n, false, event.MigrationObstacle{Cause: event.AbortWritesLost})
 	}
 	e.change(n).Recover(migrationGeneration, t.index)
 	t.editDisk(n.Volume, func(d *model.Disk) {

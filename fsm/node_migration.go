@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -102,7 +103,7 @@ func (e *edit) advanceMigrations() {
 			}
 			continue
 		}
-		if why := t.hindrance(r, n, state); why != "" {
+		if why := t.hindrance(r, n, state); why.Cause != "" {
 			e.abortMigration(n, false, why)
 			continue
 		}
@@ -112,33 +113,32 @@ func (e *edit) advanceMigrations() {
 		case !reported || rep.Applied < m.Index || !has: // the host speaks of an earlier try
 		case o.State == model.ObjArrived:
 			e.switchOver(n)
-		case o.State == model.ObjFailed && !n.Evict: // it was to give room back
-			e.abortMigration(n, true, o.Message+"; it stays")
-		case o.State == model.ObjFailed && !t.mayRestart(r, n):
-			e.abortMigration(n, true, o.Message)
 		case o.State == model.ObjFailed:
-			e.abortMigration(n, true, o.Message+"; it restarts on another host instead")
+			e.abortMigration(n, true, event.MigrationObstacle{Cause: event.AbortReported, Detail: api.Stored(o.Message)})
 		}
 	}
 }
 
-// hindrance says why a migration cannot go on. It is empty if it can.
-func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) string {
+// hindrance returns why a migration cannot go on. The result is zero if it can.
+func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) event.MigrationObstacle {
 	m := n.Migration
 	mustMove := n.Evict || n.Role == api.RoleFrontend && r.Borrows()
 	switch err := t.checkHost(m.To, n.Class()); {
 	case !r.Running():
-		return "its cluster ends"
+		return event.MigrationObstacle{Cause: event.AbortClusterEnds}
 	case r.Halted():
-		return haltMessage
+		return event.MigrationObstacle{Cause: event.AbortSiteShutDown}
 	case !mustMove || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
-		return "it need not move any more"
+		return event.MigrationObstacle{Cause: event.AbortNotNeeded}
 	case state != model.NodeReady:
-		return "it is " + state
+		return event.MigrationObstacle{Cause: event.AbortNotReady, Detail: api.Stored(state)}
 	case err != nil:
-		return err.Error()
+		return event.MigrationObstacle{Cause: event.AbortReported, Detail: api.Stored(err.Error())}
 	}
-	return cmp.Or(t.disksAway(r, n), t.MigrationRefused(n, m.To))
+	if why := cmp.Or(t.disksAway(r, n), t.MigrationRefused(n, m.To)); why != "" {
+		return event.MigrationObstacle{Cause: event.AbortReported, Detail: api.Stored(why)}
+	}
+	return event.MigrationObstacle{}
 }
 
 // DisksAway says which disk of a node is on a lost host. Nobody could hand that disk to a new host.
@@ -175,9 +175,13 @@ func (r reader) disksOf(res *model.Reservation, n *model.Node) (out []*model.Dis
 }
 
 // abortMigration lets a node go on where it is. The other host may hold something of it until it has reported.
-func (e *edit) abortMigration(n *model.Node, failed bool, why string) {
+func (e *edit) abortMigration(n *model.Node, failed bool, why event.MigrationObstacle) {
 	t, r, to := e.t, e.r, n.Migration.To
-	t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate to host %s: %s", r.Name, n.Name, t.hostName(to), why)
+	t.emit(r.ID, n.Host, event.NodeMigrationAborted{
+		Cluster: r.Name, Node: n.Name, To: t.hostName(to), Obstacle: why,
+		Stays:    failed && !n.Evict, // it was to give capacity back
+		Restarts: failed && n.Evict && t.mayRestart(r, n),
+	})
 	e.change(n).EndMigration(failed)
 	if n.Evict {
 		n.DrainFrom(t.index) // its scheduler is asked anew
@@ -194,13 +198,11 @@ func (t *tx) forgoMigration(r *model.Reservation, n *model.Node, why string) err
 	}
 	n.EndMigration(true)
 	n.DrainFrom(t.index)
-	if !t.mayRestart(r, n) {
-		t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate, because %s", r.Name, n.Name, clip(why))
-		return nil
+	restarts := t.mayRestart(r, n)
+	t.emit(r.ID, n.Host, event.NodeCannotMigrate{Cluster: r.Name, Node: n.Name, Reason: api.Stored(clip(why)), Restarts: restarts})
+	if restarts {
+		t.notice(r, fmt.Sprintf("%s: %s restarts on another host, because %s", r.Name, n.Name, clip(why)))
 	}
-	text := fmt.Sprintf("%s: %s restarts on another host, because %s", r.Name, n.Name, clip(why))
-	t.event(r.ID, n.Host, "reservation.maintenance", "%s", text)
-	t.notice(r, text)
 	return nil
 }
 
@@ -208,7 +210,7 @@ func (t *tx) forgoMigration(r *model.Reservation, n *model.Node, why string) err
 func (e *edit) switchOver(n *model.Node) {
 	t, r, m := e.t, e.r, *n.Migration
 	t.touchAll(r.ID)
-	t.handOver(r, n, NodeMove{Host: m.To, User: m.User, Secret: m.Secret}, "it goes on there from its memory")
+	t.handOver(r, n, NodeMove{Host: m.To, User: m.User, Secret: m.Secret}, event.MoveReason{Cause: event.MoveMigrated})
 	e.change(n).SwitchMigration(t.now)
 	t.rehold(r)
 }

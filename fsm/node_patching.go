@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -217,7 +218,7 @@ func (c PatchStep) beginRenewal(t *tx, r *model.Reservation, n *model.Node) erro
 		}
 		n.QueueRenewal(model.Queued{ID: c.Disk.ID, User: c.Disk.User, Secret: c.Disk.Secret})
 	}
-	t.event(r.ID, n.Host, "node.patching", "%s of %s lacks updates, and its turn has come", n.Name, r.Name)
+	t.emit(r.ID, n.Host, event.NodePatching{Cluster: r.Name, Node: n.Name})
 	return nil
 }
 
@@ -246,7 +247,7 @@ func (c PatchMove) apply(t *tx) error {
 		}
 	}
 	r := clone(old)
-	t.event(r.ID, "", "reservation.patch.moved", "%s: %s", r.Name, by(restartName(&next.Restart)+" was moved to "+stamp(at), c.By))
+	t.emit(r.ID, "", event.PatchMoved{Cluster: r.Name, Nodes: nodeDiskSet(next.Restart.Nodes), At: at, By: event.Actor(clip(c.By))})
 	t.storePatching(r, next, "")
 	t.result, err = t.reservation(r.ID)
 	return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
@@ -24,9 +25,7 @@ func stamp(at time.Time) string { return at.UTC().Format(time.RFC3339) }
 
 func foldNodes(nodes []model.NodeDisk) string { return hostlist.Fold(model.NodeNames(nodes)) }
 
-func restartName(restart *model.PatchRestart) string {
-	return "the restart of " + foldNodes(restart.Nodes) + " for updates"
-}
+func nodeDiskSet(nodes []model.NodeDisk) event.NodeSet { return nodeSet(model.NodeNames(nodes)) }
 
 // tellPatching writes the events for what a cluster's record has beyond an earlier one, and dates its new announcements.
 func (t *tx) tellPatching(r *model.Reservation, was *model.Patching, why string) {
@@ -35,9 +34,9 @@ func (t *tx) tellPatching(r *model.Reservation, was *model.Patching, why string)
 	switch {
 	case announces:
 		now.Restart.Told = t.now
-		t.event(r.ID, "", EventPatchAnnounced, "%s", t.announcement(r, was, why))
+		t.emit(r.ID, "", t.announcement(r, was, why))
 	case was.Restart.Announced() && !now.Restart.Announced() && why != "":
-		t.event(r.ID, "", "reservation.patch.called_off", "%s: %s is called off: %s", r.Name, restartName(&was.Restart), clip(why))
+		t.emit(r.ID, "", event.PatchCalledOff{Cluster: r.Name, Nodes: nodeDiskSet(was.Restart.Nodes), Reason: api.Stored(clip(why))})
 	}
 	var others model.PatchDrop
 	for i := range now.Drops {
@@ -50,51 +49,28 @@ func (t *tx) tellPatching(r *model.Reservation, was *model.Patching, why string)
 		}
 	}
 	if len(others.Nodes) > 0 {
-		t.event(r.ID, "", EventPatchDrops, "%s: for updates, vcn gives %s new disks, not before %s. %s",
-			r.Name, foldNodes(others.Nodes), stamp(others.From), dropsHint(r))
+		t.emit(r.ID, "", event.PatchDrops{Cluster: r.Name, Nodes: nodeDiskSet(others.Nodes), From: others.From.UTC()})
 	}
 	for _, w := range now.Warnings {
 		known := slices.ContainsFunc(was.Warnings, func(o api.PatchWarning) bool { return o.Cause == w.Cause })
-		if kind := warningEvent(w.Cause); !known && kind != "" {
-			t.event(r.ID, "", kind, "%s: %s", r.Name, w.Message)
+		if !known && w.Cause != api.PatchHeld { // the cluster that holds up the others has its own event
+			t.emit(r.ID, "", event.PatchWarning{Cluster: r.Name, Cause: w.Cause, Status: api.Stored(w.Message)})
 		}
 	}
 }
 
-// warningEvent returns the kind of a warning's event. What holds up a cluster from outside has one where it has happened.
-func warningEvent(cause api.PatchCause) string {
-	switch cause {
-	case api.PatchHeld:
-		return ""
-	case api.PatchNotBack:
-		return EventPatchStopped
-	case api.PatchOverdue:
-		return EventPatchOverdue
-	}
-	return "reservation.patch.warning"
-}
-
-// announcement tells an owner of a restart, and of all that it drops.
-func (t *tx) announcement(r *model.Reservation, was *model.Patching, why string) string {
+// announcement returns the event that announces a restart.
+func (t *tx) announcement(r *model.Reservation, was *model.Patching, why string) event.PatchAnnounced {
 	restart := &r.Patching.Restart
-	text := fmt.Sprintf("%s: at %s vcn restarts %s with a new disk, for updates.", r.Name, stamp(restart.At), foldNodes(restart.Nodes))
+	e := event.PatchAnnounced{
+		Cluster: r.Name, Nodes: nodeDiskSet(restart.Nodes), At: restart.At.UTC(), Latest: restart.Latest.UTC(),
+		NewSoftware: slices.Contains(restart.Nodes, r.Nodes[0].NodeDisk()) && t.outdated(r, &r.Nodes[0]),
+		Drops:       slices.ContainsFunc(r.Patching.Drops, func(d model.PatchDrop) bool { return restartsWith(&d, restart) }),
+	}
 	if was.Restart.Announced() && !was.Restart.At.Equal(restart.At) {
-		text += fmt.Sprintf(" That replaces the restart at %s: %s.", stamp(was.Restart.At), clip(why))
+		e.Replaces, e.Reason = was.Restart.At.UTC(), api.Stored(clip(why))
 	}
-	text += " Logins and all that runs there end. Batch jobs and the homes stay."
-	if slices.Contains(restart.Nodes, r.Nodes[0].NodeDisk()) && t.outdated(r, &r.Nodes[0]) {
-		text += " The frontend also gets the rolls and packages that it still lacks."
-	}
-	text += fmt.Sprintf(" To choose another time, up to %s, use the cluster's page, or run: vcnctl patch %s --at TIME", stamp(restart.Latest), r.Name)
-	if slices.ContainsFunc(r.Patching.Drops, func(d model.PatchDrop) bool { return restartsWith(&d, restart) }) {
-		text += "\n\n" + dropsHint(r)
-	}
-	return text
-}
-
-// dropsHint stands for the list in an event, which also viewers read.
-func dropsHint(r *model.Reservation) string {
-	return "New disks drop what people have added. The cluster's page names it, and so does: vcnctl patch " + r.Name
+	return e
 }
 
 // MessageWithDrops returns the message of an event for the cluster's owner. It names all that the event says will be dropped.

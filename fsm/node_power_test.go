@@ -82,7 +82,7 @@ func TestNodeThatRestartsIsNotReadyBeforeItsHostHasSeenToIt(t *testing.T) {
 		}
 	}
 	if e := w.f.View().Events(0, 1000, "r1"); !slices.ContainsFunc(e, func(e model.Event) bool {
-		return e.Kind == "node.restart" && e.Host == "c" && e.Message() == "lab: restarted by op: compute-1"
+		return e.Kind == "node.restart" && e.Host == "c" && e.Message() == "In cluster lab, node compute-1 was restarted by op."
 	}) {
 		t.Errorf("no event says who restarted it: %+v", e)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -24,20 +25,16 @@ func (e *edit) advanceRenewals() {
 		case e.stoppedWithScratch(n):
 		case n.Renewal != nil && n.Power.Off:
 			if n.State == model.NodeStopped || n.Power.OffCause() == model.OffDrained && !e.t.alive(n.Host) {
-				e.renew(i, "it is stopped")
+				e.renew(i, event.StopReason{Cause: event.StopStopped})
 			}
 		case n.Renewal != nil:
-			if why := e.drained(n); why != "" && e.retire(i, why) {
+			if why := e.drained(n); !why.IsZero() && e.retire(i, why) {
 				e.renew(i, why)
 			}
 		case n.Renewed && n.State == model.NodeReady:
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host) // whose scheduler gives it jobs again
-			kind := "node.reinstalled"
-			if e.r.Patching.Renews(n) { // owners get no mail for each of these
-				kind = "node.patched"
-			}
-			e.t.event(e.r.ID, n.Host, kind, "%s of %s is back, with a new disk", n.Name, e.r.Name)
+			e.t.emit(e.r.ID, n.Host, event.NodeReinstalled{Cluster: e.r.Name, Node: n.Name, ForUpdates: e.r.Patching.Renews(n)})
 			e.t.evictLate(e.r, n)
 		}
 	}
@@ -78,11 +75,11 @@ func (e *edit) drain(n *model.Node, disk *model.Volume, patience time.Duration) 
 }
 
 // renew gives a node the disk that it was to get.
-func (e *edit) renew(i int, why string) {
+func (e *edit) renew(i int, why event.StopReason) {
 	t, n := e.t, &e.r.Nodes[i]
 	t.swapDisk(e.r, e.change(n), *n.Renewal, true)
 	t.touchAll(e.r.ID)
-	t.event(e.r.ID, n.Host, "node.reinstalling", "%s of %s gets a new disk: %s", n.Name, e.r.Name, why)
+	t.emit(e.r.ID, n.Host, event.NodeReinstalling{Cluster: e.r.Name, Node: n.Name, Reason: why})
 	e.updateNodeState(i, t.nodeState)
 }
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -43,6 +44,6 @@ func (t *tx) noteResize(was, r *model.Reservation) {
 	old, n := &was.Nodes[0], &r.Nodes[0]
 	if n.Resizes > old.Resizes {
 		t.touchAll(r.ID)
-		t.event(r.ID, n.Host, "node.resized", "%s of %s gets %s instead of %s", n.Name, r.Name, t.guestSizeText(n.Size()), t.guestSizeText(old.Size()))
+		t.emit(r.ID, n.Host, event.NodeResized{Cluster: r.Name, Node: n.Name, From: eventNodeSize(old.Size()), To: eventNodeSize(n.Size())})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -188,12 +189,12 @@ func (e *edit) updateRolloutProgress() {
 	case now == nil:
 		r.Rollout, e.dirty = nil, true
 		t.touch(r.Nodes[0].Host) // which serves no images for it any more
-		t.event(r.ID, "", "reservation.rollout.done", "%s: all nodes have its rolls and packages", r.Name)
+		t.emit(r.ID, "", event.RolloutDone{Cluster: r.Name})
 	case now.State != r.Rollout.Told:
 		told := *r.Rollout
 		told.Told = now.State
 		r.Rollout, e.dirty = &told, true
-		t.event(r.ID, "", "reservation.rollout."+now.State, "%s: %s", r.Name, clip(now.Message))
+		t.emit(r.ID, "", event.RolloutProgress{Cluster: r.Name, State: now.State, Status: api.Stored(clip(now.Message))})
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -88,7 +89,7 @@ func (e *edit) advanceLoans() {
 func (t *tx) endLoan(r *model.Reservation, n *model.Node) {
 	n.EndLoan("started again: it has room", t.index)
 	t.touch(n.Host)
-	t.event(r.ID, n.Host, "node.room_returned", "%s of %s has room again, on host %s", n.Name, r.Name, t.hostName(n.Host))
+	t.emit(r.ID, n.Host, event.NodeCapacityReturned{Cluster: r.Name, Node: n.Name, Host: t.hostName(n.Host)})
 	t.evictLate(r, n)
 }
 

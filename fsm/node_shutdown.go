@@ -1,8 +1,7 @@
 package fsm
 
 import (
-	"fmt"
-
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -11,7 +10,7 @@ import (
 
 // retire shuts down a worker that is drained. It returns true once nothing is left to wait for: the
 // worker does not run, or its host cannot be asked.
-func (e *edit) retire(i int, why string) bool {
+func (e *edit) retire(i int, why event.StopReason) bool {
 	t, n := e.t, &e.r.Nodes[i]
 	if !t.has(shutdownAfterDrain) || !t.alive(n.Host) {
 		return true
@@ -22,21 +21,21 @@ func (e *edit) retire(i int, why string) bool {
 	if o, ok := t.object(n.Host, model.KindNode, nodeID(e.r.ID, n.Name)); !ok || o.State != model.ObjReady && o.State != model.ObjBooting {
 		return true
 	}
-	e.shutDown(i, model.OffDrained, fmt.Sprintf("%s of %s shuts down: %s", n.Name, e.r.Name, why))
+	e.shutDown(i, model.OffDrained, event.NodeShutsDown{Cluster: e.r.Name, Node: n.Name, Reason: why})
 	return false
 }
 
-// shutDown powers a node off for its operation, with the text of an event.
-func (e *edit) shutDown(i int, cause model.OffCause, text string) {
+// shutDown powers a node off for its operation, and records the event.
+func (e *edit) shutDown(i int, cause model.OffCause, news event.Event) {
 	e.change(&e.r.Nodes[i]).ShutDown(cause, e.t.index)
-	e.tellShutDown(i, text)
+	e.tellShutDown(i, news)
 }
 
 // tellShutDown tells a node's host and its owner that it is to be off.
-func (e *edit) tellShutDown(i int, text string) {
+func (e *edit) tellShutDown(i int, news event.Event) {
 	n := &e.r.Nodes[i]
 	e.t.touch(n.Host)
-	e.t.event(e.r.ID, n.Host, "node.stop", "%s", text)
+	e.t.emit(e.r.ID, n.Host, news)
 	e.updateNodeState(i, e.t.nodeState)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -141,10 +142,14 @@ func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	if err := t.fitHomes(r, nil); err != nil {
 		return err
 	}
-	t.event(r.ID, "", "reservation.booked", "%s: %s from %s to %s", r.Name, t.countText(len(r.Nodes), "node"),
-		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterBooked{Cluster: r.Name, Slot: bookedSlot(r)})
 	t.save(r)
 	return t.takeVolumes(r)
+}
+
+// bookedSlot returns the size and the slot of a reservation as an argument of an event.
+func bookedSlot(r *model.Reservation) event.BookedSlot {
+	return event.BookedSlot{Nodes: len(r.Nodes), Start: r.Start, End: r.End}
 }
 
 // checkPromise looks at the slot and the seats.
@@ -193,9 +198,7 @@ func (t *tx) enlist(r *model.Reservation) error {
 	if err := t.fitHomes(r, nil); err != nil {
 		return err
 	}
-	now := r.Wait
-	t.event(r.ID, "", "reservation.waitlisted", "%s waits for %s, to start from %s to %s", r.Name, t.countText(len(r.Nodes), "node"),
-		now.Earliest.Format(time.RFC3339), now.Latest.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterWaitlisted{Cluster: r.Name, Nodes: len(r.Nodes), Earliest: r.Wait.Earliest, Latest: r.Wait.Latest})
 	t.save(r)
 	return t.takeVolumes(r)
 }

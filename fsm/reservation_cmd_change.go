@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -113,9 +114,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
-	changed := model.Event{Reservation: r.ID, Kind: "reservation.changed", Changes: c.Changes}
-	t.addEvent(changed, "%s: %s: %s from %s to %s", r.Name, by("changed", c.By), t.countText(len(r.Nodes), "node"),
-		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
+	t.emitAbout(model.Event{Reservation: r.ID, Changes: c.Changes}, event.ClusterChanged{Cluster: r.Name, By: event.Actor(clip(c.By)), Slot: bookedSlot(r)})
 	if r.Running() {
 		c.announce(t, r, old)
 	}

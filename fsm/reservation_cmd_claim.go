@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -64,10 +65,7 @@ func (c ReservationClaim) apply(t *tx) error {
 	if err := t.pass(c.Passed, waiting, false, r); err != nil {
 		return err
 	}
-	format := t.reworded("%s has come free after %s: %s from %s to %s",
-		"%s is booked after %s on the waitlist: %s from %s to %s")
-	t.event(r.ID, "", "reservation.booked", format, r.Name, waited, t.countText(len(r.Nodes), "node"),
-		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterBookedFromWaitlist{Cluster: r.Name, Waited: waited, Slot: bookedSlot(r)})
 	t.save(r)
 	if err := t.takeVolumes(r); err != nil {
 		return err

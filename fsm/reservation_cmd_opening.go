@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -43,8 +44,7 @@ func (c CourseAccessSet) apply(t *tx) error {
 		t.rewrite(r)
 	}
 	next := course.Current[0]
-	t.event(next.ID, "", "course.access", "%s: %s: its people may open the course for %s a week, until %s after the last date",
-		next.Name, by("set", c.By), api.FormatDuration(a.Weekly), api.FormatDuration(a.After))
+	t.emit(next.ID, "", event.CourseAccessSet{Course: next.Name, By: event.Actor(clip(c.By)), Weekly: a.Weekly, After: a.After})
 	return t.keepHomesAfter(t.Course(c.Course).Last())
 }
 
@@ -69,9 +69,8 @@ func (c OpeningEnd) apply(t *tx) error {
 	t.rewarn(r, old.End)
 	if r.IsFileAccess() { // a transfer may be under way
 		r.Files.CutShort = clip(c.Why)
-		text := fmt.Sprintf("%s ends at %s, because %s", r.Name, r.End.Format(time.RFC3339), r.Files.CutShort)
-		t.event(r.ID, "", "reservation.ends_soon", "%s", text)
-		t.notice(r, text)
+		t.emit(r.ID, "", event.FileAccessCutShort{Cluster: r.Name, End: r.End, Reason: api.Stored(r.Files.CutShort)})
+		t.notice(r, fmt.Sprintf("%s ends at %s, because %s", r.Name, r.End.Format(time.RFC3339), r.Files.CutShort))
 	} else if overtaken(old, r, t.now) {
 		t.warn(r)
 	}

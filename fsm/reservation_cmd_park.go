@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -153,7 +154,7 @@ func (t *tx) parked(r *model.Reservation) {
 	t.touchAll(r.ID)
 	t.dropLostDisks(r)
 	t.rehold(r)
-	t.event(r.ID, "", "reservation.parked", "%s: %s; its volumes are kept until %s", r.Name, r.Message, r.ParkedUntil.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterParked{Cluster: r.Name, Reason: api.Stored(r.Message), Until: r.ParkedUntil})
 	going := r.GivingBack()
 	r.Plugs = nil
 	t.save(r)
@@ -174,7 +175,7 @@ func (t *tx) parkAgain(r *model.Reservation, why string) {
 	}
 	t.dropLostDisks(r)
 	t.rehold(r)
-	t.event(r.ID, "", "reservation.parked", "%s is parked again: %s; its volumes are kept until %s", r.Name, why, r.ParkedUntil.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterParked{Cluster: r.Name, Again: true, Reason: api.Stored(why), Until: r.ParkedUntil})
 	t.save(r)
 	t.settle(r.ID) // a storage host may be dead
 	if now, err := t.reservation(r.ID); err == nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -58,9 +59,7 @@ func (c ReservationResume) apply(t *tx) error {
 		return err
 	}
 	t.remember(r.Project, c.Requested, r.ID)
-	format := t.reworded("%s is to come back: %s from %s to %s", "%s will resume: %s from %s to %s")
-	t.event(r.ID, "", "reservation.booked", format, r.Name, t.countText(len(r.Nodes), "node"),
-		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterResumeBooked{Cluster: r.Name, Slot: bookedSlot(r)})
 	t.save(r)
 	if err := t.takeVolumes(r); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -18,14 +19,14 @@ func (e *edit) setCondition(kind, message string) {
 	case i < 0 && message == "":
 	case i < 0:
 		r.Conditions = append(r.Conditions, api.Condition{Type: kind, Message: message, Since: e.t.now})
-		e.t.event(r.ID, "", "reservation."+kind, "%s: %s", r.Name, message)
+		e.t.emit(r.ID, "", event.ClusterConditionSet{Cluster: r.Name, Condition: event.ClusterCondition(kind), Status: api.Stored(message)})
 		e.dirty = true
 	case message == "":
 		r.Conditions = slices.Delete(r.Conditions, i, i+1)
 		if len(r.Conditions) == 0 {
 			r.Conditions = nil
 		}
-		e.t.event(r.ID, "", "reservation."+kind+".cleared", "%s: no longer %s", r.Name, strings.ReplaceAll(kind, "_", " "))
+		e.t.emit(r.ID, "", event.ClusterConditionCleared{Cluster: r.Name, Condition: event.ClusterCondition(kind)})
 		e.dirty = true
 	case r.Conditions[i].Message != message:
 		r.Conditions[i].Message = message

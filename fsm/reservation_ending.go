@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -55,7 +56,7 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	}
 	t.rehold(r)
 	closePhases(r, t)
-	t.event(r.ID, "", "reservation.ending", "%s is ending: %s", r.Name, why)
+	t.emit(r.ID, "", event.ClusterEnding{Cluster: r.Name, Reason: api.Stored(why)})
 	t.touchAll(r.ID)
 	e := &edit{t: t, r: r}
 	e.settleEnding()
@@ -121,14 +122,7 @@ func (e *edit) settleEnding() {
 		e.dirty = true
 		r.NodesGone, r.EndIndex = true, t.index
 		e.dropLeaving()
-		which, then := "all nodes", "gone; removing disks and networks"
-		if len(waiting) > 0 {
-			which = "all nodes but those of dead hosts"
-		}
-		if r.Outcome == api.StateParked && t.has(exactEndTexts) {
-			then = "off; their disks are kept"
-		}
-		t.event(r.ID, "", "reservation.stopped", "%s: %s are %s", r.Name, which, then)
+		t.emit(r.ID, "", event.ClusterStopped{Cluster: r.Name, Parks: r.Outcome == api.StateParked, DeadHosts: len(waiting) > 0})
 		t.touchAll(r.ID)
 		t.detach(r)
 		e.deleteHomes()
@@ -343,14 +337,11 @@ func (t *tx) close(r *model.Reservation) {
 		}
 	}
 	closePhases(r, t)
-	text := r.Name + ": " + r.Message
-	if r.VLAN != 0 && !t.has(plainEventTexts) {
-		text += fmt.Sprintf("; VLAN %d is free", r.VLAN)
-	}
+	closed := event.ClusterClosed{Cluster: r.Name, Outcome: r.State, Reason: api.Stored(r.Message)}
 	if homes, ok := t.deletedHomes(r); ok && r.HomesDeleted && !homes.Overdue {
-		text += "; its homes are deleted; " + undeleteAdvice(homes)
+		closed.Homes, closed.Until, closed.Unbooked = homes.Name, homes.Expires, !homes.BooksCapacity()
 	}
-	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)
+	t.emit(r.ID, "", closed)
 	going := r.GivingBack()
 	r.Plugs = nil
 	t.save(r)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -21,7 +22,7 @@ func (e *edit) updateHalt() {
 	case s != nil:
 		if !r.Halted() {
 			r.Halt.Workers = t.index
-			t.unwarn(r, haltMessage)
+			t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleSiteShutDown})
 		}
 		if r.Halt.Frontend == 0 && (s.WaitUntil.IsZero() || t.workersHalted(r)) {
 			r.Halt.Frontend = t.index

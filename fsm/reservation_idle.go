@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -39,26 +40,25 @@ func (e *edit) trackIdleTime() {
 	case idle && r.Idle.Since.IsZero():
 		r.Idle.Since, e.dirty = later(t.now.Add(-model.QuietAfter), usableFrom(r)), true
 	case !idle && !r.Idle.Since.IsZero():
-		t.unwarn(r, "it is in use")
+		t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleInUse})
 		r.Idle, e.dirty = api.Idle{}, true
 	}
 }
 
-// unwarn takes back the warning that an idle cluster will be parked.
-func (t *tx) unwarn(r *model.Reservation, why string) {
+// unwarn takes back the warning that an idle cluster will be parked. It adds the cluster's name to the event.
+func (t *tx) unwarn(r *model.Reservation, cancelled event.IdleParkingCancelled) {
 	if r.Idle.ParkAt.IsZero() {
 		return
 	}
-	r.Idle.ParkAt = time.Time{}
-	t.event(r.ID, "", "reservation.idle.cleared", "%s is not parked: %s", r.Name, why)
+	r.Idle.ParkAt, cancelled.Cluster = time.Time{}, r.Name
+	t.emit(r.ID, "", cancelled)
 	t.withdrawNotice(r)
 }
 
 // withdrawNotice takes back the text that is shown in a cluster.
 func (t *tx) withdrawNotice(r *model.Reservation) {
 	if wasWarned(r) { // the warning of its end comes back
-		_, text := t.endTexts(r)
-		t.notice(r, text)
+		t.noticeEnd(r)
 		return
 	}
 	r.Notices = nil
@@ -72,7 +72,7 @@ func (t *tx) withdrawIdleWarnings() {
 	for _, old := range all(scan[model.Reservation](t.reader, tabReservations, "idle", "")) {
 		if !old.Idle.ParkAt.IsZero() {
 			r := clone(old)
-			t.unwarn(r, "the operator has changed the policy")
+			t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdlePolicyChanged})
 			t.save(r)
 		}
 	}
@@ -144,12 +144,12 @@ func (c IdleStep) apply(t *tx) error {
 	if at, ok := idleStepAt(old, m.Policy.IdleAfter, t.now); !ok || at.After(t.now) {
 		return fmt.Errorf("reservation %q has not been idle for long enough: %w", old.ID, ErrState)
 	}
-	r, idle := clone(old), api.FormatDuration(t.now.Sub(old.Idle.Since).Round(time.Minute))
+	r, idle := clone(old), t.now.Sub(old.Idle.Since).Round(time.Minute)
 	if r.Idle.ParkAt.IsZero() {
 		r.Idle.ParkAt = t.now.Add(min(m.Policy.IdleAfter, model.IdleNoticeMax)).Truncate(time.Second)
 		text := fmt.Sprintf("%s has had no login, job or load for %s. At %s it is parked, and its disks are kept. To prevent that, use it, press Keep on its page, or run: vcnctl keep %s",
-			r.Name, idle, r.Idle.ParkAt.Format(time.RFC3339), r.Name)
-		t.event(r.ID, "", "reservation.idle", "%s", text)
+			r.Name, api.FormatDuration(idle), r.Idle.ParkAt.Format(time.RFC3339), r.Name)
+		t.emit(r.ID, "", event.ClusterIdle{Cluster: r.Name, For: idle, ParkAt: r.Idle.ParkAt})
 		t.notice(r, text)
 		t.save(r)
 		return nil
@@ -162,7 +162,7 @@ func (c IdleStep) apply(t *tx) error {
 		}
 	}
 	t.approved = !longer // the project had these disks for so long
-	return t.park(r, "parked: it was idle for "+idle)
+	return t.park(r, "parked: it was idle for "+api.FormatDuration(idle))
 }
 
 func (c ReservationKeep) apply(t *tx) error {
@@ -177,7 +177,7 @@ func (c ReservationKeep) apply(t *tx) error {
 		return nil
 	}
 	r := clone(old)
-	t.unwarn(r, by("it is kept", c.By))
+	t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleKept, By: event.Actor(clip(c.By))})
 	r.Idle.Since = t.now
 	t.save(r)
 	t.result = r

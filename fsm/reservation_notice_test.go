@@ -114,12 +114,12 @@ func TestWarningOfTheEndSaysWhatHappensToTheHomes(t *testing.T) {
 		volumeLife, keepDeleted time.Duration
 		event, notice           string // their ends
 	}{
-		"they go at once":            {own, 0, 0, "deleted with all homes", "are deleted."},
-		"they can be taken back":     {own, 0, 3 * day, "takes the homes back for 3d", "are deleted."},
-		"their volume stays":         {onVolume, 0, 3 * day, "stay on their data volume", "are kept."},
-		"their volume expires later": {onVolume, day, 0, "stay on their data volume until 2026-11-21T09:00:00Z", "are kept."},
-		"their volume has expired":   {onVolume, time.Hour, 0, "vcnctl volume keep course --for 30d keeps them", "are deleted."},
-		"the next date keeps it":     {withNextDate, time.Hour, 0, "stay on their data volume", "are kept."},
+		"they go at once":            {own, 0, 0, "deleted with all homes.", "are deleted."},
+		"they can be taken back":     {own, 0, 3 * day, "take the homes back for 3d (vcnctl volume undelete).", "are deleted."},
+		"their volume stays":         {onVolume, 0, 3 * day, "stay on their data volume.", "are kept."},
+		"their volume expires later": {onVolume, day, 0, "stay on their data volume until 2026-11-21T09:00:00Z.", "are kept."},
+		"their volume has expired":   {onVolume, time.Hour, 0, "(vcnctl volume keep course --for 30d).", "are deleted."},
+		"the next date keeps it":     {withNextDate, time.Hour, 0, "stay on their data volume.", "are kept."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := course(t, c.volumeLife)
@@ -142,7 +142,7 @@ func TestWarningIsRepeatedWhenTheHomesGetAnotherFate(t *testing.T) {
 	w.must(book)
 	w.work(4, abc...)
 	w.pass(7 * time.Hour)
-	for _, step := range [][2]string{{"thesis", "the homes stay"}, {"", "deleted with all homes"}} {
+	for _, step := range [][2]string{{"thesis", "The homes stay"}, {"", "deleted with all homes"}} {
 		w.change(func(c *ReservationChange) { c.Spec.AtEnd, c.Nodes[0].HomeBytes = &api.AtEnd{KeepHomes: step[0]}, 0 })
 		w.wantEvent("reservation.ends_soon", step[1])
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -61,7 +62,7 @@ func (t *tx) updateRunStatus(r *model.Reservation, report model.RunReport) {
 	}
 	if report.Started && s.Started.IsZero() {
 		s.Started = t.now
-		t.event(r.ID, "", "run.started", "%s: its command has started", r.Name)
+		t.emit(r.ID, "", event.RunStarted{Run: r.Name})
 		t.touch(r.Nodes[0].Host)
 	}
 	s.State, s.Message, s.Log = report.State, report.Message, report.Log
@@ -73,15 +74,11 @@ func (t *tx) updateRunStatus(r *model.Reservation, report model.RunReport) {
 func (t *tx) finishRun(r *model.Reservation, outcome api.RunState, exitCode int, why string) {
 	s := &r.Run.Status
 	s.State, s.ExitCode, s.Message, s.Finished = outcome, exitCode, why, t.now
-	fetch := ""
+	finished := event.RunFinished{Run: r.Name, Outcome: outcome, Status: api.Stored(why)}
 	if r.Spec.HomeVolume() != "" && !s.Started.IsZero() {
-		ref := r.Name
-		if t.has(runsByID) { // a name means only its last run
-			ref = r.ID
-		}
-		fetch = ". To fetch its results: vcnctl run --attach " + ref
+		finished.Results = r.ID // a name means only its last run
 	}
-	t.event(r.ID, "", "run.finished", "%s: run %s%s", r.Name, s.Text(), fetch)
+	t.emit(r.ID, "", finished)
 }
 
 // closeRun is for a reservation that has begun to end, or is closed. Its Message says why.

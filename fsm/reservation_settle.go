@@ -1,11 +1,11 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -243,12 +243,8 @@ func (e *edit) markReady() {
 	if !r.ParkedAt.IsZero() {
 		t.rehold(r) // from now on a failure does not park it again
 	}
-	nodes := t.countText(len(r.Nodes), "node")
-	if late := r.LeaveBehind(); late > 0 {
-		nodes = fmt.Sprintf("%d of %s", len(r.Nodes)-late, nodes)
-	}
-	t.event(r.ID, "", "reservation.ready", "%s is ready: %s, %s after provisioning began",
-		r.Name, nodes, t.now.Sub(r.Phases[0].Start).Round(time.Second))
+	ready := len(r.Nodes) - r.LeaveBehind()
+	t.emit(r.ID, "", event.ClusterReady{Cluster: r.Name, Nodes: len(r.Nodes), Ready: ready, Took: t.now.Sub(r.Phases[0].Start).Round(time.Second)})
 	if r.Asap || !r.Start.After(t.now) {
 		t.activate(r)
 	}
@@ -256,7 +252,7 @@ func (e *edit) markReady() {
 
 func (t *tx) activate(r *model.Reservation) {
 	t.setState(r, api.StateActive)
-	t.event(r.ID, "", "reservation.active", "%s is active until %s", r.Name, r.End.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterActive{Cluster: r.Name, End: r.End})
 }
 
 // provision makes a booked reservation provisioning.
@@ -264,8 +260,7 @@ func (t *tx) provision(r *model.Reservation) {
 	t.setState(r, api.StateProvisioning)
 	r.Message, r.Conditions = "", nil
 	r.Phases = firstPhases(t.now)
-	format := t.reworded("%s: provisioning %s begins", "%s: provisioning %s")
-	t.event(r.ID, "", "reservation.provisioning", format, r.Name, t.countText(len(r.Nodes), "node"))
+	t.emit(r.ID, "", event.ClusterProvisioning{Cluster: r.Name, Nodes: len(r.Nodes)})
 	t.save(r)
 	t.touchAll(r.ID)
 	t.settle(r.ID)

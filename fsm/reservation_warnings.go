@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -40,16 +41,43 @@ func nextWarning(r *model.Reservation) (time.Time, bool) {
 // warn gives the warnings that are due, as one.
 func (t *tx) warn(r *model.Reservation) {
 	r.Warned = passedWarnings(r, t.now)
-	text, notice := t.endTexts(r)
-	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
-	t.notice(r, notice)
+	t.emit(r.ID, "", t.endWarning(r))
+	t.noticeEnd(r)
 }
 
-// endTexts say when the slot ends and what happens then: to the owner, and to those who work in the cluster.
-func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
-	left := r.End.Sub(t.now).Round(time.Minute)
-	if t.has(exactEndTexts) && left == 0 {
-		left = r.End.Sub(t.now).Round(time.Second)
+// timeLeft returns the rest of a slot in minutes, or in seconds if it is shorter than half a minute.
+func (t *tx) timeLeft(r *model.Reservation) time.Duration {
+	return cmp.Or(r.End.Sub(t.now).Round(time.Minute), r.End.Sub(t.now).Round(time.Second))
+}
+
+// endWarning returns the event that says when the slot ends, and what happens to the disks and the homes then.
+func (t *tx) endWarning(r *model.Reservation) event.Event {
+	if r.Reprieved() || model.Parks(r) {
+		e := event.ClusterParkWarning{Cluster: r.Name, Left: t.timeLeft(r), End: r.End}
+		if r.Reprieved() {
+			e.KeptUntil = r.Reprieve.Until
+		}
+		return e
+	}
+	e := event.ClusterReleaseWarning{Cluster: r.Name, Left: t.timeLeft(r), End: r.End, Homes: event.ReleaseDeletesHomes, HasVolumes: len(r.Spec.Volumes) > 0}
+	switch volume, expires := t.expiringHomes(r); {
+	case t.homesExpireWith(r):
+		e.Homes, e.Volume, e.Expires = event.ReleaseExpiresHomes, volume.Name, volume.Expires
+	case expires:
+		e.Homes, e.Volume, e.Expires = event.ReleaseKeepsHomes, volume.Name, volume.Expires
+	case r.Spec.HomeVolume() != "":
+		e.Homes = event.ReleaseKeepsHomes
+	case r.OwnsHomes():
+		e.Undelete, e.Unbooked = t.keepDeleted(), r.UndeletePeriod == 0 // before log format 10 their capacity was not booked
+	}
+	return e
+}
+
+// noticeEnd shows the users of a cluster when its slot ends, and what happens then.
+func (t *tx) noticeEnd(r *model.Reservation) {
+	left := t.timeLeft(r)
+	if !t.has(exactEndTexts) {
+		left = r.End.Sub(t.now).Round(time.Minute)
 	}
 	what := "it is released, with all that is on its disks"
 	if r.Reprieved() {
@@ -57,32 +85,11 @@ func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 	} else if model.Parks(r) {
 		what = "it is parked: its disks are kept"
 	} else if t.has(exactEndTexts) {
-		what = "it is released: " + t.releaseText(r)
+		what = "it is released: " + r.Spec.Fate(false)
 	}
 	when := fmt.Sprintf("in %s, at %s", api.FormatDuration(left), r.End.Format(time.RFC3339))
-	event = r.Name + " ends " + when + ": then " + what
-	return event, t.endNotice(r, when+". Save your work", model.Parks(r) || r.Reprieved(), event)
-}
-
-// releaseText says what the release at the end of a slot does to the disks and the homes.
-func (t *tx) releaseText(r *model.Reservation) string {
-	text := r.Spec.Fate(false)
-	if !t.has(homesInEndTexts) {
-		return text
-	}
-	volume, expires := t.expiringHomes(r)
-	switch {
-	case t.homesExpireWith(r):
-		return fmt.Sprintf("its disks are deleted with all homes, because their data volume has expired by then; vcnctl volume keep %s --for 30d keeps them", volume.Name)
-	case expires:
-		return text + " until " + volume.Expires.Format(time.RFC3339)
-	case r.Spec.HomeVolume() == "" && r.OwnsHomes() && t.keepDeleted() > 0:
-		text += "; vcnctl volume undelete takes the homes back for " + api.FormatDuration(t.keepDeleted())
-		if r.UndeletePeriod == 0 { // before log format 10 their capacity was not booked
-			text += ", unless their store needs the room"
-		}
-	}
-	return text
+	former := r.Name + " ends " + when + ": then " + what
+	t.notice(r, t.endNotice(r, when+". Save your work", model.Parks(r) || r.Reprieved(), former))
 }
 
 // expiringHomes returns the data volume of a cluster's homes, if it has an expiry and no other reservation keeps it.
@@ -154,7 +161,7 @@ func (t *tx) rewarn(r *model.Reservation, old time.Time) {
 	if r.Placed() {
 		t.touch(r.Nodes[0].Host) // its scheduler plans with the end
 	}
-	t.event(r.ID, "", "reservation.end_moved", "%s ends at %s, not at %s", r.Name, r.End.Format(time.RFC3339), old.Format(time.RFC3339))
+	t.emit(r.ID, "", event.ClusterEndMoved{Cluster: r.Name, From: old, To: r.End})
 	if len(r.Notices) > 0 {
 		t.notice(r, fmt.Sprintf("%s ends at %s, not at %s", r.Name, r.End.Format(time.RFC3339), old.Format(time.RFC3339)))
 	}

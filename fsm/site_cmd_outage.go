@@ -68,7 +68,7 @@ func (t *tx) restartIdleTimes() {
 	for _, old := range all(scan(t.reader, tabReservations, "idle", "")) {
 		if old.End.After(t.now) {
 			r := clone(old)
-			t.unwarn(r, reprieveCause)
+			t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleSiteOutage})
 			r.Idle.Since = t.now
 			t.save(r)
 		}

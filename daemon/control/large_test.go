@@ -144,7 +144,7 @@ func TestLargeClusterIsReadyWithMinWorkersAndTellsOnlyTheExceptions(t *testing.T
 			t.Errorf("workers have events for their way up: %q", told)
 		}
 		passes(model.StallAfter + time.Second)
-		if told := eventsOf(r, "node.restart"); len(told) != 1 || !strings.HasPrefix(told[0], "farm: compute-[3-5]: its boot has made no progress for 5m") {
+		if told := eventsOf(r, "node.restart"); len(told) != 1 || !strings.HasPrefix(told[0], "The boot of nodes compute-[3-5] of cluster farm has made no progress for 5m") {
 			t.Errorf("the restarts are told as %q", told)
 		}
 		if r.Settle(); len(eventsOf(r, "node.joined")) != 3 {

@@ -210,7 +210,7 @@ func TestEachPauseOfAMigrationIsOneEventOfTheCluster(t *testing.T) {
 				told = append(told, e.Message())
 			}
 		}
-		if len(told) != 2 || !strings.Contains(told[1], "paused frontend for 40s from midnight") {
+		if len(told) != 2 || !strings.Contains(told[1], "paused node frontend for 40s from midnight") {
 			t.Errorf("the events are %q", told)
 		}
 	})

@@ -280,7 +280,7 @@ func TestWithoutAnAddressTheOwnerOrElseTheManagersAreTold(t *testing.T) {
 		if len(ben) != 1 || len(mara) != 1 || len(s.mails("", "announced")) != 2 {
 			t.Fatalf("ben is told %q, and mara %q", ben, mara)
 		}
-		if !strings.Contains(ben[0], "package htop") || !strings.HasPrefix(mara[0], "lab:") {
+		if !strings.Contains(ben[0], "package htop") || !strings.Contains(mara[0], "of cluster lab for updates") {
 			t.Errorf("ben is told %q, and mara %q", ben, mara)
 		}
 	})

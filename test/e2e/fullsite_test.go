@@ -112,7 +112,7 @@ var restartNotice = regexp.MustCompile(`^Nodes of cluster (\S+) are powered off 
 // checkRestartWasTold checks that each stop of a node came two minutes or more after a mail that has announced it.
 func checkRestartWasTold(t *testing.T, mails []ownersMail, cluster, node string) {
 	for _, e := range events(t, cluster) {
-		if e.Kind != "node.stop" || !strings.Contains(e.Message, node+" is stopped") {
+		if e.Kind != "node.stop" || !strings.Contains(e.Message, node+" of cluster "+cluster+" is stopped") {
 			continue
 		}
 		told := slices.ContainsFunc(mails, func(m ownersMail) bool {

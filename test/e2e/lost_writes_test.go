@@ -77,7 +77,7 @@ func TestDatabaseOutlivesACrashOfItsStore(t *testing.T) {
 		if e.Kind != "node.writes_lost" {
 			continue
 		}
-		if t.Log(e.Message); !strings.Contains(e.Message, fmt.Sprintf("restarts %s, because the storage host %s", api.FrontendName, storeName)) {
+		if t.Log(e.Message); !strings.Contains(e.Message, fmt.Sprintf("restarts node %s of cluster lab, because the storage host %s", api.FrontendName, storeName)) {
 			t.Error("the event does not name the frontend alone, and its store")
 		}
 	}

@@ -47,9 +47,9 @@ func lastBoot(t *testing.T, cluster string) time.Duration {
 	t.Helper()
 	all := events(t, cluster)
 	for _, ready := range slices.Backward(all) {
-		name, _, _ := strings.Cut(ready.Message, " ")
+		node, _, _ := strings.Cut(ready.Message, " has changed: ")
 		for _, boots := range slices.Backward(all) {
-			if ready.Kind == "node.ready" && boots.Kind == "node.booting" && strings.HasPrefix(boots.Message, name+" ") {
+			if ready.Kind == "node.ready" && boots.Kind == "node.booting" && strings.HasPrefix(boots.Message, node+" has changed: ") {
 				return ready.Time.Sub(boots.Time)
 			}
 		}
@@ -65,7 +65,7 @@ func (l *life) shrinksWhenIdle(t *testing.T) {
 		l.alpha, err = query[api.Reservation](ctx, "show", "alpha")
 		return err == nil && len(l.alpha.Nodes) == 1+l.alpha.Spec.Workers[0].Count, fmt.Sprint(err, nodeStates(l.alpha))
 	})
-	if slices.ContainsFunc(events(t, "alpha"), func(e api.Event) bool { return strings.Contains(e.Message, "its promised end has come") }) {
+	if slices.ContainsFunc(events(t, "alpha"), func(e api.Event) bool { return strings.Contains(e.Message, "the time for which it was booked is over") }) {
 		t.Error("a worker was kept until its end, although it was idle")
 	}
 }

@@ -41,7 +41,7 @@ func TestDataCopiedJustBeforeAReleaseIsWhole(t *testing.T) {
 			continue
 		}
 		// The worker may be cut off, because it waits in silence for its frontend.
-		if t.Log(e.Message); strings.HasPrefix(e.Message, api.FrontendName) {
+		if t.Log(e.Message); strings.HasPrefix(e.Message, "Node "+api.FrontendName+" ") {
 			t.Error("the frontend was cut off")
 		}
 	}

@@ -91,6 +91,6 @@ func (w *World) owesGuest(g guest) bool {
 func (w *World) leftItsHost(r *model.Reservation, node string) bool {
 	v := w.log.view
 	return slices.ContainsFunc(v.Events(v.RestoredIndex(), math.MaxInt, r.ID), func(e model.Event) bool {
-		return e.Kind == "node.reinstalling" && strings.HasPrefix(e.Message(), node+" ")
+		return e.Kind == "node.reinstalling" && strings.HasPrefix(e.Message(), "Node "+node+" ")
 	})
 }

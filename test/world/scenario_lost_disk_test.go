@@ -356,7 +356,7 @@ func TestClusterRestartsWithItsRestoredDataVolume(t *testing.T) {
 				s.forget(store, false)
 				s.wantCondition("vcnctl volume restore thesis")
 				restore(s, store, volume)
-				s.wantMails(1, "the nodes of lab restart")
+				s.wantMails(1, "The nodes of cluster lab restart")
 				now, _ := s.log.view.DataVolumeByName("studio", thesis.Name)
 				s.wantBackWith(now.ID, saved)
 			})

@@ -64,7 +64,7 @@ func TestOwnersAreToldADayBeforeARestartWithinTheHours(t *testing.T) {
 		s.wantBoots(1, workers)
 		s.wantClusterRunning()
 		s.wantMails(1, restartMail)
-		s.wantEvent("node.stop", "compute-0 is stopped for the reboot of its host")
+		s.wantEvent("node.stop", "compute-0 of cluster lab is stopped for the reboot of its host")
 		for _, untrue := range []string{"dead", "nothing in them ends", "called off", "shuts down"} {
 			s.wantMails(0, untrue)
 		}
@@ -283,7 +283,9 @@ func TestSeriesGetsOneMailWhenItsHostGoes(t *testing.T) {
 		s.cordon(s.hosts[0]) // no other host takes workers
 		s.run(10*time.Minute + pollsWithin)
 		s.wantMails(1, "cordoned")
-		s.wantMails(1, "cordoned: nothing new goes here\nThis concerns 5 bookings of the series")
+		s.wantMails(1, "cordoned: nothing new goes here.")
+		text := s.mailsWith("cordoned")[0].Text
+		s.require(strings.Contains(text, "\nThis concerns 5 bookings of the series"), "the owner reads %q", text)
 		s.uncordon(s.hosts[0])
 		s.wantMails(1, "no longer")
 	})

@@ -97,7 +97,7 @@ func TestFrontendTakesTheRoomOfAWorkerThatReturnsWithTheHost(t *testing.T) {
 		reconnect := s.loseFrontend()
 		s.wantOff(1)
 		worker := s.off()[0]
-		s.wantEvent("node.room_lent", "vcn powers off "+worker)
+		s.wantEvent("node.room_lent", "vcn powers off node "+worker)
 		s.wantFinding(api.FindingStranded, "runs without "+worker)
 		degraded := s.cluster().Conditions
 		s.require(len(degraded) == 1 && strings.Contains(degraded[0].Message, "waits for room"), "the conditions are %+v", degraded)
@@ -122,7 +122,8 @@ func TestFrontendTakesTheRoomOfAStoppedWorkerWhichStaysStopped(t *testing.T) {
 		s.powerNode(api.PowerRequest{Action: api.PowerStop, Nodes: []string{"compute-1"}})
 		reconnect := s.loseFrontend()
 		s.wantOff(1)
-		s.wantEvent("node.room_lent", "in the room of compute-1. No job ends")
+		s.wantEvent("node.room_lent", "in place of node compute-1.")
+		s.wantEvent("node.room_lent", "No job ends")
 		reconnect()
 		s.wantSoon("the end of the loan", func() bool { return !s.cluster().Borrows() })
 		s.wantOff(1)
@@ -144,7 +145,7 @@ func TestFrontendTakesTheRoomOfAWorkerThatHasLostItsStore(t *testing.T) {
 		s.switchOff(s.host(useless.Location().Server()))
 		s.run(10 * time.Minute)
 		s.loseFrontend()
-		s.wantEvent("node.room_lent", "in the room of "+useless.Name+".")
+		s.wantEvent("node.room_lent", "in place of node "+useless.Name+".")
 	})
 }
 
@@ -163,7 +164,7 @@ func TestFrontendMigratesBackIfItsWorkerDoesNotFitItsFormerHost(t *testing.T) {
 			s.wantNoHostOverloaded()
 			return s.gateway() == s.home
 		})
-		s.wantEvent("node.moved", "it goes on there from its memory")
+		s.wantEvent("node.moved", "It goes on there from its memory")
 		s.wantClusterRunning()
 	})
 }

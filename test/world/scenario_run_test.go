@@ -127,6 +127,6 @@ func TestResultsOfARunThatARestoreHasMissedCanBeFetched(t *testing.T) {
 		s.fixSite()
 		s.run(time.Hour)
 		s.require(!s.cluster().Live() && s.cluster().ReadyAt.IsZero(), "the cluster has started again, and is %s", s.cluster().State)
-		s.wantEvent("run.finished", "its outcome is lost. To fetch its results: vcnctl run --attach "+s.id)
+		s.wantEvent("run.finished", "its outcome is lost. You can fetch its results (vcnctl run --attach "+s.id+")")
 	})
 }

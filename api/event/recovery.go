@@ -22,7 +22,7 @@ type RecoveryAllowed struct {
 func (RecoveryAllowed) Kind() string { return "recovery.allowed" }
 
 func (e RecoveryAllowed) Text() api.Text {
-	return api.Textf("The merge of the restored control state was allowed%s%s.", e.By, when(len(e.Without.First) > 0, api.Textf(", without %s", e.Without)))
+	return api.Textf("The merge of the restored control state was allowed%s%s.", e.By, when(len(e.Without.First) > 0, api.Textf(", without %v", e.Without)))
 }
 
 // RecoveryEnded says that the site works as usual again.
@@ -138,7 +138,7 @@ type VolumeFoundLarger struct {
 func (VolumeFoundLarger) Kind() string { return "volume.resized" }
 
 func (e VolumeFoundLarger) Text() api.Text {
-	return api.Textf("Data volume %s has %s. The restored control state had its earlier size, %s.", e.Volume, e.To, e.From)
+	return api.Textf("Data volume %s has %v. The restored control state had its earlier size, %v.", e.Volume, e.To, e.From)
 }
 
 // SnapshotFoundUnscheduled says that a snapshot has left its schedule in the time that the restored state has missed.

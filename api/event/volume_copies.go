@@ -102,7 +102,7 @@ type VolumeBackedUp struct {
 func (VolumeBackedUp) Kind() string { return "volume.saved" }
 
 func (e VolumeBackedUp) Text() api.Text {
-	return sentences(api.Textf("%s was backed up as %.8s. The repository has grown by %s.", e.Disk, e.Backup, e.Added), labelled("Warning", e.Unfrozen.Text()))
+	return sentences(api.Textf("%s was backed up as %.8s. The repository has grown by %v.", e.Disk, e.Backup, e.Added), labelled("Warning", e.Unfrozen.Text()))
 }
 
 // VolumeSchedulesChanged says how often a data volume is copied from now on.
@@ -237,7 +237,7 @@ func (RepositoryDamaged) Kind() string { return "repository.damaged" }
 
 func (e RepositoryDamaged) Text() api.Text {
 	affected := sentences(
-		when(len(e.Volumes.First) > 0, api.Textf("Backups of these volumes need the damaged data: %s.", e.Volumes)),
+		when(len(e.Volumes.First) > 0, api.Textf("Backups of these volumes need the damaged data: %v.", e.Volumes)),
 		when(e.States, api.Words("Backups of the control state need the damaged data.")))
 	switch {
 	case len(affected) == 0 && e.Partial:

@@ -65,7 +65,7 @@ type VolumeCreated struct {
 func (VolumeCreated) Kind() string { return "volume.created" }
 
 func (e VolumeCreated) Text() api.Text {
-	return api.Textf("Data volume %s was created%s, with %s on host %s. It is kept %s.", e.Volume, e.By, e.Size, e.Host, volumeKeptUntil(e.Expires))
+	return api.Textf("Data volume %s was created%s, with %v on host %s. It is kept %s.", e.Volume, e.By, e.Size, e.Host, volumeKeptUntil(e.Expires))
 }
 
 // VolumeCreatedForHomes says that the homes of a cluster have become a data volume.
@@ -78,7 +78,7 @@ type VolumeCreatedForHomes struct {
 func (VolumeCreatedForHomes) Kind() string { return "volume.created" }
 
 func (e VolumeCreatedForHomes) Text() api.Text {
-	return api.Textf("Data volume %s was created for the homes of cluster %s, with %s on host %s. It is kept %s.",
+	return api.Textf("Data volume %s was created for the homes of cluster %s, with %v on host %s. It is kept %s.",
 		e.Volume, e.Cluster, e.Size, e.Host, volumeKeptUntil(e.Expires))
 }
 
@@ -137,7 +137,7 @@ type VolumeResized struct {
 func (VolumeResized) Kind() string { return "volume.resized" }
 
 func (e VolumeResized) Text() api.Text {
-	return api.Textf("Data volume %s was resized%s from %s to %s.", e.Volume, e.By, e.From, e.To)
+	return api.Textf("Data volume %s was resized%s from %v to %v.", e.Volume, e.By, e.From, e.To)
 }
 
 // VolumeRenamed says that a data volume has a new name.
@@ -201,7 +201,7 @@ type VolumeAdopted struct {
 func (VolumeAdopted) Kind() string { return "volume.adopted" }
 
 func (e VolumeAdopted) Text() api.Text {
-	return api.Textf("Data volume %s was adopted%s. It has %s on host %s.", e.Volume, e.By, e.Size, e.Host)
+	return api.Textf("Data volume %s was adopted%s. It has %v on host %s.", e.Volume, e.By, e.Size, e.Host)
 }
 
 // UnknownVolumeDiscarded says that an operator has deleted an unknown volume.

@@ -52,24 +52,6 @@ func (c AccountsFollow) apply(t *tx) error {
 	return err
 }
 
-// accountNews says which accounts have gone, come and changed.
-func accountNews(old, r *model.Reservation) (news []string) {
-	for _, u := range old.Spec.Users {
-		if !r.HasAccount(u.Name) {
-			news = append(news, u.Name+" is removed")
-		}
-	}
-	for _, u := range r.Spec.Users {
-		switch {
-		case !old.HasAccount(u.Name):
-			news = append(news, u.Name+" is added")
-		case !slices.ContainsFunc(old.Spec.Users, func(had api.User) bool { return sameAccount(had, u) }):
-			news = append(news, u.Name+" has other keys")
-		}
-	}
-	return news
-}
-
 // accountChanges returns the accounts that a change removes and adds, and those whose keys it replaces.
 func accountChanges(old, r *model.Reservation) event.AccountChanges {
 	var removed, added, rekeyed []string

@@ -173,7 +173,7 @@ func (t *tx) dropLostDisks(r *model.Reservation) (any bool) {
 		}
 		t.deleteDisk(n.Volume, api.CauseLost)
 		if !t.has(lossReports) { // tellLosses has said so otherwise
-			t.emit(r.ID, n.Location().Server(), event.HostTookWorkerDisk{Cluster: r.Name, Node: n.Name, Host: t.locationName(n.Location())})
+			t.emit(r.ID, n.Location().Server(), event.ClusterDiskLost{Disk: event.Disk{Cluster: r.Name, Node: n.Name}, Host: t.locationName(n.Location()), Replaced: true})
 		}
 		n.Volume = ""
 		n.Sit(model.Seat{Host: n.Host})

@@ -74,7 +74,7 @@ func (t *tx) clustersOn(host string) (out []*model.Reservation) {
 func (t *tx) tellNodeDisksLost(r *model.Reservation, h *model.Host) {
 	for _, n := range r.DisksOn(h.ID) {
 		if n.Role != api.RoleFrontend {
-			t.emit(r.ID, h.ID, event.HostTookWorkerDisk{Cluster: r.Name, Node: n.Name, Host: h.Name})
+			t.emit(r.ID, h.ID, event.ClusterDiskLost{Disk: event.Disk{Cluster: r.Name, Node: n.Name}, Host: h.Name, Replaced: true})
 			continue
 		}
 		t.emit(r.ID, h.ID, event.HostTookFrontendDisk{Cluster: r.Name, Host: h.Name, Homes: !r.HomesApart(),

@@ -418,9 +418,9 @@ func TestEventsSayWhoMadeATokenAndWhatOfThePolicyChanged(t *testing.T) {
 		got = append(got, e.Kind+": "+e.Message())
 	}
 	want := []string{
-"token.created: The project token t1 of project studio was created by an operator. It is valid until " + w.now.Add(time.Hour).Format(time.RFC3339) + ". Note: farm.",
-"policy.set: The policy was changed by an operator: parkMax 90d → 1d, seriesMax 100 → 50.",
-"token.revoked: The project token t1 was revoked by an operator.",
+		"token.created: The project token t1 of project studio was created by an operator. It is valid until " + w.now.Add(time.Hour).Format(time.RFC3339) + ". Note: farm.",
+		"policy.set: The policy was changed by an operator: parkMax 90d → 1d, seriesMax 100 → 50.",
+		"token.revoked: The project token t1 was revoked by an operator.",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("events are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

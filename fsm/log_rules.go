@@ -37,7 +37,6 @@ const (
 	configTracking        // a node records that it lacks a change of its configuration
 	copyByTransfer        // a data volume can be copied while in use, and to another host
 	defaultLimits         // a project's first token brings the default limits
-	drainBeginsEvent      // the event of a drain says that it begins
 	exactEndTexts         // texts about an end count seconds, and say what happens to the disks
 	farewellNotices       // users get a notice when their cluster stops
 	frontendReinstall     // a frontend can get a new disk
@@ -109,7 +108,6 @@ const (
 	recoveryMode              // hosts keep records, and a restored state is merged with them before it commands anything
 	homesInEndTexts           // texts about an end know that homes can expire, or be taken back
 	workersOwedWithFrontend   // workers are refunded while their frontend is
-	plainEventTexts           // events say "1 node", use the usual terms, and leave out the VLAN
 )
 
 // The rules of format 9 (release 0.6).

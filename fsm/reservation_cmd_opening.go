@@ -117,7 +117,7 @@ func (c ReservationChange) lingering(t *tx, old *model.Reservation) error {
 		return fmt.Errorf("reservation %q has had %d accounts: %w", r.ID, len(r.Users), ErrTooLarge)
 	}
 	t.recordAccounts(old, r)
-	t.event(r.ID, "", "accounts.changed", "%s: %s: %s", r.Name, by("changed", c.By), fewOf(accountNews(old, r)))
+	t.emit(r.ID, "", event.AccountsChanged{Cluster: r.Name, Changes: accountChanges(old, r), By: actorOf(c.By)})
 	t.remember(r.Project, c.Requested, r.ID)
 	t.rewrite(r)
 	t.result = r

@@ -191,23 +191,6 @@ func (r reader) involved(reservation string) []string {
 	return hosts
 }
 
-// event records something a person may want to know. The number of events is
-// bounded right here: the oldest makes room.
-func (t *tx) event(reservation, host, kind, format string, args ...any) {
-	t.eventOf("", reservation, host, kind, format, args...)
-}
-
-// eventOf does the same for something that belongs to a project and to no reservation.
-func (t *tx) eventOf(project, reservation, host, kind, format string, args ...any) {
-	t.addEvent(model.Event{Project: project, Reservation: reservation, Host: host, Kind: kind}, format, args...)
-}
-
-// addEvent gives an event its place and its message, and records it.
-func (t *tx) addEvent(e model.Event, format string, args ...any) {
-	e.StoredText = fmt.Sprintf(format, args...)
-	t.storeEvent(e)
-}
-
 // clip bounds a text from outside. What is not UTF-8, or is cut to pieces here,
 // goes: a snapshot would write it otherwise than it was.
 func clip(s string) string {

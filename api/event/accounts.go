@@ -5,7 +5,7 @@ import (
 )
 
 var _ = register(
-	CodesCreated{}, CodesRevoked{}, AccountKeysSet{}, AccountsSynced{}, AccountsOfLeaverRemoved{},
+	CodesCreated{}, CodesRevoked{}, AccountKeysSet{}, AccountsChanged{}, AccountsSynced{}, AccountsOfLeaverRemoved{},
 	LinksChanged{}, ShareWithdrawn{}, OwnerLeft{},
 )
 
@@ -45,6 +45,19 @@ func (AccountKeysSet) Kind() string { return "accounts.changed" }
 
 func (e AccountKeysSet) Text() api.Text {
 	return api.Textf("In cluster %s, the keys of %s were set%s.", e.Cluster, e.Account, e.By)
+}
+
+// AccountsChanged says that somebody has changed the accounts of an on-demand cluster.
+type AccountsChanged struct {
+	Cluster string
+	Changes AccountChanges
+	By      Actor
+}
+
+func (AccountsChanged) Kind() string { return "accounts.changed" }
+
+func (e AccountsChanged) Text() api.Text {
+	return sentences(api.Textf("The accounts of cluster %s were changed%s.", e.Cluster, e.By), e.Changes.Text())
 }
 
 // AccountsSynced says that vcn has adapted the accounts of a cluster to its project or its course.

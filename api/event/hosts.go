@@ -8,7 +8,7 @@ import (
 
 var _ = register(HostRegistered{}, HostAddressChanged{}, HostAdopted{}, HostCopyRefused{}, HostChecked{},
 	HostAlive{}, HostDown{}, HostsLostTogether{}, HostShuttingDown{}, HostOfClusterShuttingDown{},
-	HostForgotten{}, HostTookWorkerDisk{}, HostTookFrontendDisk{}, HostOverbooked{}, HostNoLongerOverbooked{},
+	HostForgotten{}, HostTookFrontendDisk{}, HostOverbooked{}, HostNoLongerOverbooked{},
 	HostDeviceFailed{}, HostDeviceRestored{}, HostStoreFull{}, HostStoreLow{}, HostStoreRecovered{},
 	HostPeerBarred{}, HostPeerAllowed{}, HostFenced{}, HostUnfenced{})
 
@@ -186,16 +186,6 @@ func (HostForgotten) Kind() string { return "host.forgotten" }
 func (e HostForgotten) Text() api.Text {
 	return sentences(api.Textf("Host %s was forgotten%s, which removes it from the site permanently.", e.Host, e.By),
 		labelled("Reason", api.Words(e.Reason)))
-}
-
-// HostTookWorkerDisk says that the system disk of a node other than the frontend is lost with a forgotten host.
-type HostTookWorkerDisk struct{ Cluster, Node, Host string }
-
-func (HostTookWorkerDisk) Kind() string { return "node.disk_lost" }
-
-func (e HostTookWorkerDisk) Text() api.Text {
-	return api.Textf("The disk of node %s of cluster %s is lost, with all that was on it. It was on host %s, which is gone for good. "+
-		"The node gets a new disk.", e.Node, e.Cluster, e.Host)
 }
 
 // HostTookFrontendDisk says that a frontend's system disk is lost with a forgotten host.

@@ -52,7 +52,7 @@ func TestMaintenanceThatIsCancelledAtTheLastMomentDrainsNothing(t *testing.T) {
 			t.Fatal("the leader has not tried to drain the host")
 		}
 		if e := r.FSM.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == "host.drain" }); len(e) > 0 {
-			t.Errorf("after the cancellation: %s", e[0].Message)
+			t.Errorf("after the cancellation: %s", e[0].Message())
 		}
 	})
 }

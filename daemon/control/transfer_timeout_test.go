@@ -29,7 +29,7 @@ func (s *erasureSite) saveFor(d time.Duration, edit func(*model.Object)) {
 func (s *erasureSite) wantFailures(when string, n int) {
 	s.t.Helper()
 	failures := s.events("volume.backup_failed")
-	if len(failures) != n || n > 0 && !strings.Contains(failures[n-1].Message, "no progress for") {
+	if len(failures) != n || n > 0 && !strings.Contains(failures[n-1].Message(), "no progress for") {
 		s.t.Fatalf("%s the failures are %+v, want %d for lack of progress", when, failures, n)
 	}
 }

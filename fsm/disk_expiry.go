@@ -51,7 +51,7 @@ func (t *tx) expireData() {
 func (t *tx) warnOfExpiry(v model.DataVolume, warning event.VolumeExpiresSoon) {
 	v.Reservation = v.Last // its owner wants to be told, perhaps
 	warning.Volume, warning.Expires, warning.Left = v.Name, v.Expires, v.Expires.Sub(t.now).Round(time.Minute)
-	if run := t.resultsOn(&v); run != nil && t.has(runsByID) {
+	if run := t.resultsOn(&v); run != nil {
 		warning.Results = event.RunOnVolume{ID: run.ID, Name: run.Name, State: string(run.Run.Status.State)}
 		if last, err := t.reservation(v.Last); err == nil && last.Opens == run.Course() {
 			v.Reservation = run.ID // its owner does not know the opening's name

@@ -73,6 +73,13 @@ func TestOwnerOfAMissingVolumeIsToldOfItsBackup(t *testing.T) {
 	w.wantEvent("volume.lost", "before the loss (vcnctl volume restore course)")
 }
 
+func TestMissingHomesAreToldAsALostVolume(t *testing.T) {
+	w := withHomes(t, nil)
+	homes, _ := w.f.View().HomesOf(new(w.get("r1")))
+	w.reportWith(homes.Location().Server(), model.Object{Kind: model.KindVolume, ID: homes.ID, Generation: homes.Generation, State: model.ObjFailed, Message: model.DataGone})
+	w.wantEvent("volume.lost", "the homes of cluster")
+}
+
 func TestLostVolumeIsRefilledAlthoughItsStoreWasCopyingIt(t *testing.T) {
 	w := formed(t)
 	w.must(VolumeCreate{ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib})

@@ -57,12 +57,18 @@ func (r reader) oldDisk(res *model.Reservation, n *model.Node, disk *model.Volum
 	return OldDiskUnreachable
 }
 
-// retireDisk takes its disk from a node that gets a new one, and keeps that disk if it may be missed.
-func (t *tx) retireDisk(r *model.Reservation, n *model.Node, disk *model.Volume) {
+// keepsOldDisk reports whether a node's disk becomes a deleted volume when the node gets a new one.
+func (t *tx) keepsOldDisk(r *model.Reservation, n *model.Node, disk *model.Volume) bool {
 	fate := t.oldDisk(r, n, disk)
 	keeps := fate == OldDiskAbandoned || fate == OldDiskKept && !n.DiscardsDisk
+	return keeps && t.has(ReplacedDisks)
+}
+
+// retireDisk takes its disk from a node that gets a new one, and keeps that disk if it may be missed.
+func (t *tx) retireDisk(r *model.Reservation, n *model.Node, disk *model.Volume) {
+	keeps := t.keepsOldDisk(r, n, disk)
 	t.deleteDisk(disk.ID, api.CauseReplaced)
-	if !keeps || !t.has(ReplacedDisks) {
+	if !keeps {
 		return
 	}
 	row := model.DataVolume{

@@ -251,7 +251,7 @@ func (t *tx) stopForReboot(r *model.Reservation, h *model.Host) {
 	}
 	t.touchAll(r.ID)
 	t.announceReboot(r, h, event.RebootStopsNodes{Cluster: r.Name, Nodes: clip(hostlist.Fold(names))},
-		"these nodes are off while their host reboots, workers when no job runs on them: "+t.nodeList(names))
+		"these nodes are off while their host reboots, workers when no job runs on them: "+nodeList(names))
 	t.settle(r.ID)
 }
 

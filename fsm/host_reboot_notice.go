@@ -25,7 +25,7 @@ func (t *tx) tellRestarts(h *model.Host, was, now *model.Reboot) {
 		case len(after) == 0:
 			if len(before) > 0 && was.BootID == "" {
 				t.announceReboot(clone(r), h, event.RebootRestartsWithdrawn{Cluster: r.Name, Nodes: clip(hostlist.Fold(before))},
-					"the restart of "+t.nodeList(before)+" is called off")
+					"the restart of "+nodeList(before)+" is called off")
 			}
 		case now.State != api.RebootWaiting:
 		case !slices.Equal(before, after), now.Turn.Start.After(t.now) && !now.Turn.Start.Equal(was.Turn.Start):
@@ -59,7 +59,7 @@ func restartsAnnounced(r *model.Reservation, nodes []string, reboot *model.Reboo
 func (t *tx) restartText(nodes []string, reboot *model.Reboot) string {
 	turn := reboot.Turn
 	text := fmt.Sprintf("at %s or later, these nodes are powered off for the reboot of their host, unless they can migrate then: %s. The reboot takes about %s",
-		turn.Start.UTC().Truncate(time.Second).Format(time.RFC3339), t.nodeList(nodes), api.FormatDuration(turn.End.Sub(turn.Start).Round(time.Minute)))
+		turn.Start.UTC().Truncate(time.Second).Format(time.RFC3339), nodeList(nodes), api.FormatDuration(turn.End.Sub(turn.Start).Round(time.Minute)))
 	hasFrontend := nodes[0] == api.FrontendName
 	if !hasFrontend || len(nodes) > 1 {
 		text += ". A worker stops only when no job runs on it, so see that jobs there end by " + reboot.Deadline.Add(turn.Start.Sub(turn.End)).Format(time.RFC3339)

@@ -18,7 +18,6 @@ const (
 	_ Rule = formatSecondRelease
 
 	mutableAccounts       // a change can add and remove accounts
-	drainSaysInUse        // a busy worker is called "in use", since logins count as well as jobs
 	fencingMessages       // a node says which store has yet to fence its old host
 	hostAbsence           // a host can announce that it is away for a while
 	imageFailures         // an image keeps the reason of its last failed build
@@ -128,7 +127,6 @@ const (
 	plainReasons       // the reason of a maintenance reaches owners as it was typed, and their disks count as well as their nodes
 	plannedAbsences    // a host that is off for a reboot or a maintenance is not called dead
 	projectUIDs        // an account has one uid in its project
-	runsByID           // events name a run by its id, also those that warn of its volume's expiry
 	schedulerWork      // a frontend's host is told of downtimes, and drains no worker that is to migrate
 	startCauses        // a degraded cluster says that a node starts after the restart or the loss of its host
 	stopEndsDrain      // a leaving worker can be stopped, and a stopped one leaves without the scheduler's word

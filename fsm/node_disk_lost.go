@@ -103,12 +103,12 @@ func (c NodesMove) checkAbandoned(t *tx, r *model.Reservation) error {
 			return invalid("node %s: want a new disk, and the host that it has", name)
 		}
 		if disk, _ := get(t.reader, tabVolumes, key(n.Volume)); disk.Made {
-			kept = kept || t.oldDisk(r, n, &disk) == OldDiskAbandoned
+			kept = kept || t.keepsOldDisk(r, n, &disk)
 			names, stores = append(names, name), append(stores, t.locationName(n.Location()))
 		}
 	}
 	if slices.Sort(stores); len(names) > 0 {
-		t.emit(r.ID, "", event.WorkerDisksAbandoned{Cluster: r.Name, Nodes: nodeSet(names), Stores: event.Few(slices.Compact(stores)), Kept: kept && t.has(ReplacedDisks)})
+		t.emit(r.ID, "", event.WorkerDisksAbandoned{Cluster: r.Name, Nodes: nodeSet(names), Stores: event.Few(slices.Compact(stores)), Kept: kept})
 	}
 	return nil
 }

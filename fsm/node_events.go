@@ -84,8 +84,8 @@ func nodeSet(names []string) event.NodeSet {
 }
 
 // nodeList names nodes in a notice for the users of a cluster.
-func (t *tx) nodeList(names []string) string {
-	if !t.has(groupedNodeEvents) || len(names) <= 4 {
+func nodeList(names []string) string {
+	if len(names) <= 4 {
 		return fewOf(names)
 	}
 	return clip(hostlist.Fold(names))

@@ -48,16 +48,16 @@ func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, 
 	}
 	var texts []string
 	if len(liveOrStay) > 0 {
-		texts = append(texts, "these nodes move to other hosts while they run, if they can, and none restarts without further notice: "+t.nodeList(liveOrStay))
+		texts = append(texts, "these nodes move to other hosts while they run, if they can, and none restarts without further notice: "+nodeList(liveOrStay))
 	}
 	if len(live) > 0 {
-		texts = append(texts, t.migrationText()+t.nodeList(live))
+		texts = append(texts, t.migrationText()+nodeList(live))
 	}
 	if len(restart) > 0 {
-		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+t.nodeList(restart))
+		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+nodeList(restart))
 	}
 	if len(renew) > 0 {
-		texts = append(texts, "these workers lose their local disks, and start on other hosts when no job runs on them: "+t.nodeList(renew))
+		texts = append(texts, "these workers lose their local disks, and start on other hosts when no job runs on them: "+nodeList(renew))
 	}
 	if len(texts) == 0 {
 		return false

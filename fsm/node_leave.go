@@ -144,8 +144,6 @@ func (t *tx) jobs(r *model.Reservation, n *model.Node) (idle, busy bool, why str
 	switch {
 	case ok && o.State == model.ObjReady:
 		return true, false, o.Message
-	case ok && o.State == model.ObjWorking && !t.has(drainSaysInUse):
-		return false, true, "jobs run on it: " + o.Message
 	case ok && o.State == model.ObjWorking:
 		return false, true, "it is in use: " + o.Message
 	case ok:

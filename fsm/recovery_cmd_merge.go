@@ -116,11 +116,10 @@ func (t *tx) installMerge(m *model.Merge) error {
 	return nil
 }
 
-// storeMergedEvent records an event of a merge. Before format 10 it stores the leader's text, as hosts of the previous
-// release do.
+// storeMergedEvent records an event of a merge. One that a leader of an earlier release has made has only a text.
 func (t *tx) storeMergedEvent(e model.Event) {
 	row := model.Event{Project: e.Project, Reservation: e.Reservation, Person: e.Person, Mail: e.Mail, Kind: e.Kind}
-	if t.has(EventFacts) && e.Data.Type != "" {
+	if e.Data.Type != "" {
 		row.Data = e.Data
 	} else {
 		row.StoredText = clip(e.StoredText)

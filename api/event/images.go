@@ -15,7 +15,7 @@ type ImageRecipe struct {
 
 // Text returns a phrase such as "image of worker (recipe 64fcdee9)".
 func (i ImageRecipe) Text() api.Text {
-	return api.Textf("image%s (recipe %s)", when(i.Appliance != "", api.Words(" of "+i.Appliance)), i.Recipe)
+	return api.Textf("image%s (recipe %.12s)", when(i.Appliance != "", api.Words(" of "+i.Appliance)), i.Recipe)
 }
 
 // ImageWanted says that an image was asked for the first time.
@@ -64,7 +64,7 @@ type ImageReady struct {
 func (ImageReady) Kind() string { return "image.ready" }
 
 func (e ImageReady) Text() api.Text {
-	return api.Textf("The %s is ready on host %s. Its digest is %s.", e.Image, e.Host, e.Digest)
+	return api.Textf("The %s is ready on host %s. Its digest begins with %.12s.", e.Image, e.Host, e.Digest)
 }
 
 // ImageFailed says that a build has failed.

@@ -91,8 +91,8 @@ func TestAVolumeFallsBackToItsLatestSoundBackupUntilTheRepair(t *testing.T) {
 		if d := s.FSM.View().BackedUp()[0]; d.SavedAs != sound.ID || len(s.forget()) != len(before) {
 			t.Errorf("the volume counts on backup %s, want %s; the repository has %v", d.SavedAs, sound.ID, s.forget())
 		}
-		if told := fmt.Sprint(s.events("volume.backup_missing")); !strings.Contains(told, "needs damaged data") || len(s.events("repository.damaged")) != 1 {
-			t.Errorf("owners are told %s, and operators %v", told, s.events("repository.damaged"))
+		if told := s.events("volume.backup_missing"); len(told) != 1 || !strings.Contains(told[0].Message(), "needs damaged data") || len(s.events("repository.damaged")) != 1 {
+			t.Errorf("owners are told %v, and operators %v", told, s.events("repository.damaged"))
 		}
 		if listed, _ := s.Control.Backups(t.Context(), op, ""); !listed[len(listed)-1].Damaged || listed[0].Damaged {
 			t.Errorf("the list is %+v", listed)

@@ -37,7 +37,7 @@ func TestOwnerWhoNamedNoAddressIsToldOfLostWrites(t *testing.T) {
 		s.mail.mu.Lock()
 		defer s.mail.mu.Unlock()
 		mails := slices.DeleteFunc(slices.Clone(s.mail.got), func(m control.Telling) bool { return !strings.HasPrefix(m.Mail, "ben@") })
-		if len(mails) != 1 || !strings.Contains(mails[0].Text, "restarts "+before.Name+",") {
+		if len(mails) != 1 || !strings.Contains(mails[0].Text, "restarts node "+before.Name+" ") {
 			t.Errorf("ben gets %+v", mails)
 		}
 	})

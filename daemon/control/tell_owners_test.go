@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/notice"
@@ -117,7 +118,7 @@ func TestOwnerIsToldBeforeAndAfterHerDataIsDeleted(t *testing.T) {
 
 		var listed []string
 		for _, e := range notice.ForPerson(s.FSM.View(), s.ana.Person, lab.End.Add(oneDay/2), time.Now()) {
-			listed = append(listed, e.Text.String())
+			listed = append(listed, wording.Reader{Medium: wording.Mail}.Format(e.Text))
 		}
 		if !slices.Equal(listed, []string{mails[0].Text, mails[1].Text}) {
 			t.Errorf("her notices differ from her mails: %q", listed)
@@ -189,7 +190,7 @@ func TestLongSlotsAndVolumesAreWarnedOfEarlyAndOnceByAnyLeader(t *testing.T) {
 		s.skipTo(lab.End.Add(-30*oneDay - time.Hour))
 		s.wantMails()
 		s.skipTo(lab.End.Add(-30*oneDay + time.Hour))
-		s.wantText(s.wantMails("ana reservation.ends_soon")[0], "lab ends at", "--extend")
+		s.wantText(s.wantMails("ana reservation.ends_soon")[0], "lab ends on", "--extend")
 		s.skipTo(lab.End.Add(-30*oneDay + 5*time.Hour))
 		s.wantMails()
 		s.skipTo(data.Expires.Add(-30*oneDay + time.Hour))
@@ -245,7 +246,7 @@ func TestMoveAndCancellationOfASeriesGiveOneMailToOwnerAndStudents(t *testing.T)
 		granted(s.Control.ChangeSeries(s.request(s.ben), s.ben, id, api.Change{Start: new(start.Add(time.Hour).UTC().Format("15:04"))}, false))(t)
 		s.pass(time.Minute)
 		mails := s.wantMails("ana reservation.changed", "ida reservation.changed")
-		s.wantText(mails[0], "4 bookings of the series", "start is now")
+		s.wantText(mails[0], "4 bookings of the series", "Start: now")
 		if n := strings.Count(mails[1].Text, "Moved from"); n != 4 {
 			t.Errorf("the student reads of %d moves:\n%s", n, mails[1].Text)
 		}

@@ -72,8 +72,8 @@ func TestDeletedHomesOutlastOtherBookingsAndAFullStore(t *testing.T) {
 		wantText(t, large("b"), "500GiB are booked for deleted volumes")
 		_, err := s.Control.Reserve(t.Context(), op, specWithHomes("next", 1640*api.GiB, 0))
 		wantText(t, err, "500GiB are booked for deleted volumes")
-		if ended := s.events("reservation.ended"); !strings.Contains(ended[0].Message, "vcnctl volume undelete lab.homes") {
-			t.Errorf("the owner is told: %s", ended[0].Message)
+		if ended := s.events("reservation.ended"); !strings.Contains(ended[0].Message(), "vcnctl volume undelete lab.homes") {
+			t.Errorf("the owner is told: %s", ended[0].Message())
 		}
 		s.setRoom(s.volume(homes).Host, model.StoreRoom{Level: api.RoomFull})
 		time.Sleep(threeDays - time.Hour)

@@ -19,7 +19,7 @@ func TestGroupAndDataVolumeAreAddedOnTheClustersPage(t *testing.T) {
 	v := s.visitor(s.Operator)
 	v.get(page(c)).wants(t, "Add worker group", "--add-volume results:/data")
 	group := url.Values{"name": {"big"}, "count": {"1"}, "cpus": {"2"}, "memory": {"lots"}, "disk": {"8GiB"}, "appliance": {"worker"}}
-	v.post(page(c)+"/group", group).wants(t, "a size, such as 8 GiB", `value="big"`)
+	v.post(page(c)+"/group", group).wants(t, "a size, such as 8GiB", `value="big"`)
 	group.Set("memory", "2GiB")
 	group.Set("disks", "near")
 	v.post(page(c)+"/group", group).wants(t, "shared", "near")

@@ -180,7 +180,7 @@ func TestAFailedImageIsToldEverywhereAndBuiltAgain(t *testing.T) {
 	img := s.failImage()
 	v.get("/images").wants(t, "mkdri: not found", "/var/spool/render", "Rebuild image")
 	page := v.get("/hosts")
-	if page.wants(t, "1 thing to look at", `href="/images">Show`, "Image failed", img.Recipe[:8]+"…"); page.has("All is well") || page.has(img.Recipe) {
+	if page.wants(t, "1 thing to look at", `href="/images">Show`, "Image failed", img.Recipe[:12]); page.has("All is well") || page.has(img.Recipe) {
 		t.Errorf("the page of the hosts says that all is well, or shows a whole hash:\n%s", page.text)
 	}
 	if page := v.get("/events?kind=failures"); !page.has("Image failed") || page.has("Image wanted") {

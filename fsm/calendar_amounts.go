@@ -30,6 +30,15 @@ func ratesWithin(l api.NodeLimits, most int64) bool {
 	return min(iops, disk, net) >= 0 && max(iops, disk, net) <= most
 }
 
+// hostRegistered returns the event about a new host.
+func hostRegistered(h *model.Host) event.HostRegistered {
+	e := event.HostRegistered{Host: h.Name, Cores: h.CPUs, Memory: event.Size(h.OfferedMemory()), Storage: event.Size(h.StorageBytes)}
+	for _, class := range h.Classes {
+		e.Classes = append(e.Classes, string(class))
+	}
+	return e
+}
+
 // eventNodeSize returns the size of a guest as an argument of an event.
 func eventNodeSize(s model.GuestSize) event.NodeSize {
 	return event.NodeSize{Cores: s.CPUs, Memory: event.Size(s.MemoryBytes)}

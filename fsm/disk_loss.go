@@ -56,11 +56,11 @@ func (r reader) lossText(d *model.DataVolume) string {
 	}
 	restore := name
 	switch {
-	case e.Next == event.LossRestoring:
+	case e.Step == event.LossRestoring:
 		return text + "It is being restored"
-	case e.Next == event.LossRecreate:
+	case e.Step == event.LossRecreate:
 		return text + "vcn makes it again, empty." + waits
-	case e.Next == event.LossRestore:
+	case e.Step == event.LossRestore:
 		return text + "vcn restores " + d.Loss.BackupText() + "." + waits
 	case e.Backup.ID == "" && e.Unreadable:
 		text += "No backup of it could be read. To try again: vcnctl volume restore " + name + ". "
@@ -91,15 +91,15 @@ func (r reader) lossText(d *model.DataVolume) string {
 func (r reader) lossEvent(d *model.DataVolume) event.VolumeLostWithHost {
 	l := d.Loss
 	h, _ := get(r, tabForgotten, key(l.Host))
-	e := event.VolumeLostWithHost{Disk: r.eventDisk(d), Host: cmp.Or(h.Name, l.Host), Next: event.LossChoose,
+	e := event.VolumeLostWithHost{Disk: r.eventDisk(d), Host: cmp.Or(h.Name, l.Host), Step: event.LossChoose,
 		Backup: lastBackup(l), Unreadable: len(l.Failed) > 0, Waits: api.Stored(l.Waits)}
 	switch x, ok := (&View{reader: r}).TransferOf(d); {
 	case ok && x.Active() && (x.Into == d.ID || x.Replaces == d.ID):
-		e.Next, e.Waits = event.LossRestoring, ""
+		e.Step, e.Waits = event.LossRestoring, ""
 	case r.NothingToLose(d) && l.Backup == "":
-		e.Next = event.LossRecreate
+		e.Step = event.LossRecreate
 	case l.Restore:
-		e.Next = event.LossRestore
+		e.Step = event.LossRestore
 	}
 	if user, ok := r.WaitsFor(d); ok && !l.ChooseBy.IsZero() {
 		e.Deadline.Cluster = user.Name

@@ -88,14 +88,6 @@ func (c HostRegister) apply(t *tx) error {
 	return nil
 }
 
-func hostRegistered(h *model.Host) event.HostRegistered {
-	e := event.HostRegistered{Host: h.Name, Cores: h.CPUs, Memory: event.Size(h.OfferedMemory()), Storage: event.Size(h.StorageBytes)}
-	for _, class := range h.Classes {
-		e.Classes = append(e.Classes, string(class))
-	}
-	return e
-}
-
 // registeredAgain settles what a known host's record concerns. Hosts register every minute, so a record that
 // is the same wakes no other host.
 func (t *tx) registeredAgain(old, h *model.Host) {

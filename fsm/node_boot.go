@@ -92,7 +92,7 @@ func (t *tx) unstall(r *model.Reservation) {
 	}
 	tell := func(remedy event.StallRemedy, names []string) {
 		if len(names) > 0 {
-			t.emit(r.ID, "", event.BootStalled{Cluster: r.Name, Nodes: nodeSet(names), For: model.StallAfter, Remedy: remedy})
+			t.emit(r.ID, "", event.BootStalled{Cluster: r.Name, Nodes: nodeSet(names), For: model.StallAfter, Action: remedy})
 		}
 	}
 	tell(event.StallRestart, restarted)

@@ -102,14 +102,14 @@ type BootStalled struct {
 	Cluster string
 	Nodes   NodeSet
 	For     time.Duration
-	Remedy  StallRemedy
+	Action  StallRemedy
 }
 
-func (e BootStalled) Kind() string { return "node." + string(e.Remedy) }
+func (e BootStalled) Kind() string { return "node." + string(e.Action) }
 
 func (e BootStalled) Text() api.Text {
 	then := api.Textf("vcn gives up. The console of a node shows its last output%s.", api.Hint("vcnctl node console %s NODE", e.Cluster))
-	switch e.Remedy {
+	switch e.Action {
 	case StallRestart:
 		then = api.Textf("vcn restarts %s.", e.Nodes.Text())
 	case StallNewDisk:

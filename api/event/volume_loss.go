@@ -67,7 +67,7 @@ type VolumeLostWithHost struct {
 	Disk       Disk
 	Host       string
 	Again      bool // the owners have heard of the loss before
-	Next       LossStep
+	Step       LossStep
 	Backup     LastBackup
 	Unreadable bool       // a restore has failed on a backup
 	Waits      api.Stored // why vcn cannot go on
@@ -83,7 +83,7 @@ func (e VolumeLostWithHost) Kind() string {
 
 func (e VolumeLostWithHost) Text() api.Text {
 	var next api.Text
-	switch e.Next {
+	switch e.Step {
 	case LossRestoring:
 		next = api.Words("It is being restored.")
 	case LossRecreate:

@@ -91,7 +91,7 @@ var ours = map[string][]string{
 	"daemon/agent":               {"api", "fsm/model", "hostops", "rolls", "internal"},
 	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/homeguard", "daemon/notice", "daemon/patch", "daemon/plan", "daemon/recovery", "daemon/revocation", "internal"},
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "daemon/recovery", "internal"},
-	"daemon/recovery":            {"api", "fsm", "rolls"},
+	"daemon/recovery":            {"api", "fsm", "rolls", "internal"},
 	"daemon/patch":               {"api", "fsm", "rolls/guestapi", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},

@@ -57,7 +57,7 @@ func (c VolumeAdopt) apply(t *tx) error {
 	v := t.holdData(row)
 	t.noteShort(c.Host)
 	t.touch(c.Host)
-	t.dataEvent(v, event.VolumeAdopted{Volume: v.Name, Host: t.hostName(c.Host), Size: event.Size(v.SizeBytes), By: event.Actor(clip(c.By))})
+	t.dataEvent(v, event.VolumeAdopted{Volume: v.Name, Host: t.hostName(c.Host), Size: event.Size(v.SizeBytes), By: actorOf(c.By)})
 	return nil
 }
 
@@ -69,6 +69,6 @@ func (c VolumeDiscard) apply(t *tx) error {
 		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
 	}
 	t.discard(o, api.CauseAsked)
-	t.emit("", c.Host, event.UnknownVolumeDiscarded{ID: c.ID, Project: o.Label.Project, Name: o.Label.Name, Host: t.hostName(c.Host), By: event.Actor(clip(c.By))})
+	t.emit("", c.Host, event.UnknownVolumeDiscarded{ID: c.ID, Project: o.Label.Project, Name: o.Label.Name, Host: t.hostName(c.Host), By: actorOf(c.By)})
 	return nil
 }

@@ -40,17 +40,17 @@ func (c VolumeChange) apply(t *tx) error {
 	}
 	if v.SizeBytes != old.SizeBytes {
 		t.touchDisk(v.Location())
-		t.dataEvent(&v, event.VolumeResized{Volume: v.Name, From: event.Size(old.SizeBytes), To: event.Size(v.SizeBytes), By: event.Actor(clip(c.By))})
+		t.dataEvent(&v, event.VolumeResized{Volume: v.Name, From: event.Size(old.SizeBytes), To: event.Size(v.SizeBytes), By: actorOf(c.By)})
 	}
 	if !v.Expires.Equal(old.Expires) {
-		t.dataEvent(&v, event.VolumeExpiryChanged{Volume: v.Name, Expires: v.Expires, By: event.Actor(clip(c.By))})
+		t.dataEvent(&v, event.VolumeExpiryChanged{Volume: v.Name, Expires: v.Expires, By: actorOf(c.By)})
 	}
 	if v.Origin != "" { // also if nothing else changes: a schedule's snapshots have no expiry
 		v.Origin = ""
 		if t.has(diskLabels) {
 			t.touchDisk(v.Location()) // for its label
 		}
-		t.dataEvent(t.putData(v), event.SnapshotUnscheduled{Volume: v.Name, By: event.Actor(clip(c.By))})
+		t.dataEvent(t.putData(v), event.SnapshotUnscheduled{Volume: v.Name, By: actorOf(c.By)})
 	}
 	return nil
 }

@@ -88,9 +88,9 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	t.remember(c.Project, c.Requested, c.ID)
 	t.touchDisk(v.Location())
-	t.dataEvent(v, event.VolumeCreated{Volume: v.Name, Host: t.locationName(v.Location()), Size: event.Size(v.SizeBytes), Expires: v.Expires, By: event.Actor(clip(c.By))})
+	t.dataEvent(v, event.VolumeCreated{Volume: v.Name, Host: t.locationName(v.Location()), Size: event.Size(v.SizeBytes), Expires: v.Expires, By: actorOf(c.By)})
 	if c.Replaces != "" {
-		t.transferEvent(fill, event.VolumeRestoring{Disk: t.transferDisk(fill), By: event.Actor(clip(c.By))})
+		t.transferEvent(fill, event.VolumeRestoring{Disk: t.transferDisk(fill), By: actorOf(c.By)})
 		t.settleUsers(c.Replaces)
 	}
 	return nil

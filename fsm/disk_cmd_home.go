@@ -30,15 +30,15 @@ func (c HomeSet) apply(t *tx) error {
 	receiver, isMember := t.AccountHolder(v.Project, c.Person)
 	switch {
 	case handsOver && c.Person == "":
-		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, By: event.Actor(clip(c.By))})
+		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, By: actorOf(c.By)})
 	case handsOver && !isMember:
 		return fmt.Errorf("the receiver of %s is no member of project %s: %w", v.Name, v.Project, ErrRole)
 	case handsOver:
-		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, To: clip(receiver.Shown()), By: event.Actor(clip(c.By))})
+		t.dataEvent(v, event.VolumeHandedOver{Volume: v.Name, To: clip(receiver.Shown()), By: actorOf(c.By)})
 	case c.Shared:
-		t.dataEvent(v, event.VolumeShared{Volume: v.Name, By: event.Actor(clip(c.By))})
+		t.dataEvent(v, event.VolumeShared{Volume: v.Name, By: actorOf(c.By)})
 	default:
-		t.dataEvent(v, event.VolumeUnshared{Volume: v.Name, By: event.Actor(clip(c.By))})
+		t.dataEvent(v, event.VolumeUnshared{Volume: v.Name, By: actorOf(c.By)})
 	}
 	t.setHomeOwner(v, c.HomeOwner)
 	return nil

@@ -55,7 +55,7 @@ func (c DiskMove) apply(t *tx) error {
 	case !x.Until.After(t.now) || c.Drain && !from.MustBeEmpty():
 		return fmt.Errorf("it need not leave host %s any more: %w", from.Name, ErrChanged)
 	}
-	t.transferEvent(&x, event.DiskMoving{Disk: t.transferDisk(&x), From: from.Name, To: t.hostName(c.To), By: event.Actor(clip(c.By))})
+	t.transferEvent(&x, event.DiskMoving{Disk: t.transferDisk(&x), From: from.Name, To: t.hostName(c.To), By: actorOf(c.By)})
 	way, err := t.beginGivingWay(c.GiveWay)
 	if err != nil {
 		return err

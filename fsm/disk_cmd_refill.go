@@ -57,7 +57,7 @@ func (c VolumeRefill) apply(t *tx) error {
 	if c.Backup+c.From == "" {
 		d.Unused, d.Homes, d.HomesKnown = true, nil, true
 		t.noteEmptied(&d)
-		t.refilled(d, event.LostVolumeEmptied{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By))})
+		t.refilled(d, event.LostVolumeEmptied{Disk: t.eventDisk(&d), By: actorOf(c.By)})
 		return nil
 	}
 	return c.begin(t, d)
@@ -111,7 +111,7 @@ func (c VolumeRefill) begin(t *tx, d model.DataVolume) error {
 	if err := t.beginTransfer(x); err != nil {
 		return err
 	}
-	t.transferEvent(&model.Transfer{Volume: d.ID, To: c.Host}, event.VolumeRestoring{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By))})
+	t.transferEvent(&model.Transfer{Volume: d.ID, To: c.Host}, event.VolumeRestoring{Disk: t.eventDisk(&d), By: actorOf(c.By)})
 	t.settleHolders(&d)
 	return nil
 }

@@ -37,7 +37,7 @@ func (t *tx) askForCheck(all bool, who string) {
 	}
 	check.Asked, check.AskedAll = t.now, all
 	t.putRepositoryCheck(check)
-	t.emit("", "", event.RepositoryCheckAsked{By: event.Actor(clip(who))})
+	t.emit("", "", event.RepositoryCheckAsked{By: actorOf(who)})
 }
 
 // RepositoryCheckNote records the end of a check of the repository of backups.

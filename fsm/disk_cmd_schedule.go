@@ -73,7 +73,7 @@ func (c VolumeSchedule) apply(t *tx) error {
 	}
 	t.putData(d)
 	t.respecifyHomes(&d)
-	t.transferEvent(about, event.VolumeSchedulesChanged{Disk: t.eventDisk(&d), By: event.Actor(clip(c.By)),
+	t.transferEvent(about, event.VolumeSchedulesChanged{Disk: t.eventDisk(&d), By: actorOf(c.By),
 		Snapshots: event.CopySchedule{Every: d.Snapshots.Every, Keep: d.Snapshots.Keep},
 		Backups:   event.CopySchedule{Every: d.Backups.Every, Keep: d.Backups.Keep}})
 	return nil

@@ -53,7 +53,7 @@ func (c VolumeUndelete) apply(t *tx) error {
 		t.forgetGone(id)
 	}
 	t.touchDisk(v.Location())
-	t.dataEvent(&v, event.VolumeUndeleted{Volume: v.Name, Former: was, Expires: v.Expires, By: event.Actor(clip(c.By))})
+	t.dataEvent(&v, event.VolumeUndeleted{Volume: v.Name, Former: was, Expires: v.Expires, By: actorOf(c.By)})
 	return nil
 }
 

@@ -69,7 +69,7 @@ func (c HostCordon) lift(t *tx, h model.Host) error {
 	}
 	t.changeCordons(&h, func() { h.LiftCordon(c.Maintenance) })
 	if h.IsCordoned() {
-		t.emit("", h.ID, event.HostCordonLifted{Host: h.Name, By: event.Actor(clip(c.By)), Remaining: h.WhyCordoned()})
+		t.emit("", h.ID, event.HostCordonLifted{Host: h.Name, By: actorOf(c.By), Remaining: h.WhyCordoned()})
 	} else {
 		t.emit("", h.ID, c.event(h.Name))
 	}
@@ -118,9 +118,9 @@ func (t *tx) changeCordons(h *model.Host, change func()) {
 
 func (c HostCordon) event(host string) event.Event {
 	if c.Off {
-		return event.HostUncordoned{Host: host, By: event.Actor(clip(c.By)), Reason: c.Reason}
+		return event.HostUncordoned{Host: host, By: actorOf(c.By), Reason: c.Reason}
 	}
-	return event.HostCordoned{Host: host, By: event.Actor(clip(c.By)), Reason: c.Reason}
+	return event.HostCordoned{Host: host, By: actorOf(c.By), Reason: c.Reason}
 }
 
 // checkReason checks why something is done to a host.

@@ -62,7 +62,7 @@ func (c HostForget) apply(t *tx) error {
 	h.Status, h.StatusSince, h.Maintenance = model.HostForgotten, t.now, nil
 	t.put(tabHosts, &h)
 	t.put(tabForgotten, &model.Forgotten{ID: h.ID, Name: h.Name, Time: t.now, Reason: c.Reason, By: clip(c.By), Notice: c.Notice})
-	t.emit("", h.ID, event.HostForgotten{Host: h.Name, By: event.Actor(clip(c.By)), Reason: c.Reason})
+	t.emit("", h.ID, event.HostForgotten{Host: h.Name, By: actorOf(c.By), Reason: c.Reason})
 	if c.KeepsClusters {
 		c.markLosses(t, &h, old.StatusSince)
 	} else if t.has(lossReports) {

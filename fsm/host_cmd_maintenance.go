@@ -81,7 +81,7 @@ func (c MaintenanceEnd) apply(t *tx) error {
 	t.put(tabHosts, &h)
 	t.unbookAll(m.Owner())
 	t.touchSchedulersOn(h.ID)
-	t.emit("", h.ID, event.HostMaintenanceCancelled{Host: h.Name, Start: m.Start, End: m.End, By: event.Actor(clip(c.By))})
+	t.emit("", h.ID, event.HostMaintenanceCancelled{Host: h.Name, Start: m.Start, End: m.End, By: actorOf(c.By)})
 	t.tellMaintenance(&h, &m, "and its maintenance "+m.Span()+" is cancelled", func(cluster string) event.Event {
 		return event.HostMaintenanceWithdrawn{Cluster: cluster, Host: h.Name, Start: m.Start, End: m.End}
 	})

@@ -45,12 +45,12 @@ func (c HostPeerSet) apply(t *tx) error {
 		return nil
 	case c.Allow:
 		t.liftPeerBar(h.ID)
-		t.emit("", h.ID, event.HostPeerAllowed{Host: h.Name, By: event.Actor(clip(c.By)), Reason: c.Reason})
+		t.emit("", h.ID, event.HostPeerAllowed{Host: h.Name, By: actorOf(c.By), Reason: c.Reason})
 	case old.Cause == model.BarredByOperator && old.Reason == c.Reason:
 		return nil
 	default:
 		t.putPeerBar(model.PeerBar{Host: h.ID, Cause: model.BarredByOperator, Reason: c.Reason, By: clip(c.By), Since: t.now})
-		t.emit("", h.ID, event.HostPeerBarred{Host: h.Name, Cause: event.HostBarByOperator, By: event.Actor(clip(c.By)), Reason: c.Reason})
+		t.emit("", h.ID, event.HostPeerBarred{Host: h.Name, Cause: event.HostBarByOperator, By: actorOf(c.By), Reason: c.Reason})
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (c RebootsPlan) apply(t *tx) error {
 		t.storeReboot(new(*h), model.Reboot{ID: planned.ID, By: clip(c.By), Deadline: c.Deadline.UTC(), Disks: c.Disks, Turn: planned.Turn,
 			RebootTimes: c.RebootTimes, Announced: planned.Announced, State: api.RebootWaiting})
 	}
-	t.emit("", "", event.RebootsPlanned{Hosts: clip(hostlist.Fold(names)), By: event.Actor(clip(c.By))})
+	t.emit("", "", event.RebootsPlanned{Hosts: clip(hostlist.Fold(names)), By: actorOf(c.By)})
 	return nil
 }
 
@@ -261,7 +261,7 @@ func MayStopForReboot(n *model.Node) bool {
 }
 
 func (c RebootsCancel) apply(t *tx) error {
-	t.cancelReboots(by("called off", c.By), event.RebootsCancelled{Cause: event.RebootCancelRequested, By: event.Actor(clip(c.By))},
+	t.cancelReboots(by("called off", c.By), event.RebootsCancelled{Cause: event.RebootCancelRequested, By: actorOf(c.By)},
 		api.RebootWaiting, api.RebootDraining, api.RebootFailed)
 	return nil
 }

@@ -202,7 +202,7 @@ func (t *tx) cancelReboot(h model.Host, who string) error {
 	if h.Reboot.BootID != "" {
 		return fmt.Errorf("host %s was told to reboot, and its maintenance ends when it is checked: %w", h.Name, ErrState)
 	}
-	t.emit("", h.ID, event.RebootsCancelled{Hosts: h.Name, Cause: event.RebootCancelRequested, By: event.Actor(clip(who))})
+	t.emit("", h.ID, event.RebootsCancelled{Hosts: h.Name, Cause: event.RebootCancelRequested, By: actorOf(who)})
 	t.endReboot(h, api.RebootCancelled, by("called off", who))
 	return nil
 }

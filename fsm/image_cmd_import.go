@@ -49,6 +49,6 @@ func (c ImageImport) apply(t *tx) error {
 	t.put(tabImages, img)
 	t.touch(c.Host)
 	t.chooseKeepers(img)
-	t.emitForProject(c.Project, event.ImageImported{Name: c.Name, By: event.Actor(clip(c.By))})
+	t.emitForProject(c.Project, event.ImageImported{Name: c.Name, By: actorOf(c.By)})
 	return nil
 }

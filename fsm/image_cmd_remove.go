@@ -24,7 +24,7 @@ func (c ImageRemove) apply(t *tx) error {
 	img.Retired, img.Imported, imported.Keepers = true, &imported, nil
 	t.put(tabImages, &img)
 	t.touchHosts()
-	t.emitForProject(c.Project, event.ImageRemoved{Name: c.Name, By: event.Actor(clip(c.By))})
+	t.emitForProject(c.Project, event.ImageRemoved{Name: c.Name, By: actorOf(c.By)})
 	return nil
 }
 

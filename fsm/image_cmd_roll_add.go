@@ -47,6 +47,6 @@ func (c RollAdd) apply(t *tx) error {
 	r.Added = t.now
 	t.put(tabAddedRolls, &r)
 	t.put(tabRolls, &model.Roll{Name: r.Name, Version: r.Version, Digest: r.Digest, Registered: t.now})
-	t.emitForProject(r.Project, event.RollAdded{Name: r.Name, Version: r.Version, By: event.Actor(clip(r.By))})
+	t.emitForProject(r.Project, event.RollAdded{Name: r.Name, Version: r.Version, By: actorOf(r.By)})
 	return nil
 }

@@ -29,6 +29,6 @@ func (c RollRemove) apply(t *tx) error {
 	t.del(tabAddedRolls, r)
 	t.put(tabRolls, &model.Roll{Name: r.Name, Version: r.Version, Registered: t.now}) // see checkRolls
 	t.abandonImages(r.ID())
-	t.emitForProject(r.Project, event.RollRemoved{Name: r.Name, Version: r.Version, By: event.Actor(clip(c.By))})
+	t.emitForProject(r.Project, event.RollRemoved{Name: r.Name, Version: r.Version, By: actorOf(c.By)})
 	return nil
 }

@@ -22,7 +22,7 @@ func (c PoolGatewaySet) apply(t *tx) error {
 	if !changed {
 		return err
 	}
-	t.emit("", "", event.PoolGatewayChanged{Network: network.String(), Gateway: c.Gateway, By: event.Actor(clip(c.By))})
+	t.emit("", "", event.PoolGatewayChanged{Network: network.String(), Gateway: c.Gateway, By: actorOf(c.By)})
 	for _, l := range all(scan[model.Lease](t.reader, tabLeases, "id", key(LeasePublic))) {
 		address, _ := netip.ParseAddr(l.Value)
 		r, err := t.reservation(l.Reservation)

@@ -54,9 +54,9 @@ func (c PoolsChange) apply(t *tx) error {
 
 func (c PoolsChange) event(r PoolRange) event.Event {
 	if c.Remove {
-		return event.PoolRangeRemoved{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: event.Actor(clip(c.By))}
+		return event.PoolRangeRemoved{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: actorOf(c.By)}
 	}
-	return event.PoolRangeAdded{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: event.Actor(clip(c.By))}
+	return event.PoolRangeAdded{Pool: event.PoolKind(r.Kind), Range: clip(r.Text), By: actorOf(c.By)}
 }
 
 func tooFewLeft(booked, left int, what string) error {

@@ -34,7 +34,7 @@ func (c PoolsRetire) apply(t *tx) error {
 			return err
 		}
 		for _, piece := range retired {
-			t.emit("", "", event.PoolRangeRetired{Pool: event.PoolKind(r.Kind), Range: piece.Text, By: event.Actor(clip(c.By))})
+			t.emit("", "", event.PoolRangeRetired{Pool: event.PoolKind(r.Kind), Range: piece.Text, By: actorOf(c.By)})
 		}
 	}
 	t.put(tabMeta, &m)

@@ -127,5 +127,5 @@ func (c NodePower) tell(t *tx, r *model.Reservation, nodes []*model.Node) {
 			host = ""
 		}
 	}
-	t.emit(r.ID, host, event.NodesPowered{Cluster: r.Name, Nodes: nodeSet(names), Action: c.Action, Forced: c.Now, By: event.Actor(clip(c.By))})
+	t.emit(r.ID, host, event.NodesPowered{Cluster: r.Name, Nodes: nodeSet(names), Action: c.Action, Forced: c.Now, By: actorOf(c.By)})
 }

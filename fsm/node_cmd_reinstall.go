@@ -99,7 +99,7 @@ func (c NodeReinstall) beginRenewals(t *tx, r *model.Reservation) error {
 		n.SetDiscardsDisk(slices.Contains(c.Discard, n.Name))
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
-	t.emit(r.ID, "", event.ReinstallRequested{Cluster: r.Name, Nodes: nodeSet(names), By: event.Actor(clip(c.By))})
+	t.emit(r.ID, "", event.ReinstallRequested{Cluster: r.Name, Nodes: nodeSet(names), By: actorOf(c.By)})
 	return nil
 }
 

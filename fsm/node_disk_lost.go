@@ -74,7 +74,7 @@ func (c NodeReinstall) abandonFrontendDisk(t *tx, r *model.Reservation) error {
 		return err
 	}
 	store := t.locationName(n.Location())
-	t.emit(r.ID, n.Host, event.FrontendDiskAbandoned{Cluster: r.Name, Node: n.Name, Store: store, By: event.Actor(clip(c.By))})
+	t.emit(r.ID, n.Host, event.FrontendDiskAbandoned{Cluster: r.Name, Node: n.Name, Store: store, By: actorOf(c.By)})
 	n.Sit(model.Seat{Host: n.Host, Storage: c.Storage})
 	n.CancelMoves()
 	n.BeginRenewal(&model.Volume{Disk: model.Disk{ID: disk.ID, User: disk.User, Secret: disk.Secret}}, t.index)

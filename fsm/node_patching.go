@@ -247,7 +247,7 @@ func (c PatchMove) apply(t *tx) error {
 		}
 	}
 	r := clone(old)
-	t.emit(r.ID, "", event.PatchMoved{Cluster: r.Name, Nodes: nodeDiskSet(next.Restart.Nodes), At: at, By: event.Actor(clip(c.By))})
+	t.emit(r.ID, "", event.PatchMoved{Cluster: r.Name, Nodes: nodeDiskSet(next.Restart.Nodes), At: at, By: actorOf(c.By)})
 	t.storePatching(r, next, "")
 	t.result, err = t.reservation(r.ID)
 	return err

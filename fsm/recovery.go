@@ -148,7 +148,7 @@ func (c RecoveryAllow) apply(t *tx) error {
 	for i, id := range names {
 		names[i] = t.hostName(id)
 	}
-	t.emit("", "", event.RecoveryAllowed{Without: event.Few(names), By: event.Actor(clip(c.By))})
+	t.emit("", "", event.RecoveryAllowed{Without: event.Few(names), By: actorOf(c.By)})
 	return nil
 }
 

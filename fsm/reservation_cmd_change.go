@@ -114,7 +114,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
-	t.emitAbout(model.Event{Reservation: r.ID, Changes: c.Changes}, event.ClusterChanged{Cluster: r.Name, By: event.Actor(clip(c.By)), Slot: bookedSlot(r)})
+	t.emitAbout(model.Event{Reservation: r.ID, Changes: c.Changes}, event.ClusterChanged{Cluster: r.Name, By: actorOf(c.By), Slot: bookedSlot(r)})
 	if r.Running() {
 		c.announce(t, r, old)
 	}

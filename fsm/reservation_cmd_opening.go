@@ -44,7 +44,7 @@ func (c CourseAccessSet) apply(t *tx) error {
 		t.rewrite(r)
 	}
 	next := course.Current[0]
-	t.emit(next.ID, "", event.CourseAccessSet{Course: next.Name, By: event.Actor(clip(c.By)), Weekly: a.Weekly, After: a.After})
+	t.emit(next.ID, "", event.CourseAccessSet{Course: next.Name, By: actorOf(c.By), Weekly: a.Weekly, After: a.After})
 	return t.keepHomesAfter(t.Course(c.Course).Last())
 }
 

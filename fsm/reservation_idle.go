@@ -177,7 +177,7 @@ func (c ReservationKeep) apply(t *tx) error {
 		return nil
 	}
 	r := clone(old)
-	t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleKept, By: event.Actor(clip(c.By))})
+	t.unwarn(r, event.IdleParkingCancelled{Cause: event.IdleKept, By: actorOf(c.By)})
 	r.Idle.Since = t.now
 	t.save(r)
 	t.result = r

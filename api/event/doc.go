@@ -6,7 +6,7 @@
 // and of their fields, and the values of their constants, are stored. Once they are released, they must never be renamed
 // or removed. testdata/events.golden shows them, with each sentence as its readers see it.
 //
-// A message has whole sentences. The first one says what has happened, and is the subject of a mail. The last one says
+// A message has whole sentences. The first one says what has happened, and begins the subject of a mail. The last one says
 // what the reader can do. Commands are in an api.Hint, because the web UI shows none. What people have typed is a
 // string, and stays as it is. A status line of the state, or a host's report, is an api.Stored.
 package event

@@ -164,8 +164,8 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 		reasons = []string{"there is no other store of class " + w.class}
 	}
 	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
-		Causes: append(wording.Plain(reasons...), deletedCauses(v, b.From, tried)...),
-		Remedies:   advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
+		Causes:   append(wording.Plain(reasons...), deletedCauses(v, b.From, tried)...),
+		Remedies: advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.

@@ -180,8 +180,8 @@ func SlotRefusal(err error) error {
 // disks is promised to others.
 func keptTooShort(until time.Time, zone string) error {
 	return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept until that slot",
-		Causes: wording.Plain("the storage of its disks is promised to others from " + until.In(Zone(zone)).Format(time.RFC3339)),
-		Remedies:   advice{wording.Do("ask for an earlier slot")}}
+		Causes:   wording.Plain("the storage of its disks is promised to others from " + until.In(Zone(zone)).Format(time.RFC3339)),
+		Remedies: advice{wording.Do("ask for an earlier slot")}}
 }
 
 // endsTooSoon refuses a fixed end that leaves no slot.

@@ -54,8 +54,8 @@ func formed(v *fsm.View) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeForming,
-		Detail: fmt.Sprintf("this cluster of hosts is still forming: it waits for %d voters", meta.Expect),
-		Remedies:   advice{wording.Do("try again when the operator has joined the other hosts (vcnd join)"), wording.See("status", "shows how many there are")}}
+		Detail:   fmt.Sprintf("this cluster of hosts is still forming: it waits for %d voters", meta.Expect),
+		Remedies: advice{wording.Do("try again when the operator has joined the other hosts (vcnd join)"), wording.See("status", "shows how many there are")}}
 }
 
 func subnetFits(v *fsm.View, nodes int) *Refusal {
@@ -65,7 +65,7 @@ func subnetFits(v *fsm.View, nodes int) *Refusal {
 		return nil
 	}
 	return &Refusal{Code: api.CodeNoFit,
-		Detail: fmt.Sprintf("%d nodes do not fit into a subnet of /%d", nodes, meta.Pools.SubnetBits),
-		Causes: wording.Plain(fmt.Sprintf("the operator gives each cluster a subnet of /%d: room for %d nodes", meta.Pools.SubnetBits, fit)),
-		Remedies:   advice{wording.Do("ask for fewer workers")}}
+		Detail:   fmt.Sprintf("%d nodes do not fit into a subnet of /%d", nodes, meta.Pools.SubnetBits),
+		Causes:   wording.Plain(fmt.Sprintf("the operator gives each cluster a subnet of /%d: room for %d nodes", meta.Pools.SubnetBits, fit)),
+		Remedies: advice{wording.Do("ask for fewer workers")}}
 }

@@ -169,14 +169,14 @@ func (a *OpenFiles) makeWay(v *fsm.View, d *model.DataVolume, now time.Time) (en
 		case !r.Running() || r.Files.Asker == a.Asker:
 		case !r.IsFileAccess():
 			return nil, &Refusal{Code: api.CodeConflict, Name: r.Name,
-				Detail: fmt.Sprintf("cluster %s has the data volume %s until %s, and has no account of yours", r.Name, d.Name, r.End.Format(time.RFC3339)),
-				Remedies:   advice{wording.Do("join that cluster, or try again after its end")}}
+				Detail:   fmt.Sprintf("cluster %s has the data volume %s until %s, and has no account of yours", r.Name, d.Name, r.End.Format(time.RFC3339)),
+				Remedies: advice{wording.Do("join that cluster, or try again after its end")}}
 		case idle:
 			ends = append(ends, Step{Command: fsm.OpeningEnd{ID: r.ID, Why: "it was idle, and somebody else has opened the data volume " + d.Name}})
 		default:
 			return nil, &Refusal{Code: api.CodeConflict, Name: r.Name,
-				Detail: fmt.Sprintf("%s works with the data volume %s now, and only one frontend at a time can have it", askerName(v, &r), d.Name),
-				Remedies:   advice{wording.Do("try again when they have closed it, or have not used it for " + wording.Span(model.QuietAfter))}}
+				Detail:   fmt.Sprintf("%s works with the data volume %s now, and only one frontend at a time can have it", askerName(v, &r), d.Name),
+				Remedies: advice{wording.Do("try again when they have closed it, or have not used it for " + wording.Span(model.QuietAfter))}}
 		}
 	}
 	return ends, nil
@@ -195,8 +195,8 @@ func (a *OpenFiles) mayReplace(v *fsm.View, own *model.Reservation, now time.Tim
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Kind: api.CauseBusy, Name: own.Name,
-		Detail: fmt.Sprintf("you can have one access to files at a time, and %s of project %s %s", own.Name, own.Project, why),
-		Remedies:   advice{wording.Do("try again when its transfer is done"), wording.Run("to end it now", "release "+own.ID)}}
+		Detail:   fmt.Sprintf("you can have one access to files at a time, and %s of project %s %s", own.Name, own.Project, why),
+		Remedies: advice{wording.Do("try again when its transfer is done"), wording.Run("to end it now", "release "+own.ID)}}
 }
 
 func askerName(v *fsm.View, r *model.Reservation) string {

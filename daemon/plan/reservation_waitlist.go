@@ -251,6 +251,6 @@ func (e *behindError) noFit() *placement.NoFit {
 func (e *behindError) refusal() *Refusal {
 	no := e.noFit()
 	return &Refusal{Code: api.CodeNoFit, Causes: causesOf(no), short: no,
-		Detail: "somebody has waited for this time and was passed too often",
-		Remedies:   advice{wording.Do("join the waitlist behind it (reserve --wait-for), or ask for another time")}}
+		Detail:   "somebody has waited for this time and was passed too often",
+		Remedies: advice{wording.Do("join the waitlist behind it (reserve --wait-for), or ask for another time")}}
 }

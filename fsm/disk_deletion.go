@@ -112,15 +112,6 @@ func undeleteOffer(v *model.DataVolume) event.UndeletePeriod {
 	return event.UndeletePeriod{Until: v.Expires, Unbooked: !v.BooksCapacity()}
 }
 
-// undeleteAdvice says how a deleted volume is taken back, and until when. Before log format 10 it had no booking.
-func undeleteAdvice(v *model.DataVolume) string {
-	advice := fmt.Sprintf("vcnctl volume undelete %s takes it back until %s", v.Name, v.Expires.Format(time.RFC3339))
-	if !v.BooksCapacity() {
-		advice += ", unless its store needs the room"
-	}
-	return advice
-}
-
 // lastCopies returns the kinds of copies that the schedules make of a volume that is deleted. An owner who deletes a
 // volume wants its quota back, and so gets no snapshot.
 func lastCopies(v *model.DataVolume, cause api.DeletionCause) (kinds []string) {

@@ -41,13 +41,17 @@ func (r Reader) Format(t api.Text) string {
 // Stored is Format for a message that exists only as a string.
 func (r Reader) Stored(message string) string { return r.Format(api.Stored(message).Text()) }
 
-// Event returns the message of an event. Hosts of the previous release send no parts.
-func (r Reader) Event(e api.Event) string {
-	if len(e.Parts) == 0 {
-		return r.Stored(e.Message)
+// Message formats a message that the API has both as a string and in parts. The parts are absent if the message has
+// only words, and in the answers of the previous release.
+func (r Reader) Message(plain string, parts api.Text) string {
+	if len(parts) == 0 {
+		return r.Stored(plain)
 	}
-	return r.Format(e.Parts)
+	return r.Format(parts)
 }
+
+// Event returns the message of an event.
+func (r Reader) Event(e api.Event) string { return r.Message(e.Message, e.Parts) }
 
 func (r Reader) part(p api.Part) string {
 	switch p.Kind {

@@ -1,7 +1,6 @@
 package wording
 
 import (
-	"cmp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,18 +9,11 @@ import (
 	"vcn/internal/lazyregexp"
 )
 
-// These find notations in any text, whatever its words are.
-var (
-	commandAside = lazyregexp.New(` \((?:[^()]*[ ?])?(?:vcnctl |--[a-z]|\?[a-z])[^()]*\)`)
-	sizeInText   = lazyregexp.New(`\b\d+(\.\d)?[KMGT]iB\b`)
-	pathInText   = lazyregexp.New(`\b(slot|atEnd|notify|frontend|scratch|[a-z]+\[\d+\])\.[a-zA-Z]+\b`)
-)
+var sizeInText = lazyregexp.New(`\b\d+(\.\d)?[KMGT]iB\b`)
 
-// Sentence makes a sentence of a text of the hosts: with a capital letter and a full stop, and without paths and
-// asides for the command line. It leaves sizes as they are, because a rounded limit would be wrong.
+// Sentence gives a text a capital letter and a full stop.
 func Sentence(text string) string {
-	text = strings.TrimSpace(commandAside.ReplaceAllString(text, ""))
-	text = pathInText.ReplaceAllStringFunc(text, func(path string) string { return cmp.Or(strings.ToLower(KnownField(path)), path) })
+	text = strings.TrimSpace(text)
 	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:?!") {
 		text += "."
 	}

@@ -195,7 +195,9 @@ func (v *visitor) send(method, path string, body io.Reader, header ...string) sh
 	if err != nil {
 		v.s.t.Fatal(err)
 	}
-	return shown{resp.StatusCode, resp.Request.URL.RequestURI(), resp.Header, string(text)}
+	page := shown{resp.StatusCode, resp.Request.URL.RequestURI(), resp.Header, string(text)}
+	page.checkNotation(v.s.t)
+	return page
 }
 
 // wants fails the test unless the page has each text.

@@ -138,7 +138,7 @@ func TestCurrentIsTheHostThatAnswered(t *testing.T) {
 	if c.Current() != dead {
 		t.Error(c.Current())
 	}
-	if _, err := c.Status(t.Context()); err != nil || c.Current() != s.URL {
+	if _, err := c.Status(t.Context(), StatusQuery{}); err != nil || c.Current() != s.URL {
 		t.Error(c.Current(), err)
 	}
 }

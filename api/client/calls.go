@@ -123,11 +123,6 @@ func eventsPath(ref string) string {
 	return api.PathReservations + "/" + url.PathEscape(ref) + "/events"
 }
 
-// Status is the cluster of hosts at a glance.
-func (c *Client) Status(ctx context.Context) (api.Status, error) {
-	return get[api.Status](ctx, c, api.PathStatus, nil)
-}
-
 // ListHosts lists the hosts of the cluster.
 func (c *Client) ListHosts(ctx context.Context) ([]api.Host, error) {
 	return list[api.Host](ctx, c, api.PathHosts, nil)

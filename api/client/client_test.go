@@ -131,7 +131,7 @@ func TestNextHostAnswersWhenOneDies(t *testing.T) {
 	c := connect(t, ca.pem(), 5*time.Second, s1.URL, s2.URL)
 	ask := func(want string) {
 		t.Helper()
-		if st, err := c.Status(t.Context()); err != nil || st.Host != want {
+		if st, err := c.Status(t.Context(), StatusQuery{}); err != nil || st.Host != want {
 			t.Fatalf("%q, %v, want %q", st.Host, err, want)
 		}
 	}
@@ -152,7 +152,7 @@ func TestNextHostAnswersWhenOneIsBusy(t *testing.T) {
 	for _, status := range []int{429, 502, 503, 504} {
 		s1, s2 := ca.server(t, refuse(status, api.Problem{Detail: "no leader", Code: api.CodeNoLeader})), ca.server(t, statusOf("h2"))
 		c := connect(t, ca.pem(), 5*time.Second, s1.URL, s2.URL)
-		if st, err := c.Status(t.Context()); err != nil || st.Host != "h2" {
+		if st, err := c.Status(t.Context(), StatusQuery{}); err != nil || st.Host != "h2" {
 			t.Fatal(status, st, err)
 		}
 	}
@@ -169,7 +169,7 @@ func TestBusyHostIsAskedAgainAfterRetryAfter(t *testing.T) {
 		statusOf("h1").ServeHTTP(w, r)
 	}))
 	c := connect(t, ca.pem(), 10*time.Second, s.URL)
-	if st, err := c.Status(t.Context()); err != nil || st.Host != "h1" || n.Load() != 3 {
+	if st, err := c.Status(t.Context(), StatusQuery{}); err != nil || st.Host != "h1" || n.Load() != 3 {
 		t.Fatal(st, err, n.Load())
 	}
 }
@@ -195,7 +195,7 @@ func TestTryingIsBounded(t *testing.T) {
 	s := ca.server(t, refuse(503, api.Problem{Detail: "still forming", Code: api.CodeForming}, "Retry-After", "9999"))
 	c := connect(t, ca.pem(), 400*time.Millisecond, s.URL, deadAddress(t))
 	began := time.Now()
-	_, err := c.Status(t.Context())
+	_, err := c.Status(t.Context(), StatusQuery{})
 	var p *api.Problem
 	if !errors.As(err, &p) || p.Code != api.CodeForming || p.Detail != "still forming" {
 		t.Errorf("%v, want what the host said", err)
@@ -204,7 +204,7 @@ func TestTryingIsBounded(t *testing.T) {
 		t.Errorf("took %v", d)
 	}
 	c = connect(t, ca.pem(), 400*time.Millisecond, deadAddress(t), deadAddress(t))
-	if _, err := c.Status(t.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "refused") {
+	if _, err := c.Status(t.Context(), StatusQuery{}); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "refused") {
 		t.Error(err)
 	}
 }
@@ -232,7 +232,7 @@ func TestAnErrorThatIsNoProblemBecomesOne(t *testing.T) {
 			io.WriteString(w, "<html>")
 		}))
 		c := connect(t, ca.pem(), time.Second, s.URL)
-		_, err := c.Status(t.Context())
+		_, err := c.Status(t.Context(), StatusQuery{})
 		var p *api.Problem
 		if !errors.As(err, &p) || p.Code != code || p.Status != status || p.Detail == "" {
 			t.Errorf("%d: %v", status, err)
@@ -312,7 +312,7 @@ func TestWrongCAIsRefused(t *testing.T) {
 	s := theirs.server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { asked = true }))
 	c := connect(t, ours.pem(), 5*time.Second, s.URL)
 	began := time.Now()
-	_, err := c.Status(t.Context())
+	_, err := c.Status(t.Context(), StatusQuery{})
 	if !errors.Is(err, ErrWrongCluster) || !strings.Contains(err.Error(), "not signed by the pinned CA") || !strings.Contains(err.Error(), s.URL) {
 		t.Error(err)
 	}
@@ -325,7 +325,7 @@ func TestWrongCAIsRefused(t *testing.T) {
 	// One strange host among ours does not stop the others.
 	good := ours.server(t, statusOf("h2"))
 	c = connect(t, ours.pem(), 5*time.Second, s.URL, good.URL)
-	if st, err := c.Status(t.Context()); err != nil || st.Host != "h2" {
+	if st, err := c.Status(t.Context(), StatusQuery{}); err != nil || st.Host != "h2" {
 		t.Error(st, err)
 	}
 }
@@ -338,7 +338,7 @@ func TestCertificateMustBeAServersAndValid(t *testing.T) {
 	} {
 		s := serve(t, cert, statusOf("h1"))
 		c := connect(t, ca.pem(), 300*time.Millisecond, s.URL)
-		if _, err := c.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "certificate") {
+		if _, err := c.Status(t.Context(), StatusQuery{}); err == nil || !strings.Contains(err.Error(), "certificate") {
 			t.Error(name, err)
 		}
 	}
@@ -427,7 +427,7 @@ func TestCallsUseTheirRoutes(t *testing.T) {
 func TestAnswerThatIsNoJSON(t *testing.T) {
 	ca := newAuthority(t)
 	s := ca.server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "hello") }))
-	if _, err := connect(t, ca.pem(), time.Second, s.URL).Status(t.Context()); err == nil || !strings.Contains(err.Error(), "read answer of "+s.URL) {
+	if _, err := connect(t, ca.pem(), time.Second, s.URL).Status(t.Context(), StatusQuery{}); err == nil || !strings.Contains(err.Error(), "read answer of "+s.URL) {
 		t.Error(err)
 	}
 }
@@ -457,7 +457,7 @@ func TestFetchCA(t *testing.T) {
 	if err != nil || string(got) != string(ours.pem()) {
 		t.Fatal(string(got), err)
 	}
-	if st, err := connect(t, got, time.Second, s.URL).Status(t.Context()); err != nil || st.Host != "h1" {
+	if st, err := connect(t, got, time.Second, s.URL).Status(t.Context(), StatusQuery{}); err != nil || st.Host != "h1" {
 		t.Error(st, err)
 	}
 	if _, err := FetchCA(t.Context(), s.URL, Fingerprint(theirs.cert)); !errors.Is(err, ErrWrongCluster) {

@@ -22,11 +22,16 @@ func (c *Client) Findings(ctx context.Context, q DoctorQuery) ([]api.Finding, er
 	return list[api.Finding](ctx, c, api.PathDoctor, given(params{"passive": flag(q.Passive), "advice": flag(q.Advice)}))
 }
 
-// StatusWithHealth is Status with the field Healthy. That field stays nil while a host of release 0.6 leads.
-func (c *Client) StatusWithHealth(ctx context.Context) (api.Status, error) {
-	status, err := get[api.Status](ctx, c, api.PathStatus, given(params{"health": flag(true)}))
+// StatusQuery selects the optional parts of the status.
+type StatusQuery struct {
+	Health bool // fill in Healthy; it stays nil while a host of release 0.6 leads
+}
+
+// Status returns the cluster of hosts at a glance.
+func (c *Client) Status(ctx context.Context, q StatusQuery) (api.Status, error) {
+	status, err := get[api.Status](ctx, c, api.PathStatus, given(params{"health": flag(q.Health)}))
 	if refusesParameter(err, "health") {
-		return c.Status(ctx)
+		return get[api.Status](ctx, c, api.PathStatus, nil)
 	}
 	return status, err
 }

@@ -20,7 +20,7 @@ func TestNewParametersAreLeftOutForAnOlderLeader(t *testing.T) {
 		statusOf("h1").ServeHTTP(w, r)
 	}))
 	c := connect(t, ca.pem(), 0, older.URL)
-	if status, err := c.StatusWithHealth(t.Context()); err != nil || status.Host != "h1" || status.Healthy != nil {
+	if status, err := c.Status(t.Context(), StatusQuery{Health: true}); err != nil || status.Host != "h1" || status.Healthy != nil {
 		t.Errorf("the status is %+v, %v", status, err)
 	}
 	if _, err := c.Overview(t.Context(), api.OverviewRequest{Load: true}); err != nil {

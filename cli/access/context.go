@@ -150,7 +150,7 @@ func askHost(ctx context.Context, a *app.App, hosts []string, ca []byte, token s
 	}
 	defer c.Close()
 	defer a.Patience("the cluster's status")()
-	status, err := c.Status(ctx)
+	status, err := c.Status(ctx, client.StatusQuery{})
 	if err != nil {
 		return api.Status{}, nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 // fixedHost answers every request with a status and headers.
@@ -45,7 +46,7 @@ func TestAStaleAnswerGetsOneWarningWithItsAge(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if _, err := c.Status(t.Context()); (err == nil) != (tc.host.status == 200) {
+			if _, err := c.Status(t.Context(), client.StatusQuery{}); (err == nil) != (tc.host.status == 200) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

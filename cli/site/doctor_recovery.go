@@ -54,7 +54,7 @@ func fixRecovery(ctx context.Context, a *app.App, yes bool) error {
 func awaitRecovery(ctx context.Context, a *app.App, wait time.Duration, enough func(*api.Recovery) bool) (*api.Recovery, error) {
 	told := ""
 	for deadline := time.Now().Add(wait); ; {
-		s, err := app.Ask(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx) })
+		s, err := app.Ask(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx, client.StatusQuery{}) })
 		if err != nil {
 			return nil, err
 		}

@@ -20,7 +20,7 @@ func StatusCommand(a *app.App) *cobra.Command {
 			"Does the doctor find nothing?", "vcnctl status -o json | jq .healthy"),
 		Args: app.NoArgsBut("show"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			ask := func(c *client.Client) (api.Status, error) { return c.StatusWithHealth(ctx) }
+			ask := func(c *client.Client) (api.Status, error) { return c.Status(ctx, client.StatusQuery{Health: true}) }
 			return app.Show(ctx, a, "the status", ask, func(s api.Status) {
 				leader, hosts := s.Leader, fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts)
 				if leader == "" {

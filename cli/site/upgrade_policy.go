@@ -130,7 +130,7 @@ func awaitMigration(ctx context.Context, a *app.App, c *client.Client) (finished
 	limited, cancel := context.WithTimeout(ctx, migrationMax)
 	defer cancel()
 	for range app.Poll(limited, a.PollEvery) {
-		if status, err := c.Status(limited); err == nil && !status.Upgrading {
+		if status, err := c.Status(limited, client.StatusQuery{}); err == nil && !status.Upgrading {
 			return true, nil
 		}
 	}

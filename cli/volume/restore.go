@@ -173,7 +173,7 @@ func findSource(ctx context.Context, a *app.App, c *client.Client, f restoreFlag
 	case unlisted != nil:
 		return restoreSource{}, unlisted
 	}
-	here, err := c.Status(ctx)
+	here, err := c.Status(ctx, client.StatusQuery{})
 	if err != nil {
 		return restoreSource{}, err
 	} else if len(named) > 0 {

@@ -90,7 +90,7 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	var found []api.Finding
 	var examined bool
 	ask, ctx := errgroup.WithContext(r.Context())
-	ask.Go(func() (err error) { b.Status, err = v.Status(ctx); return err })
+	ask.Go(func() (err error) { b.Status, err = v.Status(ctx, client.StatusQuery{}); return err })
 	ask.Go(func() (err error) { b.Policy, err = v.Policy(ctx); return err })
 	ask.Go(func() (err error) { b.Hosts, err = v.ListHosts(ctx); return err })
 	ask.Go(func() (err error) {

@@ -208,7 +208,7 @@ func TestStatusDoctorAndPagesAgreeOnTheHealth(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	want := func(healthy bool) {
 		t.Helper()
-		status, err := s.api.StatusWithHealth(t.Context())
+		status, err := s.api.Status(t.Context(), client.StatusQuery{Health: true})
 		if err != nil || status.Healthy == nil || *status.Healthy != healthy {
 			t.Errorf("the status is %+v, %v; want healthy: %t", status, err, healthy)
 		}

@@ -240,7 +240,7 @@ func (l *life) strangers(t *testing.T, web *http.Client) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if _, err := c.Status(t.Context()); !errors.Is(err, client.ErrWrongCluster) {
+	if _, err := c.Status(t.Context(), client.StatusQuery{}); !errors.Is(err, client.ErrWrongCluster) {
 		t.Errorf("a host with another CA than the pinned one: %v", err)
 	}
 	// And a host that has no right to join does not.

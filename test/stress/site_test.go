@@ -144,7 +144,7 @@ func (s *site) awaitLeader() (leader int) {
 	must(s.t, testbed.Wait(s.t.Context(), waitMax, "all hosts to follow one leader", func() (bool, string) {
 		var leaders []string
 		for _, h := range s.Hosts {
-			status, err := s.client(h, client.Config{Token: s.operator, RetryFor: noRetry}).Status(s.t.Context())
+			status, err := s.client(h, client.Config{Token: s.operator, RetryFor: noRetry}).Status(s.t.Context(), client.StatusQuery{})
 			if err != nil {
 				return false, err.Error()
 			}

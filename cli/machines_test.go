@@ -227,6 +227,8 @@ func (m *machines) Order(o httpapi.InstallOrder) (api.Install, error) {
 }
 
 // List lets the machine come a step further after each look.
+func (*machines) Try(api.InstallRequest) error { return nil }
+
 func (m *machines) List() []api.Install {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -132,12 +132,30 @@ func (c *Client) Series(ctx context.Context, ref string) (api.Series, error) {
 // id or the name of a date, a day such as 2030-12-02, or [api.FromNow]. It then changes that date and all that follow,
 // also a date that runs, and changes none if one of them refuses. With dryRun it says which dates could be changed.
 func (c *Client) ChangeSeries(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
+	if IsDryRun(ctx) && !dryRun && from != "" {
+		return api.SeriesResult{}, c.trySeriesChange(ctx, id, from, ch)
+	}
 	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id),
 		query: given(params{"from": from, "dryRun": flag(dryRun)}), body: ch, repeatable: true}
 	if !dryRun {
 		k.key = NewKey()
 	}
 	return ask[api.SeriesResult](ctx, c, k)
+}
+
+// trySeriesChange is the dry run of a change from a date on. The leader's plan lists the dates that refuse, and the
+// real change would be refused if there is one.
+func (c *Client) trySeriesChange(ctx context.Context, id, from string, ch api.Change) error {
+	plan, err := c.ChangeSeries(ctx, id, from, ch, true)
+	if err != nil {
+		return err
+	}
+	if len(plan.Missing) == 0 {
+		return ErrWouldChange
+	}
+	first := plan.Missing[0]
+	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Reasons: first.Reasons, Causes: first.Causes,
+		Detail: first.Name + " cannot take this change, so no date would be changed", Next: "begin at a later date, or change single dates"}
 }
 
 // CancelSeries cancels all reservations of a series that have not begun.

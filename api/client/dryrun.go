@@ -42,6 +42,17 @@ func Precheck(ctx context.Context, change func(context.Context) error) error {
 	return err
 }
 
+// Each makes a change for each item, and stops at the first refusal. In a dry run it tries all of them, each on the
+// present state. So no change may depend on an earlier one.
+func Each[T any](items []T, change func(T) error) (err error) {
+	for _, item := range items {
+		if err = change(item); err != nil && !errors.Is(err, ErrWouldChange) {
+			break
+		}
+	}
+	return err
+}
+
 // changes reports whether a request with this method and query may change something.
 func changes(method string, query url.Values) bool {
 	return method != http.MethodGet && method != http.MethodHead && query.Get(paramDryRun) != "true"

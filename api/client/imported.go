@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 
 	"vcn/api"
 )
@@ -16,6 +17,10 @@ import (
 func (c *Client) ImportImage(ctx context.Context, r api.ImageImport, content io.Reader, size int64) (api.Image, error) {
 	var out api.Image
 	path, query := importedAt(r)
+	if IsDryRun(ctx) { // the host gets the size of the file instead of its content
+		query.Set("sizeBytes", strconv.FormatInt(size, 10))
+		return out, c.try(ctx, call{method: http.MethodPut, path: path, query: query})
+	}
 	answer, err := c.transfer(ctx, http.MethodPut, path+"?"+query.Encode(), io.NopCloser(content), size)
 	if err != nil {
 		return out, err

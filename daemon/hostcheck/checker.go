@@ -58,6 +58,15 @@ func (c *Checker) Run(ctx context.Context) {
 
 // Start begins a check of hosts, which req names by their ids.
 func (c *Checker) Start(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error) {
+	return c.start(ctx, req, false)
+}
+
+// Try returns what Start would return, and starts nothing.
+func (c *Checker) Try(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error) {
+	return c.start(ctx, req, true)
+}
+
+func (c *Checker) start(ctx context.Context, req api.HostCheckRequest, dryRun bool) ([]api.HostCheck, error) {
 	v := c.State.View()
 	r := &run{Checker: c, id: strings.ToLower(rand.Text()[:12]), req: req, began: time.Now().UTC(), step: "asking the hosts", results: map[string]*api.HostCheck{}}
 	var started []api.HostCheck
@@ -80,6 +89,8 @@ func (c *Checker) Start(ctx context.Context, req api.HostCheckRequest) ([]api.Ho
 	case c.running != nil:
 		p := &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "another check is running: " + c.running.step}
 		return nil, p.Advise(wording.Run("wait for it, or stop it", "host check --cancel"))
+	case dryRun:
+		return started, nil
 	}
 	term := c.term
 	ctx, r.stop = context.WithCancel(term)
@@ -105,6 +116,13 @@ func (c *Checker) Stop(id string) (running bool) {
 		c.running.stop()
 	}
 	return running
+}
+
+// IsRunning reports whether the check with this id is running.
+func (c *Checker) IsRunning(id string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.running != nil && c.running.id == id
 }
 
 // Checks returns the running or last check of each host that has one, by name.

@@ -81,7 +81,9 @@ func (s codeRoutes) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (
 		return nil, err
 	}
 	out := api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}
-	out.Config, out.ConfigMessage = s.awaitFrontend(ctx, r.ID)
+	if !s.isOnCopy() {
+		out.Config, out.ConfigMessage = s.awaitFrontend(ctx, r.ID)
+	}
 	v := s.cfg.State.View()
 	if shown := s.presenter(v).Reservation(*r); shown.Frontend != nil {
 		out.Address, out.HostKey = shown.Frontend.Address, shown.Frontend.HostKey

@@ -55,11 +55,20 @@ func (s *Server) accountUsage(ctx context.Context, in *FindIn) (*listOf[api.Acco
 	return listAt(v.Index(), all), err
 }
 
-func (s *Server) endPrograms(ctx context.Context, in *AccountIn) (*struct{}, error) {
+type endProgramsIn struct {
+	AccountIn
+	DryRun bool `query:"dryRun" doc:"give the refusal that the request would get, and end nothing"`
+}
+
+func (s *Server) endPrograms(ctx context.Context, in *endProgramsIn) (*struct{}, error) {
 	r, user, err := s.accountOf(callerOf(ctx), in.FindIn, in.Account)
-	if err == nil {
-		_, err = s.askSlices(ctx, &r, user.Name)
+	if err != nil {
+		return nil, err
 	}
+	if in.DryRun {
+		return nil, s.checkFrontend(&r)
+	}
+	_, err = s.askSlices(ctx, &r, user.Name)
 	return nil, err
 }
 

@@ -12,7 +12,10 @@ import (
 type Checker interface {
 	// Start takes hosts by their ids.
 	Start(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error)
+	// Try returns what Start would return, and starts nothing.
+	Try(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error)
 	Stop(id string) (running bool)
+	IsRunning(id string) bool
 	Checks() []api.HostCheck
 	// NetworkFaults returns what the probes of clusters' networks have found.
 	NetworkFaults() []api.Finding

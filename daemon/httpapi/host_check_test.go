@@ -17,6 +17,11 @@ func (idleChecker) Start(_ context.Context, req api.HostCheckRequest) (out []api
 	}
 	return out, nil
 }
+
+func (c idleChecker) Try(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error) {
+	return c.Start(ctx, req)
+}
+func (idleChecker) IsRunning(id string) bool     { return id == "k" }
 func (idleChecker) Stop(id string) bool          { return id == "k" }
 func (idleChecker) Checks() []api.HostCheck      { return nil }
 func (idleChecker) NetworkFaults() []api.Finding { return nil }

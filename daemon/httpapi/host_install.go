@@ -34,6 +34,8 @@ const (
 // Installer has machines install themselves from this host.
 type Installer interface {
 	Order(o InstallOrder) (api.Install, error)
+	// Try returns the refusal that an order would get.
+	Try(req api.InstallRequest) error
 	List() []api.Install
 	Erase(mac string, req api.EraseRequest) (api.Install, error)
 	Cancel(mac string) error
@@ -46,12 +48,14 @@ type InstallOrder struct {
 	Hosts []string `json:"hosts"` // URLs of APIs
 }
 
-// installCall asks a host for one thing: an order, an erasure, a cancellation, or with none of them a list.
+// installCall asks a host for one thing: an order, the dry run of one, an erasure, a cancellation, or with
+// none of them a list. A host of release 0.6 does not know Try, and answers it with the list.
 type installCall struct {
-	Order  *InstallOrder     `json:"order,omitempty"`
-	MAC    string            `json:"mac,omitempty"`
-	Erase  *api.EraseRequest `json:"erase,omitempty"`
-	Cancel bool              `json:"cancel,omitempty"`
+	Order  *InstallOrder       `json:"order,omitempty"`
+	Try    *api.InstallRequest `json:"try,omitempty"`
+	MAC    string              `json:"mac,omitempty"`
+	Erase  *api.EraseRequest   `json:"erase,omitempty"`
+	Cancel bool                `json:"cancel,omitempty"`
 }
 
 func (s installRoutes) registerInstalls() {
@@ -100,7 +104,12 @@ func (s installRoutes) installs(ctx context.Context, v *fsm.View) []api.Install 
 	return all
 }
 
-func (s installRoutes) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallRequest) (*oneOf[api.Install], error) {
+type orderIn struct {
+	BodyIn
+	DryRun bool `query:"dryRun" doc:"give the refusal that the request would get, and order nothing"`
+}
+
+func (s installRoutes) orderInstall(ctx context.Context, in *orderIn, req api.InstallRequest) (*oneOf[api.Install], error) {
 	req = req.Defaults()
 	if wrong := req.Validate(); len(wrong) > 0 {
 		return nil, api.Invalid("", wrong)
@@ -112,6 +121,11 @@ func (s installRoutes) orderInstall(ctx context.Context, _ *BodyIn, req api.Inst
 	}
 	if h, ok := v.HostByName(req.Name); ok && h.Status != model.HostForgotten {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "there is a host "+req.Name, "give the new one another name, or remove the old one: vcnctl host forget "+req.Name)
+	}
+	if in.DryRun {
+		_, err := s.askInstaller(ctx, from, installCall{Try: &req})
+		req.From = from.Name
+		return answerOf(s, api.Install{InstallRequest: req, State: api.InstallOrdered}, err)
 	}
 	o := InstallOrder{InstallRequest: req}
 	for _, h := range s.presenter(v).Hosts(s.cfg.Cluster.Members()) {
@@ -189,12 +203,13 @@ func (s installRoutes) eraseForInstall(ctx context.Context, in *eraseIn, req api
 }
 
 type installRefIn struct {
-	MAC string `path:"mac" maxLength:"40" doc:"hardware address of the machine's card"`
+	MAC    string `path:"mac" maxLength:"40" doc:"hardware address of the machine's card"`
+	DryRun bool   `query:"dryRun" doc:"give the refusal that the request would get, and cancel nothing"`
 }
 
 func (s installRoutes) cancelInstall(ctx context.Context, in *installRefIn) (*struct{}, error) {
 	i, h, err := s.findInstall(ctx, in.MAC)
-	if err != nil {
+	if err != nil || in.DryRun {
 		return nil, err
 	}
 	s.endInstallTokens(ctx, i.MAC)
@@ -250,6 +265,8 @@ func (s *Server) install(call installCall) ([]api.Install, error) {
 	switch {
 	case call.Order != nil:
 		one, err = s.cfg.Installer.Order(*call.Order)
+	case call.Try != nil:
+		return nil, s.cfg.Installer.Try(*call.Try)
 	case call.Erase != nil:
 		one, err = s.cfg.Installer.Erase(call.MAC, *call.Erase)
 	case call.Cancel:

@@ -22,6 +22,8 @@ func (i installer) Order(o httpapi.InstallOrder) (api.Install, error) {
 	return *in, nil
 }
 
+func (installer) Try(api.InstallRequest) error { return nil }
+
 func (i installer) List() []api.Install {
 	out := []api.Install{}
 	for _, in := range i.h.installs {

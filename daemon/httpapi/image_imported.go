@@ -37,10 +37,17 @@ type ImageStore interface {
 	Remove(ctx context.Context, digest string) error
 }
 
-type importedIn struct {
+// ImportedIn names an imported image.
+type ImportedIn struct {
 	Name    string `path:"name" maxLength:"100" doc:"what specifications call the image"`
 	Project string `query:"project" maxLength:"100" doc:"whose image it is; default: the caller's project. Without one it is for all"`
 	All     bool   `query:"all" doc:"the image is for all projects; only for operators"`
+}
+
+type importIn struct {
+	ImportedIn
+	DryRun    bool  `query:"dryRun" doc:"check the rights, the name, the owner's space and the size of the file, but not its content. It needs no body, and changes nothing"`
+	SizeBytes int64 `query:"sizeBytes" minimum:"0" doc:"size of the file, for a dry run without a body"`
 }
 
 // importQuestion is what a host asks the leader.
@@ -66,17 +73,22 @@ func (s imageRoutes) registerImported() {
 			"The answer comes when the host has converted it. 409: the name is taken, or the owner has no room left.", api.ImportFileMax, api.ImportDiskMax),
 		http.StatusCreated, caller.ManageRolls, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage))
 	put.Responses["201"] = jsonAnswer(s, "Created", reflect.TypeFor[api.Image]())
+	put.Responses["204"] = &huma.Response{Description: "With dryRun=true: the host would take the file"}
 	put.Metadata[metaHere] = true
-	add(s, put, func(_ context.Context, in *importedIn) (*huma.StreamResponse, error) {
+	add(s, put, func(_ context.Context, in *importIn) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(c huma.Context) {
 			r, w := humago.Unwrap(c)
 			if refusesOrigin(w, r) {
 				return
 			}
-			image, err := s.importImage(w, r, api.ImageImport(*in))
+			image, err := s.importImage(w, r, in)
 			if err != nil {
 				_ = s.failure(put.OperationID, err) // for the log
 				writeProblem(w, err)
+				return
+			}
+			if in.DryRun {
+				w.WriteHeader(http.StatusNoContent)
 				return
 			}
 			w.Header().Set("Content-Type", "application/json")
@@ -90,7 +102,7 @@ func (s imageRoutes) registerImported() {
 
 	add(s, repeats(never, operation("removeImage", http.MethodDelete, one, "Remove an imported image",
 		"409: a reservation that is not over has it.", http.StatusNoContent, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),
-		func(ctx context.Context, in *importedIn) (*struct{}, error) {
+		func(ctx context.Context, in *ImportedIn) (*struct{}, error) {
 			project, err := imageOwner(callerOf(ctx), api.ImageImport(*in))
 			if err != nil {
 				return nil, err
@@ -112,12 +124,13 @@ func imageOwner(who caller.Caller, in api.ImageImport) (string, error) {
 	return cmp.Or(in.Project, who.Project), checkOwner(who, in.Project)
 }
 
-// importImage takes the body of a request into this host's store, and has the leader record it.
-func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.ImageImport) (api.Image, error) {
+// importImage takes the body of a request into this host's store, and has the leader record it. A dry run
+// ends before the body is read.
+func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in *importIn) (api.Image, error) {
 	ctx, end := s.untilStop(r)
 	defer end(nil)
 	ask := func(ctx context.Context, taken *fsm.ImageImport) (importGrant, error) {
-		detail, err := json.Marshal(importQuestion{in, r.Header.Get(api.HeaderProject), taken})
+		detail, err := json.Marshal(importQuestion{api.ImageImport(in.ImportedIn), r.Header.Get(api.HeaderProject), taken})
 		if err != nil {
 			return importGrant{}, err
 		}
@@ -130,12 +143,15 @@ func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.
 		return api.Image{}, err
 	case s.cfg.Images == nil:
 		return api.Image{}, newProblem(http.StatusConflict, api.CodeConflict, "this host keeps no images", "ask another host")
-	case r.ContentLength > int64(api.ImportFileMax):
+	case max(r.ContentLength, in.SizeBytes) > int64(api.ImportFileMax):
 		return api.Image{}, newProblem(http.StatusRequestEntityTooLarge, api.CodeTooLarge, "the file is larger than "+api.ImportFileMax.String(), "compress it: qemu-img convert -c -O qcow2 FILE NEW")
 	case !s.importers.enter(grant.Project):
 		return api.Image{}, newProblem(http.StatusConflict, api.CodeConflict, "this host is busy with other imports", "try again when they are done, or ask another host")
 	}
 	defer s.importers.leave(grant.Project)
+	if in.DryRun {
+		return api.Image{}, nil
+	}
 	im, err := s.cfg.Images.Take(ctx, patientReader{w, r}, grant.RoomBytes)
 	if err != nil {
 		return api.Image{}, err

@@ -25,8 +25,9 @@ type Copier[C any] interface {
 
 var (
 	// triedOnCopy are the operations whose dry run is their own handler on a copy of the state. An operation belongs
-	// here if all that it changes are commands of the log. Operations whose dry run answers with a plan declare
-	// dryRun in their input instead. huma refuses the parameter for all others.
+	// here if it changes only the log, or acts through a part of the Config for which onCopy has a stand-in.
+	// Operations that answer with a plan, or that ask another host, declare dryRun in their input instead. huma
+	// refuses the parameter for all others.
 	triedOnCopy = slices.Concat(makeSecrets, []string{
 		"release", "parkReservation", "keepReservation", "movePatch", "cancelSeries", "releaseOffer", "powerNodes", "reinstallNodes",
 		"openCourse", "openWorkspace", "setCourseAccess", "setWorkspaceKeys", "revokeCode", "revokeLink",
@@ -37,7 +38,7 @@ var (
 		"setMember", "removeMember", "revokeInvitation", "admitPerson", "setProfile", "joinProject", "leaveProject", "logOut", "revokeToken",
 		"cordonHost", "uncordonHost", "barPeer", "allowPeer", "drainHost", "endDrain", "endMaintenance", "cancelReboots", "endShutdown",
 		"addToPools", "removeFromPools", "retireFromPools", "setPoolGateway", "setPolicy", "setPrices", "removePrices", "rotateCA", "retireCA",
-		"addRoll", "removeRoll", "wantImages", "removeImage",
+		"addRoll", "removeRoll", "wantImages", "removeImage", "setKey", "setSnapshotKey", "checkHosts", "stopHostCheck",
 	})
 	// makeSecrets are the operations that answer with a new secret. That of a dry run would not work, so it is not sent.
 	makeSecrets = []string{"createToken", "createFeed", "invite", "createCodes", "makeLinks"}
@@ -78,6 +79,10 @@ func (s *Server) onCopy(operation string) http.Handler {
 	cfg := Config{
 		State: state, Cluster: isolatedCluster{from.Cluster}, HostID: from.HostID, HostName: from.HostName, Version: from.Version,
 		Catalogue: from.Catalogue, LacksConda: from.LacksConda, Zone: from.Zone, Login: from.Login, Log: from.Log,
+		Snapshots: Snapshots{Wake: func() {}},
+	}
+	if from.Checker != nil {
+		cfg.Checker = triedChecker{from.Checker}
 	}
 	trial := &Server{cfg: cfg, source: control, sessions: control, only: operation, local: http.NewServeMux(), limits: s.limits, gates: s.gates, life: s.life}
 	trial.api = humago.New(trial.local, apiConfig())
@@ -85,6 +90,18 @@ func (s *Server) onCopy(operation string) http.Handler {
 	trial.registerOperations(control)
 	return trial.local
 }
+
+// isOnCopy reports whether the server answers a dry run. No host acts on its state.
+func (s *Server) isOnCopy() bool { return s.only != "" }
+
+// triedChecker answers as its Checker would, but starts and stops no check.
+type triedChecker struct{ Checker }
+
+func (c triedChecker) Start(ctx context.Context, req api.HostCheckRequest) ([]api.HostCheck, error) {
+	return c.Try(ctx, req)
+}
+
+func (c triedChecker) Stop(id string) bool { return c.IsRunning(id) }
 
 // isolatedCluster knows the other hosts, and cannot connect to them.
 type isolatedCluster struct{ Cluster }

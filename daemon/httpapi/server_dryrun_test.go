@@ -16,19 +16,17 @@ import (
 var withoutDryRun = map[string]string{
 	"/v1/login/":                        "a login",
 	"/v1/me/devices/":                   "a login",
-	"/v1/key":                           "it waits for the frontend",
 	"/v1/join":                          "a host's login",
 	"/v1/offers POST":                   "a question",
 	"/v1/roll-checks":                   "a question",
 	"/v1/reservations/{id}/updates/ask": "a question",
-	"/v1/reservations/{id}/accounts/":   "the frontend acts",
-	"/v1/hosts/{id}/restart":            "a host acts",
-	"/v1/installs":                      "a host acts",
-	"/v1/host-checks":                   "the hosts act",
-	"/v1/images/imported/{name} PUT":    "a host stores the file",
-	"/v1/snapshot/key":                  "the hosts seal their snapshots",
-	"/v1/doctor/fix":                    "GET /v1/doctor shows what it would do",
-	"/v1/reservations POST ?offer=":     "the offer is the plan",
+	"/v1/reservations/{id}/accounts/{account}/apps":  "the frontend acts",
+	"/v1/reservations/{id}/accounts/{account}/files": "the frontend acts",
+	"/v1/reservations/{id}/accounts/{account}/jobs":  "the frontend acts",
+	"/v1/hosts/{id}/restart":                         "a host acts",
+	"/v1/installs/{mac}/erase":                       "it answers the question of a machine, and names the disk that the machine has shown",
+	"/v1/doctor/fix":                                 "GET /v1/doctor shows what it would do",
+	"/v1/reservations POST ?offer=":                  "the offer is the plan",
 }
 
 // answersWithPlan has the routes whose dry run answers with a plan, and not as the real request does.

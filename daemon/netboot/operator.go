@@ -3,6 +3,7 @@ package netboot
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -20,8 +21,8 @@ func (s *Service) Order(in Order) (api.Install, error) {
 	o := order{Install: api.Install{InstallRequest: in.InstallRequest, Ordered: now, Changed: now, Expires: now.Add(orderLife)}, Token: in.Token, Hosts: in.Hosts}
 	o.enter(api.InstallOrdered, "")
 	err := s.orders.change(func(all map[string]*order) error {
-		if len(all) >= ordersMax && all[o.MAC] == nil {
-			return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%d machines are being installed", len(all)), Next: "cancel some: vcnctl host install --list"}
+		if err := checkOrderCount(len(all), all[o.MAC] != nil); err != nil {
+			return err
 		}
 		if old := all[o.MAC]; old != nil && !old.Given { // it may be waiting for this
 			o.Key, o.Claim, o.seen, o.Disks = old.Key, old.Claim, old.seen, old.Disks
@@ -34,6 +35,23 @@ func (s *Service) Order(in Order) (api.Install, error) {
 	}
 	s.image.want(s.life, &s.work)
 	return s.show(o.shown()), nil
+}
+
+// Try returns the refusal that Order would give, and changes nothing.
+func (s *Service) Try(req api.InstallRequest) error {
+	if errs := s.cfg.Underlay.check(req); len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	all := s.orders.list()
+	return checkOrderCount(len(all), slices.ContainsFunc(all, func(i api.Install) bool { return i.MAC == req.MAC }))
+}
+
+// checkOrderCount refuses an order beyond ordersMax, unless it replaces one.
+func checkOrderCount(orders int, replaces bool) error {
+	if orders < ordersMax || replaces {
+		return nil
+	}
+	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%d machines are being installed", orders), Next: "cancel some: vcnctl host install --list"}
 }
 
 // show adds what the whole service waits for.

@@ -56,7 +56,11 @@ func TestOrderWhoseNodesWouldReachNobodyIsRefused(t *testing.T) {
 	} {
 		s := newService(t)
 		s.cfg.Underlay = c.here
-		_, err := s.Order(Order{InstallRequest: api.InstallRequest{MAC: mac, Classes: []api.Class{c.class}, Underlay: c.underlay}.Defaults()})
+		req := api.InstallRequest{MAC: mac, Classes: []api.Class{c.class}, Underlay: c.underlay}.Defaults()
+		if err := s.Try(req); (err != nil) != c.refused || len(s.List()) > 0 {
+			t.Errorf("the dry run of %+v: %v, with the orders %v", c, err, s.List())
+		}
+		_, err := s.Order(Order{InstallRequest: req})
 		if (err != nil) != c.refused {
 			t.Errorf("%+v: %v", c, err)
 		}

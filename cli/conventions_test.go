@@ -27,11 +27,6 @@ func hasSwitch(c *cobra.Command, name string) bool {
 	return f != nil && f.Value.Type() == "bool"
 }
 
-// withoutDryRun has the commands that ask first and have no dry run, and why.
-var withoutDryRun = map[string]string{
-	"doctor": "without --fix it is one",
-}
-
 // Each of these commands starts something on the hosts that a script's next line may need.
 var slowCommands = strings.Split("apply,ca retire,ca rotate,change,extend,grow,host drain,host install,host maintenance,host reboot,image build,image import,"+
 	"node reinstall,node restart,node start,node stop,park,release,reserve,resume,run,series add,series open,shrink,user add,user key,user remove,"+
@@ -48,8 +43,8 @@ func TestWaitDryRunAndYesAreWhereverTheyHaveAMeaning(t *testing.T) {
 		if y := c.Flags().ShorthandLookup("y"); asks && (y == nil || y.Name != "yes") {
 			t.Errorf("%s asks, and lacks -y; use app.Consent or app.YesFlag", name)
 		}
-		if _, excused := withoutDryRun[name]; asks && excused == hasSwitch(c, "dry-run") {
-			t.Errorf("%s asks, so it must either have --dry-run or be in withoutDryRun", name)
+		if asks && name != "doctor" && !hasSwitch(c, "dry-run") { // without --fix, the doctor is a dry run
+			t.Errorf("%s asks, and lacks --dry-run", name)
 		}
 	})
 }
@@ -118,7 +113,7 @@ func TestAWordOfAnotherToolGetsTheRightHintAndDoesNothing(t *testing.T) {
 			"reserve x --gpus 2": {"--device POOL=COUNT"}, "reserve x --nodes=4": {"--workers COUNT"}, "run -N 4 -- id": {"--workers COUNT"}, "when --time 2:00:00": {"--for LENGTH"},
 			"reserve x --mem 4G": {"--memory SIZE"}, "change mine --gpus 1": {"--add-group NAME:"}, "project change studio --gpus 4": {"--devices POOL=COUNT"},
 			"reserve --name x": {`The name is an argument: vcnctl reserve \[NAME\]`}, "reserve x --wokers 2": {"Did you mean --workers"},
-			"release mine --force": {"--yes"}, "list --json": {"--output json"}, "keep mine -y": {"leave the flag out"}, "host check h1 --dry-run": {"no dry run"},
+			"release mine --force": {"--yes"}, "list --json": {"--output json"}, "keep mine -y": {"leave the flag out"}, "job cancel mine 1 --dry-run": {"no dry run"},
 			"upgrade --no-wait": {"always waits"}, "list --all-namespaces": {"in all projects"}, "project switch studio": {"vcnctl context use"},
 			"extend mine --time 1h": {"The length is an argument"}, "host drain h1 --cancel --dry-run": {"--cancel and --dry-run exclude each other"},
 		} {

@@ -9,8 +9,8 @@ import (
 	"vcn/cli/app"
 )
 
-// singleChanges are the commands that make one change, and have no plan to show. They get --dry-run from
-// [app.App.AddDryRun].
+// singleChanges are the commands that have no plan to show, and whose first change decides whether they are refused.
+// They get --dry-run from [app.App.AddDryRun].
 var singleChanges = []string{
 	"park", "keep", "patch", "node restart", "node stop", "node start", "offer release", "series access",
 	"approval approve", "approval deny", "approval withdraw",
@@ -20,6 +20,8 @@ var singleChanges = []string{
 	"member add", "member remove", "member leave", "member invite", "person admit", "profile set",
 	"token create", "token revoke", "calendar feed", "host cordon", "host uncordon", "policy set", "price set", "price remove",
 	"pool add", "pool remove", "pool retire", "pool set", "ca rotate", "ca retire", "roll add", "roll remove", "image build", "image remove",
+	"image import", "host check", "host install", "host peer bar", "host peer allow", "host peer only", "snapshot seal",
+	"user links", "user kill", "key set", "series open",
 }
 
 // addDryRuns gives --dry-run to the singleChanges among a command and those below it.

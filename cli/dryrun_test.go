@@ -2,7 +2,12 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +17,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/hostops/hosttest"
 )
 
 func TestEachOfSingleChangesIsACommand(t *testing.T) {
@@ -24,6 +30,42 @@ func TestEachOfSingleChangesIsACommand(t *testing.T) {
 	}
 }
 
+// readingCommands change nothing at the site, and neither do those called list or show. Some write a local file.
+var readingCommands = []string{
+	"audit", "blueprint course", "ca", "ca status", "calendar", "events", "explain", "files collect", "files download", "host guests", "host pprof",
+	"image packages", "image updates", "inventory", "job output", "member invitations", "package search", "profile", "roll check", "search", "simulate",
+	"snapshot save", "ssh-config", "status", "top", "usage", "user top", "version", "volume backups", "waste", "watch", "whoami",
+}
+
+// withoutDryRun has the changing commands that have no dry run, by the reason.
+var withoutDryRun = map[string][]string{
+	"it logs in or out":                              {"login", "logout"},
+	"it changes only the local file of contexts":     {"ca update", "context add", "context remove", "context use"},
+	"it opens a connection":                          {"node console", "open", "relay", "ssh"},
+	"the frontend decides when it does the work":     {"cp", "files copy", "files hand-out", "files rename", "job cancel", "job start"},
+	"without --fix it is a dry run":                  {"doctor"},
+	"it is a question, and --hold 0s holds no offer": {"when"},
+}
+
+func TestEachChangingCommandHasADryRunOrAReason(t *testing.T) {
+	listed := slices.Concat(readingCommands, slices.Concat(slices.Collect(maps.Values(withoutDryRun))...))
+	eachCommand(func(name string, c *cobra.Command) {
+		i := slices.Index(listed, name)
+		switch {
+		case i >= 0 && hasSwitch(c, "dry-run"):
+			t.Errorf("%s has --dry-run, and is listed as a command without one", name)
+		case i >= 0:
+			listed = slices.Delete(listed, i, i+1)
+		case hasSwitch(c, "dry-run"), c.HasSubCommands(), c.Name() == "list", c.Name() == "show":
+		default:
+			t.Errorf("%s lacks --dry-run: add it to singleChanges, to readingCommands, or with a reason to withoutDryRun", name)
+		}
+	})
+	if len(listed) > 0 {
+		t.Errorf("remove %q from the lists", listed)
+	}
+}
+
 // TestDryRunsAgreeWithTheirCommands runs each line as a dry run and then for real. The lines build on each other.
 func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 	const member, operator, accepted, refused = true, false, true, false
@@ -33,6 +75,10 @@ func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 		h.prepare(t, "volume create used --size 1GiB --wait", reserveMine+" --volume used:/data --wait",
 			"reserve course --start "+day+"T09:00 --for 1h --zone UTC --repeat FREQ=WEEKLY;COUNT=2 --key KEY")
 		project := h.file(t, "physics.yaml", "name: physics\nquota: {cores: 8}\n")
+		disk, key := h.file(t, "rocky.raw", string(hosttest.RawDisk(4096))), filepath.Join(h.home, "seal.key")
+		h.prepare(t, "user add mine carol --key KEY", "user add mine dave --codes", "user add mine erin --codes",
+			"reserve class --start "+day+"T12:00 --for 1h --links --users "+h.file(t, "class.csv", linkedClass))
+		h.checks.Lead(t)
 		for _, c := range []struct {
 			byMember, accepted bool
 			line               string
@@ -61,6 +107,18 @@ func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 			{member, refused, "policy set --keep-deleted 2d"}, {operator, accepted, "policy set --keep-deleted 2d"},
 			{operator, accepted, "pool add --vlans 300-309"}, {operator, accepted, "pool remove --vlans 300-309"},
 			{member, accepted, "image build --rolls slurm"},
+			{member, refused, "image import " + disk + " --all"}, {member, accepted, "image import " + disk}, {member, refused, "image import " + disk},
+			{member, refused, "host check h1 --quick"}, {operator, refused, "host check h1 --quick --cpus 2"}, {operator, accepted, "host check h1 --quick"},
+			{member, refused, "host peer bar h2"}, {operator, refused, "host peer bar h0 h1 h2"}, {operator, accepted, "host peer bar h1 h2"},
+			{operator, refused, "host peer bar h0"}, {operator, accepted, "host peer only h1"}, {operator, accepted, "host peer allow h0 h2"},
+			{member, refused, "snapshot seal " + key}, {operator, refused, "snapshot seal " + filepath.Join(h.home, "missing", "seal.key")},
+			{operator, accepted, "snapshot seal " + key}, {operator, accepted, "snapshot seal " + key},
+			{operator, refused, "snapshot seal " + key + "2"}, {operator, accepted, "snapshot seal " + key + "2 --replace"},
+			{member, accepted, "user links class anna-muster --replace"}, {member, accepted, "user links class anna-muster ben-bauer --revoke"},
+			{member, refused, "user links class nobody --revoke"},
+			{member, accepted, "user kill mine carol"}, {member, refused, "user kill mine nobody"}, {member, refused, "user kill class anna-muster"},
+			{member, refused, "user remove mine dave nobody"}, {member, accepted, "user remove mine dave erin"},
+			{member, refused, "series open nothing"},
 			{member, accepted, "series cancel course"}, {member, accepted, "park mine"}, {member, refused, "node restart mine compute-0"},
 			{member, refused, "release mine --keep-homes-as used"}, {member, accepted, "release mine"}, {member, refused, "park mine"},
 		} {
@@ -70,8 +128,14 @@ func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 				}
 				return h.vcnctl(t.Context(), argsOf(line)...)
 			}
-			before := len(h.asked())
+			before, files := len(h.asked()), h.homeFiles(t)
 			tried, stdout, triedErr := run(c.line + " --dry-run")
+			if after := h.homeFiles(t); !slices.Equal(after, files) {
+				t.Errorf("%s --dry-run has changed the files %q to %q", c.line, files, after)
+			}
+			if slices.ContainsFunc(h.checks.Checks(), func(c api.HostCheck) bool { return c.State == api.CheckRunning }) {
+				t.Errorf("%s --dry-run has started a check", c.line)
+			}
 			for _, request := range h.asked()[before:] {
 				if !strings.HasPrefix(request, "GET ") && !strings.Contains(request, "dryRun=true") && !strings.Contains(request, "/updates/ask") {
 					t.Errorf("%s --dry-run has sent %s", c.line, request)
@@ -84,6 +148,39 @@ func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 			time.Sleep(time.Minute) // the hosts carry it out
 		}
 	})
+}
+
+// homeFiles returns the names in the home directory of the commands.
+func (h *realHost) homeFiles(t *testing.T) []string {
+	names, err := fs.Glob(os.DirFS(h.home), "*")
+	noError(t, err)
+	return names
+}
+
+func TestDryRunOfAnImportSendsOnlyTheSize(t *testing.T) {
+	h := newRealHost(t)
+	disk := h.file(t, "rocky.raw", "")
+	noError(t, os.Truncate(disk, int64(api.ImportFileMax)))
+	h.says(t, "image import --all --dry-run "+disk, app.ExitOK, "does not send the file", "would accept it")
+	if last := h.asked()[len(h.asked())-1]; !strings.HasSuffix(last, fmt.Sprint("sizeBytes=", int64(api.ImportFileMax))) {
+		t.Errorf("the dry run has sent %.200s", last)
+	}
+	noError(t, os.Truncate(disk, int64(api.ImportFileMax)+1))
+	if code, _, stderr := h.vcnctl(t.Context(), "image", "import", "--all", "--dry-run", disk); code == app.ExitOK || !strings.Contains(stderr, "larger than") {
+		t.Errorf("a file that is too large: exit code %d: %s", code, stderr)
+	}
+}
+
+func TestATokenSaysThatItCreatesItsProject(t *testing.T) {
+	h := newRealHost(t)
+	const create = "token create --kind project --project "
+	h.says(t, create+"physics", app.ExitOK, `created the new project "physics", because no project had this name\.$`)
+	h.says(t, create+"phisics --dry-run", app.ExitOK, `would create the new project "phisics".*Did you mean "physics"\?`)
+	h.says(t, create+"phisics", app.ExitOK, `created the new project "phisics".*Did you mean "physics"\?`, "vcnctl project remove phisics$")
+	h.says(t, "project remove phisics", app.ExitOK)
+	if code, _, stderr := h.vcnctl(t.Context(), argsOf(create+"physics")...); code != app.ExitOK || strings.Contains(stderr, "new project") {
+		t.Errorf("a token for a project that exists: exit code %d: %s", code, stderr)
+	}
 }
 
 func TestDryRunsAtALeaderThatCannotTryThem(t *testing.T) {

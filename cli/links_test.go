@@ -99,6 +99,8 @@ func TestCourseIsOpenedAndGetsADate(t *testing.T) {
 		h.says(t, "series access course --weekly 1m --after 1y", app.ExitUsage, "weekly.*15m", "after.*1y")
 		h.says(t, "series access course --weekly 20hours", 0, "Each week.*20h", "After the last date.*(4w|28d)")
 		h.says(t, "series access course --after 2w -o json", 0, `"weeklySeconds": 72000`)
+		h.says(t, "series open course --dry-run", 0, "The hosts would accept it")
+		h.says(t, "show course-open", app.ExitNotFound)
 		h.says(t, "series open course", 0, "course-open")
 		h.says(t, "series add course", app.ExitUsage, "--start")
 		h.says(t, "series add course --start 2026-12-16T09:00 --dry-run", 0, "The date fits. Nothing was booked.")

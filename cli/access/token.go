@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/spelling"
 )
 
 func TokenCommand(a *app.App) *cobra.Command {
@@ -33,6 +35,8 @@ A project's token has a role. A viewer looks, a member also books and changes, a
 manager also adds members and makes tokens. With the role metrics a token reads only
 /metrics: a project's token those of its nodes, an operator's those of the whole site.
 An operator's token with the role helpdesk reads the site's state and enlarges homes.
+
+If the project does not exist, an operator's first token for it creates it, and says so.
 
 A token that a person makes ends when that person is no manager of the project any more.
 
@@ -60,7 +64,7 @@ life. The old token works until it expires or is revoked.`,
 				}
 				return app.Usage("invalid token", "Try: vcnctl token create --help", errs...)
 			}
-			ask := func(c *client.Client) (api.Token, error) { return c.CreateToken(ctx, req) }
+			ask := func(c *client.Client) (api.Token, error) { return createToken(ctx, a, c, req) }
 			return app.Show(ctx, a, "the token", ask, func(t api.Token) {
 				a.Note("token %s (%s), until %s; its text is shown this once:", t.ID, t.Kind, a.ClockTime(t.Expires))
 				fmt.Fprintln(a.Stdout, t.Secret)
@@ -76,6 +80,46 @@ life. The old token works until it expires or is revoked.`,
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"operator", "project", "join"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics", "helpdesk"}, cobra.ShellCompDirectiveNoFileComp))
 	return c
+}
+
+// createToken makes a token. If the token creates its project, createToken says so, because the name may be mistyped.
+func createToken(ctx context.Context, a *app.App, c *client.Client, req api.TokenRequest) (api.Token, error) {
+	isNew := false
+	if req.Kind == api.TokenProject && req.Project != "" {
+		_, err := c.Project(ctx, req.Project)
+		if app.IsUnavailable(err) {
+			return api.Token{}, err
+		}
+		isNew = app.IsNotFound(err)
+	}
+	t, err := c.CreateToken(ctx, req)
+	switch {
+	case !isNew:
+	case err == nil:
+		a.Note("created the new project %q, because no project had this name.%s", req.Project, similarProject(ctx, c, req.Project))
+		a.Note("if that was a mistake, remove the project and its token: vcnctl project remove %s", req.Project)
+	case errors.Is(err, client.ErrWouldChange):
+		a.Note("this would create the new project %q, because no project has this name.%s", req.Project, similarProject(ctx, c, req.Project))
+	}
+	return t, err
+}
+
+// similarProject returns a question that suggests another project with a similar name, or "".
+func similarProject(ctx context.Context, c *client.Client, name string) string {
+	projects, _ := c.ListProjects(ctx) // the note is useful without a suggestion
+	tokens, _ := c.ListTokens(ctx)     // a project that has only tokens is not listed
+	var names []string
+	for _, p := range projects {
+		names = append(names, p.Name)
+	}
+	for _, t := range tokens {
+		names = append(names, t.Project)
+	}
+	near := spelling.Nearest(name, slices.DeleteFunc(names, func(other string) bool { return other == name }))
+	if near == "" {
+		return ""
+	}
+	return fmt.Sprintf(" Did you mean %q?", near)
 }
 
 // replacedToken returns the token that --replaces names.

@@ -59,7 +59,8 @@ type dryRunResult struct {
 var DryRunFlags = FlagGroup{Title: "Trying it first", Flags: []string{"dry-run"}}
 
 // AddDryRun gives a command the flag --dry-run. With it the command runs as usual, but the leader only tries its change,
-// and the command ends there. So the command must make one change, and must write no file before it.
+// and the command ends there. So later changes must not be refused for reasons of their own, and no file may be
+// written before the first. [client.Each] tries several changes.
 func (a *App) AddDryRun(c *cobra.Command) {
 	dryRun, run := c.Flags().Bool("dry-run", false, "check that the hosts would accept it, and change nothing"), c.RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {

@@ -354,27 +354,7 @@ the code ends.`,
 	c.Flags().BoolVar(&f.members.all, "all-members", false, "end the rule that all members of the project have an account; only the NAMEs lose theirs")
 	f.register(c.Flags())
 	app.YesFlag(c.Flags(), &f.yes, "do not ask")
-	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		names := strings.Join(args[1:], ", ")
-		if names != "" && !f.yes && !f.dryRun && a.HasTerminal() {
-			question := fmt.Sprintf("Remove %s from %s? Open sessions and jobs end now; homes stay.", names, args[0])
-			if err := a.Confirm(ctx, question, "nobody was removed"); err != nil {
-				return err
-			}
-		}
-		leave := args[1:]
-		if names != "" && !f.series && !f.dryRun {
-			var err error
-			if leave, err = endCodes(ctx, a, args[0], leave); err != nil || len(leave) == 0 && !f.members.all {
-				return err
-			}
-		}
-		ch := api.Change{RemoveUsers: leave}
-		if f.members.all {
-			ch.AllMembers = new(false)
-		}
-		return changeUsers(ctx, a, f, args[0], func([]api.User) (api.Change, error) { return ch, nil })
-	})
+	c.RunE = a.Run(func(ctx context.Context, args []string) error { return removeUsers(ctx, a, f, args[0], args[1:]) })
 	return c
 }
 

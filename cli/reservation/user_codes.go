@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -150,28 +149,6 @@ func showCodes(a *app.App) {
 			fmt.Fprintf(a.Stdout, "\n%s, until %s\n  %s\n", who, a.ClockTime(*p.Expires), p.Command)
 		}
 	}
-}
-
-// endCodes ends the codes of those names that have no account yet, and returns the other names.
-func endCodes(ctx context.Context, a *app.App, ref string, names []string) ([]string, error) {
-	return app.Ask(ctx, a, "the codes", func(c *client.Client) ([]string, error) {
-		codes, err := c.Codes(ctx, ref)
-		if err != nil {
-			return names, nil // the change says what is wrong with ref
-		}
-		var rest []string
-		for _, name := range names {
-			if !slices.ContainsFunc(codes, func(k api.KeyCode) bool { return k.Account == name }) {
-				rest = append(rest, name)
-				continue
-			}
-			if err := c.RevokeCode(ctx, ref, name); err != nil {
-				return nil, err
-			}
-			a.Note("%s had set no key yet, and the code for it has ended", name)
-		}
-		return rest, nil
-	})
 }
 
 // showWaiting says who has a code and no account yet.

@@ -126,10 +126,8 @@ func (f linkFlags) ask(ctx context.Context, c *client.Client, course string, acc
 	case !f.revoke:
 		return links, nil
 	}
-	for _, name := range accounts {
-		if err := c.RevokeLink(ctx, course, name); err != nil {
-			return links, err
-		}
+	if err := client.Each(accounts, func(name string) error { return c.RevokeLink(ctx, course, name) }); err != nil {
+		return links, err
 	}
 	return c.Links(ctx, course)
 }

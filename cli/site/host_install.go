@@ -65,7 +65,7 @@ The command shows what happens until the machine is a host. Ctrl-C leaves the or
 	c.MarkFlagsMutuallyExclusive("list", "cancel", "no-wait")
 	app.GroupFlags(c, app.CommonFlags("name", "classes", "disk", "erase", "key", "list", "cancel"),
 		app.FlagGroup{Title: "Network", Flags: []string{"address", "gateway", "public", "underlay"}},
-		app.FlagGroup{Title: "The installation", Flags: []string{"kernel", "from", "wait", "no-wait"}})
+		app.FlagGroup{Title: "The installation", Flags: []string{"kernel", "from", "wait", "no-wait"}}, app.DryRunFlags)
 	return c
 }
 

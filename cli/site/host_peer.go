@@ -24,7 +24,7 @@ func peerCommand(a *app.App) *cobra.Command {
 		app.Examples("Which hosts are barred, and why", "vcnctl host peer list", "A fixed set of peers", "vcnctl host peer only h1 h2 h3"),
 		app.ListOf(a, "List which hosts may be Raft peers", "Lists the hosts with their roles in the Raft group, and says which are barred and why.", "vcnctl host peer list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) }, peerHeader, peerRow),
-		peerChange(a, barHosts, &cobra.Command{
+		peerChange(a, barNamedHosts, &cobra.Command{
 			Use: "bar HOST...", Short: "Keep hosts out of the Raft group",
 			Long: `Keeps hosts out of the Raft group. Their nodes and disks go on. A peer is replaced by a
 host that is allowed. A voter stays until the others have a majority without it, and the
@@ -104,24 +104,47 @@ func namedHosts(ctx context.Context, c *client.Client, refs []string) (named []a
 // barHosts begins with the hosts outside the group, so that none of them replaces a peer and gets the state.
 func barHosts(ctx context.Context, c *client.Client, hosts []api.Host, req api.PeerRequest) error {
 	slices.SortStableFunc(hosts, func(a, b api.Host) int { return cmp.Compare(raftRank(a), raftRank(b)) })
-	for _, h := range hosts {
-		if _, err := c.BarPeer(ctx, h.ID, req); err != nil {
-			return err
-		}
+	return client.Each(hosts, func(h api.Host) error {
+		_, err := c.BarPeer(ctx, h.ID, req)
+		return err
+	})
+}
+
+// barNamedHosts bars all of the hosts, or none if no peer would be left. The leader checks each bar by itself, so it
+// would refuse only the last one.
+func barNamedHosts(ctx context.Context, c *client.Client, named []api.Host, req api.PeerRequest) error {
+	all, err := c.ListHosts(ctx)
+	if err != nil {
+		return err
 	}
-	return nil
+	possible := slices.DeleteFunc(all, func(h api.Host) bool { return !isAlive(h) || h.PeerBar != nil })
+	remains := slices.ContainsFunc(possible, func(h api.Host) bool { return !hasHost(named, h) })
+	if len(possible) > 1 && !remains {
+		return app.Conflict("no living host would be left that may be a Raft peer, and the site needs a voter",
+			"Nothing was changed. Leave one of these hosts out, or allow another one first: vcnctl host peer allow HOST")
+	}
+	return barHosts(ctx, c, named, req)
+}
+
+func isAlive(h api.Host) bool { return h.Status == "alive" }
+
+func hasHost(hosts []api.Host, h api.Host) bool {
+	return slices.ContainsFunc(hosts, func(other api.Host) bool { return other.ID == h.ID })
 }
 
 func allowHosts(ctx context.Context, c *client.Client, hosts []api.Host, req api.PeerRequest) error {
-	for _, h := range hosts {
-		if _, err := c.AllowPeer(ctx, h.ID, req); err != nil {
-			return err
-		}
-	}
-	return nil
+	return client.Each(hosts, func(h api.Host) error {
+		_, err := c.AllowPeer(ctx, h.ID, req)
+		return err
+	})
 }
 
+// allowOnlyHosts allows the named hosts, and bars all others. A dry run ends after the first step: once a living
+// host is allowed, the leader refuses no bar.
 func allowOnlyHosts(ctx context.Context, c *client.Client, named []api.Host, req api.PeerRequest) error {
+	if !slices.ContainsFunc(named, isAlive) {
+		return app.Conflict("none of these hosts is alive, and the site needs a voter", "Nothing was changed. Name at least one living host: vcnctl host peer list")
+	}
 	if err := allowHosts(ctx, c, named, req); err != nil {
 		return err
 	}
@@ -140,9 +163,7 @@ func allowOnlyHosts(ctx context.Context, c *client.Client, named []api.Host, req
 	if err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(all, func(h api.Host) bool {
-		return h.PeerBar != nil || slices.ContainsFunc(named, func(n api.Host) bool { return n.ID == h.ID })
-	})
+	others := slices.DeleteFunc(all, func(h api.Host) bool { return h.PeerBar != nil || hasHost(named, h) })
 	return barHosts(ctx, c, others, req)
 }
 
@@ -151,7 +172,7 @@ func notePeers(a *app.App, hosts []api.Host) {
 	allowed := 0
 	for _, h := range hosts {
 		switch {
-		case h.PeerBar == nil && h.Status == "alive":
+		case h.PeerBar == nil && isAlive(h):
 			allowed++
 		case h.PeerBar != nil && h.Raft != "follower":
 			a.Note("%s leaves the Raft group as soon as the others have a majority without it", app.Printable(h.Name))

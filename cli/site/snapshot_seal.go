@@ -54,6 +54,9 @@ func sealSnapshots(ctx context.Context, a *app.App, path string, o sealOptions) 
 	}
 	_, err := os.Lstat(path)
 	made := errors.Is(err, fs.ErrNotExist)
+	if made && client.IsDryRun(ctx) {
+		return tryNewKey(ctx, a, path, o)
+	}
 	if made {
 		if err := writeSnapshotKey(path); err != nil {
 			return err
@@ -88,6 +91,25 @@ func sealSnapshots(ctx context.Context, a *app.App, path string, o sealOptions) 
 		}
 		a.Note("no snapshot can be restored without this file: keep it in two places, apart from the snapshots")
 	})
+}
+
+// tryNewKey is the dry run for a KEYFILE that does not exist yet. Its key stays in memory.
+func tryNewKey(ctx context.Context, a *app.App, path string, o sealOptions) error {
+	probe, err := os.CreateTemp(filepath.Dir(path), ".vcnctl-")
+	if err == nil {
+		err = errors.Join(probe.Close(), os.Remove(probe.Name()))
+	}
+	if err != nil {
+		return fmt.Errorf("cannot create %s: %w", path, err)
+	}
+	key, err := snapshot.NewKey()
+	if err != nil {
+		return err
+	}
+	_, err = app.Ask(ctx, a, "the seal", func(c *client.Client) (api.SnapshotKey, error) {
+		return c.SetSnapshotKey(ctx, api.SnapshotKey{PublicKey: key.Public(), Replace: o.replace})
+	})
+	return err
 }
 
 // addSiteCA writes the site's CAs into the key file. Only then does it tell the hosts, so that the doctor does not

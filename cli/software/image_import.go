@@ -3,6 +3,7 @@ package software
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -90,6 +91,9 @@ func imageImport(ctx context.Context, a *app.App, path string, req api.ImageImpo
 	image, err := c.ImportImage(ctx, req, content, info.Size())
 	stop()
 	<-told
+	if errors.Is(err, client.ErrWouldChange) {
+		a.Note("a dry run does not send the file, so the hosts may still refuse its content")
+	}
 	if err != nil {
 		return err
 	}

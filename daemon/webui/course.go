@@ -166,10 +166,13 @@ type courseQuestion struct {
 	Command string
 	Problem *api.Problem
 	Refused bool // the action would be refused, so the page does not ask
+
+	onlyThis func(context.Context) error // the action for one date, if the visitor may choose it instead of all that follow
 }
 
 // askOrDo shows a question, or the refusal that its action would get. When its form is sent, it acts and leads back,
 // where done says so. act must make its calls with the context that it gets, because that may be a dry run.
+// The dry run comes before the form is sent, so act must then make the choices with which the form begins.
 func (s *Server) askOrDo(w http.ResponseWriter, r *http.Request, v *visit, q courseQuestion, done string, act func(context.Context) error) error {
 	if r.Method == http.MethodPost {
 		err := act(r.Context())
@@ -178,9 +181,9 @@ func (s *Server) askOrDo(w http.ResponseWriter, r *http.Request, v *visit, q cou
 			return nil
 		}
 		q.Problem, q.Which.Following = problemOf(err), r.PostFormValue(datesField) == datesFollowing
-	} else if q.Begun == nil && !q.Which.Following { // otherwise the visitor's choices decide what is changed
-		q.Problem = refusalOf(r.Context(), act)
-		q.Refused = q.Problem != nil
+	} else if q.Problem = refusalOf(r.Context(), act); q.Problem != nil {
+		q.Refused = q.onlyThis == nil || refusalOf(r.Context(), q.onlyThis) != nil
+		q.Which.Following = false // if the page still asks, it offers the answer that is accepted
 	}
 	return s.showCourseForm(w, v, "course-sure", q.Title, q.Problem, q)
 }

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 )
 
@@ -145,15 +147,19 @@ func (s *Server) cancelCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 	}
 	q := cancelQuestion(c, ahead, begun, homes, v)
 	q.Follows = append(q.Follows, lastWord(keep))
+	endsBegun := r.PostFormValue("begun") == "end"
+	if r.Method != http.MethodPost { // the form begins with "keep", if it has that choice
+		endsBegun = len(ahead) == 0
+	}
 	return s.askOrDo(w, r, v, q, "cancelled", func(ctx context.Context) error {
-		if r.PostFormValue("begun") != "end" {
+		if !endsBegun {
 			if len(ahead) == 0 {
 				return api.Invalid("It has begun meanwhile. Read again what happens.", nil)
 			}
 			begun = nil
 		}
 		if c.Several() && !c.Chosen {
-			if _, err := v.CancelSeries(ctx, c.ID); err != nil {
+			if _, err := v.CancelSeries(ctx, c.ID); err != nil && !errors.Is(err, client.ErrWouldChange) {
 				return err
 			}
 			ahead = nil

@@ -71,9 +71,14 @@ func (s *Server) removeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 		q.Follows = append(q.Follows, "The personal link stops working when no date has the account any more.")
 	}
 	q.Follows = append(q.Follows, "Removing deletes no files. As long as the home is kept, this person gets it back when you add them again.")
-	return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error {
-		return c.changePeople(r.WithContext(ctx), v, api.Change{RemoveUsers: []string{p.Account}})
-	})
+	removal := api.Change{RemoveUsers: []string{p.Account}}
+	if q.Which.This != "" {
+		q.onlyThis = func(ctx context.Context) error {
+			_, err := v.Change(ctx, c.Cluster.ID, removal, "")
+			return err
+		}
+	}
+	return s.askOrDo(w, r, v, q, "removed", func(ctx context.Context) error { return c.changePeople(r.WithContext(ctx), v, removal) })
 }
 
 // from names the first date that a change of people reaches. From the current date on, parked dates

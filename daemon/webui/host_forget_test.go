@@ -27,7 +27,10 @@ func TestAHostIsForgottenAndAnOwnerChoosesOnThePages(t *testing.T) {
 	operator.post(path, nil).refused(t, 422, "switched off")
 	operator.post(path, url.Values{"off": {"on"}, "restore": {"on"}}).wants(t, "is forgotten", "These volumes are still lost")
 	owner.get("/clusters/"+r.ID).wants(t, "It has no backup", "/volumes/lab.homes/restore")
-	owner.get("/volumes/lab.homes/restore?project="+lab.Project).wants(t, "Start empty")
+	// The frontend has no new disk yet. The page shows the refusal that its form would get.
+	restore := "/volumes/" + fsm.HomeDiskID(r.ID) + "/restore"
+	owner.get(restore).lacks(t, "Start empty")
+	owner.post(restore, url.Values{"empty": {"on"}}).refused(t, 409)
 
 	lab, _ = s.FSM.View().Reservation(r.ID)
 	other := controltest.HostID(1)
@@ -35,6 +38,7 @@ func TestAHostIsForgottenAndAnOwnerChoosesOnThePages(t *testing.T) {
 		other = controltest.HostID(2)
 	}
 	s.Apply(fsm.FrontendRebuild{Reservation: r.ID, Modified: lab.Modified, Storage: other, Volume: "v-new", User: "u", Secret: "0123456789ab"})
-	owner.post("/volumes/"+fsm.HomeDiskID(r.ID)+"/restore", url.Values{"empty": {"on"}}).wants(t, "lab.homes")
+	owner.get("/volumes/lab.homes/restore?project="+lab.Project).wants(t, "Start empty")
+	owner.post(restore, url.Values{"empty": {"on"}}).wants(t, "lab.homes")
 	operator.get(path).wants(t, "No volume is still lost")
 }

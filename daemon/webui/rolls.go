@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"mime"
 	"mime/multipart"
@@ -16,7 +17,11 @@ import (
 )
 
 // rollBody is a roll on its page.
-type rollBody struct{ api.Roll }
+type rollBody struct {
+	api.Roll
+	Removable bool         // the visitor has the right to remove it
+	Refusal   *api.Problem // what its removal would get
+}
 
 // Ref is how the API names this version.
 func (b rollBody) Ref() string { return b.Name + "@" + b.Version }
@@ -55,16 +60,24 @@ func (s *Server) rollRoutes(mux *http.ServeMux) {
 	all.serve("/rolls")
 	all.form("/rolls", addRoll)
 
-	one := formPage[rollBody]{s, mux, "roll", "rolls", rollBody.Ref, func(r *http.Request, v *visit) (rollBody, error) {
-		roll, err := v.Roll(r.Context(), r.PathValue("name"))
-		return rollBody{roll}, err
-	}}
+	one := formPage[rollBody]{s, mux, "roll", "rolls", rollBody.Ref, loadRoll}
 	one.serve("/rolls/{name}")
 	one.form("/rolls/{name}/remove", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		return "/rolls", v.RemoveRoll(r.Context(), r.PathValue("name"))
 	})
 
 	formPage[packagesBody]{s, mux, "packages", "rolls", titled[packagesBody]("Packages"), searchPackages}.serve("/packages")
+}
+
+func loadRoll(r *http.Request, v *visit) (b rollBody, err error) {
+	if b.Roll, err = v.Roll(r.Context(), r.PathValue("name")); err != nil {
+		return b, err
+	}
+	b.Removable = b.Added != nil && (v.Operator() || b.Project != "" && v.Acts(b.Project))
+	if b.Removable && r.Method == http.MethodGet { // after the form was sent, the page shows the real refusal
+		b.Refusal = refusalOf(r.Context(), func(ctx context.Context) error { return v.RemoveRoll(ctx, b.Ref()) })
+	}
+	return b, nil
 }
 
 func loadRolls(r *http.Request, v *visit) (rows []rollRow, err error) {
@@ -109,7 +122,7 @@ func addRoll(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		return "", err
 	}
 	added, err := v.AddRoll(r.Context(), archive)
-	return "/rolls/" + url.PathEscape(rollBody{added}.Ref()), err
+	return "/rolls/" + url.PathEscape(rollBody{Roll: added}.Ref()), err
 }
 
 // packFolder returns the files of an uploaded folder as the API takes them. The API checks names and sizes.

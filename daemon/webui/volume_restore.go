@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -20,6 +21,43 @@ type restoreBody struct {
 	Sources  []choice
 	Classes  []api.Store
 	Unlisted *api.Problem // why no backups are among the sources
+
+	Refusal      *api.Problem // what a restore from the first source would get
+	EmptyRefusal *api.Problem // what a start without files would get
+}
+
+// Blocked reports whether no choice of the form avoids the Refusal.
+func (b restoreBody) Blocked() bool {
+	if b.Refusal == nil {
+		return false
+	}
+	inUse := b.Reservation != "" && !b.Lost
+	return inUse || len(b.Sources) == 1 && len(b.Classes) == 0
+}
+
+// precheck has the leader try the forms of the page. It tries only the first source, because the trial of a backup
+// reads the repository.
+func (b *restoreBody) precheck(ctx context.Context, v *visit) {
+	try := func(req api.VolumeRestore) *api.Problem {
+		return refusalOf(ctx, func(ctx context.Context) error {
+			_, err := v.RestoreVolume(ctx, b.ID, "", req)
+			return err
+		})
+	}
+	if len(b.Sources) > 0 {
+		b.Refusal = try(restoreFrom(b.Sources[0].Value))
+	}
+	if b.Lost {
+		b.EmptyRefusal = try(api.VolumeRestore{Empty: true})
+	}
+}
+
+// restoreFrom returns the request for the value of one of the Sources.
+func restoreFrom(source string) api.VolumeRestore {
+	if id, is := strings.CutPrefix(source, backupSource); is {
+		return api.VolumeRestore{Backup: id}
+	}
+	return api.VolumeRestore{From: source}
 }
 
 func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
@@ -54,14 +92,15 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 	}
 	stores, err := v.Stores(r.Context())
 	b.Classes = volumesBody{Stores: stores}.Classes()
+	if r.Method == http.MethodGet { // after a form was sent, the page shows the real refusal
+		b.precheck(r.Context(), v)
+	}
 	return b, err
 }
 
 func restoreVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-	req := api.VolumeRestore{From: typedIn(r, "source"), Storage: typedIn(r, "storage"), Empty: typedIn(r, "empty") != ""}
-	if id, is := strings.CutPrefix(req.From, backupSource); is {
-		req.From, req.Backup = "", id
-	}
+	req := restoreFrom(typedIn(r, "source"))
+	req.Storage, req.Empty = typedIn(r, "storage"), typedIn(r, "empty") != ""
 	return volumeAddress(v.RestoreVolume(r.Context(), r.PathValue("id"), "", req))
 }
 

@@ -64,20 +64,24 @@ func (a *announcements) check(before, v *fsm.View) error {
 
 func isDeleted(d *model.DataVolume) bool { return d.Deleted != nil || d.GoneIndex != 0 }
 
+// deletionCause returns why a volume was deleted, or "" if it exists.
+func deletionCause(d *model.DataVolume) api.DeletionCause {
+	if d.Deleted != nil {
+		return d.Deleted.Cause
+	}
+	return d.GoneCause
+}
+
 // needsAnnouncement reports whether a deleted volume had somebody's files, and was no copy that a schedule has made.
 // The people of the worlds have no addresses, so mia is told for them.
 func needsAnnouncement(v *fsm.View, was, now *model.DataVolume) bool {
 	if was.Project != "studio" || !was.Made || was.Origin != "" || was.Replaces != "" {
 		return false
 	}
-	cause := now.GoneCause
-	if now.Deleted != nil {
-		cause = now.Deleted.Cause
-	}
 	if r, _ := v.Reservation(was.Of); r.Opens != "" || r.IsFileAccess() {
 		return false
 	}
-	return slices.Contains([]api.DeletionCause{api.CauseAsked, api.CauseEnded, api.CauseExpired}, cause)
+	return slices.Contains([]api.DeletionCause{api.CauseAsked, api.CauseEnded, api.CauseExpired}, deletionCause(now))
 }
 
 // deliver notes a mail that has arrived.

@@ -50,6 +50,9 @@ func (u *duty) round(ctx context.Context) time.Duration {
 	}
 	u.rests = time.Now().Add(next.Rest)
 	poll := u.w.idleMax
+	if u.name == "tell" && u.w.mail.used { // time alone makes reminders due, also in quiet days
+		poll = idleMax
+	}
 	if next.Poll > 0 {
 		poll = max(next.Poll, u.backOff())
 		if u.name == "autoscale" && u.w.queues.hasOpenJob() { // time alone makes its worker due

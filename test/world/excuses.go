@@ -11,6 +11,7 @@ const (
 	lostNetwork     excuse = "network of a lost cluster"
 	lostRoom        excuse = "booking without room"
 	lostMail        excuse = "lost message"
+	missedWarning   excuse = "missed warning"
 	lostUsage       excuse = "lost usage"
 	forgottenRun    excuse = "forgotten run"
 	remadeDisk      excuse = "disk made again"
@@ -27,6 +28,7 @@ var excuseReasons = map[excuse]string{
 	lostNetwork:     "a host keeps it until it gets its next assignment, and no other cluster can be heard on it",
 	lostRoom:        "what the hosts brought back has its room",
 	lostMail:        "its event was after the snapshot, and it was not delivered before the restore",
+	missedWarning:   "the slot had room only for the warning of ten minutes, and a fault fell into them",
 	lostUsage:       "the ledger goes on from the snapshot",
 	forgottenRun:    "its start or its outcome was after the snapshot, and the restored state does not know of it",
 	remadeDisk:      "it was made after the snapshot, and was rightly removed or lost with its host",

@@ -66,6 +66,7 @@ func (w *World) beginRecovery(saved *fsm.View) {
 	}
 	w.recovery.saved, w.recovery.answers = saved, map[*host]*storedAssignment{}
 	w.mail.announcements.restore(saved)
+	clear(w.mail.deadlines) // a warning that is lost with its event is not repeated
 	w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool {
 		kept := saved.Events(e.Index-1, 1, "")
 		return w.excuseIf(len(kept) == 0 || kept[0].Index != e.Index, lostMail)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/daemon/control"
@@ -18,6 +19,7 @@ type mail struct {
 	owed []model.Event     // not delivered yet, oldest first
 	read []control.Telling // for a script: the mails that were delivered
 	announcements
+	forewarnings
 }
 
 // mailed has kinds of events that an owner must hear of. Owners are told of more.
@@ -85,6 +87,9 @@ func (o *outbox) Tell(m control.Telling) error {
 	if w.rng.IntN(16) == 0 {
 		return errors.New("the outbox is busy")
 	}
+	if w.tamper.unwarned && strings.HasSuffix(m.Kind, "_soon") {
+		return nil
+	}
 	o.pending[m.ID] = true
 	w.sched.after(w.some(time.Second), "deliver "+m.Kind, func() {
 		if delete(o.pending, m.ID); !o.p.over {
@@ -93,6 +98,7 @@ func (o *outbox) Tell(m control.Telling) error {
 			}
 			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool { return covers(w.log.view, m, e) })
 			w.mail.announcements.deliver(w.log.view, m)
+			w.receiveWarning(m)
 		}
 	})
 	return nil

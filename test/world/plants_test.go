@@ -155,6 +155,7 @@ var plants = map[string]tamper{
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
 	"no link is mailed":                                {asleep: "linkmail"},
+	"owners hear of a deletion only afterwards":        {unwarned: true},
 	"no owner is told":                                 {asleep: "tell"},
 	"budgets are checked only by the planner":          {lavish: true},
 	"a message counts as told once it is queued":       {posted: true},

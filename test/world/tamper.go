@@ -20,6 +20,7 @@ type tamper struct {
 	quota      func(*api.Quota)                                              // before the leader learns it
 	backups    func([]api.Backup)                                            // before the leader reads their list
 	posted     bool                                                          // a message counts as delivered once it is queued
+	unwarned   bool                                                          // the warnings of ends and expiries are not sent
 	asleep     string                                                        // these tasks of the leader never do a round
 	hasty      bool                                                          // commands are acknowledged before they are committed
 	buries     bool                                                          // a host that does not answer counts as clean

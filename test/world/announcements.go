@@ -107,6 +107,9 @@ func (a *announcements) debts() []debt {
 	if len(a.unannounced) == 0 {
 		return nil
 	}
-	d := a.unannounced[0]
-	return []debt{{fmt.Sprintf("no person is told that entry %d has deleted %s%s", d.index, d.name, d.cluster), examineEvery}}
+	d, within := a.unannounced[0], examineEvery
+	if d.cluster != "" { // if the cluster is slow to end, time alone makes the mail due
+		within = pollsWithin
+	}
+	return []debt{{fmt.Sprintf("no person is told that entry %d has deleted %s%s", d.index, d.name, d.cluster), within}}
 }

@@ -1,5 +1,5 @@
 name: slurm
-version: "1.6"
+version: "1.7"
 description: the Slurm workload manager, controller on the frontend
 requires: [base, users, home]
 secrets:

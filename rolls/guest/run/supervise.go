@@ -177,11 +177,12 @@ func queueText(open []job, err error) string {
 	return ""
 }
 
-// noteFailures counts each job once. After a restart the count can be too low, because only the first jobs are recorded.
+// noteFailures counts each job once, with its first reason. So a job that vcn cancels keeps the reason why it could never start.
+// After a restart the count can be too low, because only the first jobs are recorded.
 func (s *supervisor) noteFailures(jobs []job, suffix string) {
 	for _, j := range jobs {
 		text := j.String() + suffix
-		if !s.counted[j.id] && len(s.Failures) < failuresNamed && !slices.Contains(s.Failures, text) {
+		if !s.counted[j.id] && len(s.Failures) < failuresNamed && !slices.Contains(s.FailedJobs, j.id) {
 			s.Failures, s.FailedJobs = append(s.Failures, text), append(s.FailedJobs, j.id)
 		}
 		s.counted[j.id] = true

@@ -99,6 +99,20 @@ func TestOutcomeSaysWhatHasFailed(t *testing.T) {
 	}
 }
 
+// A scheduler may list a job that vcn has cancelled as one that root has cancelled.
+func TestJobThatVcnCancelsKeepsItsReasonAfterARestart(t *testing.T) {
+	const reason = "job 4 waits: No, so it could never start"
+	f := newFrontend(t, "echo blocked 4 waits: No >queue")
+	f.write(guestapi.JobsHooks+"test", "#!/bin/sh\nif [ $1 = cancel ]; then printf 'failed 4 was cancelled by root\\nactive 5 runs' >~/queue; else cat ~/queue; fi")
+	shutDown := f.boot()
+	f.await("running 0|job 5 runs; " + reason + "|")
+	shutDown()
+	f.write("/home/alice/queue", "failed 4 was cancelled by root")
+	f.boot()
+	f.await("failed 1|the frontend restarted after the command's end; " + reason +
+		"; if the command retries its jobs, let its status decide with --ignore-failed-jobs|")
+}
+
 func TestCommandsStatusAloneCanDecide(t *testing.T) {
 	for status, want := range map[string]string{
 		"0": "succeeded 0|failed jobs were ignored; job 4 broke|",

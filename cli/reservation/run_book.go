@@ -145,7 +145,7 @@ func (b *runBooking) book(ctx context.Context) (id string, err error) {
 		b.app.Note("all dates work in one directory, so each replaces the results of the last; to keep them apart, put $VCN_RUN_ID into their names")
 	}
 	if unattended := b.Detach || b.spec.Slot.Start != api.StartAsap || b.waitFor != ""; unattended && len(first.Receivers) == 0 && b.spec.Notify == nil {
-		b.app.Note("no mail will tell of the outcome: that needs --mail ADDRESS, which vcnctl change takes too")
+		b.app.Note("no mail will tell you of the outcome: that needs --mail ADDRESS, which vcnctl change takes too")
 	}
 	return first.ID, nil
 }

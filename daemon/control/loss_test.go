@@ -123,7 +123,7 @@ func TestLossOfAPrivateHomeIsToldToItsPersonAndNotToItsLastCluster(t *testing.T)
 		synctest.Wait()
 		var receivers []string
 		for _, x := range m.got {
-			if x.Kind == "volume.lost" {
+			if x.Kind == "volume.lost" && strings.Contains(x.Text, "home-ana") { // the store had another volume, too
 				receivers = append(receivers, x.Mail)
 			}
 		}

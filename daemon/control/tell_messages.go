@@ -18,7 +18,7 @@ import (
 // messagesOf returns the messages about some events and reminders. Events before oldest go only to the receivers that
 // notify names.
 func (c *Control) messagesOf(v *fsm.View, events []model.Event, oldest time.Time) []Telling {
-	var b outbox
+	b := outbox{operatorMail: c.cfg.OperatorMail}
 	for _, group := range groupLosses(events) {
 		e := group[0]
 		if m, ok := c.lapseMessage(v, e); ok {
@@ -41,8 +41,9 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event, oldest time.Time
 
 // outbox collects the messages of one page, and joins the mails that have one cause.
 type outbox struct {
-	all    []Telling
-	joined map[mailCause]*joinedMail
+	all          []Telling
+	joined       map[mailCause]*joinedMail
+	operatorMail string // see Config.OperatorMail
 }
 
 // mailCause is equal for the notices that share a mail.
@@ -106,9 +107,18 @@ func (b *outbox) addPeople(n *notice.Notice) {
 			b.all = append(b.all, m)
 		}
 	}
-	about := messageAbout(n)
+	about, why := messageAbout(n), ""
+	if n.ForOperators() {
+		if _, toldAlready := operatorAdvice[n.Kind]; toldAlready {
+			return
+		}
+		why = fmt.Sprintf("\nYou get this mail as an operator, because neither the owner nor a manager of project %s has a mail address.", about.Project)
+	}
 	for _, p := range n.People() {
-		add(about, notice.Address(&p), mailText(n.TextFor(&p), about.Zone))
+		add(about, notice.Address(&p), mailText(n.TextFor(&p), about.Zone)+why)
+	}
+	if why != "" {
+		add(about, b.operatorMail, mailText(n.TextWithoutFiles(), about.Zone)+why)
 	}
 	students, text := n.ToStudents()
 	for _, address := range students {

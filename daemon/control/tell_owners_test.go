@@ -183,6 +183,35 @@ func TestManagersStandInForATokenAndForAnOwnerWhoHasLeft(t *testing.T) {
 	})
 }
 
+func TestOperatorsStandInForATokenInAProjectWithoutManagers(t *testing.T) {
+	onMailSite(t, func(t *testing.T, s *mailSite) {
+		mia := notice.Managers(s.FSM.View(), "studio")[0]
+		s.Apply(fsm.MemberSet{Member: model.Member{Project: "studio", Person: mia.ID}})
+		session := model.Session{ID: api.SessionPrefix + "operator", Hash: []byte(strings.Repeat("o", 32)), Expires: time.Now().Add(time.Hour)}
+		s.Apply(fsm.SessionBegin{Session: session, Claims: &fsm.Claims{Issuer: mia.Issuer, Subject: mia.Subject, Mail: mia.Mail, Operator: true}})
+		began := time.Now()
+		data := granted(s.Control.CreateVolume(s.request(op), op, api.VolumeRequest{Name: "data", Project: "studio", Size: api.GiB, For: "2d"}))(t)
+		s.start(op, "30m")
+		s.pass(22 * time.Minute)
+		s.pass(15 * time.Minute)
+		mails := s.wantMails("mia reservation.ends_soon", "operators reservation.ends_soon", "mia reservation.ended", "operators reservation.ended")
+		s.wantText(mails[1], "Cluster lab ends", "as an operator", "project studio")
+		if listed := notice.ForPerson(s.FSM.View(), mia.ID, began, time.Now()); len(listed) != 2 {
+			t.Errorf("the operator's notices are %v, want those of her two mails", listed)
+		}
+		s.skipTo(data.Expires.Add(time.Hour - oneDay))
+		s.wantMails("mia volume.expires_soon", "operators volume.expires_soon")
+
+		// They get nothing that the token has asked for, or that somebody else gets.
+		granted(s.Control.Release(s.request(op), op, s.start(op, "2d").ID))(t)
+		s.pass(5 * time.Minute)
+		s.start(s.ana, "30m")
+		s.pass(22 * time.Minute)
+		s.pass(15 * time.Minute)
+		s.wantMails("ana reservation.ends_soon", "ana reservation.ended")
+	})
+}
+
 func TestLongSlotsAndVolumesAreWarnedOfEarlyAndOnceByAnyLeader(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
 		data := granted(s.Control.CreateVolume(s.request(s.ben), s.ben, api.VolumeRequest{Name: "data", Size: api.GiB, For: "62d"}))(t)

@@ -172,17 +172,17 @@ func TestNewLeaderTellsOnAndRepeatsAtMostWhatWasUnderWay(t *testing.T) {
 	})
 }
 
-func TestLeaderIsQuietWhereNobodyWantsToBeTold(t *testing.T) {
+func TestLeaderIsQuietWhereNothingIsToBeTold(t *testing.T) {
 	m := newMailbox()
 	lead(t, controltest.Options{Notifier: m}, func(t *testing.T, r *controltest.Rig) {
 		res := reserve(t, r, controltest.Spec("lab", 1))
 		time.Sleep(time.Minute)
 		release(t, r, res.ID)
 		time.Sleep(time.Minute)
-		before := r.Applier.Index()
+		before, told := r.Applier.Index(), len(m.kinds())
 		time.Sleep(20 * time.Hour)
-		if got := r.Applier.Index(); got != before || len(m.got) != 0 {
-			t.Errorf("%d commands in an idle time, %d messages", got-before, len(m.got))
+		if got := r.Applier.Index(); got != before || len(m.kinds()) != told {
+			t.Errorf("%d commands in an idle time, and the messages %v", got-before, m.kinds()[told:])
 		}
 	})
 }

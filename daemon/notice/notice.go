@@ -64,21 +64,6 @@ func (n *Notice) ProjectID() string { return cmp.Or(n.Project, n.Cluster.Project
 
 func (n *Notice) aboutVolume() bool { return strings.HasPrefix(n.Kind, "volume.") }
 
-// People returns who is told without any setting.
-func (n *Notice) People() []model.Person {
-	if !n.concernsOwners() {
-		return nil
-	}
-	requester := n.requester()
-	var people []model.Person
-	for _, owner := range n.owners() {
-		if owner == "" || owner != requester {
-			people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))
-		}
-	}
-	return slices.DeleteFunc(people, func(p model.Person) bool { return p.ID == requester })
-}
-
 // owners returns the ids of the people and tokens whose cluster or volume the event is about. An unknown owner is "".
 func (n *Notice) owners() []string {
 	switch {

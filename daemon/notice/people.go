@@ -41,6 +41,38 @@ func Answerable(v *fsm.View, project, owner string) []model.Person {
 	return withPeople([]model.Person{p}, Managers(v, project))
 }
 
+// People returns who is told without any setting. That includes the operators if the notice is ForOperators.
+func (n *Notice) People() []model.Person {
+	people, unreachable := n.answerable()
+	if unreachable {
+		people = withPeople(people, n.v.Operators())
+	}
+	requester := n.requester()
+	return slices.DeleteFunc(people, func(p model.Person) bool { return p.ID == requester })
+}
+
+// ForOperators reports whether the site's operators get the notice, because an owner needs it and no other address gets it.
+// An example is a cluster that a token has booked in a project without managers.
+func (n *Notice) ForOperators() bool {
+	_, unreachable := n.answerable()
+	return unreachable
+}
+
+// answerable returns the people who are answerable for the notice's cluster or volume, apart from an owner who asked for
+// the event. It also reports whether the notice is meant for somebody, and would reach no mail address.
+func (n *Notice) answerable() (people []model.Person, unreachable bool) {
+	if !n.concernsOwners() {
+		return nil, false
+	}
+	requester := n.requester()
+	owners := slices.DeleteFunc(n.owners(), func(owner string) bool { return owner != "" && owner == requester })
+	for _, owner := range owners {
+		people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))
+	}
+	informed := slices.ContainsFunc(people, func(p model.Person) bool { return Address(&p) != "" || p.ID == requester })
+	return people, len(owners) > 0 && !informed && n.Subscribed().Mail == ""
+}
+
 func mayChange(v *fsm.View, project string, p *model.Person) bool {
 	role := v.RoleIn(project, p.ID)
 	return p.Operator || role == api.RoleMember || role == api.RoleManager

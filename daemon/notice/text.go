@@ -31,11 +31,18 @@ func (n *Notice) withJoined(text api.Text) api.Text {
 
 // TextFor returns the message for a person. It names no files of a cluster in which a private home restricts that person.
 func (n *Notice) TextFor(p *model.Person) api.Text {
-	_, restricted := homeguard.Restriction(n.v, caller.Caller{Person: p.ID}, &n.Cluster)
-	if restricted && len(n.Changes) == 0 {
-		return n.withJoined(n.Event.Text())
+	if _, restricted := homeguard.Restriction(n.v, caller.Caller{Person: p.ID}, &n.Cluster); restricted {
+		return n.TextWithoutFiles()
 	}
 	return n.Text()
+}
+
+// TextWithoutFiles returns the message without the names of the cluster's files.
+func (n *Notice) TextWithoutFiles() api.Text {
+	if len(n.Changes) > 0 {
+		return n.changeText()
+	}
+	return n.withJoined(n.Event.Text())
 }
 
 // changeText says who has changed a reservation, and has one line for each change.

@@ -118,6 +118,10 @@ type FieldChange struct {
 	To    string `json:"to"`
 	How   string `json:"how" enum:"in_place,rolling,replace,loses_data"`
 	Note  string `json:"note,omitempty"`
+
+	FromParts Text `json:"fromParts,omitempty" doc:"from in typed parts; absent if it has only words and times"`
+	ToParts   Text `json:"toParts,omitempty" doc:"the same for to"`
+	NoteParts Text `json:"noteParts,omitempty" doc:"the same for note"`
 }
 
 // ChangePlan is the answer to a change's dry run.

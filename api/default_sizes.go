@@ -2,10 +2,8 @@ package api
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"strings"
 )
 
 // A size that a specification leaves out has two defaults. Spec.Defaults fills in the least one, which decides whether
@@ -103,34 +101,31 @@ func (s Spec) PreferredDisk(g WorkerGroup) (disk Quantity) {
 
 // FrontendWarning says that the frontend has fewer cores or less memory than its workers need. It is empty
 // if it has enough.
-func (s Spec) FrontendWarning() string {
+func (s Spec) FrontendWarning() Text {
 	want := s.PreferredFrontends()[0]
 	enough := s.Frontend.CPUs >= want.CPUs && s.Frontend.Memory >= want.Memory
 	if want == smallestShape || s.Image != "" || enough {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("the frontend is small for workers with %d cores, so homes and scheduler may be slow: it has %d of the %d cores and %s of the %s that it should have",
-		s.workerCores(), s.Frontend.CPUs, want.CPUs, s.Frontend.Memory, want.Memory)
+	return Textf("the frontend is small for workers with %s cores, so homes and scheduler may be slow: it has %d of the %d cores and %s of the %s that it should have",
+		Number(s.workerCores()), s.Frontend.CPUs, want.CPUs, ExactSize(s.Frontend.Memory), ExactSize(want.Memory))
 }
 
 // SizeWarning names the sizes of a specification with its defaults that are too small for the workers' cores, and says
 // what to do. It is empty if there are none.
-func (s Spec) SizeWarning() string {
-	var all []string
-	if text := s.FrontendWarning(); text != "" {
-		all = append(all, text)
-	}
+func (s Spec) SizeWarning() Text {
+	all := s.FrontendWarning()
 	for _, g := range s.Workers {
 		if want := s.PreferredDisk(g); g.Disk < want/2 {
-			all = append(all, fmt.Sprintf("the workers %s have disks of %s, which hold /tmp of all jobs on %d cores and should have %s", g.Name, g.Disk, g.CPUs, want))
+			all = JoinTexts("; ", all, Textf("the workers %s have disks of %s, which hold /tmp of all jobs on %d cores and should have %s",
+				g.Name, ExactSize(g.Disk), g.CPUs, ExactSize(want)))
 			break // a hundred groups would not fit into a header
 		}
 	}
 	if len(all) == 0 {
-		return ""
+		return nil
 	}
-	return strings.Join(all, "; ") + "; ask for these sizes: one that you or a blueprint have stated never grows, " +
-		"and a default grows only in a booking that leaves room and quota to spare"
+	return Textf("%s; ask for these sizes: vcn enlarges only sizes that neither you nor a blueprint have set, and only if capacity and quota are left", all)
 }
 
 // keptDefaults returns the sizes of a frontend that are the default for some workers; the others are zero.

@@ -60,4 +60,47 @@ type Finding struct {
 	Manual  string   `json:"manual,omitempty" doc:"the section of the manual that says what to do"`
 
 	Reservation string `json:"reservation,omitempty" doc:"id of the cluster that it is about"`
+
+	ProblemParts Text   `json:"problemParts,omitempty" doc:"problem in typed parts; absent if it has only words and times"`
+	RemedyParts  Text   `json:"remedyParts,omitempty" doc:"the same for remedy"`
+	ThingParts   []Text `json:"thingParts,omitempty" doc:"the same for each of things"`
+}
+
+// WithProblem returns the finding with a problem that is formatted by Textf.
+func (f Finding) WithProblem(format string, args ...any) Finding {
+	f.Problem, f.ProblemParts = Textf(format, args...).Fields()
+	return f
+}
+
+// WithRemedy returns the finding with a remedy that is formatted by Textf.
+func (f Finding) WithRemedy(format string, args ...any) Finding {
+	f.Remedy, f.RemedyParts = Textf(format, args...).Fields()
+	return f
+}
+
+// WithThings returns the finding with these things.
+func (f Finding) WithThings(things []Text) Finding {
+	f.Things, f.ThingParts = nil, things
+	for _, t := range things {
+		f.Things = append(f.Things, t.String())
+	}
+	return f
+}
+
+// ProblemText returns the problem.
+func (f Finding) ProblemText() Text { return TextOf(f.Problem, f.ProblemParts) }
+
+// RemedyText returns the remedy.
+func (f Finding) RemedyText() Text { return TextOf(f.Remedy, f.RemedyParts) }
+
+// ThingTexts returns the things.
+func (f Finding) ThingTexts() (things []Text) {
+	for i, plain := range f.Things {
+		var parts Text
+		if i < len(f.ThingParts) {
+			parts = f.ThingParts[i]
+		}
+		things = append(things, TextOf(plain, parts))
+	}
+	return things
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -21,8 +20,8 @@ type SharedResource struct {
 }
 
 // Text describes the share to people. It names memory and storage only if one is the project's scarcest resource.
-func (s FairShare) Text() string {
-	var parts []string
+func (s FairShare) Text() Text {
+	var parts []Text
 	var scarcest SharedResource
 	for _, r := range s.Resources {
 		if !strings.HasPrefix(r.Resource, devicePrefix) && float64(r.Has)*scarcest.Share >= float64(scarcest.Has)*r.Share {
@@ -30,14 +29,17 @@ func (s FairShare) Text() string {
 		}
 	}
 	for _, r := range s.Resources {
-		count := strconv.FormatFloat(math.Round(r.Share*10)/10, 'f', -1, 64)
+		count := Words(strconv.FormatFloat(math.Round(r.Share*10)/10, 'f', -1, 64))
+		if r.Share >= 1000 {
+			count = Number(int64(math.Round(r.Share)))
+		}
 		pool, isDevice := strings.CutPrefix(r.Resource, devicePrefix)
 		switch {
 		case isDevice || r.Resource == "cores":
-			parts = append(parts, fmt.Sprintf("%d of %s %s", r.Has, count, pool))
+			parts = append(parts, Textf("%s of %s %s", Number(r.Has), count, pool))
 		case r == scarcest && r.Has > 0:
-			parts = append(parts, fmt.Sprintf("%s of %s of %s", Quantity(r.Has).Short(), Quantity(r.Share).Short(), r.Resource))
+			parts = append(parts, Textf("%s of %s of %s", Quantity(r.Has), Quantity(r.Share), r.Resource))
 		}
 	}
-	return fmt.Sprintf("the project's extra workers have %s (weight %d)", strings.Join(parts, ", "), s.Weight)
+	return Textf("the project's extra workers have %s (weight %d)", JoinTexts(", ", parts...), s.Weight)
 }

@@ -72,25 +72,25 @@ func limitText[T any](limit *T, text func(T) string) string {
 }
 
 // Summary names the amounts that a period sets, such as "256 cores, 1TiB of memory".
-func (p QuotaPeriod) Summary() string {
-	var parts []string
-	parts = withAmount(parts, p.Cores, quotaCountMax, strconv.Itoa, "cores")
-	parts = withAmount(parts, p.Memory, quotaBytesMax, Quantity.Short, "of memory")
-	parts = withAmount(parts, p.Storage, quotaBytesMax, Quantity.Short, "of storage")
-	parts = withAmount(parts, p.Clusters, quotaCountMax, strconv.Itoa, "clusters")
-	if p.Devices != "" {
-		parts = append(parts, p.Devices.Text())
-	}
-	return strings.Join(parts, ", ")
+func (p QuotaPeriod) Summary() Text {
+	return JoinTexts(", ", amountText(p.Cores, quotaCountMax, Number, "cores"), amountText(p.Memory, quotaBytesMax, Quantity.Text, "of memory"),
+		amountText(p.Storage, quotaBytesMax, Quantity.Text, "of storage"), amountText(p.Clusters, quotaCountMax, Number, "clusters"), p.devicesText())
 }
 
-func withAmount[T comparable](parts []string, n *T, none T, text func(T) string, of string) []string {
-	if n == nil {
-		return parts
-	} else if *n == none {
-		return append(parts, Unlimited+" "+strings.TrimPrefix(of, "of "))
+func (p QuotaPeriod) devicesText() Text {
+	if p.Devices == "" {
+		return nil
 	}
-	return append(parts, text(*n)+" "+of)
+	return Words(p.Devices.Text())
+}
+
+func amountText[T comparable](n *T, none T, text func(T) Text, of string) Text {
+	if n == nil {
+		return nil
+	} else if *n == none {
+		return Words(Unlimited + " " + strings.TrimPrefix(of, "of "))
+	}
+	return Textf("%s %s", text(*n), of)
 }
 
 // With returns the limits with the changes made. The errors name the fields of LimitsText, in the

@@ -89,20 +89,21 @@ type Profile struct {
 
 // Me is the person who is logged in.
 type Me struct {
-	ID          string       `json:"id"`
-	Issuer      string       `json:"issuer"`
-	Subject     string       `json:"subject"`
-	Name        string       `json:"name" doc:"for people"`
-	Mail        string       `json:"mail,omitempty"`
-	Groups      []string     `json:"groups,omitempty" doc:"as the provider said at the last login"`
-	GroupsUntil time.Time    `json:"groupsUntil,omitzero" doc:"when the groups and their roles lapse, unless the person logs in before"`
-	Warning     string       `json:"warning,omitempty" doc:"for people: that the roles lapse soon by the site's policy, and what to do"`
-	Notes       []string     `json:"notes,omitempty" doc:"for people: what the provider has not said, and what follows from that"`
-	Operator    bool         `json:"operator,omitempty"`
-	Projects    []Membership `json:"projects,omitempty"`
-	Advice      string       `json:"advice,omitempty" doc:"for a person without any role: whom to ask"`
-	Profile     Profile      `json:"profile"`
-	Session     Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none. Its project counts where a request names none"`
+	ID           string       `json:"id"`
+	Issuer       string       `json:"issuer"`
+	Subject      string       `json:"subject"`
+	Name         string       `json:"name" doc:"for people"`
+	Mail         string       `json:"mail,omitempty"`
+	Groups       []string     `json:"groups,omitempty" doc:"as the provider said at the last login"`
+	GroupsUntil  time.Time    `json:"groupsUntil,omitzero" doc:"when the groups and their roles lapse, unless the person logs in before"`
+	Warning      string       `json:"warning,omitempty" doc:"for people: that the roles lapse soon by the site's policy, and what to do"`
+	WarningParts Text         `json:"warningParts,omitempty" doc:"warning in typed parts; absent if it has only words and times"`
+	Notes        []string     `json:"notes,omitempty" doc:"for people: what the provider has not said, and what follows from that"`
+	Operator     bool         `json:"operator,omitempty"`
+	Projects     []Membership `json:"projects,omitempty"`
+	Advice       string       `json:"advice,omitempty" doc:"for a person without any role: whom to ask"`
+	Profile      Profile      `json:"profile"`
+	Session      Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none. Its project counts where a request names none"`
 
 	Helpdesk bool `json:"helpdesk,omitempty" doc:"the person may read the state of the whole site, and enlarge homes"`
 

@@ -99,6 +99,7 @@ type Remainder struct {
 	Of    string   `json:"of" doc:"name of the cluster, the series or the project"`
 	Names []string `json:"names,omitempty" doc:"of the accounts, tokens or people"`
 	Text  string   `json:"text" doc:"for people: what remains, and how to end it"`
+	Parts Text     `json:"parts,omitempty" doc:"text in typed parts; absent if it has only words and times"`
 }
 
 // RoleText returns the role for people, with the group that gives it.

@@ -119,6 +119,7 @@ type Leftover struct {
 	Of      string   `json:"of,omitempty" doc:"name of the volume, the cluster, the series or the project"`
 	Names   []string `json:"names,omitempty" doc:"of the accounts, tokens or people"`
 	Text    string   `json:"text" doc:"for people: what is left, and the command for it"`
+	Parts   Text     `json:"parts,omitempty" doc:"text in typed parts; absent if it has only words and times"`
 }
 
 // Shown names a person. People choose their names, so the subject stands beside it.

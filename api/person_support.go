@@ -45,17 +45,18 @@ type PersonInvitation struct {
 
 // PersonCluster is a cluster that a person has booked, or in which they have an account.
 type PersonCluster struct {
-	ID      string    `json:"id"`
-	Project string    `json:"project"`
-	Name    string    `json:"name"`
-	State   State     `json:"state"`
-	Message string    `json:"message,omitempty" doc:"why it has this state"`
-	Warning string    `json:"warning,omitempty" doc:"of the frontend's disks"`
-	Start   time.Time `json:"start,omitzero" doc:"when it began to run, or else of its slot"`
-	End     time.Time `json:"end,omitzero" doc:"of its slot, or when it stopped running if that was earlier"`
-	Booked  bool      `json:"booked,omitempty" doc:"the person has booked it"`
-	Account string    `json:"account,omitempty" doc:"the person's account in it"`
-	Jobs    bool      `json:"jobs,omitempty" doc:"it has run, and its jobs can be listed"`
+	ID       string    `json:"id"`
+	Project  string    `json:"project"`
+	Name     string    `json:"name"`
+	State    State     `json:"state"`
+	Message  string    `json:"message,omitempty" doc:"why it has this state"`
+	Warning  string    `json:"warning,omitempty" doc:"of the frontend's disks"`
+	Impaired bool      `json:"impaired,omitempty" doc:"it lacks nodes, disks or hosts; its conditions say which"`
+	Start    time.Time `json:"start,omitzero" doc:"when it began to run, or else of its slot"`
+	End      time.Time `json:"end,omitzero" doc:"of its slot, or when it stopped running if that was earlier"`
+	Booked   bool      `json:"booked,omitempty" doc:"the person has booked it"`
+	Account  string    `json:"account,omitempty" doc:"the person's account in it"`
+	Jobs     bool      `json:"jobs,omitempty" doc:"it has run, and its jobs can be listed"`
 }
 
 // Part says what the person is to the cluster.
@@ -72,6 +73,7 @@ func (c PersonCluster) Part() string {
 // HomeState says how full a home is, and which copies of it there are.
 type HomeState struct {
 	IsSnapshot    bool            `json:"isSnapshot,omitempty" doc:"it is a snapshot whose original the person no longer has"`
+	Lost          bool            `json:"lost,omitempty" doc:"its files were lost with a host, and it is not restored yet"`
 	Cluster       string          `json:"cluster,omitempty" doc:"id of the cluster that has it now"`
 	Space         *FileSystem     `json:"space,omitempty" doc:"as that cluster's frontend says now; absent while none runs"`
 	Quota         Quantity        `json:"quota,omitempty" doc:"what each account may keep there in that cluster"`

@@ -21,7 +21,22 @@ type Plan struct {
 	Reach     []string  `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to"`
 	ReachFrom []string  `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
 
+	WarningDetails []Warning `json:"warningDetails,omitempty" doc:"the warnings that warning joins, with their kinds and parts"`
+
 	Sizes *GrownSizes `json:"sizes,omitempty" doc:"only if sizes that the specification leaves out have grown beyond their least defaults"`
 
 	Inherited Inherited `json:"inherited,omitzero" doc:"only in the answer to adding an occurrence to a series: where its accounts come from"`
 }
+
+// Warn adds the warnings that are not empty.
+func (p *Plan) Warn(warnings ...Warning) {
+	for _, w := range warnings {
+		if w.Message != "" {
+			p.WarningDetails = append(p.WarningDetails, w)
+			p.Warning = JoinWarnings(p.WarningDetails).String()
+		}
+	}
+}
+
+// WarningText returns all warnings of the plan as one message.
+func (p Plan) WarningText() Text { return TextOf(p.Warning, JoinWarnings(p.WarningDetails)) }

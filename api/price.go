@@ -24,8 +24,8 @@ type PriceList struct {
 
 // Prices has the past, present and future prices of a site.
 type Prices struct {
-	Items    []PriceList `json:"items" doc:"the earliest first"`
-	Warnings []string    `json:"warnings,omitempty"`
+	Items []PriceList `json:"items" doc:"the earliest first"`
+	WarningList
 }
 
 // PriceRequest changes the prices of some resources. The others keep theirs.

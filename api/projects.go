@@ -54,7 +54,9 @@ type ProjectDetail struct {
 	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
 	SiteBackups string      `json:"siteBackups,omitempty" doc:"off if the site's default schedule makes no backups of its data"`
 	Weight      int         `json:"weight,omitempty" doc:"projects that compete for extra workers share them in proportion to their weights"`
-	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect or are nearly reached, for people"`
+	WarningList
+
+	OverQuotaParts Text `json:"overQuotaParts,omitempty" doc:"overQuota in typed parts; absent if it has only words and times"`
 
 	DeletedVolumes []string `json:"deletedVolumes,omitempty" doc:"names of its deleted volumes and homes that can be taken back; removing the project purges them"`
 
@@ -73,9 +75,10 @@ type RecordsUse struct {
 func (u RecordsUse) NearlyFull() bool { return u.Bytes >= u.BytesMax/5*4 }
 
 // String returns a text such as "2MiB of 32MiB".
-func (u RecordsUse) String() string {
-	return Quantity(u.Bytes).Short() + " of " + Quantity(u.BytesMax).Short()
-}
+func (u RecordsUse) String() string { return u.Text().String() }
+
+// Text is String with typed sizes.
+func (u RecordsUse) Text() Text { return Textf("%s of %s", Quantity(u.Bytes), Quantity(u.BytesMax)) }
 
 // Validate checks what can be checked without the state.
 func (p ProjectSpec) Validate() []FieldError {

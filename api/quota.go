@@ -48,14 +48,14 @@ type Held struct {
 }
 
 // Text returns an amount of the resource with its limit, such as "8GiB of 256GiB".
-func (h Held) Text(n int64, limit *int64) string {
+func (h Held) Text(n int64, limit *int64) Text {
 	switch bytes := h.Resource == "memory" || h.Resource == "storage"; {
 	case limit != nil && *limit != quotaBytesMax && (bytes || *limit != quotaCountMax):
-		return h.Text(n, nil) + " of " + h.Text(*limit, nil)
+		return Textf("%s of %s", h.Text(n, nil), h.Text(*limit, nil))
 	case bytes:
-		return Quantity(n).Short()
+		return Quantity(n).Text()
 	}
-	return strconv.FormatInt(n, 10)
+	return Number(n)
 }
 
 // Span returns the first instant of the period, and the first one after it. A time that cannot be read is zero.

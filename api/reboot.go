@@ -105,7 +105,7 @@ type RebootPlan struct {
 	Hours    DailyHours   `json:"hours,omitempty" doc:"the hours of each day in which hosts reboot"`
 	Zone     string       `json:"zone,omitempty" doc:"of hours"`
 	By       string       `json:"by,omitempty" doc:"who planned it"`
-	Warnings []string     `json:"warnings,omitempty"`
+	WarningList
 }
 
 // Pending reports whether a host waits for its reboot, or is at it.

@@ -15,6 +15,7 @@ type Rollout struct {
 	State    string   `json:"state" enum:"building,renewing,waiting,failed" doc:"building: its images. renewing: nodes get new disks. waiting: nothing more happens until the owner acts. failed: an image cannot be built, and no node has changed for it"`
 	Outdated []string `json:"outdated" doc:"the nodes whose disks have other rolls or packages"`
 	Message  string   `json:"message"`
+	Parts    Text     `json:"parts,omitempty" doc:"message in typed parts; absent if it has only words and times"`
 	Command  string   `json:"command,omitempty" doc:"the command that renews the frontend, while that is left to the owner"`
 }
 

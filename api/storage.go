@@ -127,6 +127,7 @@ type ClusterData struct {
 	Snapshots *VolumeSchedule `json:"snapshots,omitempty" doc:"the schedule of its snapshots"`
 	Backups   *VolumeSchedule `json:"backups,omitempty" doc:"the schedule of its backups"`
 	Lost      string          `json:"lost,omitempty" doc:"set while it is lost with a forgotten host: why, and what happens next. The route that restores a volume takes the choice"`
+	LostParts Text            `json:"lostParts,omitempty" doc:"lost in typed parts; absent if it has only words and times"`
 	ChooseBy  *time.Time      `json:"chooseBy,omitempty" doc:"when vcn restores it unasked, or makes it empty if it has no backup"`
 }
 

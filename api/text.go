@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ type Text []Part
 
 // Part is a piece of a Text.
 type Part struct {
-	Kind  PartKind `json:"kind,omitempty" doc:"such as time, size, number, field or hint; absent for plain words. Show the value of an unknown kind as it is"`
+	Kind  PartKind `json:"kind,omitempty" doc:"such as time, size, number, field, hint or code; absent for plain words. Show the value of an unknown kind as it is"`
 	Value string   `json:"value" doc:"the part as the plain message has it"`
 }
 
@@ -30,6 +31,7 @@ const (
 	PartNumber PartKind = "number" // a count; not a port, a year or an id
 	PartField  PartKind = "field"  // the path of a field in a request, such as atEnd.warn
 	PartHint   PartKind = "hint"   // names a command or a flag; the message is complete without it
+	PartCode   PartKind = "code"   // a command or a setting that the reader needs, exactly as it is typed
 )
 
 // Texter is a value that words itself in a Text.
@@ -83,8 +85,6 @@ func argumentText(verb string, arg any) Text {
 		return arg.Text()
 	case time.Time:
 		return Text{{PartTime, arg.Format(time.RFC3339)}}
-	case Quantity:
-		return Text{{PartSize, arg.Short()}}
 	case time.Duration:
 		return Words(FormatDuration(arg))
 	}
@@ -119,6 +119,34 @@ func Hint(format string, args ...any) Text {
 	return Text{{PartHint, " (" + fmt.Sprintf(format, args...) + ")"}}
 }
 
+// Verbatim returns a command or a setting that every reader needs. The web UI shows it as code. Use Hint if a page can do
+// the step.
+func Verbatim(format string, args ...any) Text {
+	return Text(nil).add(Part{PartCode, fmt.Sprintf(format, args...)})
+}
+
+// Text returns the size, rounded for people.
+func (q Quantity) Text() Text { return Text{{PartSize, q.Short()}} }
+
+// ExactSize returns a size that the plain message does not round.
+func ExactSize(q Quantity) Text { return Text{{PartSize, q.String()}} }
+
+// TextOf returns a message that the API has both as a string and in parts. Without parts, only its times are typed.
+func TextOf(plain string, parts Text) Text {
+	if len(parts) == 0 {
+		return Stored(plain).Text()
+	}
+	return parts
+}
+
+// Fields returns the two fields in which the API gives a message. It leaves out parts that TextOf can do without.
+func (t Text) Fields() (plain string, parts Text) {
+	if slices.ContainsFunc(t, func(p Part) bool { return p.Kind != PartWords && p.Kind != PartTime }) {
+		return t.String(), t
+	}
+	return t.String(), nil
+}
+
 // JoinTexts joins the texts that are not empty.
 func JoinTexts(separator string, texts ...Text) (joined Text) {
 	for _, t := range texts {
@@ -143,4 +171,15 @@ func (s Stored) Text() (t Text) {
 		t, done = t.add(Part{Value: string(s[done:at[0]])}, Part{PartTime, string(s[at[0]:at[1]])}), at[1]
 	}
 	return t.add(Part{Value: string(s[done:])})
+}
+
+// With is Text for a message that may quote known texts. Each exact quotation gets the parts of its text, and earlier
+// texts take precedence. It changes no character.
+func (s Stored) With(known ...Text) Text {
+	for i, text := range known {
+		if before, after, found := strings.Cut(string(s), text.String()); found && len(text) > 0 {
+			return Stored(before).With(known[i+1:]...).add(text...).add(Stored(after).With(known[i:]...)...)
+		}
+	}
+	return s.Text()
 }

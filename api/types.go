@@ -259,7 +259,7 @@ type Host struct {
 	Initiator    string   `json:"initiator,omitempty" enum:"qemu,kernel" doc:"what its nodes reach volumes of other hosts with"`
 	Images       []string `json:"images,omitempty"`
 	Version      string   `json:"version"`
-	Warnings     []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
+	WarningList
 
 	System        string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
 	Kernel        string `json:"kernel,omitempty" doc:"the release that runs"`
@@ -441,7 +441,7 @@ type Status struct {
 
 	Healthy *bool `json:"healthy,omitempty" doc:"only with health=true: whether the doctor has no finding"`
 
-	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`
+	WarningList
 	OutOfService []string `json:"outOfService,omitempty" doc:"hosts that take nothing new, each with who said so and why"`
 	Rotation     string   `json:"rotation,omitempty" doc:"how far the replacement of the CA is, while something is under way or left to do"`
 

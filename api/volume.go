@@ -41,6 +41,7 @@ type Volume struct {
 	State       string      `json:"state" enum:"creating,free,used,deleting,unavailable" doc:"used: a cluster has it now. unavailable: its host cannot be reached, or it is lost"`
 	Lost        bool        `json:"lost,omitempty" doc:"its content is gone for good"`
 	Message     string      `json:"message,omitempty" doc:"why, for people"`
+	Parts       Text        `json:"parts,omitempty" doc:"message in typed parts; absent if it has only words and times"`
 	Reservation string      `json:"reservation,omitempty" doc:"name of the reservation whose cluster has it now"`
 	Uses        []VolumeUse `json:"uses" doc:"live reservations that name it, by time"`
 	Created     time.Time   `json:"created"`

@@ -19,7 +19,7 @@ func TestUsageIsATableJSONOrAFile(t *testing.T) {
 		code           int
 		stdout, stderr string
 	}{
-		"":                                  {0, `(?s)^Hours booked from .*\nPROJECT +CORES +RAN +REFUNDED +NODES +RAN +MEMORY +RAN +DISKS +RAN\n.*physics( +\d+\.\d){9}\n.*total +\d`, `^$`},
+		"":                                  {0, `(?s)^Booked and used hours from .*\nPROJECT +CORES +USED +REFUNDED +NODES +USED +MEMORY +USED +DISKS +USED\n.*physics( +\d+\.\d){9}\n.*total +\d`, `^$`},
 		"--by person --project studio":      {0, `\nPerson 20 +\d`, `^$`},
 		"--by cluster --from " + old:        {0, `\nstudio +data \(volume\) +d0+1 `, `has sums of months, without days and clusters`},
 		"--until 2001-02":                   {0, `^Nothing was booked from 2001-02-01 to 2001-02-28 \(UTC\)`, `^$`},

@@ -157,20 +157,40 @@ func (r reader) plugWait(res *model.Reservation, p model.Plug) string {
 	return front.Name + ": " + front.Lag.Why
 }
 
-// Plugging says which data volumes of a cluster come or go, and what they wait for. It is empty if none does.
+// Plugging says which data volumes of a cluster are being attached or detached, and what they wait for. It is empty if none is.
 func (v *View) Plugging(r *model.Reservation) string {
 	if !r.Running() {
 		return ""
 	}
 	var texts []string
 	for _, p := range r.Plugs {
-		what := "comes"
-		if p.Goes() {
-			what = "is being given back"
-		}
-		texts = append(texts, fmt.Sprintf("data volume %s %s (%s)", p.Name, what, v.plugWait(r, p)))
+		texts = append(texts, v.plugProgress(r, p))
 	}
 	return strings.Join(texts, "; ")
+}
+
+// plugProgress is Plugging for one volume.
+func (v *View) plugProgress(r *model.Reservation, p model.Plug) string {
+	text := "attaching volume " + p.Name
+	if p.Goes() {
+		text = "detaching volume " + p.Name
+	}
+	if d, ok := v.dataVolume(r.Project, p.Name); ok && p.Stage == model.PlugWaiting && v.awaitsItsHost(r, d) {
+		return text + "; waiting for " + v.locationName(d.Location())
+	}
+	if wait := v.plugWait(r, p); wait != "" {
+		return text + " (" + wait + ")"
+	}
+	return text
+}
+
+// awaitsItsHost reports whether a cluster has a volume, whose host has yet to report that it serves it to this cluster.
+func (v *View) awaitsItsHost(r *model.Reservation, d *model.DataVolume) bool {
+	if d.Reservation != r.ID || d.Awaits != "" {
+		return false
+	}
+	o, reported := v.diskReport(&d.Disk)
+	return !reported || o.Generation != d.Generation
 }
 
 // storageBehind says what a frontend will have to follow once the storage hosts are ready for it, or nothing.

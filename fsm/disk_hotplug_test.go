@@ -95,7 +95,7 @@ func TestVolumeIsFreeOnlyWhenAllNodesHaveLetGo(t *testing.T) {
 	w.work(2, "a", "b")
 	w.courseIs("disk frontend held")
 	r := w.get("r1")
-	if text := w.f.View().Plugging(&r); text != "data volume course is being given back (compute-0: No space left on device)" {
+	if text := w.f.View().Plugging(&r); text != "detaching volume course (compute-0: No space left on device)" {
 		t.Errorf("it says %q", text)
 	}
 	if res := w.do(w.class("next", time.Hour, time.Hour)); !errors.Is(res.Err, ErrVolumeBooked) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
 	"vcn/api/event"
@@ -22,12 +21,15 @@ func (v *View) LostVolumes() (out []model.DataVolume) {
 	}
 	for d := range scan(v.reader, tabDataVolumes, "id", "") {
 		own, err := v.reservation(d.Of)
-		if lost := d.Loss != nil || v.locationGone(d.Location()); lost && d.Present() && (err != nil || own.KeepsDisks()) {
+		if v.IsLost(d) && d.Present() && (err != nil || own.KeepsDisks()) {
 			out = append(out, *d)
 		}
 	}
 	return out
 }
+
+// IsLost reports whether the files of a data volume were lost with a host.
+func (v *View) IsLost(d *model.DataVolume) bool { return d.Loss != nil || v.locationGone(d.Location()) }
 
 // WaitsFor returns the running cluster that needs a data volume.
 func (r reader) WaitsFor(d *model.DataVolume) (*model.Reservation, bool) {
@@ -46,45 +48,47 @@ func (r reader) NothingToLose(d *model.DataVolume) bool {
 }
 
 // LossText says why a volume with a Loss is lost, what is left of it, and what happens next.
-func (v *View) LossText(d *model.DataVolume) string { return v.lossText(d) }
+func (v *View) LossText(d *model.DataVolume) api.Text { return v.lossText(d) }
 
-func (r reader) lossText(d *model.DataVolume) string {
+// lossText is part of a cluster's stored condition, so its plain message must not change.
+func (r reader) lossText(d *model.DataVolume) api.Text {
 	e, name := r.lossEvent(d), r.DataName(d)
-	text, waits := r.dataLost(d)+". ", ""
+	lost, waits := api.Stored(r.dataLost(d)), api.Stored("")
 	if e.Waits != "" {
-		waits = " That has to wait: " + string(e.Waits)
+		waits = " That has to wait: " + e.Waits
 	}
 	restore := name
+	var backup api.Text
 	switch {
 	case e.Step == event.LossRestoring:
-		return text + "It is being restored"
+		return api.Textf("%s. It is being restored", lost)
 	case e.Step == event.LossRecreate:
-		return text + "vcn makes it again, empty." + waits
+		return api.Textf("%s. vcn makes it again, empty.%s", lost, waits)
 	case e.Step == event.LossRestore:
-		return text + "vcn restores " + d.Loss.BackupText() + "." + waits
+		return api.Textf("%s. vcn restores %s.%s", lost, api.Stored(d.Loss.BackupText()), waits)
 	case e.Backup.ID == "" && e.Unreadable:
-		text += "No backup of it could be read. To try again: vcnctl volume restore " + name + ". "
+		backup = api.Textf("No backup of it could be read. To try again: %s", api.Verbatim("vcnctl volume restore %s", name))
 	case e.Backup.ID == "":
-		text += "It has no backup. "
+		backup = api.Words("It has no backup")
 	case e.Unreadable:
 		restore = fmt.Sprintf("%.8s %s", e.Backup.ID, name)
 		fallthrough
 	default:
-		text += "To restore " + d.Loss.BackupText() + ": vcnctl volume restore " + restore + ". "
+		backup = api.Textf("To restore %s: %s", api.Stored(d.Loss.BackupText()), api.Verbatim("vcnctl volume restore %s", restore))
 	}
-	text += "To start empty: vcnctl volume restore " + name + " --empty."
+	text := api.Textf("%s. %s. To start empty: %s.", lost, backup, api.Verbatim("vcnctl volume restore %s --empty", name))
 	if cluster := e.Deadline.Cluster; cluster != "" {
-		then := "restores it"
+		step := "restores it"
 		if e.Backup.ID == "" {
-			then = "makes it empty"
+			step = "makes it empty"
 		}
-		then = "vcn " + then + " at " + e.Deadline.At.Format(time.RFC3339)
+		then := api.Textf("vcn %s at %s", step, e.Deadline.At)
 		if e.Deadline.At.IsZero() {
-			then = cluster + " waits until its slot ends"
+			then = api.Words(cluster + " waits until its slot ends")
 		}
-		text += fmt.Sprintf(" To give up: vcnctl release %s. Without a choice %s.", cluster, then)
+		text = api.Textf("%s To give up: %s. Without a choice %s.", text, api.Verbatim("vcnctl release %s", cluster), then)
 	}
-	return text + waits
+	return api.Textf("%s%s", text, waits)
 }
 
 // lossEvent returns the facts about a volume with a Loss: where it was, what is left of it, and what happens next.

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"strings"
 
 	"vcn/api"
 	"vcn/api/event"
@@ -144,18 +143,17 @@ func (r reader) lostData(res *model.Reservation) (lost []mounted) {
 }
 
 // LostDataText says for which lost disks a cluster cannot start. It is empty if there are none.
-func (v *View) LostDataText(r *model.Reservation) string {
-	var texts []string
+func (v *View) LostDataText(r *model.Reservation) (text api.Text) {
 	for _, m := range v.lostData(r) {
-		texts = append(texts, m.title()+" is lost: "+v.lossText(m.data))
+		text = api.JoinTexts(" ", text, api.Textf("%s is lost: %s", m.title(), v.lossText(m.data)))
 	}
-	return strings.Join(texts, " ")
+	return text
 }
 
 // lossTexts returns what the condition of a cluster says of its lost disks.
 func (t *tx) lossTexts(r *model.Reservation) (texts []string) {
 	for _, m := range t.lostData(r) {
-		texts = append(texts, m.title()+" is lost: "+t.lossText(m.data))
+		texts = append(texts, m.title()+" is lost: "+t.lossText(m.data).String())
 	}
 	if r.Rebuilding && t.FrontendDiskLost(r) {
 		texts = append(texts, "the frontend gets a new disk as soon as a store has room for it")

@@ -257,8 +257,8 @@ func (r reader) rollout(res *model.Reservation) *api.Rollout {
 		}
 	}
 	if spared != "" {
-		out.Message += "; " + spared + " is skipped, because it has the only copy of /scratch (if that may be lost: " +
-			"vcnctl node reinstall " + res.Name + " " + spared + " --allow-data-loss " + res.Name + ")"
+		out.Message, out.Parts = api.Textf("%s; %s is skipped, because it has the only copy of /scratch (if that may be lost: %s)", out.Message, spared,
+			api.Verbatim("vcnctl node reinstall %s %s --allow-data-loss %[1]s", res.Name, spared)).Fields()
 	}
 	return out
 }

@@ -42,6 +42,11 @@ func Shape(s api.NodeShape, size func(api.Quantity) string) string {
 	return fmt.Sprintf("%s, %s, %s disk", Count(s.CPUs, "core"), size(s.Memory), size(s.Disk))
 }
 
+// ExactShape is Shape with typed sizes, which the plain text does not round.
+func ExactShape(s api.NodeShape) api.Text {
+	return api.Textf("%s, %s, %s disk", Count(s.CPUs, "core"), api.ExactSize(s.Memory), api.ExactSize(s.Disk))
+}
+
 // Guest describes a shape without its disk.
 func Guest(s api.NodeShape) string { return Count(s.CPUs, "core") + " and " + s.Memory.Short() }
 

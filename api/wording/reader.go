@@ -44,10 +44,7 @@ func (r Reader) Stored(message string) string { return r.Format(api.Stored(messa
 // Message formats a message that the API has both as a string and in parts. The parts are absent if the message has
 // only words, and in the answers of the previous release.
 func (r Reader) Message(plain string, parts api.Text) string {
-	if len(parts) == 0 {
-		return r.Stored(plain)
-	}
-	return r.Format(parts)
+	return r.Format(api.TextOf(plain, parts))
 }
 
 // Event returns the message of an event.

@@ -4,12 +4,7 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"vcn/api"
-	"vcn/internal/lazyregexp"
 )
-
-var sizeInText = lazyregexp.New(`\b\d+(\.\d)?[KMGT]iB\b`)
 
 // Sentence gives a text a capital letter and a full stop.
 func Sentence(text string) string {
@@ -18,16 +13,6 @@ func Sentence(text string) string {
 		text += "."
 	}
 	return Capital(text)
-}
-
-// Sizes writes each size in a text as Size does.
-func Sizes(text string) string {
-	return sizeInText.ReplaceAllStringFunc(text, func(s string) string {
-		if q, err := api.ParseSize(s); err == nil {
-			return Size(q)
-		}
-		return s
-	})
 }
 
 // Capital begins a text with a capital letter, unless its first word is clearly a name, such as compute-1.

@@ -64,6 +64,14 @@ func (a *App) Reader() wording.Reader {
 	return wording.Reader{Medium: wording.CommandLine, Zone: a.Zone}
 }
 
+// Warnings returns the warnings of an answer as the reader sees them.
+func (a *App) Warnings(l api.WarningList) (lines []string) {
+	for _, w := range l.AllWarnings() {
+		lines = append(lines, a.Reader().Format(w.Text()))
+	}
+	return lines
+}
+
 // InReaderZone formats a message that exists only as a string.
 func (a *App) InReaderZone(text string) string { return a.Reader().Stored(text) }
 

@@ -79,7 +79,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	if p.Suspended != "" {
 		pairs = append(pairs, "Suspended", p.Suspended)
 	}
-	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
+	pairs = append(pairs, "Warning", strings.Join(a.Warnings(p.WarningList), "; "))
 	pairs = append(pairs, memberPairs(p)...)
 	pairs = append(pairs, reachPairs(p.Reach, p.ReachFrom)...)
 	pairs = append(pairs, "Shares", strings.Join(p.Shares, ", "), "Site backups", p.SiteBackups, "Weight", strconv.Itoa(p.Weight))
@@ -96,7 +96,7 @@ func limitPairs(l api.Limits) []string {
 	t := l.Text()
 	pairs := []string{"Cores", t.Cores, "Memory", t.Memory, "Storage", t.Storage, "Clusters", t.Clusters, "Devices", l.Quota.Devices.Text(), "Longest slot", t.Longest, "Start ahead", t.Ahead}
 	for _, p := range l.Quota.Periods {
-		pairs = append(pairs, "Period "+p.Name, p.From+" until "+p.Until+": "+p.Summary())
+		pairs = append(pairs, "Period "+p.Name, p.From+" until "+p.Until+": "+p.Summary().String())
 	}
 	return append(pairs, "Budget", strings.Join(t.Budgets, ", "))
 }
@@ -106,14 +106,14 @@ func showHeld(a *app.App, p api.ProjectDetail) {
 	var rows [][]string
 	for _, h := range p.Held {
 		if h.Peak > 0 {
-			rows = append(rows, []string{h.Resource, h.Text(h.Now, h.Limit), h.Text(h.Peak, h.PeakLimit), cmp.Or(a.ClockTime(h.PeakAt), "now")})
+			rows = append(rows, []string{h.Resource, h.Text(h.Now, h.Limit).String(), h.Text(h.Peak, h.PeakLimit).String(), cmp.Or(a.ClockTime(h.PeakAt), "now")})
 		}
 	}
 	if len(rows) > 0 {
 		fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{"HELD", "NOW", "PEAK AHEAD", "PEAK FROM"}, rows))
 	}
 	if p.OverQuota != "" {
-		fmt.Fprintf(a.Stdout, "\nThe project is over its quota: %s.\nIt keeps what it holds, and gets no more of that resource at such times.\n", app.OneLine(a.InReaderZone(p.OverQuota)))
+		fmt.Fprintf(a.Stdout, "\nThe project is over its quota: %s.\nIt keeps what it holds, and gets no more of that resource at such times.\n", app.OneLine(a.Reader().Message(p.OverQuota, p.OverQuotaParts)))
 	}
 }
 

@@ -111,10 +111,10 @@ func usageTable(r api.LedgerReport) string {
 		blank[0] = "total"
 		rows = append(rows, slices.Concat(blank, r.Total.Figures(), r.Total.DeviceFigures(pools), cost(r.Total.Cost.String())))
 	}
-	heads = append(heads, "CORES", "RAN", "REFUNDED", "NODES", "RAN", "MEMORY", "RAN", "DISKS", "RAN")
+	heads = append(heads, "CORES", "USED", "REFUNDED", "NODES", "USED", "MEMORY", "USED", "DISKS", "USED")
 	for _, pool := range pools {
-		heads = append(heads, strings.ToUpper(pool), "RAN")
+		heads = append(heads, strings.ToUpper(pool), "USED")
 	}
-	return "Hours booked from " + days + ", and beside each the hours that ran. Memory and disks are in GiB.\n\n" +
+	return "Booked and used hours from " + days + ". Each column USED belongs to the booked hours on its left. Memory and disks are in GiB.\n\n" +
 		app.RenderTable(append(heads, cost("COST")...), rows)
 }

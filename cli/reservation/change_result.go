@@ -77,11 +77,11 @@ func showChanged(a *app.App, r api.Reservation) {
 	fmt.Fprintf(a.Stdout, "Changed %s (%s): %s to %s, %s.\n", r.Name, r.ID, a.ClockTime(r.Start), a.ClockTime(r.End), r.State)
 	switch updating := len(progress.NodesIn(r, api.ConfigUpdating)); {
 	case r.Change != nil, progress.RollsOut(r):
-		fmt.Fprintf(a.Stdout, "Going on: %s\nFollow it with: vcnctl show %s\n", progress.JoinTexts(progress.ChangeText(a, r.Change), progress.RolloutText(r.Rollout)), r.Name)
+		fmt.Fprintf(a.Stdout, "In progress: %s\nFollow it with: vcnctl show %s\n", progress.JoinTexts(progress.ChangeText(a, r.Change), progress.RolloutText(r.Rollout)), r.Name)
 	case r.Rollout != nil:
 		fmt.Fprintf(a.Stdout, "Left to do: %s\n", progress.RolloutText(r.Rollout))
 	case updating > 0:
-		fmt.Fprintf(a.Stdout, "Going on: %d of %d nodes have yet to take the change\nFollow it with: vcnctl show %s\n", updating, len(r.Nodes), r.Name)
+		fmt.Fprintf(a.Stdout, "In progress: %d of %d nodes have yet to take the change\nFollow it with: vcnctl show %s\n", updating, len(r.Nodes), r.Name)
 	case wording.NextSize(r) != "":
 	case progress.Runs(r) && len(progress.NodesIn(r, api.ConfigCurrent)) == len(r.Nodes):
 		fmt.Fprintln(a.Stdout, "Every node has the change.")

@@ -238,7 +238,7 @@ func showPlan(a *app.App, name string, p api.Plan) {
 	a.Pairs("Slot", a.ClockTime(p.Start)+" to "+a.ClockTime(p.End), "Provisioning from", a.ClockTime(p.Provision),
 		"Lead time", p.Lead, "Usable", planUsable(a, p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
 		"Accounts", p.Inherited.String(), "May reach", rulesText(p.Reach), "Reached from", rulesText(p.ReachFrom),
-		"Rates", ratesText(p.Nodes), "Not checked", p.Unchecked, "Warning", p.Warning)
+		"Rates", ratesText(p.Nodes), "Not checked", p.Unchecked, "Warning", a.Reader().Format(p.WarningText()))
 	showCost(a, p.Cost)
 	fmt.Fprint(a.Stdout, "\n"+nodeTable(a, p.Nodes))
 	if len(p.Images) > 0 {

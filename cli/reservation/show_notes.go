@@ -148,7 +148,7 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 		pairs = append(pairs, "Workers", "none")
 	}
 	if r.FairShare != nil {
-		pairs = append(pairs, "Fair share", r.FairShare.Text())
+		pairs = append(pairs, "Fair share", r.FairShare.Text().String())
 	}
 	if r.Waiting != nil {
 		pairs = append(pairs, "Waiting", r.Waiting.Text(a.ClockTime))

@@ -86,7 +86,7 @@ func showFindings(a *app.App, found, advice []api.Finding) error {
 		}
 		all := slices.Concat(found, advice)
 		for i, f := range all {
-			fmt.Fprint(a.Stdout, app.Printable(findingText(f)))
+			fmt.Fprint(a.Stdout, app.Printable(findingText(a.Reader(), f)))
 			if f.Manual != "" && !slices.ContainsFunc(all[:i], func(o api.Finding) bool { return o.Manual == f.Manual }) {
 				fmt.Fprintln(a.Stdout, "  Manual: "+app.Printable(f.Manual))
 			}
@@ -98,8 +98,8 @@ func showFindings(a *app.App, found, advice []api.Finding) error {
 	return err
 }
 
-func findingText(f api.Finding) string {
-	text := f.Problem
+func findingText(r wording.Reader, f api.Finding) string {
+	text := r.Format(f.ProblemText())
 	if f.Host != "" {
 		text = f.Host + ": " + text
 	}
@@ -107,11 +107,11 @@ func findingText(f api.Finding) string {
 		text = "Advice: " + text
 	}
 	text += "\n"
-	for _, t := range f.Things {
-		text += "    " + t + "\n"
+	for _, t := range f.ThingTexts() {
+		text += "    " + r.Format(t) + "\n"
 	}
 	if f.Remedy != "" {
-		text += "  Remedy: " + f.Remedy + "\n"
+		text += "  Remedy: " + r.Format(f.RemedyText()) + "\n"
 	}
 	return text
 }

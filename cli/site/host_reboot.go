@@ -93,8 +93,8 @@ func runReboot(ctx context.Context, a *app.App, hosts []string, f rebootFlags) e
 	if err != nil {
 		return err
 	}
-	for _, warning := range plan.Warnings {
-		a.Note("%s", a.InReaderZone(app.Printable(warning)))
+	for _, warning := range a.Warnings(plan.WarningList) {
+		a.Note("%s", app.Printable(warning))
 	}
 	if f.wait {
 		if plan, err = awaitReboots(ctx, a); err != nil {

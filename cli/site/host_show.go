@@ -62,7 +62,7 @@ func printHost(a *app.App, h api.Host) {
 		"Cores", fmt.Sprintf("%d of %d free", h.FreeCPUs, h.CPUs), "Memory", h.FreeMemory.Short()+" of "+h.Memory.Short()+" free",
 		"Storage", h.FreeStorage.Short()+" of "+h.Storage.Short()+" free", "Devices", hostDevices(h), "Labels", strings.Join(h.Labels, ", "),
 		"Version", versionOf(h), "System", h.System, "Kernel", kernel, "API", h.APIAddress)
-	for _, warning := range h.Warnings {
+	for _, warning := range a.Warnings(h.WarningList) {
 		a.Pairs("Warning", warning)
 	}
 	printCordons(a, h)

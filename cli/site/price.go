@@ -79,7 +79,7 @@ func showPrices(ctx context.Context, a *app.App, ask func(*client.Client) (api.P
 			rows = append(rows, []string{l.From.In(a.Zone).Format(time.RFC3339), l.Currency, l.String()})
 		}
 		fmt.Fprint(a.Stdout, app.RenderTable([]string{"FROM", "CURRENCY", "AN HOUR (OF MEMORY AND STORAGE: A GIB HOUR)"}, rows))
-		for _, w := range p.Warnings {
+		for _, w := range a.Warnings(p.WarningList) {
 			a.Note("%s", app.Printable(w))
 		}
 	})

@@ -35,7 +35,7 @@ func StatusCommand(a *app.App) *cobra.Command {
 				for _, text := range s.OutOfService {
 					about = append(about, "Out of service", text)
 				}
-				for _, text := range s.Warnings {
+				for _, text := range a.Warnings(s.WarningList) {
 					about = append(about, "Warning", text)
 				}
 				a.Pairs(about...)

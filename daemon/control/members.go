@@ -80,7 +80,7 @@ func (c *Control) memberAfter(before *fsm.View, project, person string) api.Proj
 	if m.Known && roleEver(was).Includes(api.RoleMember) && !roleEver(now).Includes(api.RoleMember) {
 		m.Leaves = slices.DeleteFunc(belongings(before, &was.Person), func(l api.Leftover) bool { return l.Project != project })
 		for _, l := range remainders(v, project, was) {
-			m.Remains = append(m.Remains, api.Remainder{Kind: l.Kind, Of: l.Of, Names: l.Names, Text: l.Text})
+			m.Remains = append(m.Remains, api.Remainder{Kind: l.Kind, Of: l.Of, Names: l.Names, Text: l.Text, Parts: l.Parts})
 		}
 	}
 	return m

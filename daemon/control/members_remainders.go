@@ -11,21 +11,21 @@ import (
 )
 
 // remainderTexts say of each kind what remains, and how to end it.
-var remainderTexts = map[string]string{
-	"home":    "their home stays. To give it to somebody else: vcnctl volume hand-over OF --to PERSON --project PROJECT",
-	"cluster": "their cluster stays (NAMES). To end it: vcnctl release OF --project PROJECT",
-	"series":  "their series stays booked (NAMES). To end it: vcnctl series cancel OF --project PROJECT",
-	"runs":    "their runs stay booked (NAMES), and fail if their account is gone. To end them: vcnctl series cancel OF --project PROJECT",
-	"manager": "the project has no other manager. Name one: vcnctl member add WHO --role manager --project PROJECT",
+var remainderTexts = map[string]struct{ words, command string }{
+	"home":    {"their home stays. To give it to somebody else", "vcnctl volume hand-over OF --to PERSON --project PROJECT"},
+	"cluster": {"their cluster stays (NAMES). To end it", "vcnctl release OF --project PROJECT"},
+	"series":  {"their series stays booked (NAMES). To end it", "vcnctl series cancel OF --project PROJECT"},
+	"runs":    {"their runs stay booked (NAMES), and fail if their account is gone. To end them", "vcnctl series cancel OF --project PROJECT"},
+	"manager": {"the project has no other manager. Name one", "vcnctl member add WHO --role manager --project PROJECT"},
 
-	"keys":     "these accounts have a key of theirs (NAMES). Give each other keys, or remove it: vcnctl user remove OF ACCOUNT --project PROJECT",
-	"accounts": "accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one: vcnctl user remove OF ACCOUNT --project PROJECT",
-	"links":    "they could read the personal links (NAMES). Replace them: vcnctl user links OF ACCOUNT --replace --project PROJECT",
-	"codes":    "they may know the one-time codes (NAMES). End them: vcnctl user remove OF ACCOUNT --project PROJECT",
-	"notify":   "its messages may go to them. Check where they go: vcnctl show OF --project PROJECT",
-	"root":     "if they were root there, what they have set up stays. If you do not trust them, install the cluster anew",
-	"tokens":   "they may know tokens that others made (NAMES). End them: vcnctl token revoke ID",
-	"invited":  "they may have kept the login of people whom a manager invited (NAMES). End it: vcnctl member invite NAME --again --project PROJECT",
+	"keys":     {"these accounts have a key of theirs (NAMES). Give each other keys, or remove it", "vcnctl user remove OF ACCOUNT --project PROJECT"},
+	"accounts": {"accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one", "vcnctl user remove OF ACCOUNT --project PROJECT"},
+	"links":    {"they could read the personal links (NAMES). Replace them", "vcnctl user links OF ACCOUNT --replace --project PROJECT"},
+	"codes":    {"they may know the one-time codes (NAMES). End them", "vcnctl user remove OF ACCOUNT --project PROJECT"},
+	"notify":   {"its messages may go to them. Check where they go", "vcnctl show OF --project PROJECT"},
+	"root":     {"if they were root there, what they have set up stays. If you do not trust them, install the cluster anew", ""},
+	"tokens":   {"they may know tokens that others made (NAMES). End them", "vcnctl token revoke ID"},
+	"invited":  {"they may have kept the login of people whom a manager invited (NAMES). End it", "vcnctl member invite NAME --again --project PROJECT"},
 }
 
 // remainderNamesMax bounds the names in the text of a remainder.
@@ -79,11 +79,10 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Leftov
 }
 
 func remainder(kind, project, of string, names []string) api.Leftover {
-	return api.Leftover{Kind: kind, Project: project, Of: of, Names: names, Text: remainderText(kind, project, of, someNames(names))}
-}
-
-func remainderText(kind, project, of, names string) string {
-	return of + ": " + strings.NewReplacer("NAMES", names, "OF", of, "PROJECT", project).Replace(remainderTexts[kind])
+	fill, text := strings.NewReplacer("NAMES", someNames(names), "OF", of, "PROJECT", project).Replace, remainderTexts[kind]
+	left := api.Leftover{Kind: kind, Project: project, Of: of, Names: names}
+	left.Text, left.Parts = api.JoinTexts(": ", api.Words(of), api.Words(fill(text.words)), api.Verbatim("%s", fill(text.command))).Fields()
+	return left
 }
 
 func someNames(names []string) string {

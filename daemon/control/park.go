@@ -3,9 +3,9 @@ package control
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/api/wording"
 	"vcn/daemon/patch"
 	"vcn/daemon/plan"
@@ -64,11 +64,13 @@ func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api
 	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if text := patch.Warning(c.planner, v, &r, shown.Start, shown.End); err == nil && text != "" {
-		shown.Warning = strings.TrimPrefix(shown.Warning+"; "+text, "; ")
+	if err != nil {
+		return shown, err
 	}
-	if lost := v.LostDataText(&r); err == nil && lost != "" {
-		shown.Warning = "it does not start yet, because " + lost
+	shown.Warn(patch.Warning(c.planner, v, &r, shown.Start, shown.End))
+	if lost := v.LostDataText(&r); lost != nil { // the other warnings are about a start that does not happen
+		shown.Warning, shown.WarningDetails = "", nil
+		shown.Warn(warning.DataLost(lost))
 	}
-	return shown, err
+	return shown, nil
 }

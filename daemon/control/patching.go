@@ -104,5 +104,5 @@ func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, r
 
 // PatchWarning says what the policy patchWithin will do to a cluster that is resumed, or returns "".
 func (c *Control) PatchWarning(r *model.Reservation) string {
-	return patch.Warning(c.planner, c.cfg.State.View(), r, r.Start, r.End)
+	return patch.Warning(c.planner, c.cfg.State.View(), r, r.Start, r.End).Message
 }

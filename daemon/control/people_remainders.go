@@ -32,7 +32,7 @@ func remaindersAtSite(before, after *fsm.View, p *model.Person) []api.Leftover {
 	all := slices.Concat(managers, belongings(before, p), keys, remaindersOfAccounts("accounts", unverified), waysIn)
 	for i, r := range all {
 		if r.Of != r.Project {
-			all[i].Text = r.Project + "/" + r.Text
+			all[i].Text, all[i].Parts = api.Textf("%s/%s", r.Project, api.TextOf(r.Text, r.Parts)).Fields()
 		}
 	}
 	if p.Operator {
@@ -86,14 +86,16 @@ func remaindersOfAccounts(kind string, accounts []api.PersonAccount) (out []api.
 
 // operatorRemainder names the tokens that root, or an operator before release 0.6, has made.
 func operatorRemainder(v *fsm.View) api.Leftover {
-	r := api.Leftover{Kind: "operator", Text: "as an operator they could read all secrets of the site. If you do not trust them, replace its keys: vcnctl ca rotate"}
+	r := api.Leftover{Kind: "operator"}
+	text := api.Textf("as an operator they could read all secrets of the site. If you do not trust them, replace its keys: %s", api.Verbatim("vcnctl ca rotate"))
 	for _, k := range v.Tokens() {
 		if k.Maker+k.Author == "" && k.Expires.After(v.Clock()) {
 			r.Names = append(r.Names, k.ID)
 		}
 	}
 	if len(r.Names) > 0 {
-		r.Text += ". They may have made the tokens that record no maker (" + someNames(r.Names) + "). End one: vcnctl token revoke ID"
+		text = api.Textf("%s. They may have made the tokens that record no maker (%s). End one: %s", text, someNames(r.Names), api.Verbatim("vcnctl token revoke ID"))
 	}
+	r.Text, r.Parts = text.Fields()
 	return r
 }

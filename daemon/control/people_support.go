@@ -104,6 +104,7 @@ func (c *Control) personCluster(r *model.Reservation, p *model.Person, booked bo
 	if r.Running() {
 		out.Warning = r.Nodes[0].Full
 	}
+	out.Impaired = r.Live() && slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type != model.CondChanged })
 	return out
 }
 
@@ -136,7 +137,7 @@ func isSnapshotOf(s, d *model.DataVolume) bool {
 
 // homeState returns what the state knows of a home. volumes are all data volumes of the site.
 func homeState(v *fsm.View, d *model.DataVolume, volumes []model.DataVolume) api.HomeState {
-	out := api.HomeState{IsSnapshot: d.IsSnapshot(), Saved: d.Saved}
+	out := api.HomeState{IsSnapshot: d.IsSnapshot(), Saved: d.Saved, Lost: v.IsLost(d)}
 	if s := d.Snapshots; s.Every > 0 {
 		out.Schedule = &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed, Site: s.Site}
 	}

@@ -9,7 +9,7 @@ import (
 	"uuid"
 
 	"vcn/api"
-	"vcn/api/wording"
+	"vcn/api/warning"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -29,8 +29,8 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 	cmd := fsm.RebootsPlan{Deadline: req.DeadlineTime(), Disks: cmp.Or(req.Disks, api.RebootDisksMove), By: who.Name}
 	cmd.RebootTimes = rebootTimes(req, now)
 	outlooks := c.scheduleWithNotice(hosts, &cmd, now)
-	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Start: cmd.NotBefore, Hours: cmd.Hours, Zone: cmd.Zone,
-		Warnings: slices.Concat(warnings, c.majorityWarnings(hosts), restartWarnings(hosts, outlooks, now))}
+	out := api.RebootPlan{Deadline: cmd.Deadline, Disks: cmd.Disks, By: cmd.By, Start: cmd.NotBefore, Hours: cmd.Hours, Zone: cmd.Zone}
+	out.Warn(slices.Concat(warnings, c.majorityWarnings(hosts), restartWarnings(hosts, outlooks, now))...)
 	for i, outlook := range outlooks {
 		h := &hosts[i]
 		if err := c.checkRebootPossible(v, h, outlook); err != nil {
@@ -45,7 +45,7 @@ func (c *Control) PlanReboots(ctx context.Context, who caller.Caller, req api.Re
 		out.Hosts = append(out.Hosts, showOutlook(h, outlook))
 	}
 	sortByStart(out.Hosts)
-	out.Warnings = append(out.Warnings, c.cephWarnings(ctx, hosts)...)
+	out.Warn(c.cephWarnings(ctx, hosts)...)
 	if dryRun {
 		c, _ = c.OnCopy()
 	}
@@ -71,8 +71,8 @@ func (c *Control) Reboots() api.RebootPlan {
 		out.Deadline, out.Disks, out.By = r.Deadline, r.Disks, r.By
 		out.Start, out.Hours, out.Zone = r.NotBefore, r.Hours, r.Zone
 		row := api.HostReboot{Host: h.Name, State: r.State, Start: r.Turn.Start, End: r.Turn.End, Message: r.Message}
-		if warning := c.cephAnswers.last(&h).warning; warning != "" {
-			out.Warnings = []string{warning}
+		if why := c.cephAnswers.last(&h).warning; why != "" && len(out.Warnings) == 0 {
+			out.Warn(warning.CephNotAsked(why))
 		}
 		switch {
 		case r.State == api.RebootWaiting:
@@ -124,7 +124,7 @@ func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now tim
 }
 
 // hostsToReboot returns the hosts of a request, and a warning for each that "all" leaves out.
-func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warnings []string, err error) {
+func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warnings []api.Warning, err error) {
 	known := map[string]bool{}
 	for _, h := range v.Machines() {
 		if h.Status == model.HostForgotten {
@@ -133,7 +133,7 @@ func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warn
 		known[h.ID], known[h.Name] = true, true
 		switch {
 		case req.All && h.Status != model.HostAlive:
-			warnings = append(warnings, h.Name+" is "+h.Status+", and is left out")
+			warnings = append(warnings, warning.RebootSkips(h.Name, h.Status))
 		case req.All, slices.Contains(req.Hosts, h.ID), slices.Contains(req.Hosts, h.Name):
 			hosts = append(hosts, h)
 		}
@@ -171,11 +171,11 @@ func missesDeadline(h *model.Host, turn model.RebootTurn) bool {
 }
 
 // majorityWarnings names the hosts without which a small site has no leader.
-func (c *Control) majorityWarnings(hosts []model.Host) (warnings []string) {
+func (c *Control) majorityWarnings(hosts []model.Host) (warnings []api.Warning) {
 	voters, members := c.cfg.Members.Voters(), c.membersByID()
 	for _, h := range hosts {
 		if voters < votersToSpareOne && members[h.ID].Votes {
-			warnings = append(warnings, fmt.Sprintf("the site has only %s: nothing can be booked or changed while %s reboots", wording.Count(voters, "voter"), h.Name))
+			warnings = append(warnings, warning.RebootOfVoter(h.Name, voters))
 		}
 	}
 	return warnings

@@ -3,11 +3,12 @@ package control
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm/model"
 )
 
@@ -83,16 +84,16 @@ func (c *Control) whyCephNeeds(ctx context.Context, h *model.Host) string {
 }
 
 // cephWarnings says what Ceph means for a new plan. It asks about one host only, because each question takes a second.
-func (c *Control) cephWarnings(ctx context.Context, hosts []model.Host) []string {
+func (c *Control) cephWarnings(ctx context.Context, hosts []model.Host) []api.Warning {
 	i := slices.IndexFunc(hosts, func(h model.Host) bool { return len(h.CephDaemons) > 0 })
 	if i < 0 {
 		return nil
 	}
 	switch answer := c.askCeph(ctx, &hosts[i]); {
 	case answer.refusal != "":
-		return []string{fmt.Sprintf("%s waits for Ceph, which the times do not count: %s", hosts[i].Name, answer.refusal)}
+		return []api.Warning{warning.RebootBehindCeph(hosts[i].Name, answer.refusal)}
 	case answer.warning != "":
-		return []string{answer.warning}
+		return []api.Warning{warning.CephNotAsked(answer.warning)}
 	}
 	return nil
 }

@@ -2,11 +2,11 @@ package control
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -93,22 +93,18 @@ func expectedEnd(v *fsm.View, h *model.Host, now time.Time) time.Time {
 }
 
 // restartWarnings warns of a short notice, and of jobs that may outlast the deadline.
-func restartWarnings(hosts []model.Host, outlooks []plan.RebootOutlook, now time.Time) (warnings []string) {
+func restartWarnings(hosts []model.Host, outlooks []plan.RebootOutlook, now time.Time) (warnings []api.Warning) {
 	notice := rebootNotice
 	for i, o := range outlooks {
 		if len(o.Announce) > 0 {
 			notice = min(notice, o.Turn.Start.Sub(now))
 		}
 		if deadline := hosts[i].Reboot.Deadline; !o.JobsUntil.IsZero() && o.End().After(deadline) {
-			warnings = append(warnings, fmt.Sprintf("jobs on %s may run until %s; the plan fails unless they end, or their owners cancel them, before the deadline",
-				hosts[i].Name, o.JobsUntil.UTC().Format(time.RFC3339)))
+			warnings = append(warnings, warning.RebootBehindJobs(hosts[i].Name, o.JobsUntil))
 		}
 	}
-	switch notice = notice.Round(time.Minute); {
-	case notice == 0:
-		warnings = append(warnings, "nodes restart at once, so their owners get no notice")
-	case notice < rebootNotice:
-		warnings = append(warnings, "owners are told only "+api.FormatDuration(notice)+" before their nodes restart")
+	if notice = notice.Round(time.Minute); notice < rebootNotice {
+		warnings = append(warnings, warning.RebootShortNotice(notice))
 	}
 	return warnings
 }

@@ -41,7 +41,7 @@ func TestLaterProjectHasItsShareWithinOneTimeLimitAndABoot(t *testing.T) {
 			f.wantCores(handover-15*time.Minute, c.first, c.later)
 			f.wantCalm(4 * time.Hour)
 			b.wantReason("the project has its share")
-			if got := f.Control.FairShares()["b"].Text(); got != fmt.Sprintf("the project's extra workers have %d of %[1]d cores (weight %d)", c.later, c.weight) {
+			if got := f.Control.FairShares()["b"].Text().String(); got != fmt.Sprintf("the project's extra workers have %d of %[1]d cores (weight %d)", c.later, c.weight) {
 				t.Errorf("its share is shown as %q", got)
 			}
 			b.waiting = nil
@@ -54,7 +54,7 @@ func TestProjectBelowTheShareThatItIsShownIsNotToldThatItHasIt(t *testing.T) {
 	onFarm(t, 2, 8, func(f *farm) {
 		a := f.busy("a", workersOf(3, 24), smallJobs)
 		f.busy("b", workersOf(8, 5), hourJobs(1, 5, 8)) // wider than the site
-		if got := f.Control.FairShares()["a"].Text(); !strings.Contains(got, "12 of 16 cores") {
+		if got := f.Control.FairShares()["a"].Text().String(); !strings.Contains(got, "12 of 16 cores") {
 			t.Fatalf("its share is shown as %q", got)
 		}
 		a.wantReason("extra workers have the room that it needs")

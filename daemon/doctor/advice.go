@@ -1,8 +1,6 @@
 package doctor
 
 import (
-	"slices"
-
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/fsm"
@@ -13,33 +11,30 @@ import (
 // policy binds a cluster.
 func Advise(v *fsm.View, followsExtraFor func(*model.Reservation) bool) (advice []api.Finding) {
 	m, _ := v.Meta()
-	autoscale, unbound := 0, []string{}
+	autoscale, unbound := 0, []api.Text{}
 	for r := range v.Elastic() {
 		if !r.Spec.Elastic() {
 			continue
 		}
 		autoscale++
 		if outlasts := r.End.Sub(r.Start) > m.Policy.ExtraFor; outlasts && !followsExtraFor(r) {
-			unbound = append(unbound, r.Name+" --project "+r.Project)
+			unbound = append(unbound, api.Verbatim("%s --project %s", r.Name, r.Project))
 		}
 	}
 	if autoscale == 0 {
 		return nil
 	}
-	advise := func(problem, remedy string, things ...string) {
-		advice = append(advice, api.Finding{Kind: api.FindingAdvice, Problem: problem, Remedy: remedy, Things: things})
-	}
+	f := api.Finding{Kind: api.FindingAdvice}
 	if m.Policy.ExtraFor == 0 {
-		advise("extra workers are booked without a bound, so one job without a time limit can block the calendar until its cluster ends",
-			"vcnctl policy set --extra-for "+api.DefaultPolicy().ExtraFor)
+		advice = append(advice, f.WithProblem("extra workers are booked without a bound, so one job without a time limit can block the calendar until its cluster ends").
+			WithRemedy("%s", api.Verbatim("vcnctl policy set --extra-for %s", api.DefaultPolicy().ExtraFor)))
 	} else if len(unbound) > 0 {
-		slices.Sort(unbound)
-		advise("extraFor does not bind "+wording.Count(len(unbound), "cluster")+" without the roll slurm 1.6 or later",
-			"ask the owners to change their software, and to renew their frontends", slices.Compact(unbound)...)
+		advice = append(advice, f.WithProblem("%s does not bind %s without the roll slurm 1.6 or later", api.Verbatim("extraFor"), wording.Count(len(unbound), "cluster")).
+			WithRemedy("ask the owners to change their software, and to renew their frontends").WithThings(sortTexts(unbound)))
 	}
 	if m.Policy.KeepFree == 0 {
-		advise("extra workers may take the last core, so asap, access to files and the failover of a frontend may find no room",
-			"vcnctl policy set --keep-free "+api.DefaultPolicy().KeepFree)
+		advice = append(advice, f.WithProblem("extra workers may take the last core, so asap, access to files and the failover of a frontend may find no room").
+			WithRemedy("%s", api.Verbatim("vcnctl policy set --keep-free %s", api.DefaultPolicy().KeepFree)))
 	}
 	return advice
 }

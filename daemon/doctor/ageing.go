@@ -28,8 +28,8 @@ func (e *exam) findSourceFaults() {
 		h := &e.hosts[i]
 		for _, f := range e.vitals(h.ID).Sources {
 			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,
-				Problem: "it cannot read the package sources of " + f.System + ", so its images get no updates: " + f.Reason,
-				Remedy:  "mend the mirror, or name another in images.sources and restart vcnd there; then run vcnctl image build --fresh"})
+				Problem: "it cannot read the package sources of " + f.System + ", so its images get no updates: " + f.Reason}.
+				WithRemedy("mend the mirror, or name another in %s and restart vcnd there; then run %s", api.Verbatim("images.sources"), api.Verbatim("vcnctl image build --fresh")))
 		}
 	}
 }
@@ -63,15 +63,16 @@ func (e *exam) findUncheckedImages() {
 		return
 	}
 	slices.Sort(old)
-	remedy := "the leader has them checked or built anew within an hour; if not, vcnctl image list and its log say why"
+	remedy := api.Textf("the leader has them checked or built anew within an hour; if not, %s and its log say why", api.Verbatim("vcnctl image list"))
 	switch {
 	case failure != "":
-		remedy = "remove the cause, and run vcnctl image build --fresh with their rolls. The last build has failed: " + failure
+		remedy = api.Textf("remove the cause, and run %s with their rolls. The last build has failed: %s", api.Verbatim("vcnctl image build --fresh"), failure)
 	case m.Policy.FreshImages == 0 && pace.Within == 0:
-		remedy = "have them built anew regularly: vcnctl policy set --fresh-images 30d. vcnctl image updates CLUSTER then lists what nodes lack"
+		remedy = api.Textf("have them built anew regularly: %s. %s then lists what nodes lack", api.Verbatim("vcnctl policy set --fresh-images 30d"), api.Verbatim("vcnctl image updates CLUSTER"))
 	}
-	e.find(api.Finding{Kind: api.FindingImage, Things: old, Remedy: remedy,
-		Problem: fmt.Sprintf("vcn has not looked for updates of %s in use for more than %s", wording.Count(len(old), "image"), wording.Span(limit))})
+	e.find(api.Finding{Kind: api.FindingImage, Things: old,
+		Problem: fmt.Sprintf("vcn has not looked for updates of %s in use for more than %s", wording.Count(len(old), "image"), wording.Span(limit))}.
+		WithRemedy("%s", remedy))
 }
 
 // lastChecks returns, for each built image that some reservations name, up to when its updates are known.
@@ -125,12 +126,12 @@ func (e *exam) findUnpatchedNodes() {
 	}
 	slices.Sort(late)
 	f := api.Finding{Kind: api.FindingImage, Things: late,
-		Problem: fmt.Sprintf("nodes of %s have lacked updates for more than %s", wording.Count(len(late), "cluster"), wording.Span(unpatchedMax)),
-		Remedy: "have vcn renew nodes by itself: vcnctl policy set --patch-within 14d. Clusters of release 0.5 then only get warnings; " +
-			"their owners run vcnctl node reinstall. vcnctl image updates CLUSTER lists the updates"}
+		Problem: fmt.Sprintf("nodes of %s have lacked updates for more than %s", wording.Count(len(late), "cluster"), wording.Span(unpatchedMax))}.
+		WithRemedy("have vcn renew nodes by itself: %s. Clusters of release 0.5 then only get warnings; their owners run %s. %s lists the updates",
+			api.Verbatim("vcnctl policy set --patch-within 14d"), api.Verbatim("vcnctl node reinstall"), api.Verbatim("vcnctl image updates CLUSTER"))
 	if pace.Within > 0 {
 		f.Problem = fmt.Sprintf("nodes of %s are overdue for updates, by the policy of %s", wording.Count(len(late), "cluster"), wording.Span(pace.Within))
-		f.Remedy = "vcnctl show CLUSTER says what vcn waits for, or why it cannot renew them, and what their owner can do"
+		f = f.WithRemedy("%s says what vcn waits for, or why it cannot renew them, and what their owner can do", api.Verbatim("vcnctl show CLUSTER"))
 	}
 	e.find(f)
 }

@@ -11,8 +11,8 @@ func (e *exam) findStatesBeforeRestore() {
 	for _, h := range e.hosts {
 		if files := e.vitals(h.ID).BeforeRestore; len(files) > 0 {
 			e.find(api.Finding{Kind: api.FindingSnapshot, Host: h.Name,
-				Problem: "it keeps the state from before a restore, which has all secrets and may be plain",
-				Remedy:  "unless you will go back to that state, run there: rm " + shellescape.QuoteCommand(files)})
+				Problem: "it keeps the state from before a restore, which has all secrets and may be plain"}.
+				WithRemedy("unless you will go back to that state, run there: %s", api.Verbatim("rm %s", shellescape.QuoteCommand(files))))
 		}
 	}
 }

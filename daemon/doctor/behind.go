@@ -25,8 +25,8 @@ func (e *exam) behind() {
 			continue
 		}
 		f := api.Finding{Kind: api.FindingBehind,
-			Problem: fmt.Sprintf("the latest change of %s/%s has not reached %s; %s: %s", r.Project, r.Name, wording.Count(len(nodes), "node"), nodes[0].Name, nodes[0].Lag.Why),
-			Remedy:  "vcnctl show " + r.ID + " says why for each node; the hosts try again by themselves"}
+			Problem: fmt.Sprintf("the latest change of %s/%s has not reached %s; %s: %s", r.Project, r.Name, wording.Count(len(nodes), "node"), nodes[0].Name, nodes[0].Lag.Why)}.
+			WithRemedy("%s says why for each node; the hosts try again by themselves", api.Verbatim("vcnctl show %s", r.ID))
 		for _, n := range nodes[:min(len(nodes), behindMax)] {
 			f.Things = append(f.Things, n.Name)
 		}

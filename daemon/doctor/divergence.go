@@ -10,7 +10,7 @@ import (
 )
 
 // resyncCommands start vcnd again also if the resync is refused.
-const resyncCommands = "systemctl stop vcnd; vcnd resync; systemctl start vcnd"
+var resyncCommands = api.Verbatim("systemctl stop vcnd; vcnd resync; systemctl start vcnd")
 
 // findDivergence reports the Raft peers whose states differed at the leader's last comparison.
 func (e *exam) findDivergence() {
@@ -25,7 +25,7 @@ func (e *exam) findDivergence() {
 	}
 	minority := slices.DeleteFunc(slices.Concat(d.Groups...), func(id string) bool { return slices.Contains(majority, id) })
 	for _, id := range minority {
-		remedy := "while all voters are up, run on it: " + resyncCommands
+		remedy := "while all voters are up, run on it: "
 		if id != e.Leader && slices.Contains(minority, e.Leader) {
 			remedy = "repair the leader " + e.name(e.Leader) + " first; then, " + remedy
 		}
@@ -33,8 +33,7 @@ func (e *exam) findDivergence() {
 			Kind:    api.FindingDiverged,
 			Host:    e.name(id),
 			Problem: fmt.Sprintf("its control state differs from that of the majority (%s) %s", e.joinNames(majority), indexAndTables(d)),
-			Remedy:  remedy,
-		})
+		}.WithRemedy("%s%s", remedy, resyncCommands))
 	}
 }
 
@@ -50,9 +49,8 @@ func (e *exam) findingWithoutMajority(d *vitals.Divergence) api.Finding {
 	return api.Finding{
 		Kind:    api.FindingDiverged,
 		Problem: fmt.Sprintf("the control states differ, and no majority agrees (%s) %s", strings.Join(groups, " against "), indexAndTables(d)),
-		Remedy: fmt.Sprintf("bring back any voter that is away; then, to keep the state of the leader %s, run on %s, one host at a time: %s",
-			e.name(e.Leader), e.joinNames(others), resyncCommands),
-	}
+	}.WithRemedy("bring back any voter that is away; then, to keep the state of the leader %s, run on %s, one host at a time: %s",
+		e.name(e.Leader), e.joinNames(others), resyncCommands)
 }
 
 func indexAndTables(d *vitals.Divergence) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/vitals"
@@ -49,8 +50,8 @@ type Member struct {
 type Report struct {
 	// Findings is empty only if the site is healthy.
 	Findings []api.Finding
-	// Warnings are for the status. Every project may read them, so they name no reservation and no roll.
-	Warnings []string
+	// The warnings are for the status. Every project may read them, so they name no reservation and no roll.
+	api.WarningList
 	// Trouble is api.Status.Trouble.
 	Trouble string
 }
@@ -133,11 +134,7 @@ func (e *exam) find(f api.Finding) { e.Findings = append(e.Findings, f) }
 // warn adds a finding that the status shows, too.
 func (e *exam) warn(f api.Finding) {
 	e.find(f)
-	text := f.Problem + "; " + f.Remedy
-	if f.Host != "" {
-		text = f.Host + ": " + text
-	}
-	e.Warnings = append(e.Warnings, text)
+	e.Warn(warning.Finding(f))
 }
 
 // alarm adds a finding that keeps work from going on.
@@ -147,9 +144,7 @@ func (e *exam) alarm(f api.Finding) {
 }
 
 // summarize tells the status of findings whose details are for operators.
-func (e *exam) summarize(text string) {
-	e.Warnings = append(e.Warnings, text+"; vcnctl doctor tells an operator more")
-}
+func (e *exam) summarize(text string) { e.Warn(warning.Summary(text)) }
 
 // name returns the name of a host, or its id if the state does not know the host.
 func (e *exam) name(id string) string {
@@ -166,6 +161,12 @@ func (e *exam) vitals(id string) vitals.Vitals {
 		return m.Vitals
 	}
 	return vitals.Vitals{}
+}
+
+// sortTexts sorts texts by their plain messages, and removes duplicates.
+func sortTexts(texts []api.Text) []api.Text {
+	slices.SortFunc(texts, func(a, b api.Text) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.CompactFunc(texts, slices.Equal)
 }
 
 func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -21,48 +21,54 @@ const (
 	clockApartMax = time.Minute
 	// silentMax is how long a living host may send no report. Hosts report every minute.
 	silentMax = 150 * time.Second
+)
 
-	remedyNetwork = "look at the firewall and the network between the hosts, and at journalctl -u vcnd there"
+var (
+	journal       = api.Verbatim("journalctl -u vcnd")
+	remedyNetwork = api.Textf("look at the firewall and the network between the hosts, and at %s there", journal)
 )
 
 // host finds what is wrong with one host.
 func (e *exam) host(h *model.Host) {
 	m := e.Members[h.ID]
-	about := func(problem, remedy string) api.Finding {
-		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy}
+	about := func(problem, remedy string, args ...any) api.Finding {
+		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem}.WithRemedy(remedy, args...)
 	}
 	runs := cmp.Or(m.Version, h.Version)
-	start := "start it; journalctl -u vcnd there says why it stopped. If it runs, check the network between the hosts. If it is lost for good: vcnctl host forget " + h.Name
+	start := api.Textf("start it; %s there says why it stopped. If it runs, check the network between the hosts. If it is lost for good: %s",
+		journal, api.Verbatim("vcnctl host forget %s", h.Name))
 	switch {
 	case e.View.Excludes(m.Reads):
 		e.alarm(about(fmt.Sprintf("it runs vcnd %s, which is too old for this site", version.Display(runs)),
-			"install release "+version.Number+" of vcn there, and run: systemctl restart vcnd"))
+			"install release %s of vcn there, and run: %s", version.Number, api.Verbatim("systemctl restart vcnd")))
 		return
 	case m.Blind && !m.Away:
-		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
+		e.alarm(about(unobserved(m.Vitals), "look at libvirtd and at the volume store there; %s says what fails", journal))
 		return
 	case (m.Away || h.Status != model.HostAlive) && h.RebootState() == api.RebootRebooting:
-		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: vcnctl host reboot --wait"))
+		e.find(about("it reboots since "+utc(h.Reboot.Since), "wait for it: %s", api.Verbatim("vcnctl host reboot --wait")))
 		return
 	case m.Away && e.Leader == "":
-		e.find(about("this host cannot reach it", "check this host's network, and ask another host first. If no host reaches it, start it; journalctl -u vcnd there says why it stopped"))
+		e.find(about("this host cannot reach it", "check this host's network, and ask another host first. If no host reaches it, start it; %s there says why it stopped", journal))
 		return
 	case h.Status != model.HostAlive:
-		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
+		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), "%s", start))
 		return
 	case m.Away:
-		e.find(about("it does not answer", start))
+		e.find(about("it does not answer", "%s", start))
 		return
 	}
 	faults, warnings := own(m.Vitals, slices.Contains(e.vitals(e.Leader).Lagging, h.ID))
 	if len(faults) == 0 && m.Silent > silentMax {
-		faults = append(faults, about(fmt.Sprintf("it answers gossip, and has not reported on its assignment for %s", m.Silent.Round(time.Second)), remedyNetwork))
+		faults = append(faults, about(fmt.Sprintf("it answers gossip, and has not reported on its assignment for %s", m.Silent.Round(time.Second)), "%s", remedyNetwork))
 	}
 	for _, f := range faults {
-		e.alarm(about(f.Problem, f.Remedy))
+		f.Kind, f.Host = api.FindingHost, h.Name
+		e.alarm(f)
 	}
 	for _, f := range warnings {
-		e.warn(about(f.Problem, f.Remedy))
+		f.Kind, f.Host = api.FindingHost, h.Name
+		e.warn(f)
 	}
 	if runs != e.Version {
 		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", version.Display(runs), e.Version), "upgrade the older one"))
@@ -72,20 +78,21 @@ func (e *exam) host(h *model.Host) {
 	}
 	if e.View.LacksKVM(h) {
 		e.find(about("it takes no new nodes or disks, because it has no KVM: "+h.NoKVM,
-			"turn virtualisation on in its firmware, or set libvirt.accel to tcg there to accept slow nodes"))
+			"turn virtualisation on in its firmware, or set %s to tcg there to accept slow nodes", api.Verbatim("libvirt.accel")))
 	}
 	if h.NoBuilds != "" {
-		remedy := "mend that and restart vcnd there"
+		remedy := api.Words("mend that and restart vcnd there")
 		if why := m.Vitals.Sandbox.NoBubblewrap; why != "" && strings.HasSuffix(h.NoBuilds, why) {
 			remedy = remedyBubblewrap
 		}
-		e.find(about("it builds no images: "+h.NoBuilds, remedy+". Until then other hosts build them, if one can"))
+		e.find(about("it builds no images: "+h.NoBuilds, "%s. Until then other hosts build them, if one can", remedy))
 	}
 	for _, s := range m.Vitals.Shares {
 		if s.Fault != "" {
 			e.find(about("it does not offer the share "+s.Name+": "+s.Fault, "mend that; the host offers the share again by itself"))
 		} else if r, ok := e.View.Reservation(s.Reservation); ok {
-			e.find(about(s.Node+" of "+r.Project+"/"+r.Name+" has lost the share "+s.Name+", because its virtiofsd has ended", "vcnctl node restart "+r.ID+" "+s.Node))
+			e.find(about(s.Node+" of "+r.Project+"/"+r.Name+" has lost the share "+s.Name+", because its virtiofsd has ended",
+				"%s", api.Verbatim("vcnctl node restart %s %s", r.ID, s.Node)))
 		}
 	}
 	if apart := m.ClockAhead.Abs(); apart > clockApartMax {
@@ -109,18 +116,18 @@ func own(v vitals.Vitals, lags bool) (faults, warnings []api.Finding) {
 		faults = append(faults, api.Finding{Problem: "it cannot write to its data directory: " + v.Unwritable,
 			Remedy: "make room there, or mend the disk. Until then it can do little but give up volumes, and a spare votes in its place if there is one"})
 	case lags:
-		faults = append(faults, api.Finding{Problem: "it answers gossip, and does not follow the log", Remedy: remedyNetwork})
+		faults = append(faults, api.Finding{Problem: "it answers gossip, and does not follow the log"}.WithRemedy("%s", remedyNetwork))
 	}
 	if v.SilentTarget {
-		faults = append(faults, api.Finding{Problem: "its iSCSI target does not answer, so nodes with disks there may stand still",
-			Remedy: "vcnd replaces the target within a minute. If this lasts, look at the disks of the store, and at journalctl -u vcnd -u vcnd-target there"})
+		faults = append(faults, api.Finding{Problem: "its iSCSI target does not answer, so nodes with disks there may stand still"}.
+			WithRemedy("vcnd replaces the target within a minute. If this lasts, look at the disks of the store, and at %s there", api.Verbatim("journalctl -u vcnd -u vcnd-target")))
 	}
 	if v.Unreported != "" {
-		faults = append(faults, api.Finding{Problem: "its reports do not reach the state: " + v.Unreported, Remedy: remedyNetwork})
+		faults = append(faults, api.Finding{Problem: "its reports do not reach the state: " + v.Unreported}.WithRemedy("%s", remedyNetwork))
 	}
 	if r := v.Room; r != nil && v.Unwritable == "" {
-		warnings = append(warnings, api.Finding{Remedy: "make room there: a host that cannot write stands still",
-			Problem: fmt.Sprintf("the file system of its data directory has %s of %s free", api.Quantity(r.FreeBytes).Short(), api.Quantity(r.SizeBytes).Short())})
+		warnings = append(warnings, api.Finding{Remedy: "make room there: a host that cannot write stands still"}.
+			WithProblem("the file system of its data directory has %s of %s free", api.Quantity(r.FreeBytes), api.Quantity(r.SizeBytes)))
 	}
 	return faults, warnings
 }

@@ -8,8 +8,8 @@ func (e *exam) findNodesOfDamagedImages() {
 		for _, damage := range img.Damages {
 			for _, hit := range e.View.NodesWithDamage(damage) {
 				e.find(api.Finding{Kind: api.FindingImage, Host: e.name(damage.Host), Reservation: hit.Reservation, Things: hit.Nodes,
-					Problem: "nodes of " + hit.Project + "/" + hit.Cluster + " have disks from an image that it has found damaged, at " + utc(damage.Found),
-					Remedy:  "give each a new disk: vcnctl node reinstall " + hit.Reservation + " NODE"})
+					Problem: "nodes of " + hit.Project + "/" + hit.Cluster + " have disks from an image that it has found damaged, at " + utc(damage.Found)}.
+					WithRemedy("give each a new disk: %s", api.Verbatim("vcnctl node reinstall %s NODE", hit.Reservation)))
 			}
 		}
 	}

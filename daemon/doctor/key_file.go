@@ -11,7 +11,8 @@ func KeyFile(v *fsm.View, ca api.CA) []api.Finding {
 	if m.SnapshotKey == "" {
 		return nil
 	}
-	f := api.Finding{Kind: api.FindingSnapshot, Remedy: "run vcnctl snapshot seal KEYFILE --add-ca with the file that you have, and replace its copies"}
+	f := api.Finding{Kind: api.FindingSnapshot}.
+		WithRemedy("run %s with the file that you have, and replace its copies", api.Verbatim("vcnctl snapshot seal KEYFILE --add-ca"))
 	switch m.SnapshotKeyCA {
 	case ca.Fingerprint:
 		return nil

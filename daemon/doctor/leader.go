@@ -14,16 +14,16 @@ const remedyNoLeader = "check this host's network, and ask another host first: t
 
 // leader finds what keeps every change from being made.
 func (e *exam) leader() {
-	const remedy = "bring a majority of the voters back to work; if they are lost for good, run vcnd recover on one that is left"
-	f := api.Finding{Kind: api.FindingLeader, Remedy: remedy}
+	f := api.Finding{Kind: api.FindingLeader}.
+		WithRemedy("bring a majority of the voters back to work; if they are lost for good, run %s on one that is left", api.Verbatim("vcnd recover"))
 	switch {
 	case e.Leader == "":
-		f.Problem, f.Remedy = "this host reaches no leader"+e.unfitVoters(), remedyNoLeader
+		f = f.WithProblem("this host reaches no leader%s", e.unfitVoters()).WithRemedy(remedyNoLeader)
 	case e.Stalled || e.vitals(e.Leader).Stalled:
 		f.Problem = "changes do not commit: no majority of the voters writes the log of " + e.name(e.Leader) + e.unfitVoters()
 	case !e.Leads:
 		f.Problem = e.name(e.Leader) + " leads and serves no requests" + e.unfitVoters()
-		f.Remedy = "look at the network between the hosts, and at journalctl -u vcnd on the host that leads"
+		f = f.WithRemedy("look at the network between the hosts, and at %s on the host that leads", journal)
 	case e.ClockFault != nil:
 		e.alarm(api.Finding{Kind: api.FindingLeader, Host: e.name(e.Leader), Problem: e.ClockFault.Error(), Remedy: "reservations begin and end again when the clocks agree"})
 		return

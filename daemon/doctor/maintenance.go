@@ -21,8 +21,8 @@ func (e *exam) findOccupiedMaintenances() {
 		}
 		if clusters, count := e.nodesDependingOn(h.ID); count > 0 {
 			e.warn(api.Finding{Kind: api.FindingMaintenance, Host: h.Name, Things: clusters,
-				Problem: "its maintenance has begun at " + utc(h.Maintenance[i].Start) + ", and it is still used by " + wording.Count(count, "node"),
-				Remedy:  "do not switch it off yet. vcnctl host drain " + h.Name + " --dry-run says why they stay"})
+				Problem: "its maintenance has begun at " + utc(h.Maintenance[i].Start) + ", and it is still used by " + wording.Count(count, "node")}.
+				WithRemedy("do not switch it off yet. %s says why they stay", api.Verbatim("vcnctl host drain %s --dry-run", h.Name)))
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,54 +10,53 @@ import (
 
 // findExposedKernels finds the clusters whose accounts can read each other's notebooks, now or when they start.
 func (e *exam) findExposedKernels() {
-	var exposed []string
+	var exposed []api.Text
 	for r := range e.View.EachReservation() {
 		if !r.Live() || r.State == api.StateEnding {
 			continue
 		}
-		if line := e.adviseRenewal(r); line != "" {
+		if line := e.adviseRenewal(r); line != nil {
 			exposed = append(exposed, line)
 		}
 	}
 	if len(exposed) == 0 {
 		return
 	}
-	slices.Sort(exposed)
 	remedy := "run these commands, or ask the owners to; a node that is renewed loses its own disk and ends its notebooks, and the homes stay"
-	e.find(api.Finding{Kind: api.FindingRoll, Things: exposed, Remedy: remedy,
-		Problem: "accounts can read each other's notebooks in clusters whose roll users is older than 1.5"})
+	e.find(api.Finding{Kind: api.FindingRoll, Remedy: remedy,
+		Problem: "accounts can read each other's notebooks in clusters whose roll users is older than 1.5"}.WithThings(sortTexts(exposed)))
 }
 
-// adviseRenewal returns the name of a reservation and the commands that end its leak, or "" if it has none.
-func (e *exam) adviseRenewal(r *model.Reservation) string {
+// adviseRenewal returns the name of a reservation and the commands that end its leak, or nil if it has none.
+func (e *exam) adviseRenewal(r *model.Reservation) api.Text {
 	booksLeak := model.ExposesKernels(r.Rolls, r.Spec.Packages)
 	if !booksLeak && !e.hasExposedNode(r, api.RoleFrontend) && !e.hasExposedNode(r, api.RoleWorker) {
-		return ""
+		return nil
 	}
 	name := r.Name + " --project " + r.Project
-	change := fmt.Sprintf("vcnctl change %s --rolls %s", name, strings.Join(model.WithLatestUsers(r.Spec.Rolls), ","))
-	reinstall := fmt.Sprintf("vcnctl node reinstall %s %s --project %s --wait", r.Name, api.FrontendName, r.Project)
-	var steps []string
+	change := api.Verbatim("vcnctl change %s --rolls %s", name, strings.Join(model.WithLatestUsers(r.Spec.Rolls), ","))
+	reinstall := api.Verbatim("vcnctl node reinstall %s %s --project %s --wait", r.Name, api.FrontendName, r.Project)
+	var steps []api.Text
 	if booksLeak {
 		steps = append(steps, change)
 	}
 	switch {
 	case !booksLeak && !e.hasExposedNode(r, api.RoleFrontend):
-		steps = []string{"its workers are being renewed, and vcnctl show " + name + " says what they wait for"}
+		steps = []api.Text{api.Textf("its workers are being renewed, and %s says what they wait for", api.Verbatim("vcnctl show %s", name))}
 	case r.Opens != "":
-		steps = []string{"vcnctl release " + name}
+		steps = []api.Text{api.Verbatim("vcnctl release %s", name)}
 	case !r.Placed():
-		steps = []string{"vcn gives it the latest rolls; if it stays in this list, it fails at its start unless its rolls are changed: " + change}
+		steps = []api.Text{api.Textf("vcn gives it the latest rolls; if it stays in this list, it fails at its start unless its rolls are changed: %s", change)}
 	case !r.HomesApart():
-		steps = []string{"its frontend has the homes and cannot be renewed, so copy the files to a new cluster"}
+		steps = []api.Text{api.Words("its frontend has the homes and cannot be renewed, so copy the files to a new cluster")}
 	case r.Running() && booksLeak:
-		steps = []string{change + " --wait", reinstall}
+		steps = []api.Text{api.Verbatim("%s --wait", change), reinstall}
 	case r.Running():
-		steps = []string{reinstall}
+		steps = []api.Text{reinstall}
 	default:
-		steps = append(steps, "when it runs again: "+reinstall)
+		steps = append(steps, api.Textf("when it runs again: %s", reinstall))
 	}
-	return fmt.Sprintf("%s (%s): %s", r.Name, r.State, strings.Join(steps, "; "))
+	return api.Textf("%s (%s): %s", r.Name, r.State, api.JoinTexts("; ", steps...))
 }
 
 // hasExposedNode reports whether the disk of a node with a role has the leak.

@@ -20,12 +20,14 @@ func (e *exam) findPeerBars() {
 			continue
 		}
 		if e.Members[h.ID].Votes && e.Now.Sub(bar.Since) > replacedWithin {
-			e.warn(api.Finding{Kind: api.FindingPeer, Host: h.Name, Problem: "it is barred from the Raft group, and still votes because the others have no majority without it",
-				Remedy: "start the voters that are down, or let another host take over: vcnctl host peer allow HOST"})
+			e.warn(api.Finding{Kind: api.FindingPeer, Host: h.Name, Problem: "it is barred from the Raft group, and still votes because the others have no majority without it"}.
+				WithRemedy("start the voters that are down, or let another host take over: %s", api.Verbatim("vcnctl host peer allow HOST")))
 		}
 		if bar.Cause == model.BarredByConfig && !h.NeverPeer {
-			e.find(api.Finding{Kind: api.FindingPeer, Host: h.Name, Problem: "its vcnd.yaml no longer has raft.neverPeer, and it stays barred from the Raft group until an operator decides",
-				Remedy: "if you have removed the line: vcnctl host peer allow " + h.Name + ". Otherwise find out who has, and confirm the bar: vcnctl host peer bar " + h.Name})
+			e.find(api.Finding{Kind: api.FindingPeer, Host: h.Name}.
+				WithProblem("its vcnd.yaml no longer has %s, and it stays barred from the Raft group until an operator decides", api.Verbatim("raft.neverPeer")).
+				WithRemedy("if you have removed the line: %s. Otherwise find out who has, and confirm the bar: %s",
+					api.Verbatim("vcnctl host peer allow %s", h.Name), api.Verbatim("vcnctl host peer bar %s", h.Name)))
 		}
 	}
 }
@@ -56,14 +58,14 @@ func (e *exam) findMissingVoters() {
 	} else if voters == 1 {
 		risk = "nothing can be changed while that one is down"
 	}
-	e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site has %d of its %d voters, so %s", voters, want, risk),
-		Remedy: "let another host join: vcnctl token create --kind join. A host that has just joined or was resynced votes within a minute, unless it is barred"})
+	e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site has %d of its %d voters, so %s", voters, want, risk)}.
+		WithRemedy("let another host join: %s. A host that has just joined or was resynced votes within a minute, unless it is barred", api.Verbatim("vcnctl token create --kind join")))
 }
 
 // findUnformedSite finds a new site that still waits for its voters.
 func (e *exam) findUnformedSite() {
 	if m, ok := e.View.Meta(); ok && !m.Formed {
-		e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site is still forming, and books nothing until it has %d voters", m.Expect),
-			Remedy: "let the other hosts join it: vcnd join"})
+		e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site is still forming, and books nothing until it has %d voters", m.Expect)}.
+			WithRemedy("let the other hosts join it: %s", api.Verbatim("vcnd join")))
 	}
 }

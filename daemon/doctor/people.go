@@ -18,8 +18,8 @@ func (e *exam) findRunsWithoutPerson() {
 			end = "series cancel"
 		}
 		e.find(api.Finding{Kind: api.FindingLeft, Reservation: r.ID,
-			Problem: fmt.Sprintf("%s of project %s has %s booked, and the person who booked or runs it is no member any more", b.Name, r.Project, wording.Count(len(b.Dates), "run")),
-			Remedy:  fmt.Sprintf("if the project needs it, a member books it anew; end this one with vcnctl %s %s --project %s", end, b.Name, r.Project)})
+			Problem: fmt.Sprintf("%s of project %s has %s booked, and the person who booked or runs it is no member any more", b.Name, r.Project, wording.Count(len(b.Dates), "run"))}.
+			WithRemedy("if the project needs it, a member books it anew; end this one with %s", api.Verbatim("vcnctl %s %s --project %s", end, b.Name, r.Project)))
 	}
 }
 

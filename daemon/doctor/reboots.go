@@ -22,15 +22,15 @@ func (e *exam) findFailedReboot() {
 		if h.Reboot.State != api.RebootFailed {
 			continue
 		}
-		remedy := "mend the cause"
+		remedy := api.Words("mend the cause")
 		if h.IsCordoned() {
-			remedy += ", and run vcnctl host uncordon " + h.Name
+			remedy = api.Textf("%s, and run %s", remedy, api.Verbatim("vcnctl host uncordon %s", h.Name))
 		}
 		if len(left) > 0 {
-			remedy += ". To go on: vcnctl host reboot " + strings.Join(left, " ")
+			remedy = api.Textf("%s. To go on: %s", remedy, api.Verbatim("vcnctl host reboot %s", strings.Join(left, " ")))
 		}
-		e.find(api.Finding{Kind: api.FindingReboot, Host: h.Name, Problem: "its reboot has failed: " + h.Reboot.Message,
-			Remedy: remedy + ". To dismiss this: vcnctl host reboot --cancel"})
+		e.find(api.Finding{Kind: api.FindingReboot, Host: h.Name, Problem: "its reboot has failed: " + h.Reboot.Message}.
+			WithRemedy("%s. To dismiss this: %s", remedy, api.Verbatim("vcnctl host reboot --cancel")))
 		e.summarize("the reboot of " + h.Name + " has failed")
 	}
 }
@@ -40,8 +40,8 @@ func (e *exam) findRebootsBehindJobs() {
 	for _, h := range e.View.RebootHosts() {
 		if until, cluster := e.View.JobsBeforeReboot(&h); until.After(h.Reboot.Deadline) {
 			e.warn(api.Finding{Kind: api.FindingReboot, Host: h.Name,
-				Problem: "its reboot waits for a job of " + cluster + ", which may run until " + utc(until) + "; the deadline is " + utc(h.Reboot.Deadline),
-				Remedy:  "ask the cluster's owner to requeue or cancel the job, or end the plan: vcnctl host reboot --cancel"})
+				Problem: "its reboot waits for a job of " + cluster + ", which may run until " + utc(until) + "; the deadline is " + utc(h.Reboot.Deadline)}.
+				WithRemedy("ask the cluster's owner to requeue or cancel the job, or end the plan: %s", api.Verbatim("vcnctl host reboot --cancel")))
 		}
 	}
 }
@@ -76,6 +76,7 @@ func (e *exam) findPendingUpdates() {
 	} else if microcode {
 		what = "microcode"
 	}
-	e.find(api.Finding{Kind: api.FindingReboot, Things: things, Remedy: "vcnctl host reboot " + which,
-		Problem: "the installed " + what + " is not the running one on " + wording.Count(len(names), "host")})
+	e.find(api.Finding{Kind: api.FindingReboot, Things: things,
+		Problem: "the installed " + what + " is not the running one on " + wording.Count(len(names), "host")}.
+		WithRemedy("%s", api.Verbatim("vcnctl host reboot %s", which)))
 }

@@ -9,7 +9,7 @@ import (
 // RecordsMeter knows the size of each project's records, and how they can shrink.
 type RecordsMeter interface {
 	RecordsUse(project string) api.RecordsUse
-	RecordsRemedy(project string) string
+	RecordsRemedy(project string) api.Text
 }
 
 // Records finds the projects whose records are near the site's limit, or beyond it. Projects with the same remedy share a finding.
@@ -20,13 +20,14 @@ func Records(projects []string, meter RecordsMeter) (found []api.Finding) {
 			continue
 		}
 		remedy := meter.RecordsRemedy(name)
-		i := slices.IndexFunc(found, func(f api.Finding) bool { return f.Remedy == remedy })
+		i := slices.IndexFunc(found, func(f api.Finding) bool { return f.Remedy == remedy.String() })
 		if i < 0 {
 			i = len(found)
-			found = append(found, api.Finding{Kind: api.FindingRecords, Remedy: remedy,
-				Problem: "the records of projects are near or beyond the limit at which a project can book nothing new"})
+			found = append(found, api.Finding{Kind: api.FindingRecords,
+				Problem: "the records of projects are near or beyond the limit at which a project can book nothing new"}.
+				WithRemedy("%s", remedy))
 		}
-		found[i].Things = append(found[i].Things, name+": "+use.String())
+		found[i] = found[i].WithThings(append(found[i].ThingParts, api.Textf("%s: %s", name, use)))
 	}
 	return found
 }

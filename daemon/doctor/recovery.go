@@ -33,10 +33,11 @@ func Recovery(v *fsm.View, members map[string]Member) (api.Recovery, bool) {
 func (e *exam) recovery(r api.Recovery) {
 	e.Trouble = cmp.Or(e.Trouble, troubleRecovery)
 	e.warn(api.Finding{Kind: api.FindingKept, Fixable: true,
-		Problem: "the control state was restored from " + utc(r.From) + ": clusters run on, but hosts start and remove nothing, and nothing can be booked or changed",
-		Remedy:  recoveryRemedy(r)})
+		Problem: "the control state was restored from " + utc(r.From) + ": clusters run on, but hosts start and remove nothing, and nothing can be booked or changed"}.
+		WithRemedy("%s", recoveryRemedy(r)))
 	if r.Problem != "" {
-		e.find(api.Finding{Kind: api.FindingRecovery, Problem: r.Problem, Remedy: "mend the cause, or save a bug report: vcnctl doctor --report FILE"})
+		e.find(api.Finding{Kind: api.FindingRecovery, Problem: r.Problem}.
+			WithRemedy("mend the cause, or save a bug report: %s", api.Verbatim("vcnctl doctor --report FILE")))
 	}
 	if len(r.Causes) > 0 {
 		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Causes, Problem: wording.Count(len(r.Causes), "host") + " cannot answer the recovery",
@@ -47,26 +48,37 @@ func (e *exam) recovery(r api.Recovery) {
 			Remedy: "that takes some seconds, unless a host cannot answer. Then read its log, or switch it off"})
 	}
 	if len(r.Absent) > 0 {
-		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Absent, Problem: "the recovery lacks the answer of " + wording.Count(len(r.Absent), "host") + " that cannot be reached",
-			Remedy: "start vcnd there, or switch the machine off: --fix goes on without what it knows, and starts its nodes elsewhere"})
+		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Absent, Problem: "the recovery lacks the answer of " + wording.Count(len(r.Absent), "host") + " that cannot be reached"}.
+			WithRemedy("start vcnd there, or switch the machine off: %s goes on without what it knows, and starts its nodes elsewhere", api.Verbatim("--fix")))
 	}
 	if n := len(r.Differences) + r.MoreDifferences; n > 0 {
-		e.find(api.Finding{Kind: api.FindingRecovery, Things: r.Lines(), Problem: "the hosts know of " + wording.Count(n, "difference") + " from the restored state",
-			Remedy: "--fix does what each line says. It removes no data volume and no homes"})
+		e.find(api.Finding{Kind: api.FindingRecovery, Problem: "the hosts know of " + wording.Count(n, "difference") + " from the restored state"}.
+			WithThings(differenceTexts(r)).
+			WithRemedy("%s does what each line says. It removes no data volume and no homes", api.Verbatim("--fix")))
 	}
-	var defaults []string
+	var defaults []api.Text
 	for _, c := range e.View.DefaultsAtMerge() {
-		defaults = append(defaults, c.Field+" "+c.From+" → "+c.To)
+		defaults = append(defaults, api.Textf("%s %s → %s", api.Verbatim("%s", c.Field), c.From, c.To))
 	}
 	if len(defaults) > 0 {
-		e.find(api.Finding{Kind: api.FindingRecovery, Things: defaults, Problem: "an earlier release has saved the restored state, so the merge turns these defaults on",
-			Remedy: "change them afterwards with vcnctl policy set. If a project's data must not reach the repository, run now: vcnctl project change NAME --site-backups off"})
+		e.find(api.Finding{Kind: api.FindingRecovery, Problem: "an earlier release has saved the restored state, so the merge turns these defaults on"}.
+			WithThings(defaults).
+			WithRemedy("change them afterwards with %s. If a project's data must not reach the repository, run now: %s", api.Verbatim("vcnctl policy set"), api.Verbatim("vcnctl project change NAME --site-backups off")))
 	}
 }
 
-func recoveryRemedy(r api.Recovery) string {
-	if r.AllowedBy != "" {
-		return "an operator has allowed the merge. It begins when each host has answered or counts as dead; repeat vcnctl doctor --fix if another host has gone down since"
+// differenceTexts returns the stored lines of a recovery, with their commands as code.
+func differenceTexts(r api.Recovery) (texts []api.Text) {
+	for _, line := range r.Lines() {
+		texts = append(texts, api.Stored(line).With(api.Verbatim("vcnctl doctor --fix"), api.Verbatim("vcnctl volume adopt"), api.Verbatim("vcnctl volume discard"),
+			api.Verbatim("vcnctl host forget")))
 	}
-	return "an operator reads vcnctl doctor, and merges what the hosts know with vcnctl doctor --fix"
+	return texts
+}
+
+func recoveryRemedy(r api.Recovery) api.Text {
+	if r.AllowedBy != "" {
+		return api.Textf("an operator has allowed the merge. It begins when each host has answered or counts as dead; repeat %s if another host has gone down since", api.Verbatim("vcnctl doctor --fix"))
+	}
+	return api.Textf("an operator reads %s, and merges what the hosts know with %s", api.Verbatim("vcnctl doctor"), api.Verbatim("vcnctl doctor --fix"))
 }

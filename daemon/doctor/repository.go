@@ -18,16 +18,16 @@ func (e *exam) findRepositoryFaults() {
 	}
 	check := e.View.RepositoryCheck()
 	if check.Damage != nil {
-		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups is damaged; " + check.Damage.Summary(),
-			Remedy: "vcnctl storage check --last names the packs and backups; repair it as docs/howto/verify.md says"})
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups is damaged; " + check.Damage.Summary()}.
+			WithRemedy("%s names the packs and backups; repair it as docs/howto/verify.md says", api.Verbatim("vcnctl storage check --last")))
 		e.summarize("the repository of backups is damaged")
 	}
 	switch {
 	case check.Failure != "":
-		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the check of the repository of backups has failed, at " + utc(check.Tried) + ": " + check.Failure,
-			Remedy: "try restic snapshots on a storage host, and then vcnctl storage check; vcn tries again each hour"})
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "the check of the repository of backups has failed, at " + utc(check.Tried) + ": " + check.Failure}.
+			WithRemedy("try %s on a storage host, and then %s; vcn tries again each hour", api.Verbatim("restic snapshots"), api.Verbatim("vcnctl storage check")))
 	case !check.Read.IsZero() && e.Now.Sub(check.Read) > unreadMax:
-		e.find(api.Finding{Kind: api.FindingBackup, Problem: "no check of the repository of backups has ended since " + utc(check.Read),
-			Remedy: "a check begins anew with each leader; look at journalctl -u vcnd on the host that leads"})
+		e.find(api.Finding{Kind: api.FindingBackup, Problem: "no check of the repository of backups has ended since " + utc(check.Read)}.
+			WithRemedy("a check begins anew with each leader; look at %s on the host that leads", api.Verbatim("journalctl -u vcnd")))
 	}
 }

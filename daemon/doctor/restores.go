@@ -23,7 +23,7 @@ func (e *exam) findFailedRestores() {
 		if latest, _ := e.View.TransferOf(&d); latest.ID != x.ID && !latest.Automatic {
 			continue
 		}
-		e.find(api.Finding{Kind: api.FindingRestore, Problem: "the restore of " + d.Project + "/" + e.View.DataName(&d) + " has failed: " + x.Failed,
-			Remedy: "repair the cause, and restore the volume again; vcnctl storage check finds damaged backups"})
+		e.find(api.Finding{Kind: api.FindingRestore, Problem: "the restore of " + d.Project + "/" + e.View.DataName(&d) + " has failed: " + x.Failed}.
+			WithRemedy("repair the cause, and restore the volume again; %s finds damaged backups", api.Verbatim("vcnctl storage check")))
 	}
 }

@@ -2,7 +2,7 @@ package doctor
 
 import "vcn/api"
 
-const remedyBubblewrap = "run apt install bubblewrap there. In a container, also let vcnd mount /proc and use seccomp. vcnd tries again each minute"
+var remedyBubblewrap = api.Textf("run %s there. In a container, also let vcnd mount /proc and use seccomp. vcnd tries again each minute", api.Verbatim("apt install bubblewrap"))
 
 // findUnconfinedBuilds finds hosts that build images without the limit on memory, and hosts of release 0.6 that build
 // them without the sandbox. A later host registers with NoBuilds in that case.
@@ -15,8 +15,8 @@ func (e *exam) findUnconfinedBuilds() {
 		faults := e.vitals(h.ID).Sandbox
 		if faults.NoBubblewrap != "" && h.Version != e.Version {
 			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,
-				Problem: "it builds images without a sandbox, so the scripts of packages run there with all of root's rights: " + faults.NoBubblewrap,
-				Remedy:  remedyBubblewrap})
+				Problem: "it builds images without a sandbox, so the scripts of packages run there with all of root's rights: " + faults.NoBubblewrap}.
+				WithRemedy("%s", remedyBubblewrap))
 		}
 		if faults.NoMemoryLimit != "" {
 			e.find(api.Finding{Kind: api.FindingImage, Host: h.Name,

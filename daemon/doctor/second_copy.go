@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"vcn/api"
@@ -31,17 +30,17 @@ func (e *exam) findSoleCopies() {
 	if len(overdue) == 0 {
 		return
 	}
-	f := api.Finding{Kind: api.FindingSole, Remedy: e.backupRemedy(hasRepository),
-		Problem: fmt.Sprintf("%s of volumes and homes have no second copy, neither in Ceph nor in a recent backup; %s with %s should have one by now",
-			api.Quantity(allBytes).Short(), wording.Count(len(overdue), "volume"), api.Quantity(overdueBytes).Short())}
 	slices.SortStableFunc(overdue, func(a, b model.DataVolume) int { return cmp.Compare(b.SizeBytes, a.SizeBytes) })
+	var things []api.Text
 	for _, d := range overdue[:min(len(overdue), soleCopiesNamed)] {
-		f.Things = append(f.Things, e.soleCopy(&d))
+		things = append(things, e.soleCopy(&d))
 	}
 	if more := len(overdue) - soleCopiesNamed; more > 0 {
-		f.Things = append(f.Things, fmt.Sprintf("and %d more", more))
+		things = append(things, api.Textf("and %s more", api.Number(more)))
 	}
-	e.find(f)
+	e.find(api.Finding{Kind: api.FindingSole}.WithThings(things).WithRemedy("%s", e.backupRemedy(hasRepository)).
+		WithProblem("%s of volumes and homes have no second copy, neither in Ceph nor in a recent backup; %s with %s should have one by now",
+			api.Quantity(allBytes), wording.Count(len(overdue), "volume"), api.Quantity(overdueBytes)))
 }
 
 // lacksBackup reports whether a volume without a recent backup is a fault that no other finding names.
@@ -58,27 +57,24 @@ func (e *exam) lacksBackup(d *model.DataVolume) bool {
 	return e.Now.Sub(d.Created) > d.BackupLasts()
 }
 
-func (e *exam) soleCopy(d *model.DataVolume) string {
-	text := fmt.Sprintf("%s/%s on %s, %s", d.Project, e.View.DataName(d), e.name(d.Location().Server()), api.Quantity(d.SizeBytes).Short())
+func (e *exam) soleCopy(d *model.DataVolume) api.Text {
+	text := api.Textf("%s/%s on %s, %s", d.Project, e.View.DataName(d), e.name(d.Location().Server()), api.Quantity(d.SizeBytes))
 	if !d.Saved.IsZero() {
-		text += "; " + e.age(d)
+		text = api.Textf("%s; %s", text, e.age(d))
 	}
-	if d.Backups.Missed != "" {
-		text += "; " + d.Backups.Missed
-	}
-	return text
+	return api.JoinTexts("; ", text, api.Stored(d.Backups.Missed).Text())
 }
 
-func (e *exam) backupRemedy(hasRepository bool) string {
-	const schedule = "vcnctl policy set --backups 1d"
+func (e *exam) backupRemedy(hasRepository bool) api.Text {
+	schedule := api.Verbatim("vcnctl policy set --backups 1d")
 	m, _ := e.View.Meta()
 	switch scheduled := m.Policy.Backups.Every > 0; {
 	case !hasRepository && scheduled:
-		return "give the storage hosts a repository of backups, as docs/howto/backups.md shows; the site's schedule then begins"
+		return api.Textf("give the storage hosts a repository of backups, as docs/howto/backups.md shows; the site's schedule then begins")
 	case !hasRepository:
-		return "give the storage hosts a repository of backups, as docs/howto/backups.md shows, and run " + schedule
+		return api.Textf("give the storage hosts a repository of backups, as docs/howto/backups.md shows, and run %s", schedule)
 	case !scheduled:
-		return "let the site back up what lives long: " + schedule
+		return api.Textf("let the site back up what lives long: %s", schedule)
 	}
-	return "the site's schedule has yet to reach them, or lacks room: see vcnctl storage list; vcnctl volume backup NAME makes one now"
+	return api.Textf("the site's schedule has yet to reach them, or lacks room: see %s; %s makes one now", api.Verbatim("vcnctl storage list"), api.Verbatim("vcnctl volume backup NAME"))
 }

@@ -10,6 +10,6 @@ import (
 // findShutdown names the shutdown of the site that is under way, and what it waits for.
 func (e *exam) findShutdown(s *model.Shutdown) {
 	e.find(api.Finding{Kind: api.FindingShutdown, Things: slices.Collect(e.View.ShutdownWaits(s)),
-		Problem: "the site is shut down until " + utc(s.End) + ": " + s.Reason,
-		Remedy:  "vcnctl host maintenance --all shows how far that is, and --cancel ends it early"})
+		Problem: "the site is shut down until " + utc(s.End) + ": " + s.Reason}.
+		WithRemedy("%s shows how far that is, and %s ends it early", api.Verbatim("vcnctl host maintenance --all"), api.Verbatim("--cancel")))
 }

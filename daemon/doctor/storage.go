@@ -36,26 +36,25 @@ func (e *exam) stores() {
 				Remedy: "give all its routes to the monitors one source address; see docs/howto/ceph.md#one-source-address"})
 		}
 		if h.NoStoreKey && e.Members[h.ID].Votes {
-			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads",
-				Remedy: "give it ceph.keyring, or keep it out of the Raft group: vcnctl host peer bar " + h.Name})
+			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads"}.
+				WithRemedy("give it %s, or keep it out of the Raft group: %s", api.Verbatim("ceph.keyring"), api.Verbatim("vcnctl host peer bar %s", h.Name)))
 		}
 	}
 }
 
 func (e *exam) room(h *model.Host) {
-	f := api.Finding{Kind: api.FindingStore, Remedy: "make room in its file system or pool, or move disks away: vcnctl volume move"}
-	switch left := api.Quantity(h.Room.FreeBytes).Short(); h.Room.Level {
+	f := api.Finding{Kind: api.FindingStore}.
+		WithRemedy("make room in its file system or pool, or move disks away: %s", api.Verbatim("vcnctl volume move"))
+	switch left := api.Quantity(h.Room.FreeBytes); h.Room.Level {
 	case api.RoomFull:
-		f.Problem = "the store " + h.Name + " is nearly full, and takes no new disks: " + left + " are left"
-		e.warn(f)
+		e.warn(f.WithProblem("the store %s is nearly full, and takes no new disks: %s are left", h.Name, left))
 	case api.RoomLow:
-		f.Problem = "the store " + h.Name + " has only " + left + " left"
-		e.warn(f)
+		e.warn(f.WithProblem("the store %s has only %s left", h.Name, left))
 	}
 	if h.Room.Warning != "" {
-		f.Problem, f.Remedy = "the store "+h.Name+" warns: "+h.Room.Warning, "see docs/howto/host-storage.md"
+		f = f.WithProblem("the store %s warns: %s", h.Name, h.Room.Warning).WithRemedy("see docs/howto/host-storage.md")
 		if h.Shared {
-			f.Remedy = "see ceph status"
+			f = f.WithRemedy("see %s", api.Verbatim("ceph status"))
 		}
 		e.warn(f)
 	}
@@ -63,13 +62,13 @@ func (e *exam) room(h *model.Host) {
 
 // unknownVolumes finds the data that a restored state does not know.
 func (e *exam) unknownVolumes() {
-	var things []string
+	var things []api.Text
 	for _, o := range e.View.UnknownVolumes() {
-		things = append(things, fmt.Sprintf("%s on %s: %s/%s, %s", o.ID, e.name(o.Host), cmp.Or(o.Label.Project, "?"), cmp.Or(o.Label.Name, "?"), api.Quantity(o.SizeBytes).Short()))
+		things = append(things, api.Textf("%s on %s: %s/%s, %s", o.ID, e.name(o.Host), cmp.Or(o.Label.Project, "?"), cmp.Or(o.Label.Name, "?"), api.Quantity(o.SizeBytes)))
 	}
 	if len(things) > 0 {
-		e.find(api.Finding{Kind: api.FindingUnknown, Things: things, Problem: "stores have " + wording.Count(len(things), "volume") + " that the restored control state does not know",
-			Remedy: "take each back with vcnctl volume adopt, or discard it; --fix leaves them"})
+		e.find(api.Finding{Kind: api.FindingUnknown, Problem: "stores have " + wording.Count(len(things), "volume") + " that the restored control state does not know"}.
+			WithThings(things).WithRemedy("take each back with %s, or discard it; %s leaves them", api.Verbatim("vcnctl volume adopt"), api.Verbatim("--fix")))
 	}
 }
 
@@ -77,9 +76,9 @@ func (e *exam) unknownVolumes() {
 func (e *exam) backups() {
 	before := len(e.Findings)
 	for _, d := range e.View.Scheduled() {
-		name, f := d.Project+"/"+e.View.DataName(&d), api.Finding{Kind: api.FindingBackup, Remedy: "see vcnctl volume show " + e.View.DataName(&d)}
+		name, f := d.Project+"/"+e.View.DataName(&d), api.Finding{Kind: api.FindingBackup}.WithRemedy("see %s", api.Verbatim("vcnctl volume show %s", e.View.DataName(&d)))
 		if d.Deleted != nil {
-			name, f.Remedy = name+" (deleted)", "see vcnctl volume list --deleted"
+			name, f = name+" (deleted)", f.WithRemedy("see %s", api.Verbatim("vcnctl volume list --deleted"))
 		}
 		late := !d.Saved.IsZero() && !d.HasRecentBackup(e.Now)
 		if d.Backups.Every > 0 && !d.Backups.Site && (late || d.Backups.Missed != "") {
@@ -102,17 +101,19 @@ func (e *exam) backups() {
 }
 
 func missingBackup(v *fsm.View, d *model.DataVolume, id string) api.Finding {
-	remedy := "make a new one: vcnctl volume backup " + v.DataName(d)
+	remedy := "make a new one"
 	if v.RepositoryCheck().Damage.Hits(id) {
 		remedy = "repair the repository, and then " + remedy
 	}
-	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s %s", id, d.Project, v.DataName(d), v.BackupFault(id)), Remedy: remedy}
+	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s %s", id, d.Project, v.DataName(d), v.BackupFault(id))}.
+		WithRemedy("%s: %s", remedy, api.Verbatim("vcnctl volume backup %s", v.DataName(d)))
 }
 
 // Repository returns the findings of a look at the repository of backups: its error, or the volumes whose latest backup it lacks.
 func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
 	if err != nil {
-		return []api.Finding{{Kind: api.FindingBackup, Problem: "the repository of backups cannot be read: " + err.Error(), Remedy: "check it with restic snapshots on a storage host"}}
+		return []api.Finding{api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups cannot be read: " + err.Error()}.
+			WithRemedy("check it with %s on a storage host", api.Verbatim("restic snapshots"))}
 	}
 	for _, id := range missing {
 		if d, ok := v.DataVolume(id); ok && d.BackupMissing == "" {
@@ -127,8 +128,8 @@ func Prune(err error) []api.Finding {
 	if err == nil {
 		return nil
 	}
-	return []api.Finding{{Kind: api.FindingBackup, Problem: "the repository of backups cannot be pruned: " + err.Error(),
-		Remedy: "run restic prune on a storage host; vcn tries again within six hours"}}
+	return []api.Finding{api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups cannot be pruned: " + err.Error()}.
+		WithRemedy("run %s on a storage host; vcn tries again within six hours", api.Verbatim("restic prune"))}
 }
 
 func (e *exam) age(d *model.DataVolume) string {

@@ -34,16 +34,17 @@ func (e *exam) images() {
 		if img.Digest != "" || img.Retired || img.State != model.ImageFailed && img.Failure == "" {
 			continue
 		}
-		f := api.Finding{Kind: api.FindingImage, Things: e.waitingFor(img.Recipe), Remedy: "mend the cause, and build it again: vcnctl image build",
-			Problem: fmt.Sprintf("the image of %s (%s) failed %s", img.Appliance, strings.Join(img.Rolls, " "), cmp.Or(img.Failure, "to build: "+img.Message))}
+		f := api.Finding{Kind: api.FindingImage, Things: e.waitingFor(img.Recipe),
+			Problem: fmt.Sprintf("the image of %s (%s) failed %s", img.Appliance, strings.Join(img.Rolls, " "), cmp.Or(img.Failure, "to build: "+img.Message))}.
+			WithRemedy("mend the cause, and build it again: %s", api.Verbatim("vcnctl image build"))
 		switch {
 		case img.Builder != "":
-			f.Remedy = "mend the cause; " + e.name(img.Builder) + " tries again"
+			f = f.WithRemedy("mend the cause; %s tries again", e.name(img.Builder))
 		case len(f.Things) > 0:
 		case e.Now.Sub(img.Wanted) > failedImageLife:
 			continue
 		default:
-			f.Remedy += ". Nothing waits for it, so this finding ends at " + utc(img.Wanted.Add(failedImageLife))
+			f = f.WithRemedy("%s. Nothing waits for it, so this finding ends at %s", f.RemedyText(), img.Wanted.Add(failedImageLife).UTC())
 		}
 		if len(e.View.ImageUsers(img.Recipe)) > 0 { // a reservation that has not begun loses no time yet
 			e.Trouble = cmp.Or(e.Trouble, troubleWork)
@@ -80,8 +81,8 @@ func (e *exam) objects() {
 	if v.KeepsBack() {
 		e.find(api.Finding{Kind: api.FindingKept, Fixable: true,
 			Problem: fmt.Sprintf("the control state was restored and knows nothing of the time from %s to %s: hosts remove nothing that they had then, also of clusters that end",
-				utc(v.Gap().From), utc(v.Gap().To)),
-			Remedy: "look at what hosts keep, and let them go on with --fix"})
+				utc(v.Gap().From), utc(v.Gap().To))}.
+			WithRemedy("look at what hosts keep, and let them go on with %s", api.Verbatim("--fix")))
 	}
 	var out []api.Finding
 	kept := map[string][]string{}
@@ -89,6 +90,8 @@ func (e *exam) objects() {
 		what := o.Kind + " " + o.ID
 		if o.Kind == model.KindTestGuest {
 			what = "after its reboot"
+		} else if o.Kind == model.KindImage {
+			what = fmt.Sprintf("image %.12s", o.ID)
 		} else if r, ok := v.Reservation(o.Reservation); ok {
 			what += " of " + r.Name
 		}
@@ -106,8 +109,8 @@ func (e *exam) objects() {
 	}
 	for host, things := range kept {
 		out = append(out, api.Finding{Kind: api.FindingKept, Host: e.name(host), Things: things, Fixable: true,
-			Problem: fmt.Sprintf("it keeps %d things that no reservation names, since the control state was restored", len(things)),
-			Remedy:  "save what somebody needs; --fix then removes them, but no data volume and no homes"})
+			Problem: fmt.Sprintf("it keeps %d things that no reservation names, since the control state was restored", len(things))}.
+			WithRemedy("save what somebody needs; %s then removes them, but no data volume and no homes", api.Verbatim("--fix")))
 	}
 	slices.SortFunc(out, func(a, b api.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Problem, b.Problem))
@@ -130,14 +133,15 @@ func (e *exam) reservations() {
 			if r.HeldNetwork != nil {
 				what = "was parked"
 			}
-			e.find(api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s %s, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, what, r.LeasedVLAN()),
-				Remedy: "bring these hosts back, or remove them for good: vcnctl host forget HOST"})
+			e.find(api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s %s, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, what, r.LeasedVLAN())}.
+				WithRemedy("bring these hosts back, or remove them for good: %s", api.Verbatim("vcnctl host forget HOST")))
 		} else if why := e.standsStill(r); why != "" {
-			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl events say what it waits for"})
+			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why}.
+				WithRemedy("%s and %s say what it waits for", api.Verbatim("vcnctl show %s", r.ID), api.Verbatim("vcnctl events")))
 			still++
 		} else if why := e.late(r); why != "" {
-			e.find(api.Finding{Kind: api.FindingLate, Problem: r.Project + "/" + r.Name + " " + why, Reservation: r.ID,
-				Remedy: "vcnctl show " + r.Name + " --project " + r.Project + " and vcnctl node console say what its nodes wait for"})
+			e.find(api.Finding{Kind: api.FindingLate, Problem: r.Project + "/" + r.Name + " " + why, Reservation: r.ID}.
+				WithRemedy("%s and %s say what its nodes wait for", api.Verbatim("vcnctl show %s --project %s", r.Name, r.Project), api.Verbatim("vcnctl node console")))
 			late++
 		}
 	}
@@ -159,8 +163,8 @@ func (e *exam) bookings() {
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(lacking)) {
-		e.find(api.Finding{Kind: api.FindingBooking, Things: lacking[why], Problem: wording.Count(len(lacking[why]), "booking") + " cannot be kept as things are: " + why,
-			Remedy: "bring the host back or add one; restore a lost data volume with vcnctl volume restore"})
+		e.find(api.Finding{Kind: api.FindingBooking, Things: lacking[why], Problem: wording.Count(len(lacking[why]), "booking") + " cannot be kept as things are: " + why}.
+			WithRemedy("bring the host back or add one; restore a lost data volume with %s", api.Verbatim("vcnctl volume restore")))
 	}
 }
 

@@ -16,11 +16,11 @@ func (e *exam) findNodesWithoutJobs() {
 			continue
 		}
 		f := api.Finding{Kind: api.FindingJobs, Reservation: r.ID,
-			Problem: fmt.Sprintf("the scheduler of %s/%s gives no jobs to %s", r.Project, r.Name, wording.Count(len(why), "worker")),
-			Remedy:  "unless that is intended, the cluster's admin runs on its frontend: sudo scontrol update nodename=NODE state=resume"}
+			Problem: fmt.Sprintf("the scheduler of %s/%s gives no jobs to %s", r.Project, r.Name, wording.Count(len(why), "worker"))}.
+			WithRemedy("unless that is intended, the cluster's admin runs on its frontend: %s", api.Verbatim("sudo scontrol update nodename=NODE state=resume"))
 		if why[r.Nodes[0].Name] != "" {
 			f.Problem = fmt.Sprintf("the scheduler of %s/%s does not answer, so no job starts there", r.Project, r.Name)
-			f.Remedy = "the cluster's admin runs on its frontend: sudo systemctl status slurmctld"
+			f = f.WithRemedy("the cluster's admin runs on its frontend: %s", api.Verbatim("sudo systemctl status slurmctld"))
 		}
 		for _, n := range r.Nodes[1:] {
 			if why[n.Name] != "" && len(f.Things) < behindMax {

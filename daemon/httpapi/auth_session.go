@@ -80,13 +80,14 @@ func (s loginRoutes) me(ctx context.Context) api.Me {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	p, _ := v.Person(who.Person)
 	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, GroupsUntil: p.GroupsUntil, Operator: p.Operator,
-		CanOwnHomes: true, Warning: lapseWarning(v, who),
-		Projects: present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
+		CanOwnHomes: true,
+		Projects:    present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
 	me.Helpdesk = s.isHelpdesk(v, p.ID)
 	if len(me.Projects) == 0 && !me.Operator && !me.Helpdesk {
 		me.Advice = fmt.Sprintf("You are in no project yet. Ask %s to add you, and tell them your subject: %s",
 			cmp.Or(s.cfg.Login.Contact, "the manager of a project or the operator"), p.Subject)
 	}
+	me.Warning, me.WarningParts = lapseWarning(v, who).Fields()
 	contact := cmp.Or(s.cfg.Login.Contact, "the operator")
 	if p.Issuer != api.IssuerInvited && !p.MailVerified {
 		me.Notes = append(me.Notes, "The identity provider has not confirmed a mail address of yours, so vcn cannot find your accounts on class lists. Use your personal link, or tell "+contact+".")

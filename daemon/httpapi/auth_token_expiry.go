@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -49,23 +48,25 @@ func expiryWarning(v *fsm.View, who caller.Caller, now time.Time) string {
 // only its things name tokens.
 func siteTokenFinding(v *fsm.View, now time.Time) (f api.Finding, found bool) {
 	var last time.Time
+	var things []api.Text
 	for _, k := range siteTokens(v) {
 		if k.Operates() {
 			last = k.Expires
 		}
 		if shown := k.Shown(); v.NeedsReplacing(&k, now) {
-			f.Things = append(f.Things, fmt.Sprintf("%s, until %s: %s", shown.Summary(), k.Expires.Format(time.RFC3339), shown.ReplaceCommand()))
+			things = append(things, api.Textf("%s, until %s: %s", shown.Summary(), k.Expires, api.Verbatim("%s", shown.ReplaceCommand())))
 		}
 	}
-	f.Kind = api.FindingWarning
+	f = api.Finding{Kind: api.FindingWarning}.WithThings(things)
 	switch _, made := v.Meta(); {
 	case !made:
 	case !last.After(now):
-		f.Problem = "no operator's token is valid; root on a voter makes one: vcnd token"
+		f = f.WithProblem("no operator's token is valid; root on a voter makes one: %s", api.Verbatim("vcnd token"))
 	case last.Sub(now) <= model.TokenWarnAheadMax:
-		f.Problem = "the last operator's token ends at " + last.Format(time.RFC3339) + "; make another: vcnctl token create --kind operator"
+		f = f.WithProblem("the last operator's token ends at %s; make another: %s", last, api.Verbatim("vcnctl token create --kind operator"))
 	case len(f.Things) > 0:
-		f.Problem = "the site has " + wording.Count(len(f.Things), "token") + " to replace, or to revoke if unused; vcnctl doctor tells an operator which, and how"
+		f = f.WithProblem("the site has %s to replace, or to revoke if unused; %s tells an operator which, and how",
+			wording.Count(len(f.Things), "token"), api.Verbatim("vcnctl doctor"))
 	}
 	return f, f.Problem != ""
 }

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
+	"vcn/api/warning"
 )
 
 // entryChecker knows the rolls of the site. Operators add and remove them while vcnd runs, so a blueprint's rolls are
@@ -33,18 +34,17 @@ func (s *Server) catalogue(checker entryChecker) (offered []api.CatalogueEntry, 
 			continue
 		}
 		leftOut = append(leftOut, api.Finding{Kind: api.FindingWarning,
-			Problem: fmt.Sprintf("the blueprint %s of catalogue.add is left out: %v", e.Name, err),
-			Remedy:  "correct the rolls in its file, and restart vcnd; or add the roll with: vcnctl roll add DIRECTORY"})
+			Problem: fmt.Sprintf("the blueprint %s of catalogue.add is left out: %v", e.Name, err)}.
+			WithRemedy("correct the rolls in its file, and restart vcnd; or add the roll with: %s", api.Verbatim("vcnctl roll add DIRECTORY")))
 	}
 	return offered, leftOut
 }
 
 // condaWarning is for a cluster with these rolls. It is no refusal, because kept homes may have
 // all that the cluster needs.
-func (s *Server) condaWarning(rolls []string) string {
+func (s *Server) condaWarning(rolls []string) api.Warning {
 	if !s.cfg.LacksConda || !slices.ContainsFunc(rolls, func(id string) bool { return id == "conda" || strings.HasPrefix(id, "conda@") }) {
-		return ""
+		return api.Warning{}
 	}
-	return "this site offers no conda, so the roll conda brings no micromamba and no channel, and only environments on kept homes work: " +
-		"ask an operator to set nodes.conda"
+	return warning.NoConda()
 }

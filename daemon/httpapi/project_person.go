@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -83,7 +82,7 @@ func (s personRoutes) getPerson(ctx context.Context, in *PersonIn) (*oneOf[api.P
 }
 
 // lapseWarning tells a caller that their roles, or the role on which their token rests, lapse soon. Otherwise it is empty.
-func lapseWarning(v *fsm.View, who caller.Caller) string {
+func lapseWarning(v *fsm.View, who caller.Caller) api.Text {
 	token, _ := v.TokenByID(who.Token)
 	p, _ := v.Person(cmp.Or(who.Person, token.Maker))
 	at, text := p.RolesUntil, "your roles, and your accounts in clusters, lapse at %s, unless you log in anew before"
@@ -91,11 +90,11 @@ func lapseWarning(v *fsm.View, who caller.Caller) string {
 		at, text = v.Standing(token.Project, token.Maker).Lapses(), "this token ends at %s, unless the person who made it logs in before"
 	}
 	if at.IsZero() || time.Until(at) > api.LapseNotice {
-		return ""
+		return nil
 	}
-	how := ": vcnctl login"
+	how := api.Text{{Kind: api.PartHint, Value: ": vcnctl login"}}
 	if p.Issuer == api.IssuerInvited {
-		how = ", by a new link from a manager"
+		how = api.Words(", by a new link from a manager")
 	}
-	return fmt.Sprintf(text, at.UTC().Format(time.RFC3339)) + how
+	return api.Textf(text+"%s", at.UTC(), how)
 }

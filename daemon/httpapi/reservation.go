@@ -125,9 +125,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	}
 	if in.DryRun {
 		plan, err := s.control.DryRun(ctx, who, spec)
-		warned := Warned{plan.Warning}
-		warned.addWarning(s.condaWarning(plan.Rolls))
-		plan.Warning = warned.Warning
+		plan.Warn(s.condaWarning(plan.Rolls))
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
 	var r *model.Reservation
@@ -162,8 +160,8 @@ func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error
 	}
 	index, body := s.shown(r)
 	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
-	out.addWarning(r.Spec.SizeWarning())
-	out.addWarning(s.condaWarning(r.Rolls))
+	out.addWarning(r.Spec.SizeWarning().String())
+	out.addWarning(s.condaWarning(r.Rolls).Message)
 	out.warnOfShutdowns(s.cfg.State.View(), fsm.SlotOf(r))
 	return out, nil
 }
@@ -227,12 +225,12 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 		out.Status, out.Location = http.StatusCreated, api.PathSeries+"/"+series.ID
 		if dates := v.Dates(series.ID); len(dates) > 0 {
 			out.Warned = s.warnOfAccounts(dates[0], spec.Users)
-			out.addWarning(dates[len(dates)-1].Spec.SizeWarning())
+			out.addWarning(dates[len(dates)-1].Spec.SizeWarning().String())
 		}
 	} else if res.Cost != nil { // a dry run that fits
-		out.addWarning(spec.WithSizes(res.Sizes).SizeWarning())
+		out.addWarning(spec.WithSizes(res.Sizes).SizeWarning().String())
 	}
-	out.addWarning(s.condaWarning(spec.Rolls))
+	out.addWarning(s.condaWarning(spec.Rolls).Message)
 	var slots []fsm.Slot
 	for _, date := range res.Booked {
 		slots = append(slots, fsm.Slot{Start: date.Start, End: date.End})

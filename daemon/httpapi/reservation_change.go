@@ -85,7 +85,7 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 	if err == nil {
 		out.Warned = s.warnOfAccounts(now, ch.Users)
 		if len(ch.Workers)+len(ch.UpTo)+len(ch.Shapes)+len(ch.AddGroups) > 0 {
-			out.addWarning(now.Spec.SizeWarning())
+			out.addWarning(now.Spec.SizeWarning().String())
 		}
 		if ch.MovesSlot() {
 			out.warnOfShutdowns(v, fsm.SlotOf(now))

@@ -80,7 +80,7 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	} else if who.Person != "" {
 		s.sessions.NoteSessionUse(who.Token)
 	}
-	warn(w, strings.Trim(lapseWarning(v, who)+"; "+expiryWarning(v, who, time.Now()), "; "))
+	warn(w, strings.Trim(lapseWarning(v, who).String()+"; "+expiryWarning(v, who, time.Now()), "; "))
 	if op == nil || servedHere(op) || s.cfg.Audit == nil {
 		s.local.ServeHTTP(w, r)
 		return

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/daemon/doctor"
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
@@ -100,15 +101,15 @@ func (s doctorRoutes) isHealthy(ctx context.Context) bool {
 // localFindings returns the findings that follow from what this host knows. They do not depend on the caller.
 func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 	out := s.examine(v, stalled).Findings
-	for _, text := range s.plainStatus(v).Warnings {
-		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
+	for _, w := range s.plainStatus(v).AllWarnings() {
+		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: w.Message, ProblemParts: w.Parts})
 	}
 	if f, found := siteTokenFinding(v, time.Now()); found {
 		out = append(out, f)
 	}
 	if s.cfg.MailOff {
-		out = append(out, api.Finding{Kind: api.FindingMail, Problem: "the site cannot send mail, so nobody is warned before clusters and volumes are deleted",
-			Remedy: "set notify.mailCommand and notify.mailFrom in vcnd.yaml on every host, and restart vcnd"})
+		out = append(out, api.Finding{Kind: api.FindingMail, Problem: "the site cannot send mail, so nobody is warned before clusters and volumes are deleted"}.
+			WithRemedy("set %s and %s in vcnd.yaml on every host, and restart vcnd", api.Verbatim("notify.mailCommand"), api.Verbatim("notify.mailFrom")))
 	}
 	_, leftOut := s.catalogue(s.control)
 	projects := slices.Clone(v.LedgerProjects())
@@ -220,9 +221,9 @@ func (s doctorRoutes) serveHealth(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {
-	remedy := "vcnctl snapshot save FILE makes one now; the log of the host that leads says why hosts have none"
+	remedy := api.Textf("%s makes one now; the log of the host that leads says why hosts have none", api.Verbatim("vcnctl snapshot save FILE"))
 	bad := func(format string, a ...any) []api.Finding {
-		return []api.Finding{{Kind: api.FindingSnapshot, Problem: fmt.Sprintf(format, a...), Remedy: remedy}}
+		return []api.Finding{api.Finding{Kind: api.FindingSnapshot, Problem: fmt.Sprintf(format, a...)}.WithRemedy("%s", remedy)}
 	}
 	m, _ := v.Meta()
 	if v.InRecovery() || v.Clock().Sub(m.Created) < snapshotAgeMax {
@@ -235,7 +236,7 @@ func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.F
 	peers := s.raftPeerNames(v)
 	out := sealFindings(m.SnapshotKey, list, peers)
 	if m.SnapshotKey == "" && len(peers) < snapshotsMin {
-		remedy = "the site has only one Raft peer, and other hosts get only sealed copies: vcnctl snapshot seal KEYFILE"
+		remedy = api.Textf("the site has only one Raft peer, and other hosts get only sealed copies: %s", api.Verbatim("vcnctl snapshot seal KEYFILE"))
 	}
 	hosts := map[string]bool{}
 	for _, c := range list {
@@ -263,9 +264,10 @@ func (s doctorRoutes) raftPeerNames(v *fsm.View) (names []string) {
 func (s doctorRoutes) status() api.Status {
 	v := s.cfg.State.View()
 	out, found := s.plainStatus(v), s.examine(v, false)
-	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
+	found.Warn(out.AllWarnings()...)
+	out.Trouble, out.WarningList = found.Trouble, found.WarningList
 	if f, found := siteTokenFinding(v, time.Now()); found {
-		out.Warnings = append(out.Warnings, f.Problem)
+		out.Warn(warning.Finding(f))
 	}
 	out.Rotation = s.control.CA().Progress()
 	return out

@@ -76,21 +76,21 @@ func (s Snapshots) backupFindings() []api.Finding {
 	if err == nil {
 		return nil
 	}
-	return []api.Finding{{Kind: api.FindingSnapshot, Problem: "the backup of the control state fails: " + err.Error(),
-		Remedy: "check the repository with restic snapshots on a storage host; the leader tries again every minute"}}
+	return []api.Finding{api.Finding{Kind: api.FindingSnapshot, Problem: "the backup of the control state fails: " + err.Error()}.
+		WithRemedy("check the repository with %s on a storage host; the leader tries again every minute", api.Verbatim("restic snapshots"))}
 }
 
 // sealFindings says which copies of the control state can be read without a key. peers are the names of the Raft peers.
 func sealFindings(publicKey string, copies []api.SnapshotCopy, peers []string) (out []api.Finding) {
 	problem := "it keeps snapshots that are not sealed"
-	remedy := "the leader has them sealed within an hour, and its log says why that fails; you may also remove them"
+	remedy := api.Words("the leader has them sealed within an hour, and its log says why that fails; you may also remove them")
 	if publicKey == "" {
-		out = []api.Finding{{Kind: api.FindingSnapshot,
-			Problem: "snapshots are not sealed, so only Raft peers get them, and none goes to a backup repository; whoever reads one has every secret",
-			Remedy:  "vcnctl snapshot seal KEYFILE makes a key; keep that file safe, because vcnd restore needs it from then on"}}
+		out = []api.Finding{api.Finding{Kind: api.FindingSnapshot,
+			Problem: "snapshots are not sealed, so only Raft peers get them, and none goes to a backup repository; whoever reads one has every secret"}.
+			WithRemedy("%s makes a key; keep that file safe, because %s needs it from then on", api.Verbatim("vcnctl snapshot seal KEYFILE"), api.Verbatim("vcnd restore"))}
 		problem = "it is no Raft peer, and keeps snapshots that are not sealed"
-		remedy = "the leader has them removed a day after two peers have a newer one, unless a restore has lost their changes; " +
-			"you may also remove them, or seal them with vcnctl snapshot seal KEYFILE"
+		remedy = api.Textf("the leader has them removed a day after two peers have a newer one, unless a restore has lost their changes; "+
+			"you may also remove them, or seal them with %s", api.Verbatim("vcnctl snapshot seal KEYFILE"))
 		copies = slices.DeleteFunc(slices.Clone(copies), func(c api.SnapshotCopy) bool { return slices.Contains(peers, c.Host) })
 	}
 	plain := map[string][]string{}
@@ -100,7 +100,7 @@ func sealFindings(publicKey string, copies []api.SnapshotCopy, peers []string) (
 		}
 	}
 	for _, host := range slices.Sorted(maps.Keys(plain)) {
-		out = append(out, api.Finding{Kind: api.FindingSnapshot, Host: host, Problem: problem, Things: plain[host], Remedy: remedy})
+		out = append(out, api.Finding{Kind: api.FindingSnapshot, Host: host, Problem: problem, Things: plain[host]}.WithRemedy("%s", remedy))
 	}
 	return out
 }

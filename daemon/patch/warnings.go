@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -73,10 +74,10 @@ func (p *patcher) warning(cause api.PatchCause, nodes []string) string {
 
 // Warning tells the owner of a cluster that comes back what the policy patchWithin will do to it. It is empty if
 // that is nothing, and the cluster lacks no known update.
-func Warning(planner *plan.Planner, v *fsm.View, r *model.Reservation, start, end time.Time) string {
+func Warning(planner *plan.Planner, v *fsm.View, r *model.Reservation, start, end time.Time) api.Warning {
 	pace := v.PatchPace()
 	if pace.Within == 0 || r.Spec.Image != "" {
-		return ""
+		return api.Warning{}
 	}
 	var lacking []string
 	known := start
@@ -92,10 +93,9 @@ func Warning(planner *plan.Planner, v *fsm.View, r *model.Reservation, start, en
 	renews := planner.Catalog(r.Project).HasAbility(rolls, guestapi.Inventory) && pace.Deadline(known, start).Before(end)
 	switch {
 	case renews:
-		return fmt.Sprintf("this site gives nodes their updates within %s. Once the cluster runs, workers that lack some get new disks between jobs, "+
-			"and a restart of the frontend is announced at least %s ahead", api.FormatDuration(pace.Within), api.FormatDuration(pace.Notice()))
+		return warning.UpdatesComing(pace.Within, pace.Notice())
 	case len(lacking) > 0:
-		return "updates are missing on " + hostlist.Fold(lacking) + ", and vcn renews no node in this slot. To do it once the cluster runs: vcnctl node reinstall " + r.Name + " NODE"
+		return warning.UpdatesMissing(r.Name, hostlist.Fold(lacking))
 	}
-	return ""
+	return api.Warning{}
 }

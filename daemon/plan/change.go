@@ -172,9 +172,19 @@ func (w *changePlan) conflict(why string, next ...api.Remedy) error {
 	return &Refusal{Code: api.CodeConflict, Name: w.r.Name, Detail: fmt.Sprintf("%s cannot be changed so: %s", w.r.Name, why), Remedies: next}
 }
 
+// note adds a field to the plan, if its value changes.
 func (w *changePlan) note(field, from, to, how, text string) {
-	if from != to {
-		w.fields = append(w.fields, api.FieldChange{Field: field, From: from, To: to, How: how, Note: text})
+	w.noteTexts(field, api.Words(from), api.Words(to), how, api.Words(text))
+}
+
+// noteTexts is note for texts with sizes or commands.
+func (w *changePlan) noteTexts(field string, from, to api.Text, how string, note api.Text) {
+	f := api.FieldChange{Field: field, How: how}
+	f.From, f.FromParts = from.Fields()
+	f.To, f.ToParts = to.Fields()
+	f.Note, f.NoteParts = note.Fields()
+	if f.From != f.To {
+		w.fields = append(w.fields, f)
 	}
 }
 

@@ -108,9 +108,9 @@ func (w *changePlan) noteSoftware(d *draft) error {
 		w.note("rolls", sortedText(w.r.Spec.Rolls), sortedText(d.spec.Rolls), api.HowInPlace, "these are the rolls that it has, in other words")
 		return nil
 	}
-	how, note := api.HowInPlace, "images are built before the start"
+	how, note := api.HowInPlace, api.Words("images are built before the start")
 	made := slices.ContainsFunc(w.v.Volumes(w.r.ID), func(v model.Volume) bool { return v.Made })
-	said, rolling := "", false
+	said, rolling := api.Text(nil), false
 	if w.mayRollOut() && (made || w.r.Kept) {
 		said, rolling = w.rollOut(d)
 	}
@@ -118,21 +118,21 @@ func (w *changePlan) noteSoftware(d *draft) error {
 	case rolling:
 		how, note = api.HowRolling, said
 	case w.r.Running() && !made:
-		how, note = api.HowReplace, "no node has a disk yet: provisioning begins anew"
+		how, note = api.HowReplace, api.Words("no node has a disk yet: provisioning begins anew")
 	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
 		return w.conflict(d.unchecked, wording.Do("build the images first, then it can be changed: "+buildCommand(d.spec, d.recipes)))
 	case w.r.Running():
-		how, note = api.HowLosesData, strings.TrimPrefix(said+"; so every node gets a new disk of the new image: "+w.lostWithDisks(), "; so ")
+		how, note = api.HowLosesData, api.JoinTexts("; so ", said, api.Words("every node gets a new disk of the new image: "+w.lostWithDisks()))
 	case w.r.Kept:
 		held := "its disks are kept and hold the rolls " + strings.Join(w.r.Rolls, " ")
 		if had != "" {
 			held += " and the packages " + had
 		}
-		return w.conflict(strings.TrimSuffix(held+"; "+said, "; "), wording.Do("reserve a new cluster with the other software"))
+		return w.conflict(strings.TrimSuffix(held+"; "+said.String(), "; "), wording.Do("reserve a new cluster with the other software"))
 	}
 	w.cmd.Reinstall = w.r.Running() && !rolling
-	w.note("rolls", strings.Join(w.r.Rolls, " "), strings.Join(d.rolls, " "), how, note)
-	w.note("packages", had, has, how, note)
+	w.noteTexts("rolls", api.Words(strings.Join(w.r.Rolls, " ")), api.Words(strings.Join(d.rolls, " ")), how, note)
+	w.noteTexts("packages", api.Words(had), api.Words(has), how, note)
 	return nil
 }
 

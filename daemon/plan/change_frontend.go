@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -29,26 +28,27 @@ func (w *changePlan) resizeFrontend() error {
 	if why := w.whyNoGrowth(); why != "" {
 		return w.conflict("its frontend cannot grow now, because "+why, wording.Do("ask again when that is over"))
 	}
-	note := strings.TrimSuffix(w.resizeNote()+"; "+w.cmd.Spec.FrontendWarning(), "; ")
+	note := api.JoinTexts("; ", w.resizeNote(), w.cmd.Spec.FrontendWarning())
 	how := api.HowInPlace
 	if w.cmd.Reinstall {
 		how = api.HowReplace
 	}
-	w.note("frontend", wording.Shape(had, api.Quantity.String), wording.Shape(wants, api.Quantity.String), how, note)
+	w.noteTexts("frontend", wording.ExactShape(had), wording.ExactShape(wants), how, note)
 	return nil
 }
 
 // resizeNote says when the frontend gets its size.
-func (w *changePlan) resizeNote() string {
+func (w *changePlan) resizeNote() api.Text {
 	switch front := &w.cmd.Nodes[0]; {
 	case !front.AwaitsResize():
-		return "it keeps the size with which it runs"
+		return api.Words("it keeps the size with which it runs")
 	case w.cmd.Reinstall:
-		return "it gets this size with its new disk"
+		return api.Words("it gets this size with its new disk")
 	case front.State == model.NodeStopped:
-		return "it is off, and starts with this size"
+		return api.Words("it is off, and starts with this size")
 	}
-	return "it gets this size at its next restart, and the larger size is booked and charged until then; to have it now: " + wording.RestartFrontend(w.cmd.Name)
+	return api.Textf("it gets this size at its next restart, and the larger size is booked and charged until then; to have it now: %s",
+		api.Verbatim("%s", wording.RestartFrontend(w.cmd.Name)))
 }
 
 // frontendGrowth returns what the frontend needs of its host beyond what it has booked.

@@ -114,22 +114,22 @@ func (w *changePlan) spareScratch(plan *model.Rollout, d *draft) (why string) {
 
 // rolloutExceptions describes the nodes that a rollout treats in another way than plain workers. after is the
 // reservation with the new recipes and its rollout.
-func (w *changePlan) rolloutExceptions(after *model.Reservation) (text string) {
+func (w *changePlan) rolloutExceptions(after *model.Reservation) (text api.Text) {
 	var kept []string
 	for _, n := range nodesNamed(after, w.v.Outdated(after)) {
 		switch {
 		case after.SparedByRollout(n):
-			text += ". " + n.Name + " is skipped, because it has the only copy of /scratch; if that may be lost: vcnctl node reinstall " +
-				w.cmd.Name + " " + n.Name + " --allow-data-loss " + w.cmd.Name
+			text = api.Textf("%s. %s is skipped, because it has the only copy of /scratch; if that may be lost: %s", text, n.Name,
+				api.Verbatim("vcnctl node reinstall %s %s --allow-data-loss %[1]s", w.cmd.Name, n.Name))
 		case n.Role == api.RoleWorker && w.v.OldDisk(after, n) == fsm.OldDiskKept:
 			kept = append(kept, n.Name)
 		}
 	}
 	if len(kept) > 0 {
-		text += ". The old disks of " + hostlist.Fold(kept) + " stay for a while as deleted volumes"
+		text = api.Textf("%s. The old disks of %s stay for a while as deleted volumes", text, hostlist.Fold(kept))
 	}
 	if after.Rollout.SparesScratch && after.Rollout.Patience > 0 {
-		text += ". The deadline does not apply to nodes with files of /scratch"
+		text = api.Textf("%s. The deadline does not apply to nodes with files of /scratch", text)
 	}
 	return text
 }

@@ -96,7 +96,7 @@ func (w *changePlan) tying(next []string) string {
 }
 
 // rollOut plans that the software of d reaches the nodes one by one, and says how. If it cannot, the text says why.
-func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
+func (w *changePlan) rollOut(d *draft) (text api.Text, ok bool) {
 	after := w.r
 	after.Recipes = w.cmd.Recipes
 	outdated, tie := w.v.Outdated(&after), w.tying(d.rolls)
@@ -106,7 +106,7 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 	}
 	if len(outdated) == 0 {
 		w.cmd.Rollout = &plan
-		return "all nodes still have this software, so their renewal ends", true
+		return api.Words("all nodes still have this software, so their renewal ends"), true
 	}
 	waits := ""
 	switch {
@@ -116,25 +116,25 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 		waits = "workers that boot from the network need a new frontend to serve their image"
 	}
 	if waits != "" && plan.FrontendStays != "" {
-		return waits + ", but " + plan.FrontendStays, false
+		return api.Words(waits + ", but " + plan.FrontendStays), false
 	}
 	if why := w.spareScratch(&plan, d); why != "" {
-		return why, false
+		return api.Words(why), false
 	}
-	text = "workers are drained and get new disks, one after the other; what is on their own disks is deleted, and the homes stay"
+	text = api.Words("workers are drained and get new disks, one after the other; what is on their own disks is deleted, and the homes stay")
 	if w.r.Kept {
-		text = "after it is resumed, " + text
+		text = api.Textf("after it is resumed, %s", text)
 	}
 	after.Rollout = &plan
-	text += w.rolloutExceptions(&after)
-	renew := "vcnctl node reinstall " + w.cmd.Name + " " + api.FrontendName
+	text = api.JoinTexts("", text, w.rolloutExceptions(&after))
+	renew := api.Verbatim("vcnctl node reinstall %s %s", w.cmd.Name, api.FrontendName)
 	switch {
 	case plan.FrontendStays != "":
-		text += ". The frontend keeps its software: " + plan.FrontendStays
+		text = api.Textf("%s. The frontend keeps its software: %s", text, plan.FrontendStays)
 	case waits != "":
-		text += ". But " + waits + ", and wait for: " + renew
+		text = api.Textf("%s. But %s, and wait for: %s", text, waits, renew)
 	case outdated[0] == api.FrontendName:
-		text += ". The frontend follows with: " + renew
+		text = api.Textf("%s. The frontend follows with: %s", text, renew)
 	}
 	w.cmd.Rollout = &plan
 	return text, true

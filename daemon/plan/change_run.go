@@ -108,8 +108,8 @@ func (w *changePlan) noteReplaced() {
 	was := w.reshaped()
 	for _, g := range w.cmd.Spec.Workers {
 		if old, ok := was[g.Name]; ok {
-			w.note("workers."+g.Name+".shape", wording.Shape(old, api.Quantity.String), wording.Shape(g.NodeShape, api.Quantity.String), api.HowRolling,
-				"new workers take the places of those that run, when they are ready; both need room until then")
+			w.noteTexts("workers."+g.Name+".shape", wording.ExactShape(old), wording.ExactShape(g.NodeShape), api.HowRolling,
+				api.Words("new workers take the places of those that run, when they are ready; both need room until then"))
 		}
 	}
 }

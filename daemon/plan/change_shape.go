@@ -42,7 +42,7 @@ func overheadAfter(was, now model.Node) int64 {
 
 // noteShapes notes which groups and shapes differ between the two specifications.
 func (w *changePlan) noteShapes(how, text string) {
-	w.note("frontend", wording.Shape(w.r.Spec.Frontend, api.Quantity.String), wording.Shape(w.cmd.Spec.Frontend, api.Quantity.String), how, text)
+	w.noteTexts("frontend", wording.ExactShape(w.r.Spec.Frontend), wording.ExactShape(w.cmd.Spec.Frontend), how, api.Words(text))
 	groups := map[string][2]*api.WorkerGroup{}
 	for i := range w.r.Spec.Workers {
 		g := &w.r.Spec.Workers[i]
@@ -53,17 +53,18 @@ func (w *changePlan) noteShapes(how, text string) {
 		groups[g.Name] = [2]*api.WorkerGroup{groups[g.Name][0], g}
 	}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		var count, size [2]string
+		var count [2]string
+		var size [2]api.Text
 		for i, g := range groups[name] {
 			if count[i] = "0"; g != nil {
-				count[i], size[i] = fmt.Sprint(g.Count), wording.Shape(g.NodeShape, api.Quantity.String)
+				count[i], size[i] = fmt.Sprint(g.Count), wording.ExactShape(g.NodeShape)
 			}
 		}
 		if !w.r.Kept { // else the workers are named
 			w.note("workers."+name+".count", count[0], count[1], how, text)
 		}
-		if size[0] != "" && size[1] != "" {
-			w.note("workers."+name+".shape", size[0], size[1], how, text)
+		if size[0] != nil && size[1] != nil {
+			w.noteTexts("workers."+name+".shape", size[0], size[1], how, api.Words(text))
 		}
 	}
 }

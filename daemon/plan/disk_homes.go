@@ -135,8 +135,8 @@ func (w *changePlan) homes() error {
 		return err
 	}
 	w.cmd.Nodes[0].HomeBytes = w.layOut()[0].HomeBytes
-	w.note("home", sizeOrNone(old.Home), sizeOrNone(now.Home), api.HowInPlace, "")
-	w.note("homeQuota", sizeOrNone(old.HomeQuota), sizeOrNone(now.HomeQuota), api.HowInPlace, "whoever has more keeps it, and can add nothing")
+	w.noteTexts("home", sizeOrNone(old.Home), sizeOrNone(now.Home), api.HowInPlace, nil)
+	w.noteTexts("homeQuota", sizeOrNone(old.HomeQuota), sizeOrNone(now.HomeQuota), api.HowInPlace, api.Words("whoever has more keeps it, and can add nothing"))
 	w.schedule("homeSnapshots", w.ch.HomeSnapshots, old.HomeSnapshots, w.withSchedules(old).HomeSnapshots, &w.cmd.Spec.HomeSnapshots)
 	w.schedule("homeBackups", w.ch.HomeBackups, old.HomeBackups, w.withSchedules(old).HomeBackups, &w.cmd.Spec.HomeBackups)
 	how, note := api.HowInPlace, "the homes are this data volume from now on, and it stays after the end"
@@ -177,11 +177,11 @@ func (w *changePlan) schedule(field string, asked, specified, present *api.Sched
 	w.note(field, was, fsm.ScheduleOf(*wanted).String(), api.HowInPlace, "")
 }
 
-func sizeOrNone(q api.Quantity) string {
+func sizeOrNone(q api.Quantity) api.Text {
 	if q == 0 {
-		return ""
+		return nil
 	}
-	return q.String()
+	return api.ExactSize(q)
 }
 
 // checkHomes refuses what cannot be done with the homes that the reservation has.
@@ -194,7 +194,7 @@ func (w *changePlan) checkHomes() error {
 	case exists && !servesHomeDisk(w.cmd.Rolls):
 		return w.conflict("its homes have a disk of their own, which these rolls do not serve", wording.Do("leave the versions of the rolls home and users out"))
 	case exists && now.Home != old.Home && int64(now.HomeSize()) < disk.SizeBytes:
-		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
+		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home).String(), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
 	}
 	if exists && now.Home != old.Home {
 		if err := checkGrowth(w.v, &disk, int64(now.HomeSize())); err != nil {

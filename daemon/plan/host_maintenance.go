@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -90,12 +91,11 @@ func avoidMaintenance(v *fsm.View, inv *placement.Inventory, d *draft, s slotTim
 }
 
 // storeWarnings names the stores of a planned reservation that are under maintenance in its slot.
-func storeWarnings(v *fsm.View, r *model.Reservation) (out []string) {
+func storeWarnings(v *fsm.View, r *model.Reservation) (out []api.Warning) {
 	for _, h := range stores(v) {
 		m := h.Meeting(r)
 		if m != nil && slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Location().On(h.ID) }) {
-			out = append(out, "its disks are on host "+h.Name+", which is under maintenance "+m.Span()+
-				": unless they can move by then, the cluster stands still while that host is off")
+			out = append(out, warning.StoreMaintenance(h.Name, m.Span()))
 		}
 	}
 	return out

@@ -85,11 +85,11 @@ func (w *changePlan) imported() error {
 	for i := range w.fields {
 		switch f := &w.fields[i]; {
 		case strings.HasPrefix(f.Field, "users."):
-			f.Note = "a node that runs keeps its accounts and keys until it is restarted (vcnctl node restart)"
+			f.Note, f.NoteParts = api.Textf("a node that runs keeps its accounts and keys until it is restarted%s", api.Hint("vcnctl node restart")).Fields()
 		case f.Field == "expose":
-			f.Note = "the frontend keeps its firewall until it is restarted (vcnctl node restart)"
+			f.Note, f.NoteParts = api.Textf("the frontend keeps its firewall until it is restarted%s", api.Hint("vcnctl node restart")).Fields()
 		case f.Field == "workers join":
-			f.Note = "the other nodes learn their names when they are restarted (vcnctl node restart)"
+			f.Note, f.NoteParts = api.Textf("the other nodes learn their names when they are restarted%s", api.Hint("vcnctl node restart")).Fields()
 		case f.Field == "workers leave":
 			f.Note = "each shuts down without waiting for jobs, since vcn knows no scheduler in an imported image; what is on its disk is deleted"
 		}

@@ -3,10 +3,10 @@ package plan
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -44,7 +44,8 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved, Sizes: made.Sizes,
-		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(v, r, made.asked)}
+		Packages: r.Spec.Packages, Unchecked: made.unchecked}
+	out.Warn(warningsOf(v, r, made.asked)...)
 	out.Reach, out.ReachFrom = v.Perimeter(r.Project, &r.Spec).Texts()
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
@@ -66,12 +67,14 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	return out
 }
 
-// warningOf says what may not be meant in a reservation.
-func warningOf(v *fsm.View, r *model.Reservation, asked []api.User) string {
-	_, all := r.Spec.CheckUserData()
-	all = slices.Concat(all, storeWarnings(v, r), api.RuleWarnings(r.Spec.Reach), api.RuleWarnings(r.Spec.ReachFrom))
-	all = append(all, r.Spec.SizeWarning(), v.AccountWarning(r, asked), v.ShutdownWarning(fsm.SlotOf(r)))
-	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
+// warningsOf says what may not be meant in a reservation. Some of the warnings may be empty.
+func warningsOf(v *fsm.View, r *model.Reservation, asked []api.User) (all []api.Warning) {
+	_, doubts := r.Spec.CheckUserData()
+	for _, message := range doubts {
+		all = append(all, warning.UserData(message))
+	}
+	all = slices.Concat(all, storeWarnings(v, r), warning.Rules(r.Spec.Reach, r.Spec.ReachFrom))
+	return append(all, warning.SmallSizes(r.Spec), warning.Accounts(v.AccountWarning(r, asked)), warning.Shutdown(v.ShutdownWarning(fsm.SlotOf(r))))
 }
 
 // Booked returns the ids of the reservations that a proposal books or resumes.

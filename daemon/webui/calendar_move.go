@@ -21,7 +21,7 @@ type moveBody struct {
 	Which            whichDates
 	Back             string // the page that shows the result
 	Fits             string // the new time in words, if it is possible
-	Notes            []string
+	Notes            []api.Text
 	Cost             *api.Cost
 	Problem          *api.Problem
 	Command          string
@@ -122,14 +122,14 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 		if ch, err = changeOfDates(b.Reservation, ch, v.Zone); err != nil {
 			return err
 		}
-		b.Notes = []string{"The time of day and the length change for " + count(plan.Dates, "date") + "."}
+		b.Notes = []api.Text{api.Textf("The time of day and the length change for %s.", count(plan.Dates, "date"))}
 		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
 	}
 	b.Cost = plan.Cost
 	b.Fits = slotText(plan.Start, plan.End, v) + " (" + wording.Span(plan.End.Sub(plan.Start)) + ")"
 	for _, f := range plan.Fields {
 		if f.Note != "" {
-			b.Notes = append(b.Notes, f.Note)
+			b.Notes = append(b.Notes, api.TextOf(f.Note, f.NoteParts))
 		}
 	}
 	flag := func(name string, value *string) {

@@ -26,7 +26,7 @@ func TestGroupAndDataVolumeAreAddedOnTheClustersPage(t *testing.T) {
 	group.Del("disks")
 	v.post(page(c)+"/group", group).wants(t, "The group is added.", "Joining: big-0")
 	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/etc"}}).wants(t, "a new directory")
-	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/data"}}).wants(t, "data volume results comes", "Detach results")
+	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/data"}}).wants(t, "Attaching volume results", "Detach results")
 	s.Settle()
-	v.post(page(c)+"/volumes", url.Values{"remove": {"results"}}).wants(t, "data volume results is being given back")
+	v.post(page(c)+"/volumes", url.Values{"remove": {"results"}}).wants(t, "Detaching volume results")
 }

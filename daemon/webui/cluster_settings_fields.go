@@ -79,7 +79,7 @@ func settingsOf(c api.Reservation) []settingsSection {
 	}
 	return append(sections, settingsSection{"Names", "title, name and time zone", "", []setting{
 		optionSetting(s, "title", "what people see"),
-		{textInput("name", "Name", "for vcnctl and DNS", c.Name), setText(func(ch *api.Change) *string { return orNew(&ch.Name) })},
+		{textInput("name", "Name", "for the command line and DNS", c.Name), setText(func(ch *api.Change) *string { return orNew(&ch.Name) })},
 		{textInput("zone", "Time zone", "such as Europe/Berlin", c.Zone), setText(func(ch *api.Change) *string { return orNew(&ch.Zone) })},
 	}}, settingsSection{"Network", "ports and addresses", "", []setting{
 		optionSetting(s, "expose", "such as 443 60000-60010/udp"),

@@ -35,6 +35,6 @@ func (s *Server) device(w http.ResponseWriter, r *http.Request, v *visit) (err e
 		b.Problem, b.Done = problemOf(err), false
 		status = b.Problem.Status
 	}
-	s.render(w, status, "device", view{Title: "Log vcnctl in", Who: v, Zone: v.Zone, Body: b})
+	s.render(w, status, "device", view{Title: "Log in the command line", Who: v, Zone: v.Zone, Body: b})
 	return nil
 }

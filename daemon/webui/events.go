@@ -3,7 +3,6 @@ package webui
 import (
 	"context"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,11 +85,6 @@ func kindWords(kind string) string {
 	}
 	return wording.Capital(strings.TrimSpace(subject + " " + strings.NewReplacer(".", ": ", "_", " ").Replace(rest)))
 }
-
-var longHash = regexp.MustCompile(`\b([0-9a-f]{8})[0-9a-f]{24,}\b`)
-
-// shortHashes cuts each hash in a text to as many digits as tell it from others.
-func shortHashes(text string) string { return longHash.ReplaceAllString(text, "$1…") }
 
 // eventList is what the template "event-list" takes.
 type eventList struct {

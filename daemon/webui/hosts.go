@@ -12,7 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/api/wording"
+	"vcn/api/warning"
 )
 
 const (
@@ -158,8 +158,8 @@ func verdict(b hostsBody) string {
 // findingsOfStatus returns what to show when the doctor does not answer. The status has some of its findings as warnings.
 func findingsOfStatus(status api.Status) []api.Finding {
 	out := []api.Finding{{Problem: "The hosts could not be examined in time, so this list may lack something."}}
-	for _, text := range status.Warnings {
-		out = append(out, api.Finding{Problem: text})
+	for _, w := range status.AllWarnings() {
+		out = append(out, api.Finding{Problem: w.Message, ProblemParts: w.Parts})
 	}
 	return out
 }
@@ -171,9 +171,8 @@ const conditionMoved = "resources_changed"
 func troubles(found []api.Finding) (out []trouble) {
 	for _, f := range found {
 		if len(f.Things) > thingsShown && f.Kind != api.FindingRecovery { // the operator decides by that list
-			f.Things = append(f.Things[:thingsShown], fmt.Sprintf("and %d more", len(f.Things)-thingsShown))
+			f = f.WithThings(append(f.ThingTexts()[:thingsShown], api.Textf("and %s more", api.Number(len(f.Things)-thingsShown))))
 		}
-		f.Problem = wording.Sizes(shortHashes(f.Problem))
 		t := trouble{Finding: f}
 		if slices.ContainsFunc(out, func(o trouble) bool { return o.Manual == f.Manual }) {
 			t.Manual = ""
@@ -185,7 +184,8 @@ func troubles(found []api.Finding) (out []trouble) {
 		case api.FindingUnknown:
 			t.Link, t.LinkText = "/volumes#unknown", "Show the volumes"
 		case api.FindingImage:
-			t.Problem, t.Link, t.LinkText = wording.Capital(f.Problem)+".", "/images", "Show the images"
+			t.Finding = t.WithProblem("%s", sentenceOf(f.ProblemText()))
+			t.Link, t.LinkText = "/images", "Show the images"
 		}
 		out = append(out, t)
 	}
@@ -200,7 +200,7 @@ func impairedClusters(urgent []api.Reservation) (out []trouble) {
 			if c.Type == conditionMoved {
 				continue
 			}
-			out = append(out, trouble{api.Finding{Problem: r.Name + ": " + c.Message}, "/clusters/" + r.ID, "Show the cluster"})
+			out = append(out, trouble{api.Finding{}.WithProblem("%s: %s", r.Name, warning.StatusLine(r, c.Message)), "/clusters/" + r.ID, "Show the cluster"})
 		}
 	}
 	return out

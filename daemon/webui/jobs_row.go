@@ -45,21 +45,21 @@ func (j jobRow) Limit() string {
 }
 
 // Advice says what helps against the cause of the job's end.
-func (j jobRow) Advice() string {
-	asked, more := "", "sbatch --mem"
+func (j jobRow) Advice() api.Text {
+	asked, more := "", api.Verbatim("sbatch --mem")
 	if j.Memory > 0 {
 		asked = "It had " + wording.Size(j.Memory) + ". "
 	}
 	if j.App != "" {
-		more = "the field Memory"
+		more = api.Words("the field Memory")
 	}
 	switch j.Cause {
 	case api.JobOutOfMemory:
-		return asked + "Ask for more, with " + more + "."
+		return api.Textf("%sAsk for more, with %s.", asked, more)
 	case api.JobTimedOut:
-		return "Ask for more time, with sbatch --time."
+		return api.Textf("Ask for more time, with %s.", api.Verbatim("sbatch --time"))
 	case api.JobClusterEnded:
-		return "Next time, book the cluster for longer, or extend it."
+		return api.Words("Next time, book the cluster for longer, or extend it.")
 	}
-	return ""
+	return nil
 }

@@ -1,4 +1,4 @@
-package webui
+package webui_test
 
 import (
 	"regexp"
@@ -41,9 +41,9 @@ func isLiteral(n *html.Node) bool {
 }
 
 // checkNotation is called for each page that a test gets. The manual is exempt, because it explains those notations.
-func (p shown) checkNotation(t *testing.T) {
+func (p shown) checkNotation(t testing.TB) {
 	t.Helper()
-	if !strings.HasPrefix(p.header.Get("Content-Type"), "text/html") || strings.HasPrefix(p.path, manualPath("")) {
+	if !strings.HasPrefix(p.header.Get("Content-Type"), "text/html") || strings.HasPrefix(p.path, "/manual/") {
 		return
 	}
 	for _, text := range machineNotations(p.text) {

@@ -62,24 +62,19 @@ func money(m api.Money) string {
 	return strings.Join(parts, " + ")
 }
 
-// withAmounts rewrites the sizes and numbers in a text of the API that has no dates, such as "1024 of 2560".
-func withAmounts(text string) string {
-	words := strings.Fields(wording.Sizes(text))
-	for i, word := range words {
-		words[i] = withSeparators(word)
+// limitWords formats a limit of a quota: a count, or a size that is never rounded. nil is no limit.
+func limitWords(limit reflect.Value) string {
+	if limit.IsNil() {
+		return api.Unlimited
 	}
-	return strings.Join(words, " ")
-}
-
-// countInText matches a large number of cores, workers or hours. Other numbers in a sentence may be years or ports.
-var countInText = regexp.MustCompile(`(?:^| )\d{4,}(?:\.\d)? (?:core|worker|hour)`)
-
-// withCounts writes the counts in a sentence of the hosts with separators.
-func withCounts(text string) string {
-	return countInText.ReplaceAllStringFunc(text, func(match string) string {
-		counted := strings.TrimPrefix(match, " ")
-		return strings.TrimSuffix(match, counted) + withSeparators(counted)
-	})
+	size, isSize := reflect.TypeAssert[*api.Quantity](limit)
+	if !isSize {
+		return number(floatOf(limit))
+	}
+	if exact, err := api.ParseSize(size.Short()); err == nil && exact == *size {
+		return wording.Size(*size)
+	}
+	return size.String()
 }
 
 // tightShare is the share of a limit from which its bar warns.

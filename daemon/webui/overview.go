@@ -22,7 +22,7 @@ type overviewBody struct {
 	overviewClusters
 	Budgets   []budgetLeft // of the project, and the visitor's own
 	LowLater  []budgetLeft // later periods that are nearly booked
-	OverQuota string
+	OverQuota api.Text
 	Pending   int          // requests for approval
 	Failures  []api.Event  // of the last day
 	Notices   []api.Event  // what the visitor has got mail about, the latest first
@@ -87,7 +87,7 @@ func overviewData(r *http.Request, v *visit) (b overviewBody, err error) {
 	if err != nil {
 		return b, err
 	}
-	b.OverQuota = p.OverQuota
+	b.OverQuota = api.TextOf(p.OverQuota, p.OverQuotaParts)
 	for _, left := range p.Balances {
 		if left.Person == "" || left.Person == v.person().ID {
 			b.Budgets = append(b.Budgets, budgetLeft{left})

@@ -35,6 +35,8 @@ func (b personBody) AllHomes() (rows []homeRow) {
 // Used words how much of a home is taken.
 func (h homeRow) Used() string {
 	switch s := h.Space; {
+	case h.Lost:
+		return "Lost with its host"
 	case s == nil:
 		return "Known only while a cluster has the home"
 	case s.Files > 0 && s.FreeFiles < s.Files/10:

@@ -27,7 +27,15 @@ func (b personBody) Findings() (all []personFinding) {
 			all = append(all, personFinding{"Project " + role.Project + " is suspended: " + role.Suspended, "/projects/" + role.Project, "Show the project"})
 		}
 	}
+	for _, c := range b.Clusters {
+		if c.Impaired {
+			all = append(all, personFinding{"Cluster " + c.Name + " lacks nodes, disks or hosts.", "/clusters/" + c.ID, "See why"})
+		}
+	}
 	for _, h := range b.AllHomes() {
+		if h.Lost {
+			all = append(all, personFinding{"The files of " + h.Name + " were lost with a host.", "/volumes/" + h.ID, "See what can be restored"})
+		}
 		if h.Space != nil && h.Space.Percent() >= fullPercent {
 			all = append(all, personFinding{h.Name + " is " + percentWords(h.Space.Percent()) + " full.", "#home-" + h.ID, "Show the home"})
 		}

@@ -3,12 +3,14 @@ package webui
 import (
 	"html/template"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/api/wording"
 )
 
@@ -37,8 +39,7 @@ var functions = template.FuncMap{
 	"hours":   hoursOf,
 	"money":   money,
 	"plural":  count,
-	"amounts": withAmounts,
-	"held":    func(h api.Held, n int64, limit *int64) string { return withAmounts(h.Text(n, limit)) },
+	"limit":   limitWords,
 	"used":    func(total, free int) use { return useOf(int64(total), int64(free), number[int64]) },
 	"usedBytes": func(total, free int64) use {
 		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })
@@ -57,7 +58,10 @@ var functions = template.FuncMap{
 	"within":        within,
 	"join":          strings.Join,
 	"sizeOf":        func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
-	"sizes":         wording.Sizes,
+	"text":          api.TextOf,
+	"sentenceOf":    sentenceOf,
+	"statusLine":    warning.StatusLine,
+	"checkLine":     warning.CheckLine,
 }
 
 // Reader returns the reader who formats messages for the page.
@@ -67,9 +71,36 @@ func webReader(zone *time.Location, now time.Time) wording.Reader {
 	return wording.Reader{Medium: wording.WebUI, Zone: zone, Now: now}
 }
 
-// say writes the times and counts in a text of the hosts as the rest of the page does.
+// Show formats a text for the page. Commands and settings are marked up as code.
+func (v view) Show(t api.Text) template.HTML {
+	var b strings.Builder
+	for _, p := range t {
+		words := template.HTMLEscapeString(v.Reader().Format(api.Text{p}))
+		if p.Kind == api.PartCode {
+			words = `<code class="typed">` + words + `</code>`
+		}
+		b.WriteString(words)
+	}
+	return template.HTML(b.String())
+}
+
+// sentenceOf is wording.Sentence for a text. It changes no command, and puts no full stop after one.
+func sentenceOf(t api.Text) api.Text {
+	if t = slices.Clone(t); len(t) == 0 {
+		return nil
+	}
+	if t[0].Kind == api.PartWords {
+		t[0].Value = wording.Capital(t[0].Value)
+	}
+	if last := t[len(t)-1]; last.Kind == api.PartCode || strings.LastIndexAny(last.Value, ".:?!") == len(last.Value)-1 {
+		return t
+	}
+	return append(t, api.Part{Value: "."})
+}
+
+// say formats the times in a status line, which exists only as a string.
 func say(text string, zone *time.Location, now time.Time) string {
-	return webReader(zone, now).Stored(withCounts(text))
+	return webReader(zone, now).Stored(text)
 }
 
 // stateWord says a reservation's state to people who do not know its life.

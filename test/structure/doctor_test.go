@@ -61,7 +61,7 @@ func TestEachFindingIsQuoted(t *testing.T) {
 	}
 }
 
-// problemText returns the literal words that a node gives to the field Problem, directly or by the doctor's helper about.
+// problemText returns the literal words that a node gives to the field Problem, directly, by WithProblem or by the doctor's helper about.
 func problemText(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.KeyValueExpr:
@@ -73,7 +73,7 @@ func problemText(n ast.Node) string {
 			return literals(n.Rhs[0])
 		}
 	case *ast.CallExpr:
-		if types.ExprString(n.Fun) == "about" && len(n.Args) > 0 {
+		if name := types.ExprString(n.Fun); (name == "about" || strings.HasSuffix(name, ".WithProblem")) && len(n.Args) > 0 {
 			return literals(n.Args[0])
 		}
 	}

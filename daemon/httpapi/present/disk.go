@@ -52,7 +52,8 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	case !d.Present():
 		out.State = api.VolumeDeleting
 	case d.Lost():
-		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+pr.v.LossText(&d)
+		out.State, out.Lost = api.VolumeUnavailable, true
+		out.Message, out.Parts = api.Textf("it is lost: %s", pr.v.LossText(&d)).Fields()
 	case lost != "":
 		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
 	case down:
@@ -132,7 +133,8 @@ func (pr *Presenter) clusterData(d *model.DataVolume, m api.VolumeMount) api.Clu
 	out := api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(d),
 		Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)}
 	if d.Lost() {
-		out.Lost, out.ChooseBy = pr.v.LossText(d), timeOrNil(d.Loss.ChooseBy)
+		out.Lost, out.LostParts = pr.v.LossText(d).Fields()
+		out.ChooseBy = timeOrNil(d.Loss.ChooseBy)
 	}
 	return out
 }

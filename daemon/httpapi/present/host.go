@@ -2,11 +2,11 @@ package present
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -84,11 +84,14 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes, BookedStorageBytes: used[calendar.Storage],
-			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
+			Accel: accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version,
 			Cordon: Cordon(h), Cordons: cordonsOf(h), KnownOff: h.KnownOff(),
 			Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
 			Kernel: h.Boot.Kernel, PendingKernel: h.Boot.PendingKernel, PendingMicrocode: h.Boot.PendingMicrocode, PeerBar: pr.peerBar(&h),
 		})
+		for _, message := range m.Warnings {
+			out[len(out)-1].Warn(warning.Reported(message))
+		}
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)
 		if isRefused := pr.v.Excludes(m.Reads) && !pr.v.NeedsJointRestart(); isRefused && m.Status == model.HostAlive {
@@ -107,9 +110,10 @@ func (pr *Presenter) devices(out *api.Host, h *model.Host) {
 	}
 	out.FreeDevices = api.DevicesOf(free)
 	for _, d := range h.Devices {
-		out.Devices = append(out.Devices, api.HostDevice{Pool: d.Pool, Address: d.Address, Fault: d.Fault})
+		device := api.HostDevice{Pool: d.Pool, Address: d.Address, Fault: d.Fault}
+		out.Devices = append(out.Devices, device)
 		if d.Fault != "" {
-			out.Warnings = append(slices.Clip(out.Warnings), fmt.Sprintf("%s %s is out of service: %s; see vcnd devices on the host", d.Pool, d.Address, d.Fault))
+			out.Warn(warning.DeviceFault(device))
 		}
 	}
 }

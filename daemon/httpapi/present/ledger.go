@@ -9,6 +9,7 @@ import (
 	iso4217 "golang.org/x/text/currency"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
@@ -178,15 +179,18 @@ func Prices(v *fsm.View) api.Prices {
 		}
 	}
 	out := api.Prices{Items: OrEmpty([]api.PriceList(prices))}
+	var unknown []string
 	for i, list := range prices {
 		replaced := i+1 < len(prices) && prices[i+1].From.Before(time.Now())
 		if _, err := iso4217.ParseISO(list.Currency); err != nil && !replaced {
-			out.Warnings = append(out.Warnings, "vcn knows no currency "+list.Currency+" in ISO 4217; correct a mistake soon, because past usage keeps its currency")
+			unknown = append(unknown, list.Currency)
 		}
 	}
-	out.Warnings = slices.Compact(out.Warnings)
+	for _, currency := range slices.Compact(unknown) {
+		out.Warn(warning.UnknownCurrency(currency))
+	}
 	for _, pool := range withoutHosts(v, pools) {
-		out.Warnings = append(out.Warnings, "no host has a pool of devices "+pool+", so its price has no effect")
+		out.Warn(warning.PriceWithoutDevices(pool))
 	}
 	return out
 }

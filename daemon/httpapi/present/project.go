@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -14,7 +15,9 @@ import (
 // Project returns a project with what it holds now.
 func Project(v *fsm.View, who caller.Caller, p model.Project, records api.RecordsUse) api.ProjectDetail {
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
-	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
+	held, over := v.Held(p.Name, time.Now())
+	d.Held = held
+	d.OverQuota, d.OverQuotaParts = over.Fields()
 	d.Members = Members(v, who, p.Name)
 	d.Balances, d.Later = v.Balances(p.Name, time.Now()), v.LaterBalances(p.Name, time.Now())
 	d.Created, d.Weight = timeOrNil(p.Created), p.FairWeight()
@@ -25,17 +28,17 @@ func Project(v *fsm.View, who caller.Caller, p model.Project, records api.Record
 	for _, deleted := range v.DeletedVolumes(p.Name) {
 		d.DeletedVolumes = append(d.DeletedVolumes, deleted.Name)
 	}
-	d.Warnings = append(api.RuleWarnings(p.Reach), api.RuleWarnings(p.ReachFrom)...)
+	d.Warn(warning.Rules(p.Reach, p.ReachFrom)...)
 	for _, name := range p.Shares {
 		if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return slices.Contains(h.Shares, name) }) {
-			d.Warnings = append(d.Warnings, "no host offers the share "+name+" now")
+			d.Warn(warning.ShareMissing(name))
 		}
 	}
 	for _, pool := range unknownPools(v, d) {
-		d.Warnings = append(d.Warnings, "no host has a pool of devices "+pool+", so its limit has no effect")
+		d.Warn(warning.LimitWithoutDevices(pool))
 	}
 	if d.Records = records; records.NearlyFull() {
-		d.Warnings = append(d.Warnings, "its records take "+records.String()+", and at that limit it can book nothing new")
+		d.Warn(warning.RecordsNearlyFull(records))
 	}
 	return d
 }

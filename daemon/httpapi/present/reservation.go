@@ -164,7 +164,7 @@ func (pr *Presenter) times(out *api.Reservation, r *model.Reservation) {
 		early := int64(r.Start.Sub(r.ReadyAt) / time.Second)
 		out.Early = &early
 	case r.State == api.StateBooked || r.State == api.StateProvisioning:
-		if pr.v.LostDataText(r) == "" { // otherwise that is up to its owner
+		if pr.v.LostDataText(r) == nil { // otherwise that is up to its owner
 			out.Expected = new(r.Expected(Now(pr.v)))
 		}
 	case r.State == api.StateWaitlisted:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/warning"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/version"
@@ -22,7 +23,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 		Upgrading: meta.ClusterID != "" && pr.v.Format() < fsm.FormatReads,
 	}
 	hosts := pr.Hosts(members)
-	out.Warnings = upgradeWarnings(hosts)
+	out.Warn(upgradeWarnings(hosts)...)
 	for _, h := range hosts {
 		out.Hosts++
 		if h.Status == model.HostAlive {
@@ -43,16 +44,16 @@ func (pr *Presenter) Status(members []Member) api.Status {
 				out.OutOfService = append(out.OutOfService, fmt.Sprintf("%s is under maintenance until %s: %s", h.Name, m.End.Format(time.RFC3339), m.Reason))
 			}
 		}
-		for _, text := range h.Warnings {
-			out.Warnings = append(out.Warnings, h.Name+": "+text)
+		for _, w := range h.AllWarnings() {
+			out.Warn(warning.OfHost(h.Name, w))
 		}
 		// The doctor warns of what is really left.
 		if size, free := h.StorageBytes, max(h.StorageBytes-h.BookedStorageBytes, 0); h.Status == model.HostAlive && size > 0 && scarce(size, free) {
-			what := "local disks are free; give it a larger store"
+			low := warning.DisksLow
 			if slices.Contains(h.Classes, api.ClassStorage) {
-				what = "volumes are free; give it a larger store, or add a storage host"
+				low = warning.VolumesLow
 			}
-			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, api.Quantity(free).Short(), h.Storage.Short(), what))
+			out.Warn(warning.OfHost(h.Name, low(api.Quantity(free), h.Storage)))
 		}
 	}
 	for _, s := range pr.v.Shutdowns() {
@@ -63,14 +64,14 @@ func (pr *Presenter) Status(members []Member) api.Status {
 		out.OutOfService = append(out.OutOfService, text)
 	}
 	if lost := pr.v.LostTogether(); len(lost) > 0 && pr.v.Shutdown() == nil {
-		out.Warnings = append(out.Warnings, fsm.ManyLost(lost))
+		out.Warn(warning.HostsLost(fsm.ManyLost(lost)))
 	}
 	if shortage := pr.v.PoolShortage(); shortage != "" {
-		out.Warnings = append(out.Warnings, shortage)
+		out.Warn(warning.PoolOverbooked(shortage))
 	}
 	for _, p := range pr.v.PoolUses() {
 		if scarce(int64(p.Size), int64(p.Free)) {
-			out.Warnings = append(out.Warnings, fmt.Sprintf("%d of %d %s are free, and each cluster needs one until it ends; vcnctl pool add gives more", p.Free, p.Size, fsm.PoolNames[p.Kind]))
+			out.Warn(warning.PoolLow(p.Free, p.Size, fsm.PoolNames[p.Kind]))
 		}
 	}
 	return out
@@ -81,7 +82,7 @@ func scarce(size, free int64) bool { return free < (size+9)/10 }
 
 // upgradeWarnings tells of hosts that run another program than is installed on them, or than others
 // run.
-func upgradeWarnings(hosts []api.Host) []string {
+func upgradeWarnings(hosts []api.Host) []api.Warning {
 	var old []string
 	versions := map[string][]string{}
 	for _, h := range hosts {
@@ -95,13 +96,13 @@ func upgradeWarnings(hosts []api.Host) []string {
 	}
 	switch {
 	case len(old) > 0:
-		return []string{"an older program than is installed runs on " + strings.Join(old, ", ") + "; to finish the upgrade, run: vcnctl upgrade"}
+		return []api.Warning{warning.UpgradeUnfinished(old)}
 	case len(versions) > 1:
 		var all []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
 			all = append(all, version.Display(v)+" on "+strings.Join(versions[v], ", "))
 		}
-		return []string{"hosts run several versions: " + strings.Join(all, "; ") + ". What is new waits until all run the newest one; install it everywhere, and then: vcnctl upgrade"}
+		return []api.Warning{warning.MixedVersions(all)}
 	}
 	return nil
 }

@@ -79,8 +79,15 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Leftov
 }
 
 func remainder(kind, project, of string, names []string) api.Leftover {
-	fill, text := strings.NewReplacer("NAMES", someNames(names), "OF", of, "PROJECT", project).Replace, remainderTexts[kind]
-	left := api.Leftover{Kind: kind, Project: project, Of: of, Names: names}
+	left := describeRemainder(kind, project, of, someNames(names))
+	left.Names = names
+	return left
+}
+
+// describeRemainder returns a leftover with its text, in which details replace NAMES.
+func describeRemainder(kind, project, of, details string) api.Leftover {
+	fill, text := strings.NewReplacer("NAMES", details, "OF", of, "PROJECT", project).Replace, remainderTexts[kind]
+	left := api.Leftover{Kind: kind, Project: project, Of: of}
 	left.Text, left.Parts = api.JoinTexts(": ", api.Words(of), api.Words(fill(text.words)), api.Verbatim("%s", fill(text.command))).Fields()
 	return left
 }

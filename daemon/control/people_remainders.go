@@ -54,7 +54,7 @@ func belongings(v *fsm.View, p *model.Person) (out []api.Leftover) {
 		out = append(out, remainder("home", h.Project, h.Name, nil))
 	}
 	left := func(kind, project, of, facts string) {
-		out = append(out, api.Leftover{Kind: kind, Project: project, Of: of, Text: remainderText(kind, project, of, facts)})
+		out = append(out, describeRemainder(kind, project, of, facts))
 	}
 	for _, b := range v.BookedBy(p) {
 		switch r, dates := b.Next(), wording.Count(len(b.Dates), "date"); {

@@ -1,6 +1,7 @@
 package webui_test
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"testing"
@@ -42,4 +43,23 @@ func TestThePagesWarnBeforeRolesLapse(t *testing.T) {
 	}
 	s.visitor(session).get("/projects/ward").wants(t, `id="lapse"`, "unless you log in anew", "without a login")
 	s.visitor(s.Operator).get("/people/"+ana).wants(t, "Roles lapse")
+}
+
+func TestAPersonsPageShowsThatTheirClusterHasLostItsHomes(t *testing.T) {
+	s := newStage(t, controltest.Options{Backups: func(context.Context, string) ([]api.Backup, error) { return nil, nil }})
+	op, page := s.visitor(s.Operator), "/people/"+s.Member("studio", "ana", api.RoleManager)
+	s.visitor(s.token("studio")).post("/reserve", url.Values{"name": {"lab"}, "workers": {"1"}, "for": {"1h"}, "members": {"ana"}})
+	s.Settle()
+	well := op.get(page)
+	well.wants(t, "Resize home")
+	well.lacks(t, "with a fault", "lost with a host")
+
+	lab, _ := s.FSM.View().Reservation(s.now("lab").ID)
+	store := lab.Nodes[0].Location().Server()
+	s.Gossip.Set(store, model.HostDead)
+	s.Apply(fsm.HostStatusSet{Host: store, Status: model.HostDead})
+	op.post("/hosts/"+store+"/forget", url.Values{"off": {"on"}}).wants(t, "is forgotten")
+	lost := op.get(page)
+	lost.wants(t, `<span class="state warn">`, "with a fault", "Cluster lab lacks", "were lost with a host")
+	lost.lacks(t, "Resize home")
 }

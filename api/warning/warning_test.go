@@ -47,7 +47,7 @@ func TestEachKindIsWordedForEachReader(t *testing.T) {
 		{warning: Summary("backups are missing"), cli: "backups are missing; vcnctl doctor tells", code: "vcnctl doctor"},
 		{warning: Reported("it ends at 2027-03-01T09:00:00Z"), cli: "at 2027-03-01T10:00:00+01:00", web: "at Mon 1 Mar 10:00", mail: "at Mon 1 Mar 2027 10:00 CET"},
 		{warning: DeviceFault(api.HostDevice{Pool: "a100", Address: "0000:01:00.0", Fault: "no driver"}), cli: "a100 0000:01:00.0 is out of service: no driver", code: "vcnd devices"},
-		{warning: OfHost("h1", DisksLow(2560*api.MiB, api.TiB)), cli: "h1: 2.5GiB of 1TiB for local disks", web: "h1: 2.5 GiB of 1 TiB for local disks"},
+		{warning: OfHost("h1", DisksLow(2560*api.MiB, api.TiB)), cli: "h1: 2560MiB of 1TiB for local disks", web: "h1: 2.5 GiB of 1 TiB for local disks"},
 		{warning: VolumesLow(api.GiB, api.TiB), cli: "1GiB of 1TiB for volumes", web: "1 GiB of 1 TiB for volumes"},
 		{warning: HostsLost("3 hosts vanished; vcnctl host cordon HOST helps"), cli: "3 hosts vanished", code: "vcnctl host cordon HOST"},
 		{warning: PoolOverbooked("9 clusters are booked; vcnctl pool add gives more"), cli: "9 clusters are booked", code: "vcnctl pool add"},

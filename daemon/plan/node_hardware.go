@@ -107,11 +107,11 @@ func (w *changePlan) newLimits() {
 		was[g.Name] = g.Limits
 	}
 	now := map[string]api.NodeLimits{"": w.cmd.Spec.Frontend.Limits}
-	w.note("frontend.limits", w.r.Spec.Frontend.Limits.String(), now[""].String(), api.HowInPlace, "")
+	w.noteLimits("frontend.limits", w.r.Spec.Frontend.Limits, now[""])
 	for _, g := range w.cmd.Spec.Workers {
 		if old, ok := was[g.Name]; ok {
 			now[g.Name] = g.Limits
-			w.note("workers."+g.Name+".limits", old.String(), g.Limits.String(), api.HowInPlace, "")
+			w.noteLimits("workers."+g.Name+".limits", old, g.Limits)
 		}
 	}
 	for i := range w.cmd.Nodes {
@@ -139,4 +139,9 @@ func WithoutDevices(v *fsm.View, hosts []model.Host) (out []Lost) {
 		}
 	}
 	return out
+}
+
+// noteLimits adds a change of limits to the plan, as they are typed.
+func (w *changePlan) noteLimits(field string, from, to api.NodeLimits) {
+	w.noteTexts(field, api.Verbatim("%s", from.String()), api.Verbatim("%s", to.String()), api.HowInPlace, nil)
 }

@@ -71,8 +71,9 @@ func limitWords(limit reflect.Value) string {
 	if !isSize {
 		return number(floatOf(limit))
 	}
-	if exact, err := api.ParseSize(size.Short()); err == nil && exact == *size {
-		return wording.Size(*size)
+	short := wording.Size(*size)
+	if meant, err := api.ParseSize(strings.ReplaceAll(short, " ", "")); err == nil && meant == *size {
+		return short
 	}
 	return size.String()
 }

@@ -78,6 +78,9 @@ func TestVolumeComesToTheFrontendBeforeTheWorkers(t *testing.T) {
 	if !w.f.View().AssignmentFor("a").Nodes[0].Run {
 		t.Error("the frontend could not restart while the volume is not served")
 	}
+	if text := w.f.View().Plugging(new(w.get("r1"))); text != "attaching volume course; waiting for host-b" {
+		t.Errorf("its progress is %q", text)
+	}
 	w.work(1, "b")
 	w.reportNodes("a", failing)
 	w.courseIs("disk frontend held")

@@ -161,5 +161,5 @@ func TestTheOutputOfAJobSaysThatMemoryRanOut(t *testing.T) {
 	queue.Submit(lastNight("lena")[0])
 	lena := s.visitor("")
 	lena.get(link+"/jobs").wants(t, "2 cores, 2 GiB", "for 4 h")
-	lena.get(link+"/jobs/1").wants(t, "It ran out of memory.", "It had 2 GiB. Ask for more, with sbatch --mem.", "output of lena")
+	lena.get(link+"/jobs/1").wants(t, "It ran out of memory.", "It had 2 GiB. Ask for more, with <code>sbatch --mem</code>.", "output of lena")
 }

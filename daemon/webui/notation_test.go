@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/html"
+
+	"vcn/api"
 )
 
 // machineNotation matches what is written for programs and for the command line: a flag, a command, a timestamp in
@@ -40,10 +42,12 @@ func isLiteral(n *html.Node) bool {
 	return false
 }
 
-// checkNotation is called for each page that a test gets. The manual is exempt, because it explains those notations.
+// checkNotation is called for each page that a test gets. The manual and the API's reference are exempt, because
+// they explain those notations.
 func (p shown) checkNotation(t testing.TB) {
 	t.Helper()
-	if !strings.HasPrefix(p.header.Get("Content-Type"), "text/html") || strings.HasPrefix(p.path, "/manual/") {
+	isDocumentation := strings.HasPrefix(p.path, "/manual/") || p.path == api.PathDocs
+	if !strings.HasPrefix(p.header.Get("Content-Type"), "text/html") || isDocumentation {
 		return
 	}
 	for _, text := range machineNotations(p.text) {

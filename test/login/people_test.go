@@ -86,7 +86,7 @@ func (v *visitor) confirm(link string) {
 	for strings.Contains(p.text, "no program waits") {
 		p = v.post(api.PageDevice, "code", code)
 	}
-	p.says("vcnctl is logged in")
+	p.says("<code>vcnctl</code> is logged in")
 }
 
 func (p page) says(texts ...string) page {

@@ -47,8 +47,9 @@ func TestThePagesWarnBeforeRolesLapse(t *testing.T) {
 
 func TestAPersonsPageShowsThatTheirClusterHasLostItsHomes(t *testing.T) {
 	s := newStage(t, controltest.Options{Backups: func(context.Context, string) ([]api.Backup, error) { return nil, nil }})
-	op, page := s.visitor(s.Operator), "/people/"+s.Member("studio", "ana", api.RoleManager)
-	s.visitor(s.token("studio")).post("/reserve", url.Values{"name": {"lab"}, "workers": {"1"}, "for": {"1h"}, "members": {"ana"}})
+	member, op := s.visitor(s.token("studio")), s.visitor(s.Operator)
+	page := "/people/" + s.Member("studio", "ana", api.RoleManager)
+	member.post("/reserve", url.Values{"name": {"lab"}, "workers": {"1"}, "for": {"1h"}, "members": {"ana"}})
 	s.Settle()
 	well := op.get(page)
 	well.wants(t, "Resize home")

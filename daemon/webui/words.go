@@ -62,6 +62,7 @@ var functions = template.FuncMap{
 	"sentenceOf":    sentenceOf,
 	"statusLine":    warning.StatusLine,
 	"checkLine":     warning.CheckLine,
+	"withCode":      func(line, code string) api.Text { return api.Stored(line).With(api.Verbatim("%s", code)) },
 }
 
 // Reader returns the reader who formats messages for the page.

@@ -217,7 +217,7 @@ func TestScarcestResourceAndEachPoolCountApart(t *testing.T) {
 		c := f.busy("c", gpuWorkers(2), gpuJobs(endless))
 		f.until(handover, "each has a GPU", func() bool { return c.cores() == 1 && b.draining() == 0 })
 		f.wantCalm(time.Hour)
-		if got, want := f.Control.FairShares()["c"].Text(), "1 of 1 a100"; !strings.Contains(got, want) {
+		if got, want := f.Control.FairShares()["c"].Text().String(), "1 of 1 a100"; !strings.Contains(got, want) {
 			t.Errorf("its share is shown as %q, want %q", got, want)
 		}
 	})

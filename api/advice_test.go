@@ -18,7 +18,7 @@ func TestEmptyRulesOfASpecificationCloseTheCluster(t *testing.T) {
 
 func TestAmbiguousInputIsRefusedUnlessItIsStored(t *testing.T) {
 	for text, want := range map[string]string{
-		"reach:\n": "reach: want a value: none", `{"reachFrom": null}`: "reachFrom: want a value: none", "frontend: {cpus: 2.000}": "2000 or 2 in place of 2.000",
+		"reach:\n": "reach: want a value: none", `{"reachFrom": null}`: "reachFrom: want a value: none", "frontend: {cpus: 2.000}": "2000 or 2, because 2.000 can mean both",
 	} {
 		if _, err := ReadSpec(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q gives %v, want %s", text, err, want)

@@ -94,7 +94,7 @@ func TestCalendarAnswersRoundTrip(t *testing.T) {
 		Change: &PendingChange{[]string{"a-1"}, []string{"a-2"}, &now, "m"}, Zone: "Europe/Berlin", Series: "s", Nodes: []Node{}, Rolls: []string{}, Spec: good(t)}
 	for _, in := range []any{
 		r,
-		OfferList{[]Offer{{ID: "o", Kind: OfferSplit, Parts: []OfferPart{{now, now, now, now}}, Shape: shape, Expires: &now}}, []string{"r"}, causes, []Offer{{Kind: OfferLater, Parts: []OfferPart{}}}, "n"},
+		OfferList{[]Offer{{ID: "o", Kind: OfferSplit, Parts: []OfferPart{{now, now, now, now}}, Shape: shape, Expires: &now}}, []string{"r"}, causes, []Offer{{Kind: OfferLater, Parts: []OfferPart{}}}, "n", []Remedy{{Text: "n"}}},
 		ChangePlan{"a", []FieldChange{{Field: "rolls", From: "a", To: "b", How: HowReplace, Note: "n", NoteParts: Verbatim("n")}}, true, now, now, []Node{{Name: "a-1"}}, []string{"slurm@2"}, cost},
 		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil, nil}}, []SeriesDate{{"b", now, now, []string{"r"}, causes}}, []string{"2031-03-30T02:30"}, "why", cost,
 			&GrownSizes{Frontend: NodeShape{CPUs: 2}, Disks: []Quantity{8 * GiB}}},

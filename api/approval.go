@@ -62,10 +62,10 @@ func (r ApprovalRequest) Validate() []FieldError {
 	var c checker
 	c.justification(r.Reason, "why the project needs more than its limits allow")
 	if r.Spec.Several() {
-		c.bad("spec", "", "one cluster in one slot, without slot.repeat and each")
+		c.bad("spec", "", "one cluster in one slot, and neither a series nor a cluster for each person")
 	}
 	if r.Home && r.Spec.KeptHomes() == "" {
-		c.bad("home", "true", "also spec.atEnd.keepHomes, which names the home")
+		c.want("home", "true", "a name for the home in %s", Field("atEnd.keepHomes"))
 	}
 	return c.errs
 }

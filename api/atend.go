@@ -125,7 +125,7 @@ func (c *checker) atEnd(field string, a *AtEnd) {
 	switch a.Action {
 	case "", EndRelease:
 		if a.ParkFor != "" {
-			c.bad(field+".parkFor", a.ParkFor, "nothing, or action: park")
+			c.unusable(field+".parkFor", a.ParkFor, "the cluster is not parked at its end%s", Hint("--at-end park"))
 		}
 	case EndPark:
 		if a.ParkFor != "" {

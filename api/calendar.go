@@ -53,11 +53,12 @@ type OfferPart struct {
 // OfferList is the answer to an OfferRequest, best first. Only one of them can
 // be taken: they share a hold.
 type OfferList struct {
-	Items   []Offer  `json:"items"`
-	Reasons []string `json:"reasons,omitempty" doc:"why what was asked for does not fit as it is"`
-	Causes  []Cause  `json:"causes,omitempty" doc:"reasons as data, in the same order"`
-	Nearest []Offer  `json:"nearest,omitempty" doc:"where there is no offer: what would fit beyond what was asked for; it is not held"`
-	Next    string   `json:"next,omitempty" doc:"what to do about the reasons, where something helps"`
+	Items    []Offer  `json:"items"`
+	Reasons  []string `json:"reasons,omitempty" doc:"why what was asked for does not fit as it is"`
+	Causes   []Cause  `json:"causes,omitempty" doc:"reasons as data, in the same order"`
+	Nearest  []Offer  `json:"nearest,omitempty" doc:"where there is no offer: what would fit beyond what was asked for; it is not held"`
+	Next     string   `json:"next,omitempty" doc:"what to do about the reasons, where something helps"`
+	Remedies []Remedy `json:"remedies,omitempty" doc:"next as data"`
 }
 
 // Change is what is to be changed of a reservation; what is left out stays.

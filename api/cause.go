@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -31,7 +32,16 @@ type Cause struct {
 	Name     string      `json:"name,omitempty" doc:"the reservation that the text is about"`
 	Field    *FieldError `json:"field,omitempty"`
 	Shortage *Shortage   `json:"shortage,omitempty"`
+	Parts    Text        `json:"parts,omitempty" doc:"text in typed parts; absent if it has only words and times"`
 }
+
+// NewCause returns a cause whose Text and Parts are both filled. The kind may be empty.
+func NewCause(kind CauseKind, text Text) Cause {
+	return Cause{Kind: kind, Text: text.String(), Parts: typedParts(text)}
+}
+
+// Description returns Text in typed parts.
+func (c Cause) Description() Text { return partsOf(c.Text, c.Parts) }
 
 // Shortage says what lacks, and when.
 type Shortage struct {
@@ -64,12 +74,35 @@ type Remedy struct {
 	Command string     `json:"command,omitempty" doc:"arguments with which vcnctl does it; words in capitals are to be filled in"`
 }
 
+// Step returns a remedy that needs no command. It formats like Textf, and leaves the hints out of Action.
+func Step(format string, args ...any) Remedy {
+	text := Textf(format, args...)
+	return Remedy{Text: text.String(), Action: text.WithoutHints().String()}
+}
+
 // Advise replaces Remedies and Next, and returns p.
 func (p *Problem) Advise(remedies ...Remedy) *Problem {
+	p.Remedies, p.Next = remedies, joinRemedies(remedies)
+	return p
+}
+
+// Steps returns what to do about the problem. Lines that a client has added to Next follow the remedies. A Next that
+// was not made of Remedies is one step. Hosts of the previous release send such problems.
+func (p *Problem) Steps() []Remedy {
+	joined := joinRemedies(p.Remedies)
+	if p.Next == "" || p.Next == joined {
+		return p.Remedies
+	}
+	if added, ok := strings.CutPrefix(p.Next, joined+"\n"); ok {
+		return append(slices.Clone(p.Remedies), Remedy{Text: added, Action: added})
+	}
+	return []Remedy{{Text: p.Next, Action: p.Next}}
+}
+
+func joinRemedies(remedies []Remedy) string {
 	var texts []string
 	for _, r := range remedies {
 		texts = append(texts, r.Text)
 	}
-	p.Remedies, p.Next = remedies, strings.Join(texts, "; ")
-	return p
+	return strings.Join(texts, "; ")
 }

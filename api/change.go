@@ -97,7 +97,7 @@ func (c Change) accounts(k *checker) {
 	}
 	for i, name := range c.RemoveUsers {
 		if seen[name] {
-			k.bad(fmt.Sprintf("removeUsers[%d]", i), name, "each account once, in users or in removeUsers")
+			k.bad(fmt.Sprintf("removeUsers[%d]", i), name, "each account once: either to add or to remove")
 		}
 		seen[name] = true
 	}
@@ -357,7 +357,7 @@ func (c Change) MovesSlot() bool {
 func (c Change) ResolveSlot(now, start, end time.Time, zone *time.Location) (newStart, newEnd time.Time, asap bool, err error) {
 	newStart, length := start, end.Sub(start)
 	fail := func(field, value, want string) (time.Time, time.Time, bool, error) {
-		return time.Time{}, time.Time{}, false, FieldError{field, value, want}
+		return time.Time{}, time.Time{}, false, FieldError{Field: field, Value: value, Want: want}
 	}
 	if c.Start != nil {
 		if asap = *c.Start == StartAsap; asap {

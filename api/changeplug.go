@@ -51,7 +51,7 @@ func (c Change) volumesToChange(k *checker) {
 	var added checker
 	added.volumes(Spec{Volumes: c.AddVolumes})
 	for _, e := range added.errs {
-		k.bad("addVolumes"+strings.TrimPrefix(e.Field, "volumes"), e.Value, e.Want)
+		k.add(e.At("addVolumes" + strings.TrimPrefix(e.Field, "volumes")))
 	}
 	if i := slices.IndexFunc(c.AddVolumes, atHome); i >= 0 {
 		k.bad(fmt.Sprintf("addVolumes[%d].mount", i), HomeMount, "another directory; "+wantNoHomeVolume)

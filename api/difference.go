@@ -62,10 +62,10 @@ func (k *checker) unchangeable(now, spec Spec) {
 		k.bad("project", spec.Project, now.Project+", which cannot be changed")
 	}
 	if spec.Slot.Repeat != "" {
-		k.bad("slot.repeat", spec.Slot.Repeat, "nothing: one reservation cannot become a series")
+		k.unusable("slot.repeat", spec.Slot.Repeat, "one reservation cannot become a series")
 	}
 	if len(spec.Each) > 0 {
-		k.bad("each", spec.Each[0].Name, "nothing: one reservation cannot become several")
+		k.unusable("each", spec.Each[0].Name, "one reservation cannot become several")
 	}
 	if spec.OS != "" && spec.OS != now.System() {
 		k.bad("os", spec.OS, now.System()+", as when it was booked: for another system reserve a new cluster")
@@ -191,7 +191,7 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 	for i, g := range wanted {
 		j := named(now, g.Name)
 		if j < 0 && g.Name == ScratchGroup && g.Appliance == DataAppliance {
-			k.bad("scratch", Spec{Workers: wanted}.ScratchSpace().String(), "nothing here, as when it was booked: data nodes cannot be added later")
+			k.unusable("scratch", Spec{Workers: wanted}.ScratchSpace().String(), "data nodes cannot be added later")
 			continue
 		}
 		if j < 0 && g.Appliance == DataAppliance {

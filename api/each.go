@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const wantEachAlone = "nothing with each: all its clusters have the same slot"
+const sameSlot = "the clusters for each person all have the same slot"
 
 // Several is true of a specification of several reservations: the dates of a series, or a
 // cluster for each of several people.
@@ -40,16 +40,16 @@ func (c *checker) each(s Spec) {
 		return
 	}
 	if s.Slot.Repeat != "" {
-		c.bad("slot.repeat", s.Slot.Repeat, wantEachAlone)
+		c.unusable("slot.repeat", s.Slot.Repeat, sameSlot)
 	}
 	if s.Slot.Latest != "" {
-		c.bad("slot.latest", s.Slot.Latest, wantEachAlone)
+		c.unusable("slot.latest", s.Slot.Latest, sameSlot)
 	}
 	if len(s.Volumes) > 0 {
-		c.bad("volumes", mountsText(s.Volumes), "nothing with each: only one cluster at a time has a data volume")
+		c.unusable("volumes", mountsText(s.Volumes), "each person gets a cluster, and only one cluster at a time can mount a data volume")
 	}
 	if s.AllMembers {
-		c.bad("allMembers", "true", "nothing with each: each cluster is one person's")
+		c.unusable("allMembers", "true", "each person gets a cluster of their own")
 	}
 	c.users("each", s.Each, len(s.Users) > 0)
 	if len(s.Name) > NameSizeMax { // that is reported already, and each fault below would repeat the name

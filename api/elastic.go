@@ -69,11 +69,11 @@ func (w Waiting) Text(clock func(time.Time) string) string {
 // counts checks the numbers of a group's workers. With mayBeEmpty it need not have any.
 func (c *checker) counts(at string, g WorkerGroup, mayBeEmpty bool) {
 	if g.readExtraOnly(); g.ExtraOnly {
-		c.bad(at+".extraOnly", "true", "nothing: it goes only with count: 1")
+		c.unusable(at+".extraOnly", "true", "it applies only to a group with a count of 1")
 	}
 	if mayBeEmpty && g.Count == 0 && g.UpTo == 0 {
 		if g.Netboot() {
-			c.bad(at+".boot", g.Boot, "nothing: there is no worker to install")
+			c.unusable(at+".boot", g.Boot, "there is no worker to install")
 		}
 		return
 	}
@@ -86,9 +86,9 @@ func (c *checker) counts(at string, g WorkerGroup, mayBeEmpty bool) {
 	case g.UpTo < max(g.Count, 1) || g.UpTo > WorkersMax:
 		c.bad(at+".upTo", upTo, fmt.Sprintf("at least its count of %d and at most %d; or 0, so that it does not grow", g.Count, WorkersMax))
 	case !g.RunsJobs():
-		c.bad(at+".upTo", upTo, "nothing: no job waits for login or data nodes")
+		c.unusable(at+".upTo", upTo, "no job waits for login or data nodes")
 	case g.Netboot():
-		c.bad(at+".upTo", upTo, "nothing, or boot: clone. Workers that install themselves cannot follow the queue")
+		c.unusable(at+".upTo", upTo, "workers that install themselves cannot follow the queue. Leave it out, or set %s to clone", Field(at+".boot"))
 	}
 }
 

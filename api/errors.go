@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -52,23 +53,71 @@ func CodeOf(status int) Code {
 	return CodeInternal
 }
 
-// FieldError names a field, its value and what would be right.
+// FieldError names a field, its value and what would be right. Use WrongField if the text has a command, a flag or the
+// name of another field, and UnusableField if no value would be right.
 type FieldError struct {
-	Field string `json:"field" doc:"path in the request, such as workers[0].memory"`
-	Value string `json:"value,omitempty"`
-	Want  string `json:"want"`
+	Field   string `json:"field" doc:"path in the request, such as workers[0].memory"`
+	Value   string `json:"value,omitempty"`
+	Want    string `json:"want"`
+	Parts   Text   `json:"parts,omitempty" doc:"want in typed parts; absent if it has only words and times"`
+	Because Text   `json:"because,omitempty" doc:"why the field has to be left out of this request; absent if another value would be right"`
 }
 
-// String is field: "value": want what; parts that are empty are left out.
-func (e FieldError) String() string {
-	var b strings.Builder
+// WrongField returns the error of a field that needs another value.
+func WrongField(field, value string, want Text) FieldError {
+	return FieldError{Field: field, Value: value, Want: want.String(), Parts: typedParts(want)}
+}
+
+// UnusableField returns the error of a field that has to be left out. The reason continues "it cannot be used, because".
+func UnusableField(field, value string, because Text) FieldError {
+	return FieldError{Field: field, Value: value, Want: "nothing, because " + because.String(), Because: because}
+}
+
+// At returns the same error for another field.
+func (e FieldError) At(field string) FieldError {
+	e.Field = field
+	return e
+}
+
+// Wanted returns Want in typed parts.
+func (e FieldError) Wanted() Text { return partsOf(e.Want, e.Parts) }
+
+// Line returns the error as one line: the field, the quoted value, and what would be right. It leaves out what is empty.
+func (e FieldError) Line() Text {
+	var head strings.Builder
 	if e.Field != "" {
-		b.WriteString(e.Field + ": ")
+		head.WriteString(e.Field + ": ")
 	}
 	if value := Hide(e.Value); value != "" {
-		fmt.Fprintf(&b, "%q: ", cut(value, fieldValueMax))
+		fmt.Fprintf(&head, "%q: ", cut(value, fieldValueMax))
 	}
-	return b.String() + "want " + e.Want
+	if len(e.Because) > 0 {
+		return Textf("%scannot be used, because %s", head.String(), e.Because)
+	}
+	if e.Parts.String() == e.Want {
+		return Textf("%swant %s", head.String(), e.Parts)
+	}
+	return Textf("%swant %s", head.String(), e.Want) // a time in it is an example to type, and keeps its zone
+}
+
+// String returns Line as a plain message.
+func (e FieldError) String() string { return e.Line().String() }
+
+// typedParts returns the parts that the API sends beside a message. A message of words and times needs none.
+func typedParts(t Text) Text {
+	if slices.ContainsFunc(t, func(p Part) bool { return p.Kind != PartWords && p.Kind != PartTime }) {
+		return t
+	}
+	return nil
+}
+
+// partsOf returns a message in typed parts. The string is authoritative: parts that do not spell it are ignored, so
+// that a caller may shorten or replace the string alone.
+func partsOf(message string, parts Text) Text {
+	if parts.String() == message {
+		return parts
+	}
+	return Stored(message).Text()
 }
 
 // Bounds of what is repeated of a wrong request, in bytes.
@@ -89,7 +138,11 @@ func Short(errs []FieldError) []FieldError {
 		if strings.HasSuffix(e.Field, "webhook") {
 			value = showURL(value)
 		}
-		out = append(out, FieldError{cut(Hide(e.Field), fieldPathMax), cut(value, fieldValueMax), cut(e.Want, fieldWantMax)})
+		if len(e.Want) > fieldWantMax {
+			e.Want, e.Parts, e.Because = cut(e.Want, fieldWantMax), nil, nil
+		}
+		e.Field, e.Value = cut(Hide(e.Field), fieldPathMax), cut(value, fieldValueMax)
+		out = append(out, e)
 	}
 	return out
 }
@@ -136,7 +189,17 @@ type Problem struct {
 	Kind        CauseKind `json:"kind,omitempty" doc:"what detail says, such as field, shortage, too_large, limit, name_taken or waitlist_full"`
 	Causes      []Cause   `json:"causes,omitempty" doc:"reasons as data, in the same order"`
 	Remedies    []Remedy  `json:"remedies,omitempty" doc:"next as data; absent if it is only a text"`
+	Parts       Text      `json:"parts,omitempty" doc:"detail in typed parts; absent if it has only words and times"`
 }
+
+// Describe replaces Detail and Parts, and returns p.
+func (p *Problem) Describe(detail Text) *Problem {
+	p.Detail, p.Parts = detail.String(), typedParts(detail)
+	return p
+}
+
+// Description returns Detail in typed parts.
+func (p *Problem) Description() Text { return partsOf(p.Detail, p.Parts) }
 
 func (p *Problem) Error() string {
 	var b strings.Builder

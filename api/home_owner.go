@@ -13,7 +13,7 @@ type VolumeHandOver struct {
 func (r VolumeHandOver) Validate() []FieldError {
 	var c checker
 	if (r.To != "") == r.ToProject {
-		c.bad("to", r.To, "either a member of the project, or toProject")
+		c.bad("to", r.To, "either a member of the project or the project itself, but not both")
 	}
 	return c.errs
 }

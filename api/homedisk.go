@@ -54,14 +54,14 @@ func (c *checker) keptHomes(s Spec) {
 		return
 	}
 	if s.Slot.Repeat != "" {
-		c.bad(field, name, "nothing in a series: its dates share their homes with home: {volume: NAME}")
+		c.unusable(field, name, "this is a series. To share homes between its dates, put them on a data volume%s", Hint("--volume NAME:/home, or in a file home: {volume: NAME}"))
 	}
 	if len(s.Each) > 0 {
-		c.bad(field, name, "nothing with each: a data volume takes the homes of one cluster")
+		c.unusable(field, name, "each person gets a cluster, and a data volume takes the homes of only one")
 	}
 	for _, v := range s.Volumes {
 		if v.Mount == HomeMount {
-			c.bad(field, name, "nothing: the homes stay on the data volume "+v.Name)
+			c.unusable(field, name, "the homes stay on the data volume %s", v.Name)
 		} else if v.Name == name {
 			c.bad(field, name, "a name that no data volume has")
 		}
@@ -75,9 +75,9 @@ func (c *checker) homeSchedule(field string, s Spec, schedule *Schedule) {
 	case schedule.Every == "":
 		c.bad(field+".every", "", wantEvery)
 	case s.Image != "":
-		c.bad(field, schedule.Every, "nothing with an imported image: its homes have no disk of their own")
+		c.unusable(field, schedule.Every, "the homes of an imported image have no disk of their own")
 	case s.HomeVolume() != s.KeptHomes():
-		c.bad(field, schedule.Every, "nothing: the homes are on the data volume "+s.HomeVolume()+", which has schedules of its own")
+		c.unusable(field, schedule.Every, "the homes are on the data volume %s, which has schedules of its own", s.HomeVolume())
 	default:
 		c.schedule(field, schedule)
 	}

@@ -42,7 +42,7 @@ func (r ImageImport) Validate() []FieldError {
 		c.bad("name", r.Name, wantImage)
 	}
 	if r.Project != "" && r.All {
-		c.bad("project", r.Project, "nothing: the image is for all projects")
+		c.unusable("project", r.Project, "the image is for all projects")
 	} else if r.Project != "" && !nameShape.MatchString(r.Project) {
 		c.bad("project", r.Project, wantName)
 	}
@@ -93,7 +93,7 @@ const (
 func (c *checker) imported(s Spec) {
 	if s.Image == "" {
 		if s.UserData != "" {
-			c.bad("userData", showUserData(s.UserData), "nothing, or also an imported image: only those have cloud-init")
+			c.unusable("userData", showUserData(s.UserData), "only imported images have cloud-init")
 		}
 		return
 	}
@@ -105,7 +105,7 @@ func (c *checker) imported(s Spec) {
 	}
 	without := func(given bool, field, value, why string) {
 		if given {
-			c.bad(field, value, "nothing with an imported image: "+why)
+			c.unusable(field, value, "the cluster has an imported image: %s", why)
 		}
 	}
 	without(s.OS != "", "os", s.OS, "it brings its own system")

@@ -160,7 +160,7 @@ func DeviceCode(secret string) string {
 func ParseDeviceCode(text string) (string, error) {
 	s := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace(strings.ToUpper(text))
 	if len(s) != 12 || strings.Trim(s, deviceAlphabet) != "" {
-		return "", FieldError{Field: "code", Value: text, Want: "the 12 letters and digits that vcnctl login shows"}
+		return "", WrongField("code", text, Textf("the 12 letters and digits that the login command shows%s", Hint("vcnctl login")))
 	}
 	return s[:4] + "-" + s[4:8] + "-" + s[8:], nil
 }
@@ -218,7 +218,7 @@ func (r InvitationRequest) Validate() []FieldError {
 	}
 	switch {
 	case r.Again && r.Role != "":
-		c.bad("role", string(r.Role), "nothing with again: the person keeps their roles")
+		c.unusable("role", string(r.Role), "a person who is invited again keeps their roles")
 	case r.Role != "" && r.Role != RoleViewer && r.Role != RoleMember && r.Role != RoleManager:
 		c.bad("role", string(r.Role), fmt.Sprintf("%s, %s or %s", RoleViewer, RoleMember, RoleManager))
 	}

@@ -59,7 +59,7 @@ func (p MaintenancePlan) Refusal(req MaintenanceRequest) error {
 	if len(p.Stays) == 0 || req.Anyway {
 		return nil
 	}
-	return &Problem{Status: 409, Title: "Conflict", Code: CodeNoFit, Reasons: p.Stays,
-		Detail: "reservations that are booked then have no room on other hosts: " + strings.Join(p.Stays, ", "),
-		Next:   "choose another time, or plan it anyway (--anyway): they keep their place on " + p.Maintenance.Host + ", and say so"}
+	refusal := &Problem{Status: 409, Title: "Conflict", Code: CodeNoFit, Reasons: p.Stays,
+		Detail: "reservations that are booked then have no room on other hosts: " + strings.Join(p.Stays, ", ")}
+	return refusal.Advise(Step("choose another time, or plan it anyway%s: they keep their place on %s, and say so", Hint("--anyway"), p.Maintenance.Host))
 }

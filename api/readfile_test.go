@@ -14,7 +14,7 @@ func TestAProjectsFileIsReadAsItIsMeant(t *testing.T) {
 		"reach:":                                "reach: want a value: none to allow nothing",
 		"quota:\n  cores:":                      "quota.cores: want a value",
 		"groups:\n-":                            "groups[0]: want a value",
-		"budgets: [{hours: 5.000, per: month}]": "5000 or 5 in place of 5.000",
+		"budgets: [{hours: 5.000, per: month}]": "5000 or 5, because 5.000 can mean both",
 		"quota: {storage: 1.000 GB}":            `quota.storage: "1.000 GB"`,
 		"members: [{budgets: [{per: month}]}]":  "members[0].budgets[0].hours: want a whole number",
 		"members: [{subject: a, mail: b}]":      "members[0].mail: want a known field",

@@ -51,14 +51,14 @@ func (r OfferRequest) Defaults() OfferRequest {
 func (r OfferRequest) Validate() []FieldError {
 	var c checker
 	for _, e := range r.Spec.Validate() {
-		c.bad("spec."+e.Field, e.Value, e.Want)
+		c.add(e.At("spec." + e.Field))
 	}
 	slot, slotErrs := r.Spec.Slot.parse()
 	if r.Spec.Slot.Repeat != "" {
-		c.bad("spec.slot.repeat", r.Spec.Slot.Repeat, "nothing: offers are for one slot")
+		c.unusable("spec.slot.repeat", r.Spec.Slot.Repeat, "offers are for one slot")
 	}
 	if len(r.Spec.Each) > 0 {
-		c.bad("spec.each", fmt.Sprintf("%d people", len(r.Spec.Each)), "nothing: offers are for one cluster")
+		c.unusable("spec.each", fmt.Sprintf("%d people", len(r.Spec.Each)), "offers are for one cluster")
 	}
 	if len(slotErrs) == 0 {
 		r.ranges(&c, slot)
@@ -106,11 +106,11 @@ func (r OfferRequest) ranges(c *checker, slot parsedSlot) {
 	case err != nil:
 		c.bad("latest", r.Latest, wantOf(err))
 	case r.Spec.Slot.Latest != "":
-		c.bad("latest", r.Latest, "only one of latest and spec.slot.latest, which is "+r.Spec.Slot.Latest)
+		c.want("latest", r.Latest, "only one latest start; the specification has %s already", Stored(r.Spec.Slot.Latest))
 	case !slot.asap && latest.Before(slot.start):
 		c.bad("latest", r.Latest, "a time that is not before the start, "+r.Spec.Slot.Start)
 	case slot.asap && slot.length == 0:
-		c.bad("latest", r.Latest, "slot.for instead of slot.end: with a fixed end nobody knows how long a slot that starts later shall be")
+		c.add(latestWithEnd("latest", r.Latest))
 	}
 }
 
@@ -130,7 +130,7 @@ func (r OfferRequest) Window(now time.Time) (Window, error) {
 	case r.Latest != "":
 		slot, _ := r.Spec.Slot.parse()
 		if w.Latest, err = ParseTimeIn(r.Latest, slot.zone); err != nil {
-			return Window{}, FieldError{"latest", r.Latest, wantOf(err)}
+			return Window{}, FieldError{Field: "latest", Value: r.Latest, Want: wantOf(err)}
 		}
 		w.Latest = w.Latest.Truncate(time.Second)
 	case r.Spec.Slot.Latest == "":
@@ -138,9 +138,9 @@ func (r OfferRequest) Window(now time.Time) (Window, error) {
 	}
 	switch {
 	case w.Latest.Before(w.Earliest):
-		return Window{}, FieldError{"latest", r.Latest, "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
+		return Window{}, FieldError{Field: "latest", Value: r.Latest, Want: "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
 	case w.Latest.Sub(now) > SlotAheadMax && r.Latest != "":
-		return Window{}, FieldError{"latest", r.Latest, "at most 10 years ahead"}
+		return Window{}, FieldError{Field: "latest", Value: r.Latest, Want: "at most 10 years ahead"}
 	}
 	return w, nil
 }

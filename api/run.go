@@ -85,9 +85,9 @@ func (c *checker) run(s Spec) {
 	case !isArgument(line):
 		c.bad("run.command", line, "text in UTF-8, without the character NUL")
 	case s.Image != "":
-		c.bad("run.command", line, "nothing with an imported image: start programs by its user data")
+		c.unusable("run.command", line, "the cluster has an imported image: start programs by its user data")
 	case len(s.Each) > 0:
-		c.bad("run.command", line, "nothing with each: a run has one cluster")
+		c.unusable("run.command", line, "each person gets a cluster, and a run has only one")
 	}
 	if !isRunPath(r.Dir) {
 		c.bad("run.dir", r.Dir, wantRunPath)
@@ -96,7 +96,7 @@ func (c *checker) run(s Spec) {
 		c.bad("run.upload", r.Upload, wantName)
 	}
 	if r.Variables && r.Upload == "" {
-		c.bad("run.variables", "true", "nothing without run.upload: pass variables with vcnctl run --env")
+		c.unusable("run.variables", "true", "variables are sent only with an upload%s", Hint("vcnctl run --env"))
 	}
 	if len(r.Fetch) > RunFetchMax {
 		c.bad("run.fetch", fmt.Sprintf("%d paths", len(r.Fetch)), fmt.Sprintf("at most %d: name their directory, or use wildcards", RunFetchMax))

@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 )
 
@@ -55,19 +54,19 @@ func (w Window) check(s Slot, now time.Time) error {
 	underWay := s.Repeat != "" && w.EndOf(w.Earliest).Sub(now) >= SlotLengthMin
 	switch {
 	case w.Earliest.Before(now.Add(-SlotPastGrace)) && !underWay:
-		return FieldError{"slot.start", s.Start, "a time to come, or asap (it is " + now.UTC().Format(time.RFC3339) + " now)"}
+		return FieldError{Field: "slot.start", Value: s.Start, Want: "a time to come, or asap (it is " + now.UTC().Format(time.RFC3339) + " now)"}
 	case w.Earliest.Sub(now) > SlotAheadMax:
-		return FieldError{"slot.start", s.Start, "at most 10 years ahead"}
+		return FieldError{Field: "slot.start", Value: s.Start, Want: "at most 10 years ahead"}
 	case s.Latest != "" && w.Latest.Before(w.Earliest):
-		return FieldError{"slot.latest", s.Latest, "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
+		return FieldError{Field: "slot.latest", Value: s.Latest, Want: "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
 	case s.Latest != "" && w.Latest.Sub(now) > SlotAheadMax:
-		return FieldError{"slot.latest", s.Latest, "at most 10 years ahead"}
+		return FieldError{Field: "slot.latest", Value: s.Latest, Want: "at most 10 years ahead"}
 	case length <= 0:
-		return FieldError{"slot.end", s.End, "a time to come, after the start"}
+		return FieldError{Field: "slot.end", Value: s.End, Want: "a time to come, after the start"}
 	case length < SlotLengthMin:
-		return FieldError{"slot.end", s.End, "at least 1m after the start"}
+		return FieldError{Field: "slot.end", Value: s.End, Want: "at least 1m after the start"}
 	case length > SlotLengthMax:
-		return FieldError{"slot.end", s.End, "at most 5y after the start"}
+		return FieldError{Field: "slot.end", Value: s.End, Want: "at most 5y after the start"}
 	}
 	return nil
 }
@@ -90,6 +89,12 @@ type slotParser struct {
 
 func (p *slotParser) bad(field, value, want string) {
 	p.errs = append(p.errs, FieldError{Field: "slot." + field, Value: value, Want: want})
+}
+
+// badForStart is bad for a time that does not fit the start. It repeats the start as it was typed, except in the
+// web UI, whose form shows it.
+func (p *slotParser) badForStart(field, value, want string) {
+	p.errs = append(p.errs, WrongField("slot."+field, value, append(Words(want), Part{PartHint, ", " + p.slot.Start})))
 }
 
 // parse checks everything that needs no clock.
@@ -133,9 +138,9 @@ func (p *slotParser) lengthOrEnd() {
 	s := p.slot
 	switch {
 	case s.End == "" && s.For == "":
-		p.bad("for", "", wantDuration+" (or slot.end)")
+		p.errs = append(p.errs, WrongField("slot.for", "", Textf("%s (or %s)", wantDuration, Field("slot.end"))))
 	case s.End != "" && s.For != "":
-		p.bad("end", s.End, "only one of end and for; for is "+strconv.Quote(s.For))
+		p.errs = append(p.errs, UnusableField("slot.end", s.End, Textf("%s is given too (%q). Give only one of them", Field("slot.for"), s.For)))
 	case s.For != "":
 		var err error
 		if p.length, err = ParseDuration(s.For); err != nil {
@@ -150,11 +155,11 @@ func (p *slotParser) lengthOrEnd() {
 		}
 		switch length := p.end.Sub(p.start); {
 		case length <= 0:
-			p.bad("end", s.End, "a time after the start, "+s.Start)
+			p.badForStart("end", s.End, "a time after the start")
 		case length < SlotLengthMin:
-			p.bad("end", s.End, "at least 1m after the start, "+s.Start)
+			p.badForStart("end", s.End, "at least 1m after the start")
 		case length > SlotLengthMax:
-			p.bad("end", s.End, "at most 5y after the start, "+s.Start)
+			p.badForStart("end", s.End, "at most 5y after the start")
 		}
 	}
 }
@@ -165,15 +170,20 @@ func (p *slotParser) window() {
 	switch {
 	case s.Latest == "":
 	case s.Repeat != "":
-		p.bad("latest", s.Latest, "nothing: each date of a series has a fixed start")
+		p.errs = append(p.errs, UnusableField("slot.latest", s.Latest, Words("each date of a series has a fixed start")))
 	case s.End != "":
-		p.bad("latest", s.Latest, "slot.for instead of slot.end: with a fixed end nobody knows how long a slot that starts later shall be")
+		p.errs = append(p.errs, latestWithEnd("slot.latest", s.Latest))
 	default:
 		p.latest = p.time("latest", s.Latest, "")
 		if !p.latest.IsZero() && p.latest.Before(p.start) {
-			p.bad("latest", s.Latest, "a time that is not before the start, "+s.Start)
+			p.badForStart("latest", s.Latest, "a time that is not before the start")
 		}
 	}
+}
+
+// latestWithEnd refuses a latest start for a slot with a fixed end.
+func latestWithEnd(field, value string) FieldError {
+	return UnusableField(field, value, Textf("the slot has a fixed end. Give %s instead of %s", Field("slot.for"), Field("slot.end")))
 }
 
 // repeat checks what can be checked of a series without its dates.
@@ -181,7 +191,7 @@ func (p *slotParser) repeat() {
 	s := p.slot
 	if s.Repeat == "" {
 		if len(s.Except) > 0 {
-			p.bad("except", s.Except[0], "nothing: slot.repeat is not given, so there are no dates to leave out")
+			p.errs = append(p.errs, UnusableField("slot.except", s.Except[0], Textf("there are no dates to leave out without %s", Field("slot.repeat"))))
 		}
 		return
 	}

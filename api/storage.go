@@ -213,7 +213,7 @@ type VolumeMove struct {
 func (m VolumeMove) Validate() []FieldError {
 	var c checker
 	if m.To == "" {
-		c.bad("to", "", "the name of a store: vcnctl storage list shows them")
+		c.want("to", "", "the name of a store%s", Hint("vcnctl storage list shows them"))
 	}
 	c.moveRate(m.Rate)
 	return c.errs
@@ -227,7 +227,7 @@ func (c *checker) moveRate(rate Quantity) {
 
 func (c *checker) storageClass(field, class string) {
 	if class != "" && !nameShape.MatchString(class) {
-		c.bad(field, class, "a class of storage: vcnctl storage list shows them")
+		c.want(field, class, "a class of storage%s", Hint("vcnctl storage list shows them"))
 	}
 }
 

@@ -46,6 +46,11 @@ func (t Text) String() string {
 	return b.String()
 }
 
+// WithoutHints returns the text for readers who have no shell.
+func (t Text) WithoutHints() Text {
+	return slices.DeleteFunc(slices.Clone(t), func(p Part) bool { return p.Kind == PartHint })
+}
+
 // Textf formats like fmt.Sprintf, and keeps the types of the arguments: a time.Time and a Quantity become typed parts,
 // and a Text or a Texter keeps its parts. A time.Duration is written by FormatDuration. Argument indexes such as %[1]s
 // are not supported.

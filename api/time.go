@@ -129,7 +129,7 @@ func ParseTimeIn(s string, zone *time.Location) (time.Time, error) {
 	want := wantTime
 	switch {
 	case timeNoZone.MatchString(s) && zone == nil:
-		want = fmt.Sprintf("a zone at its end, such as %sZ (UTC) or %s+09:00, or slot.zone, such as Europe/Berlin", s, s)
+		want = fmt.Sprintf("a zone at its end, such as %sZ (UTC) or %s+09:00, or a time zone for the slot, such as Europe/Berlin", s, s)
 	case timeSpaced.MatchString(s):
 		want = "a T between date and time, and a zone: 2030-12-01T09:00+09:00"
 	case timeDate.MatchString(s):

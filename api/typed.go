@@ -101,7 +101,8 @@ func CheckDecimalPoint(text string) error {
 	if fraction == m[1] {
 		fraction += "0" // a fourth digit shows that it is a fraction
 	}
-	return FieldError{Value: text, Want: strings.ReplaceAll(m[1], ".", "") + " or " + fraction + " in place of " + m[1] + ", which can mean both"}
+	with := func(number string) string { return Hide(strings.Replace(text, m[1], number, 1)) }
+	return FieldError{Value: text, Want: with(strings.ReplaceAll(m[1], ".", "")) + " or " + with(fraction) + ", because " + m[1] + " can mean both"}
 }
 
 // WantRate says what a rate is.

@@ -124,10 +124,25 @@ var systemUsers = []string{
 // checker collects field errors, at most fieldErrorsMax.
 type checker struct{ errs []FieldError }
 
-func (c *checker) bad(field, value, want string) {
+func (c *checker) add(e FieldError) {
 	if len(c.errs) < fieldErrorsMax {
-		c.errs = append(c.errs, FieldError{Field: field, Value: Hide(value), Want: want})
+		e.Value = Hide(e.Value)
+		c.errs = append(c.errs, e)
 	}
+}
+
+func (c *checker) bad(field, value, want string) {
+	c.add(FieldError{Field: field, Value: value, Want: want})
+}
+
+// want is bad for a text with typed parts.
+func (c *checker) want(field, value, format string, args ...any) {
+	c.add(WrongField(field, value, Textf(format, args...)))
+}
+
+// unusable refuses a field that has to be left out. The format gives the reason.
+func (c *checker) unusable(field, value, format string, args ...any) {
+	c.add(UnusableField(field, value, Textf(format, args...)))
 }
 
 func (c *checker) number(field string, n, lo, hi int) {
@@ -163,7 +178,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	}
 	_, errs := s.Slot.parse()
 	for _, e := range errs {
-		c.bad(e.Field, e.Value, e.Want)
+		c.add(e)
 	}
 	c.shape("frontend", s.Frontend)
 	c.workers(s.Workers, s.Run != nil && s.HasNoWorkers())
@@ -402,7 +417,7 @@ func (r TokenRequest) Validate() []FieldError {
 	switch r.Kind {
 	case TokenOperator, TokenJoin:
 		if r.Project != "" {
-			c.bad("project", r.Project, "nothing: only project tokens have a project")
+			c.unusable("project", r.Project, "only project tokens have a project")
 		}
 	case TokenProject:
 		if !nameShape.MatchString(r.Project) {

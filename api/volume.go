@@ -142,7 +142,7 @@ func (r VolumeRequest) Validate() []FieldError {
 	}
 	c.source(r.From, r.Backup)
 	if r.Home && r.From+r.Backup != "" {
-		c.bad("home", "true", "nothing with from or backup: a copy keeps the person of its original")
+		c.unusable("home", "true", "a copy belongs to the same person as its original")
 	}
 	c.storageClass("storage", r.Storage)
 	if r.From+r.Backup == "" || r.Size != 0 {
@@ -206,11 +206,11 @@ func VolumeExpiry(life, expires string, now time.Time) (time.Time, error) {
 	t, err := ParseTime(expires)
 	switch {
 	case err != nil:
-		return t, FieldError{"expires", expires, wantVolumeExpires}
+		return t, FieldError{Field: "expires", Value: expires, Want: wantVolumeExpires}
 	case !t.After(now):
-		return t, FieldError{"expires", expires, "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
+		return t, FieldError{Field: "expires", Value: expires, Want: "a time to come (it is " + now.UTC().Format(time.RFC3339) + " now)"}
 	case t.Sub(now) > VolumeLifeMax:
-		return t, FieldError{"expires", expires, "at most 10 years ahead, or never"}
+		return t, FieldError{Field: "expires", Value: expires, Want: "at most 10 years ahead, or never"}
 	}
 	return t, nil
 }
@@ -267,7 +267,8 @@ func (c *checker) volumes(s Spec) {
 			c.bad(at+".readOnly", "true", "false, because people write to their homes; or another directory, such as /mnt/old")
 		}
 		if v.Mount == HomeMount && s.Home != 0 {
-			c.bad("home", s.Home.String(), "no size: the homes are on the data volume "+v.Name)
+			c.unusable("home", s.Home.String(), "/home is the data volume %s. To get more space, enlarge that volume%s",
+				v.Name, Hint("vcnctl volume resize %s --size %s", v.Name, s.Home.String()))
 		}
 		for _, o := range s.Volumes[:i] {
 			switch {
@@ -303,7 +304,7 @@ func ParseVolumeMount(s string) (VolumeMount, error) {
 	name, mount, _ := strings.Cut(s, ":")
 	mount, mode, hasMode := strings.Cut(mount, ":")
 	if name == "" || !strings.HasPrefix(mount, "/") || hasMode && mode != "ro" && mode != "rw" {
-		return VolumeMount{}, FieldError{"", s, "NAME:/MOUNT, such as course:/home or results:/data, or NAME:/MOUNT:ro for reading only"}
+		return VolumeMount{}, FieldError{Value: s, Want: "NAME:/MOUNT, such as course:/home or results:/data, or NAME:/MOUNT:ro for reading only"}
 	}
 	return VolumeMount{Name: name, Mount: mount, ReadOnly: mode == "ro"}, nil
 }

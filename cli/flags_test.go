@@ -98,9 +98,9 @@ func TestAmbiguousInputIsRefusedWithWhatToWrite(t *testing.T) {
 			"change mine --shape compute:cpus=2,cpus=4":         "cpus only once",
 			"change mine --cpus 2 --shape compute:cpus=4":       "cpus only once",
 			"change mine --add-group big:count=1,count=2":       "each once",
-			"change mine --memory 1.500GiB":                     "1500 or 1.5 in place of 1.500",
+			"change mine --memory 1.500GiB":                     "1500GiB or 1.5GiB, because 1.500 can mean both",
 			"policy set --data-bytes=":                          "a size, such as 4GiB",
-			"change mine --for 1.125h":                          "1125 or 1.1250 in place of 1.125",
+			"change mine --for 1.125h":                          "1125h or 1.1250h, because 1.125 can mean both",
 			"change mine --home-backups=":                       "or never",
 			"change mine --reach=":                              "project for the rules of the project",
 			"reserve new --reach none --reach-from=":            "--reach-from: .*none, all, rules",
@@ -114,7 +114,7 @@ func TestAmbiguousInputIsRefusedWithWhatToWrite(t *testing.T) {
 			"project change studio --devices a=1 --devices a=2": "each once",
 			period + "--cores 1 --budget 500h/week":             "holds at all times",
 			period + "--devices unlimited":                      "usual for a=1",
-			apply:                                               `(?s)hours: want a whole number.*5000 or 5 .*quota.memory: want a value`,
+			apply:                                               `(?s)hours: want a whole number.*5000 or 5, .*quota.memory: want a value`,
 		} {
 			h.says(t, line, 2, want)
 		}

@@ -83,7 +83,8 @@ func frontendProblem(host, address, trouble string, err error) *api.Problem {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		p.Detail, p.Next = "the frontend takes no ssh connections now", "it may be starting; try again in a moment"
 	case trouble != "":
-		p.Detail, p.Next = "the frontend does not answer: "+trouble, "vcnctl show and vcnctl events say more; try again when it is ready"
+		p.Detail = "the frontend does not answer: " + trouble
+		p.Advise(api.Step("try again when it is ready%s", api.Hint("vcnctl show and vcnctl events say more")))
 	default:
 		p.Detail, p.Next = "the frontend does not answer at "+address, "it may be starting; try again in a moment. If ssh reaches it from elsewhere, "+remedy
 	}

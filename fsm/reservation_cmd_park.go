@@ -41,7 +41,7 @@ func (c ReservationPark) apply(t *tx) error {
 		return err
 	}
 	if limit := m.Policy.OrDefault().ParkMax; c.For < time.Hour || c.For > limit {
-		return invalid("parking for %s: want 1h-%s", c.For, limit)
+		return invalid("parking for %s: want 1h to %s", api.FormatDuration(c.For), api.FormatDuration(limit))
 	}
 	parkAt(r, t.now, c.For)
 	if err := t.parkQuota(r, nil); err != nil {
@@ -104,7 +104,8 @@ func (x reader) parkQuota(r, old *model.Reservation) error {
 		}
 	}
 	if sum > limit {
-		return fmt.Errorf("project %s would park %d bytes, and may %d: %w", r.Project, sum, limit, ErrQuota)
+		return fmt.Errorf("the parked disks of project %s would take %s, and the site allows %s: %w",
+			r.Project, api.Quantity(sum).String(), api.Quantity(limit).String(), ErrQuota)
 	}
 	return nil
 }

@@ -26,10 +26,20 @@ var fieldWords = map[string]string{
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",
 	"keys": "Public key", "list": "List of people",
 	"homeSnapshots": "Snapshots of the homes", "homeBackups": "Backups of the homes",
+
+	// The forms of a project take their labels from here.
+	"quota.cores": "Cores at one time", "quota.memory": "Memory at one time", "quota.storage": "Storage at one time",
+	"quota.clusters": "Clusters at one time", "quota.devices": "Devices", "quota.longest": "Longest slot",
+	"quota.ahead": "How far ahead a slot may start", "budgets": "Budgets",
+	"quota.periods.name": "Name of the period", "quota.periods.from": "First day (UTC)", "quota.periods.until": "First day after it (UTC)",
+	"quota.periods.cores": "Cores", "quota.periods.memory": "Memory", "quota.periods.storage": "Storage",
+	"quota.periods.clusters": "Clusters", "quota.periods.devices": "Devices",
+	"budgets.hours": "Hours of a budget", "budgets.per": "Period of a budget", "budgets.resource": "Resource of a budget",
 }
 
 var (
 	pathShape = lazyregexp.New(`^[a-z][A-Za-z]*(\[\d+\])?(\.[a-zA-Z]+(\[\d+\])?)*$`)
+	filePlace = lazyregexp.New(`^(\S+\.yaml): (\S+)$`)
 	pathIndex = lazyregexp.New(`\[\d+\]`)
 	wordStart = lazyregexp.New(`\.|\B[A-Z]`)
 )
@@ -49,8 +59,11 @@ func KnownField(path string) string {
 }
 
 // FieldLabel returns what people call a field. A path without words of its own is spelled out:
-// quota.parkBytes becomes "Quota park bytes".
+// lengthMin becomes "Length min".
 func FieldLabel(field string) string {
+	if place := filePlace.FindStringSubmatch(field); place != nil { // a key in a file that the user has written
+		return "“" + place[2] + "” in " + place[1]
+	}
 	if !pathShape.MatchString(field) {
 		return Capital(field) // a line of a list, or a person
 	}
@@ -58,23 +71,29 @@ func FieldLabel(field string) string {
 	return cmp.Or(KnownField(field), Capital(spelled))
 }
 
-// FieldLines words wrong fields. Those with one label and one remedy share a line.
-func FieldLines(errs []api.FieldError) []string {
-	type kind struct{ label, want string }
+// FieldLines formats wrong fields. The command line gets a line for each. For other readers, fields with the same
+// label and the same advice share a line.
+func (r Reader) FieldLines(errs []api.FieldError) (out []string) {
+	if r.Medium == CommandLine {
+		for _, e := range errs {
+			out = append(out, r.Format(e.Line()))
+		}
+		return out
+	}
+	type kind struct{ label, advice string }
 	var order []kind
 	values := map[kind][]string{}
 	for _, e := range errs {
-		k := kind{FieldLabel(e.Field), e.Want}
+		k := kind{FieldLabel(e.Field), r.fieldAdvice(e)}
 		if _, seen := values[k]; !seen {
 			order, values[k] = append(order, k), nil
 		}
-		if quoted := "“" + e.Value + "”"; e.Value != "" && !slices.Contains(values[k], quoted) {
+		if quoted := "“" + r.Stored(e.Value) + "”"; e.Value != "" && !slices.Contains(values[k], quoted) {
 			values[k] = append(values[k], quoted)
 		}
 	}
-	var out []string
 	for _, k := range order {
-		line := wrongValues(values[k]) + wantWords(k.want)
+		line := wrongValues(values[k]) + k.advice
 		if k.label != "" {
 			line = k.label + ": " + line
 		}
@@ -96,10 +115,10 @@ func wrongValues(values []string) string {
 	}
 }
 
-// wantWords makes a sentence of what a field wants.
-func wantWords(want string) string {
-	if _, why, ok := strings.Cut(want, ": "); ok && strings.HasPrefix(want, "nothing") {
-		return Sentence("Leave it out: " + why)
+// fieldAdvice returns the sentence that says how to correct a field.
+func (r Reader) fieldAdvice(e api.FieldError) string {
+	if len(e.Because) > 0 {
+		return Sentence("Leave it out, because " + r.Format(e.Because))
 	}
-	return Sentence("Please give " + want)
+	return Sentence("Please give " + r.Format(e.Wanted()))
 }

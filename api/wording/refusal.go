@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/api"
 	"vcn/internal/lazyregexp"
@@ -22,6 +21,11 @@ func Run(action, command string) api.Remedy {
 // RunWith is Run, with another word between action and command.
 func RunWith(action, command string) api.Remedy {
 	return api.Remedy{Text: action + " with: vcnctl " + command, Action: action, Command: command}
+}
+
+// RunAside is Run with the command in parentheses.
+func RunAside(action, command string) api.Remedy {
+	return api.Remedy{Text: action + " (vcnctl " + command + ")", Action: action, Command: command}
 }
 
 // See returns the remedy of looking at what a command shows.
@@ -45,48 +49,80 @@ func Plain(texts ...string) (out []api.Cause) {
 	return out
 }
 
-// Reasons words causes for the API's field reasons.
+// Reasons returns causes as the API's field reasons has them.
 func Reasons(causes []api.Cause) (out []string) {
 	for _, c := range causes {
-		parts := slices.DeleteFunc([]string{c.Date, c.Class, c.Text}, func(s string) bool { return s == "" })
-		out = append(out, strings.Join(parts, ": "))
+		out = append(out, reason(c).String())
 	}
 	return out
 }
 
-// Advice words a problem's next step for the command. Each remedy for a lack of room gets a line.
-func Advice(p *api.Problem) string {
-	if p.Code != api.CodeNoFit {
-		return p.Next
+func reason(c api.Cause) api.Text {
+	return api.JoinTexts(": ", api.Words(c.Date), api.Words(c.Class), c.Description())
+}
+
+// Headline returns the first line of a refusal.
+func (r Reader) Headline(p *api.Problem) string {
+	switch {
+	case r.Medium == CommandLine:
+		return r.Format(p.Description())
+	case p.Kind == api.CauseField:
+		return "Please correct this:"
+	case p.Kind == api.CauseShortage:
+		return "There is not enough room at that time."
 	}
-	lines := strings.Split(p.Next, "; ")
-	for i, line := range lines {
-		lines[i] = Capital(line)
+	return Sentence(cmp.Or(r.Format(p.Description()), p.Title))
+}
+
+// Faults returns the lines below the headline: the wrong fields, and then the causes.
+func (r Reader) Faults(p *api.Problem) []string {
+	causes := p.Causes
+	if len(causes) < len(p.Reasons) { // many refusals have their reasons only as text
+		causes = Plain(p.Reasons...)
+	}
+	return append(r.FieldLines(p.Errors), r.CauseLines(causes, p.Nearest)...)
+}
+
+// Remedy returns one step. The web UI gets only the action, which may be empty, because it shows the command apart.
+func (r Reader) Remedy(step api.Remedy) string {
+	switch r.Medium {
+	case WebUI:
+		return Sentence(r.Stored(step.Action))
+	case Mail:
+		return Capital(r.Stored(step.Text)) // a full stop would be copied with the command
+	}
+	return r.Stored(step.Text)
+}
+
+// Advice returns a problem's next steps for the command line. Each remedy for a lack of capacity gets a line.
+func (r Reader) Advice(p *api.Problem) string {
+	if p.Code != api.CodeNoFit {
+		return r.Stored(p.Next)
+	}
+	var lines []string
+	for _, step := range p.Steps() {
+		lines = append(lines, Capital(r.Remedy(step)))
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Headline words a problem's detail for the pages.
-func Headline(p *api.Problem) string {
-	switch p.Kind {
-	case api.CauseField:
-		return "Please correct this:"
-	case api.CauseShortage:
-		return "There is not enough room at that time."
+// CauseLines formats causes. The command line gets a line for each. Other readers get sentences, and equal causes,
+// such as those of a series' dates, only once.
+func (r Reader) CauseLines(causes []api.Cause, nearest []api.Offer) (out []string) {
+	if r.Medium == CommandLine {
+		for _, c := range causes {
+			out = append(out, r.Format(reason(c)))
+		}
+		return out
 	}
-	return Sentence(cmp.Or(p.Detail, p.Title))
-}
-
-// CauseLines words causes for the pages. Equal causes, as those of a series' dates, are said once.
-func CauseLines(causes []api.Cause, nearest []api.Offer) (out []string) {
 	when := "at that time"
 	if i := slices.IndexFunc(nearest, func(o api.Offer) bool { return o.Kind == api.OfferLater && len(o.Parts) > 0 }); i >= 0 && len(causes) == 1 {
-		when = "until " + nearest[i].Parts[0].Start.UTC().Format(time.RFC3339)
+		when = r.Format(api.Textf("until %s", nearest[i].Parts[0].Start))
 	}
 	for _, c := range causes {
-		line := Sentence(causeLine(c, when))
+		line := Sentence(r.causeLine(c, when))
 		if c.Field != nil {
-			line = FieldLines([]api.FieldError{*c.Field})[0]
+			line = r.FieldLines([]api.FieldError{*c.Field})[0]
 		}
 		if !slices.Contains(out, line) {
 			out = append(out, line)
@@ -95,14 +131,14 @@ func CauseLines(causes []api.Cause, nearest []api.Offer) (out []string) {
 	return out
 }
 
-func causeLine(c api.Cause, when string) string {
+func (r Reader) causeLine(c api.Cause, when string) string {
 	switch s := c.Shortage; {
 	case c.Kind == api.CauseNameTaken:
 		return "The project has a cluster named " + WithoutDate(c.Name) + " already"
 	case s != nil && s.Holders != "": // without the host, so that one holder of many is named once
-		return "There is no room from " + s.At.Format(time.RFC3339) + ": " + s.Holders
+		return r.Format(api.Textf("There is no room from %s: %s", s.At, api.Stored(s.Holders)))
 	case s == nil || s.Each == "":
-		return c.Text
+		return r.Format(c.Description())
 	case c.Class == string(api.ClassGateway):
 		return "No host has room for the frontend (" + s.Each + ") " + when
 	case c.Class == string(api.ClassStorage):

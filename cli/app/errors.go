@@ -176,14 +176,12 @@ func (a *App) fail(ctx context.Context, err error) int {
 // problemText is the problem for people, its times in their zone: what is
 // wrong, what would fit, and what to do.
 func (a *App) problemText(p *api.Problem) string {
-	plain := *p
-	plain.Nearest, plain.Next = nil, ""
-	plain.Detail, plain.Reasons = a.InReaderZone(p.Detail), slices.Clone(p.Reasons)
-	for i, why := range plain.Reasons {
-		plain.Reasons[i] = a.InReaderZone(why)
-	}
+	reader := a.Reader()
 	var b strings.Builder
-	b.WriteString(plain.Error())
+	b.WriteString(reader.Headline(p))
+	for _, line := range reader.Faults(p) {
+		b.WriteString("\n  " + line)
+	}
 	if p.Until != "" {
 		b.WriteString("\nThe longest possible end: " + a.Zoned(p.Until))
 	}
@@ -194,7 +192,7 @@ func (a *App) problemText(p *api.Problem) string {
 		b.WriteString("\n  " + line)
 	}
 	if p.Next != "" {
-		b.WriteString("\n" + a.InReaderZone(wording.Advice(p)))
+		b.WriteString("\n" + reader.Advice(p))
 	}
 	return b.String()
 }

@@ -249,7 +249,7 @@ func reserveKeepingHomes(ctx context.Context, a *app.App, f reserveFlags, spec a
 	with.Volumes = append(slices.Clone(spec.Volumes), api.VolumeMount{Name: req.Name, Mount: api.HomeMount})
 	errs := toFlags(with.Validate())
 	for _, e := range req.Validate() {
-		errs = append(errs, api.FieldError{Field: "--keep-homes", Value: e.Value, Want: e.Want})
+		errs = append(errs, e.At("--keep-homes"))
 	}
 	if len(errs) > 0 {
 		return app.Usage("the homes cannot be kept so", "Try: vcnctl reserve --help", errs...)

@@ -61,7 +61,7 @@ unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 		})
 	})
 	endWaitFlags(c.Flags(), &wait, &waitMax, "is parked, and can be resumed")
-	app.LengthVar(c.Flags(), &req.For, "for", "", "how long its volumes are kept, 1h-1y (default: its --park-for, or 30d)")
+	app.LengthVar(c.Flags(), &req.For, "for", "", "how long its volumes are kept, from 1h to the site's limit, which vcnctl policy show prints (default: its --park-for, or 30d)")
 	return c
 }
 

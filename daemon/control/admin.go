@@ -15,6 +15,7 @@ import (
 	"uuid"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cluster/pki"
 	"vcn/daemon/plan"
 	"vcn/fsm"
@@ -113,7 +114,7 @@ func tokenText(clusterID, caFingerprint string, kind api.TokenKind, id string) (
 // RevokeToken removes a token. It keeps the last token of an operator, because without it only
 // root on a voter could make another.
 func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string) error {
-	missing := refuse(api.CodeNotFound, "there is no token "+id, "vcnctl token list shows those there are")
+	missing := advise(api.CodeNotFound, "there is no token "+id, wording.Listed("token list"))
 	row, ok := c.cfg.State.View().TokenByID(id)
 	if !ok {
 		return missing // without an entry in the log
@@ -125,8 +126,8 @@ func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string)
 		}
 		defer done()
 		if !c.otherOperator(id) {
-			return refuse(api.CodeConflict, "this is the last operator token: without one only root on a voter can make tokens",
-				"make another first (vcnctl token create --kind operator), and revoke this one with it")
+			return advise(api.CodeConflict, "this is the last operator token: without one only root on a voter can make tokens",
+				api.Step("make another first%s, and revoke this one with it", api.Hint("vcnctl token create --kind operator")))
 		}
 	}
 	_, err := c.apply(ctx, fsm.TokenRevoke{ID: id, By: who.Name})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
@@ -259,10 +260,11 @@ func (c *Control) applyProblem(cmd fsm.Command, err error) error {
 	p := refuse(api.CodeNoLeader, "", "")
 	switch {
 	case c.cfg.Errors.NotLeader(err):
-		p.Detail, p.Next = "this host stopped leading before the change was made", "try again in a moment"
+		p.Detail = "this host stopped leading before the change was made"
+		p.Advise(wording.Do("try again in a moment"))
 	case c.cfg.Errors.Full != nil && c.cfg.Errors.Full(err):
 		p.Detail = "the disk of the host that leads is full: the change was not made"
-		p.Next = "try again in some seconds, when another host leads, and free space on that one: its log (journalctl -u vcnd) names the file"
+		p.Advise(wording.Do("try again in some seconds, when another host leads, and free space on that one: its log (journalctl -u vcnd) names the file"))
 	case c.cfg.Errors.Unknown(err), errors.Is(err, context.DeadlineExceeded):
 		p = unconfirmed()
 	default:

@@ -92,7 +92,8 @@ func (c *Control) AdoptVolume(ctx context.Context, who caller.Caller, host, id s
 	case i < 0:
 		return noUnknownVolume(id)
 	case known:
-		return refuse(api.CodeConflict, "the volume "+v.DataName(&d)+" on another store has the same id", "make a snapshot of that one, and delete it with --purge; then adopt this one")
+		return advise(api.CodeConflict, "the volume "+v.DataName(&d)+" on another store has the same id",
+			api.Step("make a snapshot of that one, and delete it for good%s", api.Hint("--purge")), wording.Do("then adopt this one"))
 	}
 	label := unknown[i].Label
 	req = api.VolumeAdopt{Name: cmp.Or(req.Name, api.OwnName(label.Name)), Project: cmp.Or(req.Project, label.Project)}
@@ -110,9 +111,10 @@ func (c *Control) AdoptVolume(ctx context.Context, who caller.Caller, host, id s
 	}
 	_, err := c.apply(ctx, fsm.VolumeAdopt{Host: host, ID: id, Name: req.Name, Project: req.Project, Owner: who.Owner(), By: who.Name})
 	if errors.Is(err, fsm.ErrVolumeBooked) {
-		return refuse(api.CodeConflict, "a frontend that the state does not know runs on that host, and may write to the volume", "vcnctl doctor --fix removes that node, and leaves the volume")
+		return advise(api.CodeConflict, "a frontend that the state does not know runs on that host, and may write to the volume",
+			wording.Run("let the doctor remove that node, which leaves the volume", "doctor --fix"))
 	} else if errors.Is(err, fsm.ErrExists) {
-		return refuse(api.CodeConflict, "another volume has just got this id or name", "see vcnctl volume list, and try again")
+		return advise(api.CodeConflict, "another volume has just got this id or name", wording.RunAside("check the list of volumes, and try again", "volume list"))
 	}
 	return c.problem(err)
 }

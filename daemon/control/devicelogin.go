@@ -68,7 +68,8 @@ func (d *deviceLogins) await(ctx context.Context, typed string) (device, error) 
 	case asks := <-next:
 		return asks, nil
 	case <-ctx.Done():
-		return device{}, refuse(api.CodeNotFound, "no program waits with the code "+code, "compare the code with what vcnctl login shows, and leave the command running")
+		return device{}, advise(api.CodeNotFound, "no program waits with the code "+code,
+			api.Step("compare the code with what the login command shows%s, and leave the command running", api.Hint("vcnctl login")))
 	}
 }
 

@@ -102,7 +102,8 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	case len(found) > 1:
 		return nil, severalSubjects(v, ref, found)
 	case v.KeepsBack():
-		return nil, refuse(api.CodeConflict, "nothing is erased while the control state is being restored", "see vcnctl doctor")
+		return nil, advise(api.CodeConflict, "nothing is erased while the control state is being restored",
+			api.Step("try again when the restore has ended%s", api.Hint("vcnctl doctor")))
 	}
 	e := &eraser{Erasure: plan.NewErasure(v, found[0]), c: c, who: who}
 	subject := model.DataVolume{Name: e.Name, Project: e.Project}

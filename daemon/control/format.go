@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/version"
@@ -88,7 +89,7 @@ func (c *Control) formatProblem(err error) error {
 	p := refuse(api.CodeConflict, "this is new, and some hosts still run an older program that cannot follow it", "try again in some seconds")
 	p.Reasons = []string{err.Error()}
 	if len(hosts) > 0 {
-		p.Next = "wait until these hosts are upgraded: " + withVersions(hosts) + "; the operator does it with: vcnctl upgrade"
+		p.Advise(wording.Do("wait until these hosts are upgraded: "+withVersions(hosts)), wording.RunWith("the operator does it", "upgrade"))
 	}
 	return &causedProblem{p, err}
 }

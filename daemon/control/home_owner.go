@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"vcn/api"
@@ -90,8 +89,8 @@ func receiverIn(v *fsm.View, project, text string) (string, error) {
 	}
 	switch len(found) {
 	case 0:
-		want := fmt.Sprintf("a member or a manager of project %s: vcnctl member list shows them", project)
-		return "", api.Invalid("", []api.FieldError{{Field: "to", Value: text, Want: want}})
+		want := api.Textf("a member or a manager of project %s%s", project, api.Hint("vcnctl member list shows them"))
+		return "", api.Invalid("", []api.FieldError{api.WrongField("to", text, want)})
 	case 1:
 		return found[0], nil
 	}

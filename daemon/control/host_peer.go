@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -19,8 +20,8 @@ func (c *Control) BarPeer(ctx context.Context, who caller.Caller, host string, r
 	}
 	v := c.cfg.State.View()
 	if h, ok := v.Host(host); ok && isLastPossiblePeer(v, host) {
-		return refuse(api.CodeConflict, "host "+h.Name+" is the last living host that may be a Raft peer, and the site needs a voter",
-			"allow another host first: vcnctl host peer allow HOST")
+		return advise(api.CodeConflict, "host "+h.Name+" is the last living host that may be a Raft peer, and the site needs a voter",
+			wording.Run("allow another host first", "host peer allow HOST"))
 	}
 	_, err := c.apply(ctx, fsm.HostPeerSet{Host: host, Reason: req.Reason, By: who.Name})
 	return c.problem(err)

@@ -135,10 +135,13 @@ func (c *Control) forgettable(host string) (model.Host, error) {
 	case !ok:
 		return h, noHost(host)
 	case h.Status == model.HostAlive && h.Shared:
-		return h, refuse(api.CodeConflict, "the store "+h.Name+" is alive", "drain it (vcnctl host drain "+h.Name+" --reason TEXT --wait), and take the section ceph out of each vcnd.yaml")
+		return h, advise(api.CodeConflict, "the store "+h.Name+" is alive",
+			api.Step("drain it%s, and take the section ceph out of each vcnd.yaml", api.Hint("vcnctl host drain %s --reason TEXT --wait", h.Name)))
 	case h.Status == model.HostAlive:
-		return h, refuse(api.CodeConflict, "host "+h.Name+" is alive",
-			fmt.Sprintf("drain it (vcnctl host drain %s --reason TEXT --wait), see with --dry-run what would be lost, and stop vcnd on it for good (systemctl disable --now vcnd); it counts as dead after %s", h.Name, deadAfter))
+		return h, advise(api.CodeConflict, "host "+h.Name+" is alive",
+			api.Step("drain it%s, check what would be lost%s, and stop vcnd on it for good%s",
+				api.Hint("vcnctl host drain %s --reason TEXT --wait", h.Name), api.Hint("--dry-run"), api.Hint("systemctl disable --now vcnd")),
+			api.Step("it counts as dead after %s", deadAfter))
 	}
 	return h, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -30,7 +31,7 @@ func (c *Control) RemoveImage(ctx context.Context, who caller.Caller, project, n
 	case !ok:
 		return importProblem(fsm.ErrNotFound, name)
 	case img.Imported.Project != project:
-		return refuse(api.CodeConflict, "the image "+name+" is for all projects", "an operator removes it, with --all")
+		return advise(api.CodeConflict, "the image "+name+" is for all projects", wording.Flag("", "an operator removes it", "with --all"))
 	}
 	_, err := c.apply(ctx, fsm.ImageRemove{Name: name, Project: project, By: who.Name})
 	return importProblem(err, name)
@@ -39,13 +40,13 @@ func (c *Control) RemoveImage(ctx context.Context, who caller.Caller, project, n
 func importProblem(err error, name string) error {
 	switch {
 	case errors.Is(err, fsm.ErrNameTaken):
-		return refuse(api.CodeConflict, "there is an image "+name+" already", "choose another name, or remove that one first: vcnctl image remove "+name)
+		return advise(api.CodeConflict, "there is an image "+name+" already", wording.Run("choose another name, or remove that one first", "image remove "+name))
 	case errors.Is(err, fsm.ErrImageRoom):
-		return refuse(api.CodeConflict, stateSays(err), "remove images that nobody needs: vcnctl image remove")
+		return advise(api.CodeConflict, reasonOf(err), wording.Run("remove images that nobody needs", "image remove NAME"))
 	case errors.Is(err, fsm.ErrImageUsed):
-		return refuse(api.CodeConflict, stateSays(err), "it can be removed when all reservations that have it are over")
+		return refuse(api.CodeConflict, reasonOf(err), "it can be removed when all reservations that have it are over")
 	case errors.Is(err, fsm.ErrNotFound):
-		return refuse(api.CodeNotFound, "there is no imported image "+name, "vcnctl image list shows those there are, and whose they are")
+		return advise(api.CodeNotFound, "there is no imported image "+name, wording.See("image list", "shows those there are, and whose they are"))
 	}
 	return problem(err)
 }

@@ -42,10 +42,10 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	case errors.Is(err, fsm.ErrNotFound):
 		return api.Invitation{}, advise(api.CodeNotFound, "project "+project+" was not created", wording.Run("an operator creates it", "project create "+project))
 	case errors.Is(err, fsm.ErrHasRoles):
-		return api.Invitation{}, refuse(api.CodeConflict, "somebody has come to project "+project+" by the name "+req.Name+" already",
-			"choose another name for another person; to let the same person in again, add --again")
+		return api.Invitation{}, advise(api.CodeConflict, "somebody has come to project "+project+" by the name "+req.Name+" already",
+			wording.Do("choose another name for another person"), wording.Flag("", "to let the same person in again, give them a new link", "(add --again)"))
 	case errors.Is(err, fsm.ErrNoRole):
-		return api.Invitation{}, refuse(api.CodeNotFound, "no member has come to project "+project+" by the name "+req.Name, "leave out --again")
+		return api.Invitation{}, advise(api.CodeNotFound, "no member has come to project "+project+" by the name "+req.Name, wording.Flag("", "invite them as a new member", "(leave out --again)"))
 	case errors.Is(err, fsm.ErrElsewhere):
 		return api.Invitation{}, refuse(api.CodeConflict, req.Name+" has a role in another project, which a link would open as well", "ask an operator for the link")
 	case errors.Is(err, fsm.ErrTooLarge):

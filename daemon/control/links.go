@@ -51,7 +51,8 @@ func (c *Control) MakeLinks(ctx context.Context, who caller.Caller, course strin
 		return api.Invalid("", api.Short(errs))
 	}
 	if req.Mail && !c.mailsLinks() {
-		return refuse(api.CodeConflict, noLinkMail, "send the links yourself, or ask the operator to set notify.mailCommand and pages.url in vcnd.yaml")
+		return advise(api.CodeConflict, noLinkMail,
+			api.Step("send the links yourself, or ask the operator to set up mail%s", api.Hint("notify.mailCommand and pages.url in vcnd.yaml")))
 	}
 	names, named := slices.Compact(slices.Sorted(slices.Values(req.Accounts))), len(req.Accounts) > 0
 	if !named {
@@ -77,7 +78,7 @@ func (c *Control) MakeLinks(ctx context.Context, who caller.Caller, course strin
 	}
 	_, err = c.apply(ctx, cmd)
 	if errors.Is(err, fsm.ErrMails) {
-		return refuse(api.CodeConflict, stateSays(err), "nothing was changed; mail them later, or send the links yourself")
+		return advise(api.CodeConflict, reasonOf(err), wording.Do("nothing was changed"), wording.Do("mail them later, or send the links yourself"))
 	}
 	return problem(err)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 	"uuid"
@@ -66,7 +65,7 @@ func drainAt(d api.Drain, runs []string, start time.Time) api.Drain {
 func (c *Control) EndMaintenance(ctx context.Context, who caller.Caller, host, id string) error {
 	h, ok := c.cfg.State.View().Host(host)
 	if !ok || !slices.ContainsFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == id }) {
-		return &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Title: "Not Found", Detail: "there is no such maintenance", Next: "vcnctl host maintenance shows those there are"}
+		return advise(api.CodeNotFound, "there is no such maintenance", wording.Listed("host maintenance"))
 	}
 	_, err := c.apply(ctx, fsm.MaintenanceEnd{Host: host, ID: id, By: who.Name})
 	return problem(err)

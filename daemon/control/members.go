@@ -102,8 +102,8 @@ func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Memb
 			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
 		}
 		if _, removed := v.PersonBar(p.ID); removed {
-			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject,
-				Want: "nobody who was removed from the site; leave the person out, or run vcnctl person admit " + p.ID}})
+			return api.Invalid("invalid project", []api.FieldError{api.WrongField(fmt.Sprintf("members[%d].subject", i), m.Subject,
+				api.Textf("nobody who was removed from the site; leave the person out, or let them in again%s", api.Hint("vcnctl person admit %s", p.ID)))})
 		}
 		members = append(members, model.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
 	}

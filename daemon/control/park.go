@@ -30,11 +30,13 @@ func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req ap
 	res, err := c.apply(ctx, fsm.ReservationPark{ID: id, By: who.Name, For: keep})
 	switch {
 	case errors.Is(err, fsm.ErrNoCapacity):
-		p := refuse(api.CodeNoFit, "its volumes cannot be kept for so long", "park it for a shorter time (--for); the storage is promised to others later")
-		p.Reasons = []string{err.Error()}
+		p := advise(api.CodeNoFit, "its volumes cannot be kept for so long",
+			api.Step("park it for a shorter time%s, because others have booked the storage later", api.Hint("--for")))
+		p.Reasons = []string{reasonOf(err)}
 		return nil, p
 	case errors.Is(err, fsm.ErrInvalid):
-		return nil, api.Invalid(reasonOf(err), []api.FieldError{{Field: "for", Value: req.For, Want: "1h to what the operator allows (vcnctl policy show)"}})
+		want := api.Textf("1h to %s, which is the longest that this site allows%s", c.Policy().ParkMax, api.Hint("vcnctl policy show"))
+		return nil, api.Invalid("the cluster cannot be parked for that long", []api.FieldError{api.WrongField("for", req.For, want)})
 	}
 	return c.answer(id, res, err)
 }

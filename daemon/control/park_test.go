@@ -99,7 +99,7 @@ func TestParkingIsBoundedByTheOperatorsPolicy(t *testing.T) {
 	}
 	id := inState(t, r, "active") // three disks of 4 GiB
 	_, err := r.Control.Park(t.Context(), caller.Caller{Name: "op"}, id, api.ParkRequest{For: "1d"})
-	if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, "may") {
+	if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, "and the site allows 10GiB") {
 		t.Errorf("the problem is %+v", p)
 	}
 	p.ParkBytes = 0
@@ -107,7 +107,9 @@ func TestParkingIsBoundedByTheOperatorsPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = r.Control.Park(t.Context(), caller.Caller{Name: "op"}, id, api.ParkRequest{For: "3d"})
-	problem(t, err, api.CodeInvalid)
+	if got := problem(t, err, api.CodeInvalid).Error(); !strings.Contains(got, `for: "3d": want 1h to 2d, which is the longest`) {
+		t.Errorf("the refusal does not name the site's limit: %s", got)
+	}
 	long := api.AtEnd{Action: api.EndPark, ParkFor: "3d"}
 	_, err = change(t, r, id, api.Change{AtEnd: &long})
 	problem(t, err, api.CodeInvalid)

@@ -1,11 +1,9 @@
 package control
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -34,18 +32,19 @@ func status(code api.Code) int {
 	return http.StatusConflict
 }
 
-// refuse returns a problem. next says what to do about it.
+// refuse returns a problem with one next step in plain words, or without any if next is empty.
 func refuse(code api.Code, detail, next string) *api.Problem {
-	return &api.Problem{Status: status(code), Title: http.StatusText(status(code)), Code: code, Detail: detail, Next: next}
+	if next == "" {
+		return advise(code, detail)
+	}
+	return advise(code, detail, wording.Do(next))
 }
 
-// advise returns a problem whose remedies have commands or flags. The pages show those in their own way.
+// advise returns a problem with its next steps. Use it if a step has a command or a flag.
 func advise(code api.Code, detail string, remedies ...api.Remedy) *api.Problem {
-	return refuse(code, detail, "").Advise(remedies...)
+	p := &api.Problem{Status: status(code), Title: http.StatusText(status(code)), Code: code, Detail: detail}
+	return p.Advise(remedies...)
 }
-
-// stateSays returns a refusal of the state without the command's name, in which the state has wrapped it.
-func stateSays(err error) string { return cmp.Or(errors.Unwrap(err), err).Error() }
 
 // refusalIn returns the planner's refusal in err, or the one that stands for a limit of the state, or nil.
 func refusalIn(err error) *plan.Refusal {
@@ -77,9 +76,9 @@ func problem(err error) error {
 	case errors.As(err, &access):
 		return refuse(api.CodeConflict, access.Reason, access.Next)
 	case errors.As(err, &address):
-		p := refuse(api.CodeNoFit, fsm.ErrAddress.Error(), "ask for less time, or book without --keep-address; an operator can enlarge the pool (vcnctl pool add)")
+		p := advise(api.CodeNoFit, fsm.ErrAddress.Error(), wording.Flag("", "ask for less time, or book without a fixed address", "(--keep-address)"), plan.EnlargePool)
 		if p.Reasons, p.WaitsInVain = []string{address.Reason}, true; address.Overlap {
-			p.Next = "leave more time between the dates, or book without --keep-address"
+			p.Advise(wording.Flag("", "leave more time between the dates, or book without a fixed address", "(--keep-address)"))
 		}
 		return &causedProblem{p, err}
 	case plan.Stale(err):
@@ -87,23 +86,25 @@ func problem(err error) error {
 		p.Reasons = []string{err.Error()}
 		return &causedProblem{p, err}
 	case errors.Is(err, fsm.ErrRecovery):
-		return refuse(api.CodeConflict, fsm.ErrRecovery.Error(), "clusters run on, and nothing expires; try again when an operator has ended the recovery (vcnctl doctor)")
+		return advise(api.CodeConflict, fsm.ErrRecovery.Error(), wording.Do("clusters run on, and nothing expires"),
+			api.Step("try again when an operator has ended the recovery%s", api.Hint("vcnctl doctor")))
 	case errors.Is(err, fsm.ErrKeyReused):
 		return refuse(api.CodeConflict, "this Idempotency-Key was used before, for another request", "use a new key for a new reservation")
 	case errors.Is(err, fsm.ErrQuota):
-		p := refuse(api.CodeConflict, reasonOf(err), "give back what is not needed, or ask the operator (vcnctl policy show)")
+		p := advise(api.CodeConflict, reasonOf(err), plan.GiveBack)
 		if errors.Is(err, fsm.ErrWaitlistFull) {
 			p.Kind = api.CauseWaitlistFull
 		}
 		return p
 	case errors.Is(err, fsm.ErrRemoved):
-		return advise(api.CodeConflict, stateSays(err), wording.Run("an operator can let them in again", "person admit PERSON"))
+		return advise(api.CodeConflict, reasonOf(err), wording.Run("an operator can let them in again", "person admit PERSON"))
 	case errors.Is(err, fsm.ErrRole):
 		return refuse(api.CodeConflict, reasonOf(err), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrBuilds):
-		return refuse(api.CodeConflict, reasonOf(err), "wait until some are built (vcnctl image list), release reservations that wait for them, or use rolls and packages that have an image")
+		return advise(api.CodeConflict, reasonOf(err),
+			api.Step("wait until some are built%s, release reservations that wait for them, or use rolls and packages that have an image", api.Hint("vcnctl image list")))
 	case errors.Is(err, fsm.ErrApprovals):
-		return refuse(api.CodeConflict, reasonOf(err), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
+		return advise(api.CodeConflict, reasonOf(err), api.Step("withdraw one%s, or ask the operator to raise the project's limits", api.Hint("vcnctl approval list")))
 	case errors.Is(err, fsm.ErrState):
 		return advise(api.CodeConflict, reasonOf(err), wording.See("show NAME", "tells its state"))
 	case errors.Is(err, fsm.ErrNameTaken):
@@ -111,17 +112,15 @@ func problem(err error) error {
 	case errors.Is(err, fsm.ErrNotFound):
 		return advise(api.CodeNotFound, reasonOf(err), wording.Listed("list --all"))
 	case errors.Is(err, fsm.ErrTooLarge):
-		p := api.Invalid("this is too much for one request", nil)
-		p.Next = "ask for fewer dates, workers, users or keys at a time"
-		return p
+		return api.Invalid("this is too much for one request", nil).Advise(wording.Do("ask for fewer dates, workers, users or keys at a time"))
 	}
 	return err
 }
 
-// reasonOf returns the text of an error without the name of the refused command, which means nothing to people.
+// reasonOf returns why the state has refused a command. It leaves out the name of the command, which means nothing to people.
 func reasonOf(err error) string {
 	if refusal, ok := errors.AsType[*fsm.RefusalError](err); ok {
-		return strings.Replace(err.Error(), refusal.Error(), refusal.Reason.Error(), 1)
+		return refusal.Reason.Error()
 	}
 	return err.Error()
 }

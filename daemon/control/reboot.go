@@ -116,8 +116,8 @@ func (c *Control) checkRebootRequest(v *fsm.View, req api.RebootRequest, now tim
 	}
 	for _, h := range v.RebootHosts() {
 		if h.Reboot.State.Pending() {
-			return refuse(api.CodeConflict, fmt.Sprintf("an earlier plan of reboots is not over: %s is %s", h.Name, h.Reboot.State),
-				"vcnctl host reboot shows it, and vcnctl host reboot --cancel ends it")
+			return advise(api.CodeConflict, fmt.Sprintf("an earlier plan of reboots is not over: %s is %s", h.Name, h.Reboot.State),
+				wording.See("host reboot", "shows it"), wording.Run("to end that plan", "host reboot --cancel"))
 		}
 	}
 	return nil
@@ -149,19 +149,20 @@ func hostsToReboot(v *fsm.View, req api.RebootRequest) (hosts []model.Host, warn
 // checkRebootPossible refuses a plan that would fail at a host.
 func (c *Control) checkRebootPossible(v *fsm.View, h *model.Host, outlook plan.RebootOutlook) error {
 	if !h.Boot.CanReboot {
-		return refuse(api.CodeConflict, "host "+h.Name+" has no command to reboot itself",
-			"set rebootCommand in its vcnd.yaml, and restart vcnd there. Only the systemd unit vcnd.service has a default")
+		return advise(api.CodeConflict, "host "+h.Name+" has no command to reboot itself",
+			api.Step("set the reboot command in its vcnd.yaml%s, and restart vcnd there. Only the systemd unit vcnd.service has a default", api.Hint("rebootCommand")))
 	}
 	if why := c.whyUnsafe(v, h); why != "" {
-		return refuse(api.CodeConflict, "host "+h.Name+" cannot reboot now: "+why, "bring back the hosts that are away, and repair those with a fault; vcnctl doctor names them")
+		return advise(api.CodeConflict, "host "+h.Name+" cannot reboot now: "+why,
+			api.Step("bring back the hosts that are away, and repair those with a fault%s", api.Hint("vcnctl doctor names them")))
 	}
 	if !missesDeadline(h, outlook.Turn) {
 		return nil
 	}
 	detail := fmt.Sprintf("host %s would not be done before %s", h.Name, outlook.Turn.End.Format(time.RFC3339))
 	if outlook.StuckDisks {
-		return refuse(api.CodeNoFit, detail+": disks that are in use cannot move to another store",
-			"let their nodes pause (--disks pause), or choose a later deadline")
+		return advise(api.CodeNoFit, detail+": disks that are in use cannot move to another store",
+			api.Step("let their nodes pause%s, or choose a later deadline", api.Hint("--disks pause")))
 	}
 	return refuse(api.CodeNoFit, detail, "choose a later deadline, or fewer hosts")
 }

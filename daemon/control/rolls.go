@@ -139,7 +139,8 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	case errors.Is(err, fsm.ErrRollExists):
 		return api.Roll{}, rollExists(r.ID())
 	case errors.Is(err, fsm.ErrRollRoom):
-		return api.Roll{}, refuse(api.CodeConflict, stateSays(err), "remove rolls that nobody needs (vcnctl roll remove), and put large things into Debian packages")
+		return api.Roll{}, advise(api.CodeConflict, reasonOf(err),
+			api.Step("remove rolls that nobody needs%s, and put large things into Debian packages", api.Hint("vcnctl roll remove")))
 	case err != nil:
 		return api.Roll{}, problem(err)
 	}
@@ -188,9 +189,9 @@ func wrongRoll(err error) error {
 		detail += ": " + err.Error()
 	}
 	p := api.Invalid(detail, errs)
-	p.Next = "vcnctl roll check DIR says the same before it is sent"
+	p.Advise(wording.Run("check a roll before you send it", "roll check DIR"))
 	if errors.Is(err, rolls.ErrTooLarge) {
-		p.Next = "put large things into a Debian package, and name it under packages"
+		p.Advise(wording.Do("put large things into a Debian package, and name it under packages"))
 	}
 	return p
 }
@@ -218,7 +219,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	case errors.Is(err, fsm.ErrNotFound):
 		return missing
 	case errors.Is(err, fsm.ErrRollUsed):
-		return refuse(api.CodeConflict, stateSays(err), "it can be removed when nobody needs it")
+		return refuse(api.CodeConflict, reasonOf(err), "it can be removed when nobody needs it")
 	case err != nil:
 		return problem(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/cluster/pki"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -48,11 +49,11 @@ func (c *Control) beginPhase(ctx context.Context, who caller.Caller, phase strin
 	if !errors.Is(err, fsm.ErrState) {
 		return problem(err)
 	}
-	next := "vcnctl ca status shows how far it is"
+	next := wording.See("ca status", "shows how far it is")
 	if errors.Is(err, fsm.ErrUnpinned) {
-		next = "upgrade and start each of them, or remove it for good: vcnctl host forget HOST"
+		next = wording.Run("upgrade and start each of them, or remove it for good", "host forget HOST")
 	}
-	return refuse(api.CodeConflict, strings.TrimSuffix(err.Error(), ": "+fsm.ErrState.Error()), next)
+	return advise(api.CodeConflict, strings.TrimSuffix(err.Error(), ": "+fsm.ErrState.Error()), next)
 }
 
 // advanceRotation takes the next step of a rotation, once all living hosts have acknowledged the present one.

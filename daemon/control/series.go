@@ -103,7 +103,7 @@ func (c *Control) seriesResult(first *model.Reservation) (api.SeriesResult, *mod
 }
 
 func noSeries(id string) *api.Problem {
-	return refuse(api.CodeNotFound, "there is no series "+id, "vcnctl series list shows those there are")
+	return advise(api.CodeNotFound, "there is no series "+id, wording.Listed("series list"))
 }
 
 // ChangeSeries changes all dates of a series that have not begun, one after another. It names the
@@ -167,10 +167,10 @@ func (c *Control) seriesToChange(id string, ch api.Change) (model.Series, error)
 		return s, noSeries(id)
 	}
 	if ch.Name != nil {
-		return s, api.Invalid("", []api.FieldError{{Field: "name", Value: *ch.Name, Want: "nothing: each date keeps its name"}})
+		return s, api.Invalid("", []api.FieldError{api.UnusableField("name", *ch.Name, api.Words("each date keeps its name"))})
 	}
 	if ch.Zone != nil {
-		return s, api.Invalid("", []api.FieldError{{Field: "zone", Value: *ch.Zone, Want: "nothing: a series keeps its zone"}})
+		return s, api.Invalid("", []api.FieldError{api.UnusableField("zone", *ch.Zone, api.Words("a series keeps its zone"))})
 	}
 	if ch.End != nil {
 		return s, api.Invalid("", []api.FieldError{{Field: "end", Want: "for, extend or shorten: the dates differ"}})

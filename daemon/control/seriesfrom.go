@@ -97,7 +97,7 @@ func datesFrom(v *fsm.View, s model.Series, from string) ([]model.Reservation, e
 		return !r.KeepsLinks() || r.State == api.StateEnding || r.Start.Before(start)
 	})
 	if len(dates) == 0 {
-		return nil, refuse(api.CodeConflict, s.Name+" has no date left from then on", "vcnctl series show "+s.Name+" lists its dates")
+		return nil, advise(api.CodeConflict, s.Name+" has no date left from then on", wording.See("series show "+s.Name, "lists its dates"))
 	}
 	slices.SortStableFunc(dates, func(a, b model.Reservation) int { return a.Start.Compare(b.Start) })
 	return dates, nil
@@ -162,6 +162,7 @@ func stoppedAt(date string, before int, err error) error {
 		return err
 	}
 	told := *p
-	told.Kind, told.Detail = "", fmt.Sprintf("the dates before %s were changed, and then it refused: %s", date, p.Detail)
+	told.Kind = ""
+	told.Describe(api.Textf("the dates before %s were changed, and then it refused: %s", date, p.Description()))
 	return &told
 }

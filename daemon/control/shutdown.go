@@ -40,8 +40,8 @@ func (c *Control) PlanShutdown(ctx context.Context, who caller.Caller, req api.S
 		return out, problem(v.DryRun().Apply(cmd, now))
 	}
 	if hit := slices.Concat(out.Delays, out.Lapses); len(hit) > 0 && !req.Anyway {
-		return out, refuse(api.CodeNoFit, "these bookings were to begin in that time: "+strings.Join(hit, ", "),
-			"choose another time, or plan it anyway (--anyway): they begin late or not at all, and their owners are told")
+		return out, advise(api.CodeNoFit, "these bookings were to begin in that time: "+strings.Join(hit, ", "),
+			api.Step("choose another time, or plan it anyway%s: they begin late or not at all, and their owners are told", api.Hint("--anyway")))
 	}
 	if _, err := c.apply(ctx, cmd); err != nil {
 		return out, problem(err)

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/snapshot"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -23,8 +24,8 @@ func (c *Control) SetSnapshotKey(ctx context.Context, who caller.Caller, k api.S
 	_, err := c.apply(ctx, fsm.SnapshotKeySet{PublicKey: k.PublicKey, Replace: k.Replace, CA: k.CA, By: who.Name})
 	if errors.Is(err, fsm.ErrExists) {
 		m, _ := c.cfg.State.View().Meta()
-		return refuse(api.CodeConflict, fmt.Sprintf("snapshots are sealed to another key already, %.16s", m.SnapshotKey),
-			"vcnctl snapshot seal --replace takes a new key; earlier snapshots still need the old one")
+		return advise(api.CodeConflict, fmt.Sprintf("snapshots are sealed to another key already, %.16s", m.SnapshotKey),
+			wording.See("snapshot seal KEYFILE --replace", "takes a new key"), wording.Do("earlier snapshots still need the old one"))
 	}
 	return c.problem(err)
 }

@@ -35,7 +35,8 @@ func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, 
 		case !ok || !d.Present():
 			return fsm.Result{}, noVolume(id)
 		case !known || !slices.Contains(to.Classes, api.ClassStorage):
-			return fsm.Result{}, api.Invalid("", []api.FieldError{{Field: "to", Value: req.To, Want: "the name of a store: vcnctl storage list shows them"}})
+			return fsm.Result{}, api.Invalid("", []api.FieldError{api.WrongField("to", req.To,
+				api.Textf("the name of a store%s", api.Hint("vcnctl storage list shows them")))})
 		case d.Location().On(to.ID), has && x.Active() && x.Kind == model.TransferMove && x.To == to.ID:
 			return fsm.Result{}, nil
 		case has && x.Active():
@@ -157,7 +158,8 @@ func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.Vo
 	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !strings.HasPrefix(b.ID, req.Backup) })
 	switch {
 	case len(all) != 1:
-		return none, api.Invalid("", []api.FieldError{{Field: "backup", Value: req.Backup, Want: "the id of one backup: vcnctl volume backups shows them"}})
+		return none, api.Invalid("", []api.FieldError{api.WrongField("backup", req.Backup,
+			api.Textf("the id of one backup%s", api.Hint("vcnctl volume backups shows them")))})
 	case req.Size != 0 && req.Size < all[0].Size:
 		return none, api.Invalid("", []api.FieldError{{Field: "size", Value: req.Size.Short(), Want: "at least " + all[0].Size.Short() + ", which the backup has"}})
 	}

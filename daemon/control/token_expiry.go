@@ -92,5 +92,6 @@ func checkReplaced(v *fsm.View, req api.TokenRequest) []api.FieldError {
 	if req.Replaces == "" || ok && old.Kind == req.Kind && old.Project == req.Project {
 		return nil
 	}
-	return []api.FieldError{{Field: "replaces", Value: req.Replaces, Want: "the id of a token of the same kind and project; vcnctl token list shows them"}}
+	return []api.FieldError{api.WrongField("replaces", req.Replaces,
+		api.Textf("the id of a token of the same kind and project%s", api.Hint("vcnctl token list shows them")))}
 }

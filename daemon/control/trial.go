@@ -55,7 +55,7 @@ func (c *Control) CheckRoll(ctx context.Context, who caller.Caller, archive []by
 // noSources refuses a project's roll that names a source of packages.
 func noSources(r *rolls.Roll) error {
 	return api.Invalid("a project's roll cannot have a source of its own, because hosts install packages as root",
-		[]api.FieldError{{Field: "roll.yaml: sources", Value: r.Sources[0].URL, Want: "nothing: ask an operator to add a roll with this source, and name that roll under requires"}})
+		[]api.FieldError{api.UnusableField("roll.yaml: sources", r.Sources[0].URL, api.Words("it needs an operator: ask an operator to add a roll with this source, and name that roll under requires"))})
 }
 
 func showSources(r *rolls.Roll) (out []api.RollSource) {

@@ -76,7 +76,8 @@ func (c *Checker) start(ctx context.Context, req api.HostCheckRequest, dryRun bo
 		}
 	}
 	if slices.ContainsFunc(req.Hosts, func(id string) bool { return r.results[id] == nil }) || len(r.hosts) == 0 {
-		return nil, api.Invalid("one field is wrong", []api.FieldError{{Field: "hosts", Want: "machines that vcnctl host list shows; each check writes to the shared store"}})
+		return nil, api.Invalid("one field is wrong", []api.FieldError{api.WrongField("hosts", "",
+			api.Textf("machines from the list of hosts%s; each check writes to the shared store", api.Hint("vcnctl host list")))})
 	}
 	if err := r.checkRequest(ctx); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 )
 
@@ -59,10 +60,11 @@ func (b bearer) name() string {
 // authenticate returns the token in a header Authorization. A token ends by this host's time or by the
 // state's clock, whichever is later.
 func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Problem) {
-	deny := func(detail, next string) (bearer, *api.Problem) {
-		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, detail, next)
+	deny := func(detail string, next api.Remedy) (bearer, *api.Problem) {
+		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, detail, "").Advise(next)
 	}
-	const how = "send \"Authorization: Bearer TOKEN\"; an operator makes tokens with vcnctl token create"
+	askForToken := api.Step("ask an operator for a new one%s", api.Hint("vcnctl token create"))
+	how := wording.Flag("", "send \"Authorization: Bearer TOKEN\"; an operator makes tokens", "with vcnctl token create")
 	scheme, text, ok := strings.Cut(header, " ")
 	if header == "" || !ok || !strings.EqualFold(scheme, "Bearer") {
 		return deny("this needs a token", how)
@@ -80,8 +82,8 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	}
 	if tok.ClusterID != meta.ClusterID {
 		return bearer{}, newProblem(http.StatusMisdirectedRequest, api.CodeWrongCluster,
-			fmt.Sprintf("the token is of cluster %.64s, this host is of cluster %s", tok.ClusterID, meta.ClusterID),
-			"use the address of that cluster, or a token of this one (vcnctl context list)")
+			fmt.Sprintf("the token is of cluster %.64s, this host is of cluster %s", tok.ClusterID, meta.ClusterID), "").
+			Advise(api.Step("use the address of that cluster, or a token of this one%s", api.Hint("vcnctl context list")))
 	}
 	now := v.Clock()
 	if wall.After(now) {
@@ -97,10 +99,10 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	// The hash is compared even when there is no such token, so that the time
 	// an answer takes does not tell which ids exist.
 	if !sameHash(row.Hash, text) || !ok || row.Kind != tok.Kind {
-		return deny("the token is unknown here; it may have been revoked", "ask an operator for a new one (vcnctl token create)")
+		return deny("the token is unknown here; it may have been revoked", askForToken)
 	}
 	if !now.Before(row.Expires) {
-		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), "ask an operator for a new one (vcnctl token create)")
+		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), askForToken)
 	}
 	b := bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note, Role: row.Role}
 	b.noteSuspension(v, b.Project)

@@ -27,12 +27,13 @@ type owned[T any] struct {
 	// guard refuses the action of a caller whose role allows it; nil: the role decides alone.
 	guard func(*fsm.View, caller.Caller, *T) error
 
-	missing              string // the refusal of an unknown name, as a format
-	whereListed          api.Remedy
-	ambiguous, howChosen string // the refusal of a name that several have, as a format, and its next step
+	missing     string // the refusal of an unknown name, as a format
+	whereListed api.Remedy
+	ambiguous   string     // the refusal of a name that several have, as a format
+	howChosen   api.Remedy // the next step after that refusal
 }
 
-const byIDOrProject = "give its id, or name its project: --project, or ?project= in the API"
+var byIDOrProject = api.Step("give its id, or name its project%s", api.Hint("--project, or ?project= in the API"))
 
 var (
 	ownedReservations = owned[model.Reservation]{
@@ -181,7 +182,7 @@ func (k owned[T]) reached(v *fsm.View, who caller.Caller, in FindIn) (none T, er
 	case 1:
 		return *found[0], nil
 	}
-	return none, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf(k.ambiguous, len(found), in.ID), k.howChosen)
+	return none, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf(k.ambiguous, len(found), in.ID), "").Advise(k.howChosen)
 }
 
 func pointers[T any](rows []T) iter.Seq[*T] {

@@ -99,20 +99,20 @@ func (s *Server) admitHeader(header string, action caller.Action) (caller.Caller
 // admitToFeed admits a feed's key in the query, which works nowhere else, or a token in the header. A
 // token must not be in an address: addresses are kept in histories and logs.
 func (s *Server) admitToFeed(header, key string) (caller.Caller, *api.Problem) {
-	const makeOne = "make a feed's address with vcnctl calendar feed"
+	makeOne := wording.Flag("", "make a feed's address", "with vcnctl calendar feed")
 	if key != "" {
 		header = "Bearer " + key
 	}
 	b, p := s.authenticate(header)
 	switch {
 	case p != nil && key != "":
-		p.Advise(wording.Do(makeOne))
+		p.Advise(makeOne)
 		return caller.Caller{}, p
 	case p != nil:
 		return caller.Caller{}, p
 	case key != "" && b.Kind != api.TokenFeed:
 		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden,
-			fmt.Sprintf("this is a token of kind %s, not a feed's key; tokens do not belong into addresses", b.Kind), makeOne)
+			fmt.Sprintf("this is a token of kind %s, not a feed's key; tokens do not belong into addresses", b.Kind), "").Advise(makeOne)
 	}
 	who, p := admit(b, caller.ReadFeed)
 	if p != nil || key == "" && b.Kind == api.TokenFeed {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/internal/caller"
 )
 
@@ -77,7 +78,8 @@ func (s tokenRoutes) revokeToken(ctx context.Context, in *idIn) (*struct{}, erro
 		return nil, s.control.LogOut(ctx, p.ID, "")
 	}
 	if t, _ := s.cfg.State.View().TokenByID(in.ID); !who.Reaches(t.Project) {
-		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "vcnctl token list shows those there are")
+		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "").
+			Advise(wording.Listed("token list"))
 	}
 	return nil, s.control.RevokeToken(ctx, who, in.ID)
 }

@@ -64,8 +64,8 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 	case ok:
 		return d, nil
 	case !r.HomesApart():
-		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+present.HomesOnFrontend,
-			"copy them with vcnctl cp, or to a data volume")
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+present.HomesOnFrontend, "").
+			Advise(wording.Run("copy them to a data volume, or with a command", "cp SOURCE TARGET"))
 	case !r.Live() || r.State == api.StateEnding:
 		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "").Advise(wording.See("volume list --deleted", "shows those that can be taken back"))
 	}

@@ -109,8 +109,9 @@ func findHostToForget(v *fsm.View, ref string, restore bool) (id string, err err
 		case err != nil || h.ID == f.ID || h.Status == model.HostAlive:
 			return f.ID, nil
 		default:
-			return "", newProblem(http.StatusConflict, api.CodeConflict, "two hosts have had the name "+ref+", and the present one is "+h.Status,
-				fmt.Sprintf("to restore what was lost with the former one: vcnctl host forget %s --restore. To give up the present one: vcnctl host forget %s --restore", f.ID, h.ID))
+			return "", newProblem(http.StatusConflict, api.CodeConflict, "two hosts have had the name "+ref+", and the present one is "+h.Status, "").
+				Advise(wording.Run("to restore what was lost with the former one", "host forget "+f.ID+" --restore"),
+					wording.Run("to give up the present one", "host forget "+h.ID+" --restore"))
 		}
 	}
 	if err != nil && len(forgotten) > 0 {

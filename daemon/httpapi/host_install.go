@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -120,7 +121,8 @@ func (s installRoutes) orderInstall(ctx context.Context, in *orderIn, req api.In
 		return nil, err
 	}
 	if h, ok := v.HostByName(req.Name); ok && h.Status != model.HostForgotten {
-		return nil, newProblem(http.StatusConflict, api.CodeConflict, "there is a host "+req.Name, "give the new one another name, or remove the old one: vcnctl host forget "+req.Name)
+		return nil, newProblem(http.StatusConflict, api.CodeConflict, "there is a host "+req.Name, "").
+			Advise(wording.Run("give the new one another name, or remove the old one", "host forget "+req.Name))
 	}
 	if in.DryRun {
 		_, err := s.askInstaller(ctx, from, installCall{Try: &req})
@@ -163,7 +165,8 @@ func (s installRoutes) installerFor(v *fsm.View, ref string) (model.Host, error)
 		return model.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "no host installs machines",
 			"write install: {interface: CARD} into the vcnd.yaml of a host with a card in the installation network, and restart its vcnd")
 	case ref == "":
-		return model.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "several hosts install machines: "+strings.Join(names, ", "), "say which with --from")
+		return model.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "several hosts install machines: "+strings.Join(names, ", "), "").
+			Advise(wording.Flag("", "say which", "with --from"))
 	}
 	return model.Host{}, api.Invalid("", []api.FieldError{{Field: "from", Value: ref, Want: "a host that installs machines: " + strings.Join(names, ", ")}})
 }
@@ -230,7 +233,8 @@ func (s installRoutes) findInstall(ctx context.Context, ref string) (api.Install
 			return i, h, nil
 		}
 	}
-	return api.Install{}, model.Host{}, newProblem(http.StatusNotFound, api.CodeNotFound, "nobody has ordered the installation of "+mac, "vcnctl host install --list shows those that were")
+	return api.Install{}, model.Host{}, newProblem(http.StatusNotFound, api.CodeNotFound, "nobody has ordered the installation of "+mac, "").
+		Advise(api.Step("check the list of installations%s", api.Hint("vcnctl host install --list")))
 }
 
 // askInstaller asks a host, which may be this one. A call about one machine is answered by its installation.

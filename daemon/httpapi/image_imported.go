@@ -17,6 +17,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"vcn/api"
+	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -167,7 +168,7 @@ func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in *imp
 		return api.Image{}, errors.Join(err, s.cfg.Images.Remove(ctx, im.Digest))
 	}
 	// The only copy of what may be recorded must stay. Hosts remove an image without a name after 30 days.
-	return api.Image{}, outcomeUnknown("the leader was lost before it answered; vcnctl image list shows whether the image is there")
+	return api.Image{}, outcomeUnknown("the leader was lost before it answered").Advise(wording.See("image list", "shows whether the image is there"))
 }
 
 // decideImport is the leader's side.

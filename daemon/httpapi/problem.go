@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // problemType is the media type of every error answer (RFC 9457).
@@ -128,15 +129,21 @@ func want(msg string) string {
 	return msg
 }
 
-// newProblem makes a Problem.
+// newProblem returns a problem with one next step in plain words, or without any if next is empty. Give a step that
+// has a command or a flag to Advise.
 func newProblem(status int, code api.Code, detail, next string) *api.Problem {
-	return &api.Problem{Status: status, Title: http.StatusText(status), Detail: detail, Code: code, Next: next}
+	p := &api.Problem{Status: status, Title: http.StatusText(status), Detail: detail, Code: code}
+	if next != "" {
+		p.Advise(wording.Do(next))
+	}
+	return p
 }
 
 // outcomeUnknown says that a request was passed on and its answer lost. It is 504:
 // on 503 nothing was done, and clients repeat what they sent.
 func outcomeUnknown(detail string) *api.Problem {
-	return newProblem(http.StatusGatewayTimeout, api.CodeNoLeader, detail, "look whether it was done (vcnctl list, vcnctl show), then repeat it if not")
+	return newProblem(http.StatusGatewayTimeout, api.CodeNoLeader, detail, "").
+		Advise(api.Step("look whether it was done%s, then repeat it if not", api.Hint("vcnctl list, vcnctl show")))
 }
 
 // noLeader says that nobody leads now.

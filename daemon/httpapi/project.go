@@ -162,8 +162,7 @@ func checkProjectExists(v *fsm.View, project string) error {
 		want += fmt.Sprintf("; did you mean %q?", near)
 	}
 	p := api.Invalid("there is no project "+project, []api.FieldError{{Field: "project", Value: project, Want: want}})
-	p.Next = "correct the name, or create the project first: vcnctl project create " + project
-	return p
+	return p.Advise(wording.Run("correct the name, or create the project first", "project create "+project))
 }
 
 // checkListedProject is checkListed that also refuses an unknown project, whose empty list would look like a true answer.

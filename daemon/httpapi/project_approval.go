@@ -30,7 +30,7 @@ var ownedApprovals = owned[model.Approval]{
 	live:    func(_ *fsm.View, a *model.Approval) bool { return a.State == api.ApprovalPending },
 	created: func(a *model.Approval) time.Time { return a.Created },
 	missing: "there is no request for approval %.100s", whereListed: wording.Listed("approval list"),
-	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: "give the request's id, or ?project=",
+	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: api.Step("give the request's id, or name its project%s", api.Hint("?project=")),
 }
 
 func (s approvalRoutes) registerApprovals() {

@@ -121,7 +121,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 		return s.reserveSeries(ctx, in, spec)
 	}
 	if in.Partial {
-		return nil, oneWrong("partial", "true", "nothing without slot.repeat or each: it is for several reservations")
+		return nil, oneUnusable("partial", "true", "it is for a series, or for a cluster for each person")
 	}
 	if in.DryRun {
 		plan, err := s.control.DryRun(ctx, who, spec)
@@ -144,7 +144,7 @@ func (in *reserveIn) check() error {
 	case in.Name != "":
 		return oneWrong("name", in.Name, "nothing without offer: the name is in the specification")
 	case in.WaitFor != "" && in.DryRun:
-		return oneWrong("waitFor", in.WaitFor, "nothing with dryRun: whether and when something comes free is not known")
+		return oneUnusable("waitFor", in.WaitFor, "a dry run cannot tell whether and when something comes free")
 	}
 	return nil
 }
@@ -152,6 +152,11 @@ func (in *reserveIn) check() error {
 // oneWrong says that one field is wrong.
 func oneWrong(field, value, want string) error {
 	return api.Invalid("one field is wrong", []api.FieldError{{Field: field, Value: value, Want: want}})
+}
+
+// oneUnusable refuses a request because of a field that has to be left out.
+func oneUnusable(field, value, because string) error {
+	return api.Invalid("one field is wrong", []api.FieldError{api.UnusableField(field, value, api.Words(because))})
 }
 
 func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error) (*reserveOut, error) {
@@ -211,7 +216,7 @@ func (s bookingRoutes) projectOfKey(who caller.Caller, key string) string {
 
 func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec) (*reserveOut, error) {
 	if in.WaitFor != "" {
-		return nil, oneWrong("waitFor", in.WaitFor, "nothing with slot.repeat or each: several reservations do not wait")
+		return nil, oneUnusable("waitFor", in.WaitFor, "a series, or a cluster for each person, cannot join the waitlist")
 	}
 	who := callerOf(ctx)
 	res, series, err := s.control.ReserveSeries(ctx, who.WithKey(in.Key), spec, in.Partial, in.DryRun)

@@ -101,7 +101,7 @@ func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[
 	case member || p.Status >= http.StatusInternalServerError:
 		return nil, err
 	case p.Kind == api.CauseClosed:
-		return nil, newProblem(p.Status, p.Code, p.Detail, p.Next)
+		return nil, newProblem(p.Status, p.Code, "", "").Describe(p.Description()).Advise(p.Steps()...)
 	}
 	return nil, newProblem(http.StatusConflict, api.CodeConflict, "the course cannot be opened now", "ask your teacher")
 }

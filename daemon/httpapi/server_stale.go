@@ -151,9 +151,9 @@ func (s *Server) outOfDate() *api.Problem {
 		cause = "has not been in step with a leader for " + api.FormatDuration(age.Truncate(time.Second))
 	}
 	return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader,
-		fmt.Sprintf("host %s %s, so it does not know which tokens were revoked", s.cfg.HostName, cause),
-		"ask another host, and check the network of "+s.cfg.HostName+". If no host leads, an operator has to start vcnd on a majority of the voters, or run vcnd recover if they are lost for good. "+
-			"On "+s.cfg.HostName+" itself, vcnctl status and vcnctl doctor still work with an operator's token")
+		fmt.Sprintf("host %s %s, so it does not know which tokens were revoked", s.cfg.HostName, cause), "").Advise(
+		api.Step("ask another host, and check the network of %s. If no host leads, an operator has to start vcnd on a majority of the voters, or run vcnd recover if they are lost for good%s",
+			s.cfg.HostName, api.Hint("on %s itself, vcnctl status and vcnctl doctor still work with an operator's token", s.cfg.HostName)))
 }
 
 // behindWithoutLeader reports whether this peer is behind its log and finds no leader in time. It waits only

@@ -66,8 +66,9 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 		}
 		switch p, ok := v.AccountHolder(project, u.Member); {
 		case !ok && byName:
-			errs = append(errs, api.FieldError{Field: at + ".keys",
-				Want: fmt.Sprintf("at least one ssh public key, or link: true, because no member of project %s has the account name %s (vcnctl member list)", project, u.Name)})
+			errs = append(errs, api.WrongField(at+".keys", "",
+				api.Textf("at least one ssh public key, or a personal link%s, because no member of project %s has the account name %s%s",
+					api.Hint("link: true"), project, u.Name, api.Hint("vcnctl member list"))))
 		case !ok:
 			errs = append(errs, api.FieldError{Field: at + ".member", Value: u.Member, Want: "the id of a member or a manager of project " + project})
 		case !u.OwnKeys:

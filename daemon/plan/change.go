@@ -195,11 +195,11 @@ func (w *changePlan) clock(t time.Time) string {
 // slot works out the new start and end.
 func (w *changePlan) slot() error {
 	if w.ch.Start != nil && w.r.State != api.StateBooked && w.r.State != api.StateWaitlisted {
-		return w.conflict("it is "+string(w.r.State)+", its start is over", wording.Do("extend or shorten it instead (--extend, --shorten, --end)"))
+		return w.conflict("it is "+string(w.r.State)+", its start is over", api.Step("extend or shorten it instead%s", api.Hint("--extend, --shorten, --end")))
 	}
 	if w.r.State == api.StateParked && w.ch.MovesSlot() {
 		return w.conflict("it is parked and has no slot",
-			api.Remedy{Text: "give it one with vcnctl resume", Action: "give it one", Command: "resume"}, wording.Do("how long its disks are kept is --park-for"))
+			api.Remedy{Text: "give it one with vcnctl resume", Action: "give it one", Command: "resume"}, wording.Flag("", "or change how long its disks are kept", "with --park-for"))
 	}
 	start, end := w.r.Start, w.r.End
 	if w.ch.MovesSlot() {

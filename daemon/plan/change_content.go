@@ -120,7 +120,7 @@ func (w *changePlan) noteSoftware(d *draft) error {
 	case w.r.Running() && !made:
 		how, note = api.HowReplace, api.Words("no node has a disk yet: provisioning begins anew")
 	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
-		return w.conflict(d.unchecked, wording.Do("build the images first, then it can be changed: "+buildCommand(d.spec, d.recipes)))
+		return w.conflict(d.unchecked, wording.Run("build the images first, then it can be changed", buildCommand(d.spec, d.recipes)))
 	case w.r.Running():
 		how, note = api.HowLosesData, api.JoinTexts("; so ", said, api.Words("every node gets a new disk of the new image: "+w.lostWithDisks()))
 	case w.r.Kept:

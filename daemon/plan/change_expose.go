@@ -18,11 +18,11 @@ func (w *changePlan) expose() error {
 	}
 	from, to := strings.Join(w.r.Spec.Expose, " "), strings.Join(w.cmd.Spec.Expose, " ")
 	if to != "" && w.ch.Rolls == nil && slices.Contains(w.r.Rolls, closedBase) {
-		why, next := "it was booked with "+closedBase+", which opens no ports to the public", "change its rolls as well (--rolls)"
+		why, next := "it was booked with "+closedBase+", which opens no ports to the public", api.Step("change its rolls as well%s", api.Hint("--rolls"))
 		if w.r.Placed() {
-			next = "open the port on the frontend by hand: its /etc/nftables.d/README says how"
+			next = wording.Do("open the port on the frontend by hand: its /etc/nftables.d/README says how")
 		}
-		return w.conflict(why, wording.Do(next))
+		return w.conflict(why, next)
 	}
 	w.note("expose", from, to, api.HowInPlace, "the frontend's firewall follows within seconds, if it runs; connections that are open stay")
 	return nil

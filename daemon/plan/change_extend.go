@@ -1,10 +1,8 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -218,17 +216,22 @@ func (w *changePlan) blockers(x reach) (out []api.Cause) {
 			out = append(out, api.Cause{Text: name + " cannot be used now"})
 			continue
 		}
-		short := &api.Shortage{Resource: b.Resource.Name, Amount: b.Short, At: b.At.UTC(), Holders: w.holders(b, x.moving)}
-		out = append(out, api.Cause{Kind: api.CauseHeld, Shortage: short,
-			Text: fmt.Sprintf("%s: short of %s from %s: %s", name, amountText(b.Resource, b.Short), w.clock(b.At), cmp.Or(short.Holders, "it has no more"))})
+		holders := w.holders(b, x.moving)
+		short := &api.Shortage{Resource: b.Resource.Name, Amount: b.Short, At: b.At.UTC(), Holders: holders.WithoutHints().String()}
+		if len(holders) == 0 {
+			holders = api.Words("it has no more")
+		}
+		cause := api.NewCause(api.CauseHeld, api.Textf("%s: short of %s from %s: %s", name, amountText(b.Resource, b.Short), api.Stored(w.clock(b.At)), holders))
+		cause.Shortage = short
+		out = append(out, cause)
 	}
 	return out
 }
 
 // holders names the reservations and offers that hold the host of a block at its time. It leaves out
 // promises that could move away.
-func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
-	var out []string
+func (w *changePlan) holders(b placement.Block, moving map[string]bool) api.Text {
+	var out []api.Text
 	others := 0
 	var last time.Time
 	for _, id := range w.v.OwnersOn(b.Host) {
@@ -240,14 +243,14 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 				continue
 			}
 			if r, ok := w.v.Reservation(id); ok && w.sees(r.Project) {
-				out = append(out, fmt.Sprintf("%s of project %s holds it %s, shorten or move that", r.Name, r.Project, w.until(k.Until)))
+				out = append(out, api.Textf("%s of project %s holds it %s, shorten or move that", r.Name, r.Project, api.Stored(w.until(k.Until))))
 			} else if h, ok := w.holdSeen(id); ok {
-				out = append(out, fmt.Sprintf("the offer %s of project %s holds it until %s, give it up: vcnctl offer release %s",
-					h.Offers[0].Spec.Name, h.Project, w.clock(h.Expires), h.Offers[0].ID))
+				out = append(out, api.Textf("the offer %s of project %s holds it until %s, give it up%s",
+					h.Offers[0].Spec.Name, h.Project, api.Stored(w.clock(h.Expires)), api.Hint("vcnctl offer release %s", h.Offers[0].ID)))
 			} else if d, ok := w.v.DataVolume(id); ok && w.sees(d.Project) && d.Deleted != nil {
-				out = append(out, fmt.Sprintf("the deleted volume %s of project %s holds it %s, unless it is purged", d.Name, d.Project, w.until(k.Until)))
+				out = append(out, api.Textf("the deleted volume %s of project %s holds it %s, unless it is purged", d.Name, d.Project, api.Stored(w.until(k.Until))))
 			} else if ok && w.sees(d.Project) {
-				out = append(out, fmt.Sprintf("the data volume %s of project %s is kept there %s", d.Name, d.Project, w.until(k.Until)))
+				out = append(out, api.Textf("the data volume %s of project %s is kept there %s", d.Name, d.Project, api.Stored(w.until(k.Until))))
 			} else {
 				others++
 				last = latest(last, k.Until)
@@ -256,17 +259,17 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 		}
 	}
 	if others == 1 {
-		out = append(out, "a reservation or offer of another project holds it "+w.until(last))
+		out = append(out, api.Textf("a reservation or offer of another project holds it %s", api.Stored(w.until(last))))
 	} else if others > 1 {
-		out = append(out, fmt.Sprintf("%d reservations or offers of other projects hold it, the last %s", others, w.until(last)))
+		out = append(out, api.Textf("%d reservations or offers of other projects hold it, the last %s", others, api.Stored(w.until(last))))
 	}
 	switch {
 	case len(out) > 0:
-		return strings.Join(out[:min(len(out), blockersMax)], "; ")
+		return api.JoinTexts("; ", out[:min(len(out), blockersMax)]...)
 	case len(moving) > 0: // each of them could move, but not all together
 		return w.holders(b, nil)
 	}
-	return ""
+	return nil
 }
 
 // holdsNone reports whether amounts have none of a resource. It is false for a kind that the site names, because

@@ -45,7 +45,7 @@ func (w *changePlan) checkNewGroup(g api.WorkerGroup, rolls []string) error {
 		return w.conflict("workers of an earlier group "+g.Name+" are still leaving", wording.Do("add the group when they are gone, or choose another name"))
 	case !g.Netboot():
 	case !hasRoll(rolls, api.NetbootRoll):
-		return w.conflict("it lacks the roll "+api.NetbootRoll+", which workers need to install themselves", wording.Do("leave boot out, or give it that roll first (--rolls)"))
+		return w.conflict("it lacks the roll "+api.NetbootRoll+", which workers need to install themselves", api.Step("leave boot out, or give it that roll first%s", api.Hint("--rolls")))
 	case w.r.Running() && !slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot && n.Appliance == g.Appliance && n.LeftIndex == 0 }):
 		return w.conflict("its frontend gets the images that workers install when it starts, and has none of "+g.Appliance,
 			wording.Do("leave boot out"), wording.Do("or park it, make this change, and resume it"))

@@ -42,7 +42,7 @@ func (w *changePlan) runningNodes() error {
 	case w.cmd.Reinstall && w.r.HasExtras():
 		return w.conflict("it has extra workers for its queue", wording.Do("change its rolls when they are gone"), api.Remedy{Text: "--up-to keeps others from coming"})
 	case w.cmd.Reinstall && len(w.cmd.Leave) > 0:
-		return w.conflict("workers are leaving it", wording.Do("change its rolls when they are gone, or let them stay (--workers)"))
+		return w.conflict("workers are leaving it", api.Step("change its rolls when they are gone, or let them stay%s", api.Hint("--workers")))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // promisedNodes changes the nodes of a cluster that does not exist yet. So everything changes in place.
 func (w *changePlan) promisedNodes() error {
 	if len(w.ch.Remove) > 0 {
-		return w.conflict("its workers do not exist yet", wording.Do("give a new count instead (--workers)"))
+		return w.conflict("its workers do not exist yet", api.Step("give a new count instead%s", api.Hint("--workers")))
 	}
 	seats := map[string]model.Node{}
 	for _, n := range w.r.Nodes {

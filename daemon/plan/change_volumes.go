@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -70,7 +69,7 @@ func (w *changePlan) checkPlugging(come []api.VolumeMount) error {
 	for i := range w.r.Nodes {
 		if n := &w.r.Nodes[i]; !w.v.CanHotplug(n) {
 			return w.conflict(n.Name+" has no version of the roll home that mounts data volumes while it runs",
-				wording.Do(fmt.Sprintf("park it (vcnctl park %[1]s), make this change, and resume it (vcnctl resume %[1]s)", w.r.Name)))
+				api.Step("park it%s, make this change, and resume it%s", api.Hint("vcnctl park %s", w.r.Name), api.Hint("vcnctl resume %s", w.r.Name)))
 		}
 	}
 	for _, m := range come {

@@ -49,7 +49,7 @@ func needsHomeDisk(spec api.Spec) bool {
 // admitHomeBackups refuses a schedule that no store could keep.
 func admitHomeBackups(v *fsm.View, spec api.Spec) error {
 	if s := spec.HomeBackups.Over(nil); s != nil && !MakesBackups(v) {
-		return invalid("", []api.FieldError{{Field: "homeBackups", Value: s.Every, Want: "nothing: this site has no repository of backups"}})
+		return invalid("", []api.FieldError{api.UnusableField("homeBackups", s.Every, api.Words("this site has no repository of backups"))})
 	}
 	return nil
 }
@@ -57,8 +57,8 @@ func admitHomeBackups(v *fsm.View, spec api.Spec) error {
 // checkHomeRolls refuses what these rolls cannot do with homes and data volumes.
 func checkHomeRolls(spec api.Spec, rolls []string) error {
 	if slices.ContainsFunc(spec.Volumes, readOnly) && !fsm.MountReadOnly(rolls) {
-		return invalid("its rolls cannot mount a data volume read-only", []api.FieldError{{
-			Field: "rolls", Value: strings.Join(rolls, " "), Want: "the roll home in version 1.3 or later; or mount a copy of the volume (vcnctl volume clone)"}})
+		return invalid("its rolls cannot mount a data volume read-only", []api.FieldError{api.WrongField("rolls", strings.Join(rolls, " "),
+			api.Textf("the roll home in version 1.3 or later; or mount a copy of the volume%s", api.Hint("vcnctl volume clone")))})
 	}
 	if !needsHomeDisk(spec) || servesHomeDisk(rolls) {
 		return nil
@@ -97,11 +97,11 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	inv.Add(beside...)
 	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: model.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
 	if no, ok := err.(*Refusal); ok {
-		const less = "ask for smaller homes (--home)"
-		no.Detail, no.Remedies = "there is no room for "+api.Quantity(size).Short()+" of homes", advice{wording.Do(less)}
+		less := api.Textf("ask for smaller homes%s", api.Hint("--home"))
+		no.Describe(api.Textf("there is no room for %s of homes", api.Quantity(size))).Advise(api.Step("%s", less))
 		if until.Equal(fsm.Forever) {
-			no.Detail += " that are kept without an end"
-			no.Remedies = advice{wording.Do(less + ", or copy them to a data volume that expires (vcnctl volume create --for)")}
+			no.Describe(api.Textf("%s that are kept without an end", no.Description()))
+			no.Advise(api.Step("%s, or copy them to a data volume that expires%s", less, api.Hint("vcnctl volume create --for")))
 		}
 	}
 	return err

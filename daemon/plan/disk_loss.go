@@ -146,7 +146,7 @@ func checkOwnStore(h model.Host, q api.VolumeRequest) error {
 	case h.Status != model.HostAlive:
 		return &Refusal{Code: api.CodeConflict, Detail: "its new store " + h.Name + " is " + h.Status, Remedies: advice{wording.Do("try again when that host is back")}}
 	case q.Storage != "" && q.Storage != h.Class():
-		return invalid("", []api.FieldError{{Field: "storage", Value: q.Storage, Want: "nothing: the homes of a cluster lie beside the disk of its frontend"}})
+		return invalid("", []api.FieldError{api.UnusableField("storage", q.Storage, api.Words("the homes of a cluster are on the same store as the disk of its frontend"))})
 	case q.Backup != "" && h.NoBackups:
 		return &Refusal{Code: api.CodeConflict, Detail: "the vcnd.yaml of its new store " + h.Name + " has no section backup", Remedies: advice{wording.Do("ask an operator to add it")}}
 	}

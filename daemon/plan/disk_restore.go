@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"vcn/api"
-	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -32,7 +31,8 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	} else if from.ID == d.ID {
-		return nil, invalid("", []api.FieldError{{Field: "from", Value: q.From, Want: "a snapshot of it: vcnctl volume list shows them"}})
+		return nil, invalid("", []api.FieldError{api.WrongField("from", q.From,
+			api.Textf("a snapshot of it%s", api.Hint("vcnctl volume list shows them")))})
 	}
 	if own, _ := v.Host(d.Location().Server()); q.Storage == "" && checkClass(v, "storage", own.Class()) == nil {
 		q.Storage = own.Class()
@@ -68,15 +68,15 @@ func volumeAndSource(v *fsm.View, id string, q *api.VolumeRequest, check volumeC
 func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	if r, own := v.Reservation(d.Of); own {
 		return &Refusal{Code: api.CodeConflict, Detail: "the homes of " + r.Name + " are no data volume",
-			Remedies: advice{wording.Do("make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that")}}
+			Remedies: advice{api.Step("make them one%s, park the cluster, and restore that", api.Hint("vcnctl change %s --keep-homes-as NAME", r.Name))}}
 	}
 	if r, used := v.Reservation(d.Reservation); used && v.DataLost(*d) == "" && !d.Filling {
-		free := "park it (vcnctl park " + r.Name + ")"
+		free := api.Textf("park it%s", api.Hint("vcnctl park %s", r.Name))
 		if r.OnDemand() {
-			free = "end it (vcnctl release " + r.Name + ")"
+			free = api.Textf("end it%s", api.Hint("vcnctl release %s", r.Name))
 		}
 		return &Refusal{Code: api.CodeConflict, Detail: "cluster " + r.Name + " uses the data volume " + d.Name,
-			Remedies: advice{wording.Do(free + ", or restore under a new name")}}
+			Remedies: advice{api.Step("%s, or restore under a new name", free)}}
 	}
 	if int64(size) > d.SizeBytes {
 		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is smaller than the " + size.Short() + " that are to be restored",

@@ -165,7 +165,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 	}
 	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
 		Causes:   append(wording.Plain(reasons...), deletedCauses(v, b.From, tried)...),
-		Remedies: advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
+		Remedies: advice{api.Step("ask for a smaller one, or for one that expires sooner%s: storage may be promised to others later", api.Hint("--for"))}}
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
@@ -199,9 +199,10 @@ func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q ap
 			h, _ := v.Host(other)
 			no.Remedies = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}
 		} else if restores || from.ID != "" { // it cannot be smaller
-			no.Remedies = advice{wording.See("storage list", "shows what is free"), wording.Do("one that expires sooner (--for) may fit")}
+			no.Remedies = advice{wording.See("storage list", "shows what is free"), api.Step("one that expires sooner%s may fit", api.Hint("--for"))}
 		} else if where.copiedBytes = 0; fitsSomeStore(v, inv, b, where) {
-			no.Remedies = advice{wording.Do("ask for a smaller one"), wording.Do("or do without backups: create it small, run vcnctl volume backup " + q.Name + " --every never, and resize it")}
+			no.Remedies = advice{wording.Do("ask for a smaller one"),
+				api.Step("or do without backups: create it small, turn its backups off%s, and resize it", api.Hint("vcnctl volume backup %s --every never", q.Name))}
 		}
 	}
 	return host, err

@@ -157,7 +157,7 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 			hasIt := slices.ContainsFunc(v.DataUsers(d), func(r model.Reservation) bool { return r.Name == spec.Name })
 			if h, lost := v.ForgottenHost(LossOfVolume(v, &d).Host); lost && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
-					Remedies: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
+					Remedies: advice{api.Step("restore it from a backup%s, or name another data volume", api.Hint("vcnctl volume restore"))}}
 			}
 			if x, _ := v.TransferOf(&d); d.Filling && x.Failed != "" && !hasIt {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s has no content, because its %s has failed: %s", d.Name, x.Purpose(), x.Failed),
@@ -197,11 +197,11 @@ func isReadOnly(d *model.DataVolume) bool {
 
 // snapshotIsReadOnly refuses the mount m of a snapshot for writing. i is its index in the specification.
 func snapshotIsReadOnly(i int, m api.VolumeMount) *Refusal {
-	want := m.Text() + ":ro (readOnly: true)"
+	want := api.Textf("a read-only mount, %s:ro%s", m.Text(), api.Hint("readOnly: true"))
 	if m.Mount == api.HomeMount {
-		want = "a clone of it, because homes are written to"
+		want = api.Words("a clone of it, because homes are written to")
 	}
-	p := invalid(m.Name+" is a snapshot, and snapshots are read-only", []api.FieldError{{Field: fmt.Sprintf("volumes[%d]", i), Value: m.Text(), Want: want}})
+	p := invalid(m.Name+" is a snapshot, and snapshots are read-only", []api.FieldError{api.WrongField(fmt.Sprintf("volumes[%d]", i), m.Text(), want)})
 	p.Remedies = advice{wording.Run("to write to its files, mount a clone", "volume clone "+m.Name+" NEW")}
 	return p
 }
@@ -247,7 +247,8 @@ func (e *volumeError) Unwrap() error { return &placement.NoFit{Reasons: []string
 
 func (e *volumeError) refusal() *Refusal {
 	return &Refusal{Code: api.CodeNoFit, Detail: "a data volume is in use at that time", Causes: wording.Plain(e.why),
-		short: &placement.NoFit{Reasons: []string{e.why}}, Remedies: advice{wording.Do("ask for a slot before or after it (vcnctl when shows the next one), or wait for it (reserve --wait-for)")}}
+		short: &placement.NoFit{Reasons: []string{e.why}}, Remedies: advice{
+			api.Step("ask for a slot before or after it%s, or wait for it%s", api.Hint("vcnctl when shows the next one"), api.Hint("reserve --wait-for"))}}
 }
 
 // untilVolumesTaken returns the latest end, at most to, that leaves the data volumes to the next

@@ -37,7 +37,7 @@ func checkImageLives(v *fsm.View, img model.Image, now time.Time) error {
 	if v.ImageLives(img, now) {
 		return nil
 	}
-	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Remedies: advice{wording.Do("import it again, under another name or after vcnctl image remove")}}
+	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Remedies: advice{api.Step("import it again, under another name or after you have removed it%s", api.Hint("vcnctl image remove"))}}
 	if len(v.ImageHosts(img.Recipe)) > 0 {
 		p.Remedies = advice{wording.Do("wait until a host that has it is back, or " + p.Remedies[0].Text)}
 	}

@@ -39,7 +39,7 @@ type Packages interface {
 func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	if i := slices.Index(d.spec.Packages, slurmRoll); i >= 0 && !slices.ContainsFunc(d.rolls, func(id string) bool { return strings.HasPrefix(id, slurmRoll+"@") }) {
 		return "", invalid("Debian's package slurm is a network monitor, and not the scheduler",
-			[]api.FieldError{{Field: fmt.Sprintf("packages[%d]", i), Value: slurmRoll, Want: wantRoll(slurmRoll)}})
+			[]api.FieldError{api.WrongField(fmt.Sprintf("packages[%d]", i), slurmRoll, wantRoll(slurmRoll))})
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, packagesCheckMax)
 	defer cancel()
@@ -49,7 +49,7 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	for _, a := range d.appliances() {
 		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
-				Remedies: advice{wording.Do("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes))}}
+				Remedies: advice{wording.Run("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew", buildCommand(d.spec, d.recipes))}}
 		}
 	}
 	return unchecked, cmp.Or(r.checkDisks(ctx, d), ended(r.ctx))
@@ -58,8 +58,8 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 // slurmRoll is also the name of a package that has nothing to do with it.
 const slurmRoll = "slurm"
 
-func wantRoll(name string) string {
-	return "the roll " + name + " instead: name it under rolls (--rolls " + name + ")"
+func wantRoll(name string) api.Text {
+	return api.Textf("the roll %s instead: name it under rolls%s", name, api.Hint("--rolls %s", name))
 }
 
 // added reports whether a roll does not come with vcn.
@@ -118,9 +118,9 @@ func uncheckedText(why string) string {
 	return "whether the packages can be installed is known once their image is built; the host that leads cannot tell: " + why
 }
 
-// buildCommand is the command that builds the images of recipes.
+// buildCommand returns the arguments with which vcnctl builds the images of recipes.
 func buildCommand(s api.Spec, recipes map[string]resolved) string {
-	out := "vcnctl image build --os " + s.System()
+	out := "image build --os " + s.System()
 	if all := s.AllRolls(); len(all) > 0 {
 		out += " --rolls " + strings.Join(all, ",")
 	}
@@ -141,7 +141,7 @@ func (p *Planner) packageRefusal(asked []string, problems []rolls.PackageProblem
 		if i := slices.Index(asked, q.Name); i >= 0 {
 			e.Field, e.Value = fmt.Sprintf("packages[%d]", i), q.Name
 			if _, err := p.recipes.builtin.Get(q.Name); err == nil {
-				e.Want += ", or " + wantRoll(q.Name)
+				e = api.WrongField(e.Field, e.Value, api.Textf("%s, or %s", e.Want, wantRoll(q.Name)))
 			}
 		} else if q.Roll != nil {
 			e = api.FieldError{Field: "rolls", Value: q.Roll.ID(), Want: "a corrected version; in place of its package " + q.Name + ", " + q.Want}

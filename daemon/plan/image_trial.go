@@ -67,7 +67,8 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 			f.Want = fmt.Sprintf("a package that %s has, which gets no source of the roll. If the roll is only for %s, add \"systems: [%[2]s]\"",
 				strings.Join(rolls.SystemNames(f.on), " and "), strings.Join(rolls.SystemNames(sourced), ", "))
 		} else if len(f.on) < len(systems) {
-			f.Want += " (on " + strings.Join(rolls.SystemNames(f.on), " and ") + "; packagesOn names packages by system)"
+			f.FieldError = api.WrongField(f.Field, f.Value,
+				api.Textf("%s (on %s)%s", f.Want, strings.Join(rolls.SystemNames(f.on), " and "), api.Hint("packagesOn names packages by system")))
 		}
 		if !r.NamesSystems() && !slices.Contains(f.on, rolls.Debian12) { // earlier releases took this roll
 			notes = append(notes, fmt.Sprintf("Only clusters of %s can have it, and it lacks \"systems: [%[1]s]\". %s: %q: want %s.", rolls.Debian12, f.Field, f.Value, f.Want))

@@ -61,5 +61,5 @@ func oldNodeMayWrite(v *fsm.View, d *model.DataVolume) error {
 // UUID or label, and so could boot from that disk. The images that vcn builds always boot from their first disk.
 func couldBootFrom(d *model.DataVolume) error {
 	return &Refusal{Code: api.CodeConflict, Detail: d.Name + " was the disk of a node, and a frontend with an imported image could boot from it",
-		Remedies: advice{wording.Do("mount it in a cluster without --image")}}
+		Remedies: advice{api.Step("mount it in a cluster without an imported image%s", api.Hint("--image"))}}
 }

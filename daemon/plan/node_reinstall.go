@@ -57,7 +57,7 @@ func refuseLosses(r *model.Reservation, scratch, unkept []NodeLoss, turnsHelp bo
 	}
 	var next advice
 	if turnsHelp {
-		next = append(next, wording.Do("let them take turns (--at-once 1)"))
+		next = append(next, api.Step("let them take turns%s", api.Hint("--at-once 1")))
 	}
 	if len(unkept) > 0 {
 		next = append(next, freeCapacity)

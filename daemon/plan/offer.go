@@ -156,13 +156,13 @@ func (a *offerSearch) answer(r *round) (api.OfferList, error) {
 func (a *offerSearch) help(r *round, list *api.OfferList) {
 	if !slices.ContainsFunc(a.out, func(f candidate) bool { return f.offer.Kind != api.OfferShape }) { // else it is not too large
 		if why := tooLarge(a.v, nodeRequests(a.d.nodes, false)); why != nil {
-			list.Causes, list.Next = why.causes, why.next
+			list.Causes, list.Next, list.Remedies = why.causes, why.next, advice{wording.Do(why.next)}
 			return
 		}
 	}
 	why, next := a.ownOffers()
 	if why != "" {
-		list.Causes, list.Next = append(list.Causes, api.Cause{Text: why}), next.Text
+		list.Causes, list.Next, list.Remedies = append(list.Causes, api.Cause{Text: why}), next.Text, advice{next}
 	}
 	if len(a.out) == 0 {
 		list.Nearest = a.beyond(r)

@@ -49,6 +49,12 @@ type Refusal struct {
 
 type advice = []api.Remedy
 
+// Remedies that package control gives too, when the state refuses a command.
+var (
+	EnlargePool = api.Step("an operator can enlarge the pool%s", api.Hint("vcnctl pool add"))
+	GiveBack    = api.Step("give back what is not needed, or ask the operator%s", api.Hint("vcnctl policy show"))
+)
+
 func (r *Refusal) Error() string { return r.Detail }
 
 // Why returns the causes of a refusal, or else what it says.
@@ -59,7 +65,7 @@ func (r *Refusal) Why() []api.Cause {
 	case len(r.Errors) > 0:
 		return []api.Cause{{Kind: api.CauseField, Text: r.Errors[0].Error(), Field: &api.Short(r.Errors)[0]}}
 	}
-	return []api.Cause{{Kind: r.Kind, Text: r.Detail, Name: r.Name}}
+	return []api.Cause{{Kind: r.Kind, Text: r.Detail, Parts: r.Parts, Name: r.Name}}
 }
 
 // causesOf returns the causes of a refusal of placement.
@@ -127,7 +133,7 @@ func noFit(err error) error {
 	next := advice{wording.Flag(api.RemedyAskOther, "ask for less, for smaller nodes, or for another time", when), wait}
 	pools := slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() })
 	if pools {
-		next = advice{wording.Flag(api.RemedyAskOther, "ask for another time", when), wait, wording.Do("an operator can enlarge the pool (vcnctl pool add)")}
+		next = advice{wording.Flag(api.RemedyAskOther, "ask for another time", when), wait, EnlargePool}
 	}
 	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseShortage, Detail: "the hosts cannot carry this in that slot",
 		Causes: causesOf(short), Pools: pools, short: short, Remedies: next}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -23,8 +22,8 @@ func deletedCauses(v *fsm.View, at time.Time, hosts []string) []api.Cause {
 	if booked == 0 {
 		return nil
 	}
-	return []api.Cause{{Text: fmt.Sprintf("%s are booked for deleted volumes, until these expire or their owners delete them for good",
-		api.Quantity(booked).Short())}}
+	return []api.Cause{api.NewCause("", api.Textf("%s are booked for deleted volumes, until these expire or their owners delete them for good",
+		api.Quantity(booked)))}
 }
 
 // deletedCausesOf is deletedCauses for a cluster that finds too little storage.

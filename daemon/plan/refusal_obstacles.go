@@ -27,8 +27,10 @@ type misfit struct {
 // tooLarge names a node that is larger than any host of its class, and the largest such host. It
 // is nil if each node fits into an empty host. A request that is too large would wait in vain.
 func tooLarge(v *fsm.View, nodes []placement.NodeRequest) *misfit {
-	cause := func(class api.Class, text string) *misfit {
-		return &misfit{[]api.Cause{{Kind: api.CauseTooLarge, Class: string(class), Text: text}}, "no host is that large", smaller}
+	cause := func(class api.Class, text api.Text) *misfit {
+		c := api.NewCause(api.CauseTooLarge, text)
+		c.Class = string(class)
+		return &misfit{[]api.Cause{c}, "no host is that large", smaller}
 	}
 	hosts := v.Hosts()
 	type shape struct {
@@ -52,7 +54,7 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) *misfit {
 		if len(n.Kinds) > 0 {
 			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h model.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
 			if len(able) == 0 {
-				why := cause(class, fmt.Sprintf("%s wants %s, and no host has that in service", n.Name, s.kinds))
+				why := cause(class, api.Textf("%s wants %s, and no host has that in service", n.Name, s.kinds))
 				if !anyOffersSome(hosts, n.Kinds) {
 					why.detail, why.next = "no host offers that now", "ask the operator when a host will offer it, and try again then"
 				}
@@ -65,17 +67,17 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) *misfit {
 			if largestOf(able, class, guest) != "" { // it is too large without its overhead, too
 				overhead = calendar.Amounts{}
 			}
-			return cause(class, fmt.Sprintf("%s wants %s, and no host%s is that large; %s", n.Name, sizeText(guest, overhead, n.Needs), with, why))
+			return cause(class, api.Textf("%s wants %s, and no host%s is that large; %s", n.Name, sizeText(guest, overhead, n.Needs), with, why))
 		}
 		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
-			size := sizeText(n.Disk, calendar.Amounts{}, n.Disk)
+			size := api.Words(sizeText(n.Disk, calendar.Amounts{}, n.Disk))
 			if n.Frontend {
-				size += " with the homes (--home)"
+				size = api.Textf("%s with the homes%s", size, api.Hint("--home"))
 			}
-			return cause(api.ClassStorage, fmt.Sprintf("%s wants a disk of %s, and no host is that large; %s", n.Name, size, why))
+			return cause(api.ClassStorage, api.Textf("%s wants a disk of %s, and no host is that large; %s", n.Name, size, why))
 		}
 		if why := whyNoStoreHolds(v, n.VolumeBytes); why != "" && !n.Local {
-			return cause(api.ClassStorage, fmt.Sprintf("%s wants a volume of %s, and no store can make one; %s", n.Name, api.Quantity(n.VolumeBytes).Short(), why))
+			return cause(api.ClassStorage, api.Textf("%s wants a volume of %s, and no store can make one; %s", n.Name, api.Quantity(n.VolumeBytes).Short(), why))
 		}
 	}
 	return nil

@@ -44,8 +44,8 @@ func pastRunCauses(left []fsm.RunVolume) (causes []api.Cause) {
 			x.Volume.Name, api.Quantity(x.Volume.SizeBytes).Short(), life, x.Run.Spec.Run.User, x.Run.Name, x.Run.Run.Status.State, x.Run.ID)})
 	}
 	if more := len(left) - pastRunsMax; more > 0 {
-		causes = append(causes, api.Cause{Text: fmt.Sprintf("and %s of past runs (%s); vcnctl volume list has them all",
-			wording.Count(more, "more volume"), api.Quantity(unnamedBytes).Short())})
+		causes = append(causes, api.NewCause("", api.Textf("and %s of past runs (%s)%s",
+			wording.Count(more, "more volume"), api.Quantity(unnamedBytes), api.Hint("vcnctl volume list has them all"))))
 	}
 	return causes
 }
@@ -64,5 +64,5 @@ func pastRunRemedies(left []fsm.RunVolume) (next advice) {
 // DataQuotaRefusal says to a person that the site allows a project no more data volumes.
 func DataQuotaRefusal(e *fsm.DataQuotaError) *Refusal {
 	return &Refusal{Code: api.CodeConflict, Detail: e.Error(), storage: &fsm.StorageShortage{Project: e.Project},
-		Remedies: advice{wording.Do("give back what is not needed, or ask the operator (vcnctl policy show)")}}
+		Remedies: advice{GiveBack}}
 }

@@ -44,8 +44,8 @@ func parkFits(v *fsm.View, keep time.Duration) error {
 	if keep <= most {
 		return nil
 	}
-	return invalid("", []api.FieldError{{Field: "atEnd.parkFor", Value: api.FormatDuration(keep),
-		Want: "at most " + api.FormatDuration(most) + ", which the operator allows (vcnctl policy show)"}})
+	return invalid("", []api.FieldError{api.WrongField("atEnd.parkFor", api.FormatDuration(keep),
+		api.Textf("at most %s, which the operator allows%s", most, api.Hint("vcnctl policy show")))})
 }
 
 func formed(v *fsm.View) error {

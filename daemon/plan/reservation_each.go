@@ -13,8 +13,8 @@ func (r *round) clusters(spec api.Spec, owner string) ([]*draft, error) {
 	}
 	m, _ := r.state.View().Meta()
 	if most := m.Policy.OrDefault().SeriesMax; len(spec.Each) > most {
-		return nil, invalid("", []api.FieldError{{Field: "each", Value: fmt.Sprintf("%d people", len(spec.Each)),
-			Want: fmt.Sprintf("at most %d, which the operator allows (vcnctl policy show)", most)}})
+		return nil, invalid("", []api.FieldError{api.WrongField("each", fmt.Sprintf("%d people", len(spec.Each)),
+			api.Textf("at most %d, which the operator allows%s", most, api.Hint("vcnctl policy show")))})
 	}
 	var out []*draft
 	booker := owner

@@ -17,7 +17,7 @@ func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, er
 			Remedies: advice{wording.See("show "+r.Name, "")}}
 	}
 	if slot.Repeat != "" {
-		return nil, invalid("", []api.FieldError{{Field: "slot.repeat", Value: slot.Repeat, Want: "nothing: it can come back once"}})
+		return nil, invalid("", []api.FieldError{api.UnusableField("slot.repeat", slot.Repeat, api.Words("a parked cluster is resumed for one slot"))})
 	}
 	spec := r.Spec
 	spec.Slot = slot

@@ -252,5 +252,5 @@ func (e *behindError) refusal() *Refusal {
 	no := e.noFit()
 	return &Refusal{Code: api.CodeNoFit, Causes: causesOf(no), short: no,
 		Detail:   "somebody has waited for this time and was passed too often",
-		Remedies: advice{wording.Do("join the waitlist behind it (reserve --wait-for), or ask for another time")}}
+		Remedies: advice{api.Step("join the waitlist behind it%s, or ask for another time", api.Hint("reserve --wait-for"))}}
 }

@@ -159,8 +159,8 @@ func askRoom(ctx context.Context, v *visit, c calendarView, project string, peri
 	f.Set("name", "free-room")
 	f.Set("project", project)
 	want := f.read(ctx, v)
-	if flaws := want.flaws(f); len(flaws) > 0 {
-		return &roomAnswer{Flaws: v.localFlaws(flaws)}, nil
+	if flaws := want.flaws(webReader(v.Zone, v.Now), f); len(flaws) > 0 {
+		return &roomAnswer{Flaws: flaws}, nil
 	}
 	s := roomSearch{c, want.asked(), v}
 	a, err := s.from(ctx, c.from, min(s.spec.Workers[0].Count, 1))
@@ -208,11 +208,11 @@ func (s roomSearch) from(ctx context.Context, start time.Time, workersMin int) (
 			a.Fit = s.fitOf(o, isAsap)
 		}
 	}
-	refusal := &api.Problem{Detail: "There is no room for this cluster.", Reasons: list.Reasons, Causes: list.Causes, Next: list.Next}
+	refusal := &api.Problem{Detail: "There is no room for this cluster.", Reasons: list.Reasons, Causes: list.Causes, Next: list.Next, Remedies: list.Remedies}
 	if a.Fit == nil {
 		a.Problem = refusal
 	} else {
-		a.Why = wordsOf(refusal).Lines
+		a.Why = wordsOf(webReader(s.v.Zone, s.v.Now), refusal).Lines
 	}
 	return a, nil
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/api/wording"
 )
 
 // reach is how long a slot could be.
@@ -69,7 +68,7 @@ func longest(ctx context.Context, v *visit, r api.Reservation) (*reach, error) {
 	if err != nil || e.Until == nil {
 		return nil, err
 	}
-	return &reach{Until: *e.Until, Bounded: e.Until.Before(r.Start.Add(api.SlotLengthMax - time.Minute)), Longer: e.Until.Sub(r.End) >= time.Minute, Blocked: v.localTimes(wording.CauseLines(e.Causes, nil)),
+	return &reach{Until: *e.Until, Bounded: e.Until.Before(r.Start.Add(api.SlotLengthMax - time.Minute)), Longer: e.Until.Sub(r.End) >= time.Minute, Blocked: webReader(v.Zone, v.Now).CauseLines(e.Causes, nil),
 		Command: command("vcnctl", "extend", r.Name, "--longest")}, nil
 }
 

@@ -54,7 +54,7 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 	}
 	devices, err := api.ParseDevices(typed("devices"))
 	if wrong, ok := errors.AsType[api.FieldError](err); ok {
-		errs = append(errs, api.FieldError{Field: "devices", Value: wrong.Value, Want: wrong.Want})
+		errs = append(errs, wrong.At("devices"))
 	}
 	g := api.WorkerGroup{Name: typed("name"), Count: number("count"), Appliance: typed("appliance"), Disks: typed("disks"),
 		Devices: devices, Needs: api.ParseLabels(typed("needs")), Dedicated: typed("dedicated") != "",

@@ -189,7 +189,7 @@ func (b *addPeopleBody) readPeople(ctx context.Context, v *visit) (list people.L
 	var faults people.Fault
 	switch {
 	case errors.As(err, &faults) && b.Way == "person":
-		return list, api.Invalid("This person cannot be added.", []api.FieldError{{Value: faults[0].Value, Want: faults[0].Want}})
+		return list, api.Invalid("This person cannot be added.", []api.FieldError{faults[0].At("")})
 	case errors.As(err, &faults):
 		return list, api.Invalid("The list cannot be understood, so nobody was added.", api.Short(faults))
 	case err == nil && len(list.People) == 0:

@@ -119,6 +119,7 @@ func stoppedAfter(work string, done int, thing string, err error) error {
 		return err
 	}
 	p := *problemOf(err)
-	p.Kind, p.Detail = "", work+" has stopped after "+count(done, thing)+": "+p.Detail
+	p.Kind = ""
+	p.Describe(api.Textf("%s has stopped after %s: %s", work, count(done, thing), p.Description()))
 	return &p
 }

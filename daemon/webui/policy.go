@@ -3,13 +3,16 @@ package webui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 )
 
 // policyField is a field of the form that sets the site's policy.
@@ -113,6 +116,24 @@ func (b policyBody) Shown() url.Values {
 	return values
 }
 
+// withLabels names the wrong fields of a refusal as the form does. Several settings have the same path as a field of
+// a cluster, so package wording cannot know their labels.
+func (b policyBody) withLabels(err error) error {
+	p, ok := errors.AsType[*api.Problem](err)
+	if !ok {
+		return err
+	}
+	labels := map[string]string{}
+	for _, field := range b.fields() {
+		labels[field.Name] = field.Label
+	}
+	for i, e := range p.Errors {
+		setting, detail, _ := strings.Cut(e.Field, ".") // the form has snapshots.keep as snapshotsKeep
+		p.Errors[i].Field = cmp.Or(labels[setting+wording.Capital(detail)], labels[setting], e.Field)
+	}
+	return err
+}
+
 func (s *Server) policyRoutes(mux *http.ServeMux) {
 	p := formPage[policyBody]{s, mux, "policy", "policy", titled[policyBody]("Policy"), func(r *http.Request, v *visit) (policyBody, error) {
 		policy, err := v.Policy(r.Context())
@@ -140,9 +161,9 @@ func setPolicy(_ http.ResponseWriter, r *http.Request, v *visit) (string, error)
 			}
 		}
 		if len(form.errs) > 0 {
-			return api.Invalid("", form.errs)
+			return body.withLabels(api.Invalid("", form.errs))
 		}
 		_, err = v.SetPolicyAndLimits(ctx, policy)
-		return err
+		return body.withLabels(err)
 	})
 }

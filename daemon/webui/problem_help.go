@@ -113,17 +113,22 @@ func problemTitle(p *api.Problem) string {
 	case p.Kind == api.CauseField && len(p.Errors) > 0:
 		return "Invalid input: " + wording.FieldLabel(p.Errors[0].Field)
 	}
-	clause := clauseEnd.Split(wording.Headline(p), 2)[0]
-	hasTime := slices.ContainsFunc(api.Stored(clause).Text(), func(p api.Part) bool { return p.Kind == api.PartTime })
+	clause := clauseEnd.Split(wording.Reader{Medium: wording.WebUI}.Headline(p), 2)[0]
+	hasTime := timeInFirstClause(p.Description()) // a title has no zone
 	if hasTime || len(clause) > titleSizeMax || !strings.Contains(clause, " ") {
 		return codeHelp[codeOf(p)].title
 	}
 	return clause
 }
 
+func timeInFirstClause(text api.Text) bool {
+	i := slices.IndexFunc(text, func(p api.Part) bool { return p.Kind == api.PartTime })
+	return i >= 0 && !clauseEnd.MatchString(text[:i].String())
+}
+
 // problemPageOf words an error for a page of its own. That repeats no title, and always links to the manual.
-func problemPageOf(p *api.Problem) worded {
-	w := wordsOf(p)
+func problemPageOf(reader wording.Reader, p *api.Problem) worded {
+	w := wordsOf(reader, p)
 	if strings.TrimSuffix(w.Head, ".") == problemTitle(p) {
 		w.Head = ""
 	}

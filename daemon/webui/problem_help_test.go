@@ -75,7 +75,7 @@ func TestAnErrorHasItsCauseAsItsTitle(t *testing.T) {
 		{api.Invalid("", []api.FieldError{{Field: "until", Want: "a day"}}), "Invalid input: Until", "Troubleshooting"},
 		{errDeadLink, "This link does not work", "I cannot log in"},
 	} {
-		if title, help := problemTitle(c.in), problemPageOf(c.in).Help.Heading; title != c.title || help != c.help {
+		if title, help := problemTitle(c.in), problemPageOf(view{}.Reader(), c.in).Help.Heading; title != c.title || help != c.help {
 			t.Errorf("%q has the title %q and the help %q, want %q and %q", c.in.Detail, title, help, c.title, c.help)
 		}
 	}

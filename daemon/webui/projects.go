@@ -193,6 +193,21 @@ func limitFields(l api.Limits, description string) url.Values {
 		"devices": {t.Devices}, "longest": {t.Longest}, "ahead": {t.Ahead}, "budget": {strings.Join(t.Budgets, ", ")}}
 }
 
+// limitPath returns the path in api.Limits of a field of the limits' form. The label of that path is also the form's.
+func limitPath(name string, inPeriod bool) string {
+	switch {
+	case name == "budget":
+		return "budgets"
+	case name == "period":
+		return "quota.periods.name"
+	case inPeriod && wording.KnownField("quota.periods."+name) != "":
+		return "quota.periods." + name
+	case wording.KnownField("quota."+name) != "":
+		return "quota." + name
+	}
+	return name
+}
+
 func limitsWithForm(l api.Limits, description string, r *http.Request) (api.Limits, error) {
 	if err := r.ParseForm(); err != nil {
 		return l, api.Invalid("the form cannot be read: "+err.Error(), nil)
@@ -205,7 +220,7 @@ func limitsWithForm(l api.Limits, description string, r *http.Request) (api.Limi
 		errs = append(errs, api.FieldError{Field: "devices", Value: typed.Devices, Want: "a number for each pool, or " + api.Usual + " for " + string(l.Quota.Devices)})
 	}
 	for i, e := range errs {
-		errs[i].Field = wording.Capital(e.Field) // as a field of a reservation, storage is a class
+		errs[i].Field = limitPath(e.Field, typed.Period != "")
 	}
 	if len(errs) > 0 {
 		return l, api.Invalid("the limits are not changed", errs)

@@ -15,25 +15,20 @@ type worded struct {
 	Lines    []string // what is wrong, each thing once
 	Next     string
 	Pages    []remedyPage // where the visitor can do what Next says
-	Commands []string     // that do the same
+	Commands []string     // that do what Next says
 	Help     manualSection
 }
 
 // refusalLinesMax bounds a refusal. Whoever has mended these lines gets the next ones.
 const refusalLinesMax = 10
 
-// wordsOf words a refusal.
-func wordsOf(p *api.Problem) worded {
-	w := worded{Head: wording.Headline(p), Lines: wording.FieldLines(p.Errors), Help: helpWith(p)}
-	causes := p.Causes
-	if len(causes) == 0 { // many refusals have their reasons only as text
-		causes = wording.Plain(p.Reasons...)
-	}
-	w.Lines = append(w.Lines, wording.CauseLines(causes, p.Nearest)...)
+// wordsOf formats a refusal for a visitor.
+func wordsOf(reader wording.Reader, p *api.Problem) worded {
+	w := worded{Head: reader.Headline(p), Lines: reader.Faults(p), Help: helpWith(p)}
 	if more := len(w.Lines) - refusalLinesMax; more > 1 {
 		w.Lines = append(w.Lines[:refusalLinesMax], fmt.Sprintf("There are %d more.", more))
 	}
-	w.remedy(p)
+	w.addSteps(reader, p.Steps())
 	return w
 }
 
@@ -46,42 +41,35 @@ var remedyPages = []struct {
 	commands []string
 	remedyPage
 }{
-	{[]string{"list", "show", "watch", "change", "release", "resume", "node list", "user"}, remedyPage{"/clusters", "Clusters"}},
+	{[]string{"list", "show", "watch", "change", "release", "resume", "node list", "user", "series list", "series show"}, remedyPage{"/clusters", "Clusters"}},
 	{[]string{"when"}, remedyPage{"/calendar", "Calendar"}},
 	{[]string{"person"}, remedyPage{"/people", "People"}},
 	{[]string{"project", "member", "whoami"}, remedyPage{"/projects", "Projects"}},
 	{[]string{"approval"}, remedyPage{"/approvals", "Approvals"}},
-	{[]string{"host list", "status"}, remedyPage{"/hosts", "Hosts"}},
+	{[]string{"host list", "host maintenance", "status"}, remedyPage{"/hosts", "Hosts"}},
 	{[]string{"login"}, remedyPage{"/login", "Log in"}},
 	{[]string{"volume"}, remedyPage{"/volumes", "Volumes"}},
 	{[]string{"offer"}, remedyPage{"/offers", "Held offers"}},
-	{[]string{"token create"}, remedyPage{"/tokens", "Tokens"}},
+	{[]string{"token create", "token list"}, remedyPage{"/tokens", "Tokens"}},
 	{[]string{"roll list"}, remedyPage{"/rolls", "Rolls"}},
 	{[]string{"reserve", "package search"}, remedyPage{}},
 }
 
-// remedy words the next step. A command gives way to the page that does the same. A command that no page
-// can do stays, because nothing else would help.
-func (w *worded) remedy(p *api.Problem) {
-	remedies := p.Remedies
-	if len(remedies) == 0 {
-		for clause := range strings.SplitSeq(p.Next, "; ") {
-			remedies = append(remedies, wording.Do(clause))
-		}
-	}
+// addSteps adds the next steps. A command gets a link to the page that does the same. The command itself is shown
+// beside its action, or if no page can do it.
+func (w *worded) addSteps(reader wording.Reader, remedies []api.Remedy) {
 	var steps []string
 	for _, r := range remedies {
-		page, ok := pageOf(r.Command)
+		page, hasPage := pageOf(r.Command)
 		if page.Path != "" && !slices.Contains(w.Pages, page) {
 			w.Pages = append(w.Pages, page)
 		}
-		if ok && r.Action != "" {
-			w.Commands = append(w.Commands, "vcnctl "+r.Command)
+		if r.Action != "" {
+			steps = append(steps, reader.Remedy(r))
 		}
-		if !ok && r.Command != "" {
-			steps = append(steps, wording.Sentence(r.Text))
-		} else if r.Action != "" {
-			steps = append(steps, wording.Sentence(r.Action))
+		onlyLinked := hasPage && r.Action == ""
+		if r.Command != "" && !onlyLinked {
+			w.Commands = append(w.Commands, "vcnctl "+r.Command)
 		}
 	}
 	w.Next = strings.Join(steps, " ")
@@ -97,17 +85,13 @@ func pageOf(command string) (remedyPage, bool) {
 }
 
 // Refusal returns a problem as the page shows it.
-func (v view) Refusal(p *api.Problem) worded { return v.forVisitor(wordsOf(p)) }
+func (v view) Refusal(p *api.Problem) worded { return v.forVisitor(wordsOf(v.Reader(), p)) }
 
 // ProblemPage is Refusal for a problem that has a page of its own.
-func (v view) ProblemPage(p *api.Problem) worded { return v.forVisitor(problemPageOf(p)) }
+func (v view) ProblemPage(p *api.Problem) worded { return v.forVisitor(problemPageOf(v.Reader(), p)) }
 
-// forVisitor formats the times of a refusal in the visitor's zone. It drops the link to the manual if this host has none.
+// forVisitor drops the link to the manual if this host has none.
 func (v view) forVisitor(w worded) worded {
-	w.Head, w.Next = say(w.Head, v.Zone, v.Now), say(w.Next, v.Zone, v.Now)
-	for i, line := range w.Lines {
-		w.Lines[i] = say(line, v.Zone, v.Now)
-	}
 	if v.Site.ManualPage("") == "" {
 		w.Help = manualSection{}
 	}

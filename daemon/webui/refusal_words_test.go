@@ -3,6 +3,7 @@ package webui
 import (
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,22 +32,33 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 			Remedies: []api.Remedy{{Text: "any words", Action: "book those that fit, or ask for less"}}},
 			"2 of 2 dates do not fit. Data volume: “course” does not work. Please give a data volume of project class, which has none yet. Book those that fit, or ask for less."},
 		"room": {api.Problem{Kind: api.CauseShortage, Detail: "any words", Causes: []api.Cause{short}, Nearest: later,
-			Next: "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"},
+			Remedies: []api.Remedy{api.Step("ask for another time%s, or wait for it%s", api.Hint("vcnctl when"), api.Hint("reserve --wait-for"))}},
 			"There is not enough room at that time. Only 2 of 12 workers are free until 18:06. Ask for another time, or wait for it."},
 		"keys": {*api.Invalid("", []api.FieldError{{Field: "keys[0]", Want: "a key"}, {Field: "keys[1]", Want: "a key"}}),
 			"Please correct this: Public key: Please give a key."},
-		"sizes": {*api.Invalid("", []api.FieldError{{Field: "quota.parkBytes", Value: "9GiB", Want: "at most 5632MiB (vcnctl policy show)"}}),
-			"Please correct this: Quota park bytes: “9GiB” does not work. Please give at most 5632MiB."},
+		"sizes": {*api.Invalid("", []api.FieldError{api.WrongField("quota.storage", "9GiB", api.Textf("at most 5632MiB%s", api.Hint("vcnctl policy show")))}),
+			"Please correct this: Storage at one time: “9GiB” does not work. Please give at most 5632MiB."},
 		"names": {api.Problem{Detail: "no", Causes: []api.Cause{{Kind: api.CauseNameTaken, Name: "lab-20300108"}, {Kind: api.CauseNameTaken, Name: "lab-20300115"}}},
 			"No. The project has a cluster named lab already."},
-		"reasons as text": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
-			"The hosts cannot carry this. Compute: 1 of 2 workers has no host. Ask again: vcnctl when."},
+		"a host of the previous release": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "it may be starting; try again"},
+			"The hosts cannot carry this. Compute: 1 of 2 workers has no host. It may be starting; try again."},
 		"a page":  {api.Problem{Detail: "there is no reservation x", Remedies: []api.Remedy{wording.Listed("list --all")}}, "There is no reservation x. See Clusters"},
-		"no page": {api.Problem{Detail: "it is too old", Remedies: []api.Remedy{wording.RunWith("the operator does it", "upgrade")}}, "It is too old. The operator does it with: vcnctl upgrade."},
+		"no page": {api.Problem{Detail: "it is too old", Remedies: []api.Remedy{wording.RunWith("the operator does it", "upgrade")}}, "It is too old. The operator does it. vcnctl upgradeCopy"},
 	} {
 		if got := problemText(t, &c.in); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
 		}
+	}
+}
+
+func TestRefusedPolicyHasTheLabelsOfItsForm(t *testing.T) {
+	p := api.Invalid("", []api.FieldError{{Field: "waitMax"}, {Field: "snapshots.keep"}, {Field: "snapshots.every"}, {Field: "unknown"}})
+	var got []string
+	for _, e := range problemOf(policyFields(&api.Policy{}).withLabels(p)).Errors {
+		got = append(got, wording.FieldLabel(e.Field))
+	}
+	if want := []string{"Clusters on the waitlist", "Snapshots that stay", "A snapshot of data every", "Unknown"}; !slices.Equal(got, want) {
+		t.Errorf("got the labels %q, want %q", got, want)
 	}
 }
 

@@ -168,7 +168,7 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 	switch {
 	case f.Get("do") == "check" || f.Any("set") || unseen:
 		status = http.StatusOK
-	case len(want.flaws(f)) > 0:
+	case len(want.flaws(webReader(v.Zone, v.Now), f)) > 0:
 	case f.Get("do") == "ask":
 		return s.askApproval(w, r, v, f, want)
 	default:

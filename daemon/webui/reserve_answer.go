@@ -50,7 +50,7 @@ type datesAnswer struct {
 	Skipped      []string // a sentence for each occurrence that does not exist
 }
 
-func datesOf(r api.SeriesResult) *datesAnswer {
+func datesOf(reader wording.Reader, r api.SeriesResult) *datesAnswer {
 	d := &datesAnswer{All: slices.Concat(r.Booked, r.Missing), Fit: len(r.Booked), Missing: len(r.Missing)}
 	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
 	for _, local := range r.Skipped {
@@ -60,7 +60,7 @@ func datesOf(r api.SeriesResult) *datesAnswer {
 	for _, date := range wording.LimitsOnce(r.Missing) {
 		causes = append(causes, date.Causes...)
 	}
-	d.Why = wordsOf(&api.Problem{Causes: causes}).Lines
+	d.Why = wordsOf(reader, &api.Problem{Causes: causes}).Lines
 	return d
 }
 
@@ -104,7 +104,7 @@ func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
 // askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held or made.
 func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	want := f.read(ctx, v)
-	a := &reserveAnswer{Want: want, Flaws: v.localFlaws(want.flaws(f)), Notes: remarks(want.People), Spec: specText(want.Spec), Commands: reserveCommands(f, want)}
+	a := &reserveAnswer{Want: want, Flaws: want.flaws(webReader(v.Zone, v.Now), f), Notes: remarks(want.People), Spec: specText(want.Spec), Commands: reserveCommands(f, want)}
 	if want.Defaults().Frontend.Memory < want.Course.MemoryNeeded() {
 		a.Memory = want.Course.Frontend().Memory
 	}
@@ -119,7 +119,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	case spec.Several():
 		var dates api.SeriesResult
 		dates, err = v.PlanSeries(ctx, spec, true)
-		a.Dates, a.Cost, a.sizes = datesOf(dates), dates.Cost, dates.Sizes
+		a.Dates, a.Cost, a.sizes = datesOf(webReader(v.Zone, v.Now), dates), dates.Cost, dates.Sizes
 	default:
 		var plan api.Plan
 		plan, err = v.DryRun(ctx, spec)
@@ -134,7 +134,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	a.Plan, a.Dates = nil, nil
 	p := problemOf(err)
 	if len(p.Errors) > 0 {
-		a.Flaws = v.localFlaws(f.flawsOf(f.byFields(p.Errors)))
+		a.Flaws = f.flawsOf(webReader(v.Zone, v.Now), f.byFields(p.Errors))
 		return a
 	}
 	a.Refused = p
@@ -190,13 +190,13 @@ func askOffers(ctx context.Context, v *visit, spec api.Spec, refused *api.Proble
 }
 
 // flaws returns what is wrong with a form, by its fields.
-func (w wanted) flaws(f reserveForm) []flaw {
+func (w wanted) flaws(reader wording.Reader, f reserveForm) []flaw {
 	errs := slices.Clone(w.Errs)
 	more := w.Defaults().Validate()
 	if w.NewVolume != nil && w.Name != "" {
 		for _, e := range w.NewVolume.Validate() {
 			if e.Field == "size" {
-				more = append(more, api.FieldError{Field: "home", Value: e.Value, Want: e.Want})
+				more = append(more, e.At("home"))
 			}
 		}
 	}
@@ -205,7 +205,7 @@ func (w wanted) flaws(f reserveForm) []flaw {
 			errs = append(errs, e)
 		}
 	}
-	return f.flawsOf(errs)
+	return f.flawsOf(reader, errs)
 }
 
 // byFields names the fields of the form that wrong fields of a request came from.
@@ -220,36 +220,19 @@ func (f reserveForm) byFields(errs []api.FieldError) []api.FieldError {
 }
 
 // flawsOf words what is wrong with fields of the form, each field's faults together.
-func (f reserveForm) flawsOf(errs []api.FieldError) (out []flaw) {
+func (f reserveForm) flawsOf(reader wording.Reader, errs []api.FieldError) (out []flaw) {
 	var fields []string
 	byField := map[string][]api.FieldError{}
 	for _, e := range errs {
 		if byField[e.Field] == nil {
 			fields = append(fields, e.Field)
 		}
-		byField[e.Field] = append(byField[e.Field], api.FieldError{Value: e.Value, Want: e.Want})
+		byField[e.Field] = append(byField[e.Field], e.At(""))
 	}
 	for _, field := range fields {
-		for _, line := range wordsOf(&api.Problem{Errors: byField[field]}).Lines {
+		for _, line := range wordsOf(reader, &api.Problem{Errors: byField[field]}).Lines {
 			out = append(out, flaw{field, f.Label(field), line})
 		}
-	}
-	return out
-}
-
-// localFlaws formats the times in flaws in the visitor's zone.
-func (v *visit) localFlaws(flaws []flaw) []flaw {
-	for i := range flaws {
-		flaws[i].Text = say(flaws[i].Text, v.Zone, v.Now)
-	}
-	return flaws
-}
-
-// localTimes writes the times in texts as the rest of the page does.
-func (v *visit) localTimes(texts []string) []string {
-	out := make([]string, len(texts))
-	for i, text := range texts {
-		out[i] = say(text, v.Zone, v.Now)
 	}
 	return out
 }

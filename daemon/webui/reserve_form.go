@@ -96,7 +96,8 @@ func (r *formReader) bad(field, value string, err error) {
 	}
 	var e api.FieldError
 	if errors.As(err, &e) {
-		r.errs = append(r.errs, api.FieldError{Field: field, Value: value, Want: e.Want})
+		e.Field, e.Value = field, value
+		r.errs = append(r.errs, e)
 	} else {
 		r.errs = append(r.errs, api.FieldError{Field: field, Value: value, Want: err.Error()})
 	}

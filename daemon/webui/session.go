@@ -213,7 +213,7 @@ func (s *Server) logout(w http.ResponseWriter, r *http.Request) {
 		}
 		if err != nil && problemOf(err).Status != http.StatusUnauthorized {
 			s.showError(w, r, nil, &api.Problem{Status: problemOf(err).Status, Detail: "This browser has forgotten the login, but the hosts could not end it.",
-				Next: "It ends by itself. To end it sooner: vcnctl logout --all"})
+				Remedies: []api.Remedy{wording.Do("It ends by itself"), wording.Run("A command ends it sooner", "logout --all")}})
 			return
 		}
 	}

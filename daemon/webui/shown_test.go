@@ -59,5 +59,5 @@ func TestAnOpenFormDoesNotUndoTheChangesOfOthers(t *testing.T) {
 			t.Errorf("%s answers %d when it is sent again", c.action, again.status)
 		}
 	}
-	v.post("/projects/studio/limits", url.Values{"storage": {"much"}}).wants(t, "Storage: “much”")
+	v.post("/projects/studio/limits", url.Values{"storage": {"much"}}).wants(t, "Storage at one time: “much”")
 }

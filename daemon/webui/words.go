@@ -19,6 +19,7 @@ var functions = template.FuncMap{
 	"asset":         assetPath,
 	"icon":          icon,
 	"keyName":       keyName,
+	"label":         wording.FieldLabel,
 	"profileFields": profileFields,
 	"at":            wording.Clock,
 	"span":          wording.Span,

@@ -159,7 +159,8 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 		} else if lacksLogin(err) {
 			p = &api.Problem{Status: http.StatusUnauthorized, Code: api.CodeUnauthorized, Detail: "Your login has ended.", Next: "Load the page again to log in."}
 		}
-		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: wording.Sentence(p.Detail), Next: wording.Sentence(p.Next)})
+		reader := webReader(v.Zone, s.cfg.Now())
+		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: wording.Sentence(reader.Format(p.Description())), Next: wordsOf(reader, p).Next})
 		return
 	}
 	if errors.Is(err, errClosed) && r.Method == http.MethodGet && r.Header.Get("Upgrade") == "" {

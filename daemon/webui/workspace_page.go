@@ -66,7 +66,7 @@ func (s *Server) openWorkspace(w http.ResponseWriter, r *http.Request, v *worksp
 		http.Redirect(w, r, v.Base, http.StatusSeeOther)
 	} else if p := problemOf(err); p.Status == http.StatusConflict {
 		b := s.workspaceBody(v)
-		b.Refused = &api.Problem{Detail: wording.Sentence(p.Detail), Next: wording.Sentence(p.Next), Reasons: p.Reasons}
+		b.Refused = p
 		return s.showIn(w, v, p.Status, "workspace", v.Heading(), b)
 	}
 	return err

@@ -37,11 +37,13 @@ type Cause struct {
 
 // NewCause returns a cause whose Text and Parts are both filled. The kind may be empty.
 func NewCause(kind CauseKind, text Text) Cause {
-	return Cause{Kind: kind, Text: text.String(), Parts: typedParts(text)}
+	c := Cause{Kind: kind}
+	c.Text, c.Parts = text.Fields()
+	return c
 }
 
 // Description returns Text in typed parts.
-func (c Cause) Description() Text { return partsOf(c.Text, c.Parts) }
+func (c Cause) Description() Text { return TextOf(c.Text, c.Parts) }
 
 // Shortage says what lacks, and when.
 type Shortage struct {

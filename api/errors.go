@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -65,7 +64,9 @@ type FieldError struct {
 
 // WrongField returns the error of a field that needs another value.
 func WrongField(field, value string, want Text) FieldError {
-	return FieldError{Field: field, Value: value, Want: want.String(), Parts: typedParts(want)}
+	e := FieldError{Field: field, Value: value}
+	e.Want, e.Parts = want.Fields()
+	return e
 }
 
 // UnusableField returns the error of a field that has to be left out. The reason continues "it cannot be used, because".
@@ -80,7 +81,7 @@ func (e FieldError) At(field string) FieldError {
 }
 
 // Wanted returns Want in typed parts.
-func (e FieldError) Wanted() Text { return partsOf(e.Want, e.Parts) }
+func (e FieldError) Wanted() Text { return TextOf(e.Want, e.Parts) }
 
 // Line returns the error as one line: the field, the quoted value, and what would be right. It leaves out what is empty.
 func (e FieldError) Line() Text {
@@ -103,23 +104,6 @@ func (e FieldError) Line() Text {
 // String returns Line as a plain message.
 func (e FieldError) String() string { return e.Line().String() }
 
-// typedParts returns the parts that the API sends beside a message. A message of words and times needs none.
-func typedParts(t Text) Text {
-	if slices.ContainsFunc(t, func(p Part) bool { return p.Kind != PartWords && p.Kind != PartTime }) {
-		return t
-	}
-	return nil
-}
-
-// partsOf returns a message in typed parts. The string is authoritative: parts that do not spell it are ignored, so
-// that a caller may shorten or replace the string alone.
-func partsOf(message string, parts Text) Text {
-	if parts.String() == message {
-		return parts
-	}
-	return Stored(message).Text()
-}
-
 // Bounds of what is repeated of a wrong request, in bytes.
 const (
 	fieldValueMax = 80
@@ -133,7 +117,7 @@ const (
 // and nothing that may be a secret, wherever it was put.
 func Short(errs []FieldError) []FieldError {
 	var out []FieldError
-	for _, e := range errs[:min(len(errs), fieldErrorsMax)] {
+	for _, e := range errs[:min(len(errs), FieldErrorsMax)] {
 		value := Hide(e.Value)
 		if strings.HasSuffix(e.Field, "webhook") {
 			value = showURL(value)
@@ -194,12 +178,12 @@ type Problem struct {
 
 // Describe replaces Detail and Parts, and returns p.
 func (p *Problem) Describe(detail Text) *Problem {
-	p.Detail, p.Parts = detail.String(), typedParts(detail)
+	p.Detail, p.Parts = detail.Fields()
 	return p
 }
 
 // Description returns Detail in typed parts.
-func (p *Problem) Description() Text { return partsOf(p.Detail, p.Parts) }
+func (p *Problem) Description() Text { return TextOf(p.Detail, p.Parts) }
 
 func (p *Problem) Error() string {
 	var b strings.Builder

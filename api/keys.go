@@ -54,7 +54,7 @@ func ReadKeys(text string) (keys []string, faults []FieldError, err error) {
 		}
 		key, want := normalKey(line)
 		if want != "" {
-			if len(faults) < fieldErrorsMax {
+			if len(faults) < FieldErrorsMax {
 				faults = append(faults, FieldError{Field: fmt.Sprintf("line %d", n), Value: showKey(line), Want: want})
 			}
 			continue

@@ -21,8 +21,8 @@ import (
 // SpecSizeMax bounds a specification's text, in bytes.
 const SpecSizeMax = 1 << 20
 
-// fieldErrorsMax bounds how many field errors one answer carries.
-const fieldErrorsMax = 50
+// FieldErrorsMax bounds how many field errors one answer carries.
+const FieldErrorsMax = 50
 
 // entriesMax bounds the lists and maps whose fields have no bound in fieldRules. No request needs more.
 const entriesMax = MembersMax
@@ -118,7 +118,7 @@ type walker struct {
 }
 
 func (w *walker) bad(field, value, want string) {
-	if len(w.errs) < fieldErrorsMax {
+	if len(w.errs) < FieldErrorsMax {
 		w.errs = append(w.errs, FieldError{Field: field, Value: value, Want: want})
 	}
 }
@@ -205,7 +205,7 @@ func (w *walker) list(path string, l []any, t reflect.Type, rule fieldRule) any 
 	if w.tooLong(path, len(l), rule) {
 		return nil
 	}
-	for i := 0; i < len(l) && len(w.errs) < fieldErrorsMax; i++ {
+	for i := 0; i < len(l) && len(w.errs) < FieldErrorsMax; i++ {
 		l[i] = w.walk(path+"["+strconv.Itoa(i)+"]", l[i], t, rule)
 	}
 	return l
@@ -313,7 +313,7 @@ func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		if len(w.errs) >= fieldErrorsMax {
+		if len(w.errs) >= FieldErrorsMax {
 			break
 		}
 		at := key
@@ -341,7 +341,7 @@ func (w *walker) entries(path string, m map[string]any, t reflect.Type, rule fie
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		if len(w.errs) >= fieldErrorsMax {
+		if len(w.errs) >= FieldErrorsMax {
 			break
 		}
 		if m[key] == nil {

@@ -150,7 +150,7 @@ func TestReadSpecReportsAllErrorsAtOnce(t *testing.T) {
 	for i := range 200 {
 		many += fmt.Sprintf("zzzzzzzz%d: 1\n", i)
 	}
-	if _, err := ReadSpec(strings.NewReader(many)); !errors.As(err, &p) || len(p.Errors) != fieldErrorsMax {
+	if _, err := ReadSpec(strings.NewReader(many)); !errors.As(err, &p) || len(p.Errors) != FieldErrorsMax {
 		t.Fatalf("%d errors, want them bounded", len(p.Errors))
 	}
 }

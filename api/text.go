@@ -136,9 +136,10 @@ func (q Quantity) Text() Text { return Text{{PartSize, q.Short()}} }
 // ExactSize returns a size that the plain message does not round.
 func ExactSize(q Quantity) Text { return Text{{PartSize, q.String()}} }
 
-// TextOf returns a message that the API has both as a string and in parts. Without parts, only its times are typed.
+// TextOf returns a message that the API has both as a string and in parts. The string is authoritative, so that a caller
+// may shorten or replace it alone. If the parts do not spell it, only its times are typed.
 func TextOf(plain string, parts Text) Text {
-	if len(parts) == 0 {
+	if parts.String() != plain {
 		return Stored(plain).Text()
 	}
 	return parts

@@ -121,11 +121,11 @@ var systemUsers = []string{
 	"input", "sgx", "kvm", "render", "crontab", "ssl-cert", "admin", "wheel",
 }
 
-// checker collects field errors, at most fieldErrorsMax.
+// checker collects field errors, at most FieldErrorsMax.
 type checker struct{ errs []FieldError }
 
 func (c *checker) add(e FieldError) {
-	if len(c.errs) < fieldErrorsMax {
+	if len(c.errs) < FieldErrorsMax {
 		e.Value = Hide(e.Value)
 		c.errs = append(c.errs, e)
 	}

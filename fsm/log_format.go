@@ -58,6 +58,9 @@ var dispensable = []string{
 	"fsm.Policy.LapseOfInvited",     // the roles of invited people always lapse in that release
 	"fsm.ReservationChange.Changes", // the event still says that there was a change
 	"fsm.NotifyDone.Reminded",       // a new leader then begins with the reminders that are due next
+
+	// A finding still has its plain strings.
+	"api.Finding.problemParts", "api.Finding.remedyParts", "api.Finding.thingParts",
 }
 
 // hostFields are what hosts say about themselves. No newer field of them is ever refused: the older

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/warning"
+	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"

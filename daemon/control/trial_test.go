@@ -113,7 +113,7 @@ func TestARollsPackagesAreCheckedOnEachSystemThatItClaims(t *testing.T) {
 	for fields, want := range map[string]string{
 		"apply: {worker: {packages: [both], packagesOn: {debian-12: [old], debian-13: [new]}}}": "[]",
 		"systems: [debian-13]\napply: {worker: {packages: [new]}}":                              "[]",
-		"apply: {worker: {packages: [new]}}":                                                    "packages[0]: \"new\": want perhaps povray-includes (on debian-12;",
+		"apply: {worker: {packages: [new]}}":                                                    "packages[0]: \"new\": want perhaps povray-includes (on debian-12)",
 		"apply: {worker: {packagesOn: {debian-13: [both, old]}}}":                               "apply.worker.packagesOn.debian-13[1]",
 		"apply: {frontend: {kernel: linux}}":                                                    "apply.frontend.kernel",
 		"apply: {worker: {packages: [old]}}":                                                    "[Only clusters of debian-12 can have it",

@@ -55,6 +55,9 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 	users = slices.Clone(users)
 	var errs []api.FieldError
 	for i := range users {
+		if len(errs) == api.FieldErrorsMax {
+			break
+		}
 		u, at := &users[i], fmt.Sprintf("users[%d]", i)
 		byName := u.Member == ""
 		u.OwnKeys = u.OwnKeys && !byName

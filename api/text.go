@@ -145,12 +145,12 @@ func TextOf(plain string, parts Text) Text {
 	return parts
 }
 
-// Fields returns the two fields in which the API gives a message. It leaves out parts that TextOf can do without.
+// Fields returns the two fields in which the API gives a message. It leaves out the parts if TextOf finds the same ones.
 func (t Text) Fields() (plain string, parts Text) {
-	if slices.ContainsFunc(t, func(p Part) bool { return p.Kind != PartWords && p.Kind != PartTime }) {
-		return t.String(), t
+	if plain = t.String(); slices.Equal(t, Stored(plain).Text()) {
+		return plain, nil
 	}
-	return t.String(), nil
+	return plain, t
 }
 
 // JoinTexts joins the texts that are not empty.

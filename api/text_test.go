@@ -25,3 +25,11 @@ func TestTextsAreNotChangedByTheirUse(t *testing.T) {
 		t.Errorf("the argument has become %q", lines)
 	}
 }
+
+func TestTypedTimestampStaysWordsInTheAPI(t *testing.T) {
+	for _, text := range []Text{Textf("Reason: %s", "after 2027-03-01T09:00:00Z"), Textf("until %s", time.Unix(0, 0).UTC()), Words("plain")} {
+		if got := TextOf(text.Fields()); !slices.Equal(got, text) {
+			t.Errorf("%q arrives as %q", []Part(text), []Part(got))
+		}
+	}
+}

@@ -62,7 +62,7 @@ func TestAMistypedProjectIsRefusedOnceTheSiteHasProjects(t *testing.T) {
 		h.says(t, "reserve --project physics"+lab, 2, "vcnctl project create physics")
 		h.says(t, "project create physics --cores 64", 0)
 		h.says(t, "reserve --dry-run --project physics"+lab, 0)
-		for _, command := range []string{"reserve" + lab, "reserve --dry-run" + lab, "when" + lab, "volume create data --size 1GiB", "list", "volume list"} {
+		for _, command := range []string{"reserve" + lab, "reserve --dry-run" + lab, "when" + lab, "volume create data --size 1GiB", "list", "volume list", "series list", "calendar"} {
 			h.says(t, command+" --project physcs", 2, "there is no project physcs", `did you mean "physics"`)
 		}
 		h.says(t, "release lab", 0)
@@ -146,5 +146,15 @@ func TestProjectRemoveNamesTheDeletedVolumesThatItPurges(t *testing.T) {
 		h.prepare(t, reserveMine+" --wait", "release mine")
 		time.Sleep(5 * stepEvery)
 		h.says(t, "project remove studio", 0, `is removed.* purged.*: mine\.homes`)
+	})
+}
+
+func TestTimestampsThatPeopleTypeAreShownAsTyped(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		const typed = "exam@2027-03-01T09:00+09:00"
+		h.says(t, "project create physics --description "+typed, 0)
+		h.says(t, "project show physics", 0, regexp.QuoteMeta(typed))
+		h.says(t, "host cordon h1 --reason "+typed, 0)
+		h.says(t, "host show h1", 0, regexp.QuoteMeta(typed))
 	})
 }

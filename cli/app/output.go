@@ -111,7 +111,7 @@ func tableRow(cells []string) table.Row {
 	return r
 }
 
-// Pairs writes aligned "key: value" lines; empty values are left out.
+// Pairs writes aligned "key: value" lines, and leaves out empty values. A status line needs InReaderZone first.
 func (a *App) Pairs(kv ...string) {
 	width := 0
 	for i := 0; i < len(kv); i += 2 {
@@ -119,7 +119,7 @@ func (a *App) Pairs(kv ...string) {
 	}
 	for i := 0; i+1 < len(kv); i += 2 {
 		if kv[i+1] != "" {
-			fmt.Fprintf(a.Stdout, "%-*s  %s\n", width+1, kv[i]+":", OneLine(a.InReaderZone(kv[i+1])))
+			fmt.Fprintf(a.Stdout, "%-*s  %s\n", width+1, kv[i]+":", OneLine(kv[i+1]))
 		}
 	}
 }

@@ -92,7 +92,7 @@ func patchPairs(a *app.App, r api.Reservation) (pairs []string) {
 		pairs = append(pairs, "New disks drop", fmt.Sprintf("on %s, not before %s: %s", hostlist.Fold(d.Nodes), a.ClockTime(d.From), lost))
 	}
 	for _, w := range p.Warnings {
-		pairs = append(pairs, "Not patched", w.Message)
+		pairs = append(pairs, "Not patched", a.InReaderZone(w.Message))
 	}
 	return pairs
 }

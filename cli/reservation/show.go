@@ -136,7 +136,7 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 	}
 	state := string(r.State)
 	if r.Message != "" {
-		state += " (" + r.Message + ")"
+		state += " (" + a.InReaderZone(r.Message) + ")"
 	}
 	begins := a.ClockTime(r.Provision)
 	if r.State == api.StateWaitlisted || r.State == api.StateParked {
@@ -146,18 +146,18 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 		"Slot", a.ClockTime(r.Start) + " to " + a.ClockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", usableLine(a, r), "Hosts", heldText(a, r),
 		"Waitlist", waitLine(a, r), "At end", atEndText(a, r), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),
-		"Pending", nextSizeText(r), "Software", progress.RolloutText(r.Rollout), "Renew frontend", progress.RenewCommand(r.Rollout),
+		"Pending", nextSizeText(r), "Software", a.InReaderZone(progress.RolloutText(r.Rollout)), "Renew frontend", progress.RenewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volume.VolumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
 		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
-		"Open ports", openPorts(r.Spec), "Kept paths", strings.Join(r.Spec.KeepPaths, " "), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
+		"Open ports", openPorts(r.Spec), "Kept paths", strings.Join(r.Spec.KeepPaths, " "), "Homes", a.InReaderZone(volume.HomesText(r)), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	a.Pairs(queuePairs(a, r)...)
 	a.Pairs(software.UpdatePairs(a, updates)...)
 	a.Pairs(patchPairs(a, r)...)
 	if r.Run != nil {
-		a.Pairs("Command", r.Spec.Run.Line(), "Run", r.Run.Text())
+		a.Pairs("Command", r.Spec.Run.Line(), "Run", a.InReaderZone(r.Run.Text()))
 	}
 	for _, c := range r.Conditions {
-		a.Pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.ClockTime(c.Since), c.Message))
+		a.Pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.ClockTime(c.Since), a.InReaderZone(c.Message)))
 	}
 	if r.Trimmed {
 		a.Pairs("Note", "it never ran, so its accounts and nodes are no longer stored")

@@ -148,10 +148,10 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 		pairs = append(pairs, "Workers", "none")
 	}
 	if r.FairShare != nil {
-		pairs = append(pairs, "Fair share", r.FairShare.Text().String())
+		pairs = append(pairs, "Fair share", a.Reader().Format(r.FairShare.Text()))
 	}
 	if r.Waiting != nil {
-		pairs = append(pairs, "Waiting", r.Waiting.Text(a.ClockTime))
+		pairs = append(pairs, "Waiting", a.InReaderZone(r.Waiting.Text(a.ClockTime)))
 	}
 	switch {
 	case r.Idle == nil:

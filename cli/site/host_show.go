@@ -85,7 +85,11 @@ func printCordons(a *app.App, h api.Host) {
 		if !c.Until.IsZero() {
 			until = a.ClockTime(c.Until)
 		}
-		rows = append(rows, []string{string(c.Owner), drains, a.ClockTime(c.Since), until, c.By, a.InReaderZone(c.Reason)})
+		reason := c.Reason
+		if c.Owner != api.CordonByOperator { // vcn has written it
+			reason = a.InReaderZone(reason)
+		}
+		rows = append(rows, []string{string(c.Owner), drains, a.ClockTime(c.Since), until, c.By, reason})
 	}
 	if len(rows) > 0 {
 		fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{"CORDON OF", "DRAINS", "SINCE", "UNTIL", "BY", "REASON"}, rows))

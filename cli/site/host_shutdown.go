@@ -275,7 +275,7 @@ func printShutdown(a *app.App, s api.Shutdown, verb string) {
 	fmt.Fprintf(a.Stdout, "The site %s shut down from %s to %s: %s\n", verb, a.ClockTime(s.Start), a.ClockTime(s.End), app.OneLine(s.Reason))
 	pairs := shutdownEffects(s)
 	for _, text := range s.WaitsFor {
-		pairs = append(pairs, "Held up", text)
+		pairs = append(pairs, "Held up", a.InReaderZone(text))
 	}
 	a.Pairs(pairs...)
 	switch s.Stage {

@@ -297,7 +297,7 @@ func showVolume(a *app.App, v api.Volume) {
 		backups += "; none is made until a cluster has had it"
 	}
 	a.Pairs("Name", v.Name, "ID", v.ID, copyOf, original, "Project", v.Project, "Home of", wording.HomeOf(v), "Open in", strings.Join(v.OpenIn, ", "),
-		"Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
+		"Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", a.InReaderZone(v.Message),
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.ClockTime(v.Created), "Kept", volumeKept(a, v),
 		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", savedText(a, v.Safety), "Backups", backups, "Snapshots", scheduleText(v.Snapshots))
 }

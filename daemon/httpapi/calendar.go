@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/ical"
+	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
@@ -62,8 +63,8 @@ type CalendarIn struct {
 }
 
 // times checks what may be asked, and returns from when until when.
-func (in *CalendarIn) times(who caller.Caller) (from, until time.Time, err error) {
-	if err = checkListed(who, in.Project); err != nil {
+func (in *CalendarIn) times(v *fsm.View, who caller.Caller) (from, until time.Time, err error) {
+	if err = checkListedProject(v, who, in.Project); err != nil {
 		return from, until, err
 	}
 	if from, err = timeOf("from", in.From); err != nil {
@@ -75,7 +76,7 @@ func (in *CalendarIn) times(who caller.Caller) (from, until time.Time, err error
 
 func (s calendarRoutes) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calendar], error) {
 	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
-	from, until, err := in.times(who)
+	from, until, err := in.times(s.cfg.State.View(), who)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ type overviewIn struct {
 
 func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
 	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
-	from, until, err := in.times(who)
+	from, until, err := in.times(s.cfg.State.View(), who)
 	if err != nil {
 		return nil, err
 	}

@@ -43,6 +43,9 @@ func (s seriesRoutes) registerSeries() {
 
 func (s seriesRoutes) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.Series], error) {
 	v := s.cfg.State.View()
+	if err := checkListedProject(v, callerOf(ctx), callerOf(ctx).Project); err != nil {
+		return nil, err
+	}
 	show := s.presenter(v).For(callerOf(ctx))
 	show.Brief = in.Brief
 	return listShown(v.Index(), ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project), show.Series), nil

@@ -314,7 +314,11 @@ func (w *changePlan) atEnd() error {
 	return nil
 }
 
+// warnText lists the warnings before the end. The default is not listed, because it depends on the length of the slot.
 func warnText(s api.Spec) string {
+	if slices.Equal(s.Warnings(), api.Spec{}.Warnings()) {
+		return "default"
+	}
 	var out []string
 	for _, d := range s.Warnings() {
 		out = append(out, api.FormatDuration(d))

@@ -81,14 +81,14 @@ func (b *outbox) addSubscribers(n *notice.Notice) {
 	if to.Mail == "" {
 		return
 	}
-	m.Mail, m.Text = to.Mail, mailText(n.Text(), m.Zone)
+	m.Mail, m.Text, m.Zone = to.Mail, mailText(n.Text(), n.Zone()), n.Zone()
 	if cause := causeOf(n, to.Mail); n.Cluster.Series == "" || !b.join(cause, n, m.Text) {
 		b.open(cause, n)
 		b.all = append(b.all, m)
 	}
 }
 
-// mailText formats a text for a mail. Its times are in the cluster's zone, or else in UTC.
+// mailText formats a text for a mail. Its times are in the named zone, or in UTC if the name is empty.
 func mailText(t api.Text, zone string) string {
 	return wording.Reader{Medium: wording.Mail, Zone: plan.Zone(zone)}.Format(t)
 }
@@ -103,7 +103,7 @@ func (b *outbox) addPeople(n *notice.Notice) {
 		}
 		if reached[cause.address] = true; !b.join(cause, n, text) {
 			b.open(cause, n)
-			m.ID, m.Mail, m.Text = m.ID+"-"+shortHash(address), address, text
+			m.ID, m.Mail, m.Text, m.Zone = m.ID+"-"+shortHash(address), address, text, n.Zone()
 			b.all = append(b.all, m)
 		}
 	}
@@ -115,14 +115,14 @@ func (b *outbox) addPeople(n *notice.Notice) {
 		why = fmt.Sprintf("\nYou get this mail as an operator, because neither the owner nor a manager of project %s has a mail address.", about.Project)
 	}
 	for _, p := range n.People() {
-		add(about, notice.Address(&p), mailText(n.TextFor(&p), about.Zone)+why)
+		add(about, notice.Address(&p), mailText(n.TextFor(&p), n.Zone())+why)
 	}
 	if why != "" {
-		add(about, b.operatorMail, mailText(n.TextWithoutFiles(), about.Zone)+why)
+		add(about, b.operatorMail, mailText(n.TextWithoutFiles(), n.Zone())+why)
 	}
 	students, text := n.ToStudents()
 	for _, address := range students {
-		add(Telling{ID: about.ID, Kind: n.Kind, Time: n.Time, Zone: about.Zone}, address, text)
+		add(Telling{ID: about.ID, Kind: n.Kind, Time: n.Time}, address, text)
 	}
 }
 

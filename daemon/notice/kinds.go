@@ -7,6 +7,7 @@ import (
 
 // The kinds of events that have rules of their own.
 const (
+	kindBooked         = "reservation.booked"
 	kindChanged        = "reservation.changed"
 	kindEndsSoon       = "reservation.ends_soon"
 	kindEndMoved       = "reservation.end_moved"
@@ -18,6 +19,9 @@ const (
 	kindLacksResources = "reservation." + model.CondMissing
 	kindHasResources   = kindLacksResources + ".cleared"
 	kindOtherHosts     = "reservation." + model.CondChanged
+	kindLinksCreated   = "links.created"
+	kindSuspended      = "project.suspended"
+	kindResumed        = "project.resumed"
 	kindRunFinished    = "run.finished"
 	kindDeleting       = "volume.deleting"
 	kindExpiresSoon    = "volume.expires_soon"
@@ -45,7 +49,6 @@ const (
 // audiences has each kind of event of which somebody is told.
 var audiences = map[string]audience{
 	"reservation.waitlisted":        progress | action,
-	"reservation.booked":            progress | action,
 	"reservation.provisioning":      progress,
 	"reservation.ready":             progress,
 	"reservation.active":            progress,
@@ -71,6 +74,11 @@ var audiences = map[string]audience{
 	"reservation.patch.moved": change,
 	kindDeleting:              owners | action,
 
+	kindBooked: progress | byOthers, // owners are told only of a resume and of an addition to their series
+
+	kindSuspended:        byOthers,
+	kindResumed:          byOthers,
+	"course.access":      byOthers,
 	"accounts.changed":   byOthers,
 	"codes.created":      byOthers,
 	"node.stop":          byOthers,

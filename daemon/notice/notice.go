@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -20,6 +21,7 @@ type Notice struct {
 	// Joined are further events of the same kind and cause. They share this notice.
 	Joined []model.Event
 	v      *fsm.View
+	zone   *string // the result of Zone, once it is known
 }
 
 // Of returns the notice of an event or a reminder.
@@ -64,11 +66,44 @@ func (n *Notice) ProjectID() string { return cmp.Or(n.Project, n.Cluster.Project
 
 func (n *Notice) aboutVolume() bool { return strings.HasPrefix(n.Kind, "volume.") }
 
-// owners returns the ids of the people and tokens whose cluster or volume the event is about. An unknown owner is "".
+func (n *Notice) aboutProject() bool { return n.Kind == kindSuspended || n.Kind == kindResumed }
+
+// seriesOwner returns the id of the person or token that booked the cluster's series, if the cluster has another owner.
+// That is so if a colleague has added the cluster to the series. Otherwise it returns "".
+func (n *Notice) seriesOwner() string {
+	if s, ok := n.v.Series(n.Cluster.Series); ok && s.Owner != n.Cluster.Owner {
+		return s.Owner
+	}
+	return ""
+}
+
+// resumes reports whether the event books a parked cluster again.
+func (n *Notice) resumes() bool {
+	_, ok := decode[event.ClusterResumeBooked](n.Event)
+	return ok
+}
+
+// addsToSeries reports whether the event books a further cluster in somebody else's series.
+func (n *Notice) addsToSeries() bool {
+	return n.Kind == kindBooked && n.seriesOwner() != "" && !n.resumes()
+}
+
+// decode returns the arguments of an event, if it has the type T.
+func decode[T event.Event](e model.Event) (args T, ok bool) {
+	decoded, _ := e.Data.Decode() // an event that is stored as text has no type
+	args, ok = decoded.(T)
+	return args, ok
+}
+
+// owners returns the ids of the people and tokens whose cluster, series or volume the event is about. An unknown owner is "".
 func (n *Notice) owners() []string {
 	switch {
 	case n.Person != "":
 		return []string{n.Person}
+	case n.addsToSeries():
+		return []string{n.seriesOwner()}
+	case n.Volume.Owner == "" && n.seriesOwner() != "" && n.requester() != "":
+		return []string{n.Cluster.Owner, n.seriesOwner()}
 	case n.Volume.Owner == "":
 		return []string{n.Cluster.Owner}
 	case n.Cluster.Live() && n.Cluster.ID != "" && !n.Volume.Private:
@@ -86,10 +121,12 @@ func (n *Notice) concernsOwners() bool {
 		return n.deletionIsNews()
 	case n.aboutVolume():
 		return !n.Volume.Scheduled || n.By != ""
-	case n.Kind == fsm.EventBookingLost:
+	case n.Kind == fsm.EventBookingLost, n.aboutProject():
 		return true
 	case n.Cluster.ID == "", n.Cluster.Opens != "", n.Cluster.IsFileAccess():
 		return false
+	case n.Kind == kindBooked:
+		return n.resumes() || n.addsToSeries()
 	case n.Kind == kindEndsSoon:
 		return !n.endsAsRoutine() && !n.repeatsWarning()
 	case n.Kind == kindEnded:

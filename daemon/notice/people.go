@@ -69,6 +69,9 @@ func (n *Notice) answerable() (people []model.Person, unreachable bool) {
 	for _, owner := range owners {
 		people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))
 	}
+	if n.aboutProject() { // only operators suspend projects, so they need not stand in for missing managers
+		return people, false
+	}
 	informed := slices.ContainsFunc(people, func(p model.Person) bool { return Address(&p) != "" || p.ID == requester })
 	return people, len(owners) > 0 && !informed && n.Subscribed().Mail == ""
 }

@@ -49,6 +49,7 @@ func (p period) warning(start, end time.Time, ahead ...time.Duration) (at time.T
 // events, with the index 0. The state itself warns of an end a day ahead, and of an expiry a week ahead.
 func Reminders(v *fsm.View, from, to time.Time) (out []model.Event) {
 	p := period{from, to}
+	out = p.shorterUndelete(v)
 	for r := range v.EachReservation() {
 		out = append(out, p.remindersOf(r)...)
 		if r.State == api.StateEnding {

@@ -2,6 +2,7 @@ package notice
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -22,8 +23,9 @@ func (n *Notice) ToStudents() (to []string, text string) {
 	if text = n.studentText(); text == "" {
 		return nil, ""
 	}
+	anyMayKnow := n.hasLostLinks()
 	for _, u := range n.classList() {
-		if u.Person.Mail != "" && n.knowsCourse(u) && !n.requestedBy(u.Person.Mail) {
+		if u.Person.Mail != "" && (anyMayKnow || n.knowsCourse(u)) && !n.requestedBy(u.Person.Mail) {
 			to = append(to, u.Person.Mail)
 		}
 	}
@@ -35,7 +37,7 @@ func (n *Notice) studentText() string {
 	r := &n.Cluster
 	name := n.v.CourseName(r.Course())
 	if n.Kind == kindCancelled {
-		return fmt.Sprintf("%s: a date is cancelled\nCancelled: %s.", name, localTime(r.Start, r.Zone))
+		return fmt.Sprintf("%s: a date is cancelled\nCancelled: %s.", name, localTime(r.Start, n.Zone()))
 	}
 	i := slices.IndexFunc(n.Changes, func(c model.FieldChange) bool { return c.Field == "start" })
 	if i < 0 {
@@ -45,7 +47,7 @@ func (n *Notice) studentText() string {
 	if err != nil || was.Equal(r.Start) {
 		return ""
 	}
-	return fmt.Sprintf("%s: a date has moved\nMoved from %s to %s.", name, localTime(was, r.Zone), localTime(r.Start, r.Zone))
+	return fmt.Sprintf("%s: a date has moved\nMoved from %s to %s.", name, localTime(was, n.Zone()), localTime(r.Start, n.Zone()))
 }
 
 // classList returns the accounts of the occurrence. A cancelled one may have lost them. Another one then stands for it.
@@ -68,6 +70,19 @@ func (n *Notice) knowsCourse(u api.User) bool {
 		return true
 	}
 	return n.Time.Sub(n.Cluster.Created) >= courseKnownAfter
+}
+
+// hasLostLinks reports whether the course had personal links, and has no occurrence left. The links are deleted with
+// the last occurrence, so the state no longer says who has used one.
+func (n *Notice) hasLostLinks() bool {
+	course := n.Cluster.Course()
+	if len(n.v.Dates(course)) > 0 {
+		return false
+	}
+	createsLinks := func(e model.Event) bool { return e.Kind == kindLinksCreated }
+	return slices.ContainsFunc(n.v.Course(course).Dates, func(r *model.Reservation) bool {
+		return slices.ContainsFunc(n.v.Events(0, math.MaxInt, r.ID), createsLinks)
+	})
 }
 
 func localTime(t time.Time, zone string) string {

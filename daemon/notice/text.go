@@ -20,9 +20,17 @@ func (n *Notice) Text() api.Text {
 	return n.withJoined(fsm.MessageWithDrops(&n.Cluster, n.Event))
 }
 
-// withJoined adds a line for each joined event.
+// withJoined adds a line for each joined event. It also says who has booked for somebody else, and what a suspension means.
 func (n *Notice) withJoined(text api.Text) api.Text {
 	lines := []api.Text{text}
+	switch {
+	case n.addsToSeries():
+		lines = append(lines, api.Textf("It was added to the series %s%s.", n.v.CourseName(n.Cluster.Series), n.by(n.Cluster.Owner)))
+	case n.resumes() && n.By != "" && n.By != n.Cluster.Owner:
+		lines = append(lines, api.Textf("It was resumed%s.", n.by(n.By)))
+	case n.Kind == kindSuspended:
+		lines = append(lines, api.Words("Its members can now only view and release what they have. Ask an operator to resume the project."))
+	}
 	for _, e := range n.Joined {
 		lines = append(lines, e.Text())
 	}
@@ -52,13 +60,18 @@ func (n *Notice) changeText() api.Text {
 	for _, c := range n.Changes {
 		fields, lines = append(fields, strings.ToLower(wording.FieldLabel(c.Field))), append(lines, changeLines(c)...)
 	}
-	by := ""
-	if p, ok := n.v.Person(n.By); ok {
-		by = " by " + cmp.Or(p.Name, p.Account, p.ID)
-	} else if n.By != "" {
-		by = " by token " + n.By
+	return api.Textf("Cluster %s was changed%s (%s).\n%s", n.Cluster.Name, n.by(n.By), strings.Join(fields, ", "), api.JoinTexts("\n", lines...))
+}
+
+// by returns a phrase such as " by Ana" for the id of a person or a token, or "" for an empty id.
+func (n *Notice) by(id string) string {
+	if p, ok := n.v.Person(id); ok {
+		return " by " + cmp.Or(p.Name, p.Account, p.ID)
 	}
-	return api.Textf("Cluster %s was changed%s (%s).\n%s", n.Cluster.Name, by, strings.Join(fields, ", "), api.JoinTexts("\n", lines...))
+	if id == "" {
+		return ""
+	}
+	return " by token " + id
 }
 
 // accountLabels has the words for the two lists of a change of accounts.

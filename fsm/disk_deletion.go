@@ -222,7 +222,7 @@ func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
 	if v.Deleted != nil && v.Deleted.Index != t.index {
 		t.dataEvent(&row, event.VolumePurged{Volume: row.Name, Reason: api.Stored(d.Why)})
 	} else {
-		t.dataEvent(&row, event.VolumeDeleted{Volume: row.Name, Reason: api.Stored(d.Why)})
+		t.dataEvent(&row, event.VolumeDeleted{Volume: row.Name, Reason: api.Stored(d.Why), Purged: d.Purge && d.Cause == api.CauseAsked})
 	}
 	for host := range v.Location().Hosts() {
 		if t.forgotten(host) { // which reports no more

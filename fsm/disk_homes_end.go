@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"vcn/api"
+	"vcn/api/event"
 	"vcn/fsm/model"
 )
 
@@ -76,4 +77,37 @@ func (t *tx) leaveHomes(r *model.Reservation) {
 	case r.Spec.KeptHomes() == "" && (v.Last == r.ID || v.Last == ""):
 		t.deleteData(v, endOf(r, "the homes of "+r.Name+" were not to be kept"))
 	}
+}
+
+// homesVolumeID returns the id of the volume that has the homes of a reservation. The volume need not exist.
+func (t *tx) homesVolumeID(r *model.Reservation) string {
+	if name := r.Spec.HomeVolume(); name != "" {
+		if v, ok := t.dataVolume(r.Project, name); ok {
+			return v.ID
+		}
+	}
+	return homeDiskID(r.ID)
+}
+
+// closedEvent returns the event for a reservation that has just been closed. homes is its homesVolumeID from before.
+func (t *tx) closedEvent(r *model.Reservation, homes string, started bool) event.ClusterClosed {
+	e := event.ClusterClosed{Cluster: r.Name, Outcome: r.State, Reason: api.Stored(r.Message)}
+	v, exists := get[model.DataVolume](t.reader, tabDataVolumes, key(homes))
+	switch {
+	case exists && v.Present() && t.dataLost(&v) != "":
+		e.Fate, e.Homes = event.HomesLost, v.Name
+	case exists && v.Present():
+		e.Fate, e.Homes, e.Until = event.HomesOnVolume, v.Name, v.Expires
+	case exists && v.Recoverable() && !v.Overdue:
+		e.Fate, e.Homes, e.Until, e.Unbooked = event.HomesRecoverable, v.Name, v.Expires, !v.BooksCapacity()
+	case exists && v.Recoverable():
+		e.Fate = event.HomesCopying
+	case !started && (r.Spec.HomeVolume() == "" || v.GoneCause == api.CauseEmpty):
+		e.Fate = event.HomesNeverMade
+	case r.Purge:
+		e.Fate = event.HomesPurged
+	default:
+		e.Fate = event.HomesGone
+	}
+	return e
 }

@@ -69,7 +69,8 @@ func (c HostCordon) lift(t *tx, h model.Host) error {
 	}
 	t.changeCordons(&h, func() { h.LiftCordon(c.Maintenance) })
 	if h.IsCordoned() {
-		t.emit("", h.ID, event.HostCordonLifted{Host: h.Name, By: actorOf(c.By), Remaining: h.WhyCordoned()})
+		typed, during := splitReason(&h, h.WhyCordoned())
+		t.emit("", h.ID, event.HostCordonLifted{Host: h.Name, By: actorOf(c.By), Remaining: typed, Maintenance: during})
 	} else {
 		t.emit("", h.ID, c.event(h.Name))
 	}

@@ -83,7 +83,8 @@ func (t *tx) beginDrain(h *model.Host, c HostDrain) error {
 	}
 	t.put(tabHosts, h)
 	t.retryDrainMoves(h.ID)
-	t.emit("", h.ID, event.HostDrainStarted{Host: h.Name, By: actorOf(c.By), Reason: c.Reason})
+	typed, during := splitReason(h, c.Reason)
+	t.emit("", h.ID, event.HostDrainStarted{Host: h.Name, By: actorOf(c.By), Reason: typed, Maintenance: during})
 	return nil
 }
 
@@ -106,7 +107,8 @@ func (t *tx) cancelDrain(h *model.Host, c HostDrain) error {
 }
 
 func (t *tx) tellDrainCancelled(h *model.Host, who string) {
-	t.emit("", h.ID, event.HostDrainCancelled{Host: h.Name, By: actorOf(who), Continues: h.MustBeEmpty(), Remaining: h.Drain().Reason})
+	typed, during := splitReason(h, h.Drain().Reason)
+	t.emit("", h.ID, event.HostDrainCancelled{Host: h.Name, By: actorOf(who), Continues: h.MustBeEmpty(), Remaining: typed, Maintenance: during})
 }
 
 // endDrain lets the nodes that are still on a host stay there.

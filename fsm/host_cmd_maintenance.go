@@ -142,3 +142,18 @@ func maintenanceBookings(h *model.Host) (out []*Booking) {
 	}
 	return out
 }
+
+// splitReason splits the reason of one of a host's cordons for an event. It returns what an operator has typed, and the
+// time of the maintenance if one owns the cordon.
+func splitReason(h *model.Host, reason string) (typed string, during event.MaintenanceTime) {
+	for _, c := range h.AllCordons() {
+		if end, typed, ok := c.MaintenanceReason(); ok && c.Reason == reason {
+			during.End = end
+			if i := slices.IndexFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == c.ID }); i >= 0 {
+				during = event.MaintenanceTime{Start: h.Maintenance[i].Start, End: h.Maintenance[i].End}
+			}
+			return typed, during
+		}
+	}
+	return reason, during
+}

@@ -62,8 +62,9 @@ func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, 
 	if len(texts) == 0 {
 		return false
 	}
+	typed, during := splitReason(h, reason)
 	t.emit(r.ID, h.ID, event.NodesEvicted{
-		Cluster: r.Name, Host: h.Name, Reason: reason,
+		Cluster: r.Name, Host: h.Name, Reason: typed, Maintenance: during,
 		LiveOrStay: nodeSet(liveOrStay), Live: nodeSet(live), Restart: nodeSet(restart), Reinstall: nodeSet(renew),
 	})
 	t.notice(r, r.Name+": "+strings.Join(texts, "; ")+" ("+reason+")")

@@ -315,6 +315,7 @@ func (e *edit) holdBack(waiting []string) {
 // it may be left on any host, and none is assigned anything of it, so that no
 // assignment changes here.
 func (t *tx) close(r *model.Reservation) {
+	homes, started := t.homesVolumeID(r), r.Bound || r.Kept
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	for _, v := range all(scan[model.Volume](t.reader, tabVolumes, "reservation", key(r.ID))) {
@@ -337,17 +338,14 @@ func (t *tx) close(r *model.Reservation) {
 		}
 	}
 	closePhases(r, t)
-	closed := event.ClusterClosed{Cluster: r.Name, Outcome: r.State, Reason: api.Stored(r.Message)}
-	if homes, ok := t.deletedHomes(r); ok && r.HomesDeleted && !homes.Overdue {
-		closed.Homes, closed.Until, closed.Unbooked = homes.Name, homes.Expires, !homes.BooksCapacity()
-	}
-	t.emit(r.ID, "", closed)
+	emitClosed := t.emitLater(r.ID) // the steps below may still delete the volume of the homes
 	going := r.GivingBack()
 	r.Plugs = nil
 	t.save(r)
 	t.leaveVolumes(r)
 	t.giveBack(r, going)
 	t.leaveHomes(r)
+	emitClosed(t.closedEvent(r, homes, started))
 }
 
 func vlanID(vlan int) string { return strconv.Itoa(vlan) }

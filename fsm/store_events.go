@@ -10,6 +10,19 @@ func (t *tx) emit(reservation, host string, e event.Event) {
 	t.emitAbout(model.Event{Reservation: reservation, Host: host}, e)
 }
 
+// emitLater reserves the next place among the entry's events for an event about a reservation. The caller must call the
+// returned function once, when the event's arguments are known.
+func (t *tx) emitLater(reservation string) func(event.Event) {
+	reserved := t.sub
+	t.sub++
+	return func(e event.Event) {
+		next := t.sub
+		t.sub = reserved
+		t.emit(reservation, "", e)
+		t.sub = next
+	}
+}
+
 // emitForProject records an event that belongs to a project and to no reservation.
 func (t *tx) emitForProject(project string, e event.Event) {
 	t.emitAbout(model.Event{Project: project}, e)

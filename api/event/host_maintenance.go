@@ -22,6 +22,18 @@ const (
 	RebootCancelForShutdown  RebootCancelCause = "shutdown"
 )
 
+// MaintenanceTime is the time of the maintenance for which vcn has cordoned a host. It is zero for any other cordon.
+// Start is also zero if the maintenance is no longer planned.
+type MaintenanceTime struct{ Start, End time.Time }
+
+// with returns the reason of a cordon. typed is what the operator gave as the reason of the cordon or the maintenance.
+func (m MaintenanceTime) with(typed string) api.Text {
+	if m.End.IsZero() {
+		return api.Words(typed)
+	}
+	return api.Textf("maintenance%s until %s: %s", when(!m.Start.IsZero(), api.Textf(" from %s", m.Start)), m.End, typed)
+}
+
 // HostCordoned says that a host takes no new nodes or disks.
 type HostCordoned struct {
 	Host   string
@@ -51,44 +63,47 @@ func (e HostUncordoned) Text() api.Text {
 
 // HostCordonLifted says that one of several cordons of a host was lifted.
 type HostCordonLifted struct {
-	Host      string
-	By        Actor
-	Remaining string // the reason of a cordon that stays
+	Host        string
+	By          Actor
+	Remaining   string // the reason of a cordon that stays
+	Maintenance MaintenanceTime
 }
 
 func (HostCordonLifted) Kind() string { return "host.cordon.lifted" }
 
 func (e HostCordonLifted) Text() api.Text {
 	return sentences(api.Textf("One cordon of host %s was lifted%s, but the host stays cordoned.", e.Host, e.By),
-		labelled("Reason of the remaining cordon", api.Words(e.Remaining)))
+		labelled("Reason of the remaining cordon", e.Maintenance.with(e.Remaining)))
 }
 
 // HostDrainStarted says that nodes and disks begin to leave a host.
 type HostDrainStarted struct {
-	Host   string
-	By     Actor
-	Reason string
+	Host        string
+	By          Actor
+	Reason      string
+	Maintenance MaintenanceTime
 }
 
 func (HostDrainStarted) Kind() string { return "host.drain" }
 
 func (e HostDrainStarted) Text() api.Text {
-	return sentences(api.Textf("Host %s is being drained%s.", e.Host, e.By), labelled("Reason", api.Words(e.Reason)))
+	return sentences(api.Textf("Host %s is being drained%s.", e.Host, e.By), labelled("Reason", e.Maintenance.with(e.Reason)))
 }
 
 // HostDrainCancelled says that one drain of a host was cancelled.
 type HostDrainCancelled struct {
-	Host      string
-	By        Actor
-	Continues bool   // another drain has not ended
-	Remaining string // the reason of that drain
+	Host        string
+	By          Actor
+	Continues   bool   // another drain has not ended
+	Remaining   string // the reason of that drain
+	Maintenance MaintenanceTime
 }
 
 func (HostDrainCancelled) Kind() string { return "host.drain.cancelled" }
 
 func (e HostDrainCancelled) Text() api.Text {
 	return sentences(api.Textf("The drain of host %s was cancelled%s.", e.Host, e.By),
-		when(e.Continues, sentences(api.Words("Another drain of the host continues."), labelled("Its reason", api.Words(e.Remaining)))))
+		when(e.Continues, sentences(api.Words("Another drain of the host continues."), labelled("Its reason", e.Maintenance.with(e.Remaining)))))
 }
 
 // HostMaintenancePlanned says that an operator has planned the maintenance of a host.
@@ -130,7 +145,9 @@ func (HostMaintenanceAnnounced) Kind() string { return "reservation.maintenance"
 
 func (e HostMaintenanceAnnounced) Text() api.Text {
 	return sentences(api.Textf("Cluster %s has nodes or disks on host %s, which is under maintenance from %s to %s.", e.Cluster, e.Host, e.Start, e.End),
-		labelled("Reason", api.Words(e.Reason)))
+		labelled("Reason", api.Words(e.Reason)),
+		api.Words("Before then, vcn moves them to other hosts, and tells you if a node has to restart for that."),
+		api.Words("Whatever cannot move stops while the host is off, so let important jobs end before the maintenance."))
 }
 
 // HostMaintenanceWithdrawn tells a cluster's owner that the maintenance of one of its hosts is cancelled.
@@ -142,8 +159,8 @@ type HostMaintenanceWithdrawn struct {
 func (HostMaintenanceWithdrawn) Kind() string { return "reservation.maintenance" }
 
 func (e HostMaintenanceWithdrawn) Text() api.Text {
-	return api.Textf("Cluster %s has nodes or disks on host %s, whose maintenance from %s to %s is cancelled.",
-		e.Cluster, e.Host, e.Start, e.End)
+	return api.Textf("The maintenance of host %s is cancelled. It was planned from %s to %s. Nothing of cluster %s stops for it any more, and you need not do anything.",
+		e.Host, e.Start, e.End, e.Cluster)
 }
 
 // RebootsPlanned says that an operator has planned reboots of hosts.

@@ -16,6 +16,7 @@ var _ = register(
 type NodesEvicted struct {
 	Cluster, Host string
 	Reason        string
+	Maintenance   MaintenanceTime
 	LiveOrStay    NodeSet // migrate, or else stay
 	Live          NodeSet // migrate, or else restart
 	Restart       NodeSet
@@ -25,12 +26,17 @@ type NodesEvicted struct {
 func (NodesEvicted) Kind() string { return "reservation.maintenance" }
 
 func (e NodesEvicted) Text() api.Text {
-	return sentences(api.Textf("Cluster %s has nodes that must leave host %s.", e.Cluster, e.Host), labelled("Reason", api.Words(e.Reason)),
+	advice := api.Words("Nothing stops now, and you need not do anything yet.")
+	if e.Live.Count+e.Restart.Count+e.Reinstall.Count > 0 {
+		advice = api.Words("A restart ends all programs on a node, so save your work there.")
+	}
+	return sentences(api.Textf("Cluster %s has nodes that must leave host %s.", e.Cluster, e.Host), labelled("Reason", e.Maintenance.with(e.Reason)),
 		evictedNodes("These nodes move to other hosts while they run, if they can, and none restarts without further notice", e.LiveOrStay),
 		evictedNodes("These nodes move to other hosts while they run, if capacity is free", e.Live),
 		when(e.Live.Count > 0, api.Words("If that fails they restart, workers when no job runs on them.")),
 		evictedNodes("These nodes restart on other hosts, workers when no job runs on them", e.Restart),
-		evictedNodes("These workers lose their local disks, and start on other hosts when no job runs on them", e.Reinstall))
+		evictedNodes("These workers lose their local disks, and start on other hosts when no job runs on them", e.Reinstall),
+		when(!e.Maintenance.End.IsZero(), api.Words("Whatever cannot move stops while the host is off.")), advice)
 }
 
 func evictedNodes(label string, nodes NodeSet) api.Text {

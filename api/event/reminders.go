@@ -7,7 +7,7 @@ import (
 )
 
 // The events of this file are not stored. The leader derives them from the state as time passes.
-var _ = register(VolumeExpiryReminder{}, ClusterEndReminder{}, ParkingEndReminder{}, ShortageReminder{})
+var _ = register(VolumeExpiryReminder{}, ClusterEndReminder{}, ParkingEndReminder{}, ShortageReminder{}, OutageReminder{})
 
 // VolumeExpiryReminder is the early warning of a data volume's expiry.
 type VolumeExpiryReminder struct {
@@ -64,4 +64,17 @@ func (ShortageReminder) Kind() string { return "reservation.missing_resources" }
 func (e ShortageReminder) Text() api.Text {
 	return sentences(api.Textf("Cluster %s may not be able to start, because it lacks capacity.", e.Cluster), labelled("Cause", e.Missing.Text()),
 		api.Words("vcn keeps looking for other hosts. You can also move the booking or make it smaller."))
+}
+
+// OutageReminder says that a cluster which was degraded already has lost a host.
+type OutageReminder struct {
+	Cluster, Host string
+	Status        api.Stored // of the cluster's condition
+}
+
+func (OutageReminder) Kind() string { return "reservation.degraded" }
+
+func (e OutageReminder) Text() api.Text {
+	return sentences(api.Textf("Cluster %s is degraded further, because host %s is down.", e.Cluster, e.Host), labelled("Its condition", e.Status.Text()),
+		api.Words("Nodes on that host start on other hosts if they can. Nodes with a disk there wait until the host is back. Check your jobs."))
 }

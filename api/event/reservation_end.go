@@ -195,14 +195,29 @@ func (e ClusterParked) Text() api.Text {
 		api.Textf("Its disks are kept until %s.", e.Until))
 }
 
-// ClusterClosed says that a reservation is over for good.
+// HomesFate is what has become of the homes of a cluster that is over.
+type HomesFate string
+
+// The fates of homes after the end.
+const (
+	HomesRecoverable HomesFate = "recoverable" // deleted, and they can be undeleted
+	HomesCopying     HomesFate = "copying"     // deleted, and kept only for a last copy
+	HomesGone        HomesFate = "gone"        // deleted, without a time to undelete them
+	HomesPurged      HomesFate = "purged"      // the same, because somebody has asked for that
+	HomesOnVolume    HomesFate = "on_volume"   // on a data volume that stays
+	HomesLost        HomesFate = "lost"        // on a data volume that was lost with its host
+	HomesNeverMade   HomesFate = "never_made"  // the cluster has never started
+)
+
+// ClusterClosed says that a reservation is over for good, and what has become of its homes.
 type ClusterClosed struct {
 	Cluster  string
 	Outcome  api.State
 	Reason   api.Stored
-	Homes    string    // the deleted volume with its homes, if they can be taken back
-	Until    time.Time // when that volume is purged
-	Unbooked bool      // no disk space is booked for it
+	Fate     HomesFate
+	Homes    string    // the volume with its homes, if that still exists
+	Until    time.Time // when that volume expires, or is purged
+	Unbooked bool      // it is deleted, and no disk space is booked for it
 }
 
 func (e ClusterClosed) Kind() string { return "reservation." + string(e.Outcome) }
@@ -212,7 +227,26 @@ func (e ClusterClosed) Text() api.Text {
 	if e.Outcome == api.StateCancelled {
 		verb = "was"
 	}
-	return sentences(api.Textf("Cluster %s %s %s.", e.Cluster, verb, e.Outcome), labelled("Reason", e.Reason.Text()),
-		when(e.Homes != "", api.Textf("Its homes are deleted. You can take them back as data volume %s until %s%s%s.",
-			e.Homes, e.Until, unlessHomesArePurged(e.Unbooked), api.Hint("vcnctl volume undelete %s", e.Homes))))
+	return sentences(api.Textf("Cluster %s %s %s.", e.Cluster, verb, e.Outcome), labelled("Reason", e.Reason.Text()), e.fateOfHomes())
+}
+
+func (e ClusterClosed) fateOfHomes() api.Text {
+	switch e.Fate {
+	case HomesRecoverable:
+		return api.Textf("Its homes are deleted. You can take them back as data volume %s until %s%s%s.",
+			e.Homes, e.Until, unlessHomesArePurged(e.Unbooked), api.Hint("vcnctl volume undelete %s", e.Homes))
+	case HomesCopying:
+		return api.Words("Its homes are deleted for good as soon as their last snapshot or backup is complete.")
+	case HomesGone:
+		return api.Words("Its homes are deleted. This is final: they cannot be undeleted.")
+	case HomesPurged:
+		return api.Words("Its homes were purged. This is final: they cannot be undeleted.")
+	case HomesOnVolume:
+		return api.Textf("Its homes stay on data volume %s%s.", e.Homes, when(!e.Until.IsZero(), api.Textf(" until %s", e.Until)))
+	case HomesLost:
+		return api.Textf("Its homes were on data volume %s, which is lost.", e.Homes)
+	case HomesNeverMade:
+		return api.Words("It has never started, so it had no homes.")
+	}
+	return nil
 }

@@ -155,12 +155,14 @@ type VolumeDeleted struct {
 	Volume   string
 	Reason   api.Stored
 	Undelete UndeletePeriod // zero if the deletion is final
+	Purged   bool           // it is final because somebody has asked for that
 }
 
 func (VolumeDeleted) Kind() string { return "volume.deleting" }
 
 func (e VolumeDeleted) Text() api.Text {
-	return sentences(api.Textf("Data volume %s was deleted.", e.Volume), labelled("Reason", e.Reason.Text()), e.Undelete.advice(e.Volume))
+	return sentences(api.Textf("Data volume %s was deleted%s.", e.Volume, when(e.Purged, api.Words(" and purged"))), labelled("Reason", e.Reason.Text()),
+		e.Undelete.advice(e.Volume), when(e.Undelete.Until.IsZero(), api.Words("This is final: it cannot be undeleted.")))
 }
 
 // VolumeDeletedAfterCopy says that the deletion of a data volume waits for a copy.
@@ -172,7 +174,8 @@ type VolumeDeletedAfterCopy struct {
 func (VolumeDeletedAfterCopy) Kind() string { return "volume.deleting" }
 
 func (e VolumeDeletedAfterCopy) Text() api.Text {
-	return sentences(api.Textf("Data volume %s will be deleted once its snapshot or backup is complete.", e.Volume), labelled("Reason", e.Reason.Text()))
+	return sentences(api.Textf("Data volume %s will be deleted once its snapshot or backup is complete.", e.Volume), labelled("Reason", e.Reason.Text()),
+		api.Words("That is final: it cannot be undeleted afterwards."))
 }
 
 // DeletedVolumeKept says that a deleted data volume can be undeleted for longer.
@@ -221,7 +224,7 @@ type VolumePurged struct {
 func (VolumePurged) Kind() string { return "volume.purged" }
 
 func (e VolumePurged) Text() api.Text {
-	return sentences(api.Textf("Data volume %s can no longer be undeleted.", e.Volume), labelled("Reason for the deletion", e.Reason.Text()))
+	return sentences(api.Textf("Data volume %s was purged. This is final: it can no longer be undeleted.", e.Volume), labelled("Reason for the deletion", e.Reason.Text()))
 }
 
 // VolumeRemoved says that a host no longer stores a deleted data volume.

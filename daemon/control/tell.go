@@ -119,7 +119,7 @@ func (t *tellTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	again := Next{Rest: tellPace}
 	if t.page == nil {
 		events := v.Events(t.seen, tellPage, "")
-		if awaitsSeries(v, events, t.c.now()) {
+		if now := t.c.now(); awaitsSeries(v, events, now) || notice.AwaitsSequel(v, events, now) {
 			return again, nil
 		}
 		t.page = t.nextPage(v, events)

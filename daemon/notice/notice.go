@@ -115,7 +115,7 @@ func (n *Notice) owners() []string {
 // concernsOwners reports whether the event is worth a mail that nobody has asked for.
 func (n *Notice) concernsOwners() bool {
 	switch {
-	case !has(n.Event, owners), has(n.Event, requested) && n.By == "", n.alarmsNeedlessly():
+	case !has(n.Event, owners), has(n.Event, requested) && n.By == "", n.alarmsNeedlessly(), n.isSuperseded():
 		return false
 	case n.Kind == kindDeleting:
 		return n.deletionIsNews()
@@ -137,10 +137,10 @@ func (n *Notice) concernsOwners() bool {
 
 // deletionIsNews reports whether the deletion of a volume needs a notice of its own.
 func (n *Notice) deletionIsNews() bool {
-	switch n.Volume.Deleted {
-	case "", api.CauseSurplus, api.CauseEmpty:
+	switch cause := n.Volume.Deleted; {
+	case cause == "", cause == api.CauseSurplus, cause == api.CauseEmpty:
 		return false
-	case api.CauseEnded: // the notice of the cluster's end says it. A reminder does if that end is held up
+	case deletedByEnd(n.Event): // the notice of the cluster's end says it. A reminder does if that end is held up
 		return n.IsReminder()
 	}
 	return !n.Volume.Scheduled || n.By != ""
@@ -187,7 +187,7 @@ func (n *Notice) requester() string {
 	if !has(n.Event, action) {
 		return ""
 	}
-	completesEnd := slices.Contains([]string{kindEnded, kindCancelled, kindParked}, n.Kind) || n.Volume.Deleted == api.CauseEnded
+	completesEnd := slices.Contains([]string{kindEnded, kindCancelled, kindParked}, n.Kind) || deletedByEnd(n.Event)
 	if !completesEnd {
 		return n.By
 	}

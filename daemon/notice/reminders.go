@@ -56,6 +56,7 @@ func Reminders(v *fsm.View, from, to time.Time) (out []model.Event) {
 			out = append(out, p.deletedHomes(v, r)...)
 		}
 	}
+	out = append(out, p.furtherOutages(v)...)
 	for _, d := range v.DataVolumes("") {
 		if at, due := p.warning(d.Created, d.Expires, month); due && d.GoneIndex == 0 {
 			subject := model.Event{Time: at, Project: d.Project, Reservation: d.Reservation, Volume: d.ForEvent()}
@@ -87,11 +88,17 @@ func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
 	return out
 }
 
+// deletedByEnd reports whether an event is about the deletion of a volume by the end of a cluster. Homes that a release
+// purges have the cause "asked". No other volume has a reservation when somebody deletes it.
+func deletedByEnd(e model.Event) bool {
+	return e.Kind == kindDeleting && (e.Volume.Deleted == api.CauseEnded || e.Volume.Deleted == api.CauseAsked && e.Reservation != "")
+}
+
 // deletedHomes repeats the event about the deletion of a cluster's homes, if the cluster is slow to end. A host that is
 // away can hold up the notice of the end for longer than the homes can be taken back.
 func (p period) deletedHomes(v *fsm.View, r *model.Reservation) (out []model.Event) {
 	for _, e := range v.Events(0, math.MaxInt, r.ID) {
-		if e.Kind == kindDeleting && e.Volume.Deleted == api.CauseEnded && p.has(e.Time.Add(endGrace)) {
+		if deletedByEnd(e) && p.has(e.Time.Add(endGrace)) {
 			e.Index, e.Sub, e.Time = 0, 0, e.Time.Add(endGrace)
 			out = append(out, e)
 		}

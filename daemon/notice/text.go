@@ -39,6 +39,9 @@ func (n *Notice) withJoined(text api.Text) api.Text {
 
 // TextFor returns the message for a person. It names no files of a cluster in which a private home restricts that person.
 func (n *Notice) TextFor(p *model.Person) api.Text {
+	if text, ok := n.firstNewsOfLoss(); ok {
+		return text
+	}
 	if _, restricted := homeguard.Restriction(n.v, caller.Caller{Person: p.ID}, &n.Cluster); restricted {
 		return n.TextWithoutFiles()
 	}

@@ -89,3 +89,10 @@ func endInCordonReason(reason string) (time.Time, bool) {
 	end, err := time.Parse(storedCordon+time.RFC3339, head)
 	return end, err == nil && more
 }
+
+// MaintenanceReason returns the end and the operator's reason of the maintenance that owns a cordon.
+func (c Cordon) MaintenanceReason() (end time.Time, reason string, ok bool) {
+	end, ok = endInCordonReason(c.Reason)
+	_, reason, _ = strings.Cut(c.Reason, ": ")
+	return end, reason, ok && c.Owner == api.CordonByMaintenance
+}

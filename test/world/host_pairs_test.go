@@ -173,6 +173,6 @@ func TestOwnersReadTheReasonOfAMaintenanceAsItWasTyped(t *testing.T) {
 		s.startCluster(labWith())
 		s.maintain(s.gateway(), time.Hour, "disk is 95% full")
 		told := s.log.view.LastEvents(1, func(e *model.Event) bool { return e.Kind == "reservation.maintenance" })
-		s.require(strings.HasSuffix(told[0].Message(), ": disk is 95% full."), "the owner reads %q", told[0].Message())
+		s.require(strings.Contains(told[0].Message(), " Reason: disk is 95% full. Before then, "), "the owner reads %q", told[0].Message())
 	})
 }

@@ -79,20 +79,13 @@ func (n *Notice) seriesOwner() string {
 
 // resumes reports whether the event books a parked cluster again.
 func (n *Notice) resumes() bool {
-	_, ok := decode[event.ClusterResumeBooked](n.Event)
+	_, ok := argumentsOf[event.ClusterResumeBooked](n.Event)
 	return ok
 }
 
 // addsToSeries reports whether the event books a further cluster in somebody else's series.
 func (n *Notice) addsToSeries() bool {
 	return n.Kind == kindBooked && n.seriesOwner() != "" && !n.resumes()
-}
-
-// decode returns the arguments of an event, if it has the type T.
-func decode[T event.Event](e model.Event) (args T, ok bool) {
-	decoded, _ := e.Data.Decode() // an event that is stored as text has no type
-	args, ok = decoded.(T)
-	return args, ok
 }
 
 // owners returns the ids of the people and tokens whose cluster, series or volume the event is about. An unknown owner is "".

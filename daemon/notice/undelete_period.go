@@ -39,7 +39,7 @@ func wasPromisedMore(v *fsm.View, r *model.Reservation, undelete time.Duration) 
 		if e.Kind != kindEndsSoon {
 			return false
 		}
-		warning, ok := decode[event.ClusterReleaseWarning](e)
+		warning, ok := argumentsOf[event.ClusterReleaseWarning](e)
 		return ok && warning.Undelete > undelete
 	})
 }
@@ -48,6 +48,6 @@ func changesUndeletePeriod(e *model.Event) bool {
 	if e.Kind != sitepolicy.EventKind {
 		return false
 	}
-	policy, _ := decode[event.PolicyChanged](*e)
+	policy, _ := argumentsOf[event.PolicyChanged](*e)
 	return slices.ContainsFunc(policy.Changes, func(s event.Setting) bool { return s.Field == "keepDeleted" })
 }

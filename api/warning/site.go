@@ -29,7 +29,7 @@ func Finding(f api.Finding) api.Warning {
 
 // Summary stands for findings whose details only operators may read.
 func Summary(text string) api.Warning {
-	return newf("summary", "%s; %s tells an operator more", text, api.Verbatim("vcnctl doctor"))
+	return newf("summary", "%s; %s tells an operator more", api.Stored(text), api.Verbatim("vcnctl doctor"))
 }
 
 // Reported is a warning in a host's own words.

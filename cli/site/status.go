@@ -33,7 +33,7 @@ func StatusCommand(a *app.App) *cobra.Command {
 					about = append(about, "Rotation", s.Rotation)
 				}
 				for _, text := range s.OutOfService {
-					about = append(about, "Out of service", text)
+					about = append(about, "Out of service", a.InReaderZone(text))
 				}
 				for _, text := range a.Warnings(s.WarningList) {
 					about = append(about, "Warning", text)

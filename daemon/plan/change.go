@@ -174,10 +174,10 @@ func (w *changePlan) conflict(why string, next ...api.Remedy) error {
 
 // note adds a field to the plan, if its value changes.
 func (w *changePlan) note(field, from, to, how, text string) {
-	w.noteTexts(field, api.Words(from), api.Words(to), how, api.Words(text))
+	w.noteTexts(field, api.Stored(from).Text(), api.Stored(to).Text(), how, api.Stored(text).Text())
 }
 
-// noteTexts is note for texts with sizes or commands.
+// noteTexts is note for texts with sizes or commands, and for what people have typed.
 func (w *changePlan) noteTexts(field string, from, to api.Text, how string, note api.Text) {
 	f := api.FieldChange{Field: field, How: how}
 	f.From, f.FromParts = from.Fields()

@@ -11,7 +11,7 @@ import (
 const namedSlurm = "slurm@1.1"
 
 func (w *changePlan) naming() error {
-	w.note("title", w.r.Spec.Title, w.cmd.Spec.Title, api.HowInPlace, "")
+	w.noteTexts("title", api.Words(w.r.Spec.Title), api.Words(w.cmd.Spec.Title), api.HowInPlace, nil)
 	if w.ch.Name == nil {
 		return nil
 	}

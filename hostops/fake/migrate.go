@@ -50,6 +50,9 @@ func (f domains) Send(ctx context.Context, reservation, node string, link hostop
 	}
 	var m *memory
 	freeze := func() (err error) {
+		if err := f.h.flushDisks(k); err != nil {
+			return err
+		}
 		if m, err = f.h.freeze(k); err == nil {
 			pausedAt = time.Now()
 		}
@@ -72,6 +75,23 @@ func (f domains) Send(ctx context.Context, reservation, node string, link hostop
 	sent := *m
 	sent.PausedFor = time.Since(pausedAt)
 	return pausedAt, json.NewEncoder(link.Memory).Encode(sent)
+}
+
+// flushDisks returns an error if a store does not take the flush without which QEMU finishes no migration.
+func (h *Host) flushDisks(k string) error {
+	if h.cfg.Fabric == nil {
+		return nil
+	}
+	for _, disk := range h.open(nil) {
+		if disk.remote == nil || key(disk.Reservation, disk.Node) != k {
+			continue
+		}
+		admits := func(store *Host) bool { return store.admits(*disk.remote) }
+		if !slices.ContainsFunc(h.cfg.Fabric.behind(disk.remote.Portal), admits) {
+			return fmt.Errorf("flush volume %s: its store does not answer", disk.Volume)
+		}
+	}
+	return nil
 }
 
 // churnOf returns how much of its memory a running guest rewrites, and the size of that memory.

@@ -208,6 +208,7 @@ func (h *host) powerOff() {
 		return
 	}
 	h.dark, h.served = true, h.machine.Inventory().Exports
+	h.darkSince = time.Now()
 	h.boot.count++
 	h.machine.Reboot()
 	h.w.pokeAll()
@@ -260,6 +261,7 @@ func (h *host) powerOn(wiped bool) {
 		return
 	}
 	h.dark, h.boot.down = false, false
+	h.w.forgetWorkersOfStore(h)
 	h.applyUpdates()
 	ctx := context.Background()
 	if wiped {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops"
@@ -47,6 +48,14 @@ func (g guest) restsIn(v *fsm.View) bool {
 func (w *World) forgetGuests(cluster string) {
 	if w.recovery == nil { // until then such requests are refused
 		w.guests = slices.DeleteFunc(w.guests, func(g guest) bool { return g.Reservation == cluster })
+	}
+}
+
+// forgetWorkersOfStore is called when a host gets power again. docs/howto/lost-host.md says that a worker gets a new
+// disk if its store is off for ten minutes, so it need not come back with the old one.
+func (w *World) forgetWorkersOfStore(h *host) {
+	if time.Since(h.darkSince) >= 10*time.Minute {
+		w.guests = slices.DeleteFunc(w.guests, func(g guest) bool { return g.Storage == h.id && g.Node != api.FrontendName })
 	}
 }
 

@@ -41,7 +41,8 @@ type host struct {
 	place    place.Place // that its data directory keeps
 	original *host       // whose data directory it has a copy of; nil for a host
 
-	dark      bool             // without power
+	dark      bool // without power
+	darkSince time.Time
 	gone      bool             // for good
 	served    []hostops.Export // before that
 	deaf      bool             // nothing reaches it from other hosts

@@ -77,7 +77,8 @@ func (f domains) Send(ctx context.Context, reservation, node string, link hostop
 	return pausedAt, json.NewEncoder(link.Memory).Encode(sent)
 }
 
-// flushDisks returns an error if a store does not take the flush without which QEMU finishes no migration.
+// flushDisks returns an error unless the store of each disk of a guest accepts a flush. QEMU flushes all disks before it
+// finishes a migration.
 func (h *Host) flushDisks(k string) error {
 	if h.cfg.Fabric == nil {
 		return nil

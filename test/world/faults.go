@@ -261,7 +261,7 @@ func (h *host) powerOn(wiped bool) {
 		return
 	}
 	h.dark, h.boot.down = false, false
-	h.w.forgetWorkersOfStore(h)
+	h.w.forgetReplacedWorkers(h)
 	h.applyUpdates()
 	ctx := context.Background()
 	if wiped {

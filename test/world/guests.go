@@ -51,12 +51,16 @@ func (w *World) forgetGuests(cluster string) {
 	}
 }
 
-// forgetWorkersOfStore is called when a host gets power again. docs/howto/lost-host.md says that a worker gets a new
-// disk if its store is off for ten minutes, so it need not come back with the old one.
-func (w *World) forgetWorkersOfStore(h *host) {
-	if time.Since(h.darkSince) >= 10*time.Minute {
-		w.guests = slices.DeleteFunc(w.guests, func(g guest) bool { return g.Storage == h.id && g.Node != api.FrontendName })
+// forgetReplacedWorkers is called when a store gets power again. If it was off for ten minutes, docs/howto/lost-host.md
+// lets vcn give its workers new disks. Those whose owner was told of that need not come back with the old disk.
+func (w *World) forgetReplacedWorkers(store *host) {
+	if time.Since(store.darkSince) < 10*time.Minute {
+		return
 	}
+	w.guests = slices.DeleteFunc(w.guests, func(g guest) bool {
+		isWorkerOfStore := g.Storage == store.id && g.Node != api.FrontendName
+		return isWorkerOfStore && w.wasToldOfNewDisk(g)
+	})
 }
 
 // guestDebts lists the guests that cannot be heard since a restore, although all hosts are well. It forgets the others.
@@ -91,15 +95,15 @@ func (w *World) owesGuest(g guest) bool {
 	}
 	r, _ := w.log.view.Reservation(g.Reservation)
 	replaced := slices.ContainsFunc(r.Nodes, func(n model.Node) bool {
-		return n.Name == g.Node && n.LocalDisk && (n.Host != g.Host || w.leftItsHost(&r, n.Name))
+		return n.Name == g.Node && n.LocalDisk && (n.Host != g.Host || w.wasToldOfNewDisk(g))
 	})
 	return r.ID == "" || !replaced && !w.hurt(w.log.view, &r)
 }
 
-// leftItsHost reports whether the owner was told since the restore that a worker has lost its local disk by a move.
-func (w *World) leftItsHost(r *model.Reservation, node string) bool {
+// wasToldOfNewDisk reports whether the owner was told since the restore that a guest gets a new disk.
+func (w *World) wasToldOfNewDisk(g guest) bool {
 	v := w.log.view
-	return slices.ContainsFunc(v.Events(v.RestoredIndex(), math.MaxInt, r.ID), func(e model.Event) bool {
-		return e.Kind == "node.reinstalling" && strings.HasPrefix(e.Message(), "Node "+node+" ")
+	return slices.ContainsFunc(v.Events(v.RestoredIndex(), math.MaxInt, g.Reservation), func(e model.Event) bool {
+		return e.Kind == "node.reinstalling" && strings.HasPrefix(e.Message(), "Node "+g.Node+" ")
 	})
 }

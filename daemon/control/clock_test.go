@@ -54,11 +54,11 @@ func live(t *testing.T, r *controltest.Rig, d time.Duration) {
 	synctest.Wait()
 }
 
-// TestALeaderWithAWrongClockEndsNothing: alone in the future, it carries no time
-// into the state, plans at the state's time, and says what is wrong; when its
-// clock is right again all goes on, and ends when it should.
+// The leader's clock is a week ahead, and no majority shows any time. The leader carries no time into the state, plans
+// at the state's time, and says what is wrong. When its clock is right again, the reservation ends when it should.
 func TestALeaderWithAWrongClockEndsNothing(t *testing.T) {
 	jump(t, 3, []int{0}, func(t *testing.T, r *controltest.Rig, id string, log *bytes.Buffer) {
+		r.Gossip.Mute(controltest.HostID(2))
 		began, commands := r.FSM.View().Clock(), r.Applier.Index()
 		live(t, r, 30*time.Minute)
 		if got := r.FSM.View().Clock().Sub(began); got > time.Second {
@@ -93,6 +93,40 @@ func TestALeaderWithAWrongClockEndsNothing(t *testing.T) {
 			t.Errorf("health: %v", err)
 		}
 	})
+}
+
+// A period that begins under a leader with a wrong clock has its full length only if its command has the true time.
+func TestCommandsHaveTheTimeOfTheMajority(t *testing.T) {
+	for name, c := range map[string]struct {
+		hosts   int
+		wrong   []int // the hosts whose clocks are set; host 0 leads, and hosts 0 to 2 vote
+		by      time.Duration
+		healthy bool
+	}{
+		"a leader that is a week ahead":          {hosts: 3, wrong: []int{0}, by: week},
+		"a leader that is a week behind":         {hosts: 3, wrong: []int{0}, by: -week},
+		"a leader that is five minutes ahead":    {hosts: 3, wrong: []int{0}, by: 5 * time.Minute, healthy: true},
+		"a leader that is five minutes behind":   {hosts: 3, wrong: []int{0}, by: -5 * time.Minute, healthy: true},
+		"most hosts are ahead, but few voters":   {hosts: 7, wrong: []int{2, 3, 4, 5, 6}, by: week, healthy: true},
+		"most voters are ahead, but few hosts":   {hosts: 7, wrong: []int{1, 2}, by: week, healthy: true},
+		"the other one of two hosts is far back": {hosts: 2, wrong: []int{1}, by: -week, healthy: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lead(t, controltest.Options{Hosts: c.hosts}, func(t *testing.T, r *controltest.Rig) {
+				for _, n := range c.wrong {
+					r.Gossip.SetClock(controltest.HostID(n), c.by)
+				}
+				live(t, r, 30*time.Minute)
+				reserve(t, r, controltest.Spec("lab", 1))
+				if off := time.Since(r.FSM.View().Clock()).Abs(); off > time.Second {
+					t.Errorf("the command's time is %s from the true time", off)
+				}
+				if err := r.Control.Health(); (err == nil) != c.healthy {
+					t.Errorf("health: %v, want healthy: %v", err, c.healthy)
+				}
+			})
+		})
+	}
 }
 
 func TestAJumpOfTimeIsBelievedOnlyFromAMajority(t *testing.T) {
@@ -187,6 +221,7 @@ func TestAClusterThatWasOffForAWeekComesUp(t *testing.T) {
 
 func TestAClockThatIsBehindIsUnhealthy(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		r.Gossip.Mute(controltest.HostID(2))
 		r.Gossip.SetClock(controltest.HostID(0), -time.Hour)
 		if err := r.Control.Health(); err == nil || !strings.Contains(err.Error(), "already") {
 			t.Errorf("health: %v", err)

@@ -23,7 +23,7 @@ type Sight struct {
 	Leads  bool
 	// Stalled says that this host has just tried to commit an entry, and that no majority took it.
 	Stalled bool
-	// ClockFault says why this host cannot move the cluster's time on.
+	// ClockFault says what is wrong with the clock of this host.
 	ClockFault error
 	Members    map[string]Member // by host id
 	// Checks has the last check of each host, and NetworkFaults the findings of the probes of clusters' networks.

@@ -25,7 +25,7 @@ func (e *exam) leader() {
 		f.Problem = e.name(e.Leader) + " leads and serves no requests" + e.unfitVoters()
 		f = f.WithRemedy("look at the network between the hosts, and at %s on the host that leads", journal)
 	case e.ClockFault != nil:
-		e.alarm(api.Finding{Kind: api.FindingLeader, Host: e.name(e.Leader), Problem: e.ClockFault.Error(), Remedy: "reservations begin and end again when the clocks agree"})
+		e.alarm(api.Finding{Kind: api.FindingLeader, Host: e.name(e.Leader), Problem: e.ClockFault.Error(), Remedy: "give all hosts the same time servers"})
 		return
 	default:
 		return

@@ -56,7 +56,7 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	}
 	t.rehold(r)
 	closePhases(r, t)
-	t.emit(r.ID, "", event.ClusterEnding{Cluster: r.Name, Reason: api.Stored(why)})
+	t.emit(r.ID, "", event.ClusterEnding{Cluster: r.Name, Reason: api.Stored(why), Purge: r.Purge})
 	t.touchAll(r.ID)
 	e := &edit{t: t, r: r}
 	e.settleEnding()

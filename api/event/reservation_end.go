@@ -155,12 +155,14 @@ func (e IdleParkingCancelled) Text() api.Text {
 type ClusterEnding struct {
 	Cluster string
 	Reason  api.Stored
+	Purge   bool // somebody has asked to purge its homes
 }
 
 func (ClusterEnding) Kind() string { return "reservation.ending" }
 
 func (e ClusterEnding) Text() api.Text {
-	return sentences(api.Textf("Cluster %s is ending.", e.Cluster), labelled("Reason", e.Reason.Text()))
+	return sentences(api.Textf("Cluster %s is ending.", e.Cluster), labelled("Reason", e.Reason.Text()),
+		when(e.Purge, api.Words("A purge of its homes was requested.")))
 }
 
 // ClusterStopped says that the nodes of an ending cluster no longer run.

@@ -26,6 +26,10 @@ func TestMailAboutAnEndSaysWhatHasBecomeOfTheHomes(t *testing.T) {
 		s.pass(5 * time.Minute)
 		s.wantMails()
 
+		released := granted(s.Control.Release(s.request(s.ana), s.ana, s.start(s.ana, "2d").ID))(t)
+		granted(s.Control.ReleaseAndPurge(s.request(s.ben), s.ben, released.ID))(t) // while its nodes still run
+		ended("Its homes were purged. This is final")
+
 		spec := controltest.Spec("lab", 1)
 		spec.AtEnd = &api.AtEnd{KeepHomes: "kept"}
 		lab := granted(s.Control.Reserve(s.request(s.ana), s.ana, spec))(t)

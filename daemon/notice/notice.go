@@ -11,6 +11,7 @@ import (
 	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/lack"
 )
 
 // Notice is an event together with what its receivers and its text depend on.
@@ -169,8 +170,8 @@ func (n *Notice) alarmsNeedlessly() bool {
 	case kindLacksResources:
 		return !n.IsReminder()
 	case kindHasResources:
-		lack, ok := n.previous(kindLacksResources)
-		return ok && n.Time.Before(lackAlarm(&n.Cluster, lack.Time))
+		missing, ok := n.previous(kindLacksResources)
+		return ok && n.Time.Before(lack.Alarm(missing.Time, n.Cluster.Provision))
 	}
 	return false
 }
@@ -180,8 +181,7 @@ func (n *Notice) requester() string {
 	if !has(n.Event, action) {
 		return ""
 	}
-	completesEnd := slices.Contains([]string{kindEnded, kindCancelled, kindParked}, n.Kind) || deletedByEnd(n.Event)
-	if !completesEnd {
+	if !n.completesEnd() {
 		return n.By
 	}
 	// A cluster ends some time after the request, when its hosts have removed it.
@@ -189,6 +189,23 @@ func (n *Notice) requester() string {
 		return last.By
 	}
 	return n.By
+}
+
+// soleRequester returns the requester if that person has asked for all that the event reports, and so needs no notice.
+// It returns "" if a purge was requested while the cluster was ending, because that request may be somebody else's.
+func (n *Notice) soleRequester() string {
+	if n.Cluster.Purge && n.completesEnd() {
+		last, _ := n.previous(kindEnding)
+		if ending, ok := argumentsOf[event.ClusterEnding](last); ok && !ending.Purge {
+			return ""
+		}
+	}
+	return n.requester()
+}
+
+// completesEnd reports whether the event is the result of a cluster's end.
+func (n *Notice) completesEnd() bool {
+	return slices.Contains([]string{kindEnded, kindCancelled, kindParked}, n.Kind) || deletedByEnd(n.Event)
 }
 
 // previous returns the cluster's last event of some kinds before this one.
@@ -228,6 +245,6 @@ func (n *Notice) Subscribed() (to api.Notify) {
 
 // requestedBy reports whether the person with this address asked for what the event reports.
 func (n *Notice) requestedBy(address string) bool {
-	p, ok := n.v.Person(n.requester())
+	p, ok := n.v.Person(n.soleRequester())
 	return ok && strings.EqualFold(Address(&p), address)
 }

@@ -47,7 +47,7 @@ func (n *Notice) People() []model.Person {
 	if unreachable {
 		people = withPeople(people, n.v.Operators())
 	}
-	requester := n.requester()
+	requester := n.soleRequester()
 	return slices.DeleteFunc(people, func(p model.Person) bool { return p.ID == requester })
 }
 
@@ -64,7 +64,7 @@ func (n *Notice) answerable() (people []model.Person, unreachable bool) {
 	if !n.concernsOwners() {
 		return nil, false
 	}
-	requester := n.requester()
+	requester := n.soleRequester()
 	owners := slices.DeleteFunc(n.owners(), func(owner string) bool { return owner != "" && owner == requester })
 	for _, owner := range owners {
 		people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))

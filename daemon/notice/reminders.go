@@ -9,18 +9,13 @@ import (
 	"vcn/api/event"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/lack"
 )
 
 const (
 	day   = 24 * time.Hour
 	week  = 7 * day
 	month = 30 * day
-
-	// lackGrace is how long vcn has to move a booking to other hosts before people are told. It begins five minutes
-	// after a host has died. A booking whose provisioning is less than lackUrgent away gets only lackGraceUrgent.
-	lackGrace       = 10 * time.Minute
-	lackUrgent      = time.Hour
-	lackGraceUrgent = 20 * time.Second
 
 	// endGrace is how long the notice of deleted homes waits for the notice of their cluster's end.
 	endGrace = 2 * time.Minute
@@ -71,7 +66,7 @@ func (p period) remindersOf(r *model.Reservation) (out []model.Event) {
 		out = append(out, model.Event{Time: at, Reservation: r.ID}.With(e))
 	}
 	for _, c := range r.Conditions {
-		if at := lackAlarm(r, c.Since); c.Type == model.CondMissing && p.has(at) {
+		if at := lack.Alarm(c.Since, r.Provision); c.Type == model.CondMissing && p.has(at) {
 			add(at, event.ShortageReminder{Cluster: r.Name, Missing: api.Stored(c.Message)})
 		}
 	}
@@ -104,14 +99,6 @@ func (p period) deletedHomes(v *fsm.View, r *model.Reservation) (out []model.Eve
 		}
 	}
 	return out
-}
-
-// lackAlarm returns when people are told that a booking has lacked resources since a time.
-func lackAlarm(r *model.Reservation, since time.Time) time.Time {
-	if r.Provision.Sub(since) < lackUrgent {
-		return since.Add(lackGraceUrgent)
-	}
-	return since.Add(lackGrace)
 }
 
 func hasDefaultWarnings(r *model.Reservation) bool {

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/internal/lack"
 )
 
 // courseCard is a course at a glance.
@@ -37,6 +38,13 @@ func (c courseCard) Label() string { return cmp.Or(c.Title, c.Name) }
 // Troubles returns the conditions of the current date that call for a look.
 func (c courseCard) Troubles() []api.Condition {
 	return slices.DeleteFunc(slices.Clone(c.Current.Conditions), func(x api.Condition) bool { return x.Type == conditionMoved })
+}
+
+// Alarms returns the troubles that the overview shows. It leaves out a lack that vcn may still mend by moving the booking.
+func (c courseCard) Alarms(now time.Time) []api.Condition {
+	return slices.DeleteFunc(c.Troubles(), func(x api.Condition) bool {
+		return x.Type == conditionMissing && now.Before(lack.Alarm(x.Since, c.Current.Provision))
+	})
 }
 
 // Several is true of a series.

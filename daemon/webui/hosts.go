@@ -164,8 +164,12 @@ func findingsOfStatus(status api.Status) []api.Finding {
 	return out
 }
 
-// conditionMoved says that vcn has found other hosts for a booking. Nothing is left to do.
-const conditionMoved = "resources_changed"
+const (
+	// conditionMissing says that a booking lacks a host or something else that it needs.
+	conditionMissing = "missing_resources"
+	// conditionMoved says that vcn has found other hosts for a booking. Nothing is left to do.
+	conditionMoved = "resources_changed"
+)
 
 // troubles prepares the doctor's findings for a page.
 func troubles(found []api.Finding) (out []trouble) {

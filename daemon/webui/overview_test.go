@@ -5,10 +5,13 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestAResearchersOverviewBeginsWithHerOwnClusters(t *testing.T) {
@@ -27,6 +30,23 @@ func TestAResearchersOverviewBeginsWithHerOwnClusters(t *testing.T) {
 	}
 	if strings.Contains(others, "r-rita-lind") || !strings.Contains(others, "render") || !strings.Contains(others, "Wave Optics") {
 		t.Errorf("the project's part has:\n%s", others)
+	}
+}
+
+func TestTheOverviewWarnsOfADeadHostOnlyAfterVcnHadTimeToMoveTheBooking(t *testing.T) {
+	for deadFor, warns := range map[time.Duration]bool{time.Minute: false, 15 * time.Minute: true} {
+		s := newStage(t, controltest.Options{Now: func() time.Time { return time.Now().Add(-deadFor) }})
+		manager := s.newcomer(t, api.RoleManager)
+		spec := controltest.Spec("lab", 1)
+		spec.Slot.Start = time.Now().Add(48 * time.Hour).UTC().Format(time.RFC3339)
+		s.reserve(spec)
+		for _, h := range s.FSM.View().Machines() {
+			s.Apply(fsm.HostStatusSet{Host: h.ID, Status: model.HostDead})
+		}
+		manager.get("/clusters").wants(t, "is dead")
+		if got := manager.get("/overview").has("is dead"); got != warns {
+			t.Errorf("a host that is dead for %s: the overview warns: %v, want %v", deadFor, got, warns)
+		}
 	}
 }
 

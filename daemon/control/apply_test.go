@@ -163,7 +163,7 @@ func compareWithNew(f failer, now, fresh model.Reservation, slot api.Slot) {
 	}
 }
 
-func TestApplyChangesOrRefusesEachField(t *testing.T) {
+func TestApplyChangesOrRefusesEachField_Slow(t *testing.T) {
 	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "run", "keepAddress", "shares", "minWorkers", "scratch.over",
 		"workers.devices", "workers.needs", "workers.dedicated", "storage", "homeStorage"}
 	for _, name := range specFieldNames {

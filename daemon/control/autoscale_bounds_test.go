@@ -252,7 +252,7 @@ func TestRoomThatWasUsedIsMadeFreeAgainBetweenJobs(t *testing.T) {
 	})
 }
 
-func TestFrontendFindsRoomBesideAnEndlessQueueWhicheverHostDies(t *testing.T) {
+func TestFrontendFindsRoomBesideAnEndlessQueueWhicheverHostDies_Slow(t *testing.T) {
 	for _, c := range []struct {
 		keepFree, extras int
 		clusters         []string

@@ -57,7 +57,7 @@ func withChecks(t *testing.T, f func(*testing.T, *dataSite, *checkedRepository))
 	})
 }
 
-func TestTheRepositoryIsReadEachWeekAndAFailedCheckIsRepeatedEachHour(t *testing.T) {
+func TestTheRepositoryIsReadEachWeekAndAFailedCheckIsRepeatedEachHour_Slow(t *testing.T) {
 	withChecks(t, func(t *testing.T, s *dataSite, r *checkedRepository) {
 		const week = 7 * 24 * time.Hour
 		time.Sleep(week - time.Hour)

@@ -102,7 +102,7 @@ func (h *harm) count(t *testing.T, r *controltest.Rig, ids []string, lost string
 }
 
 // The figures of docs/howto/plan-site.md.
-func TestLossOfOneHostOfThreeStopsOnlyTheClustersWhoseHomesItHas(t *testing.T) {
+func TestLossOfOneHostOfThreeStopsOnlyTheClustersWhoseHomesItHas_Slow(t *testing.T) {
 	for name, homeVolumes := range map[string]bool{"own homes": false, "homes on a data volume": true} {
 		t.Run(name, func(t *testing.T) {
 			var after harm

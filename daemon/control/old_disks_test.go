@@ -103,7 +103,7 @@ func consented(req api.ReinstallRequest) api.ReinstallRequest {
 
 var otherPackages = api.Change{Packages: &[]string{"gfortran"}}
 
-func TestRenewalsKeepTheDisksThatPeopleCountOn(t *testing.T) {
+func TestRenewalsKeepTheDisksThatPeopleCountOn_Slow(t *testing.T) {
 	withLab(t, func(s *attic, spec *api.Spec) {
 		withLogin(s, spec)
 		spec.Workers = append(spec.Workers, api.WorkerGroup{Name: "db", Count: 1, Disks: api.DisksKept})
@@ -141,7 +141,7 @@ func TestRenewalOnAFullStoreNeedsConsent(t *testing.T) {
 	})
 }
 
-func TestPatchingWaitsUntilTheOldDiskCanBeKept(t *testing.T) {
+func TestPatchingWaitsUntilTheOldDiskCanBeKept_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.KeepDeleted("3d")
 		had := s.node("lab/frontend")

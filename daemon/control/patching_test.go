@@ -46,7 +46,7 @@ func TestTwentyWorkersWithJobsOfThreeDaysMeetTheDeadline_NoRace(t *testing.T) {
 	})
 }
 
-func TestIdleWorkersGoFirstAndDailyUpdatesGather(t *testing.T) {
+func TestIdleWorkersGoFirstAndDailyUpdatesGather_Slow(t *testing.T) {
 	patched(t, oneLab(4), func(t *testing.T, s *patchSite) {
 		s.inPlace = true
 		s.jobs["lab/compute-0"] = time.Now().Add(9 * patchDay)
@@ -77,7 +77,7 @@ func TestBusyExtraWorkersLeaveForUpdates(t *testing.T) {
 	})
 }
 
-func TestFrontendRestartsForAKernelAtTheAnnouncedQuietHour(t *testing.T) {
+func TestFrontendRestartsForAKernelAtTheAnnouncedQuietHour_Slow(t *testing.T) {
 	spec := yearLong("lab", 1)
 	spec.Workers = append(spec.Workers, api.WorkerGroup{Name: "login", Appliance: api.LoginAppliance, Count: 1})
 	patched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
@@ -112,7 +112,7 @@ func TestFrontendRestartsForAKernelAtTheAnnouncedQuietHour(t *testing.T) {
 	})
 }
 
-func TestFrontendRestartsForUpdatesThatDoNotArriveInPlace(t *testing.T) {
+func TestFrontendRestartsForUpdatesThatDoNotArriveInPlace_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.publish("2", "openssh-server")
 		s.pass(14 * patchDay)
@@ -121,7 +121,7 @@ func TestFrontendRestartsForUpdatesThatDoNotArriveInPlace(t *testing.T) {
 	})
 }
 
-func TestOwnerMovesTheRestartUpToTheDeadline(t *testing.T) {
+func TestOwnerMovesTheRestartUpToTheDeadline_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		if err := s.move("now"); err == nil || !strings.Contains(err.Error(), "no restart") {
 			t.Errorf("without an announcement: %v", err)
@@ -157,7 +157,7 @@ func TestOwnerRestartsAtOnceWhatWasNamed(t *testing.T) {
 	})
 }
 
-func TestWhatIsAddedAtTheLastMomentIsNamedWithNotice(t *testing.T) {
+func TestWhatIsAddedAtTheLastMomentIsNamedWithNotice_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)
 		at := s.announced()
@@ -198,7 +198,7 @@ func TestWorkersKeepTheirDisksUntilTheirAdditionsAreNamedWithNotice(t *testing.T
 	})
 }
 
-func TestBadEditionStopsAtOneNodeOfAProject(t *testing.T) {
+func TestBadEditionStopsAtOneNodeOfAProject_Slow(t *testing.T) {
 	patched(t, []api.Spec{yearLong("lab", 8), yearLong("other", 4)}, func(t *testing.T, s *patchSite) {
 		s.badKernel = "2"
 		s.publish("2", patchKernel)
@@ -228,7 +228,7 @@ func ofProject(project, name string, packages ...string) api.Spec {
 	return spec
 }
 
-func TestOneProjectsBrokenClustersHoldUpNoOtherProject(t *testing.T) {
+func TestOneProjectsBrokenClustersHoldUpNoOtherProject_Slow(t *testing.T) {
 	specs := []api.Spec{ofProject("rival", "same"), ofProject("rival", "own", "htop"), ofProject("rival", "third", "tmux"), yearLong("lab", 2)}
 	patched(t, specs, func(t *testing.T, s *patchSite) {
 		s.inPlace = true
@@ -247,7 +247,7 @@ func TestOneProjectsBrokenClustersHoldUpNoOtherProject(t *testing.T) {
 	})
 }
 
-func TestFailuresInTwoProjectsStopTheSite(t *testing.T) {
+func TestFailuresInTwoProjectsStopTheSite_Slow(t *testing.T) {
 	specs := []api.Spec{yearLong("lab", 2), ofProject("second", "b"), ofProject("third", "c", "htop"), ofProject("fourth", "d", "tmux")}
 	patched(t, specs, func(t *testing.T, s *patchSite) {
 		s.inPlace = true
@@ -302,7 +302,7 @@ func TestWorkersDoNotWaitForOneThatItsOwnerHasBroken(t *testing.T) {
 	})
 }
 
-func TestFailedHandoverIsAnnouncedAgain(t *testing.T) {
+func TestFailedHandoverIsAnnouncedAgain_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)
 		s.packFails = true
@@ -316,7 +316,7 @@ func TestFailedHandoverIsAnnouncedAgain(t *testing.T) {
 	})
 }
 
-func TestNewPolicyGivesOldNodesTheFullNoticeAndOffWithdrawsIt(t *testing.T) {
+func TestNewPolicyGivesOldNodesTheFullNoticeAndOffWithdrawsIt_Slow(t *testing.T) {
 	unpatched(t, oneLab(2), func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)
 		if _, err := s.Control.WantImages(t.Context(), api.ImageRequest{Rolls: []string{"slurm"}, Fresh: true}); err != nil {
@@ -338,7 +338,7 @@ func TestNewPolicyGivesOldNodesTheFullNoticeAndOffWithdrawsIt(t *testing.T) {
 	})
 }
 
-func TestClusterWhoseSlotEndsFirstIsLeftAlone(t *testing.T) {
+func TestClusterWhoseSlotEndsFirstIsLeftAlone_Slow(t *testing.T) {
 	spec := yearLong("lab", 1)
 	spec.Slot.For = api.FormatDuration(12 * patchDay)
 	patched(t, []api.Spec{spec}, func(t *testing.T, s *patchSite) {
@@ -364,7 +364,7 @@ func TestAnnouncementIsMadeAgainAfterAnOutage(t *testing.T) {
 	})
 }
 
-func TestResumedClusterIsToldAndGetsItsNotice(t *testing.T) {
+func TestResumedClusterIsToldAndGetsItsNotice_Slow(t *testing.T) {
 	patched(t, oneLab(1), func(t *testing.T, s *patchSite) {
 		s.publish("2", patchKernel)
 		s.announced()
@@ -478,7 +478,7 @@ func TestWhatCannotBeRenewedWithoutLossGetsOneWarning(t *testing.T) {
 	}
 }
 
-func TestOwnersRolloutAndReinstallGoOnBesideUpdates(t *testing.T) {
+func TestOwnersRolloutAndReinstallGoOnBesideUpdates_Slow(t *testing.T) {
 	patched(t, oneLab(8), func(t *testing.T, s *patchSite) {
 		s.jobLength = 2 * patchDay
 		s.publish("2", patchKernel)

@@ -70,7 +70,7 @@ func (s *retentionSite) listed() []api.Backup {
 	return slices.DeleteFunc(all, func(b api.Backup) bool { return b.VolumeID != s.id })
 }
 
-func TestAReducedScheduleDeletesNoCopyBeforeItsRetentionEnds(t *testing.T) {
+func TestAReducedScheduleDeletesNoCopyBeforeItsRetentionEnds_Slow(t *testing.T) {
 	withCopies(t, func(t *testing.T, s *retentionSite) {
 		s.must(s.Control.ChangeVolume(t.Context(), s.member, s.id, api.VolumeChange{Backups: &api.VolumeSchedule{Every: "6h", Keep: 1},
 			Snapshots: &api.VolumeSchedule{Every: api.ScheduleNever}}))
@@ -82,7 +82,7 @@ func TestAReducedScheduleDeletesNoCopyBeforeItsRetentionEnds(t *testing.T) {
 	})
 }
 
-func TestAnUndeleteFindsAllCopies(t *testing.T) {
+func TestAnUndeleteFindsAllCopies_Slow(t *testing.T) {
 	withCopies(t, func(t *testing.T, s *retentionSite) {
 		s.release(s.cluster)
 		s.must(s.Control.DeleteVolume(t.Context(), s.member, s.id))
@@ -92,7 +92,7 @@ func TestAnUndeleteFindsAllCopies(t *testing.T) {
 	})
 }
 
-func TestCopiesOfAPurgedVolumeStayForManagers(t *testing.T) {
+func TestCopiesOfAPurgedVolumeStayForManagers_Slow(t *testing.T) {
 	withCopies(t, func(t *testing.T, s *retentionSite) {
 		s.release(s.cluster)
 		s.must(s.Control.PurgeVolume(t.Context(), s.member, s.id))
@@ -129,7 +129,7 @@ func TestCopiesOfAPurgedVolumeStayForManagers(t *testing.T) {
 	})
 }
 
-func TestTheLastBackupBeforeAnEmptyStartStays(t *testing.T) {
+func TestTheLastBackupBeforeAnEmptyStartStays_Slow(t *testing.T) {
 	withCopies(t, func(t *testing.T, s *retentionSite) {
 		store := s.volume(s.id).Host
 		s.Gossip.Set(store, model.HostDead)

@@ -29,7 +29,7 @@ func (f *farm) busy(project string, g api.WorkerGroup, jobs jobqueue.Jobs) *stan
 	return s
 }
 
-func TestLaterProjectHasItsShareWithinOneTimeLimitAndABoot(t *testing.T) {
+func TestLaterProjectHasItsShareWithinOneTimeLimitAndABoot_Slow(t *testing.T) {
 	for _, c := range []struct{ weight, size, first, later int }{{1, 1, 12, 12}, {3, 1, 6, 18}, {1, 4, 12, 12}, {2, 8, 8, 16}} {
 		onFarm(t, 3, 8, func(f *farm) {
 			a := f.busy("a", workersOf(c.size, 24), smallJobs)

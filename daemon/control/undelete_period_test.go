@@ -59,7 +59,7 @@ func wantText(t *testing.T, err error, text string) {
 	}
 }
 
-func TestDeletedHomesOutlastOtherBookingsAndAFullStore(t *testing.T) {
+func TestDeletedHomesOutlastOtherBookingsAndAFullStore_Slow(t *testing.T) {
 	withDefaults(t, func(t *testing.T, s *dataSite) {
 		id, homes := s.lab(func(spec *api.Spec) { spec.Home = 500 * api.GiB })
 		s.release(id)
@@ -134,7 +134,7 @@ func TestExtensionEndsAnUndeletePeriodBeforeTheStoreIsBookedUp(t *testing.T) {
 	})
 }
 
-func TestVolumeThatExpiresIsBookedForItsUndeletePeriod(t *testing.T) {
+func TestVolumeThatExpiresIsBookedForItsUndeletePeriod_Slow(t *testing.T) {
 	withDefaults(t, func(t *testing.T, s *dataSite) {
 		s.bookStoresFrom(4 * 24 * time.Hour)
 		_, err := s.Control.CreateVolume(t.Context(), studio, api.VolumeRequest{Name: "results", Size: 500 * api.GiB, For: "2d"})

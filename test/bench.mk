@@ -39,7 +39,7 @@ bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an imag
 	cp build/vcnctl build/vcn-init build/vcn-guest build/standin/
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)' -quiet-for $(QUIET_FOR)
 
-test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; a part of "make test-system"
+test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; a part of "make test-long"
 	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)
 	$(BENCHMARK) $(TAGGED)rooted -short -bench . -benchtime 1x $(BENCH_ROOTED)
 	$(BENCHMARK) $(TAGGED)rooted -short -bench 'Idle|Provision' -benchtime 1x ./test/bench

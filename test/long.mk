@@ -1,8 +1,22 @@
 ##@ Parts of test-long (as root)
 
-LONG_PARTS = fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
+LONG_PARTS = test-race-all test-oracle test-bench lab fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
 	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-0.1 upgrade-0.5 test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
+
+test-race-all: unit-deps ## all unit tests under the race detector, but those named …_NoRace
+	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,$(RACE))
+
+test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
+	$(TEST) $(TAGGED)oracle $(call in-files,$(ORACLE_FILES))
+
+build/vcn-lab: test-deps
+	@mkdir -p build
+	$(GO) build -ldflags "-s -w" -o build/vcn-labd ./test/lab/labd
+	$(GO) build -o build/vcn-lab ./test/lab/vcnlab
+
+lab: build build/vcn-lab ## the drivers on a kernel with 802.1Q, LVM and LIO, in QEMU
+	@test/lab/run $(PKGS)
 
 fresh-worlds: WORLDS = 10000
 fresh-worlds: ## simulated clusters that nobody has played (WORLDS=10000); needs no root

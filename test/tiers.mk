@@ -48,9 +48,9 @@ test: build-deps ## the unit tests, some simulated clusters and a real one; as r
 	@$(PARTS) -j 2 test-unit $(FIRST_STORY)
 
 # The parts of the first line keep all processors busy, and would starve the guests of the second.
-test-system: test-first ## the rest of CI: lint, race detector, long simulations, more worlds, other stories, drivers, upgrades, browser, lab; as root
+test-system: test-first ## the rest of CI: lint, race detector, long simulations, more worlds, other stories, drivers, upgrades, browser; as root
 	@$(PARTS) -j 2 test-race lint test-world test-simulations
-	@$(PARTS) -j 3 lab $(filter-out $(FIRST_STORY),$(STORIES)) test-hosts test-drivers test-builder test-browser test-bench test-oracle
+	@$(PARTS) -j 3 test-hosts test-drivers $(filter-out $(FIRST_STORY),$(STORIES)) test-builder test-browser
 
 test-long: test-first ## fresh seeds, scenarios and the labs; hours; as root
 	@$(PARTS) $(LONG_PARTS)
@@ -117,8 +117,11 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 
 # A test whose name ends in _NoRace is long, and one goroutine does most of its work. The race detector finds nothing
 # there that it does not find in shorter tests, and takes ten times as long. test/structure only reads the sources.
-test-race: unit-deps ## the unit tests under the race detector, but those named …_NoRace
-	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,$$($(GO) list $(TAGS)programs ./... | grep -vx vcn/test/structure))
+RACE = $(filter-out vcn/test/structure,$(shell $(GO) list $(TAGS)programs ./...))
+# These take minutes under the race detector, and share little between goroutines. test-browser has the pages under it.
+RACE_LONG = vcn/cli vcn/cli/treecopy vcn/daemon/webui vcn/rolls vcn/test/world
+test-race: unit-deps ## the quick unit tests of the concurrent packages, under the race detector
+	$(TEST_RACE) $(CACHED)programs -skip '_(Slow|NoRace)$$' $(call only,$(filter-out $(RACE_LONG),$(RACE)))
 
 test-simulations: unit-deps ## the unit tests named …_NoRace: weeks and years of a site, and each route with each token
 	$(TEST) $(CACHED)programs -run '_NoRace$$' $(call only,$(call packages-of,$(call files-with,^func Test\w+_NoRace\b)))
@@ -151,14 +154,3 @@ test-browser: test-deps ## the pages in Chromium
 
 pictures: test-deps ## take the manual's pictures anew, from the pages of a full site
 	$(TEST) $(TAGGED)programs,browser,scenarios $(OWN_NETWORK) ./daemon/webui -run TestPicturesOfTheManual -pictures $(CURDIR)/docs
-
-test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
-	$(TEST) $(TAGGED)oracle $(call in-files,$(ORACLE_FILES))
-
-build/vcn-lab: test-deps
-	@mkdir -p build
-	$(GO) build -ldflags "-s -w" -o build/vcn-labd ./test/lab/labd
-	$(GO) build -o build/vcn-lab ./test/lab/vcnlab
-
-lab: build build/vcn-lab ## the drivers on a kernel with 802.1Q, LVM and LIO, in QEMU
-	@test/lab/run $(PKGS)

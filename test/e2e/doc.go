@@ -1,7 +1,7 @@
 // Package e2e holds the tests of the whole: real vcnd processes on four hosts of one
 // testbed, real QEMU guests, a real Slurm. They run with the build tag rooted, as root,
 // on the programs that "make build" made. Each test is a story with hosts of its own,
-// and runs alone by its name: make TestClusterChanges.
+// and runs alone by its name: make TestClustersSurviveFaults.
 //
 //	         operator: vcnctl, ssh
 //	───┬──────────────┬──────────────┬──────────────┬── private LAN 198.18.N.0/24

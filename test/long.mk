@@ -1,11 +1,22 @@
 ##@ Parts of test-long (as root)
 
-LONG_PARTS = test-race-all test-oracle test-bench lab fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
+LONG_PARTS = test-race-all test-drivers test-builder test-oracle test-bench lab fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
 	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-0.1 upgrade-0.5 test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 test-race-all: unit-deps ## all unit tests under the race detector, but those named …_NoRace
 	$(TEST_RACE) $(CACHED)programs -skip '_NoRace$$' $(call only,$(RACE))
+
+test-rooted: test-first ## the stories, test-hosts, and the next two
+	@$(PARTS) -j 3 $(STORIES) test-hosts test-drivers test-builder
+
+test-drivers: test-deps build ## the drivers, with real links, disks, libvirt and Ceph
+	$(TEST_RACE) $(TAGGED)programs,rooted $(call in-files,$(filter-out test/% hostops/images/%,$(ROOTED_FILES)))
+
+# Other processes do the work here. The race detector would not see them.
+test-builder: test-images ## images are built, imported and booted
+	@mkdir -p $(VCN_CACHE)/builder && cp -alf $(VCN_CACHE)/images/[0-9a-f]* $(VCN_CACHE)/builder/
+	$(TEST) $(TAGGED)programs,rooted -v $(call in-files,$(filter hostops/images/%,$(ROOTED_FILES)))
 
 test-oracle: ## the worlds find planted mistakes, and reach each task of the leader
 	$(TEST) $(TAGGED)oracle $(call in-files,$(ORACLE_FILES))

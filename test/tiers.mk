@@ -48,9 +48,9 @@ test: build-deps ## the unit tests, some simulated clusters and a real one; as r
 	@$(PARTS) -j 2 test-unit $(FIRST_STORY)
 
 # The parts of the first line keep all processors busy, and would starve the guests of the second.
-test-system: test-first ## the rest of CI: lint, race detector, long simulations, more worlds, other stories, drivers, upgrades, browser; as root
+test-system: test-first ## the rest of CI: lint, race detector, long simulations, more worlds, other stories, the upgrade, browser; as root
 	@$(PARTS) -j 2 test-race lint test-world test-simulations
-	@$(PARTS) -j 3 test-hosts test-drivers $(filter-out $(FIRST_STORY),$(STORIES)) test-builder test-browser
+	@$(PARTS) -j 3 test-hosts $(filter-out $(FIRST_STORY),$(STORIES)) test-browser
 
 test-long: test-first ## fresh seeds, scenarios and the labs; hours; as root
 	@$(PARTS) $(LONG_PARTS)
@@ -118,7 +118,7 @@ lint: build-deps vet ## vet, staticcheck, shellcheck, and whether the API keeps 
 # A test whose name ends in _NoRace is long, and one goroutine does most of its work. The race detector finds nothing
 # there that it does not find in shorter tests, and takes ten times as long. test/structure only reads the sources.
 RACE = $(filter-out vcn/test/structure,$(shell $(GO) list $(TAGS)programs ./...))
-# These take minutes under the race detector, and share little between goroutines. test-browser has the pages under it.
+# These take minutes under the race detector, so only test-race-all has them. test-browser runs the pages under it.
 RACE_LONG = vcn/cli vcn/cli/treecopy vcn/daemon/webui vcn/rolls vcn/test/world
 test-race: unit-deps ## the quick unit tests of the concurrent packages, under the race detector
 	$(TEST_RACE) $(CACHED)programs -skip '_(Slow|NoRace)$$' $(call only,$(filter-out $(RACE_LONG),$(RACE)))
@@ -131,17 +131,7 @@ WORLDS ?= 1000
 test-world: ## more simulated clusters with faults, from fixed seeds (WORLDS=1000); needs no root
 	$(TEST) -count=1 -timeout $(TIMEOUT) -v -run '^TestA?World' $(call only,./test/world) -first 21 -worlds $(WORLDS) $(if $(filter 1000,$(WORLDS)),-commands) $(WORLD_FLAGS)
 
-test-rooted: test-first ## the stories, and the next three
-	@$(PARTS) -j 3 $(STORIES) test-hosts test-drivers test-builder
-
-test-drivers: test-deps build ## the drivers, with real links, disks, libvirt and Ceph
-	$(TEST_RACE) $(TAGGED)programs,rooted $(call in-files,$(filter-out test/% hostops/images/%,$(ROOTED_FILES)))
-
-# In the next two, other processes do the work. The race detector would not see them.
-test-builder: test-images ## images are built, imported and booted
-	@mkdir -p $(VCN_CACHE)/builder && cp -alf $(VCN_CACHE)/images/[0-9a-f]* $(VCN_CACHE)/builder/
-	$(TEST) $(TAGGED)programs,rooted -v $(call in-files,$(filter hostops/images/%,$(ROOTED_FILES)))
-
+# Other processes do the work here. The race detector would not see them.
 test-hosts: build test-images ## real hosts: the upgrade from the last release, bad days, vcnd dev
 	build/vcn-golden -cache $(VCN_CACHE) -os debian-12 slurm
 	$(TEST) $(TAGGED)rooted $(call in-files,$(filter-out test/e2e/%,$(filter test/%,$(ROOTED_FILES))))

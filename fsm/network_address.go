@@ -347,6 +347,7 @@ func (t *tx) preferAddress(r *model.Reservation) {
 	}
 	a := model.Address{Project: r.Project, Value: r.Nodes[0].PublicIP}
 	a.ID, a.Name = t.keeper(r)
+	t.unbookAll(a.Owner()) // the note replaces a promise if a restore has taken the address away
 	t.put(tabAddresses, &a)
 }
 

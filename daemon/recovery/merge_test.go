@@ -142,6 +142,37 @@ func TestOlderRecordYieldsItsVLANAndKeepsItsDisks(t *testing.T) {
 	}
 }
 
+func TestOlderRecordYieldsItsPromisedAddressAndBooksItNoLonger(t *testing.T) {
+	s := newSite(t)
+	reserve := func(name string) (model.Reservation, model.Address) {
+		spec := controltest.Spec(name, 1)
+		spec.KeepAddress = true
+		r := s.done(s.Control.Reserve(t.Context(), owner, spec))
+		address, _ := s.FSM.View().PromisedAddress(&r)
+		return r, address
+	}
+	old, promise := reserve("old")
+	saved := s.FSM.View()
+	reserve("lab")
+	held := s.Holdings()
+	for i := range held {
+		records := &held[i].Assignment.Records
+		records.Clusters = slices.DeleteFunc(records.Clusters, func(c model.ClusterRecord) bool { return c.Reservation.ID == old.ID })
+		for j := range records.Clusters {
+			c := &records.Clusters[j]
+			c.Reservation.Nodes = slices.Clone(c.Reservation.Nodes)
+			c.Address.Value, c.Reservation.Nodes[0].PublicIP = promise.Value, promise.Value
+		}
+	}
+	s.restore(saved, held)
+	if got := s.cluster(old.ID); got.State != api.StateParked {
+		t.Errorf("the older cluster is %s, want parked", got.State)
+	}
+	if left := s.FSM.View().BookingsOf(promise.Owner()); len(left) > 0 {
+		t.Errorf("its address is still booked: %v", left)
+	}
+}
+
 func TestOlderRecordYieldsAnInheritedHostKeyAndResumesWithAnother(t *testing.T) {
 	const hostKey = model.FrontendHostKey
 	s := newSite(t)

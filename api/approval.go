@@ -55,6 +55,7 @@ type Approval struct {
 	DecidedBy   string        `json:"decidedBy,omitempty"`
 	Answer      string        `json:"answer,omitempty" doc:"the reason of the decision"`
 	Reservation string        `json:"reservation,omitempty" doc:"id of the reservation that the approval has booked"`
+	MayWithdraw bool          `json:"mayWithdraw,omitempty" doc:"the caller has asked for it, or manages its project"`
 }
 
 // Validate checks what is not checked of every specification.

@@ -152,6 +152,11 @@ type Series struct {
 	Except       []string      `json:"except,omitempty"`
 	Created      time.Time     `json:"created"`
 	Reservations []Reservation `json:"reservations"`
+
+	Owner     string        `json:"owner" doc:"as that of a reservation"`
+	OwnerName string        `json:"ownerName,omitempty"`
+	CoOwners  []CoOwner     `json:"coOwners,omitempty"`
+	May       ClusterRights `json:"may,omitzero" doc:"what the caller may do with it and its dates"`
 }
 
 // SeriesResult says what became of each date of a series.

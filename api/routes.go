@@ -52,6 +52,7 @@ const (
 	PathTokens     = "/v1/tokens"      // GET List[Token]; POST TokenRequest 201 Token; DELETE /{id} 204; GET /self Token: the one that asks
 	PathJoin       = "/v1/join"        // POST JoinRequest with a join token: JoinResponse
 	PathWorkspaces = "/v1/workspaces"  // GET List[Workspace]; GET /{id} Workspace; PUT /{id}/keys KeyRequest: Workspace
+	PathOrphans    = "/v1/orphans"     // GET List[Orphan]
 	PathCourses    = "/v1/courses"     // /{id or name}/links: GET Links; POST LinksRequest: Links; DELETE /{account} 204
 	// PathLoginLink is on each host for itself: the link leads to the host that made it.
 	PathLoginLink = "/login/link" // POST, no body: 201 LoginLink

@@ -247,10 +247,11 @@ type Backup struct {
 
 	KeptUntil *time.Time `json:"keptUntil,omitempty" doc:"of a scheduled backup: only an erasure deletes it before this time. Backups of releases up to 0.6 have none"`
 	Expires   *time.Time `json:"expires,omitempty" doc:"when vcn will delete it. None: it was made by hand, it is among the latest ones of a volume that exists, or its volume is lost or unknown"`
-	Purged    bool       `json:"purged,omitempty" doc:"its volume was deleted for good, so only a manager, an operator or the person of that home may restore it"`
+	Purged    bool       `json:"purged,omitempty" doc:"its volume was deleted for good, which has ended its sharing"`
 
-	Person string `json:"person,omitempty" doc:"id of the person whose home its volume is, or was last"`
-	Shared bool   `json:"shared,omitempty" doc:"with person: the other members may restore it"`
+	Person string       `json:"person,omitempty" doc:"id of the person whose home its volume is, or was last"`
+	Shared bool         `json:"shared,omitempty" doc:"all members may restore it as a new volume"`
+	May    VolumeRights `json:"may,omitzero" doc:"what the caller may do with its volume, also if that is gone"`
 }
 
 // VolumeRestore asks that a data volume gets the content of a backup, or of a snapshot.

@@ -121,7 +121,7 @@ type Reservation struct {
 	ID          string         `json:"id"`
 	Name        string         `json:"name"`
 	Project     string         `json:"project"`
-	Owner       string         `json:"owner" doc:"id of the person or token that made it"`
+	Owner       string         `json:"owner" doc:"id of the person who owns it and pays for it. A token's id, or the word project: it belongs to the project's tokens and managers"`
 	OwnerName   string         `json:"ownerName,omitempty" doc:"the person's name, or the token's note"`
 	Receivers   []string       `json:"receivers,omitempty" doc:"who gets mail about it: the name of the owner or those of the managers, and notify.mail"`
 	State       State          `json:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked,ended,failed,cancelled"`
@@ -170,7 +170,8 @@ type Reservation struct {
 
 	Run *RunStatus `json:"run,omitempty" doc:"what has become of spec.run"`
 
-	Restriction *Restriction `json:"restriction,omitempty" doc:"it has a private home of somebody else: the caller can only join it without sudo, work as their own account, leave, extend and release"`
+	CoOwners []CoOwner     `json:"coOwners,omitempty" doc:"of a date: those of its series"`
+	May      ClusterRights `json:"may,omitzero" doc:"what the caller may do with it"`
 
 	Reach     []string `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to, by the rules of both its project and its specification"`
 	ReachFrom []string `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`

@@ -34,7 +34,7 @@ type Volume struct {
 	ID          string      `json:"id"`
 	Name        string      `json:"name"`
 	Project     string      `json:"project"`
-	Owner       string      `json:"owner" doc:"id of the token that made it"`
+	Owner       string      `json:"owner" doc:"id of the person who owns it and pays for it. A token's id, or the word project: it belongs to the project's tokens and managers"`
 	Size        Quantity    `json:"size"`
 	SizeBytes   int64       `json:"sizeBytes"`
 	Host        string      `json:"host" doc:"name of the storage host that has it"`
@@ -47,11 +47,14 @@ type Volume struct {
 	Created     time.Time   `json:"created"`
 	Expires     *time.Time  `json:"expires,omitempty" doc:"when it is deleted, if no reservation names it then; none: it is kept until somebody deletes it"`
 
-	Person string `json:"person,omitempty" doc:"id of the person whose home it is; none: it belongs to the project"`
-	Shared bool   `json:"shared,omitempty" doc:"with person: the other members may mount it and copy it"`
+	OwnerName string       `json:"ownerName,omitempty" doc:"the person's name, or the token's note; viewers get none"`
+	CoOwners  []CoOwner    `json:"coOwners,omitempty"`
+	Shared    bool         `json:"shared,omitempty" doc:"all members may mount and copy it"`
+	May       VolumeRights `json:"may,omitzero" doc:"what the caller may do with it"`
+	Person    string       `json:"person,omitempty" doc:"only of a personal home: id of its owner"`
 
 	PersonName string   `json:"personName,omitempty" doc:"with person: how people call them; viewers get none"`
-	OpenIn     []string `json:"openIn,omitempty" doc:"of a private home, and not in lists: the live reservations that have it or a snapshot of it, and in which somebody else has sudo"`
+	OpenIn     []string `json:"openIn,omitempty" doc:"of a private volume, and not in lists: the live reservations that have it or a snapshot of it, and whose owners may not mount it"`
 
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`

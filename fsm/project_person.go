@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // GroupsMax bounds the groups of one person.
@@ -28,7 +29,7 @@ var _ = registerTable(tabPeople, schema[model.Person]{
 // PersonID returns the id of a person. It is known before the person's first login.
 func PersonID(issuer, subject string) string {
 	sum := sha256.Sum256([]byte(issuer + "\x00" + subject))
-	return "p-" + hex.EncodeToString(sum[:16])
+	return caller.PersonPrefix + hex.EncodeToString(sum[:16])
 }
 
 // Person returns a person by id.

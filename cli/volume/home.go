@@ -50,7 +50,7 @@ func warnIfOpen(a *app.App, v api.Volume) {
 }
 
 type handOverFlags struct {
-	api.VolumeHandOver
+	api.HandOver
 	project string
 	yes     bool
 }
@@ -82,7 +82,7 @@ func handOver(ctx context.Context, a *app.App, f handOverFlags, ref string) erro
 		return app.Usage("who gets it is not clear", "Add either --to PERSON or --to-project")
 	}
 	give := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
-		return c.HandOverVolume(ctx, ref, f.project, f.VolumeHandOver)
+		return c.HandOverVolume(ctx, ref, f.project, f.HandOver)
 	})
 	if !f.yes && a.AtTerminal() {
 		question := fmt.Sprintf("Give %s to %s, who can then read and delete it? Only they or a manager can give it back.", ref, f.To)

@@ -25,7 +25,7 @@ func (c *Control) ShareVolume(ctx context.Context, who caller.Caller, id string,
 }
 
 // HandOverVolume gives a volume to a member, or to its project. For other members it stays as readable as it was.
-func (c *Control) HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeHandOver) error {
+func (c *Control) HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.HandOver) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}

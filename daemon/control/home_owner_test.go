@@ -65,8 +65,8 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 				"purge":     c.PurgeVolume(ctx, s.ben, id),
 				"erase":     errOf(c.EraseVolume(ctx, s.ben, id, "studio")),
 				"roll back": c.RestoreVolume(ctx, s.ben, id, api.VolumeRestore{Backup: s.backup}),
-				"hand over": c.HandOverVolume(ctx, s.ben, id, api.VolumeHandOver{To: "ben"}),
-				"give away": c.HandOverVolume(ctx, s.ben, id, api.VolumeHandOver{ToProject: true}),
+				"hand over": c.HandOverVolume(ctx, s.ben, id, api.HandOver{To: "ben"}),
+				"give away": c.HandOverVolume(ctx, s.ben, id, api.HandOver{ToProject: true}),
 				"unshare":   c.ShareVolume(ctx, s.ben, id, false),
 				"expiry":    c.ChangeVolume(ctx, s.ben, id, api.VolumeChange{For: new("1h")}),
 				"schedule":  c.ChangeVolume(ctx, s.ben, id, api.VolumeChange{Snapshots: &api.VolumeSchedule{Every: "1d", Keep: 1}}),
@@ -82,11 +82,11 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 		s.must(c.UndeleteVolume(ctx, manager, s.home, api.VolumeUndelete{}))
 
 		s.must(errOf(c.PlanErasure(ctx, s.anna, "home", "studio")))
-		if errOf(c.PlanErasure(ctx, s.anna, "course", "studio")) == nil || c.HandOverVolume(ctx, s.anna, s.course, api.VolumeHandOver{To: "anna"}) == nil {
+		if errOf(c.PlanErasure(ctx, s.anna, "course", "studio")) == nil || c.HandOverVolume(ctx, s.anna, s.course, api.HandOver{To: "anna"}) == nil {
 			t.Error("a member may erase or take a volume of the project")
 		}
 		for range 2 {
-			s.must(c.HandOverVolume(ctx, s.anna, s.home, api.VolumeHandOver{To: "ben@example.org"}))
+			s.must(c.HandOverVolume(ctx, s.anna, s.home, api.HandOver{To: "ben@example.org"}))
 		}
 		if c.DeleteVolume(ctx, s.anna, s.monday) == nil {
 			t.Error("she still decides after the hand-over")
@@ -234,7 +234,7 @@ func TestARestoredStateMakesNoHomeReadableAgain(t *testing.T) {
 	s.check(s.Control.ShareVolume(s.ctx, cy, ids["unshared"], true))
 	saved := s.view()
 	s.check(s.Control.ShareVolume(s.ctx, cy, ids["unshared"], false))
-	s.check(s.Control.HandOverVolume(s.ctx, cy, ids["given"], api.VolumeHandOver{To: "ben"}))
+	s.check(s.Control.HandOverVolume(s.ctx, cy, ids["given"], api.HandOver{To: "ben"}))
 	create("new")
 
 	s.Restore(saved)

@@ -34,5 +34,5 @@ func CheckLeftover(v *fsm.View, who caller.Caller, d *model.DataVolume, what str
 }
 
 func mayUsePurged(who caller.Caller, project, person string) bool {
-	return person != "" && person == who.Person || who.May(caller.ManageHomes, project)
+	return person != "" && person == who.Person || who.May(caller.ActAsOwner, project)
 }

@@ -14,7 +14,7 @@ import (
 
 // mayDecide reports whether the caller decides what becomes of a volume.
 func mayDecide(who caller.Caller, d *model.DataVolume) bool {
-	return d.Person == "" || d.Person == who.Person || who.May(caller.ManageHomes, d.Project)
+	return d.Person == "" || d.Person == who.Person || who.May(caller.ActAsOwner, d.Project)
 }
 
 // mayRead reports whether the caller may get at all files of a volume.
@@ -105,7 +105,7 @@ func CheckRestore(v *fsm.View, who caller.Caller, d, source *model.DataVolume) e
 
 // CheckHandOver refuses to give a volume away. Only a manager gives away what belongs to the project.
 func CheckHandOver(v *fsm.View, who caller.Caller, d *model.DataVolume) error {
-	if d.Person == "" && !who.May(caller.ManageHomes, d.Project) {
+	if d.Person == "" && !who.May(caller.ActAsOwner, d.Project) {
 		return forbidden(d.Name+" belongs to its project, and only a manager can make it somebody's home", wording.Do("ask a manager of project "+d.Project))
 	}
 	return CheckDecision(v, who, d, "hand it over")

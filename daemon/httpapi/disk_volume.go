@@ -24,7 +24,7 @@ type volumeControl interface {
 	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
 	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
 	ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error
-	HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeHandOver) error
+	HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.HandOver) error
 }
 
 func (s volumeRoutes) registerVolumes() {

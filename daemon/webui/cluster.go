@@ -147,7 +147,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		}
 		body.Invited = len(codes)
 		isMember := v.person().Profile.Account != "" && !v.Operator()
-		needsAccount := !body.Own && (body.Account != "" || c.Restriction != nil)
+		needsAccount := !body.Own && (body.Account != "" || !c.May.Change)
 		body.Joins = isMember && needsAccount && c.Opens == ""
 		volumes, err := v.Volumes(ctx, c.Project)
 		if err != nil {

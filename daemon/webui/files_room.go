@@ -143,7 +143,7 @@ func largerAddress(c api.Reservation, mount string, isQuota bool) string {
 // takesChanges reports whether a cluster's page has forms for a member of its project.
 func takesChanges(c api.Reservation) bool {
 	onlyServesFiles := c.Opens != "" || c.Files != nil
-	return !onlyServesFiles && c.Restriction == nil
+	return !onlyServesFiles && c.May.Change
 }
 
 // largerForNode returns largerAddress for the first disk of a cluster of which a node warns.

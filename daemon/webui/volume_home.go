@@ -29,14 +29,10 @@ func (v *visit) Erases(project, person string) bool {
 }
 
 // Controls reports whether the visitor may do all to a cluster that members may, and no private home there restricts them.
-func (v *visit) Controls(c api.Reservation) bool { return v.Acts(c.Project) && c.Restriction == nil }
+func (v *visit) Controls(c api.Reservation) bool { return c.May.Change }
 
 // forControllers refuses a page that consists of such actions.
 func (v *visit) forControllers(c api.Reservation) error {
-	if r := c.Restriction; r != nil && v.Acts(c.Project) {
-		return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: c.Name + " has " + r.Volume + ", a private home of " + r.PersonName + ".",
-			Next: "Ask " + r.PersonName + " or a manager to do this."}
-	}
 	return v.forMembers(c.Project)
 }
 
@@ -77,9 +73,9 @@ func volumeHomeRoutes(one formPage[volumeBody]) {
 		return v.UnshareVolume(r.Context(), d.ID, "")
 	}))
 	one.form("/volumes/{id}/hand-over", onVolume(func(r *http.Request, v *visit, d api.Volume) (api.Volume, error) {
-		req := api.VolumeHandOver{To: typedIn(r, "to")}
+		req := api.HandOver{To: typedIn(r, "to")}
 		if req.To == toProject {
-			req = api.VolumeHandOver{ToProject: true}
+			req = api.HandOver{ToProject: true}
 		}
 		return v.HandOverVolume(r.Context(), d.ID, "", req)
 	}))

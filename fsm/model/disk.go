@@ -135,6 +135,7 @@ func DataSecret(secret, volume string, generation uint64) string {
 // DataVolume is a disk of a project that outlives the clusters that use it.
 type DataVolume struct {
 	Name, Project, Owner string
+	CoOwners             []string `json:",omitempty"` // ids of people
 	// Person is the id of the person whose home it is. It is empty for a volume that belongs to its project.
 	// Shared says that the other members may mount and copy that home.
 	Person string `json:",omitempty"`

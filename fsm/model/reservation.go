@@ -14,7 +14,9 @@ import (
 // show that the promise can be kept, and may be changed. Bind adds identifiers, volumes and secrets.
 type Reservation struct {
 	ID, Name, Project, Owner string
-	State                    api.State
+	// CoOwners are the ids of people. The dates and openings of a series have none: those of the series count.
+	CoOwners []string `json:",omitempty"`
+	State    api.State
 	// Outcome is the state after ending: ended, failed, cancelled or parked.
 	Outcome    api.State
 	Message    string
@@ -347,6 +349,7 @@ type Wait struct {
 // Series is the common part of the reservations of one recurrence rule.
 type Series struct {
 	ID, Name, Project, Owner string
+	CoOwners                 []string `json:",omitempty"` // ids of people
 	Spec                     api.Spec // with its slot, rule and exceptions; the accounts are in its reservations
 	Created                  time.Time
 	// Ceiling is set while an earlier occurrence has taken the place of the last one; see fsm/series_ceiling.go.

@@ -43,9 +43,12 @@ const (
 	EnlargeHome   Action = "home.enlarge" // any other change on its route also needs ChangeVolume
 	DeleteVolume  Action = "volume.delete"
 	EraseVolume   Action = "volume.erase" // with its backups, which are the last copy
-	ManageHomes   Action = "home.manage"  // do with any home what its person may
-	ManageRolls   Action = "roll.manage"  // for Site, the rolls for everybody
-	BuildImages   Action = "image.build"  // for Site, also later editions, and images that stay
+	MountVolume   Action = "volume.mount" // also copy it, and restore its backups as new volumes
+	HandOver      Action = "owner.change"
+	NameCoOwners  Action = "owner.name"
+	ActAsOwner    Action = "owner.act"   // do with anything in the project what its owner may
+	ManageRolls   Action = "roll.manage" // for Site, the rolls for everybody
+	BuildImages   Action = "image.build" // for Site, also later editions, and images that stay
 	SetAccountKey Action = "account.key"
 	ManageMembers Action = "member.manage"
 	ManageTokens  Action = "token.manage" // for Site, those of operators and of new hosts
@@ -87,15 +90,16 @@ const (
 
 var (
 	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
-		ReadConsole, OpenConsole, ReadJobs, UseAccount, CreateVolume, ChangeVolume, EnlargeHome, DeleteVolume, BuildImages, ManageRolls}
-	managing = []Action{ManageMembers, ManageTokens, ReadAudit, EraseVolume, ManageHomes}
+		ReadConsole, OpenConsole, ReadJobs, UseAccount, CreateVolume, ChangeVolume, EnlargeHome, DeleteVolume, BuildImages, ManageRolls,
+		EraseVolume, MountVolume, HandOver, NameCoOwners}
+	managing = []Action{ManageMembers, ManageTokens, ReadAudit, ActAsOwner}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, ReadPersons, ManagePeople, SaveSnapshot}
 	// helping has no action that shows a file or a secret, or that gives a way into a cluster or a login.
 	helping = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadJobs, ReadHosts, ReadPersons, EnlargeHome}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.
-var whileSuspended = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume, ManageHomes}
+var whileSuspended = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume, ActAsOwner}
 
 // roles is the table of rights. What it does not list is refused.
 var roles = map[Role]struct {

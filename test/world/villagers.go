@@ -135,7 +135,7 @@ func (h *villagers) handOver(ctx context.Context, c *control.Control, o *home) e
 	from := o.lastWish().person
 	to := otherVillager(from)
 	next := wish{to, o.mayBeShared()}
-	return h.ask(o, next, func() error { return c.HandOverVolume(ctx, h.as(from), o.ids[0], api.VolumeHandOver{To: to}) })
+	return h.ask(o, next, func() error { return c.HandOverVolume(ctx, h.as(from), o.ids[0], api.HandOver{To: to}) })
 }
 
 func (h *villagers) snapshot(ctx context.Context, c *control.Control, o *home) error {
@@ -199,7 +199,7 @@ func (h *villagers) tryTake(ctx context.Context, c *control.Control, o *home) er
 	case h.w.rng.IntN(2) == 0:
 		return c.ShareVolume(ctx, h.as(name), o.ids[0], true)
 	}
-	return c.HandOverVolume(ctx, h.as(name), o.ids[0], api.VolumeHandOver{To: name})
+	return c.HandOverVolume(ctx, h.as(name), o.ids[0], api.HandOver{To: name})
 }
 
 // checkState returns an error if a state gives a home to another person than was asked for, or shares a private one.

@@ -124,8 +124,7 @@ func (pr *Presenter) restrict(out *api.Reservation, r *model.Reservation) {
 	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
 		return
 	}
-	if d, restricted := homeguard.Restriction(pr.v, *pr.reader, r); restricted {
-		out.Restriction = &api.Restriction{Volume: d.Name, PersonName: homeguard.PersonName(pr.v, d.Person)}
+	if _, restricted := homeguard.Restriction(pr.v, *pr.reader, r); restricted {
 		if out.Run != nil {
 			out.Run.Log = ""
 		}

@@ -95,7 +95,7 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	} else {
 		c.Account = accountToOpen(r.Spec.Users, who)
 	}
-	if u, _ := r.Account(c.Account); c.Current.Restriction != nil && u.Member == "" {
+	if u, _ := r.Account(c.Account); !c.Current.May.Console && u.Member == "" {
 		c.Account = "" // it is not the caller's own
 	}
 	return c

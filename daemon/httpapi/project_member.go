@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/present"
+	"vcn/daemon/people"
 	"vcn/internal/caller"
 )
 
@@ -35,6 +36,25 @@ func (s memberRoutes) registerMembers() {
 	add(s, repeats(always, operation("removeMember", http.MethodDelete, members+"/{who}", "Remove a person from a project",
 		"Their accounts in its clusters end, and so do the tokens and invitations that they made. The answer has the role that a rule still gives them, and what remains. "+
 			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
+	add(s, operation("listOrphans", http.MethodGet, api.PathOrphans, "The clusters, series and data volumes that former members own",
+		"In the projects that the caller manages. Each is listed until it is handed over, ended or deleted, or until its owner is a member again. "+
+			"Snapshots and homes are left out if they follow a listed object.", 200, caller.ManageMembers, http.StatusNotFound), s.listOrphans)
+}
+
+type listOrphansIn struct {
+	Project string `query:"project" maxLength:"100" doc:"only this project's"`
+}
+
+func (s memberRoutes) listOrphans(ctx context.Context, in *listOrphansIn) (*listOf[api.Orphan], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	wanted := who.Reaches
+	if in.Project != "" {
+		if _, err := findProject(v, who, in.Project); err != nil {
+			return nil, err
+		}
+		wanted = func(project string) bool { return project == in.Project }
+	}
+	return listAt(v.Index(), people.Orphans(v, wanted)), nil
 }
 
 func (s memberRoutes) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.ProjectMember], error) {

@@ -27,7 +27,7 @@ var staleReads = slices.Concat(recoveryReads, []string{
 	"getLogin", "getCA", "getPolicy", "getPrices", "listPools", "listEvents", "search", "getWaste",
 	"getDrain", "listGuests", "listHostChecks", "getReboots", "listShutdowns",
 	// Projects.
-	"listProjects", "getProject", "getProjectDefault", "listMembers", "listApprovals", "getApproval", "getLedger", "exportLedger",
+	"listProjects", "getProject", "getProjectDefault", "listMembers", "listOrphans", "listApprovals", "getApproval", "getLedger", "exportLedger",
 	// The calendar.
 	"getCalendar", "getFeed", "getOverview", "listOffers", "getOffer", "listLeases",
 	// Clusters.

@@ -140,7 +140,7 @@ func newEditing(t *testing.T, h *realHost) editing {
 	const more = " --workers 2 --rolls slurm --grace 0"
 	h.prepare(t, reserveLater+more, reserveCourse+more, "volume create data --size 1GiB")
 	h.Member("studio", "ana", api.RoleMember)
-	session, err := h.Control.LogIn(t.Context(), fsm.Claims{Issuer: "https://login.example.org", Subject: "ben"}, time.Hour)
+	session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: "https://login.example.org", Subject: "ben"}, time.Hour)
 	noError(t, err)
 	return editing{h, t, session}
 }

@@ -16,7 +16,7 @@ func TestAHomeIsMadeSharedAndHandedOver(t *testing.T) {
 		sessions := map[string]string{}
 		for _, name := range []string{"ana", "ben"} {
 			h.Member("physics", name, api.RoleMember)
-			session, err := h.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name}, time.Hour)
+			session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name}, time.Hour)
 			if err != nil {
 				t.Fatal(err)
 			}

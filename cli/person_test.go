@@ -15,7 +15,7 @@ import (
 func anaLogsIn(t *testing.T, h *realHost) string {
 	h.says(t, "project create studio", 0)
 	h.Member("studio", "ana", api.RoleManager)
-	session, err := h.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana", Name: "Ana Lind", Mail: "ana@example.org"}, time.Hour)
+	session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana", Name: "Ana Lind", Mail: "ana@example.org"}, time.Hour)
 	noError(t, err)
 	return session
 }
@@ -60,7 +60,7 @@ func TestATokenWarnsBeforeItsMakersRoleLapses(t *testing.T) {
 		h.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio", Groups: []api.GroupRule{{Group: "staff", Role: api.RoleManager}}}})
 		logIn := func(days time.Duration) string {
 			claims := fsm.Claims{Issuer: controltest.Issuer, Subject: "ana", Groups: []string{"staff"}, GroupsFor: days * 24 * time.Hour}
-			session, err := h.Control.LogIn(t.Context(), claims, time.Hour)
+			session, err := h.Control.People().LogIn(t.Context(), claims, time.Hour)
 			noError(t, err)
 			return session
 		}

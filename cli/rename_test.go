@@ -14,7 +14,7 @@ func TestARenamedMemberIsToldTheNameOfTheirAccount(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, "volume create data --size 1GiB")
 		h.Member("studio", "ana", api.RoleMember)
-		session, err := h.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
+		session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
 		noError(t, err)
 		const rest = " --workers 1 --for 1h --volume data:/home"
 		const warning = "the account anna is named ana here, because its home has that name"

@@ -14,7 +14,7 @@ func TestAPersonOpensHerFilesOnAVolume(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, "volume create reads --size 1GiB", "volume create others --size 1GiB")
 		h.Member("studio", "ana", api.RoleMember)
-		session, err := h.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
+		session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
 		noError(t, err)
 		ana := func(line string, code int, texts ...string) {
 			t.Helper()

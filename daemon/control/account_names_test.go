@@ -15,7 +15,7 @@ var memberBen = caller.Caller{Person: fsm.PersonID(controltest.Issuer, "ben"), P
 
 func renameAccount(t *testing.T, r *controltest.Rig, who caller.Caller, name string) {
 	t.Helper()
-	if err := r.Control.SetProfile(t.Context(), who, api.Profile{Account: name, Keys: []string{controltest.Key}}); err != nil {
+	if err := r.Control.People().SetProfile(t.Context(), who, api.Profile{Account: name, Keys: []string{controltest.Key}}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/cluster/pki"
+	"vcn/daemon/people"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -47,16 +48,6 @@ func (c *Control) CreateToken(ctx context.Context, who caller.Caller, req api.To
 	return c.makeToken(ctx, who, req.Defaults(), latest)
 }
 
-// personBehind returns the person on whose role a caller's rights rest. It is empty for an operator, and for
-// a token that an operator made.
-func (c *Control) personBehind(who caller.Caller) string {
-	if who.May(caller.ManageTokens, caller.Site) {
-		return ""
-	}
-	own, _ := c.cfg.State.View().TokenByID(who.Token)
-	return cmp.Or(who.Person, own.Maker)
-}
-
 // makeToken makes the token of a valid request. It ends no later than latest, unless that is zero.
 func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.TokenRequest, latest time.Time) (api.Token, error) {
 	life, err := api.ParseDuration(req.For)
@@ -72,7 +63,7 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 		return api.Token{}, err
 	}
 	row.Project, row.Note, row.Replaces = req.Project, req.Note, req.Replaces
-	row.Maker, row.Author = c.personBehind(who), c.authorBehind(who)
+	row.Maker, row.Author = people.PersonBehind(c.cfg.State.View(), who), people.AuthorBehind(c.cfg.State.View(), who)
 	if req.Role != api.RoleMember { // a stored token without a role is a member
 		row.Role = req.Role
 	}

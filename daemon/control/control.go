@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/people"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
@@ -142,6 +143,7 @@ type Config struct {
 type Control struct {
 	cfg     Config
 	planner *plan.Planner
+	people  *people.Service
 	clock   *clock
 	started time.Time
 	// termIsNew is set from Begin until the term has looked for an outage.
@@ -151,18 +153,16 @@ type Control struct {
 	moveTurn int
 	// keys are the idempotency keys of requests that are under way; asked are the names in
 	// questions for offers. A request that claims both claims its key first.
-	keys, asked  claims.Set
-	revoking     claims.Set // claimed while an operator's token is revoked
-	courses      claims.Set // claimed while a course is opened, or its access is set
-	trails       fetchedTrails
-	uses         notedUses
-	heartbeats   heartbeats
-	reporters    reporters
-	leases       leases
-	answers      answers
-	deviceLogins deviceLogins
-	sessionUses  sessionUses
-	cephAnswers  cephAnswers
+	keys, asked claims.Set
+	revoking    claims.Set // claimed while an operator's token is revoked
+	courses     claims.Set // claimed while a course is opened, or its access is set
+	trails      fetchedTrails
+	uses        notedUses
+	heartbeats  heartbeats
+	reporters   reporters
+	leases      leases
+	answers     answers
+	cephAnswers cephAnswers
 
 	pruneFailure atomic.Pointer[error]
 	pruningFully sync.Mutex // held during a full prune of the repository
@@ -195,6 +195,7 @@ func New(cfg Config) (*Control, error) {
 // newControl returns a Control for a Config that has its defaults.
 func newControl(cfg Config) *Control {
 	c := &Control{cfg: cfg, started: time.Now(), clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
+	c.people = people.New(peopleLeader{c}, cfg.Issuer, cfg.Site)
 	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
 	return c
 }

@@ -35,6 +35,7 @@
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
 // request, makes a plan.Ask or a command, and commits it; a dry run previews that Ask, or runs the use case on a copy (dryrun.go).
+// Requests about persons, sessions and memberships go to daemon/people.
 // The first command after an outage of the site is preceded by an OutageNote: outage.go.
 // Refusals of the planner and of the state machine become an *api.Problem in problems.go. docs/design/control.md has the reasons.
 package control

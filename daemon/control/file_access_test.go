@@ -340,7 +340,7 @@ func TestAccessToFilesSurvivesARestoreAndEndsWithTheRole(t *testing.T) {
 			t.Errorf("it is the access %+v, with the reprieve %+v", got.Files, got.Reprieve)
 		}
 		s.wantAccess(s.open(s.ana, "data"), "ana", true, "/mnt/results", api.ReachNone)
-		_, err := s.Control.RemoveMember(t.Context(), teacher, "studio", s.ben.Person, "")
+		_, err := s.Control.People().RemoveMember(t.Context(), teacher, "studio", s.ben.Person, "")
 		s.must(err)
 		s.after(10*time.Second, r.ID, api.StateEnded)
 	})

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/homeguard"
+	"vcn/daemon/people"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -79,11 +80,11 @@ func originalOf(v *fsm.View, d *model.DataVolume) (model.DataVolume, bool) {
 func receiverIn(v *fsm.View, project, text string) (string, error) {
 	var found []string
 	for _, s := range v.Roster(project) {
-		switch m := match(&s.Person, text, ""); {
+		switch {
 		case !s.Role.Includes(api.RoleMember):
 		case text == s.Person.ID:
 			return text, nil
-		case m != noMatch || text == s.Person.Account: // people choose names themselves, so no kind of name wins
+		case people.IsCalled(&s.Person, text): // people choose names themselves, so no kind of name wins
 			found = append(found, s.Person.ID)
 		}
 	}
@@ -94,7 +95,7 @@ func receiverIn(v *fsm.View, project, text string) (string, error) {
 	case 1:
 		return found[0], nil
 	}
-	return "", ambiguous(text, len(found))
+	return "", people.Ambiguous(text, len(found))
 }
 
 // checkNewHome refuses a home for a caller who is no person.

@@ -1,8 +1,6 @@
 package control_test
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -64,42 +62,6 @@ func TestEachAccountThatAMemberMakesForThemselvesEndsWithThem(t *testing.T) {
 	}
 }
 
-func TestARemovalEndsInvitationsAndListsWhatRemains(t *testing.T) {
-	r := staffed(t, controltest.Options{})
-	bookAs(t, r, managerAnn, api.User{Name: "ann"}, bob, api.User{Name: "kim", Link: true, Person: api.Identity{Name: "Kim"}})
-	r.Settle()
-	for name, who := range map[string]caller.Caller{"spare": managerAnn, "cleo": memberOperator} {
-		if _, err := r.Control.Invite(t.Context(), who, "studio", api.InvitationRequest{Name: name}, false); err != nil {
-			t.Fatal(err)
-		}
-	}
-	m, err := r.Control.RemoveMember(t.Context(), memberOperator, "studio", "ann", "")
-	got := ""
-	for _, rest := range m.Remains {
-		got += fmt.Sprint(rest.Kind, rest.Names)
-	}
-	if want := "accounts[bob]links[bob kim]root[]"; err != nil || got != want {
-		t.Errorf("%s remain (%v), want %s", got, err, want)
-	}
-	if left := r.Control.Invitations("studio"); len(left) != 1 || left[0].Name != "cleo" {
-		t.Errorf("the invitations are %+v, want the operator's alone", left)
-	}
-}
-
-func TestAnAccountForAColleagueStaysAndIsListed(t *testing.T) {
-	ben, keys := fsm.PersonID(controltest.Issuer, "ben"), []string{secondKey}
-	for _, u := range []api.User{{Name: "ben", Admin: true, Keys: keys}, {Name: "ben", Member: ben, OwnKeys: true, Keys: []string{controltest.Key}}} {
-		r := staffed(t, controltest.Options{})
-		r.Apply2(fsm.ProfileSet{Person: ben, Account: "ben", Keys: keys})
-		id := bookAs(t, r, managerAnn, u)
-		m, err := r.Control.RemoveMember(t.Context(), memberOperator, "studio", "ann", "")
-		if err != nil || len(m.Remains) == 0 || m.Remains[0].Kind != "accounts" {
-			t.Errorf("%+v is not among %+v: %v", u, m.Remains, err)
-		}
-		wantAccounts(t, r, id, "ben:1")
-	}
-}
-
 func TestAClusterForEachStaysItsPersons(t *testing.T) {
 	r, spec := staffed(t, controltest.Options{}), controltest.Spec("lab", 1)
 	spec.Users, spec.Each = nil, []api.User{{Name: "kim", Admin: true, Link: true}}
@@ -118,7 +80,7 @@ func TestARoleByAGroupLapsesWithoutALogin(t *testing.T) {
 	now := time.Now()
 	r := staffed(t, controltest.Options{Now: func() time.Time { return now }})
 	logIn := func() {
-		if _, err := r.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "7", Name: "Cleo", Groups: []string{"staff"}, Operator: true, GroupsFor: 10 * time.Minute}, time.Minute); err != nil {
+		if _, err := r.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "7", Name: "Cleo", Groups: []string{"staff"}, Operator: true, GroupsFor: 10 * time.Minute}, time.Minute); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -133,25 +95,5 @@ func TestARoleByAGroupLapsesWithoutALogin(t *testing.T) {
 	wantAccounts(t, r, id, "bob:1")
 	if p, _ := r.FSM.View().PersonByAccount("cleo"); p.Operator {
 		t.Error("she is still an operator")
-	}
-}
-
-func TestALoginDerivesAFreeAccountName(t *testing.T) {
-	r := staffed(t, controltest.Options{})
-	long := strings.Repeat("a", 40)
-	for i, c := range [][3]string{{"Jürgen Müller", "", "juergen-mueller"}, {"Ann", "", "ann-2"}, {"root", "", "u-root"}, {"", "4711@example.org", "u-4711"},
-		{"", "", "person"}, {long, "", long[:31]}, {long, "", long[:27] + "-2"}} {
-		_, err := r.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: fmt.Sprint(i), Name: c[0], Mail: c[1]}, time.Hour)
-		if p, _ := r.FSM.View().Person(fsm.PersonID(controltest.Issuer, fmt.Sprint(i))); err != nil || p.Account != c[2] {
-			t.Errorf("%q gets %q: %v", c, p.Account, err)
-		}
-	}
-}
-
-func TestASubjectThatLooksLikeAnotherIsRefused(t *testing.T) {
-	r := staffed(t, controltest.Options{})
-	for _, req := range []api.MemberRequest{{Who: "ben "}, {Who: " ben"}, {Who: "ben\u00a0"}, {Who: "b\u200ben"}, {Who: "ben", Issuer: controltest.Issuer + " "}} {
-		_, err := r.Control.SetMember(t.Context(), memberOperator, "studio", req)
-		wantRefusalWith(t, err, "no space at either end")
 	}
 }

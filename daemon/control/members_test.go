@@ -3,7 +3,6 @@ package control_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +47,7 @@ func wantAccounts(t *testing.T, r *controltest.Rig, id, want string) {
 
 func removeMember(t *testing.T, r *controltest.Rig, name string) {
 	t.Helper()
-	if _, err := r.Control.RemoveMember(t.Context(), memberOperator, "studio", name, ""); err != nil {
+	if _, err := r.Control.People().RemoveMember(t.Context(), memberOperator, "studio", name, ""); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -150,53 +149,4 @@ func TestApplyingAllMembersAgainChangesNothing(t *testing.T) {
 	}
 	_, err = r.Control.Change(t.Context(), memberOperator, lab.ID, api.Change{RemoveUsers: []string{"ann"}}, "")
 	wantRefusalWith(t, err, "all members")
-}
-
-func TestAMemberIsNamedInManyWays(t *testing.T) {
-	r := staffed(t, controltest.Options{})
-	cleo := r.Person("cleo")
-	r.Person("Dr ann") // this subject is ann's name
-	r.Person("twin")
-	r.Person("Twin")
-	add := func(who, issuer string) (api.ProjectMember, error) {
-		return r.Control.SetMember(t.Context(), memberOperator, "studio", api.MemberRequest{Who: who, Issuer: issuer})
-	}
-	for _, c := range []struct{ who, issuer, want string }{
-		{"cleo", "", cleo}, {cleo, "", cleo}, {"dr cleo", "", cleo}, {"CLEO@example.org", "", cleo},
-		{"Dr ann", "", fsm.PersonID(controltest.Issuer, "Dr ann")},
-		{"later", "", fsm.PersonID(controltest.Issuer, "later")},
-		{"Dr ben", controltest.Issuer, fsm.PersonID(controltest.Issuer, "Dr ben")},
-	} {
-		if m, err := add(c.who, c.issuer); err != nil || m.ID != c.want || m.Role != api.RoleMember {
-			t.Errorf("%q of %q is %+v (%v), want the member %s", c.who, c.issuer, m, err, c.want)
-		}
-	}
-	_, err := add("twin@example.org", "")
-	wantRefusalWith(t, err, "2 people")
-	_, err = add("other/ana", api.IssuerInvited)
-	wantRefusalWith(t, err, "invite")
-	r.Person("dora", "staff")
-	_, err = r.Control.RemoveMember(t.Context(), memberOperator, "studio", "dora", "")
-	wantRefusalWith(t, err, "comes from the group staff")
-}
-
-func TestManagersSetTheBudgetsOfOthersOnly(t *testing.T) {
-	r := staffed(t, controltest.Options{})
-	ann := caller.Caller{Person: fsm.PersonID(controltest.Issuer, "ann"), Grants: []caller.Grant{{Role: caller.Manager, Project: "studio"}}}
-	budgets := []api.Budget{{Hours: 10, Per: "month"}}
-	if m, err := r.Control.SetMember(t.Context(), ann, "studio", api.MemberRequest{Who: "ben", Budgets: budgets}); err != nil || !slices.Equal(m.Budgets, budgets) {
-		t.Errorf("ben is %+v: %v", m, err)
-	}
-	token, err := r.Control.CreateToken(t.Context(), ann, api.TokenRequest{Kind: api.TokenProject, Project: "studio", Role: api.RoleManager})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, who := range []caller.Caller{ann, {Token: token.ID, Grants: ann.Grants}} {
-		_, err = r.Control.SetMember(t.Context(), who, "studio", api.MemberRequest{Who: "ann", Budgets: budgets})
-		wantRefusalWith(t, err, "own budgets")
-	}
-	removeMember(t, r, "ann")
-	if _, ok := r.FSM.View().TokenByID(token.ID); ok {
-		t.Error("ann has left, and her token has not ended")
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
+	"vcn/daemon/refusal"
 	"vcn/fsm"
 )
 
@@ -19,32 +20,13 @@ type causedProblem struct {
 
 func (e *causedProblem) Unwrap() []error { return []error{e.Problem, e.cause} }
 
-// status returns the HTTP status that goes with a code.
-func status(code api.Code) int {
-	switch code {
-	case api.CodeInvalid:
-		return http.StatusUnprocessableEntity
-	case api.CodeNotFound:
-		return http.StatusNotFound
-	case api.CodeForming, api.CodeNoLeader:
-		return http.StatusServiceUnavailable
-	}
-	return http.StatusConflict
-}
-
-// refuse returns a problem with one next step in plain words, or without any if next is empty.
-func refuse(code api.Code, detail, next string) *api.Problem {
-	if next == "" {
-		return advise(code, detail)
-	}
-	return advise(code, detail, wording.Do(next))
-}
-
-// advise returns a problem with its next steps. Use it if a step has a command or a flag.
-func advise(code api.Code, detail string, remedies ...api.Remedy) *api.Problem {
-	p := &api.Problem{Status: status(code), Title: http.StatusText(status(code)), Code: code, Detail: detail}
-	return p.Advise(remedies...)
-}
+// Short names for the calls that most use cases make.
+var (
+	refuse   = refusal.New
+	advise   = refusal.Advise
+	reasonOf = refusal.Reason
+	status   = refusal.Status
+)
 
 // refusalIn returns the planner's refusal in err, or the one that stands for a limit of the state, or nil.
 func refusalIn(err error) *plan.Refusal {
@@ -115,12 +97,4 @@ func problem(err error) error {
 		return api.Invalid("this is too much for one request", nil).Advise(wording.Do("ask for fewer dates, workers, users or keys at a time"))
 	}
 	return err
-}
-
-// reasonOf returns why the state has refused a command. It leaves out the name of the command, which means nothing to people.
-func reasonOf(err error) string {
-	if refusal, ok := errors.AsType[*fsm.RefusalError](err); ok {
-		return refusal.Reason.Error()
-	}
-	return err.Error()
 }

@@ -45,7 +45,7 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		if spec.Weight != nil {
 			p.SetWeight(*spec.Weight)
 		}
-		return c.applyMembers(v, cmd, spec.Members)
+		return c.people.ReplaceMembers(v, cmd, spec.Members)
 	})
 }
 
@@ -91,7 +91,7 @@ func (c *Control) setProject(ctx context.Context, who caller.Caller, name string
 		}
 		return c.apply(ctx, cmd)
 	})
-	return memberProblem(err)
+	return c.people.MemberProblem(err)
 }
 
 // RemoveProject removes a project that holds nothing, with its members and tokens.

@@ -97,7 +97,7 @@ func TestProjectBeyondItsReserveCanStillLockOutAndRelease(t *testing.T) {
 	wantRefusalWith(t, err, recordsRefusal)
 	_, err = r.Control.Change(t.Context(), caller.Caller{}, running, api.Change{Users: []api.User{{Name: "guest", Keys: []string{secondKey}}}}, "")
 	wantRefusalWith(t, err, recordsRefusal)
-	_, err = r.Control.Invite(t.Context(), memberOperator, "studio", api.InvitationRequest{Name: "friend"}, false)
+	_, err = r.Control.People().Invite(t.Context(), memberOperator, "studio", api.InvitationRequest{Name: "friend"}, false)
 	wantRefusalWith(t, err, recordsRefusal)
 	for _, narrows := range []api.Change{
 		{Reach: &[]string{"none"}},

@@ -21,8 +21,8 @@ func (c *Control) messagesOf(v *fsm.View, events []model.Event, oldest time.Time
 	b := outbox{operatorMail: c.cfg.OperatorMail}
 	for _, group := range groupLosses(events) {
 		e := group[0]
-		if m, ok := c.lapseMessage(v, e); ok {
-			b.all = append(b.all, m)
+		if address, text, ok := c.people.LapseMail(v, e); ok {
+			b.all = append(b.all, Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Mail: address, Text: text})
 		}
 		b.all = append(b.all, c.operatorMessages(v, e)...)
 		b.all = append(b.all, c.tokenMessages(v, e)...)

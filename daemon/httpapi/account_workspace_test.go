@@ -51,7 +51,7 @@ func newClass(t *testing.T) class {
 func (c class) workspace(account string) string { return api.WorkspaceID(c.series.ID, account) }
 
 func (c class) logInWith(subject, mail string, verified bool) string {
-	return must[string](c.t)(c.rig.Control.LogIn(c.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: subject, Mail: mail, MailVerified: verified}, time.Hour))
+	return must[string](c.t)(c.rig.Control.People().LogIn(c.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: subject, Mail: mail, MailVerified: verified}, time.Hour))
 }
 
 func TestLinkShowsItsWorkspaceUntilItIsReplacedOrRevoked(t *testing.T) {

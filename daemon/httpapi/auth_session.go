@@ -15,8 +15,11 @@ import (
 	"vcn/internal/caller"
 )
 
-// sessionControl is told of each request of a session.
-type sessionControl interface{ NoteSessionUse(id string) }
+// sessionControl records the use of sessions, and ends them.
+type sessionControl interface {
+	NoteSessionUse(id string)
+	LogOut(ctx context.Context, person, session string) error
+}
 
 func (s loginRoutes) registerMe() {
 	device := api.PathMe + "/devices/{code}"

@@ -16,7 +16,7 @@ const issuer = "https://id.example.org"
 
 // logIn returns the session of somebody whom the provider has named.
 func (w *world) logIn(subject string, groups ...string) string {
-	return must[string](w.t)(w.rig.Control.LogIn(context.Background(), fsm.Claims{Issuer: issuer, Subject: subject, Groups: groups}, time.Hour))
+	return must[string](w.t)(w.rig.Control.People().LogIn(context.Background(), fsm.Claims{Issuer: issuer, Subject: subject, Groups: groups}, time.Hour))
 }
 
 // rule gives a role in a project to the group of the same name. An empty role takes it away.

@@ -17,7 +17,6 @@ type tokenControl interface {
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
 	RevokeToken(ctx context.Context, who caller.Caller, id string) error
 	SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error)
-	LogOut(ctx context.Context, person, session string) error
 }
 
 // remoteKey is the context key of the first asker's address.
@@ -75,7 +74,7 @@ func (s tokenRoutes) createToken(ctx context.Context, _ *BodyIn, req api.TokenRe
 func (s tokenRoutes) revokeToken(ctx context.Context, in *idIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	if p, ok := s.cfg.State.View().Person(in.ID); ok && who.Reaches(caller.Site) {
-		return nil, s.control.LogOut(ctx, p.ID, "")
+		return nil, s.sessions.LogOut(ctx, p.ID, "")
 	}
 	if t, _ := s.cfg.State.View().TokenByID(in.ID); !who.Reaches(t.Project) {
 		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "").

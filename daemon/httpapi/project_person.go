@@ -15,7 +15,7 @@ type personRoutes group[personControl]
 
 // personControl shows people, and removes them from the site.
 type personControl interface {
-	People() []api.Person
+	List() []api.Person
 	Person(who caller.Caller, text string) (api.PersonDetail, error)
 	RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error)
 	AdmitPerson(ctx context.Context, who caller.Caller, text string) (api.Person, error)
@@ -59,7 +59,7 @@ func (s personRoutes) registerPeople() {
 }
 
 func (s personRoutes) listPeople(context.Context, *nothing) (*listOf[api.Person], error) {
-	v, people := s.cfg.State.View(), s.control.People()
+	v, people := s.cfg.State.View(), s.control.List()
 	for i := range people {
 		people[i].Helpdesk = s.isHelpdesk(v, people[i].ID)
 	}

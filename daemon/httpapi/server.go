@@ -214,7 +214,7 @@ func New[C Copier[C]](control C, cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, source: control, sessions: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), gates: newGates(),
+	s := &Server{cfg: cfg, source: control, sessions: control.People(), local: http.NewServeMux(), limits: newLimits(cfg.Rate), gates: newGates(),
 		encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.copyControl = func() (Control, State) { return control.OnCopy() }
 	s.life, s.stop = context.WithCancel(context.Background())

@@ -84,7 +84,7 @@ func (s *Server) onCopy(operation string) http.Handler {
 	if from.Checker != nil {
 		cfg.Checker = triedChecker{from.Checker}
 	}
-	trial := &Server{cfg: cfg, source: control, sessions: control, only: operation, local: http.NewServeMux(), limits: s.limits, gates: s.gates, life: s.life}
+	trial := &Server{cfg: cfg, source: control, sessions: control.People(), only: operation, local: http.NewServeMux(), limits: s.limits, gates: s.gates, life: s.life}
 	trial.api = humago.New(trial.local, apiConfig())
 	trial.api.UseMiddleware(trial.checkRevision)
 	trial.registerOperations(control)

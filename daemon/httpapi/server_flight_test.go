@@ -68,7 +68,7 @@ func (w *world) projectToken(project string) string { return w.token(api.TokenPr
 
 func (w *world) memberSession(project, subject string) string {
 	w.rig.Member(project, subject, api.RoleMember)
-	return must[string](w.t)(w.rig.Control.LogIn(w.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: subject}, time.Hour))
+	return must[string](w.t)(w.rig.Control.People().LogIn(w.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: subject}, time.Hour))
 }
 
 func TestABusyCallerDelaysOnlyItself(t *testing.T) {

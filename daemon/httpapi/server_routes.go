@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/present"
+	"vcn/daemon/people"
 	"vcn/internal/caller"
 )
 
@@ -38,8 +39,6 @@ type Control interface {
 	deletionControl
 	erasureControl
 	projectControl
-	memberControl
-	personControl
 	approvalControl
 	wasteControl
 	imageControl
@@ -47,14 +46,13 @@ type Control interface {
 	codeControl
 	linkControl
 	entranceControl
-	loginControl
-	sessionControl
 	tokenControl
 	installControl
 	doctorControl
 	poolControl
 	caControl
 	snapshotControl
+	People() *people.Service
 }
 
 func (s *Server) registerOperations(c Control) {
@@ -80,9 +78,9 @@ func (s *Server) registerOperations(c Control) {
 	linkRoutes{s, c}.registerWorkspaces()
 	linkRoutes{s, c}.registerOpenings()
 	linkRoutes{s, c}.registerFileAccess()
-	loginRoutes{s, c}.registerLogin()
-	loginRoutes{s, c}.registerMe()
-	memberRoutes{s, c}.registerInvitations()
+	loginRoutes{s, c.People()}.registerLogin()
+	loginRoutes{s, c.People()}.registerMe()
+	memberRoutes{s, c.People()}.registerInvitations()
 	calendarRoutes{s, c}.registerCalendar()
 	volumeRoutes{s, c}.registerVolumes()
 	volumeRoutes{s, c}.registerStorage()
@@ -97,8 +95,8 @@ func (s *Server) registerOperations(c Control) {
 	s.registerChecks()
 	poolRoutes{s, c}.registerPools()
 	projectRoutes{s, c}.registerProjects()
-	memberRoutes{s, c}.registerMembers()
-	personRoutes{s, c}.registerPeople()
+	memberRoutes{s, c.People()}.registerMembers()
+	personRoutes{s, c.People()}.registerPeople()
 	caRoutes{s, c}.registerCA()
 	tokenRoutes{s, c}.registerTokens()
 	snapshotRoutes{s, c}.registerSnapshots()

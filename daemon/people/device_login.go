@@ -1,14 +1,16 @@
-package control
+package people
 
 import (
 	"bytes"
 	"context"
 	"errors"
+	"net/netip"
 	"sync"
 	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/refusal"
 	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
@@ -68,51 +70,60 @@ func (d *deviceLogins) await(ctx context.Context, typed string) (device, error) 
 	case asks := <-next:
 		return asks, nil
 	case <-ctx.Done():
-		return device{}, advise(api.CodeNotFound, "no program waits with the code "+code,
+		return device{}, refusal.Advise(api.CodeNotFound, "no program waits with the code "+code,
 			api.Step("compare the code with what the login command shows%s, and leave the command running", api.Hint("vcnctl login")))
 	}
 }
 
 // PollDevice returns the text of a program's token if a person has confirmed its login, and else "".
 // It writes nothing.
-func (c *Control) PollDevice(req api.DeviceRequest, address string) (string, error) {
+func (svc *Service) PollDevice(req api.DeviceRequest, address string) (string, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return "", api.Invalid("", errs)
 	}
 	for _, operator := range []bool{false, true} {
-		text, want, err := c.session(req.Secret, operator)
+		text, want, err := svc.session(req.Secret, operator)
 		if err != nil {
 			return "", err
 		}
-		if s, ok := c.cfg.State.View().Session(want.ID); ok && bytes.Equal(s.Hash, want.Hash) {
+		if s, ok := svc.leader.View().Session(want.ID); ok && bytes.Equal(s.Hash, want.Hash) {
 			return text, nil
 		}
 	}
-	c.deviceLogins.offer(device{api.Device{Code: api.DeviceCode(req.Secret), Client: req.Client, Address: remoteIP(address).String()}, req.Secret})
+	svc.deviceLogins.offer(device{api.Device{Code: api.DeviceCode(req.Secret), Client: req.Client, Address: hostOf(address)}, req.Secret})
 	return "", nil
 }
 
 // Device returns the program that waits with a code.
-func (c *Control) Device(ctx context.Context, code string) (api.Device, error) {
-	asks, err := c.deviceLogins.await(ctx, code)
+func (svc *Service) Device(ctx context.Context, code string) (api.Device, error) {
+	asks, err := svc.deviceLogins.await(ctx, code)
 	return asks.Device, err
 }
 
 // ConfirmDevice logs the program that waits with a code in, as the person who asks.
-func (c *Control) ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error) {
-	asks, err := c.deviceLogins.await(ctx, code)
+func (svc *Service) ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error) {
+	asks, err := svc.deviceLogins.await(ctx, code)
 	if err != nil {
 		return api.Device{}, err
 	}
-	p, _ := c.cfg.State.View().Person(who.Person)
-	_, s, err := c.session(asks.secret, p.Operator)
+	p, _ := svc.leader.View().Person(who.Person)
+	_, s, err := svc.session(asks.secret, p.Operator)
 	if err != nil {
 		return api.Device{}, err
 	}
 	s.Client = asks.Client
-	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, From: who.Token})
+	err = svc.leader.Apply(ctx, fsm.SessionBegin{Session: s, From: who.Token})
 	if errors.Is(err, fsm.ErrExists) {
-		err = advise(api.CodeConflict, "the code "+asks.Code+" is confirmed already", wording.See("whoami", "says as whom"))
+		err = refusal.Advise(api.CodeConflict, "the code "+asks.Code+" is confirmed already", wording.See("whoami", "says as whom"))
 	}
-	return asks.Device, problem(err)
+	return asks.Device, svc.leader.Problem(err)
+}
+
+// hostOf returns the IP address in the remote address of a request.
+func hostOf(remote string) string {
+	address, err := netip.ParseAddrPort(remote)
+	if err != nil {
+		return "unknown"
+	}
+	return address.Addr().Unmap().WithZone("").String()
 }

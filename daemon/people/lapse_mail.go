@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"cmp"
@@ -31,23 +31,23 @@ Then make new tokens, and add your account again to the clusters that named it:
 vcnctl user add CLUSTER --members ACCOUNT`
 )
 
-// lapseMessage returns the mail for an event that warns of a lapse, or tells of one. ok is false for any other event,
-// for a person without an address, and if a login has overtaken the event.
-func (c *Control) lapseMessage(v *fsm.View, e model.Event) (m Telling, ok bool) {
+// LapseMail returns the mail for an event that announces or reports a lapse of roles. ok is false for any other event,
+// for a person without an address, and if the person has logged in since.
+func (svc *Service) LapseMail(v *fsm.View, e model.Event) (address, text string, ok bool) {
 	p, _ := v.Person(e.Person)
-	m = Telling{ID: messageID(e), Kind: e.Kind, Time: e.Time, Mail: notice.Address(&p)}
 	switch {
 	case e.Kind == fsm.EventRolesLapsing && p.LapseWarned:
-		m.Text = fmt.Sprintf(lapsingMail, p.NextLapse().UTC().Format("2006-01-02 15:04 MST"), c.howToLogIn(&p))
+		text = fmt.Sprintf(lapsingMail, p.NextLapse().UTC().Format("2006-01-02 15:04 MST"), svc.howToLogIn(&p))
 	case e.Kind == fsm.EventRolesLapsed && p.HasLapsed():
-		m.Text = fmt.Sprintf(lapsedMail, c.howToLogIn(&p))
+		text = fmt.Sprintf(lapsedMail, svc.howToLogIn(&p))
 	}
-	return m, m.Text != "" && m.Mail != ""
+	address = notice.Address(&p)
+	return address, text, text != "" && address != ""
 }
 
-func (c *Control) howToLogIn(p *model.Person) string {
+func (svc *Service) howToLogIn(p *model.Person) string {
 	if p.Issuer == api.IssuerInvited {
 		return "ask a manager of your project for a new link, and open it"
 	}
-	return "log in once at " + cmp.Or(c.cfg.Site, "the site's pages") + ", or with vcnctl login"
+	return "log in once at " + cmp.Or(svc.site, "the site's pages") + ", or with vcnctl login"
 }

@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/refusal"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -19,12 +20,12 @@ import (
 
 // SetMember adds a person to a project, or changes their role or budgets. If nothing differs, it
 // writes nothing.
-func (c *Control) SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error) {
+func (svc *Service) SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.ProjectMember{}, api.Invalid("invalid member", errs)
 	}
-	v := c.cfg.State.View()
-	p, err := c.whoIs(v, who, project, req.Who, req.Issuer)
+	v := svc.leader.View()
+	p, err := svc.whoIs(v, who, project, req.Who, req.Issuer)
 	if err != nil {
 		return api.ProjectMember{}, err
 	}
@@ -33,45 +34,45 @@ func (c *Control) SetMember(ctx context.Context, who caller.Caller, project stri
 	if req.Budgets != nil {
 		m.Budgets = req.Budgets
 	}
-	if p.ID == c.personBehind(who) && !slices.Equal(m.Budgets, had.Budgets) {
+	if p.ID == PersonBehind(svc.leader.View(), who) && !slices.Equal(m.Budgets, had.Budgets) {
 		return api.ProjectMember{}, ownBudget()
 	}
 	if !sameMember(m, had) {
-		_, err = c.apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
+		err = svc.leader.Apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
 	}
-	return c.memberAfter(v, project, p.ID), memberProblem(err)
+	return svc.memberAfter(v, project, p.ID), svc.MemberProblem(err)
 }
 
 // RemoveMember removes a person who was added to a project. It returns the role that a rule still gives them.
-func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error) {
-	v := c.cfg.State.View()
+func (svc *Service) RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error) {
+	v := svc.leader.View()
 	found := slices.DeleteFunc(v.Roster(project), func(s fsm.Standing) bool { return match(&s.Person, name, issuer) == noMatch })
 	if slices.ContainsFunc(found, func(s fsm.Standing) bool { return match(&s.Person, name, issuer) == byIdentity }) {
 		found = slices.DeleteFunc(found, func(s fsm.Standing) bool { return match(&s.Person, name, issuer) != byIdentity })
 	}
 	switch {
 	case len(found) == 0:
-		return api.ProjectMember{}, advise(api.CodeNotFound, fmt.Sprintf("project %s has no member %.100s", project, name), wording.Listed("member list"))
+		return api.ProjectMember{}, refusal.Advise(api.CodeNotFound, fmt.Sprintf("project %s has no member %.100s", project, name), wording.Listed("member list"))
 	case len(found) > 1:
-		return api.ProjectMember{}, ambiguous(name, len(found))
+		return api.ProjectMember{}, Ambiguous(name, len(found))
 	}
 	s := found[0]
 	row, _ := v.Project(project)
 	_, ruled := row.RuleFor(&s.Person)
 	switch {
 	case s.Added.Role == "":
-		return api.ProjectMember{}, refuse(api.CodeConflict, fmt.Sprintf("nobody has added %s: the role %s comes from the group %s", s.Person.Shown(), s.Role, s.Group),
+		return api.ProjectMember{}, refusal.New(api.CodeConflict, fmt.Sprintf("nobody has added %s: the role %s comes from the group %s", s.Person.Shown(), s.Role, s.Group),
 			"take the person out of that group at the provider, which counts from their next login; or ask an operator to change the project's rules")
-	case s.Person.ID == c.personBehind(who) && len(s.Added.Budgets) > 0 && ruled: // they would stay, without the budget
+	case s.Person.ID == PersonBehind(svc.leader.View(), who) && len(s.Added.Budgets) > 0 && ruled: // they would stay, without the budget
 		return api.ProjectMember{}, ownBudget()
 	}
-	_, err := c.apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
-	return c.memberAfter(v, project, s.Person.ID), memberProblem(err)
+	err := svc.leader.Apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
+	return svc.memberAfter(v, project, s.Person.ID), svc.MemberProblem(err)
 }
 
 // memberAfter shows a person after a change. If it has taken their accounts, it adds what remains.
-func (c *Control) memberAfter(before *fsm.View, project, person string) api.ProjectMember {
-	v := c.cfg.State.View()
+func (svc *Service) memberAfter(before *fsm.View, project, person string) api.ProjectMember {
+	v := svc.leader.View()
 	was, now := before.Standing(project, person), v.Standing(project, person)
 	if roleEver(now) == "" {
 		now.Person = was.Person
@@ -86,8 +87,8 @@ func (c *Control) memberAfter(before *fsm.View, project, person string) api.Proj
 	return m
 }
 
-// applyMembers makes a command replace the members of its project, if the list differs from them.
-func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Member) error {
+// ReplaceMembers makes a command replace the members of its project, if the list differs from them.
+func (svc *Service) ReplaceMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Member) error {
 	project := cmd.Project.Name
 	old, _ := v.Project(project)
 	for i, rule := range cmd.Project.Groups {
@@ -97,7 +98,7 @@ func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Memb
 	}
 	var members []model.Member
 	for i, m := range list {
-		p, err := c.bySubject(v, m.Issuer, m.Subject)
+		p, err := svc.bySubject(v, m.Issuer, m.Subject)
 		if err != nil {
 			return api.Invalid("invalid project", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
 		}
@@ -143,7 +144,7 @@ func match(p *model.Person, text, issuer string) int {
 
 // whoIs returns the person whom a text names. A text that names no known person is the subject of
 // somebody who has not logged in yet.
-func (c *Control) whoIs(v *fsm.View, who caller.Caller, project, text, issuer string) (model.Person, error) {
+func (svc *Service) whoIs(v *fsm.View, who caller.Caller, project, text, issuer string) (model.Person, error) {
 	var found []model.Person
 	best := byName
 	consider := func(p *model.Person) {
@@ -169,12 +170,12 @@ func (c *Control) whoIs(v *fsm.View, who caller.Caller, project, text, issuer st
 		}
 	}
 	if len(found) > 1 {
-		return model.Person{}, ambiguous(text, len(found))
+		return model.Person{}, Ambiguous(text, len(found))
 	}
 	if len(found) == 1 {
 		return found[0], nil
 	}
-	p, err := c.bySubject(v, issuer, text)
+	p, err := svc.bySubject(v, issuer, text)
 	if hidden(&p) {
 		err = errNoSubject
 	}
@@ -185,8 +186,8 @@ func (c *Control) whoIs(v *fsm.View, who caller.Caller, project, text, issuer st
 }
 
 // bySubject returns the identity of a person. The error says what is wanted instead.
-func (c *Control) bySubject(v *fsm.View, issuer, subject string) (model.Person, error) {
-	issuer = cmp.Or(issuer, c.cfg.Issuer)
+func (svc *Service) bySubject(v *fsm.View, issuer, subject string) (model.Person, error) {
+	issuer = cmp.Or(issuer, svc.issuer)
 	p := model.Person{ID: fsm.PersonID(issuer, subject), Issuer: issuer, Subject: subject}
 	switch _, known := v.Person(p.ID); {
 	case known:
@@ -209,8 +210,14 @@ func hasUnseen(name string) bool {
 	return name != strings.TrimSpace(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-func ambiguous(text string, n int) error {
-	return refuse(api.CodeConflict, fmt.Sprintf("%d people are known as %.100s", n, text), "give the person's id, or the subject and the issuer")
+// IsCalled reports whether a text is a person's id, subject, name, mail address or account name.
+func IsCalled(p *model.Person, text string) bool {
+	return match(p, text, "") != noMatch || text == p.Account
+}
+
+// Ambiguous refuses a text that names n people.
+func Ambiguous(text string, n int) error {
+	return refusal.New(api.CodeConflict, fmt.Sprintf("%d people are known as %.100s", n, text), "give the person's id, or the subject and the issuer")
 }
 
 func ownBudget() error {
@@ -218,13 +225,13 @@ func ownBudget() error {
 		Detail: "people cannot change their own budgets", Next: "ask another manager, or an operator"}
 }
 
-// memberProblem turns the state's refusal of a member into one for people.
-func memberProblem(err error) error {
+// MemberProblem turns the state's refusal of a member into one for people.
+func (svc *Service) MemberProblem(err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrElsewhere):
-		return refuse(api.CodeConflict, reasonOf(err), "invite the person to this project")
+		return refusal.New(api.CodeConflict, refusal.Reason(err), "invite the person to this project")
 	case errors.Is(err, fsm.ErrInvalid):
-		return api.Invalid(reasonOf(err), nil)
+		return api.Invalid(refusal.Reason(err), nil)
 	}
-	return problem(err)
+	return svc.leader.Problem(err)
 }

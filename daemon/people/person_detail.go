@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"cmp"
@@ -23,8 +23,8 @@ func showPerson(v *fsm.View, p *model.Person) api.Person {
 	return out
 }
 
-func (c *Control) personDetail(v *fsm.View, p *model.Person) api.PersonDetail {
-	now := c.now()
+func (svc *Service) personDetail(v *fsm.View, p *model.Person) api.PersonDetail {
+	now := svc.leader.Now()
 	out := api.PersonDetail{Person: showPerson(v, p), Groups: p.Groups, Bookings: bookingsOf(v, p), Homes: ownHomesOf(v, p),
 		Accounts: accountsWhere(v, p.Holds), KeysIn: accountsWithKeyOf(v, p)}
 	for _, s := range v.SessionsOf(p.ID) {

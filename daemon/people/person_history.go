@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"cmp"
@@ -10,11 +10,11 @@ import (
 )
 
 // addHistory adds to a person's detail what has happened, and what a removal would not end.
-func (c *Control) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person) {
+func (svc *Service) addHistory(out *api.PersonDetail, v *fsm.View, p *model.Person) {
 	for _, s := range slices.Backward(v.SessionsOf(p.ID)) {
-		out.Logins = append(out.Logins, api.PersonLogin{Client: s.Client, Created: s.Created, Expires: s.Expires, LastUse: c.sessionUses.lastUse(&s)})
+		out.Logins = append(out.Logins, api.PersonLogin{Client: s.Client, Created: s.Created, Expires: s.Expires, LastUse: svc.sessionUses.lastUse(&s)})
 	}
-	out.Invited, out.Clusters = c.invitationsFor(v, p), c.clustersOf(v, p)
+	out.Invited, out.Clusters = svc.invitationsFor(v, p), svc.clustersOf(v, p)
 	volumes := v.DataVolumes("")
 	var homes []api.PersonHome
 	for _, h := range out.Homes {
@@ -48,10 +48,10 @@ func hadHomeOf(v *fsm.View, d *model.DataVolume, p *model.Person) bool {
 }
 
 // invitationsFor returns the links that were made for a person, the latest first.
-func (c *Control) invitationsFor(v *fsm.View, p *model.Person) (links []api.PersonInvitation) {
+func (svc *Service) invitationsFor(v *fsm.View, p *model.Person) (links []api.PersonInvitation) {
 	for _, i := range v.InvitationsFor(p) {
 		link := api.PersonInvitation{Project: i.Project, State: api.InvitationOpen, Time: i.Expires}
-		if !i.Expires.After(c.now()) {
+		if !i.Expires.After(svc.leader.Now()) {
 			link.State = api.InvitationExpired
 		}
 		links = append(links, link)
@@ -65,7 +65,7 @@ func (c *Control) invitationsFor(v *fsm.View, p *model.Person) (links []api.Pers
 
 // clustersOf returns a person's clusters: first those that are not over, by their starts, and then the latest that are.
 // Of the dates of a series that have not begun it has only the first.
-func (c *Control) clustersOf(v *fsm.View, p *model.Person) (clusters []api.PersonCluster) {
+func (svc *Service) clustersOf(v *fsm.View, p *model.Person) (clusters []api.PersonCluster) {
 	owners := v.OwnerIDs(p.ID)
 	var live, over []*model.Reservation
 	for r := range v.EachReservation() {
@@ -87,14 +87,14 @@ func (c *Control) clustersOf(v *fsm.View, p *model.Person) (clusters []api.Perso
 			}
 			hasNextDate[r.Course()] = true
 		}
-		clusters = append(clusters, c.personCluster(r, p, slices.Contains(owners, r.Owner)))
+		clusters = append(clusters, svc.personCluster(r, p, slices.Contains(owners, r.Owner)))
 	}
 	return clusters
 }
 
-func (c *Control) personCluster(r *model.Reservation, p *model.Person, booked bool) api.PersonCluster {
+func (svc *Service) personCluster(r *model.Reservation, p *model.Person, booked bool) api.PersonCluster {
 	out := api.PersonCluster{ID: r.ID, Project: r.Project, Name: r.Name, State: r.State, Message: r.Message, Start: r.Start, End: r.End, Booked: booked,
-		Jobs: len(r.Periods) > 0 && c.ShowsJobs(*r)}
+		Jobs: len(r.Periods) > 0 && svc.leader.ShowsJobs(*r)}
 	if i := slices.IndexFunc(r.Spec.Users, p.Holds); i >= 0 {
 		out.Account = r.Spec.Users[i].Name
 	}

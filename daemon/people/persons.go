@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/refusal"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -19,9 +20,9 @@ import (
 // candidatesMax bounds the people that a refusal proposes.
 const candidatesMax = 8
 
-// People returns everybody who has logged in, was added to a project, or was removed, by name.
-func (c *Control) People() (people []api.Person) {
-	v := c.cfg.State.View()
+// List returns everybody who has logged in, was added to a project, or was removed, by name.
+func (svc *Service) List() (people []api.Person) {
+	v := svc.leader.View()
 	for _, p := range v.AllPeople() {
 		people = append(people, showPerson(v, &p))
 	}
@@ -30,17 +31,17 @@ func (c *Control) People() (people []api.Person) {
 }
 
 // Person returns the person whom a text names, with all that they have.
-func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, error) {
-	v := c.cfg.State.View()
-	p, err := c.findPerson(v, text)
+func (svc *Service) Person(who caller.Caller, text string) (api.PersonDetail, error) {
+	v := svc.leader.View()
+	p, err := svc.findPerson(v, text)
 	if problem, ok := errors.AsType[*api.Problem](err); ok && problem.Code == api.CodeNotFound {
-		p, err = c.findAmong(v.PeopleAndInvitees(), text)
+		p, err = svc.findAmong(v.PeopleAndInvitees(), text)
 	}
 	if err != nil {
 		return api.PersonDetail{}, err
 	}
-	detail := c.personDetail(v, &p)
-	c.addHistory(&detail, v, &p)
+	detail := svc.personDetail(v, &p)
+	svc.addHistory(&detail, v, &p)
 	// Anybody can put a colleague's public key into the own profile, and would learn where that one has accounts.
 	detail.KeysIn = slices.DeleteFunc(detail.KeysIn, func(a api.PersonAccount) bool { return !who.May(caller.ReadPeople, a.Project) })
 	detail.Clusters = slices.DeleteFunc(detail.Clusters, func(c api.PersonCluster) bool { return !who.Sees(c.Project) })
@@ -50,9 +51,9 @@ func (c *Control) Person(who caller.Caller, text string) (api.PersonDetail, erro
 }
 
 // RemovePerson takes all access from a person, and cancels their runs that have not begun. With dryRun it does that to a copy of the state.
-func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error) {
-	before := c.cfg.State.View()
-	p, err := c.findPerson(before, text)
+func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error) {
+	before := svc.leader.View()
+	p, err := svc.findPerson(before, text)
 	if err != nil {
 		return api.PersonRemoval{}, err
 	}
@@ -60,25 +61,25 @@ func (c *Control) RemovePerson(ctx context.Context, who caller.Caller, text stri
 	// The runs go first, or the removal would tell their projects that they stay booked.
 	releases, cancelled := cancelRuns(before, &p, who.Name)
 	for _, release := range releases {
-		err = cmp.Or(err, trial.Apply(release, c.now()))
+		err = cmp.Or(err, trial.Apply(release, svc.leader.Now()))
 	}
 	withoutRuns := trial.View()
-	if err = cmp.Or(err, trial.Apply(cmd, c.now())); err == nil && !dryRun {
+	if err = cmp.Or(err, trial.Apply(cmd, svc.leader.Now())); err == nil && !dryRun {
 		for _, release := range releases {
-			_, failed := c.apply(ctx, release)
+			failed := svc.leader.Apply(ctx, release)
 			err = cmp.Or(err, failed)
 		}
-		_, failed := c.apply(ctx, cmd) // a run that could not be cancelled must not keep the person's access alive
+		failed := svc.leader.Apply(ctx, cmd) // a run that could not be cancelled must not keep the person's access alive
 		err = cmp.Or(failed, err)
 	}
 	switch {
 	case errors.Is(err, fsm.ErrLastOperator):
-		return api.PersonRemoval{}, refuse(api.CodeConflict, p.Shown()+" is not removed: "+fsm.ErrLastOperator.Error(),
+		return api.PersonRemoval{}, refusal.New(api.CodeConflict, p.Shown()+" is not removed: "+fsm.ErrLastOperator.Error(),
 			"let another operator log in first, or make a token that is nobody's: run vcnd token as root on a voter")
 	case err != nil:
-		return api.PersonRemoval{}, problem(err)
+		return api.PersonRemoval{}, svc.leader.Problem(err)
 	}
-	return api.PersonRemoval{DryRun: dryRun, Person: c.personDetail(before, &p), Cancelled: cancelled,
+	return api.PersonRemoval{DryRun: dryRun, Person: svc.personDetail(before, &p), Cancelled: cancelled,
 		Leaves: remaindersAtSite(withoutRuns, trial.View(), &p)}, nil
 }
 
@@ -97,24 +98,24 @@ func cancelRuns(v *fsm.View, p *model.Person, by string) (releases []fsm.Reserva
 }
 
 // AdmitPerson lets a removed person log in again. For anybody else it writes nothing.
-func (c *Control) AdmitPerson(ctx context.Context, who caller.Caller, text string) (api.Person, error) {
-	v := c.cfg.State.View()
-	p, err := c.findPerson(v, text)
+func (svc *Service) AdmitPerson(ctx context.Context, who caller.Caller, text string) (api.Person, error) {
+	v := svc.leader.View()
+	p, err := svc.findPerson(v, text)
 	if _, removed := v.PersonBar(p.ID); removed {
-		_, err = c.apply(ctx, fsm.PersonAdmit{Person: p.ID, By: who.Name})
+		err = svc.leader.Apply(ctx, fsm.PersonAdmit{Person: p.ID, By: who.Name})
 	}
-	return showPerson(c.cfg.State.View(), &p), problem(err)
+	return showPerson(svc.leader.View(), &p), svc.leader.Problem(err)
 }
 
 // findPerson returns the one person of the site whom a text names.
-func (c *Control) findPerson(v *fsm.View, text string) (model.Person, error) {
-	return c.findAmong(v.AllPeople(), text)
+func (svc *Service) findPerson(v *fsm.View, text string) (model.Person, error) {
+	return svc.findAmong(v.AllPeople(), text)
 }
 
 // findAmong returns the one of some people whom a text names. An id or a subject comes before what people choose themselves.
-func (c *Control) findAmong(people []model.Person, text string) (model.Person, error) {
+func (svc *Service) findAmong(people []model.Person, text string) (model.Person, error) {
 	// The bar of somebody whose record is erased has only the id that follows from the subject.
-	ids := []string{text, fsm.PersonID(c.cfg.Issuer, text), fsm.PersonID(api.IssuerInvited, text)}
+	ids := []string{text, fsm.PersonID(svc.issuer, text), fsm.PersonID(api.IssuerInvited, text)}
 	isNamed := func(name string) bool { return strings.EqualFold(name, text) }
 	var identified, named, similar []model.Person
 	for _, p := range people {
@@ -133,13 +134,13 @@ func (c *Control) findAmong(people []model.Person, text string) (model.Person, e
 	}
 	switch len(found) {
 	case 0:
-		p := advise(api.CodeNotFound, fmt.Sprintf("nobody is known as %.100q", text), wording.Listed("person list"))
+		p := refusal.Advise(api.CodeNotFound, fmt.Sprintf("nobody is known as %.100q", text), wording.Listed("person list"))
 		p.Reasons = candidates(similar, "did you mean %s?")
 		return model.Person{}, p
 	case 1:
 		return found[0], nil
 	}
-	p := refuse(api.CodeConflict, fmt.Sprintf("%d people are known as %.100q", len(found), text), "name one by the id")
+	p := refusal.New(api.CodeConflict, fmt.Sprintf("%d people are known as %.100q", len(found), text), "name one by the id")
 	p.Reasons = candidates(found, "%s")
 	return model.Person{}, p
 }
@@ -163,14 +164,4 @@ func candidates(people []model.Person, format string) (lines []string) {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	return lines
-}
-
-// authorBehind returns the person who is behind a caller whose rights rest on no role in a project. It is empty if
-// that is not known.
-func (c *Control) authorBehind(who caller.Caller) string {
-	if c.personBehind(who) != "" {
-		return ""
-	}
-	own, _ := c.cfg.State.View().TokenByID(who.Token)
-	return cmp.Or(who.Person, own.Author)
 }

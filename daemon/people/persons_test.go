@@ -1,4 +1,4 @@
-package control_test
+package people_test
 
 import (
 	"errors"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -23,21 +22,10 @@ var (
 	operatorRita = caller.Caller{Person: ritaID, Project: "studio", Name: "Rita", Grants: memberOperator.Grants}
 )
 
-// granted returns what gives a test the answer of a request that must succeed.
-func granted[T any](value T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return value
-	}
-}
-
 // siteWithRita has an operator who is a member of studio by her group, and the only manager of ward.
 func siteWithRita(t *testing.T, o controltest.Options) *controltest.Rig {
 	r := staffed(t, o)
-	granted(r.Control.LogIn(t.Context(), ritasClaims, time.Hour))(t)
+	granted(r.Control.People().LogIn(t.Context(), ritasClaims, time.Hour))(t)
 	r.Apply2(fsm.ProfileSet{Person: ritaID, Account: "rita", Keys: []string{secondKey}})
 	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "ward"}})
 	r.Apply2(fsm.MemberSet{Member: model.Member{Project: "ward", Person: ritaID, Role: api.RoleManager}})
@@ -61,12 +49,12 @@ func TestARemovalEndsAllAccessInOneEntryAndNamesWhatIsLeft(t *testing.T) {
 	home := granted(r.Control.CreateVolume(ctx, operatorRita, api.VolumeRequest{Name: "home-rita", Project: "studio", Size: api.GiB, Home: true}))(t)
 	token := granted(r.Control.CreateToken(ctx, operatorRita, api.TokenRequest{Kind: api.TokenOperator}))(t)
 	granted(r.Control.CreateToken(ctx, caller.Caller{Token: token.ID, Grants: memberOperator.Grants}, api.TokenRequest{Kind: api.TokenProject, Project: "ward"}))(t)
-	granted(r.Control.Invite(ctx, operatorRita, "ward", api.InvitationRequest{Name: "friend"}, false))(t)
+	granted(r.Control.People().Invite(ctx, operatorRita, "ward", api.InvitationRequest{Name: "friend"}, false))(t)
 	r.Settle()
 
 	index := r.FSM.View().Index()
-	planned := granted(r.Control.RemovePerson(ctx, memberOperator, "rita", true))(t)
-	done := granted(r.Control.RemovePerson(ctx, memberOperator, "rita", false))(t)
+	planned := granted(r.Control.People().RemovePerson(ctx, memberOperator, "rita", true))(t)
+	done := granted(r.Control.People().RemovePerson(ctx, memberOperator, "rita", false))(t)
 	v := r.FSM.View()
 	if planned.DryRun = false; v.Index() != index+1 || !reflect.DeepEqual(planned, done) {
 		t.Errorf("%d entries; planned %+v, done %+v", v.Index()-index, planned, done)
@@ -80,7 +68,7 @@ func TestARemovalEndsAllAccessInOneEntryAndNamesWhatIsLeft(t *testing.T) {
 		}
 	}
 	_, linked := v.Link(class, "r-lind")
-	left := api.PersonRemoval{Person: granted(r.Control.Person(memberOperator, ritaID))(t)}
+	left := api.PersonRemoval{Person: granted(r.Control.People().Person(memberOperator, ritaID))(t)}
 	if linked || len(left.Ends()) > 0 || len(v.Invitations("ward")) > 0 || isFound(v.TokenByID(token.ID)) {
 		t.Errorf("she keeps %q, and her link: %t", left.Ends(), linked)
 	}
@@ -94,8 +82,8 @@ func TestARemovalEndsAllAccessInOneEntryAndNamesWhatIsLeft(t *testing.T) {
 func TestARemovedPersonStaysOutUntilAnOperatorAdmitsThem(t *testing.T) {
 	now := time.Now()
 	r, ctx := siteWithRita(t, controltest.Options{Now: func() time.Time { return now }}), t.Context()
-	granted(r.Control.RemovePerson(ctx, memberOperator, "Rita Lind", false))(t)
-	_, err := r.Control.SetMember(ctx, managerAnn, "studio", api.MemberRequest{Who: "r7"})
+	granted(r.Control.People().RemovePerson(ctx, memberOperator, "Rita Lind", false))(t)
+	_, err := r.Control.People().SetMember(ctx, managerAnn, "studio", api.MemberRequest{Who: "r7"})
 	wantRefusalWith(t, err, "has removed this person")
 	err = r.Control.ApplyProject(ctx, memberOperator, api.ProjectSpec{Name: "ward", Members: []api.Member{{Subject: "r7"}}}, false)
 	wantRefusalWith(t, err, "vcnctl person admit")
@@ -105,12 +93,12 @@ func TestARemovedPersonStaysOutUntilAnOperatorAdmitsThem(t *testing.T) {
 	if isFound(r.FSM.View().Person(ritaID)) {
 		t.Error("her record is not erased")
 	}
-	_, err = r.Control.LogIn(ctx, ritasClaims, time.Hour)
+	_, err = r.Control.People().LogIn(ctx, ritasClaims, time.Hour)
 	wantRefusalWith(t, err, "has removed you")
 
-	granted(r.Control.AdmitPerson(ctx, memberOperator, "r7"))(t)
-	granted(r.Control.LogIn(ctx, ritasClaims, time.Hour))(t)
-	if got := fmt.Sprint(granted(r.Control.Person(memberOperator, "r7"))(t).Roles()); got != "[operator member of studio (by group staff)]" {
+	granted(r.Control.People().AdmitPerson(ctx, memberOperator, "r7"))(t)
+	granted(r.Control.People().LogIn(ctx, ritasClaims, time.Hour))(t)
+	if got := fmt.Sprint(granted(r.Control.People().Person(memberOperator, "r7"))(t).Roles()); got != "[operator member of studio (by group staff)]" {
 		t.Errorf("she is back as %s", got)
 	}
 }
@@ -123,19 +111,19 @@ func TestTheLastOperatorIsNotRemoved(t *testing.T) {
 		r.Apply2(fsm.TokenRevoke{ID: k.ID})
 	}
 	for _, dryRun := range []bool{true, false} {
-		_, err := r.Control.RemovePerson(ctx, operatorRita, "rita", dryRun)
+		_, err := r.Control.People().RemovePerson(ctx, operatorRita, "rita", dryRun)
 		wantRefusalWith(t, err, "no other operator")
 	}
-	granted(r.Control.RemovePerson(ctx, operatorRita, "ben", false))(t)
-	granted(r.Control.LogIn(ctx, fsm.Claims{Issuer: controltest.Issuer, Subject: "olga", Operator: true}, time.Hour))(t)
-	granted(r.Control.RemovePerson(ctx, operatorRita, "rita", false))(t)
+	granted(r.Control.People().RemovePerson(ctx, operatorRita, "ben", false))(t)
+	granted(r.Control.People().LogIn(ctx, fsm.Claims{Issuer: controltest.Issuer, Subject: "olga", Operator: true}, time.Hour))(t)
+	granted(r.Control.People().RemovePerson(ctx, operatorRita, "rita", false))(t)
 }
 
 func TestAnUnverifiedAddressEndsNoAccountAndIsListed(t *testing.T) {
 	r := staffed(t, controltest.Options{})
 	r.Person("kim")
 	lab := bookAs(t, r, managerAnn, api.User{Name: "ann"}, api.User{Name: "kim", Link: true, Person: api.Identity{Mail: "kim@example.org"}})
-	removal := granted(r.Control.RemovePerson(t.Context(), memberOperator, "kim", false))(t)
+	removal := granted(r.Control.People().RemovePerson(t.Context(), memberOperator, "kim", false))(t)
 	if kinds := remainderKinds(removal.Leaves); !slices.Equal(kinds, []string{"accounts:lab"}) {
 		t.Errorf("%v remain", kinds)
 	}
@@ -144,17 +132,17 @@ func TestAnUnverifiedAddressEndsNoAccountAndIsListed(t *testing.T) {
 
 func TestNightlyRunsOfSomebodyWhoLeftAreNamed(t *testing.T) {
 	r, ctx := staffed(t, controltest.Options{}), t.Context()
-	spec := specWithRun()
-	spec.Users, spec.Notify = []api.User{{Name: "ann"}}, nil
+	spec := controltest.Spec("lab", 1)
+	spec.Users, spec.Run = []api.User{{Name: "ann"}}, &api.Run{Command: []string{"make"}}
 	spec.Slot = api.Slot{Start: time.Now().Add(48 * time.Hour).UTC().Format(time.RFC3339), For: "1h", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=3"}
 	if _, _, err := r.Control.ReserveSeries(ctx, managerAnn, spec, false, false); err != nil {
 		t.Fatal(err)
 	}
-	m := granted(r.Control.RemoveMember(ctx, memberOperator, "studio", "ann", ""))(t)
+	m := granted(r.Control.People().RemoveMember(ctx, memberOperator, "studio", "ann", ""))(t)
 	if len(m.Leaves) != 1 || !strings.Contains(m.Leaves[0].Text, "(3 dates)") || !strings.HasSuffix(m.Leaves[0].Text, "vcnctl series cancel lab --project studio") {
 		t.Errorf("%+v remain", m.Leaves)
 	}
-	granted(r.Control.RemovePerson(ctx, memberOperator, "ann", false))(t)
+	granted(r.Control.People().RemovePerson(ctx, memberOperator, "ann", false))(t)
 	for run := range r.FSM.View().EachReservation() {
 		if run.State != api.StateCancelled {
 			t.Errorf("after her removal from the site, %s is %s", run.Name, run.State)
@@ -165,13 +153,13 @@ func TestNightlyRunsOfSomebodyWhoLeftAreNamed(t *testing.T) {
 func TestAPersonIsFoundByAnyNameAndOthersAreProposed(t *testing.T) {
 	r := siteWithRita(t, controltest.Options{})
 	for _, text := range []string{ritaID, "r7", "rita", "RITA@example.org", "rita lind"} {
-		if p, err := r.Control.Person(memberOperator, text); err != nil || p.ID != ritaID || p.LastLogin.IsZero() {
+		if p, err := r.Control.People().Person(memberOperator, text); err != nil || p.ID != ritaID || p.LastLogin.IsZero() {
 			t.Errorf("%q is %+v: %v", text, p, err)
 		}
 	}
-	granted(r.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "r8", Name: "Rita Lind"}, time.Hour))(t)
+	granted(r.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "r8", Name: "Rita Lind"}, time.Hour))(t)
 	for text, want := range map[string]int{"Rita Lind": 2, "lind": 2, "rtia@example.org": 1, "nobody": 0} {
-		_, err := r.Control.Person(memberOperator, text)
+		_, err := r.Control.People().Person(memberOperator, text)
 		if p, ok := errors.AsType[*api.Problem](err); !ok || len(p.Reasons) != want {
 			t.Errorf("%q gets %+v, want %d candidates", text, p, want)
 		}
@@ -183,92 +171,8 @@ func TestPeopleDoNotLearnWhereAKeyIsInOtherProjects(t *testing.T) {
 	bookAs(t, r, memberOperator, bob)
 	stranger := r.Person("eve")
 	r.Apply2(fsm.ProfileSet{Person: stranger, Keys: bob.Keys})
-	own, whole := granted(r.Control.Person(caller.Caller{Person: stranger}, stranger))(t), granted(r.Control.Person(memberOperator, stranger))(t)
+	own, whole := granted(r.Control.People().Person(caller.Caller{Person: stranger}, stranger))(t), granted(r.Control.People().Person(memberOperator, stranger))(t)
 	if len(own.KeysIn) != 0 || len(whole.KeysIn) != 1 {
 		t.Errorf("she sees %v, and an operator %v", own.KeysIn, whole.KeysIn)
 	}
-}
-
-func TestARestoreDoesNotUndoARemoval(t *testing.T) {
-	s := newRestoredSite(t, "active")
-	saved := s.view()
-	granted(s.Control.LogIn(s.ctx, ritasClaims, time.Hour))(t) // the snapshot does not know her
-	for _, who := range []string{"cy", "ben", "r7"} {
-		granted(s.Control.RemovePerson(s.ctx, memberOperator, who, false))(t)
-	}
-	granted(s.Control.AdmitPerson(s.ctx, memberOperator, "ben"))(t)
-	s.Restore(saved)
-	s.repeat()
-	for subject, barred := range map[string]bool{"cy": true, "r7": true, "ben": false} {
-		_, err := s.Control.LogIn(s.ctx, fsm.Claims{Issuer: controltest.Issuer, Subject: subject}, time.Hour)
-		if role := s.view().RoleIn("studio", fsm.PersonID(controltest.Issuer, subject)); (err != nil) != barred || role != "" || s.cluster().HasAccount(subject) {
-			t.Errorf("%s has the role %q, and the login gets %v", subject, role, err)
-		}
-	}
-}
-
-func TestAMergeBringsNoAccountOfARemovedPersonBack(t *testing.T) {
-	r := siteWithRita(t, controltest.Options{})
-	saved := r.FSM.View()
-	lab := bookAs(t, r, memberOperator, bob, api.User{Name: "r-lind", Link: true, Person: api.Identity{Mail: ritasClaims.Mail}})
-	r.Settle()
-	held := r.Holdings()
-	r.Restore(saved)
-	granted(r.Control.RemovePerson(t.Context(), memberOperator, "rita", false))(t)
-	r.Merge(held)
-	wantAccounts(t, r, lab, "bob:1")
-}
-
-func TestPeopleAreMailedBeforeAndAfterTheirRolesLapse(t *testing.T) {
-	now, box := time.Now(), newMailbox()
-	r := staffed(t, controltest.Options{Now: func() time.Time { return now }, Notifier: box})
-	r.Person("student") // who has no role to lose
-	policy := r.Control.Policy()
-	policy.LapseAfter = "30d"
-	granted(0, r.Control.SetPolicy(t.Context(), memberOperator, policy))(t)
-	tasks := r.Control.Begin(t.Context())
-	tell := tasks[slices.IndexFunc(tasks, func(task *control.Task) bool { return task.Name == "tell" })]
-	for _, want := range []string{"Log in before", "Your roles have lapsed"} {
-		now, box.got = now.Add(17*24*time.Hour+time.Hour), nil
-		r.Apply2(fsm.ClockAdvance{})
-		tell.Round(t.Context())
-		if len(box.got) != 2 || !strings.HasPrefix(box.got[0].Text, want) || !strings.Contains(box.got[0].Text, "vcnctl login") || box.got[0].Mail == box.got[1].Mail {
-			t.Errorf("want %q for ann and ben, got %+v", want, box.got)
-		}
-	}
-}
-
-func TestARemovalCancelsThePersonsRunsThatHaveNotBegun(t *testing.T) {
-	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
-		ctx, spec := t.Context(), controltest.Spec("nightly", 1)
-		spec.Users, spec.Run = []api.User{{Name: "ana", Admin: true}}, &api.Run{Command: []string{"make"}}
-		spec.Slot = api.Slot{Start: "2000-01-01T00:30", For: "2h", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=5"}
-		_, series, err := s.Control.ReserveSeries(ctx, s.ana, spec, false, false)
-		s.must(err)
-		lab := controltest.Spec("lab", 1)
-		lab.Slot = at(24*time.Hour, "2h")
-		booked := granted(s.Control.Reserve(ctx, s.ana, lab))(t)
-		s.pass(30 * time.Minute)
-		states := func() (all []api.State) {
-			for _, r := range s.FSM.View().OfSeries(series.ID) {
-				all = append(all, r.State)
-			}
-			return all
-		}
-
-		planned := granted(s.Control.RemovePerson(ctx, op, "ana", true))(t)
-		if slices.Contains(states(), api.StateCancelled) {
-			t.Errorf("after a dry run the runs are %v", states())
-		}
-		done := granted(s.Control.RemovePerson(ctx, op, "ana", false))(t)
-		if planned.DryRun = false; !reflect.DeepEqual(planned, done) || !slices.Contains(done.Ends(), "the booked runs of nightly in project studio (4)") {
-			t.Errorf("planned %+v, done %+v", planned, done)
-		}
-		if slices.Contains(states(), api.StateBooked) || get(t, s.Rig, booked.ID).State != api.StateBooked {
-			t.Errorf("the runs are %v, and her cluster is %s", states(), get(t, s.Rig, booked.ID).State)
-		}
-		if kinds := remainderKinds(done.Leaves); !slices.Contains(kinds, "cluster:lab") || !slices.Contains(kinds, "cluster:nightly-20000101") {
-			t.Errorf("it leaves %v", kinds)
-		}
-	})
 }

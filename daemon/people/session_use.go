@@ -1,4 +1,4 @@
-package control
+package people
 
 import (
 	"context"
@@ -12,9 +12,9 @@ import (
 	"vcn/fsm/model"
 )
 
-// However many requests there are, the uses of sessions take one log entry in sessionUsesEvery, of a bounded size.
+// However many requests there are, the uses of sessions take one log entry in SessionUsesEvery, of a bounded size.
 const (
-	sessionUsesEvery  = time.Hour
+	SessionUsesEvery  = time.Hour
 	sessionUsesAtOnce = 4000
 )
 
@@ -25,14 +25,14 @@ type sessionUses struct {
 }
 
 // NoteSessionUse remembers that a valid session is making a request. It writes nothing.
-func (c *Control) NoteSessionUse(id string) {
-	u := &c.sessionUses
+func (svc *Service) NoteSessionUse(id string) {
+	u := &svc.sessionUses
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.latest == nil {
 		u.latest = map[string]time.Time{}
 	}
-	u.latest[id] = c.now().Truncate(time.Second)
+	u.latest[id] = svc.leader.Now().Truncate(time.Second)
 }
 
 // lastUse returns the time of a session's latest request. It is zero if none is known.
@@ -59,14 +59,14 @@ func (u *sessionUses) unrecorded(v *fsm.View) (uses []fsm.SessionUse) {
 	return uses
 }
 
-// recordSessionUses writes the uses into the log, so that the next leader knows them.
-func (c *Control) recordSessionUses(ctx context.Context, v *fsm.View) (Next, error) {
-	next, uses := Next{Poll: sessionUsesEvery}, c.sessionUses.unrecorded(v)
+// RecordSessionUses writes the uses into the log, so that the next leader knows them.
+func (svc *Service) RecordSessionUses(ctx context.Context, v *fsm.View) error {
+	uses := svc.sessionUses.unrecorded(v)
 	if len(uses) == 0 {
-		return next, nil
+		return nil
 	}
-	if _, err := c.apply(ctx, fsm.SessionsUse{Uses: uses[:min(len(uses), sessionUsesAtOnce)]}); err != nil {
-		return next, fmt.Errorf("record the uses of sessions: %w", err)
+	if err := svc.leader.Apply(ctx, fsm.SessionsUse{Uses: uses[:min(len(uses), sessionUsesAtOnce)]}); err != nil {
+		return fmt.Errorf("record the uses of sessions: %w", err)
 	}
-	return next, nil
+	return nil
 }

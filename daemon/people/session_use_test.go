@@ -1,4 +1,4 @@
-package control_test
+package people_test
 
 import (
 	"testing"
@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"vcn/daemon/control/controltest"
-	"vcn/internal/caller"
 )
 
 func TestTheUsesOfSessionsTakeOneEntryForEachRound(t *testing.T) {
@@ -17,10 +16,10 @@ func TestTheUsesOfSessionsTakeOneEntryForEachRound(t *testing.T) {
 		before := r.FSM.Index()
 		for range 1000 {
 			time.Sleep(time.Second)
-			r.Control.NoteSessionUse(session)
+			r.Control.People().NoteSessionUse(session)
 		}
 		last := time.Now()
-		if p, err := r.Control.Person(caller.Caller{Grants: operators}, ana); err != nil || !p.Logins[0].LastUse.Equal(last) {
+		if p, err := r.Control.People().Person(memberOperator, ana); err != nil || !p.Logins[0].LastUse.Equal(last) {
 			t.Errorf("before the log has it, the logins are %+v, %v", p.Logins, err)
 		}
 		for _, task := range tasks {

@@ -35,7 +35,7 @@ func newSite(t *testing.T) *controltest.Rig {
 	} {
 		claims.Issuer = controltest.Issuer
 		r.Apply2(fsm.ProjectSet{Project: model.Project{Name: project, Description: "Workshop " + project[:1]}})
-		must(r.Control.LogIn(t.Context(), claims, time.Hour))
+		must(r.Control.People().LogIn(t.Context(), claims, time.Hour))
 		r.Apply2(fsm.MemberSet{Member: model.Member{Project: project, Person: fsm.PersonID(claims.Issuer, claims.Subject), Role: api.RoleMember}})
 		spec := controltest.Spec(project[:1]+"-optics", 1)
 		spec.Project = project
@@ -46,7 +46,7 @@ func newSite(t *testing.T) *controltest.Rig {
 			api.User{Name: "listed", Link: true, Person: api.Identity{Mail: claims.Mail}})
 		must(r.Control.Reserve(t.Context(), operator, spec))
 	}
-	must(r.Control.Invite(t.Context(), operator, "forge", api.InvitationRequest{Name: "Ben Okoro"}, false))
+	must(r.Control.People().Invite(t.Context(), operator, "forge", api.InvitationRequest{Name: "Ben Okoro"}, false))
 	return r
 }
 

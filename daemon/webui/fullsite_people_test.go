@@ -75,7 +75,7 @@ func (p *sitePerson) subject() string { return strings.ReplaceAll(p.account, "-"
 func (p *sitePerson) home() string    { return "home-" + p.account }
 
 func (b *siteBuilder) logIn(p *sitePerson) (token string) {
-	token, err := b.Control.LogIn(b.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: p.subject(), Name: p.name,
+	token, err := b.Control.People().LogIn(b.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: p.subject(), Name: p.name,
 		Mail: p.subject() + "@example.org", MailVerified: true}, 12*time.Hour)
 	b.must(err)
 	return token
@@ -131,10 +131,10 @@ func (b *siteBuilder) addProjects() {
 
 func (b *siteBuilder) addMember(p *sitePerson) {
 	as, op := b.acting(p), b.operator()
-	_, err := b.Control.SetMember(op.ctx, op.Caller, p.project, api.MemberRequest{Who: p.subject(), Role: p.role})
+	_, err := b.Control.People().SetMember(op.ctx, op.Caller, p.project, api.MemberRequest{Who: p.subject(), Role: p.role})
 	b.must(err)
 	if p.works() {
-		b.must(b.Control.SetProfile(as.ctx, as.Caller, api.Profile{Account: p.account, Keys: []string{api.KeyWithoutComment(controltest.Key)}}))
+		b.must(b.Control.People().SetProfile(as.ctx, as.Caller, api.Profile{Account: p.account, Keys: []string{api.KeyWithoutComment(controltest.Key)}}))
 	}
 }
 

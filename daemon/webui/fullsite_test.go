@@ -243,7 +243,7 @@ func TestTheFullSiteIsWhatItSays_NoRace(t *testing.T) {
 			t.Errorf("no reservation is %s", state)
 		}
 	}
-	if projects, people := len(v.Projects()), len(s.Control.People()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/4 {
+	if projects, people := len(v.Projects()), len(s.Control.People().List()); projects != 10 || people != 200 || live != fullSiteBookings || busy < fullSiteCores/4 {
 		t.Errorf("it has %d projects, %d people, %d bookings and %d busy cores", projects, people, live, busy)
 	}
 	if found, err := s.api.Findings(t.Context(), client.DoctorQuery{Passive: true}); err != nil || len(found) != 1 || found[0].Kind != api.FindingSole {

@@ -31,7 +31,7 @@ func newTroubledSite(t *testing.T) *stage {
 		}
 	}
 	s.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio", Groups: []api.GroupRule{{Group: "lab"}}}})
-	session, err := s.Control.LogIn(ctx, fsm.Claims{Issuer: controltest.Issuer, Subject: "s4101", Name: "Bea Kraus", Mail: "bea.kraus@example.org", Groups: []string{"lab"}}, time.Hour)
+	session, err := s.Control.People().LogIn(ctx, fsm.Claims{Issuer: controltest.Issuer, Subject: "s4101", Name: "Bea Kraus", Mail: "bea.kraus@example.org", Groups: []string{"lab"}}, time.Hour)
 	must(session, err)
 	bea := s.as(session)
 	must(bea.SetProfile(ctx, api.Profile{Account: "bea", Keys: []string{controltest.Key}}))

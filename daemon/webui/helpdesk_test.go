@@ -193,7 +193,7 @@ func TestEachPageIsListedForTheHelpdeskOrRefusesIt_Slow(t *testing.T) {
 
 func TestThePagesOfferTheHelpdeskOnlyWhatItMayDo_Slow(t *testing.T) {
 	s := newHelpdeskSite(t)
-	person, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "hedda", Groups: []string{"support"}}, time.Hour)
+	person, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "hedda", Groups: []string{"support"}}, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func TestATeacherWithoutAProfileIsOnNoHandoutAndGoesWithTheRole(t *testing.T) {
 	for _, typed := range []string{"", "teacher"} {
 		s := newStage(t, controltest.Options{})
 		s.token("studio")
-		session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "7", Name: "Mara Lind"}, time.Hour)
+		session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "7", Name: "Mara Lind"}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -37,7 +37,7 @@ func newColleagues(t *testing.T) colleagues {
 	must(err)
 	logIn := func(name string) string {
 		s.Member("studio", name, api.RoleMember)
-		session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name}, time.Hour)
+		session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name}, time.Hour)
 		must(err)
 		return session
 	}

@@ -37,7 +37,7 @@ func TestThePagesWarnBeforeRolesLapse(t *testing.T) {
 	policy := fsm.Policy{}.OrDefault()
 	policy.LapseAfter = api.LapseAfterMin
 	s.Apply2(fsm.PolicySet{Policy: policy})
-	session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, 25*24*time.Hour)
+	session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, 25*24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

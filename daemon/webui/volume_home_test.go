@@ -13,7 +13,7 @@ import (
 // colleague returns a second member of the project studio, and their id.
 func (s *stage) colleague(t *testing.T, name string) (*visitor, string) {
 	id := s.Member("studio", name, api.RoleMember)
-	session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name}, time.Hour)
+	session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name}, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

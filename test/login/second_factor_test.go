@@ -68,10 +68,10 @@ func TestTokensAndInvitedPeopleNeedNoSecondFactor(t *testing.T) {
 		v.post(api.PageInvitation, "code", code)
 		return v
 	}
-	beforeProvider, err := s.Control.Invite(t.Context(), caller.Caller{Name: "op"}, "physics", api.InvitationRequest{Name: "ben"}, false)
+	beforeProvider, err := s.Control.People().Invite(t.Context(), caller.Caller{Name: "op"}, "physics", api.InvitationRequest{Name: "ben"}, false)
 	s.check(err)
 	ben := accept(beforeProvider.Path)
-	olgas, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: s.issuer, Subject: "olga", Operator: true}, time.Hour)
+	olgas, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: s.issuer, Subject: "olga", Operator: true}, time.Hour)
 	s.check(err)
 	olga := s.terminal()
 	olga.env["VCN_HOST"], olga.env["VCN_TOKEN"] = s.byAddress, olgas

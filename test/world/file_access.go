@@ -77,10 +77,10 @@ func (x *visits) come(ctx context.Context) {
 	case n < 3 || len(x.askedClosed) == 0:
 		x.reserve(ctx, c, who)
 	case n == 3 && w.log.view.RoleIn(attic, boID) != "":
-		_, err := c.RemoveMember(ctx, somebody(), attic, boID, "")
+		_, err := c.People().RemoveMember(ctx, somebody(), attic, boID, "")
 		w.people.hears("remove bo", nil, err)
 	case n < 6 && w.log.view.RoleIn(attic, boID) == "":
-		_, err := c.SetMember(ctx, somebody(), attic, api.MemberRequest{Who: boID, Role: api.RoleMember})
+		_, err := c.People().SetMember(ctx, somebody(), attic, api.MemberRequest{Who: boID, Role: api.RoleMember})
 		w.people.hears("add bo", nil, err)
 	default:
 		x.open(ctx, c, who)

@@ -38,9 +38,9 @@ func benCanLogIn(v *fsm.View) bool {
 func (a *access) toggleBensRemoval(ctx context.Context, c *control.Control) error {
 	return a.toggleDenial(denial{removedPerson, "studio"}, func(removed bool) (err error) {
 		if removed {
-			_, err = c.RemovePerson(ctx, operator(), benID, false)
+			_, err = c.People().RemovePerson(ctx, operator(), benID, false)
 		} else {
-			_, err = c.AdmitPerson(ctx, operator(), benID)
+			_, err = c.People().AdmitPerson(ctx, operator(), benID)
 		}
 		return err
 	})
@@ -49,7 +49,7 @@ func (a *access) toggleBensRemoval(ctx context.Context, c *control.Control) erro
 // moveBen makes ben a member. If he is one, he leaves or becomes a viewer. If he was removed from the site, he is
 // let in again.
 func (a *access) moveBen(ctx context.Context, c *control.Control) error {
-	c.NoteSessionUse(api.SessionPrefix + "first") // he has asked for it, as the API would note
+	c.People().NoteSessionUse(api.SessionPrefix + "first") // he has asked for it, as the API would note
 	if a.denials[denial{removedPerson, "studio"}] != 0 {
 		return a.toggleBensRemoval(ctx, c)
 	}
@@ -57,11 +57,11 @@ func (a *access) moveBen(ctx context.Context, c *control.Control) error {
 	return a.setDenial(denial{removedMember, "studio"}, leaves, func() (err error) {
 		switch {
 		case !leaves:
-			_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleMember})
+			_, err = c.People().SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleMember})
 		case a.w.rng.IntN(2) == 0:
-			_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleViewer})
+			_, err = c.People().SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleViewer})
 		default:
-			_, err = c.RemoveMember(ctx, somebody(), "studio", benID, "")
+			_, err = c.People().RemoveMember(ctx, somebody(), "studio", benID, "")
 		}
 		return err
 	})

@@ -42,7 +42,7 @@ func TestLapseOutlastsARestoreUntilTheNextLogin(t *testing.T) {
 		s.waitFor("the end of the recovery", func() bool { return s.recovery == nil })
 		s.wantBensAccount(false, "after the restore")
 		s.do("log in", func(ctx context.Context, c *control.Control) error {
-			_, err := c.LogIn(ctx, bensClaims, time.Hour)
+			_, err := c.People().LogIn(ctx, bensClaims, time.Hour)
 			return err
 		})
 		s.wantBensAccount(true, "after a login")

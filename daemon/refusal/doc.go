@@ -1,0 +1,2 @@
+// Package refusal builds the problems with which the leader refuses a request.
+package refusal

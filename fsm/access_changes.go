@@ -66,11 +66,21 @@ func (c RowChange) accessChanges(now time.Time) []model.AccessChange {
 		return ProjectAccessChanges(before, after)
 	case *model.Reservation:
 		if c.Before != nil && c.After != nil {
-			return ClusterAccessChanges(beforeAndAfter[model.Reservation](c))
+			before, after := beforeAndAfter[model.Reservation](c)
+			changes := ClusterAccessChanges(before, after)
+			if row.Course() == row.ID {
+				changes = append(changes, CourseOwnerChanges(row.ID, before.Owners(), after.Owners())...)
+			}
+			return changes
+		}
+	case *model.Series:
+		if c.Before != nil && c.After != nil {
+			before, after := beforeAndAfter[model.Series](c)
+			return CourseOwnerChanges(row.ID, before.Owners(), after.Owners())
 		}
 	case *model.DataVolume:
 		if c.After != nil {
-			return homeAccessChanges(beforeAndAfter[model.DataVolume](c))
+			return volumeAccessChanges(beforeAndAfter[model.DataVolume](c))
 		}
 	case *model.Forgotten:
 		return []model.AccessChange{{Grant: model.Grant{Kind: model.GrantHost, Object: row.ID}, Narrows: true, Host: row}}

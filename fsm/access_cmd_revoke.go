@@ -62,7 +62,11 @@ func (t *tx) repeatRevocation(r model.Revocation) api.Difference {
 	case model.GrantLink:
 		return t.revokeLink(g)
 	case model.GrantHome:
-		return t.repeatHomeOwner(r.Change.Home)
+		return t.repeatVolumeOwner(r.Change)
+	case model.GrantMount:
+		return t.repeatEviction(g)
+	case model.GrantCourse:
+		return t.repeatCourseOwners(g.Object, r.Change.Owners)
 	case model.GrantHost:
 		return t.expelHost(r.Change.Host)
 	case model.GrantPeer:

@@ -135,7 +135,8 @@ func (n *AccountNames) hasHomeOfAnother(account string, p model.Person) bool {
 	case isFromList(h):
 		return !hasMail(p, h.Person.Mail)
 	}
-	return n.volume.Private() && n.volume.Person != p.ID // elsewhere the home of a guest goes by its name
+	isPrivateHome := n.volume.Person != "" && n.volume.Private()
+	return isPrivateHome && n.volume.Person != p.ID // elsewhere the home of a guest goes by its name
 }
 
 func isFromList(h api.Home) bool { return h.Erased || h.Person != api.Identity{} }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 
 	"vcn/api"
@@ -48,9 +49,12 @@ func (c VolumeAdopt) apply(t *tx) error {
 	if _, ends := first[model.Transfer](t.reader, tabTransfers, "id", key(c.ID)); ends {
 		return fmt.Errorf("the backup that has made %s is still being ended: %w", c.ID, ErrState)
 	}
-	home := t.HomeOwnerOf(c.ID) // private in any case: its original may have become so meanwhile
+	home, _ := t.volumeOwnerOf(c.ID) // private in any case: its original may have become so meanwhile
 	row := model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Person: home.Person, Created: t.now, Until: Forever,
 		Disk: model.Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}}
+	if row.Shared = t.newSharing(); row.Shared != model.SharingUnstated {
+		row.Owner = cmp.Or(home.OwnerID(), c.Owner)
+	}
 	if !model.IsDataID(c.ID) { // a replaced disk, of which only the label is left
 		row.SystemOf = o.Label.Name
 	}

@@ -65,7 +65,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v, c.BackupOf)
-	v.Follow(t.firstHomeOwner(c))
+	t.ownAsCreated(v, c)
 	t.inheritUse(v, cmp.Or(c.From, c.BackupOf))
 	if t.has(snapshotOrigins) {
 		v.Unused = c.From+c.Backup == ""
@@ -95,6 +95,9 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	return nil
 }
+
+// source returns the id of the volume whose owners the new one may get, or "" for a blank volume.
+func (c VolumeCreate) source() string { return cmp.Or(c.Replaces, c.From, c.BackupOf) }
 
 // readable reports whether a copy of the volume may begin. Only its schedule copies a deleted one.
 func readable(v *model.DataVolume, scheduled bool) bool {

@@ -7,7 +7,8 @@ import (
 	"vcn/fsm/model"
 )
 
-// HomeSet shares a home, makes it private, or hands a volume over. Its snapshots follow; see disk_home_owner.go.
+// HomeSet shares a data volume, or makes it private and takes it out of other people's bookings that have not begun.
+// The copies that have the same owner follow. Person must be the volume's; before log format 10, another one handed it over.
 type HomeSet struct {
 	model.HomeOwner
 	Modified uint64 // the record's, that the change was made for
@@ -23,7 +24,28 @@ func (c HomeSet) apply(t *tx) error {
 		return fmt.Errorf("data volume %q: %w", c.Volume, ErrNotFound)
 	case v.Modified != c.Modified:
 		return fmt.Errorf("data volume %q: %w", c.Volume, ErrChanged)
-	case c.Person == "" && c.Shared:
+	case !t.has(Owners):
+		return c.setHome(t, v)
+	case c.Person != v.Person:
+		return invalid("data volume %s is the home of %q, not of %q", v.Name, v.Person, c.Person)
+	}
+	t.changeWithCopies(v, func(d *model.DataVolume) { d.Shared = model.SharingOf(c.Shared) })
+	switch now, _ := first(t.reader, tabDataVolumes, "id", key(v.ID)); {
+	case now.Private() == v.Private():
+	case c.Shared:
+		t.dataEvent(now, event.VolumeShared{Volume: v.Name, By: actorOf(c.By)})
+	default:
+		t.dataEvent(now, event.VolumeUnshared{Volume: v.Name, By: actorOf(c.By)})
+	}
+	if !c.Shared {
+		t.evictVolume(v, "")
+	}
+	return nil
+}
+
+// setHome applies the command by the rules of log format 9.
+func (c HomeSet) setHome(t *tx, v *model.DataVolume) error {
+	if c.Person == "" && c.Shared {
 		return invalid("data volume %s: only a home can be shared", v.Name)
 	}
 	handsOver := c.Person != v.Person

@@ -213,7 +213,7 @@ func (t *tx) settleHolders(d *model.DataVolume) {
 func (t *tx) tellHolders(d *model.DataVolume, e event.Event) {
 	if own, err := t.reservation(d.Of); err == nil {
 		t.emit(own.ID, d.Location().Server(), e)
-	} else if d.Private() {
+	} else if d.Person != "" && d.Private() {
 		t.tellPerson(*d, e)
 	} else {
 		t.tellOwners(d, e)
@@ -234,6 +234,6 @@ func (t *tx) tellPerson(home model.DataVolume, e event.Event) {
 	}
 	reachesPerson := func(r *model.Reservation) bool { return r.Owner == home.Person && r.Spec.Notify != nil }
 	if !slices.ContainsFunc(users, reachesPerson) {
-		t.emitAbout(model.Event{Project: home.Project, Person: home.Person}, e)
+		t.emitAbout(model.Event{Project: home.Project, Person: home.Person, Concerns: home.CoOwners}, e)
 	}
 }

@@ -247,7 +247,7 @@ func (t *tx) dataGone(host string) {
 // forgetData removes the row of a volume that is in no assignment.
 func (t *tx) forgetData(v *model.DataVolume) {
 	t.unbookAll(v.ID)
-	t.rememberHomeOwner(v)
+	t.rememberOwner(v)
 	t.del(tabDataVolumes, v)
 }
 

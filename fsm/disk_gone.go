@@ -26,11 +26,11 @@ func (v *View) GoneVolumes() []model.GoneVolume {
 }
 
 // Purged reports whether somebody has deleted the volume with this id for good.
-func (v *View) Purged(id string) bool {
-	if g, ok := first(v.reader, tabGoneVolumes, "id", key(id)); !ok || !g.Purged {
+func (r reader) Purged(id string) bool {
+	if g, ok := first(r, tabGoneVolumes, "id", key(id)); !ok || !g.Purged {
 		return false
 	}
-	for d := range scan(v.reader, tabDataVolumes, "id", "") {
+	for d := range scan(r, tabDataVolumes, "id", "") {
 		adopted := d.ID == id && d.Present()
 		succeeds := slices.Contains(d.Former, id) && d.GoneIndex == 0 && (d.Deleted == nil || !d.Deleted.Purge)
 		if adopted || succeeds {
@@ -62,7 +62,7 @@ func (t *tx) putGone(v *model.DataVolume, g model.GoneVolume) {
 	switch {
 	case known && old.LastID != v.ID: // a restore has replaced this content, and the record is its successor's
 		return
-	case !known && !g.BackedUp && !(g.Purged && (hasSnapshots || t.BeingRead(v))):
+	case !known && !g.BackedUp && !(g.Purged && (hasSnapshots || t.BeingRead(v) || t.hasSharedCopies(v.HasID))):
 		return
 	case !t.has(CopyRetention):
 		return
@@ -88,6 +88,7 @@ var _ = register[GoneVolumesForget](TypeGoneVolumesForget)
 func (c GoneVolumesForget) apply(t *tx) error {
 	for _, id := range c.IDs {
 		t.forgetGone(id)
+		t.forgetOwner(id)
 	}
 	return nil
 }

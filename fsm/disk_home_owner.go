@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -8,34 +9,42 @@ import (
 	"vcn/fsm/model"
 )
 
-// A home is a data volume with a person. All that has its files has the same person and the same sharing:
-//
-//	its snapshots, and the disks that restores have replaced   have them in their own rows, which setHomeOwner writes
-//	its backups                                                name a volume, of which HomeOwnerOf tells them
-//
-// Backups outlive their volume. So a home whose row goes leaves a row in tabGoneHomes.
-// Package daemon/homeguard says what other people may do with a home.
+// The rows of a volume's snapshots, and of the disks that restores have replaced, have their own owners and sharing.
+// Backups only name a volume, and outlive it. So a volume whose row is deleted may leave a row in tabGoneHomes.
 
-const tabGoneHomes table[model.HomeOwner] = "gonehomes"
+const tabGoneHomes table[model.VolumeOwner] = "gonehomes"
 
-var _ = registerTable(tabGoneHomes, schema[model.HomeOwner]{
+var _ = registerTable(tabGoneHomes, schema[model.VolumeOwner]{
 	place: 40, since: 8,
-	id:     func(o *model.HomeOwner) string { return key(o.Volume) },
-	checks: []func(*View) error{(*View).checkHomeOwners},
+	id:     func(o *model.VolumeOwner) string { return key(o.Volume) },
+	checks: []func(*View) error{(*View).checkOwners},
 })
+
+// volumeByAnyID returns the volume that has an id, or had it before a restore in place.
+func (r reader) volumeByAnyID(id string) (*model.DataVolume, bool) {
+	if v, ok := first(r, tabDataVolumes, "id", key(id)); ok || id == "" {
+		return v, ok
+	}
+	for v := range scan(r, tabDataVolumes, "id", "") {
+		if v.HasID(id) {
+			return v, true
+		}
+	}
+	return nil, false
+}
+
+// volumeOwnerOf returns the record of whose the volume with an id is, or was last.
+func (r reader) volumeOwnerOf(id string) (model.VolumeOwner, bool) {
+	if v, ok := r.volumeByAnyID(id); ok {
+		return v.VolumeOwner(), true
+	}
+	return get(r, tabGoneHomes, key(id))
+}
 
 // HomeOwnerOf returns whose home the volume with an id is, or was last. Person is empty if it is nobody's.
 func (r reader) HomeOwnerOf(id string) model.HomeOwner {
-	if v, ok := first(r, tabDataVolumes, "id", key(id)); ok {
-		return v.HomeOwner()
-	}
-	for v := range scan(r, tabDataVolumes, "id", "") {
-		if slices.Contains(v.Former, id) {
-			return v.HomeOwner()
-		}
-	}
-	gone, _ := get(r, tabGoneHomes, key(id))
-	return gone
+	o, _ := r.volumeOwnerOf(id)
+	return o.HomeOwner
 }
 
 // withCopies returns a volume, its earlier contents, the disk that is to replace it, and the snapshots of all these.
@@ -58,7 +67,7 @@ func (r reader) withCopies(v *model.DataVolume) []*model.DataVolume {
 	return found
 }
 
-// setHomeOwner gives a volume and its copies a person and a sharing.
+// setHomeOwner gives a volume and all its copies a person and a sharing, as log format 9 does.
 func (t *tx) setHomeOwner(v *model.DataVolume, owner model.HomeOwner) {
 	for _, d := range t.withCopies(v) {
 		row := *d
@@ -68,12 +77,10 @@ func (t *tx) setHomeOwner(v *model.DataVolume, owner model.HomeOwner) {
 	}
 }
 
-// firstHomeOwner returns whose home a new volume is.
+// firstHomeOwner returns whose home a new volume is in log format 9.
 func (t *tx) firstHomeOwner(c VolumeCreate) model.HomeOwner {
-	for _, original := range []string{c.Replaces, c.From, c.BackupOf} {
-		if original != "" {
-			return t.HomeOwnerOf(original)
-		}
+	if source := c.source(); source != "" {
+		return t.HomeOwnerOf(source)
 	}
 	return model.HomeOwner{Person: c.Person}
 }
@@ -82,87 +89,74 @@ func (t *tx) firstHomeOwner(c VolumeCreate) model.HomeOwner {
 func (t *tx) giveApprovedHome(approval string, r *model.Reservation) {
 	a, _ := get(t.reader, tabApprovals, key(approval))
 	if v, ok := t.dataVolume(r.Project, r.HomeVolume); ok && a.Home {
-		t.setHomeOwner(v, model.HomeOwner{Person: a.Owner})
+		t.changeOwners(v, func(d *model.DataVolume) { d.Person = a.Owner })
 	}
 }
 
-// rememberHomeOwner notes whose backups those of a volume are, before its row goes.
-func (t *tx) rememberHomeOwner(v *model.DataVolume) {
+// rememberOwner notes whose a volume was before its row is deleted, if backups or other people's snapshots may need that.
+func (t *tx) rememberOwner(v *model.DataVolume) {
+	owner := v.VolumeOwner()
 	isTemporary := v.Of != "" || v.Deleted != nil && v.Deleted.Of != "" // each access to files may have one
 	neverBackedUp := v.SavedAs == "" && (v.Unused || v.SnapshotOf() != "" || isTemporary)
+	gone, hasCopies := get(t.reader, tabGoneVolumes, key(v.ID))
+	needed := v.Person != "" && !neverBackedUp || owner.OwnerID() != "" && (hasCopies || v.SavedAs != "" || t.hasSharedCopies(v.HasID))
+	owner.Shared = owner.Shared && !gone.Purged
 	for _, id := range append([]string{v.ID}, v.Former...) {
-		if v.Person != "" && !neverBackedUp {
-			t.put(tabGoneHomes, &model.HomeOwner{Volume: id, Person: v.Person, Shared: v.Shared})
+		if owner.Volume = id; needed {
+			t.put(tabGoneHomes, new(owner))
 		} else if old, ok := first(t.reader, tabGoneHomes, "id", key(id)); ok {
 			t.del(tabGoneHomes, old)
 		}
 	}
 }
 
-// OpenIn names the live reservations in which somebody other than its person has sudo over a private home or a copy of it.
-func (v *View) OpenIn(d *model.DataVolume) (names []string) {
-	if !d.Private() {
-		return nil
+// forgetOwner deletes the record of a gone volume whose backups have expired. That of a personal home stays, because an
+// operator may adopt its disk.
+func (t *tx) forgetOwner(id string) {
+	o, ok := first(t.reader, tabGoneHomes, "id", key(id))
+	if ok && o.Person == "" && !t.hasSharedCopies(func(original string) bool { return original == id }) {
+		t.del(tabGoneHomes, o)
 	}
-	isOtherAdmin := func(u api.User) bool { return u.Admin && u.Member != d.Person }
-	for _, part := range v.withCopies(d) {
-		for _, r := range v.usersOf(part) {
-			if slices.ContainsFunc(r.Spec.Users, isOtherAdmin) && !slices.Contains(names, r.Name) {
-				names = append(names, r.Name)
-			}
+}
+
+// hasSharedCopies reports whether a snapshot was made thanks to the sharing of a volume whose id matches.
+func (r reader) hasSharedCopies(matches func(id string) bool) bool {
+	for d := range scan(r, tabDataVolumes, "id", "") {
+		if d.SharedFrom != "" && d.IsSnapshot() && matches(d.SharedFrom) {
+			return true
 		}
 	}
-	return names
+	return false
 }
 
-// homeAccessChanges compares two versions of a volume. before is zero for a new one.
-func homeAccessChanges(before, after *model.DataVolume) []model.AccessChange {
-	unchanged := before.Person == after.Person && before.Shared == after.Shared
-	bySchedule := before.ID == "" && after.Origin != "" // there are many, and their stores have the records
-	if unchanged || bySchedule {
-		return nil
+// checkOwners checks the owners and co-owners of all rows.
+func (v *View) checkOwners() error {
+	var errs []error
+	check := func(id, project, owner string, coOwners []string) {
+		distinct := CoOwnersChange{}.applyTo(owner, v.membersAmong(project, coOwners))
+		if len(coOwners) > api.CoOwnersMax || len(distinct) != len(coOwners) {
+			errs = append(errs, fmt.Errorf("%s of %s has the co-owners %v", id, owner, coOwners))
+		}
 	}
-	narrows := before.ID != "" && after.Private()
-	return []model.AccessChange{after.HomeOwner().AccessChange(narrows)}
-}
-
-// repeatHomeOwner gives a home the person that it had before a restore. It shares nothing, and gives nothing to the project.
-func (t *tx) repeatHomeOwner(lost *model.HomeOwner) (none api.Difference) {
-	if lost == nil || lost.Person == "" {
-		return none
-	}
-	had := t.HomeOwnerOf(lost.Volume)
-	owner := model.HomeOwner{Volume: had.Volume, Person: lost.Person, Shared: lost.Shared && (had.Shared || had.Person == "")}
-	if owner == had {
-		return none
-	}
-	found := "it was made private"
-	if p, _ := get(t.reader, tabPeople, key(owner.Person)); owner.Person != had.Person {
-		found = "it became the home of " + p.Shown()
-	}
-	if v, ok := first(t.reader, tabDataVolumes, "id", key(lost.Volume)); ok {
-		t.setHomeOwner(v, owner)
-		return repetition("volume", v.Project, v.Name, found)
-	}
-	isReplaced := had.Volume != "" && had.Volume != lost.Volume // its successor has a grant of its own
-	if mayBeMerged := t.inRecovery() && !t.state.Recovery.Merged; isReplaced || mayBeMerged {
-		return none
-	}
-	owner.Volume = lost.Volume
-	t.put(tabGoneHomes, &owner) // for its backups, and for its disk if an operator adopts that
-	return repetition("volume", "", lost.Volume, found)
-}
-
-func (v *View) checkHomeOwners() error {
 	for d := range scan(v.reader, tabDataVolumes, "id", "") {
-		if d.Person == "" && d.Shared {
-			return fmt.Errorf("data volume %s is shared, and is nobody's home", d.ID)
+		check(d.ID, d.Project, d.Owner, d.CoOwners)
+		if d.Shared == model.SharingOff && d.Person != "" && d.Person != d.Owner {
+			errs = append(errs, fmt.Errorf("the home %s of %s has the owner %s", d.ID, d.Person, d.Owner))
+		}
+	}
+	for s := range scan(v.reader, tabSeries, "id", "") {
+		check(s.ID, s.Project, s.Owner, s.CoOwners)
+	}
+	for r := range scan(v.reader, tabReservations, "id", "") {
+		check(r.ID, r.Project, r.Owner, r.CoOwners)
+		if r.Course() != r.ID && len(r.CoOwners) > 0 {
+			errs = append(errs, fmt.Errorf("reservation %s has co-owners apart from its course", r.ID))
 		}
 	}
 	for o := range scan(v.reader, tabGoneHomes, "id", "") {
-		if o.Person == "" {
-			return fmt.Errorf("the gone home %s has no person", o.Volume)
+		if o.OwnerID() == "" {
+			errs = append(errs, fmt.Errorf("the gone volume %s has no owner", o.Volume))
 		}
 	}
-	return nil
+	return errors.Join(errs...)
 }

@@ -34,7 +34,7 @@ func (r reader) accountsOfMembers() map[string][]string {
 // isEarlyHome reports whether a person has made a volume, and it is named after an account that they have or had.
 func (r reader) isEarlyHome(v *model.DataVolume, accountsInClusters []string) bool {
 	maker, isPerson := get(r, tabPeople, key(v.Owner))
-	if !isPerson || v.Person != "" {
+	if !isPerson || v.Person != "" || v.Shared != model.SharingUnstated {
 		return false
 	}
 	if v.SnapshotOf() != "" || v.Replaces != "" { // it follows its original

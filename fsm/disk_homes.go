@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -43,6 +44,8 @@ func homeDiskID(reservation string) string {
 	sum := sha256.Sum256([]byte(reservation))
 	return ("h-" + hex.EncodeToString(sum[:]))[:dataVolumeIDMax]
 }
+
+func isHomeDiskID(id string) bool { return strings.HasPrefix(id, "h-") }
 
 // HomeDisk returns the disk of a reservation's homes in either form, once it has a record.
 func (v *View) HomeDisk(r *model.Reservation) (model.DataVolume, bool) {
@@ -93,7 +96,8 @@ func (m mounted) title() string {
 
 // newHomeDisk returns the record of a reservation's homes that are not made yet.
 func (t *tx) newHomeDisk(r *model.Reservation) (model.DataVolume, error) {
-	v := model.DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: model.Disk{ID: homeDiskID(r.ID), Generation: 1}}
+	v := model.DataVolume{Project: r.Project, Created: t.now, HomesKnown: true, Disk: model.Disk{ID: homeDiskID(r.ID), Generation: 1}}
+	t.ownAsCluster(&v, r)
 	v.Unused = t.has(deferredDeletion)
 	v.Snapshots, v.Backups = ScheduleOf(r.Spec.HomeSnapshots), ScheduleOf(r.Spec.HomeBackups)
 	if _, dup := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {

@@ -72,12 +72,13 @@ func (t *tx) retireDisk(r *model.Reservation, n *model.Node, disk *model.Volume)
 		return
 	}
 	row := model.DataVolume{
-		Name: t.oldDiskName(r, n), Project: r.Project, Owner: r.Owner, Person: t.privateTo(r), SystemOf: n.Name,
+		Name: t.oldDiskName(r, n), Project: r.Project, SystemOf: n.Name,
 		Created: t.now, Until: Forever, Last: r.ID, HomesKnown: true,
 		// A later generation without credentials makes the store cut the old node off.
 		Disk: disk.ServedTo(disk.Generation+1, "", ""), ServedBytes: disk.SizeBytes,
 		LastUse: new(model.LastUse).After(r, api.VolumeMount{Mount: dataMount}, t.Perimeter(r.Project, &r.Spec)),
 	}
+	t.ownAsCluster(&row, r)
 	t.deleteData(&row, model.Deletion{Cause: api.CauseReplaced, Why: n.Name + " of " + r.Name + " has got a new disk"})
 	if kept, ok := first(t.reader, tabDataVolumes, "id", key(row.ID)); ok && kept.Recoverable() {
 		t.emit(r.ID, disk.Location().Server(), event.OldDiskKept{Cluster: r.Name, Node: n.Name, Volume: kept.Name, Until: kept.Expires})
@@ -95,21 +96,6 @@ func (r reader) oldDiskName(res *model.Reservation, n *model.Node) string {
 		name = fmt.Sprintf("%s.%s.%d", res.Name, n.Name, i)
 	}
 	return name
-}
-
-// privateTo returns the Person of a volume that has the secrets of a cluster. These secrets open the cluster's private
-// homes, so the volume must be as private as all of them. It returns "" if the cluster has no private home.
-func (r reader) privateTo(res *model.Reservation) (person string) {
-	for _, m := range r.mounted(res) {
-		switch {
-		case m.data == nil || !m.data.Private():
-		case person == "" || person == m.data.Person:
-			person = m.data.Person
-		default:
-			return model.SeveralPeople
-		}
-	}
-	return person
 }
 
 // extendOldDisks gives the replaced disks on a store the time back in which that store did not answer. It is called

@@ -121,6 +121,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)
 	}
+	if err == nil {
+		t.dropFormerCoOwners(cmd)
+	}
 	if err == nil && !t.inRecovery() {
 		t.reconcileKept()
 		t.reconcileTransfers()

@@ -152,6 +152,8 @@ const (
 	TypePruneAsk            Type = 174
 	TypePruneDone           Type = 175
 	TypeTransferTimeout     Type = 176
+	TypeHandOver            Type = 180
+	TypeCoOwnersChange      Type = 181
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

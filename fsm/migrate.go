@@ -22,6 +22,7 @@ var migrations = []migration{
 	{CopyRetention, (*tx).giveEarlySnapshotsRetention},
 	{onePolicy, (*tx).applyDefaultPolicy},
 	{bookedUndelete, (*tx).applyUndeletePeriod},
+	{Owners, (*tx).stateOwnersAndSharing},
 }
 
 // migrate runs the migrations that lie between the format of the rows and that of the entry.

@@ -221,8 +221,15 @@ func (t *tx) debit(c *projectChange) error {
 		}
 	}
 	for _, p := range t.purses(c.name, t.now, owners...) {
-		own := projectChange{rows: slices.DeleteFunc(slices.Clone(c.rows), func(w write) bool { return !p.pays(cmp.Or(w.row, w.old).(sharer)) })}
-		had, want := own.shares()
+		var had, want model.Share
+		for _, w := range c.rows { // the two versions of a row have different payers after a hand-over
+			if old, ok := w.old.(sharer); ok && p.pays(old) {
+				had = had.Plus(old.Share())
+			}
+			if row, ok := w.row.(sharer); ok && p.pays(row) {
+				want = want.Plus(row.Share())
+			}
+		}
 		if err := p.check(debit{had: had, want: want, written: true}); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -22,7 +23,9 @@ func (t *tx) meter(was, r *model.Reservation) {
 		return
 	}
 	for m := range metersOf(was) {
-		record := func(s Span) { t.record(clusterAccount(r, m.pool), s) }
+		account := clusterAccount(r, m.pool)
+		account.Owner = cmp.Or(was.Owner, r.Owner) // the former owner pays until a hand-over
+		record := func(s Span) { t.record(account, s) }
 		m.accrued(t.now, record)
 		if p := was.OpenPeriod(); p != nil {
 			record(periodSpan(p, r.Periods[len(r.Periods)-1].Counted, m))
@@ -46,7 +49,9 @@ func (t *tx) meterData(v *model.DataVolume) {
 		return
 	}
 	if was, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {
-		volumeAccrued(was, t.now, func(s Span) { t.record(volumeAccount(v), s) })
+		account := volumeAccount(v)
+		account.Owner = was.Owner // the former owner pays until a hand-over
+		volumeAccrued(was, t.now, func(s Span) { t.record(account, s) })
 	}
 	v.Metered = t.now
 }

@@ -170,7 +170,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
 	r.Reprieve, r.Run, r.FormerRoom = model.Reprieve{}, model.Run{}, model.FormerRoom{}
 	r.Plugs, r.Waiting, r.Idle, r.Contest = nil, api.Waiting{}, api.Idle{}, model.Contest{}
-	r.Patching, r.Trimmed = model.Patching{}, false
+	r.Patching, r.Trimmed, r.CoOwners = model.Patching{}, false, nil
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil
 	for i := range r.Nodes {

@@ -81,8 +81,11 @@ func (c OpeningEnd) apply(t *tx) error {
 	return nil
 }
 
-// joinCourse checks a new opening, and gives a new date the access of its course.
+// joinCourse checks a new opening. It gives a new date the access of its course, and both the owner of their course.
 func (t *tx) joinCourse(r *model.Reservation) error {
+	if owner := t.OwnershipOf(r).Owner; owner != r.Owner && t.has(Owners) {
+		r.Owner = owner
+	}
 	r.Access, r.LingersUntil = model.Access{}, time.Time{}
 	for d := range scan(t.reader, tabReservations, "series", key(r.Series)) {
 		r.Access = d.Access

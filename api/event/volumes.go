@@ -151,7 +151,7 @@ func (e VolumeRenamed) Text() api.Text {
 	return api.Textf("Data volume %s was renamed to %s.", e.From, e.To)
 }
 
-// VolumeHandedOver says that a home belongs to another person, or to its project.
+// VolumeHandedOver says that a data volume belongs to another person, or to its project.
 type VolumeHandedOver struct {
 	Volume string
 	To     string // empty for the project
@@ -167,7 +167,7 @@ func (e VolumeHandedOver) Text() api.Text {
 	return api.Textf("Data volume %s was handed over to %s%s.", e.Volume, e.To, e.By)
 }
 
-// VolumeShared says that the members of a project may use a home.
+// VolumeShared says that the members of a project may mount and copy a data volume.
 type VolumeShared struct {
 	Volume string
 	By     Actor
@@ -179,7 +179,7 @@ func (e VolumeShared) Text() api.Text {
 	return api.Textf("Data volume %s was shared with the members of its project%s.", e.Volume, e.By)
 }
 
-// VolumeUnshared says that a home is private again.
+// VolumeUnshared says that a data volume is private again.
 type VolumeUnshared struct {
 	Volume string
 	By     Actor

@@ -137,7 +137,8 @@ func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.Vo
 	if err != nil {
 		return model.DataVolume{}, err
 	}
-	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person, Shared: b.Shared}
+	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person}
+	source.Follow(model.HomeOwner{Person: b.Person, Shared: b.Shared})
 	if err := homeguard.CheckPurgedBackup(who, b); err != nil {
 		return model.DataVolume{}, err
 	}

@@ -33,7 +33,7 @@ type audience uint8
 const (
 	// subscribers are the receivers that a reservation's notify names.
 	subscribers audience = 1 << iota
-	// owners are the people whom Answerable returns.
+	// owners are the people whom Answerable returns, and the co-owners.
 	owners
 	// action marks what a person can ask for. That person is not told.
 	action
@@ -66,30 +66,34 @@ var audiences = map[string]audience{
 	kindEndMoved:                    progress | action, // owners read it in the notice of the change
 	kindEnding:                      progress | action, // owners are told when the end is complete
 
-	kindChanged:               change,
-	kindEnded:                 change,
-	kindCancelled:             change,
-	kindParked:                change,
-	"reservation.restarted":   change,
-	"reservation.patch.moved": change,
-	kindDeleting:              owners | action,
+	kindChanged:                  change,
+	kindEnded:                    change,
+	kindCancelled:                change,
+	kindParked:                   change,
+	"reservation.volume_removed": change,
+	"reservation.restarted":      change,
+	"reservation.patch.moved":    change,
+	kindDeleting:                 owners | action,
 
 	kindBooked: progress | byOthers, // owners are told only of a resume and of an addition to their series
 
-	kindSuspended:        byOthers,
-	kindResumed:          byOthers,
-	"course.access":      byOthers,
-	"accounts.changed":   byOthers,
-	"codes.created":      byOthers,
-	"node.stop":          byOthers,
-	"node.restart":       byOthers,
-	"node.reinstall":     byOthers,
-	"volume.resized":     byOthers,
-	"volume.kept":        byOthers,
-	"volume.handed_over": byOthers,
-	"volume.shared":      byOthers,
-	"volume.unshared":    byOthers,
-	"volume.purged":      byOthers,
+	kindSuspended:                   byOthers,
+	kindResumed:                     byOthers,
+	"course.access":                 byOthers,
+	"accounts.changed":              byOthers,
+	"codes.created":                 byOthers,
+	"node.stop":                     byOthers,
+	"node.restart":                  byOthers,
+	"node.reinstall":                byOthers,
+	"volume.resized":                byOthers,
+	"volume.kept":                   byOthers,
+	"volume.handed_over":            byOthers,
+	"volume.co_owners_changed":      byOthers,
+	"reservation.handed_over":       byOthers,
+	"reservation.co_owners_changed": byOthers,
+	"volume.shared":                 byOthers,
+	"volume.unshared":               byOthers,
+	"volume.purged":                 byOthers,
 
 	kindEndsSoon:                     danger,
 	kindParkingEnds:                  danger,

@@ -69,41 +69,30 @@ func (n *Notice) aboutVolume() bool { return strings.HasPrefix(n.Kind, "volume."
 
 func (n *Notice) aboutProject() bool { return n.Kind == kindSuspended || n.Kind == kindResumed }
 
-// seriesOwner returns the id of the person or token that booked the cluster's series, if the cluster has another owner.
-// That is so if a colleague has added the cluster to the series. Otherwise it returns "".
-func (n *Notice) seriesOwner() string {
-	if s, ok := n.v.Series(n.Cluster.Series); ok && s.Owner != n.Cluster.Owner {
-		return s.Owner
-	}
-	return ""
-}
-
 // resumes reports whether the event books a parked cluster again.
 func (n *Notice) resumes() bool {
 	_, ok := argumentsOf[event.ClusterResumeBooked](n.Event)
 	return ok
 }
 
-// addsToSeries reports whether the event books a further cluster in somebody else's series.
+// addsToSeries reports whether the event books a further cluster in a series.
 func (n *Notice) addsToSeries() bool {
-	return n.Kind == kindBooked && n.seriesOwner() != "" && !n.resumes()
+	s, ok := n.v.Series(n.Cluster.Series)
+	return ok && n.Kind == kindBooked && n.Cluster.Created.After(s.Created) && !n.resumes()
 }
 
-// owners returns the ids of the people and tokens whose cluster, series or volume the event is about. An unknown owner is "".
-func (n *Notice) owners() []string {
+// owners returns the ids of the owners and co-owners of what the event is about. An unknown owner is "".
+func (n *Notice) owners() (owners, coOwners []string) {
+	cluster := n.v.OwnershipOf(&n.Cluster)
 	switch {
 	case n.Person != "":
-		return []string{n.Person}
-	case n.addsToSeries():
-		return []string{n.seriesOwner()}
-	case n.Volume.Owner == "" && n.seriesOwner() != "" && n.requester() != "":
-		return []string{n.Cluster.Owner, n.seriesOwner()}
+		return []string{n.Person}, nil
 	case n.Volume.Owner == "":
-		return []string{n.Cluster.Owner}
+		return []string{cluster.Owner}, cluster.CoOwners
 	case n.Cluster.Live() && n.Cluster.ID != "" && !n.Volume.Private:
-		return []string{n.Volume.Owner, n.Cluster.Owner}
+		return []string{n.Volume.Owner, cluster.Owner}, slices.Concat(n.Volume.CoOwners, cluster.CoOwners)
 	}
-	return []string{n.Volume.Owner}
+	return []string{n.Volume.Owner}, n.Volume.CoOwners
 }
 
 // concernsOwners reports whether the event is worth a mail that nobody has asked for.

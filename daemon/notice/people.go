@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // Address returns where a person gets mail, or "". An invited person has an address only if it was the name in the invitation.
@@ -58,16 +59,24 @@ func (n *Notice) ForOperators() bool {
 	return unreachable
 }
 
-// answerable returns the people who are answerable for the notice's cluster or volume, apart from an owner who asked for
-// the event. It also reports whether the notice is meant for somebody, and would reach no mail address.
+// answerable returns the people who are answerable for the notice's cluster or volume, with their co-owners, apart from an
+// owner who asked for the event. It also reports whether the notice is meant for somebody, and would reach no mail address.
 func (n *Notice) answerable() (people []model.Person, unreachable bool) {
 	if !n.concernsOwners() {
 		return nil, false
 	}
 	requester := n.soleRequester()
-	owners := slices.DeleteFunc(n.owners(), func(owner string) bool { return owner != "" && owner == requester })
+	owners, coOwners := n.owners()
+	owners = slices.DeleteFunc(owners, func(owner string) bool { return owner != "" && owner == requester })
 	for _, owner := range owners {
 		people = withPeople(people, Answerable(n.v, n.ProjectID(), owner))
+	}
+	for _, id := range slices.Concat(coOwners, n.Concerns) {
+		if p, isPerson := n.v.Person(id); isPerson && mayChange(n.v, n.ProjectID(), &p) {
+			people = withPeople(people, []model.Person{p})
+		} else if (caller.Ownership{Owner: id}).OfProject() && id != requester {
+			people = withPeople(people, Answerable(n.v, n.ProjectID(), id))
+		}
 	}
 	if n.aboutProject() { // only operators suspend projects, so they need not stand in for missing managers
 		return people, false

@@ -6,7 +6,6 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -25,7 +24,7 @@ func (n *Notice) withJoined(text api.Text) api.Text {
 	lines := []api.Text{text}
 	switch {
 	case n.addsToSeries():
-		lines = append(lines, api.Textf("It was added to the series %s%s.", n.v.CourseName(n.Cluster.Series), n.by(n.Cluster.Owner)))
+		lines = append(lines, api.Textf("It was added to the series %s%s.", n.v.CourseName(n.Cluster.Series), n.by(n.By)))
 	case n.resumes() && n.By != "" && n.By != n.Cluster.Owner:
 		lines = append(lines, api.Textf("It was resumed%s.", n.by(n.By)))
 	case n.Kind == kindSuspended:
@@ -37,12 +36,12 @@ func (n *Notice) withJoined(text api.Text) api.Text {
 	return api.JoinTexts("\n", lines...)
 }
 
-// TextFor returns the message for a person. It names no files of a cluster in which a private home restricts that person.
+// TextFor returns the message for a person. It names the files of a cluster only to those who may open its consoles.
 func (n *Notice) TextFor(p *model.Person) api.Text {
 	if text, ok := n.firstNewsOfLoss(); ok {
 		return text
 	}
-	if _, restricted := homeguard.Restriction(n.v, caller.Caller{Person: p.ID}, &n.Cluster); restricted {
+	if !n.v.AsOwner(n.ProjectID(), p.ID).Entitled(caller.OpenConsole, n.v.OwnershipOf(&n.Cluster)) {
 		return n.TextWithoutFiles()
 	}
 	return n.Text()

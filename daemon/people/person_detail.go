@@ -60,7 +60,7 @@ func showBooking(b fsm.Booked) api.PersonBooking {
 
 func ownHomesOf(v *fsm.View, p *model.Person) (homes []api.PersonHome) {
 	for _, d := range v.OwnHomes(p.ID) {
-		homes = append(homes, api.PersonHome{Project: d.Project, Name: d.Name, ID: d.ID, Size: api.Quantity(d.SizeBytes), Shared: d.Shared})
+		homes = append(homes, api.PersonHome{Project: d.Project, Name: d.Name, ID: d.ID, Size: api.Quantity(d.SizeBytes), Shared: !d.Private()})
 	}
 	return homes
 }

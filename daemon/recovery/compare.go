@@ -151,7 +151,7 @@ func (m *merger) volumeChanges(old, v *model.DataVolume) (c changes) {
 	}
 	c.addIf(old.Deleted != nil, "its deletion was taken back")
 	c.addIf(v.Name != old.Name, "it was named %s", m.state.DataName(old))
-	c.addIf(v.HomeOwner() != old.HomeOwner(), "its person or its sharing has changed")
+	c.addIf(!v.VolumeOwner().Equal(old.VolumeOwner()), "its owners or its sharing have changed")
 	c.addIf(v.SizeBytes != old.SizeBytes, "it has %s, not %s", api.Quantity(v.SizeBytes).Short(), api.Quantity(old.SizeBytes).Short())
 	c.addIf(v.Location() != old.Location(), "it has moved to %s", m.hostName(v.Location().Server()))
 	c.addIf(!v.Expires.Equal(old.Expires), "its expiry has changed")

@@ -36,13 +36,14 @@ func (n newest[T]) sorted() (all []version[T]) {
 type Assignments struct {
 	projects newest[model.Project]
 	records  newest[model.Reservation]
+	series   newest[model.Series]
 	work     newest[model.ClusterWork]
 	volumes  newest[model.DataVolume]
 }
 
 // AssignmentsOf picks the newest versions from the hosts' answers.
 func AssignmentsOf(held []model.Holdings, lost model.LostLog) Assignments {
-	a := Assignments{newest[model.Project]{}, newest[model.Reservation]{}, newest[model.ClusterWork]{}, newest[model.DataVolume]{}}
+	a := Assignments{newest[model.Project]{}, newest[model.Reservation]{}, newest[model.Series]{}, newest[model.ClusterWork]{}, newest[model.DataVolume]{}}
 	for i := range held {
 		told := &held[i].Assignment
 		if !lost.Has(told.Index) {
@@ -53,6 +54,9 @@ func AssignmentsOf(held []model.Holdings, lost model.LostLog) Assignments {
 		}
 		for _, c := range told.Records.Clusters {
 			a.records.addVersion(c.Reservation.ID, c.Reservation, told.Index)
+		}
+		for _, s := range told.Records.Series {
+			a.series.addVersion(s.ID, s, told.Index)
 		}
 		for _, d := range told.Records.DataVolumes {
 			a.volumes.addVersion(d.ID, d, told.Index)
@@ -69,7 +73,7 @@ func (h *History) addRevocations(index uint64, at time.Time, changes ...model.Ac
 	h.addChanges(index, at, slices.DeleteFunc(changes, func(c model.AccessChange) bool { return !c.Narrows })...)
 }
 
-// Recorded returns what the state allows, and the records of projects, clusters and homes do not.
+// Recorded returns what the state allows, and the records of projects, clusters and volumes do not.
 func (a Assignments) Recorded(v *fsm.View) (h History) {
 	for _, p := range a.projects.sorted() {
 		restored, _ := v.Project(p.row.Name)
@@ -78,10 +82,16 @@ func (a Assignments) Recorded(v *fsm.View) (h History) {
 	for _, r := range a.records.sorted() {
 		if restored, ok := v.Reservation(r.row.ID); ok {
 			h.addRevocations(r.index, restored.Created, fsm.ClusterAccessChanges(&restored, r.row)...)
+			h.addChanges(r.index, restored.Created, fsm.CourseOwnerChanges(r.row.ID, restored.Owners(), r.row.Owners())...)
+		}
+	}
+	for _, s := range a.series.sorted() {
+		if restored, ok := v.Series(s.row.ID); ok {
+			h.addChanges(s.index, restored.Created, fsm.CourseOwnerChanges(s.row.ID, restored.Owners(), s.row.Owners())...)
 		}
 	}
 	for _, d := range a.volumes.sorted() { // also where it narrows nothing: it replaces an earlier hand-over that a trail knows
-		h.addChanges(d.index, d.row.Created, d.row.HomeOwner().AccessChange(false))
+		h.addChanges(d.index, d.row.Created, d.row.VolumeOwner().AccessChange(false))
 	}
 	return h
 }

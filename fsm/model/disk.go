@@ -136,10 +136,11 @@ func DataSecret(secret, volume string, generation uint64) string {
 type DataVolume struct {
 	Name, Project, Owner string
 	CoOwners             []string `json:",omitempty"` // ids of people
-	// Person is the id of the person whose home it is. It is empty for a volume that belongs to its project.
-	// Shared says that the other members may mount and copy that home.
-	Person string `json:",omitempty"`
-	Shared bool   `json:",omitzero"`
+	// Person marks a personal home. From log format 10 on it equals Owner.
+	Person string  `json:",omitempty"`
+	Shared Sharing `json:",omitzero"`
+	// SharedFrom is the id of the volume whose sharing has allowed this copy. It counts while the copy is a snapshot.
+	SharedFrom string `json:",omitempty"`
 	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see fsm/disk_homes.go.
 	Of      string `json:",omitempty"`
 	Created time.Time
@@ -267,8 +268,10 @@ func (v *DataVolume) HasRecentBackup(now time.Time) bool {
 	return !v.Saved.IsZero() && (now.Sub(v.Saved) <= v.BackupLasts() || v.UnchangedSince(v.Saved))
 }
 
-// Private reports whether the volume is a home that its person has not shared.
-func (v *DataVolume) Private() bool { return v.Person != "" && !v.Shared }
+// Private reports whether only its owner, its co-owners and the managers may mount and copy the volume.
+func (v *DataVolume) Private() bool {
+	return v.Shared == SharingOff || v.Shared == SharingUnstated && v.Person != ""
+}
 
 // IsSnapshot reports whether the volume is a copy to which no cluster could write yet.
 func (v *DataVolume) IsSnapshot() bool { return v.SnapshotOf() != "" }
@@ -321,7 +324,7 @@ type Deletion struct {
 
 // ForEvent returns what an event records of the volume.
 func (v *DataVolume) ForEvent() EventVolume {
-	out := EventVolume{Owner: cmp.Or(v.Person, v.Owner), Private: v.Private(), Scheduled: v.Origin != "", Deleted: v.GoneCause}
+	out := EventVolume{Owner: cmp.Or(v.Person, v.Owner), CoOwners: v.CoOwners, Private: v.Private(), Scheduled: v.Origin != "", Deleted: v.GoneCause}
 	if v.Deleted != nil {
 		out.Deleted = v.Deleted.Cause
 	}

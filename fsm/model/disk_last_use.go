@@ -47,6 +47,11 @@ func (u *LastUse) Member(person string) (VolumeMember, bool) {
 	return VolumeMember{}, false
 }
 
+// HasHomes reports whether a member has had a home directory on the volume.
+func (u *LastUse) HasHomes() bool {
+	return slices.ContainsFunc(u.members(), func(m VolumeMember) bool { return m.Mount == api.HomeMount })
+}
+
 func (u *LastUse) members() []VolumeMember {
 	if u == nil {
 		return nil

@@ -18,7 +18,9 @@ const (
 	GrantPeer        GrantKind = "peer"         // the id of a host that may be a Raft peer
 	GrantNewPeers    GrantKind = "new peers"    // nothing
 	GrantLink        GrantKind = "link"         // the course; the digest of the code
-	GrantHome        GrantKind = "home"         // the id of a data volume
+	GrantHome        GrantKind = "home"         // the id of a data volume; it stands for the volume's owners
+	GrantMount       GrantKind = "mount"        // the id of a data volume; a co-owner, or nothing for all members
+	GrantCourse      GrantKind = "course"       // its id; it stands for the course's owners
 
 	// The object is a person.
 	GrantLogin      GrantKind = "login" // the person is not removed from the site
@@ -55,10 +57,10 @@ const (
 	Inbound  = "reachFrom"
 )
 
-// Graded reports whether grants of a kind have an Extent, or a Home. The others are held or not.
+// Graded reports whether grants of a kind have an Extent, or owners. The others are held or not.
 func (k GrantKind) Graded() bool {
 	switch k {
-	case GrantMember, GrantGroupRule, GrantProjectReach, GrantReach, GrantOpening, GrantHome:
+	case GrantMember, GrantGroupRule, GrantProjectReach, GrantReach, GrantOpening, GrantHome, GrantCourse:
 		return true
 	}
 	return false
@@ -93,6 +95,7 @@ type AccessChange struct {
 	PeerBar     *PeerBar   `json:",omitempty"` // GrantPeer
 	BarNewPeers bool       `json:",omitempty"` // GrantNewPeers
 	Home        *HomeOwner `json:",omitempty"` // GrantHome
+	Owners      Owners     `json:",omitzero"`  // GrantHome, as in VolumeOwner; GrantCourse
 }
 
 // Revocation is a change of access that a restore has undone, and that is to be repeated.

@@ -43,6 +43,8 @@ type Event struct {
 	By      string        `json:",omitempty"`
 	Volume  EventVolume   `json:",omitzero"`
 	Changes []FieldChange `json:",omitempty"` // of the event "reservation.changed"
+	// Concerns has the ids of those who are told beside the present owners, such as a former owner.
+	Concerns []string `json:",omitempty"`
 }
 
 // With returns the event with the kind and the arguments of what.
@@ -64,9 +66,9 @@ func (e Event) Message() string { return e.Text().String() }
 
 // EventVolume describes the data volume of an event. The volume's record may be gone when the event is read.
 type EventVolume struct {
-	// Owner is the id of the person whose home it is, or else of the person or token that created it.
-	Owner   string `json:",omitempty"`
-	Private bool   `json:",omitzero"`
+	Owner    string   `json:",omitempty"`
+	CoOwners []string `json:",omitempty"`
+	Private  bool     `json:",omitzero"`
 	// Scheduled is true of a snapshot that a schedule has made.
 	Scheduled bool `json:",omitzero"`
 	// Deleted is the cause of its deletion, if it is deleted.

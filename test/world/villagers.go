@@ -218,7 +218,7 @@ func (h *villagers) checkState(v *fsm.View) error {
 			} else if i > 0 {
 				wishes, mayShare = o.snapshotWishes, false
 			}
-			fits := func(x wish) bool { return d.Person == villagerID(x.person) && (x.shared && mayShare || !d.Shared) }
+			fits := func(x wish) bool { return d.Person == villagerID(x.person) && (x.shared && mayShare || d.Private()) }
 			if !slices.ContainsFunc(wishes, fits) {
 				return fmt.Errorf("%s has the files of the home %s, and is %+v; its people want %v", d.Name, o.name, d.HomeOwner(), wishes)
 			}

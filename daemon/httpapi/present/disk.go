@@ -20,7 +20,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	out := api.Volume{ID: d.ID, Name: pr.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
 		Host: pr.HostName(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
 		Storage: pr.host(d.Location().Server()).class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
-		Blank: d.Unused, FormerIDs: d.Former, Person: d.Person, Shared: d.Shared}
+		Blank: d.Unused, FormerIDs: d.Former, Person: d.Person, Shared: !d.Private()}
 	if d.Person != "" && !pr.hidesPeople(d.Project) {
 		out.PersonName = homeguard.PersonName(pr.v, d.Person)
 	}

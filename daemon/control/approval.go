@@ -7,8 +7,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -97,7 +97,7 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 func (c *Control) bookApproved(ctx context.Context, a *model.Approval, decision *model.Decision) error {
 	v := c.cfg.State.View()
 	_, offer, _ := v.OfferByID(a.Offer.ID)
-	if err := homeguard.CheckMountsOf(v, a.Owner, a.Project, offer.Spec.Volumes); err != nil {
+	if err := rights.CheckMountsOf(v, a.Owner, a.Project, offer.Spec.Volumes); err != nil {
 		return err
 	}
 	_, err := c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})

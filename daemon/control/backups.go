@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -193,7 +193,7 @@ func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id strin
 	_, err = commit(c, q, begun, func() (fsm.Result, error) {
 		content, err := c.findSource(ctx, who, &source)
 		if err == nil {
-			err = homeguard.CheckRestore(c.cfg.State.View(), who, &d, &content)
+			err = rights.CheckRestore(c.cfg.State.View(), who, &d, &content)
 		}
 		if err != nil {
 			return fsm.Result{}, err

@@ -9,8 +9,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -44,7 +44,7 @@ func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.V
 func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if err := homeguard.CheckPurge(v, who, &r); err != nil {
+	if err := rights.CheckPurge(v, who, &r); err != nil {
 		return nil, err
 	}
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name, Purge: true})

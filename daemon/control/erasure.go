@@ -9,8 +9,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -109,7 +109,7 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	subject := model.DataVolume{Name: e.Name, Project: e.Project}
 	subject.Follow(v.HomeOwnerOf(e.ID))
 	for _, d := range append([]model.DataVolume{subject}, e.Records...) {
-		if err := homeguard.CheckErasure(v, who, &d); err != nil {
+		if err := rights.CheckErasure(v, who, &d); err != nil {
 			return nil, err
 		}
 	}

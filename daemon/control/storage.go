@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -62,7 +62,7 @@ func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id stri
 	if x.Kind == model.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
 		return refuse(api.CodeForbidden, "only an operator can cancel a move", "")
 	}
-	if err := homeguard.CheckReading(v, who, &d, "give its "+x.Purpose()+" up"); err != nil {
+	if err := rights.CheckReading(v, who, &d, "give its "+x.Purpose()+" up"); err != nil {
 		return err
 	}
 	if _, err := c.apply(ctx, fsm.TransferCancel{ID: x.ID, By: who.Name}); !errors.Is(err, fsm.ErrNotFound) {
@@ -139,7 +139,7 @@ func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.Vo
 	}
 	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person}
 	source.Follow(model.HomeOwner{Person: b.Person, Shared: b.Shared})
-	if err := homeguard.CheckPurgedBackup(who, b); err != nil {
+	if err := rights.CheckPurgedBackup(who, b); err != nil {
 		return model.DataVolume{}, err
 	}
 	source.ID = plan.OwnerOfBackup(c.cfg.State.View(), b).Volume

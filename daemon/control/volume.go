@@ -9,8 +9,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -43,7 +43,7 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 	return commit(c, q, c.volumeOfKey, func() (model.DataVolume, error) {
 		source, err := c.findSource(ctx, who, &req)
 		if err == nil {
-			err = homeguard.CheckCopying(c.cfg.State.View(), who, &source, "copy it")
+			err = rights.CheckCopying(c.cfg.State.View(), who, &source, "copy it")
 		}
 		if err != nil {
 			return model.DataVolume{}, err

@@ -7,7 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -47,7 +47,7 @@ func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) 
 	if err != nil {
 		return course, err
 	}
-	return course, homeguard.CheckAction(v, who, v.Dates(course.id)...)
+	return course, rights.CheckAction(v, who, v.Dates(course.id)...)
 }
 
 func courseNamed(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {

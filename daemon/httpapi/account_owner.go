@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -33,7 +33,7 @@ func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model
 		return model.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
 	}
 	if !ownerIn(v, who).owns(&r, u) {
-		if err := homeguard.CheckControl(v, who, &r); err != nil {
+		if err := rights.CheckControl(v, who, &r); err != nil {
 			return model.Reservation{}, api.User{}, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -56,7 +56,7 @@ func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error)
 	switch {
 	case len(dates) > 0 && who.Reaches(dates[0].Project):
 		if len(w.dates) == 0 {
-			if err := homeguard.CheckControl(v, who, dates...); err != nil {
+			if err := rights.CheckControl(v, who, dates...); err != nil {
 				return w, err
 			}
 			w = workspaceAmong(dates, account, func(*model.Reservation, api.User) bool { return true })

@@ -10,7 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -148,9 +148,9 @@ func guardReservation(v *fsm.View, who caller.Caller, r *model.Reservation) erro
 		return checkFileAccess(who, r)
 	}
 	if who.Action == caller.Invite {
-		return homeguard.CheckAction(v, who, append(v.Dates(r.Course()), r)...)
+		return rights.CheckAction(v, who, append(v.Dates(r.Course()), r)...)
 	}
-	return homeguard.CheckAction(v, who, r)
+	return rights.CheckAction(v, who, r)
 }
 
 // reached returns the object with an id or a name among those that the caller reaches.

@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -188,7 +188,7 @@ func (s changeRoutes) resume(ctx context.Context, in *findBookingIn, slot api.Sl
 		return nil, err
 	}
 	if in.DryRun {
-		if err := homeguard.CheckMounts(v, callerOf(ctx), r.Project, r.Mounts()); err != nil {
+		if err := rights.CheckMounts(v, callerOf(ctx), r.Project, r.Mounts()); err != nil {
 			return nil, err
 		}
 		plan, err := s.control.PlanResume(ctx, r.ID, slot)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/httpapi/present"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -62,7 +62,7 @@ func (s *Server) listClusterJobs(ctx context.Context, in *clusterJobsIn) (*oneOf
 
 // seesJobsOf returns whose jobs a caller sees. A member sees those that the accounts show which the member may use.
 func seesJobsOf(v *fsm.View, who caller.Caller, r *model.Reservation) func(account string) bool {
-	_, restricted := homeguard.Restriction(v, who, r)
+	_, restricted := rights.Restriction(v, who, r)
 	if !restricted || who.May(caller.ReadJobs, caller.Site) {
 		return func(string) bool { return true }
 	}
@@ -84,7 +84,7 @@ func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api
 		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "no earlier date of this account has had jobs", "")
 	}
 	if !ownerIn(v, who).owns(r, user) { // that date may have had another private home than those that are left
-		if err := homeguard.CheckControl(v, who, r); err != nil {
+		if err := rights.CheckControl(v, who, r); err != nil {
 			return nil, err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -41,7 +41,7 @@ func (s linkRoutes) openCourse(ctx context.Context, in *FindIn) (*oneOf[api.Rese
 	if volume, ok := homesWithoutCourse(s.cfg.State.View(), course.id); ok {
 		return s.openHomes(ctx, volume, course.id)
 	}
-	if err := homeguard.CheckOpening(s.cfg.State.View(), callerOf(ctx), course.id, false); err != nil {
+	if err := rights.CheckOpening(s.cfg.State.View(), callerOf(ctx), course.id, false); err != nil {
 		return nil, err
 	}
 	r, err := s.control.Open(ctx, course.id, callerOf(ctx).Owner(), true)
@@ -90,7 +90,7 @@ func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[
 	if member {
 		owner = who.Owner()
 	}
-	if err = homeguard.CheckOpening(v, who, w.dates[0].Course(), true); err == nil {
+	if err = rights.CheckOpening(v, who, w.dates[0].Course(), true); err == nil {
 		_, err = s.control.Open(ctx, w.dates[0].Course(), owner, w.staff(v, who))
 	}
 	if err == nil {

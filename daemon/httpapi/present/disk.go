@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -22,7 +22,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 		Storage: pr.host(d.Location().Server()).class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
 		Blank: d.Unused, FormerIDs: d.Former, Person: d.Person, Shared: !d.Private()}
 	if d.Person != "" && !pr.hidesPeople(d.Project) {
-		out.PersonName = homeguard.PersonName(pr.v, d.Person)
+		out.PersonName = rights.PersonName(pr.v, d.Person)
 	}
 	if of, ok := pr.v.DataVolume(d.Origin); ok {
 		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, pr.v.DataName(&of)), Scheduled: true}

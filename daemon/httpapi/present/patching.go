@@ -2,7 +2,7 @@ package present
 
 import (
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -24,6 +24,6 @@ func (pr *Presenter) seesAdditions(r *model.Reservation) bool {
 	if pr.reader == nil || !pr.reader.May(caller.OpenConsole, r.Project) {
 		return false
 	}
-	_, restricted := homeguard.Restriction(pr.v, *pr.reader, r)
+	_, restricted := rights.Restriction(pr.v, *pr.reader, r)
 	return !restricted
 }

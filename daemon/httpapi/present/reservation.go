@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/homeguard"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -124,7 +124,7 @@ func (pr *Presenter) restrict(out *api.Reservation, r *model.Reservation) {
 	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
 		return
 	}
-	if _, restricted := homeguard.Restriction(pr.v, *pr.reader, r); restricted {
+	if _, restricted := rights.Restriction(pr.v, *pr.reader, r); restricted {
 		if out.Run != nil {
 			out.Run.Log = ""
 		}

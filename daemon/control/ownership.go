@@ -6,8 +6,8 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
-	"vcn/daemon/homeguard"
 	"vcn/daemon/people"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -21,7 +21,7 @@ func (c *Control) ShareVolume(ctx context.Context, who caller.Caller, id string,
 			return owner, advise(api.CodeConflict, v.DataName(d)+" is nobody's home: it belongs to its project, whose members can all read it",
 				wording.Run("a manager can make it somebody's home", "volume hand-over "+v.DataName(d)+" --to PERSON"))
 		}
-		return owner, homeguard.CheckDecision(v, who, d, "say who reads it")
+		return owner, rights.CheckDecision(v, who, d, "say who reads it")
 	})
 }
 
@@ -39,7 +39,7 @@ func (c *Control) HandOverVolume(ctx context.Context, who caller.Caller, id stri
 		if err != nil || owner == d.HomeOwner() { // a repeated request comes from somebody who has no say any more
 			return owner, err
 		}
-		return owner, homeguard.CheckHandOver(v, who, d)
+		return owner, rights.CheckHandOver(v, who, d)
 	})
 }
 
@@ -109,7 +109,7 @@ func checkNewHome(who caller.Caller) error {
 
 // checkMounts refuses a booking with a private home of somebody else.
 func (c *Control) checkMounts(who caller.Caller, project string, mounts []api.VolumeMount) error {
-	return homeguard.CheckMounts(c.cfg.State.View(), who, project, mounts)
+	return rights.CheckMounts(c.cfg.State.View(), who, project, mounts)
 }
 
 // checkNewDate does so for one more date of a series, which has the volumes of the last one.
@@ -125,19 +125,19 @@ func (c *Control) checkNewDate(who caller.Caller, s model.Series) error {
 func (c *Control) checkChange(who caller.Caller, id string, ch api.Change) error {
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	return homeguard.CheckChange(v, who, &r, ch)
+	return rights.CheckChange(v, who, &r, ch)
 }
 
-// checkLeftover refuses to use a snapshot that a purged volume has left; see homeguard.CheckLeftover.
+// checkLeftover refuses to use a snapshot that a purged volume has left; see rights.CheckLeftover.
 func (c *Control) checkLeftover(who caller.Caller, id, what string) error {
 	v := c.cfg.State.View()
 	d, _ := v.DataVolume(id)
-	return homeguard.CheckLeftover(v, who, &d, what)
+	return rights.CheckLeftover(v, who, &d, what)
 }
 
-// checkDecision refuses to do something to the home of somebody else; see homeguard.CheckDecision.
+// checkDecision refuses to do something to the home of somebody else; see rights.CheckDecision.
 func (c *Control) checkDecision(who caller.Caller, id, what string) error {
 	v := c.cfg.State.View()
 	d, _ := v.DataVolume(id)
-	return homeguard.CheckDecision(v, who, &d, what)
+	return rights.CheckDecision(v, who, &d, what)
 }

@@ -1,4 +1,4 @@
-// Package homeguard says what a caller may do with another person's home, and with a cluster that has one.
+// Package rights says what a caller may do with another person's home, and with a cluster that has one.
 //
 //	                       its person, managers, operators   other members
 //	any home               everything                        see it, enlarge it, back it up
@@ -11,4 +11,4 @@
 //
 // The package is pure. daemon/control asks it about volumes, bookings and changes, and daemon/httpapi about the
 // ways into a cluster. Each refusal is an *api.Problem that says whose home it is, and what would help.
-package homeguard
+package rights

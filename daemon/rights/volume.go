@@ -1,4 +1,4 @@
-package homeguard
+package rights
 
 import (
 	"cmp"

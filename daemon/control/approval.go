@@ -69,6 +69,11 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 	if errs := d.Validate(state); len(errs) > 0 {
 		return model.Approval{}, api.Invalid("", errs)
 	}
+	if a, ok := c.cfg.State.View().Approval(id); ok && state == api.ApprovalWithdrawn {
+		if err := rights.Check(c.cfg.State.View(), who, caller.Release, "the request for "+a.Offer.Name, caller.Ownership{Project: a.Project, Owner: a.Owner}); err != nil {
+			return model.Approval{}, err
+		}
+	}
 	var err error
 	if a, _ := c.cfg.State.View().Approval(id); a.State == api.ApprovalPending {
 		decision := &model.Decision{By: who.Name, Reason: d.Reason}
@@ -93,11 +98,11 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 	}
 }
 
-// bookApproved books a request. A home that it names may have become private, or somebody else's, since it was made.
+// bookApproved books a request. Its owner may have lost the right to mount a volume since it was made.
 func (c *Control) bookApproved(ctx context.Context, a *model.Approval, decision *model.Decision) error {
 	v := c.cfg.State.View()
 	_, offer, _ := v.OfferByID(a.Offer.ID)
-	if err := rights.CheckMountsOf(v, a.Owner, a.Project, offer.Spec.Volumes); err != nil {
+	if err := rights.CheckMounts(v, v.AsOwner(a.Project, a.Owner), a.Project, offer.Spec.Volumes); err != nil {
 		return err
 	}
 	_, err := c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})

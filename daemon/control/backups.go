@@ -10,7 +10,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/plan"
-	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -176,6 +175,9 @@ func (c *Control) MissingBackups(ctx context.Context) (volumes []string, err err
 
 // RestoreVolume begins to give a data volume the content of a backup or of a snapshot. A lost one can also start empty.
 func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error {
+	if err := c.checkVolume(who, caller.ChangeVolume, id); err != nil {
+		return err
+	}
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
@@ -192,15 +194,12 @@ func (c *Control) RestoreVolume(ctx context.Context, who caller.Caller, id strin
 	}
 	_, err = commit(c, q, begun, func() (fsm.Result, error) {
 		content, err := c.findSource(ctx, who, &source)
-		if err == nil {
-			err = rights.CheckRestore(c.cfg.State.View(), who, &d, &content)
-		}
 		if err != nil {
 			return fsm.Result{}, err
 		}
 		a := &plan.Restore{Volume: id, Source: source, Asked: q.Requested, By: who.Name}
 		if source.Backup != "" {
-			a.BackupOf = content.ID
+			a.BackupOf = content.id
 		}
 		if req.Empty || d.Of != "" && d.Lost() {
 			return c.carryOut(ctx, (*plan.Refill)(a))

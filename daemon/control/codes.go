@@ -17,6 +17,9 @@ import (
 // CreateCodes makes one-time codes, with which people set the keys of accounts that a cluster does
 // not have yet. A new code for an account replaces its old one.
 func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error) {
+	if err := c.checkCluster(who, caller.Invite, id); err != nil {
+		return nil, err
+	}
 	v := c.cfg.State.View()
 	r, ok := v.Reservation(id)
 	if !ok {
@@ -77,6 +80,9 @@ func withCodes(r *model.Reservation, req api.CodesRequest) map[string]bool {
 
 // RevokeCode ends the code of an account that nobody has set a key for.
 func (c *Control) RevokeCode(ctx context.Context, who caller.Caller, id, account string) error {
+	if err := c.checkCluster(who, caller.Invite, id); err != nil {
+		return err
+	}
 	r, _ := c.cfg.State.View().Reservation(id)
 	if _, ok := r.CodeOf(account); !ok {
 		return advise(api.CodeNotFound, "there is no one-time code for the account "+account, wording.Listed("user list"))

@@ -27,7 +27,7 @@ func (c *Control) PurgeVolume(ctx context.Context, who caller.Caller, id string)
 }
 
 func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.VolumeDelete) error {
-	if err := cmp.Or(c.checkDecision(who, cmd.ID, "delete it"), c.checkLeftover(who, cmd.ID, "delete it")); err != nil {
+	if err := c.checkVolume(who, caller.DeleteVolume, cmd.ID); err != nil {
 		return err
 	}
 	_, err := c.apply(ctx, cmd)
@@ -44,7 +44,7 @@ func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.V
 func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 	v := c.cfg.State.View()
 	r, _ := v.Reservation(id)
-	if err := rights.CheckPurge(v, who, &r); err != nil {
+	if err := cmp.Or(c.checkCluster(who, caller.Release, id), rights.CheckPurge(v, who, &r)); err != nil {
 		return nil, err
 	}
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name, Purge: true})
@@ -56,7 +56,7 @@ func (c *Control) UndeleteVolume(ctx context.Context, who caller.Caller, id stri
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if err := cmp.Or(c.checkDecision(who, id, "take it back"), c.checkLeftover(who, id, "take it back")); err != nil {
+	if err := c.checkVolume(who, caller.ChangeVolume, id); err != nil {
 		return err
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {

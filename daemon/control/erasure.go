@@ -106,10 +106,11 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 			api.Step("try again when the restore has ended%s", api.Hint("vcnctl doctor")))
 	}
 	e := &eraser{Erasure: plan.NewErasure(v, found[0]), c: c, who: who}
-	subject := model.DataVolume{Name: e.Name, Project: e.Project}
-	subject.Follow(v.HomeOwnerOf(e.ID))
-	for _, d := range append([]model.DataVolume{subject}, e.Records...) {
-		if err := rights.CheckErasure(v, who, &d); err != nil {
+	if err := rights.Check(v, who, caller.EraseVolume, e.Name, v.BackupOwnership(e.Project, e.ID)); err != nil {
+		return nil, err
+	}
+	for _, d := range e.Records {
+		if err := rights.CheckVolume(v, who, caller.EraseVolume, &d); err != nil && !d.IsSnapshot() { // all snapshots go with their volume
 			return nil, err
 		}
 	}

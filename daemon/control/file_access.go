@@ -12,9 +12,6 @@ import (
 // OpenFiles returns the reservation in which the caller reaches their files on a data volume. It books access to
 // files if there is none, and then says so. through is that of plan.OpenFiles.
 func (c *Control) OpenFiles(ctx context.Context, who caller.Caller, volume, through string) (r *model.Reservation, booked bool, err error) {
-	if err := c.checkLeftover(who, volume, "open it"); err != nil {
-		return nil, false, err
-	}
 	if _, err := c.recordUses(ctx); err != nil { // else a colleague who works in the pages would look idle
 		return nil, false, c.problem(err)
 	}

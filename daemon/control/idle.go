@@ -54,6 +54,9 @@ func (t *idleTask) round(ctx context.Context, _ *fsm.View) (next Next, err error
 
 // Keep says that an idle cluster is still wanted.
 func (c *Control) Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Change, id); err != nil {
+		return nil, err
+	}
 	res, err := c.apply(ctx, fsm.ReservationKeep{ID: id, By: who.Name})
 	return c.answer(id, res, err)
 }

@@ -43,6 +43,9 @@ func (c *Control) Links(course string) api.Links {
 // MakeLinks makes, replaces and mails the personal links of a course. A request that asks for nothing
 // new commits nothing.
 func (c *Control) MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error {
+	if err := c.checkCourse(who, caller.ManageLinks, course); err != nil {
+		return err
+	}
 	accounts, err := c.courseAccounts(course)
 	if err != nil {
 		return err
@@ -110,6 +113,9 @@ func checkLinksRequest(req api.LinksRequest, accounts map[string]*fsm.CourseAcco
 
 // RevokeLink ends the personal link of an account.
 func (c *Control) RevokeLink(ctx context.Context, who caller.Caller, course, account string) error {
+	if err := c.checkCourse(who, caller.ManageLinks, course); err != nil {
+		return err
+	}
 	accounts, err := c.courseAccounts(course)
 	if err != nil {
 		return err

@@ -94,10 +94,13 @@ func (c *Control) HeldOffers(who caller.Caller) []api.Offer {
 }
 
 // ReleaseOffer ends the hold of an offer and of all its alternatives.
-func (c *Control) ReleaseOffer(ctx context.Context, id string) error {
+func (c *Control) ReleaseOffer(ctx context.Context, who caller.Caller, id string) error {
 	h, _, ok := c.cfg.State.View().OfferByID(id)
 	if !ok {
 		return problem(plan.OfferGone())
+	}
+	if err := c.checkOffer(who, h); err != nil {
+		return err
 	}
 	_, err := c.apply(ctx, fsm.HoldRelease{ID: h.ID})
 	if errors.Is(err, fsm.ErrNotFound) {
@@ -108,8 +111,8 @@ func (c *Control) ReleaseOffer(ctx context.Context, id string) error {
 
 // TakeOffer books a held offer. name, if not empty, replaces the name in the offer.
 func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error) {
-	if h, o, _ := c.cfg.State.View().OfferByID(id); h.Project == who.Project { // the planner refuses any other
-		if err := c.checkMounts(who, h.Project, o.Spec.Volumes); err != nil {
+	if h, o, ok := c.cfg.State.View().OfferByID(id); ok && h.Project == who.Project { // the planner refuses any other
+		if err := cmp.Or(c.checkOffer(who, h), c.checkMounts(who, h.Project, o.Spec.Volumes)); err != nil {
 			return nil, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -24,15 +25,18 @@ const (
 	transferMax = 7 * 24 * time.Hour
 )
 
-// Open returns the date or the opening in which a course runs, and books an opening if there is none. owner and staff
-// are those of plan.Opening.
-func (c *Control) Open(ctx context.Context, course, owner string, staff bool) (*model.Reservation, error) {
+// Open returns the date or the opening in which a course runs, and books an opening if there is none. The course's
+// owner pays for it. staff is that of plan.Opening.
+func (c *Control) Open(ctx context.Context, course string, staff bool) (*model.Reservation, error) {
+	if err := rights.CheckOpening(c.cfg.State.View(), course); err != nil {
+		return nil, err
+	}
 	done, err := c.courses.Claim(ctx, course) // else the plan of one caller would take the room of the next
 	if err != nil {
 		return nil, unconfirmed()
 	}
 	defer done()
-	r, err := c.commitAsk(ctx, request{}, &plan.Opening{Course: course, Owner: owner, Staff: staff})
+	r, err := c.commitAsk(ctx, request{}, &plan.Opening{Course: course, Staff: staff})
 	if runs := c.cfg.State.View().Course(course).Running; runs != nil {
 		c.NoteUse(runs)
 		return runs, nil
@@ -45,6 +49,9 @@ func (c *Control) Open(ctx context.Context, course, owner string, staff bool) (*
 
 // SetAccess says when the people of a course may open it.
 func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, ch api.AccessChange) error {
+	if err := c.checkCourse(who, caller.Change, id); err != nil {
+		return err
+	}
 	done, err := c.courses.Claim(ctx, id)
 	if err != nil {
 		return unconfirmed()
@@ -54,7 +61,7 @@ func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, c
 	if err != nil {
 		return problem(err)
 	}
-	if err := c.checkDecision(who, course.Homes.ID, "say who opens it, and for how long it is kept"); err != nil {
+	if err := c.checkVolume(who, caller.ChangeVolume, course.Homes.ID); err != nil { // the access may keep it for longer
 		return err
 	}
 	a := course.Last().Access
@@ -78,7 +85,7 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner(), Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: s.Owner, Asked: q.Requested})
 }
 
 // PlanDate says what AddDate would book.
@@ -86,7 +93,7 @@ func (c *Control) PlanDate(ctx context.Context, who caller.Caller, s model.Serie
 	if err := c.checkNewDate(who, s); err != nil {
 		return api.Plan{}, err
 	}
-	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner()})
+	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: s.Owner})
 }
 
 // openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses. It does

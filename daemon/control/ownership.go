@@ -1,7 +1,9 @@
 package control
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"vcn/api"
@@ -13,60 +15,53 @@ import (
 	"vcn/internal/caller"
 )
 
-// ShareVolume lets the members of its project mount and copy a home, or ends that. Reservations that name the home keep it.
-func (c *Control) ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error {
-	return c.setHomeOwner(ctx, who, id, func(v *fsm.View, d *model.DataVolume) (model.HomeOwner, error) {
-		owner := model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: shared}
-		if d.Person == "" {
-			return owner, advise(api.CodeConflict, v.DataName(d)+" is nobody's home: it belongs to its project, whose members can all read it",
-				wording.Run("a manager can make it somebody's home", "volume hand-over "+v.DataName(d)+" --to PERSON"))
-		}
-		return owner, rights.CheckDecision(v, who, d, "say who reads it")
-	})
+// property is a course or a data volume, as hand-overs and changes of co-owners see it.
+type property struct {
+	course, volume string // one of them is its id
+	name           string
+	caller.Ownership
+	clusters []*model.Reservation // of a course: the dates that are left
 }
 
-// HandOverVolume gives a volume to a member, or to its project. For other members it stays as readable as it was.
-func (c *Control) HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.HandOver) error {
-	if errs := req.Validate(); len(errs) > 0 {
-		return api.Invalid("", errs)
+// findProperty looks a property up. It runs again whenever the state has changed under a request.
+type findProperty func(v *fsm.View) (property, error)
+
+func courseProperty(id string) findProperty {
+	return func(v *fsm.View) (property, error) {
+		dates := v.Course(id).Current
+		if len(dates) == 0 {
+			return property{}, noSeries(id)
+		}
+		if dates[0].IsFileAccess() {
+			return property{}, refuse(api.CodeConflict, dates[0].Name+" is access to files, which belongs to one person and ends by itself", "")
+		}
+		return property{course: id, name: v.CourseName(id), Ownership: v.OwnershipOf(dates[0]), clusters: dates}, nil
 	}
-	return c.setHomeOwner(ctx, who, id, func(v *fsm.View, d *model.DataVolume) (owner model.HomeOwner, err error) {
-		owner.Volume = d.ID
-		if !req.ToProject {
-			owner.Shared = !d.Private()
-			owner.Person, err = receiverIn(v, d.Project, req.To)
-		}
-		if err != nil || owner == d.HomeOwner() { // a repeated request comes from somebody who has no say any more
-			return owner, err
-		}
-		return owner, rights.CheckHandOver(v, who, d)
-	})
 }
 
-// setHomeOwner commits the owner that decide returns for a volume, unless the volume has it already.
-func (c *Control) setHomeOwner(ctx context.Context, who caller.Caller, id string, decide func(*fsm.View, *model.DataVolume) (model.HomeOwner, error)) error {
-	_, err := commit(c, request{}, nil, func() (none fsm.Result, err error) {
-		v := c.cfg.State.View()
-		d, ok := v.DataVolume(id)
-		if !ok || !d.Present() {
-			return none, noVolume(id)
-		}
-		owner, err := decide(v, &d)
-		if err != nil || owner == d.HomeOwner() {
-			return none, err
-		}
-		if d.Of != "" {
-			return none, refuse(api.CodeConflict, "the homes of a cluster go with the cluster, and are no data volume", "keep them as a data volume first")
-		}
-		if original, ok := originalOf(v, &d); ok {
-			return none, refuse(api.CodeConflict, d.Name+" is a snapshot, and has the person and the sharing of "+v.DataName(&original), "change those of "+v.DataName(&original))
-		}
-		return c.apply(ctx, fsm.HomeSet{HomeOwner: owner, Modified: d.Modified, By: who.Name})
-	})
-	return err
+func volumeProperty(id string) findProperty {
+	return func(v *fsm.View) (property, error) {
+		d, err := independentVolume(v, id)
+		return property{volume: id, name: d.Name, Ownership: v.VolumeOwnership(&d)}, err
+	}
 }
 
-// originalOf returns the data volume that a snapshot follows, if that is not deleted.
+// independentVolume returns a data volume, unless its ownership follows that of a cluster or of another volume.
+func independentVolume(v *fsm.View, id string) (model.DataVolume, error) {
+	d, ok := v.DataVolume(id)
+	if !ok || !d.Present() {
+		return d, noVolume(id)
+	}
+	if d.Of != "" {
+		return d, refuse(api.CodeConflict, "the homes of a cluster belong to whom the cluster belongs", "keep them as a data volume first")
+	}
+	if original, ok := originalOf(v, &d); ok && v.VolumeOwnership(&original).Owner == v.VolumeOwnership(&d).Owner {
+		return d, refuse(api.CodeConflict, d.Name+" is a snapshot, and has the owners and the sharing of "+original.Name, "change those of "+original.Name)
+	}
+	return d, nil
+}
+
+// originalOf returns the data volume that a snapshot was made of, if that is not deleted.
 func originalOf(v *fsm.View, d *model.DataVolume) (model.DataVolume, bool) {
 	for _, o := range v.DataVolumes(d.Project) {
 		if o.Named() && slices.Contains(append([]string{o.ID}, o.Former...), d.SnapshotOf()) {
@@ -76,12 +71,142 @@ func originalOf(v *fsm.View, d *model.DataVolume) (model.DataVolume, bool) {
 	return model.DataVolume{}, false
 }
 
-// receiverIn returns the id of the one member or manager whom a text names.
-func receiverIn(v *fsm.View, project, text string) (string, error) {
+// ShareVolume lets all members of its project mount and copy a data volume, or makes it private.
+func (c *Control) ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error {
+	if err := c.checkVolume(who, caller.ChangeVolume, id); err != nil {
+		return err
+	}
+	_, err := commit(c, request{}, nil, func() (none fsm.Result, err error) {
+		v := c.cfg.State.View()
+		d, err := independentVolume(v, id)
+		if err != nil {
+			return none, err
+		}
+		if d.Private() != shared && len(v.OpenIn(&d)) == 0 { // else a repeated unshare takes the volume out of bookings
+			return none, nil
+		}
+		return c.apply(ctx, fsm.HomeSet{HomeOwner: model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: shared}, Modified: d.Modified, By: who.Name})
+	})
+	return err
+}
+
+// HandOverCourse gives a cluster or a series to a member, or to its project.
+func (c *Control) HandOverCourse(ctx context.Context, who caller.Caller, id string, req api.HandOver) error {
+	return c.handOver(ctx, who, courseProperty(id), req)
+}
+
+// HandOverVolume gives a data volume and its copies to a member, or to its project.
+func (c *Control) HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.HandOver) error {
+	return c.handOver(ctx, who, volumeProperty(id), req)
+}
+
+func (c *Control) handOver(ctx context.Context, who caller.Caller, find findProperty, req api.HandOver) error {
+	if errs := req.Validate(); len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	_, err := commit(c, request{}, nil, func() (none fsm.Result, err error) {
+		v := c.cfg.State.View()
+		p, err := find(v)
+		if err != nil {
+			return none, err
+		}
+		to := api.OwnerProject
+		if !req.ToProject {
+			to, err = memberNamed(v, p.Project, "to", req.To)
+		}
+		if err != nil || to == p.Owner { // a repeated request comes from somebody who has no say any more
+			return none, err
+		}
+		if err := rights.CheckHandOver(v, who, p.name, p.Ownership, to); err != nil {
+			return none, err
+		}
+		for _, r := range p.clusters {
+			if err := rights.CheckReceiver(v, r, to); err != nil && r.Live() {
+				return none, err
+			}
+		}
+		return c.apply(ctx, fsm.HandOver{Course: p.course, Volume: p.volume, From: p.Owner, To: to, By: who.Name})
+	})
+	return err
+}
+
+// ChangeCourseCoOwners adds and removes co-owners of a cluster or a series.
+func (c *Control) ChangeCourseCoOwners(ctx context.Context, who caller.Caller, id string, req api.CoOwnerChange) error {
+	return c.changeCoOwners(ctx, who, courseProperty(id), req)
+}
+
+// ChangeVolumeCoOwners adds and removes co-owners of a data volume and its copies.
+func (c *Control) ChangeVolumeCoOwners(ctx context.Context, who caller.Caller, id string, req api.CoOwnerChange) error {
+	return c.changeCoOwners(ctx, who, volumeProperty(id), req)
+}
+
+func (c *Control) changeCoOwners(ctx context.Context, who caller.Caller, find findProperty, req api.CoOwnerChange) error {
+	if errs := req.Validate(); len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	_, err := commit(c, request{}, nil, func() (none fsm.Result, err error) {
+		v := c.cfg.State.View()
+		p, err := find(v)
+		if err != nil {
+			return none, err
+		}
+		add, addErr := membersNamed(v, p.Project, "add", req.Add)
+		remove, removeErr := membersNamed(v, p.Project, "remove", req.Remove)
+		if err := cmp.Or(addErr, removeErr, rights.CheckCoOwners(v, who, p.name, p.Ownership, add, remove), checkCoOwners(v, p, add, remove)); err != nil {
+			return none, err
+		}
+		isCoOwner := func(id string) bool { return slices.Contains(p.CoOwners, id) }
+		add = slices.DeleteFunc(add, isCoOwner)
+		remove = slices.DeleteFunc(remove, func(id string) bool { return !isCoOwner(id) })
+		if len(add)+len(remove) == 0 {
+			return none, nil
+		}
+		return c.apply(ctx, fsm.CoOwnersChange{Course: p.course, Volume: p.volume, Add: add, Remove: remove, By: who.Name})
+	})
+	return err
+}
+
+// checkCoOwners refuses a change of co-owners that names the owner, contradicts itself or exceeds the limit.
+func checkCoOwners(v *fsm.View, p property, add, remove []string) error {
+	if slices.Contains(add, p.Owner) || slices.Contains(remove, p.Owner) {
+		return advise(api.CodeConflict, rights.OwnerName(v, p.Ownership)+" is the owner of "+p.name+", and no co-owner", wording.Do("to change the owner, hand it over"))
+	}
+	after := map[string]bool{}
+	for _, id := range slices.Concat(p.CoOwners, add) {
+		after[id] = true
+	}
+	for _, id := range remove {
+		if slices.Contains(add, id) {
+			return api.Invalid("", []api.FieldError{{Field: "remove", Value: rights.PersonName(v, id), Want: "somebody whom the same request does not add"}})
+		}
+		delete(after, id)
+	}
+	if len(after) > api.CoOwnersMax {
+		return api.Invalid("", []api.FieldError{{Field: "add", Value: fmt.Sprintf("%d co-owners in all", len(after)), Want: fmt.Sprintf("at most %d", api.CoOwnersMax)}})
+	}
+	return nil
+}
+
+// membersNamed is memberNamed for a list. It returns each id once.
+func membersNamed(v *fsm.View, project, field string, texts []string) (ids []string, err error) {
+	for _, text := range texts {
+		id, err := memberNamed(v, project, field, text)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// memberNamed returns the id of the one member or manager whom a text in a field names.
+func memberNamed(v *fsm.View, project, field, text string) (string, error) {
 	var found []string
 	for _, s := range v.Roster(project) {
 		switch {
-		case !s.Role.Includes(api.RoleMember):
+		case !s.Role.Includes(api.RoleMember), text == "":
 		case text == s.Person.ID:
 			return text, nil
 		case people.IsCalled(&s.Person, text): // people choose names themselves, so no kind of name wins
@@ -91,53 +216,9 @@ func receiverIn(v *fsm.View, project, text string) (string, error) {
 	switch len(found) {
 	case 0:
 		want := api.Textf("a member or a manager of project %s%s", project, api.Hint("vcnctl member list shows them"))
-		return "", api.Invalid("", []api.FieldError{api.WrongField("to", text, want)})
+		return "", api.Invalid("", []api.FieldError{api.WrongField(field, text, want)})
 	case 1:
 		return found[0], nil
 	}
 	return "", people.Ambiguous(text, len(found))
-}
-
-// checkNewHome refuses a home for a caller who is no person.
-func checkNewHome(who caller.Caller) error {
-	if who.Person != "" {
-		return nil
-	}
-	return advise(api.CodeConflict, "a home belongs to a person, and this token is nobody's login",
-		wording.Run("log in as a person", "login URL"), wording.Do("or make a volume of the project, which a manager can hand over"))
-}
-
-// checkMounts refuses a booking with a private home of somebody else.
-func (c *Control) checkMounts(who caller.Caller, project string, mounts []api.VolumeMount) error {
-	return rights.CheckMounts(c.cfg.State.View(), who, project, mounts)
-}
-
-// checkNewDate does so for one more date of a series, which has the volumes of the last one.
-func (c *Control) checkNewDate(who caller.Caller, s model.Series) error {
-	course := c.cfg.State.View().Course(s.ID)
-	if len(course.Dates) == 0 { // the planner refuses it
-		return nil
-	}
-	return c.checkMounts(who, s.Project, course.Last().Spec.Volumes)
-}
-
-// checkChange refuses a change that a home in the cluster forbids. The planner refuses an unknown cluster.
-func (c *Control) checkChange(who caller.Caller, id string, ch api.Change) error {
-	v := c.cfg.State.View()
-	r, _ := v.Reservation(id)
-	return rights.CheckChange(v, who, &r, ch)
-}
-
-// checkLeftover refuses to use a snapshot that a purged volume has left; see rights.CheckLeftover.
-func (c *Control) checkLeftover(who caller.Caller, id, what string) error {
-	v := c.cfg.State.View()
-	d, _ := v.DataVolume(id)
-	return rights.CheckLeftover(v, who, &d, what)
-}
-
-// checkDecision refuses to do something to the home of somebody else; see rights.CheckDecision.
-func (c *Control) checkDecision(who caller.Caller, id, what string) error {
-	v := c.cfg.State.View()
-	d, _ := v.DataVolume(id)
-	return rights.CheckDecision(v, who, &d, what)
 }

@@ -16,6 +16,9 @@ import (
 
 // Park ends a reservation now and keeps its volumes.
 func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Release, id); err != nil {
+		return nil, err
+	}
 	if r, ok := c.cfg.State.View().Reservation(id); ok && req.For == "" && r.Spec.AtEnd != nil {
 		req.For = r.Spec.AtEnd.ParkFor
 	}
@@ -47,7 +50,7 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 	if !ok {
 		return nil, problem(plan.NoReservation(id))
 	}
-	if err := c.checkMounts(who, r.Project, r.Mounts()); err != nil {
+	if err := c.checkNewSlot(who, &r); err != nil {
 		return nil, err
 	}
 	q, done, err := c.begin(ctx, who.Key, r.Project, struct {
@@ -62,10 +65,16 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 }
 
 // PlanResume returns what Resume would book, and books nothing.
-func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error) {
-	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
+func (c *Control) PlanResume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (api.Plan, error) {
 	v := c.cfg.State.View()
-	r, _ := v.Reservation(id)
+	r, ok := v.Reservation(id)
+	if !ok {
+		return api.Plan{}, problem(plan.NoReservation(id))
+	}
+	if err := c.checkNewSlot(who, &r); err != nil {
+		return api.Plan{}, err
+	}
+	shown, err := c.show(ctx, &plan.Resume{ID: id, Slot: slot})
 	if err != nil {
 		return shown, err
 	}

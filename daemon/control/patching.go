@@ -69,6 +69,9 @@ func (t *patchTask) checkImages(ctx context.Context, v *fsm.View, pace model.Pat
 
 // MovePatch gives the announced restart of a cluster another time.
 func (c *Control) MovePatch(ctx context.Context, who caller.Caller, id string, req api.PatchMoveRequest) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Reinstall, id); err != nil {
+		return nil, err
+	}
 	v, now := c.cfg.State.View(), c.now()
 	r, ok := v.Reservation(id)
 	if !ok {

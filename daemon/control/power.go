@@ -17,6 +17,9 @@ import (
 
 // Power restarts, stops or starts nodes.
 func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Power, id); err != nil {
+		return nil, err
+	}
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
@@ -32,6 +35,9 @@ func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req a
 
 // Reinstall gives nodes new disks: workers once no job runs on them, and the frontend once it has packed its state.
 func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Reinstall, id); err != nil {
+		return nil, err
+	}
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}

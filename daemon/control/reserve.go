@@ -97,6 +97,9 @@ func (c *Control) show(ctx context.Context, a plan.Ask) (api.Plan, error) {
 
 // Release ends a reservation, whatever its state.
 func (c *Control) Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+	if err := c.checkCluster(who, caller.Release, id); err != nil {
+		return nil, err
+	}
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name})
 	return c.answer(id, res, err)
 }

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -112,7 +113,7 @@ func noSeries(id string) *api.Problem {
 // changed.
 func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
 	v := c.cfg.State.View()
-	s, err := c.seriesToChange(id, ch)
+	s, err := c.seriesToChange(who, id, ch)
 	if err != nil {
 		return api.SeriesResult{}, err
 	}
@@ -160,11 +161,15 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 	return out, nil
 }
 
-// seriesToChange returns a series, and refuses a change that its dates cannot have in common.
-func (c *Control) seriesToChange(id string, ch api.Change) (model.Series, error) {
-	s, ok := c.cfg.State.View().Series(id)
+// seriesToChange returns a series. It refuses a change that the caller may not make, or that its dates cannot have in common.
+func (c *Control) seriesToChange(who caller.Caller, id string, ch api.Change) (model.Series, error) {
+	v := c.cfg.State.View()
+	s, ok := v.Series(id)
 	if !ok {
 		return s, noSeries(id)
+	}
+	if err := rights.CheckSeriesChange(v, who, &s, ch); err != nil {
+		return s, err
 	}
 	if ch.Name != nil {
 		return s, api.Invalid("", []api.FieldError{api.UnusableField("name", *ch.Name, api.Words("each date keeps its name"))})
@@ -275,6 +280,9 @@ func ofDate(ch api.Change, r *model.Reservation, zone *time.Location) (api.Chang
 
 // CancelSeries cancels all dates of a series that have not begun.
 func (c *Control) CancelSeries(ctx context.Context, who caller.Caller, id string) error {
+	if err := c.checkCourse(who, caller.Release, id); err != nil {
+		return err
+	}
 	v := c.cfg.State.View()
 	if _, ok := v.Series(id); !ok {
 		return noSeries(id)

@@ -30,7 +30,7 @@ const (
 // repeated request changes the dates that the first one has not changed.
 func (c *Control) ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
 	none := api.SeriesResult{}
-	s, err := c.seriesToChange(id, ch)
+	s, err := c.seriesToChange(who, id, ch)
 	if err != nil {
 		return none, err
 	}

@@ -53,6 +53,9 @@ func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, 
 
 // CancelTransfer gives up the active transfer of a data volume. Only operators may give up a move.
 func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id string) error {
+	if err := c.checkVolume(who, caller.ChangeVolume, id); err != nil {
+		return err
+	}
 	v := c.cfg.State.View()
 	d, _ := v.DataVolume(id)
 	x, ok := v.TransferOf(&d)
@@ -61,9 +64,6 @@ func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id stri
 	}
 	if x.Kind == model.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
 		return refuse(api.CodeForbidden, "only an operator can cancel a move", "")
-	}
-	if err := rights.CheckReading(v, who, &d, "give its "+x.Purpose()+" up"); err != nil {
-		return err
 	}
 	if _, err := c.apply(ctx, fsm.TransferCancel{ID: x.ID, By: who.Name}); !errors.Is(err, fsm.ErrNotFound) {
 		return problem(err)
@@ -77,11 +77,11 @@ func noRepository() error {
 
 // BackUpVolume begins a backup, unless one is under way.
 func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string) error {
+	if err := c.checkVolume(who, caller.ChangeVolume, id); err != nil {
+		return err
+	}
 	if !c.HasRepository() {
 		return noRepository()
-	}
-	if err := c.checkLeftover(who, id, "back it up"); err != nil {
-		return err
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
 		v := c.cfg.State.View()
@@ -114,36 +114,54 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 		}
 		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(since[b.Project]))
 	})
-	owners, purged := map[string]model.HomeOwner{}, map[string]bool{} // by volume id
+	byVolume := map[string]backupsOf{}
 	for i, b := range all {
-		if _, known := owners[b.VolumeID]; !known || b.VolumeID == "" {
-			owners[b.VolumeID], purged[b.VolumeID] = plan.OwnerOfBackup(v, b), v.Purged(b.VolumeID)
+		of, known := byVolume[b.Project+"/"+b.VolumeID]
+		if !known || b.VolumeID == "" {
+			home := plan.OwnerOfBackup(v, b)
+			of = backupsOf{v.BackupOwnership(b.Project, home.Volume), home.Person, v.Purged(b.VolumeID)}
+			byVolume[b.Project+"/"+b.VolumeID] = of
 		}
-		all[i].Expires, all[i].Purged = retention.Expires(b), purged[b.VolumeID]
+		all[i].Expires, all[i].Purged = retention.Expires(b), of.purged
 		all[i].Damaged = v.RepositoryCheck().Damage.Hits(b.ID)
-		all[i].Person, all[i].Shared = owners[b.VolumeID].Person, owners[b.VolumeID].Shared
+		all[i].Person, all[i].Shared, all[i].May = of.person, of.Shared, rights.OnBackup(who, of.Ownership)
 	}
 	return all, nil
 }
 
-// findSource returns the volume whose content a request asks for. It is zero for a blank one, and for a name that
-// the planner refuses. Of a backup it has only what says whose it is.
-func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.VolumeRequest) (model.DataVolume, error) {
+// backupsOf is what all backups of one volume have in common.
+type backupsOf struct {
+	caller.Ownership
+	person string // whose personal home it is
+	purged bool
+}
+
+// source is the volume whose content a request asks for, also through a backup.
+type source struct {
+	id    string // empty for a blank volume, and if the state does not know the volume
+	owner string // of a new volume with that content
+}
+
+// findSource returns the source of a request, if the caller may copy it. The planner refuses an unknown name.
+func (c *Control) findSource(ctx context.Context, who caller.Caller, req *api.VolumeRequest) (source, error) {
 	if req.Backup == "" {
-		from, _ := plan.VolumeByName(c.cfg.State.View(), req.Project, req.From)
-		return from, nil
+		v := c.cfg.State.View()
+		from, ok := plan.VolumeByName(v, req.Project, req.From)
+		if !ok {
+			return source{owner: who.Owner()}, nil
+		}
+		return source{from.ID, rights.OwnerOfCopy(who, v.VolumeOwnership(&from))}, rights.CheckCopy(v, who, &from)
 	}
 	b, err := c.findBackup(ctx, who, req)
 	if err != nil {
-		return model.DataVolume{}, err
+		return source{}, err
 	}
-	source := model.DataVolume{Name: b.Volume, Project: b.Project, Person: b.Person}
-	source.Follow(model.HomeOwner{Person: b.Person, Shared: b.Shared})
-	if err := rights.CheckPurgedBackup(who, b); err != nil {
-		return model.DataVolume{}, err
+	v := c.cfg.State.View()
+	found := source{plan.OwnerOfBackup(v, b).Volume, who.Owner()}
+	if b.Project == req.Project { // an operator can restore into another project
+		found.owner = rights.OwnerOfCopy(who, v.BackupOwnership(b.Project, found.id))
 	}
-	source.ID = plan.OwnerOfBackup(c.cfg.State.View(), b).Volume
-	return source, nil
+	return found, rights.CheckBackup(v, who, b, found.id)
 }
 
 // findBackup returns the backup that a request names, and gives the request its whole id and its size.

@@ -10,7 +10,6 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
-	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -42,15 +41,12 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 	defer done()
 	return commit(c, q, c.volumeOfKey, func() (model.DataVolume, error) {
 		source, err := c.findSource(ctx, who, &req)
-		if err == nil {
-			err = rights.CheckCopying(c.cfg.State.View(), who, &source, "copy it")
-		}
 		if err != nil {
 			return model.DataVolume{}, err
 		}
-		a := &plan.NewVolume{Request: req, Owner: who.Owner(), Person: person, By: who.Name, Asked: q.Requested}
+		a := &plan.NewVolume{Request: req, Owner: source.owner, Person: person, By: who.Name, Asked: q.Requested}
 		if req.Backup != "" {
-			a.BackupOf = source.ID
+			a.BackupOf = source.id
 		}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return model.DataVolume{}, err
@@ -84,21 +80,15 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if d, _ := c.cfg.State.View().DataVolume(id); d.Of != "" && req.OnlySize() {
-		return c.enlargeClusterHomes(ctx, who, &d, *req.Size)
+	action := caller.ChangeVolume
+	if req.OnlySize() {
+		action = caller.EnlargeHome
 	}
-	if !req.OnlySize() {
-		if err := c.checkDecision(who, id, "change its expiry or its schedules"); err != nil {
-			return err
-		}
-	}
-	if err := c.checkLeftover(who, id, "keep or change it"); err != nil {
+	if err := c.checkVolume(who, action, id); err != nil {
 		return err
 	}
-	if d, _ := c.cfg.State.View().DataVolume(id); d.IsSnapshot() { // a resize takes it out of its schedule
-		if err := c.checkDecision(who, id, "resize it"); err != nil {
-			return err
-		}
+	if d, _ := c.cfg.State.View().DataVolume(id); d.Of != "" && req.OnlySize() {
+		return c.enlargeClusterHomes(ctx, who, &d, *req.Size)
 	}
 	if d, _ := c.cfg.State.View().DataVolume(id); req.Size != nil && int64(*req.Size) > d.SizeBytes && d.HasImageBelow() {
 		return advise(api.CodeConflict, d.Name+" was the disk of a node, and cannot grow", wording.Run("enlarge a copy of it", "volume clone "+d.Name+" NEW"))
@@ -128,11 +118,6 @@ func (c *Control) enlargeClusterHomes(ctx context.Context, who caller.Caller, d 
 		return api.Invalid("", []api.FieldError{{Field: "size", Value: size.Short(), Want: "more than " + had.Short() + ": a disk cannot shrink"}})
 	}
 	ch := api.Change{Home: &size}
-	if !who.May(caller.EnlargeHome, caller.Site) { // a private home in the cluster restricts members alone
-		if err := c.checkChange(who, d.Of, ch); err != nil {
-			return err
-		}
-	}
 	_, err := c.commitAsk(ctx, request{}, &plan.Change{ID: d.Of, Change: ch, Person: who.Person, By: who.Name, Sees: who.Sees})
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return nil

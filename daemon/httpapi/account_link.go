@@ -47,7 +47,16 @@ func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) 
 	if err != nil {
 		return course, err
 	}
-	return course, rights.CheckAction(v, who, v.Dates(course.id)...)
+	return course, course.check(v, who)
+}
+
+// check refuses the action of the caller's request on somebody else's course.
+func (c foundCourse) check(v *fsm.View, who caller.Caller) error {
+	if s, ok := v.Series(c.id); ok {
+		return rights.CheckSeries(v, who, who.Action, &s)
+	}
+	r, _ := v.Reservation(c.id)
+	return rights.CheckCluster(v, who, who.Action, &r)
 }
 
 func courseNamed(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {

@@ -12,8 +12,8 @@ import (
 )
 
 // accountOf returns a reservation and one of its accounts, if the caller may work as that account.
-// Everybody may use their own, and names its reservation by id. Members of the project may use any,
-// because the consoles make them root there, unless the cluster has a private home of somebody else.
+// Everybody may use their own, and names its reservation by id. Its owners and managers may use any account, because
+// the consoles make them root there.
 func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model.Reservation, api.User, error) {
 	v := s.cfg.State.View()
 	if r, ok := v.Reservation(ref.ID); ok && r.Live() && !who.Reaches(r.Project) {
@@ -33,7 +33,7 @@ func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model
 		return model.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
 	}
 	if !ownerIn(v, who).owns(&r, u) {
-		if err := rights.CheckControl(v, who, &r); err != nil {
+		if err := rights.CheckCluster(v, who, caller.UseAccount, &r); err != nil {
 			return model.Reservation{}, api.User{}, err
 		}
 	}

@@ -44,7 +44,7 @@ type workspace struct {
 func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error) {
 	course, account := api.SplitWorkspaceID(id)
 	if r, ok := v.Reservation(course); ok && r.IsFileAccess() && who.Reaches(r.Project) {
-		if err := checkFileAccess(who, &r); err != nil {
+		if err := rights.CheckCluster(v, who, caller.UseAccount, &r); err != nil {
 			return workspace{}, err
 		}
 		if !r.Running() {
@@ -56,7 +56,7 @@ func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error)
 	switch {
 	case len(dates) > 0 && who.Reaches(dates[0].Project):
 		if len(w.dates) == 0 {
-			if err := rights.CheckControl(v, who, dates...); err != nil {
+			if err := rights.CheckCluster(v, who, caller.UseAccount, dates[0]); err != nil {
 				return w, err
 			}
 			w = workspaceAmong(dates, account, func(*model.Reservation, api.User) bool { return true })

@@ -24,7 +24,7 @@ type owned[T any] struct {
 	name    func(*T) (project, name string)
 	live    func(*fsm.View, *T) bool
 	created func(*T) time.Time // orders objects of one name that are over; nil: their name is ambiguous
-	// guard refuses the action of a caller whose role allows it; nil: the role decides alone.
+	// guard refuses the action of a caller whose role allows it; nil: the leader's calls do that.
 	guard func(*fsm.View, caller.Caller, *T) error
 
 	missing     string // the refusal of an unknown name, as a format
@@ -142,15 +142,16 @@ func (k owned[T]) unguarded() owned[T] {
 	return k
 }
 
-// guardReservation asks about the private homes of a cluster. A code of one date also gives an account on the later ones.
+// guardReservation refuses an action on somebody else's reservation. For some actions the answer depends on the rest of
+// the request, so the handler or the leader decides.
 func guardReservation(v *fsm.View, who caller.Caller, r *model.Reservation) error {
-	if r.IsFileAccess() { // it has stricter rules, whatever its volume is
-		return checkFileAccess(who, r)
+	switch {
+	case who.Action == caller.Change: // everybody may leave a cluster
+	case who.Action == caller.UseAccount && !r.IsFileAccess(): // and may use their own account
+	default:
+		return rights.CheckCluster(v, who, who.Action, r)
 	}
-	if who.Action == caller.Invite {
-		return rights.CheckAction(v, who, append(v.Dates(r.Course()), r)...)
-	}
-	return rights.CheckAction(v, who, r)
+	return nil
 }
 
 // reached returns the object with an id or a name among those that the caller reaches.

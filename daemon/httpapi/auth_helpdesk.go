@@ -44,7 +44,7 @@ func checkEnlargement(v *fsm.View, d *model.DataVolume, req api.VolumeChange) er
 	}
 	if !v.HoldsHomes(d) {
 		return newProblem(http.StatusForbidden, api.CodeForbidden, v.DataName(d)+" is no home, and the helpdesk may only enlarge homes",
-			"ask a member of project "+d.Project+", or an operator")
+			"ask its owner, a manager of project "+d.Project+", or an operator")
 	}
 	if p, _ := v.Project(d.Project); p.Suspended != "" {
 		return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("project %s is suspended: %s", p.Name, p.Suspended), "ask an operator")

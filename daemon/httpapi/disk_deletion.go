@@ -62,7 +62,7 @@ func (s deletionRoutes) registerDeletion() {
 // PurgeIn names what is deleted.
 type PurgeIn struct {
 	FindIn
-	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy. Its backups and scheduled snapshots stay, for managers and the person whose home it was"`
+	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy. Its backups and scheduled snapshots stay, and are no longer shared"`
 }
 
 var ownedDeleted = owned[model.DataVolume]{
@@ -102,7 +102,7 @@ func (s deletionRoutes) toDeleted(ctx context.Context, in FindIn, takes func(*mo
 	if err == nil {
 		err = do(ctx, callerOf(ctx), d.ID)
 	}
-	return s.shownVolume(d, err)
+	return s.shownVolume(ctx, d, err)
 }
 
 func (s deletionRoutes) undelete(ctx context.Context, in *findBodyIn, req api.VolumeUndelete) (*oneOf[api.Volume], error) {
@@ -138,7 +138,7 @@ func (s deletionRoutes) adopt(ctx context.Context, in *adoptIn, req api.VolumeAd
 		return nil, err
 	}
 	d, _ := s.cfg.State.View().DataVolume(in.ID)
-	return s.shownVolume(d, nil)
+	return s.shownVolume(ctx, d, nil)
 }
 
 func (s deletionRoutes) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volume], error) {
@@ -156,5 +156,5 @@ func (s deletionRoutes) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[a
 	if err != nil {
 		return nil, err
 	}
-	return s.shownVolume(d, remove(ctx, who, d.ID))
+	return s.shownVolume(ctx, d, remove(ctx, who, d.ID))
 }

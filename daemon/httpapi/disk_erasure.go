@@ -20,9 +20,9 @@ const operationErase = "eraseVolume"
 
 func (s erasureRoutes) registerErasure() {
 	add(s, repeats(always, operation(operationErase, http.MethodPost, api.PathVolumes+"/{id}/erase", "Remove a data volume with its snapshots and backups for good",
-		"It needs the role manager, or the volume is the caller's own home. It also takes a volume that is deleted or gone. Only a dry run takes a name, and tells the id. The answer comes within 90 s, and says what is left. "+
+		"It is for the volume's owners and for managers; a token needs the role manager. It also takes a volume that is deleted or gone. Only a dry run takes a name, and tells the id. The answer comes within 90 s, and says what is left. "+
 			"Repeat the request for the rest; 404 says that nothing is left. 409: a reservation names the volume, or several volumes had the name.",
-		200, caller.DeleteVolume, http.StatusNotFound, http.StatusConflict)), s.erase)
+		200, caller.EraseVolume, http.StatusNotFound, http.StatusConflict)), s.erase)
 }
 
 type eraseVolumeIn struct {
@@ -32,10 +32,6 @@ type eraseVolumeIn struct {
 
 func (s erasureRoutes) erase(ctx context.Context, in *eraseVolumeIn) (*oneOf[api.Erasure], error) {
 	who, erase := callerOf(ctx), s.control.EraseVolume
-	if mayHaveHome := who.Person != ""; !mayHaveHome && !who.MaySomewhere(caller.EraseVolume) {
-		who.Action = caller.EraseVolume
-		return nil, needsRole(who, who.Project)
-	}
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
 	}

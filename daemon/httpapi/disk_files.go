@@ -46,32 +46,6 @@ func (s linkRoutes) openVolume(ctx context.Context, in *FindIn) (*oneOf[api.Open
 	return &oneOf[api.OpenedFiles]{at(v.Index()), s.presenter(v).OpenedFiles(r, &d, who.Person)}, nil
 }
 
-// checkFileAccess keeps others out of an access to files, and its asker from a root console that the account's rights
-// do not match. Colleagues may still see it and release it, and operators may look after its node.
-func checkFileAccess(who caller.Caller, r *model.Reservation) error {
-	isAsker := who.Owner() == r.Files.Asker
-	switch who.Action {
-	case caller.Read, caller.ReadPeople, caller.ReadMetrics, caller.Release, caller.Book:
-		return nil
-	case caller.Power, caller.Reinstall, caller.ReadConsole:
-		if who.May(caller.ManageHosts, caller.Site) {
-			return nil
-		}
-	case caller.OpenConsole:
-		if isAsker && !hasSudo(r) {
-			return newProblem(http.StatusForbidden, api.CodeForbidden, "the console is root's, and your account on "+r.Name+" has no sudo", "").
-				Advise(wording.Run("work as your account", "ssh "+r.Name))
-		}
-	}
-	if !isAsker {
-		return newProblem(http.StatusForbidden, api.CodeForbidden, r.Name+" is somebody else's access to files", "").
-			Advise(wording.Run("to see where you have files of your own", "volume list --my-files"))
-	}
-	return nil
-}
-
-func hasSudo(r *model.Reservation) bool { return len(r.Spec.Users) > 0 && r.Spec.Users[0].Admin }
-
 // homesWithoutCourse returns the homes of a cluster that is no course, for which access to files takes the place of an opening.
 func homesWithoutCourse(v *fsm.View, course string) (volume string, ok bool) {
 	c := v.Course(course)

@@ -55,7 +55,7 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 	} else if !homes {
 		return ownedVolumes.find(v, who, in)
 	}
-	r, err := ownedReservations.find(v, who, FindIn{cluster, in.Project})
+	r, err := ownedReservations.unguarded().find(v, who, FindIn{cluster, in.Project})
 	if err != nil {
 		return model.DataVolume{}, err
 	}
@@ -80,7 +80,7 @@ func (s volumeRoutes) toVolume(ctx context.Context, in FindIn, do func(ctx conte
 	if err == nil {
 		err = do(ctx, who, d.ID)
 	}
-	return s.shownVolume(d, err)
+	return s.shownVolume(ctx, d, err)
 }
 
 type listBackupsIn struct {

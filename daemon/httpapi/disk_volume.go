@@ -25,6 +25,7 @@ type volumeControl interface {
 	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
 	ShareVolume(ctx context.Context, who caller.Caller, id string, shared bool) error
 	HandOverVolume(ctx context.Context, who caller.Caller, id string, req api.HandOver) error
+	ChangeVolumeCoOwners(ctx context.Context, who caller.Caller, id string, req api.CoOwnerChange) error
 }
 
 func (s volumeRoutes) registerVolumes() {
@@ -43,7 +44,7 @@ func (s volumeRoutes) registerVolumes() {
 
 func (s volumeRoutes) changeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
 	v := s.cfg.State.View()
-	if d, _ := v.DataVolume(id); !who.May(caller.ChangeVolume, d.Project) {
+	if d, _ := v.DataVolume(id); who.May(caller.EnlargeHome, caller.Site) && !who.MayDo(caller.ChangeVolume, v.VolumeOwnership(&d)) {
 		if err := checkEnlargement(v, &d, req); err != nil {
 			return err
 		}
@@ -77,11 +78,11 @@ func (s volumeRoutes) createVolume(ctx context.Context, in *createVolumeIn, req 
 		return nil, err
 	}
 	d, err := s.control.CreateVolume(ctx, who.WithKey(in.Key), req)
-	return s.shownVolume(d, err)
+	return s.shownVolume(ctx, d, err)
 }
 
 // shownVolume answers with a data volume as it is now.
-func (s *Server) shownVolume(d model.DataVolume, err error) (*oneOf[api.Volume], error) {
+func (s *Server) shownVolume(ctx context.Context, d model.DataVolume, err error) (*oneOf[api.Volume], error) {
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func (s *Server) shownVolume(d model.DataVolume, err error) (*oneOf[api.Volume],
 	if now, ok := v.DataVolume(d.ID); ok {
 		d = now
 	}
-	shown := s.presenter(v).Volume(d)
+	shown := s.presenter(v).For(callerOf(ctx)).Volume(d)
 	shown.OpenIn = v.OpenIn(&d)
 	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }

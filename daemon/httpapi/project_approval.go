@@ -61,20 +61,21 @@ func (s approvalRoutes) listApprovals(ctx context.Context, in *listApprovalsIn) 
 	})
 	var out []api.Approval
 	for _, a := range rows {
-		out = append(out, present.Approval(v, a))
+		out = append(out, present.Approval(v, who, a))
 	}
 	return listAt(v.Index(), out), nil
 }
 
 func (s approvalRoutes) getApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
-	return s.approvalAnswer(ownedApprovals.find(s.cfg.State.View(), callerOf(ctx), *in))
+	a, err := ownedApprovals.find(s.cfg.State.View(), callerOf(ctx), *in)
+	return s.approvalAnswer(ctx, a, err)
 }
 
-func (s approvalRoutes) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) approvalAnswer(ctx context.Context, a model.Approval, err error) (*oneOf[api.Approval], error) {
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, present.Approval(s.cfg.State.View(), &a), nil)
+	return answerOf(s, present.Approval(s.cfg.State.View(), callerOf(ctx), &a), nil)
 }
 
 func (s approvalRoutes) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {
@@ -82,7 +83,8 @@ func (s approvalRoutes) askApproval(ctx context.Context, in *keyedIn, req api.Ap
 	if err := s.checkMaker(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
-	return s.approvalAnswer(s.control.AskApproval(ctx, who.WithKey(in.Key), req))
+	a, err := s.control.AskApproval(ctx, who.WithKey(in.Key), req)
+	return s.approvalAnswer(ctx, a, err)
 }
 
 func (s approvalRoutes) withdrawApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
@@ -102,5 +104,6 @@ func (s approvalRoutes) closeApproval(ctx context.Context, in FindIn, state api.
 	if err != nil {
 		return nil, err
 	}
-	return s.approvalAnswer(s.control.CloseApproval(ctx, who, a.ID, state, d))
+	a, err = s.control.CloseApproval(ctx, who, a.ID, state, d)
+	return s.approvalAnswer(ctx, a, err)
 }

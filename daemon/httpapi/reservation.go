@@ -29,7 +29,7 @@ type bookingControl interface {
 	Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error)
 	Offer(id string) (api.Offer, error)
 	HeldOffers(who caller.Caller) []api.Offer
-	ReleaseOffer(ctx context.Context, id string) error
+	ReleaseOffer(ctx context.Context, who caller.Caller, id string) error
 	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error)
 }
 
@@ -134,7 +134,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	} else {
 		r, err = s.control.Reserve(ctx, who.WithKey(in.Key), spec)
 	}
-	return s.created(r, spec.Users, err)
+	return s.created(ctx, r, spec.Users, err)
 }
 
 // check refuses parameters that mean nothing beside each other, rather than
@@ -159,11 +159,11 @@ func oneUnusable(field, value, because string) error {
 	return api.Invalid("one field is wrong", []api.FieldError{api.UnusableField(field, value, api.Words(because))})
 }
 
-func (s bookingRoutes) created(r *model.Reservation, asked []api.User, err error) (*reserveOut, error) {
+func (s bookingRoutes) created(ctx context.Context, r *model.Reservation, asked []api.User, err error) (*reserveOut, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, body := s.shown(r)
+	index, body := s.shown(ctx, r)
 	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
 	out.addWarning(r.Spec.SizeWarning().String())
 	out.addWarning(s.condaWarning(r.Rolls).Message)
@@ -190,7 +190,7 @@ func (s bookingRoutes) takeOffer(ctx context.Context, in *reserveIn) (*reserveOu
 	}
 	who.Project = project // an operator's token has none of its own
 	r, err := s.control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name)
-	return s.created(r, nil, err)
+	return s.created(ctx, r, nil, err)
 }
 
 // projectOfKey is the project for which this token has used a key: its own, or,
@@ -226,7 +226,7 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 	v := s.cfg.State.View()
 	out := &reserveOut{Status: http.StatusOK, Indexed: at(v.Index())}
 	if series != nil {
-		res.Series = new(s.presenter(v).Series(*series))
+		res.Series = new(s.presenter(v).For(callerOf(ctx)).Series(*series))
 		out.Status, out.Location = http.StatusCreated, api.PathSeries+"/"+series.ID
 		if dates := v.Dates(series.ID); len(dates) > 0 {
 			out.Warned = s.warnOfAccounts(dates[0], spec.Users)

@@ -10,7 +10,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -27,7 +26,7 @@ type changeControl interface {
 	MovePatch(ctx context.Context, who caller.Caller, id string, req api.PatchMoveRequest) (*model.Reservation, error)
 	PatchWarning(r *model.Reservation) string
 	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error)
-	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
+	PlanResume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (api.Plan, error)
 	Explain(who caller.Caller, id string) (api.Explanation, error)
 }
 
@@ -81,7 +80,7 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 		return &anyOut{Indexed: at(v.Index()), Body: plan}, err
 	}
 	now, err := s.control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss)
-	out, err := s.changed(now, err)
+	out, err := s.changed(ctx, now, err)
 	if err == nil {
 		out.Warned = s.warnOfAccounts(now, ch.Users)
 		if len(ch.Workers)+len(ch.UpTo)+len(ch.Shapes)+len(ch.AddGroups) > 0 {
@@ -124,20 +123,20 @@ func (in *changeIn) before(v *fsm.View, who caller.Caller, found model.Reservati
 }
 
 // shown returns a reservation as it is after a command about it.
-func (s *Server) shown(r *model.Reservation) (Indexed, api.Reservation) {
+func (s *Server) shown(ctx context.Context, r *model.Reservation) (Indexed, api.Reservation) {
 	v := s.cfg.State.View()
 	if now, ok := v.Reservation(r.ID); ok {
 		r = &now
 	}
-	return at(v.Index()), s.presenter(v).Reservation(*r)
+	return at(v.Index()), s.presenter(v).For(callerOf(ctx)).Reservation(*r)
 }
 
 // changed answers a request that could also have been a dry run.
-func (s changeRoutes) changed(r *model.Reservation, err error) (*anyOut, error) {
+func (s changeRoutes) changed(ctx context.Context, r *model.Reservation, err error) (*anyOut, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, body := s.shown(r)
+	index, body := s.shown(ctx, r)
 	return &anyOut{Indexed: index, Body: body}, nil
 }
 
@@ -151,7 +150,7 @@ func (s *Server) toReservation(ctx context.Context, in FindIn, do func(context.C
 	if err != nil {
 		return nil, err
 	}
-	index, body := s.shown(done)
+	index, body := s.shown(ctx, done)
 	return &oneOf[api.Reservation]{index, body}, nil
 }
 
@@ -188,14 +187,11 @@ func (s changeRoutes) resume(ctx context.Context, in *findBookingIn, slot api.Sl
 		return nil, err
 	}
 	if in.DryRun {
-		if err := rights.CheckMounts(v, callerOf(ctx), r.Project, r.Mounts()); err != nil {
-			return nil, err
-		}
-		plan, err := s.control.PlanResume(ctx, r.ID, slot)
+		plan, err := s.control.PlanResume(ctx, callerOf(ctx), r.ID, slot)
 		return &anyOut{Indexed: at(v.Index()), Body: plan}, err
 	}
 	done, err := s.control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
-	out, err := s.changed(done, err)
+	out, err := s.changed(ctx, done, err)
 	if err == nil {
 		out.Warning = s.control.PatchWarning(done)
 		out.warnOfShutdowns(v, fsm.SlotOf(done))

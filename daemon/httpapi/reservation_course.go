@@ -18,7 +18,7 @@ func (s *Server) registerCourses() {
 
 func (s *Server) getCourse(ctx context.Context, in *FindIn) (*oneOf[api.Course], error) {
 	who, v := callerOf(ctx), s.cfg.State.View()
-	found, err := findCourse(v, who, *in)
+	found, err := courseNamed(v, who, *in)
 	if err != nil {
 		return nil, err
 	}

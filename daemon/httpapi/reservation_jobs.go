@@ -4,13 +4,11 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"vcn/api"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/rights"
-	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
@@ -30,7 +28,7 @@ type clusterJobsIn struct {
 func (s *Server) registerClusterJobs() {
 	add(s, operation("listClusterJobs", http.MethodGet, api.PathReservations+"/{id}"+pathJobs, "The last batch jobs of a cluster, also after its end",
 		"Nobody logs in for this. A frontend that runs is asked now; else the answer is what it has last told. "+
-			"A member whom a private home restricts gets only the own jobs. 409: the cluster has no Slurm of this release.",
+			"It is for its owners, for managers, and for members with an account there. 409: the cluster has no Slurm of this release.",
 		200, caller.ReadJobs, http.StatusNotFound, http.StatusConflict), s.listClusterJobs)
 	add(s, operation("listEndedJobs", http.MethodGet, api.PathWorkspaces+"/{id}"+pathJobs, "The batch jobs of a workspace's last date",
 		"Of the last date that has ended or is parked, and had jobs. An admin's list has the jobs of all accounts.",
@@ -55,22 +53,8 @@ func (s *Server) listClusterJobs(ctx context.Context, in *clusterJobsIn) (*oneOf
 			s.cfg.Log.Debug("cannot ask for jobs", "reservation", r.ID, "err", err)
 		}
 	}
-	sees := seesJobsOf(v, who, &r)
-	record = record.OfAccounts(func(account string) bool { return sees(account) && (in.Account == "" || account == in.Account) })
+	record = record.OfAccounts(func(account string) bool { return in.Account == "" || account == in.Account })
 	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(&r, record, isCurrent)}, nil
-}
-
-// seesJobsOf returns whose jobs a caller sees. A member sees those that the accounts show which the member may use.
-func seesJobsOf(v *fsm.View, who caller.Caller, r *model.Reservation) func(account string) bool {
-	_, restricted := rights.Restriction(v, who, r)
-	if !restricted || who.May(caller.ReadJobs, caller.Site) {
-		return func(string) bool { return true }
-	}
-	owner := ownerIn(v, who)
-	own := slices.DeleteFunc(slices.Clone(r.Spec.Users), func(u api.User) bool { return !owner.owns(r, u) })
-	return func(account string) bool {
-		return slices.ContainsFunc(own, func(u api.User) bool { return u.Admin || u.Name == account })
-	}
 }
 
 func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api.JobList], error) {
@@ -83,8 +67,8 @@ func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api
 	if !found {
 		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "no earlier date of this account has had jobs", "")
 	}
-	if !ownerIn(v, who).owns(r, user) { // that date may have had another private home than those that are left
-		if err := rights.CheckControl(v, who, r); err != nil {
+	if !ownerIn(v, who).owns(r, user) {
+		if err := rights.CheckCluster(v, who, caller.UseAccount, r); err != nil {
 			return nil, err
 		}
 	}

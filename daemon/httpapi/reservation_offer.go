@@ -97,5 +97,5 @@ func (s bookingRoutes) releaseOffer(ctx context.Context, in *idIn) (*struct{}, e
 	if _, err := s.offer(ctx, in.ID); err != nil {
 		return nil, err
 	}
-	return nil, s.control.ReleaseOffer(ctx, in.ID)
+	return nil, s.control.ReleaseOffer(ctx, callerOf(ctx), in.ID)
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -13,7 +12,7 @@ import (
 
 // openingControl opens courses outside their dates, and gives access to files.
 type openingControl interface {
-	Open(ctx context.Context, course, owner string, staff bool) (*model.Reservation, error)
+	Open(ctx context.Context, course string, staff bool) (*model.Reservation, error)
 	OpenFiles(ctx context.Context, who caller.Caller, volume, through string) (r *model.Reservation, booked bool, err error)
 	SetAccess(ctx context.Context, who caller.Caller, course string, ch api.AccessChange) error
 }
@@ -26,7 +25,7 @@ func (s linkRoutes) registerOpenings() {
 			"A token without a person gets the account of the cluster's run, or else its first one.",
 		200, caller.Book, refusals...)), s.openCourse)
 	add(s, repeats(always, operation("openWorkspace", http.MethodPost, api.PathWorkspaces+"/{id}/open", "Open the course of a workspace",
-		"The course's access binds everybody but members of the project and accounts with sudo. A refusal names the next time with room. "+
+		"The course's access binds everybody but its owners, managers and accounts with sudo. A refusal names the next time with room. "+
 			"Outside a course only members may ask, and the answer is the workspace of their access to files.",
 		200, caller.UseAccount, refusals...)), s.openWorkspace)
 	addRequest(s, repeats(always, operation("setCourseAccess", http.MethodPatch, course+"/access", "Say when the people of a course may open it",
@@ -34,21 +33,21 @@ func (s linkRoutes) registerOpenings() {
 }
 
 func (s linkRoutes) openCourse(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
-	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), *in)
+	course, err := courseNamed(s.cfg.State.View(), callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
 	if volume, ok := homesWithoutCourse(s.cfg.State.View(), course.id); ok {
 		return s.openHomes(ctx, volume, course.id)
 	}
-	if err := rights.CheckOpening(s.cfg.State.View(), callerOf(ctx), course.id, false); err != nil {
+	if err := course.check(s.cfg.State.View(), callerOf(ctx)); err != nil {
 		return nil, err
 	}
-	r, err := s.control.Open(ctx, course.id, callerOf(ctx).Owner(), true)
+	r, err := s.control.Open(ctx, course.id, true)
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, s.presenter(s.cfg.State.View()).Reservation(*r), nil)
+	return answerOf(s, s.presenter(s.cfg.State.View()).For(callerOf(ctx)).Reservation(*r), nil)
 }
 
 // openHomes answers with access to the homes of a cluster that is no course.
@@ -57,17 +56,20 @@ func (s linkRoutes) openHomes(ctx context.Context, volume, cluster string) (*one
 	if err != nil {
 		return nil, err
 	}
-	index, shown := s.shown(r)
+	index, shown := s.shown(ctx, r)
 	if booked { // by this, vcnctl 0.5 knows what to release when it has fetched the results of a run
 		shown.Opens = cluster
 	}
 	return &oneOf[api.Reservation]{index, shown}, nil
 }
 
-// staff reports whether the caller teaches the workspace's course. Outside a course, sudo is not enough to open anything.
+// staff reports whether the course's hours of access do not bind the caller. That holds for its owners, for managers
+// and for accounts with sudo. Outside a course each member may ask for access to files, and sudo is not enough.
 func (w workspace) staff(v *fsm.View, who caller.Caller) bool {
-	_, noCourse := homesWithoutCourse(v, w.dates[0].Course())
-	return w.user.Admin && !noCourse || who.May(caller.Book, w.dates[0].Project)
+	if _, noCourse := homesWithoutCourse(v, w.dates[0].Course()); noCourse {
+		return who.May(caller.Book, w.dates[0].Project)
+	}
+	return w.user.Admin || who.MayDo(caller.Book, v.OwnershipOf(w.dates[0]))
 }
 
 func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.Workspace], error) {
@@ -86,19 +88,13 @@ func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[
 		}
 		return s.getWorkspace(ctx, in)
 	}
-	owner, member := "", who.May(caller.Book, w.dates[0].Project)
-	if member {
-		owner = who.Owner()
-	}
-	if err = rights.CheckOpening(v, who, w.dates[0].Course(), true); err == nil {
-		_, err = s.control.Open(ctx, w.dates[0].Course(), owner, w.staff(v, who))
-	}
+	_, err = s.control.Open(ctx, w.dates[0].Course(), w.staff(v, who))
 	if err == nil {
 		return s.getWorkspace(ctx, in)
 	}
 	// Hosts, limits and other clusters are the project's own matter.
 	switch p := asProblem(err); {
-	case member || p.Status >= http.StatusInternalServerError:
+	case who.May(caller.Book, w.dates[0].Project) || p.Status >= http.StatusInternalServerError:
 		return nil, err
 	case p.Kind == api.CauseClosed:
 		return nil, newProblem(p.Status, p.Code, "", "").Describe(p.Description()).Advise(p.Steps()...)

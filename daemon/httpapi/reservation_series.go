@@ -93,7 +93,7 @@ func (s seriesRoutes) changeSeries(ctx context.Context, in *changeSeriesIn, ch a
 		return &oneOf[api.SeriesResult]{at(before.Index()), res}, nil
 	}
 	v := s.cfg.State.View()
-	shown := s.presenter(v).Series(x)
+	shown := s.presenter(v).For(callerOf(ctx)).Series(x)
 	res.Series = &shown
 	return &oneOf[api.SeriesResult]{at(v.Index()), res}, nil
 }
@@ -107,7 +107,7 @@ func (s seriesRoutes) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[ap
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).Series(x)}, nil
+	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Series(x)}, nil
 }
 
 func (s seriesRoutes) addDate(ctx context.Context, in *findBookingIn, when api.DateRequest) (*reserveOut, error) {
@@ -128,7 +128,7 @@ func (s seriesRoutes) addDate(ctx context.Context, in *findBookingIn, when api.D
 	}
 	_, isRepeated := v.Reservation(r.ID) // the series no longer shows what the first request has inherited
 	v = s.cfg.State.View()
-	added := s.presenter(v).Reservation(*r)
+	added := s.presenter(v).For(callerOf(ctx)).Reservation(*r)
 	if !isRepeated {
 		added.Inherited = inherited
 	}

@@ -109,7 +109,7 @@ func findIn(ctx huma.Context) FindIn {
 
 func revisedReservation(v *fsm.View, who caller.Caller, ctx huma.Context) revised {
 	r, err := ownedReservations.find(v, who, findIn(ctx))
-	if err != nil || !who.May(caller.Change, r.Project) { // a viewer could test guesses of secrets against the hash
+	if err != nil || !who.MayDo(caller.Change, v.OwnershipOf(&r)) { // others could test guesses of secrets against the hash
 		return revised{}
 	}
 	out, in := revisionOf("course "+r.Course(), r.ID, r.Spec), changeIn{Key: ctx.Header(api.HeaderIdempotencyKey)}
@@ -121,7 +121,7 @@ func revisedReservation(v *fsm.View, who caller.Caller, ctx huma.Context) revise
 
 func revisedSeries(v *fsm.View, who caller.Caller, ctx huma.Context) revised {
 	x, err := ownedSeries.find(v, who, findIn(ctx))
-	if err != nil || !who.May(caller.Change, x.Project) {
+	if err != nil || !who.MayDo(caller.Change, fsm.SeriesOwnership(&x)) {
 		return revised{}
 	}
 	dates, specs := v.OfSeries(x.ID), map[string]api.Spec{}

@@ -36,6 +36,7 @@ type Control interface {
 	shutdownControl
 	agentControl
 	volumeControl
+	ownerControl
 	deletionControl
 	erasureControl
 	projectControl
@@ -84,7 +85,8 @@ func (s *Server) registerOperations(c Control) {
 	calendarRoutes{s, c}.registerCalendar()
 	volumeRoutes{s, c}.registerVolumes()
 	volumeRoutes{s, c}.registerStorage()
-	volumeRoutes{s, c}.registerHomeOwners()
+	volumeRoutes{s, c}.registerVolumeOwnership()
+	ownerRoutes{s, c}.registerCourseOwnership()
 	deletionRoutes{s, c}.registerDeletion()
 	erasureRoutes{s, c}.registerErasure()
 	hostRoutes{s, c}.registerHosts()

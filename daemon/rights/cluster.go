@@ -1,8 +1,6 @@
 package rights
 
 import (
-	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 
@@ -13,173 +11,166 @@ import (
 	"vcn/internal/caller"
 )
 
-// openActions are all that a restricted caller may do with a cluster. An action that is not listed is refused.
-var openActions = []caller.Action{
-	caller.Read, caller.ReadPeople, caller.ReadMetrics, caller.Release,
-	caller.ReadJobs,   // only those of the own accounts
-	caller.Book,       // with CheckMounts
-	caller.Change,     // with CheckChange
-	caller.UseAccount, // with CheckControl for the accounts of others
+// OnCluster returns what a caller may do with a reservation.
+func OnCluster(v *fsm.View, who caller.Caller, r *model.Reservation) api.ClusterRights {
+	o := v.OwnershipOf(r)
+	may := func(a caller.Action) bool { return who.May(a, r.Project) && entitled(v, who, a, r, o) }
+	return clusterRights(may)
 }
 
-// Restriction returns a private home that restricts what the caller may do with a cluster.
-func Restriction(v *fsm.View, who caller.Caller, r *model.Reservation) (model.DataVolume, bool) {
-	if homes := foreignHomes(v, who, r); len(homes) > 0 && !hasSudo(who, r) {
-		return homes[0], true
+// OnSeries returns what a caller may do with a series.
+func OnSeries(who caller.Caller, s *model.Series) api.ClusterRights {
+	return clusterRights(func(a caller.Action) bool { return who.MayDo(a, fsm.SeriesOwnership(s)) })
+}
+
+func clusterRights(may func(caller.Action) bool) api.ClusterRights {
+	return api.ClusterRights{
+		Change:       may(caller.Change),
+		Release:      may(caller.Release),
+		Power:        may(caller.Power),
+		Console:      may(caller.OpenConsole),
+		ReadJobs:     may(caller.ReadJobs),
+		HandOver:     may(caller.HandOver),
+		NameCoOwners: may(caller.NameCoOwners),
 	}
-	return model.DataVolume{}, false
 }
 
-// foreignHomes returns the volumes of a cluster that the caller may not read. Of one that is over it includes deleted
-// volumes, because the output of its run stays.
-func foreignHomes(v *fsm.View, who caller.Caller, r *model.Reservation) (homes []model.DataVolume) {
-	for _, m := range r.Mounts() {
-		d, named := v.DataVolumeByName(r.Project, m.Name)
-		candidates := []model.DataVolume{d}
-		if !named && !r.Live() {
-			candidates = v.DeletedVolumes(r.Project)
-		}
-		for _, d := range candidates {
-			if d.Name == m.Name && !mayRead(who, &d) {
-				homes = append(homes, d)
-			}
-		}
+func entitled(v *fsm.View, who caller.Caller, a caller.Action, r *model.Reservation, o caller.Ownership) bool {
+	if r.IsFileAccess() {
+		return entitledToFileAccess(v, who, a, r, o)
 	}
-	return homes
+	if who.Entitled(a, o) {
+		return true
+	}
+	return a == caller.ReadJobs && hasAccount(who, r) // the scheduler shows them to each account
 }
 
-func hasSudo(who caller.Caller, r *model.Reservation) bool {
-	return slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Admin && isOwn(who, u) })
+func hasAccount(who caller.Caller, r *model.Reservation) bool {
+	return slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return isOwn(who, u) })
 }
 
 func isOwn(who caller.Caller, u api.User) bool { return u.Member != "" && u.Member == who.Person }
 
-// CheckAction refuses the action of the caller's request, if a private home in one of the clusters restricts the caller.
-func CheckAction(v *fsm.View, who caller.Caller, clusters ...*model.Reservation) error {
-	if slices.Contains(openActions, who.Action) {
+// CheckCluster refuses an action on a reservation that is not the caller's.
+func CheckCluster(v *fsm.View, who caller.Caller, a caller.Action, r *model.Reservation) error {
+	o := v.OwnershipOf(r)
+	switch {
+	case entitled(v, who, a, r, o):
+		return nil
+	case r.IsFileAccess():
+		return refuseFileAccess(who, a, r)
+	}
+	return notOwn(v, who, a, r.Name, o)
+}
+
+// CheckSeries refuses an action on a series that is not the caller's.
+func CheckSeries(v *fsm.View, who caller.Caller, a caller.Action, s *model.Series) error {
+	return Check(v, who, a, s.Name, fsm.SeriesOwnership(s))
+}
+
+// CheckChange refuses a change of somebody else's cluster, and a change that touches somebody else's volume.
+func CheckChange(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Change) error {
+	if r.IsFileAccess() { // the planner says why it takes no changes
+		return CheckCluster(v, who, caller.UseAccount, r)
+	}
+	if takesOutOwn(v, who, r, ch) {
 		return nil
 	}
-	return CheckControl(v, who, clusters...)
-}
-
-// CheckControl refuses a caller whom a private home in one of the clusters restricts.
-func CheckControl(v *fsm.View, who caller.Caller, clusters ...*model.Reservation) error {
-	for _, r := range clusters {
-		if d, restricted := Restriction(v, who, r); restricted {
-			name := PersonName(v, d.Person)
-			return forbidden(fmt.Sprintf("%s: in %s other members can only join without sudo, work as their own account, leave, extend and release", whose(v, &d), r.Name),
-				wording.Do("ask "+name+" or a manager to do it, or ask "+name+" to share the home"))
+	if o := v.OwnershipOf(r); !who.Entitled(caller.Change, o) {
+		p := notOwn(v, who, caller.Change, r.Name, o)
+		if len(ch.Users) > 0 {
+			p.Advise(askOwner(v, o, "add the account"))
 		}
+		return p
 	}
-	return nil
-}
-
-// CheckChange refuses a change of a cluster that would read, or could delete, the home of somebody else.
-func CheckChange(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Change) error {
-	if _, restricted := Restriction(v, who, r); restricted {
-		if !readsNoFiles(v, who, r, ch) {
-			return CheckControl(v, who, r)
-		}
-		if err := checkNewAccounts(v, who, r, ch.Users); err != nil {
+	if err := CheckMounts(v, who, r.Project, ch.AddVolumes); err != nil {
+		return err
+	}
+	if homes, ok := v.HomeDisk(r); ok && changesHomes(r, ch) {
+		if err := CheckVolume(v, who, caller.ChangeVolume, &homes); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(CheckMounts(v, who, r.Project, ch.AddVolumes), checkKeptHome(v, who, r, ch))
+	if onlyGivesUp(ch) {
+		return nil
+	}
+	kept := slices.DeleteFunc(slices.Clone(r.Mounts()), func(m api.VolumeMount) bool { return slices.Contains(ch.RemoveVolumes, m.Name) })
+	return CheckKeptMounts(v, who, r, kept)
 }
 
-// readsNoFiles reports whether a change only moves the end, or lets the caller join or leave. Fields that are not named here are refused.
-func readsNoFiles(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Change) bool {
-	for _, u := range ch.Users {
-		if !joins(v, who, r, u) {
-			return false
-		}
+// CheckSeriesChange refuses a change of somebody else's series as a whole. Each date still needs CheckChange.
+func CheckSeriesChange(v *fsm.View, who caller.Caller, s *model.Series, ch api.Change) error {
+	if slices.ContainsFunc(v.Dates(s.ID), func(r *model.Reservation) bool { return takesOutOwn(v, who, r, ch) }) {
+		return nil
 	}
+	return CheckSeries(v, who, caller.Change, s)
+}
+
+// takesOutOwn reports whether a change only removes the caller's own account and volumes. Everybody may do that in
+// any cluster.
+func takesOutOwn(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Change) bool {
 	for _, name := range ch.RemoveUsers {
-		if u, has := r.Account(name); has && !isOwn(who, u) {
+		if u, _ := r.Account(name); !isOwn(who, u) {
 			return false
 		}
 	}
-	ch.End, ch.For, ch.Extend, ch.Shorten, ch.Users, ch.RemoveUsers = nil, nil, nil, nil, nil, nil
-	if ch.AllMembers != nil && *ch.AllMembers == r.Spec.AllMembers {
-		ch.AllMembers = nil
-	}
-	return reflect.DeepEqual(ch, api.Change{})
-}
-
-// joins reports whether an account in a change is the caller's own, without sudo.
-func joins(v *fsm.View, who caller.Caller, r *model.Reservation, u api.User) bool {
-	p, isPerson := v.Person(who.Person)
-	if !isPerson || u.Admin {
-		return false
-	}
-	if u.Member != "" && u.Member != p.ID {
-		return false
-	}
-	had, exists := r.Account(u.Name)
-	switch {
-	case isOwn(who, had):
-		return true
-	case u.Person != api.Identity{}:
-		return false
-	case exists: // the planner gives the caller another name, which must be nobody else's either
-		named, taken := r.Account(v.NamesIn(r).Of(p))
-		isForCaller := u.Name == p.Account && u.Member == p.ID || v.JoinsByTakenName(r, u, p.ID)
-		return isForCaller && (!taken || isOwn(who, named))
-	case u.Name == p.Account:
-		return true
-	}
-	return len(u.Keys) == 0 && !u.Link && v.MemberNamed(r.Project, u.Name) == p.ID
-}
-
-// checkNewAccounts refuses an account that would own the files of a namesake. For the volume at /home the planner
-// chooses another name instead.
-func checkNewAccounts(v *fsm.View, who caller.Caller, r *model.Reservation, users []api.User) error {
-	for _, u := range users {
-		if r.HasAccount(u.Name) {
-			continue
+	for _, name := range ch.RemoveVolumes {
+		if d, ok := v.DataVolumeByName(r.Project, name); !ok || !who.Controls(v.VolumeOwnership(&d)) {
+			return false
 		}
-		isOthers := func(h api.Home) bool { return h.Account == u.Name && h.Member != who.Person }
-		for _, d := range foreignHomes(v, who, r) {
-			if d.Name != r.Spec.HomeVolume() && slices.ContainsFunc(v.Homes(d), isOthers) {
-				return forbidden(fmt.Sprintf("%s, and has files of an account %s that is not known to be yours", whose(v, &d), u.Name),
-					wording.Do("ask "+PersonName(v, d.Person)+" to add you, or choose another account name in your profile"))
+	}
+	removes := len(ch.RemoveUsers)+len(ch.RemoveVolumes) > 0
+	ch.RemoveUsers, ch.RemoveVolumes = nil, nil
+	return removes && isEmpty(ch)
+}
+
+// onlyGivesUp reports whether a change only removes time, accounts or volumes.
+func onlyGivesUp(ch api.Change) bool {
+	ch.Shorten, ch.RemoveUsers, ch.RemoveVolumes = nil, nil, nil
+	return isEmpty(ch)
+}
+
+func isEmpty(ch api.Change) bool { return reflect.DeepEqual(ch, api.Change{}) }
+
+// changesHomes reports whether a change resizes or renames the homes that a cluster has made, has them deleted at
+// its end, or sets their schedules.
+func changesHomes(r *model.Reservation, ch api.Change) bool {
+	if ch.AtEnd != nil && ch.AtEnd.KeepHomes != r.Spec.KeptHomes() {
+		return true
+	}
+	return ch.Home != nil || ch.HomeSnapshots != nil || ch.HomeBackups != nil
+}
+
+// CheckKeptMounts refuses to go on using volumes that a reservation has already, if neither its owner nor the caller
+// may mount them any more.
+func CheckKeptMounts(v *fsm.View, who caller.Caller, r *model.Reservation, mounts []api.VolumeMount) error {
+	owner := v.AsOwner(r.Project, v.OwnershipOf(r).Owner)
+	for _, m := range mounts {
+		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && !v.MayMount(owner, &d) && !v.MayMount(who, &d) {
+			p := private(v, &d)
+			p.Detail += ", so " + r.Name + " can only be shortened or ended while it has that volume"
+			if m.Mount != api.HomeMount {
+				p.Advise(append(p.Steps(), wording.Run("or remove the volume", "change "+r.Name+" --remove-volume "+d.Name))...)
 			}
+			return p
 		}
 	}
 	return nil
 }
 
-// checkKeptHome guards a home that its cluster has made. The cluster's specification has its name and its schedules.
-func checkKeptHome(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Change) error {
-	d, _ := v.HomeDisk(r)
-	switch {
-	case ch.AtEnd != nil && ch.AtEnd.KeepHomes != r.Spec.KeptHomes():
-		return CheckDecision(v, who, &d, "rename it or have it deleted at the end")
-	case ch.HomeSnapshots != nil || ch.HomeBackups != nil:
-		return CheckDecision(v, who, &d, "change its schedules")
+// CheckOpening refuses to open a course whose owner may no longer mount its homes.
+func CheckOpening(v *fsm.View, course string) error {
+	c := v.Course(course)
+	if c.Homes == nil || c.Running != nil || v.MayMount(v.AsOwner(c.Homes.Project, v.OwnershipOf(c.Last()).Owner), c.Homes) {
+		return nil
+	}
+	return private(v, c.Homes)
+}
+
+// CheckPurge refuses to end a cluster so that homes are purged which the caller may not delete.
+func CheckPurge(v *fsm.View, who caller.Caller, r *model.Reservation) error {
+	if homes, ok := v.HomeDisk(r); ok && r.Spec.KeptHomes() == "" {
+		return CheckVolume(v, who, caller.DeleteVolume, &homes)
 	}
 	return nil
-}
-
-// CheckPurge refuses to end a cluster so that a home goes for good with it.
-func CheckPurge(v *fsm.View, who caller.Caller, r *model.Reservation) error {
-	if r.Spec.KeptHomes() != "" {
-		return nil
-	}
-	d, _ := v.HomeDisk(r)
-	return CheckDecision(v, who, &d, "purge it")
-}
-
-// CheckOpening refuses to start a frontend with the private home of a course. forOwnAccount says that the caller only
-// gets an account of the course. That is right as long as whoever has booked the course may mount the home.
-func CheckOpening(v *fsm.View, who caller.Caller, course string, forOwnAccount bool) error {
-	c := v.Course(course)
-	if c.Homes == nil || c.Running != nil {
-		return nil
-	}
-	homes := []api.VolumeMount{{Name: c.Homes.Name, Mount: api.HomeMount}}
-	if forOwnAccount && CheckMountsOf(v, c.Last().Owner, c.Homes.Project, homes) == nil {
-		return nil
-	}
-	return CheckReading(v, who, c.Homes, "mount it")
 }

@@ -50,7 +50,7 @@ func (c Caller) Controls(o Ownership) bool {
 
 func (c Caller) owns(o Ownership) bool {
 	if c.Person == "" {
-		return o.OfProject()
+		return o.OfProject() && !c.Link
 	}
 	return c.Person == o.Owner
 }

@@ -102,7 +102,7 @@ var ours = map[string][]string{
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/httpapi/present":     {"api", "fsm", "daemon/rights", "daemon/notice", "rolls/guestapi", "internal"},
 	"daemon/search":              {"api", "fsm", "internal"},
-	"daemon/notice":              {"api", "fsm", "daemon/rights", "internal"},
+	"daemon/notice":              {"api", "fsm", "internal"},
 	"daemon/rights":              {"api", "fsm", "internal"},
 	"daemon/names":               {},
 	"daemon/netboot":             {"api", "hostops/images", "daemon/config", "daemon/process", "internal"},

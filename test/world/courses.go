@@ -43,7 +43,7 @@ func (p *people) study(ctx context.Context) {
 		return
 	}
 	p.hears("let students open the course", nil, c.SetAccess(ctx, somebody(), all[0].ID, api.AccessChange{Weekly: "5h", After: "6h"}))
-	r, err := c.Open(ctx, all[0].ID, "", w.rng.IntN(4) == 0)
+	r, err := c.Open(ctx, all[0].ID, w.rng.IntN(4) == 0)
 	p.clicks++
 	if p.hears("open the course", nil, err); err == nil && r.Opens != "" && w.rng.IntN(2) == 0 {
 		w.idling.forsaken[r.ID] = true

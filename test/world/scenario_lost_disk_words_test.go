@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 func TestOperatorIsToldThatARestoreHasFailedOnItsBackup(t *testing.T) {
@@ -44,7 +45,7 @@ func TestResumeSaysThatAClusterWaitsForItsLostHomes(t *testing.T) {
 		slot := api.Slot{Start: api.StartAsap, For: "2h"}
 		var plan api.Plan
 		s.do("plan", func(ctx context.Context, c *control.Control) (err error) {
-			plan, err = c.PlanResume(ctx, s.id, slot)
+			plan, err = c.PlanResume(ctx, caller.Caller{}, s.id, slot)
 			return err
 		})
 		s.require(strings.Contains(plan.Warning, "vcnctl volume restore lab.homes --empty"), "the plan warns of %q", plan.Warning)

@@ -17,10 +17,17 @@ const HomesOnFrontend = "they are on the disk of its frontend, and can have neit
 
 // Volume shows a data volume with the reservations that name it.
 func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
-	out := api.Volume{ID: d.ID, Name: pr.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
+	owners := pr.v.VolumeOwnership(&d)
+	out := api.Volume{ID: d.ID, Name: pr.v.DataName(&d), Project: d.Project, Owner: owners.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
 		Host: pr.HostName(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
 		Storage: pr.host(d.Location().Server()).class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
-		Blank: d.Unused, FormerIDs: d.Former, Person: d.Person, Shared: !d.Private()}
+		Blank: d.Unused, FormerIDs: d.Former, Person: d.Person, Shared: owners.Shared}
+	if out.OwnerName, out.CoOwners = pr.owners(owners); pr.hidesPeople(d.Project) {
+		out.OwnerName = ""
+	}
+	if pr.reader != nil {
+		out.May = rights.OnVolume(pr.v, *pr.reader, &d)
+	}
 	if d.Person != "" && !pr.hidesPeople(d.Project) {
 		out.PersonName = rights.PersonName(pr.v, d.Person)
 	}

@@ -135,7 +135,10 @@ func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token 
 	if t, ok := v.TokenByID(id); ok && who.Reaches(t.Project) {
 		return t.Note, true
 	}
-	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
+	if id == api.OwnerProject {
+		return "the project", false
+	}
+	return "", id != "" && !strings.HasPrefix(id, caller.PersonPrefix)
 }
 
 func ledgerTally(parts tallies, prices fsm.Prices) api.LedgerTally {

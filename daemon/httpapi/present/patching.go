@@ -2,7 +2,6 @@ package present
 
 import (
 	"vcn/api"
-	"vcn/daemon/rights"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -21,9 +20,5 @@ func (pr *Presenter) patching(r *model.Reservation) *api.Patching {
 
 // seesAdditions reports whether the reader may know the names of files on a cluster's nodes, as one who may open their consoles.
 func (pr *Presenter) seesAdditions(r *model.Reservation) bool {
-	if pr.reader == nil || !pr.reader.May(caller.OpenConsole, r.Project) {
-		return false
-	}
-	_, restricted := rights.Restriction(pr.v, *pr.reader, r)
-	return !restricted
+	return pr.reader != nil && pr.reader.MayDo(caller.OpenConsole, pr.v.OwnershipOf(r))
 }

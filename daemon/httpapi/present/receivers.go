@@ -6,16 +6,35 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/notice"
+	"vcn/daemon/rights"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // ownerInProject is the key of Presenter.receivers.
 type ownerInProject struct{ project, owner string }
 
-// addPeople adds the name of the owner, and the receivers of mail. It names people and not their addresses.
-func (pr *Presenter) addPeople(out *api.Reservation, r *model.Reservation) {
+// owners returns the name of an object's owner, and its co-owners.
+func (pr *Presenter) owners(o caller.Ownership) (name string, coOwners []api.CoOwner) {
+	for _, id := range o.CoOwners {
+		coOwners = append(coOwners, api.CoOwner{ID: id})
+		if !pr.hidesPeople(o.Project) {
+			coOwners[len(coOwners)-1].Name = rights.PersonName(pr.v, id)
+		}
+	}
 	if pr.reader != nil {
-		out.OwnerName = pr.OwnerName(r.Owner, *pr.reader)
+		name = pr.OwnerName(o.Owner, *pr.reader)
+	}
+	return name, coOwners
+}
+
+// addPeople adds the owners, the reader's rights, and the receivers of mail. It names people and not their addresses.
+func (pr *Presenter) addPeople(out *api.Reservation, r *model.Reservation) {
+	o := pr.v.OwnershipOf(r)
+	out.Owner = o.Owner
+	out.OwnerName, out.CoOwners = pr.owners(o)
+	if pr.reader != nil {
+		out.May = rights.OnCluster(pr.v, *pr.reader, r)
 	}
 	out.Receivers = slices.Clone(pr.receiverNames(ownerInProject{r.Project, r.Owner}))
 	if address := notice.Subscriber(pr.v, r); address != "" {

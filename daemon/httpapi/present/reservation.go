@@ -17,7 +17,7 @@ import (
 // Reservation returns a reservation with its nodes.
 func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	out := api.Reservation{
-		ID: r.ID, Name: r.Name, Project: r.Project, Owner: r.Owner, State: r.State, Message: r.Message,
+		ID: r.ID, Name: r.Name, Project: r.Project, State: r.State, Message: r.Message,
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
 		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, Opens: r.Opens, ParkedUntil: timeOrNil(r.ParkedUntil),
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
@@ -87,7 +87,6 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	pr.times(&out, &r)
 	out.Change, out.Apps, out.Run = pending(pr.v, &r), appsFor(pr.source.Apps(r), true), pr.run(&r)
 	out.Jobs, out.Files = pr.source.ShowsJobs(r), pr.fileAccess(&r)
-	pr.restrict(&out, &r)
 	return out
 }
 
@@ -101,33 +100,21 @@ func (pr *Presenter) fairShare(r *model.Reservation) *api.FairShare {
 	return nil
 }
 
-// showsSecrets reports whether the reader may see the secrets of a project's clusters. That needs the right to
-// change them, and a leader to have checked it.
-func (pr *Presenter) showsSecrets(project string) bool {
-	return pr.reader != nil && !pr.reader.Stale && pr.reader.May(caller.Change, project)
+// showsSecrets reports whether the reader may see the secrets of a cluster. That needs the right to change it, and a
+// token that a leader has checked.
+func (pr *Presenter) showsSecrets(r *model.Reservation) bool {
+	return pr.reader != nil && !pr.reader.Stale && pr.reader.MayDo(caller.Change, pr.v.OwnershipOf(r))
 }
 
 // hideSecrets leaves the webhook's path and the user data out of the specification, unless the reader may see them.
 func (pr *Presenter) hideSecrets(out *api.Reservation, r *model.Reservation) {
-	if pr.reader != nil && !pr.showsSecrets(r.Project) && r.Spec.Notify != nil {
+	if pr.reader != nil && !pr.showsSecrets(r) && r.Spec.Notify != nil {
 		if out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets()); pr.hidesPeople(r.Project) {
 			out.Spec.Notify.Mail = ""
 		}
 	}
-	if !pr.showsSecrets(r.Project) {
+	if !pr.showsSecrets(r) {
 		out.Spec.UserData = ""
-	}
-}
-
-// restrict says which private home restricts the reader, and leaves out the output of the run, which may quote its files.
-func (pr *Presenter) restrict(out *api.Reservation, r *model.Reservation) {
-	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
-		return
-	}
-	if _, restricted := rights.Restriction(pr.v, *pr.reader, r); restricted {
-		if out.Run != nil {
-			out.Run.Log = ""
-		}
 	}
 }
 
@@ -138,7 +125,7 @@ func (pr *Presenter) run(r *model.Reservation) *api.RunStatus {
 	}
 	status := r.Run.Status
 	status.State = cmp.Or(status.State, api.RunWaiting)
-	if pr.Brief || !pr.showsSecrets(r.Project) {
+	if pr.Brief || !pr.showsSecrets(r) {
 		status.Log = ""
 	}
 	return &status
@@ -213,7 +200,11 @@ func pending(v *fsm.View, r *model.Reservation) *api.PendingChange {
 // Series returns a series with its dates.
 func (pr *Presenter) Series(x model.Series) api.Series {
 	out := api.Series{ID: x.ID, Name: x.Name, Project: x.Project, Zone: x.Spec.Slot.Zone, Repeat: x.Spec.Slot.Repeat, Except: x.Spec.Slot.Except,
-		Created: x.Created, Reservations: []api.Reservation{}}
+		Created: x.Created, Reservations: []api.Reservation{}, Owner: x.Owner}
+	out.OwnerName, out.CoOwners = pr.owners(fsm.SeriesOwnership(&x))
+	if pr.reader != nil {
+		out.May = rights.OnSeries(*pr.reader, &x)
+	}
 	for _, r := range pr.v.OfSeries(x.ID) {
 		out.Reservations = append(out.Reservations, pr.Reservation(r))
 	}
@@ -221,11 +212,12 @@ func (pr *Presenter) Series(x model.Series) api.Series {
 }
 
 // Approval returns a request for approval.
-func Approval(v *fsm.View, a *model.Approval) api.Approval {
+func Approval(v *fsm.View, who caller.Caller, a *model.Approval) api.Approval {
 	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
 		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
 		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
 	out.Closed = timeOrNil(a.Closed)
+	out.MayWithdraw = who.MayDo(caller.Book, caller.Ownership{Project: a.Project, Owner: a.Owner})
 	if h, pending := v.Hold(a.ID); pending { // the project may have booked more since
 		if now := v.Beyond(&h, Now(v)); len(now) > 0 {
 			out.Beyond = now

@@ -30,6 +30,7 @@ var (
 	// refuses the parameter for all others.
 	triedOnCopy = slices.Concat(makeSecrets, []string{
 		"release", "parkReservation", "keepReservation", "movePatch", "cancelSeries", "releaseOffer", "powerNodes", "reinstallNodes",
+		"handOverCourse", "changeCourseCoOwners", "changeVolumeCoOwners",
 		"openCourse", "openWorkspace", "setCourseAccess", "setWorkspaceKeys", "revokeCode", "revokeLink",
 		"askApproval", "withdrawApproval", "approve", "deny",
 		"createVolume", "changeVolume", "deleteVolume", "undeleteVolume", "purgeDeletedVolume", "adoptVolume", "discardVolume",

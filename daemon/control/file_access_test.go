@@ -173,11 +173,11 @@ func TestOpeningAnEndedClusterBringsBackNeitherItsGuestsNorItsReach(t *testing.T
 		}
 		s.wantAccess(*r, "ana", false, api.HomeMount, api.ReachNone)
 		s.after(90*time.Minute, r.ID, api.StateEnded) // with its token
-		_, err = s.Control.Open(t.Context(), trial, "", true)
+		_, err = s.Control.Open(t.Context(), trial, true)
 		s.wantRefusal(err, "no course")
 
 		s.must(s.Control.SetAccess(t.Context(), s.ana, trial, api.AccessChange{Weekly: "1h"}))
-		if r, err = s.Control.Open(t.Context(), trial, "", true); err != nil || !slices.Equal(r.Spec.Reach, []string{api.ReachNone}) {
+		if r, err = s.Control.Open(t.Context(), trial, true); err != nil || !slices.Equal(r.Spec.Reach, []string{api.ReachNone}) {
 			t.Fatalf("the opening of a course: %+v, %v", r, err)
 		}
 		_, err = s.Control.Change(t.Context(), s.ana, r.ID, api.Change{Reach: &[]string{}}, "")
@@ -354,7 +354,7 @@ func TestASingleClusterWithAClassListIsOpenedWithItsStudents(t *testing.T) {
 		s.must(err)
 		s.pass(10 * time.Second)
 		s.release(date.ID)
-		if r, err := s.Control.Open(t.Context(), date.ID, "", true); err != nil || !r.HasAccount("lena") {
+		if r, err := s.Control.Open(t.Context(), date.ID, true); err != nil || !r.HasAccount("lena") {
 			t.Errorf("the teacher cannot collect lena's work: %v", err)
 		}
 	})

@@ -326,7 +326,7 @@ func TestWhoWaitsIsBookedWhenAPromiseCanMoveForIt(t *testing.T) {
 func TestResumeAndGrowthMoveAPromise(t *testing.T) {
 	for name, ask := range map[string]func(t *testing.T, r *controltest.Rig, parked, small string) error{
 		"resume": func(t *testing.T, r *controltest.Rig, parked, _ string) error {
-			if plan, err := r.Control.PlanResume(t.Context(), parked, at(time.Hour, "9h")); err != nil || plan.Moved != 1 {
+			if plan, err := r.Control.PlanResume(t.Context(), op, parked, at(time.Hour, "9h")); err != nil || plan.Moved != 1 {
 				t.Errorf("the dry run says %d move, %v, want 1", plan.Moved, err)
 			}
 			_, err := r.Control.Resume(t.Context(), caller.Caller{}, parked, at(time.Hour, "9h"))

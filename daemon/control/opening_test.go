@@ -58,7 +58,7 @@ func (s term) allow(weekly, after string) {
 
 func (s term) open(staff bool) {
 	s.t.Helper()
-	r, err := s.Control.Open(s.t.Context(), s.series.ID, "", staff)
+	r, err := s.Control.Open(s.t.Context(), s.series.ID, staff)
 	s.must(err)
 	s.id = r.ID
 	s.after(10*time.Second, api.StateActive)
@@ -73,7 +73,7 @@ func (s term) after(d time.Duration, want api.State) {
 
 func (s term) refuses(next string) {
 	s.t.Helper()
-	_, err := s.Control.Open(s.t.Context(), s.series.ID, "", false)
+	_, err := s.Control.Open(s.t.Context(), s.series.ID, false)
 	if p, ok := errors.AsType[*api.Problem](err); !ok || p.Kind != api.CauseClosed || !strings.Contains(p.Next, next) {
 		s.t.Fatalf("got %#v, want the advice %q", p, next)
 	}
@@ -261,7 +261,7 @@ func TestACourseEndsWithItsHomesAndOpensNoNamesake(t *testing.T) {
 		s.must(s.Control.DeleteVolume(t.Context(), teacher, s.course().Homes.ID))
 		_, err := s.Control.CreateVolume(t.Context(), teacher, api.VolumeRequest{Name: "homes", Project: "studio", Size: api.GiB})
 		s.must(err)
-		if _, err := s.Control.Open(t.Context(), s.series.ID, "", true); err == nil || s.linked("mara") {
+		if _, err := s.Control.Open(t.Context(), s.series.ID, true); err == nil || s.linked("mara") {
 			t.Errorf("it opens, or has links: %v", err)
 		}
 	})

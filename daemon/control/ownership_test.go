@@ -3,8 +3,10 @@ package control_test
 import (
 	"errors"
 	"net/http"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -42,9 +44,32 @@ func withHome(t *testing.T, f func(*testing.T, *homeSite)) {
 
 func (s *homeSite) wantRefusal(what string, err error) {
 	s.t.Helper()
-	if p, ok := errors.AsType[*api.Problem](err); !ok || p.Status != http.StatusForbidden || !strings.Contains(p.Detail, "home of Dr anna") {
-		s.t.Errorf("%s: %v, want a refusal that says whose home it is", what, err)
+	if p, ok := errors.AsType[*api.Problem](err); !ok || p.Status != http.StatusForbidden || !strings.Contains(p.Detail, "Dr anna") {
+		s.t.Errorf("%s: %v, want a refusal that names the owner", what, err)
 	}
+}
+
+func (s *homeSite) wantOwner(volume string, owner caller.Caller, shared bool) {
+	s.t.Helper()
+	if o := s.FSM.View().VolumeOwnership(new(s.named(volume))); o.Owner != owner.Person || o.Shared != shared {
+		s.t.Errorf("%s is %+v, want the owner %s and shared %t", volume, o, owner.Person, shared)
+	}
+}
+
+func (s *homeSite) setBudget(who caller.Caller, text string) {
+	budget, err := api.ParseBudget(text)
+	s.must(err)
+	s.Apply2(fsm.MemberSet{Member: model.Member{Project: "studio", Person: who.Person, Role: api.RoleMember, Budgets: []api.Budget{budget}}})
+}
+
+// booked returns the hours that a member's own budget has yet to pay.
+func (s *homeSite) booked(who caller.Caller) (hours float64) {
+	for _, b := range s.FSM.View().Balances("studio", time.Now()) {
+		if b.Person == who.Person {
+			hours += b.Booked
+		}
+	}
+	return hours
 }
 
 func errOf[T any](_ T, err error) error { return err }
@@ -55,7 +80,7 @@ func withVolume(name, volume string) api.Spec {
 	return spec
 }
 
-func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
+func TestSharingLetsNobodyChangeAVolumeOrItsSnapshots(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control
 		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
@@ -65,8 +90,8 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 				"purge":     c.PurgeVolume(ctx, s.ben, id),
 				"erase":     errOf(c.EraseVolume(ctx, s.ben, id, "studio")),
 				"roll back": c.RestoreVolume(ctx, s.ben, id, api.VolumeRestore{Backup: s.backup}),
-				"hand over": c.HandOverVolume(ctx, s.ben, id, api.HandOver{To: "ben"}),
-				"give away": c.HandOverVolume(ctx, s.ben, id, api.HandOver{ToProject: true}),
+				"resize":    c.ChangeVolume(ctx, s.ben, id, api.VolumeChange{Size: new(2 * api.GiB)}),
+				"back up":   c.BackUpVolume(ctx, s.ben, id),
 				"unshare":   c.ShareVolume(ctx, s.ben, id, false),
 				"expiry":    c.ChangeVolume(ctx, s.ben, id, api.VolumeChange{For: new("1h")}),
 				"schedule":  c.ChangeVolume(ctx, s.ben, id, api.VolumeChange{Snapshots: &api.VolumeSchedule{Every: "1d", Keep: 1}}),
@@ -74,8 +99,8 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 				s.wantRefusal(what, err)
 			}
 		}
-		s.must(c.ChangeVolume(ctx, s.ben, s.home, api.VolumeChange{Size: new(2 * api.GiB)}))
-		s.wantRefusal("resize the snapshot", c.ChangeVolume(ctx, s.ben, s.monday, api.VolumeChange{Size: new(2 * api.GiB)}))
+		s.wantRefusal("take it", c.HandOverVolume(ctx, s.ben, s.home, api.HandOver{To: "ben"}))
+		s.wantRefusal("give it away", c.HandOverVolume(ctx, s.ben, s.home, api.HandOver{ToProject: true}))
 		s.must(c.DeleteVolume(ctx, s.anna, s.home))
 		s.wantRefusal("undelete", c.UndeleteVolume(ctx, s.ben, s.home, api.VolumeUndelete{}))
 		s.wantRefusal("purge the deleted", c.PurgeVolume(ctx, s.ben, s.home))
@@ -95,7 +120,7 @@ func TestOnlyItsPersonDecidesAboutAHomeAndItsSnapshots(t *testing.T) {
 	})
 }
 
-func TestOnlyItsPersonMountsOrCopiesAPrivateHome(t *testing.T) {
+func TestOnlyItsOwnerMountsOrCopiesAPrivateVolume(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control
 		own, err := c.Reserve(ctx, s.ben, controltest.Spec("own", 1))
@@ -103,7 +128,9 @@ func TestOnlyItsPersonMountsOrCopiesAPrivateHome(t *testing.T) {
 		held, err := c.Offers(ctx, s.anna, api.OfferRequest{Spec: withVolume("held", "home")})
 		s.must(err)
 		s.wantRefusal("take her offer", errOf(c.TakeOffer(ctx, s.ben, held.Items[0].ID, "")))
-		s.must(c.ReleaseOffer(ctx, held.Items[0].ID))
+		s.must(c.ReleaseOffer(ctx, s.anna, held.Items[0].ID))
+		his, err := c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "his", Size: api.GiB})
+		s.must(err)
 		for _, name := range []string{"home", "monday"} {
 			spec, series := withVolume("peek", name), withVolume("peek", name)
 			series.Slot.Repeat = "FREQ=DAILY;COUNT=2"
@@ -117,50 +144,168 @@ func TestOnlyItsPersonMountsOrCopiesAPrivateHome(t *testing.T) {
 				"series":    ofSeries,
 				"change":    errOf(c.Change(ctx, s.ben, own.ID, api.Change{AddVolumes: spec.Volumes}, "")),
 				"copy":      errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "peek", From: name})),
-				"overwrite": c.RestoreVolume(ctx, s.ben, s.course, api.VolumeRestore{From: name}),
-				"by herself, into a volume of the project": c.RestoreVolume(ctx, s.anna, s.course, api.VolumeRestore{From: name}),
+				"overwrite": c.RestoreVolume(ctx, s.ben, his.ID, api.VolumeRestore{From: name}),
 			} {
 				s.wantRefusal(what+" "+name, err)
 			}
 		}
-		hers := controltest.Spec("hers", 1)
-		hers.Volumes = []api.VolumeMount{{Name: "home", Mount: api.HomeMount}}
-		s.must(errOf(c.Reserve(ctx, s.anna, hers)))
-		s.wantRefusal("copy her cluster's homes", errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "peek", From: "hers.homes"})))
 
 		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
 		reading := withVolume("peek", "monday")
 		s.wantRefusal("write to her snapshot", errOf(c.Reserve(ctx, s.ben, reading)))
 		reading.Volumes[0].ReadOnly = true
 		s.must(errOf(c.Reserve(ctx, s.ben, reading)))
-		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "clone", From: "home"})))
-		s.must(errOf(c.Reserve(ctx, s.ben, withVolume("work", "clone"))))
 	})
 }
 
-func TestNobodyElseCopiesTheKeysOfAClusterThatHasAPrivateHome(t *testing.T) {
+func TestACopyOfASharedVolumeIsItsMakersAndEndsWithTheSharing(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control
-		lab, err := c.Reserve(ctx, s.anna, withVolume("lab", "home"))
+		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
+		for name, maker := range map[string]caller.Caller{"hers": s.anna, "his": s.ben} {
+			s.must(errOf(c.CreateVolume(ctx, maker, api.VolumeRequest{Name: name, From: "home"})))
+			s.pass(4)
+		}
+		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "back", Backup: s.backup})))
+		s.wantOwner("hers", s.anna, true)
+		s.wantOwner("back", s.ben, false)
+
+		s.must(c.ShareVolume(ctx, s.anna, s.home, false))
+		s.wantOwner("his", s.ben, false)
+		s.wantRefusal("mount his unwritten copy", errOf(c.Reserve(ctx, s.ben, withVolume("work", "his"))))
+		s.must(c.DeleteVolume(ctx, s.ben, s.named("his").ID))
+	})
+}
+
+func TestNobodyCopiesTheKeysOfAnotherMembersCluster(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
+		spec := controltest.Spec("lab", 1)
+		spec.Volumes = []api.VolumeMount{{Name: "home", Mount: api.HomeMount}}
+		lab, err := c.Reserve(ctx, s.anna, spec)
 		s.must(err)
 		s.pass(4)
-		homes, _ := s.FSM.View().HomesOf(lab)
-		s.must(errOf(c.CreateVolume(ctx, s.anna, api.VolumeRequest{Name: "noon", From: "lab.homes"})))
-		s.pass(4)
-		s.backUp(homes.ID)
-		backup := s.backupsOf(homes.ID)[0].ID
+		peek := withVolume("peek", "monday")
+		peek.Volumes[0].ReadOnly = true
 		for what, err := range map[string]error{
-			"clone":              errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "lab.homes"})),
-			"clone a snapshot":   errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "noon"})),
-			"mount a snapshot":   errOf(c.Reserve(ctx, s.ben, withVolume("peek", "noon"))),
-			"restore a backup":   errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", Backup: backup})),
-			"restore over other": c.RestoreVolume(ctx, s.ben, s.course, api.VolumeRestore{Backup: backup}),
+			"clone":            errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "lab.homes"})),
+			"clone a snapshot": errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", From: "monday"})),
+			"mount a snapshot": errOf(c.Reserve(ctx, s.ben, peek)),
+			"restore a backup": errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "loot", Backup: s.backup})),
 		} {
-			s.wantRefusal(what, err)
+			if err == nil || !strings.Contains(err.Error(), "keys") {
+				t.Errorf("%s: %v, want a refusal because of the keys", what, err)
+			}
 		}
 		s.must(errOf(c.Release(ctx, s.anna, lab.ID)))
 		s.pass(8)
-		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "later", From: "noon"})))
+		s.must(errOf(c.CreateVolume(ctx, s.ben, api.VolumeRequest{Name: "later", From: "monday"})))
+	})
+}
+
+func TestAClusterWithAVolumeThatIsPrivateAgainCanOnlyGiveUp(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
+		his, err := c.Reserve(ctx, s.ben, withVolume("his", "home"))
+		s.must(err)
+		s.pass(4)
+		s.must(c.ShareVolume(ctx, s.anna, s.home, false))
+		s.wantRefusal("extend", errOf(c.Change(ctx, s.ben, his.ID, api.Change{Extend: new("1h")}, "")))
+		s.wantRefusal("add a guest", errOf(c.Change(ctx, s.ben, his.ID, api.Change{Users: []api.User{{Name: "guest", Link: true, Admin: true}}}, "")))
+		s.must(errOf(c.Change(ctx, s.ben, his.ID, api.Change{Shorten: new("10m")}, "")))
+
+		if errOf(c.Change(ctx, s.anna, his.ID, api.Change{RemoveVolumes: []string{"home"}, Extend: new("1h")}, "")) == nil {
+			t.Error("she has extended his cluster while she took her volume out")
+		}
+		s.must(errOf(c.Change(ctx, s.anna, his.ID, api.Change{RemoveVolumes: []string{"home"}}, "")))
+		s.pass(4)
+		s.must(errOf(c.Change(ctx, s.ben, his.ID, api.Change{Extend: new("1h")}, "")))
+	})
+}
+
+func TestACoOwnerMountsNoneOfTheOwnersOtherVolumes(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		lab, err := c.Reserve(ctx, s.anna, controltest.Spec("lab", 1))
+		s.must(err)
+		s.must(c.ChangeCourseCoOwners(ctx, s.anna, lab.ID, api.CoOwnerChange{Add: []string{"ben"}}))
+		s.must(errOf(c.Change(ctx, s.ben, lab.ID, api.Change{Extend: new("1h")}, "")))
+		s.wantRefusal("mount", errOf(c.Change(ctx, s.ben, lab.ID, api.Change{AddVolumes: []api.VolumeMount{{Name: "home", Mount: "/data"}}}, "")))
+		s.must(c.ChangeCourseCoOwners(ctx, s.ben, lab.ID, api.CoOwnerChange{Remove: []string{"ben"}}))
+		s.wantRefusal("extend after he has resigned", errOf(c.Change(ctx, s.ben, lab.ID, api.Change{Extend: new("1h")}, "")))
+	})
+}
+
+func TestAHandOverMovesTheBillOnlyWithTheReceiversConsent(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		s.setBudget(s.anna, "1000h/month")
+		lab, err := c.Reserve(ctx, s.ben, controltest.Spec("lab", 1))
+		s.must(err)
+		s.wantRefusal("spend her budget", c.HandOverCourse(ctx, s.ben, lab.ID, api.HandOver{To: "anna"}))
+		s.must(c.ChangeCourseCoOwners(ctx, s.ben, lab.ID, api.CoOwnerChange{Add: []string{"anna"}}))
+		if s.booked(s.anna) != 0 {
+			t.Errorf("as a co-owner she pays %g hours", s.booked(s.anna))
+		}
+		s.must(c.HandOverCourse(ctx, s.anna, lab.ID, api.HandOver{To: "anna"}))
+		if s.booked(s.anna) == 0 {
+			t.Error("she has taken the cluster, and pays nothing")
+		}
+		s.wantRefusal("release it after the hand-over", errOf(c.Release(ctx, s.ben, lab.ID)))
+		s.wantRefusal("get around her own budget", c.HandOverCourse(ctx, s.anna, lab.ID, api.HandOver{ToProject: true}))
+
+		s.setBudget(s.ben, "1h/month")
+		if err := c.HandOverCourse(ctx, manager, lab.ID, api.HandOver{To: "ben"}); err == nil || !strings.Contains(err.Error(), "budget") {
+			t.Errorf("a hand-over beyond the receiver's budget: %v", err)
+		}
+		s.must(c.HandOverCourse(ctx, manager, lab.ID, api.HandOver{ToProject: true}))
+		if s.booked(s.anna) != 0 {
+			t.Errorf("she still pays %g hours", s.booked(s.anna))
+		}
+	})
+}
+
+func TestAHandOverOfAClusterGivesAwayNoOtherVolume(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		spec := withVolume("lab", "home")
+		spec.AtEnd = &api.AtEnd{KeepHomes: "kept"}
+		lab, err := c.Reserve(ctx, s.anna, spec)
+		s.must(err)
+		if err := c.HandOverCourse(ctx, s.anna, lab.ID, api.HandOver{To: "ben"}); err == nil || !strings.Contains(err.Error(), "private data volume home") {
+			t.Errorf("hand over a cluster with a private volume: %v", err)
+		}
+		s.must(c.ChangeVolumeCoOwners(ctx, s.anna, s.home, api.CoOwnerChange{Add: []string{"ben"}}))
+		s.must(c.HandOverCourse(ctx, s.anna, lab.ID, api.HandOver{To: "ben"}))
+		s.wantOwner("kept", s.ben, false)
+		s.wantOwner("home", s.anna, false)
+	})
+}
+
+func TestAWrongChangeOfCoOwnersChangesNothing(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		s.Member("studio", "vic", api.RoleViewer)
+		var many []string
+		for i := range api.CoOwnersMax + 1 {
+			many = append(many, s.Member("studio", "m"+strconv.Itoa(i), api.RoleMember))
+		}
+		for want, req := range map[string]api.CoOwnerChange{
+			"at least one":          {},
+			`"nobody"`:              {Add: []string{"ben", "nobody"}},
+			"a member or a manager": {Add: []string{"vic"}},
+			"is the owner":          {Add: []string{"ben", "anna"}},
+			"does not add":          {Add: []string{"ben"}, Remove: []string{"ben"}},
+			"at most 20":            {Add: many},
+		} {
+			if err := s.Control.ChangeVolumeCoOwners(t.Context(), s.anna, s.home, req); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%+v: %v, want a refusal with %q", req, err, want)
+			}
+		}
+		if got := s.named("home").CoOwners; len(got) > 0 {
+			t.Errorf("the co-owners are %q", got)
+		}
 	})
 }
 
@@ -215,9 +360,10 @@ func TestAnApprovalMakesTheHomeAndMountsNoneThatIsPrivateByThen(t *testing.T) {
 		if second.Person != s.anna.Person || !second.Private() {
 			t.Fatalf("the approval has made %+v", second)
 		}
-		s.must(c.ShareVolume(ctx, s.anna, second.ID, true))
-		s.wantRefusal("keep it no more", errOf(c.Change(ctx, s.ben, hers.Reservation, api.Change{AtEnd: &api.AtEnd{}}, "lab")))
-		s.wantRefusal("schedule", errOf(c.Change(ctx, s.ben, hers.Reservation, api.Change{HomeSnapshots: &api.Schedule{Every: "1d"}}, "")))
+		s.must(c.HandOverVolume(ctx, s.anna, second.ID, api.HandOver{To: "ben"}))
+		if errOf(c.Change(ctx, s.anna, hers.Reservation, api.Change{AtEnd: &api.AtEnd{}}, "lab")) == nil {
+			t.Error("her cluster may delete the homes that she has given away")
+		}
 	})
 }
 

@@ -19,7 +19,7 @@ func TestParkedClusterComesBackToItsDisks(t *testing.T) {
 		id := inState(t, r, "parked")
 		parked := booked(t, r, id)
 		slot := at(5*time.Hour, "4h")
-		plan, err := r.Control.PlanResume(t.Context(), id, slot)
+		plan, err := r.Control.PlanResume(t.Context(), op, id, slot)
 		if err != nil {
 			t.Fatal(err)
 		}

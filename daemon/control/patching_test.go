@@ -374,7 +374,7 @@ func TestResumedClusterIsToldAndGetsItsNotice_Slow(t *testing.T) {
 		}
 		s.pass(15 * patchDay)
 		for length, want := range map[string]string{"2h": "updates are missing on frontend,compute-0", "100d": "announced at least"} {
-			shown, err := s.Control.PlanResume(t.Context(), s.ids["lab"], api.Slot{Start: api.StartAsap, For: length})
+			shown, err := s.Control.PlanResume(t.Context(), op, s.ids["lab"], api.Slot{Start: api.StartAsap, For: length})
 			if err != nil || !strings.Contains(shown.Warning, want) {
 				t.Errorf("for %s: %q, %v", length, shown.Warning, err)
 			}

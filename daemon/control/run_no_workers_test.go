@@ -71,7 +71,7 @@ func TestSeriesWithoutWorkersIsOpenedAndGetsAnotherDate(t *testing.T) {
 		if err != nil || len(date.Nodes) != 1 || date.Spec.Run.User != "alice" {
 			t.Fatalf("the new date is %+v; error: %v", date, err)
 		}
-		opening, err := r.Control.Open(t.Context(), series.ID, "", true)
+		opening, err := r.Control.Open(t.Context(), series.ID, true)
 		if err != nil || len(opening.Nodes) != 1 || opening.Spec.Run != nil {
 			t.Errorf("the opening is %+v; error: %v", opening, err)
 		}

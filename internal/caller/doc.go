@@ -4,7 +4,7 @@
 //	                     │ Grants
 //	route ── Action ──▶ May(action, project) ◀── the table of roles (rights.go)
 //
-// May is the only function that decides. The zero Caller may do nothing.
+// May decides by roles, and Entitled by who owns an object (ownership.go). MayDo asks both. The zero Caller may do nothing.
 //
 // Decisions: docs/design/httpapi.md.
 package caller

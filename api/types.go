@@ -375,6 +375,7 @@ type Roll struct {
 	Digest      string       `json:"digest"`
 	Added       *time.Time   `json:"added,omitempty" doc:"when an operator added it; without it, it comes with vcn"`
 	AddedBy     string       `json:"addedBy,omitempty"`
+	MayRemove   bool         `json:"mayRemove,omitempty" doc:"the caller has added it, or manages its project"`
 	Project     string       `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
 	Apps        []RollApp    `json:"apps,omitempty" doc:"the web applications that it serves on the frontend"`
 	Sources     []RollSource `json:"sources,omitempty" doc:"its own sources of packages"`

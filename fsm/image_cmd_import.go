@@ -13,6 +13,7 @@ type ImageImport struct {
 	Recipe, Digest    string
 	Host              string // id of the host that has it
 	Name, Project, By string
+	Owner             string `json:",omitempty"`
 	DiskBytes         int64
 	SizeBytes         int64        // of the data in it
 	Firmware          api.Firmware `json:",omitempty"`
@@ -45,7 +46,7 @@ func (c ImageImport) apply(t *tx) error {
 		return fmt.Errorf("%w: it has %s of data, and %s are left", ErrImageRoom, api.Quantity(c.SizeBytes).Short(), api.Quantity(room).Short())
 	}
 	img := &model.Image{Recipe: c.Recipe, Digest: c.Digest, State: model.ImageReady, SizeBytes: c.SizeBytes, Wanted: t.now,
-		Imported: &model.Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Firmware: c.Firmware, Keepers: []string{c.Host}}}
+		Imported: &model.Imported{Name: c.Name, Project: c.Project, By: clip(c.By), Owner: c.Owner, DiskBytes: c.DiskBytes, Firmware: c.Firmware, Keepers: []string{c.Host}}}
 	t.put(tabImages, img)
 	t.touch(c.Host)
 	t.chooseKeepers(img)

@@ -59,6 +59,9 @@ var dispensable = []string{
 	"fsm.ReservationChange.Changes", // the event still says that there was a change
 	"fsm.NotifyDone.Reminded",       // a new leader then begins with the reminders that are due next
 
+	// The roll or the image then belongs to its project, as those of that release do.
+	"fsm.AddedRoll.Owner", "fsm.ImageImport.Owner",
+
 	// A finding still has its plain strings.
 	"api.Finding.problemParts", "api.Finding.remedyParts", "api.Finding.thingParts",
 }

@@ -6,32 +6,44 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
 // ImportRoom returns how many bytes of data a new image may have, or why it cannot be imported. An empty
 // project means an image for all.
-func (c *Control) ImportRoom(project, name string) (int64, error) {
+func (c *Control) ImportRoom(who caller.Caller, project, name string) (int64, error) {
 	v := c.cfg.State.View()
+	if err := rights.CheckImport(v, who, project, name); err != nil {
+		return 0, err
+	}
 	room, err := v.ImportRoom(project, name)
 	return room, importProblem(err, name)
 }
 
 // ImportImage records an image that a host has taken from a file.
 func (c *Control) ImportImage(ctx context.Context, who caller.Caller, cmd fsm.ImageImport) error {
-	cmd.By = who.Name
+	if err := rights.CheckImport(c.cfg.State.View(), who, cmd.Project, cmd.Name); err != nil {
+		return err
+	}
+	cmd.By, cmd.Owner = who.Name, who.Owner()
 	_, err := c.apply(ctx, cmd)
 	return importProblem(err, cmd.Name)
 }
 
 // RemoveImage removes an imported image.
 func (c *Control) RemoveImage(ctx context.Context, who caller.Caller, project, name string) error {
-	switch img, ok := c.cfg.State.View().ImportedImage(project, name); {
+	v := c.cfg.State.View()
+	img, ok := v.ImportedImage(project, name)
+	switch {
 	case !ok:
 		return importProblem(fsm.ErrNotFound, name)
 	case img.Imported.Project != project:
 		return advise(api.CodeConflict, "the image "+name+" is for all projects", wording.Flag("", "an operator removes it", "with --all"))
+	}
+	if err := rights.Check(v, who, caller.ManageRolls, "the image "+name, caller.Ownership{Project: project, Owner: img.Imported.Owner}); err != nil {
+		return err
 	}
 	_, err := c.apply(ctx, fsm.ImageRemove{Name: name, Project: project, By: who.Name})
 	return importProblem(err, name)

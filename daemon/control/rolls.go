@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -22,7 +23,7 @@ func (c *Control) Rolls(ctx context.Context, who caller.Caller) []api.Roll {
 	added := c.cfg.State.View().AddedRolls()
 	var w weighing
 	show := func(catalog *rolls.Catalog, r *rolls.Roll) {
-		one := showRoll(catalog, r, added)
+		one := showRoll(who, catalog, r, added)
 		if one.Added != nil {
 			w.add(catalog, r, plan.SystemAmong(c.cfg.State.View(), catalog.SystemsOf(r)), len(out))
 		} else {
@@ -63,7 +64,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	case err != nil:
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}
-	out := showRoll(c.planner.Catalog(project), r, c.cfg.State.View().AddedRolls())
+	out := showRoll(who, c.planner.Catalog(project), r, c.cfg.State.View().AddedRolls())
 	for _, one := range c.Rolls(ctx, who) { // what all rolls add is known after the first list
 		if one.Digest == out.Digest {
 			out.Adds = one.Adds
@@ -86,12 +87,12 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	return out, nil
 }
 
-func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []model.AddedRoll) api.Roll {
+func showRoll(who caller.Caller, catalog *rolls.Catalog, r *rolls.Roll, added []model.AddedRoll) api.Roll {
 	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description, Systems: rolls.SystemNames(catalog.SystemsOf(r)),
 		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps), Sources: showSources(r)}
 	if i := slices.IndexFunc(added, func(a model.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
 		out.Added, out.AddedBy, out.Project = &added[i].Added, added[i].By, added[i].Project
-		out.Notes = r.Notes()
+		out.Notes, out.MayRemove = r.Notes(), rights.MayRemoveRoll(who, &added[i])
 	}
 	return out
 }
@@ -120,6 +121,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 		}
 		return api.Roll{}, rollExists(had.ID())
 	}
+	if err := rights.CheckNewVersion(c.cfg.State.View(), who, owner, r.Name); err != nil {
+		return api.Roll{}, err
+	}
 	if missing := catalog.Missing(r); len(missing) > 0 {
 		return api.Roll{}, api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: requires", Value: strings.Join(missing, ", "),
 			Want: "known rolls: add these first"}})
@@ -134,7 +138,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if archive, err = rolls.Repack(archive); err != nil {
 		return api.Roll{}, wrongRoll(err)
 	}
-	_, err = c.apply(ctx, fsm.RollAdd{Roll: model.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Project: owner}})
+	_, err = c.apply(ctx, fsm.RollAdd{Roll: model.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Owner: who.Owner(), Project: owner}})
 	switch {
 	case errors.Is(err, fsm.ErrRollExists):
 		return api.Roll{}, rollExists(r.ID())
@@ -205,7 +209,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	owner, shared := rollOwner(who)
 	if r, err := c.planner.Catalog(owner).Get(ref); err == nil {
 		version = r.Version // 1 and 1.0 are the same
-		if showRoll(c.planner.Catalog(owner), r, c.cfg.State.View().AddedRolls()).Added == nil {
+		if showRoll(who, c.planner.Catalog(owner), r, c.cfg.State.View().AddedRolls()).Added == nil {
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
 		}
 	}
@@ -213,6 +217,9 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	// The state accepts a second removal from anybody, and so would tell which rolls others have had.
 	if !shared && !strings.HasPrefix(name, owner+"-") {
 		return missing
+	}
+	if err := rights.CheckRollRemoval(c.cfg.State.View(), who, owner, name+"@"+version); err != nil {
+		return err
 	}
 	_, err := c.apply(ctx, fsm.RollRemove{Name: name, Version: version, By: who.Name, Project: owner})
 	switch {

@@ -38,7 +38,7 @@ func (c *Control) CheckRoll(ctx context.Context, who caller.Caller, archive []by
 		return api.Roll{}, noSources(r)
 	}
 	catalog := c.planner.Catalog(owner)
-	out := showRoll(catalog.With(r), r, nil)
+	out := showRoll(who, catalog.With(r), r, nil)
 	out.Notes = r.Notes()
 	if missing := catalog.Missing(r); len(missing) > 0 {
 		out.Notes = append(out.Notes, "Its packages are not checked, because it requires "+strings.Join(missing, ", ")+", which is not added yet.")

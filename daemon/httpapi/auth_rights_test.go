@@ -93,8 +93,14 @@ var rowCalls = map[string]map[string][]call{
 		"handOverCourse":       {{path: "/v1/courses/studio-lab/hand-over", body: `{"to":"ben"}`, status: 200}},
 		"changeCourseCoOwners": {{path: "/v1/courses/studio-lab/co-owners", body: `{"add":["ben"]}`, status: 200}},
 	},
-	"erase such a volume with its backups":                     {"eraseVolume": {{path: "/v1/volumes/studio-data/erase?dryRun=true", status: 200}}},
-	"add and remove rolls and images, and make calendar feeds": {"importImage": {{path: "/v1/images/imported/new?project=studio", body: rawDisk, status: 201}}},
+	"erase such a volume with its backups": {"eraseVolume": {{path: "/v1/volumes/studio-data/erase?dryRun=true", status: 200}}},
+	"remove the owner's roll or image, or add a version of her roll": {
+		"addRoll":     {{path: "/v1/rolls", body: "{version}", status: 201}},
+		"removeRoll":  {{path: "/v1/rolls/studio-hers@0.9", status: 204}},
+		"removeImage": {{path: "/v1/images/imported/hers?project=studio", status: 204}},
+	},
+	"import an image that hides one for all projects":               {"importImage": {{path: "/v1/images/imported/common?project=studio", body: rawDisk, status: 201}}},
+	"add rolls and images under new names, and make calendar feeds": {"importImage": {{path: "/v1/images/imported/new?project=studio", body: rawDisk, status: 201}}},
 }
 
 // ownedSite is a site on which alice has one object of each kind, and cora is their co-owner.
@@ -118,6 +124,7 @@ func newOwnedSite(t *testing.T) *ownedSite {
 	s.aim = objects{"{project}": "studio", "{roll}": "studio-roll", "{token}": s.own.byID["{token}"]}
 	s.makeVolumes()
 	s.makeClusters()
+	s.makeSoftware()
 	s.aim["{offer}"] = s.offers(s.tokens["owner"], api.OfferRequest{Spec: later("asked", "studio", 1, time.Hour, "1h")}).Items[0].ID
 	s.aim["{approval}"] = s.pendingApproval("studio", s.tokens["owner"])
 	var saved bytes.Buffer
@@ -175,6 +182,13 @@ func (s *ownedSite) makeClusters() {
 	decode[api.List[api.KeyCode]](s.t, s.as("owner", "POST", api.PathReservations+"/lab/codes", `{"accounts":[{"name":"studio-guest"}]}`), 201)
 	s.aim["{series}"] = decode[api.SeriesResult](s.t, s.as("owner", "POST", api.PathReservations, weekly("drill", "studio")), 201).Series.ID
 	decode[api.Course](s.t, s.as("owner", "PATCH", api.PathCourses+"/drill/co-owners", `{"add":["cora"]}`), 200)
+}
+
+func (s *ownedSite) makeSoftware() {
+	decode[api.Roll](s.t, s.as("owner", "POST", api.PathRolls, packedVersion(s.t, "studio-hers", "0.9")), 201)
+	s.aim["{version}"] = packedRoll(s.t, "studio-hers")
+	decode[api.Image](s.t, s.as("owner", "PUT", api.PathImported+"/hers", rawDisk), 201)
+	decode[api.Image](s.t, s.op("PUT", api.PathImported+"/common?all=true", rawDisk), 201)
 }
 
 // reset takes back what the last request has done.

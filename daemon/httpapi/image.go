@@ -20,7 +20,7 @@ type imageControl interface {
 	Policy() api.Policy
 	WantImages(ctx context.Context, req api.ImageRequest) ([]string, error)
 	TryImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error)
-	ImportRoom(project, name string) (int64, error)
+	ImportRoom(who caller.Caller, project, name string) (int64, error)
 	ImportImage(ctx context.Context, who caller.Caller, cmd fsm.ImageImport) error
 	RemoveImage(ctx context.Context, who caller.Caller, project, name string) error
 }

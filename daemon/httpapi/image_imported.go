@@ -193,7 +193,7 @@ func (s imageRoutes) decideImport(ctx context.Context, q accessRequest) (grant i
 		if err := checkProjectExists(s.cfg.State.View(), grant.Project); err != nil {
 			return grant, err
 		}
-		grant.RoomBytes, err = s.control.ImportRoom(grant.Project, asked.Image.Name)
+		grant.RoomBytes, err = s.control.ImportRoom(who, grant.Project, asked.Image.Name)
 		return grant, err
 	}
 	cmd := *asked.Taken

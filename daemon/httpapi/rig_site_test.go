@@ -157,8 +157,10 @@ func (s *site) pendingApproval(project, token string) string {
 	return decode[api.Approval](s.t, s.ask(controltest.HostID(0), token, "POST", api.PathApprovals, req), 201).ID
 }
 
-func packedRoll(t testing.TB, name string) string {
-	yaml := "name: " + name + "\nversion: \"1\"\ndescription: for tests\napps: [{name: web, title: Open, port: 80}]\napply: {\"*\": {packages: [hello]}}\n"
+func packedRoll(t testing.TB, name string) string { return packedVersion(t, name, "1") }
+
+func packedVersion(t testing.TB, name, version string) string {
+	yaml := "name: " + name + "\nversion: \"" + version + "\"\ndescription: for tests\napps: [{name: web, title: Open, port: 80}]\napply: {\"*\": {packages: [hello]}}\n"
 	return string(must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte(yaml)}}, ".")))
 }
 

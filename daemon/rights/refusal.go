@@ -24,6 +24,7 @@ var verbs = map[caller.Action]string{
 	caller.UseAccount:   "work as an account that is not their own",
 	caller.DeleteVolume: "delete it",
 	caller.EraseVolume:  "erase it",
+	caller.ManageRolls:  "remove or replace it",
 	caller.HandOver:     "hand it over",
 	caller.NameCoOwners: "name co-owners",
 }

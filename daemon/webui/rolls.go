@@ -73,7 +73,7 @@ func loadRoll(r *http.Request, v *visit) (b rollBody, err error) {
 	if b.Roll, err = v.Roll(r.Context(), r.PathValue("name")); err != nil {
 		return b, err
 	}
-	b.Removable = b.Added != nil && (v.Operator() || b.Project != "" && v.Acts(b.Project))
+	b.Removable = b.MayRemove
 	if b.Removable && r.Method == http.MethodGet { // after the form was sent, the page shows the real refusal
 		b.Refusal = refusalOf(r.Context(), func(ctx context.Context) error { return v.RemoveRoll(ctx, b.Ref()) })
 	}

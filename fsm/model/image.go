@@ -96,6 +96,7 @@ type AddedRoll struct {
 	Archive       []byte   // its files
 	Added         time.Time
 	By            string
+	Owner         string `json:",omitempty"` // id of whoever added it; releases up to 0.6 did not record that
 	Project       string `json:",omitempty"` // the only one that may use it; empty: all may
 }
 
@@ -108,6 +109,7 @@ type Imported struct {
 	Name      string
 	Project   string       `json:",omitempty"` // empty: it is for all
 	By        string       `json:",omitempty"`
+	Owner     string       `json:",omitempty"` // as that of AddedRoll
 	DiskBytes int64        // the size of the disk that it describes
 	Firmware  api.Firmware `json:",omitempty"` // empty: BIOS, and nobody has looked for UEFI
 	// Keepers are the ids of the living hosts that have to have it. Hosts that had it keep it, too.

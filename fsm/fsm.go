@@ -123,6 +123,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	}
 	if err == nil {
 		t.dropFormerCoOwners(cmd)
+		t.reconcileLeavers() // it closes reservations, which the hooks below must see
 	}
 	if err == nil && !t.inRecovery() {
 		t.reconcileKept()

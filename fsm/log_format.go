@@ -57,6 +57,7 @@ var dispensable = []string{
 	"fsm.VolumeSchedule.Notify",     // the schedule still has the cause
 	"fsm.Policy.LapseOfInvited",     // the roles of invited people always lapse in that release
 	"fsm.ReservationChange.Changes", // the event still says that there was a change
+	"fsm.MemberSet.KeepManager",     // the leader has checked it, though not against concurrent requests
 	"fsm.NotifyDone.Reminded",       // a new leader then begins with the reminders that are due next
 
 	// The roll or the image then belongs to its project, as those of that release do.

@@ -227,7 +227,7 @@ func samples() []Command {
 		PoolsRetire{Ranges: init.Meta.Pools.Retiring, By: "op"},
 		PoolGatewaySet{Gateway: "192.0.2.254", By: "op"},
 		RunEnd{ID: "r"},
-		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
+		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op", KeepManager: true},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 		HostShutdownNote{Host: "a"},

@@ -146,6 +146,7 @@ const (
 	scratchHandover       // a worker keeps its disk while other nodes cannot take its files of /scratch
 	restoreMigrations     // a restore runs the same migrations as an upgrade, and the format can be raised during a recovery
 	onePolicy             // an upgraded site gets the default policy wherever its operator has chosen nothing
+	leaversRuns           // the runs of a person who loses their role are cancelled, and managers are told of what stays
 	ProviderLapses        // the roles of invited people lapse only if the policy says so
 	EventFacts            // an event is stored as data, and records who asked for it and whose data volume it is about
 	Owners                // each data volume has an owner and is private until shared, and a course's owner pays for all of it

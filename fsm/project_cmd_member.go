@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 
 	"vcn/api"
@@ -12,7 +13,12 @@ import (
 type MemberSet struct {
 	Member model.Member
 	By     string `json:",omitempty"` // for people
+	// KeepManager refuses the command if it would take the project's last manager. Only operators leave it unset.
+	KeepManager bool `json:",omitempty"`
 }
+
+// ErrLastManager refuses a MemberSet with KeepManager.
+var ErrLastManager = errors.New("the project would have no manager")
 
 var _ = register[MemberSet](TypeMemberSet)
 
@@ -20,6 +26,9 @@ func (c MemberSet) apply(t *tx) error {
 	m := c.Member
 	if !t.HasProject(m.Project) {
 		return fmt.Errorf("project %q: %w", m.Project, ErrNotFound)
+	}
+	if c.KeepManager && t.TakesLastManager(m) {
+		return ErrLastManager
 	}
 	old, had := first[model.Member](t.reader, tabMembers, "id", key(m.Project, m.Person))
 	if m.Role == "" {

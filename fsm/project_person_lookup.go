@@ -166,10 +166,14 @@ func (v *View) HoldsHomes(d *model.DataVolume) bool {
 	return d.Person != "" || d.Of != "" || len(v.Homes(*d)) > 0
 }
 
-// tellOfBookings records for each booking of a person that it stays without her. It completes left with the booking.
+// tellOfBookings emits left for each booking that stays without a person: those that their tokens have made, and the
+// runs that need their account. reconcileLeavers does so for the bookings that the person owns.
 func (t *tx) tellOfBookings(p *model.Person, left event.OwnerLeft) {
 	for _, b := range t.BookedBy(p) {
 		r := b.Next()
+		if t.OwnershipOf(r).Owner == p.ID && t.has(leaversRuns) {
+			continue
+		}
 		left.Name, left.Project, left.Series = b.Name, r.Project, r.Series != ""
 		t.emit(r.ID, "", left)
 	}

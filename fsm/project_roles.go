@@ -18,7 +18,7 @@ import (
 // None of them counts while Person.Lapsed is set.
 //
 // Many commands write these rows. reconcileRoles runs after each of them, so none can forget what
-// depends on a role.
+// depends on a role. So does reconcileLeavers, for the bookings that a person owns.
 
 // RolesOf returns a person's role in each of their projects, by project.
 func (r reader) RolesOf(person string) []model.Member {

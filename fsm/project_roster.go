@@ -65,6 +65,25 @@ func (r reader) Roster(project string) []Standing {
 	return out
 }
 
+// CanManage reports whether the person is a manager who can act. A lapsed role does not count. Nor does somebody who has
+// never logged in, because their subject may be mistyped.
+func (s Standing) CanManage() bool { return s.Role == api.RoleManager && !s.Person.Created.IsZero() }
+
+// TakesLastManager reports whether a new row of a member takes the role manager away, and leaves nobody who can manage
+// the project. A row without a role removes the member.
+func (r reader) TakesLastManager(m model.Member) bool {
+	s := r.Standing(m.Project, m.Person)
+	if s.Added.Role != api.RoleManager || m.Role == api.RoleManager {
+		return false
+	}
+	if project, ok := r.project(m.Project); ok {
+		if rule, _ := project.RuleFor(&s.Person); rule.Role == api.RoleManager {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(r.Roster(m.Project), func(other Standing) bool { return other.CanManage() && other.Person.ID != m.Person })
+}
+
 // EachPerson yields everybody who has logged in. The rows must not be changed.
 func (v *View) EachPerson() iter.Seq[*model.Person] {
 	return scan[model.Person](v.reader, tabPeople, "id", "")

@@ -122,6 +122,7 @@ type OwnerLeft struct {
 	Name, Project string
 	Series        bool
 	Lapsed        bool // the person was not removed, but has lost all roles
+	Orphaned      bool // the person owns it
 }
 
 func (OwnerLeft) Kind() string { return "reservation.person_left" }
@@ -133,6 +134,13 @@ func (e OwnerLeft) Text() api.Text {
 	}
 	if e.Lapsed {
 		why = "has not logged in for too long"
+	} else if e.Orphaned {
+		why = "is no longer a member of the project"
+	}
+	if e.Orphaned {
+		return api.Textf("%s %s stays booked, but its owner %s. A manager can hand it over%s or end it%s. It is listed with all that former members own%s.",
+			what, e.Name, why, api.Hint("vcnctl hand-over %s --to PERSON --project %s", e.Name, e.Project),
+			api.Hint("vcnctl %s %s --project %s", command, e.Name, e.Project), api.Hint("vcnctl member orphans"))
 	}
 	return api.Textf("%s %s stays booked, but the person who booked or runs it %s. If nobody needs it, end it%s.",
 		what, e.Name, why, api.Hint("vcnctl %s %s --project %s", command, e.Name, e.Project))

@@ -275,6 +275,7 @@ var calls = map[string][]call{
 	"GET /v1/projects/{name}/members":          {{by: owners, path: "/v1/projects/{project}/members", status: 200, foreign: 404, shows: "{project}-person"}},
 	"POST /v1/projects/{name}/members":         {{by: operators, path: "/v1/projects/{project}/members", body: `{"who":"new"}`, status: 200}},
 	"DELETE /v1/projects/{name}/members/{who}": {{by: operators, path: "/v1/projects/{project}/members/{project}-person", status: 200}},
+	"GET /v1/orphans":                          {{by: operators, path: "/v1/orphans?project={project}", status: 200}},
 	"GET /v1/project-default":                  {{by: operators, path: "/v1/project-default", status: 200}},
 	"PUT /v1/project-default":                  {{by: operators, path: "/v1/project-default", body: `{"quota":{"cores":1}}`, status: 200}},
 

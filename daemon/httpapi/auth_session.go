@@ -51,7 +51,7 @@ func (s loginRoutes) registerMe() {
 			return s.me(ctx), err
 		})
 	add(s, repeats(always, operation("leaveProject", http.MethodDelete, api.PathMe+"/projects/{name}", "Leave a project",
-		"It does what the removal of a member does. 409: only a rule for a group gives the role.", 200, caller.BePerson, http.StatusNotFound, http.StatusConflict)), s.leaveProject)
+		"It does what the removal of a member does. 409: only a rule for a group gives the role, or the caller is the last manager.", 200, caller.BePerson, http.StatusNotFound, http.StatusConflict)), s.leaveProject)
 }
 
 func (s loginRoutes) leaveProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Me], error) {

@@ -32,10 +32,11 @@ func (s memberRoutes) registerMembers() {
 	add(s, operation("listMembers", http.MethodGet, members, "Everybody who has a role in a project",
 		"Also those who have it by a rule for one of their groups, once they have logged in.", 200, caller.Read, http.StatusNotFound), s.listMembers)
 	addRequest(s, repeats(always, operation("setMember", http.MethodPost, members, "Add a person to a project, or change their role or budgets",
-		"The same request changes nothing the second time. 409: several people have that name.", 200, caller.ManageMembers, http.StatusNotFound)), s.setMember)
+		"The same request changes nothing the second time. 409: several people have that name, or the project would have no manager; only an operator may cause that.", 200, caller.ManageMembers, http.StatusNotFound)), s.setMember)
 	add(s, repeats(always, operation("removeMember", http.MethodDelete, members+"/{who}", "Remove a person from a project",
-		"Their accounts in its clusters end, and so do the tokens and invitations that they made. The answer has the role that a rule still gives them, and what remains. "+
-			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
+		"Their accounts in its clusters end, and so do the tokens and invitations that they made. Their runs that have not begun are cancelled. "+
+			"The answer has the role that a rule still gives them, and what remains. "+
+			"409: several members have that name, only a rule gives the role, or the project would have no manager; only an operator may cause that.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
 	add(s, operation("listOrphans", http.MethodGet, api.PathOrphans, "The clusters, series and data volumes that former members own",
 		"In the projects that the caller manages. Each is listed until it is handed over, ended or deleted, or until its owner is a member again. "+
 			"Snapshots and homes are left out if they follow a listed object.", 200, caller.ManageMembers, http.StatusNotFound), s.listOrphans)

@@ -44,7 +44,7 @@ func (s personRoutes) registerPeople() {
 		"It also finds somebody who has only an invitation. "+several,
 		200, caller.ReadPersons, http.StatusNotFound, http.StatusConflict), s.getPerson)
 	add(s, repeats(always, operation("removePerson", http.MethodPost, one+"/remove", "Take all access at the site from a person",
-		"It ends roles, logins, accounts, links, and the tokens and invitations that the person made, and refuses further logins. It deletes no data. "+
+		"It ends roles, logins, accounts, links, and the tokens and invitations that the person made, and refuses further logins. It cancels the person's runs that have not begun, and deletes no data. "+
 			"The answer says what is left. "+several+" Or no operator would be left.", 200, caller.ManagePeople, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *removePersonIn) (*oneOf[api.PersonRemoval], error) {
 			removal, err := s.control.RemovePerson(ctx, callerOf(ctx), in.Who, in.DryRun)

@@ -13,14 +13,22 @@ import (
 // remainderTexts say of each kind what remains, and how to end it.
 var remainderTexts = map[string]struct{ words, command string }{
 	"home":    {"their home stays. To give it to somebody else", "vcnctl volume hand-over OF --to PERSON --project PROJECT"},
-	"cluster": {"their cluster stays (NAMES). To end it", "vcnctl release OF --project PROJECT"},
-	"series":  {"their series stays booked (NAMES). To end it", "vcnctl series cancel OF --project PROJECT"},
-	"runs":    {"their runs stay booked (NAMES), and fail if their account is gone. To end them", "vcnctl series cancel OF --project PROJECT"},
+	"volume":  {"their volume stays. To give it to somebody else", "vcnctl volume hand-over OF --to PERSON --project PROJECT"},
+	"cluster": {"their cluster stays (NAMES). End it, or give it to somebody else", "vcnctl hand-over OF --to PERSON --project PROJECT"},
+	"series":  {"their series stays booked (NAMES). Cancel it, or give it to somebody else", "vcnctl hand-over OF --to PERSON --project PROJECT"},
+	"orphans": {"what they own stays listed for the managers until it is handed over", "vcnctl member orphans --project PROJECT"},
+
+	"cancelled":     {"their runs that have not begun are cancelled (NAMES)", ""},
+	"run":           {"this run is not theirs and stays (NAMES), but it needs their account. To end it", "vcnctl release OF --project PROJECT"},
+	"runs":          {"these runs are not theirs and stay booked (NAMES), but fail without their account. To end them", "vcnctl series cancel OF --project PROJECT"},
+	"token-cluster": {"a token of theirs booked this cluster (NAMES), so it belongs to the project and stays. To end it", "vcnctl release OF --project PROJECT"},
+	"token-series":  {"a token of theirs booked this series (NAMES), so it belongs to the project and stays. To end it", "vcnctl series cancel OF --project PROJECT"},
+
 	"manager": {"the project has no other manager. Name one", "vcnctl member add WHO --role manager --project PROJECT"},
 
 	"keys":     {"these accounts have a key of theirs (NAMES). Give each other keys, or remove it", "vcnctl user remove OF ACCOUNT --project PROJECT"},
 	"accounts": {"accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one", "vcnctl user remove OF ACCOUNT --project PROJECT"},
-	"links":    {"they could read the personal links (NAMES). Replace them", "vcnctl user links OF ACCOUNT --replace --project PROJECT"},
+	"links":    {"they may have read the personal links (NAMES). Replace them", "vcnctl user links OF ACCOUNT --replace --project PROJECT"},
 	"codes":    {"they may know the one-time codes (NAMES). End them", "vcnctl user remove OF ACCOUNT --project PROJECT"},
 	"notify":   {"its messages may go to them. Check where they go", "vcnctl show OF --project PROJECT"},
 	"root":     {"if they were root there, what they have set up stays. If you do not trust them, install the cluster anew", ""},
@@ -44,7 +52,8 @@ func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Leftov
 		}
 		course := v.CourseName(r.Course())
 		for _, u := range r.Spec.Users {
-			// Any member can put a key into an account that does not follow a profile.
+			// Owners, co-owners and managers can read links, and put keys into accounts that follow no profile. Up to
+			// release 0.6 every member could. The state does not record who had these rights, so all clusters count.
 			if !u.HasProfileKeys() && u.Member != p.ID && (u.Admin || u.Person == api.Identity{} || theirs(u.Person.Mail) || u.SharesKey(api.User{Keys: p.Keys})) {
 				note(course, "accounts", u.Name)
 			}

@@ -2,19 +2,21 @@ package people
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // remaindersAtSite returns all that a removal from the site leaves: first what needs a new owner, then the ways in.
 func remaindersAtSite(before, after *fsm.View, p *model.Person) []api.Leftover {
 	var managers, waysIn []api.Leftover
 	for _, s := range before.StandingsOf(p.ID) {
-		if roleEver(s.Standing) == api.RoleManager && !hasManager(after, s.Project) {
+		if roleEver(s.Standing) == api.RoleManager && !slices.ContainsFunc(after.Roster(s.Project), fsm.Standing.CanManage) {
 			managers = append(managers, remainder("manager", s.Project, s.Project, nil))
 		}
 		if roleEver(s.Standing).Includes(api.RoleMember) {
@@ -29,7 +31,7 @@ func remaindersAtSite(before, after *fsm.View, p *model.Person) []api.Leftover {
 	unverified = slices.DeleteFunc(unverified, func(a api.PersonAccount) bool { // remainders has named these
 		return roleEver(before.Standing(a.Project, p.ID)).Includes(api.RoleMember)
 	})
-	all := slices.Concat(managers, belongings(before, p), keys, remaindersOfAccounts("accounts", unverified), waysIn)
+	all := slices.Concat(managers, belongings(before, after, p), keys, remaindersOfAccounts("accounts", unverified), waysIn)
 	for i, r := range all {
 		if r.Of != r.Project {
 			all[i].Text, all[i].Parts = api.Textf("%s/%s", r.Project, api.TextOf(r.Text, r.Parts)).Fields()
@@ -44,29 +46,58 @@ func remaindersAtSite(before, after *fsm.View, p *model.Person) []api.Leftover {
 // roleEver returns the role of a standing, also if it has lapsed.
 func roleEver(s fsm.Standing) api.ProjectRole { return cmp.Or(s.Role, s.Added.Role) }
 
-func hasManager(v *fsm.View, project string) bool {
-	return slices.ContainsFunc(v.Roster(project), func(s fsm.Standing) bool { return s.Role == api.RoleManager })
+// belongings returns the volumes and bookings that stay after a person has lost roles: first those that need a new
+// owner, and then those that the person's tokens have made or that need the person's account.
+func belongings(before, after *fsm.View, p *model.Person) (out []api.Leftover) {
+	courses, volumes := orphaned(after, func(o caller.Ownership) bool { return o.Owner == p.ID })
+	for _, d := range volumes {
+		kind := "volume"
+		if d.Person != "" {
+			kind = "home"
+		}
+		out = append(out, remainder(kind, d.Project, d.Name, nil))
+	}
+	for _, b := range courses {
+		out = append(out, describeBooking(b, "cluster", "series")...)
+	}
+	projects := map[string]bool{}
+	for _, l := range out {
+		projects[l.Project] = true
+	}
+	for _, project := range slices.Sorted(maps.Keys(projects)) {
+		out = append(out, remainder("orphans", project, project, nil))
+	}
+	for _, b := range before.BookedBy(p) {
+		r := b.Next()
+		switch o := before.OwnershipOf(r); {
+		case o.Owner == p.ID:
+		case runsAs(r, p):
+			out = append(out, describeBooking(b, "run", "runs")...)
+		case o.OfProject():
+			out = append(out, describeBooking(b, "token-cluster", "token-series")...)
+		}
+	}
+	return out
 }
 
-// belongings returns a person's homes and bookings. v is the state before the person has lost any access.
-func belongings(v *fsm.View, p *model.Person) (out []api.Leftover) {
-	for _, h := range ownHomesOf(v, p) {
-		out = append(out, remainder("home", h.Project, h.Name, nil))
+// runsAs reports whether a reservation is a run with a person's account.
+func runsAs(r *model.Reservation, p *model.Person) bool {
+	if r.Spec.Run == nil {
+		return false
 	}
-	left := func(kind, project, of, facts string) {
-		out = append(out, describeRemainder(kind, project, of, facts))
+	u, ok := r.Account(r.Spec.Run.User)
+	return ok && p.Holds(u)
+}
+
+// describeBooking returns one leftover of the kind series for a series. It returns one of the kind cluster for a single
+// cluster, and for each run of a series whose runs have all begun.
+func describeBooking(b fsm.Booked, cluster, series string) (out []api.Leftover) {
+	next, last := b.Next(), b.Dates[len(b.Dates)-1]
+	if next.Series != "" && (next.Spec.Run == nil || !last.Placed()) {
+		return []api.Leftover{describeRemainder(series, next.Project, b.Name, wording.Count(len(b.Dates), "date"))}
 	}
-	for _, b := range v.BookedBy(p) {
-		switch r, dates := b.Next(), wording.Count(len(b.Dates), "date"); {
-		case r.Series != "" && r.Spec.Run == nil:
-			left("series", r.Project, b.Name, dates)
-		case r.Series != "" && !b.Dates[len(b.Dates)-1].Placed():
-			left("runs", r.Project, b.Name, dates)
-		default: // a single cluster, or the runs of a series that have begun
-			for _, r := range b.Dates {
-				left("cluster", r.Project, r.Name, string(r.State))
-			}
-		}
+	for _, r := range b.Dates {
+		out = append(out, describeRemainder(cluster, r.Project, r.Name, string(r.State)))
 	}
 	return out
 }

@@ -38,7 +38,7 @@ func (svc *Service) SetMember(ctx context.Context, who caller.Caller, project st
 		return api.ProjectMember{}, ownBudget()
 	}
 	if !sameMember(m, had) {
-		err = svc.leader.Apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
+		err = svc.writeMember(ctx, who, &p, m)
 	}
 	return svc.memberAfter(v, project, p.ID), svc.MemberProblem(err)
 }
@@ -66,8 +66,23 @@ func (svc *Service) RemoveMember(ctx context.Context, who caller.Caller, project
 	case s.Person.ID == PersonBehind(svc.leader.View(), who) && len(s.Added.Budgets) > 0 && ruled: // they would stay, without the budget
 		return api.ProjectMember{}, ownBudget()
 	}
-	err := svc.leader.Apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
+	err := svc.writeMember(ctx, who, &s.Person, model.Member{Project: project, Person: s.Person.ID})
 	return svc.memberAfter(v, project, s.Person.ID), svc.MemberProblem(err)
+}
+
+// writeMember commits the row of a person in a project. Only an operator may leave the project without a manager.
+func (svc *Service) writeMember(ctx context.Context, who caller.Caller, p *model.Person, m model.Member) error {
+	cmd := fsm.MemberSet{Member: m, By: who.Name, KeepManager: !who.May(caller.ManageMembers, caller.Site)}
+	err := fsm.ErrLastManager
+	if !cmd.KeepManager || !svc.leader.View().TakesLastManager(m) { // the state checks again, for concurrent requests
+		err = svc.leader.Apply(ctx, cmd)
+	}
+	if errors.Is(err, fsm.ErrLastManager) {
+		return refusal.Advise(api.CodeConflict, fmt.Sprintf("project %s would have no manager without %s", m.Project, p.Shown()),
+			wording.Run("first give the role manager to somebody else who has logged in", "member add WHO --role manager --project "+m.Project),
+			wording.Do("or ask an operator"))
+	}
+	return err
 }
 
 // memberAfter shows a person after a change. If it has taken their accounts, it adds what remains.
@@ -79,7 +94,10 @@ func (svc *Service) memberAfter(before *fsm.View, project, person string) api.Pr
 	}
 	m := now.Shown()
 	if m.Known && roleEver(was).Includes(api.RoleMember) && !roleEver(now).Includes(api.RoleMember) {
-		m.Leaves = slices.DeleteFunc(belongings(before, &was.Person), func(l api.Leftover) bool { return l.Project != project })
+		for _, b := range cancelledRuns(before, v, person) {
+			m.Leaves = append(m.Leaves, describeRemainder("cancelled", b.Project, b.Name, wording.Count(b.Dates, "run")))
+		}
+		m.Leaves = slices.DeleteFunc(append(m.Leaves, belongings(before, v, &was.Person)...), func(l api.Leftover) bool { return l.Project != project })
 		for _, l := range remainders(v, project, was) {
 			m.Remains = append(m.Remains, api.Remainder{Kind: l.Kind, Of: l.Of, Names: l.Names, Text: l.Text, Parts: l.Parts})
 		}

@@ -50,7 +50,8 @@ func (svc *Service) Person(who caller.Caller, text string) (api.PersonDetail, er
 	return detail, nil
 }
 
-// RemovePerson takes all access from a person, and cancels their runs that have not begun. With dryRun it does that to a copy of the state.
+// RemovePerson takes all access from a person, which cancels their runs that have not begun. With dryRun it does that
+// to a copy of the state.
 func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text string, dryRun bool) (api.PersonRemoval, error) {
 	before := svc.leader.View()
 	p, err := svc.findPerson(before, text)
@@ -58,19 +59,8 @@ func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text st
 		return api.PersonRemoval{}, err
 	}
 	cmd, trial := fsm.PersonRemove{Person: p.ID, By: who.Name}, before.DryRun()
-	// The runs go first, or the removal would tell their projects that they stay booked.
-	releases, cancelled := cancelRuns(before, &p, who.Name)
-	for _, release := range releases {
-		err = cmp.Or(err, trial.Apply(release, svc.leader.Now()))
-	}
-	withoutRuns := trial.View()
-	if err = cmp.Or(err, trial.Apply(cmd, svc.leader.Now())); err == nil && !dryRun {
-		for _, release := range releases {
-			failed := svc.leader.Apply(ctx, release)
-			err = cmp.Or(err, failed)
-		}
-		failed := svc.leader.Apply(ctx, cmd) // a run that could not be cancelled must not keep the person's access alive
-		err = cmp.Or(failed, err)
+	if err = trial.Apply(cmd, svc.leader.Now()); err == nil && !dryRun {
+		err = svc.leader.Apply(ctx, cmd)
 	}
 	switch {
 	case errors.Is(err, fsm.ErrLastOperator):
@@ -79,23 +69,24 @@ func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text st
 	case err != nil:
 		return api.PersonRemoval{}, svc.leader.Problem(err)
 	}
-	return api.PersonRemoval{DryRun: dryRun, Person: svc.personDetail(before, &p), Cancelled: cancelled,
-		Leaves: remaindersAtSite(withoutRuns, trial.View(), &p)}, nil
+	return api.PersonRemoval{DryRun: dryRun, Person: svc.personDetail(before, &p), Cancelled: cancelledRuns(before, trial.View(), p.ID),
+		Leaves: remaindersAtSite(before, trial.View(), &p)}, nil
 }
 
-// cancelRuns returns the commands that cancel a person's runs that have not begun, and describes these runs.
-func cancelRuns(v *fsm.View, p *model.Person, by string) (releases []fsm.ReservationRelease, cancelled []api.PersonBooking) {
-	for _, b := range v.BookedBy(p) {
-		b.Dates = slices.DeleteFunc(b.Dates, func(r *model.Reservation) bool { return r.Spec.Run == nil || r.Placed() })
-		for _, r := range b.Dates {
-			releases = append(releases, fsm.ReservationRelease{ID: r.ID, By: by})
-		}
-		if len(b.Dates) > 0 {
-			cancelled = append(cancelled, showBooking(b))
-		}
+// cancelledRuns returns the runs of a person that were booked in one state, and are cancelled in a later one.
+func cancelledRuns(before, after *fsm.View, person string) (cancelled []api.PersonBooking) {
+	isCancelled := func(r *model.Reservation) bool {
+		now, _ := after.Reservation(r.ID) // the state keeps only its latest cancellations
+		return r.Spec.Run != nil && !r.Placed() && !isBooked(&now) && before.OwnershipOf(r).Owner == person
 	}
-	return releases, cancelled
+	for _, b := range before.BookedWhere(isCancelled) {
+		cancelled = append(cancelled, showBooking(b))
+	}
+	return cancelled
 }
+
+// isBooked reports whether a reservation exists and has not begun to end.
+func isBooked(r *model.Reservation) bool { return r.ID != "" && r.TakesCodes() }
 
 // AdmitPerson lets a removed person log in again. For anybody else it writes nothing.
 func (svc *Service) AdmitPerson(ctx context.Context, who caller.Caller, text string) (api.Person, error) {

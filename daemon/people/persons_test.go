@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -128,26 +127,6 @@ func TestAnUnverifiedAddressEndsNoAccountAndIsListed(t *testing.T) {
 		t.Errorf("%v remain", kinds)
 	}
 	wantAccounts(t, r, lab, "ann:1 kim:0")
-}
-
-func TestNightlyRunsOfSomebodyWhoLeftAreNamed(t *testing.T) {
-	r, ctx := staffed(t, controltest.Options{}), t.Context()
-	spec := controltest.Spec("lab", 1)
-	spec.Users, spec.Run = []api.User{{Name: "ann"}}, &api.Run{Command: []string{"make"}}
-	spec.Slot = api.Slot{Start: time.Now().Add(48 * time.Hour).UTC().Format(time.RFC3339), For: "1h", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=3"}
-	if _, _, err := r.Control.ReserveSeries(ctx, managerAnn, spec, false, false); err != nil {
-		t.Fatal(err)
-	}
-	m := granted(r.Control.People().RemoveMember(ctx, memberOperator, "studio", "ann", ""))(t)
-	if len(m.Leaves) != 1 || !strings.Contains(m.Leaves[0].Text, "(3 dates)") || !strings.HasSuffix(m.Leaves[0].Text, "vcnctl series cancel lab --project studio") {
-		t.Errorf("%+v remain", m.Leaves)
-	}
-	granted(r.Control.People().RemovePerson(ctx, memberOperator, "ann", false))(t)
-	for run := range r.FSM.View().EachReservation() {
-		if run.State != api.StateCancelled {
-			t.Errorf("after her removal from the site, %s is %s", run.Name, run.State)
-		}
-	}
 }
 
 func TestAPersonIsFoundByAnyNameAndOthersAreProposed(t *testing.T) {

@@ -16,6 +16,7 @@ var singleChanges = []string{
 	"approval approve", "approval deny", "approval withdraw",
 	"volume create", "volume clone", "volume snapshot", "volume backup", "volume restore", "volume move", "volume cancel", "volume resize",
 	"volume keep", "volume share", "volume unshare", "volume hand-over", "volume undelete", "volume adopt", "volume open", "storage check",
+	"hand-over", "co-owner add", "co-owner remove", "volume co-owner add", "volume co-owner remove",
 	"project create", "project change", "project apply", "project default", "project suspend", "project resume",
 	"member add", "member remove", "member leave", "member invite", "person admit", "profile set",
 	"token create", "token revoke", "calendar feed", "host cordon", "host uncordon", "policy set", "price set", "price remove",

@@ -33,7 +33,7 @@ func TestEachOfSingleChangesIsACommand(t *testing.T) {
 // readingCommands change nothing at the site, and neither do those called list or show. Some write a local file.
 var readingCommands = []string{
 	"audit", "blueprint course", "ca", "ca status", "calendar", "events", "explain", "files collect", "files download", "host guests", "host pprof",
-	"image packages", "image updates", "inventory", "job output", "member invitations", "package search", "profile", "roll check", "search", "simulate",
+	"image packages", "image updates", "inventory", "job output", "member invitations", "member orphans", "package search", "profile", "roll check", "search", "simulate",
 	"snapshot save", "ssh-config", "status", "top", "usage", "user top", "version", "volume backups", "waste", "watch", "whoami",
 }
 

@@ -109,6 +109,7 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series cancel, series open, shrink, simulate,
 	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,
 	storage check, volume adopt, volume backups, volume cancel, volume clone, volume create, volume delete, volume discard, volume erase, volume list, volume move,
+	co-owner add, co-owner remove, hand-over, member orphans, volume co-owner add, volume co-owner remove,
 	volume hand-over, volume open, volume restore, volume share, volume show, volume undelete, volume unshare, waste, when`, ",")
 
 func TestEveryFlagOfAnEditorIsTried(t *testing.T) {

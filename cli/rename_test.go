@@ -12,7 +12,7 @@ import (
 
 func TestARenamedMemberIsToldTheNameOfTheirAccount(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
-		h.prepare(t, "volume create data --size 1GiB")
+		h.prepare(t, "volume create data --size 1GiB", "volume share data")
 		h.Member("studio", "ana", api.RoleMember)
 		session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
 		noError(t, err)

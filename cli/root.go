@@ -105,6 +105,7 @@ var allTasks = []task{
 	{"Change a cluster", []commandMaker{
 		reservation.ExtendCommand, reservation.GrowCommand, reservation.ShrinkCommand, reservation.ChangeCommand, reservation.ApplyCommand,
 		reservation.UserCommand, reservation.ParkCommand, reservation.ResumeCommand, reservation.KeepCommand, reservation.PatchCommand,
+		reservation.CoOwnerCommand, reservation.HandOverCommand,
 	}},
 	{"Watch and repair a cluster", []commandMaker{
 		reservation.WatchCommand, monitor.TopCommand, monitor.EventsCommand, monitor.ExplainCommand, reservation.NodeCommand,

@@ -12,7 +12,7 @@ import (
 
 func TestAPersonOpensHerFilesOnAVolume(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
-		h.prepare(t, "volume create reads --size 1GiB", "volume create others --size 1GiB")
+		h.prepare(t, "volume create reads --size 1GiB", "volume create others --size 1GiB", "volume share reads", "volume share others")
 		h.Member("studio", "ana", api.RoleMember)
 		session, err := h.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "ana"}, time.Hour)
 		noError(t, err)

@@ -31,9 +31,10 @@ func tokenCreateCommand(a *app.App) *cobra.Command {
 		Use: "create --kind KIND", Short: "Make a token",
 		Long: `Makes a token and writes its text to stdout, this once: the hosts keep only a hash of it.
 
-A project's token has a role. A viewer looks, a member also books and changes, and a
-manager also adds members and makes tokens. With the role metrics a token reads only
-/metrics: a project's token those of its nodes, an operator's those of the whole site.
+A project's token has a role. A viewer looks. A member also books, and changes what
+the project's tokens have made. A manager also changes what people own, adds members and
+makes tokens. With the role metrics a token reads only /metrics: a project's token those
+of its nodes, an operator's those of the whole site.
 An operator's token with the role helpdesk reads the site's state and enlarges homes.
 
 If the project does not exist, an operator's first token for it creates it, and says so.

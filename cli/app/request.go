@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -115,12 +114,33 @@ func (a *App) LoggedIn(ctx context.Context) (me api.Me) {
 	return me
 }
 
-// AccountIn returns the account that whoever calls logs in to by default.
-func (a *App) AccountIn(ctx context.Context, r api.Reservation) string {
-	if len(r.Spec.Users) < 2 {
-		return r.Spec.AccountOf("")
+// AccountIn returns the account that the caller logs in to by default. That is the caller's own account, or else the
+// first one. If the caller may not work as any account, only one that is no other person's qualifies.
+func (a *App) AccountIn(ctx context.Context, r api.Reservation) (string, error) {
+	users := r.Spec.Users
+	if len(users) == 0 || len(users) == 1 && (r.May.Console || r.Files != nil) {
+		return r.Spec.AccountOf(""), nil
 	}
-	return r.Spec.AccountOf(a.LoggedIn(ctx).ID)
+	me := a.LoggedIn(ctx).ID
+	isOwn := func(u api.User) bool { return me != "" && u.Member == me }
+	if r.May.Console || slices.ContainsFunc(users, isOwn) {
+		return r.Spec.AccountOf(me), nil
+	}
+	for _, u := range users {
+		if u.Member == "" && u.Person == (api.Identity{}) {
+			return u.Name, nil
+		}
+	}
+	return "", Conflict(r.Name+" has no account of yours", "Ask its owner to add one. If you have the key of an account, name it with --user")
+}
+
+// Prefer returns the items for which may is true. If there are none, it returns all items, so that the hosts say why
+// they refuse.
+func Prefer[T any](items []T, may func(T) bool) []T {
+	if !slices.ContainsFunc(items, may) {
+		return items
+	}
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !may(item) })
 }
 
 // IsOver: it cannot be used any more.
@@ -130,48 +150,4 @@ func IsOver(s api.State) bool {
 		return true
 	}
 	return false
-}
-
-// Complete offers the names of a list to the shell, for a command's first argument, if a host answers soon.
-func Complete[T any](a *App, ask func(*client.Client, context.Context) ([]T, error), name func(T) string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
-		defer cancel()
-		_ = a.WithClient(ctx, func(c *client.Client) error {
-			list, err := ask(c, ctx)
-			for _, item := range list {
-				names = append(names, name(item))
-			}
-			return err
-		})
-		return names, cobra.ShellCompDirectiveNoFileComp
-	}
-}
-
-// CompleteReservation offers the names of live reservations to the shell.
-func (a *App) CompleteReservation() cobra.CompletionFunc {
-	return Complete(a, func(c *client.Client, ctx context.Context) ([]api.Reservation, error) {
-		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
-		return list, err
-	}, func(r api.Reservation) string { return r.Name })
-}
-
-// CompleteNode offers a reservation first, and then its nodes, as many as may be given.
-func (a *App) CompleteNode(most int) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, part string) ([]string, cobra.ShellCompDirective) {
-		switch {
-		case len(args) == 0:
-			return a.CompleteReservation()(cmd, args, part)
-		case most > 0 && len(args) > most:
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		others := func(c *client.Client, ctx context.Context) ([]api.Node, error) {
-			r, _, err := c.Reservation(ctx, args[0], 0, 0)
-			return slices.DeleteFunc(r.Nodes, func(n api.Node) bool { return slices.Contains(args[1:], n.Name) }), err
-		}
-		return Complete(a, others, func(n api.Node) string { return n.Name })(cmd, nil, part)
-	}
 }

@@ -19,10 +19,12 @@ one person who has logged in. With --issuer it is a subject of that issuer, and 
 
 func MemberCommand(a *app.App) *cobra.Command {
 	return app.Group("member", "Add people to a project, and remove them",
-		`A viewer looks at a project. A member also books and changes its clusters, and can have
-an account in them. A manager also adds and removes members, and makes tokens.`,
+		`A viewer looks at a project. A member also books clusters and makes volumes, owns them, and
+can be given an account in other clusters. A manager can do what any owner in the project
+can, adds and removes members, and makes tokens.`,
 		app.Examples("A colleague", "vcnctl member add ana@example.org --project physics", "Who is there?", "vcnctl member list", "She has left", "vcnctl member remove ana@example.org"),
-		memberAddCommand(a), memberRemoveCommand(a), memberLeaveCommand(a), memberListCommand(a), memberInviteCommand(a), memberInvitationsCommand(a))
+		memberAddCommand(a), memberRemoveCommand(a), memberLeaveCommand(a), memberListCommand(a), memberInviteCommand(a), memberInvitationsCommand(a),
+		memberOrphansCommand(a))
 }
 
 // askAbout asks about the project that a flag names, or else about the caller's default or only one.
@@ -106,8 +108,10 @@ func memberRemoveCommand(a *app.App) *cobra.Command {
 		Use: "remove WHO", Short: "Remove a person from a project (managers)",
 		Long: `Removes a person from a project. Within seconds their accounts in its clusters end, with
 their sessions and jobs; their homes stay. The tokens and invitations that they made end,
-too. The clusters that they booked stay with the project. The answer lists their homes and
-bookings, and the access that vcn cannot end. At a terminal the command asks first.
+too, and their runs that have not begun are cancelled. They stop being a co-owner. What they
+own stays in vcnctl member orphans until a manager hands it over. The answer lists that, and
+the access that vcn cannot end. Only an operator can remove the last manager. At a terminal
+the command asks first.
 
 ` + whoLong,
 		Example: app.Examples("She has left", "vcnctl member remove ana@example.org --project physics"),
@@ -125,7 +129,7 @@ bookings, and the access that vcn cannot end. At a terminal the command asks fir
 			return c.RemoveMember(ctx, project, args[0], issuer)
 		})
 		if !yes && a.AtTerminal() {
-			if err := a.ConfirmChange(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now; homes stay.", args[0]), "nobody was removed", remove.Change); err != nil {
+			if err := a.ConfirmChange(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now, and their booked runs are cancelled; homes stay.", args[0]), "nobody was removed", remove.Change); err != nil {
 				return err
 			}
 		}
@@ -164,7 +168,7 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "leave PROJECT", Short: "Leave a project",
-		Long:    "Removes you from a project, as member remove does. A role that one of your groups gives\nstays. At a terminal the command asks first.",
+		Long:    "Removes you from a project, as member remove does. A role that one of your groups gives\nstays. The last manager cannot leave. At a terminal the command asks first.",
 		Example: app.Examples("Somebody has added you by mistake", "vcnctl member leave physics"),
 		Args:    app.ExactArgs(1, "the PROJECT that you leave"),
 	}
@@ -172,7 +176,7 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		leave := app.Request[api.Me](func(ctx context.Context, c *client.Client) (api.Me, error) { return c.LeaveProject(ctx, args[0]) })
 		if !yes && a.AtTerminal() {
-			if err := a.ConfirmChange(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now; homes stay.", args[0]), "you have not left", leave.Change); err != nil {
+			if err := a.ConfirmChange(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now, and your booked runs are cancelled; homes stay.", args[0]), "you have not left", leave.Change); err != nil {
 				return err
 			}
 		}
@@ -299,4 +303,24 @@ func memberInvitationsCommand(a *app.App) *cobra.Command {
 			})
 		}),
 	}
+}
+
+func memberOrphansCommand(a *app.App) *cobra.Command {
+	var project string
+	c := &cobra.Command{
+		Use: "orphans", Short: "List what former members still own (managers)",
+		Long: `Lists the clusters, series and data volumes whose owners are no longer members, in the
+projects that you manage. Each stays on the list until it is handed over, or until it ends.`,
+		Example: app.Examples("See them", "vcnctl member orphans --project physics",
+			"Give them to somebody", "vcnctl hand-over lab --to ben@example.org\n  vcnctl volume hand-over results --to ben@example.org"),
+		Args: app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			ask := func(c *client.Client) ([]api.Orphan, error) { return c.Orphans(ctx, project) }
+			return app.ShowList(ctx, a, "the list", ask, []string{"KIND", "NAME", "PROJECT", "OWNER", "ID"}, func(o api.Orphan) []string {
+				return []string{o.Kind, o.Name, o.Project, cmp.Or(o.OwnerName, o.Owner), o.ID}
+			})
+		}),
+	}
+	c.Flags().StringVar(&project, "project", "", "of this project only")
+	return c
 }

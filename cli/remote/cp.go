@@ -57,7 +57,7 @@ instead: it treats links in its own way, and does not go on after a break.`,
 		Args: app.MinArgs(2, "one SRC or more, and a DST"),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return cp(ctx, a, args, user, identity, own) }),
 	}
-	c.Flags().StringVar(&user, "user", "", "account in the cluster (default: the specification's first user)")
+	c.Flags().StringVar(&user, "user", "", "account in the cluster (default: yours, or the specification's first user)")
 	c.Flags().StringVarP(&identity, "identity", "i", "", "file of the private key, for ssh -i")
 	own.register(a, c, scpSwitches, scpValues)
 	return c

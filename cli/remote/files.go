@@ -54,6 +54,9 @@ func findFrontend(ctx context.Context, c *client.Client, ref, user string) (fron
 		return frontendFiles{}, err
 	}
 	account := cmp.Or(user, course.Account)
+	if account == "" && len(course.Users) > 0 && !course.Current.May.Console {
+		return frontendFiles{}, app.Conflict(course.Name+" has no account of yours", "Ask its owner to add one")
+	}
 	if len(course.Users) > 0 && !slices.ContainsFunc(course.Users, func(u api.User) bool { return u.Name == account }) {
 		return frontendFiles{}, app.Usage(course.Name+" has no account "+cmp.Or(account, "of yours"), "Name one with --user")
 	}

@@ -35,7 +35,7 @@ rolls, add the package python3.`,
 		Args: app.ExactArgs(1, "one CLUSTER"), ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return printInventory(ctx, a, args[0], f) }),
 	}
-	c.Flags().StringVar(&f.user, "user", "", "account to log in to (default: the specification's first user)")
+	c.Flags().StringVar(&f.user, "user", "", "account to log in to (default: yours, or the specification's first user)")
 	c.Flags().StringVarP(&f.identity, "identity", "i", "", "file of the private key")
 	viaFlag(c, &f.via)
 	return c

@@ -20,7 +20,7 @@ func listJobsCommand(a *app.App) *cobra.Command {
 		Long: "Lists the jobs of an account, with what each has asked for, and why it waits or has failed. An admin sees those of\n" +
 			"all accounts. For a cluster that has ended, and for the helpdesk, it lists the last jobs of each account.",
 		Example: app.Examples("Your jobs", "vcnctl job list lab", "Those of bob, also after the cluster's end", "vcnctl job list lab --user bob"),
-		Args:    app.ExactArgs(1, "a CLUSTER"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a CLUSTER"), ValidArgsFunction: a.CompleteReservationIf(app.MayReadJobs),
 	}
 	user := cmd.Flags().StringP("user", "l", "", "account to work as (default: yours)")
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {

@@ -31,7 +31,9 @@ your token may. Without APP, it lists the applications that the cluster's rolls 
 				return listApps(a, r.Reservation)
 			}
 			if user == "" {
-				user = a.AccountIn(ctx, r.Reservation)
+				if user, err = a.AccountIn(ctx, r.Reservation); err != nil {
+					return err
+				}
 			}
 			ask := func(c *client.Client) (api.AppAddress, error) { return c.OpenApp(ctx, r.ID, user, args[1], "") }
 			return app.Show(ctx, a, "the address", ask, func(at api.AppAddress) { fmt.Fprintln(a.Stdout, app.Printable(at.URL)) })

@@ -113,9 +113,10 @@ func openHomes(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	return h, nil
 }
 
-// release ends an opening that this command has booked, also after Ctrl-C.
+// release ends an opening that this command has booked, also after Ctrl-C. An opening that the caller may not release
+// ends when it is idle.
 func (h homes) release(ctx context.Context, a *app.App, c *client.Client) {
-	if !h.opened {
+	if !h.opened || !h.May.Release {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
@@ -156,7 +157,7 @@ func findForCopy(ctx context.Context, a *app.App, t target, sides []side) (api.R
 	}
 	err = a.WithClient(ctx, func(c *client.Client) error {
 		h, err := reachHomes(ctx, a, c, r, copyPatience)
-		if r = h.Reservation; err == nil && h.opened {
+		if r = h.Reservation; err == nil && h.opened && r.May.Release {
 			a.Note("%[1]s ends when it is idle, or with: vcnctl release %[1]s", r.Name)
 		}
 		return err

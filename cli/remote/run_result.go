@@ -56,7 +56,7 @@ func (f *follower) settleVolume(ctx context.Context) {
 		return
 	}
 	v, err := f.c.Volume(ctx, name, f.r.Project)
-	if err == nil && f.mayShorten(v) {
+	if err == nil && v.May.Change && f.mayShorten(v) {
 		treecopy.ForgetUpload(f.Dir, name)
 		v, err = f.c.ChangeVolume(ctx, name, f.r.Project, api.VolumeChange{For: new(fetchedLife)})
 	}

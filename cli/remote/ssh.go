@@ -31,7 +31,7 @@ func SSHCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ssh CLUSTER [SSH-OPTION...] [-- COMMAND...]", Short: "Log in to a cluster",
 		Long: `Logs in to a cluster's frontend by the system's ssh (or the program in VCN_SSH), as
-the first user of the specification, --user or USER@CLUSTER. CLUSTER/NODE is a
+the account of --user or USER@CLUSTER, or else your own or the first. CLUSTER/NODE is a
 worker, through the frontend. The host key is the one that the API tells, so ssh
 asks nothing, and no known_hosts file is touched. Exits with ssh's exit code.
 If the frontend cannot be reached directly, the connection goes through a host.
@@ -61,7 +61,7 @@ the others of its manual. They stand before the command.`,
 		}
 		return err
 	})
-	c.Flags().StringVarP(&user, "user", "l", "", "account to log in to (default: the specification's first user)")
+	c.Flags().StringVarP(&user, "user", "l", "", "account to log in to (default: yours, or the specification's first user)")
 	c.Flags().StringVarP(&identity, "identity", "i", "", "file of the private key, for ssh -i")
 	own.register(a, c, sshSwitches, sshValues)
 	return c

@@ -44,7 +44,7 @@ use already, by another cluster or a host of your own, stays with that.`,
 	fl := c.Flags()
 	fl.BoolVar(&f.write, "write", false, "write them to ~/.ssh, for all that use ssh")
 	fl.BoolVar(&f.remove, "remove", false, "take them out of ~/.ssh")
-	fl.StringVar(&f.user, "user", "", "account to log in to (default: the specification's first user)")
+	fl.StringVar(&f.user, "user", "", "account to log in to (default: yours, or the specification's first user)")
 	fl.StringVarP(&f.identity, "identity", "i", "", "file of the private key")
 	viaFlag(c, &f.via)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
@@ -139,7 +139,11 @@ func sshConfig(ctx context.Context, a *app.App, files sshFiles, f sshConfigFlags
 		r := found.lasting()
 		own := f
 		if own.user == "" {
-			own.user = a.AccountIn(ctx, r)
+			account, err := a.AccountIn(ctx, r)
+			if err != nil {
+				return err
+			}
+			own.user = account
 		}
 		relay, err := relayFor(ctx, a, found, f.via, "--", r.Name)
 		if err != nil {

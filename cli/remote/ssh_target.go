@@ -65,7 +65,9 @@ func doorTo(ctx context.Context, a *app.App, r api.Reservation, t target, identi
 	}
 	d := &door{r: r, user: t.user, identity: identity}
 	if d.user == "" {
-		d.user = a.AccountIn(ctx, r)
+		if d.user, err = a.AccountIn(ctx, r); err != nil {
+			return nil, err
+		}
 	}
 	toFrontend, login := t.node == "" || t.node == api.FrontendName, own.settings()
 	if toFrontend {

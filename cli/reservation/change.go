@@ -92,7 +92,7 @@ func ChangeCommand(a *app.App) *cobra.Command {
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
 			"Other packages", "vcnctl change mine --packages gfortran,python3-numpy --dry-run",
 			"Keep the disks at the end", "vcnctl change mine --at-end park --park-for 60d"),
-		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	f.registerSlot(fl)

@@ -23,7 +23,7 @@ all that is possible now, where others are in the way of more; vcnctl explain sa
 long that is.`,
 		Example: app.Examples("Two hours more", "vcnctl extend mine 2h", "Would it fit?", "vcnctl extend mine 2h --dry-run",
 			"Until others need the hosts", "vcnctl extend mine --longest"),
-		ValidArgsFunction: a.CompleteReservation(),
+		ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if longest {
@@ -89,7 +89,7 @@ func ShrinkCommand(a *app.App) *cobra.Command {
 runs jobs is waited for, for ever or until --deadline; one whose jobs are not
 known is never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.`,
 		Example: app.Examples("Down to four workers", "vcnctl shrink mine --workers 4 --wait", "Without these two", "vcnctl shrink mine --remove compute-3,compute-7 --deadline 1h"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	f.registerWorkers(fl)
@@ -110,7 +110,7 @@ func GrowCommand(a *app.App) *cobra.Command {
 		Use: "grow NAME --workers N", Short: "Add workers",
 		Long:    "Adds workers to a reservation; the short form of vcnctl change --workers. They join the running cluster.",
 		Example: app.Examples("Up to sixteen workers", "vcnctl grow mine --workers 16 --wait", "Of one group", "vcnctl grow mine --workers bigmem=4"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	f.registerWorkers(fl)

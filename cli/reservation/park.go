@@ -28,7 +28,7 @@ slot; vcnctl release deletes the volumes before their time.
 From then on it is parked at the end of each slot, so that its disks are not lost
 unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 		Example: app.Examples("Until next month", "vcnctl park mine --for 30d", "And see it go", "vcnctl park mine --wait"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayRelease),
 	}
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if err := progress.CheckWait(c.Flags(), wait, false); err != nil {
@@ -91,7 +91,7 @@ if that is free, and always if it was booked with --keep-address. With --wait
 it shows the progress until the cluster can be used; Ctrl-C then ends the
 waiting, not the reservation.`,
 		Example: app.Examples("For eight hours, from now on", "vcnctl resume mine --for 8h --wait", "Would it fit on Monday?", "vcnctl resume mine --start 2030-12-02T09:00 --for 8h --dry-run"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	f.slot.register(fl)
@@ -153,7 +153,7 @@ func KeepCommand(a *app.App) *cobra.Command {
 have had no login, job or load for some time (vcnctl policy show). That time
 begins anew now. A login or a job does the same.`,
 		Example: app.Examples("After the warning", "vcnctl keep mine"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			ask := func(c *client.Client) (api.Reservation, error) { return c.Keep(ctx, args[0]) }
 			return app.Show(ctx, a, "the keeping", ask, func(r api.Reservation) {

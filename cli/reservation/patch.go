@@ -28,7 +28,7 @@ With --at it moves the announced restart: earlier, or up to its deadline.
 Logins end then, and batch jobs go on.`,
 		Example: app.Examples("When does it restart, and what is lost?", "vcnctl patch mine",
 			"On Saturday morning instead", "vcnctl patch mine --at 2030-12-07T06:00", "At once", "vcnctl patch mine --at now"),
-		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayPower),
 	}
 	c.Flags().StringVar(&at, "at", "", "the new time of the restart, or now")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {

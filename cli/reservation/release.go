@@ -131,7 +131,7 @@ the homes stay until they expire, and those made by hand stay.`,
 			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
 			"Delete the homes for good; only managers can restore their backups, until these expire", "vcnctl release mine --purge",
 			"All clusters of a class", "vcnctl release lab --series"),
-		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayRelease),
 	}
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if err := progress.CheckWait(c.Flags(), f.wait, f.DryRun); err != nil {

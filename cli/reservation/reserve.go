@@ -349,7 +349,7 @@ func waitReady(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 			r.Name, wording.Elapsed(time.Duration(-*r.Early)*time.Second), a.ClockTime(r.End), r.Name, api.FormatDuration(late))
 	}
 	return a.Print(r, func() {
-		showLogin(a, r)
+		showLogin(ctx, a, r)
 		showRules(a, r, false)
 		fmt.Fprintf(a.Stdout, "Total time: %s\n", wording.Elapsed(a.Now().Sub(began)))
 	})

@@ -47,9 +47,13 @@ func (b *runBooking) reuseKeptHomes(ctx context.Context) error {
 	account := cmp.Or(b.spec.Run.User, b.spec.AccountOf(""))
 	me := b.app.LoggedIn(ctx).ID
 	isOwn := func(h api.Home) bool { return h.Account == account || me != "" && h.Member == me }
-	if !v.Blank && !slices.ContainsFunc(v.Homes, isOwn) {
-		return app.Conflict("--keep-homes makes the data volume "+v.Name+", but there is one already, without a home of "+account,
-			"Give the run another name. To use that volume, give --volume "+v.Name+":"+api.HomeMount+" instead")
+	isOwnBlank := v.Blank && v.May.Change
+	if !isOwnBlank && !slices.ContainsFunc(v.Homes, isOwn) {
+		next := "Give the run another name"
+		if v.May.Mount {
+			next += ". To use that volume, give --volume " + v.Name + ":" + api.HomeMount + " instead"
+		}
+		return app.Conflict("--keep-homes makes the data volume "+v.Name+", but there is one already, without a home of "+account, next)
 	}
 	b.app.Note("the homes are on the data volume %s (%s), which is there already", v.Name, v.Size)
 	b.keepHomes, b.spec.Home = 0, 0

@@ -16,6 +16,7 @@ import (
 	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/cli/ownership"
 )
 
 func SeriesCommand(a *app.App) *cobra.Command {
@@ -77,17 +78,17 @@ func firstToChange(a *app.App, s api.Series, from string) (first *api.Reservatio
 	return first
 }
 
-// completeSeries offers the names of series to the shell.
-func completeSeries(a *app.App) cobra.CompletionFunc {
+// completeSeries offers the names of the series for which may is true to the shell.
+func completeSeries(a *app.App, may func(api.ClusterRights) bool) cobra.CompletionFunc {
 	list := func(c *client.Client, ctx context.Context) ([]api.Series, error) { return c.ListSeries(ctx, true) }
-	return app.Complete(a, list, func(s api.Series) string { return s.Name })
+	return app.CompleteIf(a, list, func(s api.Series) string { return s.Name }, func(s api.Series) bool { return may(s.May) })
 }
 
 func seriesShowCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a series", Long: "Shows a series, by name or id, with its reservations.",
 		Example: app.Examples("All dates of one", "vcnctl series show course"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.AnyCluster),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			s, err := app.Ask(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, args[0]) })
 			if err != nil {
@@ -99,7 +100,8 @@ func seriesShowCommand(a *app.App) *cobra.Command {
 }
 
 func showSeries(a *app.App, s api.Series) {
-	a.Pairs("Name", s.Name, "ID", s.ID, "Project", s.Project, "Repeats", s.Repeat, "Zone", s.Zone,
+	owners := ownership.OfSeries(s)
+	a.Pairs("Name", s.Name, "ID", s.ID, "Project", s.Project, "Owner", owners.OwnerInFull(), "Co-owners", owners.CoOwners(), "Repeats", s.Repeat, "Zone", s.Zone,
 		"Except", strings.Join(s.Except, " "), "Address", keptAddress(s), "Created", a.ClockTime(s.Created))
 	rows := make([][]string, len(s.Reservations))
 	for i, r := range s.Reservations {
@@ -134,7 +136,7 @@ func seriesCancelCommand(a *app.App) *cobra.Command {
 goes on; end it with vcnctl release. At a terminal it asks before, unless --yes is given;
 a script is not asked.`,
 		Example: app.Examples("No more of it", "vcnctl series cancel course"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayRelease),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return cancelSeries(ctx, a, args[0], consent) }),
 	}
 	consent.Register(c.Flags())
@@ -200,7 +202,7 @@ With --from it changes that date and all that follow, also one that runs. If one
 them refuses, none is changed.`,
 		Example: app.Examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12",
 			"From a day on, all or none", "vcnctl series change course --workers compute=12 --from 2030-12-02"),
-		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayChange),
 	}
 	f.registerSeries(c)
 	c.Flags().StringVar(&from, "from", "", fromFlagText)

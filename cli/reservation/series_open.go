@@ -22,7 +22,7 @@ If the course runs already, nothing is booked. A course is a series, or a cluste
 vcnctl series access was set. Of any other cluster you get your own account alone, as with
 vcnctl volume open.`,
 		Example: app.Examples("To prepare the next date", "vcnctl series open course --wait", "Close it at once", "vcnctl release course-open"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.AnyCluster),
 	}
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if err := progress.CheckWait(cmd.Flags(), f.wait, false); err != nil {
@@ -46,7 +46,7 @@ last date was cancelled, the new one has its keys, and no account, sudo, reach, 
 volume that it lacked. The answer says who is left out. Links that have ended do not come
 back; vcnctl series access keeps them after the last date.`,
 		Example: app.Examples("A date for questions", "vcnctl series add course --start 2031-01-14T10:00 --for 90m", "Now", "vcnctl series add course --start asap --wait"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayChange),
 	}
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if err := progress.CheckWait(cmd.Flags(), f.wait, f.dryRun); err != nil {
@@ -77,7 +77,7 @@ func seriesAccessCommand(a *app.App) *cobra.Command {
 		Long: `Says for how long the people of a course may open it from their own pages, between its
 dates and after the last. Without flags it shows the settings, and the use of this week.`,
 		Example: app.Examples("For homework", "vcnctl series access course --weekly 20h --after 4w", "Only teachers open it", "vcnctl series access course --weekly 0s"),
-		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayChange),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			return app.Show(ctx, a, "the course", func(c *client.Client) (api.CourseAccess, error) {
 				course, err := c.SetCourseAccess(ctx, args[0], ch)

@@ -13,6 +13,7 @@ import (
 	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/cli/ownership"
 	"vcn/cli/progress"
 	"vcn/cli/software"
 	"vcn/cli/volume"
@@ -116,7 +117,7 @@ func ShowCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.Print(r, func() { showReservation(a, r, updatesOf(ctx, a, r)) })
+			return a.Print(r, func() { showReservation(ctx, a, r, updatesOf(ctx, a, r)) })
 		}),
 	}
 }
@@ -129,7 +130,7 @@ func updatesOf(ctx context.Context, a *app.App, r api.Reservation) (updates api.
 	return updates
 }
 
-func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) {
+func showReservation(ctx context.Context, a *app.App, r api.Reservation, updates api.ClusterUpdates) {
 	vlan := ""
 	if r.VLAN != 0 {
 		vlan = strconv.Itoa(r.VLAN)
@@ -142,7 +143,9 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 	if r.State == api.StateWaitlisted || r.State == api.StateParked {
 		begins = "" // nothing is booked
 	}
-	a.Pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "Owner", wording.Owner(r), "Mail goes to", wording.Receivers(r), "State", state,
+	owners := ownership.OfReservation(r)
+	a.Pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project,
+		"Owner", owners.OwnerInFull(), "Co-owners", owners.CoOwners(), "Mail goes to", wording.Receivers(r), "State", state,
 		"Slot", a.ClockTime(r.Start) + " to " + a.ClockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", usableLine(a, r), "Hosts", heldText(a, r),
 		"Waitlist", waitLine(a, r), "At end", atEndText(a, r), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),
@@ -178,7 +181,7 @@ func showReservation(a *app.App, r api.Reservation, updates api.ClusterUpdates) 
 	}
 	if r.State == api.StateReady || r.State == api.StateActive {
 		fmt.Fprintln(a.Stdout)
-		showLogin(a, r)
+		showLogin(ctx, a, r)
 	}
 }
 
@@ -221,16 +224,20 @@ func phaseTook(a *app.App, p api.Phase) string {
 	return wording.Elapsed(p.End.Sub(p.Start))
 }
 
-func showLogin(a *app.App, r api.Reservation) {
+// showLogin says how to log in, or that the caller has no account.
+func showLogin(ctx context.Context, a *app.App, r api.Reservation) {
 	if r.Frontend == nil {
 		return
 	}
-	user := ""
-	if len(r.Spec.Users) > 0 {
-		user = " (as " + r.Spec.Users[0].Name + ")"
-	}
 	showAddress(a, r)
-	fmt.Fprintf(a.Stdout, "Log in: vcnctl ssh %s%s\n", r.Name, user)
+	switch account, err := a.AccountIn(ctx, r); {
+	case err != nil:
+		fmt.Fprintln(a.Stdout, "You have no account there. Its owner can add one.")
+	case account == "":
+		fmt.Fprintf(a.Stdout, "Log in: vcnctl ssh %s\n", r.Name)
+	default:
+		fmt.Fprintf(a.Stdout, "Log in: vcnctl ssh %s (as %s)\n", r.Name, account)
+	}
 }
 
 func showPlan(a *app.App, name string, p api.Plan) {
@@ -268,7 +275,7 @@ coming up; not if it was ending or over already, or is parked.`,
 					return err
 				}
 				if a.Flags.Output == app.OutputTable && (r.State == api.StateReady || r.State == api.StateActive) {
-					showLogin(a, r)
+					showLogin(ctx, a, r)
 				}
 				return progress.Outcome(r, !app.IsOver(first))
 			})

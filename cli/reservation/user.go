@@ -117,11 +117,12 @@ func userAddCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "add CLUSTER {NAME {--key FILE | --links | --codes} | --users FILE | --members NAMES | --all-members}", Short: "Add an account, or those of a list of people",
 		Long: `Adds an account to a cluster: with a home, with a key of its own between the nodes,
-and with the ssh keys that its owner logs in with.
+and with the ssh keys that its person logs in with.
 
 With --members it adds members of the project by the account names of their profiles.
---all-members adds all of them, also those who join later. These accounts have the keys
-of the profiles, and end when their owners leave the project.
+--all-members adds all of them, also those who join the project later. These accounts have
+the keys of the profiles, and end when their people leave the project. Only the cluster's
+owner, its co-owners and managers add accounts.
 
 With --users it adds everybody on a list who has no account yet: run it again when
 the list has grown. The list is a table in .xlsx or CSV with a header (name, first name,
@@ -133,7 +134,7 @@ With --links nobody needs a key: each person gets a link, and works in a browser
 that exist stay. vcnctl user links shows and mails them.
 
 With --codes, whoever has no key gets a code. It works once, and ends with the slot.
-The account comes to be when its owner sets a key: vcnctl key set CODE. If CLUSTER is a
+The account comes to be when its person sets a key: vcnctl key set CODE. If CLUSTER is a
 date of a series, it then is on the later dates, too. Run it again when the list has
 grown; codes that were not used go on. A code that was lost is made anew for its account:
 vcnctl user add CLUSTER NAME --codes.`,
@@ -143,7 +144,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 			"A list without titles", "vcnctl user add mine --users students.csv --header none --column A=name --column C=mail --links",
 			"A class that works in a browser", "vcnctl user add mine --users students.csv --links",
 			"In all weeks of a course", "vcnctl user add course carol --key carol.pub --series"),
-		ValidArgsFunction: a.CompleteReservation(),
+		ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if f.list != "" || f.members.given() {
@@ -314,7 +315,7 @@ func userKeyCommand(a *app.App) *cobra.Command {
 		Use: "key CLUSTER NAME --key FILE", Short: "Give an account other keys",
 		Long:    "Replaces the ssh keys with which the owner of an account logs in. Sessions that are open go on.",
 		Example: app.Examples("A new laptop", "vcnctl user key mine carol --key new.pub", "Both", "vcnctl user key mine carol --key old.pub --key new.pub"),
-		Args:    app.ExactArgs(2, "a CLUSTER and a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(2, "a CLUSTER and a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
@@ -341,7 +342,7 @@ func userRemoveCommand(a *app.App) *cobra.Command {
 		Long: `Removes accounts from a cluster. Their sessions end, and so do their jobs. Their homes
 stay on the frontend; an account that comes back under the same name has its home
 again. At a terminal that is asked about first. Of somebody who has not set a key yet,
-the code ends.`,
+the code ends. Members can remove their own account from any cluster.`,
 		Example:           app.Examples("She has left", "vcnctl user remove mine carol", "From a course, also from the date that runs", "vcnctl user remove course carol --from now"),
 		ValidArgsFunction: a.CompleteReservation(),
 	}

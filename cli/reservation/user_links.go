@@ -44,7 +44,7 @@ in the background: run the command again to see how far they are.`,
 			"Mail the links that were not mailed yet", "vcnctl user links numerik --mail",
 			"A table for a mail merge", "vcnctl user links numerik --format csv > links.csv",
 			"Somebody else has seen a link", "vcnctl user links numerik anna-muster --replace --mail"),
-		Args: app.MinArgs(1, "a COURSE"), ValidArgsFunction: a.CompleteReservation(),
+		Args: app.MinArgs(1, "a COURSE"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
 	fl.BoolVar(&f.make, "make", false, "make the links that are missing")

@@ -44,7 +44,7 @@ func userKillCommand(a *app.App) *cobra.Command {
 		Long: `Ends the terminals, notebooks and other programs of an account on the frontend, and tells
 the person. Unsaved work is lost. Files and batch jobs stay, and the person can log in again.`,
 		Example: app.Examples("A program has run away", "vcnctl user kill mine carol"),
-		Args:    app.ExactArgs(2, "a CLUSTER and an ACCOUNT"), ValidArgsFunction: a.CompleteReservation(),
+		Args:    app.ExactArgs(2, "a CLUSTER and an ACCOUNT"), ValidArgsFunction: a.CompleteReservationIf(app.MayPower),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			r, err := a.Reservation(ctx, args[0])
 			if err != nil {

@@ -135,6 +135,7 @@ vcnctl volume restore goes back to it. It lies in the same store if that has roo
 		Example: app.Examples("Before a risky step", "vcnctl volume snapshot course --for 30d",
 			"The homes of a cluster, each day, for a week", "vcnctl volume snapshot mine.homes --every 1d --keep 7",
 			"Fetch a file from one", "vcnctl change mine --add-volume course-20301008-091500:/mnt/old:ro"),
+		ValidArgsFunction: completeVolume(a, mayMount),
 	}, &f, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		v, err := c.Volume(ctx, ref, project)
 		if err != nil {
@@ -166,7 +167,8 @@ func volumeMoveCommand(a *app.App) *cobra.Command {
 		Long: `Moves a data volume to another storage host, or into Ceph. A cluster that has it goes on, and
 pauses once for a moment. CLUSTER.homes moves the homes of a cluster, with the disk of its
 frontend. Until the copy is whole the original counts, so Ctrl-C or a lost host loses nothing.`,
-		Example: app.Examples("To another host, gently", "vcnctl volume move course --to s2 --rate 100MiB", "All disks of a host", "vcnctl host drain s1 --reason 'it is retired' --wait"),
+		Example:           app.Examples("To another host, gently", "vcnctl volume move course --to s2 --rate 100MiB", "All disks of a host", "vcnctl host drain s1 --reason 'it is retired' --wait"),
+		ValidArgsFunction: completeVolume(a, mayChange),
 	}, &copyFlags{}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		if err := app.FlagErrors(req.Validate()); err != nil {
 			return api.Volume{}, err
@@ -187,7 +189,8 @@ func volumeBackupCommand(a *app.App) *cobra.Command {
 		Long: `Stores a snapshot of a data volume in the site's repository, where it outlives the volume and
 its host. Only what has changed since an earlier backup takes room. A cluster that has the
 volume goes on. CLUSTER.homes names the homes of a cluster.`,
-		Example: app.Examples("Now", "vcnctl volume backup course", "Each day, for a month", "vcnctl volume backup course --every 1d --keep 30"),
+		Example:           app.Examples("Now", "vcnctl volume backup course", "Each day, for a month", "vcnctl volume backup course --every 1d --keep 30"),
+		ValidArgsFunction: completeVolume(a, mayChange),
 	}, &f, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.BackUpVolume(ctx, ref, project)
 	}, func(v api.Volume) {
@@ -202,7 +205,7 @@ func volumeBackupsCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.\nVOLUME ID tells apart the volumes that had one name. EXPIRES has no date while a backup is among the latest\nones of a volume that exists, or while its volume is lost.",
 		Example: app.Examples("Of one volume", "vcnctl volume backups course"),
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeVolume(a),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeVolume(a, anyVolume),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			listed, err := app.Ask(ctx, a, "the backups", func(c *client.Client) ([]copies.Listed, error) {
 				return copies.List(ctx, c, project, append(args, "")[0])
@@ -237,7 +240,7 @@ func volumeBackupsCommand(a *app.App) *cobra.Command {
 func volumeCancelCommand(a *app.App) *cobra.Command {
 	return oneVolume(a, &cobra.Command{
 		Use: "cancel NAME", Short: "Give up a move, snapshot, backup or restore", Long: "Gives up the move, snapshot, backup or restore of a data volume. The original stays as it is.",
-		Example: app.Examples("It takes too long", "vcnctl volume cancel course"),
+		Example: app.Examples("It takes too long", "vcnctl volume cancel course"), ValidArgsFunction: completeVolume(a, mayChange),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.CancelTransfer(ctx, ref, project)
 	}, func(v api.Volume) { showVolume(a, v) })

@@ -33,7 +33,7 @@ A snapshot by the site's schedule counts for no quota, and cannot be taken back 
 A volume that a reservation names is refused: release that first. At a terminal it asks before.`,
 		Example: app.Examples("It is not needed any more", "vcnctl volume delete course", "For good", "vcnctl volume delete course --purge",
 			"One that was deleted before, for good", "vcnctl volume delete course --deleted --purge"),
-		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a),
+		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a, mayDelete),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return deleteVolume(ctx, a, f, args[0]) }),
 	}
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
@@ -174,16 +174,16 @@ func volumeUndeleteCommand(a *app.App) *cobra.Command {
 	var project string
 	c := &cobra.Command{
 		Use: "undelete NAME [NEW-NAME]", Short: "Take a deleted data volume, or the homes of a cluster, back",
-		Long: `Takes back one of vcnctl volume list --deleted, by name or id. A name means the one that was
-deleted last, but a blank one only if there is no other. It counts against the quota again,
-and keeps an expiry that is more than a day ahead.
+		Long: `Takes back one of vcnctl volume list --deleted, by name or id. Of those that you may take back,
+a name means the one that was deleted last, but a blank one only if there is no other. It counts
+against the quota again, and keeps an expiry that is more than a day ahead.
 CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.
 CLUSTER.NODE is the disk that a node had before it got a new one, and becomes CLUSTER-NODE.`,
 		Example: app.Examples("After a release by mistake", "vcnctl volume undelete mine.homes\n  vcnctl reserve mine --for 8h --volume mine-homes:/home",
 			"Read files from the frontend's old disk", "vcnctl volume undelete mine.frontend\n  vcnctl change mine --add-volume mine-frontend:/old:ro",
 			"Its name is taken by now", "vcnctl volume undelete course course-old"),
 		Args:              cobra.MatchAll(app.MinArgs(1, "a NAME"), app.MaxArgs(2, "a NAME and at most a NEW-NAME")),
-		ValidArgsFunction: completeVolumeOf(a, (*client.Client).DeletedVolumes),
+		ValidArgsFunction: completeVolumeOf(a, (*client.Client).DeletedVolumes, mayChange),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			return undelete(ctx, a, args[0], project, api.VolumeUndelete{Name: append(args, "")[1]})
 		}),
@@ -207,13 +207,18 @@ func undelete(ctx context.Context, a *app.App, ref, project string, req api.Volu
 	} else if len(found) == 0 {
 		return noDeletedVolume(ref)
 	}
+	found = app.Prefer(found, mayChange)
 	last := found[len(found)-1]
 	if slices.ContainsFunc(found, func(v api.Volume) bool { return v.Project != last.Project }) {
 		return severalVolumes(a, ref, found)
 	}
 	if len(found) > 1 {
-		if last, err = app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.DeletedVolume(ctx, ref, last.Project) }); err != nil {
+		meant, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.DeletedVolume(ctx, ref, last.Project) })
+		if err != nil {
 			return err
+		}
+		if meant.May.Change || !last.May.Change { // by its name, the hosts also find those of other owners
+			last = meant
 		}
 		a.Note("%d deleted volumes had the name %s; taking %s. vcnctl volume list --deleted has the ids of the others", len(found), app.Printable(ref), app.Printable(last.ID))
 	}

@@ -26,10 +26,10 @@ func volumeEraseCommand(a *app.App) *cobra.Command {
 		Long: `Purges a data volume and its snapshots, and removes its backups from the repository. It also takes a
 volume that is deleted or gone, by name or id. It shows what it will remove, and asks. A script needs --yes.
 The exit code is 1 if something is left; run it again for the rest. Blocks are freed, and not overwritten.
-It needs the role manager, unless the volume is your own home.`,
+The owner, the co-owners and managers can erase a volume. A token needs the role manager.`,
 		Example: app.Examples("See what would go", "vcnctl volume erase study --dry-run", "The study is over, and its data must go", "vcnctl volume erase study",
 			"The homes of a cluster that has ended", "vcnctl volume erase lab.homes"),
-		Args: app.ExactArgs(1, "the name or id of a VOLUME"), ValidArgsFunction: completeVolume(a),
+		Args: app.ExactArgs(1, "the name or id of a VOLUME"), ValidArgsFunction: completeVolume(a, mayErase),
 		RunE: a.Run(func(ctx context.Context, args []string) error { return eraseVolume(ctx, a, f, args[0]) }),
 	}
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)

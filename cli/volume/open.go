@@ -29,7 +29,7 @@ next replaces it, unless a transfer moves. If a cluster has the volume and an ac
 yours, nothing starts, and the answer names that cluster.`,
 		Example: app.Examples("The volumes on which you have files", "vcnctl volume list --my-files",
 			"Fetch a directory", "vcnctl volume open home-ana\n  vcnctl cp home-ana-files:results .", "Close it at once", "vcnctl release home-ana-files"),
-		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a),
+		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a, mayOpen),
 	}
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
 		opened, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.OpenedFiles, error) { return c.OpenVolume(ctx, args[0], project) })

@@ -48,7 +48,7 @@ lost homes of a cluster are named CLUSTER.homes. A cluster that waits for it the
 			}
 			return app.ExactArgs(2, "a SOURCE and a NAME")(c, args)
 		},
-		ValidArgsFunction: completeVolume(a),
+		ValidArgsFunction: completeVolume(a, mayMount),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			f.req.Name = args[len(args)-1]
 			do := restore
@@ -154,6 +154,7 @@ func restore(ctx context.Context, a *app.App, f restoreFlags, ref string) (api.V
 // findSource returns what ref means: the latest backup under this name, a snapshot, or the backup with this id.
 func findSource(ctx context.Context, a *app.App, c *client.Client, f restoreFlags, ref string) (restoreSource, error) {
 	named, unlisted := copies.List(ctx, c, f.req.Project, ref) // a snapshot needs no repository
+	named = app.Prefer(named, func(b copies.Listed) bool { return b.May.Mount })
 	project := f.req.Project
 	if len(named) > 0 {
 		project = named[0].Project

@@ -3,115 +3,95 @@ package volume
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/cli/ownership"
 )
 
 func volumeShareCommand(a *app.App) *cobra.Command {
 	return oneVolume(a, &cobra.Command{
-		Use: "share NAME", Short: "Let the members of the project read a home",
-		Long: `Lets all members of the project mount and copy a home, with its snapshots and backups. Whoever
-mounts it can read and change all its files. Only its person and managers can still delete it,
-roll it back or hand it over.`,
-		Example: app.Examples("For the others in the project", "vcnctl volume share home-anna"),
+		Use: "share NAME", Short: "Let all members of the project mount and copy a data volume",
+		Long: `Lets all members and tokens of the project mount and copy a data volume, with its snapshots
+and backups. Whoever mounts it can read, change and delete all its files. Only its owner,
+its co-owners and managers can delete, resize or roll back the volume, or change its schedules.`,
+		Example: app.Examples("For the others in the project", "vcnctl volume share results"), ValidArgsFunction: completeVolume(a, mayChange),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.ShareVolume(ctx, ref, project)
-	}, func(v api.Volume) {
-		fmt.Fprintf(a.Stdout, "%s is shared. %s\n", app.Printable(v.Name), wording.WhoReads(v))
-	})
+	}, func(v api.Volume) { showAccess(a, v) })
 }
 
 func volumeUnshareCommand(a *app.App) *cobra.Command {
 	return oneVolume(a, &cobra.Command{
-		Use: "unshare NAME", Short: "Make a home private",
-		Long: `Makes a home private, with its snapshots and backups. Clusters that are booked with it keep it until
-they end, and whoever has sudo there can go on reading it. The command names those clusters.`,
-		Example: app.Examples("Only for its person again", "vcnctl volume unshare home-anna"),
+		Use: "unshare NAME", Short: "Make a data volume private",
+		Long: `Makes a data volume private, with its snapshots and backups. Other members' bookings that have
+not begun lose the volume, and are cancelled if they need it for /home or for a run. Their
+running and parked clusters keep it, and the command names those. Clones that other members
+have made stay theirs.`,
+		Example: app.Examples("Only for its owners again", "vcnctl volume unshare results"), ValidArgsFunction: completeVolume(a, mayChange),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.UnshareVolume(ctx, ref, project)
-	}, func(v api.Volume) {
-		fmt.Fprintf(a.Stdout, "%s is private. %s\n", app.Printable(v.Name), app.Printable(wording.WhoReads(v)))
-		warnIfOpen(a, v)
-	})
+	}, func(v api.Volume) { showAccess(a, v) })
 }
 
-// warnIfOpen says that clusters keep a home that has become private, or another person's.
-func warnIfOpen(a *app.App, v api.Volume) {
-	if open := wording.StillOpenIn(v); open != "" {
-		a.Note("warning: %s", app.Printable(open))
+// volumes describes data volumes to package ownership.
+func volumes(a *app.App) ownership.Kind[api.Volume] {
+	return ownership.Kind[api.Volume]{
+		Noun: "data volume", Command: "vcnctl volume", Example: "results",
+		HandOverHelp: `Gives a data volume, with its snapshots and backups, to another member. It stays private or
+shared, and clusters that have it keep it. Files keep their Unix owners: the receiver has
+sudo in a cluster with the volume, and copies them from there.`,
+		CoOwnerHelp: `Co-owners can mount, copy, resize, share, delete and hand over a data volume, also while it
+is private. The owner pays for what they do. When a co-owner of a private volume is removed,
+their bookings lose it as after vcnctl volume unshare.`,
+		HandOver: (*client.Client).HandOverVolume, ChangeCoOwners: (*client.Client).ChangeVolumeCoOwners, Owners: ownership.OfVolume,
+		NoteAccess: func(v api.Volume) { showAccess(a, v) }, Complete: completeVolume(a, mayHandOver),
+	}
+}
+
+// sharingText returns "shared" or "private".
+func sharingText(v api.Volume) string {
+	if v.Shared {
+		return "shared"
+	}
+	return "private"
+}
+
+// whoMounts says in a sentence who can mount and copy a volume.
+func whoMounts(v api.Volume) string {
+	if v.Shared {
+		return "All members and tokens of the project, and the site's operators, can mount or copy it."
+	}
+	o := ownership.OfVolume(v)
+	people := o.Owner()
+	if o.OfProject() {
+		people = "the project's tokens"
+	}
+	if coOwners := o.CoOwners(); coOwners != "" {
+		people += ", " + coOwners
+	}
+	return "Only " + people + ", the project's managers and the site's operators can mount or copy it."
+}
+
+// showAccess says who can mount a volume, and warns of the clusters that keep it although their owners cannot.
+func showAccess(a *app.App, v api.Volume) {
+	fmt.Fprintln(a.Stdout, app.OneLine(fmt.Sprintf("%s is %s. %s", v.Name, sharingText(v), whoMounts(v))))
+	if len(v.OpenIn) > 0 {
+		a.Note("warning: these clusters of other owners keep it, and can still read it: %s", app.OneLine(strings.Join(v.OpenIn, ", ")))
+		a.Note("ask their owners or a manager to remove the volume or to release them")
 	} else if v.Private() && len(v.Uses) > 0 {
-		a.Note("clusters that are booked with it keep their accounts, keys and personal links; see vcnctl user list %s", app.Printable(v.Uses[0].Name))
+		a.Note("the accounts of clusters that have it can still use it; see vcnctl user list %s", app.OneLine(v.Uses[0].Name))
 	}
 }
 
-type handOverFlags struct {
-	api.HandOver
-	project string
-	yes     bool
-}
-
-func volumeHandOverCommand(a *app.App) *cobra.Command {
-	var f handOverFlags
-	c := &cobra.Command{
-		Use: "hand-over NAME --to PERSON", Short: "Give a home to another member, or to the project",
-		Long: `Gives a home, with its snapshots and backups, to another member. It stays private or shared as it was.
-With --to-project every member may mount and delete it. A manager can also give a volume of the project
-to a member; it is shared then. At a terminal the command asks before.
-
-No file moves. The new person has sudo when they open the volume or book a cluster with it, and copies
-the files from the directory of the account that wrote them.`,
-		Example: app.Examples("Anna leaves, and Ben goes on with her work", "vcnctl volume hand-over home-anna --to ben@example.org",
-			"It is everybody's from now on", "vcnctl volume hand-over home-anna --to-project"),
-		Args: app.ExactArgs(1, "the NAME or id of a data volume"), ValidArgsFunction: completeVolume(a),
-		RunE: a.Run(func(ctx context.Context, args []string) error { return handOver(ctx, a, f, args[0]) }),
-	}
-	c.Flags().StringVar(&f.To, "to", "", "a member or manager, by name, mail address, account name or id; see vcnctl member list")
-	c.Flags().BoolVar(&f.ToProject, "to-project", false, "make it a volume of the project")
-	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
-	app.YesFlag(c.Flags(), &f.yes, "do not ask")
-	return c
-}
-
-func handOver(ctx context.Context, a *app.App, f handOverFlags, ref string) error {
-	if len(f.Validate()) > 0 {
-		return app.Usage("who gets it is not clear", "Add either --to PERSON or --to-project")
-	}
-	give := app.Request[api.Volume](func(ctx context.Context, c *client.Client) (api.Volume, error) {
-		return c.HandOverVolume(ctx, ref, f.project, f.HandOver)
-	})
-	if !f.yes && a.AtTerminal() {
-		question := fmt.Sprintf("Give %s to %s, who can then read and delete it? Only they or a manager can give it back.", ref, f.To)
-		if f.ToProject {
-			question = fmt.Sprintf("Give %s to its project, whose members can then all read and delete it? Only a manager can give it back.", ref)
-		}
-		if err := a.ConfirmChange(ctx, question, ref+" was not handed over", give.Change); err != nil {
-			return err
-		}
-	}
-	v, err := give.Send(ctx, a, "the data volume")
-	if err != nil {
-		return err
-	}
-	return a.Print(v, func() {
-		if v.Person == "" {
-			fmt.Fprintf(a.Stdout, "%s belongs to project %s now. %s\n", app.Printable(v.Name), app.Printable(v.Project), wording.WhoReads(v))
-			return
-		}
-		fmt.Fprintln(a.Stdout, app.Printable(fmt.Sprintf("%s is the home of %s now. %s", v.Name, v.PersonName, wording.WhoReads(v))))
-		fmt.Fprintln(a.Stdout, wording.AfterHandOver)
-		warnIfOpen(a, v)
-	})
-}
-
-// homeNote says in a list whose home a volume is.
+// homeNote marks a personal home in a list.
 func homeNote(v api.Volume) string {
 	if v.Person == "" {
 		return ""
 	}
-	return "home of " + wording.HomeOf(v)
+	return "personal home"
 }

@@ -11,16 +11,16 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
-	"vcn/api/wording"
 	"vcn/cli/app"
+	"vcn/cli/ownership"
 	"vcn/cli/progress"
 )
 
 func Command(a *app.App) *cobra.Command {
 	return app.Group("volume", "Make data volumes that outlive clusters",
-		`A data volume is a disk of a project. It stays when a cluster ends, and the next
-cluster that names it finds everything on it. One cluster at a time has it; the
-frontend mounts it and shares it with the workers.`,
+		`A data volume is a disk that stays when a cluster ends. The next cluster that names it
+finds everything on it. One cluster at a time has it; the frontend mounts it and exports
+it to the workers. A volume is private until its owner shares it.`,
 		app.Examples("The homes of a course, kept from week to week", `vcnctl volume create course --size 100GiB --for 180d
   vcnctl reserve monday --workers 8 --for 4h --volume course:/home
   vcnctl reserve tuesday --workers 8 --start 2030-10-08T09:00 --for 4h --volume course:/home`,
@@ -28,7 +28,7 @@ frontend mounts it and shares it with the workers.`,
 		volumeCreateCommand(a), volumeCloneCommand(a), volumeSnapshotCommand(a),
 		volumeBackupCommand(a), volumeBackupsCommand(a), volumeRestoreCommand(a), volumeMoveCommand(a), volumeCancelCommand(a),
 		volumeListCommand(a), volumeShowCommand(a), volumeOpenCommand(a), volumeResizeCommand(a), volumeKeepCommand(a), volumeDeleteCommand(a),
-		volumeShareCommand(a), volumeUnshareCommand(a), volumeHandOverCommand(a),
+		volumeShareCommand(a), volumeUnshareCommand(a), volumes(a).CoOwnerCommand(a), volumes(a).HandOverCommand(a),
 		volumeUndeleteCommand(a), volumeEraseCommand(a), volumeAdoptCommand(a), volumeDiscardCommand(a))
 }
 
@@ -38,7 +38,7 @@ func volumeCreateCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create NAME --size SIZE", Short: "Make a data volume",
 		Long: `Makes an empty data volume on a storage host with room. It is kept until --for or --expires, or until it is deleted.
-It belongs to the project, and every member can mount and delete it. With --home it is yours, and private.`,
+It is yours, and private until vcnctl volume share. What a token makes belongs to the project's tokens and managers.`,
 		Example: app.Examples("For a term", "vcnctl volume create course --size 100GiB --for 180d",
 			"Until somebody deletes it", "vcnctl volume create results --size 1TiB", "A home of your own", "vcnctl volume create home-anna --size 20GiB --home"),
 		Args: app.ExactArgs(1, "a NAME"),
@@ -53,17 +53,25 @@ It belongs to the project, and every member can mount and delete it. With --home
 			}
 			return a.Print(v, func() {
 				fmt.Fprintf(a.Stdout, "Made data volume %s: %s on %s, kept %s.\n", v.Name, v.Size.Short(), app.Printable(v.Host), volumeKept(a, v))
-				if v.Person != "" {
-					fmt.Fprintln(a.Stdout, app.Printable(wording.WhoReads(v)))
+				if v.May.Change {
+					fmt.Fprintln(a.Stdout, app.OneLine(newVolumeAccess(v)))
 				}
 				fmt.Fprintf(a.Stdout, "Use it: vcnctl reserve NAME --volume %s:/home, or %s:/data\n", v.Name, v.Name)
 			})
 		}),
 	}
 	registerNewVolume(c, &req, "its size, 256MiB-60TiB")
-	c.Flags().BoolVar(&req.Home, "home", false, "it is your private home; this needs a login as a person")
+	c.Flags().BoolVar(&req.Home, "home", false, "it is your personal home, which the forms propose; this needs a login as a person")
 	c.Flags().BoolVar(&wait, "wait", false, "wait until its host has made it; Ctrl-C ends only the waiting")
 	return c
+}
+
+// newVolumeAccess says who can mount a new volume, and how to share it.
+func newVolumeAccess(v api.Volume) string {
+	if v.Shared {
+		return "It is shared. " + whoMounts(v)
+	}
+	return "It is private. To let all members mount it: vcnctl volume share " + v.Name
 }
 
 // awaitCreation returns a new data volume once it can be used.
@@ -113,11 +121,12 @@ func volumeCloneCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "clone NAME NEW", Short: "Copy a data volume",
 		Long: `Makes a data volume with all that is on another one, in the same store if that has room.
-Later the two have no files in common. A cluster that has the original goes on. The copy of
-a home belongs to the same person. To write to what a snapshot has, clone it.`,
+Later the two have no files in common. A cluster that has the original goes on. The copy has
+the owner, co-owners and sharing of the original. If you can copy that only because it is shared,
+the copy is yours. To write to what a snapshot has, clone it.`,
 		Example:           app.Examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              app.ExactArgs(2, "the NAME of a data volume and a NEW name"),
-		ValidArgsFunction: completeVolume(a),
+		ValidArgsFunction: completeVolume(a, mayMount),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
 			req.From, req.Name = args[0], args[1]
 			if api.IsSnapshotName(req.Name) {
@@ -206,12 +215,14 @@ func volumeListCommand(a *app.App) *cobra.Command {
 				return listMyFiles(ctx, a, project)
 			}
 			ask := func(c *client.Client) ([]api.Volume, error) { return c.Volumes(ctx, project) }
-			return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "NOTE"}, func(v api.Volume) []string {
+			header := []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "OWNER", "SHARING", "NOTE"}
+			return app.ShowList(ctx, a, "the list", ask, header, func(v api.Volume) []string {
 				expires := api.ExpiresNever
 				if v.Expires != nil {
 					expires = a.ClockTime(*v.Expires)
 				}
-				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), clusterOf(a, v), expires, copiesText(v.Copies), savedText(a, v.Safety), joinNotes(homeNote(v), snapshotNote(v), v.Message)}
+				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), clusterOf(a, v), expires, copiesText(v.Copies), savedText(a, v.Safety),
+					ownership.OfVolume(v).Owner(), sharingText(v), joinNotes(homeNote(v), snapshotNote(v), v.Message)}
 			})
 		}),
 	}
@@ -239,7 +250,7 @@ func clusterOf(a *app.App, v api.Volume) string {
 func volumeShowCommand(a *app.App) *cobra.Command {
 	return oneVolume(a, &cobra.Command{
 		Use: "show NAME", Short: "Show a data volume", Long: "Shows a data volume, by name or id, with the reservations that name it.",
-		Example: app.Examples("One", "vcnctl volume show course"),
+		Example: app.Examples("One", "vcnctl volume show course"), ValidArgsFunction: completeVolume(a, anyVolume),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.Volume(ctx, ref, project)
 	}, func(v api.Volume) { showVolume(a, v) })
@@ -257,7 +268,6 @@ func oneVolumeThen(a *app.App, c *cobra.Command, ask func(ctx context.Context, c
 	then func(context.Context, api.Volume) (api.Volume, error), show func(api.Volume)) *cobra.Command {
 	var project string
 	c.Args = app.ExactArgs(1, "the NAME or id of a data volume")
-	c.ValidArgsFunction = completeVolume(a)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return ask(ctx, c, args[0], project) })
 		if err == nil {
@@ -270,15 +280,6 @@ func oneVolumeThen(a *app.App, c *cobra.Command, ask func(ctx context.Context, c
 	})
 	c.Flags().StringVar(&project, "project", "", whoseVolume)
 	return c
-}
-
-func completeVolume(a *app.App) cobra.CompletionFunc {
-	return completeVolumeOf(a, (*client.Client).Volumes)
-}
-
-func completeVolumeOf(a *app.App, ask func(*client.Client, context.Context, string) ([]api.Volume, error)) cobra.CompletionFunc {
-	all := func(c *client.Client, ctx context.Context) ([]api.Volume, error) { return ask(c, ctx, "") }
-	return app.Complete(a, all, func(v api.Volume) string { return v.Name })
 }
 
 func showVolume(a *app.App, v api.Volume) {
@@ -296,7 +297,12 @@ func showVolume(a *app.App, v api.Volume) {
 	if backups != "" && v.Blank {
 		backups += "; none is made until a cluster has had it"
 	}
-	a.Pairs("Name", v.Name, "ID", v.ID, copyOf, original, "Project", v.Project, "Home of", wording.HomeOf(v), "Open in", strings.Join(v.OpenIn, ", "),
+	owners, homeOf := ownership.OfVolume(v), ""
+	if v.Person != "" {
+		homeOf = owners.Owner()
+	}
+	a.Pairs("Name", v.Name, "ID", v.ID, copyOf, original, "Project", v.Project, "Owner", owners.OwnerInFull(), "Co-owners", owners.CoOwners(),
+		"Home of", homeOf, "Sharing", sharingText(v), "Open in", strings.Join(v.OpenIn, ", "),
 		"Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", a.InReaderZone(v.Message),
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.ClockTime(v.Created), "Kept", volumeKept(a, v),
 		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", savedText(a, v.Safety), "Backups", backups, "Snapshots", scheduleText(v.Snapshots))
@@ -309,7 +315,7 @@ func volumeResizeCommand(a *app.App) *cobra.Command {
 		Use: "resize NAME --size SIZE", Short: "Make a data volume larger",
 		Long: `Makes a data volume larger. It cannot become smaller. A cluster that has it now gets
 the new size while it runs, and the command waits for that.`,
-		Example: app.Examples("To 200 GiB", "vcnctl volume resize course --size 200GiB"),
+		Example: app.Examples("To 200 GiB", "vcnctl volume resize course --size 200GiB"), ValidArgsFunction: completeVolume(a, mayEnlarge),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return changeVolume(ctx, a, c, ref, project, api.VolumeChange{Size: &size})
 	}, func(ctx context.Context, v api.Volume) (api.Volume, error) {
@@ -338,7 +344,8 @@ func volumeKeepCommand(a *app.App) *cobra.Command {
 		Use: "keep NAME", Short: "Keep a data volume longer, or less long",
 		Long: `Gives a data volume another expiry. It is deleted then,
 unless a reservation names it: then it goes with the last of these.`,
-		Example: app.Examples("Half a year from now", "vcnctl volume keep course --for 180d", "Until somebody deletes it", "vcnctl volume keep course --expires never"),
+		Example:           app.Examples("Half a year from now", "vcnctl volume keep course --for 180d", "Until somebody deletes it", "vcnctl volume keep course --expires never"),
+		ValidArgsFunction: completeVolume(a, mayChange),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		var ch api.VolumeChange
 		if err := expiryFlags(a, &expires); err != nil {

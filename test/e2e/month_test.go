@@ -109,10 +109,12 @@ func (m *month) shareACluster(t *testing.T) {
 	b.Until(`document.querySelector("#cluster")`)
 	r := awaitState(t, notebookOfAna, api.StateActive, imagesMax+provisionMax)
 
+	m.ben.typeIn(t, `refused "belongs to ana" vcnctl user add notebook-ana --members ben
+refused "no account of yours" on notebook-ana true`)
+	m.ana.typeIn(t, "vcnctl user add "+notebookOfAna+" --members ben")
 	b = m.ben.openBrowser(t)
 	b.Go("/clusters/" + r.ID)
-	b.Press("#join")
-	b.Until(`document.querySelector("#terminal-tile") && !document.querySelector("#join")`)
+	b.Until(`document.querySelector("#terminal-tile")`)
 	m.ana.typeIn(t, "vcnctl user add "+notebookOfAna+" gus --key "+m.guest.key+".pub")
 	for _, c := range []*colleague{m.ana, m.ben} {
 		c.typeIn(t, "on "+notebookOfAna+" '"+writeNotes+"'")
@@ -127,11 +129,11 @@ func (m *month) shareACluster(t *testing.T) {
 }
 
 func (m *month) benCannotTakeTheHome(t *testing.T) {
-	m.ben.typeIn(t, `home="private home of ana"
-refused "$home" vcnctl volume delete home-ana --purge --yes
-refused "$home" vcnctl volume clone home-ana mine
-refused "$home" vcnctl user add notebook-ana boss --admin --key $KEY.pub
-refused "$home" vcnctl node console notebook-ana frontend
+	m.ben.typeIn(t, `refused "belongs to ana" vcnctl volume delete home-ana --purge --yes
+refused "private to ana" vcnctl volume clone home-ana mine
+refused "belongs to ana" vcnctl user add notebook-ana boss --admin --key $KEY.pub
+refused "belongs to ana" vcnctl node console notebook-ana frontend
+refused "belongs to ana" vcnctl release notebook-ana --yes
 refused "Permission denied" vcnctl ssh notebook-ana --user ana -i $KEY -- true
 refused sudo on notebook-ana "sudo -n true"`)
 }

@@ -34,7 +34,8 @@ func TestBiologistPlotsInR(t *testing.T) {
 	b.Until(`document.querySelector("#cluster")`)
 	b.Picture("r-starting")
 	page := b.Text("location.pathname")
-	awaitState(t, strings.TrimPrefix(page, "/clusters/"), api.StateActive, 2*imagesMax+provisionMax)
+	cluster := strings.TrimPrefix(page, "/clusters/")
+	awaitState(t, cluster, api.StateActive, 2*imagesMax+provisionMax)
 	b.Follow("#open-jupyter")
 	b.InJupyter()
 	b.NewNotebookOf("R")
@@ -43,11 +44,7 @@ func TestBiologistPlotsInR(t *testing.T) {
 	b.Must(`cell.querySelector(".jp-OutputArea img")?.naturalWidth > 400`, "the cell has no plot, and says: "+said)
 
 	_, secret := inviteMember(t, "bob")
-	b = browser.Open(t, loginPage())
-	logInWith(b.Tab, secret)
-	b.Go(page)
-	b.Press("#join")
-	b.Until(`document.querySelector("#open-jupyter") && !document.querySelector("#join")`)
+	ctl(t, "user", "add", cluster, "--members", "bob")
 	for _, node := range []string{api.FrontendName, "compute-0"} {
 		t.Run(node, func(t *testing.T) {
 			b := browser.Open(t, loginPage())

@@ -89,7 +89,7 @@ func (t *tx) firstHomeOwner(c VolumeCreate) model.HomeOwner {
 func (t *tx) giveApprovedHome(approval string, r *model.Reservation) {
 	a, _ := get(t.reader, tabApprovals, key(approval))
 	if v, ok := t.dataVolume(r.Project, r.HomeVolume); ok && a.Home {
-		t.changeOwners(v, func(d *model.DataVolume) { d.Person = a.Owner })
+		t.changeOwners(v, func(d *model.DataVolume) { d.Person = a.Owner }) // the asker owns the reservation
 	}
 }
 
@@ -110,8 +110,8 @@ func (t *tx) rememberOwner(v *model.DataVolume) {
 	}
 }
 
-// forgetOwner deletes the record of a gone volume whose backups have expired. That of a personal home stays, because an
-// operator may adopt its disk.
+// forgetOwner deletes the record of a gone volume, unless other people's snapshots need it. That of a personal home
+// stays, because an operator may adopt its disk.
 func (t *tx) forgetOwner(id string) {
 	o, ok := first(t.reader, tabGoneHomes, "id", key(id))
 	if ok && o.Person == "" && !t.hasSharedCopies(func(original string) bool { return original == id }) {

@@ -40,8 +40,8 @@ func (w *world) wantHomes(person string, shared bool, ids ...string) {
 	}
 }
 
-func TestSnapshotsFollowThePersonAndTheSharingOfTheirHome(t *testing.T) {
-	w := formed(t)
+func TestSnapshotsFollowThePersonAndTheSharingOfTheirHomeInFormat9(t *testing.T) {
+	w := formedIn(t, formatSixthRelease)
 	w.keepDeleted(day)
 	anna, ben := w.member("anna"), w.member("ben")
 	w.makeVolume(VolumeCreate{Name: "home", Person: anna})
@@ -74,7 +74,7 @@ func TestTheBackupOfAGoneHomeIsRestoredAsItsPersons(t *testing.T) {
 	if _, there := w.f.View().DataVolume("course"); there {
 		t.Fatal("the home still has its row")
 	}
-	w.must(VolumeCreate{ID: "back", Name: "back", Project: "studio", Host: "b", SizeBytes: gib, Backup: "4f2a91c7", BackupOf: "course"})
+	w.must(VolumeCreate{ID: "back", Name: "back", Project: "studio", Owner: anna, Host: "b", SizeBytes: gib, Backup: "4f2a91c7", BackupOf: "course"})
 	w.wantHomes(anna, false, "course", "back")
 }
 
@@ -98,7 +98,8 @@ func TestEarlyHomesGetTheirPeopleAtTheUpgradeAndStayReadable(t *testing.T) {
 	w.work(4, abc...)
 	w.must(ProfileSet{Person: anna, Account: "alind"})
 
-	w.upgrade()
+	w.format = formatSixthRelease
+	w.must(FormatRaise{})
 	w.wantHomes(anna, true, "home-anna", "monday")
 	w.wantHomes(ben, true, "notebook-ben-2")
 	w.makeVolume(VolumeCreate{Name: "home-alind", Owner: anna})
@@ -113,14 +114,14 @@ func TestAnUpgradeToTheFifthReleaseGivesNoHomeAPerson(t *testing.T) {
 	w.wantHomes("", false, "home-anna")
 }
 
-func TestARepeatedChangeOfAHomeKeepsItsPersonAndSharesNothing(t *testing.T) {
-	w := formed(t)
+func TestARepeatedChangeOfAHomeKeepsItsPersonAndSharesNothingInFormat9(t *testing.T) {
+	w := formedIn(t, formatSixthRelease)
 	anna, ben := w.member("anna"), w.member("ben")
 	w.makeVolume(VolumeCreate{Name: "home", Person: anna})
 	w.makeVolume(VolumeCreate{Name: "monday", From: "home"})
 	repeat := func(id, person string, shared bool) {
-		after := model.DataVolume{Disk: model.Disk{ID: id}, Person: person, Shared: shared}
-		w.must(AccessRevoke{Revocations: revocationsOf(homeAccessChanges(&model.DataVolume{Person: "before"}, &after))})
+		lost := model.VolumeOwner{Volume: id, Person: person, Shared: shared}
+		w.must(AccessRevoke{Revocations: []model.Revocation{{Change: lost.AccessChange(true)}}})
 	}
 	repeat("home", anna, true)
 	repeat("home", "", false)

@@ -153,11 +153,10 @@ func lastStart(c *model.Reservation) time.Time {
 	return c.ReadyAt
 }
 
-// FilesOf says where a member has files on a volume, as which account, and whether access to them has sudo. The person
-// of a home has files there, and so has whoever made a volume of the project. Account is empty if the person has no
-// such name yet.
+// FilesOf says where a member has files on a volume, as which account, and whether access to them has sudo. It reports
+// false if the member may not open the volume. Account is empty if the person has no such name yet.
 func (v *View) FilesOf(d *model.DataVolume, person string) (model.VolumeMember, bool) {
-	m, ok := v.filesOf(d, LastUseOf(d), person)
+	m, ok := v.filesOf(d, person, v.rules())
 	if !ok {
 		return m, false
 	}
@@ -168,16 +167,41 @@ func (v *View) FilesOf(d *model.DataVolume, person string) (model.VolumeMember, 
 	return m, true
 }
 
-// filesOf is FilesOf with only the account that the record has.
-func (r reader) filesOf(d *model.DataVolume, use *model.LastUse, person string) (model.VolumeMember, bool) {
-	m, recorded := use.Member(person)
-	m.Person, m.Admin = person, d.Person == person || m.Admin && d.Person == ""
-	switch _, isMember := r.AccountHolder(d.Project, person); {
-	case !isMember:
+// filesOf is FilesOf with only the account that the record has. Whoever has a home directory on the volume may open it.
+// Its owners, and those who had an account in its clusters, may open it as long as they may mount it.
+func (r reader) filesOf(d *model.DataVolume, person string, rules ruleSet) (model.VolumeMember, bool) {
+	if _, isMember := r.AccountHolder(d.Project, person); !isMember {
 		return model.VolumeMember{}, false
-	case d.SystemOf != "" && d.Person == person:
+	}
+	if !rules.has(Owners) {
+		return filesInFormat9(d, person)
+	}
+	m, recorded := LastUseOf(d).Member(person)
+	who := r.AsOwner(d.Project, person)
+	controls, mayMount := who.Controls(r.VolumeOwnership(d)), r.MayMount(who, d)
+	m.Person, m.Admin = person, mayMount && (controls || m.Admin)
+	switch {
+	case d.Person == person, m.Mount == api.HomeMount, hasHomeOn(d, person):
+		m.Mount = api.HomeMount
+	case mayMount && recorded:
+	case mayMount && controls:
 		m.Mount = dataMount
-	case d.Person == person, slices.ContainsFunc(d.Homes, func(h api.Home) bool { return h.Member == person }):
+	default:
+		return model.VolumeMember{}, false
+	}
+	return m, true
+}
+
+func hasHomeOn(d *model.DataVolume, person string) bool {
+	return slices.ContainsFunc(d.Homes, func(h api.Home) bool { return h.Member == person })
+}
+
+// filesInFormat9 is filesOf before the rule Owners.
+func filesInFormat9(d *model.DataVolume, person string) (model.VolumeMember, bool) {
+	m, recorded := LastUseOf(d).Member(person)
+	m.Person, m.Admin = person, d.Person == person || m.Admin && d.Person == ""
+	switch {
+	case d.Person == person, hasHomeOn(d, person):
 		m.Mount = api.HomeMount
 	case recorded:
 	case d.Person == "" && d.Owner == person:

@@ -26,6 +26,7 @@
 //	log_, store_   entries, formats and their rules; tables, transactions, events and snapshots
 //	network_       VLANs, subnets and addresses
 //	node_          the operations of a node, one file each
+//	ownership_     owners, co-owners and sharing; ownership.go says whose each object is
 //	project_       people, roles, quotas, budgets and the ledger; only project_limits.go refuses by a limit
 //	recovery_      a restored state, until it has caught up with its hosts
 //	reservation_   from booking to the end; reservation_settle.go brings a record up to the rest of the state

@@ -403,7 +403,23 @@ func (h *history) volume(*rapid.T) {
 	default:
 		h.do(VolumeChange{ID: d.ID, Modified: d.Modified, SizeBytes: size, Expires: expires})
 		d, _ = h.f.View().DataVolume(d.ID)
-		h.do(HomeSet{HomeOwner: model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: !d.Shared}, Modified: d.Modified})
+		h.do(HomeSet{HomeOwner: model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: d.Private()}, Modified: d.Modified})
+		h.changeOwners("", d.ID, ownerOf(&d))
+		for _, r := range h.f.View().DataUsers(d) {
+			h.changeOwners(r.Course(), "", h.f.View().OwnershipOf(&r).Owner)
+		}
+	}
+}
+
+// changeOwners hands a course or a volume over, or gives it a co-owner.
+func (h *history) changeOwners(course, volume, owner string) {
+	if h.f.View().Uses(Owners) {
+		h.do(rapid.SampledFrom([]Command{
+			HandOver{Course: course, Volume: volume, From: owner, To: annID},
+			HandOver{Course: course, Volume: volume, From: owner, To: api.OwnerProject},
+			CoOwnersChange{Course: course, Volume: volume, Add: []string{annID}},
+			CoOwnersChange{Course: course, Volume: volume, Remove: []string{annID}},
+		}).Draw(h.rt, "change of owners"))
 	}
 }
 

@@ -39,7 +39,7 @@ func samples() []Command {
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	contest := model.Contest{Short: []string{"a100"}, Stuck: true,
 		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
-	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
+	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", CoOwners: []string{"p"}, State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		ReplacesDisks: true, UndeletePeriod: time.Hour, HomesDeleted: true, Trimmed: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run: model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true}, SocketsByMemory: true,
@@ -135,7 +135,7 @@ func samples() []Command {
 		JobsNote{Host: "a", Record: model.JobRecord{Reservation: "r", Taken: at, Final: true, Jobs: "ada|1\n"}},
 		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
-		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at,
+		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", CoOwners: []string{"p"}, Spec: res.Spec, Created: at,
 			Ceiling: &model.Ceiling{From: "lab-2", Users: res.Spec.Users, AllMembers: true, Reach: []string{"none"}, ReachFrom: []string{"all"}, Expose: []string{"443"}, Volumes: res.Spec.Volumes}},
 			Reservations: []model.Reservation{res}, Images: []ImageWant{want}, Bind: &binding},
 		ReservationBind{ID: "r", Modified: 9, Seats: seats, Binding: binding},
@@ -187,6 +187,8 @@ func samples() []Command {
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},
+		HandOver{Course: "r", Volume: "d", From: "p", To: "q", By: "op"},
+		CoOwnersChange{Course: "r", Volume: "d", Add: []string{"p"}, Remove: []string{"q"}, By: "op"},
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},
 		TokensWarn{IDs: []string{"t"}},
@@ -256,6 +258,7 @@ func samples() []Command {
 		AccessRevoke{Checked: true, Revocations: []model.Revocation{{Time: at, Change: model.AccessChange{
 			PeerBar: &model.PeerBar{Host: "a", Cause: model.BarredByOperator, Reason: "why", By: "op", Since: at}, BarNewPeers: true,
 			Home:    &model.HomeOwner{Volume: "d", Person: "p", Shared: true},
+			Owners:  model.Owners{Owner: "p", CoOwners: []string{"q"}},
 			Grant:   model.Grant{Kind: model.GrantKey, Project: "studio", Object: "r", Account: "anna", Item: "00"},
 			Left:    model.Extent{Role: api.RoleViewer, Rules: []string{"none"}, Opening: model.Access{Weekly: time.Hour, After: time.Hour}},
 			Host:    &model.Forgotten{ID: "h", Name: "host1", Time: at, Reason: "stolen", By: "op", Notice: "n"},

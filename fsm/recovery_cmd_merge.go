@@ -267,6 +267,9 @@ func (t *tx) installDataVolumes(volumes []model.DataVolume) {
 			v.Overdue, v.Expires = false, t.now.Add(model.ReprieveLength)
 		}
 		t.holdData(v)
+		for _, id := range append([]string{v.ID}, v.Former...) {
+			t.forgetOwner(id) // clearForMerge has recorded it as gone
+		}
 	}
 }
 

@@ -36,7 +36,11 @@ func (r reader) Transferring(res *model.Reservation) bool {
 }
 
 // FileAccessFault says why an access to files may not begin or go on, or returns "".
-func (r reader) FileAccessFault(res *model.Reservation, now time.Time) string {
+func (v *View) FileAccessFault(res *model.Reservation, now time.Time) string {
+	return v.fileAccessFault(res, now, v.rules())
+}
+
+func (r reader) fileAccessFault(res *model.Reservation, now time.Time, rules ruleSet) string {
 	asker := res.Files.Asker
 	if !r.mayAsk(res.Project, asker, now) {
 		return "whoever asked for it may no longer work in the project"
@@ -50,15 +54,29 @@ func (r reader) FileAccessFault(res *model.Reservation, now time.Time) string {
 		if d == nil || d.Of != "" {
 			continue
 		}
-		files, _ := r.filesOf(d, LastUseOf(d), asker)
+		files, _ := r.filesOf(d, asker, rules)
 		switch own := u.Member == asker; {
-		case d.Private() && !own && d.Person != asker:
-			return "data volume " + d.Name + " is a private home"
+		case !r.mayOpen(d, asker, own, rules):
+			return "data volume " + d.Name + " is private"
 		case u.Admin && !(own && files.Admin):
 			return "its account may not use sudo with data volume " + d.Name
 		}
 	}
 	return ""
+}
+
+// MayOpen reports whether a person or a token may have access to the files of a volume. asSelf says that the account is
+// the asker's own. Any other account needs the right to mount the volume.
+func (v *View) MayOpen(d *model.DataVolume, asker string, asSelf bool) bool {
+	return v.mayOpen(d, asker, asSelf, v.rules())
+}
+
+func (r reader) mayOpen(d *model.DataVolume, asker string, asSelf bool, rules ruleSet) bool {
+	if !rules.has(Owners) {
+		return asSelf || !d.Private() || d.Person == asker
+	}
+	_, hasFiles := r.filesOf(d, asker, rules)
+	return asSelf && hasFiles || r.MayMount(r.AsOwner(d.Project, asker), d)
 }
 
 // mayAsk reports whether a person or a token may still use accounts of a project.
@@ -84,7 +102,7 @@ func (t *tx) checkFileAccess(r *model.Reservation) error {
 	if other := t.FileAccessOf(r.Files.Asker); other != nil {
 		return fmt.Errorf("%s is the asker's access to files already: %w", other.Name, ErrChanged)
 	}
-	if why := t.FileAccessFault(r, t.now); why != "" {
+	if why := t.fileAccessFault(r, t.now, t.ruleSet); why != "" {
 		return fmt.Errorf("%s: %s: %w", r.Name, why, ErrChanged)
 	}
 	for _, m := range t.mounted(r) {

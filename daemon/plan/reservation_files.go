@@ -72,8 +72,7 @@ func (a *OpenFiles) account(v *fsm.View, d *model.DataVolume) (u api.User, mount
 	own, hasOwn := cluster.AccountOfMember(a.Asker)
 	main, hasMain := mainAccount(&cluster)
 	_, isPerson := v.Person(a.Asker)
-	mayRead := !d.Private() || d.Person == a.Asker
-	mayTakeMain := hasMain && mayRead && (main.Member == "" || !isPerson)
+	mayTakeMain := hasMain && v.MayOpen(d, a.Asker, false) && (main.Member == "" || !isPerson)
 	switch mount = api.HomeMount; {
 	case hasMain && main.Member == a.Asker:
 		u = main
@@ -88,13 +87,13 @@ func (a *OpenFiles) account(v *fsm.View, d *model.DataVolume) (u api.User, mount
 	case mayTakeMain:
 		u = main
 	default:
-		return u, "", noFiles(d)
+		return u, "", a.noFiles(v, d)
 	}
 	u = api.User{Name: u.Name, Keys: u.Keys, Member: u.Member, OwnKeys: u.OwnKeys, Admin: files.Admin && u.Member == a.Asker}
 	u.Link = u.Member == "" && len(u.Keys) == 0 // it works in a browser, and needs no key
 	due, _ := v.AccountsDue(&model.Reservation{Project: d.Project, Spec: api.Spec{Users: []api.User{u}}})
-	if len(due) == 0 {
-		return api.User{}, "", noFiles(d)
+	if len(due) == 0 || !v.MayOpen(d, a.Asker, u.Member == a.Asker) {
+		return api.User{}, "", a.noFiles(v, d)
 	}
 	return due[0], mount, nil
 }
@@ -110,12 +109,14 @@ func mainAccount(r *model.Reservation) (api.User, bool) {
 	return api.User{}, false
 }
 
-func noFiles(d *model.DataVolume) error {
-	next := wording.Run("to work with it, book a cluster", "reserve NAME --volume "+d.Name+":/data")
-	if d.Private() {
-		next = wording.Do("it is a private home: ask its person")
+// noFiles refuses an asker who gets no account with a volume.
+func (a *OpenFiles) noFiles(v *fsm.View, d *model.DataVolume) error {
+	if !v.MayOpen(d, a.Asker, false) {
+		return &Refusal{Code: api.CodeConflict, Detail: "you have no files on the data volume " + d.Name + ": it is private, and has no home directory of yours",
+			Remedies: advice{wording.Do("ask its owner to share it, or to make you a co-owner")}}
 	}
-	return &Refusal{Code: api.CodeConflict, Detail: "you have no files on the data volume " + d.Name + ": none of its clusters has had an account of yours", Remedies: advice{next}}
+	return &Refusal{Code: api.CodeConflict, Detail: "you have no files on the data volume " + d.Name + ": none of its clusters has had an account of yours",
+		Remedies: advice{wording.Run("to work with it, book a cluster", "reserve NAME --volume "+d.Name+":/data")}}
 }
 
 // running returns the reservation in which the asker reaches the volume now, or nil. user is the account that a new
@@ -170,7 +171,7 @@ func (a *OpenFiles) makeWay(v *fsm.View, d *model.DataVolume, now time.Time) (en
 		case !r.IsFileAccess():
 			return nil, &Refusal{Code: api.CodeConflict, Name: r.Name,
 				Detail:   fmt.Sprintf("cluster %s has the data volume %s until %s, and has no account of yours", r.Name, d.Name, r.End.Format(time.RFC3339)),
-				Remedies: advice{wording.Do("join that cluster, or try again after its end")}}
+				Remedies: advice{wording.Do("ask its owner for an account, or try again after its end")}}
 		case idle:
 			ends = append(ends, Step{Command: fsm.OpeningEnd{ID: r.ID, Why: "it was idle, and somebody else has opened the data volume " + d.Name}})
 		default:

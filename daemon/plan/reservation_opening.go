@@ -141,7 +141,7 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 		}
 	}
 	users, _ := v.AccountsDue(&model.Reservation{Project: date.Project, Opens: a.Course})
-	d, err := r.draftLike(date, spec, users, cmp.Or(a.Owner, date.Owner))
+	d, err := r.draftLike(date, spec, users)
 	if err != nil {
 		return nil, err
 	}
@@ -160,9 +160,9 @@ func needsLatestRolls(date *model.Reservation) bool {
 	return model.ExposesKernels(date.Rolls, date.Spec.Packages)
 }
 
-// draftLike returns a draft for the course of a date. Accounts and receivers are not checked again: one key
-// that has expired since must not shut everybody out.
-func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.User, owner string) (*draft, error) {
+// draftLike returns a draft for the course of a date, whose owner pays for it. Accounts and receivers are not checked
+// again: one key that has expired since must not shut everybody out.
+func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.User) (*draft, error) {
 	spec.Project, spec.Notify, spec.Users = date.Project, nil, []api.User{{Name: "somebody", Link: true}}
 	if spec.Image == "" {
 		spec.OS = cmp.Or(spec.OS, api.OSDebian12)
@@ -175,7 +175,7 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 		spec.Run = new(*run)
 		spec.Run.User = ""
 	}
-	d, err := r.newDraft(spec, owner)
+	d, err := r.newDraft(spec, r.state.View().OwnershipOf(date).Owner)
 	if err == nil {
 		d.spec.Run = run
 		d.spec.Users, d.asked, d.spec.Notify = users, nil, date.Spec.Notify
@@ -235,7 +235,7 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 		asked = model.WithLatestUsers(asked)
 		spec.Rolls = asked
 	}
-	d, err := r.draftLike(last, spec, last.Spec.Users, a.Owner)
+	d, err := r.draftLike(last, spec, last.Spec.Users)
 	if err != nil {
 		return nil, err
 	}

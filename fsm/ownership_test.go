@@ -228,6 +228,10 @@ func TestUnsharingTakesAVolumeOutOfBookingsThatHaveNotBegun(t *testing.T) {
 	c := w.booking("at-home", w.ben, 5*day, "data")
 	c.Reservations[0].Spec.Volumes[0].Mount = api.HomeMount
 	atHome := w.book(c)
+	c = w.booking("waiting", w.ben, 6*day, "data")
+	c.Reservations[0].State = api.StateWaitlisted
+	c.Reservations[0].Wait = &model.Wait{Earliest: w.now.Add(6 * day), Latest: w.now.Add(7 * day), Length: time.Hour}
+	waiting := w.book(c)
 	wantVolumes := func(n int, ids ...string) {
 		t.Helper()
 		for _, id := range ids {
@@ -239,7 +243,7 @@ func TestUnsharingTakesAVolumeOutOfBookingsThatHaveNotBegun(t *testing.T) {
 
 	w.share("data", false)
 	w.state(atHome, api.StateCancelled)
-	wantVolumes(0, "r1", "r2", withCopy)
+	wantVolumes(0, "r1", "r2", withCopy, waiting)
 	wantVolumes(1, running, annas, cleos)
 	if s, _ := w.f.View().Series("s"); len(s.Spec.Volumes) > 0 {
 		t.Errorf("the series has %v", s.Spec.Volumes)

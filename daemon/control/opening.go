@@ -85,7 +85,7 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: s.Owner, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Asked: q.Requested})
 }
 
 // PlanDate says what AddDate would book.
@@ -93,7 +93,7 @@ func (c *Control) PlanDate(ctx context.Context, who caller.Caller, s model.Serie
 	if err := c.checkNewDate(who, s); err != nil {
 		return api.Plan{}, err
 	}
-	return c.show(ctx, &plan.ExtraDate{Series: s, When: when, Owner: s.Owner})
+	return c.show(ctx, &plan.ExtraDate{Series: s, When: when})
 }
 
 // openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses. It does

@@ -21,8 +21,7 @@ const OpeningLength = time.Hour
 // Opening asks for the frontend of a course with its homes, from now on. There is nothing to do while the course runs.
 type Opening struct {
 	Course string
-	Owner  string // empty: that of the dates
-	Staff  bool   // a teacher asks, whom the course's access does not bind
+	Staff  bool // a teacher asks, whom the course's access does not bind
 }
 
 // Openable returns a course, or refuses one without homes that outlive its dates.
@@ -204,7 +203,6 @@ func nameWithSuffix(v *fsm.View, project, base, suffix string) string {
 type ExtraDate struct {
 	Series model.Series
 	When   api.DateRequest
-	Owner  string
 	Asked  model.Requested
 }
 

@@ -6,10 +6,6 @@ import (
 	"vcn/api"
 )
 
-// SeveralPeople is the Person of a volume that is private to more than one person. No person has this id, so only
-// managers can use the volume.
-const SeveralPeople = "several"
-
 // HasOwnFiles reports whether people count on the files of a node's own disk. That is so where they log in, on data
 // nodes, and in groups with kept disks. Files of /scratch do not count, because other nodes take them over.
 func (r *Reservation) HasOwnFiles(n *Node) bool {

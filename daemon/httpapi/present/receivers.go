@@ -37,6 +37,11 @@ func (pr *Presenter) addPeople(out *api.Reservation, r *model.Reservation) {
 		out.May = rights.OnCluster(pr.v, *pr.reader, r)
 	}
 	out.Receivers = slices.Clone(pr.receiverNames(ownerInProject{r.Project, r.Owner}))
+	for _, id := range o.CoOwners {
+		if p, _ := pr.v.Person(id); notice.Address(&p) != "" {
+			out.Receivers = append(out.Receivers, cmp.Or(p.Name, p.Account, p.ID))
+		}
+	}
 	if address := notice.Subscriber(pr.v, r); address != "" {
 		if pr.hidesPeople(r.Project) {
 			address = "a further address"

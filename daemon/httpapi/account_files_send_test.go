@@ -112,11 +112,10 @@ func TestACopyToAnotherFrontendIsDroppedIfItsSenderFailsAtTheEnd(t *testing.T) {
 	}
 }
 
-func TestNobodySendsAFileIntoAColleaguesPrivateHome(t *testing.T) {
-	s := newHomeSite(t)
-	spec := controltest.Spec("bens", 1)
-	spec.Users = []api.User{{Name: "ben"}}
-	decode[api.Reservation](t, s.as("ben", "POST", api.PathReservations, spec), 201)
-	s.rig.Settle()
-	s.wantRefusal("ben", "POST", call{path: api.AccountPath("bens", "ben") + "/files/send?path=a&to=b&toReservation={lab}&toAccount=alice"})
+func TestNobodySendsAFileIntoAColleaguesAccount(t *testing.T) {
+	s := newOwnedSite(t)
+	send := call{path: api.AccountPath("group", "ben") + "/files/send?path=a&to=b&toReservation={lab}&toAccount=alice"}
+	if p := s.refused("other member", "POST", send, s.aim); p.Status != 403 {
+		t.Errorf("he sends a file to her account: %+v", p)
+	}
 }

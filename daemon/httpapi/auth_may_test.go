@@ -48,7 +48,7 @@ func TestOnlyOwnersAndManagersReadTheSecretsOfACluster(t *testing.T) {
 	spec.Slot.For, spec.Run = "1h", &api.Run{Command: []string{"cat", "diary"}}
 	spec.Users = append(spec.Users, api.User{Name: "ben", Admin: true})
 	spec.Volumes = []api.VolumeMount{{Name: "private", Mount: api.HomeMount}}
-	spec.UserData = "#cloud-config\nruncmd: [echo hunter2]\n"
+	spec.Notify = &api.Notify{Webhook: "https://chat.example.org/hunter2"}
 	decode[api.Reservation](t, s.as("owner", "POST", api.PathReservations, spec), 201)
 	s.rig.Settle()
 	s.rig.ReportNodes(func(o *model.Object) {

@@ -57,7 +57,7 @@ func mounting(volume string) string {
 }
 
 // rowCalls has the requests of the rows that mean one use of an operation. All other rows use the requests in calls.
-// {self} is the account name of the caller.
+// {self} is the account name of the caller. A token has none, and tries that of the other member.
 var rowCalls = map[string]map[string][]call{
 	"book a new one, or ask for offers or for an approval": {"reserve": {{path: "/v1/reservations", body: specOf("studio", ""), status: 201}}},
 	"give somebody an account or sudo": {"changeReservation": {
@@ -66,6 +66,7 @@ var rowCalls = map[string]map[string][]call{
 		{path: "/v1/reservations/{group}", body: `{"users":[{"name":"guest","keys":["` + otherKey + `"]}],"removeUsers":["ben"]}`, status: 200},
 		{path: "/v1/reservations/{lab}", body: `{"allMembers":true}`, status: 200},
 	}},
+	"work as another person's account": {"setWorkspaceKeys": {{path: "/v1/workspaces/{workspace}/keys", body: `{"keys":["` + otherKey + `"]}`, status: 409}}},
 	"work as the account that one was given":                            {"openShell": {{path: "/v1/reservations/{group}/accounts/{self}/shell", status: seatTaken, header: upgrade}}},
 	"remove one's own account":                                          {"changeReservation": {{path: "/v1/reservations/{group}", body: `{"removeUsers":["{self}"]}`, status: 200}}},
 	"take or give back its offer, or withdraw its request for approval": {"reserve": {{path: "/v1/reservations?offer={offer}", status: 201}}},
@@ -113,12 +114,12 @@ type ownedSite struct {
 
 func newOwnedSite(t *testing.T) *ownedSite {
 	s := &ownedSite{site: newSite(t)}
-	s.accounts = map[string]string{"owner": "alice", "co-owner": "cora", "other member": "ben", "manager": "mia", "operator": "otto", "viewer": "vic", "helpdesk": "hedda", "token": "nobody"}
+	s.accounts = map[string]string{"owner": "alice", "co-owner": "cora", "other member": "ben", "manager": "mia", "operator": "otto", "viewer": "vic", "helpdesk": "hedda", "token": "ben"}
 	for role, inProject := range map[string]api.ProjectRole{"owner": api.RoleMember, "co-owner": api.RoleMember, "other member": api.RoleMember,
 		"manager": api.RoleManager, "viewer": api.RoleViewer, "operator": api.RoleMember} {
 		s.rig.Member("studio", s.accounts[role], inProject)
 		claims := fsm.Claims{Issuer: issuer, Subject: s.accounts[role], Operator: role == "operator"}
-		s.tokens[role] = must[string](t)(s.rig.Control.LogIn(context.Background(), claims, time.Hour))
+		s.tokens[role] = must[string](t)(s.rig.Control.People().LogIn(context.Background(), claims, time.Hour))
 	}
 	s.tokens["token"], s.tokens["helpdesk"] = s.own.token, s.helpdeskPerson()
 	s.aim = objects{"{project}": "studio", "{roll}": "studio-roll", "{token}": s.own.byID["{token}"]}
@@ -126,12 +127,9 @@ func newOwnedSite(t *testing.T) *ownedSite {
 	s.makeClusters()
 	s.makeSoftware()
 	s.aim["{offer}"] = s.offers(s.tokens["owner"], api.OfferRequest{Spec: later("asked", "studio", 1, time.Hour, "1h")}).Items[0].ID
+	decode[api.Approval](t, s.as("token", "DELETE", api.PathApprovals+"/studio-wish", nil), 200) // it holds the name
 	s.aim["{approval}"] = s.pendingApproval("studio", s.tokens["owner"])
-	var saved bytes.Buffer
-	if err := s.rig.FSM.View().WriteSnapshot(&saved); err != nil {
-		t.Fatal(err)
-	}
-	s.saved, s.asMade = saved.Bytes(), s.trace()
+	s.saved, s.asMade = s.snapshot(), s.trace()
 	return s
 }
 
@@ -196,11 +194,26 @@ func (s *ownedSite) reset() {
 	if s.trace() == s.asMade {
 		return
 	}
-	if err := s.rig.FSM.Restore(io.NopCloser(bytes.NewReader(s.saved))); err != nil {
-		s.t.Fatal(err)
-	}
+	s.restore(s.saved)
+	// The planner caches by index, so the restored state needs an index that it has not seen yet.
+	s.rig.Member("studio", "vic", api.RoleViewer)
+	s.restore(s.snapshot())
 	s.hosts[controltest.HostID(2)].installs = fakeInstalls{installMAC: {InstallRequest: api.InstallRequest{MAC: installMAC}}}
 	s.asMade = s.trace()
+}
+
+func (s *ownedSite) snapshot() []byte {
+	var file bytes.Buffer
+	if err := s.rig.FSM.View().WriteSnapshot(&file); err != nil {
+		s.t.Fatal(err)
+	}
+	return file.Bytes()
+}
+
+func (s *ownedSite) restore(snapshot []byte) {
+	if err := s.rig.FSM.Restore(io.NopCloser(bytes.NewReader(snapshot))); err != nil {
+		s.t.Fatal(err)
+	}
 }
 
 // try makes a call in a role. A refusal must change nothing, and must say what would help.
@@ -215,7 +228,11 @@ func (s *ownedSite) try(row rightsRow, role, method string, c call) {
 		}
 		return
 	}
-	if p := s.refused(role, method, c, s.aim); p.Status != http.StatusForbidden || p.Next == "" {
+	want := http.StatusForbidden
+	if role == "token" && strings.HasSuffix(c.path, "/homes/open") { // it has no home directory
+		want = http.StatusConflict
+	}
+	if p := s.refused(role, method, c, s.aim); p.Status != want || p.Next == "" {
 		s.t.Errorf("%s: %s %s %.80s as %s: %d %s, want a refusal with a next step", row.what, method, c.path, c.body, role, p.Status, p.Detail)
 	}
 }

@@ -48,11 +48,9 @@ func TestNodesAreAskedOnceAndArePendingUntilTheyAnswer(t *testing.T) {
 }
 
 func TestOnlyThoseWhoMayOpenAConsoleSeeTheNamesOfAdditions(t *testing.T) {
-	s := newHomeSite(t)
-	s.rig.Member("studio", "vera", api.RoleViewer)
-	s.tokens["vera"] = s.logIn("vera")
+	s := newOwnedSite(t)
 	s.rig.ReportAdditions("frontend", secretPlan)
-	for who, sees := range map[string]bool{"alice": true, "ben": false, "vera": false} {
+	for who, sees := range map[string]bool{"owner": true, "other member": false, "viewer": false} {
 		got := decode[api.ClusterUpdates](t, s.as(who, "GET", api.PathReservations+"/"+s.aim["{lab}"]+"/updates", nil), 200).Groups[0].Additions
 		if strings.Contains(got.Summary(5), "secret") != sees || got.Count() != 1 {
 			t.Errorf("%s gets %+v", who, got)

@@ -101,7 +101,7 @@ func TestThirtyStudentsStartOneFrontendAcrossAChangeOfLeader(t *testing.T) {
 		s.Applier.SetHook(func([]byte) error { time.Sleep(time.Millisecond); return nil }) // both leaders plan before either has committed
 		for i := range ids {
 			wg.Go(func() {
-				if r, err := []*control.Control{s.Control, next}[i%2].Open(t.Context(), s.series.ID, "", false); err == nil {
+				if r, err := []*control.Control{s.Control, next}[i%2].Open(t.Context(), s.series.ID, false); err == nil {
 					ids[i] = r.ID
 				}
 			})

@@ -32,6 +32,10 @@ type eraseVolumeIn struct {
 
 func (s erasureRoutes) erase(ctx context.Context, in *eraseVolumeIn) (*oneOf[api.Erasure], error) {
 	who, erase := callerOf(ctx), s.control.EraseVolume
+	if who.Person == "" && !who.MaySomewhere(caller.ActAsOwner) { // before the repository is read for it
+		who.Action = caller.ActAsOwner
+		return nil, needsRole(who, who.Project)
+	}
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
 	}

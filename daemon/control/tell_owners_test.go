@@ -177,7 +177,7 @@ func TestManagersStandInForATokenAndForAnOwnerWhoHasLeft(t *testing.T) {
 		s.wantMails("ana reservation.provisioning", "ana reservation.ready", "ana reservation.active")
 		s.Apply(fsm.MemberSet{Member: model.Member{Project: "studio", Person: s.ana.Person}})
 		s.pass(time.Until(lab.End) - time.Minute)
-		s.wantMails("mia reservation.ends_soon")
+		s.wantMails("mia reservation.person_left", "mia reservation.ends_soon")
 		s.pass(time.Hour) // the hosts are slow to remove it, so the deletion of its homes does not wait for its end
 		s.wantMails("mia volume.deleting", "mia reservation.ended")
 	})

@@ -8,9 +8,9 @@ import (
 	"vcn/fsm/model"
 )
 
-// findRunsWithoutPerson finds the runs that will start although their person has left the project, or
-// their role has lapsed. Nobody fetches the results, and each run costs its project a cluster. A removal from the site
-// cancels such runs.
+// findRunsWithoutPerson finds the runs that will start although their person is no member any more. Nobody fetches the
+// results, and each run costs its project a cluster. Runs stay after a lapse or a lost group, and if they belong to
+// somebody else than the person whose account they use.
 func (e *exam) findRunsWithoutPerson() {
 	for _, b := range e.View.BookedWhere(e.hasLostItsPerson) {
 		r, end := b.Next(), "release"
@@ -23,11 +23,10 @@ func (e *exam) findRunsWithoutPerson() {
 	}
 }
 
-// hasLostItsPerson reports whether a run has yet to start, and lacks its account or was booked by a removed person.
+// hasLostItsPerson reports whether a run has yet to start, and lacks its account or belongs to a former member.
 func (e *exam) hasLostItsPerson(r *model.Reservation) bool {
 	if r.Spec.Run == nil || r.Placed() {
 		return false
 	}
-	_, removed := e.View.PersonBar(r.Owner)
-	return removed || !r.HasAccount(r.Spec.Run.User)
+	return e.View.HasLeft(r.Project, e.View.OwnershipOf(r).Owner) || !r.HasAccount(r.Spec.Run.User)
 }

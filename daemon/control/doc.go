@@ -1,6 +1,6 @@
 // Package control is what the leader does. It answers requests, and carries out what is due.
 // On a host that does not lead it only answers questions: offers without a hold, explanations,
-// the calendar.
+// the calendar. Requests about persons, sessions and memberships go to daemon/people.
 //
 //	httpapi ──Reserve, Change, Offers, Park …──▶ commit ──▶ plan.Propose ──▶ Proposal{Steps}
 //	                                               ▲  │                        │
@@ -35,7 +35,6 @@
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
 // request, makes a plan.Ask or a command, and commits it; a dry run previews that Ask, or runs the use case on a copy (dryrun.go).
-// Requests about persons, sessions and memberships go to daemon/people.
 // The first command after an outage of the site is preceded by an OutageNote: outage.go.
 // Refusals of the planner and of the state machine become an *api.Problem in problems.go. docs/design/control.md has the reasons.
 package control

@@ -132,7 +132,7 @@ func TestAnInvitedPersonIsNoOtherManagersAndCanLeave(t *testing.T) {
 	c.run(0, "member", "list").says("manager")
 	c.run(0, "member", "leave", "art").says("You have left art")
 	c.run(app.ExitNotFound, "member", "leave", "art")
-	other.post("/profile/leave", "project", "art").says("last manager")
+	other.post("/profile/leave", "project", "art").says("would have no manager")
 	op.run(0, "member", "add", "physics/rita.lind@uni.example", "--project", "art", "--role", "manager")
 	other.post("/profile/leave", "project", "art").says("You are in no project")
 

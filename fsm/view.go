@@ -388,11 +388,13 @@ func (v *View) HoldByKey(project, idempotencyKey string) (model.Hold, bool) {
 	return *h, true
 }
 
-// HoldByName returns the hold whose offers would have this name. If there are several, it returns
+// HoldByName returns an owner's hold whose offers would have this name. If there are several, it returns
 // the first by id.
-func (v *View) HoldByName(project, name string) (model.Hold, bool) {
+func (v *View) HoldByName(project, owner, name string) (model.Hold, bool) {
 	for h := range scan[model.Hold](v.reader, tabHolds, "name", key(project, name)) {
-		return *h, true
+		if sameOwner(h.Owner, owner) {
+			return *h, true
+		}
 	}
 	return model.Hold{}, false
 }

@@ -393,3 +393,25 @@ func TestARestoredStateMakesNoHomeReadableAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestUnderTheSameNameEndsOnlyOnesOwnOffers(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		spec := controltest.Spec("lab", 1)
+		offer := func(who caller.Caller) string {
+			list, err := s.Control.Offers(t.Context(), who, api.OfferRequest{Spec: spec})
+			s.must(err)
+			return list.Items[0].ID
+		}
+		annas, bensFirst, bensSecond := offer(s.anna), offer(s.ben), offer(s.ben)
+		if _, err := s.Control.Offer(bensFirst); err == nil {
+			t.Error("ben's second request has not replaced his first offer")
+		}
+		s.must(errOf(s.Control.Reserve(t.Context(), s.ben, spec)))
+		if _, err := s.Control.Offer(bensSecond); err == nil {
+			t.Error("ben's booking has not ended his offer")
+		}
+		if _, err := s.Control.TakeOffer(t.Context(), s.anna, annas, "other"); err != nil {
+			t.Errorf("anna cannot take her offer after ben's requests: %v", err)
+		}
+	})
+}

@@ -82,9 +82,9 @@ func (p *Planner) snapshotFor(d *draft, now time.Time) (v *fsm.View, inv *placem
 	return v, inv, hold
 }
 
-// ownOffers returns the id of the hold for the draft's name, and its bookings.
+// ownOffers returns the id of the hold that the draft's owner has for its name, and its bookings.
 func ownOffers(v *fsm.View, d *draft, now time.Time) (hold string, held []calendar.Booking) {
-	h, ok := v.HoldByName(d.spec.Project, d.spec.Name)
+	h, ok := v.HoldByName(d.spec.Project, d.owner, d.spec.Name)
 	if !ok || !h.Expires.After(now) {
 		return "", nil
 	}

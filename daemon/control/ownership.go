@@ -85,6 +85,9 @@ func (c *Control) ShareVolume(ctx context.Context, who caller.Caller, id string,
 		if d.Private() != shared && len(v.OpenIn(&d)) == 0 { // else a repeated unshare takes the volume out of bookings
 			return none, nil
 		}
+		if d.Person == "" && d.Shared == model.SharingUnstated { // log format 9 would take the command, and leave it shared
+			return none, c.formatProblem(fmt.Errorf("only a personal home can be private in log format %d: %w", v.Format(), fsm.ErrFormat))
+		}
 		return c.apply(ctx, fsm.HomeSet{HomeOwner: model.HomeOwner{Volume: d.ID, Person: d.Person, Shared: shared}, Modified: d.Modified, By: who.Name})
 	})
 	return err

@@ -415,3 +415,20 @@ func TestARequestUnderTheSameNameEndsOnlyOnesOwnOffers(t *testing.T) {
 		}
 	})
 }
+
+func TestAPlainVolumeIsNotSaidToBePrivateBeforeTheUpgrade(t *testing.T) {
+	lead(t, controltest.Options{Format: fsm.FormatPrevious}, func(t *testing.T, r *controltest.Rig) {
+		r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
+		anna := memberCaller(r.Member("studio", "anna", api.RoleMember))
+		d, err := r.Control.CreateVolume(t.Context(), anna, api.VolumeRequest{Name: "data", Size: api.GiB})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := r.Control.ShareVolume(t.Context(), anna, d.ID, true); err != nil {
+			t.Errorf("sharing a volume that is shared: %v", err)
+		}
+		if err := r.Control.ShareVolume(t.Context(), anna, d.ID, false); !errors.Is(err, fsm.ErrFormat) {
+			t.Errorf("unsharing: %v, want a refusal about the format", err)
+		}
+	})
+}

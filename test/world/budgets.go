@@ -112,7 +112,7 @@ func (b *budgets) pending() []model.Approval {
 func (b *budgets) withdrawAll(ctx context.Context) {
 	for _, a := range b.pending() {
 		if b.w.leader != nil {
-			_, _ = b.w.leader.proc.control.CloseApproval(ctx, operator(), a.ID, api.ApprovalWithdrawn, api.Decision{})
+			_, _ = b.w.leader.proc.control.CloseApproval(ctx, somebody(), a.ID, api.ApprovalWithdrawn, api.Decision{})
 		}
 	}
 }

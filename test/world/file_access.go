@@ -72,6 +72,9 @@ func (x *visits) come(ctx context.Context) {
 			_, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: m.Name, Project: attic, Size: api.GiB})
 			w.people.hears("create "+m.Name+" in the attic", nil, err)
 		}
+		if d, ok := w.log.view.DataVolumeByName(attic, m.Name); ok && d.Private() {
+			w.people.hears("share "+m.Name+" in the attic", nil, c.ShareVolume(ctx, somebody(), d.ID, true))
+		}
 	}
 	switch n := w.rng.IntN(12); {
 	case n < 3 || len(x.askedClosed) == 0:
@@ -143,7 +146,7 @@ func (x *visits) check(v *fsm.View) error {
 	}
 	has := map[string]bool{}
 	for r := range v.EachReservation() {
-		if !r.IsFileAccess() || !r.Running() {
+		if r.Project != attic || !r.IsFileAccess() || !r.Running() {
 			continue
 		}
 		asker := r.Files.Asker

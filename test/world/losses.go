@@ -122,6 +122,7 @@ func (w *World) endRecovery() {
 	})
 	w.noteDoubtedAccess(r)
 	w.runs.noteRestore(r.saved)
+	w.villagers.noteRestore()
 	w.excuseIf(len(w.books) > 0, lostUsage)
 	clear(w.books)
 	clear(w.budgets.ran)

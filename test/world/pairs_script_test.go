@@ -115,8 +115,6 @@ func (s *script) ask(what string, do func(context.Context, *control.Control) err
 	return granted
 }
 
-func errOf[T any](_ T, err error) error { return err }
-
 // reserve brings the cluster up. If the node is a worker, it has yet to join.
 func (s *script) reserve(length string) {
 	spec := api.Spec{Name: "lab", Project: "studio", Slot: api.Slot{Start: api.StartAsap, For: length},

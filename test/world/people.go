@@ -65,7 +65,7 @@ func (p *people) ask(ctx context.Context) {
 	who := somebody()
 	var live []model.Reservation
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
-		if r.Live() {
+		if r.Live() && r.Project != village { // its bookings would keep the studio from making any
 			live = append(live, r)
 		}
 	}

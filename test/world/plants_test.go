@@ -119,7 +119,7 @@ var plants = map[string]tamper{
 		}
 		return true
 	}),
-	"nothing keeps members out of the homes of others": {unguarded: true},
+	"nothing keeps members from the things of others": {unguarded: true},
 	"a host does not tell of jobs without a limit": {report: func(_ *host, r *model.HostReport) {
 		for i := range r.Objects {
 			r.Objects[i].Queue, _, _ = strings.Cut(r.Objects[i].Queue, "open ")

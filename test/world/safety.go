@@ -234,7 +234,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	}
 	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e), w.bounds.check(before, v, e)))
 	w.must("a commit", cmp.Or(w.checkReboots(before, v), w.patching.check(before, v, e)))
-	w.must("a commit", w.shares.check(before, v, e))
+	w.must("a commit", cmp.Or(w.shares.check(before, v, e), w.villagers.checkEntry(before, v, e)))
 	w.oldDisks.follow(before, v)
 	w.must("a commit", cmp.Or(checkBookingsKept(before, v, e), checkTokenWarnings(before, v), w.checkForewarnings(before, v)))
 	if w.renumbers() {

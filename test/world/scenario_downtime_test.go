@@ -118,10 +118,16 @@ func TestRestoreGivesNoAccessBack(t *testing.T) {
 }
 
 func TestRestoreGivesNoHomeBack(t *testing.T) {
-	for name, change := range map[string]func(*villagers, context.Context, *control.Control, *home) error{"unshare": (*villagers).toggleSharing, "hand over": (*villagers).handOver} {
+	type change = func(*villagers, context.Context, *control.Control, *possession) error
+	setCoOwner := func(add bool) change {
+		return func(h *villagers, ctx context.Context, c *control.Control, o *possession) error {
+			return h.setCoOwner(ctx, c, o, anna, rudi, add)
+		}
+	}
+	for name, narrow := range map[string]change{"unshare": (*villagers).toggleSharing, "hand over": (*villagers).handOver, "remove a co-owner": setCoOwner(false)} {
 		t.Run(name, func(t *testing.T) {
 			playScenario(t, func(s *scenario) {
-				do := func(what string, request func(*villagers, context.Context, *control.Control, *home) error) {
+				do := func(what string, request change) {
 					s.do(what, func(ctx context.Context, c *control.Control) error {
 						return request(&s.villagers, ctx, c, s.villagers.all[0])
 					})
@@ -129,12 +135,13 @@ func TestRestoreGivesNoHomeBack(t *testing.T) {
 				}
 				s.villagers.foundVillage(time.Now())
 				s.bookLab(api.StartAsap, "8h", nil)
-				s.do("make a home", s.villagers.create)
+				s.do("make a home", func(ctx context.Context, c *control.Control) error { return s.villagers.create(ctx, c, anna, true) })
 				s.run(time.Hour)
 				do("make a snapshot", (*villagers).snapshot)
 				do("share it", (*villagers).toggleSharing)
+				do("name a co-owner", setCoOwner(true))
 				saved := s.log.view
-				do(name, change)
+				do(name, narrow)
 				if s.villagers.checkState(saved) == nil {
 					s.fail("the check finds nothing wrong with the snapshot")
 				}

@@ -33,7 +33,7 @@ type tamper struct {
 	lavish     bool                                                          // the state does not check what the leader has planned against budgets
 	weightless bool                                                          // all projects seem to have the weight 1
 	unmarked   bool                                                          // a store does not notice that a crash has lost writes
-	unguarded  bool                                                          // each member may do with a home what a manager may
+	unguarded  bool                                                          // each member may do what a manager may
 }
 
 // apply applies a committed entry. A lavish log takes the budgets away while it applies a booking.

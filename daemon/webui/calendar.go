@@ -199,6 +199,7 @@ type calendarData struct {
 	classes, hosts api.Overview // hosts only in the view of each host
 	now            api.Overview
 	offers         []api.Offer
+	changeable     map[string]bool // by the id of a course
 	projects       []api.Project
 	project        api.ProjectDetail // whose quota counts; zero if the view is of all projects
 }
@@ -216,6 +217,7 @@ func loadCalendar(ctx context.Context, v *visit, c calendarView) (d calendarData
 		})
 	}
 	ask.Go(func() (err error) { d.now, err = overviewNow(ctx, v, bookable); return err })
+	ask.Go(func() (err error) { d.changeable, err = changeableCourses(ctx, v, c.Project); return err })
 	ask.Go(func() (err error) { d.projects, err = v.ListProjects(ctx); return err })
 	ask.Go(func() (err error) {
 		d.offers, err = v.HeldOffers(ctx)

@@ -2,12 +2,14 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/url"
 	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 )
 
@@ -41,10 +43,10 @@ type lane struct {
 }
 
 // bookingsOf returns what the calendar draws between two times: the visitor's own first, each by start.
-func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit) []booking {
+func bookingsOf(d calendarData, s scale, v *visit) []booking {
 	var out []booking
 	last := map[string]int{} // the latest booking of each series
-	for _, r := range slots {
+	for _, r := range d.classes.Slots {
 		if i, ok := last[r.Series]; ok && r.Start.Before(out[i].End) {
 			b := &out[i]
 			b.reservations = append(b.reservations, r.ID)
@@ -57,9 +59,9 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 		if r.Series != "" {
 			last[r.Series] = len(out)
 		}
-		out = append(out, bookingOf(r, v))
+		out = append(out, bookingOf(r, v.Operator() || d.changeable[cmp.Or(r.Series, r.ID)]))
 	}
-	for _, o := range offers {
+	for _, o := range d.offers {
 		for _, p := range o.Parts {
 			b := booking{Title: cmp.Or(o.Name, "Offer"), Project: o.Project, Start: p.Start, End: p.End, Kind: "unsure", State: "offer",
 				Size: count(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
@@ -85,7 +87,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 	return out
 }
 
-func bookingOf(r api.CalendarSlot, v *visit) booking {
+func bookingOf(r api.CalendarSlot, mayChange bool) booking {
 	page := "/clusters/" + url.PathEscape(r.ID)
 	b := booking{Title: cmp.Or(r.Title, r.Name), Project: r.Project, Start: r.Start, End: r.End, Kind: "over", State: stateWord(r.State),
 		Size: count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, reservations: []string{r.ID}}
@@ -100,10 +102,24 @@ func bookingOf(r api.CalendarSlot, v *visit) booking {
 	case api.StateWaitlisted:
 		b.Kind = "unsure"
 	}
-	if v.Acts(r.Project) && b.Kind != "over" {
+	if mayChange && b.Kind != "over" {
 		b.URL, b.Moves, b.Extends = "/calendar/"+url.PathEscape(r.ID), moves(r.State), true
 	}
 	return b
+}
+
+// changeableCourses returns the ids of the courses that a member may change. The slots of a calendar do not say that.
+// It asks nothing for an operator, who may change all of a site's many courses.
+func changeableCourses(ctx context.Context, v *visit, project string) (map[string]bool, error) {
+	if v.Operator() || !v.Books() {
+		return nil, nil
+	}
+	all, _, err := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: project, Limit: calendarSlots}})
+	ids := map[string]bool{}
+	for _, c := range all {
+		ids[c.ID] = c.Current.May.Change
+	}
+	return ids, err
 }
 
 // slotText says from when to when, and names a day only once.

@@ -53,7 +53,7 @@ type tableRow struct {
 func draw(c calendarView, d calendarData, v *visit) chart {
 	s := scale{c.from, c.until()}
 	out := chart{timeAxis: s.axis(c.tick, c.label, v.Now), From: s.from.Unix(), Until: s.until.Unix(), Snap: int64(c.snap / time.Second),
-		Bookings: bookingsOf(d.classes.Slots, d.offers, s, v), Unnamed: d.classes.SlotsMore}
+		Bookings: bookingsOf(d, s, v), Unnamed: d.classes.SlotsMore}
 	out.Cells = cells(c, s, v)
 	inRows := out.Bookings
 	if c.columns {

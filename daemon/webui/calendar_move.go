@@ -80,11 +80,11 @@ func moveOf(r *http.Request, v *visit, typed url.Values) (b moveBody, ch api.Cha
 	if err != nil {
 		return b, ch, err
 	}
-	if !v.Acts(had.Project) {
-		return b, ch, v.forMembers(had.Project)
+	if !had.May.Change {
+		return b, ch, ownedCluster(had).refusal(v)
 	}
 	start, end := had.Start.In(v.Zone).Format(typedTime), had.End.In(v.Zone).Format(typedTime)
-	b = moveBody{Reservation: had, Heading: cmp.Or(had.Spec.Title, had.Name), When: slotText(had.Start, had.End, v), CanMove: moves(had.State) && v.Controls(had),
+	b = moveBody{Reservation: had, Heading: cmp.Or(had.Spec.Title, had.Name), When: slotText(had.Start, had.End, v), CanMove: moves(had.State),
 		NewStart: cmp.Or(localTime(typed.Get("start"), v.Zone), start), NewEnd: cmp.Or(localTime(typed.Get("end"), v.Zone), end),
 		Back: localPath(cmp.Or(typed.Get("back"), "/clusters/"+had.ID))}
 	if b.NewStart != start {

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"net/http"
@@ -24,7 +25,7 @@ type clusterBody struct {
 	Startup  *startup
 	Account  string // with which the visitor works there, if they may
 	Own      bool   // it is the visitor's
-	Joins    bool   // it is not, and the visitor can get one
+	Leaves   bool   // the visitor can remove that account on this page
 	Tiles    *tiles // nil unless they may work there now
 	Which    whichDates
 	Volumes  []api.Volume // of its project, that it could get
@@ -33,7 +34,6 @@ type clusterBody struct {
 	Invited  int    // people with a one-time code, and no account yet
 	Longest  *reach // nil until somebody asks
 	Live     bool   // it can still be released
-	Mounts   bool   // the visitor may mount its volumes, and so resume it
 	Parks    bool   // it has disks that can be kept
 	Again    string // address of a form that reserves the same, once it is over
 	Extends  bool   // its slot can change
@@ -47,7 +47,10 @@ type clusterBody struct {
 	Refused  refusal
 	Done     string // what a form has just done
 
-	DeletedHomes *api.Volume // once it is over, while they can be taken back
+	Ownership    ownerSection
+	DeletedHomes *api.Volume       // once it is over, while they can be taken back
+	Restorable   []api.ClusterData // its lost data that the visitor may restore
+	Unresumable  *api.Problem      // why the visitor may not resume it with the volumes that it has
 
 	UpdateLines, AdditionLines []string
 }
@@ -99,7 +102,7 @@ func (s *Server) showCluster(w http.ResponseWriter, r *http.Request, v *visit, n
 	}
 	body := data.(clusterBody)
 	if body.Files != nil {
-		access := fileAccessOf(body.Reservation, v)
+		access := fileAccessOf(r.Context(), body.Reservation, v)
 		access.Problem = no.Problem
 		return s.showFileAccess(w, v, access)
 	}
@@ -139,24 +142,14 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	}
 	if body.Live {
 		body.noteUpdates(ctx, v)
+		body.Leaves = body.Own && body.canBeLeft(v)
+		if err := body.loadForms(ctx, v, r.PostForm); err != nil {
+			return nil, err
+		}
 	}
-	if body.Live && v.Acts(c.Project) {
-		codes, err := v.Codes(ctx, c.ID)
-		if err != nil {
-			return nil, err
-		}
-		body.Invited = len(codes)
-		isMember := v.person().Profile.Account != "" && !v.Operator()
-		needsAccount := !body.Own && (body.Account != "" || !c.May.Change)
-		body.Joins = isMember && needsAccount && c.Opens == ""
-		volumes, err := v.Volumes(ctx, c.Project)
-		if err != nil {
-			return nil, err
-		}
-		body.Volumes, body.Mounts = otherVolumes(v, c, volumes), v.mayMountAll(c, volumes)
-		if body.Which, err = askWhichDates(ctx, v, c, r.PostForm); err != nil {
-			return nil, err
-		}
+	body.Restorable = restorable(ctx, v, c)
+	if body.Ownership, err = ownerOfCourse(ctx, v, c, "/clusters/"+c.ID, body.Live); err != nil {
+		return nil, err
 	}
 	events, err := v.FindEvents(ctx, client.EventFilter{Reservation: c.ID, Last: clusterEvents, Kind: "reservation"}) // the table says how the nodes are
 	if err != nil {
@@ -165,6 +158,43 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	slices.Reverse(events.Items)
 	body.Events = events.Items
 	return body, nil
+}
+
+// loadForms loads what the forms of a live cluster need, as far as the visitor gets them.
+func (b *clusterBody) loadForms(ctx context.Context, v *visit, typed url.Values) (err error) {
+	if b.May.Change || b.Leaves {
+		if b.Which, err = askWhichDates(ctx, v, b.Reservation, typed); err != nil {
+			return err
+		}
+	}
+	if !b.May.Change {
+		return nil
+	}
+	codes, err := v.Codes(ctx, b.ID)
+	if err != nil {
+		return err
+	}
+	volumes, err := v.Volumes(ctx, b.Project)
+	b.Invited, b.Volumes = len(codes), otherVolumes(b.Reservation, volumes)
+	isClosed := func(d api.Volume) bool { return isUsedBy(d, b.Reservation) && !d.May.Mount }
+	if b.State == api.StateParked && slices.ContainsFunc(volumes, isClosed) { // its owner may still mount them
+		b.Unresumable = lackedRight(ctx, func(ctx context.Context) error {
+			_, err := v.Resume(ctx, b.ID, api.Slot{Start: api.StartAsap, For: "1h"}, "")
+			return err
+		})
+	}
+	return err
+}
+
+// restorable returns the lost data of a cluster whose volumes the visitor may restore.
+func restorable(ctx context.Context, v *visit, c api.Reservation) []api.ClusterData {
+	return slices.DeleteFunc(slices.Clone(c.Data), func(data api.ClusterData) bool {
+		if data.Lost == "" {
+			return true
+		}
+		d, _ := v.Volume(ctx, data.Name, c.Project) // the page does without the button
+		return !d.May.Change
+	})
 }
 
 // usable reports whether people can work on a cluster now. They can in the grace after its end, too.

@@ -146,12 +146,12 @@ func (b clusterBody) People() string {
 	return text
 }
 
-// enter finds the ways into the cluster. A visitor works with their own account, or else with the first
-// that may use sudo.
+// enter finds the ways into the cluster. A visitor works with their own account. One who has none but may
+// work as any account gets the first that may use sudo.
 func (b *clusterBody) enter(v *visit) {
 	users, me := b.Spec.Users, v.person().ID
 	i := slices.IndexFunc(users, func(u api.User) bool { return me != "" && u.Member == me })
-	if b.Own = i >= 0; !b.Own && v.Controls(b.Reservation) {
+	if b.Own = i >= 0; !b.Own && b.May.Console {
 		i = slices.IndexFunc(users, func(u api.User) bool { return u.Admin })
 	}
 	if i < 0 || v.Suspension(b.Project) != "" {

@@ -25,13 +25,14 @@ var done = map[string]string{
 	"added": "They are added. Hand out their links; all other links stay as they are.", "known": "Nobody is new. All links stay as they are.",
 	"removed": "The person is removed.", "nobody": "This person is not in the course any more.", "changed": "The change is made.", "cancelled": "It is cancelled.", "date": "The date is booked.",
 	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
-	"programs": "The programs have ended.", "join": "You get an account of your own within some seconds.", "job": "The job is cancelled.",
+	"programs": "The programs have ended.", "job": "The job is cancelled.",
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",
 	"group": "The group is added.", "volumes": "The data volumes are being changed.",
 	"leave": "The worker leaves.", "homes": "The homes are being changed.", "quit": "Your account is being removed. Its files stay.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
+	"co-owners": "The co-owners are changed.",
 	"renew":     "The frontend gets a new disk.",
 	"patch":     "The restart has its new time.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
@@ -47,7 +48,7 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/group", s.clusterForm("group", addGroup))
 	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))
 	mux.HandleFunc("POST /clusters/{id}/resume", s.clusterForm("resume", resumeCluster))
-	mux.HandleFunc("POST /clusters/{id}/join", s.clusterForm("join", joinCluster))
+	mux.HandleFunc("POST /clusters/{id}/co-owners", s.clusterForm("co-owners", changeCourseCoOwners))
 	mux.HandleFunc("POST /clusters/{id}/quit", s.clusterForm("quit", quitCluster))
 	mux.HandleFunc("GET /clusters/{id}/settings", s.page(s.clusterSettings))
 	mux.HandleFunc("POST /clusters/{id}/settings", s.page(s.clusterSettings))
@@ -139,21 +140,14 @@ func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	return changeDates(ctx, v, c, f, ch)
 }
 
-// joinCluster gives the visitor an account, also on the dates that follow.
-func joinCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
-	own := api.User{Name: v.person().Profile.Account, Member: v.person().ID}
-	if slices.ContainsFunc(c.Spec.Users, func(u api.User) bool { return u.Name == own.Name && cmp.Or(u.Member, own.Member) == own.Member }) {
-		return api.Invalid("The cluster has an account "+own.Name+" already.", nil)
+// canBeLeft reports whether a member gets the form that removes their own account. Those who may change the cluster
+// do that on the page of its people. If all members have accounts, a removed one would come back.
+func (b clusterBody) canBeLeft(v *visit) bool {
+	if b.May.Change || b.Spec.AllMembers || b.Opens != "" {
+		return false
 	}
-	which := url.Values{}
-	if course, err := v.Course(ctx, c.ID); err == nil && !course.Each {
-		which.Set(datesField, datesFollowing)
-	}
-	return changeDates(ctx, v, c, which, api.Change{Users: []api.User{own}})
+	return v.Acts(b.Project)
 }
-
-// MayQuit reports whether the visitor has an account that they can remove.
-func (b clusterBody) MayQuit() bool { return b.Own && !b.Spec.AllMembers && b.Opens == "" }
 
 // quitCluster removes the visitor's own accounts.
 func quitCluster(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
@@ -217,14 +211,25 @@ func (b sureBody) canMend() bool {
 	return b.AsksForName() || b.Do == "park" && !isOfState
 }
 
+// allows reports whether some rights cover the action of a question.
+func allows(may api.ClusterRights, do string) bool {
+	switch do {
+	case "release", "park":
+		return may.Release
+	case "leave":
+		return may.Change
+	}
+	return may.Power
+}
+
 func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
 	if err != nil {
 		return err
 	}
 	q := r.URL.Query()
-	if givesBack := q.Get("do") == "release" || q.Get("do") == "park"; !v.Controls(c) && !(givesBack && v.Releases(c.Project)) {
-		return v.forControllers(c)
+	if !allows(c.May, q.Get("do")) {
+		return ownedCluster(c).refusal(v)
 	}
 	body, err := sureOf(r.Context(), c, v, q.Get("do"), q.Get("of"))
 	if err != nil {

@@ -57,7 +57,7 @@ func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values)
 	return changeDates(ctx, v, c, f, ch)
 }
 
-// deletedHomes returns the homes of a cluster that is over, if they can be taken back. The page does without them if
+// deletedHomes returns the homes of a cluster that is over, if the visitor can take them back. The page does without them if
 // the list cannot be had.
 func deletedHomes(ctx context.Context, v *visit, c api.Reservation) *api.Volume {
 	if len(c.Periods) == 0 || c.Periods[len(c.Periods)-1].End == nil {
@@ -67,6 +67,9 @@ func deletedHomes(ctx context.Context, v *visit, c api.Reservation) *api.Volume 
 	all, _ := v.DeletedVolumes(ctx, c.Project)
 	for _, d := range all { // clusters of one name follow each other, so the time tells their homes apart
 		if d.Name == api.HomesName(c.Name) && !d.Created.Before(c.Created) && !d.Created.After(end) {
+			if !d.May.Change {
+				return nil
+			}
 			return &d
 		}
 	}

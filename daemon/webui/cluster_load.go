@@ -39,15 +39,15 @@ func (n nodeLoad) Cores() string { return count(n.CPUs, "core") }
 // nodeAction is an entry of a node's menu.
 type nodeAction struct{ Text, URL string }
 
-// NodeActions returns what can be done with a node now.
+// NodeActions returns what the visitor can do with a node now.
 func (b clusterBody) NodeActions(n nodeLoad) []nodeAction {
 	var out []nodeAction
 	started := slices.Contains([]string{"starting", "booting", "ready", "draining", "stopping"}, n.State)
-	if started {
+	if started && b.May.Console {
 		out = append(out, nodeAction{"Console", "/clusters/" + b.ID + "/nodes/" + n.Name + "/console"})
 	}
 	add := func(possible bool, text, do string) {
-		if possible && b.State != api.StateEnding {
+		if possible && allows(b.May, do) && b.State != api.StateEnding {
 			out = append(out, nodeAction{text + "…", "/clusters/" + b.ID + "/sure?" + url.Values{"do": {do}, "of": {n.Name}}.Encode()})
 		}
 	}

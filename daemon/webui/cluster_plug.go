@@ -24,8 +24,8 @@ func (b clusterBody) FirstGroup() (g api.WorkerGroup) {
 }
 
 // otherVolumes returns the data volumes of a cluster's project that the cluster does not name, and that the visitor may mount.
-func otherVolumes(v *visit, c api.Reservation, list []api.Volume) []api.Volume {
-	return slices.DeleteFunc(v.readable(list), func(d api.Volume) bool {
+func otherVolumes(c api.Reservation, list []api.Volume) []api.Volume {
+	return slices.DeleteFunc(mountable(list), func(d api.Volume) bool {
 		return d.Lost || d.State == api.VolumeDeleting || isUsedBy(d, c)
 	})
 }

@@ -74,8 +74,8 @@ func (b *settingsBody) load(ctx context.Context, v *visit, ref string) (err erro
 	if b.Cluster, _, err = v.Reservation(ctx, ref, 0, 0); err != nil {
 		return err
 	}
-	if !v.Controls(b.Cluster) {
-		return v.forControllers(b.Cluster)
+	if !b.Cluster.May.Change {
+		return ownedCluster(b.Cluster).refusal(v)
 	}
 	b.Sections, b.Was = settingsOf(b.Cluster), url.Values{}
 	for _, section := range b.Sections {

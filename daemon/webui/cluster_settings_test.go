@@ -81,7 +81,7 @@ func TestThePagesCanSendEachFieldOfAChange(t *testing.T) {
 
 func TestAChangeShowsItsCostFirst(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	v := s.newcomer(t, api.RoleMember)
+	v := s.newcomer(t, api.RoleManager)
 	c := s.reserve(controltest.Spec("render", 2))
 	s.Settle()
 	cluster := v.get(page(c))

@@ -211,23 +211,25 @@ func TestThePlotsReachBackADay(t *testing.T) {
 	s.visitor(s.Operator).get(page(c)+"/day").wants(t, "Peak: Workers 95 %", "x-axis")
 }
 
-func TestAColleagueJoinsWithAnAccountOfTheirOwn(t *testing.T) {
+func TestAManagerWithoutAnAccountWorksAsTheFirstWithSudo(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	v := s.newcomer(t, api.RoleMember)
+	v := s.newcomer(t, api.RoleManager)
 	c := s.reserve(controltest.Spec("render", 1))
 	s.Settle()
-	v.get(page(c)).wants(t, "The buttons work as <strong>alice")
-	v.post(page(c)+"/join", url.Values{}).wants(t, "<strong>rita-lind</strong>, your own account")
+	v.get(page(c)).wants(t, "<strong>alice</strong>, the first account that may use sudo")
+	v.post("/courses/render/people/add?way=members", url.Values{"members": {"rita-lind"}})
+	v.get(page(c)).wants(t, "<strong>rita-lind</strong>, your own account")
 }
 
-func TestAColleagueWithANewNameJoinsAsTheirHomeIsNamed(t *testing.T) {
+func TestAMemberWithANewNameIsAddedAsTheirHomeIsNamed(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	v := s.newcomer(t, api.RoleMember)
+	v := s.newcomer(t, api.RoleManager)
 	dates := s.dailyCourse()
-	v.post(page(dates[3])+"/join", url.Values{})
+	add := "/courses/" + dates[0].Series + "/people/add?way=members&date="
+	v.post(add+dates[3].ID, url.Values{"members": {"rita-lind"}, "dates": {"following"}})
 	v.get("/profile").wants(t, "A new name is for new homes.")
 	v.post("/profile", url.Values{"account": {"rita"}}).wants(t, "Your profile is saved.", `value="rita"`)
-	v.post(page(dates[0])+"/join", url.Values{})
+	v.post(add+dates[0].ID, url.Values{"members": {"rita"}, "dates": {"following"}})
 	for _, date := range dates {
 		if r, _ := s.FSM.View().Reservation(date.ID); len(r.Users) != 2 || r.Users[1].Name != "rita-lind" {
 			t.Errorf("%s has the accounts %+v", r.Name, r.Users)

@@ -20,11 +20,13 @@ type courseBody struct {
 	Shown []courseRow
 	All   bool        // all dates are asked for
 	Homes *api.Volume // nil if the homes end with each date
-	Links handout     // zero for a viewer
-	Acts  bool
+	Links handout     // zero unless Acts
+	Acts  bool        // the visitor may change it
 	Done  string
 
-	Outgrown *outgrown
+	Ownership ownerSection
+	Problem   *api.Problem // of one of that section's forms
+	Outgrown  *outgrown
 }
 
 // courseRow is one date in the visitor's words.
@@ -34,14 +36,28 @@ type courseRow struct {
 }
 
 func (s *Server) courseRoutes(mux *http.ServeMux) {
-	mux.HandleFunc("GET /courses/{id}", s.page(s.showCourse))
+	mux.HandleFunc("GET /courses/{id}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showCourse(w, r, v, nil) }))
+	mux.HandleFunc("POST /courses/{id}/co-owners", s.page(s.changeCoOwnersOfCourse))
 	mux.HandleFunc("GET /live/courses/{id}", s.live("course", func(r *http.Request, v *visit) (any, error) { return courseData(r, v) }, followEvents))
 	s.courseChangeRoutes(mux)
 	s.coursePeopleRoutes(mux)
 	s.courseOpenRoutes(mux)
 }
 
-func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) error {
+// changeCoOwnersOfCourse takes the forms of the section Owner. The course's page shows a refusal.
+func (s *Server) changeCoOwnersOfCourse(w http.ResponseWriter, r *http.Request, v *visit) error {
+	if err := r.ParseForm(); err != nil {
+		return api.Invalid("the form cannot be read: "+err.Error(), nil)
+	}
+	c, err := v.ChangeCourseCoOwners(r.Context(), r.PathValue("id"), "", typedCoOwners(r.PostForm))
+	if err != nil {
+		return s.showCourse(w, r, v, problemOf(err))
+	}
+	leadBack(w, r, "co-owners", "/courses/"+c.ID)
+	return nil
+}
+
+func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit, refused *api.Problem) error {
 	b, err := courseData(r, v)
 	if err != nil {
 		return err
@@ -56,9 +72,13 @@ func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) er
 		}
 		b.Links = handoutOf(b.Course, links)
 	}
+	if b.Ownership, err = ownerOfCourse(r.Context(), v, b.Current, "/courses/"+b.ID, b.HasPeople()); err != nil {
+		return err
+	}
+	b.Ownership.Ref = b.Name
 	b.Outgrown = b.checkSize(r.Context(), v, 0)
-	b.Done = takeDone(w, r)
-	return s.show(w, v, "course", b.Label(), "clusters", b)
+	b.Done, b.Problem = takeDone(w, r), refused
+	return s.showCourseForm(w, v, "course", b.Label(), refused, b)
 }
 
 // courseData returns the part of the page that follows events.
@@ -67,7 +87,7 @@ func courseData(r *http.Request, v *visit) (courseBody, error) {
 	if err != nil {
 		return courseBody{}, err
 	}
-	b := courseBody{courseCard: courseCardOf(c, v), All: r.URL.Query().Get("all") == "true", Acts: v.Controls(c.Current)}
+	b := courseBody{courseCard: courseCardOf(c, v), All: r.URL.Query().Get("all") == "true", Acts: c.Current.May.Change}
 	dates := c.Dates
 	if !b.All && len(dates) > courseDatesShown {
 		first := slices.IndexFunc(dates, func(d api.CourseDate) bool { return d.ID == c.Current.ID })
@@ -103,7 +123,7 @@ type courseAt struct {
 	Outgrown func(more int) *outgrown
 }
 
-// coursePage makes a handler of a page below a course that is for members. The parameter "date" of its
+// coursePage makes a handler of a page below a course that is for those who may change or cancel it. The parameter "date" of its
 // address chooses the date.
 func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, courseAt) error) http.HandlerFunc {
 	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -111,8 +131,12 @@ func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, c
 		if err != nil {
 			return err
 		}
-		if givesBack := path.Base(r.Pattern) == "cancel"; !v.Controls(c.Current) && !(givesBack && v.Releases(c.Project)) {
-			return v.forControllers(c.Current)
+		allowed := c.Current.May.Change
+		if path.Base(r.Pattern) == "cancel" {
+			allowed = c.Current.May.Release
+		}
+		if !allowed {
+			return ownedCluster(c.Current).refusal(v)
 		}
 		at := courseAt{courseCard: courseCardOf(c, v), Cluster: c.Current}
 		if id := r.URL.Query().Get("date"); id != "" {

@@ -45,7 +45,7 @@ func (c courseCard) NextChangeable() string {
 
 // checkSize is outgrownBy for the next date of a course. A page does without it if the hosts do not answer.
 func (c courseCard) checkSize(ctx context.Context, v *visit, more int) *outgrown {
-	if c.Left == 0 || c.Each || !v.Controls(c.Current) {
+	if c.Left == 0 || c.Each || !c.Current.May.Change {
 		return nil
 	}
 	date, _, err := v.Reservation(ctx, c.NextChangeable(), 0, 0)

@@ -116,6 +116,7 @@ func TestACopyFromASnapshotReachesTheHomeThatTheAccessHas(t *testing.T) {
 func TestACopyFromASnapshotOfDataReachesItsVolume(t *testing.T) {
 	for _, isInUse := range []bool{true, false} {
 		s := newColleagues(t)
+		s.ben.post("/volumes/reads/share", url.Values{})
 		cluster := s.anaReserves(t, "align", api.VolumeMount{Name: "reads", Mount: "/data"})
 		snapshot := s.snapshotOf(t, "reads")
 		if !isInUse {
@@ -143,6 +144,7 @@ func TestASnapshotOffersDownloadsWhenTheHomeCannotBeReached(t *testing.T) {
 		form := s.copyForm(t, o)
 		s.release(t, s.lab.ID)
 		if thenBen {
+			s.ana.post("/volumes/homes/share", url.Values{})
 			spec := controltest.Spec("bens", 1)
 			spec.Users, spec.Volumes = []api.User{{Name: "ben"}}, s.lab.Spec.Volumes
 			if _, err := s.benAPI.Reserve(t.Context(), spec, ""); err != nil {

@@ -122,11 +122,14 @@ func unfinishedIn(dir string, folder api.Folder, uploads []api.FileUpload) (rows
 }
 
 // largerAddress returns the address of the field that gives a cluster's disk, or each account on it, more room. It is
-// empty if there is none.
+// empty if there is none, or if the cluster is not the visitor's to change.
 func largerAddress(c api.Reservation, mount string, isQuota bool) string {
+	if !c.May.Change && c.Files == nil {
+		return ""
+	}
 	mounts := c.Spec.Mounts()
 	i := slices.IndexFunc(mounts, func(m api.VolumeMount) bool { return m.Mount == mount && !m.ReadOnly })
-	hasForm := mount == api.HomeMount && takesChanges(c)
+	hasForm := mount == api.HomeMount && c.Opens == "" && c.Files == nil
 	switch {
 	case isQuota && hasForm:
 		return "/clusters/" + c.ID + "#homes-quota"
@@ -138,12 +141,6 @@ func largerAddress(c api.Reservation, mount string, isQuota bool) string {
 		return "/clusters/" + c.ID + "#homes-size"
 	}
 	return ""
-}
-
-// takesChanges reports whether a cluster's page has forms for a member of its project.
-func takesChanges(c api.Reservation) bool {
-	onlyServesFiles := c.Opens != "" || c.Files != nil
-	return !onlyServesFiles && c.May.Change
 }
 
 // largerForNode returns largerAddress for the first disk of a cluster of which a node warns.

@@ -105,7 +105,7 @@ func TestFilesLeadToMoreRoomAndToEarlierVersions(t *testing.T) {
 func TestAGuestIsNotOfferedMoreRoom(t *testing.T) {
 	s, link, _ := lenasLink(t)
 	p := s.visitor("").get(link + "/files?versions=true")
-	if p.wants(t, "iB used", "one of its members can open them"); p.has("Resize") {
+	if p.wants(t, "iB used", "the owner of the cluster can open them"); p.has("Resize") {
 		t.Error("the holder of a link is offered what only members may do")
 	}
 }

@@ -9,12 +9,14 @@ import (
 // The main pages of the full site, as patterns of fullSite.address.
 var (
 	everybodysPages = []string{
-		"/overview", "/clusters", "/clusters?state=all", "/clusters/{cluster}", "/clusters/{cluster}/settings", "/clusters/{ended}", "/clusters/{ended}/jobs",
+		"/overview", "/clusters", "/clusters?state=all", "/clusters/{cluster}", "/clusters/{ended}", "/clusters/{ended}/jobs",
 		"/reserve", "/reserve/notebook", "/reserve/mpi", "/reserve/course", "/reserve/full",
 		"/calendar", "/calendar?span=month", "/calendar?span=year",
 		"/volumes", "/volumes/{volume}", "/rolls", "/rolls/slurm", "/images", "/offers",
 		"/projects", "/projects/genomics", "/usage", "/usage?by=cluster", "/usage/prices", "/approvals", "/events", "/download",
 	}
+	// ownersPages are for those who may change the researcher's cluster.
+	ownersPages    = []string{"/clusters/{cluster}/settings"}
 	membersPages   = []string{"/workspaces", "/profile"}
 	operatorsPages = []string{
 		"/calendar?by=host", "/hosts", "/hosts/hpc02", "/reboots", "/policy", "/tokens", "/people", "/people/bea.kraus", "/search?q=an", "/audit", "/usage/waste",
@@ -24,10 +26,13 @@ var (
 
 // mainPages returns those of a role of fullSite.tokens.
 func mainPages(role string) []string {
-	if role == "operator" {
-		return slices.Concat(everybodysPages, operatorsPages)
+	switch role {
+	case "operator":
+		return slices.Concat(everybodysPages, ownersPages, operatorsPages)
+	case "newcomer":
+		return slices.Concat(everybodysPages, membersPages)
 	}
-	return slices.Concat(everybodysPages, membersPages)
+	return slices.Concat(everybodysPages, ownersPages, membersPages)
 }
 
 var nameWord = regexp.MustCompile(`[a-z0-9]+`)

@@ -124,8 +124,9 @@ func (b *siteBuilder) addProjects() {
 			n++
 		}
 		manager := b.acting(p.people[managerAt])
-		_, err := b.Control.CreateVolume(manager.ctx, manager.Caller, api.VolumeRequest{Name: p.name + "-data", Size: api.Quantity(p.cores) * 2 * api.GiB})
+		data, err := b.Control.CreateVolume(manager.ctx, manager.Caller, api.VolumeRequest{Name: p.name + "-data", Size: api.Quantity(p.cores) * 2 * api.GiB})
 		b.must(err)
+		b.must(b.Control.ShareVolume(manager.ctx, manager.Caller, data.ID, true))
 	}
 }
 

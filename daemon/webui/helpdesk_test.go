@@ -198,6 +198,7 @@ func TestThePagesOfferTheHelpdeskOnlyWhatItMayDo_Slow(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.visitor(person).get("/people/"+s.person).wants(t, "Helpdesk", "/resize")
+	homes, _ := s.FSM.View().DataVolumeByName("studio", "homes")
 	pages := s.visitor(s.helpdesk()).walk()
 	for _, address := range []string{"/hosts", "/people", "/people/" + s.person, "/projects/studio", "/clusters/" + s.lab.ID} {
 		if _, reached := pages[address]; !reached {
@@ -215,7 +216,8 @@ func TestThePagesOfferTheHelpdeskOnlyWhatItMayDo_Slow(t *testing.T) {
 			}
 			action, _ := url.Parse(cmp.Or(m[1], address))
 			isOwnAffair := action.Path == "/logout" || strings.HasPrefix(action.Path, "/profile")
-			if !isOwnAffair && action.Path != "/people/"+s.person+"/resize" {
+			enlargesHomes := action.Path == "/people/"+s.person+"/resize" || action.Path == "/volumes/"+homes.ID+"/grow"
+			if !isOwnAffair && !enlargesHomes {
 				t.Errorf("%s offers the helpdesk the form %s", address, action.Path)
 			}
 		}

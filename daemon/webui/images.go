@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,7 +11,10 @@ import (
 )
 
 // imageRow is an image in the list.
-type imageRow struct{ api.Image }
+type imageRow struct {
+	api.Image
+	Removable bool // it is imported, and the visitor may remove it
+}
 
 // Failed reports whether the last build has failed, also while the next one runs.
 func (i imageRow) Failed() bool { return !i.Removed && (i.State == "failed" || i.Failure != "") }
@@ -57,8 +61,17 @@ func (s *Server) imageRoutes(mux *http.ServeMux) {
 func loadImages(r *http.Request, v *visit) (rows []imageRow, err error) {
 	list, err := v.ListImages(r.Context())
 	for _, i := range list {
-		rows = append(rows, imageRow{i})
+		rows = append(rows, imageRow{i, mayRemove(r.Context(), v, i)})
 	}
 	slices.SortStableFunc(rows, func(a, b imageRow) int { return a.rank() - b.rank() })
 	return rows, err
+}
+
+// mayRemove reports whether the visitor may remove an image. Images have no field May, so it asks the leader.
+func mayRemove(ctx context.Context, v *visit, i api.Image) bool {
+	if i.Imported == nil || !v.Books() {
+		return false
+	}
+	which := api.ImageImport{Name: i.Imported.Name, Project: i.Imported.Project, All: i.Imported.Project == ""}
+	return lackedRight(ctx, func(ctx context.Context) error { return v.RemoveImage(ctx, which) }) == nil
 }

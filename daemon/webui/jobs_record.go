@@ -42,9 +42,6 @@ func newJobRecord(r *http.Request, list api.JobList) jobRecordBody {
 	return b
 }
 
-// ReadsJobs reports whether the visitor may list the jobs of a project's clusters.
-func (v *visit) ReadsJobs(project string) bool { return v.Acts(project) || v.Supports() }
-
 // Row returns a job for a page.
 func (jobRecordBody) Row(j api.Job, page view) jobRow { return jobRow{j, page.Zone, page.Now} }
 

@@ -132,13 +132,13 @@ func TestAStudentSeesHerOwnJobsOfTheLastDate(t *testing.T) {
 	lena.get(link+"/jobs").wants(t, "lena&lt;b&gt;fit.sh", "it waits until the cluster is resumed", "the cluster was parked before it was done")
 }
 
-func TestAPrivateHomeHidesItsOwnersJobsAlsoAfterTheEnd(t *testing.T) {
+func TestOnlyMembersWithAnAccountSeeTheJobsAlsoAfterTheEnd(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	rita := s.newcomer(t, api.RoleMember)
 	ben, benID := s.colleague(t, "ben")
 	cluster := rita.post("/reserve/notebook", shortFormOf(t, rita.get("/reserve/notebook")))
 	s.Settle()
-	ben.post(cluster.path+"/join", url.Values{})
+	rita.post("/courses/notebook-rita-lind/people/add?way=members", url.Values{"members": {"ben"}})
 	c, _ := s.FSM.View().ReservationByName("studio", "notebook-rita-lind")
 	s.release(t, c.ID)
 	s.RecordJobs(c.ID, append(lastNight(c.Spec.Users[0].Name), lastNight("ben")...)...)
@@ -146,9 +146,10 @@ func TestAPrivateHomeHidesItsOwnersJobsAlsoAfterTheEnd(t *testing.T) {
 
 	rita.get(cluster.path+"/jobs").wants(t, hers, "ben-long.sh")
 	s.visitor(s.Operator).get(cluster.path+"/jobs").wants(t, hers, "ben-long.sh")
-	own := ben.get(cluster.path + "/jobs")
-	own.wants(t, "ben-long.sh")
-	own.lacks(t, hers)
+	ben.get(cluster.path+"/jobs").wants(t, hers, "ben-long.sh")
+	cleo, _ := s.colleague(t, "cleo")
+	cleo.get(cluster.path).lacks(t, cluster.path+"/jobs")
+	cleo.get(cluster.path+"/jobs").refused(t, 403, "belongs to Rita Lind")
 
 	s.Apply(fsm.PersonRemove{Person: benID})
 	if record, _ := s.FSM.View().JobRecord(c.ID); strings.Contains(record.Jobs, "ben") || !strings.Contains(record.Jobs, hers) {

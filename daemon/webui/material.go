@@ -50,7 +50,7 @@ func (s *Server) showMaterial(w http.ResponseWriter, r *http.Request, v *workspa
 func (b *materialBody) loadSnapshots(ctx context.Context) error {
 	c, _, err := b.API.Reservation(ctx, b.Date.Reservation, 0, 0)
 	i := slices.IndexFunc(c.Data, func(d api.ClusterData) bool { return d.Mount == api.HomeMount && d.Note == "" })
-	if err != nil || i < 0 {
+	if err != nil || i < 0 || !c.May.Change {
 		return err
 	}
 	homes, err := b.API.Volume(ctx, c.Data[i].Name, c.Project)
@@ -58,7 +58,7 @@ func (b *materialBody) loadSnapshots(ctx context.Context) error {
 		return err
 	}
 	all, err := b.Who.Volumes(ctx, c.Project)
-	others := otherVolumes(b.Who, c, all)
+	others := otherVolumes(c, all)
 	b.Volume, b.Closed = &homes, slices.DeleteFunc(others, func(d api.Volume) bool { return !copies.IsSnapshot(d, homes) })
 	slices.SortFunc(b.Closed, func(a, b api.Volume) int { return b.Created.Compare(a.Created) })
 	return err

@@ -16,6 +16,7 @@ type fileAccessBody struct {
 	Volume             api.VolumeMount // of an access to files
 	Account, Directory string          // empty unless the visitor may enter
 	Usable             bool
+	Reopens            bool // it is closed, and the visitor may open its volume again
 	BuildsImage        bool
 	Poll               string // the address that the page asks while it waits for Files
 	Problem            *api.Problem
@@ -27,7 +28,7 @@ func (s *Server) myFilesRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/close-files", s.page(closeFiles))
 	mux.HandleFunc("GET /live/file-access/{id}", s.live("file-access", func(r *http.Request, v *visit) (any, error) {
 		c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
-		return fileAccessOf(c, v), err
+		return fileAccessOf(r.Context(), c, v), err
 	}, followEvents))
 }
 
@@ -43,13 +44,13 @@ func myFiles(ctx context.Context, v *visit) ([]api.OwnFiles, error) {
 type filesRow struct {
 	api.OwnFiles
 	About string
-	Opens bool
+	Opens bool // the API lists only what the visitor may open, unless the role forbids that
 }
 
 // FilesRow describes a volume to the visitor.
 func (overviewBody) FilesRow(f api.OwnFiles, v *visit) filesRow {
 	d := f.Volume
-	about := "Volume of the project"
+	about := "Volume of " + ownedVolume(d).Owner()
 	switch {
 	case d.SnapshotOf != nil:
 		about = "Snapshot of " + d.SnapshotOf.Name
@@ -57,6 +58,8 @@ func (overviewBody) FilesRow(f api.OwnFiles, v *visit) filesRow {
 		about = "Your files in the home of " + f.HomeOf
 	case d.Person == v.person().ID:
 		about = "Your home"
+	case d.Owner == v.person().ID:
+		about = "Your volume"
 	}
 	if d.Project != v.Token.Project {
 		about += ", in " + d.Project
@@ -89,7 +92,7 @@ func (s *Server) openVolume(w http.ResponseWriter, r *http.Request, v *visit) er
 	if err != nil {
 		return refused
 	}
-	b := fileAccessOf(busy, v)
+	b := fileAccessOf(r.Context(), busy, v)
 	b.Problem = &api.Problem{Status: http.StatusConflict, Detail: "You can have one volume open at a time, and a transfer has just used this one.",
 		Next: "Try again when it is done, or close this one."}
 	return s.showFileAccess(w, v, b)
@@ -106,7 +109,7 @@ func (s *Server) awaitFiles(w http.ResponseWriter, r *http.Request, v *visit) er
 	if err != nil {
 		return err
 	}
-	b := fileAccessOf(c, v)
+	b := fileAccessOf(r.Context(), c, v)
 	b.Account, b.Directory = r.URL.Query().Get("account"), r.URL.Query().Get("path")
 	b.Poll = toFiles(c.ID, b.Account, b.Directory)
 	switch polls := r.Header.Get("HX-Request") != ""; {
@@ -142,7 +145,7 @@ func (s *Server) showFileAccess(w http.ResponseWriter, v *visit, b fileAccessBod
 	return nil
 }
 
-func fileAccessOf(c api.Reservation, v *visit) fileAccessBody {
+func fileAccessOf(ctx context.Context, c api.Reservation, v *visit) fileAccessBody {
 	b := fileAccessBody{Reservation: c, Usable: usable(c)}
 	b.BuildsImage = slices.ContainsFunc(c.Phases, func(p api.Phase) bool { return p.Name == "images" && p.End == nil })
 	if c.Files == nil {
@@ -154,6 +157,10 @@ func fileAccessOf(c api.Reservation, v *visit) fileAccessBody {
 	}
 	if v.isAsker(c) {
 		b.Account, b.Directory = c.Spec.AccountOf(""), c.Files.Directory
+	}
+	if !b.Usable && !b.Starts() {
+		d, _ := v.Volume(ctx, c.Files.Volume, "") // the page does without the button
+		b.Reopens = d.May.Open
 	}
 	return b
 }
@@ -192,7 +199,7 @@ func (b fileAccessBody) FilesPage() string {
 // HasKey reports whether the account can log in with ssh.
 func (b fileAccessBody) HasKey() bool { return len(b.Spec.Users) > 0 && len(b.Spec.Users[0].Keys) > 0 }
 
-// WhereFilesStay tells a member who joins a cluster what becomes of the files that they make there.
+// WhereFilesStay tells a member with an account in a colleague's cluster what becomes of the files that they make there.
 func (b clusterBody) WhereFilesStay() string {
 	if name := b.Spec.HomeVolume(); name != "" {
 		return "Your home here is on the volume " + name + ", and stays there for as long as that is kept. After the end, open it under My files on the overview."

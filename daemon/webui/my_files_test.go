@@ -10,7 +10,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -35,14 +34,8 @@ func newColleagues(t *testing.T) colleagues {
 	}
 	_, err := s.api.ApplyProject(t.Context(), api.ProjectSpec{Name: "studio"})
 	must(err)
-	logIn := func(name string) string {
-		s.Member("studio", name, api.RoleMember)
-		session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name}, time.Hour)
-		must(err)
-		return session
-	}
-	s.anaSession = logIn("ana")
-	s.benSession = logIn("ben")
+	s.anaSession, _ = s.logIn("ana", api.RoleMember)
+	s.benSession, _ = s.logIn("ben", api.RoleMember)
 	s.ana, s.anaAPI = s.visitor(s.anaSession), s.as(s.anaSession)
 	s.ben, s.benAPI = s.visitor(s.benSession), s.as(s.benSession)
 	s.homes, err = s.anaAPI.CreateVolume(t.Context(), api.VolumeRequest{Name: "homes", Size: api.GiB}, "")
@@ -57,21 +50,19 @@ func newColleagues(t *testing.T) colleagues {
 	return s
 }
 
-// benHasJoinedAndLabHasEnded leaves files of both on the volume.
-func (s colleagues) benHasJoinedAndLabHasEnded(t *testing.T) {
-	s.ben.post("/clusters/"+s.lab.ID+"/join", url.Values{})
-	s.Settle()
+// benHadAnAccountAndLabHasEnded leaves files of both on the volume.
+func (s colleagues) benHadAnAccountAndLabHasEnded(t *testing.T) {
+	s.addAccountOfBen(t)
 	s.ana.post("/clusters/"+s.lab.ID+"/sure", url.Values{"do": {"release"}})
 	s.Settle()
 }
 
-func TestAColleagueWhoJoinedFindsHisFilesAfterTheEnd(t *testing.T) {
+func TestAColleagueWithAnAccountFindsHisFilesAfterTheEnd(t *testing.T) {
 	s := newColleagues(t)
 	open := "/volumes/" + s.homes.ID + "/open"
-	s.ben.get("/clusters/"+s.lab.ID).wants(t, "is on the volume homes", "My files")
-	s.ben.post(open, url.Values{}).wants(t, "You have no files on the data volume homes")
+	s.ben.get("/volumes/homes").lacks(t, open)
 	s.ana.post(open, url.Values{}).wants(t, "<h1>Files</h1>")
-	s.benHasJoinedAndLabHasEnded(t)
+	s.benHadAnAccountAndLabHasEnded(t)
 
 	s.ben.get("/overview").wants(t, `action="`+open+`"`, `action="/volumes/`+s.other.ID+`/open"`)
 	waiting := s.ben.post(open, url.Values{})
@@ -86,8 +77,8 @@ func TestAColleagueWhoJoinedFindsHisFilesAfterTheEnd(t *testing.T) {
 
 	access := s.now("homes-files")
 	s.ben.get("/clusters/"+access.ID).wants(t, `id="files-tile"`, "Open until")
-	if page := s.ana.get("/clusters/" + access.ID); page.has("files-tile") || page.has("close-files") {
-		t.Error("ana is offered ben's access")
+	if page := s.ana.get("/clusters/" + access.ID); page.has("files-tile") || !page.has("close-files") {
+		t.Error("the owner of the volume must be able to close ben's access, and not to enter it")
 	}
 	s.ReportNodes(func(o *model.Object) { o.Transferring = true })
 	s.ben.post("/volumes/"+s.other.ID+"/open", url.Values{}).wants(t, "one volume open at a time", "Cut the transfer")
@@ -104,7 +95,7 @@ func TestAColleagueWhoJoinedFindsHisFilesAfterTheEnd(t *testing.T) {
 
 func TestOnlyItsAskerEntersAnAccessToFilesAndNotAsRoot(t *testing.T) {
 	s := newColleagues(t)
-	s.benHasJoinedAndLabHasEnded(t)
+	s.benHadAnAccountAndLabHasEnded(t)
 	access, err := s.benAPI.OpenCourse(t.Context(), s.lab.ID)
 	if err != nil || access.Opens != s.lab.ID || len(access.Spec.Users) != 1 || access.Files.Directory != "/home/ben" {
 		t.Fatalf("%+v, %v", access, err)

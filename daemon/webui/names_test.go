@@ -14,7 +14,7 @@ import (
 var secondNames = map[string]*regexp.Regexp{
 	"Release":                            regexp.MustCompile(`\bEnd (it|cluster|the cluster)\b|\bGive\b[^<.]* back\b|\bTerminate\b`),
 	"Extend":                             regexp.MustCompile(`\bMore time\b|\bProlong\b`),
-	"Resize":                             regexp.MustCompile(`\bMake it larger\b|\b(Grow|Enlarge)\b[^<.]*<`),
+	"Resize":                             regexp.MustCompile(`\bMake it larger\b|(^|[^.\w])(Grow|Enlarge)\b[^<.]*<`),
 	"Start again":                        regexp.MustCompile(`\b(Reserve|Book)( it)? again\b`),
 	"Create":                             regexp.MustCompile(`>Make (a|an|the) [^<.]*</(button|summary)>`),
 	"Cores":                              regexp.MustCompile(`[>"](Processors?|v?CPUs?)[<"]`),

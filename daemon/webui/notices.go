@@ -19,8 +19,5 @@ func readNotices(ctx context.Context, v *visit) ([]api.Event, error) {
 	return list.Items, err
 }
 
-// OwnerText names the cluster's owner.
-func (b clusterBody) OwnerText() string { return wording.Owner(b.Reservation) }
-
 // ReceiversText lists who gets mail about the cluster.
 func (b clusterBody) ReceiversText() string { return wording.Receivers(b.Reservation) }

@@ -21,7 +21,7 @@ func TestOwnerAloneSeesTheNoticeOfAChangeByAnother(t *testing.T) {
 	}
 	s.Settle()
 	change := api.Change{Users: []api.User{{Name: "guest", Keys: []string{controltest.Key}, Admin: true}}}
-	if _, err := s.Control.Change(t.Context(), caller.Caller{Name: "op"}, lab.ID, change, ""); err != nil {
+	if _, err := s.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: []caller.Grant{{Role: caller.Operator}}}, lab.ID, change, ""); err != nil {
 		t.Fatal(err)
 	}
 	ana.get("/overview").wants(t, "Notices for me", "Now has sudo: guest")

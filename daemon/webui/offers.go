@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"context"
 	"net/http"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 type heldQuestion struct {
 	api.Offer // the first
 	Offers    []api.Offer
+	MayTake   bool // and release
 }
 
 func (s *Server) offerRoutes(mux *http.ServeMux) {
@@ -30,12 +32,17 @@ func loadOffers(r *http.Request, v *visit) (out []heldQuestion, err error) {
 	offers, err := v.HeldOffers(r.Context())
 	for _, o := range offers {
 		if len(out) == 0 || holdOf(out[len(out)-1].Offer) != holdOf(o) {
-			out = append(out, heldQuestion{Offer: o})
+			out = append(out, heldQuestion{Offer: o, MayTake: mayTake(r.Context(), v, o)})
 		}
 		last := &out[len(out)-1]
 		last.Offers = append(last.Offers, o)
 	}
 	return out, err
+}
+
+// mayTake reports whether the visitor may book or release an offer. Offers have no field May, so it asks the leader.
+func mayTake(ctx context.Context, v *visit, o api.Offer) bool {
+	return v.Acts(o.Project) && lackedRight(ctx, func(ctx context.Context) error { return v.ReleaseOffer(ctx, o.ID) }) == nil
 }
 
 // holdOf returns the id of an offer's hold. The offer's own id adds a number to it.

@@ -27,6 +27,7 @@ type overviewBody struct {
 	Failures  []api.Event  // of the last day
 	Notices   []api.Event  // what the visitor has got mail about, the latest first
 	AtRisk    []api.Volume // lost, or about to expire
+	Orphans   orphanList
 	// Files are the volumes on which the visitor has files. The page folds MoreFiles.
 	Files, MoreFiles []api.OwnFiles
 	// Catalogue is empty in what follows events. The page keeps the one that it has.
@@ -97,6 +98,9 @@ func overviewData(r *http.Request, v *visit) (b overviewBody, err error) {
 		if left := (budgetLeft{later}); left.Low() && later.Person == "" {
 			b.LowLater = append(b.LowLater, left)
 		}
+	}
+	if b.Orphans, err = loadOrphans(ctx, v, p.Name, overviewRowsMax, firstPage); err != nil {
+		return b, err
 	}
 	own, err := myFiles(ctx, v)
 	if err != nil {

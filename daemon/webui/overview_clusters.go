@@ -129,7 +129,7 @@ func pastClusters(live, over []api.Course, v *visit) (past []pastCluster) {
 
 // mayStartAgain reports whether a form can bring back a cluster that the visitor has booked. Runs have no form.
 func (v *visit) mayStartAgain(r api.Reservation) bool {
-	if r.Series != "" || r.Spec.Run != nil || !v.Controls(r) {
+	if r.Series != "" || r.Spec.Run != nil || !r.May.Change {
 		return false
 	}
 	if v.Me != nil && r.Owner != v.Me.ID {

@@ -23,6 +23,7 @@ type siteTask struct {
 // sitePlans is what waits, and what is planned for hosts.
 type sitePlans struct {
 	waitlist    []api.Reservation
+	orphans     []api.Orphan
 	reboots     []api.HostReboot  // that are not over
 	maintenance []api.Maintenance // but for reboots
 }
@@ -30,6 +31,11 @@ type sitePlans struct {
 func (p *sitePlans) load(ctx context.Context, v *visit) (err error) {
 	if p.waitlist, err = v.Waitlist(ctx); err != nil {
 		return err
+	}
+	if v.Operator() {
+		if p.orphans, err = v.Orphans(ctx, ""); err != nil {
+			return err
+		}
 	}
 	plan, err := v.Reboots(ctx)
 	p.reboots = slices.DeleteFunc(plan.Hosts, func(h api.HostReboot) bool { return !h.State.Pending() })
@@ -78,7 +84,7 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 		planned = append(planned, siteTask{"Planned", "", text, "Show the calendar", calendarFrom(m.Start, v.Zone, "by", api.OverviewByHost)})
 	}
 	return slices.Concat(fewTasks(faults, "/hosts"), fewTasks(impaired, "/hosts"), approvals, scarce, fewTasks(waiting, "/clusters"),
-		fewTasks(limits, "/projects"), fewTasks(planned, "/calendar?span=month"))
+		fewTasks(limits, "/projects"), fewTasks(orphanTasks(plans.orphans), "/projects"), fewTasks(planned, "/calendar?span=month"))
 }
 
 // pendingOf returns the number of requests that the visitor could decide.

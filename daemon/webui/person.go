@@ -66,8 +66,7 @@ func resizeHome(_ http.ResponseWriter, r *http.Request, v *visit) (string, error
 	return "/people/" + url.PathEscape(r.PathValue("who")) + "?resized=" + d.ID + "#home-" + d.ID, err
 }
 
-// personRoutes serves the page of a person, and the one that asks before a removal. That also shows the result, which
-// has no address.
+// personRoutes serves the page of a person, and the one that asks before a removal.
 func (s *Server) personRoutes(mux *http.ServeMux) {
 	const pattern = "/people/{who}"
 	person := formPage[personBody]{s, mux, "person", "people", personBody.Title, loadPerson}
@@ -88,7 +87,17 @@ func (s *Server) removePerson(w http.ResponseWriter, r *http.Request, v *visit) 
 	if err != nil {
 		return err
 	}
-	return s.show(w, v, "person-remove", "Remove "+removal.Person.Shown(), "people", removal)
+	p := removal.Person
+	if removal.DryRun {
+		return s.show(w, v, "person-remove", "Remove "+p.Shown(), "people", removal)
+	}
+	report := removalReport{Heading: p.Shown() + " is removed from the site", Lead: "They cannot log in until an operator allows it again. No data is deleted.",
+		Ended: removal.Ends(), Left: leftTexts(removal.Leaves), Command: command("vcnctl", "person", "remove", p.ID, "--dry-run"),
+		Back: "/people/" + url.PathEscape(p.ID), BackText: "Back to the person"}
+	for _, m := range p.Projects {
+		report.Projects = append(report.Projects, m.Project)
+	}
+	return leadToRemoval(w, r, v, report)
 }
 
 // listPeople is the way to those who are in no project, such as removed people.

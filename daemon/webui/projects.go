@@ -32,8 +32,11 @@ type projectBody struct {
 	Shown   url.Values     // see keepUntouched
 	List    *listTable[api.ProjectMember]
 	Member  memberForm
+	Orphans orphanList
 	Access  url.Values // the form of rules and grants
 	Problem *api.Problem
+	// LastManager is nil unless the project has one manager, whom the visitor may not remove.
+	LastManager *lastManager
 	// Unremovable is the refusal that the project's removal would get. It is set only for operators.
 	Unremovable *api.Problem
 }
@@ -140,6 +143,10 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 	if err := body.List.fill(r, p.Members); err != nil {
 		return err
 	}
+	if body.Orphans, err = loadOrphans(r.Context(), v, p.Name, orphansShownMax, "/projects/"+url.PathEscape(p.Name)); err != nil {
+		return err
+	}
+	body.LastManager = lastManagerOf(r.Context(), v, p)
 	body.Shown = limitFields(p.Limits(), p.Description)
 	body.Access = accessForm(p, r)
 	if v.Operator() {

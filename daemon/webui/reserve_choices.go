@@ -80,7 +80,7 @@ func fileChoices(v *visit, volumes []api.Volume) []choice {
 		homes = []choice{{usual, "My home, " + volumeWords(*own)}, {newHomes, "An empty home, kept on a new volume"}}
 	}
 	homes = append(homes, choice{"", "An empty home, deleted at the end"})
-	for _, d := range v.readable(volumes) {
+	for _, d := range mountable(volumes) {
 		if isUsual := own != nil && own.ID == d.ID; canBeMounted(d) && !isUsual {
 			homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + volumeWords(d)})
 			data = append(data, choice{usual + "," + d.Name + ":/data", "My home, and " + volumeWords(d) + " at /data"})
@@ -91,8 +91,8 @@ func fileChoices(v *visit, volumes []api.Volume) []choice {
 
 // groupFileChoices is fileChoices for a cluster that is nobody's own.
 func groupFileChoices(v *visit, volumes []api.Volume) []choice {
-	homes := []choice{{newHomes, "Keep them, on a new volume of the project"}, {"", "Empty homes, deleted at the end"}}
-	for _, d := range v.readable(volumes) {
+	homes := []choice{{newHomes, "Keep them, on a new volume"}, {"", "Empty homes, deleted at the end"}}
+	for _, d := range mountable(volumes) {
 		if canBeMounted(d) && d.Person == "" {
 			homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + volumeWords(d)})
 		}
@@ -108,19 +108,21 @@ func volumeWords(d api.Volume) string {
 }
 
 // Mountable returns the project's volumes that the visitor may mount.
-func (b reserveBody) Mountable() []api.Volume { return b.visit.readable(b.Volumes) }
+func (b reserveBody) Mountable() []api.Volume { return mountable(b.Volumes) }
 
 // FilesHint says who can read what the field "files" offers.
 func (b reserveBody) FilesHint() string {
 	const stays = " A volume stays until somebody deletes it, and serves one cluster at a time."
-	if b.visit.Me == nil || b.Form.isForGroup() {
-		return "All members of the project, and the site's operators, can read them." + stays
-	}
-	const others = " All members can read a volume of the project, and homes that are deleted at the end."
-	if own := b.visit.ownHome(b.Volumes); own != nil && own.Shared {
+	const readers = "the project's managers, the site's operators and accounts with sudo in your cluster can read"
+	switch own := b.visit.ownHome(b.Volumes); {
+	case b.visit.Me == nil:
+		return "A new volume belongs to the project: only the project's tokens, " + readers + " it." + stays
+	case b.Form.isForGroup():
+		return "A new volume is yours, and private: besides you, only " + readers + " all of it. Everybody can fetch their own home." + stays
+	case own != nil && own.Shared:
 		return "Your home is shared: all members of the project, and the site's operators, can read it. Its page under Volumes makes it private." + stays
 	}
-	return "Your home is private: besides you, only the project's managers, the site's operators and accounts with sudo in your cluster can read it." + others + stays
+	return "Your home is private: besides you, only its co-owners, " + readers + " it." + stays
 }
 
 // Colleagues returns the other members who can get an account, and those whom the form names in any case.

@@ -7,7 +7,8 @@ import (
 	"vcn/api"
 )
 
-// The API decides what a visitor may do. Pages ask the methods below only to leave out what it would refuse.
+// The methods below tell what a role allows in a project, such as booking. What a visitor may do with one cluster or
+// volume is in the field May of that object.
 
 // Helpdesk reports whether the visitor has the role helpdesk, and is no operator.
 func (v *visit) Helpdesk() bool {
@@ -37,8 +38,10 @@ func (v *visit) role(project string) api.ProjectRole {
 	return ""
 }
 
-// Acts reports whether the visitor may book and change the clusters of a project.
-func (v *visit) Acts(project string) bool { return v.Releases(project) && v.Suspension(project) == "" }
+// Acts reports whether the visitor has a role that may book in a project.
+func (v *visit) Acts(project string) bool {
+	return v.Operator() || v.role(project).Includes(api.RoleMember) && v.Suspension(project) == ""
+}
 
 // Suspension returns why a project is suspended. It is empty for an operator, whom that does not bind.
 func (v *visit) Suspension(project string) string {
@@ -48,11 +51,6 @@ func (v *visit) Suspension(project string) string {
 		}
 	}
 	return v.Token.Suspended
-}
-
-// Releases reports whether the visitor may give back what a project holds. A suspension leaves that right.
-func (v *visit) Releases(project string) bool {
-	return v.Operator() || v.role(project).Includes(api.RoleMember)
 }
 
 // Manages reports whether the visitor may add and remove the members of a project.

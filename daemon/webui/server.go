@@ -90,6 +90,7 @@ func (s *Server) pageRoutes() *http.ServeMux {
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
 	s.courseRoutes(pages)
+	s.handOverRoutes(pages)
 	s.keyRoutes(pages)
 	s.workspaceRoutes(pages)
 	s.providerRoutes(pages)

@@ -3,6 +3,7 @@ package webui
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"vcn/api"
@@ -51,6 +52,20 @@ func spaceOf(ctx context.Context, v *visit, d api.Volume) *volumeSpace {
 	return nil
 }
 
+// Booking returns the address of the form that books a cluster with the volume.
+func (b volumeBody) Booking() string {
+	mount := b.Name + ":/data"
+	if b.IsReadOnly() {
+		mount += ":ro"
+	}
+	return "/reserve/full?" + url.Values{"project": {b.Project}, "volumes": {mount}}.Encode()
+}
+
+// OpensEarlier reports whether the visitor may open one of the snapshots that the page lists.
+func (b volumeBody) OpensEarlier() bool {
+	return slices.ContainsFunc(b.Earlier, func(d api.Volume) bool { return d.May.Open })
+}
+
 // loadVolumePage is loadVolume with what only the volume's own page shows.
 func loadVolumePage(r *http.Request, v *visit) (volumeBody, error) {
 	b, err := loadVolume(r, v)
@@ -58,11 +73,20 @@ func loadVolumePage(r *http.Request, v *visit) (volumeBody, error) {
 		return b, err
 	}
 	b.Space = spaceOf(r.Context(), v, b.Volume)
-	if v.Releases(b.Project) && v.Decides(b.Project, b.Person) { // the page offers the deletion
+	if b.May.Delete {
 		b.Undeletable = refusalOf(r.Context(), func(ctx context.Context) error {
 			_, err := v.DeleteVolume(ctx, b.ID, "")
 			return err
 		})
+	}
+	if b.May.Mount && !b.May.Change {
+		b.Uncopyable = lackedRight(r.Context(), func(ctx context.Context) error {
+			_, err := v.CreateVolume(ctx, api.VolumeRequest{Name: api.SnapshotName(b.Name, v.Now), Project: b.Project, From: b.Name}, "")
+			return err
+		})
+	}
+	if b.Ownership, err = ownerOfVolume(r.Context(), v, b); err != nil {
+		return b, err
 	}
 	if b.SnapshotOf == nil {
 		b.Earlier, b.MoreEarlier, err = latestSnapshots(r.Context(), v, b.Volume)

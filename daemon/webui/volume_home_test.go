@@ -10,13 +10,20 @@ import (
 	"vcn/fsm"
 )
 
+// logIn returns a session of a member of the project studio, and the member's id.
+func (s *stage) logIn(name string, role api.ProjectRole) (session, id string) {
+	s.t.Helper()
+	id = s.Member("studio", name, role)
+	session, err := s.Control.People().LogIn(s.t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name, Mail: name + "@example.org"}, time.Hour)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return session, id
+}
+
 // colleague returns a second member of the project studio, and their id.
 func (s *stage) colleague(t *testing.T, name string) (*visitor, string) {
-	id := s.Member("studio", name, api.RoleMember)
-	session, err := s.Control.People().LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: name, Name: "Dr " + name}, time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
+	session, id := s.logIn(name, api.RoleMember)
 	return s.visitor(session), id
 }
 
@@ -40,26 +47,29 @@ func TestPagesOfferAColleagueNothingOfAPrivateHome(t *testing.T) {
 	const home = "/volumes/home-rita-lind"
 
 	ben.get("/volumes").wants(t, `Rita Lind <span class="hint">private home`)
-	ben.get(home).lacks(t, "/delete", "/copy", "/snapshot", "/schedule", "/keep", "/restore", "/share", "/hand-over", "/erase")
+	ben.get(home).lacks(t, `action="/volumes`, "/restore", "/erase", "book-with")
 	ben.get("/reserve/notebook").lacks(t, "home-rita-lind")
-	page := ben.get(cluster.path)
-	page.wants(t, "a private home of Rita Lind", `id="join"`, `id="release"`, ">Extend<")
-	page.lacks(t, "/settings", "/people", "/console", "/workers", "/w/")
+	ben.get("/reserve/full").lacks(t, "home-rita-lind")
 	ben.get("/clusters").lacks(t, "/w/", "/people")
-	ben.get(cluster.path+"/settings").wants(t, "a private home of Rita Lind")
-	ben.post(cluster.path+"/join", url.Values{}).wants(t, "your own account", "_ben")
-	ben.post(cluster.path+"/quit", url.Values{}).wants(t, `id="join"`)
 
 	rita.get(home).wants(t, "/share", "Dr ben", "/erase")
-	rita.post(home+"/share", url.Values{}).wants(t, "Rita Lind, shared")
-	page = ben.get(home)
-	page.wants(t, "/copy")
-	page.lacks(t, "/delete", "/unshare")
-	ben.get(cluster.path).wants(t, "/settings")
+	rita.post(home+"/share", url.Values{}).wants(t, "Shared: all members")
+	ben.get("/volumes").wants(t, `Rita Lind <span class="hint">shared home`)
+	ben.get("/reserve/full").wants(t, "home-rita-lind")
+	page := ben.get(home)
+	page.wants(t, "is the /home of notebook-rita-lind now") // a copy would have the keys of her cluster
+	page.lacks(t, "/copy", "/delete", "/unshare", "/grow")
+	ben.get(cluster.path).lacks(t, "/settings")
 	rita.get("/reserve/notebook").wants(t, "Your home is shared")
-	rita.post(home+"/unshare", url.Values{}).wants(t, "Rita Lind, private")
-	rita.post(home+"/hand-over", url.Values{"to": {benID}}).wants(t, "Dr ben, private", "It stays in notebook-rita-lind")
+	rita.post(home+"/unshare", url.Values{}).wants(t, "Private: only")
+	rita.post(home+"/hand-over", url.Values{"to": {benID}}).wants(t, `id="owner">Dr ben`, "Private: only", "It stays in notebook-rita-lind")
 	ben.get("/reserve/notebook").wants(t, "My home, home-rita-lind")
+
+	rita.post(cluster.path+"/sure", url.Values{"do": {"park"}, "for": {"7d"}})
+	s.Settle()
+	page = rita.get(cluster.path)
+	page.wants(t, "home-rita-lind is private to Dr ben")
+	page.lacks(t, "/resume")
 }
 
 func TestANewHomeGetsItsSchedulesAndOutlastsANewAccountName(t *testing.T) {

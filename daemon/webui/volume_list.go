@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/wording"
 )
 
 // volumeRow is a data volume in the list.
@@ -23,13 +24,8 @@ func (d volumeRow) Next() *api.VolumeUse {
 	return &d.Uses[0]
 }
 
-// OwnerName returns the person whose home it is, or "" if it belongs to its project.
-func (d volumeRow) OwnerName() string {
-	if d.Person == "" {
-		return ""
-	}
-	return cmp.Or(d.PersonName, "A member") // viewers are told no names
-}
+// OwnerText returns the owner for a cell of the table.
+func (d volumeRow) OwnerText() string { return wording.Capital(ownedVolume(d.Volume).Owner()) }
 
 func (d volumeRow) kind() string {
 	switch {
@@ -93,15 +89,16 @@ func loadVolumeList(r *http.Request, v *visit, all []api.Volume, projects []api.
 
 func volumeTable(v *visit, projects []api.Project) *listTable[volumeRow] {
 	isMine := func(d volumeRow, _ string) bool {
-		return cmp.Or(d.Person, d.Owner) == cmp.Or(v.person().ID, v.Token.ID)
+		me := cmp.Or(v.person().ID, v.Token.ID)
+		return d.Owner == me || slices.ContainsFunc(d.CoOwners, func(c api.CoOwner) bool { return c.ID == me })
 	}
 	never := v.Now.Add(2 * api.VolumeLifeMax) // after every expiry
 	return &listTable[volumeRow]{Path: "/volumes", Noun: "volume", SearchHint: "Name, owner or project", defaultSort: "name",
-		searched: func(d volumeRow) []string { return []string{d.Name, d.PersonName, d.Project} },
+		searched: func(d volumeRow) []string { return []string{d.Name, d.OwnerText(), d.Project} },
 		Columns: []tableColumn[volumeRow]{
 			textColumn("name", "Volume", func(d volumeRow) string { return d.Name }),
 			textColumn("state", "State", func(d volumeRow) string { return d.State }),
-			textColumn("owner", "Owner", volumeRow.OwnerName),
+			textColumn("owner", "Owner", volumeRow.OwnerText),
 			textColumn("project", "Project", func(d volumeRow) string { return d.Project }),
 			numberColumn("size", "Size", func(d volumeRow) int64 { return d.SizeBytes }),
 			numberColumn("cost", "Cost a month", volumeRow.chargedBytes),
@@ -110,7 +107,7 @@ func volumeTable(v *visit, projects []api.Project) *listTable[volumeRow] {
 		},
 		Filters: []tableFilter[volumeRow]{
 			{Name: "whose", Label: "Whose", Choices: []choice{{"", "Anybody's"}, {"mine", "Mine"}}, passes: isMine},
-			{Name: "kind", Label: "Kind", Choices: []choice{{"", "Any"}, {"homes", "Homes"}, {"data", "Project data"}, {"snapshots", "Snapshots"}},
+			{Name: "kind", Label: "Kind", Choices: []choice{{"", "Any"}, {"homes", "Homes"}, {"data", "Data"}, {"snapshots", "Snapshots"}},
 				passes: func(d volumeRow, kind string) bool { return d.kind() == kind }},
 			projectFilter(projects, func(d volumeRow) []string { return []string{d.Project} }),
 		}}

@@ -63,15 +63,15 @@ func restoreFrom(source string) api.VolumeRestore {
 func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 	if b.volumeBody, err = loadVolume(r, v); err != nil {
 		return b, err
-	} else if !v.Acts(b.Project) {
-		return b, v.forMembers(b.Project)
+	} else if !b.May.Change {
+		return b, ownedVolume(b.Volume).refusal(v)
 	}
 	all, err := v.Volumes(r.Context(), b.Project)
 	if err != nil {
 		return b, err
 	}
 	slices.SortFunc(all, func(a, b api.Volume) int { return b.Created.Compare(a.Created) })
-	for _, s := range all {
+	for _, s := range mountable(all) {
 		if copies.IsSnapshot(s, b.Volume) && !s.Lost {
 			b.Sources = append(b.Sources, choice{s.Name, wording.Clock(s.Created, v.Zone, v.Now) + ": snapshot " + s.Name})
 		}
@@ -81,7 +81,7 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 		b.Unlisted = problemOf(err)
 	}
 	for _, s := range slices.Backward(backups) {
-		if !v.Reads(s.Project, s.Person, s.Shared) {
+		if !s.May.Mount {
 			continue
 		}
 		text := fmt.Sprintf("%s: backup %.8s", wording.Clock(s.Time, v.Zone, v.Now), s.ID)

@@ -46,12 +46,13 @@ type volumeBody struct {
 	api.Volume
 	Stores      []api.Store // for operators
 	KeepDeleted time.Duration
-	Receivers   []choice // to whom the visitor can hand it over
 
 	Space       *volumeSpace // nil unless a frontend tells it
 	Earlier     []api.Volume // its latest snapshots
 	MoreEarlier int
 	Undeletable *api.Problem // the refusal that its deletion would get
+	Uncopyable  *api.Problem // why the visitor may not copy it now, although it is shared
+	Ownership   ownerSection
 }
 
 // GiB is the size as the form that grows it takes it.
@@ -72,7 +73,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	one.form("/volumes/{id}/keep", keepVolume)
 	one.form("/volumes/{id}/delete", deleteVolume)
 	s.volumeCopyRoutes(one)
-	volumeHomeRoutes(one)
+	volumeOwnerRoutes(one)
 	s.eraseRoutes(mux)
 }
 
@@ -104,7 +105,6 @@ func loadVolume(r *http.Request, v *visit) (volumeBody, error) {
 	d, err := volumeOrSuccessor(r, v)
 	b := volumeBody{Volume: d}
 	if err == nil {
-		b.Receivers = receivers(r, v, b)
 		b.KeepDeleted, err = copies.KeepDeleted(r.Context(), v.Client)
 	}
 	if err == nil && v.Operator() {

@@ -70,7 +70,7 @@ func TestCourseIsOpenedInABrowser(t *testing.T) {
 
 func TestOneClickLeadsToMyFilesInABrowser(t *testing.T) {
 	s := newColleagues(t)
-	s.benHasJoinedAndLabHasEnded(t)
+	s.benHadAnAccountAndLabHasEnded(t)
 	b := s.browser(s.benSession)
 	b.Go("/overview")
 	b.EveryLook("my-files")
@@ -83,21 +83,21 @@ func TestOneClickLeadsToMyFilesInABrowser(t *testing.T) {
 	b.EveryLook("my-files-open")
 }
 
-func TestARefusedJoinStaysOnThePageInABrowser(t *testing.T) {
+func TestARefusedCoOwnerStaysOnThePageInABrowser(t *testing.T) {
 	s := newColleagues(t)
-	change := func(ch api.Change) {
-		if _, err := s.anaAPI.Change(t.Context(), s.lab.ID, ch, ""); err != nil {
-			t.Fatal(err)
-		}
-		s.Settle()
-	}
-	change(api.Change{Users: []api.User{{Name: "ben", Link: true, Person: api.Identity{Name: "Another Ben"}}}})
-	b := s.browser(s.benSession)
+	b := s.browser(s.anaSession)
+	b.Go("/courses/lab/hand-over")
+	b.EveryLook("hand-over")
 	b.Go("/clusters/" + s.lab.ID)
-	b.Press("#join")
-	const refusal = `document.querySelector("#no-join")?.textContent.includes("has an account ben already")`
+	b.Press("#ownership summary")
+	b.JS(`document.querySelector("#co-owner").add(new Option("Somebody who has left", "nobody", true, true))`)
+	b.Press("#add-co-owner")
+	const refusal = `document.querySelector("#no-owner")?.textContent.includes("nobody")`
 	b.Until(refusal)
-	change(api.Change{Users: []api.User{{Name: "newcomer", Link: true}}})
+	if _, err := s.anaAPI.Change(t.Context(), s.lab.ID, api.Change{Users: []api.User{{Name: "newcomer", Link: true}}}, ""); err != nil {
+		t.Fatal(err)
+	}
+	s.Settle()
 	b.Until(`document.querySelector("#cluster").textContent.includes("newcomer")`)
 	b.Until(refusal)
 }

@@ -186,6 +186,9 @@ func resumeCluster(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	return err
 }
 
+// parkAtFirst is how long the form proposes to keep the disks, unless the cluster is parked at its end anyway.
+const parkAtFirst = 30 * daily
+
 // sureBody asks before something that cannot be taken back.
 type sureBody struct {
 	Cluster api.Reservation
@@ -263,7 +266,7 @@ func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (su
 		b.Title, b.Button, b.Lost, b.Purges = "Release "+c.Name+"?", "Release cluster", lostByRelease(c, v, keep), keep > 0
 		b.Command = command("vcnctl", "release", c.Name)
 	case do == "park":
-		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park cluster", api.FormatDuration(c.Spec.ParkFor())
+		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park cluster", api.FormatDuration(cmp.Or(c.Spec.ParkFor(), parkAtFirst))
 		b.Lost = []string{"Its nodes are stopped now. Whoever is logged in is cut off, and jobs that run are lost.",
 			"Its disks are kept with all that is on them. Its cores and memory are given back: to resume it, there has to be room."}
 		b.Command = command("vcnctl", "park", c.Name, "--for", b.Keep)

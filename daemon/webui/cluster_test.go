@@ -204,6 +204,15 @@ func busyNight() api.LoadHistory {
 	return h
 }
 
+func TestTheFormThatParksIsAcceptedAsItIs(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	v := s.visitor(s.token("studio"))
+	v.get(page(c)+"/sure?do=park").wants(t, `name="for" value="30d"`)
+	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"30d"}}).wants(t, "The cluster is being parked.")
+}
+
 func TestThePlotsReachBackADay(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	c := s.reserve(controltest.Spec("render", 1))

@@ -25,10 +25,17 @@ var (
 // walk returns the pages that links lead to from the first page. Of addresses that differ only in the values of
 // their parameters it follows one, because the calendar has no end.
 func (v *visitor) walk() map[string]shown {
+	return v.walkKinds(func(u *url.URL) string {
+		return u.Path + " " + u.Query().Get("do") + strings.Join(slices.Sorted(maps.Keys(u.Query())), " ")
+	})
+}
+
+// walkKinds is walk that follows one address of each kind.
+func (v *visitor) walkKinds(kindOf func(*url.URL) string) map[string]shown {
 	pages, seen := map[string]shown{}, map[string]bool{}
 	for next := []string{"/clusters", "/clusters?state=all"}; len(next) > 0; next = next[1:] {
 		u, _ := url.Parse(next[0])
-		kind := u.Path + " " + u.Query().Get("do") + strings.Join(slices.Sorted(maps.Keys(u.Query())), " ")
+		kind := kindOf(u)
 		if seen[kind] || strings.HasPrefix(u.Path, "/download/") || strings.HasSuffix(u.Path, "/compute-0/console") { // no host of the stage serves it
 			continue
 		}

@@ -3,12 +3,12 @@ package volume
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/ownership"
 )
@@ -80,9 +80,8 @@ func whoMounts(v api.Volume) string {
 // showAccess says who can mount a volume, and warns of the clusters that keep it although their owners cannot.
 func showAccess(a *app.App, v api.Volume) {
 	fmt.Fprintln(a.Stdout, app.OneLine(fmt.Sprintf("%s is %s. %s", v.Name, sharingText(v), whoMounts(v))))
-	if len(v.OpenIn) > 0 {
-		a.Note("warning: these clusters of other owners keep it, and can still read it: %s", app.OneLine(strings.Join(v.OpenIn, ", ")))
-		a.Note("ask their owners or a manager to remove the volume or to release them")
+	if open := wording.StillOpenIn(v); open != "" {
+		a.Note("warning: %s", app.OneLine(open))
 	} else if v.Private() && len(v.Uses) > 0 {
 		a.Note("the accounts of clusters that have it can still use it; see vcnctl user list %s", app.OneLine(v.Uses[0].Name))
 	}

@@ -105,7 +105,7 @@ func value(n *yaml.Node) (any, error) {
 }
 
 func mapping(n *yaml.Node) (any, error) {
-	out := make(map[string]any, len(n.Content)/2)
+	out := map[string]any{} // not sized in advance: the second key may be a duplicate
 	var merged []*yaml.Node
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, content := n.Content[i], n.Content[i+1]

@@ -187,7 +187,7 @@ func samples() []Command {
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HomeSet{HomeOwner: model.HomeOwner{Volume: "d", Person: "p", Shared: true}, Modified: 9, By: "op"},
-		HandOver{Course: "r", Volume: "d", From: "p", To: "q", By: "op"},
+		HandOver{Course: "r", Volume: "d", From: "p", To: "q", EndsHome: true, By: "op"},
 		CoOwnersChange{Course: "r", Volume: "d", Add: []string{"p"}, Remove: []string{"q"}, By: "op"},
 		PersonRemove{Person: "p", By: "op"},
 		RoomBorrow{Reservation: "r", Modified: 9, Move: NodeMove{"frontend", "b", "u", "0123456789ab", "c", "v"}, Lenders: []string{"n"}},

@@ -15,7 +15,9 @@ type HandOver struct {
 	Course, Volume string // one of the two ids
 	From           string // the present owner; the error is ErrChanged otherwise
 	To             string // the id of a member or a manager, or api.OwnerProject
-	By             string
+	// EndsHome makes a personal home an ordinary volume. A hand-over to the project always does.
+	EndsHome bool `json:",omitzero"`
+	By       string
 }
 
 var _ = register[HandOver](TypeHandOver)
@@ -41,7 +43,7 @@ func (c HandOver) apply(t *tx) error {
 	}
 	t.asks = true // so that the receiver's budgets are checked
 	for _, d := range o.volumes {
-		t.changeWithCopies(d, func(row *model.DataVolume) { giveTo(row, c.To) })
+		t.changeWithCopies(d, func(row *model.DataVolume) { c.give(row) })
 	}
 	var e event.Event = event.VolumeHandedOver{Volume: o.name, To: receiver, By: actorOf(c.By)}
 	if c.Course != "" {
@@ -52,13 +54,13 @@ func (c HandOver) apply(t *tx) error {
 	return nil
 }
 
-// giveTo makes somebody the only owner of a volume. A personal home stays one, unless the project gets it.
-func giveTo(d *model.DataVolume, owner string) {
+// give makes the receiver the only owner of a volume.
+func (c HandOver) give(d *model.DataVolume) {
 	d.Shared = model.SharingOf(!d.Private())
-	d.Owner, d.CoOwners = owner, nil
-	if owner == api.OwnerProject {
+	d.Owner, d.CoOwners = c.To, nil
+	if c.EndsHome || c.To == api.OwnerProject {
 		d.Person = ""
 	} else if d.Person != "" {
-		d.Person = owner
+		d.Person = c.To
 	}
 }

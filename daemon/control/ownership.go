@@ -128,7 +128,8 @@ func (c *Control) handOver(ctx context.Context, who caller.Caller, find findProp
 				return none, err
 			}
 		}
-		return c.apply(ctx, fsm.HandOver{Course: p.course, Volume: p.volume, From: p.Owner, To: to, By: who.Name})
+		endsHome := !rights.MayBecomeHome(v, who, p.Project, to)
+		return c.apply(ctx, fsm.HandOver{Course: p.course, Volume: p.volume, From: p.Owner, To: to, EndsHome: endsHome, By: who.Name})
 	})
 	return err
 }

@@ -284,6 +284,25 @@ func TestAHandOverOfAClusterGivesAwayNoOtherVolume(t *testing.T) {
 	})
 }
 
+func TestOnlyTheReceiverOrAManagerMakesAVolumeSomebodysHome(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		for _, step := range []struct {
+			volume string
+			by     caller.Caller
+			person string
+		}{{"planted", s.anna, ""}, {"first", manager, s.ben.Person}, {"second", manager, ""}} {
+			d, err := c.CreateVolume(ctx, s.anna, api.VolumeRequest{Name: step.volume, Size: api.GiB, Home: true})
+			s.must(err)
+			s.must(c.HandOverVolume(ctx, step.by, d.ID, api.HandOver{To: "ben"}))
+			s.wantOwner(step.volume, s.ben, false)
+			if got := s.named(step.volume).Person; got != step.person {
+				t.Errorf("%s is the home of %q, want %q", step.volume, got, step.person)
+			}
+		}
+	})
+}
+
 func TestAWrongChangeOfCoOwnersChangesNothing(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		s.Member("studio", "vic", api.RoleViewer)
@@ -388,7 +407,7 @@ func TestARestoredStateMakesNoHomeReadableAgain(t *testing.T) {
 	s.Merge(s.Holdings()) // no host knows better
 	s.repeat()
 	for name, person := range map[string]string{"unshared": s.cy, "given": s.ben, "new": s.cy} {
-		if got := s.view().HomeOwnerOf(ids[name]); got.Person != person || got.Shared {
+		if got := s.view().BackupOwnership("studio", ids[name]); got.Owner != person || got.Shared {
 			t.Errorf("the home %s is %+v", name, got)
 		}
 	}

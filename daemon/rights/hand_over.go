@@ -17,7 +17,7 @@ func CheckHandOver(v *fsm.View, who caller.Caller, name string, o caller.Ownersh
 	if err := Check(v, who, caller.HandOver, name, o); err != nil {
 		return err
 	}
-	if who.Person == to || who.May(caller.ActAsOwner, o.Project) {
+	if speaksFor(who, o.Project, to) {
 		return nil
 	}
 	for _, person := range []string{to, o.Owner} {
@@ -32,6 +32,18 @@ func CheckHandOver(v *fsm.View, who caller.Caller, name string, o caller.Ownersh
 		return forbidden(why, wording.Do("make "+PersonName(v, to)+" a co-owner, who can then take it with a hand-over"), wording.Do("or "+askManager))
 	}
 	return nil
+}
+
+// speaksFor reports whether the caller can consent for the receiver of a hand-over.
+func speaksFor(who caller.Caller, project, receiver string) bool {
+	return who.Person == receiver || who.May(caller.ActAsOwner, project)
+}
+
+// MayBecomeHome reports whether a personal home that is handed over becomes the receiver's. Forms mount a person's home
+// without asking. So it must not displace the receiver's own home, and a colleague must not plant one with his own keys.
+func MayBecomeHome(v *fsm.View, who caller.Caller, project, receiver string) bool {
+	hasHome := slices.ContainsFunc(v.OwnHomes(receiver), func(d model.DataVolume) bool { return d.Project == project })
+	return speaksFor(who, project, receiver) && !hasHome
 }
 
 // CheckReceiver refuses to hand a cluster over to somebody who may not mount the volumes that do not go with it.

@@ -23,7 +23,9 @@ func renameAccount(t *testing.T, r *controltest.Rig, who caller.Caller, name str
 // renamed returns a rig in which ann has a home on the volume course. Then she became anna, and ben took her name.
 func renamed(t *testing.T) *controltest.Rig {
 	r := staffed(t, controltest.Options{})
-	createVolume(t, r, "course", api.GiB, "")
+	if err := r.Control.ShareVolume(t.Context(), managerAnn, createVolume(t, r, "course", api.GiB, "").ID, true); err != nil {
+		t.Fatal(err)
+	}
 	id := bookOnHomes(t, r, managerAnn, api.User{Name: "ann"})
 	r.Settle()
 	release(t, r, id)
@@ -106,6 +108,9 @@ func TestAGuestCannotHaveTheNameThatAMemberNeeds(t *testing.T) {
 func TestAJoinNamesMembersAfterTheirHomes(t *testing.T) {
 	r := renamed(t)
 	id := bookOnHomes(t, r, managerAnn, api.User{Name: "anna", Admin: true})
+	if err := r.Control.ChangeCourseCoOwners(t.Context(), managerAnn, id, api.CoOwnerChange{Add: []string{memberBen.Person}}); err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []struct {
 		who    caller.Caller
 		change api.Change

@@ -12,7 +12,7 @@ import (
 	"vcn/internal/caller"
 )
 
-var approver = caller.Caller{Token: "op", Name: "olga"}
+var approver = caller.Caller{Token: "op", Name: "olga", Grants: operators}
 
 func (s thrifty) ask(spec api.Spec) model.Approval {
 	s.t.Helper()

@@ -205,13 +205,13 @@ func TestMemberBudgetBindsTheOwnerAndTheProjectBindsAll(t *testing.T) {
 		bens := s.book(spenderBen, tenCores("b", "01-10T00", "5h"))
 		s.left(30, 10)
 		s.refuses(spenderAna, tenCores("c", "01-10T00", "2h"), "needs 20 core hours, 10 are left to ana until")
-		_, err := s.Control.Change(t.Context(), spenderBen, anas.ID, api.Change{Extend: new("2h")}, "")
+		_, err := s.Control.Change(t.Context(), managing(spenderBen), anas.ID, api.Change{Extend: new("2h")}, "")
 		s.refused(err, "needs 20 more core hours, 10 are left to ana")
-		_, err = s.Control.Change(t.Context(), spenderAna, bens.ID, api.Change{Extend: new("4h")}, "")
+		_, err = s.Control.Change(t.Context(), managing(spenderAna), bens.ID, api.Change{Extend: new("4h")}, "")
 		if p := s.refused(err, "needs 40 more core hours, 30 are left until"); p.Until != "2000-01-10T08:00:00Z" {
 			t.Errorf("the longest possible end is %q", p.Until)
 		}
-		_, err = s.Control.Change(t.Context(), spenderAna, bens.ID, api.Change{Workers: map[string]int{"compute": 4}}, "")
+		_, err = s.Control.Change(t.Context(), managing(spenderAna), bens.ID, api.Change{Workers: map[string]int{"compute": 4}}, "")
 		s.refused(err, "needs 75 more core hours, 30 are left until 1 February; 2 workers would fit")
 	})
 }

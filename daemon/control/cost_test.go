@@ -135,9 +135,9 @@ func TestCostNamesEachBudgetAndTheRangeOfAutoscaling(t *testing.T) {
 			"Uses from 10 up to 20 of your project's 100 core hours for January 2000, and leaves at most 90.",
 			"Uses from 20 up to 40 of your project's 100 core hours for February 2000, and leaves at most 60.",
 			"Uses from 30 up to 50 of ana's own 50 core hours for the year from 1 January 2000, and leaves at most 20.")
-		change, err := s.Control.PlanChange(t.Context(), spenderAna, bens.ID, api.Change{Extend: new("1h")}, "")
+		change, err := s.Control.PlanChange(t.Context(), managing(spenderAna), bens.ID, api.Change{Extend: new("1h")}, "")
 		says(change.Cost, err, "Costs 0.20 EUR (10 core hours).", "Uses 10 of your project's 100 core hours for February 2000, and leaves 70.")
-		change, err = s.Control.PlanChange(t.Context(), spenderAna, bens.ID, api.Change{Title: new("T")}, "")
+		change, err = s.Control.PlanChange(t.Context(), managing(spenderAna), bens.ID, api.Change{Title: new("T")}, "")
 		says(change.Cost, err)
 
 		spec = tenCores("c", "03-01T08", "1h")
@@ -157,11 +157,11 @@ func TestAnEarlierEndSavesWhatTheBudgetGetsBack(t *testing.T) {
 		w.wantExtras("jobs 1 1 0 0 0 1800", 1) // it is booked for half an hour, and might be for the whole slot
 		left := func() float64 { return w.FSM.View().Balances("studio", time.Now())[0].Left }
 		before, earlier := left(), api.Change{Shorten: new("90m")}
-		plan, err := w.Control.PlanChange(t.Context(), spenderAna, w.id, earlier, "")
+		plan, err := w.Control.PlanChange(t.Context(), managing(spenderAna), w.id, earlier, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := w.Control.Change(t.Context(), spenderAna, w.id, earlier, ""); err != nil {
+		if _, err := w.Control.Change(t.Context(), managing(spenderAna), w.id, earlier, ""); err != nil {
 			t.Fatal(err)
 		}
 		if back := left() - before; math.Abs(back+plan.Cost.CoreHours) > 0.01 || plan.Cost.Lines()[0] != "Saves 1.5 core hours." {

@@ -29,8 +29,9 @@ func inAttic(t *testing.T, o controltest.Options, f func(*testing.T, *attic)) {
 		r.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 		s.ana, s.ben = s.member("ana"), s.member("ben")
 		for _, name := range []string{"homes", "data"} {
-			_, err := r.Control.CreateVolume(t.Context(), teacher, api.VolumeRequest{Name: name, Project: "studio", Size: api.GiB})
+			d, err := r.Control.CreateVolume(t.Context(), teacher, api.VolumeRequest{Name: name, Project: "studio", Size: api.GiB})
 			s.must(err)
+			s.must(r.Control.ShareVolume(t.Context(), teacher, d.ID, true))
 		}
 		s.pass(10 * time.Second)
 		f(t, s)
@@ -40,6 +41,12 @@ func inAttic(t *testing.T, o controltest.Options, f func(*testing.T, *attic)) {
 
 func (s *attic) member(name string) caller.Caller {
 	return caller.Caller{Person: s.Member("studio", name, api.RoleMember), Name: name, Project: "studio", Grants: []caller.Grant{{Role: caller.Member, Project: "studio"}}}
+}
+
+// managing returns a person with the rights of a manager.
+func managing(who caller.Caller) caller.Caller {
+	who.Grants = []caller.Grant{{Role: caller.Manager, Project: who.Project}}
+	return who
 }
 
 func (s *attic) must(err error) {

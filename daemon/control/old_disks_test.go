@@ -115,7 +115,7 @@ func TestRenewalsKeepTheDisksThatPeopleCountOn_Slow(t *testing.T) {
 		s.must(s.reinstall(consented(nodes(api.FrontendName)))) // the store can keep it, so it does
 		s.wantDeleted("lab.db-0", "lab.frontend", "lab.frontend.2", "lab.login-0")
 
-		s.must(s.Control.UndeleteVolume(t.Context(), s.ben, first, api.VolumeUndelete{}))
+		s.must(s.Control.UndeleteVolume(t.Context(), s.ana, first, api.VolumeUndelete{}))
 		s.must(s.change(api.Change{AddVolumes: []api.VolumeMount{{Name: "lab-frontend", Mount: "/old"}}}, ""))
 		if d := s.volume("lab-frontend"); d.ID != first || d.Reservation != s.id {
 			t.Errorf("the volume is %+v", d)
@@ -162,12 +162,11 @@ func TestPatchingWaitsUntilTheOldDiskCanBeKept_Slow(t *testing.T) {
 
 func TestOldDiskIsAsClosedAndPrivateAsItsCluster(t *testing.T) {
 	withLab(t, func(s *attic, spec *api.Spec) {
-		s.Apply(fsm.HomeSet{HomeOwner: model.HomeOwner{Volume: s.volume("homes").ID, Person: s.ana.Person}, Modified: s.volume("homes").Modified})
 		spec.Reach, spec.Volumes = []string{"none"}, []api.VolumeMount{{Name: "homes", Mount: api.HomeMount}}
 	}, func(t *testing.T, s diskSite) {
 		old := s.node(api.FrontendName).Volume
 		s.must(s.reinstall(nodes(api.FrontendName)))
-		wantProblem(t, s.Control.UndeleteVolume(t.Context(), s.ben, old, api.VolumeUndelete{}), api.CodeForbidden, "the keys to the private home")
+		wantProblem(t, s.Control.UndeleteVolume(t.Context(), s.ben, old, api.VolumeUndelete{}), api.CodeForbidden, "belongs to Dr ana")
 		s.must(s.Control.UndeleteVolume(t.Context(), s.ana, old, api.VolumeUndelete{}))
 		spec := controltest.Spec("peek", 1)
 		spec.Volumes = []api.VolumeMount{{Name: "lab-frontend", Mount: "/old"}}

@@ -41,7 +41,7 @@ func wantFrontendCores(t *testing.T, r *controltest.Rig, id string, runs, books 
 
 func powerFrontend(t *testing.T, r *controltest.Rig, id, action string) {
 	t.Helper()
-	if _, err := r.Control.Power(t.Context(), caller.Caller{Name: "op"}, id, power(action, api.FrontendName)); err != nil {
+	if _, err := r.Control.Power(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, power(action, api.FrontendName)); err != nil {
 		t.Fatal(err)
 	}
 }

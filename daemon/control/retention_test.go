@@ -92,8 +92,10 @@ func TestAnUndeleteFindsAllCopies_Slow(t *testing.T) {
 	})
 }
 
-func TestCopiesOfAPurgedVolumeStayForManagers_Slow(t *testing.T) {
+func TestAPurgeEndsTheSharingOfAVolumesCopies_Slow(t *testing.T) {
 	withCopies(t, func(t *testing.T, s *retentionSite) {
+		other := memberCaller(s.Member("studio", "ben", api.RoleMember))
+		s.must(s.Control.ShareVolume(t.Context(), s.member, s.id, true))
 		s.release(s.cluster)
 		s.must(s.Control.PurgeVolume(t.Context(), s.member, s.id))
 		purged := time.Now()
@@ -109,22 +111,23 @@ func TestCopiesOfAPurgedVolumeStayForManagers_Slow(t *testing.T) {
 		}
 		mounting := controltest.Spec("reader", 1)
 		mounting.Volumes = []api.VolumeMount{{Name: snapshot.Name, Mount: "/old", ReadOnly: true}}
-		_, mountErr := c.Reserve(ctx, s.member, mounting)
-		_, _, openErr := c.OpenFiles(ctx, s.member, snapshot.ID, "")
+		_, mountErr := c.Reserve(ctx, other, mounting)
+		if _, _, err := c.OpenFiles(ctx, other, snapshot.ID, ""); err == nil {
+			t.Error("a member without files may open it")
+		}
 		for what, err := range map[string]error{
-			"restore": create(s.member, api.VolumeRequest{Name: "found", Backup: last.ID}),
-			"copy":    create(s.member, api.VolumeRequest{Name: "found", From: snapshot.Name}),
-			"keep":    c.ChangeVolume(ctx, s.member, snapshot.ID, api.VolumeChange{For: new("30d")}),
-			"back up": c.BackUpVolume(ctx, s.member, snapshot.ID),
-			"delete":  c.DeleteVolume(ctx, s.member, snapshot.ID),
+			"restore": create(other, api.VolumeRequest{Name: "found", Backup: last.ID}),
+			"copy":    create(other, api.VolumeRequest{Name: "found", From: snapshot.Name}),
+			"keep":    c.ChangeVolume(ctx, other, snapshot.ID, api.VolumeChange{For: new("30d")}),
+			"back up": c.BackUpVolume(ctx, other, snapshot.ID),
+			"delete":  c.DeleteVolume(ctx, other, snapshot.ID),
 			"mount":   mountErr,
-			"open":    openErr,
 		} {
 			if p, ok := errors.AsType[*api.Problem](err); !ok || p.Code != api.CodeForbidden {
 				t.Errorf("a member may %s it: %v", what, err)
 			}
 		}
-		s.must(create(s.manager, api.VolumeRequest{Name: "restored", Backup: last.ID}))
+		s.must(create(s.member, api.VolumeRequest{Name: "restored", Backup: last.ID}))
 		s.must(create(s.manager, api.VolumeRequest{Name: "copied", From: snapshot.Name}))
 	})
 }

@@ -46,6 +46,7 @@ func TestNewCourseWithoutLinksIsCancelledQuietly(t *testing.T) {
 
 func TestOwnerOfASeriesIsToldWhatOthersDoToIt(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		course := s.bookNewCourse()
 		add := func(who caller.Caller, in time.Duration) *model.Reservation {
 			when := api.DateRequest{Start: time.Now().Add(in).Truncate(time.Hour).Format(time.RFC3339)}
@@ -78,6 +79,7 @@ func TestOwnerOfASeriesIsToldWhatOthersDoToIt(t *testing.T) {
 
 func TestOwnerIsToldWhenAnotherResumesHerCluster(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		lab := s.start(s.ana, "2d")
 		parkAndResume := func(who caller.Caller) {
 			granted(s.Control.Park(s.request(s.ana), s.ana, lab.ID, api.ParkRequest{}))(t)
@@ -103,6 +105,7 @@ func TestManagersAreToldOfASuspension(t *testing.T) {
 
 func TestMailWithoutAZoneTakesThatOfTheLatestBooking(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		lab := s.start(s.ana, "2d")
 		bookIn := func(who caller.Caller, name, zone string) {
 			spec := controltest.Spec(name, 1)

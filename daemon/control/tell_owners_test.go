@@ -128,6 +128,7 @@ func TestOwnerIsToldBeforeAndAfterHerDataIsDeleted(t *testing.T) {
 
 func TestOwnerIsToldWhatOthersChangeAndNotWhatSheDoes(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		lab := s.start(s.ana, "2d")
 		granted(s.Control.Change(s.request(s.ana), s.ana, lab.ID, api.Change{Extend: new("1d")}, ""))(t)
 		s.pass(time.Minute)
@@ -151,6 +152,7 @@ func TestOwnerIsToldWhatOthersChangeAndNotWhatSheDoes(t *testing.T) {
 
 func TestNewReceiverIsAnnouncedWithoutTheSecretOfItsWebhook(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		lab := s.start(s.ana, "2d")
 		to := &api.Notify{Mail: "ben@example.org", Webhook: "https://chat.example.org/secret"}
 		granted(s.Control.Change(s.request(s.ben), s.ben, lab.ID, api.Change{Notify: to}, ""))(t)
@@ -271,6 +273,7 @@ func (s *mailSite) bookCourse() (id string, start time.Time) {
 
 func TestMoveAndCancellationOfASeriesGiveOneMailToOwnerAndStudents(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		id, start := s.bookCourse()
 		granted(s.Control.ChangeSeries(s.request(s.ben), s.ben, id, api.Change{Start: new(start.Add(time.Hour).UTC().Format("15:04"))}, false))(t)
 		s.pass(time.Minute)

@@ -29,7 +29,7 @@ func wait(t *testing.T, r *controltest.Rig, name string, workers int, waitFor st
 
 func release(t *testing.T, r *controltest.Rig, id string) {
 	t.Helper()
-	if _, err := r.Control.Release(t.Context(), caller.Caller{Name: "op"}, id); err != nil {
+	if _, err := r.Control.Release(t.Context(), caller.Caller{Name: "op", Grants: operators}, id); err != nil {
 		t.Fatal(err)
 	}
 	r.Settle()

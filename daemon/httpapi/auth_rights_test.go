@@ -66,11 +66,11 @@ var rowCalls = map[string]map[string][]call{
 		{path: "/v1/reservations/{group}", body: `{"users":[{"name":"guest","keys":["` + otherKey + `"]}],"removeUsers":["ben"]}`, status: 200},
 		{path: "/v1/reservations/{lab}", body: `{"allMembers":true}`, status: 200},
 	}},
-	"work as another person's account": {"setWorkspaceKeys": {{path: "/v1/workspaces/{workspace}/keys", body: `{"keys":["` + otherKey + `"]}`, status: 409}}},
+	"work as another person's account":                                  {"setWorkspaceKeys": {{path: "/v1/workspaces/{workspace}/keys", body: `{"keys":["` + otherKey + `"]}`, status: 409}}},
 	"work as the account that one was given":                            {"openShell": {{path: "/v1/reservations/{group}/accounts/{self}/shell", status: seatTaken, header: upgrade}}},
 	"remove one's own account":                                          {"changeReservation": {{path: "/v1/reservations/{group}", body: `{"removeUsers":["{self}"]}`, status: 200}}},
 	"take or give back its offer, or withdraw its request for approval": {"reserve": {{path: "/v1/reservations?offer={offer}", status: 201}}},
-	"make a new one": {"createVolume": {{path: "/v1/volumes", body: `{"name":"new","project":"studio","size":"1GiB"}`, status: 201}}},
+	"make a new one":                                                    {"createVolume": {{path: "/v1/volumes", body: `{"name":"new","project":"studio","size":"1GiB"}`, status: 201}}},
 	"mount or copy a private one": {
 		"reserve":      {{path: "/v1/reservations", body: mounting("private"), status: 201}},
 		"createVolume": {{path: "/v1/volumes", body: `{"name":"new","project":"studio","from":"private"}`, status: 201}},

@@ -25,7 +25,7 @@ func (s linkRoutes) registerFileAccess() {
 
 func (s linkRoutes) listMyFiles(ctx context.Context, _ *nothing) (*listOf[api.OwnFiles], error) {
 	v := s.cfg.State.View()
-	return listAt(v.Index(), s.presenter(v).OwnFiles(callerOf(ctx).Person)), nil
+	return listAt(v.Index(), s.presenter(v).For(callerOf(ctx)).OwnFiles(callerOf(ctx).Person)), nil
 }
 
 func (s linkRoutes) openVolume(ctx context.Context, in *FindIn) (*oneOf[api.OpenedFiles], error) {
@@ -43,7 +43,7 @@ func (s linkRoutes) openVolume(ctx context.Context, in *FindIn) (*oneOf[api.Open
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.OpenedFiles]{at(v.Index()), s.presenter(v).OpenedFiles(r, &d, who.Person)}, nil
+	return &oneOf[api.OpenedFiles]{at(v.Index()), s.presenter(v).For(who).OpenedFiles(r, &d, who.Person)}, nil
 }
 
 // homesWithoutCourse returns the homes of a cluster that is no course, for which access to files takes the place of an opening.

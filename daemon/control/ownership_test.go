@@ -225,6 +225,25 @@ func TestAClusterWithAVolumeThatIsPrivateAgainCanOnlyGiveUp(t *testing.T) {
 	})
 }
 
+func TestNobodyMakesHimselfAHomeOnAColleaguesData(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		d, err := c.CreateVolume(ctx, s.anna, api.VolumeRequest{Name: "results", Size: api.GiB})
+		s.must(err)
+		s.pass(1)
+		lab, err := c.Reserve(ctx, s.anna, withVolume("lab", "results"))
+		s.must(err)
+		s.pass(4)
+		s.must(errOf(c.Release(ctx, s.anna, lab.ID)))
+		s.pass(8)
+		s.must(c.ShareVolume(ctx, s.anna, d.ID, true))
+		his := withVolume("his", "results")
+		s.must(errOf(c.DryRun(ctx, s.ben, his)))
+		his.Volumes[0].Mount = api.HomeMount
+		s.wantRefusal("mount it at /home", errOf(c.Reserve(ctx, s.ben, his)))
+	})
+}
+
 func TestACoOwnerMountsNoneOfTheOwnersOtherVolumes(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control

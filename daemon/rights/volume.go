@@ -43,7 +43,7 @@ func CheckVolume(v *fsm.View, who caller.Caller, a caller.Action, d *model.DataV
 func CheckMounts(v *fsm.View, who caller.Caller, project string, mounts []api.VolumeMount) error {
 	for _, m := range mounts {
 		if d, ok := v.DataVolumeByName(project, m.Name); ok {
-			if err := checkMount(v, who, &d, m.ReadOnly); err != nil {
+			if err := checkMount(v, who, &d, m); err != nil {
 				return err
 			}
 		}
@@ -51,16 +51,19 @@ func CheckMounts(v *fsm.View, who caller.Caller, project string, mounts []api.Vo
 	return nil
 }
 
-func checkMount(v *fsm.View, who caller.Caller, d *model.DataVolume, readOnly bool) error {
+func checkMount(v *fsm.View, who caller.Caller, d *model.DataVolume, m api.VolumeMount) error {
 	if !v.MayMount(who, d) {
 		return private(v, d)
 	}
-	if !d.IsSnapshot() {
-		return nil
-	}
-	if o := v.VolumeOwnership(d); !readOnly && !who.Entitled(caller.ChangeVolume, o) {
+	o := v.VolumeOwnership(d)
+	switch {
+	case who.Entitled(caller.ChangeVolume, o):
+	case d.IsSnapshot() && !m.ReadOnly:
 		return forbidden(fmt.Sprintf("%s is a snapshot that belongs to %s, and writing would change it", d.Name, OwnerName(v, o)),
 			wording.Do("mount it read-only, or mount a copy of it"))
+	case m.Mount == api.HomeMount && !d.Unused && !v.HoldsHomes(d): // a home directory would let the caller in after the sharing has ended
+		return forbidden(fmt.Sprintf("%s belongs to %s and has no home directories, so only its owners can make it a /home", d.Name, OwnerName(v, o)),
+			wording.Do("mount it at another path, such as /data"))
 	}
 	return checkKeys(v, who, d.SnapshotOf())
 }

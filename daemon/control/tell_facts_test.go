@@ -14,6 +14,7 @@ import (
 
 func TestMailAboutAnEndSaysWhatHasBecomeOfTheHomes(t *testing.T) {
 	onMailSite(t, func(t *testing.T, s *mailSite) {
+		s.ben = managing(s.ben)
 		ended := func(want string) {
 			t.Helper()
 			s.pass(5 * time.Minute)

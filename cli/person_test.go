@@ -45,7 +45,7 @@ func TestAPersonIsShownRemovedAndAdmitted(t *testing.T) {
 		h.says(t, "person remove ana", 2, "nobody to ask")
 		h.says(t, "person remove ana --dry-run", 0, `^Would end:\n  the role manager of studio\n  all logins`, `^  the project token .* \(ci\)$`)
 		h.says(t, "person remove ana -y", 0, `^Ana Lind \(ana\) is removed`, `^  studio: the project has no other manager`,
-			`vcnctl volume hand-over home-ana --to PERSON --project studio$`, `vcnctl release lab --project studio$`)
+			`vcnctl volume hand-over home-ana --to PERSON --project studio$`, `vcnctl hand-over lab --to PERSON --project studio$`)
 		h.wantOutput(t, ana, "list", "this login has ended")
 		h.says(t, "person show ana", 0, `^Roles: +none$`, `^Removed: .*vcnctl person admit p-`, `^Homes:\n  home-ana`)
 		h.says(t, "member add ana --project studio", 1, "has removed this person", "vcnctl person admit")

@@ -46,7 +46,7 @@ func volumeProperty(id string) findProperty {
 	}
 }
 
-// independentVolume returns a data volume, unless its ownership follows that of a cluster or of another volume.
+// independentVolume returns a data volume, unless its ownership follows that of a cluster, or of the volume whose schedule made it.
 func independentVolume(v *fsm.View, id string) (model.DataVolume, error) {
 	d, ok := v.DataVolume(id)
 	if !ok || !d.Present() {
@@ -55,8 +55,8 @@ func independentVolume(v *fsm.View, id string) (model.DataVolume, error) {
 	if d.Of != "" {
 		return d, refuse(api.CodeConflict, "the homes of a cluster belong to whom the cluster belongs", "keep them as a data volume first")
 	}
-	if original, ok := originalOf(v, &d); ok && v.VolumeOwnership(&original).Owner == v.VolumeOwnership(&d).Owner {
-		return d, refuse(api.CodeConflict, d.Name+" is a snapshot, and has the owners and the sharing of "+original.Name, "change those of "+original.Name)
+	if original, ok := originalOf(v, &d); ok && d.Origin != "" {
+		return d, refuse(api.CodeConflict, d.Name+" is a scheduled snapshot, and has the owners and the sharing of "+original.Name, "change those of "+original.Name+", or clone the snapshot")
 	}
 	return d, nil
 }
@@ -124,7 +124,7 @@ func (c *Control) handOver(ctx context.Context, who caller.Caller, find findProp
 			return none, err
 		}
 		for _, r := range p.clusters {
-			if err := rights.CheckReceiver(v, r, to); err != nil && r.Live() {
+			if err := rights.CheckReceiver(v, who, r, to); err != nil && r.Live() {
 				return none, err
 			}
 		}

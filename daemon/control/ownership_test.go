@@ -303,6 +303,30 @@ func TestAHandOverOfAClusterGivesAwayNoOtherVolume(t *testing.T) {
 	})
 }
 
+func TestAHandOverDoesNotSaveABookingFromAnUnshare(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		ctx, c := t.Context(), s.Control
+		s.Member("studio", "mia", api.RoleManager)
+		s.Member("studio", "cleo", api.RoleMember)
+		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
+		his, err := c.Reserve(ctx, s.ben, withVolume("his", "home"))
+		s.must(err)
+		for _, to := range []string{"mia", "anna"} {
+			s.wantRefusal("hand it to "+to, c.HandOverCourse(ctx, s.ben, his.ID, api.HandOver{To: to}))
+		}
+		s.must(c.HandOverCourse(ctx, s.ben, his.ID, api.HandOver{To: "cleo"}))
+	})
+}
+
+func TestACloneIsHandedOverWithoutItsOriginal(t *testing.T) {
+	withHome(t, func(t *testing.T, s *homeSite) {
+		s.must(s.Control.HandOverVolume(t.Context(), s.anna, s.monday, api.HandOver{To: "ben"}))
+		s.must(s.Control.ShareVolume(t.Context(), s.anna, s.home, true))
+		s.wantOwner("monday", s.ben, false)
+		s.wantOwner("home", s.anna, true)
+	})
+}
+
 func TestOnlyTheReceiverOrAManagerMakesAVolumeSomebodysHome(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control

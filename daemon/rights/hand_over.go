@@ -21,15 +21,9 @@ func CheckHandOver(v *fsm.View, who caller.Caller, name string, o caller.Ownersh
 		return nil
 	}
 	for _, person := range []string{to, o.Owner} {
-		if len(v.Standing(o.Project, person).Added.Budgets) == 0 {
-			continue
+		if len(v.Standing(o.Project, person).Added.Budgets) > 0 {
+			return needsConsent(v, o.Project, to, fmt.Sprintf("the bill for %s would move, and %s has a personal budget", name, PersonName(v, person)))
 		}
-		why := fmt.Sprintf("%s has a personal budget, so only the receiver or a manager can move the bill for %s", PersonName(v, person), name)
-		askManager := "ask a manager of project " + o.Project + " to hand it over"
-		if to == api.OwnerProject {
-			return forbidden(why, wording.Do(askManager))
-		}
-		return forbidden(why, wording.Do("make "+PersonName(v, to)+" a co-owner, who can then take it with a hand-over"), wording.Do("or "+askManager))
 	}
 	return nil
 }
@@ -47,17 +41,38 @@ func MayBecomeHome(v *fsm.View, who caller.Caller, project, receiver string) boo
 }
 
 // CheckReceiver refuses to hand a cluster over to somebody who may not mount the volumes that do not go with it.
-func CheckReceiver(v *fsm.View, r *model.Reservation, to string) error {
+//
+// A cluster keeps its accounts. So without the receiver's consent it also refuses a hand-over after which the cluster
+// would keep a shared volume when the sharing ends.
+func CheckReceiver(v *fsm.View, who caller.Caller, r *model.Reservation, to string) error {
 	receiver := v.AsOwner(r.Project, to)
 	for _, m := range r.Mounts() {
 		d, ok := v.DataVolumeByName(r.Project, m.Name)
-		if ok && !v.GoesWith(r, &d) && !v.MayMount(receiver, &d) {
+		if !ok || v.GoesWith(r, &d) {
+			continue
+		}
+		if !v.MayMount(receiver, &d) {
 			return forbidden(fmt.Sprintf("%s has the private data volume %s, which the receiver may not mount", r.Name, d.Name),
 				wording.Run("first hand the volume over", "volume hand-over "+d.Name+" --to PERSON"),
 				wording.Run("or make the receiver its co-owner", "volume co-owner add "+d.Name+" PERSON"))
 		}
+		o := v.VolumeOwnership(&d)
+		outlastsSharing := !who.Controls(o) && receiver.Entitled(caller.ChangeVolume, o)
+		if outlastsSharing && !speaksFor(who, r.Project, to) {
+			return needsConsent(v, r.Project, to, fmt.Sprintf("%s has the data volume %s of %s, and would keep it with its accounts when the sharing ends",
+				r.Name, d.Name, OwnerName(v, o)))
+		}
 	}
 	return nil
+}
+
+// needsConsent refuses a hand-over that only its receiver or a manager may ask for.
+func needsConsent(v *fsm.View, project, to, why string) error {
+	detail, askManager := why+", so only the receiver or a manager can hand it over", "ask a manager of project "+project+" to hand it over"
+	if to == api.OwnerProject {
+		return forbidden(why+", so only a manager can give it to the project", wording.Do(askManager))
+	}
+	return forbidden(detail, wording.Do("make "+PersonName(v, to)+" a co-owner, who can then take it with a hand-over"), wording.Do("or "+askManager))
 }
 
 // CheckCoOwners refuses to add or remove co-owners of somebody else's object. Everybody may remove themselves.

@@ -43,10 +43,11 @@ func notOwn(v *fsm.View, who caller.Caller, a caller.Action, name string, o call
 	switch {
 	case o.OfProject() && who.Person == "":
 		return forbidden(fmt.Sprintf("%s belongs to project %s, and a token needs the role manager to %s", name, o.Project, verb), askManager)
-	case who.Controls(o):
-		return forbidden(fmt.Sprintf("%s belongs to %s, and its co-owners cannot %s", name, owner, verb), askOwner(v, o, "do it"))
+	case a == caller.NameCoOwners, a == caller.ManageRolls: // rolls and images have no co-owners
+		return forbidden(fmt.Sprintf("%s belongs to %s, and only its owner and managers can %s", name, owner, verb), askOwner(v, o, "do it"))
 	}
-	return forbidden(fmt.Sprintf("%s belongs to %s, and only its owner, its co-owners and managers can %s", name, owner, verb), askOwner(v, o, "do it"))
+	return forbidden(fmt.Sprintf("%s belongs to %s, and only its owner, its co-owners and managers can %s", name, owner, verb),
+		askOwner(v, o, "do it, or to make you a co-owner"))
 }
 
 // askOwner advises to ask whoever can help. request completes "ask … to".

@@ -36,7 +36,7 @@ func OnBackup(who caller.Caller, o caller.Ownership) api.VolumeRights {
 
 // CheckVolume refuses an action on a data volume that is not the caller's.
 func CheckVolume(v *fsm.View, who caller.Caller, a caller.Action, d *model.DataVolume) error {
-	return Check(v, who, a, v.DataName(d), v.VolumeOwnership(d))
+	return Check(v, who, a, "the data volume "+v.DataName(d), v.VolumeOwnership(d))
 }
 
 // CheckMounts refuses to give a cluster volumes that the caller may not mount. The planner refuses unknown names.
@@ -105,10 +105,6 @@ func checkKeys(v *fsm.View, who caller.Caller, volume string) error {
 
 // private refuses to mount or copy a volume.
 func private(v *fsm.View, d *model.DataVolume) *api.Problem {
-	if d.IsSnapshot() {
-		o := v.BackupOwnership(d.Project, d.SnapshotOf())
-		return forbidden(fmt.Sprintf("%s is a snapshot of a volume that is private to %s", d.Name, OwnerName(v, o)), askOwner(v, o, "share that volume"))
-	}
 	o := v.VolumeOwnership(d)
 	return forbidden(fmt.Sprintf("the data volume %s is private to %s", v.DataName(d), OwnerName(v, o)), askOwner(v, o, "share it, or to make you a co-owner"))
 }

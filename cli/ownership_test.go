@@ -92,7 +92,7 @@ func TestAClusterAndASeriesAreCoOwnedAndHandedOver(t *testing.T) {
 		{"ana", "co-owner add lab ben", 0, `Owner: +Dr ana\nCo-owners: +Dr ben\n`},
 		{"ben", "__complete hand-over l", 0, "^lab\n"},
 		{"ben", "show lab", 0, `Co-owners: +Dr ben\n`},
-		{"ben", "co-owner add lab mia", 1, "co-owners cannot"},
+		{"ben", "co-owner add lab mia", 1, "only its owner and managers can name co-owners"},
 		{"ben", "co-owner remove lab ben", 0, `(?s)Co-owners: +none.*vcnctl user list lab`},
 		{"ben", "hand-over lab --to ben --dry-run", 1, "belongs to Dr ana"},
 		{"ana", "hand-over lab --to ben --dry-run", 0, "would accept it"},

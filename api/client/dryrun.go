@@ -32,6 +32,14 @@ func WithDryRun(ctx context.Context) context.Context {
 // IsDryRun reports whether ctx comes from [WithDryRun].
 func IsDryRun(ctx context.Context) bool { return ctx.Value(dryRunKey{}) != nil }
 
+type answerKey struct{}
+
+// WithAnswer returns a context in which a call that fails with [ErrWouldChange] also returns the answer that the change
+// would get. It is only for operations whose dry run answers as the real request does.
+func WithAnswer(ctx context.Context) context.Context {
+	return context.WithValue(ctx, answerKey{}, true)
+}
+
 // Precheck runs change as a dry run, and returns the refusal that it would get. It returns nil if the leader would
 // accept the change, or cannot try it.
 func Precheck(ctx context.Context, change func(context.Context) error) error {
@@ -64,7 +72,10 @@ func (c *Client) try(ctx context.Context, k call) error {
 	query := url.Values{}
 	maps.Copy(query, k.query)
 	query.Set(paramDryRun, "true")
-	k.query, k.out, k.repeatable = query, nil, true
+	k.query, k.repeatable = query, true
+	if ctx.Value(answerKey{}) == nil {
+		k.out = nil
+	}
 	_, err := c.send(ctx, k)
 	if err == nil {
 		return ErrWouldChange

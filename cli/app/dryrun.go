@@ -79,3 +79,10 @@ func (a *App) AddDryRun(c *cobra.Command) {
 		})
 	}
 }
+
+// Preview returns the answer that the request would get. ok is false if it would be refused, or cannot be tried: the
+// request itself will say why.
+func (r Request[T]) Preview(ctx context.Context, a *App) (answer T, ok bool) {
+	answer, err := r.Send(client.WithAnswer(client.WithDryRun(ctx)), a, "the dry run")
+	return answer, errors.Is(err, client.ErrWouldChange)
+}

@@ -151,3 +151,11 @@ func IsOver(s api.State) bool {
 	}
 	return false
 }
+
+// NoteTexts writes each text as a note.
+func (a *App) NoteTexts(texts []api.Text) {
+	for _, t := range texts {
+		plain, _ := t.Fields()
+		a.Note("%s", OneLine(plain))
+	}
+}

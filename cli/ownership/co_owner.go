@@ -49,7 +49,7 @@ func (k Kind[T]) coOwnerChange(a *app.App, c *cobra.Command, changeOf func(peopl
 			o := k.Owners(object)
 			a.Pairs("Name", o.name, "Owner", o.OwnerInFull(), "Co-owners", cmp.Or(o.CoOwners(), "none"))
 			if len(change.Remove) > 0 {
-				k.NoteAccess(object)
+				k.NoteAccess(ctx, object)
 			}
 		})
 	})

@@ -59,7 +59,10 @@ func (k Kind[T]) handOver(ctx context.Context, a *app.App, ref string, req api.H
 	return a.Print(object, func() {
 		o := k.Owners(object)
 		fmt.Fprintf(a.Stdout, "%s now belongs to %s.\n", app.OneLine(o.name), app.OneLine(o.Owner()))
-		k.NoteAccess(object)
+		k.NoteAccess(ctx, object)
+		if k.NoteReceiver != nil {
+			k.NoteReceiver(object)
+		}
 	})
 }
 

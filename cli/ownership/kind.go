@@ -22,7 +22,9 @@ type Kind[T any] struct {
 	ChangeCoOwners func(c *client.Client, ctx context.Context, ref, project string, r api.CoOwnerChange) (T, error)
 	Owners         func(T) Owners
 	// NoteAccess prints who still has access after a hand-over or after the removal of a co-owner.
-	NoteAccess func(T)
+	NoteAccess func(context.Context, T)
+	// NoteReceiver prints what the new owner still lacks after a hand-over. It may be nil.
+	NoteReceiver func(T)
 	// Complete offers the objects that the caller may hand over. These include all that the caller co-owns.
 	Complete cobra.CompletionFunc
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 )
 
@@ -128,7 +130,15 @@ the command asks first.
 		remove := app.Request[api.ProjectMember](func(ctx context.Context, c *client.Client) (api.ProjectMember, error) {
 			return c.RemoveMember(ctx, project, args[0], issuer)
 		})
-		if !yes && a.AtTerminal() {
+		asks := !yes && a.AtTerminal()
+		if asks || client.IsDryRun(ctx) {
+			if m, ok := remove.Preview(ctx, a); ok {
+				for _, l := range m.Leaves {
+					a.Note("%s", app.OneLine(l.Text))
+				}
+			}
+		}
+		if asks {
 			if err := a.ConfirmChange(ctx, fmt.Sprintf("Remove %s? Their sessions and jobs end now, and their booked runs are cancelled; homes stay.", args[0]), "nobody was removed", remove.Change); err != nil {
 				return err
 			}
@@ -168,14 +178,28 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "leave PROJECT", Short: "Leave a project",
-		Long:    "Removes you from a project, as member remove does. A role that one of your groups gives\nstays. The last manager cannot leave. At a terminal the command asks first.",
+		Long: `Removes you from a project, as member remove does. Your runs that have not begun are
+cancelled. Hand over your clusters, series and data volumes first; --dry-run lists them.
+A role that one of your groups gives stays. The last manager cannot leave. At a terminal
+the command asks first.`,
 		Example: app.Examples("Somebody has added you by mistake", "vcnctl member leave physics"),
 		Args:    app.ExactArgs(1, "the PROJECT that you leave"),
 	}
 	app.YesFlag(c.Flags(), &yes, "do not ask")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		leave := app.Request[api.Me](func(ctx context.Context, c *client.Client) (api.Me, error) { return c.LeaveProject(ctx, args[0]) })
-		if !yes && a.AtTerminal() {
+		var own wording.Belongings
+		if after, ok := leave.Preview(ctx, a); ok && !isMember(after, args[0]) {
+			var err error
+			if own, err = belongings(ctx, a, after, args[0]); err != nil {
+				return err
+			}
+		}
+		asks := !yes && a.AtTerminal()
+		if asks || client.IsDryRun(ctx) {
+			a.NoteTexts(own.BeforeLeaving())
+		}
+		if asks {
 			if err := a.ConfirmChange(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now, and your booked runs are cancelled; homes stay.", args[0]), "you have not left", leave.Change); err != nil {
 				return err
 			}
@@ -190,9 +214,31 @@ func memberLeaveCommand(a *app.App) *cobra.Command {
 				text = fmt.Sprintf("You are removed from the list of %s, and still a %s by one of your groups.", m.Project, m.Role)
 			}
 		}
-		return a.Print(me, func() { fmt.Fprintln(a.Stdout, text) })
+		return a.Print(me, func() {
+			fmt.Fprintln(a.Stdout, text)
+			for _, line := range own.AfterLeaving() {
+				fmt.Fprintln(a.Stdout, app.OneLine(line))
+			}
+		})
 	})
 	return c
+}
+
+// isMember reports whether a person has a role in a project that can own something.
+func isMember(me api.Me, project string) bool {
+	return slices.ContainsFunc(me.Projects, func(m api.Membership) bool { return m.Project == project && m.Role.Includes(api.RoleMember) })
+}
+
+// belongings returns what the caller loses by leaving a project.
+func belongings(ctx context.Context, a *app.App, me api.Me, project string) (wording.Belongings, error) {
+	return app.Ask(ctx, a, "what you own", func(c *client.Client) (wording.Belongings, error) {
+		courses, _, err := c.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: project}})
+		if err != nil {
+			return wording.Belongings{}, err
+		}
+		volumes, err := c.Volumes(ctx, project)
+		return wording.BelongingsOf(me, courses, volumes), err
+	})
 }
 
 func memberListCommand(a *app.App) *cobra.Command {

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/wording"
 	"vcn/cli/app"
 	"vcn/cli/ownership"
 )
@@ -28,9 +29,14 @@ other data volumes. Accounts stay as they are.`,
 open its consoles and work as any account, and so read all its files. The owner pays for
 what they do. A date stands for its whole series.`,
 		HandOver: (*client.Client).HandOverCourse, ChangeCoOwners: (*client.Client).ChangeCourseCoOwners, Owners: ownership.OfCourse,
-		NoteAccess: func(c api.Course) {
+		NoteAccess: func(_ context.Context, c api.Course) {
 			if c.Left > 0 {
 				a.Note("accounts, sudo and personal links stay as they are; see vcnctl user list %s", app.OneLine(c.Current.Name))
+			}
+		},
+		NoteReceiver: func(c api.Course) {
+			if c.Left > 0 && !c.Each {
+				a.NoteTexts(wording.AfterHandOver(c.Name, c.Current))
 			}
 		},
 		Complete: app.CompleteIf(a, listCourses, func(c api.Course) string { return c.Name }, func(c api.Course) bool { return c.Current.May.HandOver }),

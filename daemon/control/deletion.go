@@ -35,7 +35,7 @@ func (c *Control) deleteVolume(ctx context.Context, who caller.Caller, cmd fsm.V
 	case errors.Is(err, fsm.ErrNotFound):
 		return noVolume(cmd.ID)
 	case errors.Is(err, fsm.ErrVolumeBooked):
-		return c.volumeNamed(cmd.ID, err)
+		return c.volumeNamed(who, cmd.ID, err)
 	}
 	return problem(err)
 }

@@ -119,7 +119,7 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 	case d.Of != "":
 		return nil, refuse(api.CodeConflict, "the homes "+found[0].Name+" belong to a cluster that has not ended", "release it first")
 	case len(v.DataUsers(d)) > 0:
-		return nil, c.volumeNamed(d.ID, fsm.ErrVolumeBooked)
+		return nil, c.volumeNamed(who, d.ID, fsm.ErrVolumeBooked)
 	}
 	e.noteBackups(backups, unlisted)
 	return e, nil

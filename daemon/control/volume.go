@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/api/wording"
 	"vcn/daemon/plan"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -162,19 +163,48 @@ func noRoom(v *fsm.View, d model.DataVolume, most int64, err error) error {
 }
 
 // volumeNamed says which reservations name a data volume that was to be deleted.
-func (c *Control) volumeNamed(id string, err error) error {
+func (c *Control) volumeNamed(who caller.Caller, id string, err error) error {
 	v := c.cfg.State.View()
 	d, _ := v.DataVolume(id)
 	if to, ok := v.DataCopy(d); ok {
 		return &causedProblem{refuse(api.CodeConflict, "the data volume "+d.Name+" is being copied to "+to.Name, "try again when that one is ready"), err}
 	}
-	users, next := v.DataUsers(d), "try again when they have ended"
-	if slices.ContainsFunc(users, func(r model.Reservation) bool { return r.State != api.StateEnding }) {
-		next = "release them first"
-	}
-	p := refuse(api.CodeConflict, "reservations name the data volume "+d.Name, next)
+	users := v.DataUsers(d)
+	p := advise(api.CodeConflict, "reservations name the data volume "+d.Name, waysToFree(v, who, &d, users)...)
 	for _, r := range users {
 		p.Reasons = append(p.Reasons, fmt.Sprintf("%s is %s, from %s to %s", r.Name, r.State, r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339)))
 	}
 	return &causedProblem{p, err}
+}
+
+// waysToFreeMax bounds the advice for a volume that a long series has.
+const waysToFreeMax = 4
+
+// waysToFree returns the steps by which a caller who controls a data volume gets it out of the reservations that have it.
+func waysToFree(v *fsm.View, who caller.Caller, d *model.DataVolume, users []model.Reservation) (steps []api.Remedy) {
+	for _, r := range users {
+		mount, _ := r.MountOf(d)
+		hasNotBegun := !r.Kept && (r.State == api.StateBooked || r.State == api.StateWaitlisted)
+		needsSharing := !v.AsOwner(r.Project, v.OwnershipOf(&r).Owner).Controls(v.VolumeOwnership(d))
+		var step api.Remedy
+		switch {
+		case r.State == api.StateEnding:
+			continue
+		case rights.OnCluster(v, who, &r).Release:
+			step = wording.Do("release " + r.Name + " first")
+		case hasNotBegun && needsSharing && d.SnapshotOf() == "":
+			step = wording.Run("make the volume private, which takes it out of other members' bookings or cancels them", "volume unshare "+d.Name)
+		case mount.Mount != api.HomeMount && !r.IsFileAccess():
+			step = wording.Run("take the volume out of "+r.Name, "change "+r.Name+" --remove-volume "+d.Name)
+		default:
+			step = wording.Do("ask the owner of " + r.Name + " or a manager to release it")
+		}
+		if len(steps) < waysToFreeMax && !slices.ContainsFunc(steps, func(s api.Remedy) bool { return s.Text == step.Text }) {
+			steps = append(steps, step)
+		}
+	}
+	if len(steps) == 0 {
+		return []api.Remedy{wording.Do("try again when they have ended")}
+	}
+	return steps
 }

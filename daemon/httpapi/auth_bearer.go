@@ -63,7 +63,6 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	deny := func(detail string, next api.Remedy) (bearer, *api.Problem) {
 		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, detail, "").Advise(next)
 	}
-	askForToken := api.Step("ask an operator for a new one%s", api.Hint("vcnctl token create"))
 	how := wording.Flag("", "send \"Authorization: Bearer TOKEN\"; an operator makes tokens", "with vcnctl token create")
 	scheme, text, ok := strings.Cut(header, " ")
 	if header == "" || !ok || !strings.EqualFold(scheme, "Bearer") {
@@ -95,6 +94,11 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	if tok.IsSession() {
 		return authenticateSession(v, tok.ID, text, now)
 	}
+	maker := "an operator"
+	if tok.Kind == api.TokenProject {
+		maker = "a manager of the project or an operator"
+	}
+	askForToken := api.Step("ask %s for a new one%s", maker, api.Hint("vcnctl token create"))
 	row, ok := v.TokenByID(tok.ID)
 	// The hash is compared even when there is no such token, so that the time
 	// an answer takes does not tell which ids exist.

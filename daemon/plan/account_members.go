@@ -125,7 +125,8 @@ func (w *changePlan) memberAccounts(asker string) (err error) {
 		}
 		if all && slices.Contains(w.ch.RemoveUsers, had.Name) {
 			return w.conflict("all members of its project have an account, and "+had.Name+" is one",
-				wording.Run("remove the member from the project, or end that rule too", "user remove "+w.r.Name+" "+had.Name+" --all-members"))
+				wording.Do("the account ends when its member leaves the project"),
+				wording.Run("or the cluster's owner, a co-owner or a manager ends that rule too", "user remove "+w.r.Name+" "+had.Name+" --all-members"))
 		}
 		switch i := slices.IndexFunc(users, func(u api.User) bool { return u.Name == had.Name && u.Member == "" }); {
 		case i < 0:

@@ -107,6 +107,7 @@ func (s *Server) showCluster(w http.ResponseWriter, r *http.Request, v *visit, n
 		return s.showFileAccess(w, v, access)
 	}
 	body.Refused, body.Done = no, takeDone(w, r)
+	body.Ownership.noteHandOver(r, body.Reservation)
 	status := http.StatusOK
 	if no.Problem != nil {
 		status = cmp.Or(no.Problem.Status, http.StatusUnprocessableEntity)

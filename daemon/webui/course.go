@@ -76,6 +76,9 @@ func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit, re
 		return err
 	}
 	b.Ownership.Ref = b.Name
+	if !b.Each {
+		b.Ownership.noteHandOver(r, b.Current)
+	}
 	b.Outgrown = b.checkSize(r.Context(), v, 0)
 	b.Done, b.Problem = takeDone(w, r), refused
 	return s.showCourseForm(w, v, "course", b.Label(), refused, b)
@@ -97,6 +100,17 @@ func courseData(r *http.Request, v *visit) (courseBody, error) {
 		b.Shown = append(b.Shown, courseRow{d, courseDay(d.Start, v.Zone, v.Now), courseHours(d, v.Zone)})
 	}
 	return b, nil
+}
+
+// AccessAdvice says whom to ask if the visitor may not let students open the course. That can keep the volume of its homes
+// for longer, so it needs the right to change that volume. It is empty if the visitor has that right.
+func (b courseBody) AccessAdvice(v *visit) string {
+	if b.Homes == nil || b.Homes.May.Change {
+		return ""
+	}
+	o := ownedVolume(*b.Homes)
+	return "Its homes are on the volume " + b.Homes.Name + ", which belongs to " + o.Owner() +
+		". Only that volume's owners decide whether students can open the course. For that volume, " + o.whomToAsk(v, false) + "."
 }
 
 // homesVolume returns the data volume with a cluster's homes. It is nil if there is none, or none any more.

@@ -48,6 +48,9 @@ func (s *Server) handOverRoutes(mux *http.ServeMux) {
 			if err == nil {
 				err = b.handOver(r.Context(), handOverTo(typedIn(r, "to")))
 			}
+			if b.Volume == nil {
+				return b.Path + "?" + handedOverParam, err
+			}
 			return b.Path, err
 		})
 	}

@@ -3,11 +3,13 @@ package webui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 	"vcn/internal/caller"
 )
@@ -98,6 +100,50 @@ type ownerSection struct {
 	HandOver   string   // the address of the page that hands it over, if the visitor may
 	Candidates []choice // whom the visitor can make a co-owner
 	Removable  []choice // the co-owners whom the visitor can remove, with the labels of their buttons
+
+	Evictions []string   // which bookings lose the volume if it is made private, or if a co-owner is removed
+	StillOpen []api.Text // which clusters keep the volume without the right to it, and what to do about them
+	Lacks     []api.Text // after a hand-over: what the new owner still lacks
+}
+
+// handedOverParam is in the address of the page to which the hand-over of a cluster or a course leads.
+const handedOverParam = "handed-over"
+
+// noteHandOver fills Lacks if a hand-over has led to the page.
+func (s *ownerSection) noteHandOver(r *http.Request, c api.Reservation) {
+	if r.URL.Query().Has(handedOverParam) {
+		s.Lacks = wording.AfterHandOver(s.Ref, c)
+	}
+}
+
+// loadBookings fills StillOpen and Evictions. It has the leader try the changes that the section offers.
+func (s *ownerSection) loadBookings(ctx context.Context, v *visit) error {
+	d := *s.Volume
+	mayEvict := wording.IsBookedAhead(d) && (s.Shares || len(s.Removable) > 0)
+	if !mayEvict && len(d.OpenIn) == 0 {
+		return nil
+	}
+	live, _, err := v.FindReservations(ctx, client.Find{Project: d.Project, Brief: true})
+	s.StillOpen = wording.StillOpenIn(d, live)
+	if err != nil || !mayEvict {
+		return err
+	}
+	trial := client.WithAnswer(client.WithDryRun(ctx))
+	note := func(prefix string, after api.Volume, err error) {
+		if text := wording.Evictions(d, after, live); text != "" && errors.Is(err, client.ErrWouldChange) {
+			s.Evictions = append(s.Evictions, prefix+text)
+		}
+	}
+	if d.Shared { // its co-owners can mount it anyway
+		after, err := v.UnshareVolume(trial, d.ID, "")
+		note("", after, err)
+		return nil
+	}
+	for _, c := range s.Removable {
+		after, err := v.ChangeVolumeCoOwners(trial, d.ID, "", api.CoOwnerChange{Remove: []string{c.Value}})
+		note(c.Text+": ", after, err)
+	}
+	return nil
 }
 
 // loadForms finds what the section offers. handOver is the address of the page that hands the object over.
@@ -164,6 +210,9 @@ func ownerOfVolume(ctx context.Context, v *visit, b volumeBody) (ownerSection, e
 	case b.State != api.VolumeDeleting:
 		s.Shares = b.May.Change
 		err = s.loadForms(ctx, v, s.Path+"/hand-over")
+	}
+	if err == nil {
+		err = s.loadBookings(ctx, v)
 	}
 	return s, err
 }

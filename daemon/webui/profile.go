@@ -18,6 +18,8 @@ type profileBody struct {
 	ForSSH        bool // the visitor has come to add a key
 	Problem       *api.Problem
 	Login         string // the command that logs vcnctl in here
+
+	Leaving map[string][]api.Text // by project: what the visitor would leave behind
 }
 
 // Renaming says what a new account name does.
@@ -26,8 +28,7 @@ func (profileBody) Renaming() string { return wording.NewAccountName }
 func (s *Server) profileRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /profile", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {
 		p := v.Me.Profile
-		s.showProfile(w, r, v, http.StatusOK, profileBody{Account: p.Account, Keys: strings.Join(p.Keys, "\n"), Saved: r.URL.Query().Has("saved"), ForSSH: r.URL.Query().Has("ssh")})
-		return nil
+		return s.showProfile(w, r, v, http.StatusOK, profileBody{Account: p.Account, Keys: strings.Join(p.Keys, "\n"), Saved: r.URL.Query().Has("saved"), ForSSH: r.URL.Query().Has("ssh")})
 	}))
 	mux.HandleFunc("POST /profile", s.personal(s.setProfile))
 	mux.HandleFunc("POST /profile/leave", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -54,10 +55,23 @@ func (s *Server) personal(h func(http.ResponseWriter, *http.Request, *visit) err
 	})
 }
 
-func (s *Server) showProfile(w http.ResponseWriter, r *http.Request, v *visit, status int, b profileBody) {
+func (s *Server) showProfile(w http.ResponseWriter, r *http.Request, v *visit, status int, b profileBody) error {
+	b.Leaving = map[string][]api.Text{}
+	for _, m := range v.Me.Projects {
+		courses, _, err := v.ListCourses(r.Context(), client.CourseQuery{Find: client.Find{Project: m.Project}})
+		if err != nil {
+			return err
+		}
+		volumes, err := v.Volumes(r.Context(), m.Project)
+		if err != nil {
+			return err
+		}
+		b.Leaving[m.Project] = wording.BelongingsOf(*v.Me, courses, volumes).BeforeLeaving()
+	}
 	token, _ := api.ParseToken(cookieValue(r, tokenCookie)) // the API has taken it
 	b.Login = command("vcnctl", "login", origin(r), "--fingerprint", token.CAFingerprint)
 	s.render(w, status, "profile", view{Title: "Profile", Section: "profile", Who: v, Zone: v.Zone, Body: b})
+	return nil
 }
 
 func profileFields(p api.Profile) url.Values {
@@ -84,8 +98,7 @@ func (s *Server) setProfile(w http.ResponseWriter, r *http.Request, v *visit) er
 	}
 	if err != nil {
 		b.Problem = problemOf(err)
-		s.showProfile(w, r, v, b.Problem.Status, b)
-		return nil
+		return s.showProfile(w, r, v, b.Problem.Status, b)
 	}
 	http.Redirect(w, r, "/profile?saved", http.StatusSeeOther)
 	return nil

@@ -50,7 +50,6 @@ var functions = template.FuncMap{
 	"budgetLeft":  func(b api.Balance) budgetLeft { return budgetLeft{b} },
 	"costView":    costViewOf,
 	"ownedVolume": ownedVolume,
-	"stillOpenIn": wording.StillOpenIn,
 	"capital":     wording.Capital,
 	"system":      func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
 	"sentence":    wording.Sentence,

@@ -62,7 +62,8 @@ func TestPagesOfferAColleagueNothingOfAPrivateHome(t *testing.T) {
 	ben.get(cluster.path).lacks(t, "/settings")
 	rita.get("/reserve/notebook").wants(t, "Your home is shared")
 	rita.post(home+"/unshare", url.Values{}).wants(t, "Private: only")
-	rita.post(home+"/hand-over", url.Values{"to": {benID}}).wants(t, `id="owner">Dr ben`, "Private: only", "It stays in notebook-rita-lind")
+	rita.post(home+"/co-owners", url.Values{"add": {benID}}) // it becomes his home only if he takes it himself
+	ben.post(home+"/hand-over", url.Values{"to": {benID}}).wants(t, `id="owner">Dr ben`, "Private: only", "It stays in notebook-rita-lind")
 	ben.get("/reserve/notebook").wants(t, "My home, home-rita-lind")
 
 	rita.post(cluster.path+"/sure", url.Values{"do": {"park"}, "for": {"7d"}})

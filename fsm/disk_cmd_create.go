@@ -65,11 +65,11 @@ func (c VolumeCreate) apply(t *tx) error {
 	}
 	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v, c.BackupOf)
-	t.ownAsCreated(v, c)
+	independent := t.ownAsCreated(v, c)
 	t.inheritUse(v, cmp.Or(c.From, c.BackupOf))
 	if t.has(snapshotOrigins) {
 		v.Unused = c.From+c.Backup == ""
-		if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); ok {
+		if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); ok && !independent {
 			v.Original = api.Original{ID: from.ID, Name: t.DataName(from)}
 		}
 	}

@@ -57,12 +57,11 @@ func (t *tx) noteGone(v *model.DataVolume) {
 func (t *tx) putGone(v *model.DataVolume, g model.GoneVolume) {
 	g.LastID, g.Project, g.Emptied = v.ID, v.Project, v.Emptied
 	g.BackedUp = v.SavedAs != "" || v.BackupMissing != ""
-	hasSnapshots := t.hasSnapshotsUnder(key(v.ID))
 	old, known := first(t.reader, tabGoneVolumes, "id", key(v.ID))
 	switch {
 	case known && old.LastID != v.ID: // a restore has replaced this content, and the record is its successor's
 		return
-	case !known && !g.BackedUp && !(g.Purged && (hasSnapshots || t.BeingRead(v) || t.hasSharedCopies(v.HasID))):
+	case !known && !g.BackedUp && !(g.Purged && t.BeingRead(v)) && !t.hasSnapshots(v):
 		return
 	case !t.has(CopyRetention):
 		return
@@ -71,6 +70,16 @@ func (t *tx) putGone(v *model.DataVolume, g model.GoneVolume) {
 		g.ID = id
 		t.put(tabGoneVolumes, new(g))
 	}
+}
+
+// hasSnapshots reports whether a volume has a snapshot, also one of an earlier content.
+func (r reader) hasSnapshots(v *model.DataVolume) bool {
+	for d := range scan(r, tabDataVolumes, "id", "") {
+		if v.HasID(d.SnapshotOf()) {
+			return true
+		}
+	}
+	return false
 }
 
 // forgetGone deletes the row with an id, if there is one.

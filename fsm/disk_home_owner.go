@@ -49,7 +49,18 @@ func (r reader) HomeOwnerOf(id string) model.HomeOwner {
 
 // withCopies returns a volume, its earlier contents, the disk that is to replace it, and the snapshots of all these.
 func (r reader) withCopies(v *model.DataVolume) []*model.DataVolume {
-	rest := slices.DeleteFunc(all(scan(r, tabDataVolumes, "id", "")), func(o *model.DataVolume) bool { return o.Project != v.Project || o.ID == v.ID })
+	return r.withCopiesWhere(v, func(*model.DataVolume) bool { return true })
+}
+
+// withOwnCopies is like withCopies, but leaves out the copies of other owners, and their snapshots.
+func (r reader) withOwnCopies(v *model.DataVolume) []*model.DataVolume {
+	return r.withCopiesWhere(v, func(d *model.DataVolume) bool { return FollowsOriginal(d, ownerOf(v)) })
+}
+
+func (r reader) withCopiesWhere(v *model.DataVolume, counts func(*model.DataVolume) bool) []*model.DataVolume {
+	rest := slices.DeleteFunc(all(scan(r, tabDataVolumes, "id", "")), func(o *model.DataVolume) bool {
+		return o.Project != v.Project || o.ID == v.ID || !counts(o)
+	})
 	found := []*model.DataVolume{v}
 	for i := 0; i < len(found); i++ {
 		ids := append([]string{found[i].ID}, found[i].Former...)
@@ -93,13 +104,13 @@ func (t *tx) giveApprovedHome(approval string, r *model.Reservation) {
 	}
 }
 
-// rememberOwner notes whose a volume was before its row is deleted, if backups or other people's snapshots may need that.
+// rememberOwner notes whose a volume was before its row is deleted, if it may have left backups or snapshots.
 func (t *tx) rememberOwner(v *model.DataVolume) {
 	owner := v.VolumeOwner()
 	isTemporary := v.Of != "" || v.Deleted != nil && v.Deleted.Of != "" // each access to files may have one
 	neverBackedUp := v.SavedAs == "" && (v.Unused || v.SnapshotOf() != "" || isTemporary)
 	gone, hasCopies := get(t.reader, tabGoneVolumes, key(v.ID))
-	needed := v.Person != "" && !neverBackedUp || owner.OwnerID() != "" && (hasCopies || v.SavedAs != "" || t.hasSharedCopies(v.HasID))
+	needed := v.Person != "" && !neverBackedUp || owner.OwnerID() != "" && (hasCopies || v.SavedAs != "")
 	owner.Shared = owner.Shared && !gone.Purged
 	for _, id := range append([]string{v.ID}, v.Former...) {
 		if owner.Volume = id; needed {
@@ -110,23 +121,11 @@ func (t *tx) rememberOwner(v *model.DataVolume) {
 	}
 }
 
-// forgetOwner deletes the record of a gone volume, unless other people's snapshots need it. That of a personal home
-// stays, because an operator may adopt its disk.
+// forgetOwner deletes the record of a gone volume. That of a personal home stays, because an operator may adopt its disk.
 func (t *tx) forgetOwner(id string) {
-	o, ok := first(t.reader, tabGoneHomes, "id", key(id))
-	if ok && o.Person == "" && !t.hasSharedCopies(func(original string) bool { return original == id }) {
+	if o, ok := first(t.reader, tabGoneHomes, "id", key(id)); ok && o.Person == "" {
 		t.del(tabGoneHomes, o)
 	}
-}
-
-// hasSharedCopies reports whether a snapshot was made thanks to the sharing of a volume whose id matches.
-func (r reader) hasSharedCopies(matches func(id string) bool) bool {
-	for d := range scan(r, tabDataVolumes, "id", "") {
-		if d.SharedFrom != "" && d.IsSnapshot() && matches(d.SharedFrom) {
-			return true
-		}
-	}
-	return false
 }
 
 // checkOwners checks the owners and co-owners of all rows.

@@ -90,11 +90,8 @@ func (v *View) SnapshotOrigins() (ids []string) {
 }
 
 // HasScheduledSnapshots reports whether any volume has one.
-func (v *View) HasScheduledSnapshots() bool { return v.hasSnapshotsUnder("") }
-
-// hasSnapshotsUnder reports whether the index of scheduled snapshots has a key with a prefix.
-func (r reader) hasSnapshotsUnder(prefix string) bool {
-	for range scan(r, tabDataVolumes, "origin", prefix) {
+func (v *View) HasScheduledSnapshots() bool {
+	for range scan(v.reader, tabDataVolumes, "origin", "") {
 		return true
 	}
 	return false

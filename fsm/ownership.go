@@ -59,28 +59,15 @@ func (r reader) ownershipByID(project, id string) (o caller.Ownership, known boo
 	return o, true
 }
 
-// copyChainMax bounds a walk from a snapshot to its originals. Restores in place can close such a chain to a loop.
-const copyChainMax = 64
-
-// MayMount reports whether the ownership of a data volume lets a caller mount and copy it. A snapshot that was made thanks
-// to sharing also needs that right for its original, until a cluster may write to the snapshot.
+// MayMount reports whether the ownership of a data volume lets a caller mount and copy it.
 func (r reader) MayMount(who caller.Caller, d *model.DataVolume) bool {
-	if !who.Entitled(caller.MountVolume, r.VolumeOwnership(d)) {
-		return false
-	}
-	for range copyChainMax {
-		if d.SharedFrom == "" || !d.IsSnapshot() {
-			return true
-		}
-		if o, known := r.ownershipByID(d.Project, d.SharedFrom); known && !who.Entitled(caller.MountVolume, o) {
-			return false
-		}
-		var ok bool
-		if d, ok = r.volumeByAnyID(d.SharedFrom); !ok {
-			return true
-		}
-	}
-	return false
+	return who.Entitled(caller.MountVolume, r.VolumeOwnership(d))
+}
+
+// FollowsOriginal reports whether a copy shares the fate of its original, which has the given owner. A scheduled
+// snapshot always does. Any other copy does only while it has that owner.
+func FollowsOriginal(d *model.DataVolume, owner string) bool {
+	return d.Origin != "" || sameOwner(ownerOf(d), owner)
 }
 
 // GoesWith reports whether a volume is a cluster's own, and so follows its hand-over and its co-owners. These are its

@@ -14,9 +14,10 @@ import (
 // owned is a course or a data volume as it was before a command changed its owners.
 type owned struct {
 	caller.Ownership
-	name    string
-	date    *model.Reservation  // of a course: the date that its events are about
-	volumes []*model.DataVolume // the volume itself, or those that go with the course
+	name     string
+	isSeries bool
+	date     *model.Reservation  // of a course: the date that its events are about
+	volumes  []*model.DataVolume // the volume itself, or those that go with the course
 }
 
 // owned finds the object of a command, which names either a course or a volume.
@@ -41,7 +42,7 @@ func (t *tx) owned(course, volume string) (owned, error) {
 	}
 	o := owned{Ownership: t.OwnershipOf(date), name: date.Name, date: date}
 	if s, ok := first(t.reader, tabSeries, "id", key(course)); ok {
-		o.name = s.Name
+		o.name, o.isSeries = s.Name, true
 	}
 	reservations := slices.Concat(c.Dates, c.Openings)
 	for d := range scan(t.reader, tabDataVolumes, "id", "") {
@@ -77,6 +78,9 @@ func (t *tx) setCourseOwners(course string, owners model.Owners) {
 		} else if r.Live() {
 			r.Owner = owners.Owner
 		}
+		if r.Owner != old.Owner {
+			countPeriod(r, t.now) // the hours that were used so far are the former owner's
+		}
 		if !r.Owners().Equal(old.Owners()) {
 			t.rewrite(r)
 		}
@@ -91,7 +95,7 @@ func (t *tx) changeOwners(d *model.DataVolume, change func(*model.DataVolume)) {
 	old, _ := get(t.reader, tabDataVolumes, key(d.ID))
 	row := old
 	change(&row)
-	same := row.Owner == old.Owner && row.Shared == old.Shared && row.SharedFrom == old.SharedFrom
+	same := row.Owner == old.Owner && row.Shared == old.Shared
 	if !same || !row.VolumeOwner().Equal(old.VolumeOwner()) {
 		t.putData(row)
 	}
@@ -99,7 +103,7 @@ func (t *tx) changeOwners(d *model.DataVolume, change func(*model.DataVolume)) {
 
 // changeWithCopies applies such a change to a volume, and to those of its copies that have the same owner.
 func (t *tx) changeWithCopies(v *model.DataVolume, change func(*model.DataVolume)) {
-	for _, d := range t.withCopies(v) {
+	for _, d := range t.withOwnCopies(v) {
 		if sameOwner(ownerOf(d), ownerOf(v)) {
 			t.changeOwners(d, change)
 		}
@@ -124,28 +128,24 @@ func (t *tx) ownAsCluster(d *model.DataVolume, r *model.Reservation) {
 }
 
 // ownAsCreated gives a new volume its owners and its sharing. A copy follows its source if the leader has given it the
-// same owner. Any other copy is private.
-func (t *tx) ownAsCreated(v *model.DataVolume, c VolumeCreate) {
+// same owner. Any other copy is private, and is an independent volume.
+func (t *tx) ownAsCreated(v *model.DataVolume, c VolumeCreate) (independent bool) {
 	sourceID := c.source()
 	if v.Shared = t.newSharing(); v.Shared == model.SharingUnstated {
 		v.Follow(t.firstHomeOwner(c))
-		return
+		return false
 	}
 	if sourceID == "" {
 		if v.Person = c.Person; c.Person != "" {
 			v.Owner = c.Person
 		}
-		return
+		return true
 	}
-	source, _ := get(t.reader, tabDataVolumes, key(sourceID))
 	o, known := t.ownershipByID(c.Project, sourceID)
 	follows := c.Scheduled || c.Replaces != "" || known && sameOwner(c.Owner, o.Owner)
-	if !follows {
-		v.SharedFrom = c.From
-		return
+	if follows {
+		v.Owner, v.CoOwners, v.Shared = o.Owner, t.membersAmong(c.Project, o.CoOwners), model.SharingOf(o.Shared)
+		v.Person = t.HomeOwnerOf(sourceID).Person
 	}
-	v.Owner, v.CoOwners, v.Shared = o.Owner, t.membersAmong(c.Project, o.CoOwners), model.SharingOf(o.Shared)
-	if v.Person = t.HomeOwnerOf(sourceID).Person; source.IsSnapshot() {
-		v.SharedFrom = source.SharedFrom
-	}
+	return !follows
 }

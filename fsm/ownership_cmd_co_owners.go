@@ -50,7 +50,7 @@ func (c CoOwnersChange) apply(t *tx) error {
 		change := event.CoOwnerChange{Added: t.shownNames(added), Removed: t.shownNames(removed), By: actorOf(c.By)}
 		var e event.Event = event.VolumeCoOwnersChanged{Volume: o.name, Change: change}
 		if c.Course != "" {
-			e = event.ClusterCoOwnersChanged{Cluster: o.name, Change: change}
+			e = event.ClusterCoOwnersChanged{Cluster: o.name, Series: o.isSeries, Change: change}
 		}
 		t.emitForOwners(o, removed, e)
 	}

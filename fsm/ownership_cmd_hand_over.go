@@ -48,7 +48,7 @@ func (c HandOver) apply(t *tx) error {
 	var e event.Event = event.VolumeHandedOver{Volume: o.name, To: receiver, By: actorOf(c.By)}
 	if c.Course != "" {
 		t.setCourseOwners(c.Course, model.Owners{Owner: c.To})
-		e = event.ClusterHandedOver{Cluster: o.name, To: receiver, By: actorOf(c.By)}
+		e = event.ClusterHandedOver{Cluster: o.name, Series: o.isSeries, To: receiver, By: actorOf(c.By)}
 	}
 	t.emitForOwners(o, append([]string{cmp.Or(o.Owner, api.OwnerProject)}, o.CoOwners...), e)
 	return nil

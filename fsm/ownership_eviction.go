@@ -14,7 +14,7 @@ func (r reader) keepsWithoutRight(res *model.Reservation, d *model.DataVolume) b
 	return !res.IsFileAccess() && !r.MayMount(r.AsOwner(res.Project, r.OwnershipOf(res).Owner), d)
 }
 
-// OpenIn names the live reservations that have a private volume or a copy of it, although their owners may not mount it.
+// OpenIn names the live reservations that have a private volume or one of its own snapshots, although their owners may not mount it.
 func (v *View) OpenIn(d *model.DataVolume) (names []string) {
 	if !d.Private() {
 		return nil
@@ -32,10 +32,16 @@ func (v *View) OpenIn(d *model.DataVolume) (names []string) {
 	return names
 }
 
-// descendsFrom reports whether a volume is another one, or a snapshot of it, or a snapshot of such a snapshot.
+// copyChainMax bounds a walk from a snapshot to its originals. Restores in place can close such a chain to a loop.
+const copyChainMax = 64
+
+// descendsFrom reports whether a volume is another one, or a snapshot that follows it, or a snapshot of such a snapshot.
 func (r reader) descendsFrom(d, original *model.DataVolume) bool {
 	for range copyChainMax {
-		if d.ID == original.ID || original.HasID(d.SnapshotOf()) || d.IsSnapshot() && original.HasID(d.SharedFrom) {
+		if !FollowsOriginal(d, ownerOf(original)) {
+			return false
+		}
+		if d.ID == original.ID || original.HasID(d.SnapshotOf()) {
 			return true
 		}
 		var ok bool
@@ -46,7 +52,7 @@ func (r reader) descendsFrom(d, original *model.DataVolume) bool {
 	return false
 }
 
-// evictVolume takes a volume and its copies out of the bookings that have not begun, and whose owners may not mount them.
+// evictVolume takes a volume and its own copies out of the bookings that have not begun, and whose owners may not mount them.
 // If owner is not empty, only that owner's bookings lose them. It reports whether any booking has changed.
 func (t *tx) evictVolume(volume *model.DataVolume, owner string) (evicted bool) {
 	if t.inRecovery() && !t.state.Recovery.Merged { // a booking may have begun in the time that the state has missed
@@ -56,7 +62,7 @@ func (t *tx) evictVolume(volume *model.DataVolume, owner string) (evicted bool) 
 	if !ok {
 		return false
 	}
-	for _, d := range t.withCopies(v) {
+	for _, d := range t.withOwnCopies(v) {
 		for _, r := range t.usersOf(d) {
 			hasNotBegun := !r.Kept && (r.State == api.StateBooked || r.State == api.StateWaitlisted)
 			if hasNotBegun && (owner == "" || t.OwnershipOf(r).Owner == owner) && t.keepsWithoutRight(r, d) {

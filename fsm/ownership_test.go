@@ -70,7 +70,7 @@ func (w team) wantMounters(name string, people ...string) {
 	}
 }
 
-func TestOwnCopiesFollowAVolumeAndThoseOfOthersDependOnItsSharing(t *testing.T) {
+func TestOwnCopiesFollowAVolumeAndThoseOfOthersAreIndependent(t *testing.T) {
 	w := teamIn(t, 0)
 	w.makeVolume(VolumeCreate{Name: "data", Owner: w.anna})
 	w.makeVolume(VolumeCreate{Name: "monday", Owner: w.anna, From: "data"})
@@ -87,14 +87,15 @@ func TestOwnCopiesFollowAVolumeAndThoseOfOthersDependOnItsSharing(t *testing.T) 
 
 	w.share("data", false)
 	w.wantMounters("monday", w.anna, w.cleo)
-	w.wantMounters("bens")
-	w.wantMounters("of-bens")
+	w.wantMounters("bens", w.ben)
+	if bens, snapshot := w.volume("bens"), w.volume("of-bens"); bens.IsSnapshot() || snapshot.SnapshotOf() != "bens" {
+		t.Errorf("ben's copy has the original %+v, and its snapshot %+v", bens.Original, snapshot.Original)
+	}
 
 	w.share("data", true)
 	w.must(VolumeDelete{ID: "data", Purge: true})
 	w.work(2, abc...)
-	w.must(GoneVolumesForget{IDs: []string{"data"}})
-	w.wantMounters("bens")
+	w.wantMounters("bens", w.ben)
 	w.wantOwnership(w.f.View().BackupOwnership("studio", "data"), w.anna, false, w.cleo)
 	w.wantOwnership(w.f.View().BackupOwnership("studio", "unknown"), api.OwnerProject, false)
 }
@@ -165,6 +166,43 @@ func TestHandOverOfAClusterTakesItsHomesAndNeedsTheReceiversBudget(t *testing.T)
 		t.Fatalf("the homes cannot be taken back: %+v", homes)
 	}
 	w.wantOwnership(w.ofVolume(homeDiskID(id)), w.ben, false, w.cleo)
+}
+
+func TestAHandOverSplitsTheUsedHours(t *testing.T) {
+	w := teamIn(t, 0)
+	id := w.book(w.booking("lab", w.anna, 0))
+	w.work(4, abc...)
+	used := func(owner string) (seconds int64) {
+		for a, s := range w.f.View().Ledger("studio", time.Time{}, Forever, w.now) {
+			if a.ID == id && a.Owner == owner {
+				seconds += s.Ran[SumClusters]
+			}
+		}
+		return seconds
+	}
+	w.now = w.now.Add(10 * time.Minute)
+	before := used(w.anna)
+	w.must(HandOver{Course: id, From: w.anna, To: w.ben})
+	w.pass(time.Minute)
+	if anna, ben := used(w.anna), used(w.ben); anna != before || before < 600 || ben != 60 {
+		t.Errorf("anna has used %d seconds after %d, and ben %d", anna, before, ben)
+	}
+}
+
+func TestUnsharingIgnoresTheCopiesOfOtherOwners(t *testing.T) {
+	w := teamIn(t, 0)
+	w.makeVolume(VolumeCreate{Name: "data", Owner: w.anna})
+	w.makeVolume(VolumeCreate{Name: "clone", Owner: w.anna, From: "data"})
+	c := w.booking("running", w.anna, 0, "clone")
+	c.Reservations[0].Spec.Volumes[0].ReadOnly = true
+	w.book(c)
+	w.work(4, abc...)
+	later := w.book(w.booking("later", w.anna, day, "clone"))
+	w.must(HandOver{Volume: "clone", From: w.anna, To: w.ben})
+	w.share("data", false)
+	if open, mounts := w.f.View().OpenIn(new(w.volume("data"))), w.get(later).Spec.Volumes; len(open) > 0 || len(mounts) != 1 {
+		t.Errorf("the volume is open in %v, and the booking has %v", open, mounts)
+	}
 }
 
 func TestTheOwnerOfASeriesPaysForAddedDates(t *testing.T) {
@@ -243,8 +281,8 @@ func TestUnsharingTakesAVolumeOutOfBookingsThatHaveNotBegun(t *testing.T) {
 
 	w.share("data", false)
 	w.state(atHome, api.StateCancelled)
-	wantVolumes(0, "r1", "r2", withCopy, waiting)
-	wantVolumes(1, running, annas, cleos)
+	wantVolumes(0, "r1", "r2", waiting)
+	wantVolumes(1, withCopy, running, annas, cleos)
 	if s, _ := w.f.View().Series("s"); len(s.Spec.Volumes) > 0 {
 		t.Errorf("the series has %v", s.Spec.Volumes)
 	}
@@ -329,7 +367,7 @@ func TestUpgradeMakesHomesPrivateAndSharesOtherVolumes(t *testing.T) {
 		w.wantOwnership(w.ofVolume("early"), w.ben, false)
 		w.wantOwnership(w.ofVolume("data"), w.anna, true)
 		w.wantOwnership(w.ofVolume("of-data"), w.ben, true)
-		w.wantMounters("early")
+		w.wantMounters("early", w.ben)
 	}
 	check()
 

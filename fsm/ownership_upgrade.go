@@ -23,9 +23,9 @@ func (t *tx) stateOwnersAndSharing() {
 		}
 	}
 	for _, d := range early {
-		owner, sharedFrom := t.earlyOwner(d)
+		owner := t.earlyOwner(d)
 		t.changeOwners(d, func(row *model.DataVolume) {
-			row.Owner, row.SharedFrom, row.Shared = owner, sharedFrom, model.SharingOf(!private[d.ID])
+			row.Owner, row.Shared = owner, model.SharingOf(!private[d.ID])
 		})
 	}
 	for _, o := range list(scan(t.reader, tabGoneHomes, "id", "")) {
@@ -50,14 +50,11 @@ func (r reader) mayHoldHomes(d *model.DataVolume) bool {
 	return d.LastUse.HasHomes()
 }
 
-// earlyOwner returns the owner and the SharedFrom of a volume of log format 9.
-func (r reader) earlyOwner(d *model.DataVolume) (owner, sharedFrom string) {
+// earlyOwner returns the owner of a volume of log format 9. That of a scheduled snapshot is its original's.
+func (r reader) earlyOwner(d *model.DataVolume) string {
 	original, ok := r.volumeByAnyID(d.SnapshotOf())
-	switch {
-	case !ok || d.Person != "" || sameOwner(d.Owner, ownerOf(original)):
-		return ownerOf(d), ""
-	case d.Origin != "":
-		return ownerOf(original), ""
+	if ok && d.Origin != "" && d.Person == "" && !sameOwner(d.Owner, ownerOf(original)) {
+		return ownerOf(original)
 	}
-	return d.Owner, d.SnapshotOf()
+	return ownerOf(d)
 }

@@ -27,8 +27,9 @@ func (r reader) OrphanedCourses() []Booked {
 
 // reconcileLeavers runs after each command. It handles the bookings of the people whom the command has made former members.
 //
-// If somebody has taken the role away, the person's runs that have not begun are cancelled. If the role has lapsed, or the
-// identity provider no longer names the group, the runs stay: a login can restore the role, but not a cancelled slot.
+// If somebody has taken the role away, the runs that have not begun are cancelled if the person owns them, or if they need
+// the person's account. If the role has lapsed, or the identity provider no longer names the group, the runs stay:
+// a login can restore the role, but not a cancelled slot.
 // They also stay during a recovery, when the state may not know that a run has begun or has another owner.
 // The managers are notified of each booking that stays.
 func (t *tx) reconcileLeavers() {
@@ -45,7 +46,7 @@ func (t *tx) reconcileLeavers() {
 		}
 		left := event.OwnerLeft{Name: b.Name, Project: o.Project, Series: b.Next().Series != "", Lapsed: !revoked && s.Person.HasLapsed(), Orphaned: true}
 		if revoked && !t.inRecovery() {
-			b.Dates = t.cancelRuns(b.Dates)
+			b.Dates = t.cancelRuns(b.Dates, "its owner is no longer a member of the project")
 		}
 		if len(b.Dates) == 0 {
 			continue
@@ -55,10 +56,38 @@ func (t *tx) reconcileLeavers() {
 		}
 		t.emit(b.Next().ID, "", left)
 	}
+	if !t.inRecovery() {
+		t.cancelRunsOfLeavers(losses)
+	}
+}
+
+// cancelRunsOfLeavers cancels the runs that have not begun, and need the account of somebody whose role was taken away.
+func (t *tx) cancelRunsOfLeavers(losses roleLosses) {
+	for _, b := range t.BookedWhere(func(r *model.Reservation) bool { return r.Spec.Run != nil }) {
+		project := b.Next().Project
+		t.cancelRunsAs(func(u api.User) bool {
+			s := t.Standing(project, u.Member)
+			return u.Member != "" && !s.Role.Includes(api.RoleMember) && losses.wasRevoked(project, s)
+		}, b.Dates)
+	}
+}
+
+// cancelRunsAs cancels those of some reservations that are runs of a leaver's account and have not begun. It returns the others.
+func (t *tx) cancelRunsAs(isLeavers func(api.User) bool, dates []*model.Reservation) (others []*model.Reservation) {
+	for _, r := range dates {
+		stays := []*model.Reservation{r}
+		if r.Spec.Run != nil {
+			if u, ok := r.Account(r.Spec.Run.User); ok && isLeavers(u) {
+				stays = t.cancelRuns(stays, "it needs the account "+u.Name+", whose holder is no longer a member of the project")
+			}
+		}
+		others = append(others, stays...)
+	}
+	return others
 }
 
 // cancelRuns cancels those of some reservations that are runs and have not begun. It returns the others.
-func (t *tx) cancelRuns(dates []*model.Reservation) (others []*model.Reservation) {
+func (t *tx) cancelRuns(dates []*model.Reservation, why string) (others []*model.Reservation) {
 	for _, date := range dates {
 		current, _ := t.reservation(date.ID) // closing one reservation may have changed another
 		if current.Spec.Run == nil || current.Placed() {
@@ -66,7 +95,7 @@ func (t *tx) cancelRuns(dates []*model.Reservation) (others []*model.Reservation
 			continue
 		}
 		r := clone(current)
-		r.Outcome, r.Message = api.StateCancelled, "cancelled because its owner is no longer a member of the project"
+		r.Outcome, r.Message = api.StateCancelled, clip(why)
 		t.close(r)
 	}
 	return others

@@ -95,6 +95,33 @@ func TestRunsAreCancelledOnlyIfTheRoleOfTheirOwnerIsTakenAway(t *testing.T) {
 	}
 }
 
+func TestARunIsCancelledIfItsAccountLeavesWhoeverOwnsIt(t *testing.T) {
+	for name, leave := range map[string]func(person string) Command{
+		"the project": func(person string) Command { return MemberSet{Member: model.Member{Project: "studio", Person: person}} },
+		"the site":    func(person string) Command { return PersonRemove{Person: person} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := teamIn(t, 0)
+			run := func(name, owner, account string, in time.Duration) string {
+				c := w.booking(name, owner, in)
+				r := &c.Reservations[0]
+				r.Spec.Users = []api.User{{Name: "anna", Member: w.anna}, {Name: "ben", Member: w.ben}}
+				r.Users, r.Spec.Run = Accounts(r.Spec), &api.Run{Command: []string{"make"}, User: account}
+				return w.book(c)
+			}
+			asAnna := []string{run("bens", w.ben, "anna", day), run("ours", api.OwnerProject, "anna", 2*day)}
+			asBen := run("other", w.ben, "ben", 3*day)
+			w.must(leave(w.anna))
+			w.state(asBen, api.StateBooked)
+			for _, id := range asAnna {
+				if r := w.state(id, api.StateCancelled); !strings.HasPrefix(r.Message, "it needs the account anna") || len(w.newsOfLeaver(id)) > 0 {
+					t.Errorf("the reason is %q, and the owners are told %q", r.Message, w.newsOfLeaver(id))
+				}
+			}
+		})
+	}
+}
+
 func TestOfTwoManagersWhoLeaveAtOnceOneStays(t *testing.T) {
 	w, benID := formed(t), PersonID(testIssuer, "ben")
 	w.comesWith("ann")

@@ -168,13 +168,23 @@ func (v *View) HoldsHomes(d *model.DataVolume) bool {
 
 // tellOfBookings emits left for each booking that stays without a person: those that their tokens have made, and the
 // runs that need their account. reconcileLeavers does so for the bookings that the person owns.
+//
+// Unless the roles have only lapsed, it first cancels those of these runs that have not begun. That cannot wait for
+// reconcileLeavers, because a removal from the site deletes the person's accounts at once.
 func (t *tx) tellOfBookings(p *model.Person, left event.OwnerLeft) {
 	for _, b := range t.BookedBy(p) {
-		r := b.Next()
-		if t.OwnershipOf(r).Owner == p.ID && t.has(leaversRuns) {
-			continue
+		if t.has(leaversRuns) {
+			if t.OwnershipOf(b.Next()).Owner == p.ID {
+				continue
+			}
+			if !left.Lapsed && !t.inRecovery() {
+				b.Dates = t.cancelRunsAs(p.Holds, b.Dates)
+			}
 		}
-		left.Name, left.Project, left.Series = b.Name, r.Project, r.Series != ""
-		t.emit(r.ID, "", left)
+		if len(b.Dates) > 0 {
+			r := b.Next()
+			left.Name, left.Project, left.Series = b.Name, r.Project, r.Series != ""
+			t.emit(r.ID, "", left)
+		}
 	}
 }

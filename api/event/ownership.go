@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"strings"
 
 	"vcn/api"
@@ -12,6 +13,7 @@ var _ = register(ClusterHandedOver{}, ClusterCoOwnersChanged{}, VolumeCoOwnersCh
 // ClusterHandedOver says that a cluster or a series belongs to another person, or to its project.
 type ClusterHandedOver struct {
 	Cluster string // or the name of its series
+	Series  bool
 	To      string // empty for the project
 	By      Actor
 }
@@ -19,10 +21,11 @@ type ClusterHandedOver struct {
 func (ClusterHandedOver) Kind() string { return "reservation.handed_over" }
 
 func (e ClusterHandedOver) Text() api.Text {
-	if e.To == "" {
-		return api.Textf("Cluster %s was handed over to its project%s.", e.Cluster, e.By)
+	what := "Cluster"
+	if e.Series {
+		what = "Series"
 	}
-	return api.Textf("Cluster %s was handed over to %s%s.", e.Cluster, e.To, e.By)
+	return api.Textf("%s %s was handed over to %s%s.", what, e.Cluster, cmp.Or(e.To, "its project"), e.By)
 }
 
 // CoOwnerChange has the names of the co-owners who were added and removed.
@@ -45,12 +48,18 @@ func (c CoOwnerChange) text(object, name string) api.Text {
 // ClusterCoOwnersChanged says that a cluster or a series has gained or lost co-owners.
 type ClusterCoOwnersChanged struct {
 	Cluster string // or the name of its series
+	Series  bool
 	Change  CoOwnerChange
 }
 
 func (ClusterCoOwnersChanged) Kind() string { return "reservation.co_owners_changed" }
 
-func (e ClusterCoOwnersChanged) Text() api.Text { return e.Change.text("cluster", e.Cluster) }
+func (e ClusterCoOwnersChanged) Text() api.Text {
+	if e.Series {
+		return e.Change.text("series", e.Cluster)
+	}
+	return e.Change.text("cluster", e.Cluster)
+}
 
 // VolumeCoOwnersChanged says that a data volume has gained or lost co-owners.
 type VolumeCoOwnersChanged struct {

@@ -110,7 +110,7 @@ func (c *Control) newEraser(ctx context.Context, who caller.Caller, ref, project
 		return nil, err
 	}
 	for _, d := range e.Records {
-		if err := rights.CheckVolume(v, who, caller.EraseVolume, &d); err != nil && !d.IsSnapshot() { // all snapshots go with their volume
+		if err := rights.CheckVolume(v, who, caller.EraseVolume, &d); err != nil && !d.IsSnapshot() { // these snapshots follow their volume
 			return nil, err
 		}
 	}

@@ -158,7 +158,7 @@ func TestOnlyItsOwnerMountsOrCopiesAPrivateVolume(t *testing.T) {
 	})
 }
 
-func TestACopyOfASharedVolumeIsItsMakersAndEndsWithTheSharing(t *testing.T) {
+func TestACopyOfASharedVolumeIsItsMakersAndOutlastsTheSharing(t *testing.T) {
 	withHome(t, func(t *testing.T, s *homeSite) {
 		ctx, c := t.Context(), s.Control
 		s.must(c.ShareVolume(ctx, s.anna, s.home, true))
@@ -172,8 +172,7 @@ func TestACopyOfASharedVolumeIsItsMakersAndEndsWithTheSharing(t *testing.T) {
 
 		s.must(c.ShareVolume(ctx, s.anna, s.home, false))
 		s.wantOwner("his", s.ben, false)
-		s.wantRefusal("mount his unwritten copy", errOf(c.Reserve(ctx, s.ben, withVolume("work", "his"))))
-		s.must(c.DeleteVolume(ctx, s.ben, s.named("his").ID))
+		s.must(errOf(c.Reserve(ctx, s.ben, withVolume("work", "his"))))
 	})
 }
 

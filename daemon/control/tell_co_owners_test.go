@@ -6,6 +6,8 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -30,10 +32,36 @@ func TestCoOwnersGetTheOwnersMailsAndHearOfHandOvers(t *testing.T) {
 
 		lab = s.start(s.ana, "2d")
 		s.settled(s.Control.HandOverCourse(s.request(s.ana), s.ana, lab.ID, api.HandOver{To: s.ben.Person}))
-		s.wantMails("ben reservation.handed_over")
+		s.wantText(s.wantMails("ben reservation.handed_over")[0], "You pay for it from now on", "It is booked until", "sudo there",
+			"vcnctl release lab", "hand it back to", "vcnctl hand-over lab --to ")
 		manager := caller.Caller{Name: "op", Token: "op", Grants: []caller.Grant{{Role: caller.Manager, Project: "studio"}}}
 		s.settled(s.Control.HandOverCourse(s.request(manager), manager, lab.ID, api.HandOver{ToProject: true}))
 		s.wantMails("mia reservation.handed_over", "ben reservation.handed_over")
+	})
+}
+
+func TestTheReceiverOfAVolumeIsToldWhatComesWithIt(t *testing.T) {
+	onMailSite(t, func(t *testing.T, s *mailSite) {
+		d := granted(s.Control.CreateVolume(s.request(s.ana), s.ana, api.VolumeRequest{Name: "data", Size: api.GiB}))(t)
+		s.settled(s.Control.HandOverVolume(s.request(s.ana), s.ana, d.ID, api.HandOver{To: s.ben.Person}))
+		s.wantText(s.wantMails("ben volume.handed_over")[0], "You pay for it from now on", "Its size is 1G", "vcnctl volume delete data", "vcnctl volume hand-over data --to ")
+	})
+}
+
+func TestTheOwnerOfASeriesOfRunsGetsOneMailWhenItsAccountLeaves(t *testing.T) {
+	onMailSite(t, func(t *testing.T, s *mailSite) {
+		spec := controltest.Spec("nightly", 1)
+		spec.Slot.Start, spec.Slot.Repeat = time.Now().Add(oneDay).Format(time.RFC3339), "FREQ=DAILY;COUNT=2"
+		spec.Slot.Zone = "UTC"
+		spec.Users, spec.Run = []api.User{{Name: "ana", Member: s.ana.Person, Admin: true}}, &api.Run{Command: []string{"make"}}
+		series, _, err := s.Control.ReserveSeries(s.request(s.ana), s.ana, spec, false, false)
+		s.settled(err)
+		s.settled(s.Control.HandOverCourse(s.request(s.ana), s.ana, series.Series.ID, api.HandOver{To: s.ben.Person}))
+		s.wantText(s.wantMails("ben reservation.handed_over")[0], "Series nightly was handed over", "2 dates left", "sudo there: ana", "vcnctl series cancel nightly")
+
+		s.Apply2(fsm.MemberSet{Member: model.Member{Project: "studio", Person: s.ana.Person}})
+		s.pass(time.Minute)
+		s.wantText(s.wantMails("ben run.finished")[0], "2 bookings of the series", "Reason: it needs the account ana")
 	})
 }
 

@@ -64,7 +64,7 @@ type joinedMail struct {
 func causeOf(n *notice.Notice, address string) mailCause {
 	address = strings.ToLower(address)
 	if n.Cluster.Series != "" {
-		return mailCause{address: address, subject: n.Cluster.Series, kind: n.Kind}
+		return mailCause{address: address, subject: n.Cluster.Series, kind: n.Topic()}
 	}
 	return mailCause{address: address, subject: n.Reservation, index: n.Index}
 }

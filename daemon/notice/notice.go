@@ -65,6 +65,15 @@ func ForPerson(v *fsm.View, person string, from, to time.Time) (out []Personal) 
 // ProjectID returns the project that the event belongs to.
 func (n *Notice) ProjectID() string { return cmp.Or(n.Project, n.Cluster.Project) }
 
+// Topic returns the kind under which the notices about the dates of a series share a mail. The result of a run that is
+// cancelled goes with the cancellation of its cluster.
+func (n *Notice) Topic() string {
+	if n.Kind == kindRunFinished && n.Cluster.State == api.StateCancelled {
+		return kindCancelled
+	}
+	return n.Kind
+}
+
 func (n *Notice) aboutVolume() bool { return strings.HasPrefix(n.Kind, "volume.") }
 
 func (n *Notice) aboutProject() bool { return n.Kind == kindSuspended || n.Kind == kindResumed }

@@ -41,6 +41,9 @@ func (n *Notice) TextFor(p *model.Person) api.Text {
 	if text, ok := n.firstNewsOfLoss(); ok {
 		return text
 	}
+	if terms := n.termsOfHandOver(p); len(terms) > 0 {
+		return api.JoinTexts("\n", append([]api.Text{n.Text()}, terms...)...)
+	}
 	if !n.v.AsOwner(n.ProjectID(), p.ID).Entitled(caller.OpenConsole, n.v.OwnershipOf(&n.Cluster)) {
 		return n.TextWithoutFiles()
 	}

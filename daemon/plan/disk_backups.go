@@ -169,13 +169,17 @@ func (r *Retention) ObsoleteRecords(now time.Time, listed bool) (ids []string) {
 		hasBackups[b.VolumeID] = true
 		mayExpire[b.VolumeID] = mayExpire[b.VolumeID] || b.KeptUntil != nil
 	}
+	hasSnapshots := map[string]bool{} // by volume id; an erasure needs to know whose that volume was
+	for _, d := range r.v.DataRecords() {
+		hasSnapshots[d.SnapshotOf()] = true
+	}
 	records, needed := r.v.GoneVolumes(), map[string]bool{} // by last id
 	for _, g := range records {
 		_, hasRow := r.v.DataVolume(g.LastID)
 		switch {
 		case hasRow, now.Sub(g.Removed) < model.LastBackupKept, g.BackedUp && !listed:
 		case mayExpire[g.ID] && !g.Lost:
-		case g.Purged && (hasBackups[g.ID] || len(r.v.ScheduledSnapshots(&model.DataVolume{ID: g.ID})) > 0):
+		case g.Purged && hasBackups[g.ID], hasSnapshots[g.ID]:
 		default:
 			continue
 		}

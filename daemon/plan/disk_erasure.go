@@ -36,7 +36,7 @@ func Subjects(v *fsm.View, backups []api.Backup, ref string) (out []Subject) {
 		known[[2]string{d.Project, d.ID}] = true // only its present name means it
 	}
 	for _, d := range records {
-		if id := d.SnapshotOf(); id != "" {
+		if id := d.SnapshotOf(); id != "" && fsm.FollowsOriginal(&d, v.BackupOwnership(d.Project, id).Owner) {
 			add(Subject{id, d.Original.Name, d.Project})
 		}
 	}
@@ -72,7 +72,8 @@ func isEarlyBackup(v *fsm.View, b api.Backup, d *model.DataVolume) bool {
 	return !b.Time.Before(d.Created.Truncate(time.Second)) && (d.Deleted == nil || !b.Time.After(d.Deleted.At))
 }
 
-// Erasure is what belongs to one volume. It remembers the records that have gone meanwhile.
+// Erasure is what belongs to one volume. A copy that has another owner does not, nor do its snapshots and backups.
+// It remembers the records that have gone meanwhile.
 //
 // The state keeps only an erasure's pending prune, so a later one must find the rest by the volume's id alone. Some copies are
 // found only by way of a record: those under a former id, and those of a snapshot. Such a record goes after them.
@@ -81,12 +82,13 @@ type Erasure struct {
 	// Records are the volume, its earlier contents and its snapshots. Each comes after the one that leads to it.
 	Records []model.DataVolume
 
+	owner   string            // of the subject
 	foundBy map[string]string // for each id that has the volume's data, the record that knows it; "" for the subject's
 }
 
 // NewErasure returns the erasure of a subject.
 func NewErasure(v *fsm.View, s Subject) *Erasure {
-	e := &Erasure{Subject: s, foundBy: map[string]string{s.ID: ""}}
+	e := &Erasure{Subject: s, owner: v.BackupOwnership(s.Project, s.ID).Owner, foundBy: map[string]string{s.ID: ""}}
 	if d, ok := v.DataVolume(s.ID); ok && d.Project == s.Project {
 		e.addRecord(d)
 	}
@@ -94,12 +96,12 @@ func NewErasure(v *fsm.View, s Subject) *Erasure {
 	return e
 }
 
-// Update adds the records that are new. It drops the snapshots that have become volumes of their own, as the copy
-// does with which another volume is restored in place.
+// Update adds the records that are new. It drops the snapshots that were handed over, and those that have become
+// volumes of their own, as the copy does with which another volume is restored in place.
 func (e *Erasure) Update(v *fsm.View) {
 	all := v.DataRecords()
 	for _, d := range all {
-		if e.IsSnapshot(&d) && d.SnapshotOf() == "" {
+		if e.IsSnapshot(&d) && (!d.IsSnapshot() || !fsm.FollowsOriginal(&d, e.owner)) {
 			delete(e.foundBy, d.ID)
 		}
 	}
@@ -107,7 +109,8 @@ func (e *Erasure) Update(v *fsm.View) {
 	for found := true; found; {
 		found = false
 		for _, d := range all {
-			if d.Project != e.Project || !e.Has(d.ID) && !e.Has(d.SnapshotOf()) {
+			isOwnSnapshot := e.Has(d.SnapshotOf()) && fsm.FollowsOriginal(&d, e.owner)
+			if d.Project != e.Project || !e.Has(d.ID) && !isOwnSnapshot {
 				continue
 			}
 			if slices.ContainsFunc(e.Records, func(o model.DataVolume) bool { return o.ID == d.ID }) {

@@ -139,8 +139,6 @@ type DataVolume struct {
 	// Person marks a personal home. From log format 10 on it equals Owner.
 	Person string  `json:",omitempty"`
 	Shared Sharing `json:",omitzero"`
-	// SharedFrom is the id of the volume whose sharing has allowed this copy. It counts while the copy is a snapshot.
-	SharedFrom string `json:",omitempty"`
 	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see fsm/disk_homes.go.
 	Of      string `json:",omitempty"`
 	Created time.Time

@@ -65,7 +65,7 @@ func errOf[T any](_ T, err error) error { return err }
 // bookWith books a cluster with a volume for later, so that the volume's owner can change her mind before it begins.
 func (h *villagers) bookWith(ctx context.Context, c *control.Control, o *possession) error {
 	spec := h.smallSpec(max(h.someLead(), 3*time.Hour))
-	spec.Volumes = []api.VolumeMount{{Name: o.name, Mount: "/data", ReadOnly: o.original != nil}}
+	spec.Volumes = []api.VolumeMount{{Name: o.name, Mount: "/data"}}
 	return h.book(ctx, c, rudi, spec)
 }
 

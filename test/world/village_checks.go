@@ -24,7 +24,7 @@ func (h *villagers) checkState(v *fsm.View) error {
 	}
 	for _, b := range h.bans {
 		r, _ := v.Reservation(b.booking)
-		if r.Live() && slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool { return b.covers(h.ofMount(v, m)) }) {
+		if r.Live() && slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool { return h.ofMount(v, m) == b.volume }) {
 			return fmt.Errorf("%s had not begun when its owner lost the right to mount %s, and has %v", r.Name, b.volume.name, r.Spec.Volumes)
 		}
 	}
@@ -70,13 +70,11 @@ func (h *villagers) checkAdopted(o *possession, d *model.DataVolume) error {
 	return nil
 }
 
-// ban says that a booking must not get a volume or a copy of it.
+// ban says that a booking must not get a volume or one of its snapshots.
 type ban struct {
 	booking        string // id
 	course, volume *possession
 }
-
-func (b ban) covers(o *possession) bool { return o != nil && (o == b.volume || o.original == b.volume) }
 
 // ban notes that some members have lost the right to mount a volume, unless they have it for another reason.
 func (h *villagers) ban(volume *possession, losers villagerSet) {
@@ -217,12 +215,20 @@ func (h *villagers) checkGains(before, v *fsm.View) error {
 		}
 	}
 	for _, d := range v.DataVolumes(village) {
-		original, _ := v.DataVolume(d.Original.ID)
+		original, _ := v.DataVolume(sourceOf(v, &d))
 		if _, had := before.DataVolume(d.ID); !had && isClosed(h.ofVolume(v, &original)) {
 			return fmt.Errorf("%s is a new copy of the private volume %s", d.Name, v.DataName(&original))
 		}
 	}
 	return nil
+}
+
+// sourceOf returns the id of the volume that a new one is being copied from, or "".
+func sourceOf(v *fsm.View, d *model.DataVolume) string {
+	if x, ok := v.TransferOf(d); ok && x.Into == d.ID {
+		return x.Volume
+	}
+	return d.From
 }
 
 // bill is what somebody has yet to pay for.

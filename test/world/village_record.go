@@ -92,7 +92,7 @@ type possession struct {
 	// wishes has each ownership that is possible. There are several while the outcome of a request is unknown.
 	wishes []wish
 	isHome bool // it was made as a personal home, and the project has never had it
-	// original is the volume whose sharing has allowed this copy, or nil.
+	// original is the volume whose sharing has allowed this copy, or nil. The copy does not depend on it.
 	original *possession
 	// payers are those who may have owned it since the ledger was last read.
 	payers villagerSet
@@ -116,17 +116,12 @@ func (o *possession) controllers() (s villagerSet) {
 	return s
 }
 
-// mounters returns everybody who may have the right to mount and copy it. The village never writes to a copy, so that
-// needs the right for its original, too.
+// mounters returns everybody who may have the right to mount and copy it.
 func (o *possession) mounters() villagerSet {
-	s := o.controllers()
 	if slices.ContainsFunc(o.wishes, func(x wish) bool { return x.shared }) {
-		s = everybody
+		return everybody
 	}
-	if o.original != nil {
-		s &= o.original.mounters()
-	}
-	return s
+	return o.controllers()
 }
 
 // isSurelyControlledBy reports whether a member is the owner or a co-owner, whatever became of open requests.

@@ -291,9 +291,6 @@ func (h *villagers) handOver(ctx context.Context, c *control.Control, o *possess
 
 // give hands a possession over. That ends its co-owners, and leaves its sharing as it is.
 func (h *villagers) give(ctx context.Context, c *control.Control, o *possession, by, to villagerSet) error {
-	if to == rudi { // his copies would follow it from now on
-		h.forget(func(other *possession) bool { return other.original == o })
-	}
 	o.isHome = o.isHome && to != tokens
 	_, err := h.ask(o, func(x wish) wish {
 		if x.owner == to {
@@ -317,7 +314,7 @@ func (h *villagers) snapshot(ctx context.Context, c *control.Control, o *possess
 	return h.copyAs(ctx, c, o, h.someWish(o).owner)
 }
 
-// copyAs makes a snapshot. That of an owner or a co-owner follows its volume, and any other is its maker's.
+// copyAs makes a copy. That of an owner or a co-owner is a snapshot that follows its volume. Any other is its maker's own volume.
 func (h *villagers) copyAs(ctx context.Context, c *control.Control, o *possession, who villagerSet) error {
 	follows := o.isSurelyControlledBy(who)
 	isOwn := !o.controllers().has(who) && h.w.log.view.Format() >= formatOwners

@@ -54,9 +54,9 @@ func TestTheOwnerOfASeriesOfRunsGetsOneMailWhenItsAccountLeaves(t *testing.T) {
 		spec.Slot.Start, spec.Slot.Repeat = time.Now().Add(oneDay).Format(time.RFC3339), "FREQ=DAILY;COUNT=2"
 		spec.Slot.Zone = "UTC"
 		spec.Users, spec.Run = []api.User{{Name: "ana", Member: s.ana.Person, Admin: true}}, &api.Run{Command: []string{"make"}}
-		series, _, err := s.Control.ReserveSeries(s.request(s.ana), s.ana, spec, false, false)
+		_, series, err := s.Control.ReserveSeries(s.request(s.ana), s.ana, spec, false, false)
 		s.settled(err)
-		s.settled(s.Control.HandOverCourse(s.request(s.ana), s.ana, series.Series.ID, api.HandOver{To: s.ben.Person}))
+		s.settled(s.Control.HandOverCourse(s.request(s.ana), s.ana, series.ID, api.HandOver{To: s.ben.Person}))
 		s.wantText(s.wantMails("ben reservation.handed_over")[0], "Series nightly was handed over", "2 dates left", "sudo there: ana", "vcnctl series cancel nightly")
 
 		s.Apply2(fsm.MemberSet{Member: model.Member{Project: "studio", Person: s.ana.Person}})

@@ -84,18 +84,12 @@ func StillOpenIn(v api.Volume, live []api.Reservation) []api.Text {
 
 func adviceOnOpenCluster(v api.Volume, r api.Reservation) api.Text {
 	var ways []api.Text
-	switch {
-	case r.May.HandOver && v.May.Change:
+	if r.May.HandOver {
 		to := "--to " + v.Owner
 		if !isPerson(v.Owner) {
 			to = "--to-project"
 		}
 		ways = append(ways, api.Textf("hand it over to the volume's owner%s", api.Hint("vcnctl hand-over %s %s", r.Name, to)))
-	case r.May.NameCoOwners && isPerson(v.Owner): // without a right to the volume, a hand-over needs the receiver's consent
-		ways = append(ways, api.Textf("make the volume's owner a co-owner%s, who can then take it with a hand-over",
-			api.Hint("vcnctl co-owner add %s %s", r.Name, v.Owner)))
-	case r.May.HandOver:
-		ways = append(ways, api.Words("ask a manager to hand it over to the volume's owner"))
 	}
 	if at := mountPoint(r, v); at != "" && at != api.HomeMount && (v.May.Change || r.May.Change) {
 		ways = append(ways, api.Textf("remove the volume there%s", api.Hint("vcnctl change %s --remove-volume %s", r.Name, v.Name)))

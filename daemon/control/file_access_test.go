@@ -183,7 +183,7 @@ func TestOpeningAnEndedClusterBringsBackNeitherItsGuestsNorItsReach(t *testing.T
 		_, err = s.Control.Open(t.Context(), trial, true)
 		s.wantRefusal(err, "no course")
 
-		s.must(s.Control.SetAccess(t.Context(), s.ana, trial, api.AccessChange{Weekly: "1h"}))
+		s.must(s.Control.SetAccess(t.Context(), managing(s.ana), trial, api.AccessChange{Weekly: "1h"}))
 		if r, err = s.Control.Open(t.Context(), trial, true); err != nil || !slices.Equal(r.Spec.Reach, []string{api.ReachNone}) {
 			t.Fatalf("the opening of a course: %+v, %v", r, err)
 		}
@@ -318,9 +318,9 @@ func TestTheTemporaryHomeOfAccessToFilesIsItsAskersAlone(t *testing.T) {
 		r := s.open(s.ana, "data")
 		home, _ := s.FSM.View().HomeDisk(&r)
 		_, err := s.Control.CreateVolume(t.Context(), s.ben, api.VolumeRequest{Name: "copy", Project: "studio", From: r.Name + ".homes"})
-		s.wantRefusal(err, "private home of")
+		s.wantRefusal(err, "private to Dr ana")
 		s.release(r.ID)
-		s.wantRefusal(s.Control.UndeleteVolume(t.Context(), s.ben, home.ID, api.VolumeUndelete{Name: "found"}), "private home of")
+		s.wantRefusal(s.Control.UndeleteVolume(t.Context(), s.ben, home.ID, api.VolumeUndelete{Name: "found"}), "belongs to Dr ana")
 		s.must(s.Control.UndeleteVolume(t.Context(), s.ana, home.ID, api.VolumeUndelete{Name: "found"}))
 
 		r = s.open(s.ana, "data")

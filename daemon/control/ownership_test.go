@@ -441,7 +441,7 @@ func TestARestoredStateMakesNoHomeReadableAgain(t *testing.T) {
 	s.check(s.Control.ShareVolume(s.ctx, cy, ids["unshared"], true))
 	saved := s.view()
 	s.check(s.Control.ShareVolume(s.ctx, cy, ids["unshared"], false))
-	s.check(s.Control.HandOverVolume(s.ctx, cy, ids["given"], api.HandOver{To: "ben"}))
+	s.check(s.Control.HandOverVolume(s.ctx, manager, ids["given"], api.HandOver{To: "ben"}))
 	create("new")
 
 	s.Restore(saved)

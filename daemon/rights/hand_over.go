@@ -57,7 +57,7 @@ func CheckReceiver(v *fsm.View, who caller.Caller, r *model.Reservation, to stri
 				wording.Run("or make the receiver its co-owner", "volume co-owner add "+d.Name+" PERSON"))
 		}
 		o := v.VolumeOwnership(&d)
-		outlastsSharing := !who.Controls(o) && receiver.Entitled(caller.ChangeVolume, o)
+		outlastsSharing := o.Shared && !who.Controls(o) && receiver.Entitled(caller.ChangeVolume, o)
 		if outlastsSharing && !speaksFor(who, r.Project, to) {
 			return needsConsent(v, r.Project, to, fmt.Sprintf("%s has the data volume %s of %s, and would keep it with its accounts when the sharing ends",
 				r.Name, d.Name, OwnerName(v, o)))

@@ -65,6 +65,7 @@ func TestALeaverIsToldWhatSheLeavesBehind(t *testing.T) {
 		{"ana", "member leave physics --dry-run", 0, `(?s)will be cancelled: nightly, weekly\..*volumes: data\..*vcnctl volume hand-over.*series: lab\..*vcnctl hand-over`},
 		{"mia", "member remove ana --dry-run", 0, `(?s)nightly: their runs that have not begun are cancelled.*vcnctl volume hand-over data.*vcnctl hand-over lab`},
 		{"ana", "member leave physics", 0, `(?s)You have left physics.*are cancelled: nightly, weekly\..*: data\..*: lab\.`},
+		{"ben", "show weekly", 0, "cancelled"},
 	})
 }
 

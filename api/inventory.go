@@ -113,7 +113,7 @@ type UpdateGroup struct {
 	Netboot      bool          `json:"netboot,omitempty" doc:"they install themselves from the frontend, so a new disk has the image that it serves, and not the latest"`
 	BuildFailure string        `json:"buildFailure,omitempty" doc:"why the last attempt at a later edition of their image has failed"`
 	Updates      NodeUpdates   `json:"updates"`
-	Additions    NodeAdditions `json:"additions" doc:"only counted for viewers, and for members beside somebody's private home. The time is that of the oldest answer"`
+	Additions    NodeAdditions `json:"additions" doc:"only counted for those who may not open the cluster's consoles. The time is that of the oldest answer"`
 }
 
 // Pending reports whether vcn waits for a node's fresh answer.

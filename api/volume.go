@@ -119,7 +119,7 @@ type VolumeRequest struct {
 	Expires string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
 	Storage string   `json:"storage,omitempty" doc:"class of storage; default: that of from, or else the class that keeps several copies, if there is one"`
 	Backup  string   `json:"backup,omitempty" doc:"id of the backup that it is restored from, instead of from"`
-	Home    bool     `json:"home,omitempty" doc:"it is the private home of the person who asks; not with from or backup, which keep the person of their original; default: it belongs to the project"`
+	Home    bool     `json:"home,omitempty" doc:"it is the personal home of the person who asks, which the web UI mounts at /home; not with from or backup; default: an ordinary data volume"`
 }
 
 // VolumeChange is what is to be changed of a data volume; what is left out stays.

@@ -34,8 +34,8 @@ const (
 	// uploadBytesMax is more than any volume has, and a number that each program counts exactly.
 	uploadBytesMax = 1 << 50
 
-	adviceForDisk  = "delete some files, or have the disk made larger: a member of the project can do that"
-	adviceForQuota = "delete some files, or have the quota raised: a member of the project can do that"
+	adviceForDisk  = "delete some files, or have the disk made larger: its owner or a manager can do that"
+	adviceForQuota = "delete some files, or have the quota raised: the cluster's owner or a manager can do that"
 )
 
 // UploadIn names an upload.

@@ -27,7 +27,7 @@ func (s linkRoutes) registerWorkspaces() {
 	add(s, operation("listWorkspaces", http.MethodGet, api.PathWorkspaces, "The caller's own workspaces",
 		"A workspace is one account in one course. A personal link has one. A person has those of their member accounts, and those whose person has their verified mail address.",
 		200, caller.UseAccount), s.listWorkspaces)
-	add(s, operation("getWorkspace", http.MethodGet, one, "One workspace with its dates", "Members of the project may ask for any, unless the cluster has a private home of somebody else.", 200, caller.UseAccount, http.StatusNotFound), s.getWorkspace)
+	add(s, operation("getWorkspace", http.MethodGet, one, "One workspace with its dates", "Everybody may ask for their own. The course's owners and managers may ask for any.", 200, caller.UseAccount, http.StatusNotFound), s.getWorkspace)
 	addBody[api.KeyRequest](s, repeats(always, operation("setWorkspaceKeys", http.MethodPut, one+"/keys", "Replace the ssh keys of a workspace's account",
 		fmt.Sprintf("On all dates that are not over, or on none. The keys have at most %s together. An account with link may have none.", api.Quantity(api.WorkspaceKeysSizeMax)),
 		200, caller.UseAccount, http.StatusNotFound)), s.setWorkspaceKeys)

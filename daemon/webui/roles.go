@@ -67,7 +67,7 @@ func (v *visit) forMembers(project string) error {
 		return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "Project " + project + " is suspended: " + why, Next: "Ask an operator."}
 	}
 	if v.Helpdesk() && v.SeesSite() {
-		return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "The helpdesk may not do this.", Next: "Ask a member of the project, or an operator."}
+		return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "The helpdesk may not do this.", Next: "Ask a manager of the project, or an operator."}
 	}
 	return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This needs the role member.", Next: "Ask a manager of the project for that role."}
 }

@@ -255,7 +255,8 @@ func (h *villagers) billOf(v *fsm.View, who villagerSet, from time.Time) (b bill
 		}
 	}
 	for _, d := range v.DataVolumes(village) {
-		if counts(d.Owner, cmp.Or(h.byID[d.ID], h.byID[d.Original.ID])) {
+		original, _ := v.DataVolume(d.Original.ID) // it may be the homes of a cluster
+		if counts(d.Owner, cmp.Or(h.byID[d.ID], h.byID[d.Original.ID], h.ofVolume(v, &original))) {
 			b.bytes += d.SizeBytes
 		}
 	}

@@ -147,16 +147,6 @@ func (h *villagers) record(kind possessionKind, name, id string, first wish) *po
 	return o
 }
 
-// forget removes the possessions for which drop is true.
-func (h *villagers) forget(drop func(*possession) bool) {
-	h.all = slices.DeleteFunc(h.all, func(o *possession) bool {
-		if drop(o) {
-			delete(h.byID, o.id())
-		}
-		return drop(o)
-	})
-}
-
 // ask makes a request that changes whose a possession is, and reports whether the change is settled. An answer that
 // has needed no entry in the log settles nothing, because no audit trail can know of it.
 func (h *villagers) ask(o *possession, change func(wish) wish, request func() error) (settled bool, err error) {

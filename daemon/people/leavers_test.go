@@ -49,14 +49,14 @@ func wantOrphans(t *testing.T, r *controltest.Rig, want string) {
 	}
 }
 
-func TestOnlyTheRunsThatALeaverOwnsAreCancelled(t *testing.T) {
+func TestTheRunsThatALeaverOwnsOrHasTheAccountOfAreCancelled(t *testing.T) {
 	r, ctx := staffed(t, controltest.Options{}), t.Context()
 	token := granted(r.Control.CreateToken(ctx, managerAnn, api.TokenRequest{Kind: api.TokenProject, Project: "studio"}))(t)
 	script := caller.Caller{Token: token.ID, Project: "studio", Grants: memberBen.Grants}
 	want := map[string]api.State{
 		bookSeries(t, r, managerAnn, nightly("own", "ann", 2)):   api.StateCancelled,
 		bookSeries(t, r, script, nightly("scripted", "ben", 5)):  api.StateBooked,
-		bookSeries(t, r, memberBen, nightly("as-ann", "ann", 8)): api.StateBooked,
+		bookSeries(t, r, memberBen, nightly("as-ann", "ann", 8)): api.StateCancelled,
 	}
 	m := granted(r.Control.People().RemoveMember(ctx, memberOperator, "studio", "ann", ""))(t)
 	for run := range r.FSM.View().EachReservation() {
@@ -64,10 +64,10 @@ func TestOnlyTheRunsThatALeaverOwnsAreCancelled(t *testing.T) {
 			t.Errorf("%s is %s, want %s", run.Name, run.State, want[run.Series])
 		}
 	}
-	if kinds := remainderKinds(m.Leaves); !slices.Equal(kinds, []string{"cancelled:own", "runs:as-ann", "token-series:scripted"}) {
+	if kinds := remainderKinds(m.Leaves); !slices.Equal(kinds, []string{"cancelled:as-ann", "cancelled:own", "token-series:scripted"}) {
 		t.Fatalf("she leaves %v", kinds)
 	}
-	if text := m.Leaves[0].Text; text != "own: their runs that have not begun are cancelled (3 runs)" {
+	if text := m.Leaves[1].Text; text != "own: their runs that have not begun are cancelled (3 runs)" {
 		t.Errorf("the answer says %q", text)
 	}
 	wantOrphans(t, r, "")

@@ -68,6 +68,13 @@ func belongings(before, after *fsm.View, p *model.Person) (out []api.Leftover) {
 		out = append(out, remainder("orphans", project, project, nil))
 	}
 	for _, b := range before.BookedBy(p) {
+		b.Dates = slices.DeleteFunc(b.Dates, func(r *model.Reservation) bool {
+			now, _ := after.Reservation(r.ID)
+			return !isBooked(&now)
+		})
+		if len(b.Dates) == 0 {
+			continue
+		}
 		r := b.Next()
 		switch o := before.OwnershipOf(r); {
 		case o.Owner == p.ID:

@@ -73,11 +73,14 @@ func (svc *Service) RemovePerson(ctx context.Context, who caller.Caller, text st
 		Leaves: remaindersAtSite(before, trial.View(), &p)}, nil
 }
 
-// cancelledRuns returns the runs of a person that were booked in one state, and are cancelled in a later one.
+// cancelledRuns returns the runs that were booked in one state and are cancelled in a later one, if they belong to a
+// person or need that person's account.
 func cancelledRuns(before, after *fsm.View, person string) (cancelled []api.PersonBooking) {
+	p, _ := before.Person(person)
 	isCancelled := func(r *model.Reservation) bool {
 		now, _ := after.Reservation(r.ID) // the state keeps only its latest cancellations
-		return r.Spec.Run != nil && !r.Placed() && !isBooked(&now) && before.OwnershipOf(r).Owner == person
+		isTheirs := before.OwnershipOf(r).Owner == person || runsAs(r, &p)
+		return r.Spec.Run != nil && !r.Placed() && !isBooked(&now) && isTheirs
 	}
 	for _, b := range before.BookedWhere(isCancelled) {
 		cancelled = append(cancelled, showBooking(b))

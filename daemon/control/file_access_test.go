@@ -93,7 +93,7 @@ func (s *attic) ran(name string, reach ...string) string {
 }
 
 func (s *attic) release(id string) {
-	_, err := s.Control.Release(s.t.Context(), s.ana, id)
+	_, err := s.Control.Release(s.t.Context(), managing(s.ana), id)
 	s.must(err)
 	s.pass(10 * time.Second)
 }
@@ -292,7 +292,7 @@ func TestAccessToFilesYieldsToABookingButGivesATransferNotice(t *testing.T) {
 func TestASnapshotIsOpenedReadOnlyBesideItsOriginal(t *testing.T) {
 	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
 		s.ran("ward", api.ReachNone)
-		_, err := s.Control.CreateVolume(t.Context(), s.ana, api.VolumeRequest{Name: "monday", Project: "studio", From: "homes"})
+		_, err := s.Control.CreateVolume(t.Context(), teacher, api.VolumeRequest{Name: "monday", Project: "studio", From: "homes"})
 		s.must(err)
 		s.pass(10 * time.Second)
 		s.ran("trial")

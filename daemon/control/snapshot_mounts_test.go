@@ -12,9 +12,10 @@ func TestOnlyACloneOfASnapshotIsMountedForWriting(t *testing.T) {
 	inAttic(t, controltest.Options{}, func(t *testing.T, s *attic) {
 		ctx, snapshot := t.Context(), api.SnapshotName("data", time.Now())
 		s.ran("first")
+		s.ana = managing(s.ana)
 		for _, req := range []api.VolumeRequest{{Name: snapshot, From: "data"}, {Name: "clone", From: snapshot}} {
 			req.Project = "studio"
-			granted(s.Control.CreateVolume(ctx, s.ana, req))(t)
+			granted(s.Control.CreateVolume(ctx, teacher, req))(t)
 			s.pass(time.Minute)
 		}
 		spec := controltest.Spec("lab", 1)

@@ -116,7 +116,7 @@ func TestACopyFromASnapshotReachesTheHomeThatTheAccessHas(t *testing.T) {
 func TestACopyFromASnapshotOfDataReachesItsVolume(t *testing.T) {
 	for _, isInUse := range []bool{true, false} {
 		s := newColleagues(t)
-		s.ben.post("/volumes/reads/share", url.Values{})
+		s.ben.post("/volumes/reads/co-owners", url.Values{"add": {"ana"}})
 		cluster := s.anaReserves(t, "align", api.VolumeMount{Name: "reads", Mount: "/data"})
 		snapshot := s.snapshotOf(t, "reads")
 		if !isInUse {

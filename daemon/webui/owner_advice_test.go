@@ -33,7 +33,7 @@ func TestThePageAfterAHandOverSaysWhatIsLeftToDo(t *testing.T) {
 	s := newColleagues(t)
 	toBen := url.Values{"to": {fsm.PersonID(controltest.Issuer, "ben")}}
 	volume := s.ana.post("/volumes/homes/hand-over", toBen)
-	volume.wants(t, "It stays in lab", "who can then take it with a hand-over")
+	volume.wants(t, "It stays in lab", "hand it over to the volume")
 	volume.lacks(t, "remove the volume there")
 	s.ana.post(page(s.lab)+"/co-owners", url.Values{"add": {"ben"}})
 	s.ben.post("/courses/lab/hand-over", toBen).wants(t, "no account with sudo", "vcnctl user add lab --members WHO --admin")

@@ -45,7 +45,7 @@ func TestFiveClicksLeadFromAnInvitationToANotebook(t *testing.T) {
 	click("#accept", "#overview")
 	b.Must("!/ssh|fingerprint/.test(document.body.innerText)", "the first page speaks of keys")
 	s.busyProject()
-	await("#others-running .button")
+	await("#others-running .item a")
 	b.Must(`document.querySelector("#blueprint-r")`, "an event has taken the catalogue away")
 	b.EveryLook("overview")
 	click("#blueprint-notebook", "#answer .good")

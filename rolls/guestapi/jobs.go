@@ -88,6 +88,7 @@ type Job struct {
 	State                     JobState
 	Reason                    string   // for people
 	LacksWorkers              bool     // the hosts may know more than Reason says
+	Need                      string   `json:",omitempty"` // of a job that lacks workers, as jobqueue.Need.Line writes it
 	Cause                     JobCause `json:",omitempty"`
 	Exit                      *JobExit `json:",omitempty"`
 	CPUs, MemoryMiB           int      // on all its workers together

@@ -58,9 +58,9 @@ func (t *autoscaleTask) round(ctx context.Context, v *fsm.View) (next Next, err 
 			next.Poll = autoscaleAgain
 		}
 		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= autoscaleAgain {
-			ask := &plan.Autoscale{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}
+			stuck := f.stuck(r, jobqueue.Parse(text), now)
 			f.at, f.modified, f.text, planned = now, r.Modified, text, true
-			if failed := t.scale(ctx, ask); failed != nil {
+			if failed := t.scale(ctx, r.ID, stuck); failed != nil {
 				f.modified, next.Poll, err = 0, autoscaleAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 			}
 		}
@@ -76,8 +76,8 @@ func (t *autoscaleTask) round(ctx context.Context, v *fsm.View) (next Next, err 
 // drained only for a job whose room the state holds.
 func (t *autoscaleTask) handOver(ctx context.Context) (err error) {
 	for range 2 {
-		for _, id := range t.c.planner.DueForShares(t.c.now()) {
-			if failed := t.scale(ctx, &plan.Autoscale{ID: id, Stuck: t.c.now().Before(t.seen[id].stuckUntil)}); failed != nil {
+		for _, id := range t.c.scaler.DueForShares(t.c.now()) {
+			if failed := t.scale(ctx, id, t.c.now().Before(t.seen[id].stuckUntil)); failed != nil {
 				err = errors.Join(err, fmt.Errorf("%s: %w", id, failed))
 			}
 		}
@@ -86,10 +86,10 @@ func (t *autoscaleTask) handOver(ctx context.Context) (err error) {
 }
 
 // FairShares returns the shares of the projects that have an active cluster with upTo. Callers must not change them.
-func (c *Control) FairShares() map[string]api.FairShare { return c.planner.FairShares(c.now()) }
+func (c *Control) FairShares() map[string]api.FairShare { return c.scaler.FairShares(c.now()) }
 
-func (t *autoscaleTask) scale(ctx context.Context, ask *plan.Autoscale) error {
-	if _, err := t.c.commitAsk(ctx, request{}, ask); !errors.Is(err, plan.ErrNothingToDo) {
+func (t *autoscaleTask) scale(ctx context.Context, id string, stuck bool) error {
+	if _, err := t.c.commitAsk(ctx, request{}, t.c.scaler.Ask(id, stuck)); !errors.Is(err, plan.ErrNothingToDo) {
 		return err
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/autoscale"
 	"vcn/daemon/people"
 	"vcn/daemon/plan"
 	"vcn/fsm"
@@ -143,6 +144,7 @@ type Config struct {
 type Control struct {
 	cfg     Config
 	planner *plan.Planner
+	scaler  *autoscale.Scaler
 	people  *people.Service
 	clock   *clock
 	started time.Time
@@ -197,6 +199,7 @@ func newControl(cfg Config) *Control {
 	c := &Control{cfg: cfg, started: time.Now(), clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
 	c.people = people.New(peopleLeader{c}, cfg.Issuer, cfg.Site)
 	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
+	c.scaler = autoscale.New(cfg.State, c.planner)
 	return c
 }
 

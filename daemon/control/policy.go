@@ -71,5 +71,5 @@ func (c *Control) SetPrices(ctx context.Context, who caller.Caller, change api.P
 
 // FollowsExtraFor reports whether that policy binds a cluster's extra workers.
 func (c *Control) FollowsExtraFor(r *model.Reservation) bool {
-	return c.planner.FollowsExtraFor(c.cfg.State.View(), r)
+	return c.scaler.FollowsExtraFor(c.cfg.State.View(), r)
 }

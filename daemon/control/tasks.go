@@ -195,6 +195,7 @@ func (c *Control) Begin(ctx context.Context) []*Task {
 
 func (c *Control) beginTerm(ctx context.Context) []*Task {
 	c.planner.Reset()
+	c.scaler.Reset()
 	c.heartbeats.reset()
 	c.answers.reset()
 	c.reporters.begin(time.Now())

@@ -118,7 +118,7 @@ func fillStep(out *api.OverviewStep, room placement.Room, use calendar.Use) {
 	out.CPUsMean, out.MemoryBytesMean, out.StorageBytesMean = apiAmounts(mean.Only(use))
 }
 
-// smallestNode returns what a node of the default size takes of its host.
-func smallestNode() calendar.Amounts {
-	return guestNeeds(resized(model.Node{}, api.NodeShape{CPUs: api.DefaultCPUs, Memory: api.DefaultMemory}))
+// SmallestNode returns what a node of the default size takes of its host.
+func SmallestNode() calendar.Amounts {
+	return resized(model.Node{}, api.NodeShape{CPUs: api.DefaultCPUs, Memory: api.DefaultMemory}).Needs().Only(calendar.ByNode)
 }

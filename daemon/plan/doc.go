@@ -6,8 +6,8 @@
 //	       latest state + plans that are pending
 //
 // An Ask is something that somebody wants. People ask for Reserve, Change, Resume, Series, Offers,
-// Take, AskApproval, NewVolume, Undelete and Restore; the leader's tasks for Claim, Bind, Reseat, Elsewhere,
-// SyncAccounts and Autoscale; both for Images, DiskMove and NewBackup. Other packages ask with Decide.
+// Take, AskApproval, NewVolume, Undelete and Restore; the leader's tasks for Claim, Bind, Reseat, Elsewhere
+// and SyncAccounts; both for Images, DiskMove and NewBackup. Other packages ask with Decide or Allocate.
 // Propose plans an Ask on the latest state and returns the commands that make it so. Promises of
 // others that have to move are the first of these commands.
 // Until a Step has landed, other plans leave its room alone. Preview plans in the same way and
@@ -18,7 +18,7 @@
 //
 // planner.go and propose.go have that loop, and amounts.go converts resources. Other files begin with their subject:
 //
-//	reservation  new and resumed ones, series, waitlist   node       autoscaling, fair shares, hardware, moves
+//	reservation  new and resumed ones, series, waitlist   node       hardware, moves, the check of upTo
 //	change       changes of a reservation                 disk       data volumes, homes, stores
 //	offer        alternatives and their holds             image      recipes, packages, builds
 //	reseat       moves of promises                        host       drain, maintenance, loss

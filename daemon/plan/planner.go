@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"vcn/api"
@@ -40,12 +39,9 @@ type Planner struct {
 	packages   Packages
 	installed  func(context.Context, rolls.Recipe) (int64, error)
 
-	mu       sync.Mutex // of the fields below
-	inv      inventory
-	lead     leads
-	division *division
-
-	shown atomic.Pointer[shownShares]
+	mu   sync.Mutex // of the fields below
+	inv  inventory
+	lead leads
 }
 
 // New returns a Planner.
@@ -62,7 +58,7 @@ func (p *Planner) On(state State) *Planner {
 func (p *Planner) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.inv, p.division = inventory{}, nil
+	p.inv = inventory{}
 }
 
 // snapshot returns the state and a copy of the inventory, to be read without the lock.

@@ -90,7 +90,8 @@ var ours = map[string][]string{
 	"cli/simulate/swf":           {"internal/lazyregexp"},
 	"cli/vcnctl":                 {"cli"},
 	"daemon/agent":               {"api", "fsm/model", "hostops", "rolls", "internal"},
-	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/rights", "daemon/notice", "daemon/patch", "daemon/people", "daemon/plan", "daemon/recovery", "daemon/refusal", "daemon/revocation", "internal"},
+	"daemon/autoscale":           {"api", "fsm", "placement", "rolls/guestapi", "daemon/plan", "internal"},
+	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/autoscale", "daemon/rights", "daemon/notice", "daemon/patch", "daemon/people", "daemon/plan", "daemon/recovery", "daemon/refusal", "daemon/revocation", "internal"},
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "daemon/recovery", "internal"},
 	"daemon/recovery":            {"api", "fsm", "rolls", "internal"},
 	"daemon/patch":               {"api", "fsm", "rolls/guestapi", "daemon/plan", "internal"},
@@ -136,7 +137,7 @@ var ours = map[string][]string{
 	"daemon/vcnd":        {"api", "daemon", "internal"},
 
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.
-	"test/world": {"api", "daemon/agent", "daemon/audit", "daemon/control", "daemon/doctor", "daemon/plan", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
+	"test/world": {"api", "daemon/agent", "daemon/audit", "daemon/autoscale", "daemon/control", "daemon/doctor", "daemon/plan", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
 }
 
 // inTests may also be imported by a room's tests.

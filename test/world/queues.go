@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/plan"
+	"vcn/daemon/autoscale"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops"
@@ -257,7 +257,8 @@ func coresAt(v *fsm.View, host string, at time.Time) (cores int) {
 // debts lists the workers that queues could get or give back, and those that are there after their ends.
 func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 	for r := range v.Elastic() {
-		if p, err := q.w.planner().Preview(context.Background(), &plan.Autoscale{ID: r.ID}, now); err == nil {
+		planner := q.w.planner()
+		if p, err := planner.Preview(context.Background(), autoscale.New(q.w.log.state, planner).Ask(r.ID, false), now); err == nil {
 			if cmd, follows := p.Steps[len(p.Steps)-1].Command.(fsm.WorkersFollow); !follows || len(cmd.Join)+len(cmd.Leave) > 0 {
 				out = append(out, debt{fmt.Sprintf("the workers of %s do not follow its queue since entry %d", r.Name, r.Modified), 3 * examineEvery})
 			}

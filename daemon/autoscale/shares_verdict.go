@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"maps"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -49,11 +50,10 @@ func (v *verdict) note(cl *claim) {
 }
 
 // DueForShares returns the clusters whose plans would now act on what others have done.
-func (p *Planner) DueForShares(now time.Time) (ids []string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	v := p.state.View()
-	d := (&round{Planner: p, now: now}).divide(v, "")
+func (s *Scaler) DueForShares(now time.Time) (ids []string) {
+	var v *fsm.View
+	var d *division
+	s.planner.Inspect(now, func(c *plan.Capacity) { v, d = c.View, s.newRound(c).divide("") })
 	for r := range v.Elastic() {
 		own := d.verdicts[r.ID]
 		if own == nil {
@@ -74,7 +74,7 @@ func (f *autoscaler) followShares(ro roster, cmd *fsm.WorkersFollow) roster {
 	if f.r.Contest.Stuck && !cmd.Contest.Stuck {
 		unstuck = f.r.ID
 	}
-	d := f.divide(f.v, unstuck)
+	d := f.divide(unstuck)
 	if f.verdict = d.verdicts[f.r.ID]; f.verdict == nil {
 		return ro
 	}

@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -34,7 +35,6 @@ type division struct {
 // divider works out a division.
 type divider struct {
 	*round
-	v        *fsm.View
 	room     extraRoom
 	rivals   []*rival
 	projects []*rivalProject
@@ -44,15 +44,15 @@ type divider struct {
 	recent          map[recentKey]recentUse
 }
 
-// divide returns the division for a state. The planner's lock is held.
-func (r *round) divide(v *fsm.View, unstuck string) *division {
-	if d := r.division; d != nil && d.index == v.Index() {
+// divide returns the division for a state.
+func (r *round) divide(unstuck string) *division {
+	if d := r.division; d != nil && d.index == r.v.Index() {
 		if d.unstuck == unstuck && r.now.Sub(d.at).Abs() < divisionLife {
 			return d
 		}
 	}
-	r.division = &division{index: v.Index(), at: r.now, unstuck: unstuck}
-	d := &divider{round: r, v: v, recent: map[recentKey]recentUse{}}
+	r.division = &division{index: r.v.Index(), at: r.now, unstuck: unstuck}
+	d := &divider{round: r, recent: map[recentKey]recentUse{}}
 	if d.findRivals(unstuck) {
 		d.prepare()
 		d.decideClaims()
@@ -67,7 +67,7 @@ func (d *divider) findRivals(unstuck string) (compete bool) {
 		if r.State != api.StateActive || !r.End.After(d.now) {
 			continue
 		}
-		c := &rival{autoscaler: d.newAutoscaler(d.v, r), queue: d.v.Queue(r), party: party{project: r.Project, cluster: r.ID, weight: 1, short: r.Contest.Short}}
+		c := &rival{autoscaler: d.newAutoscaler(r), queue: d.v.Queue(r), party: party{project: r.Project, cluster: r.ID, weight: 1, short: r.Contest.Short}}
 		if c.queue.Jobs = c.bounds.fit(c.queue.Jobs); r.Contest.Stuck && r.ID != unstuck || suspended(d.v, r.Project) {
 			c.queue.Jobs = nil
 		}
@@ -80,20 +80,29 @@ func (d *divider) findRivals(unstuck string) (compete bool) {
 
 // prepare counts what each rival has, and what will be free once the workers that are being drained have gone.
 func (d *divider) prepare() {
-	d.room = newExtraRoom(d.v, d.inv.sync(d.v), d.now)
-	ahead := waitlist(d.v.Waitlist()).starving().contenders(d.v)
+	d.room = newExtraRoom(d.v, d.capacity.Inventory(), d.now)
 	for _, c := range d.rivals {
-		c.v, c.inv, c.ahead, c.boot = d.v, d.room.inv, ahead, d.bootOf(d.v, c.r)
+		c.inv, c.boot = d.room.inv, d.capacity.BootTime(c.r)
 		c.roster, c.of = newRoster(c.r, c.queue.Busy, d.now), d.projectOf(c.r.Project)
 		c.of.rivals, c.of.short = append(c.of.rivals, c), append(c.of.short, c.short...)
 		c.workers, c.begun, c.verdict = map[string]int{}, map[jobKind]*claim{}, newVerdict()
 		if len(c.queue.Jobs) > 0 {
-			c.quota = quotaOf(d.v, c.r.Project, c.r.Owner, "", c.r.Zone, d.now)
+			c.quota = d.allowance(c.r)
 		}
 		d.countWorkers(c)
 	}
 	d.present, d.future = d.room.inv.Clone(), d.room.inv.Clone()
 	d.future.Remove(d.released...)
+}
+
+// allowance returns what quota and budgets leave beside all that a cluster has. It is nil if no limit binds the cluster.
+func (d *divider) allowance(r *model.Reservation) *fsm.Allowance {
+	left, bound := d.v.Limits(r.Project, r.Owner, d.now)
+	if !bound {
+		return nil
+	}
+	left.Zone = plan.Zone(r.Zone)
+	return &left
 }
 
 func (d *divider) projectOf(name string) *rivalProject {
@@ -167,14 +176,14 @@ func (d *divider) compareClaims(a, b *claim) int {
 
 // decide sets the outcome of a claim, and promises it the room that it gets.
 func (d *divider) decide(cl *claim) {
-	c, q := cl.by, cl.request(cl.workers)
+	q := cl.request(cl.workers)
 	fitsQuota, fitsBudget := cl.checkLimits(model.Share{})
-	if cl.outcome = unfit; !fitsBudget || c.ahead.before(slotTimes{provision: q.From, end: cl.end()}) != nil {
+	if cl.outcome = unfit; !fitsBudget || d.capacity.DelaysWaitlist(q) {
 		return
 	}
 	if fitsQuota {
-		if plan, err := d.present.Plan(q); err == nil {
-			d.grant(cl, seatHosts(plan), plan.Bookings(q), granted)
+		if seats, err := d.present.Plan(q); err == nil {
+			d.grant(cl, seatHosts(seats), seats.Bookings(q), granted)
 			return
 		}
 	}
@@ -218,14 +227,14 @@ func (cl *claim) checkLimits(without model.Share) (quota, budget bool) {
 	if c.quota == nil {
 		return true, true
 	}
-	err := c.quota.left.Without(without).Beside(c.of.granted).Check(cl.share(), c.now)
+	err := c.quota.Without(without).Beside(c.of.granted).Check(cl.share(), c.now)
 	limit, refused := errors.AsType[*fsm.LimitError](err)
 	overQuota := refused && limit.Limit == fsm.LimitQuota
 	return !overQuota, !refused || overQuota
 }
 
-func seatHosts(plan placement.Plan) (hosts []string) {
-	for _, n := range plan.Nodes {
+func seatHosts(seats placement.Plan) (hosts []string) {
+	for _, n := range seats.Nodes {
 		hosts = append(hosts, n.Host)
 	}
 	return hosts

@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"cmp"
@@ -123,13 +123,13 @@ func (h *handover) seatAgain() bool {
 
 // seat places some of the claim's workers, if they fit.
 func (h *handover) seat(q placement.Request) bool {
-	plan, err := h.inv.Plan(q)
+	seats, err := h.inv.Plan(q)
 	if err != nil {
 		return false
 	}
 	h.inv = h.inv.Clone()
-	h.inv.Add(plan.Bookings(q)...)
-	h.hosts, h.bookings = append(h.hosts, seatHosts(plan)...), append(h.bookings, plan.Bookings(q)...)
+	h.inv.Add(seats.Bookings(q)...)
+	h.hosts, h.bookings = append(h.hosts, seatHosts(seats)...), append(h.bookings, seats.Bookings(q)...)
 	return true
 }
 

@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -60,7 +61,7 @@ func findFreeRoom(v *fsm.View, inv *placement.Inventory, now time.Time) freeRoom
 		return room
 	}
 	hosts, total, largest := roomHosts(v, inv, now)
-	whole, smallest := fractionOf(total, int64(room.percent), 100), smallestNode()
+	whole, smallest := fractionOf(total, int64(room.percent), 100), plan.SmallestNode()
 	if !whole.Covers(&smallest) {
 		return room
 	}
@@ -142,7 +143,7 @@ func roomHosts(v *fsm.View, inv *placement.Inventory, now time.Time) (hosts []*r
 			return a.Only(calendar.ByNode).Max(calendar.Amounts{})
 		}
 		hosts = append(hosts, &roomHost{id: h.ID, gateway: slices.Contains(h.Classes, api.ClassGateway),
-			free: free(inv, time.Second), leaving: leaving[h.ID], spare: free(firm, time.Second), lasting: free(firm, OpeningLength)})
+			free: free(inv, time.Second), leaving: leaving[h.ID], spare: free(firm, time.Second), lasting: free(firm, plan.OpeningLength)})
 		offered := h.Offered().Only(calendar.ByNode)
 		total, largest = total.Plus(offered), largest.Max(offered)
 	}
@@ -151,7 +152,7 @@ func roomHosts(v *fsm.View, inv *placement.Inventory, now time.Time) (hosts []*r
 
 // markFrontends notes the hosts of running frontends. It returns the needs that cover each of them that fits into room.
 func markFrontends(v *fsm.View, hosts []*roomHost, room calendar.Amounts) calendar.Amounts {
-	largest, carries := smallestNode(), map[string]bool{}
+	largest, carries := plan.SmallestNode(), map[string]bool{}
 	for r := range v.EachRunning() {
 		if needs := guestNeeds(&r.Nodes[0]); room.Covers(&needs) {
 			largest, carries[r.Nodes[0].Host] = largest.Max(needs), true

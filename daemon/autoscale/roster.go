@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"cmp"
@@ -128,7 +128,7 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 		for _, i := range free[:need.Workers] {
 			w := &ro.workers[i]
 			if w.free.give(need, jobs); !w.until.IsZero() && (w.isNew || w.until.Before(least)) {
-				w.until = latest(w.until, granted)
+				w.until = model.Latest(w.until, granted)
 			}
 		}
 		done += jobs
@@ -161,7 +161,7 @@ func (ro roster) nodes() []model.Node {
 		}
 	}
 	for i := range nodes {
-		nodes[i].Until = latest(nodes[i].Until, ends[nodes[i].Name])
+		nodes[i].Until = model.Latest(nodes[i].Until, ends[nodes[i].Name])
 	}
 	return nodes
 }

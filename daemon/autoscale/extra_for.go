@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -31,14 +32,14 @@ type extraBound struct {
 
 // FollowsExtraFor reports whether the policy extraFor binds a cluster. An older scheduler gives a job without a limit
 // the rest of the slot, and would never start it on a worker that ends earlier.
-func (p *Planner) FollowsExtraFor(v *fsm.View, r *model.Reservation) bool {
+func (s *Scaler) FollowsExtraFor(v *fsm.View, r *model.Reservation) bool {
 	rolls, _ := v.Software(r, &r.Nodes[0])
-	return p.Catalog(r.Project).HasAbility(rolls, guestapi.OpenJobs)
+	return s.planner.Catalog(r.Project).HasAbility(rolls, guestapi.OpenJobs)
 }
 
-func (r *round) boundsOf(v *fsm.View, res *model.Reservation) extraBound {
+func (r *round) boundsOf(res *model.Reservation) extraBound {
 	b := extraBound{slotLeft: res.End.Sub(r.now)}
-	if m, _ := v.Meta(); m.Policy.ExtraFor > 0 && r.FollowsExtraFor(v, res) {
+	if m, _ := r.v.Meta(); m.Policy.ExtraFor > 0 && r.FollowsExtraFor(r.v, res) {
 		b.extraFor = m.Policy.ExtraFor
 	}
 	return b
@@ -91,9 +92,9 @@ func (f *autoscaler) horizon() time.Time { return f.end(f.bounds.ahead() + f.boo
 
 // planSeats places workers. While open-ended jobs wait, new ones go to the hosts on which they could stay longest.
 func (f *autoscaler) planSeats(inv *placement.Inventory, s endStep, q placement.Request) (placement.Plan, error) {
-	plan, err := inv.Plan(q)
+	seats, err := inv.Plan(q)
 	if err != nil || !s.had.IsZero() || !f.seatsForLong {
-		return plan, err
+		return seats, err
 	}
 	for ahead := f.bounds.ahead(); f.end(ahead).After(s.until); ahead /= 2 {
 		long := f.request(s.nodes, s.had, f.end(ahead))
@@ -102,7 +103,7 @@ func (f *autoscaler) planSeats(inv *placement.Inventory, s endStep, q placement.
 			return better, nil
 		}
 	}
-	return plan, nil
+	return seats, nil
 }
 
 // prolongation gives later ends to the workers whose jobs would otherwise be cut off. It goes before waiting jobs,
@@ -113,19 +114,15 @@ type prolongation struct {
 	booked []calendar.Booking
 }
 
-// prolongOpenEnded returns nil if no worker is due, or none can be prolonged.
-func (r *round) prolongOpenEnded(v *fsm.View, res *model.Reservation, queue jobqueue.Queue) (*Proposal, error) {
-	f := &autoscaler{round: r, r: res, bounds: r.boundsOf(v, res)}
+// prolongOpenEnded returns false if no worker is due, or none can be prolonged.
+func (r *round) prolongOpenEnded(res *model.Reservation, queue jobqueue.Queue) (plan.Allocation, bool) {
+	f := r.newAutoscaler(res)
 	target := f.end(f.bounds.ahead())
-	open, toEnd := f.dueWorkers(v, queue, target)
+	open, toEnd := f.dueWorkers(queue, target)
 	if len(open)+len(toEnd) == 0 {
-		return nil, nil
+		return plan.Allocation{}, false
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := f.load(); err != nil {
-		return nil, err
-	}
+	f.load()
 	f.inv = f.inv.Clone()
 	p := prolongation{autoscaler: f, nodes: slices.Clone(res.Nodes)}
 	for _, i := range toEnd {
@@ -146,20 +143,17 @@ func (r *round) prolongOpenEnded(v *fsm.View, res *model.Reservation, queue jobq
 			cmd.Ends = append(cmd.Ends, fsm.WorkerEnd{Node: n.Name, Until: n.Until})
 		}
 	}
-	if len(cmd.Ends) == 0 {
-		return nil, nil
-	}
-	return r.keep(nil, changePending(res, p.booked)).with(cmd), nil
+	return plan.Allocation{Cluster: res, Bookings: p.booked, Command: func(fsm.Binding) fsm.Command { return cmd }}, len(cmd.Ends) > 0
 }
 
 // dueWorkers returns the indexes of the workers to prolong: those with open-ended jobs, and those whose jobs follow a
 // slot that was extended. Without keepFree, decide prolongs the second kind, also in logs of older formats.
-func (f *autoscaler) dueWorkers(v *fsm.View, queue jobqueue.Queue, target time.Time) (open, toEnd []int) {
+func (f *autoscaler) dueWorkers(queue jobqueue.Queue, target time.Time) (open, toEnd []int) {
 	due := target
 	if target.Before(f.r.End) { // in steps, because each is a change of the frontend
 		due = target.Add(-f.bounds.extraFor / 4)
 	}
-	m, _ := v.Meta()
+	m, _ := f.v.Meta()
 	followsSlot := m.Policy.KeepFree > 0 && !f.bounds.binds()
 	for i := range f.r.Nodes {
 		switch n := &f.r.Nodes[i]; {
@@ -179,9 +173,9 @@ func (f *autoscaler) dueWorkers(v *fsm.View, queue jobqueue.Queue, target time.T
 func (p *prolongation) withinLimits(workers []int, until time.Time) bool {
 	nodes := slices.Clone(p.nodes)
 	for _, i := range workers {
-		nodes[i].Until = latest(nodes[i].Until, until)
+		nodes[i].Until = model.Latest(nodes[i].Until, until)
 	}
-	return p.quota.checkShare(p.r.Demand().Share().Plus(p.r.ExtraShare(nodes))) == nil
+	return p.checkLimits(nodes) == nil
 }
 
 // stay returns what a worker needs of its own hosts for a later end. A cordon ends no job.
@@ -196,7 +190,7 @@ func (p *prolongation) canProlong(i int, until time.Time) bool {
 	if _, err := p.inv.Plan(q); err != nil {
 		return false
 	}
-	return p.ahead.before(slotTimes{provision: q.From, end: until}) == nil && p.withinLimits([]int{i}, until)
+	return !p.capacity.DelaysWaitlist(q) && p.withinLimits([]int{i}, until)
 }
 
 func (p *prolongation) setEnd(i int, until time.Time) {
@@ -204,7 +198,8 @@ func (p *prolongation) setEnd(i int, until time.Time) {
 		return
 	}
 	q := p.stay(i, until)
-	booked := sameSeats(q.Nodes).Bookings(q)
+	seat := placement.Assigned{Node: q.Nodes[0].Name, Host: q.Nodes[0].Host, Storage: q.Nodes[0].Storage}
+	booked := placement.Plan{Nodes: []placement.Assigned{seat}}.Bookings(q)
 	p.inv.Add(booked...)
 	p.nodes[i].Until, p.booked = until, append(p.booked, booked...)
 }

@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -16,12 +17,12 @@ import (
 // Projects that compete for extra workers share the room by their weights. Each plan of a cluster follows one division
 // of the whole site, which depends on the state and the time alone:
 //
-//	node_shares.go           who has what, as a part of the room
-//	node_shares_claims.go    the new workers that a cluster's queue asks for, job by job
-//	node_shares_division.go  grants these claims, first to whoever has least
-//	node_shares_handover.go  finds the workers that must go for a claim
-//	node_shares_turns.go     decides by recent use what cannot be divided
-//	node_shares_verdict.go   what the plan of one cluster makes of the division
+//	shares.go           who has what, as a part of the room
+//	shares_claims.go    the new workers that a cluster's queue asks for, job by job
+//	shares_division.go  grants these claims, first to whoever has least
+//	shares_handover.go  finds the workers that must go for a claim
+//	shares_turns.go     decides by recent use what cannot be divided
+//	shares_verdict.go   what the plan of one cluster makes of the division
 //
 // docs/design/elastic.md has the reasons.
 
@@ -137,7 +138,7 @@ func newExtraRoom(v *fsm.View, inv *placement.Inventory, now time.Time) extraRoo
 // fromNow cuts off the past of some bookings.
 func fromNow(bookings []calendar.Booking, now time.Time) []calendar.Booking {
 	for i := range bookings {
-		bookings[i].From = latest(bookings[i].From, now)
+		bookings[i].From = model.Latest(bookings[i].From, now)
 	}
 	return slices.DeleteFunc(bookings, func(b calendar.Booking) bool { return !b.Until.After(now) })
 }
@@ -150,13 +151,15 @@ type shownShares struct {
 }
 
 // FairShares returns the share of each project that has an active cluster with upTo. Callers must not change it.
-func (p *Planner) FairShares(now time.Time) map[string]api.FairShare {
-	if s := p.shown.Load(); s != nil && s.index == p.state.View().Index() {
-		if now.Sub(s.at).Abs() < time.Minute {
-			return s.byProject
+func (s *Scaler) FairShares(now time.Time) map[string]api.FairShare {
+	if shown := s.shown.Load(); shown != nil && shown.index == s.state.View().Index() {
+		if now.Sub(shown.at).Abs() < time.Minute {
+			return shown.byProject
 		}
 	}
-	v, inv := p.snapshot()
+	var v *fsm.View
+	var inv *placement.Inventory
+	s.planner.Inspect(now, func(c *plan.Capacity) { v, inv = c.View, c.Inventory().Clone() })
 	room, parties := newExtraRoom(v, inv, now).total, map[string]*party{}
 	pools := map[string][]string{} // that each project's extra workers may have
 	for r := range v.Elastic() {
@@ -181,12 +184,12 @@ func (p *Planner) FairShares(now time.Time) map[string]api.FairShare {
 			}
 		}
 	}
-	s := &shownShares{index: v.Index(), at: now, byProject: map[string]api.FairShare{}}
+	shown := &shownShares{index: v.Index(), at: now, byProject: map[string]api.FairShare{}}
 	for name, own := range parties {
-		s.byProject[name] = own.fairShare(parties, room, slices.Compact(slices.Sorted(slices.Values(pools[name]))))
+		shown.byProject[name] = own.fairShare(parties, room, slices.Compact(slices.Sorted(slices.Values(pools[name]))))
 	}
-	p.shown.Store(s)
-	return s.byProject
+	s.shown.Store(shown)
+	return shown.byProject
 }
 
 func projectParty(v *fsm.View, name string) *party {

@@ -1,4 +1,4 @@
-package plan
+package autoscale
 
 import (
 	"cmp"
@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"sync/atomic"
 	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
@@ -17,23 +19,50 @@ import (
 	"vcn/placement"
 )
 
-// Autoscale asks for the extra workers that the queue of a cluster needs, and gives back those that it does not need.
-// Jobs get workers in the order of the queue. One that cannot have them is skipped.
-type Autoscale struct {
-	ID string
-	// Stuck says that the scheduler does not start the jobs, although they have had workers for long.
-	Stuck bool
+// Scaler plans the extra workers of all clusters. Many goroutines may use it.
+type Scaler struct {
+	state    plan.State
+	planner  *plan.Planner
+	division *division // the latest; the planner's lock guards it
+	shown    atomic.Pointer[shownShares]
 }
 
-// autoscaler works out one Autoscale.
+// New returns a Scaler.
+func New(state plan.State, planner *plan.Planner) *Scaler {
+	return &Scaler{state: state, planner: planner}
+}
+
+// Reset forgets what was derived from pending plans.
+func (s *Scaler) Reset() {
+	s.planner.Inspect(time.Time{}, func(*plan.Capacity) { s.division = nil })
+}
+
+// Ask asks for the extra workers that the queue of a cluster needs, and gives back those that it does not need. Jobs get
+// workers in the order of the queue. One that cannot have them is skipped. stuck says that the scheduler does not
+// start the jobs, although they have had workers for long.
+func (s *Scaler) Ask(id string, stuck bool) plan.Ask {
+	return plan.Allocate(func(c *plan.Capacity) (plan.Allocation, error) { return s.newRound(c).scale(id, stuck) })
+}
+
+// round is one attempt to plan. The planner's lock is held.
+type round struct {
+	*Scaler
+	capacity *plan.Capacity
+	v        *fsm.View
+	now      time.Time
+}
+
+func (s *Scaler) newRound(c *plan.Capacity) *round {
+	return &round{Scaler: s, capacity: c, v: c.View, now: c.Now}
+}
+
+// autoscaler plans one cluster.
 type autoscaler struct {
 	*round
-	v     *fsm.View
 	r     *model.Reservation
 	inv   *placement.Inventory // with all that the cluster holds; in decide also with the room of keepFree
-	quota *quota
-	ahead waitlist      // reservations that go first
-	boot  time.Duration // until a new worker takes jobs
+	quota *fsm.Allowance       // nil if no limit binds the cluster
+	boot  time.Duration        // until a new worker takes jobs
 	lasts map[fsm.WorkerEnd]bool
 
 	bounds       extraBound
@@ -44,44 +73,40 @@ type autoscaler struct {
 	withoutExtras *placement.Inventory // likewise
 }
 
-func (r *round) newAutoscaler(v *fsm.View, res *model.Reservation) *autoscaler {
-	return &autoscaler{round: r, r: res, bounds: r.boundsOf(v, res), lasts: map[fsm.WorkerEnd]bool{}}
+func (r *round) newAutoscaler(res *model.Reservation) *autoscaler {
+	return &autoscaler{round: r, r: res, bounds: r.boundsOf(res), lasts: map[fsm.WorkerEnd]bool{}}
 }
 
-// bootOf returns how long a new worker of a cluster needs until it takes jobs. The planner's lock is held.
-func (r *round) bootOf(v *fsm.View, res *model.Reservation) time.Duration {
-	return r.lead.of(v, &draft{recipes: digests(res.Recipes), nodes: res.Nodes[:1]}, r.now)
-}
-
-func (a *Autoscale) propose(r *round) (*Proposal, error) {
-	v := r.state.View()
-	was, ok := v.Reservation(a.ID)
+func (r *round) scale(id string, stuck bool) (plan.Allocation, error) {
+	was, ok := r.v.Reservation(id)
 	if !ok || was.State != api.StateActive || !was.End.After(r.now) {
-		return nil, ErrNothingToDo
+		return plan.Allocation{}, plan.ErrNothingToDo
 	}
-	queue, cmd := v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
+	queue, cmd := r.v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
 	if len(queue.Jobs) == 0 && atRest(&was) {
-		return nil, ErrNothingToDo
+		return plan.Allocation{}, plan.ErrNothingToDo
 	}
-	if p, err := r.prolongOpenEnded(v, &was, queue); p != nil || err != nil {
-		return p, err
+	if a, ok := r.prolongOpenEnded(&was, queue); ok {
+		return a, nil
 	}
 	switch {
 	case len(queue.Jobs) == 0:
-	case a.Stuck:
+	case stuck:
 		cmd.Contest.Stuck = true
 		queue.Jobs, cmd.Waiting.Reason = nil, "the scheduler does not start the waiting jobs on idle workers; they get none for an hour, or until the queue changes"
-	case suspended(v, was.Project):
+	case suspended(r.v, was.Project):
 		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
 	}
-	p, err := r.newAutoscaler(v, &was).decide(queue, &cmd)
-	if err != nil {
-		return nil, err
-	}
-	if len(cmd.Join) > 0 {
-		cmd.Binding, err = r.binding(&was, cmd.Join)
-	}
-	return r.finish(p, cmd, err)
+	booked, err := r.newAutoscaler(&was).decide(queue, &cmd)
+	return plan.Allocation{Cluster: &was, Bookings: booked, NewNodes: cmd.Join, Command: func(b fsm.Binding) fsm.Command {
+		cmd.Binding = b
+		return cmd
+	}}, err
+}
+
+func suspended(v *fsm.View, project string) bool {
+	p, _ := v.Project(project)
+	return p.Suspended != ""
 }
 
 // atRest reports whether a cluster has no extra worker to give back, and no word of waiting jobs to take back. Most
@@ -91,26 +116,14 @@ func atRest(r *model.Reservation) bool {
 	return silent && !r.HasExtras()
 }
 
-// load reads the latest state. The planner's lock is held.
-func (f *autoscaler) load() error {
-	f.v = f.state.View()
-	if err := checkUnchanged(f.v, f.r); err != nil {
-		return err
-	}
-	f.inv = f.Planner.inv.sync(f.v)
-	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
-	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
-	f.boot = f.bootOf(f.v, f.r)
-	return nil
+// load reads what hosts, quota and budgets have left for the cluster.
+func (f *autoscaler) load() {
+	f.inv, f.quota, f.boot = f.capacity.Inventory(), f.capacity.Allowance(f.r), f.capacity.BootTime(f.r)
 }
 
-// decide fills in cmd and reserves its capacity. The caller adds the binding.
-func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.load(); err != nil {
-		return nil, err
-	}
+// decide fills in cmd, apart from its binding. It returns what the cluster will hold in addition.
+func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) ([]calendar.Booking, error) {
+	f.load()
 	f.freeRoom = findFreeRoom(f.v, f.inv, f.now)
 	f.inv, f.seatsForLong = f.freeRoom.bookedIn(f.inv, f.now), f.bounds.hasOpenEnded(queue.Jobs)
 	ro := f.followShares(f.drainSurplus(newRoster(f.r, queue.Busy, f.now), cmd), cmd)
@@ -139,9 +152,9 @@ func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Prop
 	}
 	sameWords := cmd.Waiting == f.r.Waiting && cmd.Contest.Equal(f.r.Contest)
 	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && sameWords {
-		return nil, ErrNothingToDo
+		return nil, plan.ErrNothingToDo
 	}
-	return f.keep(nil, changePending(f.r, booked)), nil
+	return booked, nil
 }
 
 // startWithin is how long a scheduler may need to start a job on a worker that is free.
@@ -157,7 +170,7 @@ func (f *autoscaler) limit(need jobqueue.Need) time.Duration {
 
 // end returns the first whole minute after a time from now, or the end of the slot if that is earlier.
 func (f *autoscaler) end(after time.Duration) time.Time {
-	return earliest(f.now.Add(after+time.Minute-1).Truncate(time.Minute), f.r.End).UTC()
+	return model.Earliest(f.now.Add(after+time.Minute-1).Truncate(time.Minute), f.r.End).UTC()
 }
 
 // ends returns the earliest end of a worker on which a job can start, and the end that a worker gets for it. That one
@@ -198,8 +211,8 @@ func (f *autoscaler) assign(ro roster, need jobqueue.Need, count int, g api.Work
 
 // prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
 func (f *autoscaler) prolong(ro roster, chosen func(*worker) bool, least, until time.Time) roster {
-	longer, until := ro.clone(), earliest(until, f.horizon())
-	least = earliest(least, until)
+	longer, until := ro.clone(), model.Earliest(until, f.horizon())
+	least = model.Earliest(least, until)
 	for i := range longer.workers {
 		if w := &longer.workers[i]; w.node.Extra() && w.until.Before(least) && chosen(w) && f.canLast(&w.node, until) {
 			w.until = until
@@ -226,17 +239,32 @@ func (f *autoscaler) canLast(n *model.Node, until time.Time) bool {
 
 // request returns what workers need whose end moves from one time to another. New ones have had no end.
 func (f *autoscaler) request(nodes []*model.Node, had, until time.Time) placement.Request {
-	var wants []placement.NodeRequest
-	for _, n := range nodes {
-		want := nodeRequest(n)
-		if !had.IsZero() {
-			want.Host, want.Storage = n.Host, n.Location().Server()
+	q := plan.WorkersRequest(f.r, nodes, model.Latest(f.now, had.Add(model.Turnaround)), until)
+	if !had.IsZero() {
+		for i, n := range nodes {
+			q.Nodes[i].Host, q.Nodes[i].Storage = n.Host, n.Location().Server()
 		}
-		wants = append(wants, want)
 	}
-	q := placeRequest(wants, slotTimes{provision: latest(f.now, had.Add(model.Turnaround)), end: until, pack: packs(&f.r.Spec), paravirtual: mayBeParavirtual(f.r.Rolls)})
-	q.Clusters = 0
 	return q
+}
+
+// errWaitlist means that a reservation on the waitlist goes first.
+var errWaitlist = errors.New("a reservation on the waitlist goes first")
+
+// limitError names the quota or budget that has no room. It does not wrap the state's error, which would make the plan stale.
+type limitError string
+
+func (e limitError) Error() string { return "the project's " + string(e) + " has no room" }
+
+// checkLimits returns a limitError if quota or budgets do not let the cluster have some nodes until their ends.
+func (f *autoscaler) checkLimits(nodes []model.Node) error {
+	if f.quota == nil {
+		return nil
+	}
+	if limit, refused := errors.AsType[*fsm.LimitError](f.quota.Check(f.r.Demand().Share().Plus(f.r.ExtraShare(nodes)), f.now)); refused {
+		return limitError(limit.Limit)
+	}
+	return nil
 }
 
 // book seats the new workers of a roster, and returns all that the roster holds beyond the cluster's bookings. The
@@ -246,24 +274,24 @@ func (f *autoscaler) book(ro roster) (booked []calendar.Booking, err error) {
 	if len(steps) == 0 {
 		return nil, nil
 	}
-	if err := f.quota.checkShare(f.r.Demand().Share().Plus(f.r.ExtraShare(ro.nodes()))); err != nil {
+	if err := f.checkLimits(ro.nodes()); err != nil {
 		return nil, err
 	}
 	inv := f.inv.Clone()
 	for _, s := range steps {
 		q := f.request(s.nodes, s.had, s.until)
-		if err := f.ahead.before(slotTimes{provision: q.From, end: s.until}); err != nil {
-			return nil, err
+		if f.capacity.DelaysWaitlist(q) {
+			return nil, errWaitlist
 		}
-		plan, err := f.planSeats(inv, s, q)
+		seats, err := f.planSeats(inv, s, q)
 		if err != nil {
 			return nil, err
 		}
-		for i, seat := range seats(plan) {
-			s.nodes[i].Sit(seat)
+		for i, seat := range seats.Nodes {
+			s.nodes[i].Sit(model.Seat{Host: seat.Host, Storage: seat.Storage})
 		}
-		inv.Add(plan.Bookings(q)...)
-		booked = append(booked, plan.Bookings(q)...)
+		inv.Add(seats.Bookings(q)...)
+		booked = append(booked, seats.Bookings(q)...)
 	}
 	return booked, nil
 }
@@ -276,14 +304,13 @@ func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 		if n == 0 {
 			continue
 		}
-		var limit *limitError
-		var behind *behindError
+		var limit limitError
 		w := api.Waiting{Workers: len(with.workers) - len(ro.workers)}
 		switch _, err := f.book(with); {
 		case errors.As(err, &limit):
-			w.Reason = "the project's " + limit.limit.Limit + " has no room for its time limit"
-		case errors.As(err, &behind):
-			w.Reason = "a reservation on the waitlist goes first"
+			w.Reason = limit.Error() + " for its time limit"
+		case errors.Is(err, errWaitlist):
+			w.Reason = err.Error()
 		case f.verdict.explain(need) != "":
 			w.Reason = f.verdict.explain(need)
 		default:
@@ -322,7 +349,7 @@ func (f *autoscaler) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, s
 	}
 	_, granted := f.ends(need)
 	last := f.r.End.Add(-f.boot - time.Duration(need.Seconds)*time.Second)
-	if from, _, err := inv.Earliest(f.request(more, time.Time{}, granted), latest(last, f.now)); err == nil && from.After(f.now) {
+	if from, _, err := inv.Earliest(f.request(more, time.Time{}, granted), model.Latest(last, f.now)); err == nil && from.After(f.now) {
 		// Room that is held past its time comes free later with each commit. An exact time would be news each time.
 		return f.end(from.Sub(f.now)), "hosts are booked until then"
 	} else if need.Seconds == 0 {

@@ -1,16 +1,14 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurm"
 	"vcn/rolls/guestapi"
 )
 
@@ -42,25 +40,6 @@ func Answer(ctx context.Context, n node.Node, account string, r guestapi.JobsReq
 	return a
 }
 
-// runSlurm returns the output of a command. The defaults in an account's environment do not apply.
-func runSlurm(ctx context.Context, input string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, strings.ToUpper(args[0])+"_") })
-	if args[0] != "sbatch" { // a job would inherit them
-		cmd.Env = append(cmd.Env, "SLURM_TIME_FORMAT=%s", "SLURM_BITSTR_LEN=0")
-	}
-	var said strings.Builder
-	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &said
-	out, err := cmd.Output()
-	switch {
-	case err == nil:
-		return string(out), nil
-	case ctx.Err() != nil:
-		return "", fmt.Errorf("%s does not answer", args[0])
-	}
-	return "", fmt.Errorf("%.500s", cmp.Or(strings.ReplaceAll(strings.TrimSpace(said.String()), "\n", "; "), args[0]+": "+err.Error()))
-}
-
 // cancelJob cancels a job, a task, or a whole array. A job that has just ended is no error.
 func (q queue) cancelJob(ctx context.Context, id string) error {
 	all, err := q.queuedJobs(ctx)
@@ -76,6 +55,6 @@ func (q queue) cancelJob(ctx context.Context, id string) error {
 	if all[i].Account != q.account {
 		command = append([]string{"sudo", "-n"}, command...)
 	}
-	_, err = runSlurm(ctx, "", command...)
+	_, err = slurm.Run(ctx, "", command...)
 	return err
 }

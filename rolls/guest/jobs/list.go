@@ -2,12 +2,12 @@ package jobs
 
 import (
 	"context"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"vcn/rolls/guest/slurm"
 	"vcn/rolls/guestapi"
 )
 
@@ -34,9 +34,9 @@ func (q queue) queuedJobs(ctx context.Context) ([]guestapi.Job, error) {
 	if !q.admin {
 		command = append(command, "--me")
 	}
-	out, err := runSlurm(ctx, "", command...)
+	out, err := slurm.Run(ctx, "", command...)
 	for try := 1; err != nil && try < squeueTries; try++ {
-		out, err = runSlurm(ctx, "", command...)
+		out, err = slurm.Run(ctx, "", command...)
 	}
 	return q.parseJobs(out), err
 }
@@ -57,7 +57,7 @@ func (q queue) recordedJobs(ctx context.Context) (all []guestapi.Job, note strin
 	if q.admin {
 		command = append(command, "--allusers")
 	}
-	out, err := runSlurm(ctx, "", command...)
+	out, err := slurm.Run(ctx, "", command...)
 	if err != nil {
 		return q.notedJobs(), "earlier jobs may be missing: " + err.Error()
 	}
@@ -92,13 +92,13 @@ func (q queue) listJobs(ctx context.Context) (a guestapi.JobsAnswer, err error) 
 }
 
 func (q queue) parseJobs(text string) (all []guestapi.Job) {
-	slotEnd := parseTime(strings.TrimSpace(q.node.Text("/etc/slurm/slot-end")))
+	slotEnd := slurm.ParseTime(strings.TrimSpace(q.node.Text("/etc/slurm/slot-end")))
 	for line := range strings.Lines(text) {
 		c := strings.SplitN(strings.TrimSpace(line), "|", columnCount)
 		if len(c) < columnCount {
 			continue
 		}
-		j := guestapi.Job{ID: c[0], Account: c[1], Name: c[13], App: guestapi.AppOfJob(c[13]), Submitted: parseTime(c[7]), MemoryMiB: parseMemoryMiB(c[10])}
+		j := guestapi.Job{ID: c[0], Account: c[1], Name: c[13], App: guestapi.AppOfJob(c[13]), Submitted: slurm.ParseTime(c[7]), MemoryMiB: slurm.ParseTRES(c[10])["mem"]}
 		if j.Name == "vcn-ready" || j.Name == "vcn-mpi" { // the checks of a boot
 			continue
 		}
@@ -108,39 +108,19 @@ func (q queue) parseJobs(text string) (all []guestapi.Job) {
 		j.CPUs, _ = strconv.Atoi(c[6])
 		setState(&j, c[2], c[3], c[4])
 		if nodes := c[5]; nodes != "" && nodes != "None assigned" {
-			j.Nodes, j.Started = nodes, parseTime(c[8])
+			j.Nodes, j.Started = nodes, slurm.ParseTime(c[8])
 		}
 		if !j.IsOpen() {
-			j.Ended = parseTime(c[9])
+			j.Ended = slurm.ParseTime(c[9])
 		}
-		if !marksNoLimit(c[12]) {
-			j.LimitMinutes = parseMinutes(c[11])
+		if !slurm.MarksNoLimit(c[12]) {
+			j.LimitMinutes = slurm.ParseMinutes(c[11])
 		} else if j.Cause == guestapi.CauseTimeLimit && j.Ended.After(slotEnd.Add(-slotEndSlack)) {
 			j.Cause, j.Reason = guestapi.CauseClusterEnd, "the cluster's slot ended before it was done"
 		}
 		all = append(all, j)
 	}
 	return all
-}
-
-// parseMemoryMiB returns the memory in a list of resources, such as cpu=2,mem=1.50G,node=1.
-func parseMemoryMiB(resources string) int {
-	for one := range strings.SplitSeq(resources, ",") {
-		if amount, isMemory := strings.CutPrefix(one, "mem="); isMemory {
-			digits := strings.TrimRight(amount, "MGTP")
-			size, _ := strconv.ParseFloat(digits, 64)
-			return int(math.Round(size * math.Pow(1024, float64(max(strings.Index("MGTP", amount[len(digits):]), 0)))))
-		}
-	}
-	return 0
-}
-
-func parseTime(text string) time.Time {
-	seconds, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		return time.Time{}
-	}
-	return time.Unix(seconds, 0).UTC()
 }
 
 // workerSizes returns each size of worker once, also of those that autoscaling would add.

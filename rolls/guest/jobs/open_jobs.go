@@ -11,16 +11,13 @@ import (
 	"time"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurm"
 	"vcn/rolls/guestapi"
 )
 
 // Slurm has no job whose limit follows its workers, so FollowOpenJobs sets it. Its only memory is the job's AdminComment,
 // which outlives restarts and is in sacct. job_submit.lua and the hook "queue" know the same comments.
 const (
-	openPrefix = "no time limit; "
-	openMark   = openPrefix + "vcn has set %d minutes"
-	// slotMark begins the comment of a job without a limit that was submitted without the policy extraFor.
-	slotMark     = "runs until the slot ends"
 	ownLimitMark = "has a time limit of its own"
 
 	// openJobsFlag exists while the queue may have open-ended jobs.
@@ -85,27 +82,27 @@ func FollowOpenJobs(ctx context.Context, n node.Node) error {
 	if f.slotEnd.IsZero() {
 		return nil
 	}
-	out, err := runSlurm(ctx, "", "squeue", "--noheader", "--all", "--states=PENDING,RUNNING,SUSPENDED,COMPLETING", "--Format="+openColumns)
+	out, err := slurm.Run(ctx, "", "squeue", "--noheader", "--all", "--states=PENDING,RUNNING,SUSPENDED,COMPLETING", "--Format="+openColumns)
 	if err != nil {
 		return err
 	}
 	if f.bounded {
 		_ = n.Write(openJobsFlag, "", 0) // limits must follow also on a full disk
-	} else if !strings.Contains(out, "|"+openPrefix) {
+	} else if !strings.Contains(out, "|"+slurm.OpenPrefix) {
 		return os.RemoveAll(n.Path(openJobsFlag))
 	}
 	return f.follow(ctx, parseOpenJobs(out))
 }
 
 func newFollower(n node.Node) *follower {
-	f := &follower{now: time.Now(), slotEnd: parseTime(strings.TrimSpace(n.Text("/etc/slurm/slot-end"))),
+	f := &follower{now: time.Now(), slotEnd: slurm.ParseTime(strings.TrimSpace(n.Text("/etc/slurm/slot-end"))),
 		ends: map[string]time.Time{}, hostnames: map[string][]string{}}
 	var extraFor time.Duration
 	_, _ = fmt.Sscan(n.Text("/etc/slurm/extra-for"), &extraFor) // in minutes; the file is empty without the policy
 	f.bounded, f.startLimit = extraFor > 0, int(guestapi.OpenJobLimit(extraFor*time.Minute)/time.Minute)
 	for line := range strings.Lines(n.Text("/etc/slurm/worker-ends")) {
 		end, name, _ := strings.Cut(strings.TrimSpace(line), " ")
-		f.ends[name] = parseTime(end)
+		f.ends[name] = slurm.ParseTime(end)
 	}
 	return f
 }
@@ -116,22 +113,10 @@ func parseOpenJobs(text string) (all []openJob) {
 		if len(c) < 10 || c[2] == "CG" {
 			continue
 		}
-		all = append(all, openJob{number: c[0], id: c[1], waits: c[2] == "PD", limit: parseMinutes(c[3]), least: parseMinutes(c[4]),
-			start: parseTime(c[5]), requeues: c[6] != "0" && c[7] == "1", nodes: c[8], comment: c[9]})
+		all = append(all, openJob{number: c[0], id: c[1], waits: c[2] == "PD", limit: slurm.ParseMinutes(c[3]), least: slurm.ParseMinutes(c[4]),
+			start: slurm.ParseTime(c[5]), requeues: c[6] != "0" && c[7] == "1", nodes: c[8], comment: c[9]})
 	}
 	return all
-}
-
-// parseMinutes reads [[DAYS-]HOURS:]MINUTES:SECONDS. Any word, such as UNLIMITED, is 0.
-func parseMinutes(text string) int {
-	parts := strings.Split(strings.Replace(text, "-", ":", 1), ":")
-	slices.Reverse(parts)
-	sum := 0
-	for i, unit := range []int{0, 1, 60, 24 * 60}[:min(len(parts), 4)] {
-		count, _ := strconv.Atoi(parts[i])
-		sum += count * unit
-	}
-	return sum
 }
 
 // follow goes on after a failure, which is most often that of a job that has just ended. The next round tries again.
@@ -139,7 +124,7 @@ func (f *follower) follow(ctx context.Context, all []openJob) (err error) {
 	changes := map[limitChange][]string{}
 	var due []string
 	for _, j := range all {
-		if !marksNoLimit(j.comment) {
+		if !slurm.MarksNoLimit(j.comment) {
 			continue
 		}
 		end, failed := f.endOf(ctx, j)
@@ -151,7 +136,7 @@ func (f *follower) follow(ctx context.Context, all []openJob) (err error) {
 			changes[v.limitChange] = append(changes[v.limitChange], plainIDs(j.id)...)
 		}
 		if v.notice != "" && !strings.HasSuffix(j.comment, v.notice) {
-			_, _ = runSlurm(ctx, "", "scontrol", "notify", j.number, "vcn: this job "+v.notice) // the comment says it too
+			_, _ = slurm.Run(ctx, "", "scontrol", "notify", j.number, "vcn: this job "+v.notice) // the comment says it too
 		}
 		if v.requeue {
 			due = append(due, j.id)
@@ -163,20 +148,15 @@ func (f *follower) follow(ctx context.Context, all []openJob) (err error) {
 			if change.minutes > 0 {
 				command = append(command, fmt.Sprint("TimeLimit=", change.minutes))
 			}
-			_, failed := runSlurm(ctx, "", command...)
+			_, failed := slurm.Run(ctx, "", command...)
 			err = errors.Join(err, failed)
 		}
 	}
 	for ids := range slices.Chunk(due, idsPerCommand) {
-		_, failed := runSlurm(ctx, "", "scontrol", "requeue", strings.Join(ids, ","))
+		_, failed := slurm.Run(ctx, "", "scontrol", "requeue", strings.Join(ids, ","))
 		err = errors.Join(err, failed)
 	}
 	return err
-}
-
-// marksNoLimit reports whether an AdminComment is that of a job which has asked for no time limit.
-func marksNoLimit(comment string) bool {
-	return strings.HasPrefix(comment, openPrefix) || strings.HasPrefix(comment, slotMark)
 }
 
 // endOf returns the earliest end of a job's extra workers. It is zero if the job has none.
@@ -188,7 +168,7 @@ func (f *follower) endOf(ctx context.Context, j openJob) (end time.Time, err err
 	if !strings.ContainsAny(j.nodes, "[,") {
 		names = []string{j.nodes}
 	} else if !known {
-		out, err := runSlurm(ctx, "", "scontrol", "show", "hostnames", j.nodes)
+		out, err := slurm.Run(ctx, "", "scontrol", "show", "hostnames", j.nodes)
 		if err != nil {
 			return end, err
 		}
@@ -205,7 +185,7 @@ func (f *follower) endOf(ctx context.Context, j openJob) (end time.Time, err err
 
 func (f *follower) decide(j openJob, end time.Time) verdict {
 	var set int
-	_, err := fmt.Sscanf(j.comment, openMark, &set)
+	_, err := fmt.Sscanf(j.comment, slurm.OpenMark, &set)
 	switch isOpen := err == nil; {
 	case isOpen && set != j.limit && j.least == 0: // the scheduler itself lowers the limit of a job with --time-min
 		return verdict{limitChange: limitChange{comment: ownLimitMark}}
@@ -234,7 +214,7 @@ func (f *follower) hasRestOfSlot(j openJob) bool {
 	if j.waits {
 		from = f.now
 	}
-	shortenedForDowntime := j.comment != slotMark
+	shortenedForDowntime := j.comment != slurm.SlotMark
 	return shortenedForDowntime || j.limit == 0 || j.limit >= minutesBetween(from, f.slotEnd)-5
 }
 
@@ -271,7 +251,7 @@ func (j openJob) requeueNote() string {
 
 func (j openJob) withLimit(minutes int, note string) verdict {
 	minutes = max(minutes, j.least, 1)
-	comment := fmt.Sprintf(openMark, minutes)
+	comment := fmt.Sprintf(slurm.OpenMark, minutes)
 	if note != "" {
 		comment += "; it " + note
 	}

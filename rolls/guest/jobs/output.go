@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurm"
 	"vcn/rolls/guestapi"
 )
 
@@ -38,7 +39,7 @@ func (q queue) readOutput(ctx context.Context, id string) (a guestapi.JobsAnswer
 }
 
 func (q queue) outputPath(ctx context.Context, id string) (string, error) {
-	out, err := runSlurm(ctx, "", "scontrol", "show", "job", id)
+	out, err := slurm.Run(ctx, "", "scontrol", "show", "job", id)
 	if err == nil {
 		for line := range strings.Lines(out) {
 			if name, ok := strings.CutPrefix(strings.TrimSpace(line), "StdOut="); ok {
@@ -54,9 +55,9 @@ func (q queue) outputPath(ctx context.Context, id string) (string, error) {
 		return "", fmt.Errorf("%w any more; its output is usually slurm-%s.out, in the folder from which it was submitted", errNoJob, id)
 	}
 	sacct := []string{"sacct", "--noheader", "--parsable2", "--allocations", "--jobs=" + id}
-	out, err = runSlurm(ctx, "", append(sacct, "--expand-patterns", "--format=WorkDir,StdOut")...)
+	out, err = slurm.Run(ctx, "", append(sacct, "--expand-patterns", "--format=WorkDir,StdOut")...)
 	if err != nil { // Slurm 22.05 does not record the name
-		out, err = runSlurm(ctx, "", append(sacct, "--format=WorkDir")...)
+		out, err = slurm.Run(ctx, "", append(sacct, "--format=WorkDir")...)
 	}
 	if out == "" {
 		return "", cmp.Or(err, errNoJob)

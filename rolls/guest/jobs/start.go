@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurm"
 	"vcn/rolls/guestapi"
 )
 
@@ -39,7 +40,7 @@ func (q queue) startApp(ctx context.Context, s guestapi.AppStart) (a guestapi.Jo
 		}
 	}
 	script := fmt.Sprintf("#!/bin/sh\nexec %s serve %s '%s'\n", guestapi.UserJobs.Path(), s.App, strings.ReplaceAll(s.Command, "'", `'\''`))
-	id, err := runSlurm(ctx, script, sbatchCommand(s, dir)...)
+	id, err := slurm.Run(ctx, script, sbatchCommand(s, dir)...)
 	a.Jobs = []guestapi.Job{{ID: strings.TrimSpace(id), Name: guestapi.AppJobPrefix + s.App, Account: q.account, App: s.App,
 		State: guestapi.JobWaiting, CPUs: max(s.CPUs, 1), Submitted: time.Now().UTC().Truncate(time.Second)}}
 	return a, err

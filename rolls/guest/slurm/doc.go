@@ -1,0 +1,2 @@
+// Package slurm runs Slurm's commands, and parses the times and sizes that they print.
+package slurm

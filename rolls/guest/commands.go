@@ -80,6 +80,7 @@ var commands = []command{
 	{guestapi.Slices, "usage", "print what each account uses", printAccountUsage},
 	{guestapi.Slices, "end NAME", "end all programs of an account",
 		func(n node.Node, args []string) error { return limits.Open(n).EndPrograms(args[1]) }},
+	{guestapi.SlurmQueue, "", "print which of Slurm's jobs wait for workers, and what the workers do", printSlurmQueue},
 	{guestapi.Space, "", "print how full the file systems of this node are", printSpace},
 	{guestapi.Upkeep, "update", "install Debian's updates, and restart the services that need it", untilSignal(upkeep.Update)},
 	{guestapi.Upkeep, "watch", "do that as often as the site's policy asks", untilSignal(upkeep.Watch)},

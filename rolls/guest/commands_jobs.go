@@ -11,6 +11,7 @@ import (
 
 	"vcn/rolls/guest/jobs"
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurmqueue"
 	"vcn/rolls/guestapi"
 )
 
@@ -52,6 +53,15 @@ func printJobHistory(n node.Node, _ []string) error {
 	text, err := jobs.UpdateHistory(ctx, n)
 	if err == nil {
 		_, err = os.Stdout.WriteString(text)
+	}
+	return err
+}
+
+// printSlurmQueue has no timeout of its own. The host that asks has one.
+func printSlurmQueue(n node.Node, _ []string) error {
+	snapshot, err := slurmqueue.Read(context.Background(), n)
+	if err == nil {
+		_, err = os.Stdout.WriteString(snapshot.Queue().String())
 	}
 	return err
 }

@@ -9,6 +9,7 @@
 //	hooks of rolls ─────────────▶ accounts, homes      package accounts
 //	                              broadcast            package node
 //	                              open-jobs            package jobs
+//	                              slurm-queue          package slurmqueue
 //	                              owners               package owners
 //	systemd ────────────────────▶ slices watch         package limits
 //	                              app-guard            package appguard
@@ -17,8 +18,8 @@
 //	                              upkeep               package upkeep
 //	host ─ ssh, as an account ──▶ user-jobs            package jobs
 //
-// vcn-init shares the packages edits and passwd, and hosts share guestapi. The program imports nothing
-// else of vcn, so that other changes leave the digests of images alone.
+// vcn-init shares the packages edits and passwd, and hosts share guestapi and jobqueue. The program imports
+// little else of vcn, so that other changes leave the digests of images alone.
 //
 // Package rolls tests the commands, together with the scripts that call them.
 //

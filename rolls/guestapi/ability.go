@@ -27,6 +27,7 @@ const (
 	Run        Ability = "run"
 	Seff       Ability = "seff"
 	Slices     Ability = "slices"
+	SlurmQueue Ability = "slurm-queue"
 	Space      Ability = "space"
 	Upkeep     Ability = "upkeep"
 	UserJobs   Ability = "user-jobs"
@@ -34,7 +35,7 @@ const (
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, JobHistory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, Space, Upkeep, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, JobHistory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, SlurmQueue, Space, Upkeep, UserJobs}
 }
 
 // Path returns where a node has the command.

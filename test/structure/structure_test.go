@@ -65,7 +65,7 @@ var ours = map[string][]string{
 	"fsm":                        {"api", "fsm/model", "internal"},
 	"fsm/model":                  {"api", "internal"},
 	"rolls":                      {"rolls", "internal"},
-	"rolls/guest":                {"rolls/guest", "rolls/guestapi"}, // each change of what it imports changes all images
+	"rolls/guest":                {"rolls/guest", "rolls/guestapi", "internal/hostlist", "internal/jobqueue", "internal/lazyregexp"}, // each change of what it imports changes all images
 	"rolls/guestapi":             {},
 	"rolls/vcnguest":             {"rolls/guest"},
 	"hostops":                    {"hostops", "rolls", "internal"},

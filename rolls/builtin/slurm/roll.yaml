@@ -25,7 +25,7 @@ apply:
     enable: [munge.service]
   frontend:
     packages: [slurmctld]
-    abilities: [job-history]
+    abilities: [job-history, slurm-queue]
     files:
       - {path: /var/lib/slurm/history, dir: true}
       - {path: /var/lib/slurm/slurmctld, dir: true, mode: "0700", owner: "slurm:slurm"}

@@ -53,7 +53,7 @@ func findWaitingJob(n node.Node, mark string) (guestapi.Use, error) {
 	if err != nil {
 		return "", err
 	}
-	if hasLine(queue, "jobs ") {
+	if hasLine(queue, "jobs ") || hasLine(queue, "scheduled") {
 		return guestapi.UseWaitingJob, nil
 	}
 	if !hasLine(queue, "soon") {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/rolls/guest/slurm"
+	"vcn/rolls/guest/slurmqueue"
 	"vcn/rolls/guestapi"
 )
 
@@ -88,6 +89,9 @@ func (q queue) listJobs(ctx context.Context) (a guestapi.JobsAnswer, err error) 
 		j.Ready = isOwnApp && j.State == guestapi.JobRunning && isListening(q.node.Path(guestapi.AppSocket(q.account, j.App)))
 		a.Jobs = append(a.Jobs, j)
 	}
+	if err := q.explainWaiting(ctx, a.Jobs); err != nil {
+		a.Note = strings.TrimPrefix(a.Note+"; the reasons of waiting jobs may be out of date: "+err.Error(), "; ")
+	}
 	return a, nil
 }
 
@@ -98,12 +102,9 @@ func (q queue) parseJobs(text string) (all []guestapi.Job) {
 		if len(c) < columnCount {
 			continue
 		}
-		j := guestapi.Job{ID: c[0], Account: c[1], Name: c[13], App: guestapi.AppOfJob(c[13]), Submitted: slurm.ParseTime(c[7]), MemoryMiB: slurm.ParseTRES(c[10])["mem"]}
+		j := guestapi.Job{ID: slurmqueue.PlainID(c[0]), Account: c[1], Name: c[13], App: guestapi.AppOfJob(c[13]), Submitted: slurm.ParseTime(c[7]), MemoryMiB: slurm.ParseTRES(c[10])["mem"]}
 		if j.Name == "vcn-ready" || j.Name == "vcn-mpi" { // the checks of a boot
 			continue
-		}
-		if tasks, _, throttled := strings.Cut(j.ID, "%"); throttled { // scancel does not take 7_[1-9%2]
-			j.ID = tasks + "]"
 		}
 		j.CPUs, _ = strconv.Atoi(c[6])
 		setState(&j, c[2], c[3], c[4])

@@ -1,33 +1,13 @@
 package jobs
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
+	"vcn/rolls/guest/slurmqueue"
 	"vcn/rolls/guestapi"
 )
-
-// waitReasons words the usual reasons of Slurm, by how they begin.
-var waitReasons = []struct {
-	prefix, text string
-	lacksWorkers bool
-}{
-	{"None", "the scheduler has not looked at it yet", true},
-	{"Resources", "no worker has room for it now", true},
-	{"Priority", "other jobs come first", true},
-	{"Nodes required", "it waits for a worker", true},
-	{"ReqNodeNotAvail, Reserved for maintenance", "it would not end before its workers are switched off", true},
-	{"ReqNodeNotAvail", "it waits for a worker", true},
-	{"NodeDown", "it waits for a worker", true},
-	{"DependencyNeverSatisfied", "it depends on a job that has failed, so it will never start", false},
-	{"Dependency", "it waits for another job", false},
-	{"BeginTime", "its time to begin has not come", false},
-	{"JobHeld", "it is held until somebody releases it", false},
-	{"JobArrayTaskLimit", "as many tasks run as its array allows", false},
-	{"PartitionTimeLimit", "it asks for more time than the cluster has left", false},
-	{"PartitionNodeLimit", "it asks for more workers than the cluster has", false},
-	{"PartitionConfig", "it asks for more than the cluster has", false},
-}
 
 // failures has the states of jobs that Slurm has ended.
 var failures = map[string]struct {
@@ -59,16 +39,35 @@ func setState(j *guestapi.Job, state, reason, exitCode string) {
 	case state == "RUNNING":
 		j.State = guestapi.JobRunning
 	case state == "PENDING", strings.HasPrefix(state, "REQUEUE"):
-		j.State, j.Reason = guestapi.JobWaiting, reason
-		for _, known := range waitReasons {
-			if strings.HasPrefix(reason, known.prefix) {
-				j.Reason, j.LacksWorkers = known.text, known.lacksWorkers
-				break
-			}
-		}
+		e := slurmqueue.Translate(reason)
+		j.State, j.Reason, j.LacksWorkers = guestapi.JobWaiting, e.Reason, e.LacksWorkers
 	default:
 		j.State, j.Reason = guestapi.JobRunning, "it is "+strings.ToLower(state)
 	}
+}
+
+// explainWaiting replaces Slurm's reasons of waiting jobs with those that autoscaling works with.
+func (q queue) explainWaiting(ctx context.Context, all []guestapi.Job) error {
+	var ids []string
+	for _, j := range all {
+		if j.State == guestapi.JobWaiting {
+			ids = append(ids, j.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	snapshot, err := slurmqueue.Read(ctx, q.node)
+	if err != nil {
+		return err
+	}
+	explanations := snapshot.Explain(ids)
+	for i := range all {
+		if e, ok := explanations[all[i].ID]; ok && all[i].State == guestapi.JobWaiting {
+			all[i].Reason, all[i].LacksWorkers, all[i].Need = e.Reason, e.LacksWorkers, e.Need
+		}
+	}
+	return nil
 }
 
 // parseExit reads STATUS:SIGNAL, or the number of wait(2), which squeue prints before Slurm 24.11.

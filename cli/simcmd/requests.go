@@ -54,6 +54,9 @@ func traceRequests(ctx context.Context, a *app.App, path string, o simulate.Trac
 	if t.Skipped > 0 {
 		a.Note("%d jobs are left out: they have no processors, or never ran", t.Skipped)
 	}
+	if u := t.Unreadable; u.Count > 0 {
+		a.Note("lines that cannot be read are left out: there are %d. The first is %s", u.Count, lineFault(u.First))
+	}
 	if t.Unlimited > 0 {
 		a.Note("jobs without a time limit ask for as long as they ran: there are %d", t.Unlimited)
 	}
@@ -68,13 +71,18 @@ func simulateProblem(err error) error {
 	var line *swf.Error
 	switch {
 	case errors.As(err, &line):
-		shown := *line
-		shown.Value = api.Hide(line.Value) // it may be another file by mistake
-		p := api.Invalid("invalid trace: "+shown.Error(), nil)
+		p := api.Invalid("invalid trace: "+lineFault(line), nil)
 		p.Next = "It has to be in the Standard Workload Format, version 2.2, plain or compressed by gzip, or the output of: " + swf.SacctCommand
 		return p
 	case errors.Is(err, simulate.ErrInvalid):
 		return api.Invalid(strings.TrimPrefix(err.Error(), simulate.ErrInvalid.Error()+": "), nil)
 	}
 	return err
+}
+
+// lineFault says what is wrong with a line. It hides secrets, because the file may be another one by mistake.
+func lineFault(line *swf.Error) string {
+	shown := *line
+	shown.Value = api.Hide(line.Value)
+	return shown.Error()
 }

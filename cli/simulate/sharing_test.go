@@ -64,3 +64,29 @@ func TestTheJobsOfSacctAreATrace(t *testing.T) {
 		t.Errorf("without times: %v", err)
 	}
 }
+
+func TestAnOddLineOfSacctSpoilsNoOther(t *testing.T) {
+	const heading, rest = "JobID|JobName|Account|Submit|Elapsed|AllocCPUS|Constraints\n", "|art|2026-03-01T09:00:00|01:00:00|4|"
+	for name, c := range map[string]struct {
+		line             string
+		jobs, unreadable int
+	}{
+		"a bar in the name":        {"2|zcat|sort|uniq" + rest, 3, 0},
+		"a bar in the constraints": {"2|plot" + rest + "amd|intel", 3, 0},
+		"bars in both":             {"2|zcat|sort" + rest + "amd|intel", 2, 1},
+		"control characters":       {"2|\x1b[1m\rplot" + rest, 3, 0},
+		"a line break in the name": {"2|two\nlines" + rest, 2, 2},
+		"no time":                  {"2|plot|art|Unknown|01:00:00|4|", 2, 1},
+		"a very long name":         {"2|" + strings.Repeat("x", 200_000) + rest, 2, 1},
+	} {
+		trace, err := ReadTrace(strings.NewReader(heading+"1|first"+rest+"\n"+c.line+"\n3|last"+rest), TraceOptions{})
+		if err != nil || len(trace.Requests) != c.jobs || trace.Unreadable.Count != c.unreadable {
+			t.Errorf("%s: %d jobs and %+v, %v", name, len(trace.Requests), trace.Unreadable, err)
+		}
+		for _, q := range trace.Requests {
+			if q.Project != "group-1" || q.Workers != 4 {
+				t.Errorf("%s: a job of %s has %d workers", name, q.Project, q.Workers)
+			}
+		}
+	}
+}

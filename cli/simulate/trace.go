@@ -39,6 +39,8 @@ type Trace struct {
 	Skipped int
 	// Unlimited counts jobs that asked for more time than any slot has. They ask for as long as they ran.
 	Unlimited int
+	// Unreadable has the lines of sacct that were left out.
+	Unreadable swf.Unreadable
 	// Start is the time from which the trace counts.
 	Start time.Time
 }
@@ -91,6 +93,7 @@ func ReadTrace(in io.Reader, o TraceOptions) (Trace, error) {
 			break
 		}
 	}
+	t.Unreadable = r.Unreadable()
 	return t, nil
 }
 

@@ -9,7 +9,8 @@
 // The reader is strict: a line has 18 plain decimal numbers and a submit time, -1 means
 // unknown, and nothing else is below zero. An error names the line and the field.
 //
-// It also reads what Slurm's sacct -P prints: see SacctCommand.
+// It also reads what Slurm's sacct -P prints: see SacctCommand. There it leaves out the lines that it cannot
+// read, and counts them: see Reader.Unreadable.
 //
 // Bounds: TraceBytesMax of text, after any decompression, LineBytesMax of one
 // line, HeaderFieldsMax of the header. Memory does not grow with the trace.

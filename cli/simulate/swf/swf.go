@@ -144,26 +144,21 @@ func NewReader(in io.Reader) *Reader {
 // Header is what was read of it: all after the first Next.
 func (r *Reader) Header() Header { return r.header }
 
-// nextLine is the job of the next line that has one.
+// Unreadable returns the lines that were left out so far. Only a trace of sacct has any.
+func (r *Reader) Unreadable() Unreadable {
+	if r.sacct == nil {
+		return Unreadable{}
+	}
+	return r.sacct.unreadable
+}
+
+// nextLine returns the job of the next line that has one.
 func (r *Reader) nextLine() (Job, error) {
-	for {
-		text, err := r.in.ReadSlice('\n')
-		if len(text) > 0 {
-			r.line++
-			r.bytes += int64(len(text))
+	for r.sacct == nil {
+		text, err := r.readLine()
+		if err != nil {
+			return Job{}, err
 		}
-		switch {
-		case errors.Is(err, bufio.ErrBufferFull):
-			if bytes.IndexByte(text, '\r') >= 0 {
-				return Job{}, &Error{Line: r.line, Want: wantLines}
-			}
-			return Job{}, &Error{Line: r.line, Want: fmt.Sprintf("a line of less than %d bytes", LineBytesMax)}
-		case r.bytes > TraceBytesMax:
-			return Job{}, &Error{Line: r.line, Want: fmt.Sprintf("a trace of at most %d bytes", TraceBytesMax)}
-		case err != nil && !errors.Is(err, io.EOF):
-			return Job{}, fmt.Errorf("read line %d: %w", r.line+1, err)
-		}
-		text = bytes.TrimSpace(text)
 		if want := notText(text); want != "" {
 			return Job{}, &Error{Line: r.line, Want: want}
 		}
@@ -173,18 +168,65 @@ func (r *Reader) nextLine() (Job, error) {
 			}
 		} else if !r.jobs && bytes.ContainsRune(text, '|') {
 			r.jobs, r.sacct = true, &sacct{columns: strings.Split(strings.ToLower(string(text)), "|"), accounts: map[string]int64{}}
-		} else if len(text) > 0 && r.sacct == nil {
+		} else if len(text) > 0 {
 			r.jobs = true
 			return r.job(text)
-		} else if len(text) > 0 {
-			if j, step, e := r.sacct.job(r.line, string(text)); !step {
-				return j, e
-			}
-		}
-		if err != nil {
-			return Job{}, io.EOF
 		}
 	}
+	return r.nextOfSacct()
+}
+
+// nextOfSacct returns the next job of a trace of sacct. Users choose the names of jobs, so a line that cannot be read is
+// left out. It is an error only if the trace has no job at all.
+func (r *Reader) nextOfSacct() (Job, error) {
+	for {
+		text, err := r.readLine()
+		switch first := r.sacct.unreadable.First; {
+		case errors.Is(err, io.EOF) && first != nil && !r.sacct.hasJobs:
+			return Job{}, first
+		case err != nil:
+			return Job{}, err
+		case len(text) == 0, text[0] == ';':
+			continue
+		}
+		if j, ok := r.sacct.job(r.line, string(text)); ok {
+			return j, nil
+		}
+	}
+}
+
+// readLine returns the next line without the spaces around it, or io.EOF. In a trace of sacct it returns a line that is too
+// long as an empty one, and counts it.
+func (r *Reader) readLine() ([]byte, error) {
+	text, err := r.in.ReadSlice('\n')
+	if len(text) > 0 {
+		r.line++
+		r.bytes += int64(len(text))
+	}
+	if errors.Is(err, bufio.ErrBufferFull) {
+		tooLong := &Error{Line: r.line, Want: fmt.Sprintf("a line of less than %d bytes", LineBytesMax)}
+		if bytes.IndexByte(text, '\r') >= 0 {
+			tooLong.Want = wantLines
+		}
+		if r.sacct == nil {
+			return nil, tooLong
+		}
+		r.sacct.skip(tooLong)
+		for errors.Is(err, bufio.ErrBufferFull) && r.bytes <= TraceBytesMax {
+			text, err = r.in.ReadSlice('\n')
+			r.bytes += int64(len(text))
+		}
+		text = nil
+	}
+	switch {
+	case r.bytes > TraceBytesMax:
+		return nil, &Error{Line: r.line, Want: fmt.Sprintf("a trace of at most %d bytes", TraceBytesMax)}
+	case err != nil && !errors.Is(err, io.EOF):
+		return nil, fmt.Errorf("read line %d: %w", r.line+1, err)
+	case err != nil && len(text) == 0:
+		return nil, io.EOF
+	}
+	return bytes.TrimSpace(text), nil
 }
 
 const wantLines = "line ends as on Linux or Windows, not those of old Macs; mend them with: tr '\\r' '\\n'"

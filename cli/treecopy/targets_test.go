@@ -2,6 +2,7 @@ package treecopy
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -73,6 +74,30 @@ func TestPreservingLeavesTheDestinationAndSetgidBitsAlone(t *testing.T) {
 		wantMode(t, to+"/team", fs.ModeDir|fs.ModeSetgid|0o750)
 	}
 }
+
+func TestAnUploadToASharedDirectoryIsWritableForItsGroup(t *testing.T) {
+	for umask, want := range map[int]struct{ dir, file fs.FileMode }{0o002: {0o775, 0o664}, 0o077: {0o700, 0o600}} {
+		from, to := plant(t, t.TempDir(), "p/sub/notes=1, p/secret=2, p/raw=3"), t.TempDir()
+		must(t, os.Chmod(from+"/p/sub", 0o755), os.Chmod(from+"/p/sub/notes", 0o644), os.Chmod(from+"/p/secret", 0o600), os.Chmod(from+"/p/raw", 0o444))
+		must(t, os.Chmod(to, fs.ModeSetgid|0o775))
+		upload := Upload{Sources: []string{from + "/p"}, Destination: to}
+		if ok, said := run(t, to, withUmask{upload, umask}); !ok {
+			t.Error(said)
+		}
+		wantMode(t, to+"/p/sub", fs.ModeDir|fs.ModeSetgid|want.dir)
+		wantMode(t, to+"/p/sub/notes", want.file)
+		wantMode(t, to+"/p/secret", 0o600)
+		wantMode(t, to+"/p/raw", want.file&0o444)
+	}
+}
+
+// withUmask is an Upload to an account that has another umask.
+type withUmask struct {
+	Upload
+	umask int
+}
+
+func (u withUmask) Command() string { return fmt.Sprintf("umask %o; %s", u.umask, u.Upload.Command()) }
 
 // windowsUpload is an Upload from a machine on which each file has the mode 666.
 type windowsUpload struct{ Upload }

@@ -173,7 +173,23 @@ func (u *uploader) finalMode(e *uploadEntry) fs.FileMode {
 	case old != nil && !u.Progress.isRestricted(u.absolute(e.Name)):
 		return old.mode
 	}
-	return e.version.Mode.Perm() &^ u.account.umask
+	const ownerWrite, groupRead, groupWrite = 0o200, 0o040, 0o020
+	mode := e.version.Mode.Perm()
+	if mode&ownerWrite != 0 && mode&groupRead != 0 && u.isInSharedDirectory(e.Name) {
+		mode |= groupWrite
+	}
+	return mode &^ u.account.umask
+}
+
+// isInSharedDirectory reports whether the nearest directory above a name that exists on the node is writable for its
+// group, and passes that group on to new files.
+func (u *uploader) isInSharedDirectory(name string) bool {
+	for parent := path.Dir(name); parent != name; name, parent = parent, path.Dir(parent) {
+		if dir := u.existing[parent]; dir != nil {
+			return dir.isSetgid && dir.mode&0o020 != 0
+		}
+	}
+	return false
 }
 
 // getsSourceMode reports whether a file's copy takes its mode from its source, and not from a file that it replaces.

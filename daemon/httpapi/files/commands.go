@@ -18,15 +18,29 @@ func shell(script string, args ...string) string {
 	return command
 }
 
+// shareScript gives "$part/copy" the rights of new files if its folder is shared, which means that the folder's group may
+// write there and is passed on. That group may then write what it may read, unless the account's umask forbids it.
+const shareScript = `if [ -n "$(find "$part/.." -maxdepth 0 -perm -g=ws)" ]; then
+	find "$part/copy" -type d -exec chmod g+s {} +
+	[ $(($(umask) & 020)) != 0 ] || find "$part/copy" ! -type l -perm -u=w,g=r -exec chmod g+w {} +
+fi`
+
+// partFolder returns a script that makes the hidden folder $part beside a path, and removes it at the end.
+func partFolder(path string) string {
+	return `part=$(mktemp -d -- "$(dirname -- "` + path + `")/` + api.PartPrefix + `XXXXXXXX")
+case $part in /*) ;; *) part=./$part ;; esac
+trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
+trap 'exit 1' HUP TERM`
+}
+
 // newCopyScript returns a script that makes a copy at the path $1. fill must make the copy as "$part/copy". The copy gets
 // its name when it is whole and on the disk, and replaces nothing.
 func newCopyScript(fill string) string {
 	return `exec 2>/dev/null
-part=$(mktemp -d -- "$(dirname -- "$1")/` + api.PartPrefix + `XXXXXXXX")
-trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
-trap 'exit 1' HUP TERM
+` + partFolder("$1") + `
 ` + fill + `
 chmod -R u+w -- "$part/copy"
+` + shareScript + `
 sync -f -- "$part"
 mv -nT -- "$part/copy" "$1"
 [ ! -e "$part/copy" ]
@@ -71,10 +85,9 @@ func MoveCommand(from, to string) string {
 	return shell(`exec 2>/dev/null
 [ "$(stat -c %d -- "$1")" != "$(stat -Lc %d -- "$(dirname -- "$2")")" ]
 [ -w "$(dirname -- "$1")" ]
-part=$(mktemp -d -- "$(dirname -- "$2")/`+api.PartPrefix+`XXXXXXXX")
-trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
-trap 'exit 1' HUP TERM
+`+partFolder("$2")+`
 cp -RP --preserve=mode,timestamps,links -- "$1" "$part/copy"
+`+shareScript+`
 mv -nT -- "$part/copy" "$2"
 [ ! -e "$part/copy" ]
 [ ! -L "$part/copy" ]

@@ -145,6 +145,7 @@ type Reservation struct {
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
 	ParksUntil  time.Time      `json:"parksUntil,omitzero" doc:"only after an outage or a restore of the site: the end of the slot parks the cluster until then, whatever spec.atEnd says"`
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
+	FormerEnd   time.Time      `json:"formerEnd,omitzero" doc:"while it is parked or being parked: the latest end of a slot that parking has cut short. A resume without for and end lasts until then"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`
 	Rollout     *Rollout       `json:"rollout,omitempty" doc:"while nodes lack its rolls or packages"`
 	Patching    *Patching      `json:"patching,omitempty" doc:"while vcn renews its nodes for updates, has announced that, or cannot"`

@@ -150,6 +150,7 @@ const (
 	ProviderLapses        // the roles of invited people lapse only if the policy says so
 	EventFacts            // an event is stored as data, and records who asked for it and whose data volume it is about
 	Owners                // each data volume has an owner and is private until shared, and a course's owner pays for all of it
+	formerEnds            // a cluster that is parked before the end of its slot records that end
 
 	// These decide what a leader writes or a host is told. Apply does not ask for them.
 

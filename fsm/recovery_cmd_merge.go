@@ -237,7 +237,7 @@ func (t *tx) parkDisplaced(r *model.Reservation, why string) {
 		t.parkAgain(r, why)
 		return
 	}
-	parkAt(r, t.now, max(r.Spec.ParkFor(), model.ReprieveLength))
+	t.cutSlot(r, max(r.Spec.ParkFor(), model.ReprieveLength))
 	t.markEnding(r, api.StateParked, why)
 	(&edit{t: t, r: r}).dropLeaving()
 	t.parked(r)

@@ -167,7 +167,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Start, r.End, r.Provision = r.Start.UTC(), r.End.UTC(), r.Provision.UTC()
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
 	r.Bound, r.VLAN, r.Subnet, r.Secrets, r.HeldNetwork = false, 0, "", nil, nil
-	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
+	r.Kept, r.ParkedAt, r.ParkedUntil, r.FormerEnd = false, time.Time{}, time.Time{}, time.Time{}
 	r.Reprieve, r.Run, r.FormerRoom = model.Reprieve{}, model.Run{}, model.FormerRoom{}
 	r.Plugs, r.Waiting, r.Idle, r.Contest = nil, api.Waiting{}, api.Idle{}, model.Contest{}
 	r.Patching, r.Trimmed, r.CoOwners = model.Patching{}, false, nil

@@ -149,6 +149,9 @@ func (c ReservationChange) rebook(t *tx, r, old *model.Reservation) (err error) 
 	if err := resizeHomes(r, c.Nodes); err != nil {
 		return err
 	}
+	if r.Running() && c.End.Before(old.End) {
+		r.FormerEnd = time.Time{} // whoever shortens the slot does not want a later end
+	}
 	switch {
 	case r.State == api.StateWaitlisted:
 		err = c.waiting(t, r)

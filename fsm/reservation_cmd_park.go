@@ -43,27 +43,30 @@ func (c ReservationPark) apply(t *tx) error {
 	if limit := m.Policy.OrDefault().ParkMax; c.For < time.Hour || c.For > limit {
 		return invalid("parking for %s: want 1h to %s", api.FormatDuration(c.For), api.FormatDuration(limit))
 	}
-	parkAt(r, t.now, c.For)
+	t.cutSlot(r, c.For)
 	if err := t.parkQuota(r, nil); err != nil {
 		return err
 	}
 	return t.park(r, by("parked", c.By))
 }
 
-// parkAt ends the slot at a time, and has the volumes kept for a while after it.
-func parkAt(r *model.Reservation, now time.Time, keep time.Duration) {
+// cutSlot ends the slot now, records its former end, and has the volumes kept for a while.
+func (t *tx) cutSlot(r *model.Reservation, keep time.Duration) {
+	if r.End.After(t.now) && r.End.After(r.FormerEnd) && t.has(formerEnds) {
+		r.FormerEnd = r.End
+	}
 	end := api.AtEnd{}
 	if r.Spec.AtEnd != nil {
 		end = *r.Spec.AtEnd
 	}
 	end.Action, end.ParkFor = api.EndPark, api.FormatDuration(keep)
-	r.Spec.AtEnd, r.End, r.Grace = &end, now, 0
+	r.Spec.AtEnd, r.End, r.Grace = &end, t.now, 0
 	if r.Start.After(r.End) { // ready, and parked before its start
 		r.Start = r.End
 	}
 }
 
-// park begins to end a reservation whose slot parkAt has ended.
+// park begins to end a reservation whose slot cutSlot has ended.
 func (t *tx) park(r *model.Reservation, why string) error {
 	if r.IsFileAccess() {
 		return onlyFiles(r)

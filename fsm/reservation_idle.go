@@ -156,7 +156,7 @@ func (c IdleStep) apply(t *tx) error {
 	}
 	keep := max(idleParking(r, t.now), min(c.Longer, api.ParkMax), time.Hour)
 	longer := keep > idleParking(r, t.now)
-	if parkAt(r, t.now, keep); longer {
+	if t.cutSlot(r, keep); longer {
 		if err := t.parkQuota(r, nil); err != nil {
 			return err
 		}

@@ -143,6 +143,14 @@ func Prefer[T any](items []T, may func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !may(item) })
 }
 
+// ResumeCommand returns the command that brings a parked cluster back. It needs a length unless the former end is ahead.
+func (a *App) ResumeCommand(r api.Reservation) string {
+	if r.FormerEnd.After(a.Now()) {
+		return "vcnctl resume " + r.Name
+	}
+	return "vcnctl resume " + r.Name + " --for 8h"
+}
+
 // IsOver: it cannot be used any more.
 func IsOver(s api.State) bool {
 	switch s {

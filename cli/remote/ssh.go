@@ -140,7 +140,7 @@ func closed(a *app.App, r api.Reservation) error {
 	case r.Files != nil && app.IsOver(r.State):
 		p.Detail, p.Next = r.Name+" has ended"+app.Dash(r.Message), "The files stay on their volume. Open it again: vcnctl volume open "+r.Files.Volume
 	case r.State == api.StateParked:
-		p.Next = "Bring it back with: vcnctl resume " + r.Name + " --for LENGTH --wait"
+		p.Next = "Bring it back with: " + a.ResumeCommand(r) + " --wait"
 		fallthrough
 	case r.Frontend == nil || r.Frontend.HostKey == "" || r.Frontend.Address == "":
 		p.Detail = fmt.Sprintf("%s is %s: there is no frontend to log in to yet%s", r.Name, r.State, when)

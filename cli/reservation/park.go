@@ -56,7 +56,11 @@ unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 				done = "Parking"
 			}
 			fmt.Fprintf(a.Stdout, "%s %s (%s): %s%s.\n", done, r.Name, r.ID, r.State, progress.KeptText(a, r))
-			fmt.Fprintf(a.Stdout, "Bring it back: vcnctl resume %s --for 8h\n", r.Name)
+			if r.FormerEnd.After(a.Now()) {
+				fmt.Fprintf(a.Stdout, "Bring it back until its former end, %s: vcnctl resume %s\n", a.ClockTime(r.FormerEnd), r.Name)
+			} else {
+				fmt.Fprintf(a.Stdout, "Bring it back: %s\n", a.ResumeCommand(r))
+			}
 			fmt.Fprintf(a.Stdout, "At the end of later slots it is parked, too. To undo that after resuming: vcnctl change %s --at-end release\n", r.Name)
 		})
 	})
@@ -89,8 +93,11 @@ func ResumeCommand(a *app.App) *cobra.Command {
 on its disks, on hosts that may be others. It gets its former public address
 if that is free, and always if it was booked with --keep-address. With --wait
 it shows the progress until the cluster can be used; Ctrl-C then ends the
-waiting, not the reservation.`,
-		Example: app.Examples("For eight hours, from now on", "vcnctl resume mine --for 8h --wait", "Would it fit on Monday?", "vcnctl resume mine --start 2030-12-02T09:00 --for 8h --dry-run"),
+waiting, not the reservation.
+
+Without --for and --end, the new slot lasts until the end that the cluster had
+before it was parked, if that is still ahead. vcnctl show prints this former end.`,
+		Example: app.Examples("Until its former end", "vcnctl resume mine", "For eight hours, from now on", "vcnctl resume mine --for 8h --wait", "Would it fit on Monday?", "vcnctl resume mine --start 2030-12-02T09:00 --for 8h --dry-run"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservationIf(app.MayChange),
 	}
 	fl := c.Flags()
@@ -113,7 +120,9 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 	var wrong []api.FieldError
 	for _, e := range (api.Spec{Slot: slot}).Validate() {
 		// Of a specification that is nothing but a slot, only that is looked at.
-		if o, ok := option.OfField(e.Field); ok && o.Under("slot") {
+		// Only the hosts know whether the former end can stand in for a missing length.
+		lacksLength := e.Field == "slot.for" && slot.For == ""
+		if o, ok := option.OfField(e.Field); ok && o.Under("slot") && !lacksLength {
 			wrong = append(wrong, e)
 		}
 	}
@@ -122,7 +131,7 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 	}
 	if f.dryRun {
 		ask := func(c *client.Client) (api.Plan, error) { return c.PlanResume(ctx, ref, slot) }
-		return app.Show(ctx, a, "the plan", ask, func(plan api.Plan) { showPlan(a, ref, plan) })
+		return inFlags(a, specFlags{}, app.Show(ctx, a, "the plan", ask, func(plan api.Plan) { showPlan(a, ref, plan) }))
 	}
 	c, err := a.Connect(ctx)
 	if err != nil {
@@ -137,7 +146,7 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 		if ctx.Err() != nil {
 			a.Note("whether %s was resumed is not known; see: vcnctl show %s", ref, ref)
 		}
-		return err
+		return inFlags(a, specFlags{}, err)
 	}
 	if !f.wait {
 		return a.Print(r, func() { showBooked(a, r) })

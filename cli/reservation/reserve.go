@@ -341,7 +341,7 @@ func waitReady(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	}
 	if r.State == api.StateParked {
 		return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: r.Name + " was parked and cannot be used" + app.Dash(r.Message),
-			Next: "Bring it back with: vcnctl resume " + r.Name + " --for 8h"}
+			Next: "Bring it back with: " + a.ResumeCommand(r)}
 	}
 	if r.Early != nil && *r.Early <= -60 {
 		late := (time.Duration(-*r.Early)*time.Second + time.Minute - 1).Truncate(time.Minute)

@@ -97,6 +97,13 @@ func parkedUntil(a *app.App, r api.Reservation) string {
 	return a.ClockTime(*r.ParkedUntil)
 }
 
+func formerEnd(a *app.App, r api.Reservation) string {
+	if r.FormerEnd.IsZero() {
+		return ""
+	}
+	return a.ClockTime(r.FormerEnd)
+}
+
 // noteOf is what a list has no column for.
 func noteOf(a *app.App, r api.Reservation) string {
 	var parts []string

@@ -49,6 +49,38 @@ func TestParkedClusterComesBackToItsDisks(t *testing.T) {
 	})
 }
 
+func TestResumeWithoutALengthLastsUntilTheFormerEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := controltest.New(t, controltest.Options{Hosts: 6})
+		id := inState(t, r, "active")
+		end := booked(t, r, id).End.Truncate(time.Second)
+		parkAndResume := func(length string) time.Time {
+			t.Helper()
+			if _, err := r.Control.Park(t.Context(), op, id, api.ParkRequest{For: "5d"}); err != nil {
+				t.Fatal(err)
+			}
+			r.Settle()
+			_, err := r.Control.Resume(t.Context(), op, id, api.Slot{Start: end.Add(time.Hour).Format(time.RFC3339)})
+			if p := problem(t, err, api.CodeInvalid); len(p.Errors) != 1 || p.Errors[0].Field != "slot.for" {
+				t.Errorf("a start after the former end: %+v, want a request for a length", p)
+			}
+			res, err := r.Control.Resume(t.Context(), op, id, api.Slot{Start: api.StartAsap, For: length})
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Settle()
+			step(t, r)
+			return res.End
+		}
+		if short := parkAndResume("20m"); !short.Before(end) {
+			t.Fatalf("a slot of 20 minutes ends at %s, and the first one at %s", short, end)
+		}
+		if got := parkAndResume(""); !got.Equal(end) {
+			t.Errorf("it ends at %s, want %s", got, end)
+		}
+	})
+}
+
 func TestResumeIsRefusedWithTheNearestOrWithWhatStorageIsPromised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, small)

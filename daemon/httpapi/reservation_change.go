@@ -47,7 +47,8 @@ func (s changeRoutes) registerChanges() {
 		"It can be earlier, or as late as patching.restart.latest. What patching.drops names of its nodes is dropped then.",
 		200, caller.Reinstall, http.StatusNotFound, http.StatusConflict)), s.movePatch)
 	resume := repeats(withKey, operation("resumeReservation", http.MethodPost, one+"/resume", "Bring a parked cluster back in a new slot",
-		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, caller.Book, byName...))
+		"A slot without for, end and latest lasts until the cluster's formerEnd, if that is ahead. With dryRun=true the answer is a Plan, and nothing is booked.",
+		200, caller.Book, byName...))
 	resume.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a Plan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.Plan]())}
 	addRequest(s, resume, s.resume)
 	add(s, operation("explainReservation", http.MethodGet, one+"/explain", "Why it is where it is, and what stands in the way of more", "", 200, caller.Read, http.StatusNotFound, http.StatusConflict), s.explain)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"errors"
 	"time"
 
 	"vcn/api"
@@ -20,13 +21,29 @@ func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, er
 		return nil, invalid("", []api.FieldError{api.UnusableField("slot.repeat", slot.Repeat, api.Words("a parked cluster is resumed for one slot"))})
 	}
 	spec := r.Spec
-	spec.Slot = slot
+	spec.Slot = untilFormerEnd(r, slot, now)
 	window, err := spec.ResolveWindow(now)
 	if err != nil {
 		return nil, SlotRefusal(err)
 	}
 	return &draft{spec: spec, window: window, id: r.ID, nodes: r.Nodes, grace: spec.Grace(), parkFor: timesOf(r).parkFor, undeletePeriod: r.UndeletePeriod,
 		rolls: r.Rolls, recipes: digests(r.Recipes), pinStorage: true}, nil
+}
+
+// untilFormerEnd gives a slot without a length the end that the reservation had before it was parked. It returns the slot
+// as it is if that end does not fit, so that the refusal asks for a length.
+func untilFormerEnd(r *model.Reservation, slot api.Slot, now time.Time) api.Slot {
+	if slot.For != "" || slot.End != "" || r.FormerEnd.IsZero() {
+		return slot
+	}
+	ended := slot
+	ended.End = r.FormerEnd.Format(time.RFC3339)
+	var wrong api.FieldError
+	_, err := api.Spec{Slot: ended}.ResolveWindow(now)
+	if errors.As(err, &wrong) && (wrong.Field == "slot.end" || wrong.Field == "slot.latest") {
+		return slot
+	}
+	return ended
 }
 
 // Resume asks for a new slot for a parked reservation. Its disks stay where they are.

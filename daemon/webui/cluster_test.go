@@ -109,7 +109,7 @@ func TestParkingAndReleasingAskOnceAndSayWhatIsLost(t *testing.T) {
 	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"2d"}})
 	s.Settle()
 	parked := v.get(page(c))
-	parked.wants(t, "parked", "Its disks are kept until", "Resume", "are off. Their disks are kept.")
+	parked.wants(t, "parked", "Its disks are kept until", "Resume", "continue until its former end", "are off. Their disks are kept.")
 	if parked.has("gone") || parked.has("/terminal") {
 		t.Error("the nodes of a parked cluster are gone, or it has a terminal")
 	}

@@ -43,6 +43,8 @@ type Reservation struct {
 	// reservation again.
 	Kept                  bool      `json:",omitempty"`
 	ParkedAt, ParkedUntil time.Time // zero if never
+	// FormerEnd is the latest end of a slot that was cut short by parking. A resume without a length lasts until then.
+	FormerEnd time.Time `json:",omitzero"`
 	// Reprieve keeps the disks after an outage or a restore, whatever the specification says.
 	Reprieve Reprieve `json:",omitzero"`
 	// StopAt is the end of the grace. It is set while ending, as long as users may save their work.

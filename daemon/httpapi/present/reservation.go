@@ -167,6 +167,10 @@ func (pr *Presenter) times(out *api.Reservation, r *model.Reservation) {
 	if r.Reprieved() {
 		out.ParksUntil = r.Reprieve.Until
 	}
+	isParked := r.State == api.StateParked || r.Outcome == api.StateParked
+	if isParked && r.FormerEnd.After(r.End) {
+		out.FormerEnd = r.FormerEnd
+	}
 	if r.State != api.StateParked && !r.Kept {
 		out.ParkedUntil = nil
 	}

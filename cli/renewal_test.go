@@ -90,7 +90,7 @@ func TestDoctorsCommandsRenewClustersThatExposeNotebooks_Slow(t *testing.T) {
 		}
 		v := h.FSM.View()
 		for r := range v.EachReservation() {
-			if renewed := slices.Contains(r.Rolls, "users@1.5") && len(v.Outdated(r)) == 0; renewed != (r.Name != "farm") {
+			if renewed := slices.Contains(r.Rolls, "users@1.6") && len(v.Outdated(r)) == 0; renewed != (r.Name != "farm") {
 				t.Errorf("%s has the rolls %v, and the outdated nodes %v", r.Name, r.Rolls, v.Outdated(r))
 			}
 		}
@@ -107,7 +107,7 @@ func TestNewDatesAndOpeningsOfAnOldCourseDoNotExposeNotebooks(t *testing.T) {
 		time.Sleep(time.Minute)
 		h.prepare(t, "series open course --wait", "series add course --start 2026-12-21T08:30")
 		for _, name := range []string{"course-open", "course-20261221"} {
-			if r, _ := h.FSM.View().ReservationByName("studio", name); !slices.Contains(r.Rolls, "users@1.5") {
+			if r, _ := h.FSM.View().ReservationByName("studio", name); !slices.Contains(r.Rolls, "users@1.6") {
 				t.Errorf("%s has the rolls %v", name, r.Rolls)
 			}
 		}

@@ -240,6 +240,24 @@ func TestTheUpgradeBindsHomesToTheirMembers(t *testing.T) {
 	w.wantAccountOn("course", "eve", "eve", false)
 }
 
+func TestEachHostLearnsWhoIsInTheProjectsGroup(t *testing.T) {
+	w := beforeUpgrade(t)
+	w.enrol("ann")
+	w.upgrade()
+	c := w.class("class", 0, time.Hour)
+	r := &c.Reservations[0]
+	r.Spec.Users = accountsOf("teacher ann=ann guest student")
+	r.Spec.Users[0].Admin = true
+	r.Spec.Users[3].Person.Mail = "student@example.org"
+	r.Users = Accounts(r.Spec)
+	w.must(c)
+	for _, host := range []string{"a", "c"} {
+		if diff := cmp.Diff([]string{"teacher", "ann"}, w.f.View().AssignmentFor(host).Clusters[r.ID].ProjectGroup); diff != "" {
+			t.Errorf("host %s: %s", host, diff)
+		}
+	}
+}
+
 func TestAFrontendLearnsTheUIDsOfThoseWhoAreAbsent(t *testing.T) {
 	w := beforeUpgrade(t)
 	w.enrol("ann")

@@ -22,7 +22,7 @@ func (w *work) cluster(r *model.Reservation) {
 		c.Nodes[i].StripPlacement()
 	}
 	if !c.Imported {
-		c.PatchWithin = m.Policy.PatchWithin
+		c.PatchWithin, c.ProjectGroup = m.Policy.PatchWithin, r.ProjectGroup()
 	}
 	w.hardware(r, &c)
 	w.elastic(r, &c)

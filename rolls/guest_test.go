@@ -107,6 +107,27 @@ func TestANewAccountTakesNothingOfALocalOne(t *testing.T) {
 	s.want("etc/group", "sudo:x:27:local,carol\nlab:x:2003:\ncarol:x:1999:\n")
 }
 
+func TestTheProjectsGroupFollowsItsList(t *testing.T) {
+	s := newShell(t)
+	s.write("etc/passwd", "")
+	s.write("etc/group", "sudo:x:27:\n")
+	follow := func(accounts, members, want string) {
+		t.Helper()
+		s.write("etc/vcn/users", accounts)
+		s.write("etc/vcn/project-group", members)
+		if out, code := s.run(nil, s.ability(guestapi.Accounts)); code != 0 {
+			t.Fatal(out)
+		}
+		s.want("etc/group", "sudo:x:27:\n"+want)
+	}
+	const accounts, groups = "ann 2001 user\nben 2002 user\n", "ann:x:2001:\nben:x:2002:\n"
+	follow(accounts, "ann\n", "project:x:60000:ann\n"+groups)
+	s.write("etc/group", "sudo:x:27:\nproject:x:60000:ann,backup\n"+groups)
+	follow(accounts, "ben\n", "project:x:60000:ben,backup\n"+groups)
+	follow(accounts+"project 2003 user\n", "ben\n", "vcn-project:x:60000:ben,backup\n"+groups+"project:x:2003:\n")
+	s.want("etc/gshadow", "vcn-project:!::ben\nann:!::\nben:!::\nproject:!::\n")
+}
+
 func TestAHomeHoldsUpNothingAndGivesAwayNoFileOfRoot(t *testing.T) {
 	s := newShell(t)
 	s.withAccounts(3)

@@ -76,7 +76,7 @@ func TestLiveFilesAreThoseOfTheSeed(t *testing.T) {
 			t.Errorf("%s differs", h.Name)
 		}
 	}
-	if files != 11 { // names, the proxy for apt and for logins, host keys, slurm.conf and its submit hosts, the accounts and their keys, the volumes and their sizes
+	if files != 12 { // names, the proxy for apt and for logins, host keys, slurm.conf and its submit hosts, the accounts, their group and their keys, the volumes and their sizes
 		t.Errorf("%d live files", files)
 	}
 }

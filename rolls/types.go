@@ -238,6 +238,8 @@ type User struct {
 	UID   int
 	Keys  []string
 	Admin bool
+	// InProjectGroup says that the account is in the Unix group of the cluster's project.
+	InProjectGroup bool `json:",omitempty"`
 }
 
 // Secrets maps roll/name, roll/name/NODE or roll/name/USER to content. For

@@ -143,12 +143,16 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		out.Nodes = append(out.Nodes, node)
 	}
 	out.Spare, out.ExtraFor = spareNodes(c), c.ExtraFor
+	inGroup := make(map[string]bool, len(c.ProjectGroup))
+	for _, name := range c.ProjectGroup {
+		inGroup[name] = true
+	}
 	for _, u := range c.Users {
 		if u.Gone {
 			out.Gone = append(out.Gone, u.Name)
 			continue
 		}
-		out.Users = append(out.Users, rolls.User{Name: u.Name, UID: u.UID, Keys: u.Keys, Admin: u.Admin})
+		out.Users = append(out.Users, rolls.User{Name: u.Name, UID: u.UID, Keys: u.Keys, Admin: u.Admin, InProjectGroup: inGroup[u.Name]})
 	}
 	out.AbsentUIDs, out.PatchWithin = c.AbsentUIDs, c.PatchWithin
 	for _, m := range c.Mounts {

@@ -43,7 +43,7 @@ func TestBookingsThatExposeNotebooksGetTheLatestRolls(t *testing.T) {
 		later := granted(s.Control.Reserve(t.Context(), s.ana, spec))(t)
 		s.ForceRolls(later.ID, leakingRolls, leakingRolls)
 		s.pass(2 * time.Hour)
-		if r := get(t, s.Rig, later.ID); r.State != api.StateBooked || !slices.Contains(r.Rolls, "users@1.5") || !slices.Contains(r.Rolls, "jupyter@1.3") {
+		if r := get(t, s.Rig, later.ID); r.State != api.StateBooked || !slices.Contains(r.Rolls, "users@1.6") || !slices.Contains(r.Rolls, "jupyter@1.3") {
 			t.Errorf("it is %s, with the rolls %v", r.State, r.Rolls)
 		}
 	})

@@ -248,6 +248,8 @@ type ClusterWork struct {
 	KeepPaths         []string    `json:",omitempty"` // of the owner, on the frontend
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	MinWorkers        int         `json:",omitzero"`
+	// ProjectGroup has the names of the accounts in the project's Unix group. It is empty for an imported image.
+	ProjectGroup []string `json:",omitempty"`
 	// PatchWithin is the site's policy. It is zero for an imported image.
 	PatchWithin time.Duration `json:",omitzero"`
 	// Closed is nil for an open cluster. Each node has all Shares.

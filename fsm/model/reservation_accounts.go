@@ -88,6 +88,18 @@ func (r *Reservation) Account(name string) (api.User, bool) {
 	return api.User{}, false
 }
 
+// ProjectGroup returns the names of the accounts in the project's Unix group: those of members, and those of admins,
+// who can reach all files anyway. Students and guests are not in it. The one account of an access to files is a
+// member's, or was asked for by somebody who may mount the volume.
+func (r *Reservation) ProjectGroup() (names []string) {
+	for _, u := range r.Spec.Users {
+		if u.Member != "" || u.Admin || r.IsFileAccess() {
+			names = append(names, u.Name)
+		}
+	}
+	return names
+}
+
 // User is an account with its number.
 type User struct {
 	Name  string

@@ -65,6 +65,10 @@ var commands = []command{
 	{guestapi.OpenJobs, "", "let the limits of jobs without one follow their extra workers", followOpenJobs},
 	{guestapi.Owners, "convert DIR", "give the files of the data volume at DIR to their accounts",
 		func(n node.Node, args []string) error { return owners.Convert(n, args[1]) }},
+	{guestapi.Owners, "share DIR", "give the new data volume at DIR to the project's group",
+		func(n node.Node, args []string) error { return owners.Share(n, args[1]) }},
+	{guestapi.Owners, "unshare DIR", "close the volume of homes at DIR to that group",
+		func(n node.Node, args []string) error { return owners.Unshare(n, args[1]) }},
 	{guestapi.Owners, "check-list", "fail if the volume whose list is on standard input needs that",
 		func(n node.Node, _ []string) error { return owners.CheckList(n, os.Stdin) }},
 	{guestapi.Owners, "check-read-only DIR", "fail if an account would own another's files at DIR",
@@ -108,7 +112,9 @@ func Main(n node.Node, argv []string) int {
 		fmt.Fprintf(os.Stderr, "\nunknown command line %q\n", strings.Join(argv, " "))
 		return guestapi.ExitUsage
 	}
-	syscall.Umask(0o022)
+	if commands[i].ability != guestapi.UserJobs { // jobs inherit the umask of their account
+		syscall.Umask(0o022)
+	}
 	err := commands[i].run(n, args)
 	if err == nil {
 		return 0

@@ -15,6 +15,8 @@ import (
 const (
 	accountsPath = "etc/vcn/accounts" // passwd(5) lines of the cluster's users
 	adminsPath   = "etc/vcn/admins"   // names, one a line, who may use sudo
+	// projectGroupPath has the names of the accounts in the project's group. Older rolls have no such file.
+	projectGroupPath = "etc/vcn/project-group"
 )
 
 // mergeAccounts adds the seed's accounts to the image's own.
@@ -29,6 +31,9 @@ func mergeAccounts(root *os.Root) error {
 	}
 	db, err := passwd.Load(root.FS())
 	if err != nil {
+		return err
+	}
+	if err := mergeProjectGroup(root, db, text); err != nil {
 		return err
 	}
 	for i, line := range strings.Split(text, "\n") {
@@ -51,6 +56,26 @@ func mergeAccounts(root *os.Root) error {
 		if err := replaceFile(root, table.Path, table.Content(), mode, uid, gid); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// mergeProjectGroup makes the project's group before any login or job can begin without it. accounts is the text of
+// accountsPath.
+func mergeProjectGroup(root *os.Root, db *passwd.Database, accounts string) error {
+	members, err := root.ReadFile(projectGroupPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var names []string
+	for line := range strings.Lines(accounts) {
+		name, _, _ := strings.Cut(line, ":")
+		names = append(names, name)
+	}
+	if err := db.SetProjectGroup(strings.Fields(string(members)), names); err != nil {
+		return fmt.Errorf("make the project's group: %w", err)
 	}
 	return nil
 }

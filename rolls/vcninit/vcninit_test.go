@@ -283,6 +283,26 @@ func TestAnAccountNeverGetsTheNumberOfTheOwnersGroup(t *testing.T) {
 	}
 }
 
+func TestTheProjectsGroupIsMadeBesideAnotherOfItsName(t *testing.T) {
+	root, err := os.OpenRoot(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	err = errors.Join(root.MkdirAll("etc/vcn", 0o755),
+		root.WriteFile("etc/group", []byte("project:x:1000:\n"), 0o644),
+		root.WriteFile(accountsPath, []byte("ann:x:2001:2001:::\nguest:x:2002:2002:::\n"), 0o644),
+		root.WriteFile(projectGroupPath, []byte("ann\n"), 0o644),
+		mergeAccounts(root))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "project:x:1000:\nvcn-project:x:60000:ann\nann:x:2001:\nguest:x:2002:\n"
+	if got, err := root.ReadFile("etc/group"); err != nil || string(got) != want {
+		t.Errorf("the groups are %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestMergeRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ accounts, admins string }{
 		"a system account's name": {"munge:x:2001:2001::/home/m:/bin/sh", ""},

@@ -1,10 +1,10 @@
 name: home
-version: "1.4"
+version: "1.5"
 description: the users' homes and the data volumes, on the frontend, shared by NFSv4
 requires: [base, users]
 apply:
   "*":
-    packages: [nfs-common]
+    packages: [acl, nfs-common]
     files:
       - {path: /usr/lib/vcn/follow-volumes, source: follow-volumes, mode: "0755"}
     seed:

@@ -149,6 +149,7 @@ class SliceSpawner(LocalProcessSpawner):
                 with open(f"{SLICES}/user-{name}/cgroup.procs", "w") as procs:
                     procs.write(str(os.getpid()))
             become_account()
+            os.umask(0o002)  # as in a login, so that colleagues can write new files on a data volume
 
         return enter
 

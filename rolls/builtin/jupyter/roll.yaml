@@ -1,5 +1,5 @@
 name: jupyter
-version: "1.4"
+version: "1.5"
 description: notebooks for every account, on the frontend, and with Slurm also as jobs on workers
 requires: [base, home, python, users]
 apps:

@@ -1,6 +1,6 @@
 name: users
-version: "1.5"
-description: accounts, login keys, and passwordless ssh between the nodes
+version: "1.6"
+description: accounts, the project's group, login keys, and passwordless ssh between the nodes
 requires: [base]
 secrets:
   - {name: key, kind: ssh-ed25519, per: user}
@@ -15,6 +15,8 @@ apply:
     seed:
       - {path: "/etc/ssh/authorized_keys.d/{{.User.Name}}", source: authorized_keys, forEach: user, live: true}
       - {path: /etc/vcn/users, source: users, live: true}
+      - {path: /etc/vcn/project-group, source: project-group, live: true}
+    scripts: [umask.sh]
     enable: [vcn-loopback.service]
     ready:
       # Also at each boot: accounts may have gone while the disks were parked.

@@ -54,8 +54,9 @@ func Sync(n node.Node) error {
 		}
 	}
 	if granted := grantedAccounts(n, latest, gone); s.registerWithVolumes(db, granted) {
-		s.addAccounts(granted)
+		s.addAccounts(granted, gone)
 		if s.frontend {
+			s.flushNFSGroups()
 			s.noteFailure("a home cannot be made", MakeHomes(n))
 		}
 	}
@@ -133,22 +134,28 @@ func (s *syncer) revokeAccess(present []node.Account, gone []string) {
 }
 
 // registerWithVolumes has the data volumes learn the numbers of new accounts, and reports whether accounts may be
-// added. Until then a new number may own somebody else's files.
+// added. Until then a new number may own somebody else's files. The volumes also learn whether there are accounts outside
+// the project's group, which can change without a new account.
 func (s *syncer) registerWithVolumes(db *passwd.Database, accounts []node.Account) bool {
 	isNew := func(a node.Account) bool {
 		_, known := db.UID(a.Name)
 		return !known
 	}
-	if !s.frontend || s.node.Text("/etc/vcn/volumes") == "" || !slices.ContainsFunc(accounts, isNew) {
+	if !s.frontend || s.node.Text("/etc/vcn/volumes") == "" {
+		return true
+	}
+	hasNew := slices.ContainsFunc(accounts, isNew)
+	if !hasNew && !s.node.Exists(node.ProjectGroupList) {
 		return true
 	}
 	err := runProgram(s.node.Path(guestapi.Dir+"volumes"), "accounts")
 	s.noteFailure("the data volumes cannot list the accounts", err)
-	return err == nil
+	return err == nil || !hasNew
 }
 
-func (s *syncer) addAccounts(accounts []node.Account) {
+func (s *syncer) addAccounts(accounts []node.Account, gone []string) {
 	err := s.editDatabase(s.node.Replace, func(db *passwd.Database) {
+		s.noteFailure("the project's group cannot be made", s.setProjectGroup(db, accounts, gone))
 		var admins []string
 		for _, a := range accounts {
 			if err := addAccount(db, a); err != nil {
@@ -160,6 +167,28 @@ func (s *syncer) addAccounts(accounts []node.Account) {
 		s.noteFailure("nobody can become an admin", db.AddAdmins(admins))
 	})
 	s.noteFailure("accounts cannot be added", err)
+}
+
+// setProjectGroup gives the project's group the members of node.ProjectGroupList, if the node has that list.
+func (s *syncer) setProjectGroup(db *passwd.Database, accounts []node.Account, gone []string) error {
+	if !s.node.Exists(node.ProjectGroupList) {
+		return nil
+	}
+	names := slices.Clone(gone)
+	for _, a := range accounts {
+		names = append(names, a.Name)
+	}
+	// On a full disk the list may be older than a removal.
+	members := slices.DeleteFunc(s.node.ProjectGroup(), func(name string) bool { return slices.Contains(gone, name) })
+	return db.SetProjectGroup(members, names)
+}
+
+// flushNFSGroups makes the NFS server look up the groups of accounts again. It would keep the old ones for half an hour.
+func (s *syncer) flushNFSGroups() {
+	const flush = "/proc/net/rpc/auth.unix.gid/flush"
+	if s.node.Exists(flush) {
+		_ = s.node.Write(flush, fmt.Sprintln(time.Now().Unix()+1), 0) // the cache also expires by itself
+	}
 }
 
 func addAccount(db *passwd.Database, a node.Account) error {

@@ -2,9 +2,11 @@ package inventory
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/passwd"
 )
 
 // vcn writes the files of accounts, too. So only a part of each is compared.
@@ -59,7 +61,8 @@ func (s *survey) localAccounts() map[string]bool {
 }
 
 // comparedPart returns the part of a file of accounts in which a change is an edit. It leaves out the lines of the
-// cluster's accounts, and those of local ones, which are named by themselves. Of shadow only passwords count.
+// cluster's accounts, and those of local ones, which are named by themselves. Of shadow only passwords count. The
+// project's group counts only if the owner has added members to it.
 func (s *survey) comparedPart(file string) string {
 	local, cluster := s.localAccounts(), clusterAccounts(s.node)
 	var part strings.Builder
@@ -74,9 +77,18 @@ func (s *survey) comparedPart(file string) string {
 		case cluster[name]:
 			continue
 		case file == groupFile && name == "sudo":
-			row[3] = strings.Join(slices.DeleteFunc(strings.Split(row[3], ","), func(member string) bool { return cluster[member] }), ",")
+			row[3] = membersOutside(cluster, row[3])
+		case file == groupFile && row[2] == strconv.Itoa(passwd.ProjectGID):
+			if row[3] = membersOutside(cluster, row[3]); row[3] == "" {
+				continue
+			}
 		}
 		part.WriteString(strings.Join(row, ":") + "\n")
 	}
 	return part.String()
+}
+
+// membersOutside returns a group's list of members without the cluster's accounts.
+func membersOutside(cluster map[string]bool, members string) string {
+	return strings.Join(slices.DeleteFunc(strings.Split(members, ","), func(member string) bool { return cluster[member] }), ",")
 }

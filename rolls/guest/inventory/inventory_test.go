@@ -80,7 +80,7 @@ func booted(t *testing.T, handedOver ...string) *machine {
 	m.seed(node.AccountList, "alice 2001 admin\n")
 	m.seed(keepList, "path prometheus /etc/prometheus/rules.d\nowner /srv/wiki\nowner /etc/slurm\nowner /etc/skel\nimage /etc/skel/.bashrc\n")
 	m.add(passwdFile, "alice:x:2001:2001:alice:/home/alice:/bin/bash\n")
-	m.write(groupFile, "root:x:0:\nsudo:x:27:alice\nalice:x:2001:\n")
+	m.write(groupFile, "root:x:0:\nsudo:x:27:alice\nproject:x:60000:alice\nalice:x:2001:\n")
 	m.add(shadowFile, "alice:*:1:0:9:7:::\n")
 	m.write("/etc/machine-id", "1234")
 	for _, name := range handedOver {

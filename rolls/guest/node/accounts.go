@@ -38,6 +38,13 @@ func (n Node) Accounts() (present []Account, gone []string) {
 	return present, gone
 }
 
+// ProjectGroupList is the file in which the roll users names the accounts of the project's group. Versions before 1.6
+// have neither the file nor the group.
+const ProjectGroupList = "/etc/vcn/project-group"
+
+// ProjectGroup returns the names in ProjectGroupList.
+func (n Node) ProjectGroup() []string { return strings.Fields(n.Text(ProjectGroupList)) }
+
 // Everybody stands for all UIDs in WriteToTerminals.
 const Everybody = -1
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"strconv"
 	"strings"
 
@@ -18,9 +17,10 @@ const (
 	// own accounts has that account's uid.
 	absentFile = "/etc/vcn/absent-users"
 
-	listFile = ".vcn/owners"
-	// leftoverFile stays behind if the roll's released versions are interrupted while they park files. They set no mark for that.
-	leftoverFile = listFile + ".new"
+	listName = "owners"
+	listFile = recordsDir + "/" + listName
+	// leftoverName stays behind if the roll's released versions are interrupted while they park files. They set no mark for that.
+	leftoverName = listName + ".new"
 )
 
 // ErrUnconverted says that a volume needs Convert.
@@ -51,13 +51,14 @@ func readCluster(n node.Node) cluster {
 // volume is a mounted file system.
 type volume struct {
 	node.Node
-	saved string // the text of its list
+	records *records
+	saved   string // the text of its list
 	// chown gives files to other uids and gids, by their present ones.
 	chown func(dir string, to map[int]int) error
 }
 
 func (v *volume) readList(c cluster) (list, error) {
-	text, err := os.ReadFile(v.Path(listFile))
+	text, err := os.ReadFile(v.records.Path(listName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -73,32 +74,32 @@ func (v *volume) save(lines list) error {
 	if text == v.saved {
 		return nil
 	}
-	if err := v.Replace(listFile, node.File{Content: []byte(text), Mode: 0o644, UID: os.Getuid(), GID: os.Getgid()}); err != nil {
+	if err := v.records.save(listName, text); err != nil {
 		return err
 	}
-	dir, err := os.Open(v.Path(path.Dir(listFile)))
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
 	v.saved = text
-	return dir.Sync()
+	return nil
 }
 
 // Convert gives the files of the file system at dir to the node's accounts, and lists those there.
+// If Share has set the mode of dir, Convert adapts it to the accounts.
 func Convert(n node.Node, dir string) error {
-	return (&volume{Node: node.At(dir), chown: chownAll}).convert(readCluster(n))
-}
-
-func (v *volume) convert(c cluster) error {
-	if err := os.Mkdir(v.Path(path.Dir(listFile)), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := (&volume{Node: node.At(dir), chown: chownAll}).convert(readCluster(n)); err != nil {
 		return err
 	}
+	return adaptMode(n, dir)
+}
+
+func (v *volume) convert(c cluster) (err error) {
+	if v.records, err = makeRecords(v.Path("/")); err != nil {
+		return err
+	}
+	defer v.records.close()
 	lines, err := v.readList(c)
 	if err != nil {
 		return err
 	}
-	wasInterrupted := v.Exists(leftoverFile)
+	wasInterrupted := v.records.Exists(leftoverName)
 	for _, l := range lines {
 		l.moving = l.moving || wasInterrupted
 	}
@@ -113,7 +114,7 @@ func (v *volume) convert(c cluster) error {
 	if err := v.save(lines.withAccountsOf(c)); err != nil || !wasInterrupted {
 		return err
 	}
-	return os.Remove(v.Path(leftoverFile))
+	return os.Remove(v.records.Path(leftoverName))
 }
 
 // park takes the files from the uids that their lines give up.
@@ -170,8 +171,15 @@ func CheckList(n node.Node, r io.Reader) error {
 
 // CheckReadOnly returns an error if an account would own another's files in the file system at dir, which takes no writes.
 func CheckReadOnly(n node.Node, dir string) error {
+	r, err := openRecords(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForeignRecords) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer r.close()
 	c := readCluster(n)
-	lines, err := (&volume{Node: node.At(dir)}).readList(c)
+	lines, err := (&volume{Node: node.At(dir), records: r}).readList(c)
 	for _, l := range lines {
 		if account := c.present[l.now]; account != "" && l.now != l.want {
 			return fmt.Errorf("%s would own the files of %s in %s, which is read-only; restart the frontend", account, l.name, dir)

@@ -218,7 +218,7 @@ func TestAStrangersFilesAreNotGivenWithTheirUID(t *testing.T) {
 func TestAnInterruptionOfTheOldRollIsMadeGood(t *testing.T) {
 	d := oldDisk(t)
 	d.must(chownFile(d.dir+"/ann/data", map[int]int{2001: firstParked + 1}))
-	d.must(node.At(d.dir).Write(leftoverFile, "", 0))
+	d.must(node.At(d.dir).Write(recordsDir+"/"+leftoverName, "", 0))
 	d.boot("ann 2001", "")
 	d.wantOwner("ann", 2001)
 	d.boot("ann 2001", "")

@@ -14,4 +14,6 @@
 //
 // The files of an absent account stay parked if another account needs its number, and its own is not known.
 // The released versions of the roll read and write the same list, so its format cannot change.
+//
+// A new volume also belongs to the project's group, whose gid no conversion changes. See Share and Unshare.
 package owners

@@ -69,6 +69,15 @@ func (t *Table) setLine(line string) {
 	}
 }
 
+// rename gives the line of a name another name, if the table has it.
+func (t *Table) rename(from, to string) {
+	if i, ok := t.byName[from]; ok && from != "" {
+		delete(t.byName, from)
+		t.byName[to] = i
+		t.setLine(to + strings.TrimPrefix(t.lines[i], from))
+	}
+}
+
 // members returns the members of a group.
 func (t *Table) members(group string) []string {
 	return strings.FieldsFunc(field(t.line(group), membersField), func(r rune) bool { return r == ',' })

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// asAccount gives a program the slice, the groups and the limits that a job of cron would have.
-	asAccount = `PAM_SERVICE=cron PAM_USER=$1 "$0"; exec runuser -u "$@"`
+	// asAccount gives a program the slice, the groups, the limits and the umask that a job of cron would have.
+	asAccount = `PAM_SERVICE=cron PAM_USER=$1 "$0"; umask 002; exec runuser -u "$@"`
 	// inDirectory runs after the account's profile, so the run's variables win. They are read with the account's rights,
 	// are on no command line, and do not stay in free blocks. bash stays, and so turns a signal into a status.
 	inDirectory = `cd || exit

@@ -45,19 +45,3 @@ func TestLimitsOfOpenEndedJobsFollowTheEarliestEnd(t *testing.T) {
 		}
 	}
 }
-
-func TestJobsThatAreTooLongDoNotHideTheOthers(t *testing.T) {
-	s := newShell(t)
-	s.write("etc/slurm/extra-for", "2880 65 60\n")
-	s.write("var/lib/slurm/slurmctld/vcn-open-jobs", "")
-	s.stub("sinfo", "echo busy w-0")
-	s.stub("squeue", `job() { echo "Resources|N/A|1|1|1|$1|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|$2"; }
-case "$*" in
-*PENDING*) for days in 3 4 5 6 7 8 9 10; do job $days-00:00:00 '(null)'; done; job 1:05:00 'no time limit; vcn has set 65 minutes' ;;
-*) printf '%s\n' 'w-[0-1]|no time limit; x' 'w-[0-1]|no time limit; y' 'w-2|(null)' ;;
-esac`)
-	const want = "busy w-0\nopen w-[0-1]\njobs 1 1 1 0 0 0 \njobs 1 1 1 0 0 864000 \n"
-	if out, code := s.run(nil, "builtin/slurm/queue"); out != want || code != 0 {
-		t.Errorf("%q, %d, want %q", out, code, want)
-	}
-}

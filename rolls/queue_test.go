@@ -11,33 +11,23 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-// The lines are as squeue of Slurm 22.05 prints them.
-func TestSlurmTellsOfJobsThatMoreWorkersWouldHelp(t *testing.T) {
-	for line, want := range map[string]string{
-		"Resources|N/A|3|3|3|10:00|cpu=3,mem=2688M,node=3|N/A|N/A|N/A|OK||(null)|(null)|(null)":                       "jobs 1 3 1 1024 0 600",
-		"Priority|N/A|2|7|7|1-00:00:00|cpu=7,mem=7G,node=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                      "jobs 1 2 4 4096 0 86400",
-		"None|1-89:2,95|1|1|1|2:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "jobs 46 1 1 0 0 120",
-		"None|1-89:2%4|1|1|1|2:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                         "jobs 4 1 1 0 0 120",
-		"Resources|N/A|1|1|1|4:00|cpu=1|N/A|N/A|N/A|NO||(null)|(null)|(null)":                                         "jobs 1 1 0 0 0 240",
-		"Resources|N/A|1|1|1|3:00|cpu=1|gres:gpu:a100:2|N/A|N/A|OK||(null)|(null)|(null)":                             "jobs 1 1 1 0 2 180 a100",
-		"Resources|N/A|2|2|2|3:00|cpu=2|N/A|gres/gpu=3|N/A|OK||(null)|(null)|(null)":                                  "jobs 1 2 1 0 2 180",
-		"Resources|N/A|1|2|2|3:00|cpu=2|N/A|N/A|gres:gpu:1|OK||(null)|(null)|(null)":                                  "jobs 1 1 2 0 2 180",
-		"Resources|N/A|1|1|1|7:58:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|vcn: runs until the slot ends":               "jobs 1 1 1 0 0 0",
-		"ReqNodeNotAvail, Reserved for maintenance|N/A|1|1|1|UNLIMITED|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":    "jobs 1 1 1 0 0 0",
-		"Resources|N/A|1|1|1|3:00|cpu=1|N/A|gres:gpu:2|N/A|OK||(null)|(null)|(null)|gres:gpu:16":                      "jobs 1 1 32 0 2 180",
-		"JobHeldUser|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                       "soon",
-		"Dependency|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "soon",
-		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "soon",
-	} {
-		s := newShell(t)
-		s.write("etc/slurm/worker-memory", "7168 8192\n")
-		s.stub("squeue", "echo '"+line+"'")
-		s.stub("sinfo", "echo 'busy compute-[0-1]'")
-		out, code := s.run(nil, "builtin/slurm/queue")
-		if got, ok := strings.CutPrefix(out, "busy compute-[0-1]\n"); !ok || strings.TrimSpace(got) != want || code != 0 {
-			t.Errorf("%s\ngives %q and %d, want %q", line, out, code, want)
-		}
+// requestLine returns what squeue tells slurm-queue of a job for four tasks with some memory.
+func requestLine(t *testing.T, id, memory string) string {
+	t.Helper()
+	captured, err := os.ReadFile("guest/slurmqueue/testdata/empty/squeue.txt")
+	if err != nil {
+		t.Fatal(err)
 	}
+	_, rest, _ := strings.Cut(string(captured), "sbatch -n4 --mem=800\n")
+	line, _, _ := strings.Cut(rest, "\n")
+	_, columns, _ := strings.Cut(line, "¦")
+	return strings.NewReplacer("¦", "\x1f", "800M", memory, "1799527267", "1").Replace(id + "¦" + columns)
+}
+
+// stubSlurmCluster lets scontrol show a node in the partition all, and installs slurm-queue.
+func (s *shell) stubSlurmCluster(node string) {
+	s.ability(guestapi.SlurmQueue)
+	s.stub("scontrol", "echo '"+node+"\nPartitionName=all State=UP\nSelectTypeParameters = CR_CORE_MEMORY'")
 }
 
 func TestAQueueIsNotKnownWhileOneSchedulerDoesNotAnswer(t *testing.T) {
@@ -48,7 +38,8 @@ func TestAQueueIsNotKnownWhileOneSchedulerDoesNotAnswer(t *testing.T) {
 		t.Errorf("%q, %d", out, code)
 	}
 	s.stub("squeue", "true")
-	s.stub("sinfo", "exit 1")
+	s.stub("scontrol", "exit 1")
+	s.ability(guestapi.SlurmQueue)
 	s.hook("usr/lib/vcn/queue.d/a", builtinText(t, "slurm/queue"))
 	if out, code := s.run(nil, "builtin/base/queue"); code == 0 {
 		t.Errorf("without slurmctld: %q", out)
@@ -91,6 +82,7 @@ func TestAnExtraWorkerWaitsUntilSlurmKnowsItsEnd(t *testing.T) {
 	s.write("etc/hostname", "w-1\n")
 	s.write("var/lib/vcn/other", "")
 	s.stub("sleep", "true")
+	s.stub("sinfo", "echo unknown")
 	s.stub("scontrol", `if [ "$2" = hostnames ]; then echo "$3" | tr , '\n'; exit; fi
 echo asked >>$STUB/updates
 echo "ReservationName=vcn-end-1 StartTime=x Nodes=w-10 Flags=MAINT"
@@ -106,6 +98,25 @@ echo "ReservationName=vcn-end-1 StartTime=x Nodes=w-10 Flags=MAINT"
 	}
 }
 
+func TestANewWorkerEndsTheDrainOfItsPredecessor(t *testing.T) {
+	s := newShell(t)
+	s.write("etc/hostname", "w-1\n")
+	s.write("etc/slurm/extra", "yes\n")
+	s.write("var/lib/vcn/other", "")
+	s.stub("sinfo", "echo 'drained*'")
+	s.stub("scontrol", `case $1 in
+-o) echo "ReservationName=vcn-end-1 StartTime=x Nodes=w-1 Flags=MAINT" ;;
+show) echo w-1 ;;
+*) echo "$*" >>$STUB/updates ;;
+esac`)
+	for range 2 { // a drain of the worker itself outlasts a reboot
+		s.run(nil, "builtin/slurm/slurm-await-end")
+	}
+	if s.updates() != "update NodeName=w-1 State=RESUME\n" {
+		t.Errorf("the updates are %q", s.updates())
+	}
+}
+
 func TestANodeSaysWhatUsesIt(t *testing.T) {
 	for _, c := range []struct{ node, processes, journal, queue, want string }{
 		{"frontend", "0 sshd: /usr/sbin/sshd -D [listener]\n2001 tmux\n", "Connection closed by x", "busy w-0", "unused"},
@@ -115,6 +126,8 @@ func TestANodeSaysWhatUsesIt(t *testing.T) {
 		{"login", "2001 sshd-session: alice@notty\n", "", "", "a session"},
 		{"frontend", "", "Accepted publickey for alice", "", "a login"},
 		{"frontend", "", "", "jobs 1 1 1 0 0 60", "a waiting job"},
+		{"frontend", "", "", "scheduled", "a waiting job"},
+		{"frontend", "", "", "soon", "unused"},
 		{"worker", "2001 sleep 1000\n", "", "", "a job"},
 		{"worker", "0 slurmd\n64030 munged\n65534 gmond\n", "", "", "unused"},
 	} {

@@ -89,11 +89,11 @@ func TestReferenceSiteGetsExtraWorkersThatItsJobsFit(t *testing.T) {
 	c.addSpare("small", 1, smallMiB)
 	s := newShell(t)
 	s.write("etc/slurm/worker-memory", c.file("frontend", "/etc/slurm/worker-memory"))
-	s.stub("sinfo", "true")
+	s.stubSlurmCluster("NodeName=compute-0 CPUEfctv=128 RealMemory=891776 State=FUTURE Partitions=all")
 	for mem, want := range map[string][2]int{ // how many such jobs a small and a large worker take
 		"7168M": {1, 112}, "7169M": {0, 112}, "100G": {0, 8}, "445888M": {0, 2}, "850G": {0, 1}, "891776M": {0, 1}, "891777M": {0, 0},
 	} {
-		s.stub("squeue", "echo 'Resources|N/A|1|1|1|10:00|cpu=1,mem="+mem+"|N/A|N/A|N/A|OK||(null)|(null)|(null)'")
+		s.stub("squeue", "echo '"+requestLine(t, "7", mem)+"'")
 		out, _ := s.run(nil, "builtin/slurm/queue")
 		jobs := jobqueue.Parse(out).Jobs
 		if len(jobs) != 1 || jobs[0].MemoryMiB == 0 {

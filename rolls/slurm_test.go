@@ -64,6 +64,17 @@ func TestSlurmHookDrainsListedAndGivesBackItsOwn(t *testing.T) {
 	}
 }
 
+func TestSlurmHookTakesOverTheDrainOfAnAutoscaledWorkerThatIsOut(t *testing.T) {
+	nodes := node("w-0", "IDLE+DRAIN", "Kill task failed") + node("w-1", "IDLE+DRAIN", "keep it") + node("w-2", "MIXED+DRAIN", "disk") +
+		node("w-3", "IDLE+DRAIN", "disk")
+	s := slurmStubs(t, nodes, nodes, "")
+	s.write("etc/slurm/worker-ends", "1 w-0\n1 w-1\n1 w-2\n")
+	s.slurm("w-0", "w-1", "w-2", "w-3")
+	if want := "update NodeName=w-0 State=DRAIN Reason=vcn: leaves the cluster\n"; s.updates() != want {
+		t.Errorf("updates %q, want %q", s.updates(), want)
+	}
+}
+
 func TestSlurmHookGivesEverythingBackWhenNothingIsListed(t *testing.T) {
 	s := slurmStubs(t, node("w-0", "IDLE+DRAIN", "vcn: a")+node("w-1", "ALLOCATED+DRAIN", "vcn: a")+node("w-2", "IDLE+DRAIN", "mine"), "", "")
 	if out, code := s.slurm(); out != "" || code != 0 || s.updates() != "update NodeName=w-0,w-1 State=UNDRAIN\n" {

@@ -57,6 +57,17 @@ func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
 	}
 }
 
+func TestAWaitingJobIsListedWithItsNeed(t *testing.T) {
+	s := jobsShell(t, "7|ada|PENDING|ReqNodeNotAvail, Reserved for maintenance|0:0||4|10|N/A|N/A|mem=800M|5:00||x\n")
+	s.stubSlurmCluster("NodeName=c0 CPUEfctv=4 RealMemory=896 State=FUTURE Partitions=all")
+	s.stub("squeue", `case $* in *ExcNodes*) echo '`+requestLine(t, "7", "800M")+`' ;; *) cat "$VCN_ROOT/queue" ;; esac`)
+	s.stub("sacct", "")
+	a := s.askAboutJobs(guestapi.JobsRequest{})
+	if j := a.Jobs[0]; j.Need != "1 4 800 0 300" || !j.LacksWorkers || j.Reason != "it waits for a worker" || a.Note != "" {
+		t.Errorf("the answer is %+v", a)
+	}
+}
+
 func TestAnApplicationGetsOneJobThatAWorkerCanTake(t *testing.T) {
 	s := jobsShell(t, "")
 	s.stub("sbatch", `{ shift 6; echo "$@"; cat; } >>"$VCN_ROOT/submitted"

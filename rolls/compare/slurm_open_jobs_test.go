@@ -25,7 +25,7 @@ func TestOpenEndedJobsWithRealSlurm(t *testing.T) {
 	build := exec.Command("go", "build", "-o", s.root+"/usr/lib/vcn/open-jobs", "vcn/rolls/vcnguest")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	realslurm.Output(t, build)
-	s.Run("ln -sfn /proc/self/fd /dev/fd")
+	s.Run("ln -sfn /proc/self/fd /dev/fd; ln -sf open-jobs /usr/lib/vcn/slurm-queue")
 	for _, part := range []struct {
 		name string
 		play func()
@@ -75,7 +75,7 @@ func (s *slurm) wantEnd(name string, in time.Duration) {
 
 func (s *slurm) wantQueue(want string) {
 	s.t.Helper()
-	s.Await("/usr/lib/vcn/queue.d/slurm | grep -v ^busy | cut -d' ' -f1,2,7", want)
+	s.Await("/usr/lib/vcn/queue.d/slurm | grep -e ^jobs -e ^open | cut -d' ' -f1,2,7", want)
 }
 
 func (s *slurm) restartController() {
@@ -119,7 +119,7 @@ func (s *slurm) jobFollowsItsWorker() {
 	s.workerEndsIn(68 * time.Minute)
 	s.awaitJob("open", runs)
 	s.Await("squeue -h -n tasks -t R -o %K | sort", "1\n3")
-	s.wantQueue("open compute-0\njobs 1 259200")
+	s.wantQueue("jobs 1 259200\nopen compute-0")
 	s.restartController()
 	s.workerEndsIn(48 * time.Hour)
 	s.wantEnd("open", 48*time.Hour)

@@ -45,21 +45,42 @@ local function takes_advice(job) return job.script and job.environment.SLURM_VCN
 -- minutes_left returns the rest of the slot.
 local function minutes_left() return ((tonumber(contents("slot-end")) or 0) - os.time()) / 60 end
 
--- partition_of returns the partition that a job asks for, or nil if it names several.
-local function partition_of(job, partitions)
-	for name, partition in pairs(partitions) do
-		if name == job.partition or (not job.partition and partition.flag_default == 1) then return partition end
+-- partitions_of returns the partitions that a job asks for, in its order.
+local function partitions_of(job, partitions)
+	local asked = {}
+	for name in (job.partition or ""):gmatch("[^,]+") do asked[#asked + 1] = partitions[name] end
+	for _, partition in pairs(partitions) do
+		if not job.partition and partition.flag_default == 1 then asked[1] = partition end
 	end
+	return asked
+end
+
+-- with_most returns the partition with the largest value in a field.
+local function with_most(partitions, field)
+	local best = partitions[1]
+	for _, partition in ipairs(partitions) do
+		if partition[field] > best[field] then best = partition end
+	end
+	return best
+end
+
+-- default_of returns the limit that partitions give a job without one, or nil. It is the first DefaultTime, but at most
+-- the least MaxTime that the owner has set, so that the job can start in each of them.
+local function default_of(partitions)
+	local default, most
+	for _, partition in ipairs(partitions) do
+		if not default and partition.default_time ~= slurm.NO_VAL then default = partition.default_time end
+		if partition.max_time + 5 < minutes_left() then most = math.min(partition.max_time, most or partition.max_time) end
+	end
+	return default and math.min(default, most or default) or most
 end
 
 -- shorten lets a job without a limit start before a downtime. The host gives it the rest of the slot once it runs.
-local function shorten(job, partition)
+local function shorten(job)
 	local now, slot_end = os.time(), tonumber(contents("slot-end"))
 	local fitting = tonumber(downtimes():match("fitting (%d+)") or "")
 	if not fitting or not slot_end or fitting < now + 1800 then return end
-	local has_own_limit = now + 60 * (partition.max_time + 5) < slot_end
-	local has_minimum = job.time_min ~= 0 and job.time_min ~= slurm.NO_VAL
-	if has_own_limit or has_minimum then return end
+	if number(job.time_min, 0) > 0 then return end
 	job.time_limit = math.floor((fitting - now) / 60)
 	job.admin_comment = "runs until the slot ends, shortened"
 end
@@ -101,11 +122,14 @@ local function warn_of_bound(job, minutes)
 end
 
 -- no_limit is for a job that names no time limit.
-local function no_limit(job, partition)
+local function no_limit(job, partitions)
 	local longest, limit = bound()
-	local given = partition.default_time
-	if longest and given == slurm.NO_VAL and partition.max_time + 5 < minutes_left() then given = partition.max_time end
-	if given ~= slurm.NO_VAL then
+	local partition, given = partitions[1], default_of(partitions)
+	if given and #partitions > 1 then
+		job.time_limit = given
+		if takes_advice(job) then slurm.log_user("this job has no --time, and gets the %d minutes that all its partitions allow", given) end
+	end
+	if given then
 		warn_of_bound(job, given)
 		return warn_of_downtime(job, given)
 	end
@@ -114,14 +138,15 @@ local function no_limit(job, partition)
 		warn_of_bound(job, job.time_limit)
 	else
 		job.admin_comment = "runs until the slot ends"
-		shorten(job, partition)
+		shorten(job)
 	end
 	warn_of_downtime(job, math.min(job.time_limit, partition.max_time))
 end
 
-local function time_limit(job, partition)
+local function time_limit(job, partitions)
 	if job.time_limit == slurm.INFINITE then job.time_limit = slurm.NO_VAL end
-	if job.time_limit == slurm.NO_VAL then return no_limit(job, partition) end
+	if job.time_limit == slurm.NO_VAL then return no_limit(job, partitions) end
+	local partition = with_most(partitions, "max_time")
 	local least = job.time_min
 	if least == 0 or least == slurm.NO_VAL then least = job.time_limit end
 	if least > partition.max_time then
@@ -209,19 +234,20 @@ local function too_large(cores, memory)
 end
 
 -- size warns of a job that is larger than the cluster. It refuses none, because clusters grow.
-local function size(job, partition)
+local function size(job, partitions)
+	local widest, strongest = with_most(partitions, "total_nodes"), with_most(partitions, "total_cpus")
 	local cores, memory = per_worker(job)
 	local sizes = too_large(cores, memory)
 	if sizes then
 		local needs = "cores: " .. cores
 		if memory > 0 then needs = string.format("%s, memory: %.0f MiB", needs, memory) end
 		slurm.log_user("this job cannot start: it needs more on one worker (%s) than any worker has (%s)", needs, sizes)
-	elseif number(job.min_nodes, 0) > partition.total_nodes then
+	elseif number(job.min_nodes, 0) > widest.total_nodes then
 		slurm.log_user("this job cannot start until the cluster grows: it asks for %d nodes, and partition %s has %d",
-			job.min_nodes, partition.name, partition.total_nodes)
-	elseif number(job.min_cpus, 0) > partition.total_cpus then
+			job.min_nodes, widest.name, widest.total_nodes)
+	elseif number(job.min_cpus, 0) > strongest.total_cpus then
 		slurm.log_user("this job waits until the cluster grows: it asks for %d cores, and partition %s has %d",
-			job.min_cpus, partition.name, partition.total_cpus)
+			job.min_cpus, strongest.name, strongest.total_cpus)
 	end
 end
 
@@ -279,10 +305,10 @@ function slurm_job_submit(job, partitions, uid)
 	note_missing_mail(job)
 	provide_modules(job)
 	report_to_run(job)
-	local partition = partition_of(job, partitions)
-	if partition then
-		time_limit(job, partition)
-		size(job, partition)
+	local asked = partitions_of(job, partitions)
+	if #asked > 0 then
+		time_limit(job, asked)
+		size(job, asked)
 	end
 	begin(job)
 	announce()

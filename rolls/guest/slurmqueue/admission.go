@@ -14,7 +14,8 @@ type verdict struct {
 	ids      []string // of its lines in squeue: several for a heterogeneous job
 	reason   string   // Slurm's own
 	admitted []jobqueue.Jobs
-	remark   string // see option
+	hopeless bool // see option
+	remark   string
 	obstacle string // of the tasks that are not admitted
 	// scheduled says that the job is to begin at a later time, which is begin if the job names it.
 	scheduled bool
@@ -33,7 +34,7 @@ type admission struct {
 
 type assessmentKey struct {
 	request string
-	waived  bool
+	passed  bool
 }
 
 // admit calls decided for each waiting job, and uses up the snapshot's budgets. A job that is not wanted may be skipped,
@@ -93,7 +94,7 @@ func (a *admission) decide(components []job) (v verdict) {
 		}
 		key := keyOf(j)
 		if a.assessed[key] == nil {
-			a.assessed[key] = a.assess(a.parseRequest(j.request), key.waived)
+			a.assessed[key] = a.assess(a.parseRequest(j.request), key.passed)
 		}
 		one := a.assessed[key]
 		if len(one.options) == 0 {
@@ -129,9 +130,11 @@ func (a *admission) obstacleOf(j job) string {
 
 // combine returns the option of a heterogeneous job, whose components start together.
 func combine(components []*assessment) (all option) {
+	all.hopeless = true
 	for _, c := range components {
 		o := c.options[0]
 		all.needs, all.remark = append(all.needs, o.needs...), cmp.Or(all.remark, o.remark)
+		all.hopeless = all.hopeless && o.hopeless || all.remark != ""
 		for _, c := range o.claims {
 			if i := slices.IndexFunc(all.claims, func(other claim) bool { return other.budget == c.budget }); i >= 0 {
 				all.claims[i].amount += c.amount
@@ -164,13 +167,11 @@ func (a *admission) admitTasks(v *verdict, j job, options []option) {
 		if count == 0 {
 			continue
 		}
-		if o.remark != "" { // it gets no autoscaled worker, so it must not keep licenses from jobs that do
-			if len(v.admitted) == 0 {
-				v.admitted, v.remark = []jobqueue.Jobs{{Count: count, Need: jobqueue.Heterogeneous(o.needs)}}, o.remark
-			}
+		v.admitted = append(v.admitted, jobqueue.Jobs{Count: count, Need: jobqueue.Heterogeneous(o.needs)})
+		if o.hopeless { // it gets no autoscaled worker, so it must not keep licenses from jobs that do
+			v.hopeless, v.remark = true, o.remark
 			return
 		}
-		v.admitted = append(v.admitted, jobqueue.Jobs{Count: count, Need: jobqueue.Heterogeneous(o.needs)})
 		for _, c := range claims {
 			c.free -= count * c.amount
 		}

@@ -1,13 +1,10 @@
 package slurmqueue
 
 import (
-	"os/user"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/internal/hostlist"
-	"vcn/rolls/guest/slurm"
 )
 
 // nodesMax is above the size of any cluster.
@@ -32,24 +29,6 @@ type worker struct {
 	features, partitions []string
 	states               []string // such as IDLE and DRAIN
 	reason               string
-}
-
-type partition struct {
-	name, qos          string
-	starts             bool // Slurm starts its jobs
-	exclusive          bool
-	maxMinutes         int // for this and the other maxima, 0 means none
-	minNodes, maxNodes int
-	maxCPUsPerNode     int
-	fields             record
-}
-
-type reservation struct {
-	name       string
-	start, end time.Time
-	nodes      map[string]bool
-	flags      []string
-	someCores  bool // it has only a part of its nodes
 }
 
 // record is a line of KEY=VALUE pairs.
@@ -85,9 +64,7 @@ func parseCluster(text string) cluster {
 		case "PartitionName":
 			c.partitions = append(c.partitions, parsePartition(parseRecord(line)))
 		case "ReservationName":
-			r := parseRecord(line)
-			c.reservations = append(c.reservations, reservation{name: r[kind], nodes: nameSet(r["Nodes"]), flags: list(r["Flags"]),
-				start: slurm.ParseTime(r["StartTime"]), end: slurm.ParseTime(r["EndTime"]), someCores: r["CoreIDs"] != ""})
+			c.reservations = append(c.reservations, parseReservation(parseRecord(line)))
 		case "LicenseName":
 			r := parseRecord(line)
 			c.licenses[r[kind]] = &budget{free: number(r["Free"]), reason: "it waits for the license " + r[kind]}
@@ -122,43 +99,9 @@ func (w *worker) is(states ...string) bool {
 
 func (w *worker) hasJob() bool { return w.is("ALLOCATED", "MIXED", "COMPLETING") && !w.is("DOWN") }
 
+func (w *worker) isIdle() bool { return w.is("IDLE") && !w.isClosed() }
+
 func (w *worker) isClosed() bool { return w.is("DRAIN", "DOWN", "FAIL") }
-
-func parsePartition(r record) partition {
-	return partition{name: r["PartitionName"], qos: r["QoS"], starts: r["State"] == "UP" || r["State"] == "DRAIN",
-		exclusive: r["OverSubscribe"] == "EXCLUSIVE", maxMinutes: slurm.ParseMinutes(r["MaxTime"]), minNodes: number(r["MinNodes"]),
-		maxNodes: number(r["MaxNodes"]), maxCPUsPerNode: number(r["MaxCPUsPerNode"]), fields: r}
-}
-
-// allows checks the partition's lists Allow<kind> and Deny<kind>. A job passes if one of its names does.
-func (p partition) allows(kind string, names []string) bool {
-	listed := func(key string) bool {
-		return slices.ContainsFunc(list(p.fields[key]), func(name string) bool { return slices.Contains(names, name) })
-	}
-	if allowed := p.fields["Allow"+kind]; allowed != "" && allowed != "ALL" {
-		return listed("Allow" + kind)
-	}
-	return !listed("Deny" + kind)
-}
-
-// allowsUser checks AllowGroups. A user whose groups are unknown passes.
-func (p partition) allowsUser(uid string) bool {
-	if p.allows("Groups", nil) || uid == "0" {
-		return true
-	}
-	account, err := user.LookupId(uid)
-	if err != nil {
-		return true
-	}
-	ids, _ := account.GroupIds()
-	var names []string
-	for _, id := range ids {
-		if group, err := user.LookupGroupId(id); err == nil {
-			names = append(names, group.Name)
-		}
-	}
-	return p.allows("Groups", names)
-}
 
 // enforces reports whether AccountingStorageEnforce has a word.
 func (c cluster) enforces(word string) bool {

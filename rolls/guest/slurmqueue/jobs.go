@@ -92,6 +92,7 @@ type job struct {
 
 func parseJobs(text string) (waiting, running []job, err error) {
 	understood := text == ""
+	waiting = make([]job, 0, strings.Count(text, "\n"))
 	for line := range strings.Lines(text) {
 		if strings.Count(line, separator) < allColumns-1 { // a further line of an admin's comment
 			continue
@@ -114,13 +115,14 @@ func parseJobs(text string) (waiting, running []job, err error) {
 	return waiting, running, nil
 }
 
-// addExcluded fills in the empty column of excluded nodes from lines "ARRAY ID NODES". The id of an array's waiting
+// addExcluded fills in the empty column of excluded nodes from lines "ID NODES". The id of an array's waiting
 // tasks changes whenever one starts, so they are found by the array.
 func addExcluded(jobs []job, text string) {
 	excluded := map[string]string{}
 	for line := range strings.Lines(text) {
-		if f := strings.Fields(line); len(f) == 3 {
-			excluded[f[0]], excluded[f[1]] = f[2], f[2]
+		if f := strings.Fields(line); len(f) == 2 {
+			id, _, _ := strings.Cut(f[0], "_")
+			excluded[id] = f[1]
 		}
 	}
 	for i, j := range jobs {
@@ -156,8 +158,9 @@ func (j job) tasks() (count, throttle int) {
 
 // requestColumns returns the columns of a request by their indexes. Those that are not set are empty.
 func requestColumns(request string) (c [allColumns]string) {
-	for i, text := range strings.SplitN(request, separator, allColumns-jobColumns) {
-		c[jobColumns+i] = value(text)
+	for i := jobColumns; i < allColumns; i++ {
+		c[i], request, _ = strings.Cut(request, separator)
+		c[i] = value(c[i])
 	}
 	return c
 }

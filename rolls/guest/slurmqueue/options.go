@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/internal/jobqueue"
 )
@@ -15,8 +14,9 @@ import (
 type option struct {
 	needs  []jobqueue.Need // one for each component or part
 	claims []claim
-	// remark says why autoscaling cannot help. The planner is told of the job all the same, so that it can advise the owner.
-	remark string
+	// hopeless says that autoscaling cannot help. The planner is told of the job all the same, so that it can advise the owner.
+	hopeless bool
+	remark   string // says why, unless the job just waits for a fixed worker
 }
 
 // assessment is what follows from a request, whichever job makes it.
@@ -36,9 +36,9 @@ type placement struct {
 	remark  string
 }
 
-// assess finds the options of a request. waived says that Slurm has let it pass the limits of its partition, as it does
+// assess finds the options of a request. passed says that Slurm has let it pass the limits of its partition, as it does
 // for a time limit that an admin has set, or for a QOS with the flag PartitionTimeLimit.
-func (s *Snapshot) assess(r *request, waived bool) *assessment {
+func (s *Snapshot) assess(r *request, passed bool) *assessment {
 	a := &assessment{minutes: r.minMinutes}
 	candidates, obstacle, later := s.unreserved(r)
 	if obstacle != "" {
@@ -49,8 +49,14 @@ func (s *Snapshot) assess(r *request, waived bool) *assessment {
 		if !slices.Contains(r.partitions, p.name) {
 			continue
 		}
-		if waived && len(r.partitions) == 1 {
-			p.maxMinutes, p.minNodes, p.maxNodes = 0, 0, 0
+		obstacle := s.accessObstacle(r, p)
+		if passed && len(r.partitions) == 1 {
+			p = p.waivedFor(r)
+		} else {
+			obstacle = cmp.Or(obstacle, s.sizeObstacle(r, p))
+		}
+		if a.obstacle = cmp.Or(a.obstacle, obstacle); obstacle != "" {
+			continue
 		}
 		for _, c := range parseConstraint(r.constraint) {
 			one, obstacle := s.place(fitter{r, p}, c, candidates)
@@ -60,11 +66,9 @@ func (s *Snapshot) assess(r *request, waived bool) *assessment {
 		}
 	}
 	// Slurm does not spread a job over partitions, so the planner gets the one with most workers.
-	slices.SortStableFunc(found, func(a, b placement) int {
-		return cmp.Or(len(a.remark)-len(b.remark), len(b.parts[0].on)-len(a.parts[0].on))
-	})
-	for _, p := range s.mergePlacements(found) {
-		o := option{claims: p.claims, remark: p.remark}
+	slices.SortStableFunc(found, func(a, b placement) int { return len(b.parts[0].on) - len(a.parts[0].on) })
+	for _, p := range mergePlacements(found) {
+		o := option{claims: p.claims, remark: p.remark, hopeless: p.remark != "" || !s.usesAutoscaling(p)}
 		for _, part := range p.parts {
 			need := s.need(p.fitter, part)
 			need.Seconds = 60 * p.minutes
@@ -72,12 +76,28 @@ func (s *Snapshot) assess(r *request, waived bool) *assessment {
 		}
 		a.options = append(a.options, o)
 	}
+	if slices.ContainsFunc(a.options, func(o option) bool { return !o.hopeless }) {
+		a.options = slices.DeleteFunc(a.options, func(o option) bool { return o.hopeless })
+	}
 	a.obstacle = cmp.Or(a.obstacle, "its partition does not exist")
 	return a
 }
 
+// usesAutoscaling reports whether a job can run on a worker that autoscaling adds or prolongs.
+func (s *Snapshot) usesAutoscaling(p placement) bool {
+	for _, part := range p.parts {
+		for _, w := range part.on {
+			mayGetJob := len(part.with) < part.workers || slices.Contains(part.with, w.name)
+			if mayGetJob && (w.is("FUTURE") || s.autoscaled[w.name]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // mergePlacements joins the placements of a job for one worker that differ only in which workers they allow.
-func (s *Snapshot) mergePlacements(all []placement) (merged []placement) {
+func mergePlacements(all []placement) (merged []placement) {
 	for _, p := range all {
 		i := slices.IndexFunc(merged, p.differsOnlyInWorkers)
 		if i < 0 {
@@ -100,51 +120,8 @@ func (p placement) differsOnlyInWorkers(other placement) bool {
 	return p.minutes == other.minutes && p.partition.exclusive == other.partition.exclusive && slices.Equal(p.claims, other.claims)
 }
 
-// unreserved returns the workers that Slurm's reservations leave to a request. It ignores vcn's own reservations, which
-// the planner knows.
-func (s *Snapshot) unreserved(r *request) (workers []*worker, obstacle string, later bool) {
-	if len(r.reservations) > 0 {
-		return s.reservedFor(r)
-	}
-	workers = s.workers
-	end := s.now.Add(time.Duration(r.minMinutes) * time.Minute)
-	for _, v := range s.reservations {
-		isOpenToAll := v.someCores || slices.Contains(v.flags, "MAGNETIC")
-		if strings.HasPrefix(v.name, "vcn-") || isOpenToAll || !v.start.Before(end) || v.end.Before(s.now) {
-			continue
-		}
-		if workers = selectWorkers(workers, func(w *worker) bool { return !v.nodes[w.name] }); len(workers) == 0 {
-			return nil, "the workers are in Slurm's reservation " + v.name, true
-		}
-	}
-	return workers, "", false
-}
-
-func (s *Snapshot) reservedFor(r *request) (workers []*worker, obstacle string, later bool) {
-	for _, v := range s.reservations {
-		switch {
-		case !slices.Contains(r.reservations, v.name), v.end.Before(s.now):
-		case slices.Contains(v.flags, "FLEX"):
-			return s.workers, "", false
-		case v.start.After(s.now):
-			later = true
-		case slices.Contains(v.flags, "ANY_NODES"):
-			return s.workers, "", false
-		default:
-			return selectWorkers(s.workers, func(w *worker) bool { return v.nodes[w.name] }), "", false
-		}
-	}
-	if later {
-		return nil, "its reservation has not begun", true
-	}
-	return nil, "its reservation has ended", false
-}
-
 // place returns how a job would run in one partition, or why it cannot.
 func (s *Snapshot) place(f fitter, c constraint, candidates []*worker) (p placement, obstacle string) {
-	if obstacle := s.partitionObstacle(f.request, f.partition); obstacle != "" {
-		return p, obstacle
-	}
 	candidates = selectWorkers(candidates, func(w *worker) bool { return f.admits(w) && matches(c.all, w.features) })
 	p = placement{fitter: f, parts: f.fit(candidates, c.counts), minutes: s.minutesOf(f.request, f.partition)}
 	if p.parts == nil {
@@ -191,33 +168,6 @@ func (f fitter) admits(w *worker) bool {
 	}
 	hasTopology := w.sockets >= f.sockets && w.cores >= f.cores && w.threads >= f.threads
 	return hasTopology && w.diskMiB >= f.diskMiB
-}
-
-func (s *Snapshot) partitionObstacle(r *request, p partition) string {
-	exceedsTime := !r.noLimit && p.maxMinutes > 0 && r.minMinutes > p.maxMinutes
-	accounts := s.limits.accountsOf(r.association)
-	switch {
-	case !p.starts:
-		return fmt.Sprintf("the partition %s is %s", p.name, strings.ToLower(p.fields["State"]))
-	case exceedsTime && s.followsSlot(p):
-		return "it asks for more time than the cluster has left"
-	case exceedsTime:
-		return fmt.Sprintf("it asks for more time than the %d minutes that the partition %s allows", p.maxMinutes, p.name)
-	case p.maxNodes > 0 && r.minNodes > p.maxNodes:
-		return fmt.Sprintf("it asks for more workers than the %d that the partition %s allows", p.maxNodes, p.name)
-	case max(r.minNodes, r.maxNodes) < p.minNodes:
-		return fmt.Sprintf("it asks for fewer workers than the %d that the partition %s requires", p.minNodes, p.name)
-	case r.qos != "" && !p.allows("Qos", []string{r.qos}):
-		return fmt.Sprintf("the partition %s does not allow the QOS %s", p.name, r.qos)
-	case len(accounts) > 0 && !p.allows("Accounts", accounts), !p.allowsUser(r.uid):
-		return fmt.Sprintf("its user may not use the partition %s", p.name)
-	}
-	return ""
-}
-
-// followsSlot reports whether the MaxTime of a partition is the rest of the slot, which slurm-slot sets each minute.
-func (s *Snapshot) followsSlot(p partition) bool {
-	return s.now.Add(time.Duration(p.maxMinutes+5)*time.Minute).After(s.slotEnd) && !s.slotEnd.IsZero()
 }
 
 // minutesOf returns for how long a job needs its workers, or 0 if it has no limit. Slurm lowers the limit of a job with

@@ -20,9 +20,10 @@ type Snapshot struct {
 	limits limits
 
 	slotEnd      time.Time
-	extraFor     int // in minutes: how far ahead autoscaled workers are booked; 0 without that policy
-	openMinutes  int // the limit with which a job without one waits
-	memoryOfSize map[int]int
+	extraFor     int             // in minutes: how far ahead autoscaled workers are booked; 0 without that policy
+	openMinutes  int             // the limit with which a job without one waits
+	memoryOfSize map[int]int     // the MiB that jobs get, by the whole MiB of a worker
+	autoscaled   map[string]bool // of the workers that exist
 }
 
 // Read asks the controller. It starts two programs, and more only for limits of QOS and for Slurm 22.05.
@@ -56,7 +57,11 @@ func show(ctx context.Context, subjects ...string) (string, error) {
 func (s *Snapshot) readRollFiles(n node.Node) {
 	s.slotEnd = slurm.ParseTime(strings.TrimSpace(n.Text("/etc/slurm/slot-end")))
 	_, _ = fmt.Sscan(n.Text("/etc/slurm/extra-for"), &s.extraFor, &s.openMinutes) // the file is empty without the policy
-	s.memoryOfSize = map[int]int{}
+	s.autoscaled, s.memoryOfSize = map[string]bool{}, map[int]int{}
+	for line := range strings.Lines(n.Text("/etc/slurm/worker-ends")) {
+		_, name, _ := strings.Cut(strings.TrimSpace(line), " ")
+		s.autoscaled[name] = true
+	}
 	for line := range strings.Lines(n.Text("/etc/slurm/worker-memory")) {
 		var forJobs, whole int
 		if _, err := fmt.Sscan(line, &forJobs, &whole); err == nil && forJobs > 0 {
@@ -77,7 +82,7 @@ func (s *Snapshot) readJobs(ctx context.Context) error {
 		return nil
 	}
 	// Slurm 22.05 has excluded nodes only in its short format.
-	out, err = slurm.Run(ctx, "", "squeue", "--noheader", "--all", "--states=PENDING", "--format=%F %i %x")
+	out, err = slurm.Run(ctx, "", "squeue", "--noheader", "--all", "--states=PENDING", "--format=%i %x")
 	addExcluded(s.waiting, out)
 	return err
 }

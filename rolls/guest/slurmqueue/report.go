@@ -21,7 +21,7 @@ func (s *Snapshot) Queue() jobqueue.Queue {
 		switch {
 		case len(v.admitted) == 0:
 			q.Soon = q.Soon || v.begin.Before(s.now.Add(soonWithin))
-		case v.remark != "":
+		case v.hopeless:
 			hopeless = append(hopeless, v.admitted...)
 		default:
 			for _, jobs := range v.admitted {
@@ -128,16 +128,8 @@ func (s *Snapshot) explain(v verdict) Explanation {
 		e.Reason = "it would not end before its workers are switched off"
 	case len(v.ids) > 1:
 		e.Reason = "it waits until all its components can start, each on workers of its own"
-	case meaning.trust != rechecked:
+	case meaning.trust == lacksWorkers, meaning.trust == undecided && slices.ContainsFunc(s.workers, (*worker).isIdle):
 		e.Reason = meaning.text
 	}
 	return e
-}
-
-// runsIntoDowntime reports whether a job that started now would last into a downtime that the host has announced.
-func (s *Snapshot) runsIntoDowntime(minutes int) bool {
-	end := s.now.Add(time.Duration(minutes) * time.Minute)
-	return slices.ContainsFunc(s.reservations, func(v reservation) bool {
-		return strings.HasPrefix(v.name, "vcn-down-") && v.start.Before(end) && v.end.After(s.now)
-	})
 }

@@ -1,6 +1,7 @@
 package slurmqueue
 
 import (
+	"slices"
 	"strings"
 
 	"vcn/rolls/guest/slurm"
@@ -40,6 +41,9 @@ func (s *Snapshot) parseRequest(text string) *request {
 		tres: slurm.ParseTRES(c[colTRES]), diskMiB: slurm.ParseMiB(c[colMinDisk]),
 		gresPerNode: parseGRES(c[colGRESPerNode]), gresPerSocket: parseGRES(c[colGRESPerSocket]),
 		gresPerTask: parseGRES(c[colGRESPerTask]), gresPerJob: parseGRES(c[colGRESPerJob])}
+	if slices.ContainsFunc(s.partitions, func(p partition) bool { return p.exclusive && slices.Contains(r.partitions, p.name) }) {
+		r.exclusive = false // the column may tell of that partition, and not of the job
+	}
 	r.parseCPUs(&c)
 	r.parseNodes(&c)
 	if s.countsMemory() {

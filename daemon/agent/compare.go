@@ -186,11 +186,11 @@ func (s *comparison) take(said compare.Answer, c model.ClusterWork, at time.Time
 	}
 	if said.Silent {
 		if age(trouble{}) >= troubleLasts {
-			s.text = jobqueue.Workers{Silent: true}.String()
+			s.text = jobqueue.Workers{Silent: true, Notice: said.Notice}.String()
 		}
 		return false
 	}
-	kept := jobqueue.Workers{Until: map[string]time.Time{}, Closed: map[string]jobqueue.Closure{}}
+	kept := jobqueue.Workers{Until: map[string]time.Time{}, Closed: map[string]jobqueue.Closure{}, Notice: said.Notice}
 	for _, n := range c.Nodes {
 		if until, busy := said.Until[n.Name]; busy {
 			kept.Until[n.Name] = model.Earliest(until, c.End)

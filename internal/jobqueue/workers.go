@@ -19,6 +19,7 @@ const (
 	// groupsMax bounds the different ends of jobs, and the different reasons, in the text of Workers.
 	groupsMax      = 16
 	reasonBytesMax = 120
+	noticeBytesMax = 400
 	unixMax        = 1 << 33
 )
 
@@ -55,7 +56,8 @@ func (c Closure) Text() string {
 type Workers struct {
 	Until  map[string]time.Time // the latest time limit of each worker's running jobs
 	Closed map[string]Closure
-	Silent bool // the scheduler does not answer
+	Silent bool   // the scheduler does not answer
+	Notice string // what the owner should know of its settings
 }
 
 // ParseWorkers reads these lines, and takes the latest of several times:
@@ -63,6 +65,7 @@ type Workers struct {
 //	until UNIX-TIME NAMES
 //	drained|down|leftover NAMES REASON
 //	silent
+//	notice TEXT
 func ParseWorkers(text string) Workers {
 	var w Workers
 	budget := 8 * namesMax // names in all lines together, since jobs share workers
@@ -78,12 +81,14 @@ func ParseWorkers(text string) Workers {
 		switch f := strings.Fields(line); {
 		case len(f) == 1 && f[0] == "silent":
 			w.Silent = true
+		case len(f) > 1 && f[0] == "notice":
+			w.Notice = printable(strings.Join(f[1:], " "), noticeBytesMax)
 		case len(f) == 3 && f[0] == "until":
 			if unix, err := strconv.ParseUint(f[1], 10, 64); err == nil {
 				w.prolong(expand(f[2]), time.Unix(int64(min(unix, unixMax)), 0).UTC())
 			}
 		case len(f) >= 2 && slices.Contains([]Cause{Drained, Down, Leftover}, Cause(f[0])):
-			w.close(expand(f[1]), Closure{Cause(f[0]), printable(strings.Join(f[2:], " "))})
+			w.close(expand(f[1]), Closure{Cause(f[0]), printable(strings.Join(f[2:], " "), reasonBytesMax)})
 		}
 	}
 	return w
@@ -109,14 +114,14 @@ func (w *Workers) close(names []string, c Closure) {
 	}
 }
 
-func printable(reason string) string {
+func printable(reason string, bytesMax int) string {
 	reason = strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) || r == unicode.ReplacementChar {
 			return -1
 		}
 		return r
 	}, reason)
-	return strings.TrimSpace(plaintext.Clip(reason, reasonBytesMax, ""))
+	return strings.TrimSpace(plaintext.Clip(reason, bytesMax, ""))
 }
 
 // String returns the text that ParseWorkers reads. It is short, and changes seldom: times are rounded up, the more
@@ -125,6 +130,9 @@ func (w Workers) String() string {
 	var b strings.Builder
 	if w.Silent {
 		b.WriteString("silent\n")
+	}
+	if w.Notice != "" {
+		fmt.Fprintln(&b, "notice", w.Notice)
 	}
 	ends := w.byEnd(UntilStep)
 	for step := 2 * UntilStep; len(ends) > groupsMax; step *= 2 {

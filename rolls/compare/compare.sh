@@ -11,6 +11,8 @@ root=${VCN_ROOT-}
 hooks=$root/usr/lib/vcn/scheduler.d
 # job_submit.lua reads this file. It exists as long as Slurm may have something of a downtime.
 announced=$root/var/lib/slurm/slurmctld/vcn-downtimes
+conf=$root/etc/slurm/slurm.conf
+edited=$root/var/lib/slurm/slurmctld/vcn-edited.conf
 # job_submit.lua gives the first comment to jobs without a time limit.
 unlimited='runs until the slot ends'
 shortened="$unlimited, shortened"
@@ -37,6 +39,41 @@ report_workers() {
 	printf '%s\n' "$running" | awk -F '|' '
 	$1 != "" { end = $2 ~ /^[0-9]+$/ ? $2 : "9999999999"; if (end + 0 > until[$1] + 0) until[$1] = end }
 	END { for (nodes in until) print "until", until[nodes], nodes }'
+}
+
+# is_edited succeeds if slurm.conf is not as vcn has written it.
+is_edited() {
+	read -r written 2>/dev/null <"$root/var/lib/vcn/written/etc/slurm/slurm.conf" || return
+	digest=$(sha256sum <"$conf") && [ "${digest%% *}" != "$written" ]
+}
+
+# copy_edits keeps an edited slurm.conf where a renewal of the frontend takes it along. The owner's includes would stay
+# behind, so the copy has their text. slurm-settings reads it on the new disk.
+copy_edits() {
+	text=$(awk -v root="$root" '
+	tolower($1) != "include" { print; next }
+	$2 ~ "^/etc/slurm/(accounting|job-ids|merged|mpi|slot|temporary)[.]conf$" { next }
+	{ name = root ($2 ~ "^/" ? "" : "/etc/slurm/") $2; while ((getline line <name) > 0) print line }' "$conf") || return
+	[ "$text" = "$(cat "$edited" 2>/dev/null)" ] || printf '%s\n' "$text" >"$edited"
+}
+
+# report_settings prints what the owner should know of Slurm's settings. Up to version 1.6 the roll has no local.conf,
+# and slurm.conf changes with the workers.
+report_settings() {
+	notice=$(cat "$root/run/vcn-slurm-settings/notice" 2>/dev/null)
+	upgrade='With the roll slurm 1.7, settings in /etc/slurm/local.conf stay'
+	if is_edited; then
+		copy_edits
+		if [ -e "$root/usr/lib/vcn/slurm-settings" ]; then
+			notice="${notice:+$notice; }/etc/slurm/slurm.conf is edited; move your settings to local.conf, which is checked and reaches all nodes"
+		else
+			notice="/etc/slurm/slurm.conf is edited, and vcn replaces it when a worker comes or goes. $upgrade"
+		fi
+	else
+		[ ! -e "$edited" ] || rm "$edited"
+		[ ! -e "$conf.vcn-saved" ] || notice="vcn has replaced your /etc/slurm/slurm.conf, and has kept it as slurm.conf.vcn-saved. $upgrade"
+	fi
+	[ -z "$notice" ] || echo "notice $notice"
 }
 
 # reserve makes a reservation for each downtime. It makes the new ones before it deletes the old.
@@ -141,6 +178,7 @@ main() {
 	for hook in "$hooks"/*; do
 		case $hook in */slurm | *.storage) ;; *) [ ! -x "$hook" ] || echo unchecked ;; esac
 	done
+	[ ! -x "$hooks/slurm" ] || report_settings
 	if [ ! -x "$hooks/slurm" ]; then
 		echo complete
 	elif report_workers; then

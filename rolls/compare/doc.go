@@ -2,5 +2,6 @@
 // it to the frontend each time. So it belongs to no roll, and works in the clusters of all releases.
 //
 // The script reports the workers that take no jobs, and how long jobs may run on the others. It also keeps Slurm's
-// reservations in step with the cluster's downtimes. docs/design/schedulers.md has the decisions.
+// reservations in step with the cluster's downtimes, and reports settings of the owner's that are not in effect.
+// docs/design/schedulers.md has the decisions.
 package compare

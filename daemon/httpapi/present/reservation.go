@@ -45,6 +45,9 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		if n.Role == api.RoleFrontend && n.Renewal != nil && state == model.NodeReady {
 			message = "it packs the state of its services"
 		}
+		if n.Role == api.RoleFrontend && n.Renewal == nil && state == model.NodeReady {
+			message = strings.Trim(message+"; "+pr.v.Workers(&r).Notice, "; ")
+		}
 		if n.State == model.NodeStarting || n.State == model.NodeBooting { // its host knows only the hypervisor's error
 			message = cmp.Or(pr.v.DisksAway(&r, &n), message)
 		}

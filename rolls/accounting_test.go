@@ -6,13 +6,28 @@ import (
 	"vcn/rolls/guestapi"
 )
 
-func TestOnlyNewUsersAreRegisteredWithSlurm(t *testing.T) {
+func TestNewUsersAreRegisteredOnceAndTheirJobsReleased(t *testing.T) {
 	s := newShell(t)
-	s.write("etc/slurm/users", "alice\nbob\ncarol\n")
-	s.stub("sacctmgr", `shift 2; if [ $1 = list ]; then printf 'root|\nroot|root\nstaff|\nstaff|alice\n'; else echo "$*"; fi`)
-	s.says(0, "add account users\nadd user names=bob,carol account=users\n", "builtin/accounting/register-users")
+	s.write("etc/vcn/users", "alice 2000 admin\nbob 2001 user\ncarol 2002 user\n")
+	s.write("etc/passwd", "alice:x:2000:2000:::\nbob:x:2001:2001:::\ncarol:x:2002:2002:::\n")
+	s.write("etc/group", "root:x:0:\n")
+	s.write("etc/shadow", "root:*:::::::\n")
+	s.write("var/lib/slurm/accounting/vcn-registered", "carol\n") // the admin has deleted her from the database
+	s.stub("squeue", `printf 'bob 2001 7 vcn-unregistered\nbob 2001 8 vcn-unregistered-held\n'`)
+	s.stub("scontrol", `case $1 in
+--oneliner) printf 'UserName=alice(2000) DefAccount=staff AdminLevel=None\nUserName=bob(2001) DefAccount=users AdminLevel=None\n' ;;
+*) echo "$*" >>$STUB/updates ;;
+esac`)
 	s.stub("sacctmgr", "exit 1")
-	s.says(1, "", "builtin/accounting/register-users")
+	if _, code := s.run(nil, s.ability(guestapi.SlurmUsers)); code != 1 || s.updates() != "" {
+		t.Errorf("without the database: exit code %d after %q", code, s.updates())
+	}
+	s.stub("sacctmgr", `shift 2; if [ $1 = list ]; then printf 'root|\nroot|root\nstaff|\nstaff|alice\n'; else echo "$*" >>$STUB/updates; fi`)
+	const want = "add account users\nadd user names=bob account=users\nupdate JobId=7,8 Account=users\nrelease 7\n"
+	if _, code := s.run(nil, s.ability(guestapi.SlurmUsers)); code != 0 || s.updates() != want {
+		t.Errorf("exit code %d after %q, want %q", code, s.updates(), want)
+	}
+	s.want("var/lib/slurm/accounting/vcn-registered", "carol\nalice\nbob\n")
 }
 
 func TestSeffComparesWhatAJobUsedWithWhatItHad(t *testing.T) {

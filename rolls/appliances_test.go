@@ -19,8 +19,8 @@ func TestDataNodesKeepScratchInsteadOfWorkersAndRunNoJobs(t *testing.T) {
 	if shares("compute-1") || !shares("compute-2") {
 		t.Errorf("the worker shares its disk: %v; the data node: %v", shares("compute-1"), shares("compute-2"))
 	}
-	if conf := file("frontend", "/etc/slurm/slurm.conf"); !strings.Contains(conf, "NodeName=compute-1 ") {
-		t.Errorf("slurm.conf names other nodes than the worker:\n%s", conf)
+	if conf := file("frontend", "/etc/slurm/nodes.conf"); !strings.Contains(conf, "NodeName=compute-1 ") {
+		t.Errorf("nodes.conf names other nodes than the worker:\n%s", conf)
 	}
 }
 

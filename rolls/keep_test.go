@@ -68,7 +68,7 @@ func TestSuccessorWaitsForNoWorker(t *testing.T) {
 			}
 		}
 		if !strings.Contains(string(seed), "NodeName=") {
-			t.Errorf("successor: %v, and slurm.conf names no worker", successor)
+			t.Errorf("successor: %v, and nodes.conf names no worker", successor)
 		}
 	}
 }

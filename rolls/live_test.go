@@ -76,35 +76,21 @@ func TestLiveFilesAreThoseOfTheSeed(t *testing.T) {
 			t.Errorf("%s differs", h.Name)
 		}
 	}
-	if files != 12 { // names, the proxy for apt and for logins, host keys, slurm.conf and its submit hosts, the accounts, their group and their keys, the volumes and their sizes
+	if files != 12 { // names, the proxy for apt and for logins, host keys, Slurm's nodes and its submit hosts, the accounts, their group and their keys, the volumes and their sizes
 		t.Errorf("%d live files", files)
 	}
 }
 
-// A cluster that comes back has other addresses, and must keep the owner's
-// slurm.conf: so there is none in it.
-func TestSlurmConfHoldsNoAddress(t *testing.T) {
-	cl, rs, ms := builtinCluster(t)
-	before, err := RenderLive(cl, "frontend", rs[ApplianceFrontend], ms[ApplianceFrontend])
-	if err != nil {
-		t.Fatal(err)
-	}
-	cl.Subnet = "10.9.0.0/16"
-	for i := range cl.Nodes {
-		n := &cl.Nodes[i].Private
-		n.Address = strings.Replace(n.Address, "10.1.", "10.9.", 1)
-		n.Gateway = strings.Replace(n.Gateway, "10.1.", "10.9.", 1)
-	}
-	after, err := RenderLive(cl, "frontend", rs[ApplianceFrontend], ms[ApplianceFrontend])
-	if err != nil {
-		t.Fatal(err)
-	}
-	const conf = "etc/slurm/slurm.conf"
-	if !bytes.Equal(member(t, before, conf), member(t, after, conf)) {
-		t.Error("slurm.conf changes with the subnet")
-	}
-	if bytes.Equal(member(t, before, "etc/hosts"), member(t, after, "etc/hosts")) {
-		t.Error("hosts does not change with the subnet")
+// The owner may have edited slurm.conf, and vcn would replace it if it changed.
+func TestSlurmConfIsTheSameInEachCluster(t *testing.T) {
+	small := newRenderedCluster(t, Node{Role: "worker", CPUs: 1, MemoryMiB: 512}, "slurm")
+	small.Nodes = small.Nodes[:2]
+	large := newRenderedCluster(t, referenceWorker, "slurm")
+	large.addSpare("extra", 16, 64<<10)
+	large.Nodes[0].MemoryMiB *= 4
+	const conf = "/etc/slurm/slurm.conf"
+	if a, b := small.file("frontend", conf), large.file("frontend", conf); a != b {
+		t.Errorf("slurm.conf differs:\n%s\n%s", a, b)
 	}
 }
 

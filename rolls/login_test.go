@@ -39,16 +39,16 @@ func loginCluster(t *testing.T) (cl Cluster, file func(node, path string) string
 
 func TestSchedulerStartsNoJobsOnLoginNodes(t *testing.T) {
 	cl, file, recipe := loginCluster(t)
-	conf := file("login-0", "/etc/slurm/slurm.conf")
+	conf := file("login-0", "/etc/slurm/nodes.conf")
 	for _, n := range cl.Nodes {
-		if file(n.Name, "/etc/slurm/slurm.conf") != conf {
-			t.Errorf("slurm.conf of %s is another than the login node's", n.Name)
+		if file(n.Name, "/etc/slurm/nodes.conf") != conf {
+			t.Errorf("nodes.conf of %s is another than the login node's", n.Name)
 		}
 	}
 	var nodes []string
 	for line := range strings.Lines(conf) {
 		if strings.Contains(line, "login") {
-			t.Errorf("slurm.conf names the login node: %s", line)
+			t.Errorf("nodes.conf names the login node: %s", line)
 		}
 		if strings.HasPrefix(line, "NodeName=") {
 			nodes = append(nodes, strings.Fields(line)[0])
@@ -158,7 +158,7 @@ func TestAppliancesOfRollsAreWorkersWithMore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if conf := string(member(t, b, "etc/slurm/slurm.conf")); !strings.Contains(conf, "\nNodeName=compute-2 ") {
+	if conf := string(member(t, b, "etc/slurm/nodes.conf")); !strings.Contains(conf, "\nNodeName=compute-2 ") {
 		t.Errorf("Slurm does not know it:\n%s", conf)
 	}
 }

@@ -73,7 +73,7 @@ func (c *renderedCluster) wantInFile(node, path string, parts ...string) {
 func TestReferenceSiteTellsSchedulersTheSizeOfItsWorkers(t *testing.T) {
 	c := newRenderedCluster(t, referenceWorker, "slurm")
 	c.addSpare("extra", 16, 64<<10)
-	c.wantInFile("frontend", "/etc/slurm/slurm.conf", "\nDefMemPerCPU=3904\n",
+	c.wantInFile("frontend", "/etc/slurm/nodes.conf", "\nDefMemPerCPU=3904\n",
 		"CPUs=128 RealMemory=891776 TmpDisk=204800 Sockets=1 CoresPerSocket=128 ThreadsPerCore=1 State=UNKNOWN\n",
 		"CPUs=16 RealMemory=62464 TmpDisk=0 Sockets=1 CoresPerSocket=16 ThreadsPerCore=1 State=FUTURE\n")
 

@@ -254,6 +254,7 @@ func jobLine(id, state string, restarts int, limit string, end time.Time) string
 func slot(t *testing.T, end time.Time) *shell {
 	s := newShell(t)
 	s.write("etc/slurm/slurm.conf", builtinText(t, "slurm/slurm.conf"))
+	s.write("etc/slurm/merged.conf", builtinText(t, "slurm/merged.conf"))
 	s.write("etc/slurm/slot-end", fmt.Sprintln(end.Unix()))
 	s.write("var/lib/vcn/x", "")
 	s.write("run/vcn-slurmctld/x", "")
@@ -291,9 +292,9 @@ func TestJobsMayRunUntilTheSlotEnds(t *testing.T) {
 	s.jobs()
 	run("update PartitionName=all MaxTime=1\n")
 	const include = "Include /etc/slurm/slot.conf\n"
-	s.write("etc/slurm/slurm.conf", include+"PartitionName=all Nodes=ALL Default=YES MaxTime=60 State=UP\n")
+	s.write("etc/slurm/merged.conf", include+"PartitionName=all Nodes=ALL Default=YES MaxTime=60 State=UP\n")
 	run("") // the owner's own limit
-	s.write("etc/slurm/slurm.conf", include+"PartitionName=long # MaxTime=9\nPartitionName=DEFAULT maxtime=5\nPartitionName=short\n")
+	s.write("etc/slurm/merged.conf", include+"PartitionName=long # MaxTime=9\nPartitionName=DEFAULT maxtime=5\nPartitionName=short\n")
 	run("update PartitionName=long MaxTime=1\n")
 }
 

@@ -15,14 +15,17 @@ import (
 	"vcn/rolls/guest/accounts"
 	"vcn/rolls/guest/activity"
 	"vcn/rolls/guest/appguard"
+	"vcn/rolls/guest/associations"
 	"vcn/rolls/guest/envs"
 	"vcn/rolls/guest/inventory"
+	"vcn/rolls/guest/jobids"
 	"vcn/rolls/guest/limits"
 	"vcn/rolls/guest/live"
 	"vcn/rolls/guest/material"
 	"vcn/rolls/guest/node"
 	"vcn/rolls/guest/owners"
 	"vcn/rolls/guest/seff"
+	"vcn/rolls/guest/slurmconf"
 	"vcn/rolls/guest/upkeep"
 	"vcn/rolls/guestapi"
 )
@@ -58,6 +61,10 @@ var commands = []command{
 		func(n node.Node, _ []string) error { return inventory.Record(n) }},
 	{guestapi.JobHistory, "note", "add the jobs that Slurm knows to the history, if they have changed", noteJobHistory},
 	{guestapi.JobHistory, "print", "add them in any case, and print the history", printJobHistory},
+	{guestapi.JobIDs, "start", "choose Slurm's first job id, above all that the volumes have seen",
+		func(n node.Node, _ []string) error { return jobids.Start(n) }},
+	{guestapi.JobIDs, "follow", "reserve the next ids on the volumes", withSlurmTimeout(jobids.Follow)},
+	{guestapi.JobIDs, "stop", "give the unused ids back", returnJobIDs},
 	{guestapi.Live, "DIGEST", "apply the tar of live files on standard input",
 		func(n node.Node, args []string) error { return live.Apply(n, os.Stdin, args[0]) }},
 	{guestapi.Material, "", "keep each student's copy of /home/Material up to date",
@@ -85,6 +92,11 @@ var commands = []command{
 	{guestapi.Slices, "end NAME", "end all programs of an account",
 		func(n node.Node, args []string) error { return limits.Open(n).EndPrograms(args[1]) }},
 	{guestapi.SlurmQueue, "", "print which of Slurm's jobs wait for workers, and what the workers do", printSlurmQueue},
+	{guestapi.SlurmSettings, "apply", "have the running controller take /etc/slurm/local.conf", withSlurmTimeout(slurmconf.Apply)},
+	{guestapi.SlurmSettings, "prepare", "merge that file with vcn's settings, before a restart", withSlurmTimeout(slurmconf.Prepare)},
+	{guestapi.SlurmSettings, "start", "the same for a controller that starts", withSlurmTimeout(slurmconf.Start)},
+	{guestapi.SlurmSettings, "follow", "pass the settings with which it runs on to other nodes", withSlurmTimeout(slurmconf.Follow)},
+	{guestapi.SlurmUsers, "", "register new accounts in Slurm's database", withSlurmTimeout(associations.Register)},
 	{guestapi.Space, "", "print how full the file systems of this node are", printSpace},
 	{guestapi.Upkeep, "update", "install Debian's updates, and restart the services that need it", untilSignal(upkeep.Update)},
 	{guestapi.Upkeep, "watch", "do that as often as the site's policy asks", untilSignal(upkeep.Watch)},

@@ -10,11 +10,14 @@
 //	                              broadcast            package node
 //	                              open-jobs            package jobs
 //	                              slurm-queue          package slurmqueue
+//	                              slurm-settings       package slurmconf
+//	                              job-ids              package jobids
 //	                              owners               package owners
 //	systemd ────────────────────▶ slices watch         package limits
 //	                              app-guard            package appguard
 //	                              run supervise        package run
 //	                              material             package material
+//	                              slurm-users          package associations
 //	                              upkeep               package upkeep
 //	host ─ ssh, as an account ──▶ user-jobs            package jobs
 //

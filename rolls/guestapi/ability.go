@@ -11,31 +11,35 @@ type Ability string
 
 // Released rolls name these, so none can be removed or renamed.
 const (
-	Accounts   Ability = "accounts"
-	AppGuard   Ability = "app-guard"
-	Broadcast  Ability = "broadcast"
-	Envs       Ability = "envs"
-	Homes      Ability = "homes"
-	InUse      Ability = "in-use"
-	Inventory  Ability = "inventory"
-	JobHistory Ability = "job-history"
-	Live       Ability = "live"
-	Material   Ability = "material"
-	OpenJobs   Ability = "open-jobs"
-	Owners     Ability = "owners"
-	QueueWait  Ability = "queue-wait"
-	Run        Ability = "run"
-	Seff       Ability = "seff"
-	Slices     Ability = "slices"
-	SlurmQueue Ability = "slurm-queue"
-	Space      Ability = "space"
-	Upkeep     Ability = "upkeep"
-	UserJobs   Ability = "user-jobs"
+	Accounts      Ability = "accounts"
+	AppGuard      Ability = "app-guard"
+	Broadcast     Ability = "broadcast"
+	Envs          Ability = "envs"
+	Homes         Ability = "homes"
+	InUse         Ability = "in-use"
+	Inventory     Ability = "inventory"
+	JobHistory    Ability = "job-history"
+	JobIDs        Ability = "job-ids"
+	Live          Ability = "live"
+	Material      Ability = "material"
+	OpenJobs      Ability = "open-jobs"
+	Owners        Ability = "owners"
+	QueueWait     Ability = "queue-wait"
+	Run           Ability = "run"
+	Seff          Ability = "seff"
+	Slices        Ability = "slices"
+	SlurmQueue    Ability = "slurm-queue"
+	SlurmSettings Ability = "slurm-settings"
+	SlurmUsers    Ability = "slurm-users"
+	Space         Ability = "space"
+	Upkeep        Ability = "upkeep"
+	UserJobs      Ability = "user-jobs"
 )
 
 // Abilities returns all abilities, sorted.
 func Abilities() []Ability {
-	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, JobHistory, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices, SlurmQueue, Space, Upkeep, UserJobs}
+	return []Ability{Accounts, AppGuard, Broadcast, Envs, Homes, InUse, Inventory, JobHistory, JobIDs, Live, Material, OpenJobs, Owners, QueueWait, Run, Seff, Slices,
+		SlurmQueue, SlurmSettings, SlurmUsers, Space, Upkeep, UserJobs}
 }
 
 // Path returns where a node has the command.

@@ -46,7 +46,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	long := l.job(t, "srun -N2 "+waits("/run/lock/long")+"; echo srun $?\n")
 	workers := []string{"compute-0", "compute-1"}
 	l.each(t, convergeMax, "alpha", workers, "until test -p /run/lock/long; do sleep 0.5; done")
-	l.run(t, askMax, "alpha", api.FrontendName, "echo '# mine' | sudo tee -a /etc/slurm/slurm.conf >/dev/null\n")
+	l.run(t, askMax, "alpha", api.FrontendName, "echo '# mine' | sudo tee -a /etc/slurm/nodes.conf >/dev/null\n")
 	began := time.Now()
 	plan := must[api.ChangePlan](t, "change", "alpha", "--workers", "3", "--dry-run")
 	if len(plan.Nodes) != 4 || plan.LosesData {
@@ -58,11 +58,11 @@ func (l *life) growAndShrink(t *testing.T) {
 		t.Fatalf("alpha has %s", nodeStates(grown))
 	}
 	t.Logf("a worker has joined %v after it was asked for", time.Since(began).Round(time.Millisecond))
-	if m := grown.Nodes[0].Message; !strings.Contains(m, "kept as /etc/slurm/slurm.conf.vcn-saved") {
+	if m := grown.Nodes[0].Message; !strings.Contains(m, "kept as /etc/slurm/nodes.conf.vcn-saved") {
 		t.Errorf("the frontend's message is %q", m)
 	}
-	if s := l.run(t, askMax, "alpha", api.FrontendName, "tail -n 1 /etc/slurm/slurm.conf.vcn-saved\n"); s != "# mine\n" {
-		t.Errorf("the owner's slurm.conf was replaced, and its copy ends with %q", s)
+	if s := l.run(t, askMax, "alpha", api.FrontendName, "tail -n 1 /etc/slurm/nodes.conf.vcn-saved\n"); s != "# mine\n" {
+		t.Errorf("the owner's nodes.conf was replaced, and its copy ends with %q", s)
 	}
 	// The scheduler gives it a job while the others are busy.
 	on := l.run(t, convergeMax, "alpha", api.FrontendName, "srun -N1 hostname\n")

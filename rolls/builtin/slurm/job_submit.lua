@@ -17,6 +17,11 @@ end
 
 local function contents(name) return read("/etc/slurm/" .. name) end
 
+-- configuration returns the text of a file of Slurm's settings, with the files that it includes.
+local function configuration(path)
+	return (read(path or "/etc/slurm/slurm.conf"):gsub("\nInclude (%S+)", function(name) return "\n" .. configuration(name) end))
+end
+
 -- downtimes returns what the frontend's host has announced: lines "down START END WORKERS", and "fitting TIME" for
 -- a time shortly before the next of them.
 local function downtimes() return read("/var/lib/slurm/slurmctld/vcn-downtimes") end
@@ -170,7 +175,7 @@ end
 
 -- array_fits is false for an array that the controller can never hold. sbatch would retry it for minutes.
 local function array_fits(job)
-	local most = job.array_inx and tonumber(contents("slurm.conf"):lower():match("\n%s*maxjobcount=(%d+)") or "")
+	local most = job.array_inx and tonumber(configuration():lower():match("\n%s*maxjobcount=(%d+)") or "")
 	if not most then return true end
 	local tasks = 0
 	for first, last, step in job.array_inx:gsub("%%.*", ""):gmatch("(%d+)%-?(%d*):?(%d*)") do
@@ -192,11 +197,11 @@ local function foreign(job, partitions)
 			slurm.log_user("you have no partition %s here: leave out --partition, or take one of: %s", name, table.concat(names, ", "))
 		end
 	end
-	if job.features and not contents("slurm.conf"):lower():match("features?=") then
-		slurm.log_user("slurm.conf gives no worker a feature: leave out --constraint")
+	if job.features and not configuration():lower():match("features?=") then
+		slurm.log_user("/etc/slurm/local.conf gives no worker a feature: leave out --constraint")
 	end
-	if job.licenses and not contents("slurm.conf"):lower():match("licenses=") then
-		slurm.log_user("slurm.conf names no licenses: leave out --licenses")
+	if job.licenses and not configuration():lower():match("licenses=") then
+		slurm.log_user("/etc/slurm/local.conf names no licenses: leave out --licenses")
 	end
 end
 
@@ -204,7 +209,7 @@ end
 local function disk(job)
 	local wanted, largest = number(job.pn_min_tmp_disk, 0), 0
 	if wanted == 0 then return end
-	for mib in contents("slurm.conf"):lower():gmatch("tmpdisk=(%d+)") do largest = math.max(largest, tonumber(mib)) end
+	for mib in configuration():lower():gmatch("tmpdisk=(%d+)") do largest = math.max(largest, tonumber(mib)) end
 	if wanted > largest then
 		slurm.log_user("this job cannot start: --tmp asks for %.0f MiB, and the largest disk of a worker has %.0f MiB", wanted, largest)
 	end
@@ -222,7 +227,7 @@ end
 -- too_large returns the sizes of all workers, as text, if none of them has these cores and MiB.
 local function too_large(cores, memory)
 	local sizes = {}
-	for line in io.lines("/etc/slurm/slurm.conf") do
+	for line in configuration():gmatch("[^\n]+") do
 		if line:lower():match("^%s*nodename=") then
 			local has_cores, has_memory = line:match(" CPUs=(%d+) RealMemory=(%d+)")
 			if not has_cores then return nil end -- the owner's own line
@@ -289,6 +294,28 @@ local function report_to_run(job)
 	job.script = line .. rest
 end
 
+-- awaits_registration reports whether a job's user has an account of vcn's that is not in Slurm's database yet.
+local function awaits_registration(job)
+	local registrar = not job.default_account and io.open("/usr/lib/vcn/slurm-users")
+	if not registrar then return false end
+	registrar:close()
+	local name = read("/etc/vcn/users"):match("\n(%S+) " .. string.format("%d", job.user_id) .. " ")
+	return name and not ("\n" .. read("/var/lib/slurm/accounting/vcn-registered")):find("\n" .. name .. "\n", 1, true)
+end
+
+-- hold_for_registration holds a job until slurm-users has registered its user. It would be counted for nobody.
+-- If Slurm enforces associations it would refuse the job, so the result is EAGAIN: sbatch and srun then try again.
+local function hold_for_registration(job)
+	if configuration():lower():match("\naccountingstorageenforce=[^0n]") then
+		slurm.log_user("your account is new, and not in Slurm's database yet")
+		return 11
+	end
+	job.account = job.priority == 0 and "vcn-unregistered-held" or "vcn-unregistered"
+	job.priority = 0
+	if job.script and not takes_advice(job) then return end
+	slurm.log_user("this job is held until your new account is in Slurm's database; vcn then releases it")
+end
+
 -- announce wakes /usr/lib/vcn/queue-wait. The controller itself saves its queue up to five seconds later.
 local function announce() touch("vcn-submitted") end
 
@@ -300,6 +327,8 @@ end
 function slurm_job_submit(job, partitions, uid)
 	flatten_name(job)
 	if not array_fits(job) then return slurm.ERROR end
+	local refusal = awaits_registration(job) and hold_for_registration(job)
+	if refusal then return refusal end
 	foreign(job, partitions)
 	disk(job)
 	note_missing_mail(job)

@@ -34,7 +34,8 @@ const (
 var generated = []string{
 	"/etc/.pwd.lock", "/etc/.updated", "/etc/group-", "/etc/gshadow", "/etc/gshadow-", "/etc/passwd-", "/etc/shadow-", "/etc/sub[gu]id-",
 	"/etc/ld.so.cache", "/etc/machine-id", "/etc/mtab", "/etc/ssh/ssh_host_ecdsa_key*", "/etc/ssh/ssh_host_rsa_key*",
-	"/etc/vcn/*.lock", "/etc/motd.d/vcn", "/etc/slurm/slot.conf", "/etc/condor/config.d/40-drained.config", "/etc/mfs/mfshdd.cfg",
+	"/etc/vcn/*.lock", "/etc/motd.d/vcn", "/etc/condor/config.d/40-drained.config", "/etc/mfs/mfshdd.cfg",
+	"/etc/slurm/job-ids.conf", "/etc/slurm/merged.conf", "/etc/slurm/slot.conf",
 	"/lost+found", "/var/lib/private", "/var/lib/vcn",
 	"/root/.*_history", "/root/.Xauthority", "/root/.cache", "/root/.config/procps", "/root/.lesshst", "/root/.local/share/nano",
 	"/root/.selected_editor", "/root/.ssh/known_hosts*", "/root/.sudo_as_admin_successful", "/root/.viminfo", "/root/.wget-hsts",

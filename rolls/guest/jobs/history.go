@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/rolls/guest/node"
+	"vcn/rolls/guest/slurmconf"
 	"vcn/rolls/guestapi"
 )
 
@@ -58,7 +59,7 @@ func UpdateHistory(ctx context.Context, n node.Node) (string, error) {
 
 // historyMode lets all accounts read the history, as they can ask squeue, unless the owner has made jobs private.
 func historyMode(n node.Node) fs.FileMode {
-	if strings.Contains(strings.ToLower(n.Text("/etc/slurm/slurm.conf")), "privatedata") {
+	if strings.Contains(strings.ToLower(n.Text(slurmconf.MainFile)+n.Text(slurmconf.MergedFile)), "privatedata") {
 		return 0o600
 	}
 	return 0o644

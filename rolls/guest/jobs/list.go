@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/rolls/guest/slurm"
+	"vcn/rolls/guest/slurmconf"
 	"vcn/rolls/guest/slurmqueue"
 	"vcn/rolls/guestapi"
 )
@@ -126,7 +127,7 @@ func (q queue) parseJobs(text string) (all []guestapi.Job) {
 
 // workerSizes returns each size of worker once, also of those that autoscaling would add.
 func (q queue) workerSizes() (all []guestapi.JobSize) {
-	for line := range strings.Lines(strings.ToLower(q.node.Text("/etc/slurm/slurm.conf"))) {
+	for line := range strings.Lines(strings.ToLower(q.node.Text(slurmconf.MainFile) + q.node.Text(slurmconf.NodesFile))) {
 		if !strings.HasPrefix(line, "nodename=") {
 			continue
 		}

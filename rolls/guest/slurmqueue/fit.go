@@ -12,8 +12,8 @@ import (
 
 // share is what a job takes of each of some workers.
 type share struct {
-	cpus, memoryMiB int
-	gres            map[string]int
+	tasks, cpus, memoryMiB int
+	gres                   map[string]int
 }
 
 // part is some workers of a job that all get the same share. Most jobs have one part.
@@ -58,13 +58,12 @@ func (f fitter) fit(candidates []*worker, counts []featureCount) []part {
 
 // shareOf returns what a worker gets that has some of the job's CPUs, when the job has so many workers.
 func (f fitter) shareOf(cpus, workers int) share {
-	s := share{gres: maps.Clone(f.gresPerNode)}
-	tasks := divideUp(f.tasks*cpus, max(f.cpus, cpus))
+	s := share{tasks: divideUp(f.tasks*cpus, max(f.cpus, cpus)), gres: maps.Clone(f.gresPerNode)}
 	for name, count := range f.gresPerSocket {
 		s.gres[name] += count * max(f.sockets, 1)
 	}
 	for name, count := range f.gresPerTask {
-		s.gres[name] = max(s.gres[name], count*tasks)
+		s.gres[name] = max(s.gres[name], count*s.tasks)
 	}
 	for name, count := range f.gresPerJob {
 		s.gres[name] = max(s.gres[name], divideUp(count, workers))
@@ -89,9 +88,13 @@ func (s share) gpus() (count int, pool string) {
 	return count, pools[0]
 }
 
-// allocatedCPUs returns the CPUs that Slurm gives for those that a job uses. It gives whole cores.
-func (f fitter) allocatedCPUs(w *worker, cpus int) int {
-	return divideUp(cpus, min(cmp.Or(f.threads, w.threads), w.threads)) * w.threads
+// allocatedCPUs returns the CPUs that Slurm gives for a share. It gives whole cores.
+func (f fitter) allocatedCPUs(w *worker, s share) int {
+	cores := divideUp(s.cpus, min(cmp.Or(f.threads, w.threads), w.threads))
+	if f.tasksPerCore > 0 {
+		cores = max(cores, divideUp(s.tasks, f.tasksPerCore))
+	}
+	return cores * w.threads
 }
 
 func (f fitter) takes(w *worker, s share) bool {
@@ -100,8 +103,11 @@ func (f fitter) takes(w *worker, s share) bool {
 			return false
 		}
 	}
+	if f.tasksPerSocket > 0 && s.tasks > w.sockets*f.tasksPerSocket {
+		return false
+	}
 	cpus := min(w.cpus, cmp.Or(f.partition.maxCPUsPerNode, w.cpus))
-	return f.allocatedCPUs(w, s.cpus) <= cpus && s.memoryMiB <= w.memoryMiB
+	return f.allocatedCPUs(w, s) <= cpus && s.memoryMiB <= w.memoryMiB
 }
 
 // evenShare returns the share of each worker if all get the same number of whole tasks.
@@ -204,8 +210,8 @@ func (s *Snapshot) need(f fitter, p part) jobqueue.Need {
 	n := jobqueue.Need{Workers: p.workers, Cores: p.cpus, MemoryMiB: s.wholeMemory(p.memoryMiB), With: hostlist.Fold(p.with)}
 	n.GPUs, n.Pool = p.gpus()
 	if len(p.on) > 0 {
-		fewest := slices.MinFunc(p.on, func(a, b *worker) int { return f.allocatedCPUs(a, p.cpus) - f.allocatedCPUs(b, p.cpus) })
-		n.Cores = f.allocatedCPUs(fewest, p.cpus)
+		fewest := slices.MinFunc(p.on, func(a, b *worker) int { return f.allocatedCPUs(a, p.share) - f.allocatedCPUs(b, p.share) })
+		n.Cores = f.allocatedCPUs(fewest, p.share)
 		if f.exclusive || f.partition.exclusive {
 			n.Cores = 0
 		}

@@ -44,6 +44,8 @@ const (
 	colTasks
 	colCPUsPerTask
 	colTasksPerNode
+	colTasksPerSocket
+	colTasksPerCore
 	colMinCPUs
 	colMinMemory
 	colMinDisk
@@ -67,7 +69,8 @@ var columnNames = [allColumns]string{
 	colExcluded: "ExcNodes", colRequired: "ReqNodes", colPartitions: "Partition", colReservations: "Reservation",
 	colConstraint: "Feature", colContiguous: "Contiguous", colUID: "UserID", colQOS: "QOS", colAssociation: "AssocID",
 	colLicenses: "Licenses", colTRES: "tres-alloc", colMaxNodes: "MaxNodes", colTasks: "NumTasks", colCPUsPerTask: "cpus-per-task",
-	colTasksPerNode: "NTPerNode", colMinCPUs: "MinCPUs", colMinMemory: "MinMemory", colMinDisk: "MinTmpDisk", colTopology: "SCT",
+	colTasksPerNode: "NTPerNode", colTasksPerSocket: "NTPerSocket", colTasksPerCore: "NTPerCore",
+	colMinCPUs: "MinCPUs", colMinMemory: "MinMemory", colMinDisk: "MinTmpDisk", colTopology: "SCT",
 	colOverSubscribe: "OverSubscribe", colGRESPerNode: "tres-per-node", colGRESPerSocket: "tres-per-socket",
 	colGRESPerTask: "tres-per-task", colGRESPerJob: "tres-per-job", colCPUsPerGRES: "cpus-per-tres", colMemoryPerGRES: "mem-per-tres",
 	colTimeMin: "MinTime", colTimeLimit: "TimeLimit", colAdminComment: "admin_comment",

@@ -17,11 +17,12 @@ type request struct {
 	licenses                 map[string]int
 	tres                     map[string]int // as Slurm has estimated them for the fewest nodes
 
-	minNodes, maxNodes      int // maxNodes is 0 if it is not known
-	cpus, minCPUs           int // of the job, and of each node
-	tasks, tasksPerNode     int
-	cpusPerTask, cpusPerGPU int
-	sockets, cores, threads int // the least of a node, a socket and a core
+	minNodes, maxNodes           int // maxNodes is 0 if it is not known
+	cpus, minCPUs                int // of the job, and of each node
+	tasks, tasksPerNode          int
+	tasksPerSocket, tasksPerCore int // at most; 0: any number
+	cpusPerTask, cpusPerGPU      int
+	sockets, cores, threads      int // the least of a node, a socket and a core
 
 	memoryPerNode, memoryPerCPU, memoryPerGPU int // in MiB
 	diskMiB                                   int
@@ -60,6 +61,7 @@ func (s *Snapshot) parseRequest(text string) *request {
 func (r *request) parseCPUs(c *[allColumns]string) {
 	r.cpus, r.minCPUs = max(r.tres["cpu"], 1), number(c[colMinCPUs])
 	r.tasks, r.tasksPerNode = max(number(c[colTasks]), 1), number(c[colTasksPerNode])
+	r.tasksPerSocket, r.tasksPerCore = number(c[colTasksPerSocket]), number(c[colTasksPerCore])
 	r.cpusPerTask, r.cpusPerGPU = max(number(c[colCPUsPerTask]), 1), parseGRES(c[colCPUsPerGRES])["gpu"]
 	if topology := strings.Split(c[colTopology], ":"); len(topology) == 3 {
 		r.sockets, r.cores, r.threads = number(topology[0]), number(topology[1]), number(topology[2])
@@ -73,6 +75,7 @@ func (r *request) parseNodes(c *[allColumns]string) {
 	if r.tasksPerNode > 0 {
 		r.minNodes = max(r.minNodes, divideUp(r.tasks, r.tasksPerNode))
 	}
+	r.cpus = max(r.cpus, r.minNodes*r.cpusPerTask) // for a range of nodes the TRES have those of one
 	most := max(number(c[colMaxNodes]), r.minNodes)
 	if r.minNodes > 1 && len(r.required) == 0 {
 		r.maxNodes = most

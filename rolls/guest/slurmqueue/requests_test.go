@@ -59,6 +59,8 @@ func TestRequestsReachThePlanner(t *testing.T) {
 		"-L solver,cad:2":              "1 1 1 512 0 300",
 		"-n1 : -t5 -n2 -p small":       "1 1 1 512 0 300 + 1 2 1024 0 300 on=small-[0-3]",
 
+		"-C new -N1 -n2 --ntasks-per-socket=1":       "1 1 2 1024 0 300 on=big-[0-1]",
+		"-C new -n8 --ntasks-per-core=1 -p whole":    "1 2 0 2048 0 300 on=big-[0-1]",
 		"--gpus-per-socket=1 --sockets-per-node=1":   "1 1 1 512 1 300",
 		"--gpus=2 --cpus-per-gpu=2 --mem-per-gpu=1G": "1 1 4 2340 2 300",
 	} {

@@ -126,6 +126,11 @@ local function warn_of_bound(job, minutes)
 		"It waits for a fixed worker, if the cluster has any. Ask for --time=%d or less, or for no limit", minutes, longest, longest)
 end
 
+local function enforces_limits()
+	local words = configuration():lower():match("\naccountingstorageenforce=(%S+)") or ""
+	return words:find("limits") or words:find("safe") or words:find("all")
+end
+
 -- no_limit is for a job that names no time limit.
 local function no_limit(job, partitions)
 	local longest, limit = bound()
@@ -137,6 +142,11 @@ local function no_limit(job, partitions)
 	if given then
 		warn_of_bound(job, given)
 		return warn_of_downtime(job, given)
+	end
+	if longest and enforces_limits() then
+		-- Slurm now gives it the MaxWall of its QOS or account, which this script cannot see. If there is none, open-jobs adopts it.
+		job.admin_comment = "runs until the slot ends"
+		return
 	end
 	if longest and math.max(limit, number(job.time_min, 0) + 5) + 2 <= minutes_left() then
 		open_end(job)
@@ -200,7 +210,8 @@ local function foreign(job, partitions)
 	if job.features and not configuration():lower():match("features?=") then
 		slurm.log_user("/etc/slurm/local.conf gives no worker a feature: leave out --constraint")
 	end
-	if job.licenses and not configuration():lower():match("licenses=") then
+	local settings = job.licenses and configuration():lower()
+	if settings and not settings:find("licenses=") and not settings:find("accounting_storage/slurmdbd") then -- sacctmgr can add licenses
 		slurm.log_user("/etc/slurm/local.conf names no licenses: leave out --licenses")
 	end
 end

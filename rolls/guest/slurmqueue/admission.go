@@ -116,6 +116,8 @@ func (a *admission) obstacleOf(j job) string {
 	switch meaning := meaningOf(j.reason); {
 	case meaning.trust == blocks:
 		return meaning.text
+	case meaning.trust == blocksInPartition && (j.held || len(list(requestColumns(j.request)[colPartitions])) == 1):
+		return meaning.text
 	case j.held:
 		return isHeld
 	case strings.Contains(j.dependency, "(unfulfilled)"):

@@ -8,6 +8,8 @@ type trust int
 const (
 	// blocks is for a reason that workers do not change.
 	blocks trust = iota
+	// blocksInPartition is such a reason too, but a job with several partitions can get it from any one of them.
+	blocksInPartition
 	// lacksWorkers is for a job that has passed the checks of its partition, and has found no workers.
 	lacksWorkers
 	// undecided is for a job that the scheduler has not looked at.
@@ -46,9 +48,9 @@ var slurmReasons = []slurmReason{
 	{"DependencyNeverSatisfied", "it depends on a job that has failed, so it will never start", blocks},
 	{"Dependency", waitsForJob, blocks},
 	{"JobHeld", isHeld, blocks},
-	{"BadConstraints", "it asks for more than the cluster has", blocks},
-	{"MaxMemPerLimit", "it asks for more memory than its partition allows", blocks},
-	{"QOSMin", "it asks for less than its QOS requires", blocks},
+	{"BadConstraints", "it asks for more than the cluster has", blocksInPartition},
+	{"MaxMemPerLimit", "it asks for more memory than its partition allows", blocksInPartition},
+	{"QOSMin", "it asks for less than its QOS requires", blocksInPartition},
 	{"BeginTime", waitsForTime, rechecked},
 	{"JobArrayTaskLimit", arrayIsFull, rechecked},
 	{"Licenses", "it waits for a license", rechecked},

@@ -97,6 +97,12 @@ func TestJobsThatWorkersWouldNotHelpGetNone(t *testing.T) {
 	}
 }
 
+func TestAReasonOfOnePartitionDoesNotBlockTheOthers(t *testing.T) {
+	job := with(submitted(t, "-p small,whole"), map[int]string{colConstraint: "new", colReason: "BadConstraints"})
+	wantQueue(t, emptyCluster(t, job), "jobs 1 1 0 512 0 300 on=big-[0-1]")
+	wantQueue(t, emptyCluster(t, with(job, map[int]string{colPriority: "0"})), "soon")
+}
+
 func TestScheduledJobsAreReported(t *testing.T) {
 	begins := submitted(t, "-b now+1hour")
 	wantQueue(t, emptyCluster(t, begins), "scheduled")

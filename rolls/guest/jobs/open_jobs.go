@@ -16,7 +16,7 @@ import (
 )
 
 // Slurm has no job whose limit follows its workers, so FollowOpenJobs sets it. Its only memory is the job's AdminComment,
-// which outlives restarts and is in sacct. job_submit.lua and the hook "queue" know the same comments.
+// which outlives restarts and is in sacct. job_submit.lua and package slurmqueue know the same comments.
 const (
 	ownLimitMark = "has a time limit of its own"
 

@@ -51,6 +51,19 @@ type Waiting struct {
 	Reason  string    `json:"reason" doc:"for people"`
 }
 
+// WaitingJobs says why the jobs with one size and time limit wait.
+type WaitingJobs struct {
+	Jobs string `json:"jobs" doc:"which jobs, for people" example:"2 jobs for 1 worker and 3d"`
+	Waiting
+}
+
+// Cutoff says that extra workers must stop before their running jobs reach their time limits.
+type Cutoff struct {
+	Workers []string  `json:"workers"`
+	Stop    time.Time `json:"stop" doc:"when they stop, by the present calendar and budgets"`
+	Reason  string    `json:"reason" doc:"why they cannot stay longer, for people"`
+}
+
 // Text returns a sentence for people. clock formats a time.
 func (w Waiting) Text(clock func(time.Time) string) string {
 	more := fmt.Sprintf("%d more workers", w.Workers)

@@ -36,7 +36,7 @@ type Job struct {
 	Name      string    `json:"name"`
 	Account   string    `json:"account"`
 	State     JobState  `json:"state" enum:"waiting,running,succeeded,failed,cancelled"`
-	Reason    string    `json:"reason,omitempty" doc:"why it waits or has failed, for people"`
+	Reason    string    `json:"reason,omitempty" doc:"why it waits, has failed, or will lose a worker, for people"`
 	CPUs      int       `json:"cpus"`
 	Nodes     string    `json:"nodes,omitempty" doc:"its workers, such as compute-[0-3]"`
 	Submitted time.Time `json:"submitted,omitzero"`

@@ -169,6 +169,9 @@ type Reservation struct {
 	FairShare *FairShare `json:"fairShare,omitempty" doc:"while it is active and has upTo: its project's share of the room for extra workers"`
 	Idle      *Idle      `json:"idle,omitempty" doc:"while it has no login, no job and no load"`
 
+	WaitingJobs []WaitingJobs `json:"waitingJobs,omitempty" doc:"why jobs wait for workers: one item for each size and time limit, in the order of the queue"`
+	Cutoffs     []Cutoff      `json:"cutoffs,omitempty" doc:"extra workers that must stop before their running jobs reach their time limits"`
+
 	Run *RunStatus `json:"run,omitempty" doc:"what has become of spec.run"`
 
 	CoOwners []CoOwner     `json:"coOwners,omitempty" doc:"of a date: those of its series"`

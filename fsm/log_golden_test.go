@@ -38,8 +38,11 @@ func samples() []Command {
 		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1, MovedFrom: "a", Awaits: "c"}}
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	contest := model.Contest{Short: []string{"a100"}, Stuck: true,
-		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
-	res := model.Reservation{Contest: contest, ID: "r", Name: "lab", Project: "studio", Owner: "op", CoOwners: []string{"p"}, State: api.StateBooked, Outcome: api.StateEnded,
+		Held: []model.HeldJob{{Need: jobqueue.Need{Workers: 4, Cores: 2, MemoryMiB: 512, GPUs: 1, Seconds: 60, Pool: "a100", On: "gpu-[0-7]", With: "gpu-0", Others: "1 1 0 0 60"}, Group: "gpu", Hosts: []string{"h1"}, Since: at, Borrows: true}}}
+	scaling := model.Scaling{Reasons: []model.WaitReason{{Need: contest.Held[0].Need, Waiting: api.Waiting{Reason: "why"}}},
+		Cutoffs:  []api.Cutoff{{Workers: []string{"gpu-1"}, Stop: at, Reason: "why"}},
+		Failures: []model.GroupFailure{{Group: "gpu", Count: 2, Last: at, Cause: "not booting"}}}
+	res := model.Reservation{Contest: contest, Scaling: scaling, ID: "r", Name: "lab", Project: "studio", Owner: "op", CoOwners: []string{"p"}, State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		ReplacesDisks: true, UndeletePeriod: time.Hour, HomesDeleted: true, Trimmed: true, Opens: "s", Files: model.FileAccess{Asker: "p", Volume: "v", CutShort: "why"}, ByStaff: true, Access: model.Access{Weekly: time.Hour, After: time.Hour}, LingersUntil: at, WorkersOwed: at, Halt: model.Halt{Workers: 1, Frontend: 2}, Reprieve: model.Reprieve{From: at, Until: at, Cause: "why"},
 		Run: model.Run{Status: api.RunStatus{State: api.RunFailed}, Attached: true, Over: true}, SocketsByMemory: true,
@@ -160,7 +163,7 @@ func samples() []Command {
 		VolumeSchedule{ID: "d", Snapshots: &schedule, Backups: &schedule, Kind: model.TransferBackup, Missed: "why", Notify: true, By: "op"},
 		WorkersProlong{ID: "r", Modified: 9, Ends: []WorkerEnd{{"compute-2", at}}},
 		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
-			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}, Contest: contest},
+			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}, Contest: contest, Scaling: scaling},
 		IdleStep{ID: "r", Longer: time.Hour},
 		ReservationKeep{ID: "r", By: "op"},
 		ImageCheck{First: "rec", Recipe: "later", Edition: "2026", Builder: "a"},

@@ -99,7 +99,7 @@ func (t *tx) endExtras(r *model.Reservation) {
 
 // dismissExtras lets all extra workers leave a cluster that ends. They have no grace, and are not parked.
 func (t *tx) dismissExtras(r *model.Reservation) {
-	r.Waiting, r.Contest = api.Waiting{}, model.Contest{}
+	r.Waiting, r.Contest, r.Scaling = api.Waiting{}, model.Contest{}, model.Scaling{}
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Extra() && n.LeftIndex == 0 {
 			if t.giveBackWorker(r, n); !r.StopAt.IsZero() {

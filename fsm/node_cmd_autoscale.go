@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -20,6 +21,7 @@ type WorkersFollow struct {
 	Leave    []string
 	Waiting  api.Waiting
 	Contest  model.Contest `json:",omitzero"`
+	Scaling  model.Scaling `json:",omitzero"`
 }
 
 // WorkerEnd is the new end of an extra worker.
@@ -61,11 +63,31 @@ func (c WorkersFollow) apply(t *tx) error {
 		t.touchAll(r.ID)
 	}
 	r.Waiting = api.Waiting{Workers: c.Waiting.Workers, From: c.Waiting.From.UTC(), Reason: clip(c.Waiting.Reason)}
-	r.Contest = c.Contest
+	t.warnOfCutoffs(r, c.Scaling.Cutoffs)
+	r.Contest, r.Scaling = c.Contest, c.Scaling
 	t.save(r)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// warnOfCutoffs records an event for the workers that people do not yet expect to stop so early.
+func (t *tx) warnOfCutoffs(r *model.Reservation, cutoffs []api.Cutoff) {
+	known := map[string]time.Time{}
+	for _, c := range r.Scaling.Cutoffs {
+		for _, name := range c.Workers {
+			known[name] = c.Stop
+		}
+	}
+	for _, c := range cutoffs {
+		news := slices.DeleteFunc(slices.Clone(c.Workers), func(name string) bool {
+			stop, told := known[name]
+			return told && !c.Stop.Before(stop)
+		})
+		if len(news) > 0 {
+			t.emit(r.ID, "", event.JobsCutOff{Cluster: r.Name, Nodes: nodeSet(news), Stop: c.Stop, Status: api.Stored(c.Reason)})
+		}
+	}
 }
 
 // checkContest refuses room that is held for more workers or jobs than a cluster can have.
@@ -74,8 +96,14 @@ func checkContest(r *model.Reservation, c model.Contest) error {
 		return invalid("reservation %s holds room for %d jobs, and is short of %d pools: too many", r.ID, len(c.Held), len(c.Short))
 	}
 	for _, h := range c.Held {
-		if g, _ := r.Group(h.Group); len(h.Hosts) == 0 || len(h.Hosts) > g.UpTo {
-			return invalid("room for %d workers of group %q: want 1 to its upTo of %d", len(h.Hosts), h.Group, g.UpTo)
+		upTo := 0
+		for _, g := range r.Spec.Workers {
+			if h.Group == "" || h.Group == g.Name {
+				upTo += g.UpTo
+			}
+		}
+		if len(h.Hosts) == 0 || len(h.Hosts) > upTo {
+			return invalid("room for %d workers of group %q: want 1 to its upTo of %d", len(h.Hosts), h.Group, upTo)
 		}
 	}
 	return nil

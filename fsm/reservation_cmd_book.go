@@ -169,7 +169,7 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Bound, r.VLAN, r.Subnet, r.Secrets, r.HeldNetwork = false, 0, "", nil, nil
 	r.Kept, r.ParkedAt, r.ParkedUntil, r.FormerEnd = false, time.Time{}, time.Time{}, time.Time{}
 	r.Reprieve, r.Run, r.FormerRoom = model.Reprieve{}, model.Run{}, model.FormerRoom{}
-	r.Plugs, r.Waiting, r.Idle, r.Contest = nil, api.Waiting{}, api.Idle{}, model.Contest{}
+	r.Plugs, r.Waiting, r.Idle, r.Contest, r.Scaling = nil, api.Waiting{}, api.Idle{}, model.Contest{}, model.Scaling{}
 	r.Patching, r.Trimmed, r.CoOwners = model.Patching{}, false, nil
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil

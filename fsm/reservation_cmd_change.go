@@ -114,6 +114,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.parkQuota(r, old); err != nil {
 		return err
 	}
+	r.Scaling.Failures = nil // the change may have mended their cause
 	t.emitAbout(model.Event{Reservation: r.ID, Changes: c.Changes}, event.ClusterChanged{Cluster: r.Name, By: actorOf(c.By), Slot: bookedSlot(r)})
 	if r.Running() {
 		c.announce(t, r, old)
@@ -424,7 +425,7 @@ func (c ReservationChange) reinstall(t *tx, r *model.Reservation) error {
 	}
 	t.setState(r, api.StateProvisioning)
 	r.Message, r.ReadyAt = "being installed anew", time.Time{}
-	r.Phases, r.Waiting, r.Contest = firstPhases(t.now), api.Waiting{}, model.Contest{}
+	r.Phases, r.Waiting, r.Contest, r.Scaling = firstPhases(t.now), api.Waiting{}, model.Contest{}, model.Scaling{}
 	r.ParkedAt, r.ParkedUntil = time.Time{}, time.Time{} // those disks are no more
 	return nil
 }

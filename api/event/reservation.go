@@ -9,7 +9,7 @@ import (
 var _ = register(
 	ClusterBooked{}, ClusterWaitlisted{}, ClusterBookedFromWaitlist{}, ClusterResumeBooked{},
 	ClusterChanged{}, ClusterProvisioning{}, ClusterReady{}, ClusterActive{},
-	ClusterGrown{}, ClusterShrunk{}, ClusterConditionSet{}, ClusterConditionCleared{},
+	ClusterGrown{}, JobsCutOff{}, ClusterShrunk{}, ClusterConditionSet{}, ClusterConditionCleared{},
 	CourseAccessSet{}, RunStarted{}, RunFinished{},
 )
 
@@ -137,6 +137,21 @@ func (ClusterGrown) Kind() string { return "reservation.grown" }
 
 func (e ClusterGrown) Text() api.Text {
 	return api.Textf("Cluster %s gets %s for its queued jobs, until %s at the latest.", e.Cluster, e.Nodes.Text(), e.Until)
+}
+
+// JobsCutOff says that autoscaled workers must stop before their running jobs reach their time limits.
+type JobsCutOff struct {
+	Cluster string
+	Nodes   NodeSet
+	Stop    time.Time
+	Status  api.Stored
+}
+
+func (JobsCutOff) Kind() string { return "reservation.jobs_cut_off" }
+
+func (e JobsCutOff) Text() api.Text {
+	return sentences(api.Textf("Jobs on %s of cluster %s will be ended at %s, before their time limits.", e.Nodes.Text(), e.Cluster, e.Stop),
+		labelled("Cause", e.Status.Text()), api.Words("Let them write a checkpoint before then."))
 }
 
 // ClusterShrunk says that all workers that were to leave a cluster have left.

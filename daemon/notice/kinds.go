@@ -107,6 +107,7 @@ var audiences = map[string]audience{
 	"reservation.host_shutting_down": danger,
 	"reservation.disk_full":          danger,
 	"reservation.address_changed":    danger,
+	"reservation.jobs_cut_off":       danger,
 	"reservation.idle":               danger,
 	"reservation.reprieved":          danger,
 	"reservation.recovered":          danger,

@@ -113,6 +113,7 @@ type Reservation struct {
 	Idle    api.Idle    `json:",omitzero"`
 	Run     Run         `json:",omitzero"`
 	Contest Contest     `json:",omitzero"`
+	Scaling Scaling     `json:",omitzero"`
 	// Patching is zero unless it runs.
 	Patching Patching `json:",omitzero"`
 	// Opens is the course of an opening, and ByStaff says that a teacher has asked for it. Access and LingersUntil

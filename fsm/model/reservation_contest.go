@@ -20,7 +20,7 @@ type Contest struct {
 // HeldJob is a waiting job whose room is being freed. It goes before all other jobs.
 type HeldJob struct {
 	Need    jobqueue.Need
-	Group   string
+	Group   string    // empty if its new workers may be of several groups
 	Hosts   []string  // of each new worker
 	Since   time.Time // older ones go first
 	Borrows bool      `json:",omitempty"` // it may take its project beyond the share before the project's turn

@@ -67,6 +67,14 @@ func (n Need) Components() []Need {
 	return components
 }
 
+// AllWorkers returns the number of workers of all components.
+func (n Need) AllWorkers() (workers int) {
+	for _, c := range n.Components() {
+		workers += c.Workers
+	}
+	return workers
+}
+
 // Line returns the text that ParseNeed reads.
 func (n Need) Line() string {
 	text := fmt.Sprint(n.Workers, n.Cores, n.MemoryMiB, n.GPUs, n.Seconds)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/fsm/model"
@@ -30,21 +29,27 @@ const (
 	// A frontend that shows no change is asked after queueCalm. While time alone can change its answer, it is asked after queueSoon.
 	queueCalm = 5 * time.Minute
 	queueSoon = 10 * time.Second
-	// queueLife is how long an answer counts while later questions fail. A scheduler restarts when workers join.
+	// queueLife is how long questions may fail before the queue is reported as unreadable. Until then the last answer
+	// counts, because a scheduler restarts when workers join.
 	queueLife = 2 * time.Minute
+	// outAfter is how long a worker must be out of service to be reported so. Each restart of a scheduler looks the same.
+	outAfter = time.Minute
+	// jobsBytesMax bounds the lines about waiting jobs, so that the state takes the whole text.
+	jobsBytesMax = 16 << 10
 )
 
 // queueState is what is known of one frontend's queue.
 type queueState struct {
-	ready    bool // the frontend has booted
-	asking   bool
-	polled   bool                 // it cannot wait for a change
-	mark     string               // what guestapi.QueueWait printed before the last answer
-	calm     bool                 // it has neither waiting jobs nor extra workers
-	next     time.Time            // when to ask again
-	answered time.Time            // when text was the answer
-	text     string               // for the report
-	free     map[string]time.Time // since when each extra worker has had no job
+	ready   bool // the frontend has booted
+	asking  bool
+	polled  bool                 // it cannot wait for a change
+	mark    string               // what guestapi.QueueWait printed before the last answer
+	calm    bool                 // it has neither waiting jobs nor extra workers
+	next    time.Time            // when to ask again
+	failing time.Time            // since when questions fail
+	text    string               // for the report
+	free    map[string]time.Time // since when each extra worker has had no job
+	out     map[string]time.Time // since when each worker has been out of service
 }
 
 // probeQueues hands start a question for each frontend that is due. It returns the pause before the next round.
@@ -130,11 +135,12 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 	now := was
 	now.mark = "" // after a failure the next question does not wait
 	if err == nil {
-		now = was.with(jobqueue.Parse(out), c, began)
+		said := jobqueue.Parse(out)
+		now = was.with(said, c, began)
 		now.mark = mark
-		now.calm = now.text == "" && len(now.free) == 0 && !strings.Contains("\n"+out+"\n", "\nsoon\n")
-	} else if began.Sub(was.answered) > queueLife {
-		now = queueState{}
+		now.calm = now.text == "" && len(now.free) == 0 && !said.Soon
+	} else {
+		now = now.withoutAnswer(began, time.Now())
 		a.log.Debug("cannot ask for the queue", "reservation", n.Reservation, "err", err)
 	}
 	took := time.Since(began)
@@ -145,38 +151,73 @@ func (a *Agent) askQueue(ctx context.Context, n model.NodeWork) {
 	}
 }
 
-// with returns what is known after an answer. Its text has only what can change the leader's plan, because each other
-// text is a log entry: workers of this cluster, and no more jobs than all of them could run.
-func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time) queueState {
-	now, q := queueState{answered: at, free: map[string]time.Time{}}, jobqueue.Queue{}
-	q.Jobs = slices.DeleteFunc(said.Jobs, func(j jobqueue.Jobs) bool { return len(c.Elastic) == 0 || awaitsDowntime(j.Need, c, at) })
-	cores := 0
-	for _, g := range c.Elastic {
-		cores += g.UpTo * g.CPUs
+// withoutAnswer returns what is known after a question has failed.
+func (s queueState) withoutAnswer(asked, failed time.Time) queueState {
+	if s.failing.IsZero() {
+		s.failing = asked
 	}
-	slices.Sort(said.Busy)
-	slices.Sort(said.Open)
+	if s.calm = false; failed.Sub(s.failing) < queueLife {
+		return s
+	}
+	return queueState{failing: s.failing, text: jobqueue.Queue{Unreadable: true}.String()}
+}
+
+// with returns what is known after an answer. Its text has only what can change the leader's plan, because each other
+// text is a log entry: workers of this cluster, no more jobs than all of them could run, and the ends of only those
+// jobs that outlast their workers.
+func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time) queueState {
+	now := queueState{free: map[string]time.Time{}, out: map[string]time.Time{}}
+	q := jobqueue.Queue{Jobs: jobsToReport(said.Jobs, c, at)}
+	for _, names := range [][]string{said.Busy, said.Out, said.Open} {
+		slices.Sort(names)
+	}
+	// lasted notes a state of a worker, and returns for how long the worker has had it.
+	lasted := func(was, is map[string]time.Time, name string) time.Duration {
+		is[name] = cmp.Or(was[name], at)
+		return at.Sub(is[name])
+	}
 	for _, n := range c.Nodes {
-		cores += n.CPUs
-		if _, open := slices.BinarySearch(said.Open, n.Name); open && n.Extra() {
+		_, busy := slices.BinarySearch(said.Busy, n.Name)
+		_, out := slices.BinarySearch(said.Out, n.Name)
+		_, open := slices.BinarySearch(said.Open, n.Name)
+		matters := len(q.Jobs) > 0 || n.Extra()
+		if (busy || out) && matters { // a leader that does not know "out" must not count on the worker either
+			q.Busy = append(q.Busy, n.Name)
+		}
+		if failed := out && !busy && !wantsDrained(c, n.Name); failed && lasted(s.out, now.out, n.Name) >= outAfter && matters {
+			q.Out = append(q.Out, n.Name)
+		}
+		if !n.Extra() {
+			continue
+		}
+		if open {
 			q.Open = append(q.Open, n.Name)
 		}
-		switch _, busy := slices.BinarySearch(said.Busy, n.Name); {
-		case busy && (len(q.Jobs) > 0 || n.Extra()):
-			q.Busy = append(q.Busy, n.Name)
-		case !busy && n.Extra():
-			since, was := s.free[n.Name]
-			if !was {
-				since = at
-			}
-			if now.free[n.Name] = since; at.Sub(since) >= jobqueue.IdleAfter {
-				q.Idle = append(q.Idle, n.Name)
-			}
+		if end, promised := c.Ends[n.Name]; promised && said.Until[n.Name].After(end) {
+			q.RunsUntil(n.Name, said.Until[n.Name].Add(time.Minute-1).Truncate(time.Minute))
 		}
-	}
-	for i := range q.Jobs {
-		q.Jobs[i].Count = min(q.Jobs[i].Count, cores)
+		if !busy && !out && lasted(s.free, now.free, n.Name) >= jobqueue.IdleAfter {
+			q.Idle = append(q.Idle, n.Name)
+		}
 	}
 	now.text = q.String()
 	return now
+}
+
+// jobsToReport returns the waiting jobs that extra workers could help, and counts no more of a kind than could run.
+func jobsToReport(waiting []jobqueue.Jobs, c model.ClusterWork, at time.Time) (jobs []jobqueue.Jobs) {
+	if len(c.Elastic) == 0 {
+		return nil
+	}
+	most, bytes := model.JobsCountedMax(c.Elastic, c.Nodes), 0
+	for _, j := range waiting {
+		if slices.ContainsFunc(j.Components(), func(part jobqueue.Need) bool { return awaitsDowntime(part, c, at) }) {
+			continue
+		}
+		if bytes += len(j.Line()); bytes > jobsBytesMax {
+			break
+		}
+		jobs = append(jobs, jobqueue.Jobs{Count: min(j.Count, most), Need: j.Need})
+	}
+	return jobs
 }

@@ -20,7 +20,8 @@ func TestShowSaysWhenAWaitingJobGetsItsWorkers(t *testing.T) {
 	if _, err := h.Control.Step(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	h.says(t, "show lab", app.ExitOK, "from 0 to 8 workers", "Waiting: +5 more workers from .*: hosts are booked until then", "^compute-0 .*extra, until")
+	h.says(t, "show lab", app.ExitOK, "from 0 to 8 workers", "Waiting: +1 job for 1 worker and 10m: a worker is starting",
+		"Waiting: +1 job for 5 workers and 10m: 5 more workers from .*: hosts are booked until then", "^compute-0 .*extra, until")
 	h.says(t, "keep lab", app.ExitOK, "lab is in use, and will not be parked")
 }
 

@@ -142,7 +142,7 @@ func noteOf(a *app.App, r api.Reservation) string {
 	return strings.Join(parts, "; ")
 }
 
-// queuePairs says which workers follow the queue, why a job waits, and since when the cluster is idle.
+// queuePairs says which workers follow the queue, why jobs wait or will be ended early, and since when the cluster is idle.
 func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 	for _, g := range r.Spec.Workers {
 		if g.UpTo > 0 && r.Opens == "" {
@@ -157,8 +157,11 @@ func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 	if r.FairShare != nil {
 		pairs = append(pairs, "Fair share", a.Reader().Format(r.FairShare.Text()))
 	}
-	if r.Waiting != nil {
-		pairs = append(pairs, "Waiting", a.InReaderZone(r.Waiting.Text(a.ClockTime)))
+	for _, line := range wording.WaitingLines(r, a.ClockTime) {
+		pairs = append(pairs, "Waiting", a.InReaderZone(line))
+	}
+	for _, c := range r.Cutoffs {
+		pairs = append(pairs, "Warning", wording.Cutoff(c, a.ClockTime))
 	}
 	switch {
 	case r.Idle == nil:

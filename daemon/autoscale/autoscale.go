@@ -3,14 +3,13 @@ package autoscale
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"vcn/api"
-	"vcn/api/wording"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -50,10 +49,11 @@ type round struct {
 	capacity *plan.Capacity
 	v        *fsm.View
 	now      time.Time
+	demands  map[jobqueue.Need]*demand
 }
 
 func (s *Scaler) newRound(c *plan.Capacity) *round {
-	return &round{Scaler: s, capacity: c, v: c.View, now: c.Now}
+	return &round{Scaler: s, capacity: c, v: c.View, now: c.Now, demands: map[jobqueue.Need]*demand{}}
 }
 
 // autoscaler plans one cluster.
@@ -65,6 +65,9 @@ type autoscaler struct {
 	boot  time.Duration        // until a new worker takes jobs
 	lasts map[fsm.WorkerEnd]bool
 
+	failures []model.GroupFailure // with those that this plan has found
+	closed   map[string]string    // why workers take no jobs, by name
+
 	bounds       extraBound
 	freeRoom     freeRoom
 	seatsForLong bool // open-ended jobs wait
@@ -74,7 +77,8 @@ type autoscaler struct {
 }
 
 func (r *round) newAutoscaler(res *model.Reservation) *autoscaler {
-	return &autoscaler{round: r, r: res, bounds: r.boundsOf(res), lasts: map[fsm.WorkerEnd]bool{}}
+	return &autoscaler{round: r, r: res, bounds: r.boundsOf(res), boot: r.capacity.BootTime(res), lasts: map[fsm.WorkerEnd]bool{},
+		failures: res.Scaling.Failures, closed: r.v.WhyNoJobs(res, r.now)}
 }
 
 func (r *round) scale(id string, stuck bool) (plan.Allocation, error) {
@@ -82,22 +86,17 @@ func (r *round) scale(id string, stuck bool) (plan.Allocation, error) {
 	if !ok || was.State != api.StateActive || !was.End.After(r.now) {
 		return plan.Allocation{}, plan.ErrNothingToDo
 	}
-	queue, cmd := r.v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
+	queue := r.v.Queue(&was)
 	if len(queue.Jobs) == 0 && atRest(&was) {
 		return plan.Allocation{}, plan.ErrNothingToDo
 	}
-	if a, ok := r.prolongOpenEnded(&was, queue); ok {
+	f := r.newAutoscaler(&was)
+	f.inv, f.quota = r.capacity.Inventory(), r.capacity.Allowance(&was)
+	if a, ok := f.followRunningJobs(queue); ok {
 		return a, nil
 	}
-	switch {
-	case len(queue.Jobs) == 0:
-	case stuck:
-		cmd.Contest.Stuck = true
-		queue.Jobs, cmd.Waiting.Reason = nil, "the scheduler does not start the waiting jobs on idle workers; they get none for an hour, or until the queue changes"
-	case suspended(r.v, was.Project):
-		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
-	}
-	booked, err := r.newAutoscaler(&was).decide(queue, &cmd)
+	cmd := fsm.WorkersFollow{ID: was.ID, Modified: was.Modified, Contest: model.Contest{Stuck: stuck && len(queue.Jobs) > 0}}
+	booked, err := f.decide(queue, &cmd)
 	return plan.Allocation{Cluster: &was, Bookings: booked, NewNodes: cmd.Join, Command: func(b fsm.Binding) fsm.Command {
 		cmd.Binding = b
 		return cmd
@@ -112,49 +111,91 @@ func suspended(v *fsm.View, project string) bool {
 // atRest reports whether a cluster has no extra worker to give back, and no word of waiting jobs to take back. Most
 // standing queues are so, and need no look at the whole site.
 func atRest(r *model.Reservation) bool {
-	silent := r.Waiting == api.Waiting{} && r.Contest.IsZero()
+	silent := r.Waiting == api.Waiting{} && r.Contest.IsZero() && len(r.Scaling.Cutoffs) == 0
 	return silent && !r.HasExtras()
-}
-
-// load reads what hosts, quota and budgets have left for the cluster.
-func (f *autoscaler) load() {
-	f.inv, f.quota, f.boot = f.capacity.Inventory(), f.capacity.Allowance(f.r), f.capacity.BootTime(f.r)
 }
 
 // decide fills in cmd, apart from its binding. It returns what the cluster will hold in addition.
 func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) ([]calendar.Booking, error) {
-	f.load()
 	f.freeRoom = findFreeRoom(f.v, f.inv, f.now)
 	f.inv, f.seatsForLong = f.freeRoom.bookedIn(f.inv, f.now), f.bounds.hasOpenEnded(queue.Jobs)
-	ro := f.followShares(f.drainSurplus(newRoster(f.r, queue.Busy, f.now), cmd), cmd)
-	ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
-	var left []jobqueue.Need
-	fitting := f.bounds.fit(queue.Jobs)
-	for _, jobs := range fitting {
-		var served int
-		if ro, served = f.serve(ro, jobs); served < jobs.Count {
-			if left = append(left, jobs.Need); cmd.Waiting.Reason == "" {
-				cmd.Waiting = f.why(ro, jobs.Need)
-			}
-		}
-		if served == 0 {
-			ro = f.prepareWideJob(ro, jobs.Need, fitting)
-		}
-	}
-	f.bounds.explain(&cmd.Waiting, queue.Jobs)
-	for _, need := range left { // so that the next job starts as soon as one ends
-		limit := f.limit(need)
-		ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.whole.takes(need) > 0 }, f.end(limit+startWithin), f.end(limit+max(limit/2, 5*startWithin)))
+	ro := f.dismissFailed(f.newRoster(queue), queue.Out, cmd)
+	ro = f.followShares(f.drainSurplus(ro, cmd), cmd)
+	ro = f.prolong(ro, func(w *worker) bool { return w.busy && !w.out && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
+	switch {
+	case cmd.Contest.Stuck:
+		refuseAll(queue.Jobs, stuckReason, cmd)
+	case suspended(f.v, f.r.Project):
+		refuseAll(queue.Jobs, suspendedReason, cmd)
+	default:
+		ro = f.serveQueue(ro, queue.Jobs, cmd)
 	}
 	booked, err := f.book(ro)
 	if err != nil {
 		return nil, err
 	}
-	sameWords := cmd.Waiting == f.r.Waiting && cmd.Contest.Equal(f.r.Contest)
-	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && sameWords {
+	if cmd.Scaling.Cutoffs, cmd.Scaling.Failures = f.cutoffs(queue), f.failures; !f.v.Uses(fsm.ScalingNotes) {
+		cmd.Scaling = model.Scaling{}
+	}
+	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && !f.hasNews(queue.Jobs, cmd) {
 		return nil, plan.ErrNothingToDo
 	}
 	return booked, nil
+}
+
+// refuseAll gives all jobs the same reason.
+func refuseAll(queue []jobqueue.Jobs, reason string, cmd *fsm.WorkersFollow) {
+	for _, jobs := range queue {
+		cmd.Waiting.Reason = reason
+		cmd.Scaling.Reasons = append(cmd.Scaling.Reasons, model.WaitReason{Need: jobs.Need, Waiting: cmd.Waiting})
+	}
+}
+
+// serveQueue gives workers to the jobs of a queue in its order, and writes into cmd why jobs wait.
+func (f *autoscaler) serveQueue(ro roster, queue []jobqueue.Jobs, cmd *fsm.WorkersFollow) roster {
+	var left []jobqueue.Need
+	for _, jobs := range queue {
+		var reason api.Waiting
+		if f.bounds.excludes(jobs.Need) {
+			reason.Reason = f.bounds.reason()
+		} else {
+			before, need, served := ro, f.bounds.planned(jobs.Need), 0
+			if ro, served = f.serve(ro, jobqueue.Jobs{Count: jobs.Count, Need: need}); served < jobs.Count {
+				reason, left = f.why(ro, need), append(left, need)
+				cmd.Waiting = cmp.Or(cmd.Waiting, reason)
+			}
+			if served == 0 {
+				ro = f.prepareWideJob(ro, need, f.bounds.fit(queue))
+			} else if ro.awaitsBootSince(before) {
+				reason = besideStarting(reason)
+			}
+		}
+		if reason.Reason != "" {
+			cmd.Scaling.Reasons = append(cmd.Scaling.Reasons, model.WaitReason{Need: jobs.Need, Waiting: reason})
+		}
+	}
+	if slices.ContainsFunc(queue, func(j jobqueue.Jobs) bool { return f.bounds.excludes(j.Need) }) {
+		// Waiting is all that some clients show. Beside an endless queue this reason would never be first.
+		cmd.Waiting.Reason = strings.TrimPrefix(cmd.Waiting.Reason+"; "+f.bounds.reason(), "; ")
+	}
+	for _, need := range left { // so that the next job starts as soon as one ends
+		limit, d := f.limit(need), f.demand(need)
+		ro = f.prolong(ro, func(w *worker) bool { return w.busy && !w.outOfService && d.suits(w) }, f.end(limit+startWithin), f.end(limit+max(limit/2, 5*startWithin)))
+	}
+	return ro
+}
+
+// hasNews reports whether a command says something else than the state. The reasons of jobs that have left the queue
+// are not worth an entry.
+func (f *autoscaler) hasNews(queue []jobqueue.Jobs, cmd *fsm.WorkersFollow) bool {
+	was, is := f.r.Scaling, cmd.Scaling
+	if cmd.Waiting != f.r.Waiting || !cmd.Contest.Equal(f.r.Contest) {
+		return true
+	}
+	sameCutoffs := slices.EqualFunc(was.Cutoffs, is.Cutoffs, func(a, b api.Cutoff) bool {
+		return a.Stop.Equal(b.Stop) && a.Reason == b.Reason && slices.Equal(a.Workers, b.Workers)
+	})
+	return !sameCutoffs || slices.ContainsFunc(queue, func(j jobqueue.Jobs) bool { return was.Reason(j.Need) != is.Reason(j.Need) })
 }
 
 // startWithin is how long a scheduler may need to start a job on a worker that is free.
@@ -181,17 +222,16 @@ func (f *autoscaler) ends(need jobqueue.Need) (least, granted time.Time) {
 
 // serve gives workers to as many of some jobs as possible.
 func (f *autoscaler) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
-	served := 0
-	for _, g := range append([]api.WorkerGroup{{}}, groupsFor(f.r, jobs.Need)...) { // first without new workers
-		g = f.verdict.allowing(ro, jobs.Need, g)
-		most, n := f.assign(ro, jobs.Need, jobs.Count-served, g)
+	served, groups := 0, f.verdict.allowing(ro, jobs.Need, f.groupsFor(jobs.Need))
+	for _, supply := range slices.Insert(supplies(groups), 0, nil) { // first without new workers
+		most, n := f.assign(ro, jobs.Need, jobs.Count-served, supply...)
 		if _, err := f.book(most); err != nil {
 			n = sort.Search(n-1, func(fewer int) bool {
-				some, _ := f.assign(ro, jobs.Need, fewer+1, g)
+				some, _ := f.assign(ro, jobs.Need, fewer+1, supply...)
 				_, err := f.book(some)
 				return err != nil
 			})
-			most, _ = f.assign(ro, jobs.Need, n, g)
+			most, _ = f.assign(ro, jobs.Need, n, supply...)
 		}
 		if ro, served = most, served+n; served == jobs.Count {
 			break
@@ -200,13 +240,17 @@ func (f *autoscaler) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
 	return ro, served
 }
 
-// assign returns the roster with up to count jobs on it, and their number. It may add workers of a group.
-func (f *autoscaler) assign(ro roster, need jobqueue.Need, count int, g api.WorkerGroup) (roster, int) {
+// isTooLate reports whether a new worker would not be ready before the slot ends.
+func (f *autoscaler) isTooLate() bool { return f.now.Add(f.boot + startWithin).After(f.r.End) }
+
+// assign returns the roster with up to count jobs on it, and their number. It may add workers of some groups.
+func (f *autoscaler) assign(ro roster, need jobqueue.Need, count int, groups ...api.WorkerGroup) (roster, int) {
 	least, granted := f.ends(need)
-	if f.now.Add(f.boot + startWithin).After(f.r.End) {
-		g.UpTo = 0 // it would not be ready in time
-	}
-	return ro.assign(need, count, g, least, granted, func(n *model.Node) bool { return f.canLast(n, granted) })
+	groups = slices.DeleteFunc(slices.Clone(groups), func(g api.WorkerGroup) bool {
+		_, paused := f.pause(g.Name)
+		return paused || f.isTooLate()
+	})
+	return ro.assign(f.demand(need), count, groups, least, granted, func(n *model.Node) bool { return f.canLast(n, granted) })
 }
 
 // prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
@@ -214,7 +258,11 @@ func (f *autoscaler) prolong(ro roster, chosen func(*worker) bool, least, until 
 	longer, until := ro.clone(), model.Earliest(until, f.horizon())
 	least = model.Earliest(least, until)
 	for i := range longer.workers {
-		if w := &longer.workers[i]; w.node.Extra() && w.until.Before(least) && chosen(w) && f.canLast(&w.node, until) {
+		w := &longer.workers[i]
+		if !w.node.Extra() || !w.until.Before(least) {
+			continue
+		}
+		if chosen(w) && f.canLast(&w.node, until) {
 			w.until = until
 		}
 	}
@@ -296,73 +344,21 @@ func (f *autoscaler) book(ro roster) (booked []calendar.Booking, err error) {
 	return booked, nil
 }
 
-// why says why a job has got no workers. Its text names no present time, so that it is no news when it is found again.
-func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
-	groups := groupsFor(f.r, need)
-	for _, g := range groups {
-		with, n := f.assign(ro, need, 1, g)
-		if n == 0 {
-			continue
-		}
-		var limit limitError
-		w := api.Waiting{Workers: len(with.workers) - len(ro.workers)}
-		switch _, err := f.book(with); {
-		case errors.As(err, &limit):
-			w.Reason = limit.Error() + " for its time limit"
-		case errors.Is(err, errWaitlist):
-			w.Reason = err.Error()
-		case f.verdict.explain(need) != "":
-			w.Reason = f.verdict.explain(need)
-		default:
-			w.From, w.Reason = f.roomFrom(ro, with, need)
-			w.Reason = f.explainKeptFree(w.Reason, with)
-		}
-		return w
-	}
-	switch {
-	case len(groups) == 0:
-		return api.Waiting{Reason: "a job needs more cores, memory or devices than the extra workers of this cluster have"}
-	case f.now.Add(f.boot + startWithin).After(f.r.End):
-		return api.Waiting{Reason: "the slot ends before an extra worker would be ready"}
-	case need.Workers <= groups[0].UpTo && f.givesBack(groups[0]):
-		return api.Waiting{Reason: hasItsShare}
-	}
-	limit := wording.Count(groups[0].UpTo, "worker")
-	if len(f.r.Spec.Workers) > 1 {
-		limit += " in the group " + groups[0].Name
-	}
-	if need.Workers > groups[0].UpTo {
-		return api.Waiting{Reason: fmt.Sprintf("a job asks for %d workers, and the cluster grows to %s at most; its owner can raise that", need.Workers, limit)}
-	}
-	return api.Waiting{Reason: "other jobs have to end first, because the cluster grows to " + limit + " at most; its owner can raise that"}
-}
-
-// roomFrom returns when hosts have room for the workers that one roster has more than another.
-func (f *autoscaler) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, string) {
-	inv := cmp.Or(f.withoutExtras, f.inv).Clone() // while clusters compete, the ends of extra workers change all the time
-	if booked, err := f.book(ro); err == nil {
-		inv.Add(booked...)
-	}
-	var more []*model.Node
-	for i := range with.workers[len(ro.workers):] {
-		more = append(more, &with.workers[len(ro.workers)+i].node)
-	}
-	_, granted := f.ends(need)
-	last := f.r.End.Add(-f.boot - time.Duration(need.Seconds)*time.Second)
-	if from, _, err := inv.Earliest(f.request(more, time.Time{}, granted), model.Latest(last, f.now)); err == nil && from.After(f.now) {
-		// Room that is held past its time comes free later with each commit. An exact time would be news each time.
-		return f.end(from.Sub(f.now)), "hosts are booked until then"
-	} else if need.Seconds == 0 {
-		return time.Time{}, "no host has room until the slot ends; a job with a time limit needs less"
-	}
-	return time.Time{}, "no host has room for its time limit before the slot ends"
-}
-
-// groupsFor returns the groups that follow the queue and whose workers can run a job. Those without devices come first.
-func groupsFor(r *model.Reservation, need jobqueue.Need) []api.WorkerGroup {
-	groups := slices.DeleteFunc(slices.Clone(r.Spec.Workers), func(g api.WorkerGroup) bool {
-		return g.UpTo == 0 || sizeOfWorker(new(model.WorkerOf(g, "", ""))).takes(need) == 0
-	})
+// groupsFor returns the groups that follow the queue and whose workers can run a part of a job. Those without devices
+// come first.
+func (f *autoscaler) groupsFor(need jobqueue.Need) []api.WorkerGroup {
+	d := f.demand(need)
+	groups := slices.DeleteFunc(slices.Clone(f.r.Spec.Workers), func(g api.WorkerGroup) bool { return g.UpTo == 0 || !d.mayUse(g) })
 	sort.SliceStable(groups, func(i, j int) bool { return groups[i].Devices == "" && groups[j].Devices != "" })
 	return groups
+}
+
+// supplies returns the sets of groups from which a job may get its new workers, best first: each group alone, and then
+// all together.
+func supplies(groups []api.WorkerGroup) [][]api.WorkerGroup {
+	all := slices.Collect(slices.Chunk(groups, 1))
+	if len(groups) > 1 {
+		all = append(all, groups)
+	}
+	return all
 }

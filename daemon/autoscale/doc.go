@@ -3,6 +3,11 @@
 //
 //	queue of a frontend ──Scaler.Ask──▶ plan.Ask ──▶ fsm.WorkersProlong or fsm.WorkersFollow
 //
-// autoscale.go plans one cluster, and roster.go matches its jobs to workers. extra_for.go and keep_free.go follow
-// the policies of these names. The files shares*.go divide the site between clusters that compete.
+// The files:
+//
+//	autoscale.go  the plan of one cluster              prolong.go    workers that follow their running jobs
+//	roster.go     its workers, and the jobs for each   failures.go   workers that are replaced, and pauses
+//	demand.go     which workers can run one job        extra_for.go  the policy extraFor
+//	reasons.go    why a job waits                      keep_free.go  the policy keepFree
+//	shares*.go    the division of the site between clusters that compete
 package autoscale

@@ -67,7 +67,11 @@ func (d *divider) findRivals(unstuck string) (compete bool) {
 		if r.State != api.StateActive || !r.End.After(d.now) {
 			continue
 		}
-		c := &rival{autoscaler: d.newAutoscaler(r), queue: d.v.Queue(r), party: party{project: r.Project, cluster: r.ID, weight: 1, short: r.Contest.Short}}
+		queue := d.v.Queue(r)
+		if len(queue.Jobs) == 0 && !r.HasExtras() {
+			continue
+		}
+		c := &rival{autoscaler: d.newAutoscaler(r), queue: queue, party: party{project: r.Project, cluster: r.ID, weight: 1, short: r.Contest.Short}}
 		if c.queue.Jobs = c.bounds.fit(c.queue.Jobs); r.Contest.Stuck && r.ID != unstuck || suspended(d.v, r.Project) {
 			c.queue.Jobs = nil
 		}
@@ -82,8 +86,8 @@ func (d *divider) findRivals(unstuck string) (compete bool) {
 func (d *divider) prepare() {
 	d.room = newExtraRoom(d.v, d.capacity.Inventory(), d.now)
 	for _, c := range d.rivals {
-		c.inv, c.boot = d.room.inv, d.capacity.BootTime(c.r)
-		c.roster, c.of = newRoster(c.r, c.queue.Busy, d.now), d.projectOf(c.r.Project)
+		c.inv = d.room.inv
+		c.roster, c.of = c.newRoster(c.queue), d.projectOf(c.r.Project)
 		c.of.rivals, c.of.short = append(c.of.rivals, c), append(c.of.short, c.short...)
 		c.workers, c.begun, c.verdict = map[string]int{}, map[jobKind]*claim{}, newVerdict()
 		if len(c.queue.Jobs) > 0 {
@@ -176,7 +180,7 @@ func (d *divider) compareClaims(a, b *claim) int {
 
 // decide sets the outcome of a claim, and promises it the room that it gets.
 func (d *divider) decide(cl *claim) {
-	q := cl.request(cl.workers)
+	q := cl.request(cl.nodes()...)
 	fitsQuota, fitsBudget := cl.checkLimits(model.Share{})
 	if cl.outcome = unfit; !fitsBudget || d.capacity.DelaysWaitlist(q) {
 		return
@@ -189,6 +193,9 @@ func (d *divider) decide(cl *claim) {
 	}
 	if _, err := d.room.empty.Plan(q); err != nil {
 		return
+	}
+	if canBeHeld := isPlain(cl.need) && cl.mixed == nil || d.v.Uses(fsm.ScalingNotes); !canBeHeld {
+		return // hosts of the previous release could not record it
 	}
 	if h, ok := d.findHandover(cl); ok {
 		d.dismiss(h)
@@ -204,8 +211,8 @@ func (cl *claim) end() time.Time {
 }
 
 // request returns what some of the claim's workers need.
-func (cl *claim) request(workers int) placement.Request {
-	q := cl.by.request(slices.Repeat([]*model.Node{cl.like}, workers), time.Time{}, cl.end())
+func (cl *claim) request(workers ...*model.Node) placement.Request {
+	q := cl.by.request(workers, time.Time{}, cl.end())
 	for i := range q.Nodes {
 		q.Nodes[i].Name += "-" + strconv.Itoa(i)
 	}
@@ -215,9 +222,12 @@ func (cl *claim) request(workers int) placement.Request {
 
 // share returns what the claim takes of its project's quota.
 func (cl *claim) share() model.Share {
-	like := *cl.like
-	like.Until = cl.end()
-	return cl.by.r.ExtraShare(slices.Repeat([]model.Node{like}, cl.workers))
+	nodes, end := make([]model.Node, cl.workers), cl.end()
+	for i, n := range cl.nodes() {
+		nodes[i] = *n
+		nodes[i].Until = end
+	}
+	return cl.by.r.ExtraShare(nodes)
 }
 
 // checkLimits reports whether quota and budgets have room for a claim, once the project has given up a share. While the
@@ -246,7 +256,10 @@ func (d *divider) grant(cl *claim, hosts []string, bookings []calendar.Booking, 
 	cl.outcome, cl.hosts = o, hosts
 	d.present.Add(bookings...)
 	d.future.Add(bookings...)
-	if c.count(cl.like, cl.workers); c.quota != nil {
+	for _, n := range cl.nodes() {
+		c.count(n, 1)
+	}
+	if c.quota != nil {
 		c.of.granted = c.of.granted.Plus(cl.share())
 	}
 	if o == held {

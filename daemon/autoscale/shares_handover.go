@@ -18,7 +18,7 @@ type incumbent struct {
 	of    *rival
 	size  workerSize
 	busy  bool
-	open  bool      // a job on it has no time limit, so it may never be empty
+	open  bool      // a job on it has no time limit, or one beyond its end
 	empty time.Time // when its jobs end at the latest
 	goes  bool
 }
@@ -32,7 +32,7 @@ func (d *divider) countWorkers(c *rival) {
 	for i := range c.r.Nodes {
 		n := &c.r.Nodes[i]
 		_, isBusy := slices.BinarySearch(busy, n.Name)
-		open := n.LeftIndex == 0 && slices.Contains(c.queue.Open, n.Name)
+		open := n.LeftIndex == 0 && (slices.Contains(c.queue.Open, n.Name) || c.queue.Until[n.Name].After(n.Until))
 		switch {
 		case !n.Extra():
 			c.workers[n.Group]++
@@ -98,14 +98,14 @@ func (d *divider) findHandover(cl *claim) (h *handover, ok bool) {
 	if !h.freeQuota() {
 		return nil, false
 	}
-	if h.seatAgain() || h.seat(cl.request(cl.workers)) {
+	if h.seatAgain() || h.seat(cl.request(cl.nodes()...)) {
 		return h, true
 	}
 	if cl.spare || !h.couldSuffice() {
 		return nil, false
 	}
-	for range cl.workers {
-		if !h.seat(cl.request(1)) && !h.freeHost() {
+	for _, n := range cl.nodes() {
+		if !h.seat(cl.request(n)) && !h.freeHost(n) {
 			return nil, false
 		}
 	}
@@ -114,11 +114,14 @@ func (d *divider) findHandover(cl *claim) (h *handover, ok bool) {
 
 // seatAgain places a held claim on the hosts that are being freed for it. Elsewhere it could be in the way of another.
 func (h *handover) seatAgain() bool {
-	q := h.cl.request(len(h.cl.hosts))
+	if !h.cl.hasBegun() {
+		return false
+	}
+	q := h.cl.request(h.cl.nodes()...)
 	for i, host := range h.cl.hosts {
 		q.Nodes[i].Host = host
 	}
-	return h.cl.hasBegun() && h.seat(q)
+	return h.seat(q)
 }
 
 // seat places some of the claim's workers, if they fit.
@@ -189,11 +192,15 @@ func (h *handover) couldSuffice() bool {
 	}
 	free := h.inv.RoomOver(h.d.now, h.d.now.Add(time.Second), 1, func(host placement.Host) bool { return host.Compute })
 	most.Add(&free[0].Least)
-	return calendar.Times(new(h.cl.like.Needs()), &most, int64(h.cl.workers)) == int64(h.cl.workers)
+	var needs calendar.Amounts
+	for _, n := range h.cl.nodes() {
+		needs.Add(new(n.Needs()))
+	}
+	return calendar.Fits(needs, most)
 }
 
-// freeHost takes the workers of one host that are in the way of one of the claim's, and seats that one.
-func (h *handover) freeHost() bool {
+// freeHost takes the workers of one host that are in the way of the claim's worker n, and seats n.
+func (h *handover) freeHost(n *model.Node) bool {
 	byHost := map[string][]*incumbent{}
 	for _, c := range h.from {
 		for _, w := range c.extras {
@@ -202,12 +209,12 @@ func (h *handover) freeHost() bool {
 	}
 	var options [][]*incumbent
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
-		if workers := h.inTheWay(host, byHost[host], nil); workers != nil {
+		if workers := h.inTheWay(n, host, byHost[host], nil); workers != nil {
 			options = append(options, workers)
 		}
 	}
 	slices.SortStableFunc(options, h.compareOptions)
-	q := h.cl.request(1)
+	q := h.cl.request(n)
 	fits := func(workers []*incumbent) bool {
 		_, err := h.without(workers).Plan(q)
 		return err == nil
@@ -215,7 +222,7 @@ func (h *handover) freeHost() bool {
 	for _, workers := range options {
 		// The sums know nothing of labels, disks and later promises.
 		for workers != nil && !fits(workers) {
-			workers = h.inTheWay(workers[0].Host, byHost[workers[0].Host], workers)
+			workers = h.inTheWay(n, workers[0].Host, byHost[workers[0].Host], workers)
 		}
 		for i := len(workers) - 2; i >= 0; i-- {
 			if fewer := slices.Delete(slices.Clone(workers), i, i+1); fits(fewer) {
@@ -230,9 +237,9 @@ func (h *handover) freeHost() bool {
 	return false
 }
 
-// inTheWay returns chosen with one or more further workers of a host, so that the host's sums have room for a worker of
+// inTheWay returns chosen with one or more further workers of a host, so that the host's sums have room for the worker n of
 // the claim. It returns nil if too few may be taken.
-func (h *handover) inTheWay(host string, workers, chosen []*incumbent) []*incumbent {
+func (h *handover) inTheWay(n *model.Node, host string, workers, chosen []*incumbent) []*incumbent {
 	free := func(holder string) calendar.Amounts {
 		a, _ := h.inv.Free(holder, h.d.now, h.d.now.Add(time.Second))
 		return a
@@ -247,9 +254,9 @@ func (h *handover) inTheWay(host string, workers, chosen []*incumbent) []*incumb
 		for _, w := range chosen {
 			room, gone = room.Plus(w.Needs()), gone.plus(w.Node, 1)
 		}
-		enough := calendar.Fits(h.cl.like.Needs(), room)
-		for pool, n := range h.cl.like.Devices.All() {
-			enough = enough && free(calendar.Kind(pool).StockOf(host))[calendar.Units]+gone.devices[pool] >= int64(n)
+		enough := calendar.Fits(n.Needs(), room)
+		for pool, count := range n.Devices.All() {
+			enough = enough && free(calendar.Kind(pool).StockOf(host))[calendar.Units]+gone.devices[pool] >= int64(count)
 		}
 		if enough {
 			return chosen
@@ -338,7 +345,7 @@ func (h *handover) mayTake(w *incumbent, taken []*incumbent) bool {
 	}
 	holderKeeps := room.part(holder.less(taken).plus(w.Node, -w.loss(taken)), ofHolder)
 	// What the holder loses beyond the claim is free for the claimant's next job.
-	piece := max(room.part(taker.has.plus(cl.like, cl.workers), ofTaker)-takerHas, holderHas-holderKeeps)
+	piece := max(room.part(cl.addedTo(taker.has), ofTaker)-takerHas, holderHas-holderKeeps)
 	if compareLevels((takerHas+piece)/taker.weight, holderKeeps/holder.weight) <= 0 {
 		return true
 	}
@@ -372,8 +379,8 @@ func (w *incumbent) loss(taken []*incumbent) int {
 func (w *incumbent) width(workers int) int {
 	width := 1
 	for _, j := range w.of.queue.Jobs {
-		if j.Workers <= workers && w.size.takes(j.Need) > 0 {
-			width = max(width, j.Workers)
+		if d := w.of.demand(j.Need); d.workers <= workers && d.fits(w.Name, w.size) != 0 {
+			width = max(width, d.workers)
 		}
 	}
 	return width

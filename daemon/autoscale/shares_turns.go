@@ -38,7 +38,7 @@ func (d *divider) isTurn(cl *claim, k turnKey) bool {
 	}
 	days := int(min((recentJobs*longest+ledgerDay-1)/ledgerDay, recentDaysMax))
 	m := measure{pool: k.pool}
-	takerWants, holderWants := d.room.total.part(taker.has.plus(cl.like, cl.workers+cl.more), m), d.room.total.part(holder.has, m)
+	takerWants, holderWants := d.room.total.part(cl.addedTo(taker.has).plus(cl.like, cl.more), m), d.room.total.part(holder.has, m)
 	if holder.isShort(k.pool) {
 		holderWants = 1
 	}

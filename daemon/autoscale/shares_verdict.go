@@ -35,7 +35,9 @@ func (v *verdict) note(cl *claim) {
 	pool := poolOf(cl.like.Devices)
 	switch {
 	case cl.outcome == granted:
-		v.ready[cl.jobKind] += cl.workers
+		for _, n := range cl.nodes() {
+			v.ready[jobKind{cl.need, n.Group}]++
+		}
 		return
 	case cl.outcome == unfit, cl.outcome == denied && cl.spare:
 		return
@@ -109,27 +111,31 @@ func (v *verdict) mustYield(name string) bool {
 	return yields
 }
 
-// allowing returns a group whose upTo leaves room only for the new workers that some jobs may have now.
-func (v *verdict) allowing(ro roster, need jobqueue.Need, g api.WorkerGroup) api.WorkerGroup {
+// allowing returns groups whose upTo leaves room only for the new workers that some jobs may have now.
+func (v *verdict) allowing(ro roster, need jobqueue.Need, groups []api.WorkerGroup) (allowed []api.WorkerGroup) {
 	if v == nil {
-		return g
+		return groups
 	}
-	return ro.allowing(g, v.ready[jobKind{need, g.Name}])
+	for _, g := range groups {
+		allowed = append(allowed, ro.allowing(g, v.ready[jobKind{need, g.Name}]))
+	}
+	return allowed
 }
 
 // gather returns a roster in which a wide job counts on busy workers of the cluster, and on new ones for the rest.
 func (f *autoscaler) gather(ro roster, need jobqueue.Need, g api.WorkerGroup) (roster, bool) {
-	lent, lacks := ro.clone(), need.Workers
+	d := f.demand(need)
+	lent, lacks := ro.clone(), d.workers
 	for i := range lent.workers {
-		if w := &lent.workers[i]; !w.busy && w.free.takes(need) > 0 {
+		if w := &lent.workers[i]; !w.busy && d.fits(w.node.Name, w.free) != 0 {
 			lacks--
 		}
 	}
 	var busy []int
 	for i := range lent.workers {
 		w := &lent.workers[i]
-		runs := w.busy && w.node.State == model.NodeReady
-		if runs && len(busy) < lacks && w.whole.takes(need) > 0 {
+		runs := w.busy && !w.outOfService
+		if runs && len(busy) < lacks && d.suits(w) {
 			w.busy, busy = false, append(busy, i)
 		}
 	}
@@ -143,7 +149,8 @@ func (f *autoscaler) gather(ro roster, need jobqueue.Need, g api.WorkerGroup) (r
 // prepareWideJob keeps the workers for a job that cannot start yet, if the division has given it the rest. They get ends
 // that let the scheduler plan the job behind those that run, or it would go on filling them with narrow jobs.
 func (f *autoscaler) prepareWideJob(ro roster, need jobqueue.Need, queue []jobqueue.Jobs) roster {
-	if f.verdict == nil || need.Workers == 1 {
+	d := f.demand(need)
+	if f.verdict == nil || d.workers == 1 {
 		return ro
 	}
 	gathers := f.verdict.gathers.need == need
@@ -151,14 +158,14 @@ func (f *autoscaler) prepareWideJob(ro roster, need jobqueue.Need, queue []jobqu
 		return ro
 	}
 	if g, _ := f.r.Group(f.verdict.gathers.group); gathers {
-		with, ok := f.gather(ro, need, f.verdict.allowing(ro, need, g))
+		with, ok := f.gather(ro, need, ro.allowing(g, f.verdict.ready[f.verdict.gathers]))
 		if _, err := f.book(with); ok && err == nil {
 			ro = with
 		}
 	}
 	ro, kept := ro.clone(), 0
 	for i := range ro.workers {
-		if w := &ro.workers[i]; kept < need.Workers && w.whole.takes(need) > 0 {
+		if w := &ro.workers[i]; kept < d.workers && !w.outOfService && d.suits(w) {
 			w.kept, kept = true, kept+1
 		}
 	}

@@ -114,7 +114,7 @@ func (f *queueSeen) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time)
 // gathers reports whether a scheduler has a reason to keep workers idle: a wide job waits for more of them, and the
 // cluster can get no others now.
 func gathers(r *model.Reservation, q jobqueue.Queue) bool {
-	wide := slices.ContainsFunc(q.Jobs, func(j jobqueue.Jobs) bool { return j.Workers > len(q.Idle) })
+	wide := slices.ContainsFunc(q.Jobs, func(j jobqueue.Jobs) bool { return j.AllWorkers() > len(q.Idle) })
 	competes := len(r.Contest.Short) > 0
 	return wide && competes && len(q.Busy)+len(r.Contest.Held) > 0
 }

@@ -190,7 +190,7 @@ func TestALimitUpToExtraForGetsWorkersAndALongerOneIsTold(t *testing.T) {
 		w.wantExtras("jobs 3 1 1 0 0 172860\nbusy compute-0", 0)
 		w.wantWaiting("above the 2d for which extra workers are booked (extraFor): give it a shorter limit or none")
 		w.wantExtras("jobs 3 1 1 0 0 172860\njobs 5000 1 1 0 0 172800\nbusy compute-[0-23]", 20)
-		w.wantWaiting("(keepFree); a job's time limit is above")
+		w.wantWaiting("(keepFree); the time limit is above")
 		w.pass(time.Hour)
 		w.wantEnds(2*oneDay, 2*oneDay+time.Hour)
 		if note := reserve(t, w.Rig, controltest.Spec("note", 1)); time.Until(note.Start) > time.Hour {

@@ -109,10 +109,10 @@ func TestShareThatAProjectCannotUseGoesToOthers(t *testing.T) {
 		"upTo":               {group: workersOf(1, 3), jobs: smallJobs, gets: 3, reason: "other jobs have to end first, because the cluster grows to 3 workers at most"},
 		"quota":              {api.ProjectSpec{Quota: &api.Quota{Cores: new(5)}}, workersOf(1, 24), smallJobs, 4, "quota"},
 		"budget":             {api.ProjectSpec{Budgets: []api.Budget{budget}}, workersOf(2, 24), smallJobs, 0, "budget"},
-		"wider than upTo":    {group: workersOf(1, 8), jobs: hourJobs(1, 9, 1), reason: "a job asks for 9 workers, and the cluster grows to 8 workers at most"},
+		"wider than upTo":    {group: workersOf(1, 8), jobs: hourJobs(1, 9, 1), reason: "the request is for 9 workers, and the cluster grows to 8 workers at most"},
 		"wider than all":     {group: workersOf(1, 30), jobs: hourJobs(1, 25, 1), reason: "no host has room"},
 		"larger than a host": {group: workersOf(9, 2), jobs: smallJobs, reason: "no host has room"},
-		"no such worker":     {group: workersOf(1, 24), jobs: gpuJobs(5), reason: "than the extra workers of this cluster have"},
+		"no such worker":     {group: workersOf(1, 24), jobs: gpuJobs(5), reason: "than the workers of this cluster have"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onFarm(t, 3, 8, func(f *farm) {
@@ -175,6 +175,22 @@ func TestRoomForAWideJobIsHeldAgainstEverybody(t *testing.T) {
 		}
 		f.wantCores(2*handover, 8, 8, 8)
 	})
+}
+
+func TestRoomForAllComponentsOfAJobIsFreedTogetherOrNotAtAll(t *testing.T) {
+	for largeCores, wantCores := range map[int]int{4: 6, 9: 0} { // hosts have 8
+		onFarm(t, 3, 8, func(f *farm) {
+			a, b := f.busy("a", workersOf(1, 24), smallJobs), f.stand("b", workersOf(2, 1), workersOf(largeCores, 1))
+			b.broken = true // the farm's scheduler knows no components
+			b.submit(jobqueue.Jobs{Count: 1, Need: jobqueue.Heterogeneous([]jobqueue.Need{hourJobs(1, 1, 2).Need, hourJobs(1, 1, largeCores).Need})})
+			for end := time.Now().Add(handover); b.cores() == 0 && time.Now().Before(end); {
+				f.run(farmTick)
+			}
+			if b.cores() != wantCores || a.cores() != 24-wantCores || a.draining() > 0 {
+				t.Errorf("want %d cores for the job\n%s", wantCores, f)
+			}
+		})
+	}
 }
 
 func TestJobThatIsWiderThanTheShareGetsItsTurn(t *testing.T) {

@@ -29,9 +29,9 @@ var jobIDPattern = lazyregexp.New(`^\d+([_+]\d+|_\[[\d,:-]+\])?$`)
 
 // jobsGrant is what the leader adds to an entrance on the routes of jobs.
 type jobsGrant struct {
-	Admin   bool
-	Apps    []api.RollApp // that the account may start
-	Workers string        // what autoscaling does for a job that lacks workers
+	Admin bool
+	Apps  []api.RollApp // that the account may start
+	present.JobReasons
 }
 
 type jobIn struct {
@@ -80,7 +80,7 @@ func (s entranceRoutes) jobsGrantFor(r model.Reservation, user api.User) (*jobsG
 	if !s.source.ShowsJobs(r) {
 		return nil, showsNoJobs(&r)
 	}
-	g := &jobsGrant{Admin: user.Admin, Workers: present.WorkersText(&r)}
+	g := &jobsGrant{Admin: user.Admin, JobReasons: present.ReasonsOf(s.cfg.State.View(), &r)}
 	for _, a := range s.source.Apps(r) {
 		if a.Job && (user.Admin || !a.Admins) {
 			g.Apps = append(g.Apps, a)
@@ -104,7 +104,7 @@ func (s entranceRoutes) listJobs(w http.ResponseWriter, r *http.Request, at entr
 	}
 	list := api.JobList{Items: []api.Job{}, More: answer.More, Note: answer.Note}
 	for _, j := range answer.Jobs {
-		list.Items = append(list.Items, present.Job(j, at.Jobs.Workers))
+		list.Items = append(list.Items, present.Job(j, at.Jobs.JobReasons))
 	}
 	for _, size := range answer.Workers {
 		list.Workers = append(list.Workers, api.JobSize{CPUs: size.CPUs, Memory: api.Quantity(size.MemoryMiB) * api.MiB, GPUs: size.GPUs})
@@ -133,7 +133,7 @@ func (s entranceRoutes) startApp(w http.ResponseWriter, r *http.Request, at entr
 	if len(answer.Jobs) == 0 || err != nil {
 		return cmp.Or(err, at.noJobsAnswer())
 	}
-	s.reply(w, r, present.Job(answer.Jobs[0], at.Jobs.Workers), nil)
+	s.reply(w, r, present.Job(answer.Jobs[0], at.Jobs.JobReasons), nil)
 	return nil
 }
 

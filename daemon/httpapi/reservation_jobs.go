@@ -54,7 +54,7 @@ func (s *Server) listClusterJobs(ctx context.Context, in *clusterJobsIn) (*oneOf
 		}
 	}
 	record = record.OfAccounts(func(account string) bool { return in.Account == "" || account == in.Account })
-	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(&r, record, isCurrent)}, nil
+	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(v, &r, record, isCurrent)}, nil
 }
 
 func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api.JobList], error) {
@@ -74,7 +74,7 @@ func (s *Server) listEndedJobs(ctx context.Context, in *WorkspaceIn) (*oneOf[api
 	}
 	record, _ := v.JobRecord(r.ID)
 	record = record.OfAccounts(func(account string) bool { return user.Admin || account == user.Name })
-	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(r, record, false)}, nil
+	return &oneOf[api.JobList]{at(v.Index()), present.Jobs(v, r, record, false)}, nil
 }
 
 // askForJobs has the host of a cluster's frontend ask that.

@@ -22,6 +22,7 @@ const clusterEvents = 5
 type clusterBody struct {
 	clusterCard
 	Waits    string // what happens next, and when
+	Queue    queueNotes
 	Startup  *startup
 	Account  string // with which the visitor works there, if they may
 	Own      bool   // it is the visitor's
@@ -126,6 +127,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	if c.Files != nil { // it has a page of its own
 		return body, nil
 	}
+	body.Queue = queueNotesOf(c, v)
 	body.Waits, body.Startup, body.Usable, body.AllNodes = waits(c, v), startupOf(c, v), usable(c), r.URL.Query().Get("nodes") == "all"
 	body.enter(v)
 	switch c.State {
@@ -203,6 +205,18 @@ func usable(r api.Reservation) bool {
 	return r.State != api.StateProvisioning && slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Role == api.RoleFrontend && n.State == "ready" })
 }
 
+// queueNotes has a line for each reason for which jobs wait, and for each warning that running jobs will be ended early.
+type queueNotes struct{ Waiting, Cutoffs []string }
+
+func queueNotesOf(r api.Reservation, v *visit) queueNotes {
+	at := func(t time.Time) string { return wording.Clock(t, v.Zone, v.Now) }
+	notes := queueNotes{Waiting: wording.WaitingLines(r, at)}
+	for _, c := range r.Cutoffs {
+		notes.Cutoffs = append(notes.Cutoffs, wording.Capital(wording.Cutoff(c, at))+".")
+	}
+	return notes
+}
+
 // waits says what a cluster waits for, or what became of it.
 func waits(r api.Reservation, v *visit) string {
 	at := func(t time.Time) string { return wording.Clock(t, v.Zone, v.Now) }
@@ -215,10 +229,6 @@ func waits(r api.Reservation, v *visit) string {
 		return "It is booked for " + slotText(r.Start, r.End, v) + ". Its nodes are started from " + at(r.Provision) + " on."
 	case api.StateReady:
 		return "It can be used already. Its slot starts at " + at(r.Start) + "."
-	case api.StateActive:
-		if r.Waiting != nil {
-			return "The queue waits: " + r.Waiting.Text(at) + "."
-		}
 	case api.StateEnding:
 		if stop := r.End.Add(r.Spec.Grace()); usable(r) && stop.After(v.Now) {
 			return "Its slot is over. Its nodes stop at " + at(stop) + ": save your work."

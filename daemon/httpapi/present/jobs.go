@@ -1,7 +1,6 @@
 package present
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -14,12 +13,9 @@ import (
 // clockSlack is how far the clock of a frontend may be behind the state's.
 const clockSlack = 5 * time.Second
 
-// Job returns a job of a cluster that runs. workers is the cluster's WorkersText.
-func Job(j guestapi.Job, workers string) api.Job {
-	if j.LacksWorkers {
-		j.Reason = cmp.Or(workers, j.Reason)
-	}
-	out := api.Job{ID: j.ID, Name: j.Name, Account: j.Account, State: api.JobState(j.State), Cause: api.JobCause(j.Cause), Reason: j.Reason,
+// Job returns a job of a cluster that runs.
+func Job(j guestapi.Job, reasons JobReasons) api.Job {
+	out := api.Job{ID: j.ID, Name: j.Name, Account: j.Account, State: api.JobState(j.State), Cause: api.JobCause(j.Cause), Reason: reasons.of(j),
 		CPUs: j.CPUs, Memory: api.Quantity(j.MemoryMiB) * api.MiB, TimeLimitSeconds: 60 * int64(j.LimitMinutes), Nodes: j.Nodes,
 		Submitted: j.Submitted, Started: j.Started, Ended: j.Ended, App: j.App, Ready: j.Ready}
 	if j.Exit != nil && j.Exit.Signal != 0 {
@@ -30,23 +26,10 @@ func Job(j guestapi.Job, workers string) api.Job {
 	return out
 }
 
-// WorkersText says what autoscaling does for a job that lacks workers. It is empty if there is nothing to say.
-func WorkersText(r *model.Reservation) string {
-	for _, n := range r.Nodes[min(1, len(r.Nodes)):] {
-		if slices.Contains([]string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, model.NodeBooting}, n.State) {
-			return "the worker " + n.Name + " is starting"
-		}
-	}
-	if r.Waiting.Reason == "" {
-		return ""
-	}
-	return r.Waiting.Text(utcText)
-}
-
 func utcText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // Jobs returns a record of a cluster's jobs. isCurrent says that the frontend has just told it.
-func Jobs(r *model.Reservation, record model.JobRecord, isCurrent bool) api.JobList {
+func Jobs(v *fsm.View, r *model.Reservation, record model.JobRecord, isCurrent bool) api.JobList {
 	list := api.JobList{Items: []api.Job{}, Cluster: r.Name, Recorded: record.Taken}
 	period, stopped := lastStop(r)
 	isFinal := record.Final && !record.Taken.Before(period.Start) // else it is from before the cluster was resumed
@@ -60,9 +43,9 @@ func Jobs(r *model.Reservation, record model.JobRecord, isCurrent bool) api.JobL
 		}
 	}
 	slices.SortStableFunc(jobs, guestapi.CompareJobs)
-	workers := WorkersText(r)
+	reasons := ReasonsOf(v, r)
 	for _, j := range jobs {
-		list.Items = append(list.Items, Job(j, workers))
+		list.Items = append(list.Items, Job(j, reasons))
 	}
 	isStopping := r.State == api.StateEnding && !r.NodesGone
 	switch {

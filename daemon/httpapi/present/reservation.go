@@ -78,9 +78,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		out.KeptAddress = a.Value
 	}
 	pr.hideSecrets(&out, &r)
-	if r.Waiting.Reason != "" {
-		out.Waiting = &r.Waiting
-	}
+	pr.queue(&out, &r)
 	out.FairShare = pr.fairShare(&r)
 	if !r.Idle.Since.IsZero() {
 		out.Idle = &r.Idle

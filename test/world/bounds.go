@@ -178,7 +178,7 @@ func (q *queues) requeue(j *job, r *model.Reservation) {
 }
 
 func (q *queues) hasOpenJob() bool {
-	return slices.ContainsFunc(q.jobs, func(j *job) bool { return j.open })
+	return slices.ContainsFunc(q.jobs, func(j *job) bool { return j.open || j.prolonged })
 }
 
 func (q *queues) runsOpenJob(cluster, worker string) bool {

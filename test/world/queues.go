@@ -17,9 +17,10 @@ import (
 
 // queues are the schedulers of clusters whose workers follow the queue. Each job takes whole workers.
 type queues struct {
-	w    *World
-	used bool
-	jobs []*job // that wait or run, in the order of their coming
+	w     *World
+	used  bool
+	jobs  []*job // that wait or run, in the order of their coming
+	admin queueAdmin
 }
 
 type job struct {
@@ -28,6 +29,11 @@ type job struct {
 	limit   time.Duration // 0: until the slot ends
 	on      []string
 	open    bool // it runs, and its limit follows its workers
+
+	end           time.Time // of its limit, while it runs
+	prolonged     bool      // the admin has given it more time
+	excludes      string    // a worker
+	heterogeneous bool
 }
 
 // begin has people submit jobs, in one world of 14.
@@ -36,6 +42,7 @@ func (q *queues) begin() {
 	if q.used = w.seed%14 == 3; !q.used {
 		return
 	}
+	q.admin.begin(q)
 	for _, h := range w.hosts {
 		h.machine.Handle("/usr/bin/timeout", q.answer)
 	}
@@ -65,6 +72,7 @@ func (q *queues) submit() {
 		}
 		for range 1 + w.rng.IntN(3) {
 			j := &job{cluster: r.ID, workers: 1 + w.rng.IntN(4), limit: time.Duration(w.rng.IntN(8)) * 5 * time.Minute}
+			q.admin.restrict(j)
 			q.jobs = append(q.jobs, j)
 			patience := time.Duration(w.rng.Int64N(int64(time.Hour)))
 			if w.bounds.used && w.rng.IntN(3) == 0 { // long enough for its workers to be prolonged
@@ -89,6 +97,7 @@ func (q *queues) end(j *job) {
 	if slices.Contains(q.jobs, j) {
 		q.jobs = slices.DeleteFunc(q.jobs, func(o *job) bool { return o == j })
 		q.mark(j, "")
+		q.admin.drainAfter(j)
 		q.stirred(j.cluster)
 	}
 }
@@ -117,13 +126,22 @@ func (q *queues) answer(_ context.Context, cluster, _ string, _ hostops.GuestCom
 			continue
 		}
 		if q.start(j, &r, said.Busy); j.on == nil {
-			said.Add(jobqueue.Jobs{Count: 1, Need: jobqueue.Need{Workers: j.workers, Seconds: int(j.limit / time.Second)}})
+			said.Add(jobqueue.Jobs{Count: 1, Need: j.need(&r)})
 		}
 		said.Busy = append(said.Busy, j.on...)
 	}
 	for _, j := range q.jobs {
 		if j.cluster == cluster && j.open {
 			said.Open = append(said.Open, j.on...)
+		} else if j.cluster == cluster {
+			for _, worker := range j.on {
+				said.RunsUntil(worker, j.end)
+			}
+		}
+	}
+	for _, n := range r.Nodes {
+		if q.admin.out[n.Volume] {
+			said.Out = append(said.Out, n.Name)
 		}
 	}
 	return hostops.GuestResult{Stdout: []byte(said.String())}
@@ -144,7 +162,7 @@ func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 	var free []string
 	drained := q.w.host(r.Nodes[0].Host).machine.Drained(r.ID, api.FrontendName)
 	for _, n := range r.Nodes {
-		if drained[n.Name] != "" {
+		if drained[n.Name] != "" || q.admin.out[n.Volume] || n.Name == j.excludes {
 			continue
 		}
 		if n.Group == "compute" && n.State == model.NodeReady && !n.Leaving && !slices.Contains(busy, n.Name) && (!n.Extra() || !n.Until.Before(end)) {
@@ -152,11 +170,14 @@ func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 		}
 	}
 	if len(free) >= j.workers && end.After(time.Now()) {
-		j.on = free[:j.workers]
+		j.on, j.end = free[:j.workers], end
 		q.mark(j, "job")
 		q.w.note(fmt.Sprint("a job of ", r.Name, " starts on ", j.on))
 		if j.open = limit != j.limit; j.open {
 			return // it runs until it is cancelled
+		}
+		if q.admin.prolongs(j) {
+			return
 		}
 		q.w.sched.after(time.Until(end)/time.Duration(1+q.w.rng.IntN(2)), "a job ends", func() { q.end(j) })
 	}
@@ -272,7 +293,7 @@ func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 			}
 		}
 	}
-	return out
+	return append(out, q.admin.debts(v, now)...)
 }
 
 func (h *host) runs(cluster, node string) bool {

@@ -76,7 +76,9 @@ func TestOwnersSettingsWithRealSlurm(t *testing.T) {
 sbatch -p debug --wrap true; sbatch -L solver --wrap true; sbatch -p old --wrap true`)
 	s.Await("scontrol show partition all | grep -o 'MaxTime=[^ ]*'", "MaxTime=01:00:00")
 
-	s.Run("echo PriorityType=priority/nope >>/etc/slurm/local.conf; if " + reconfigure + "; then exit 1; fi; rm /run/vcn-slurm-settings/state")
+	s.Run("echo PriorityType=priority/nope >>/etc/slurm/local.conf; if " + reconfigure + "; then exit 1; fi")
+	s.Await(queue, "41 debug 42 all 43 old")
+	s.Run("rm /run/vcn-slurm-settings/state") // as after a boot
 	restart()
 	s.Await(queue, "41 debug 42 all 43 old")
 	wantNotice("Slurm has the earlier settings: slurmctld says: failed to initialize priority plugin")

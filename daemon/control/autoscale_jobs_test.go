@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi/present"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/rolls/guestapi"
 )
@@ -196,6 +197,23 @@ func TestWorkersThatAlwaysFailAreTriedSeldom(t *testing.T) {
 		mustChange(t, w.Rig, w.id, api.Change{UpTo: map[string]int{"compute": 3}})
 		if !slices.ContainsFunc(w.says(w.queue), func(n model.Node) bool { return !n.Leaving }) {
 			t.Errorf("after a change the job waits because %s", w.reasonOf(need))
+		}
+	})
+}
+
+func TestBesideThePreviousReleaseWorkersFollowJobsAndTheLogStaysQuiet(t *testing.T) {
+	spec := controltest.Spec("lab", 1)
+	spec.Workers[0].UpTo = 3
+	watch(t, controltest.Options{CPUs: 4, Format: fsm.FormatPrevious}, spec, func(t *testing.T, w *watched) {
+		const tooWide = "jobs 1 4 1 0 0 600\n"
+		w.wantExtras(tooWide+"jobs 1 1 1 0 0 600 on=compute-1", 1)
+		if n := w.wantExtras(tooWide+runsFor(9*time.Hour), 1)[0]; !n.Until.Equal(w.now().End) {
+			t.Errorf("the slot lasts until %s, and the worker until %s", w.now().End, n.Until)
+		}
+		w.wantReason("4 1 0 0 600", "the request is for 4 workers")
+		before := w.now().Modified
+		if w.pass(5 * time.Minute); w.now().Modified != before {
+			t.Error("the same answer is written again")
 		}
 	})
 }

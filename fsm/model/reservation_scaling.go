@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 	"vcn/internal/jobqueue"
 )
 
@@ -40,11 +41,11 @@ func (s Scaling) Reason(need jobqueue.Need) api.Waiting {
 // JobsCountedMax returns up to which number a host counts the waiting jobs of one kind. The cluster cannot run more.
 func JobsCountedMax(groups []api.WorkerGroup, nodes []Node) (cores int) {
 	for _, g := range groups {
-		cores += g.UpTo * g.CPUs
+		cores += g.UpTo * int(new(WorkerOf(g, "", "")).Guest()[calendar.Cores])
 	}
 	for i := range nodes {
 		if !nodes[i].Extra() {
-			cores += nodes[i].CPUs
+			cores += int(nodes[i].Guest()[calendar.Cores])
 		}
 	}
 	return cores

@@ -3,6 +3,7 @@ package guest
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -17,6 +18,9 @@ import (
 
 // schedulerTimeout is shorter than a host's patience, so that people learn what does not answer.
 const schedulerTimeout = 40 * time.Second
+
+// useTimeout is shorter than a host waits for the use of jobs, so that it gets the earlier figures if Slurm hangs.
+const useTimeout = 15 * time.Second
 
 func answerAboutJobs(n node.Node, _ []string) error {
 	var request guestapi.JobsRequest
@@ -44,7 +48,17 @@ func followOpenJobs(n node.Node, _ []string) error {
 func noteJobHistory(n node.Node, _ []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), schedulerTimeout)
 	defer cancel()
-	return jobs.NoteHistory(ctx, n)
+	return errors.Join(jobs.NoteHistory(ctx, n), jobs.NoteUse(ctx, n))
+}
+
+func printJobUse(n node.Node, args []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), useTimeout)
+	defer cancel()
+	use, err := jobs.UpdateUse(ctx, n, args[0] == "last-use")
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(use)
 }
 
 func printJobHistory(n node.Node, _ []string) error {

@@ -6,8 +6,8 @@
 //
 // Both sockets are in directories that only the account can enter. No port is open, and there is no password.
 //
-// Two things run as root. FollowOpenJobs sets the limits of jobs that have asked for none, and UpdateHistory keeps the
-// last jobs of each account, which hosts fetch.
+// Three things run as root. FollowOpenJobs sets the limits of jobs that have asked for none. UpdateHistory keeps the
+// last jobs of each account, and UpdateUse sums up what they have held. Hosts fetch both.
 //
 // Decisions: docs/design/apps.md and docs/design/elastic.md.
 package jobs

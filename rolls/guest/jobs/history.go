@@ -26,16 +26,22 @@ const (
 
 // NoteHistory brings the history up to date, if the queue has changed.
 func NoteHistory(ctx context.Context, n node.Node) error {
-	saved, err := os.Stat(n.Path(queueFile))
-	if err != nil {
-		return nil // there has been no job
-	}
-	// A change during the last question is saved before the history is.
-	if noted, err := os.Stat(n.Path(historyFile)); err == nil && noted.ModTime().Sub(saved.ModTime()) > time.Minute {
+	if !queueChangedSince(n, historyFile) {
 		return nil
 	}
-	_, err = UpdateHistory(ctx, n)
+	_, err := UpdateHistory(ctx, n)
 	return err
+}
+
+// queueChangedSince reports whether the queue may have changed since a file was written.
+func queueChangedSince(n node.Node, file string) bool {
+	saved, err := os.Stat(n.Path(queueFile))
+	if err != nil {
+		return false // there has been no job
+	}
+	// A change during the last question is saved before the file is.
+	noted, err := os.Stat(n.Path(file))
+	return err != nil || noted.ModTime().Sub(saved.ModTime()) <= time.Minute
 }
 
 // UpdateHistory adds the jobs that the controller knows to the history, and returns that. It needs root.

@@ -36,11 +36,17 @@ func (q queue) queuedJobs(ctx context.Context) ([]guestapi.Job, error) {
 	if !q.admin {
 		command = append(command, "--me")
 	}
+	out, err := runSqueue(ctx, command...)
+	return q.parseJobs(out), err
+}
+
+// runSqueue returns the output of a command line of squeue, which it tries squeueTries times.
+func runSqueue(ctx context.Context, command ...string) (string, error) {
 	out, err := slurm.Run(ctx, "", command...)
 	for try := 1; err != nil && try < squeueTries; try++ {
 		out, err = slurm.Run(ctx, "", command...)
 	}
-	return q.parseJobs(out), err
+	return out, err
 }
 
 func (q queue) hasAccounting() bool {

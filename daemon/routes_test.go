@@ -50,6 +50,7 @@ var routesBetweenHosts = map[string]routeEntry{
 	"POST /internal/renew":        {hostroute.Self, []hostCall{passedOn}},
 	"POST /internal/lease":        {hostroute.Self, []hostCall{passedOn}},
 	"POST /internal/jobs":         {hostroute.Self, []hostCall{passedOn, {body: `{"Reservation":"r"}`, atLeader: true, status: 404}}},
+	"POST /internal/job-use":      {hostroute.Self, []hostCall{passedOn, {body: `{"Reservation":"r"}`, atLeader: true, status: 404}}},
 	"POST /internal/vouch":        {hostroute.Self, []hostCall{{body: `{"Disks":{"v":"user"}}`, asVictim: true, status: 200, says: `"Disks":null`}}},
 	"POST /internal/token":        {hostroute.Self, []hostCall{passedOn, {body: `{"kind":"operator"}`, atLeader: true, status: 403, says: "does not vote"}}},
 	"GET /_cluster/raft/member":   {hostroute.Self, []hostCall{{atLeader: true, status: 200, says: `"member":false`}}},

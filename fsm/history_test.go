@@ -169,6 +169,10 @@ func (h *history) reinstall(*rapid.T) {
 		c.Deadline = h.now.Add(h.minutes("until", 0, 60))
 	}
 	h.do(JobsNote{Host: r.Nodes[0].Host, Record: model.JobRecord{Reservation: r.ID, Taken: h.now, Jobs: "ada|1\nnobody|2\n"}})
+	for _, u := range r.Users {
+		figure := model.JobFigure{Day: dayOf(h.now), UID: u.UID, JobSeconds: model.JobSeconds{Cores: int64(h.serial) * 100}}
+		h.do(JobUseNote{Host: r.Nodes[0].Host, Use: model.JobUse{Reservation: r.ID, Figures: []model.JobFigure{figure}}})
+	}
 	h.do(InventoryAsk{Reservation: r.ID, Nodes: []string{r.Nodes[len(r.Nodes)-1].Name}})
 	h.do(c)
 }

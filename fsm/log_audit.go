@@ -40,7 +40,7 @@ func originOf(entry []byte) (o caller.Origin) {
 
 // routine lists the commands that a witness is not told of, unless a request has caused them. They
 // record what hosts see and that time passes. Events tell what follows from them.
-var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse, TypeJobsNote}
+var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone, TypeSessionsUse, TypeJobsNote, TypeJobUseNote}
 
 // requesterOf returns the id of the person or token that asked for a command, or "". A routine command has none,
 // even if a request set it off.
@@ -54,7 +54,7 @@ func requesterOf(cmd Command, entry []byte) string {
 
 // sideTables are written by the way, and tell a witness nothing about a command.
 var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name(), tabMailCounts.name(), tabReviews.name(), tabUIDs.name(),
-	tabImageUpdates.name(), tabInventories.name(), tabJobRecords.name()}
+	tabImageUpdates.name(), tabInventories.name(), tabJobRecords.name(), tabJobUse.name(), tabShares.name()}
 
 // Applied is a command that the state has accepted.
 type Applied struct {

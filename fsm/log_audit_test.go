@@ -36,7 +36,7 @@ func TestEveryCommandCarriesItsOriginAndReadsTheSame(t *testing.T) {
 
 // The list is written by hand: a command that joins routine must be added here, and to the manual.
 func TestNoCommandIsWithoutAWitness(t *testing.T) {
-	leftOut := []string{"HostReport", "ClockAdvance", "NotifyDone", "SessionsUse", "JobsNote"}
+	leftOut := []string{"HostReport", "ClockAdvance", "NotifyDone", "SessionsUse", "JobsNote", "JobUseNote"}
 	for _, c := range samples() {
 		entry, err := Encode(c, epoch)
 		if err != nil {

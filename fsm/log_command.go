@@ -154,6 +154,7 @@ const (
 	TypeTransferTimeout     Type = 176
 	TypeHandOver            Type = 180
 	TypeCoOwnersChange      Type = 181
+	TypeJobUseNote          Type = 190
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -136,6 +136,8 @@ func samples() []Command {
 			Packages: []model.UpdatedPackage{{Name: "linux-image", From: "1", Kernel: true, Steps: []model.UpdateStep{{Version: "2", Since: at}}}}}},
 		InventoryAsk{"r", []string{"frontend"}},
 		JobsNote{Host: "a", Record: model.JobRecord{Reservation: "r", Taken: at, Final: true, Jobs: "ada|1\n"}},
+		JobUseNote{Host: "a", Use: model.JobUse{Reservation: "r", Meter: 1, Figures: []model.JobFigure{
+			{Day: 20800, UID: 2000, JobSeconds: model.JobSeconds{Cores: 60, MemoryMiB: 6000, Devices: map[string]int64{"a100": 30}}}}}},
 		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
 		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", CoOwners: []string{"p"}, Spec: res.Spec, Created: at,

@@ -64,6 +64,8 @@ func (t *tx) rekeyEarlierRemovals() {
 // rekey gives the rows of removed projects their keys, and ends their requests and the people whom they invited.
 func (t *tx) rekey(gone removals) {
 	rekeyRows(t, gone, tabLedger, func(r *ledgerRow) (*string, time.Time) { return &r.Project, t.ledgerTime(r) })
+	rekeyRows(t, gone, tabJobUse, func(r *jobUseRow) (*string, time.Time) { return &r.Project, beginOfDay(r.Day) })
+	rekeyRows(t, gone, tabShares, func(r *sharesRow) (*string, time.Time) { return &r.Project, r.Month.plus(0) })
 	rekeyRows(t, gone, tabReservations, func(r *model.Reservation) (*string, time.Time) { r.Modified = t.index; return &r.Project, r.Created })
 	rekeyRows(t, gone, tabSeries, func(s *model.Series) (*string, time.Time) { return &s.Project, s.Created })
 	rekeyRows(t, gone, tabEvents, func(e *model.Event) (*string, time.Time) { return &e.Project, e.Time })

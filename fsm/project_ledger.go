@@ -82,6 +82,11 @@ type Account struct {
 	PricesFrom int64 `json:",omitempty"`
 }
 
+// summed returns the account that a has once its month is summed.
+func (a Account) summed() Account {
+	return Account{Project: a.Project, Owner: a.Owner, Pool: a.Pool, PricesFrom: a.PricesFrom}
+}
+
 // Span is a tally that is spread evenly over the seconds [From, Until) of Unix time.
 type Span struct {
 	From, Until int64
@@ -177,21 +182,25 @@ func (r *ledgerRow) id() string {
 
 // due returns when the row is summed into a coarser one, or is dropped.
 func (r *ledgerRow) due() time.Time {
-	january := r.Month/100*100 + 1
 	switch {
 	case r.ID != "":
 		return r.Month.plus(1 + model.LedgerDayMonths)
 	case r.Owner != "":
-		return january.plus(12 * (1 + model.LedgerOwnerYears))
+		return r.Month.ownersUntil()
 	}
-	return january.plus(12 * (1 + model.LedgerYears))
+	return r.Month.january().plus(12 * (1 + model.LedgerYears))
 }
+
+func (m month) january() month { return m/100*100 + 1 }
+
+// ownersUntil returns until when the ledger names people in a month.
+func (m month) ownersUntil() time.Time { return m.january().plus(12 * (1 + model.LedgerOwnerYears)) }
 
 // LedgerDetail returns from when on the ledger has days and clusters, and from when on it has owners.
 // Before that it has sums of whole months.
 func LedgerDetail(now time.Time) (days, owners time.Time) {
 	m := monthOf(now)
-	return m.plus(-model.LedgerDayMonths), (m/100*100 + 1).plus(-12 * model.LedgerOwnerYears)
+	return m.plus(-model.LedgerDayMonths), m.january().plus(-12 * model.LedgerOwnerYears)
 }
 
 // ledgerRow returns a copy of an account's month, or a new one.
@@ -254,7 +263,7 @@ func (t *tx) ageLedger() {
 			t.del(tabLedger, r)
 			switch {
 			case r.ID != "":
-				t.sumInto(Account{Project: r.Project, Owner: r.Owner, Pool: r.Pool, PricesFrom: r.PricesFrom}, r)
+				t.sumInto(r.summed(), r)
 			case r.Owner != "":
 				t.sumInto(Account{Project: r.Project, Pool: r.Pool, PricesFrom: r.PricesFrom}, r)
 			}

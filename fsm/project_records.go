@@ -56,6 +56,10 @@ func recordOf(row any) (project string, kind RecordKind) {
 		return row.Project, RecordVolumes
 	case *ledgerRow:
 		return row.Project, RecordUsage
+	case *jobUseRow:
+		return row.Project, RecordUsage
+	case *sharesRow:
+		return row.Project, RecordUsage
 	case *model.Token:
 		return row.Project, RecordAccess
 	case *model.Invitation:

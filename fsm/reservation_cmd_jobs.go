@@ -35,16 +35,25 @@ func (c JobsNote) apply(t *tx) error {
 	if size := len(c.Record.Jobs); size > model.JobRecordBytesMax {
 		return invalid("a record of jobs of %d bytes: at most %d", size, model.JobRecordBytesMax)
 	}
-	r, known := first(t.reader, tabReservations, "id", key(c.Record.Reservation))
-	if !known {
-		return fmt.Errorf("reservation %.100q: %w", c.Record.Reservation, ErrNotFound)
-	}
-	if len(r.Nodes) == 0 || c.Host == "" || r.Nodes[0].Host != c.Host {
-		return fmt.Errorf("host %.100q does not have the frontend of %s: %w", c.Host, r.Name, ErrState)
+	r, err := t.withFrontendOn(c.Record.Reservation, c.Host)
+	if err != nil {
+		return err
 	}
 	t.putJobRecord(c.Record, r)
 	t.boundJobRecords()
 	return nil
+}
+
+// withFrontendOn returns a reservation whose frontend is or was last on a host. No other host may speak for its jobs.
+func (x reader) withFrontendOn(id, host string) (*model.Reservation, error) {
+	r, known := first(x, tabReservations, "id", key(id))
+	if !known {
+		return nil, fmt.Errorf("reservation %.100q: %w", id, ErrNotFound)
+	}
+	if len(r.Nodes) == 0 || host == "" || r.Nodes[0].Host != host {
+		return nil, fmt.Errorf("host %.100q does not have the frontend of %s: %w", host, r.Name, ErrState)
+	}
+	return r, nil
 }
 
 // putJobRecord stores the jobs of the accounts that a reservation has.

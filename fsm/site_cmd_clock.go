@@ -31,6 +31,7 @@ func (ClockAdvance) apply(t *tx) error {
 	t.lapseGroups()
 	t.lapseRoles()
 	t.expireData()
+	t.ageJobUse()
 	t.ageLedger()
 	t.ageRefusals()
 	t.erasePeople()

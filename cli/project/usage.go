@@ -26,23 +26,27 @@ A slot counts as booked as far as it has passed, until an early release. Parked 
 data volumes count, too. The time in which a node was not ready by vcn's fault is refunded.
 On a site with prices, the cost is that of the hours that are booked and not refunded.
 
+--by person divides each cluster by the cores, memory and GPUs that the jobs of each account
+have held. The frontend and idle time have a row of their own. Figures of jobs are some
+minutes old. --by owner counts all for who booked, as budgets do.
+
 Days and clusters are kept for this month and the three before. Older months are sums: of
 each person for this year and the last, and of each project for ten years.`,
 		Example: app.Examples("This month, by project", "vcnctl usage",
 			"Who used how much in November", "vcnctl usage --from 2026-11-01 --until 2026-11-30 --by person",
+			"The last four weeks", "vcnctl usage --from -4w --by week",
 			"A year for a spreadsheet", "vcnctl usage --from 2026-01 --until 2026-12 --by project,month --format csv > 2026.csv",
 			"For a tool that reads FinOps FOCUS", "vcnctl usage --format focus"),
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error { return showUsage(ctx, a, q, format) }),
 	}
 	fl := c.Flags()
-	fl.StringVar(&q.From, "from", "", "the first day (2026-11-05) or month (2026-11) (default: the beginning of the month)")
+	fl.StringVar(&q.From, "from", "", "the first day (2026-11-05, or -7d for a week ago) or month (2026-11) (default: the beginning of the month)")
 	fl.StringVar(&q.Until, "until", "", "the last day or month, which is included (default: today)")
-	fl.StringVar(&q.By, "by", "", "sum by project, person, cluster, day or month, or by several: project,day (default: project)")
+	fl.StringVar(&q.By, "by", "", "sum by project, person, owner, cluster, day, week or month, or by several: project,day (default: project)")
 	fl.StringVar(&q.Project, "project", "", "of this project only")
 	fl.StringVar(&format, "format", "", "write a file instead of a table: csv, or focus (FinOps FOCUS 1.2, by default by cluster)")
-	_ = c.RegisterFlagCompletionFunc("by", cobra.FixedCompletions(
-		[]string{api.LedgerByProject, api.LedgerByPerson, api.LedgerByCluster, api.LedgerByDay, api.LedgerByMonth}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("by", cobra.FixedCompletions(api.LedgerGroupings(), cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions([]string{api.LedgerCSV, api.LedgerFOCUS}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

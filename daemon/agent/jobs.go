@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"vcn/fsm/model"
@@ -25,9 +26,10 @@ const (
 	finalJobsLife = 24 * time.Hour
 )
 
-// JobRecorder hands the jobs of a cluster to the leader.
+// JobRecorder hands the jobs of a cluster, and their use, to the leader.
 type JobRecorder interface {
 	RecordJobs(ctx context.Context, record model.JobRecord) error
+	RecordJobUse(ctx context.Context, use model.JobUse) error
 }
 
 // jobsState is what is known of one frontend's jobs. Agent.mu guards it.
@@ -37,6 +39,7 @@ type jobsState struct {
 	next   time.Time
 	sent   string          // the digest of the jobs that the state has; empty if nothing was sent
 	final  model.JobRecord // its last answer, from the time when it was taken
+	use    useState        // only the goroutine that has set busy touches it
 }
 
 // probeJobs hands start the work for each frontend that is due. It returns the pause before the next round.
@@ -96,6 +99,9 @@ func (a *Agent) followJobs(ctx context.Context, n model.NodeWork, s *jobsState) 
 	if err != nil {
 		a.log.Debug("cannot record jobs", "reservation", n.Reservation, "err", err)
 	}
+	if !absent(err) {
+		a.followUse(ctx, n, &s.use)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s.busy, s.unable, s.sent, s.next = false, absent(err), sent, time.Now().Add(wait)
@@ -103,12 +109,17 @@ func (a *Agent) followJobs(ctx context.Context, n model.NodeWork, s *jobsState) 
 
 // recordFinalJobs asks a frontend that is about to stop. It stops also if it does not answer, or if no host leads.
 func (a *Agent) recordFinalJobs(ctx context.Context, n model.NodeWork) {
-	record, err := a.askJobs(ctx, n)
-	if err != nil || record.Jobs == "" {
+	// Both questions run at once, so that a frontend that hangs delays its end no longer than one would.
+	var use model.JobUse
+	var asking sync.WaitGroup
+	asking.Go(func() { use, _ = a.askUse(ctx, n, "last-use") })
+	record, _ := a.askJobs(ctx, n)
+	asking.Wait()
+	if record.Jobs == "" && len(use.Figures) == 0 {
 		return
 	}
-	record.Final = true
-	s := &jobsState{busy: true, final: record}
+	record.Final, record.Taken = true, time.Now().UTC()
+	s := &jobsState{busy: true, final: record, use: useState{read: use}}
 	a.mu.Lock()
 	a.jobs[leasedNode(n)] = s
 	a.mu.Unlock()
@@ -116,7 +127,13 @@ func (a *Agent) recordFinalJobs(ctx context.Context, n model.NodeWork) {
 }
 
 func (a *Agent) sendFinalJobs(ctx context.Context, node hostops.LeasedNode, s *jobsState) {
-	err := a.sendJobs(ctx, s.final)
+	var err error
+	if s.final.Jobs != "" {
+		err = a.sendJobs(ctx, s.final)
+	}
+	if err == nil && len(s.use.read.Figures) > 0 {
+		err = a.sendUse(ctx, s.use.read)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err != nil {

@@ -25,13 +25,20 @@ type jobsRig struct {
 	asked    int
 	noLeader bool
 	records  []model.JobRecord
+	saysUse  hostops.GuestResult
+	askedUse []string
+	uses     []model.JobUse
 }
 
 func newJobsRig(t *testing.T) *jobsRig {
 	r := &jobsRig{rig: newRig(t, fake.Config{})}
-	r.host.Handle(guestapi.JobHistory.Path(), func(context.Context, string, string, hostops.GuestCommand) hostops.GuestResult {
+	r.host.Handle(guestapi.JobHistory.Path(), func(_ context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		if command := c.Args[1]; command != "print" {
+			r.askedUse = append(r.askedUse, command)
+			return r.saysUse
+		}
 		r.asked++
 		return r.says
 	})

@@ -15,3 +15,16 @@ func (c *Control) RecordJobs(ctx context.Context, host string, record model.JobR
 	}
 	return nil
 }
+
+// RecordJobUse stores what the jobs of a cluster have held, as the host of its frontend tells it. Only figures that have
+// risen enter the log, so hosts can repeat all of theirs.
+func (c *Control) RecordJobUse(ctx context.Context, host string, use model.JobUse) error {
+	note, err := c.cfg.State.View().NewsOf(fsm.JobUseNote{Host: host, Use: use}, c.now())
+	if err == nil && len(note.Use.Figures) > 0 {
+		_, err = c.applyQuietly(ctx, note)
+	}
+	if err != nil {
+		return problem(err)
+	}
+	return nil
+}

@@ -28,6 +28,7 @@ type agentControl interface {
 	Report(ctx context.Context, r model.HostReport) error
 	TakeHoldings(ctx context.Context, h model.Holdings) error
 	RecordJobs(ctx context.Context, host string, record model.JobRecord) error
+	RecordJobUse(ctx context.Context, host string, use model.JobUse) error
 }
 
 // freshMax is how long a peer may not have heard from its leader and still
@@ -171,6 +172,13 @@ func (s agentRoutes) serveJobs(w http.ResponseWriter, r *http.Request) {
 	var in model.JobRecord
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		return nil, s.control.RecordJobs(ctx, sender, in)
+	})
+}
+
+func (s agentRoutes) serveJobUse(w http.ResponseWriter, r *http.Request) {
+	var in model.JobUse
+	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
+		return nil, s.control.RecordJobUse(ctx, sender, in)
 	})
 }
 

@@ -25,6 +25,7 @@ func (s *Server) internalRoutes(c Control) []routeForHosts {
 		{"POST " + agentclient.PathReport, hostroute.Self, agentRoutes{s, c}.serveReport},
 		{"POST " + agentclient.PathHoldings, hostroute.Self, agentRoutes{s, c}.serveHoldings},
 		{"POST " + agentclient.PathJobs, hostroute.Self, agentRoutes{s, c}.serveJobs},
+		{"POST " + agentclient.PathJobUse, hostroute.Self, agentRoutes{s, c}.serveJobUse},
 		{"POST " + agentclient.PathRegister, hostroute.Self, agentRoutes{s, c}.serveRegister},
 		{"POST " + agentclient.PathRenew, hostroute.Self, agentRoutes{s, c}.serveRenew},
 		{"POST " + agentclient.PathLease, hostroute.Self, agentRoutes{s, c}.serveLease},

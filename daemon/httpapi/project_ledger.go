@@ -54,9 +54,9 @@ type wasteIn struct {
 
 // LedgerIn is api.LedgerRequest as a query.
 type LedgerIn struct {
-	From    string `query:"from" maxLength:"40" doc:"the first day, as 2026-11-05, or month, as 2026-11; default: the first day of the month of until"`
+	From    string `query:"from" maxLength:"40" doc:"the first day, as 2026-11-05, or month, as 2026-11, or days or weeks before today, as -7d or -4w; default: the first day of the month of until"`
 	Until   string `query:"until" maxLength:"40" doc:"the last day or month; default: today"`
-	By      string `query:"by" maxLength:"100" doc:"project, person, cluster, day or month, or several with commas; default: project"`
+	By      string `query:"by" maxLength:"100" doc:"project, person, owner, cluster, day, week or month, or several with commas; default: project. person divides clusters by the jobs of each account, and owner is who booked"`
 	Project string `query:"project" maxLength:"100" doc:"only this project's; for operators also those of removed projects of this name"`
 }
 
@@ -72,14 +72,17 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest, byPrices 
 	report = api.LedgerReport{From: from.Format(time.DateOnly), Until: until.AddDate(0, 0, -1).Format(time.DateOnly), By: by}
 	days, owners := fsm.LedgerDetail(now)
 	summed := "before " + days.Format(time.DateOnly) + " the ledger has sums of months"
+	isBy := func(names ...string) bool {
+		return slices.ContainsFunc(by, func(name string) bool { return slices.Contains(names, name) })
+	}
 	switch {
 	case from.Before(days) && from.Day() != 1:
 		return report, oneWrong("from", q.From, "a whole month, such as "+from.Format("2006-01")+": "+summed)
 	case until.Before(days) && until.Day() != 1:
 		return report, oneWrong("until", q.Until, "a whole month, such as "+until.Format("2006-01")+": "+summed)
-	case from.Before(owners) && slices.Contains(by, api.LedgerByPerson):
+	case from.Before(owners) && isBy(api.LedgerByPerson, api.LedgerByOwner):
 		report.Note = summed + ", and before " + owners.Format(time.DateOnly) + " these name no person"
-	case from.Before(days) && (slices.Contains(by, api.LedgerByDay) || slices.Contains(by, api.LedgerByCluster)):
+	case from.Before(days) && isBy(api.LedgerByDay, api.LedgerByWeek, api.LedgerByCluster):
 		report.Note = summed + ", without days and clusters"
 	}
 	projects := slices.DeleteFunc(v.LedgerProjects(), func(p string) bool {

@@ -60,6 +60,9 @@ func TestLedgerReportSumsWhatRunsUpToNow(t *testing.T) {
 		"?from=2040-03&by=day":                  "2040-03-31 10.0 7.5 2.5; 2040-04-01 15.0 15.0 0.0",
 		"?from=2040-03&by=cluster":              "studio lab 15.0 13.5 1.5; physics lab 10.0 9.0 1.0",
 		"?by=person,month&project=studio":       "Anna (token) 2040-04 9.0 9.0 0.0",
+		"?by=owner&project=studio":              "Anna (token) 9.0 9.0 0.0",
+		"?from=-1d&by=week":                     "2040-03-26 25.0 22.5 2.5",
+		"?from=-1w&until=-1d&by=week,month":     "2040-03-26 2040-03 10.0 7.5 2.5",
 		"?from=2040-04-02&until=2040-04&by=day": "",
 	} {
 		if got := coreHours(decode[api.LedgerReport](t, w.op("GET", api.PathLedger+query, nil), 200)); got != want {
@@ -70,7 +73,7 @@ func TestLedgerReportSumsWhatRunsUpToNow(t *testing.T) {
 	if got := coreHours(own); got != "studio 9.0 9.0 0.0" || !reflect.DeepEqual(own.Total, own.Rows[0].LedgerTally) || own.From != "2040-04-01" || own.Until != "2040-04-01" {
 		t.Errorf("a project sees %+v", own)
 	}
-	for _, query := range []string{"from=yesterday", "until=2040-13", "from=2040-04-02", "by=host", "by=day,"} {
+	for _, query := range []string{"from=yesterday", "until=2040-13", "from=2040-04-02", "by=host", "by=day,", "from=7d", "from=-7", "from=-9999w", "by=person,owner"} {
 		field, _, _ := strings.Cut(query, "=")
 		for _, path := range []string{api.PathLedger + "?", api.PathLedgerExport + "?format=focus&"} {
 			if p := w.op("GET", path+query, nil).problem(t); len(p.Errors) != 1 || p.Errors[0].Field != field {

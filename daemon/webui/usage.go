@@ -19,7 +19,8 @@ const (
 )
 
 var usageBy = []choice{
-	{api.LedgerByProject, "project"}, {api.LedgerByPerson, "person"}, {api.LedgerByCluster, "cluster"}, {api.LedgerByDay, "day"}, {api.LedgerByMonth, "month"},
+	{api.LedgerByProject, "project"}, {api.LedgerByPerson, "person"}, {api.LedgerByOwner, "who booked"}, {api.LedgerByCluster, "cluster"},
+	{api.LedgerByDay, "day"}, {api.LedgerByWeek, "week"}, {api.LedgerByMonth, "month"},
 }
 
 type usageBody struct {

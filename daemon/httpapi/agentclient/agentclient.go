@@ -27,6 +27,7 @@ const (
 	PathReport     = "/internal/report"     // POST model.HostReport: 204
 	PathHoldings   = "/internal/holdings"   // POST model.Holdings: 204
 	PathJobs       = "/internal/jobs"       // POST model.JobRecord: 204
+	PathJobUse     = "/internal/job-use"    // POST model.JobUse: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
 	PathLease      = "/internal/lease"      // POST model.LeaseRequest: Lease
@@ -178,6 +179,12 @@ func (c *Client) Holdings(ctx context.Context, h model.Holdings) error {
 // RecordJobs hands the leader the last jobs of a frontend of this host. It tries until ctx ends.
 func (c *Client) RecordJobs(ctx context.Context, record model.JobRecord) error {
 	return c.post(ctx, "record jobs", PathJobs, record, nil)
+}
+
+// RecordJobUse hands the leader what the jobs of a frontend of this host have held. It tries until ctx ends.
+// A leader of release 0.6 answers 404, and the agent repeats the figures later.
+func (c *Client) RecordJobUse(ctx context.Context, use model.JobUse) error {
+	return c.post(ctx, "record the use of jobs", PathJobUse, use, nil)
 }
 
 // Register makes the host known, or updates it. It tries until ctx ends.

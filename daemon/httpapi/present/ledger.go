@@ -2,6 +2,7 @@ package present
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/warning"
+	"vcn/daemon/rights"
 	"vcn/fsm"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
@@ -26,8 +28,8 @@ func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projec
 		}
 	}
 	for _, project := range projects {
-		for account, span := range v.Ledger(project, from, until, now) {
-			if sums.add(account, span); len(sums.rows) > api.LedgerRowsMax {
+		for share, span := range ledgerShares(v, who, project, from, until, now, sums.person) {
+			if sums.add(share, span); len(sums.rows) > api.LedgerRowsMax {
 				return false
 			}
 		}
@@ -36,15 +38,52 @@ func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projec
 	return true
 }
 
+// ledgerShares yields a project's ledger, which it divides by jobs if asked to. It names those who ran the jobs only to
+// themselves, and to callers who may list the cluster's jobs.
+func ledgerShares(v *fsm.View, who caller.Caller, project string, from, until, now time.Time, divided bool) iter.Seq2[fsm.Share, fsm.Span] {
+	if !divided {
+		return func(yield func(fsm.Share, fsm.Span) bool) {
+			v.Ledger(project, from, until, now)(func(a fsm.Account, s fsm.Span) bool { return yield(fsm.Share{Account: a}, s) })
+		}
+	}
+	readable := map[fsm.Account]bool{}
+	return func(yield func(fsm.Share, fsm.Span) bool) {
+		for share, span := range v.DividedLedger(project, from, until, now) {
+			if _, known := readable[share.Account]; !known && share.Part == api.LedgerJobs {
+				readable[share.Account] = mayReadJobs(v, who, share.Account)
+			}
+			isOwn := who.Person != "" && who.Person == share.Submitter.Person
+			if !isOwn && !readable[share.Account] {
+				share.Submitter = fsm.Submitter{}
+			}
+			if !yield(share, span) {
+				return
+			}
+		}
+	}
+}
+
+// mayReadJobs reports whether a caller may list the jobs of an account's cluster. Once the reservation is deleted, only
+// its owner is still known.
+func mayReadJobs(v *fsm.View, who caller.Caller, a fsm.Account) bool {
+	if who.MayDo(caller.ReadJobs, caller.Ownership{Project: a.Project, Owner: a.Owner}) {
+		return true
+	}
+	r, exists := v.Reservation(a.ID)
+	return exists && rights.OnCluster(v, who, &r).ReadJobs
+}
+
 // ledgerKey says which row of a report something belongs to.
 type ledgerKey struct {
 	fsm.Account
-	month, day time.Time
+	part             api.LedgerPart
+	account          string
+	month, week, day time.Time
 }
 
 // ledgerSums collects the rows of a report.
 type ledgerSums struct {
-	project, person, cluster, day, month, byPrices bool // what it is summed by
+	project, person, owner, cluster, day, week, month, byPrices bool // what it is summed by
 
 	rows   map[ledgerKey]tallies
 	names  map[string]string // the latest of each cluster and volume
@@ -62,33 +101,42 @@ type tallyKey struct {
 
 func newLedgerSums(by []string) *ledgerSums {
 	has := func(name string) bool { return slices.Contains(by, name) }
-	return &ledgerSums{project: has(api.LedgerByProject), person: has(api.LedgerByPerson), cluster: has(api.LedgerByCluster),
-		day: has(api.LedgerByDay), month: has(api.LedgerByMonth), rows: map[ledgerKey]tallies{}, total: tallies{}, names: map[string]string{}}
+	return &ledgerSums{project: has(api.LedgerByProject), person: has(api.LedgerByPerson), owner: has(api.LedgerByOwner), cluster: has(api.LedgerByCluster),
+		day: has(api.LedgerByDay), week: has(api.LedgerByWeek), month: has(api.LedgerByMonth),
+		rows: map[ledgerKey]tallies{}, total: tallies{}, names: map[string]string{}}
 }
 
-func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
+func (l *ledgerSums) add(a fsm.Share, s fsm.Span) {
 	part := tallyKey{a.Pool, a.PricesFrom}
 	l.total[part] = l.total[part].Plus(s.Tally)
-	var k ledgerKey
+	k := ledgerKey{part: a.Part, account: a.Submitter.Account}
 	if l.byPrices {
 		k.PricesFrom = a.PricesFrom
 	}
-	if l.project || l.cluster {
+	if l.project || l.cluster || k.account != "" { // accounts of two projects are namesakes
 		k.Project = a.Project
 	}
-	if l.person || l.cluster {
+	if a.Part == api.LedgerJobs {
+		k.Owner = a.Submitter.Person
+	} else if l.person || l.owner || l.cluster {
 		k.Owner = a.Owner
 	}
 	if l.cluster {
 		k.ID, k.Volume, l.names[a.ID] = a.ID, a.Volume, a.Name
 	}
-	if !l.day && !l.month {
+	if !l.day && !l.week && !l.month {
 		l.addTo(k, part, s.Tally)
 		return
 	}
 	for day, tally := range s.Days() {
-		k.month = day.AddDate(0, 0, 1-day.Day())
-		if l.day && a.ID != "" {
+		isSummed := a.ID == ""
+		if l.day || l.month || isSummed {
+			k.month = day.AddDate(0, 0, 1-day.Day())
+		}
+		if l.week && !isSummed {
+			k.week = day.AddDate(0, 0, -(int(day.Weekday())+6)%7)
+		}
+		if l.day && !isSummed {
 			k.day = day
 		}
 		l.addTo(k, part, tally)
@@ -107,6 +155,10 @@ func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 	for k, tally := range l.rows {
 		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally, l.prices), PricesFrom: k.PricesFrom}
 		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
+		row.Part, row.Account, row.OwnerName = k.part, k.account, cmp.Or(k.account, row.OwnerName)
+		if !k.week.IsZero() {
+			row.Week = k.week.Format(time.DateOnly)
+		}
 		if !k.month.IsZero() {
 			row.Month = k.month.Format("2006-01")
 		}
@@ -121,8 +173,9 @@ func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 		rows = append(rows, row)
 	}
 	slices.SortFunc(rows, func(a, b api.LedgerRow) int {
-		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(a.Day, b.Day), cmp.Compare(a.PricesFrom, b.PricesFrom), cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds),
-			cmp.Compare(a.Project, b.Project), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(max(a.Month, a.Week, a.Day), max(b.Month, b.Week, b.Day)), cmp.Compare(a.PricesFrom, b.PricesFrom),
+			cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds), cmp.Compare(a.Project, b.Project), cmp.Compare(a.Owner, b.Owner),
+			cmp.Compare(a.ID, b.ID), cmp.Compare(a.Part, b.Part), cmp.Compare(a.Account, b.Account))
 	})
 	return rows
 }

@@ -17,7 +17,7 @@ import (
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
 // LedgerCSV yields the lines of a report, the head first. It has the same columns whatever the report is summed by,
-// so that a sheet's formulas stay right. Those of devices and then those of costs come last.
+// so that a sheet's formulas stay right. Those of devices, those of costs and the part come last.
 func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
@@ -31,6 +31,7 @@ func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 	for _, currency := range r.Currencies {
 		head = append(head, "cost_"+currency)
 	}
+	head = append(head, "part")
 	return func(yield func([]string) bool) {
 		if !yield(head) {
 			return
@@ -51,7 +52,7 @@ func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 			for _, currency := range r.Currencies {
 				line = append(line, cmp.Or(row.Cost[currency], "0"))
 			}
-			if !yield(line) {
+			if !yield(append(line, string(row.Part))) {
 				return
 			}
 		}
@@ -63,6 +64,9 @@ func daysOfRow(r api.LedgerReport, row api.LedgerRow) (first, last time.Time) {
 	from, until := r.From, r.Until
 	if month, err := time.Parse("2006-01", row.Month); err == nil {
 		from, until = max(from, month.Format(time.DateOnly)), min(until, month.AddDate(0, 1, -1).Format(time.DateOnly))
+	}
+	if monday, err := time.Parse(time.DateOnly, row.Week); err == nil {
+		from, until = max(from, row.Week), min(until, monday.AddDate(0, 0, 6).Format(time.DateOnly))
 	}
 	first, _ = time.Parse(time.DateOnly, cmp.Or(row.Day, from))
 	last, _ = time.Parse(time.DateOnly, cmp.Or(row.Day, until))

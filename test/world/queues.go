@@ -49,6 +49,7 @@ func (q *queues) begin() {
 	for at := w.some(time.Hour); at < busyFor; at += time.Duration(w.rng.Int64N(int64(40 * time.Minute))) {
 		w.sched.after(at, "jobs", q.submit)
 	}
+	w.beginJobUse()
 }
 
 // wantExtras lets most clusters follow their queues. Some have no worker of their own.

@@ -232,7 +232,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}
-	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e), w.bounds.check(before, v, e)))
+	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e), w.checkDivision(before, v, e), w.bounds.check(before, v, e)))
 	w.must("a commit", cmp.Or(w.checkReboots(before, v), w.patching.check(before, v, e)))
 	w.must("a commit", cmp.Or(w.shares.check(before, v, e), w.villagers.checkEntry(before, v, e)))
 	w.oldDisks.follow(before, v)

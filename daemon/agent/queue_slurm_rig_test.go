@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -109,7 +110,14 @@ type slurmCluster struct {
 
 func startSlurmCluster(t *testing.T, root string, recipe rolls.Recipe, workers []api.WorkerGroup) *slurmCluster {
 	c := &slurmCluster{t: t, root: root, recipe: recipe}
-	c.site = controltest.New(t, controltest.Options{EditHost: func(_ int, h *model.Host) {
+	var booked atomic.Bool
+	now := func() time.Time { // the cluster is booked a minute ago, so that nobody waits for its start
+		if booked.Load() {
+			return time.Now()
+		}
+		return time.Now().Add(-time.Minute)
+	}
+	c.site = controltest.New(t, controltest.Options{Now: now, EditHost: func(_ int, h *model.Host) {
 		h.Devices = []model.Device{{Pool: "a100", Address: "0000:01:00.0"}}
 	}})
 	ctx, endTerm := context.WithCancel(t.Context())
@@ -124,6 +132,8 @@ func startSlurmCluster(t *testing.T, root string, recipe rolls.Recipe, workers [
 		t.Fatal(err)
 	}
 	c.id = r.ID
+	c.site.Settle()
+	booked.Store(true)
 	for deadline := time.Now().Add(time.Minute); c.reservation().State != api.StateActive; c.report() {
 		if time.Now().After(deadline) {
 			t.Fatalf("the cluster is %s", c.reservation().State)

@@ -30,7 +30,6 @@ type Snapshot struct {
 func Read(ctx context.Context, n node.Node) (*Snapshot, error) {
 	s := &Snapshot{now: time.Now()}
 	s.readRollFiles(n)
-	// Jobs come first. One that starts in between then still waits, and its worker is not taken for idle.
 	if err := s.readJobs(ctx); err != nil {
 		return nil, err
 	}

@@ -36,6 +36,8 @@ func (s *Snapshot) Queue() jobqueue.Queue {
 	return q
 }
 
+// addWorkers takes the workers that have a job from the list of jobs, and not from the workers' states, which are read
+// later. A job that starts in between would otherwise count as waiting beside a busy worker, and get a second one.
 func (s *Snapshot) addWorkers(q *jobqueue.Queue) {
 	hasJob, hasOpenJob := map[string]bool{}, map[string]bool{}
 	for _, j := range s.running {
@@ -55,9 +57,9 @@ func (s *Snapshot) addWorkers(q *jobqueue.Queue) {
 		}
 		switch {
 		case w.is("FUTURE"):
-		case hasJob[w.name] || w.hasJob():
+		case hasJob[w.name] || w.is("COMPLETING") && !w.is("DOWN"):
 			q.Busy = append(q.Busy, w.name)
-		case w.isOut():
+		case w.isOut() && !w.hasJob():
 			q.Out = append(q.Out, w.name)
 		case w.isClosed():
 			q.Busy = append(q.Busy, w.name)

@@ -19,6 +19,12 @@ func TestAnOpenEndedJobThatIsGivenALimitHasAnEnd(t *testing.T) {
 	wantQueue(t, s, "until 1799563365 small-0")
 }
 
+func TestAJobThatStartsWhileTheQueueIsReadGetsNoSecondWorker(t *testing.T) {
+	s := emptyCluster(t, submitted(t, "-t 0"))
+	s.workers[0].states = []string{"MIXED"}
+	wantQueue(t, s, "jobs 1 1 1 512 0 0")
+}
+
 func TestASuspendedJobKeepsItsWorker(t *testing.T) {
 	job := with(submitted(t, "-t 3-0"), map[int]string{colState: "S", colNodes: "w-0", colEnd: "1799520000", colTimeLeft: "1:00:00"})
 	wantQueue(t, newSnapshot(t, emptyTime, job, "NodeName=w-0 State=IDLE\n"), "busy w-0", "until 1799531400 w-0")

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -93,6 +94,10 @@ func awaitQueue(options, want string) string {
 func (g *group) cleoLeaves(t *testing.T) {
 	g.cleo.works(t, "lab", "sbatch -J left -t 20 --wrap 'sleep 1000'\n"+awaitQueue("-n left", "RUNNING"))
 	ctl(t, "member", "remove", "cleo", "--project", "e2e", "--yes")
+	until(t, convergeMax, "all nodes to have the change", func(ctx context.Context) (bool, string) {
+		r, err := query[api.Reservation](ctx, "show", "lab")
+		return err == nil && !slices.ContainsFunc(r.Nodes, api.Node.Behind), fmt.Sprint(err, r.Nodes)
+	})
 	g.ana.wants(t, awaitQueue("-n left", "")+"\ngetent group project | cut -d: -f4 | tr , '\\n' | sort | xargs", "ana ben")
 }
 

@@ -56,6 +56,8 @@ func TestEveryFlagOfAnAmountTakesEverySpelling(t *testing.T) {
 		switch kind := f.Value.Type(); {
 		case readLater.MatchString(name) || slices.Contains([]string{"bool", "int"}, kind):
 			continue
+		case name == "usage --from": // it takes a day, and -7d is a way to name one
+			continue
 		case kind == "size" || size.MatchString(f.Usage):
 			typed, want = "1.5 GB", "1536MiB"
 		case kind == "length" || kind == "duration" || length.MatchString(f.Usage):

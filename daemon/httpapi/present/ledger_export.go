@@ -16,8 +16,8 @@ import (
 
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
-// LedgerCSV yields the lines of a report, the head first. It has the same columns whatever the report is summed by,
-// so that a sheet's formulas stay right. Those of devices, those of costs and the part come last.
+// LedgerCSV yields the lines of a report, the head first. Each column has the same place whatever the report is summed
+// by, so that a sheet's formulas stay right. Those of devices and of costs come last. A report by person adds the part.
 func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
@@ -31,7 +31,10 @@ func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 	for _, currency := range r.Currencies {
 		head = append(head, "cost_"+currency)
 	}
-	head = append(head, "part")
+	divided := slices.Contains(r.By, api.LedgerByPerson)
+	if divided {
+		head = append(head, "part")
+	}
 	return func(yield func([]string) bool) {
 		if !yield(head) {
 			return
@@ -52,7 +55,10 @@ func LedgerCSV(r api.LedgerReport) iter.Seq[[]string] {
 			for _, currency := range r.Currencies {
 				line = append(line, cmp.Or(row.Cost[currency], "0"))
 			}
-			if !yield(append(line, string(row.Part))) {
+			if divided {
+				line = append(line, string(row.Part))
+			}
+			if !yield(line) {
 				return
 			}
 		}

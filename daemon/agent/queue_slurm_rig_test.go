@@ -120,11 +120,6 @@ func startSlurmCluster(t *testing.T, root string, recipe rolls.Recipe, workers [
 	c.site = controltest.New(t, controltest.Options{Now: now, EditHost: func(_ int, h *model.Host) {
 		h.Devices = []model.Device{{Pool: "a100", Address: "0000:01:00.0"}}
 	}})
-	ctx, endTerm := context.WithCancel(t.Context())
-	ended := make(chan struct{})
-	go func() { c.site.Control.RunLeader(ctx); close(ended) }()
-	t.Cleanup(func() { endTerm(); <-ended })
-
 	spec := controltest.Spec("lab", 0)
 	spec.Slot.For, spec.Workers = "30d", workers
 	r, err := c.site.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
@@ -134,6 +129,11 @@ func startSlurmCluster(t *testing.T, root string, recipe rolls.Recipe, workers [
 	c.id = r.ID
 	c.site.Settle()
 	booked.Store(true)
+
+	ctx, endTerm := context.WithCancel(t.Context())
+	ended := make(chan struct{})
+	go func() { c.site.Control.RunLeader(ctx); close(ended) }()
+	t.Cleanup(func() { endTerm(); <-ended })
 	for deadline := time.Now().Add(time.Minute); c.reservation().State != api.StateActive; c.report() {
 		if time.Now().After(deadline) {
 			t.Fatalf("the cluster is %s", c.reservation().State)

@@ -62,7 +62,7 @@ var plantedFrom = map[string]uint64{
 	"nodes get no updates":                            268,
 	"nodes are not compared with new editions":        97,
 	"a host that does not answer counts as clean":     603,
-	"a host does not tell of jobs without a limit":    325,
+	"a host does not tell of jobs without a limit":    465,
 	"backups are counted by the name of their volume": 993,
 	"deleted volumes give way to no promise":          1489,
 	"weights count for nothing":                       339,

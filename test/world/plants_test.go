@@ -64,7 +64,6 @@ var plantedFrom = map[string]uint64{
 	"a host that does not answer counts as clean":     603,
 	"a host does not tell of jobs without a limit":    465,
 	"backups are counted by the name of their volume": 993,
-	"deleted volumes give way to no promise":          1489,
 	"weights count for nothing":                       339,
 	"the doctor overlooks nodes in a maintenance":     71,
 	"workers do not follow the queue":                 367,

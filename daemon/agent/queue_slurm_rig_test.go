@@ -20,6 +20,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi/present"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/jobqueue"
@@ -120,6 +121,11 @@ func startSlurmCluster(t *testing.T, root string, recipe rolls.Recipe, workers [
 	c.site = controltest.New(t, controltest.Options{Now: now, EditHost: func(_ int, h *model.Host) {
 		h.Devices = []model.Device{{Pool: "a100", Address: "0000:01:00.0"}}
 	}})
+	meta, _ := c.site.FSM.View().Meta()
+	policy := meta.Policy.OrDefault()
+	policy.ExtraFor = 48 * time.Hour
+	c.site.Apply(fsm.PolicySet{Policy: policy})
+
 	spec := controltest.Spec("lab", 0)
 	spec.Slot.For, spec.Workers = "30d", workers
 	r, err := c.site.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)

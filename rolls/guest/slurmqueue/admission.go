@@ -32,6 +32,10 @@ type admission struct {
 	components   map[string][]job   // by the id of a heterogeneous job
 }
 
+// checkedWithin is how long Slurm may take to check a new job against the limits of its partition. Until then the
+// job's reason can be the lack of workers, whatever limits it breaks.
+const checkedWithin = 2 * time.Minute
+
 type assessmentKey struct {
 	request string
 	passed  bool
@@ -67,14 +71,15 @@ func (s *Snapshot) admit(wanted func(job) bool, decided func(verdict)) {
 
 // mustDecide reports whether a job can take something from later jobs, or is decided at no cost.
 func (a *admission) mustDecide(j job) bool {
-	if a.assessed[keyOf(j)] != nil || a.enforces("limits") || j.eligible.After(a.now) {
+	if a.assessed[a.keyOf(j)] != nil || a.enforces("limits") || j.eligible.After(a.now) {
 		return true
 	}
 	return requestColumns(j.request)[colLicenses] != ""
 }
 
-func keyOf(j job) assessmentKey {
-	return assessmentKey{j.request, meaningOf(j.reason).trust == lacksWorkers}
+func (a *admission) keyOf(j job) assessmentKey {
+	isChecked := a.now.Sub(j.eligible) >= checkedWithin
+	return assessmentKey{j.request, isChecked && meaningOf(j.reason).trust == lacksWorkers}
 }
 
 func (a *admission) decide(components []job) (v verdict) {
@@ -92,7 +97,7 @@ func (a *admission) decide(components []job) (v verdict) {
 		if v.obstacle = a.obstacleOf(j); v.obstacle != "" {
 			return v
 		}
-		key := keyOf(j)
+		key := a.keyOf(j)
 		if a.assessed[key] == nil {
 			a.assessed[key] = a.assess(a.parseRequest(j.request), key.passed)
 		}

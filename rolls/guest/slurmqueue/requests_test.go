@@ -103,6 +103,16 @@ func TestAReasonOfOnePartitionDoesNotBlockTheOthers(t *testing.T) {
 	wantQueue(t, emptyCluster(t, with(job, map[int]string{colPriority: "0"})), "soon")
 }
 
+func TestANewJobAboveThePartitionsLimitGetsNoWorker(t *testing.T) {
+	for ageSeconds, wantsWorker := range map[int64]bool{1: false, 600: true} { // an admin has given the old job its limit
+		job := with(submitted(t, "-p debug -t 60"), map[int]string{colReason: "Nodes required for job are DOWN",
+			colEligible: fmt.Sprint(emptyTime.Unix() - ageSeconds)})
+		if q := emptyCluster(t, job).Queue(); len(q.Jobs) > 0 != wantsWorker {
+			t.Errorf("%d s after its submission the queue is %q", ageSeconds, q)
+		}
+	}
+}
+
 func TestScheduledJobsAreReported(t *testing.T) {
 	begins := submitted(t, "-b now+1hour")
 	wantQueue(t, emptyCluster(t, begins), "scheduled")

@@ -36,6 +36,10 @@ func TestOwnerIsToldOfAnEditedSlurmConf(t *testing.T) {
 	wantNotice("vcn replaces it when a worker comes or goes")
 	s.want(copied, "Licenses=solver:1\nPartitionName=debug\n")
 
+	s.write("etc/slurm/mine.conf", "PartitionName=late\n")
+	s.says(0, "", "compare/compare.sh", "edits")
+	s.want(copied, "Licenses=solver:1\nPartitionName=late\n")
+
 	s.write("etc/slurm/slurm.conf", standard)
 	s.write("etc/slurm/slurm.conf.vcn-saved", "")
 	wantNotice("has kept it as slurm.conf.vcn-saved")

@@ -69,6 +69,27 @@ func (r *comparedRig) wantReport(after time.Duration, want string) {
 
 func (r *comparedRig) lifts() int { return r.calls("Guests.Run res-1/frontend " + drainProgram) }
 
+func TestFrontendPacksOnlyAfterItsEditsAreCopied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newComparedRig(t)
+		defer r.end()
+		copyEnds := func(result hostops.GuestResult) {
+			r.host.Handle("/bin/sh", func(context.Context, string, string, hostops.GuestCommand) hostops.GuestResult { return result })
+		}
+		copyEnds(hostops.GuestResult{Exit: 1, Stderr: []byte("No space left on device")})
+		r.peer.set(r.draining(2, "frontend"))
+		r.await("the cause", func() bool { return strings.Contains(r.drained("frontend").Message, "No space left") })
+		if packing := r.host.Drained(res, "frontend"); len(packing) > 0 {
+			t.Errorf("it packs without the edits: %v", packing)
+		}
+		copyEnds(hostops.GuestResult{})
+		pass(5 * time.Minute)
+		if o := r.drained("frontend"); o.State != model.ObjReady {
+			t.Errorf("the frontend has not packed: %+v", o)
+		}
+	})
+}
+
 func TestIdleSchedulerIsAskedOnceAMinuteAndIsNoNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newComparedRig(t)

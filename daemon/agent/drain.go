@@ -12,6 +12,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/internal/pause"
 	"vcn/rolls"
+	"vcn/rolls/compare"
 )
 
 const (
@@ -186,7 +187,7 @@ func askDrains(n model.NodeWork, drains []model.DrainWork, known string) runFunc
 			}
 		}
 		asked := a.drainBegins(n.Reservation, drains)
-		out, err := a.inGuest(ctx, n, nil, append([]string{drainProgram, "sync", drainReason(drains)}, asked.workers...)...)
+		out, err := a.syncDrains(ctx, n, drainReason(drains), asked.workers)
 		if len(drains) == 0 && (err == nil || absent(err) && known != drainListed) {
 			a.drainEnds(n.Reservation, nil)
 			return writeWord(a.cfg.Files, dir, drainFile, drainNone)
@@ -212,6 +213,17 @@ func askDrains(n model.NodeWork, drains []model.DrainWork, known string) runFunc
 		a.drainEnds(n.Reservation, st)
 		return nil
 	}
+}
+
+// syncDrains runs the drain program for the listed nodes, and returns its output. If the list names the frontend,
+// the program packs what the next disk gets. So the comparison's copy of an edited slurm.conf is updated first.
+func (a *Agent) syncDrains(ctx context.Context, n model.NodeWork, reason string, nodes []string) (string, error) {
+	if a.cfg.CompareEvery > 0 && slices.Contains(nodes, n.Node) {
+		if _, err := a.inGuest(ctx, n, []byte(compare.Script), compare.EditsArgs()...); err != nil {
+			return "", fmt.Errorf("keep the edits of slurm.conf: %w", err)
+		}
+	}
+	return a.inGuest(ctx, n, nil, append([]string{drainProgram, "sync", reason}, nodes...)...)
 }
 
 // firstQuestion is what is known while a scheduler is asked that had drained nobody.

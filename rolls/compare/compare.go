@@ -43,6 +43,10 @@ func Args(downtimes []Downtime) []string {
 	return args
 }
 
+// EditsArgs returns the command with which Script only copies the owner's edits of slurm.conf to a place that a
+// renewal of the frontend keeps.
+func EditsArgs() []string { return []string{"/bin/sh", "-s", "edits"} }
+
 // Answer is what the script has printed.
 type Answer struct {
 	jobqueue.Workers

@@ -2,6 +2,8 @@
 # sh -s LAST-CALL "START END WORKERS"...: prints the lines of jobqueue.Workers, and then "complete". After that it
 # tells Slurm of the downtimes. Times are in seconds, and WORKERS is a list of names or ALL.
 #
+# sh -s edits: only brings the copy of an edited slurm.conf up to date.
+#
 # It has to work with each released version of the roll slurm, and with Slurm 22.05 and later.
 #
 # VCN_ROOT is for tests.
@@ -57,21 +59,25 @@ copy_edits() {
 	[ "$text" = "$(cat "$edited" 2>/dev/null)" ] || printf '%s\n' "$text" >"$edited"
 }
 
+# update_copy makes the copy match slurm.conf. A file without edits has no copy.
+update_copy() {
+	if is_edited; then copy_edits; else rm -f "$edited"; fi
+}
+
 # report_settings prints what the owner should know of Slurm's settings. Up to version 1.6 the roll has no local.conf,
 # and slurm.conf changes with the workers.
 report_settings() {
 	notice=$(cat "$root/run/vcn-slurm-settings/notice" 2>/dev/null)
 	upgrade='With the roll slurm 1.7, settings in /etc/slurm/local.conf stay'
+	update_copy
 	if is_edited; then
-		copy_edits
 		if [ -e "$root/usr/lib/vcn/slurm-settings" ]; then
 			notice="${notice:+$notice; }/etc/slurm/slurm.conf is edited; move your settings to local.conf, which is checked and reaches all nodes"
 		else
 			notice="/etc/slurm/slurm.conf is edited, and vcn replaces it when a worker comes or goes. $upgrade"
 		fi
-	else
-		[ ! -e "$edited" ] || rm "$edited"
-		[ ! -e "$conf.vcn-saved" ] || notice="vcn has replaced your /etc/slurm/slurm.conf, and has kept it as slurm.conf.vcn-saved. $upgrade"
+	elif [ -e "$conf.vcn-saved" ]; then
+		notice="vcn has replaced your /etc/slurm/slurm.conf, and has kept it as slurm.conf.vcn-saved. $upgrade"
 	fi
 	[ -z "$notice" ] || echo "notice $notice"
 }
@@ -173,6 +179,10 @@ follow_downtimes() {
 }
 
 main() {
+	if [ "$1" = edits ]; then
+		update_copy
+		return
+	fi
 	last_call=$1
 	shift
 	for hook in "$hooks"/*; do

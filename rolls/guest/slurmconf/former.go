@@ -1,6 +1,7 @@
 package slurmconf
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -26,11 +27,13 @@ var formerStandards = []string{
 // sizeKeys are the settings of a worker that follow from its specification.
 var sizeKeys = []string{"CPUs", "RealMemory", "TmpDisk", "Sockets", "CoresPerSocket", "ThreadsPerCore", "Gres", "State"}
 
-// importEdits carries the edits of the former disk's slurm.conf over into formerFile, once on each disk.
-func (f *frontend) importEdits() error {
+// importFromFormerDisk puts the included files back, and carries the edits of the former disk's slurm.conf over into
+// formerFile. It does so once on each disk.
+func (f *frontend) importFromFormerDisk() error {
 	if f.node.Exists(importedMark) {
 		return nil
 	}
+	restoreErr := f.restoreIncludes()
 	if edited := f.node.Text(editedCopy); edited != "" {
 		var text strings.Builder
 		text.WriteString(f.node.Text(formerFile) + formerHeader + format(f.editsIn(edited)) + "\n# The whole file was:\n")
@@ -44,7 +47,7 @@ func (f *frontend) importEdits() error {
 			return err
 		}
 	}
-	return f.node.Write(importedMark, "", 0)
+	return errors.Join(restoreErr, f.node.Write(importedMark, "", 0))
 }
 
 // editsIn returns what a slurm.conf has beyond vcn's own settings.

@@ -61,7 +61,7 @@ type frontend struct {
 // Start writes MergedFile for a controller that is about to start.
 func Start(ctx context.Context, n node.Node) error {
 	return locked(n, func(f *frontend) error {
-		importErr := f.importEdits()
+		importErr := f.importFromFormerDisk()
 		f.refuseIfFailed()
 		if _, err := f.write(ctx, f.writtenPartitions()); err != nil {
 			return err
@@ -146,26 +146,43 @@ func locked(n node.Node, command func(*frontend) error) error {
 	return cmp.Or(commandErr, err, f.replace(stateFile, string(stored)), f.replace(noticeFile, f.notice()))
 }
 
-// ownerSettings returns the text of the owner's settings, without comments and includes.
-func (f *frontend) ownerSettings() (string, error) {
+// ownerSettings returns the text of the owner's settings, without comments and includes. It also returns the texts of
+// the files that it has read.
+func (f *frontend) ownerSettings() (settings string, texts map[string]string, err error) {
+	p := f.parser
+	p.texts = map[string]string{}
 	var all []entry
 	for _, name := range []string{formerFile, localFile} {
 		if !f.node.Exists(name) {
 			continue
 		}
-		entries, err := f.parser.readFile(name, 0)
+		entries, err := p.readFile(name, 0)
 		if err != nil {
-			return err.Error(), err
+			return err.Error(), nil, err
 		}
 		all = append(all, entries...)
 	}
-	return format(all), nil
+	return format(all), p.texts, nil
 }
 
-// write writes MergedFile with the owner's settings, or else with the accepted ones, or else with none.
+// buildEarlier returns the latest settings that Slurm takes, when the owner's present ones have a mistake. The edits
+// of the former disk's slurm.conf were in effect too, but are not among the accepted settings at first.
+func (f *frontend) buildEarlier(ctx context.Context) (settings string, c *config, err error) {
+	former, _ := f.parser.readFile(formerFile, 0) // it may be missing, or have the mistake
+	accepted := f.node.Text(acceptedFile)
+	if edits := format(former); !strings.HasPrefix(accepted, edits) {
+		if c, err := f.build(ctx, edits+accepted); err == nil {
+			return edits + accepted, c, nil
+		}
+	}
+	c, err = f.build(ctx, accepted)
+	return accepted, c, err
+}
+
+// write writes MergedFile with the owner's settings, or else with the earlier ones, or else with none.
 // The partitions in keep stay in any case. It returns remarks for the owner.
 func (f *frontend) write(ctx context.Context, keep []entry) ([]string, error) {
-	settings, err := f.ownerSettings()
+	settings, texts, err := f.ownerSettings()
 	f.state.Read, f.state.Problem = settings, ""
 	var c *config
 	if err == nil {
@@ -173,9 +190,8 @@ func (f *frontend) write(ctx context.Context, keep []entry) ([]string, error) {
 	}
 	if err != nil {
 		mistake := err
-		settings = f.node.Text(acceptedFile)
 		f.state.Problem = fmt.Sprintf("%s is not applied, and Slurm has the earlier settings: %v", localFile, mistake)
-		if c, err = f.build(ctx, settings); err != nil {
+		if settings, c, err = f.buildEarlier(ctx); err != nil {
 			settings = ""
 			f.state.Problem = fmt.Sprintf("%s is not applied, and Slurm has none of its settings: %v", localFile, mistake)
 			c, err = merge(f.nodes, nil)
@@ -194,6 +210,11 @@ func (f *frontend) write(ctx context.Context, keep []entry) ([]string, error) {
 	}
 	// Slurm refuses a second line for a partition that the owner has put into MainFile.
 	c.partitions = slices.DeleteFunc(c.partitions, func(e entry) bool { return !isDefaults(e) && indexOfPartition(f.main, e.name()) >= 0 })
+	if texts != nil {
+		if err := f.saveIncludes(texts); err != nil { // Slurm runs without that copy
+			remarks = append(remarks, "a new disk would lack the included files: "+err.Error())
+		}
+	}
 	return remarks, f.replace(MergedFile, c.String())
 }
 
@@ -250,7 +271,7 @@ func (f *frontend) problem() error {
 
 // notice returns what the owner should know of the settings, or "".
 func (f *frontend) notice() string {
-	if settings, _ := f.ownerSettings(); settings != f.state.Read {
+	if settings, _, _ := f.ownerSettings(); settings != f.state.Read {
 		return localFile + " has changed; to apply it, run on the frontend: sudo scontrol reconfigure"
 	}
 	if f.state.Problem != "" {

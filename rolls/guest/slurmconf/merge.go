@@ -54,10 +54,16 @@ func merge(vcn, owner []entry) (*config, error) {
 	if indexOfPartition(owner, standardPartition.name()) < 0 {
 		c.partitions = []entry{standardPartition}
 	}
+	globals := map[string]string{}
 	for _, e := range owner {
 		if err := c.add(e); err != nil {
 			return nil, fmt.Errorf("%.60s: %w", e[:1], err)
 		}
+		key := strings.ToLower(e[0].key)
+		if earlier, repeated := globals[key]; repeated && !e.isRecord() && earlier != e[0].value {
+			c.remarks = append(c.remarks, fmt.Sprintf("%.60s replaces the earlier value %.60s; to have both, join them in one line", e, earlier))
+		}
+		globals[key] = e[0].value
 	}
 	c.keepOneDefault()
 	return c, nil

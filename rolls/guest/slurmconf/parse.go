@@ -15,6 +15,7 @@ import (
 const (
 	includeDepthMax = 8
 	namesMax        = 1 << 16
+	byteOrderMark   = "\ufeff"
 )
 
 // The keys that begin a record. All settings of such a line belong to that record.
@@ -91,6 +92,8 @@ type parser struct {
 	node    node.Node
 	setting *regexp.Regexp
 	comment *regexp.Regexp
+	// texts, unless it is nil, gets the text of each file that is read.
+	texts map[string]string
 }
 
 func newParser(n node.Node) parser {
@@ -109,6 +112,9 @@ func (p parser) readFile(name string, depth int) ([]entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", name, node.Reason(err))
 	}
+	if p.texts != nil {
+		p.texts[name] = string(text)
+	}
 	return p.parse(name, string(text), depth)
 }
 
@@ -116,7 +122,7 @@ func (p parser) readFile(name string, depth int) ([]entry, error) {
 func (p parser) parse(name, text string, depth int) ([]entry, error) {
 	var entries []entry
 	var line string
-	for i, part := range strings.Split(text+"\n", "\n") {
+	for i, part := range strings.Split(strings.TrimPrefix(text, byteOrderMark)+"\n", "\n") {
 		part, continues := strings.CutSuffix(strings.TrimRight(p.comment.ReplaceAllString(part, "$1"), " \t\r"), `\`)
 		if line += part; continues {
 			continue

@@ -89,6 +89,7 @@ func TestSettingsAreMerged(t *testing.T) {
 		"features":              {"NodeName=compute-[2,9] Features=fast", "\nNodeName=compute-2 CPUs=2 State=FUTURE Features=fast\nNodeName=compute-1,compute-3 CPUs=2 State=FUTURE\n"},
 		"a setting of vcn's":    {"Licenses=a:1 DefMemPerCPU=100", "local.conf.\nLicenses=a:1\nDefMemPerCPU=100\nNodeName"},
 		"a list that vcn needs": {"DebugFlags=Backfill", "\nDebugFlags=Backfill,NO_CONF_HASH\n"},
+		"a byte order mark":     {"\ufeffLicenses=a:1", "\nLicenses=a:1\n"},
 		"an include":            {"Include more.conf", "\nLicenses=more:2\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -184,4 +185,41 @@ PartitionName=debug Nodes=ALL
 	r.write(editedCopy, "Licenses=new:1\n")
 	r.must(Start(t.Context(), r.Node))
 	r.wantNotIn(MergedFile, "Licenses")
+}
+
+// newDisk leaves only what a renewal of the frontend keeps of the files that a test has written.
+func (r rig) newDisk(lost ...string) {
+	for _, name := range append(lost, importedMark, runDir) {
+		r.must(os.RemoveAll(r.Path(name)))
+	}
+}
+
+func TestIncludedFilesComeBackOnANewDisk(t *testing.T) {
+	r := newRig(t)
+	r.must(Start(t.Context(), r.Node))
+	r.write("/opt/site/licences.conf", "Licenses=solver:1\n")
+	r.write(dir+"/of-a-roll.conf", "KillWait=1\n")
+	r.must(r.apply("Include /opt/site/licences.conf\nInclude of-a-roll.conf\n"))
+	r.newDisk("/opt/site")
+	r.write(dir+"/of-a-roll.conf", "KillWait=2\n")
+	r.must(Start(t.Context(), r.Node))
+	r.wantIn(MergedFile, "\nLicenses=solver:1\n", "\nKillWait=2\n")
+	r.wantNotIn(noticeFile, "not applied")
+}
+
+func TestEditsOfTheFormerDiskStayBesideAMistake(t *testing.T) {
+	r := newRig(t)
+	r.must(r.apply("Licenses=solver:1"))
+	r.newDisk()
+	r.write(localFile, "typo")
+	r.write(editedCopy, "PartitionName=old Nodes=ALL\n")
+	r.must(Start(t.Context(), r.Node))
+	r.wantIn(MergedFile, "\nLicenses=solver:1\n", "\nPartitionName=old Nodes=ALL\n")
+}
+
+func TestARepeatedSettingGetsANote(t *testing.T) {
+	c, err := merge(nil, []entry{{{"Licenses", "a:1"}}, {{"licenses", "b:1"}}, {{partitionKey, "p"}}, {{partitionKey, "q"}}})
+	if err != nil || len(c.remarks) != 1 || !strings.Contains(c.remarks[0], "replaces the earlier value a:1") {
+		t.Errorf("%+v, %v", c, err)
+	}
 }

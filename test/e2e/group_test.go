@@ -33,7 +33,8 @@ func TestAGroupWorksInOneCluster(t *testing.T) {
 	step(t, "a leaver", g.cleoLeaves)
 	need(t, "a new frontend", g.renewFrontend)
 	step(t, "the bill", g.compareAccounts)
-	step(t, "a later cluster", g.bookAgain)
+	need(t, "a later cluster", g.bookAgain)
+	step(t, "accounting is added", g.addAccounting)
 }
 
 // works runs a script on the frontend of a cluster, as the colleague.
@@ -149,7 +150,7 @@ func (g *group) compareAccounts(t *testing.T) {
 }
 
 func (g *group) bookAgain(t *testing.T) {
-	g.ana.typeIn(t, "vcnctl reserve later --for 1h --workers 1 --rolls slurm,accounting"+groupsVolumes+strings.Join(emulated, " "))
+	g.ana.typeIn(t, "vcnctl reserve later --for 1h --workers 1 --rolls slurm"+groupsVolumes+strings.Join(emulated, " "))
 	began := time.Now()
 	for _, c := range []*colleague{g.ana, g.ben} {
 		c.works(t, "later", "for _ in 1 2 3 4; do sbatch -Q --wrap 'echo later >>/data/study/notes; echo later'; done\n"+awaitQueue("", ""))
@@ -165,4 +166,20 @@ func (g *group) bookAgain(t *testing.T) {
 		t.Errorf("eight jobs have made %d output files", added)
 	}
 	g.ben.typeIn(t, "test $(on later 'grep -c later /data/study/notes') = 8")
+}
+
+// addAccounting renews a frontend that has run without a database, right after changes of Slurm's settings.
+func (g *group) addAccounting(t *testing.T) {
+	g.ana.typeIn(t, "vcnctl change later --rolls slurm,accounting --no-wait")
+	g.ana.works(t, "later", `cd /etc/slurm
+echo Licenses=included:1 | sudo tee licences.conf
+echo Include licences.conf | sudo tee -a local.conf
+echo PartitionName=late Nodes=ALL | sudo tee -a slurm.conf
+sudo scontrol reconfigure
+cd; sbatch -p late -t 5 --hold --wrap true`)
+	g.ana.typeIn(t, "vcnctl node reinstall later frontend --wait")
+	const script, want = "squeue -h -o '%P %T'; scontrol show licenses | grep -o included; sacct -n >/dev/null", "late PENDING\nincluded"
+	if got := strings.TrimSpace(g.ana.works(t, "later", script)); got != want {
+		t.Errorf("%q prints %q, want %q", script, got, want)
+	}
 }

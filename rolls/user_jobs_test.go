@@ -46,7 +46,7 @@ func TestJobsAreListedOnceWithTheirReasons(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %s %s (%s)", j.ID, j.Name, j.State, j.Reason))
 	}
 	want := []string{"6 long running ()", "5_[2-9] sweep waiting (it waits for a worker)", "4 a|b failed (it exited with status 3)", "3 old cancelled ()",
-		"2 wide failed (it asked for more than the cluster has)"}
+		"2 wide failed (it asked for more than its partition has)"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -99,15 +99,24 @@ func (f *autoscaler) whyNotBooked(ro, with roster, need jobqueue.Need) api.Waiti
 	return w
 }
 
-// whyOutOfService names the workers that a job needs, and that take no jobs.
+// whyOutOfService names the workers that a job needs, and that take no jobs. Those that vcn itself has drained come
+// back without an admin.
 func whyOutOfService(ro roster, d *demand) string {
-	var names []string
+	var drainedByVcn, others []string
 	for i := range ro.workers {
-		if w := &ro.workers[i]; w.outOfService && d.suits(w) {
-			names = append(names, w.node.Name)
+		switch w := &ro.workers[i]; {
+		case !w.outOfService || !d.suits(w):
+		case w.node.Renews() || w.node.Evict || ro.r.Patching.Turn(&w.node) != nil:
+			drainedByVcn = append(drainedByVcn, w.node.Name)
+		default:
+			others = append(others, w.node.Name)
 		}
 	}
-	return "too few workers are in service; an admin can start or resume " + plaintext.Clip(hostlist.Fold(names), namesBytesMax, "…")
+	list := func(names []string) string { return plaintext.Clip(hostlist.Fold(names), namesBytesMax, "…") }
+	if len(others) == 0 {
+		return "too few workers are in service until vcn has renewed or moved " + list(drainedByVcn)
+	}
+	return "too few workers are in service; an admin can start or resume " + list(others)
 }
 
 // whyNever says why the cluster could not run a job even if it were empty.

@@ -77,6 +77,29 @@ func TestWorkersComeOnlyIfTheJobMayRunOnThem(t *testing.T) {
 	}
 }
 
+func TestJobIsToldThatVcnRenewsItsWorker(t *testing.T) {
+	watch(t, controltest.Options{CPUs: 4}, twoGroups(), func(t *testing.T, w *watched) {
+		const need = "1 1 0 0 60 on=small-0"
+		if _, err := w.Control.Reinstall(t.Context(), op, w.id, api.ReinstallRequest{Nodes: []string{"small-0"}}); err != nil {
+			t.Fatal(err)
+		}
+		for _, h := range w.FSM.View().Hosts() {
+			w.ReportObjects(h.ID, func(o *model.Object) {
+				switch o.Kind {
+				case model.KindDrain: // a job still runs there
+					o.State = model.ObjWorking
+				case model.KindNode:
+					o.Queue = "jobs 1 " + need + "\nbusy small-0\nout small-0"
+				}
+			})
+		}
+		if _, err := w.Control.Step(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		w.wantReason(need, "until vcn has renewed or moved small-0")
+	})
+}
+
 func TestHeterogeneousJobGetsAllItsWorkersOrNone(t *testing.T) {
 	watch(t, controltest.Options{CPUs: 4}, twoGroups(), func(t *testing.T, w *watched) {
 		const need = "1 1 0 0 600 on=small-[1-2] + 1 2 0 0 7200"

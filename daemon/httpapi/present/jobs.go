@@ -61,7 +61,7 @@ func Jobs(v *fsm.View, r *model.Reservation, record model.JobRecord, isCurrent b
 	case stopped:
 		list.Note = "the frontend did not answer at the end. These are the jobs as of " + utcText(record.Taken)
 	default:
-		list.Note = "the frontend does not answer now. These are the jobs as of " + utcText(record.Taken)
+		list.Note = "the frontend or its scheduler does not answer now. These are the jobs as of " + utcText(record.Taken)
 	}
 	return list
 }

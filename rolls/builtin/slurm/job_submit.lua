@@ -249,6 +249,11 @@ local function too_large(cores, memory)
 	if #sizes > 0 then return table.concat(sizes, "; ") end
 end
 
+-- grower names what has to grow for a job that is too large for a partition.
+local function grower(partition)
+	return partition.name == "all" and "the cluster" or "its partition"
+end
+
 -- size warns of a job that is larger than the cluster. It refuses none, because clusters grow.
 local function size(job, partitions)
 	local widest, strongest = with_most(partitions, "total_nodes"), with_most(partitions, "total_cpus")
@@ -259,11 +264,11 @@ local function size(job, partitions)
 		if memory > 0 then needs = string.format("%s, memory: %.0f MiB", needs, memory) end
 		slurm.log_user("this job cannot start: it needs more on one worker (%s) than any worker has (%s)", needs, sizes)
 	elseif number(job.min_nodes, 0) > widest.total_nodes then
-		slurm.log_user("this job cannot start until the cluster grows: it asks for %d nodes, and partition %s has %d",
-			job.min_nodes, widest.name, widest.total_nodes)
+		slurm.log_user("this job cannot start until %s grows: it asks for %d nodes, and partition %s has %d",
+			grower(widest), job.min_nodes, widest.name, widest.total_nodes)
 	elseif number(job.min_cpus, 0) > strongest.total_cpus then
-		slurm.log_user("this job waits until the cluster grows: it asks for %d cores, and partition %s has %d",
-			job.min_cpus, strongest.name, strongest.total_cpus)
+		slurm.log_user("this job waits until %s grows: it asks for %d cores, and partition %s has %d",
+			grower(strongest), job.min_cpus, strongest.name, strongest.total_cpus)
 	end
 end
 

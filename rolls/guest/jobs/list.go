@@ -114,10 +114,10 @@ func (q queue) parseJobs(text string) (all []guestapi.Job) {
 			continue
 		}
 		j.CPUs, _ = strconv.Atoi(c[6])
-		setState(&j, c[2], c[3], c[4])
 		if nodes := c[5]; nodes != "" && nodes != "None assigned" {
 			j.Nodes, j.Started = nodes, slurm.ParseTime(c[8])
 		}
+		setState(&j, c[2], c[3], c[4])
 		if !j.IsOpen() {
 			j.Ended = slurm.ParseTime(c[9])
 		}

@@ -30,10 +30,12 @@ func setState(j *guestapi.Job, state, reason, exitCode string) {
 	case strings.HasPrefix(state, "CANCELLED"):
 		j.State = guestapi.JobCancelled
 	case state == "FAILED" && reason == "BadConstraints": // it never ran, though Slurm records a signal
-		j.State, j.Reason = guestapi.JobFailed, "it asked for more than the cluster has"
+		j.State, j.Reason = guestapi.JobFailed, "it asked for more than its partition has"
 	case state == "FAILED":
 		j.State, j.Exit = guestapi.JobFailed, parseExit(exitCode)
 		j.Reason = exitText(j.Exit)
+	case state == "NODE_FAIL" && j.Nodes == "":
+		j.State, j.Reason = guestapi.JobFailed, "Slurm dropped it before it ran, as it does when a job's partition is missing"
 	case failures[state].text != "":
 		j.State, j.Cause, j.Reason = guestapi.JobFailed, failures[state].cause, failures[state].text
 	case state == "RUNNING":

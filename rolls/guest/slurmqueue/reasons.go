@@ -48,7 +48,7 @@ var slurmReasons = []slurmReason{
 	{"DependencyNeverSatisfied", "it depends on a job that has failed, so it will never start", blocks},
 	{"Dependency", waitsForJob, blocks},
 	{"JobHeld", isHeld, blocks},
-	{"BadConstraints", "it asks for more than the cluster has", blocksInPartition},
+	{"BadConstraints", "it asks for more than its partition has", blocksInPartition},
 	{"MaxMemPerLimit", "it asks for more memory than its partition allows", blocksInPartition},
 	{"QOSMin", "it asks for less than its QOS requires", blocksInPartition},
 	{"BeginTime", waitsForTime, rechecked},

@@ -188,6 +188,22 @@ func withActualCPU(definition string, actual *libvirtxml.DomainCPU) (string, err
 	return m.Marshal()
 }
 
+// firstQEMUWithHTFlag is the first version that reports the flag ht. Guests of all versions see that flag if a socket
+// has more than one thread.
+const firstQEMUWithHTFlag = 10_000_000
+
+// expectHTFlag adds the flag ht to the CPU of an arriving machine if this host's QEMU will report it. libvirt 11.3
+// would otherwise refuse a machine from an older QEMU, for a flag that seems to have been added.
+func expectHTFlag(cpu *libvirtxml.DomainCPU, qemu uint64) {
+	if qemu < firstQEMUWithHTFlag || cpu == nil || cpu.Check != "full" || cpu.Topology == nil {
+		return
+	}
+	listed := slices.ContainsFunc(cpu.Features, func(f libvirtxml.DomainCPUFeature) bool { return f.Name == "ht" })
+	if !listed && cpu.Topology.Cores*cpu.Topology.Threads > 1 {
+		cpu.Features = append(cpu.Features, libvirtxml.DomainCPUFeature{Policy: "require", Name: "ht"})
+	}
+}
+
 // keepCPUModel returns this host's metadata of a machine that arrives, with the CPU model that the machine has.
 func keepCPUModel(sent, own *libvirtxml.DomainMetadata) (*libvirtxml.DomainMetadata, error) {
 	if sent == nil {

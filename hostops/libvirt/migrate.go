@@ -70,7 +70,7 @@ func (d *Driver) Receive(ctx context.Context, s hostops.DomainSpec, link hostops
 			return err
 		}
 		return d.start(c, s, true, func(dom golibvirt.Domain, own string) error {
-			definition, err := transplant(stream.Definition, own)
+			definition, err := transplant(stream.Definition, own, version)
 			if err != nil {
 				return err
 			}
@@ -127,8 +127,8 @@ func (d *Driver) feed(ctx context.Context, uri golibvirt.OptString, stream *mems
 }
 
 // transplant returns the definition of a running machine, with this host's files, disks and taps. All
-// that the guest sees stays, also if another version of vcn has started it.
-func transplant(running, own string) (string, error) {
+// that the guest sees stays, also if another version of vcn has started it. qemu is the version of this host's QEMU.
+func transplant(running, own string, qemu uint64) (string, error) {
 	var m, here libvirtxml.Domain
 	if err := errors.Join(m.Unmarshal(running), here.Unmarshal(own)); err != nil {
 		return "", fmt.Errorf("read its definition: %w", err)
@@ -142,6 +142,7 @@ func transplant(running, own string) (string, error) {
 		return "", err
 	}
 	m.Metadata, m.SecLabel = metadata, nil
+	expectHTFlag(m.CPU, qemu)
 	m.VCPU, m.CPUTune = here.VCPU, nil // other cores are dedicated here
 	m.OS.Kernel, m.OS.Initrd, m.OS.Cmdline = here.OS.Kernel, here.OS.Initrd, here.OS.Cmdline
 	m.Devices.Emulator, m.Devices.Consoles = "", nil

@@ -29,7 +29,7 @@ const specText = `name: ` + cluster + `
 project: lab
 os: debian-12
 slot: {start: asap, for: 8h}
-frontend: {cpus: 1, memory: 256MiB, disk: 4GiB}
+frontend: {cpus: 2, memory: 256MiB, disk: 4GiB}
 home: 256MiB
 workers:
   - {name: compute, count: 1, cpus: 1, memory: 256MiB, disk: 4GiB}

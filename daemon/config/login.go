@@ -46,7 +46,7 @@ type Provider struct {
 	TrustedMailDomains []string `json:"trustedMailDomains,omitempty"`
 	SkipUserinfo       bool     `json:"skipUserinfo,omitempty"` // true reads the ID token alone, as AD FS needs it; default false
 	// ACR lists the values of the claim acr that stand for a login with a second factor, such as
-	// https://refeds.org/profile/mfa. A login at the provider needs one of them; default: none, and any login counts.
+	// https://refeds.org/profile/mfa. A login at the provider needs one of them, and vcn asks for the first; default: none, and any login counts.
 	ACR []string `json:"acr,omitempty"`
 }
 

@@ -51,7 +51,7 @@ func TestTheRequestHasACRValuesOnlyIfTheSiteDemandsSome(t *testing.T) {
 		t.Fatal(err)
 	}
 	issuer := stub(t, key, "", "", "")
-	for _, c := range []struct{ acr, want []string }{{nil, nil}, {[]string{"gold", "2"}, []string{"gold 2"}}} {
+	for _, c := range []struct{ acr, want []string }{{nil, nil}, {[]string{"gold", "2"}, []string{"gold"}}} {
 		address, err1 := New(Config{Issuer: issuer, ACR: c.acr}).Begin(t.Context(), api.ProviderRequest{})
 		u, err2 := url.Parse(address)
 		if err := errors.Join(err1, err2); err != nil || !slices.Equal(u.Query()["acr_values"], c.want) {

@@ -65,8 +65,8 @@ func (c *Client) Begin(ctx context.Context, r api.ProviderRequest) (string, erro
 		return "", c.failure(err)
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(derive("nonce", r)), oauth2.S256ChallengeOption(derive("verifier", r))}
-	if len(c.cfg.ACR) > 0 {
-		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(c.cfg.ACR, " ")))
+	if len(c.cfg.ACR) > 0 { // given several values, Keycloak takes the lowest, and one that it does not know counts as none
+		options = append(options, oauth2.SetAuthURLParam("acr_values", c.cfg.ACR[0]))
 	}
 	return c.flow(p, r).AuthCodeURL(derive("state", r), options...), nil
 }

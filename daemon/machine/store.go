@@ -193,7 +193,8 @@ func openVolumes(ctx context.Context, c config.Config, owner string, known bool,
 			VolumeGroup: c.Storage.VolumeGroup, Pool: c.Storage.ThinPool, Owner: owner, Known: known, ReserveBytes: reserve, Log: log,
 		})
 	}
-	files := volume.FileConfig{Dir: filepath.Clean(c.Storage.Dir), Owner: owner, Known: known, ReserveBytes: reserve, Log: log}
+	files := volume.FileConfig{Dir: filepath.Clean(c.Storage.Dir), Owner: owner, Known: known, Log: log}
+	files.ReserveBytes = max(reserve, reserveForMonitor(files.Dir, "/var/lib/ceph"))
 	if target != nil {
 		files.ServesOverlays = target.ServesOverlays
 	}

@@ -15,7 +15,8 @@ const (
 	reserveParts = 20
 	spareParts   = 50
 
-	erasureCoded = 3 // a type of pool
+	erasureCoded = 3   // a type of pool
+	usualGroups  = 128 // the placement groups that the manual gives a pool
 )
 
 var errFull = fmt.Errorf("the pool of Ceph is full: %w", hostops.ErrNoSpace)
@@ -38,6 +39,7 @@ type settings struct {
 	Flags      string `json:"flags_names"`
 	Type, Size int
 	Quota      int64 `json:"quota_max_bytes"`
+	Groups     int   `json:"pg_num_target"`
 }
 
 func (p settings) full() bool { return slices.Contains(strings.Split(p.Flags, ","), "full") }
@@ -99,8 +101,26 @@ func (s *Store) Measure(ctx context.Context) (Room, error) {
 	} else if err := s.readUse(ctx, &r); err != nil {
 		return Room{}, err
 	}
-	r.Warning, err = s.warning(ctx)
+	if r.Warning, err = s.warning(ctx); r.Warning == "" && err == nil {
+		r.Warning, err = s.groupsWarning(ctx, p)
+	}
 	return r, err
+}
+
+// groupsWarning says that a pool has too few placement groups to use all OSDs. Debian 13's Ceph gives a pool only one
+// by default, and its autoscaler does not run.
+func (s *Store) groupsWarning(ctx context.Context, p settings) (string, error) {
+	if p.Groups >= usualGroups {
+		return "", nil
+	}
+	var stat struct {
+		OSDs int `json:"num_osds"`
+	}
+	if err := s.client.read(ctx, &stat, "ceph", "osd", "stat"); err != nil || p.Groups >= stat.OSDs {
+		return "", err
+	}
+	return fmt.Sprintf("the pool has fewer placement groups (%d) than Ceph has OSDs (%d), so some OSDs stay idle and the pool fills early: ceph osd pool set %s pg_num %d",
+		p.Groups, stat.OSDs, p.Name, usualGroups), nil
 }
 
 // unbookedBytes returns the size of the images that are no volumes.

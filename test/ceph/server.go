@@ -15,13 +15,18 @@ import (
 //go:embed standins
 var standIns embed.FS
 
-// enterScript gives a shell the name $1, and the directories of Ceph's packages from below $2. Then it runs $3.
+// enterScript gives a shell the name $1, and the directories of Ceph's packages from below $2. It gets the programs
+// of the system in $4. Then it runs $3.
 const enterScript = `hostname "$1"
 for dir in /etc/ceph /var/lib/ceph /var/log/ceph; do mount --bind "$2$dir" $dir; done
 mkdir -p /run/ceph
 mount --bind "$2/run/ceph" /run/ceph
+for path in /etc/alternatives /etc/ld.so.cache /usr; do mount --bind "$4$path" $path; done
 exec sh -ec "$3"
 `
+
+// Packages are those that a Server needs.
+var Packages = []string{"ceph", "ceph-common", "iproute2"}
 
 // Server is a network namespace that has the files of a server on which Ceph's packages are installed. Its daemons
 // live until the processes of that namespace are ended.
@@ -29,6 +34,8 @@ type Server struct {
 	Name, Address, Netns string
 	// Shared is a directory that all servers of one Ceph have in common.
 	Shared string
+	// System is the root of a system with Packages. The server runs its programs.
+	System string
 }
 
 // Path returns where this machine has a file of the server, such as /etc/ceph/ceph.conf.
@@ -56,7 +63,7 @@ func (s Server) Install(ctx context.Context) error {
 // Run runs a script as the server's root, up to its first failure. It returns all that the script has printed.
 func (s Server) Run(ctx context.Context, script string) (string, error) {
 	cmd := exec.CommandContext(ctx, "nsenter", "--net=/run/netns/"+s.Netns, "unshare", "--mount", "--uts", "--propagation", "private",
-		"sh", "-ec", enterScript, "sh", s.Name, s.Path("/"), script)
+		"sh", "-ec", enterScript, "sh", s.Name, s.Path("/"), script, s.System)
 	cmd.Env = append(os.Environ(), "PATH="+s.Path("/bin")+":"+os.Getenv("PATH"), "SERVERS="+s.Shared)
 	cmd.WaitDelay = time.Second // a child of a script that was killed may hold the output open
 	out, err := cmd.CombinedOutput()

@@ -27,14 +27,23 @@ chmod 755 "$dir/$name"`
 func Program(tb testing.TB, system rolls.System, path string) string {
 	tb.Helper()
 	name := filepath.Base(path)
-	dir := filepath.Join(cmp.Or(os.Getenv("VCN_CACHE"), "/var/cache"), "vcn-"+name+"-"+system.Codename())
-	mirrors, err := images.Mirrors(tb.Context(), system)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	args := append([]string{"-ec", unpack, "unpack", dir, path, system.Codename()}, mirrors...)
+	dir := cacheDir(name, system)
+	args := append([]string{"-ec", unpack, "unpack", dir, path, system.Codename()}, mirrors(tb, system)...)
 	if out, err := exec.CommandContext(tb.Context(), "sh", args...).CombinedOutput(); err != nil {
 		tb.Fatalf("unpack %s: %v\n%s", name, err, out)
 	}
 	return filepath.Join(dir, name)
+}
+
+func cacheDir(name string, system rolls.System) string {
+	return filepath.Join(cmp.Or(os.Getenv("VCN_CACHE"), "/var/cache"), "vcn-"+name+"-"+system.Codename())
+}
+
+func mirrors(tb testing.TB, system rolls.System) []string {
+	tb.Helper()
+	lines, err := images.Mirrors(tb.Context(), system)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return lines
 }

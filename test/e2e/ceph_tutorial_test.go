@@ -15,7 +15,9 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/config"
+	"vcn/rolls"
 	"vcn/test/ceph"
+	"vcn/test/debian"
 	"vcn/test/tutorial"
 )
 
@@ -39,12 +41,13 @@ func secondAddress(i int) string {
 // startHostsWithCeph starts three hosts, and follows docs/tutorial/ceph-on-three-servers.md on them.
 func startHostsWithCeph(t *testing.T) cephSite {
 	shared := t.TempDir() // before the hosts, so that it goes after their processes
+	system := debian.Root(t, rolls.Debian13, ceph.Packages...)
 	startHosts(t, threeSmallHosts)
 	s := cephSite{page: tutorial.Read(t, "ceph-on-three-servers.md").With(t,
 		"10.0.0.", strings.TrimSuffix(bed.Hosts[0].Address, "1"), "eno1", "eth0", "114GiB", "8GiB", "osd memory target = 4294967296", smallCeph,
 		"apt-get install", ": apt-get install", "/etc/vcn/vcnd.yaml", "/etc/ceph/vcnd.yaml", "systemctl restart vcnd", ": systemctl restart vcnd")}
 	for _, h := range bed.Hosts {
-		server := ceph.Server{Name: h.Name, Address: h.Address, Netns: h.NS, Shared: shared}
+		server := ceph.Server{Name: h.Name, Address: h.Address, Netns: h.NS, Shared: shared, System: system}
 		if err := server.Install(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -70,8 +73,16 @@ func startHostsWithCeph(t *testing.T) cephSite {
 		all, err := list[api.Store](ctx, "storage", "list")
 		return slices.ContainsFunc(all, func(s api.Store) bool { return s.Copies == 3 && s.Unusable == "" }), fmt.Sprint(all, err)
 	})
-	t.Log(s.run(t, 0, "ceph status"))
+	t.Log(s.run(t, 0, "ceph version; ceph status"))
+	s.checkPlacementGroups(t)
 	return s
+}
+
+// checkPlacementGroups checks that the pool has its groups without the manager's autoscaler.
+func (s cephSite) checkPlacementGroups(t *testing.T) {
+	if got := s.run(t, 0, "ceph osd pool get vcn pg_num"); strings.TrimSpace(got) != "pg_num: 128" {
+		t.Errorf("the pool has %q", got)
+	}
 }
 
 func (s cephSite) run(t *testing.T, server int, script string) string {

@@ -18,6 +18,8 @@ type PublicCard struct {
 	Address string // IPv4
 	// Closed has the only connections that pass, beside this host's own to port 22. Nil allows all.
 	Closed *Perimeter
+	// NAT is set if the card is on NATBridge, and not on the operator's public bridge.
+	NAT *NAT
 }
 
 // Parse returns the card's addresses as they are in a frame. The error is ErrInvalid.
@@ -33,7 +35,10 @@ func (c PublicCard) Parse() (mac [6]byte, address [4]byte, err error) {
 	if c.Closed != nil && slices.ContainsFunc(slices.Concat(c.Closed.Reach, c.Closed.From), func(r Rule) bool { return !r.Net.IsValid() || !r.Net.Addr().Is4() }) {
 		return mac, address, fmt.Errorf("%w: rules %v of %s: want IPv4 networks", ErrInvalid, *c.Closed, c.Node.Reservation)
 	}
-	return [6]byte(m), a.As4(), nil
+	if c.NAT != nil {
+		err = c.NAT.check(a)
+	}
+	return [6]byte(m), a.As4(), err
 }
 
 // Perimeter lists whom a cluster may connect to, and who may connect to it. An empty list allows nothing.
@@ -64,7 +69,7 @@ type Guards interface {
 	// Bind lets each card use its own MAC and address, and no other. That holds whether or not this process
 	// runs. A card must be bound before its node starts: a card that was never bound is cut off. A card that a
 	// later call leaves out keeps its addresses while its node runs. One invalid card does not hinder the others.
-	// A closed card whose rules cannot be enforced is cut off.
+	// A card that is closed or behind NAT is cut off if its rules cannot be enforced.
 	Bind(ctx context.Context, cards []PublicCard) error
 	// Dropped returns how many packets the rules of a closed frontend have dropped since it runs closed on this host.
 	Dropped(ctx context.Context, n LeasedNode) (int64, error)

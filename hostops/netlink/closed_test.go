@@ -216,7 +216,7 @@ func (r *closedRig) changes() {
 	}
 	in(r, r.host, func(h *nl.Handle) {
 		mac, address, _ := r.card.Parse()
-		open := newPublicGuard(mac, address, nil, nil)
+		open := newPublicGuard(mac, address, nil, nil, nil)
 		if tap, _ := link(h, publicTap(r.card.Node)); open.learn() != nil || open.ensure(h, tap) != nil {
 			r.Error("the guard cannot be replaced")
 		}

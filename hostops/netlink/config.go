@@ -19,6 +19,10 @@ type Config struct {
 	Local netip.Addr
 	// PublicBridge is the operator's bridge for the public taps of frontends; empty if there is none.
 	PublicBridge string
+	// Gateway says that the host carries frontends, also without a PublicBridge.
+	Gateway bool
+	// UserAddress is the address at which users reach this host, if it is known. Its link leads outside.
+	UserAddress netip.Addr
 	// VNIBase is added to the VLAN ID to make the VXLAN network identifier;
 	// 0 to 16773120.
 	VNIBase int

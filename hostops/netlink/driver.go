@@ -144,13 +144,18 @@ func (d *Driver) underlay(h *nl.Handle) (underlay, error) {
 		}
 		return underlay{l.Attrs().Index, l.Attrs().Name, l.Attrs().MTU}, nil
 	}
+	return linkWithAddress(h, d.cfg.Local)
+}
+
+// linkWithAddress finds the link that has an address. The error is hostops.ErrNotFound if there is none.
+func linkWithAddress(h *nl.Handle, address netip.Addr) (underlay, error) {
 	addrs, err := dump(func() ([]nl.Addr, error) { return h.AddrList(nil, nl.FAMILY_ALL) })
 	if err != nil {
 		return underlay{}, fmt.Errorf("read addresses: %w", err)
 	}
 	for _, a := range addrs {
 		ip, ok := netip.AddrFromSlice(a.IP)
-		if !ok || ip.Unmap() != d.cfg.Local {
+		if !ok || ip.Unmap() != address {
 			continue
 		}
 		l, err := h.LinkByIndex(a.LinkIndex)
@@ -159,7 +164,7 @@ func (d *Driver) underlay(h *nl.Handle) (underlay, error) {
 		}
 		return underlay{l.Attrs().Index, l.Attrs().Name, l.Attrs().MTU}, nil
 	}
-	return underlay{}, fmt.Errorf("no link has address %s: %w", d.cfg.Local, hostops.ErrNotFound)
+	return underlay{}, fmt.Errorf("no link has address %s: %w", address, hostops.ErrNotFound)
 }
 
 // Ensure is hostops.Networks. Errors: hostops.ErrInvalid (also an underlay too
@@ -181,6 +186,9 @@ func (d *Driver) Ensure(ctx context.Context, s hostops.NetworkSpec) (string, err
 			return err
 		}
 		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := d.filterVXLAN(h); err != nil {
 			return err
 		}
 		bridge, err := d.ensureBridge(h, s)

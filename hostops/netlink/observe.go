@@ -35,20 +35,29 @@ type view struct {
 	hinders string
 }
 
-// List is hostops.Networks, ordered by VLAN.
+// List implements hostops.Networks, ordered by VLAN. It also puts back the filter of VXLAN after a flush of the firewall.
 func (d *Driver) List(ctx context.Context) ([]hostops.Network, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
-	var v view
-	err := inNetns(d.cfg.Netns, func(h *nl.Handle) (err error) {
-		v, err = d.observe(h)
-		return err
+	var networks []hostops.Network
+	err := inNetns(d.cfg.Netns, func(h *nl.Handle) error {
+		v, err := d.observe(h)
+		if err != nil {
+			return err
+		}
+		if networks = d.mark().summarize(v); len(networks) == 0 {
+			return nil
+		}
+		if err := d.filterVXLAN(h); err != nil { // the nodes need their host's attention all the same
+			d.log.Error("private networks may be open to other networks of this host", "err", err)
+		}
+		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
-	return d.mark().summarize(v), nil
+	return networks, nil
 }
 
 func (d *Driver) observe(h *nl.Handle) (view, error) {

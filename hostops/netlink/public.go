@@ -19,7 +19,7 @@ var _ hostops.Guards = (*Driver)(nil)
 
 // publicTaps has the guards of the frontends' public taps.
 type publicTaps struct {
-	// cutOff drops all frames. It is nil without a public bridge, or if the kernel takes no guard.
+	// cutOff drops all frames. It is nil on a host without frontends, or if the kernel takes no guard.
 	cutOff   *guard
 	canClose bool
 	// hasHostAddress says that the address at which other hosts reach this one is on the public bridge.
@@ -32,18 +32,31 @@ type publicTaps struct {
 
 // openPublic prepares the guards. The taps of running frontends keep theirs until the first Bind.
 func (d *Driver) openPublic(h *nl.Handle) (err error) {
-	if d.cfg.PublicBridge == "" {
+	if d.cfg.PublicBridge != "" {
+		if d.public.hasHostAddress, err = linkHasAddress(h, d.cfg.PublicBridge, d.cfg.Local); err != nil {
+			return err
+		}
+	}
+	if len(d.publicBridges()) == 0 || d.can.guardWhy != "" {
 		return nil
 	}
-	if d.public.hasHostAddress, err = linkHasAddress(h, d.cfg.PublicBridge, d.cfg.Local); err != nil || d.can.guardWhy != "" {
-		return err
-	}
-	err = newPublicGuard([6]byte{}, [4]byte{}, nil, &hostops.Perimeter{}).learn()
+	err = newPublicGuard([6]byte{}, [4]byte{}, nil, &hostops.Perimeter{}, nil).learn()
 	if d.public.canClose = err == nil; err != nil {
 		d.log.Warn("this gateway takes no closed clusters", "err", err)
 	}
 	d.public.cutOff = newHostGuard()
 	return d.public.cutOff.learn()
+}
+
+// publicBridges returns the bridges that may have public taps of frontends.
+func (d *Driver) publicBridges() []string {
+	switch {
+	case d.cfg.PublicBridge != "":
+		return []string{d.cfg.PublicBridge, hostops.NATBridge}
+	case d.cfg.Gateway:
+		return []string{hostops.NATBridge}
+	}
+	return nil
 }
 
 // linkHasAddress reports whether the link with a name has an address. A link that does not exist has none.
@@ -68,9 +81,9 @@ func (d *Driver) NoFrontends() string {
 		", where they could reach the hosts' ports: give the hosts' addresses a VLAN or a NIC of their own, and restart vcnd"
 }
 
-// Bind implements hostops.Guards. It also puts back guards that somebody has taken away.
+// Bind implements hostops.Guards. It also puts back guards and rules of NAT that somebody has taken away.
 func (d *Driver) Bind(ctx context.Context, cards []hostops.PublicCard) error {
-	if d.cfg.PublicBridge == "" {
+	if len(d.publicBridges()) == 0 {
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
@@ -82,11 +95,12 @@ func (d *Driver) Bind(ctx context.Context, cards []hostops.PublicCard) error {
 		var errs []error
 		var closed []tapKey
 		byTap := map[string]*guard{}
+		nat := &natSetup{ensure: func(n hostops.NAT) ([]hostops.AddressRange, error) { return d.ensureNAT(h, n) }}
 		for _, c := range cards {
-			g, err := d.guardOf(c)
+			g, err := d.guardOf(c, nat)
 			if err != nil {
 				errs = append(errs, fmt.Errorf("guard public tap: %w", err))
-				if g = nil; c.Closed != nil { // the guard that it has may allow more
+				if g = nil; c.Closed != nil || c.NAT != nil { // the guard that it has may allow more
 					g = d.public.cutOff
 				}
 			}
@@ -98,7 +112,7 @@ func (d *Driver) Bind(ctx context.Context, cards []hostops.PublicCard) error {
 			}
 		}
 		d.public.byTap = byTap
-		errs = append(errs, d.guardPublic(h))
+		errs = append(errs, d.guardPublic(h), d.keepNAT(h, nat))
 		if len(closed) > 0 || !d.public.allOpen {
 			err := demandGuards(hostops.Mark+"-"+d.cfg.Cluster+"-closed", closed)
 			if d.public.allOpen = err == nil && len(closed) == 0; err != nil {
@@ -117,15 +131,18 @@ func publicTapNames(n hostops.LeasedNode) (names [hostops.TapAttempts]string) {
 }
 
 // guardOf returns the guard of a card. The caller holds d.public.mu, and is in the host's network namespace.
-func (d *Driver) guardOf(c hostops.PublicCard) (*guard, error) {
+func (d *Driver) guardOf(c hostops.PublicCard, nat *natSetup) (*guard, error) {
 	mac, address, err := c.Parse()
+	if err == nil && c.NAT != nil {
+		c.NAT, err = nat.complete(*c.NAT)
+	}
 	if err != nil || d.public.cutOff == nil && c.Closed == nil {
 		return nil, err
 	}
 	if c.Closed != nil {
 		c.Closed = &hostops.Perimeter{Reach: c.Closed.Reach, From: slices.Concat(hostSSH(address), c.Closed.From)}
 	}
-	source := fmt.Sprint(mac, address, c.Closed)
+	source := fmt.Sprint(mac, address, c.Closed, c.NAT)
 	if g := d.public.byTap[publicTapNames(c.Node)[0]]; g != nil && g.source == source {
 		return g, nil
 	}
@@ -133,14 +150,14 @@ func (d *Driver) guardOf(c hostops.PublicCard) (*guard, error) {
 	if d.driver == VXLAN {
 		ports = append(ports, d.cfg.Port)
 	}
-	g := newPublicGuard(mac, address, ports, c.Closed)
+	g := newPublicGuard(mac, address, ports, c.Closed, c.NAT)
 	g.source = source
 	return g, g.learn()
 }
 
-// GuardTaps guards the taps of nodes on a bridge, if that is the public one. Other bridges need nothing.
+// GuardTaps guards the taps of nodes on a bridge, if that is a public one. Other bridges need nothing.
 func (d *Driver) GuardTaps(bridge string) error {
-	if bridge != d.cfg.PublicBridge {
+	if !slices.Contains(d.publicBridges(), bridge) {
 		return nil
 	}
 	d.public.mu.Lock()
@@ -150,7 +167,15 @@ func (d *Driver) GuardTaps(bridge string) error {
 
 // guardPublic guards all public taps. The caller holds d.public.mu.
 func (d *Driver) guardPublic(h *nl.Handle) error {
-	bridge, err := link(h, d.cfg.PublicBridge)
+	var errs []error
+	for _, name := range d.publicBridges() {
+		errs = append(errs, d.guardTapsOn(h, name))
+	}
+	return errors.Join(errs...)
+}
+
+func (d *Driver) guardTapsOn(h *nl.Handle, name string) error {
+	bridge, err := link(h, name)
 	if err != nil || bridge == nil || d.public.cutOff == nil {
 		return err
 	}

@@ -29,11 +29,11 @@ const (
 )
 
 // newPublicGuard passes the ARP and the unicast IPv4 of one card, except UDP to some ports. It drops all other
-// frames, in both directions. With rules it also drops what these do not allow.
+// frames, in both directions. It also drops what the card's rules and its NAT do not allow.
 //
 // A load beyond the end of a frame ends the program and passes the frame, and a card pads a short frame with
 // zeros. So the program compares the frame's length, which stays in R9, before it loads.
-func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostops.Perimeter) *guard {
+func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostops.Perimeter, nat *hostops.NAT) *guard {
 	const inbound, arp, unicast, udp = "inbound", "arp", "unicast", "udp"
 	ip := binary.BigEndian.Uint32(address[:])
 	protocol := func(label string, kind uint16, then string) asm.Instructions {
@@ -45,6 +45,10 @@ func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostop
 	g, last := &guard{name: publicGuardPrefix + "3"}, dropSwitchFrames()
 	if closed != nil {
 		g.maps, last = closedMaps, append(dropOutside(ip, *closed), last...)
+	}
+	arpTarget, packetTarget := asm.Instructions{}, asm.Instructions{asm.Ja.Label(udp)}
+	if nat != nil {
+		arpTarget, packetTarget = dropOther(arpTo, asm.Word, uint32(number(nat.Router.Addr()))), dropOffLimits(*nat, udp)
 	}
 	g.program = slices.Concat(
 		asm.Instructions{
@@ -73,6 +77,7 @@ func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostop
 		dropOther(arpSizes, asm.Half, 6<<8|4),
 		dropOtherMAC(arpFromMAC, mac),
 		dropOther(arpFrom, asm.Word, ip),
+		arpTarget,
 		asm.Instructions{
 			asm.Ja.Label(passed),
 
@@ -83,9 +88,8 @@ func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostop
 			asm.JGE.Imm(asm.R0, 224, drop),
 		},
 		dropOther(ipFrom, asm.Word, ip),
+		packetTarget,
 		asm.Instructions{
-			asm.Ja.Label(udp),
-
 			// A tag of VLAN 0 carries a priority only, and some switches put one on every frame.
 			asm.JEq.Imm(asm.R7, 0, untagged).WithSymbol(inbound),
 			asm.LoadMem(asm.R2, asm.R6, skbVLANTag, asm.Word),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	nl "github.com/vishvananda/netlink"
@@ -103,7 +104,7 @@ func (d *Driver) Reattach(ctx context.Context, t hostops.Tap) error {
 		if tap == nil || bridge == nil {
 			return hostops.ErrNotFound
 		}
-		if t.Bridge == d.cfg.PublicBridge && d.public.cutOff != nil {
+		if slices.Contains(d.publicBridges(), t.Bridge) && d.public.cutOff != nil {
 			g := d.public.byTap[t.Name]
 			if g == nil {
 				return fmt.Errorf("its addresses and rules are not known: %w", hostops.ErrDenied)

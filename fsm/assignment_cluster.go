@@ -30,6 +30,9 @@ func (w *work) cluster(r *model.Reservation) {
 		c.EmptyGroup = new(r.Spec.Workers[slices.IndexFunc(r.Spec.Workers, api.WorkerGroup.RunsJobs)])
 	}
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
+	if c.BehindNAT = m.Pools.BehindNAT(r.Nodes[0].PublicIP); c.BehindNAT && w.a.OffLimits == nil && carriesFrontend(w.self, r) {
+		w.a.OffLimits = w.offLimits(m.Pools)
+	}
 	for _, m := range w.mounted(r) {
 		stage := r.StageOf(m.VolumeMount)
 		if m.Name == r.HomeVolume {
@@ -42,7 +45,7 @@ func (w *work) cluster(r *model.Reservation) {
 	if slices.Contains(noticeHosts(r), w.self) {
 		c.Notices = Notices(r)
 	}
-	if r.Nodes[0].Host == w.self || r.Nodes[0].Destination() == w.self {
+	if carriesFrontend(w.self, r) {
 		c.End, c.AbsentUIDs = r.End, w.absentUIDs(r) // for the frontend's seed
 	}
 	if r.Nodes[0].Host == w.self {
@@ -62,6 +65,11 @@ func (w *work) cluster(r *model.Reservation) {
 		}
 	}
 	w.a.Clusters[r.ID] = c
+}
+
+// carriesFrontend reports whether a cluster's frontend is on a host, or migrates there.
+func carriesFrontend(host string, r *model.Reservation) bool {
+	return r.Nodes[0].Host == host || r.Nodes[0].Destination() == host
 }
 
 // drainsToMove reports whether a worker is to get no jobs, because it will restart on another host. An evicted worker

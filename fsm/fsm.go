@@ -139,6 +139,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.state.Format = max(t.state.Format, t.format)
 	}
 	if err == nil {
+		t.reconcileOffLimits()
 		t.reconcileRoles()
 		t.updateCeilings()
 		t.reconcileLingering()

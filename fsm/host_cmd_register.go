@@ -34,6 +34,7 @@ func (c HostRegister) apply(t *tx) error {
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
 	h.Away, h.Maintenance, h.Check, h.Reboot = time.Time{}, nil, nil, nil
 	h.KeepCordonsOf(&model.Host{})
+	t.dropGatewayWithoutBridge(&h)
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.has(hostRelocation) {

@@ -251,32 +251,45 @@ func (x reader) claims(value string) (taken, preferred bool) {
 	return taken, preferred
 }
 
-// nextAddress returns the next free public address, if possible one that nobody prefers.
+// nextAddress returns the next free address for a frontend. It is behind NAT only if no other one is free.
 func (t *tx) nextAddress() (string, error) {
 	m, err := t.meta()
 	if err != nil {
 		return "", err
 	}
-	p, start, found := m.Pools.joined(LeasePublic), uint64(0), ""
-	if i, ok := p.number(t.state.LastPublic); ok {
-		start = i + 1
-	}
-	for i := range p.size {
-		value := p.name((start + i) % p.size)
-		taken, preferred := t.claims(value)
-		if !taken && !preferred {
-			found = value
-			break
-		}
-		if !taken {
-			found = cmp.Or(found, value)
-		}
+	p := m.Pools.joined(LeasePublic)
+	found := t.freeAddress(p, func(address string) bool { return !m.Pools.BehindNAT(address) })
+	if found == "" {
+		found = t.freeAddress(p, m.Pools.BehindNAT)
 	}
 	if found == "" {
 		return "", fmt.Errorf("find 1 free of %s: %w", p.kind, ErrPoolEmpty)
 	}
 	t.state.LastPublic = found
 	return found, nil
+}
+
+// freeAddress returns the next free address that is wanted, if possible one that nobody prefers. It returns "" if
+// there is none.
+func (t *tx) freeAddress(p pool, wanted func(address string) bool) (found string) {
+	start := uint64(0)
+	if i, ok := p.number(t.state.LastPublic); ok {
+		start = i + 1
+	}
+	for i := range p.size {
+		value := p.name((start + i) % p.size)
+		if !wanted(value) {
+			continue
+		}
+		taken, preferred := t.claims(value)
+		if !taken && !preferred {
+			return value
+		}
+		if !taken {
+			found = cmp.Or(found, value)
+		}
+	}
+	return found
 }
 
 // addressFor returns the public address for a frontend that has none. publics is the pool.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -74,7 +75,7 @@ func (p Pools) readRange(r PoolRange) (part, error) {
 	}
 	x, err := alone.firstPart(r.Kind)
 	if err == nil && r.Kind == LeasePublic {
-		err = alone.checkGateway(x.network)
+		err = cmp.Or(p.checkBesideNAT(x), alone.checkGateway(x.network))
 	}
 	return x, err
 }
@@ -107,11 +108,14 @@ func (t *tx) addRange(p Pools, r PoolRange) ([]PoolRange, error) {
 			return nil, err
 		}
 	}
+	if err := t.checkPublicBridges(p, x); err != nil {
+		return nil, err
+	}
 	if x.Kind == LeasePublic && x.Gateway == "" && p.PublicGateway != "" {
 		return nil, wrongPool("public-gateway", "", fmt.Sprintf("the gateway of %s, which is a new network", x.network))
 	}
 	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
-		for _, at := range []string{h.Internal, h.API, h.Storage, h.Underlay} {
+		for _, at := range append([]string{h.Internal, h.API, h.Storage, h.Underlay}, h.Addresses...) {
 			if address, _, _ := strings.Cut(at, ":"); x.Kind == LeasePublic && x.has(address) {
 				return nil, x.wrong("addresses that no machine has: %s is that of host %s", address, h.Name)
 			}

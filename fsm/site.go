@@ -85,6 +85,8 @@ type Pools struct {
 	Added               []PoolRange `json:",omitempty"`
 	// Retiring ranges are no part of the pools any more, but clusters still have identifiers of them.
 	Retiring []PoolRange `json:",omitempty"`
+	// NAT is the network whose addresses are behind NAT on the gateways. It is empty if the site has none.
+	NAT string `json:",omitempty"`
 }
 
 // Identifiers is the pseudo host on which every cluster books one set of identifiers. The pools of

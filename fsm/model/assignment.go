@@ -37,6 +37,8 @@ type Assignment struct {
 	Clusters map[string]ClusterWork // by reservation, for the nodes above
 	Runs     map[string]RunWork     `json:",omitempty"` // by reservation
 	Rolls    []RollWork             `json:",omitempty"` // the added ones that the clusters and builds name
+	// OffLimits is what the host's frontends behind NAT must not reach. It is empty if the host has none.
+	OffLimits []AddressRange `json:",omitempty"`
 	// Retired are recipes whose images are to be removed wherever they are.
 	Retired   []string       `json:",omitempty"`
 	Farewells []FarewellWork `json:",omitempty"`
@@ -55,6 +57,9 @@ type Assignment struct {
 
 // Addressee returns the host that the assignment is for.
 func (a Assignment) Addressee() string { return cmp.Or(a.Host, a.Hold) }
+
+// AddressRange is a range of IP addresses, with both ends.
+type AddressRange struct{ First, Last string }
 
 // NetworkWork is one private network to hold.
 type NetworkWork struct {
@@ -238,6 +243,7 @@ type ClusterWork struct {
 	Subnet            string
 	PublicBits        int
 	PublicGateway     string
+	BehindNAT         bool `json:",omitzero"` // the frontend's host is PublicGateway
 	Nodes             []Node
 	Users             []User
 	Rolls             []string

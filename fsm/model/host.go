@@ -78,6 +78,12 @@ type Host struct {
 	// Rates are the highest rates that the host can deliver. A rate of 0 has no bound.
 	Rates   api.NodeLimits `json:",omitzero"`
 	Version string
+	// UserAPI is the address and port at which users reach its API. It is empty if that is API.
+	UserAPI string `json:",omitempty"`
+	// Addresses has its IPv4 addresses in all networks.
+	Addresses []string `json:",omitempty"`
+	// NoPublicBridge says that it offers to be a gateway, and can carry only frontends behind NAT.
+	NoPublicBridge bool `json:",omitzero"`
 	// NeverPeer says that its configuration has raft.neverPeer now. A PeerBar outlasts that.
 	NeverPeer bool `json:",omitzero"`
 	// Incarnation rises when the host takes another address or another machine; see place.Claim.
@@ -113,6 +119,14 @@ type Host struct {
 	// Boot is zero if its vcnd does not say. Reboot is its part in the latest plan of reboots, if it has one.
 	Boot   Boot    `json:",omitzero"`
 	Reboot *Reboot `json:",omitempty"`
+}
+
+// AllAddresses returns the addresses that the host is known to have.
+func (h *Host) AllAddresses() []string {
+	if h.Underlay == "" || slices.Contains(h.Addresses, h.Underlay) {
+		return h.Addresses
+	}
+	return append([]string{h.Underlay}, h.Addresses...)
 }
 
 // Meeting returns the maintenance of a host that a reservation meets first, or nil.

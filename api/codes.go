@@ -42,6 +42,7 @@ type KeyAnswer struct {
 	End           time.Time `json:"end"`
 	Address       string    `json:"address,omitempty" doc:"of the frontend, once it runs"`
 	HostKey       string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it runs"`
+	BehindNAT     bool      `json:"behindNat,omitempty" doc:"the frontend has no address that plain ssh can reach"`
 	Config        string    `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the frontend has the account, as of a node; the answer waits some seconds for that"`
 	ConfigMessage string    `json:"configMessage,omitempty" doc:"why it lacks the account"`
 }

@@ -39,12 +39,16 @@ func (r RetiringRange) String() string {
 
 // PoolRange is a part of a pool.
 type PoolRange struct {
-	Range   string `json:"range"`
-	Gateway string `json:"gateway,omitempty" doc:"of the network of public addresses"`
+	Range     string `json:"range"`
+	Gateway   string `json:"gateway,omitempty" doc:"of the network of public addresses"`
+	BehindNAT bool   `json:"behindNat,omitempty" doc:"these addresses are private, and each gateway translates them"`
 }
 
 // String is for people.
 func (r PoolRange) String() string {
+	if r.BehindNAT {
+		return r.Range + " behind NAT"
+	}
 	if r.Gateway == "" {
 		return r.Range
 	}

@@ -50,7 +50,7 @@ const (
 	PathKey        = "/v1/key"         // with a one-time code as token: GET KeyAnswer; PUT KeyRequest: KeyAnswer
 	PathPackages   = "/v1/packages"    // GET List[Package] (?search=WORDS)
 	PathTokens     = "/v1/tokens"      // GET List[Token]; POST TokenRequest 201 Token; DELETE /{id} 204; GET /self Token: the one that asks
-	PathJoin       = "/v1/join"        // POST JoinRequest with a join token: JoinResponse
+	PathJoin       = "/v1/join"        // with a join token: GET JoinInfo; POST JoinRequest: JoinResponse
 	PathWorkspaces = "/v1/workspaces"  // GET List[Workspace]; GET /{id} Workspace; PUT /{id}/keys KeyRequest: Workspace
 	PathOrphans    = "/v1/orphans"     // GET List[Orphan]
 	PathCourses    = "/v1/courses"     // /{id or name}/links: GET Links; POST LinksRequest: Links; DELETE /{account} 204

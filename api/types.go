@@ -196,8 +196,10 @@ type Wait struct {
 // Frontend is what a user needs to log in.
 type Frontend struct {
 	Address string `json:"address"`
-	HostKey string `json:"hostKey" doc:"ssh public host key, to pin"`
-	Former  string `json:"former,omitempty" doc:"the address that it had before it was parked, or on the date before, if it could not get that one again"`
+	// BehindNAT says that nothing but the frontend's own host can connect to Address.
+	BehindNAT bool   `json:"behindNat,omitempty" doc:"the address is private: people reach the frontend only through the hosts, as vcnctl ssh does"`
+	HostKey   string `json:"hostKey" doc:"ssh public host key, to pin"`
+	Former    string `json:"former,omitempty" doc:"the address that it had before it was parked, or on the date before, if it could not get that one again"`
 }
 
 // Condition stands beside the state.
@@ -240,6 +242,7 @@ type Host struct {
 	Classes          []Class  `json:"classes" enum:"gateway,compute,storage"`
 	Address          string   `json:"address" doc:"cluster (internal) address"`
 	APIAddress       string   `json:"apiAddress"`
+	UserAPIAddress   string   `json:"userApiAddress,omitempty" doc:"at which users reach its API, if that is not apiAddress"`
 	FailureDomain    string   `json:"failureDomain,omitempty"`
 	Status           string   `json:"status" enum:"alive,dead,left,unknown"`
 	Raft             string   `json:"raft" enum:"leader,voter,spare,follower"`
@@ -441,7 +444,7 @@ type Status struct {
 	Version      string `json:"version"`
 	// Addresses are those of the hosts. Owners may not list hosts, and need another one
 	// when theirs is lost.
-	Addresses []string `json:"addresses" doc:"API addresses of the hosts that are alive; any of them answers"`
+	Addresses []string `json:"addresses" doc:"addresses at which users reach the hosts that are alive; any of them answers"`
 
 	Upgrading bool `json:"upgrading,omitempty" doc:"the site still works as under an earlier release, because a host that counts as alive is not upgraded"`
 
@@ -452,23 +455,4 @@ type Status struct {
 	Rotation     string   `json:"rotation,omitempty" doc:"how far the replacement of the CA is, while something is under way or left to do"`
 
 	Recovery *Recovery `json:"recovery,omitempty" doc:"set from a restore until its merge; only those who may list hosts get more than its times"`
-}
-
-// JoinRequest is what a new host posts to /v1/join, with a join token as
-// bearer. CSR is a PKCS #10 request in PEM.
-type JoinRequest struct {
-	HostID string   `json:"hostId"`
-	Name   string   `json:"name"`
-	CSR    string   `json:"csr"`
-	Names  []string `json:"names,omitempty" doc:"DNS names and addresses by which clients reach it"`
-	Cert   string   `json:"cert,omitempty" doc:"PEM: the old certificate of a member whose certificate has ended; the CSR must be signed with its key"`
-}
-
-// JoinResponse is what makes the new host a member.
-type JoinResponse struct {
-	ClusterID string   `json:"clusterId"`
-	CA        string   `json:"ca" doc:"PEM"`
-	Cert      string   `json:"cert" doc:"PEM"`
-	GossipKey string   `json:"gossipKey" doc:"base64"`
-	Peers     []string `json:"peers" doc:"gossip addresses of living hosts"`
 }

@@ -48,6 +48,7 @@ type WorkspaceDate struct {
 	Zone        string    `json:"zone,omitempty" doc:"time zone of the slot, where it was given"`
 	Usable      bool      `json:"usable,omitempty" doc:"the person can work there now"`
 	Address     string    `json:"address,omitempty" doc:"of the frontend, once it is known"`
+	BehindNAT   bool      `json:"behindNat,omitempty" doc:"the frontend has no address that plain ssh can reach"`
 	DNSName     string    `json:"dnsName,omitempty" doc:"of the frontend, if the site has a zone"`
 	HostKey     string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it is known"`
 	Apps        []App     `json:"apps,omitempty" doc:"the web applications that the account may open"`

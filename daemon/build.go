@@ -85,7 +85,7 @@ func (d *Daemon) build() error {
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.shown, RaftLog: d.shown, Cluster: view, Hosts: view, Registry: registry, Log: d.log.With("component", "httpapi"),
-		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, MailOff: len(d.cfg.Notify.MailCommand) == 0, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
+		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Lacks: d.cfg.Lacks(), NodesMTU: d.cfg.Network.MTU, Voters: d.cfg.Raft.Voters, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, DayOfLoad: d.dayOfLoad, Catalogue: d.blueprints,
 		LacksConda: d.cfg.Nodes.Conda.Micromamba == "", Packages: d.searchPackages, ImagePackages: d.imagePackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake, BackupFailure: d.keeper.BackupFailure}, ReportPart: d.reportPart,
 		Slices: func() httpapi.Slices { return d.agent },

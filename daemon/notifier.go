@@ -114,7 +114,7 @@ func ourAddress(v *fsm.View, a netip.Addr) bool {
 		}
 	}
 	for _, h := range v.Hosts() {
-		for _, at := range []string{h.Internal, h.API, h.Storage} {
+		for _, at := range []string{h.Internal, h.API, h.UserAPI, h.Storage} {
 			if ap, err := netip.ParseAddrPort(at); err == nil && ap.Addr() == a {
 				return true
 			}

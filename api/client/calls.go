@@ -212,6 +212,11 @@ func (c *Client) Join(ctx context.Context, r api.JoinRequest) (api.JoinResponse,
 	return ask[api.JoinResponse](ctx, c, call{method: http.MethodPost, path: api.PathJoin, body: r, key: NewKey(), repeatable: true})
 }
 
+// JoinInfo returns what a server must know of the site before it joins. It needs a join token.
+func (c *Client) JoinInfo(ctx context.Context) (api.JoinInfo, error) {
+	return get[api.JoinInfo](ctx, c, api.PathJoin, nil)
+}
+
 // Health asks whether a host can serve; an error says why not.
 func (c *Client) Health(ctx context.Context) (string, error) {
 	return get[string](ctx, c, api.PathHealth, nil)

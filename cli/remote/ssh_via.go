@@ -27,9 +27,9 @@ func viaFlag(c *cobra.Command, via *string) {
 func relayFor(ctx context.Context, a *app.App, c cluster, via string, login ...string) (string, error) {
 	var direct string
 	switch via = cmp.Or(via, a.Getenv("VCN_SSH_VIA"), "auto"); {
-	case via == "direct", via == "auto" && hasOwnWay(ctx, a, login):
+	case via == "direct", via == "auto" && !c.isBehindNAT() && hasOwnWay(ctx, a, login):
 		return "", nil
-	case via == "auto" && c.mayMove():
+	case via == "auto" && (c.mayMove() || c.isBehindNAT()):
 	case via == "auto":
 		direct = " --direct %h:%p"
 	case via != "host":
@@ -56,6 +56,9 @@ func relayFor(ctx context.Context, a *app.App, c cluster, via string, login ...s
 	}
 	return proxyCommand(runtime.GOOS, args) + direct, err
 }
+
+// isBehindNAT reports whether only the hosts can reach the frontend. Neither a direct connection nor a jump host can.
+func (c cluster) isBehindNAT() bool { return c.Frontend != nil && c.Frontend.BehindNAT }
 
 func givenToken(a *app.App) string { return cmp.Or(a.Flags.Token, a.Getenv("VCN_TOKEN")) }
 

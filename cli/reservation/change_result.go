@@ -115,7 +115,7 @@ func showAccounts(a *app.App, r api.Reservation, users []api.User) {
 		fmt.Fprintf(a.Stdout, "To log in, once it runs: ssh %s@ADDRESS. Then vcnctl user list %s has the address and the host key.\n", account, r.Name)
 		return
 	}
-	fmt.Fprintf(a.Stdout, "To log in: ssh %s@%s\n", account, r.Frontend.Address)
+	fmt.Fprintf(a.Stdout, "To log in: %s\n", strings.Join(wording.LoginCommand(r, account), " "))
 	if fingerprint := api.KeyFingerprint(r.Frontend.HostKey); fingerprint != "" {
 		fmt.Fprintf(a.Stdout, "Host key:  %s\n", fingerprint)
 	}

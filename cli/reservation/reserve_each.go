@@ -104,7 +104,7 @@ func loginText(r api.Reservation) string {
 	if r.Frontend == nil || len(r.Spec.Users) == 0 {
 		return ""
 	}
-	return "ssh " + r.Spec.Users[len(r.Spec.Users)-1].Name + "@" + r.Frontend.Address
+	return strings.Join(wording.LoginCommand(r, r.Spec.Users[len(r.Spec.Users)-1].Name), " ")
 }
 
 // releaseSeries ends all reservations of a series, also those that run.

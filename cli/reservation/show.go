@@ -68,12 +68,17 @@ func addressOf(r api.Reservation) string {
 	if r.Frontend == nil {
 		return r.KeptAddress
 	}
+	if r.Frontend.BehindNAT {
+		return "behind NAT"
+	}
 	return r.Frontend.Address
 }
 
-// showAddress says that a cluster keeps its public address, or that it has another one than before.
+// showAddress says that a cluster has no public address, that it keeps its address, or that it has another one than before.
 func showAddress(a *app.App, r api.Reservation) {
 	switch {
+	case r.Frontend != nil && r.Frontend.BehindNAT:
+		fmt.Fprintln(a.Stdout, wording.BehindNAT)
 	case r.KeptAddress != "":
 		fmt.Fprintf(a.Stdout, "It keeps the public address %s.\n", app.OneLine(r.KeptAddress))
 	case r.Frontend != nil && r.Frontend.Former != "":

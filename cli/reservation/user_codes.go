@@ -218,6 +218,10 @@ of processes.`,
 
 func showKeySet(a *app.App, k api.KeyAnswer) {
 	fmt.Fprintf(a.Stdout, "Your account on %s is %s.\n", app.OneLine(k.Cluster), k.Account)
+	if k.BehindNAT {
+		fmt.Fprintf(a.Stdout, "It has no public address. Members of its project log in with: vcnctl ssh %s@%s\nOthers work in the browser, by a personal link from its owner.\n", k.Account, app.OneLine(k.Cluster))
+		return
+	}
 	if k.Address != "" {
 		fmt.Fprintf(a.Stdout, "Log in: ssh %s@%s\n", k.Account, k.Address)
 		if k.HostKey != "" {

@@ -61,7 +61,7 @@ func printHost(a *app.App, h api.Host) {
 	a.Pairs("Name", h.Name, "Status", status, "Service", service, "Classes", hostClasses(h), "Raft", h.Raft,
 		"Cores", fmt.Sprintf("%d of %d free", h.FreeCPUs, h.CPUs), "Memory", h.FreeMemory.Short()+" of "+h.Memory.Short()+" free",
 		"Storage", h.FreeStorage.Short()+" of "+h.Storage.Short()+" free", "Devices", hostDevices(h), "Labels", strings.Join(h.Labels, ", "),
-		"Version", versionOf(h), "System", h.System, "Kernel", kernel, "API", h.APIAddress)
+		"Version", versionOf(h), "System", h.System, "Kernel", kernel, "API", h.APIAddress, "API for users", h.UserAPIAddress)
 	for _, warning := range a.Warnings(h.WarningList) {
 		a.Pairs("Warning", warning)
 	}

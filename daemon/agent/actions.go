@@ -270,10 +270,11 @@ func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.Clust
 		Devices: s.stock.functionsOf(n), Dedicated: hostops.Topology(c.Topologies[n.Node]), Limits: diskLimits(n),
 	}
 	if n.PublicMAC != "" {
-		if a.cfg.PublicBridge == "" {
+		bridge := a.publicBridge(c)
+		if bridge == "" {
 			return spec, fmt.Errorf("start node %s: it needs the public network and this host has no public bridge configured", n.Node)
 		}
-		spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: a.cfg.PublicBridge})
+		spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: bridge})
 	}
 	if spec.Disk, spec.Data, err = a.nodeDisks(ctx, n, s); err != nil {
 		return spec, err

@@ -47,7 +47,7 @@ type Source interface {
 }
 
 // Config is what an agent needs. Targets is nil on a host without class storage, and Volumes on one
-// without a store; PublicBridge is empty without class gateway.
+// without a store; PublicBridge is empty if the host has none.
 type Config struct {
 	HostID       string
 	ClusterID    string

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -28,15 +29,46 @@ func (a *Agent) bindCards(ctx context.Context) {
 		if n.PublicMAC == "" {
 			continue
 		}
-		for _, row := range as.Clusters[n.Reservation].Nodes {
+		c := as.Clusters[n.Reservation]
+		for _, row := range c.Nodes {
 			if row.Name == n.Node && row.PublicIP != "" {
-				cards = append(cards, hostops.PublicCard{Node: leasedNode(n), MAC: n.PublicMAC, Address: row.PublicIP, Closed: perimeterOf(as.Clusters[n.Reservation].Closed)})
+				cards = append(cards, hostops.PublicCard{Node: leasedNode(n), MAC: n.PublicMAC, Address: row.PublicIP, Closed: perimeterOf(c.Closed), NAT: a.natOf(c, as.OffLimits)})
 			}
 		}
 	}
 	if err := a.cfg.Guards.Bind(ctx, cards); err != nil && ctx.Err() == nil {
 		a.log.Error("a frontend's public card may be unguarded or cut off", "err", err)
 	}
+}
+
+// publicBridge returns the bridge for the public NIC of a cluster's frontend. It is empty if this host lacks that bridge.
+func (a *Agent) publicBridge(c model.ClusterWork) string {
+	if c.BehindNAT {
+		return hostops.NATBridge
+	}
+	return a.cfg.PublicBridge
+}
+
+// natOf describes the network of a frontend behind NAT. It returns nil for other frontends.
+func (a *Agent) natOf(c model.ClusterWork, offLimits []model.AddressRange) *hostops.NAT {
+	if !c.BehindNAT {
+		return nil
+	}
+	router, _ := netip.ParseAddr(c.PublicGateway) // Bind refuses an invalid one
+	nat := &hostops.NAT{Router: netip.PrefixFrom(router, c.PublicBits)}
+	for _, r := range offLimits {
+		first, _ := netip.ParseAddr(r.First)
+		last, _ := netip.ParseAddr(r.Last)
+		if first.Is4() { // frontends have no IPv6
+			nat.OffLimits = append(nat.OffLimits, hostops.AddressRange{First: first, Last: last})
+		}
+	}
+	for _, server := range a.cfg.Site.Resolvers {
+		if address, _ := netip.ParseAddr(server); address.Is4() {
+			nat.Resolvers = append(nat.Resolvers, address)
+		}
+	}
+	return nat
 }
 
 func perimeterOf(p *api.Perimeter) *hostops.Perimeter {

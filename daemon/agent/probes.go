@@ -31,7 +31,7 @@ func (a *Agent) runProbes(ctx context.Context) {
 	if a.cfg.Guests != nil && a.cfg.Jobs != nil {
 		probe(jobsPoll, func() time.Duration { return a.probeJobs(ctx, running.Go) })
 	}
-	if a.cfg.Clocks != nil && a.cfg.PublicBridge != "" {
+	if a.cfg.Clocks != nil {
 		probe(clocksEvery, func() time.Duration { return a.setClocks(ctx) })
 	}
 	if a.cfg.Connections != nil {

@@ -71,6 +71,9 @@ func askRivals(n model.NodeWork, c model.ClusterWork) runFunc {
 
 // findAddressConflicts returns a frontend's public address, and the other machines that answer for it.
 func (a *Agent) findAddressConflicts(ctx context.Context, n model.NodeWork, c model.ClusterWork) (addr netip.Addr, macs []string, err error) {
+	if c.BehindNAT { // no other machine is on its bridge
+		return addr, nil, nil
+	}
 	i := slices.IndexFunc(c.Nodes, func(m model.Node) bool { return m.Name == n.Node })
 	if i < 0 {
 		return addr, nil, fmt.Errorf("find address of %s: its cluster does not name it", n.Node)

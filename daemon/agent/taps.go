@@ -17,14 +17,14 @@ type brokenTap struct {
 }
 
 // tapsOf returns the taps of a running node, each with its assigned bridge.
-func (a *Agent) tapsOf(n model.NodeWork, s seen) []hostops.Tap {
+func (a *Agent) tapsOf(n model.NodeWork, c model.ClusterWork, s seen) []hostops.Tap {
 	d, runs := s.machineOf(n)
 	if !runs || len(d.Taps) == 0 {
 		return nil
 	}
 	taps := []hostops.Tap{{Name: d.Taps[0], Bridge: hostops.BridgeName(n.VLAN)}}
-	if n.PublicMAC != "" && a.cfg.PublicBridge != "" && len(d.Taps) > hostops.PublicNIC {
-		taps = append(taps, hostops.Tap{Name: d.Taps[hostops.PublicNIC], Bridge: a.cfg.PublicBridge})
+	if bridge := a.publicBridge(c); n.PublicMAC != "" && bridge != "" && len(d.Taps) > hostops.PublicNIC {
+		taps = append(taps, hostops.Tap{Name: d.Taps[hostops.PublicNIC], Bridge: bridge})
 	}
 	return taps
 }
@@ -33,7 +33,7 @@ func (a *Agent) tapsOf(n model.NodeWork, s seen) []hostops.Tap {
 func (a *Agent) readTaps(ctx context.Context, as model.Assignment, s seen) (map[hostops.LeasedNode][]brokenTap, error) {
 	var all []hostops.Tap
 	for _, n := range as.Nodes {
-		all = append(all, a.tapsOf(n, s)...)
+		all = append(all, a.tapsOf(n, as.Clusters[n.Reservation], s)...)
 	}
 	if a.cfg.Connections == nil || len(all) == 0 {
 		return nil, nil
@@ -44,7 +44,7 @@ func (a *Agent) readTaps(ctx context.Context, as model.Assignment, s seen) (map[
 	}
 	broken := map[hostops.LeasedNode][]brokenTap{}
 	for _, n := range as.Nodes {
-		for nic, tap := range a.tapsOf(n, s) {
+		for nic, tap := range a.tapsOf(n, as.Clusters[n.Reservation], s) {
 			if f, ok := faults[tap]; ok {
 				broken[leasedNode(n)] = append(broken[leasedNode(n)], brokenTap{tap, f, nic == hostops.PublicNIC})
 			}

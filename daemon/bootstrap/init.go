@@ -29,6 +29,7 @@ type InitOptions struct {
 	VLANs       string // FIRST-LAST
 	Subnets     string // CIDR that clusters' private networks are cut from
 	SubnetBits  int
+	NATNetwork  string // CIDR of the frontends behind NAT; it counts without a PublicPool
 	PublicPool  string // FIRST-LAST/BITS
 	PublicGW    string // may be empty
 	// TokenFile is a new file for the operator's token (mode 0600); empty: the
@@ -50,17 +51,10 @@ type InitResult struct {
 // fails it leaves neither an identity nor a token file.
 func Init(c config.Config, o InitOptions) (InitResult, error) {
 	var res InitResult
-	pools, err := o.pools()
-	if err != nil {
+	if err := o.Check(c); err != nil {
 		return res, err
 	}
-	if o.Expect > c.Raft.Voters {
-		return res, wrongFlag("expect", strconv.Itoa(o.Expect), fmt.Sprintf(
-			"at most %d, which is raft.voters in the configuration: no more hosts ever vote (raft.voters is the same on every host)", c.Raft.Voters))
-	}
-	if err := identity.CheckNone(c.DataDir); err != nil {
-		return res, err
-	}
+	pools, _ := o.pools() // Check has read them
 	clusterID, hostID := identity.NewID(), identity.NewID()
 	ca, err := pki.NewCA(clusterID, o.ClusterName)
 	if err != nil {
@@ -109,6 +103,18 @@ func Init(c config.Config, o InitOptions) (InitResult, error) {
 	return InitResult{ClusterID: clusterID, HostID: hostID, Token: text, CA: ca.CertPEM, API: "https://" + c.APIAddress()}, nil
 }
 
+// Check returns an error if Init would refuse the options on a host. It changes nothing.
+func (o InitOptions) Check(c config.Config) error {
+	if _, err := o.pools(); err != nil {
+		return err
+	}
+	if o.Expect > c.Raft.Voters {
+		return wrongFlag("expect", strconv.Itoa(o.Expect), fmt.Sprintf(
+			"at most %d, which is raft.voters in the configuration: no more hosts ever vote (raft.voters is the same on every host)", c.Raft.Voters))
+	}
+	return identity.CheckNone(c.DataDir)
+}
+
 // pools checks what Init was given; every error names the flag.
 func (o InitOptions) pools() (fsm.Pools, error) {
 	p := fsm.Pools{SubnetBits: o.SubnetBits, MACPrefix: "02:76:63"}
@@ -118,12 +124,16 @@ func (o InitOptions) pools() (fsm.Pools, error) {
 	if o.Expect != 1 && o.Expect != 3 && o.Expect != expectMax {
 		return p, wrongFlag("expect", strconv.Itoa(o.Expect), "1, 3 or 5")
 	}
-	var err error
-	for _, r := range []fsm.PoolRange{{Kind: fsm.LeaseVLAN, Text: o.VLANs}, {Kind: fsm.LeaseSubnet, Text: o.Subnets},
-		{Kind: fsm.LeasePublic, Text: o.PublicPool, Gateway: o.PublicGW}} {
-		if err == nil {
-			p, err = p.With(r)
-		}
+	p, err := p.With(fsm.PoolRange{Kind: fsm.LeaseVLAN, Text: o.VLANs})
+	if err == nil {
+		p, err = p.With(fsm.PoolRange{Kind: fsm.LeaseSubnet, Text: o.Subnets})
+	}
+	switch {
+	case err != nil:
+	case o.PublicPool == "" && o.PublicGW == "":
+		p, err = p.WithNAT(o.NATNetwork)
+	default:
+		p, err = p.With(fsm.PoolRange{Kind: fsm.LeasePublic, Text: o.PublicPool, Gateway: o.PublicGW})
 	}
 	if err == nil {
 		err = p.Check()

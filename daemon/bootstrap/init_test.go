@@ -82,7 +82,7 @@ func TestInitRefusesAWrongFlagAndWritesNothing(t *testing.T) {
 		{"subnets that hold the public network", subnets("192.0.0.0/16", 20), `--subnets: "192.0.0.0/16": want a network that does not overlap the public one, 192.0.2.0/24`},
 		{"subnets within the public network", subnets("192.0.2.128/25", 28), `--subnets: "192.0.2.128/25": want a network that does not overlap`},
 
-		{"no public addresses", pool(""), `--public-pool: want FIRST-LAST/BITS`},
+		{"neither public addresses nor a network behind NAT", pool(""), `--nat-network: want an IPv4 network`},
 		{"public prefix with a rest", pool("192.0.2.10-192.0.2.99/24abc"), `--public-pool: "192.0.2.10-192.0.2.99/24abc": want FIRST-LAST/BITS`},
 		{"public addresses without a prefix", pool("192.0.2.10-192.0.2.99"), `--public-pool: "192.0.2.10-192.0.2.99": want FIRST-LAST/BITS`},
 		{"one public address", pool("192.0.2.10/24"), `--public-pool: "192.0.2.10/24": want FIRST-LAST/BITS`},

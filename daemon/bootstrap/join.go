@@ -31,12 +31,9 @@ func Join(ctx context.Context, c config.Config, hosts []string, token string) (i
 			return id, err
 		}
 	}
-	text, err := api.ParseToken(token)
+	text, err := readJoinToken(token)
 	if err != nil {
-		return id, fmt.Errorf("read join token: %w", err)
-	}
-	if text.Kind != api.TokenJoin {
-		return id, fmt.Errorf("read join token: it is a token of kind %s: make one with \"vcnctl token create --kind join\"", text.Kind)
+		return id, err
 	}
 	if back {
 		return rejoin(ctx, c, hosts, text, token, was)
@@ -51,7 +48,7 @@ func Join(ctx context.Context, c config.Config, hosts []string, token string) (i
 	for _, ip := range ips {
 		req.Names = append(req.Names, ip.String())
 	}
-	res, err := askToJoin(ctx, hosts, text, token, req)
+	res, err := askToJoin(ctx, hosts, token, req)
 	if err != nil {
 		return id, err
 	}
@@ -77,7 +74,7 @@ func rejoin(ctx context.Context, c config.Config, hosts []string, text api.Token
 	if err != nil {
 		return id, err
 	}
-	res, err := askToJoin(ctx, hosts, text, token, api.JoinRequest{HostID: id.HostID, Name: id.Name, CSR: string(csr), Cert: string(id.Cert)})
+	res, err := askToJoin(ctx, hosts, token, api.JoinRequest{HostID: id.HostID, Name: id.Name, CSR: string(csr), Cert: string(id.Cert)})
 	if err != nil {
 		return id, err
 	}
@@ -91,26 +88,41 @@ func rejoin(ctx context.Context, c config.Config, hosts []string, text api.Token
 	return id, identity.Save(c.DataDir, id)
 }
 
-// askToJoin posts the request to the first host that answers and whose CA is
-// the one the token pins.
-func askToJoin(ctx context.Context, hosts []string, text api.TokenText, token string, req api.JoinRequest) (api.JoinResponse, error) {
-	var res api.JoinResponse
-	var last error
-	for _, h := range hosts {
-		ca, err := client.FetchCA(ctx, h, text.CAFingerprint)
-		if err != nil {
-			last = err
-			continue
-		}
-		cl, err := client.New(client.Config{Hosts: hosts, CA: ca, Token: token})
-		if err != nil {
-			return res, err
-		}
-		res, err = cl.Join(ctx, req)
-		if err != nil {
-			return res, fmt.Errorf("join cluster: %w", err)
-		}
-		return res, nil
+func readJoinToken(token string) (api.TokenText, error) {
+	text, err := api.ParseToken(token)
+	if err != nil {
+		return text, fmt.Errorf("read join token: %w", err)
 	}
-	return res, fmt.Errorf("join cluster: no host of %s answered: %w", strings.Join(hosts, ", "), last)
+	if text.Kind != api.TokenJoin {
+		return text, fmt.Errorf("read join token: it is a token of kind %s: make one with \"vcnctl token create --kind join\"", text.Kind)
+	}
+	return text, nil
+}
+
+// Connect returns a client with a join token. It takes the CA from the first host that has the one which the token pins.
+func Connect(ctx context.Context, hosts []string, token string) (*client.Client, error) {
+	text, err := readJoinToken(token)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range hosts {
+		var ca []byte
+		if ca, err = client.FetchCA(ctx, h, text.CAFingerprint); err == nil {
+			return client.New(client.Config{Hosts: hosts, CA: ca, Token: token})
+		}
+	}
+	return nil, fmt.Errorf("join cluster: no host of %s answered: %w", strings.Join(hosts, ", "), err)
+}
+
+func askToJoin(ctx context.Context, hosts []string, token string, req api.JoinRequest) (api.JoinResponse, error) {
+	site, err := Connect(ctx, hosts, token)
+	if err != nil {
+		return api.JoinResponse{}, err
+	}
+	defer site.Close()
+	res, err := site.Join(ctx, req)
+	if err != nil {
+		return res, fmt.Errorf("join cluster: %w", err)
+	}
+	return res, nil
 }

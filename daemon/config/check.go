@@ -65,8 +65,8 @@ func (c *Config) check() error {
 			bad(f.name, f.value, "one address that other hosts can reach")
 		}
 	}
-	if c.Has(api.ClassGateway) && c.Network.PublicBridge == "" {
-		bad("network.publicBridge", "", "the bridge of the public network, because the host has class gateway")
+	if a, err := netip.ParseAddr(c.UserAddress); c.UserAddress != "" && (a.IsUnspecified() || err != nil && !domainPattern.MatchString(c.UserAddress)) {
+		bad("userAddress", c.UserAddress, "an address, or a name in small letters, without https:// and a port, such as 192.0.2.11")
 	}
 	c.checkNodes(bad)
 	c.checkDNS(bad)

@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -25,6 +26,9 @@ const (
 // DataDirDefault is the data directory of a configuration that names none.
 const DataDirDefault = "/var/lib/vcn"
 
+// VotersDefault is the default of raft.voters.
+const VotersDefault = 3
+
 const configBytesMax = 64 << 10
 
 // Config is vcnd's configuration file. Only address is needed. docs/reference/vcnd.yaml.md is made of
@@ -38,6 +42,9 @@ type Config struct {
 	DataDir string `json:"dataDir,omitempty"`
 	// Address is this host's address on the network between hosts.
 	Address string `json:"address"`
+	// UserAddress is the name or address at which users reach this host from outside the network between hosts.
+	// With it, the API listens on all addresses by default; default: users reach api.listen.
+	UserAddress string `json:"userAddress,omitempty"`
 	// Classes is what the host offers: gateway, compute, storage; default compute.
 	Classes []api.Class `json:"classes,omitempty"`
 	// FailureDomain is what fails together with this host, such as its rack. Voters and
@@ -122,7 +129,7 @@ type Storage struct {
 	WriteThrough bool `json:"writeThrough,omitempty"`
 	// Portal is the address:port at which volumes are served; default: address and port 3260.
 	Portal string `json:"portal,omitempty"`
-	// Reserve is space that volumes never get; default 1GiB.
+	// Reserve is space that volumes never get. In a file system that has a monitor of Ceph, it is at least a tenth; default 1GiB.
 	Reserve api.Quantity `json:"reserve,omitempty"`
 }
 
@@ -133,7 +140,8 @@ type Network struct {
 	Driver string `json:"driver,omitempty"`
 	// Underlay is the link that carries the clusters' networks; default: the link that has address.
 	Underlay string `json:"underlay,omitempty"`
-	// PublicBridge is the bridge of the public network, which the operator makes; needed with class gateway.
+	// PublicBridge is the bridge of the public network, which the operator makes. Gateways need it if the site has
+	// [public addresses](../howto/public-addresses.md); default: none.
 	PublicBridge string `json:"publicBridge,omitempty"`
 	// MTU is the largest packet that guests may send, 1280-9216 bytes; default 1500.
 	MTU int `json:"mtu,omitempty"`
@@ -273,6 +281,9 @@ func (c *Config) Complete() error {
 		return fmt.Errorf("address: %q: want this host's address on the network between hosts, such as 10.0.0.1", c.Address)
 	}
 	at := func(port int) string { return netip.AddrPortFrom(addr, uint16(port)).String() }
+	if c.UserAddress != "" {
+		def(&c.API.Listen, fmt.Sprint("0.0.0.0:", PortAPI))
+	}
 	def(&c.API.Listen, at(PortAPI))
 	def(&c.Internal.Listen, at(PortInternal))
 	def(&c.Gossip.Listen, at(PortGossip))
@@ -302,7 +313,7 @@ func (c *Config) Complete() error {
 	def(&c.Raft.DeadAfter, "30s")
 	def(&c.LogLevel, "info")
 	if c.Raft.Voters == 0 {
-		c.Raft.Voters = 3
+		c.Raft.Voters = VotersDefault
 	}
 	if c.Images.Init == "" {
 		exe, err := os.Executable()
@@ -336,7 +347,7 @@ func (c *Config) TargetEngine() string {
 // Has tells whether the host offers a class.
 func (c *Config) Has(cl api.Class) bool { return slices.Contains(c.Classes, cl) }
 
-// APIAddress is where other hosts and clients reach the API: api.listen, with
+// APIAddress is where other hosts reach the API: api.listen, with
 // Address where that is every address of the host.
 func (c *Config) APIAddress() string {
 	at, err1 := netip.ParseAddrPort(c.API.Listen)
@@ -345,6 +356,15 @@ func (c *Config) APIAddress() string {
 		return c.API.Listen
 	}
 	return netip.AddrPortFrom(addr, at.Port()).String()
+}
+
+// UserAPIAddress returns the address and port at which users reach the API.
+func (c *Config) UserAPIAddress() string {
+	_, port, err := net.SplitHostPort(c.API.Listen)
+	if c.UserAddress == "" || err != nil {
+		return c.APIAddress()
+	}
+	return net.JoinHostPort(c.UserAddress, port)
 }
 
 // TargetSocket is where the target process is driven.

@@ -53,7 +53,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"no one address", "name: h1\naddress: 0.0.0.0\n", []string{`address: "0.0.0.0": want this host's address`}},
 		{"a name in capitals", "name: H1\naddress: 10.0.0.1\n", []string{`name: "H1": want 1-40 of a-z`}},
 		{"unknown class", good + "classes: [gatway]\n", []string{`classes[0]: "gatway": want gateway, compute or storage`}},
-		{"a gateway without the public bridge", good + "classes: [gateway]\n", []string{"network.publicBridge: "}},
+		{"an address for users with a port", good + "userAddress: 192.0.2.11:443\n", []string{`userAddress: "192.0.2.11:443": want an address`}},
 		{"listening without a port", good + "api: {listen: 0.0.0.0}\n", []string{`api.listen: "0.0.0.0": want address:port`}},
 		{"gossip everywhere", good + "gossip: {listen: \"0.0.0.0:7445\"}\n", []string{`gossip.listen: "0.0.0.0:7445": want one address`}},
 		{"packets too large", good + "network: {mtu: 99999999}\n", []string{`network.mtu: "99999999": want 1280-9216 bytes`}},

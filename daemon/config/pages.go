@@ -47,12 +47,13 @@ func (c *Config) AppsDomain() string {
 }
 
 // PagesAddress returns where browsers reach this host. If it listens on all its addresses, that is the
-// one on which it answers DNS, or else its own.
+// one on which it answers DNS, or else the one for users, or else its own.
 func (c *Config) PagesAddress() netip.AddrPort {
 	at, _ := netip.ParseAddrPort(cmp.Or(c.Pages.Listen, c.API.Listen)) // Complete has checked all three
 	dns, _ := netip.ParseAddrPort(c.DNS.Listen)
 	own, _ := netip.ParseAddr(c.Address)
-	for _, addr := range []netip.Addr{at.Addr(), dns.Addr()} {
+	users, _ := netip.ParseAddr(c.UserAddress) // it may be a name
+	for _, addr := range []netip.Addr{at.Addr(), dns.Addr(), users} {
 		if addr.IsValid() && !addr.IsUnspecified() {
 			return netip.AddrPortFrom(addr, at.Port())
 		}

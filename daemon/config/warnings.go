@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"vcn/daemon/doctor"
 )
 
 // Warnings names settings that are taken, but cannot do what is probably meant.
@@ -33,6 +35,14 @@ func (c Config) Warnings() (all []string) {
 		}
 	}
 	return all
+}
+
+// Lacks returns what the configuration lacks for production. A proxy before the hosts has the site's certificate.
+func (c Config) Lacks() doctor.Lacks {
+	return doctor.Lacks{
+		Backups: c.Backup.Repository == "", Mail: len(c.Notify.MailCommand) == 0, AppsDomain: c.Pages.Apps == "",
+		Certificate: c.Pages.CertFile == "" && len(c.Pages.ACME.Names) == 0 && len(c.Proxies) == 0,
+	}
 }
 
 // isLoopback reports whether a name, an address or a URL means the machine that uses it.

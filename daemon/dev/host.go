@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -30,6 +29,7 @@ import (
 	"vcn/hostops/libvirt"
 	"vcn/hostops/netlink"
 	"vcn/internal/pause"
+	"vcn/internal/subprocess"
 )
 
 const (
@@ -126,7 +126,7 @@ func (h *host) make(ctx context.Context) error {
 	for _, args := range []string{
 		"link add " + lanBridge + " type bridge", "link set " + lanBridge + " mtu " + strconv.Itoa(lanMTU) + " up", "addr add " + ownAddress + "/32 dev " + lanBridge,
 	} {
-		if _, err := output(exec.CommandContext(ctx, "ip", strings.Fields(args)...)); err != nil {
+		if _, err := subprocess.Output(exec.CommandContext(ctx, "ip", strings.Fields(args)...)); err != nil {
 			return err
 		}
 	}
@@ -199,8 +199,8 @@ func (h *host) removeFromMachine(ctx context.Context) error {
 		return err
 	}
 	errs := []error{h.removeGuests(ctx, id), h.endTarget(ctx), h.removeLinks(ctx)}
-	if out, err := h.vcnctl(ctx, nil, "context", "show", contextName, "-o", "json"); err == nil && strings.Contains(out, id.ClusterID) {
-		_, err = h.vcnctl(ctx, nil, "context", "remove", contextName)
+	if out, err := subprocess.Vcnctl(ctx, "", "context", "show", contextName, "-o", "json"); err == nil && strings.Contains(out, id.ClusterID) {
+		_, err = subprocess.Vcnctl(ctx, "", "context", "remove", contextName)
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
@@ -270,14 +270,14 @@ func (h *host) removeLinks(ctx context.Context) error {
 		errs = append(errs, err)
 	}
 	if _, err := os.Stat("/sys/class/net/" + lanBridge); err == nil {
-		_, err := output(exec.CommandContext(ctx, "ip", "link", "del", lanBridge))
+		_, err := subprocess.Output(exec.CommandContext(ctx, "ip", "link", "del", lanBridge))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
 func (h *host) virsh(ctx context.Context, args ...string) (string, error) {
-	return output(exec.CommandContext(ctx, "virsh", append([]string{"-q", "-c", "qemu:///system?socket=" + h.c.Libvirt.Socket}, args...)...))
+	return subprocess.Output(exec.CommandContext(ctx, "virsh", append([]string{"-q", "-c", "qemu:///system?socket=" + h.c.Libvirt.Socket}, args...)...))
 }
 
 // addContext tells vcnctl of the host, and waits until it takes reservations.
@@ -288,18 +288,17 @@ func (h *host) addContext(ctx context.Context) error {
 	for {
 		err := func() error {
 			if !known {
-				token, err := os.Open(h.path("operator.token"))
+				token, err := os.ReadFile(h.path("operator.token"))
 				if err != nil {
 					return err
 				}
-				defer token.Close()
-				if _, err := h.vcnctl(ctx, token, "context", "add", contextName, "--replace", "--host", "https://"+h.c.APIAddress(), "--token", "-"); err != nil {
+				if _, err := subprocess.Vcnctl(ctx, string(token), "context", "add", contextName, "--replace", "--host", "https://"+h.c.APIAddress(), "--token", "-"); err != nil {
 					return err
 				}
 				known = true
 			}
 			var st api.Status
-			out, err := h.vcnctl(ctx, nil, "--context", contextName, "status", "-o", "json")
+			out, err := subprocess.Vcnctl(ctx, "", "--context", contextName, "status", "-o", "json")
 			if err == nil {
 				err = json.Unmarshal([]byte(out), &st)
 			}
@@ -315,38 +314,4 @@ func (h *host) addContext(ctx context.Context) error {
 			return fmt.Errorf("wait for the host: %w", err)
 		}
 	}
-}
-
-// vcnctl runs the vcnctl beside vcnd, for the person who called sudo if there is one: that person
-// will use it.
-func (h *host) vcnctl(ctx context.Context, stdin *os.File, args ...string) (string, error) {
-	exe, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find vcnctl: %w", err)
-	}
-	cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(exe), "vcnctl"), args...)
-	if stdin != nil {
-		cmd.Stdin = stdin
-	}
-	if who, err := user.LookupId(os.Getenv("SUDO_UID")); err == nil && who.Uid != "0" {
-		uid, err1 := strconv.ParseUint(who.Uid, 10, 32)
-		gid, err2 := strconv.ParseUint(who.Gid, 10, 32)
-		if err := errors.Join(err1, err2); err != nil {
-			return "", fmt.Errorf("read who called sudo: %w", err)
-		}
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
-		cmd.Env = append(os.Environ(), "HOME="+who.HomeDir)
-	}
-	return output(cmd)
-}
-
-// output runs a program and returns what it printed. An error has what it said.
-func output(cmd *exec.Cmd) (string, error) {
-	var said bytes.Buffer
-	cmd.Stderr = &said
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("run %s: %w: %s", strings.Join(cmd.Args, " "), err, bytes.TrimSpace(said.Bytes()))
-	}
-	return string(out), nil
 }

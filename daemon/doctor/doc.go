@@ -18,7 +18,8 @@
 //
 // The site is healthy exactly if there is no finding. No other package judges that.
 //
-// Advise returns what is no fault, such as the policies that autoscaling lacks.
+// Advise returns what is no fault, such as the policies that autoscaling lacks. Lacks.Advice lists what a site still
+// needs for production.
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever
 // it can. Every limit of time is long enough for a machine that is merely busy.

@@ -80,6 +80,10 @@ func (e *exam) host(h *model.Host) {
 		e.find(about("it takes no new nodes or disks, because it has no KVM: "+h.NoKVM,
 			"turn virtualisation on in its firmware, or set %s to tcg there to accept slow nodes", api.Verbatim("libvirt.accel")))
 	}
+	if meta, _ := e.View.Meta(); h.NoPublicBridge && meta.Pools.NeedPublicBridge() {
+		e.find(about("it takes no frontends, because the site has public addresses and this host has no public bridge",
+			"set %s there, or remove gateway from its classes, and restart vcnd", api.Verbatim("network.publicBridge")))
+	}
 	if h.NoBuilds != "" {
 		remedy := api.Words("mend that and restart vcnd there")
 		if why := m.Vitals.Sandbox.NoBubblewrap; why != "" && strings.HasSuffix(h.NoBuilds, why) {

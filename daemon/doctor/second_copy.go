@@ -15,7 +15,7 @@ const soleCopiesNamed = 10
 // findSoleCopies says how much data would be lost with one host, once some of it is old enough to have had a backup.
 // Data that somebody wants without backups is no fault, and nor is a single host without a repository.
 func (e *exam) findSoleCopies() {
-	hasRepository := slices.ContainsFunc(e.hosts, func(h model.Host) bool { return slices.Contains(h.Classes, api.ClassStorage) && !h.NoBackups })
+	hasRepository := HasRepository(e.hosts)
 	if len(e.hosts) == 1 && !hasRepository {
 		return
 	}
@@ -41,6 +41,11 @@ func (e *exam) findSoleCopies() {
 	e.find(api.Finding{Kind: api.FindingSole}.WithThings(things).WithRemedy("%s", e.backupRemedy(hasRepository)).
 		WithProblem("%s of volumes and homes have no second copy, neither in Ceph nor in a recent backup; %s with %s should have one by now",
 			api.Quantity(allBytes), wording.Count(len(overdue), "volume"), api.Quantity(overdueBytes)))
+}
+
+// HasRepository reports whether some storage host has a repository of backups.
+func HasRepository(hosts []model.Host) bool {
+	return slices.ContainsFunc(hosts, func(h model.Host) bool { return slices.Contains(h.Classes, api.ClassStorage) && !h.NoBackups })
 }
 
 // lacksBackup reports whether a volume without a recent backup is a fault that no other finding names.

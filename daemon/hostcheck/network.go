@@ -80,7 +80,7 @@ func (r *run) checkRouters(ctx context.Context, able []model.Host) {
 	for _, pool := range r.State.View().PoolUses() {
 		for _, part := range pool.Ranges {
 			router, err := netip.ParseAddr(part.Gateway)
-			if err != nil || asked[router] || len(gateways) == 0 {
+			if err != nil || r.State.View().BehindNAT(part.Gateway) || asked[router] || len(gateways) == 0 {
 				continue
 			}
 			asked[router] = true

@@ -39,7 +39,7 @@ func (s Server) pingRouter(ctx context.Context, p ping) (none, error) {
 func (r *run) checkPublicPath(ctx context.Context, res model.Reservation, gateway model.Host) {
 	cluster := r.State.View().AssignmentFor(gateway.ID).Clusters[res.ID]
 	router := cluster.PublicGateway
-	if router == "" || cluster.Closed != nil || !r.covers(gateway) {
+	if router == "" || cluster.BehindNAT || cluster.Closed != nil || !r.covers(gateway) {
 		return
 	}
 	switch err := callPing.try(ctx, r.Checker, gateway.ID, ping{res.ID, router}); {

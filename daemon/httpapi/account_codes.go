@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/limit"
@@ -85,7 +86,8 @@ func (s codeRoutes) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (
 		out.Config, out.ConfigMessage = s.awaitFrontend(ctx, r.ID)
 	}
 	v := s.cfg.State.View()
-	if shown := s.presenter(v).Reservation(*r); shown.Frontend != nil {
+	shown := s.presenter(v).Reservation(*r)
+	if out.BehindNAT = present.IsBehindNAT(v, r); shown.Frontend != nil && !out.BehindNAT {
 		out.Address, out.HostKey = shown.Frontend.Address, shown.Frontend.HostKey
 	}
 	return &oneOf[api.KeyAnswer]{at(v.Index()), out}, nil

@@ -327,6 +327,7 @@ var calls = map[string][]call{
 	"GET /v1/doctor":                                  {{by: operators, path: "/v1/doctor", status: 200}},
 	"GET /v1/doctor/report":                           {{by: operators, path: "/v1/doctor/report", status: 200}},
 	"POST /v1/doctor/fix":                             {{by: operators, path: "/v1/doctor/fix", status: 202}},
+	"GET /v1/join":                                    {{by: []string{"join"}, path: "/v1/join", status: 200}},
 	"POST /v1/join":                                   {{by: []string{"join"}, path: "/v1/join", body: "{join}", status: 200}},
 }
 

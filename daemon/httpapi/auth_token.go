@@ -33,6 +33,7 @@ func (s tokenRoutes) registerTokens() {
 	addRequest(s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
 	add(s, repeats(always, operation("revokeToken", http.MethodDelete, api.PathTokens+"/{id}", "Revoke a token",
 		"With the id of a person, an operator ends all sessions of that person. 409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
+	add(s, operation("getJoinInfo", http.MethodGet, api.PathJoin, "What a server must know before it joins", "vcnd join calls this with a join token.", 200, caller.Join), s.joinInfo)
 	addRequest(s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
 		"vcnd join calls this with a join token.", 200, caller.Join)), s.join)
 }

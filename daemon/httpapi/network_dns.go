@@ -53,14 +53,14 @@ func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
 // lookUp finds what a name stands for: a cluster, or the date of a series that has an address.
 func lookUp(v *fsm.View, project, name string) named {
 	if r, ok := v.ReservationByName(project, name); ok {
-		return named{true, present.PublicAddress(&r)}
+		return named{true, present.PublicAddress(v, &r)}
 	}
 	for _, series := range v.AllSeries() {
 		if series.Project != project || series.Name != name {
 			continue
 		}
 		for _, r := range v.Dates(series.ID) {
-			if addr := present.PublicAddress(r); r.Live() && addr.IsValid() {
+			if addr := present.PublicAddress(v, r); r.Live() && addr.IsValid() {
 				return named{true, addr}
 			}
 		}

@@ -21,6 +21,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/appproxy"
 	"vcn/daemon/bugreport"
+	"vcn/daemon/doctor"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
@@ -123,8 +124,10 @@ type Config struct {
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string
-	// MailOff says that this host has no mail command.
-	MailOff bool
+	// Lacks is what this host's configuration lacks for production.
+	Lacks doctor.Lacks
+	// NodesMTU and Voters are this host's network.mtu and raft.voters. A server that joins takes them over.
+	NodesMTU, Voters int
 	// ReportPart returns this host's part of a bug report, with so many lines of its log. Nil: it adds nothing.
 	ReportPart func(lines int) (bugreport.HostPart, error)
 	// Zone is the domain in which clusters have names; empty if the site has none.

@@ -123,6 +123,7 @@ var sentAgain = map[string]string{
 	"POST /v1/installs":                               "always",
 	"POST /v1/installs/{mac}/erase":                   "always",
 	"DELETE /v1/installs/{mac}":                       "always",
+	"GET /v1/join":                                    "always",
 	"POST /v1/join":                                   "never",
 	"GET /v1/ca":                                      "always",
 	"POST /v1/ca/rotate":                              "never",

@@ -57,7 +57,7 @@ func (s doctorRoutes) registerDoctor() {
 		func(ctx context.Context, in *findingsQuery) (*listOf[api.Finding], error) {
 			index := s.cfg.State.View().Index()
 			if in.Advice {
-				return listAt(index, withManual(doctor.Advise(s.cfg.State.View(), s.control.FollowsExtraFor))), nil
+				return listAt(index, s.advice(s.cfg.State.View())), nil
 			}
 			return listAt(index, s.findings(ctx, !in.Passive && s.stalled(ctx))), nil
 		})
@@ -107,8 +107,8 @@ func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 	if f, found := siteTokenFinding(v, time.Now()); found {
 		out = append(out, f)
 	}
-	if s.cfg.MailOff {
-		out = append(out, api.Finding{Kind: api.FindingMail, Problem: "the site cannot send mail, so nobody is warned before clusters and volumes are deleted"}.
+	if s.cfg.Lacks.Mail {
+		out = append(out, api.Finding{Kind: api.FindingMail, Problem: doctor.MailProblem}.
 			WithRemedy("set %s and %s in vcnd.yaml on every host, and restart vcnd", api.Verbatim("notify.mailCommand"), api.Verbatim("notify.mailFrom")))
 	}
 	_, leftOut := s.catalogue(s.control)
@@ -124,6 +124,14 @@ func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 func (s doctorRoutes) remoteFindings(ctx context.Context, v *fsm.View) []api.Finding {
 	defer limit.Yield(ctx)()
 	return append(s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v)...)
+}
+
+// advice returns what an operator may want to change although nothing is wrong.
+func (s doctorRoutes) advice(v *fsm.View) []api.Finding {
+	lacks := s.cfg.Lacks
+	lacks.Mail = false // that is a fault, and among the findings
+	lacks.Backups = lacks.Backups && !doctor.HasRepository(v.Machines())
+	return append(lacks.Advice(), withManual(doctor.Advise(v, s.control.FollowsExtraFor))...)
 }
 
 func withManual(found []api.Finding) []api.Finding {

@@ -56,7 +56,7 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 
 func TestASiteWithoutMailIsAFinding(t *testing.T) {
 	for _, off := range []bool{false, true} {
-		w := newWorldWith(t, func(c *httpapi.Config) { c.MailOff = off })
+		w := newWorldWith(t, func(c *httpapi.Config) { c.Lacks.Mail = off })
 		var l api.List[api.Finding]
 		if a := w.op("GET", api.PathDoctor, nil); json.Unmarshal(a.body, &l) != nil {
 			t.Fatalf("%d %s", a.status, a.body)

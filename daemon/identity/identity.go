@@ -143,6 +143,7 @@ func CertNames(c config.Config) (dns []string, ips []net.IP) {
 	}
 	add(c.Name)
 	add(c.Address)
+	add(c.UserAddress)
 	if h, _, err := net.SplitHostPort(c.API.Listen); err == nil {
 		add(h)
 	}

@@ -22,7 +22,7 @@ const sysClassNet = "/sys/class/net" // what sysfs says of links
 // else the first guest of the first reservation would be what finds it missing.
 func checkMachine(c config.Config, links string, log *slog.Logger) error {
 	errs := []error{checkInit(c.Images.Init)}
-	if c.Has(api.ClassGateway) {
+	if c.Has(api.ClassGateway) && c.Network.PublicBridge != "" {
 		errs = append(errs, checkBridge(links, c.Network.PublicBridge))
 	}
 	dirs := []string{c.DataDir, c.Images.Dir}
@@ -104,7 +104,7 @@ func findGuestProgram(initPath string) string {
 // checkBridge looks for the public network's bridge, which vcnd does not make.
 func checkBridge(links, name string) error {
 	if _, err := os.Stat(filepath.Join(links, name)); err != nil {
-		return fmt.Errorf("network.publicBridge: %q: want the bridge of the public network, and there is no such link: make it, with the public network's card in it, as docs/howto/install.md tells", name)
+		return fmt.Errorf("network.publicBridge: %q: want the bridge of the public network, and there is no such link: make it, with the public network's card in it, as docs/howto/public-addresses.md tells", name)
 	}
 	if _, err := os.Stat(filepath.Join(links, name, "bridge")); err != nil {
 		return fmt.Errorf("network.publicBridge: %q: want a bridge, and this link is none", name)

@@ -50,6 +50,7 @@ type Machine struct {
 	record     model.Host // the part of the host's record that does not change
 	storageMax int64      // capacity.storage; 0 for no limit
 	room       storeRoom
+	addresses  addressList
 	hypervisor atomic.Pointer[hypervisor]
 	devices    atomic.Pointer[[]model.Device]
 
@@ -118,9 +119,10 @@ func openNetworks(ctx context.Context, c config.Config, id identity.Identity, lo
 	if err != nil {
 		return nil, fmt.Errorf("read address: %w", err)
 	}
+	users, _ := netip.ParseAddr(c.UserAddress) // it may be a name
 	networks, err := netlink.New(netlink.Config{
 		Driver: c.Network.Driver, Cluster: id.ClusterID, Underlay: c.Network.Underlay, Local: addr, MTU: c.Network.MTU,
-		PublicBridge: c.Network.PublicBridge, Log: log.With("component", "netlink"),
+		PublicBridge: c.Network.PublicBridge, Gateway: c.Has(api.ClassGateway), UserAddress: users, Log: log.With("component", "netlink"),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open networks: %w", err)
@@ -161,6 +163,10 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation, NeverPeer: c.Raft.NeverPeer,
 		CPUs: m.facts.CPUs, MemoryBytes: m.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(m.facts.MemoryBytes),
 		Accel: m.facts.Accel, Platform: m.facts.Platform, Revision: m.facts.Revision, Network: network, Initiator: c.Initiator, Version: version,
+	}
+	m.record.NoPublicBridge = c.Has(api.ClassGateway) && c.Network.PublicBridge == ""
+	if c.UserAddress != "" {
+		m.record.UserAPI = c.UserAPIAddress()
 	}
 	if m.facts.Accel == facts.TCG && c.Libvirt.Accel != facts.TCG {
 		m.record.NoKVM = m.facts.AccelWhy
@@ -217,7 +223,7 @@ func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)
 	m.addHypervisor(&h)
 	h.Shares, _ = m.ShareHealth()
-	h.Boot = m.Boot()
+	h.Boot, h.Addresses = m.Boot(), m.addresses.read()
 	if err := m.Images.CheckSandbox(); err != nil && h.NoBuilds == "" {
 		h.NoBuilds = err.Error()
 	}

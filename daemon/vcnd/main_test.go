@@ -44,7 +44,11 @@ func TestAWrongCommandLineNamesTheFlagAndWritesNothing(t *testing.T) {
 		{[]string{"join", "--host", `"x`}, `invalid argument "\"x" for "--host" flag`},
 		{initArgs("--nope"), "unknown flag: --nope"},
 		{initArgs("lab"), `unknown command "lab"`},
-		{[]string{"init"}, `required flag(s) "name", "public-pool" not set`},
+		{[]string{"init", "--nat-network", "10.64.0.0/22"}, `--subnets: "10.64.0.0/10": want a network that does not overlap`},
+		{[]string{"init", "--nat-network", "10.0.0.1"}, `--nat-network: "10.0.0.1": want an IPv4 network`},
+		{[]string{"init", "--public-gateway", "192.0.2.1"}, `--public-pool: `},
+		{initArgs("--nat-network", "10.1.0.0/22"), `--nat-network: "10.1.0.0/22": want no value`},
+		{initArgs("--address", "10.0.0.1"), `--address: "10.0.0.1": want no value, because ` + dir},
 		{[]string{"join", "--host", "https://10.0.0.1:7443"}, "--token or --token-file: want a join token"},
 	} {
 		if out, err := vcnd(t, dir, tc.args...); err == nil || !strings.Contains(err.Error(), tc.want) || out != "" {

@@ -122,6 +122,9 @@ func (b clusterBody) DataVolumes() []api.VolumeMount {
 
 // Ports names what is open to the public.
 func (b clusterBody) Ports() string {
+	if b.Frontend != nil && b.Frontend.BehindNAT {
+		return "None"
+	}
 	if len(b.Spec.Expose) == 0 {
 		return "Only ssh"
 	}
@@ -164,6 +167,6 @@ func (b *clusterBody) enter(v *visit) {
 	b.Tiles = &tiles{Base: "/w/" + api.WorkspaceID(b.Course(), u.Name), Date: b.ID,
 		Apps: slices.DeleteFunc(slices.Clone(b.Apps), func(a api.App) bool { return a.Admins && !u.Admin })}
 	if len(u.Keys) > 0 && b.Frontend != nil {
-		b.SSH = command("ssh", u.Name+"@"+b.Frontend.Address)
+		b.SSH = command(wording.LoginCommand(b.Reservation, u.Name)...)
 	}
 }

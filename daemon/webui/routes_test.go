@@ -35,6 +35,7 @@ var withoutPage = map[string]string{
 	"POST /v1/installs":                  "an installation erases a machine, and is ordered with vcnctl; the page of the hosts shows how far it is",
 	"DELETE /v1/installs/{mac}":          "an installation erases a machine, and is ordered with vcnctl; the page of the hosts shows how far it is",
 	"POST /v1/installs/{mac}/erase":      "an installation erases a machine, and is ordered with vcnctl; the page of the hosts shows how far it is",
+	"GET /v1/join":                       "a new host asks it",
 	"POST /v1/join":                      "a new host asks it",
 	"GET /v1/leases":                     "it serves to debug the network; the page of the hosts shows what is free of each pool",
 	"POST /v1/login/device":              "vcnctl asks it while a person confirms on /login/device",

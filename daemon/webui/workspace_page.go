@@ -29,6 +29,8 @@ type workspaceBody struct {
 	Next   *api.WorkspaceDate // the date that starts, or else the first, while none can be used
 	// Soon and Later are the dates that the page lists, and those that it folds.
 	Soon, Later []api.WorkspaceDate
+	// BehindNAT says that plain ssh cannot reach the present or the next date.
+	BehindNAT bool
 	// Reach is the first date whose address is known. Login and Fingerprint are of that date.
 	Reach              *api.WorkspaceDate
 	Login, Fingerprint string
@@ -111,6 +113,9 @@ func (s *Server) workspaceBody(v *workspaceVisit) workspaceBody {
 		if b.Next.Address != "" {
 			b.Reach = b.Next
 		}
+	}
+	if b.BehindNAT = len(v.Dates) > 0 && cmp.Or(b.Reach, b.Next).BehindNAT; b.BehindNAT {
+		b.Reach = nil
 	}
 	if d := b.Reach; d != nil {
 		b.Login = command("ssh", v.Account+"@"+cmp.Or(d.DNSName, d.Address))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -23,6 +24,21 @@ func (s *Store) CheckBuilds(ctx context.Context) (err error) {
 		}
 	}
 	return err
+}
+
+// TrySources downloads the lists of the packages for images of the newest system, and keeps nothing. Of c it uses
+// only Sources and FetchNetns.
+func TrySources(ctx context.Context, c Config) error {
+	dir, err := os.MkdirTemp("", "vcn-sources-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	p, err := c.origin(slices.Max(rolls.Systems())).pool(ctx, dir)
+	if err != nil {
+		return err
+	}
+	return p.update(ctx, func(string) {})
 }
 
 // Watch keeps SourceFaults and SandboxFaults up to date between builds, until ctx ends.

@@ -112,15 +112,15 @@ func (b *encryptBed) encrypt(t *testing.T, makeGroup string) {
 	b.say("the host is encrypted")
 }
 
-// found makes a site of the host by the tutorial, whose commands run in a directory.
+// found makes a site of the host by the manual, whose commands run in a directory.
 func (b *encryptBed) found(t *testing.T, dir, conf string) {
 	t.Helper()
 	if err := b.a.put(bounded(t, askMax), confEncrypted+conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	page := tutorial.Read(t, "three-servers.md").With(t, "--vlans", "--expect 1 --vlans", "192.0.2", publicNet, "10.0.0.1", hostA)
+	page := tutorial.Read(t, ownConfiguration.page).With(t, "--vlans", "--expect 1 --vlans", "192.0.2", publicNet, "10.0.0.1", hostA)
 	enter := "export HOME=/root; cd " + dir + "\n"
-	b.sh(t, b.a, enter+page.Block(t, "Start the first host", 0))
+	b.sh(t, b.a, enter+page.Block(t, ownConfiguration.heading, 1))
 	b.tokenFile = dir + "/operator.token"
 	token := b.sh(t, b.a, "cat "+b.tokenFile)
 	b.await(t, bedMax, "the host to answer", func(ctx context.Context) (bool, string) {

@@ -28,7 +28,7 @@ storage: {driver: lvm, volumeGroup: ` + groupName + `}
 network: {driver: vlan}
 initiator: kernel
 images: {dir: ` + imagesDir + `}
-capacity: {cpus: 2} # room for the frontend, when the other host is drained
+capacity: {cpus: 3} # room for the frontend, when the other host is drained
 workerDelay: 0s
 `
 
@@ -42,10 +42,19 @@ const (
 
 const publicBridge = "ip link add br-pub type bridge forward_delay 0 && ip link set eth1 master br-pub up && ip link set br-pub up"
 
-// operatorTypes returns a block of the tutorial of three servers, with these replacements, as a script in root's home.
-func operatorTypes(t *testing.T, heading string, n int, pairs ...string) string {
+// The sections of the manual that the lab's operator follows.
+var (
+	ownConfiguration = section{"../howto/install.md", "Configure a host yourself"}
+	firstProject     = section{"three-servers.md", "Let others in"}
+	taggedVLANs      = section{"../howto/public-addresses.md", "A new site with public addresses and tagged VLANs"}
+)
+
+type section struct{ page, heading string }
+
+// operatorTypes returns a block of the manual, with these replacements, as a script in root's home.
+func operatorTypes(t *testing.T, s section, n int, pairs ...string) string {
 	t.Helper()
-	return "export HOME=/root; cd\n" + tutorial.Read(t, "three-servers.md").With(t, pairs...).Block(t, heading, n)
+	return "export HOME=/root; cd\n" + tutorial.Read(t, s.page).With(t, pairs...).Block(t, s.heading, n)
 }
 
 // foundSite makes the first machine a host.
@@ -57,7 +66,7 @@ func (b *bed) foundSite(t *testing.T, conf string) {
 	if err := b.a.put(bounded(t, askMax), conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	b.sh(t, b.a, operatorTypes(t, "Start the first host", 0,
+	b.sh(t, b.a, operatorTypes(t, ownConfiguration, 1,
 		"--vlans 100-199", fmt.Sprintf("--expect 1 --vlans %d-%d", vlanFirst, vlanLast), "192.0.2", publicNet))
 	token := strings.TrimSpace(b.sh(t, b.a, "cat "+tokenPath))
 	b.await(t, bedMax, "host-a to answer", func(ctx context.Context) (bool, string) {
@@ -92,12 +101,12 @@ func (b *bed) formHosts(t *testing.T) {
 		return err == nil && !st.Forming && st.Leader != "" && st.HostsAlive == 2, fmt.Sprintf("%v %+v", err, st)
 	})
 	b.say("host-b has joined")
-	b.sh(t, b.a, operatorTypes(t, "Start the first host", 1, "10.0.0.1", hostA))
-	if said := b.sh(t, b.a, operatorTypes(t, "Create a project", 0)); !strings.Contains(said, "send this link to ana") {
+	b.sh(t, b.a, operatorTypes(t, ownConfiguration, 2, "10.0.0.1", hostA))
+	if said := b.sh(t, b.a, operatorTypes(t, firstProject, 0)); !strings.Contains(said, "send this link to ana") {
 		t.Errorf("the first project's manager gets no link:\n%s", said)
 	}
 	// The lab has no images with Slurm, and reaches no source of packages.
-	if said := b.sh(t, b.a, operatorTypes(t, "Check the hardware", 0, "check --all", "check --all --quick")); !strings.Contains(said, "Passed: host-a, host-b") {
+	if said := b.sh(t, b.a, operatorTypes(t, taggedVLANs, 1, "check --all", "check --all --quick")); !strings.Contains(said, "Passed: host-a, host-b") {
 		t.Errorf("the hosts do not pass their check:\n%s", said)
 	}
 	hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
@@ -107,6 +116,7 @@ func (b *bed) formHosts(t *testing.T) {
 }
 
 const confB = `classes: [gateway]
+capacity: {cpus: 2} # the frontend has two cores, because QEMU 10 gives those another flag than QEMU 7.2
 network: {driver: vlan, publicBridge: br-pub}
 initiator: kernel
 workerDelay: 0s
@@ -121,7 +131,7 @@ func (b *bed) joinSecond(t *testing.T, first, address, conf string) {
 	if err = errors.Join(err, b.b.put(ctx, "address: "+address+"\n"+conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)
 	}
-	b.sh(t, b.b, operatorTypes(t, "Join the others", 0, "10.0.0.1", first, "vcnd-target vcnd", "vcnd"))
+	b.sh(t, b.b, operatorTypes(t, ownConfiguration, 3, "10.0.0.1", first, "vcnd-target vcnd", "vcnd"))
 }
 
 // installSecond has the second machine install itself from the first.

@@ -34,7 +34,7 @@ func blocks(t *testing.T, page string) []string {
 const ownersNotify = "notify: {webhook:"
 
 func TestConfigurationsInTheHandbookAreRead(t *testing.T) {
-	texts := blocks(t, "docs/tutorial/three-servers.md")
+	texts := blocks(t, "docs/howto/install.md")
 	for _, page := range []string{"backups", "ceph", "host-storage", "monitor", "network-install", "networks",
 		"notifications", "offer-gpus", "publish-web", "single-sign-on", "update-images", "upgrade"} {
 		texts = append(texts, blocks(t, "docs/howto/"+page+".md")...)

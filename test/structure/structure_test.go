@@ -122,7 +122,7 @@ var ours = map[string][]string{
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
 	"daemon/bugreport":   {"api"},
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
-	"daemon/config":      {"api", "fsm", "hostops", "daemon/notify"},
+	"daemon/config":      {"api", "fsm", "hostops", "daemon/doctor", "daemon/notify"},
 	"daemon/dev":         {"api", "hostops", "daemon", "internal"}, // it runs a whole host
 	"daemon/hostcheck":   {"api", "fsm", "hostops", "internal"},
 	"daemon/identity":    {"cluster", "fsm", "daemon/config", "internal"},
@@ -131,6 +131,7 @@ var ours = map[string][]string{
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity", "daemon/snapshots", "internal"},
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
+	"daemon/setup":       {"api", "hostops", "daemon/bootstrap", "daemon/config", "daemon/identity", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process", "internal"},
 	"daemon/transfer":    {"hostops", "daemon/agent", "internal/hostroute"},
 	"daemon/webcert":     {"daemon/config", "internal"},

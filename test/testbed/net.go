@@ -66,6 +66,9 @@ func (t *Testbed) MachineLink() string { return t.lanLink() }
 // link there. Frontends have it as their gateway, and it forwards nothing.
 func (t *Testbed) PublicAddress() string { return t.pubAddr(1) }
 
+// UserAddress returns the address of a gateway in the public network.
+func (t *Testbed) UserAddress(host int) string { return t.pubAddr(gatewayAddressFirst + host) }
+
 // PublicLink is described with PublicAddress.
 func (t *Testbed) PublicLink() string { return t.pubLink() }
 
@@ -124,8 +127,11 @@ func (t *Testbed) setUpHostLinks(ctx context.Context, i int) error {
 	if err := t.plug(ctx, ns, "eth1", "pub", "pub-h"+n, guestMTU); err != nil {
 		return err
 	}
+	own := t.UserAddress(i)
+	if t.cfg.Unconfigured {
+		return ip(ctx, ns, fmt.Sprint("link set eth0 mtu ", guestMTU), "addr add "+own+"/24 dev eth1", "route add default via "+t.PublicAddress())
+	}
 	// Only connections to port 22 have a route to the public network, so the host answers no frontend.
-	own := t.pubAddr(gatewayAddressFirst + i)
 	return ip(ctx, ns, "link add br-pub type bridge forward_delay 0", "link set eth1 master br-pub", "link set br-pub up",
 		"addr add "+own+"/32 dev br-pub", "route add "+t.pubAddr(0)+"/24 dev br-pub src "+own+" table 22", "rule add ipproto tcp dport 22 lookup 22")
 }

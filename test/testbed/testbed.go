@@ -56,6 +56,9 @@ type Config struct {
 	Notify config.Notify
 	// Configure changes each host's configuration; nil leaves it.
 	Configure func(*config.Config)
+	// Unconfigured leaves the hosts as a new package does: without an address in vcnd.yaml, and without a vcnd.
+	// Each has an address and a default route in the public network. Testbed.Type runs their operator's commands.
+	Unconfigured bool
 	// InitFlags are more flags of "vcnd init", such as --vlans 100-101.
 	InitFlags []string
 	// OS is the system of clusters that name none; empty: that of a new installation.
@@ -178,7 +181,7 @@ func (t *Testbed) Up(ctx context.Context) (token string, err error) {
 			return "", fmt.Errorf("configure %s: %w", h.Name, err)
 		}
 	}
-	if err := t.giveImages(); err != nil {
+	if err := t.giveImages(); err != nil || t.cfg.Unconfigured {
 		return "", err
 	}
 	if token, err = t.startDaemons(ctx); err == nil && t.cfg.OS != "" {
@@ -214,6 +217,9 @@ func (t *Testbed) writeConfig(i int) error {
 	}
 	if h.Gateway {
 		c.Network.PublicBridge = "br-pub"
+	}
+	if t.cfg.Unconfigured {
+		c.Address, c.Classes, c.Network, c.DNS = "", nil, config.Network{}, config.DNS{}
 	}
 	if t.cfg.Reboots {
 		c.RebootCommand = []string{"touch", h.rebootRequest()}

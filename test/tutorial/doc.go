@@ -3,7 +3,7 @@
 //	notebook.md               TestFirstVisitInFirefox in test/e2e
 //	mpi.md                    TestFarm in test/e2e
 //	course.md                 TestCourseInABrowser in test/e2e
-//	three-servers.md          test/labguest, with two servers
+//	three-servers.md          TestEightCommands in test/e2e
 //	ceph-on-three-servers.md  startHostsWithCeph in test/e2e
 //
 // These take long, so the tests of vcnctl and vcnd also parse each command. [Programs] does a like job for

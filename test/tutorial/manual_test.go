@@ -12,7 +12,7 @@ import (
 
 // elsewhere has the pages whose commands run on hosts or on the reader's machine, unless vcnctl ssh takes them along.
 var elsewhere = strings.Fields(`api builtin-rolls ceph ceph-on-three-servers checklists cli encrypt-hosts host-storage install networks offer-gpus outage personal-links
-	recover three-servers upgrade usage verify workflows write-a-roll xen`)
+	public-addresses recover three-servers upgrade usage verify workflows write-a-roll xen`)
 
 // clients run on the reader's machine. Some need a program on the nodes.
 var clients = map[string]string{"vcnctl": "", "vcnd": "", "export": "", "exec": "", "source": "", "xdg-open": "", "rclone": "", "restic": "", "ansible": "", "ansible-playbook": "python3"}

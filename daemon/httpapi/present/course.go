@@ -186,12 +186,13 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 			d.Expected = r.Expected(Now(pr.v))
 		}
 		d.Apps, d.Jobs = appsFor(source.Apps(*r), u.Admin), source.ShowsJobs(*r)
-		if address := PublicAddress(r); address.IsValid() {
+		if address := PublicAddress(v, r); address.IsValid() {
 			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)
 		}
+		d.BehindNAT = IsBehindNAT(v, r)
 		d.Snapshots = homesSnapshots(v, r)
 		d.Volumes = otherMounts(r, d.Snapshots)
-		if zone != "" {
+		if zone != "" && !d.BehindNAT {
 			name := r.Name
 			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs
 				name = series.Name

@@ -75,7 +75,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			accel, hypervisor = "tcg", h.Accel
 		}
 		out = append(out, api.Host{
-			ID: h.ID, Name: h.Name, Classes: OrEmpty(h.Classes), Address: h.Internal, APIAddress: h.API, FailureDomain: h.FailureDomain,
+			ID: h.ID, Name: h.Name, Classes: OrEmpty(h.Classes), Address: h.Internal, APIAddress: h.API, UserAPIAddress: h.UserAPI, FailureDomain: h.FailureDomain,
 			// Gossip knows first; the state's word is for hosts it has lost.
 			Status: cmp.Or(m.Status, h.Status), Raft: cmp.Or(m.Raft, "follower"),
 			CPUs: h.CPUs, Memory: api.Quantity(h.OfferedMemory()), Storage: api.Quantity(h.StorageBytes),

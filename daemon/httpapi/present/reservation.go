@@ -63,7 +63,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 			KeepsOldDisk: r.HasOwnFiles(&n) && pr.v.OldDisk(&r, &n) == fsm.OldDiskKept, OnlyScratch: r.AloneKeepsScratch(&n),
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
-			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: pr.source.HostKey(r, n.Name), Former: r.FormerAddress}
+			out.Frontend = &api.Frontend{Address: n.PublicIP, BehindNAT: pr.v.BehindNAT(n.PublicIP), HostKey: pr.source.HostKey(r, n.Name), Former: r.FormerAddress}
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), pr.periods(&r)
@@ -241,11 +241,20 @@ func appsFor(apps []api.RollApp, admin bool) (out []api.App) {
 	return out
 }
 
-// PublicAddress is that of a cluster's frontend while hosts carry it.
-func PublicAddress(r *model.Reservation) netip.Addr {
+// IsBehindNAT reports whether a cluster's frontend is behind NAT, or can get no other address when it starts.
+func IsBehindNAT(v *fsm.View, r *model.Reservation) bool {
+	meta, _ := v.Meta()
+	if meta.Pools.NAT == "" {
+		return false
+	}
+	return !meta.Pools.NeedPublicBridge() || len(r.Nodes) > 0 && meta.Pools.BehindNAT(r.Nodes[0].PublicIP)
+}
+
+// PublicAddress returns the address of a cluster's frontend while hosts carry it. A frontend behind NAT has none.
+func PublicAddress(v *fsm.View, r *model.Reservation) netip.Addr {
 	if r.Bound && r.State != api.StateParked {
 		for i := range r.Nodes {
-			if r.Nodes[i].Role == api.RoleFrontend {
+			if r.Nodes[i].Role == api.RoleFrontend && !v.BehindNAT(r.Nodes[i].PublicIP) {
 				addr, _ := netip.ParseAddr(r.Nodes[i].PublicIP) // the zero one is no address
 				return addr
 			}

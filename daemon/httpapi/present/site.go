@@ -1,6 +1,7 @@
 package present
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,7 +29,7 @@ func (pr *Presenter) Status(members []Member) api.Status {
 		out.Hosts++
 		if h.Status == model.HostAlive {
 			out.HostsAlive++
-			out.Addresses = append(out.Addresses, h.APIAddress)
+			out.Addresses = append(out.Addresses, cmp.Or(h.UserAPIAddress, h.APIAddress))
 		}
 		if Votes(h.Raft) {
 			out.Seats++
@@ -129,14 +130,18 @@ func Pools(v *fsm.View) []api.Pool {
 	for _, use := range v.PoolUses() {
 		p := api.Pool{Kind: use.Kind, Name: fsm.PoolNames[use.Kind], Size: use.Size, Free: use.Free, Booked: v.ClustersBooked()}
 		for _, r := range use.Ranges {
-			p.Ranges = append(p.Ranges, api.PoolRange{Range: r.Text, Gateway: r.Gateway})
+			p.Ranges = append(p.Ranges, poolRange(v, r))
 		}
 		for _, r := range use.Retiring {
-			p.Retiring = append(p.Retiring, api.RetiringRange{PoolRange: api.PoolRange{Range: r.Text, Gateway: r.Gateway}, Holders: r.Holders})
+			p.Retiring = append(p.Retiring, api.RetiringRange{PoolRange: poolRange(v, r.PoolRange), Holders: r.Holders})
 		}
 		out = append(out, p)
 	}
 	return out
+}
+
+func poolRange(v *fsm.View, r fsm.PoolRange) api.PoolRange {
+	return api.PoolRange{Range: r.Text, Gateway: r.Gateway, BehindNAT: v.BehindNAT(r.Gateway)}
 }
 
 // Leases returns the identifiers of the reservations that a caller reaches.

@@ -1,4 +1,5 @@
 address: 10.0.0.1
+userAddress: 192.0.2.11
 name: h1
 classes: [gateway, compute, storage]
 failureDomain: rack1

@@ -295,7 +295,7 @@ func (d *Driver) Remove(ctx context.Context, vlan int) error {
 				}
 			}
 		}
-		return nil
+		return d.removeUnusedVXLANFilter(h)
 	})
 	if err != nil {
 		return fmt.Errorf("remove network %d: %w", vlan, err)

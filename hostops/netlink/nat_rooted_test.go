@@ -214,4 +214,7 @@ func TestVXLANFromOutsideIsDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	check("after a flush and a look")
+	if err := s.d.Remove(t.Context(), 21); err != nil || strings.Contains(ip(t, "netns", "exec", s.gateway, "nft", "list", "tables"), "vxlan") {
+		t.Errorf("the filter outlasts the last network: %v", err)
+	}
 }

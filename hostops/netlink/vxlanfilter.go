@@ -39,7 +39,7 @@ func (d *Driver) filterVXLAN(h *nl.Handle) error {
 	}
 	input := &nftables.Chain{Name: "input", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityFilter}
 	err := ruleTable{
-		table:   &nftables.Table{Family: nftables.TableFamilyINet, Name: hostops.Mark + "-" + d.cfg.Cluster + "-vxlan"},
+		table:   d.vxlanTable(),
 		version: fmt.Sprint(1, d.cfg.Port, d.cfg.VNIBase, trusted),
 		chains:  []ruleChain{{input, [][]expr.Any{slices.Concat(rule, dropPacket)}}},
 	}.ensure()
@@ -47,4 +47,26 @@ func (d *Driver) filterVXLAN(h *nl.Handle) error {
 		return fmt.Errorf("keep out VXLAN from other networks: %w", err)
 	}
 	return nil
+}
+
+func (d *Driver) vxlanTable() *nftables.Table {
+	return &nftables.Table{Family: nftables.TableFamilyINet, Name: hostops.Mark + "-" + d.cfg.Cluster + "-vxlan"}
+}
+
+// removeUnusedVXLANFilter removes the filter of a host that has no private network left.
+func (d *Driver) removeUnusedVXLANFilter(h *nl.Handle) error {
+	if d.driver != VXLAN {
+		return nil
+	}
+	links, err := dump(h.LinkList)
+	isPort := func(l nl.Link) bool { return l.Type() == "vxlan" && d.mark().whose(l, "") != ownerForeign }
+	if err != nil || slices.ContainsFunc(links, isPort) {
+		return err
+	}
+	c, err := nftables.New(nftables.WithSockOptions(roomFor(0)))
+	if err != nil {
+		return err
+	}
+	c.DelTable(c.AddTable(d.vxlanTable())) // to delete a table that is missing would fail
+	return c.Flush()
 }

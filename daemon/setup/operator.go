@@ -48,7 +48,7 @@ func findContext(ctx context.Context, wanted func(savedContext) bool) (savedCont
 func checkContextName(ctx context.Context, name string) error {
 	taken, err := findContext(ctx, func(c savedContext) bool { return c.Name == name })
 	if taken.Name != "" {
-		return api.FieldError{Field: "--name", Value: name, Want: "a name that no context of vcnctl has. If that site is gone, run: vcnctl context remove " + name}
+		return api.FieldError{Field: "--name", Value: name, Want: "a name that none of your contexts has. If that site is gone, run: vcnctl context remove " + name}
 	}
 	return err
 }

@@ -120,7 +120,7 @@ func (b *bed) install(t *testing.T, h *host, deb string) {
 	if err := h.run(bounded(t, askMax), f, io.Discard, "cat >/tmp/vcn.deb"); err != nil {
 		t.Fatal(err)
 	}
-	b.slowly(t, h, "export DEBIAN_FRONTEND=noninteractive\n"+
-		operatorTypes(t, "Install the package", 0, "./vcn_*.deb", "-q -y /tmp/vcn.deb")+"rm /tmp/vcn.deb")
+	b.slowly(t, h, "export DEBIAN_FRONTEND=noninteractive; apt-get update\n"+
+		operatorTypes(t, section{"three-servers.md", "Install the package"}, 0, "./vcn_*.deb", "-q -y /tmp/vcn.deb")+"rm /tmp/vcn.deb")
 	b.say("vcn is installed")
 }

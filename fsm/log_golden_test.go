@@ -82,6 +82,7 @@ func samples() []Command {
 		Link: &api.CheckLink{Peer: "b", Streams: 1, Workers: api.LinkFigures{LatencyNanoseconds: 2, MiBPerSecond: 3, MTU: 4}, Hosts: api.LinkFigures{MTU: 5}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	host.NeverPeer = true
+	host.UserAPI, host.Addresses, host.NoPublicBridge = "192.0.2.11:7443", []string{"10.0.0.1", "192.0.2.11"}, true
 	host.NoFence, host.CephDaemons = "two sources", []string{"osd.0"}
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1, Reboot: true, SparesLater: true}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
@@ -100,6 +101,7 @@ func samples() []Command {
 	init.Meta.Policy = Policy{Snapshots: schedule, Backups: schedule, ScheduleAfter: time.Hour, ExtraFor: time.Hour, KeepFree: 1, PatchWithin: time.Hour, RecordsMax: 1, LapseAfter: time.Hour, LapseOfInvited: true, BarNewPeers: true, Pack: true, KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Pools.Retiring = []PoolRange{{LeasePublic, "198.51.100.20-198.51.100.29/24", "198.51.100.1"}}
+	init.Meta.Pools.NAT = "10.63.252.0/22"
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p", Author: "q", Replaces: "s", WarnedIndex: 1}
 	init.Token = token

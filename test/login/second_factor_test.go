@@ -3,6 +3,7 @@ package login
 import (
 	"html"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -19,7 +20,7 @@ const needsFactor = "needs a login with a second factor"
 func TestALoginWithoutTheSecondFactorIsRefusedAndCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, true)
-	s.startHosts("2", mfa)
+	s.startHosts(mfa, "2")
 	ana, index := s.visitor(), s.Applier.Index()
 	refusal := ana.logIn("ana").says(needsFactor, "set one up at the identity provider")
 	if s.Applier.Index() != index {
@@ -29,7 +30,7 @@ func TestALoginWithoutTheSecondFactorIsRefusedAndCanBeRepeated(t *testing.T) {
 
 	link := regexp.MustCompile(`href="(/login/provider[^"]*)"`).FindStringSubmatch(refusal.text)[1]
 	ana.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	ana.get(html.UnescapeString(link)).says("prompt=login", "acr_values=2")
+	ana.get(html.UnescapeString(link)).says("prompt=login", "acr_values="+url.QueryEscape(mfa))
 
 	olga, c := s.visitor(), s.terminal()
 	olga.logIn("olga").says("olga Muster", "Operator of the site")

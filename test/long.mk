@@ -1,7 +1,7 @@
 ##@ Parts of test-long (as root)
 
 LONG_PARTS = test-race-all test-drivers test-builder test-oracle test-bench lab fresh-worlds fresh-seeds $(call tests-of,$(SCENARIO_FILES)) \
-	lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-0.1 upgrade-0.5 test-clients
+	lab-first-site lab-guest lab-live lab-install lab-devices lab-gpu lab-server lab-reboot lab-encrypt lab-xen upgrade-0.1 upgrade-0.5 test-clients
 LAB_GUESTS = -v $(call only,./test/labguest)
 
 test-race-all: unit-deps ## all unit tests under the race detector, but those named …_NoRace
@@ -59,6 +59,10 @@ monitoring-deps: test-deps docs
 TestKernelsServeOnlyTheirAccount TestKernelsStartInEachWay: jupyter-deps
 jupyter-deps: test-deps
 	@deploy/install-deps jupyter
+
+lab-first-site: TIMEOUT = 2h
+lab-first-site: build build/vcn-lab ## three servers with Debian 13 follow the tutorial; the user is outside their network
+	$(TEST) $(TAGGED)labguest,labfirstsite -run TestLabFirstSite $(LAB_GUESTS)
 
 lab-guest: build build/vcn-lab ## a cluster on two lab machines, of Debian 13 and 12, installed as by an operator
 	$(TEST) $(TAGGED)labguest $(LAB_GUESTS)

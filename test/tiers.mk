@@ -14,7 +14,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OASDIFF = github.com/oasdiff/oasdiff@v1.46.0
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labencrypt,labxen,clients
+ALL_TAGS = hashicorpmetrics,standin,programs,oracle,browser,rooted,scenarios,lab,labguest,labinstall,labdevices,labserver,labreboot,labencrypt,labfirstsite,labxen,clients
 
 # Tests are found in their files, so that a new one cannot be forgotten.
 SOURCES = $(filter-out build,$(patsubst %/,%,$(wildcard */)))

@@ -142,9 +142,6 @@ func (s *firstSite) frontend(t *testing.T) (api.Node, int) {
 	return r.Nodes[0], slices.IndexFunc(bed.Hosts, func(h *testbed.Host) bool { return h.Name == r.Nodes[0].Host })
 }
 
-// connectToAll prints those of its arguments that take a TCP connection.
-const connectToAll = `perl -MIO::Socket::INET -le '%s = map { $_, IO::Socket::INET->new(PeerAddr => $_, Blocking => 0) } @ARGV; sleep 5; print for grep { $s{$_}->connected } @ARGV'`
-
 // checkReach has root on the frontend connect to a server outside, and to the ports of the hosts.
 func (s *firstSite) checkReach(t *testing.T) {
 	t.Helper()
@@ -152,7 +149,7 @@ func (s *firstSite) checkReach(t *testing.T) {
 	for i, h := range bed.Hosts {
 		targets = append(targets, h.Address+":7443", h.Address+":7444", h.Address+":3260", bed.UserAddress(i)+":7443")
 	}
-	if reached := s.onFrontend(t, "sudo "+connectToAll+" "+strings.Join(targets, " ")); reached != outsideServer()+"\n" {
+	if reached := s.onFrontend(t, "sudo "+testbed.ConnectToAll(targets...)); reached != outsideServer()+"\n" {
 		t.Errorf("root on the frontend reaches %q, want only the server outside", reached)
 	}
 }

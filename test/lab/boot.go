@@ -23,9 +23,9 @@ const (
 	agentPort = 7000
 	// The control network is one that documentation alone uses (RFC 5737): a test
 	// that sets up addresses of its own does not meet it.
-	controlNet     = "192.0.2.0/24"
-	controlHost    = "192.0.2.2"
-	controlAddress = "192.0.2.15"
+	controlNet     = "169.254.77.0/24" // link-local, so that vcnd init does not take it for a network of the server
+	controlHost    = "169.254.77.2"
+	controlAddress = "169.254.77.15"
 	controlMAC     = "52:54:00:6c:61:62"
 	bootInitrd     = "initrd"
 	captureMax     = 65535 // bytes of a frame

@@ -16,6 +16,7 @@ import (
 	"github.com/insomniacslk/dhcp/dhcpv4/server4"
 
 	"vcn/hostops/images"
+	"vcn/rolls"
 )
 
 const siteLeaseSeconds = 3600
@@ -52,11 +53,11 @@ func SiteDHCP(t TB, c *Cable, host, gives netip.Prefix) {
 	t.Cleanup(func() { _ = s.Close(); <-done })
 }
 
-// SitePackages answers on a cable as a site's mirror does, with the packages of this machine's sources. It
-// returns what a machine there writes to sources.list(5) and to apt.conf(5). The host needs an Address there.
-func SitePackages(t TB, c *Cable, host netip.Prefix) (sources, options string) {
+// SitePackages answers on a cable as a site's mirror does, with the packages that this machine's mirrors have for a
+// system. It returns what a machine there writes to sources.list(5) and to apt.conf(5). The host needs an Address there.
+func SitePackages(t TB, c *Cable, host netip.Prefix, system rolls.System) (sources, options string) {
 	t.Helper()
-	list, err := images.Sources(t.Context())
+	list, err := images.Mirrors(t.Context(), system)
 	if err != nil {
 		t.Fatalf("read this machine's package sources: %v", err)
 	}

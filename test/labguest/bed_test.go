@@ -291,16 +291,22 @@ func (b *bed) hostImage(t *testing.T, store *images.Store, deb string) netboot.I
 	return image
 }
 
-// giveImages makes a file system of a store on a machine's first disk, from the
-// outside, where nothing in the machine has it open. Then it mounts it there.
+// giveImages copies a store of images to a machine's first disk, and mounts that disk.
 func (b *bed) giveImages(t *testing.T, store string, m *lab.Machine, to string) {
 	t.Helper()
+	b.formatWith(t, store, m)
+	b.sh(t, labHost(m), "mkdir -p "+to+" && mount /dev/disk/by-id/virtio-spare0 "+to)
+}
+
+// formatWith makes a file system with the contents of a directory on a machine's first disk. It works from the outside,
+// so the machine must not have opened that disk.
+func (b *bed) formatWith(t *testing.T, dir string, m *lab.Machine) {
+	t.Helper()
 	ctx := bounded(t, askMax)
-	cmd := exec.CommandContext(ctx, "mke2fs", "-q", "-F", "-t", "ext4", "-m", "0", "-E", "nodiscard,lazy_itable_init=1", "-O", "^has_journal", "-d", store, filepath.Join(m.Dir(), "spare0.img"))
+	cmd := exec.CommandContext(ctx, "mke2fs", "-q", "-F", "-t", "ext4", "-m", "0", "-E", "nodiscard,lazy_itable_init=1", "-O", "^has_journal", "-d", dir, filepath.Join(m.Dir(), "spare0.img"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("make a disk of images: %v: %s", err, out)
 	}
-	b.sh(t, labHost(m), "mkdir -p "+to+" && mount /dev/disk/by-id/virtio-spare0 "+to)
 }
 
 // makePackage returns the file of the Debian package.

@@ -1,4 +1,4 @@
-//go:build labguest && (labreboot || labencrypt)
+//go:build labguest && (labreboot || labencrypt || labfirstsite)
 
 package labguest
 

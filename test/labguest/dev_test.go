@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/hostops/images"
 	"vcn/rolls"
 	"vcn/test/lab"
 )
@@ -36,7 +37,7 @@ func (b *bed) newServer(t *testing.T) *host {
 	if err := b.trunk.Address(ctx, here.String()); err != nil {
 		t.Fatal(err)
 	}
-	sources, options := lab.SitePackages(t, b.trunk, here)
+	sources, options := lab.SitePackages(t, b.trunk, here, images.NewHostSystem())
 	m := b.start(t, lab.Config{Name: "server", Server: true, MemoryBytes: trialMemory, CPUs: machineCPUs,
 		Disks: []lab.Disk{{SizeBytes: imagesDisk}}, NICs: []lab.NIC{{Cable: b.trunk}}})
 	h := labHost(m)

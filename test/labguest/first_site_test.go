@@ -46,8 +46,8 @@ iface eth1 inet static
 	address %s/24
 	gateway ` + usersRouter + "\n"
 
-// serverSetup is what Debian's installer would have done. The timers only cost time.
-const serverSetup = `ifup eth0 eth1
+// freshServerSetup is what Debian's installer would have done. The timers only cost time.
+const freshServerSetup = `ifup eth0 eth1
 echo 'NTP=` + usersRouter + `' >>/etc/systemd/timesyncd.conf
 systemctl restart systemd-timesyncd
 systemctl -q disable --now apt-daily.timer apt-daily-upgrade.timer
@@ -128,7 +128,7 @@ func newFirstSite(t *testing.T) *firstSite {
 		if err := m.PutFile(ctx, deb, "/root/vcn_lab.deb"); err != nil {
 			t.Fatal(err)
 		}
-		s.sh(t, h, serverSetup)
+		s.sh(t, h, freshServerSetup)
 		s.say("%s is a server with Debian", h.Name())
 		s.servers = append(s.servers, h)
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/hostops/facts"
 	"vcn/internal/subprocess"
 	"vcn/rolls"
 	"vcn/test/browser"
@@ -78,9 +79,7 @@ func TestLabFirstSite(t *testing.T) {
 	for i := 1; i < len(s.servers); i++ {
 		s.follow(t, i, s.page.With(t, "TOKEN", token).Block(t, "Join the others", 0))
 	}
-	if out := s.follow(t, 0, s.page.Block(t, "Run a job", 0)); !strings.Contains(out, "\ncompute-0") || !strings.Contains(out, "\ncompute-1") {
-		t.Errorf("the job prints:\n%s", out)
-	}
+	s.runJob(t)
 	if s.commands > commandsMax {
 		t.Errorf("the tutorial takes %d commands, want at most %d", s.commands, commandsMax)
 	}
@@ -160,6 +159,26 @@ func (s *firstSite) follow(t *testing.T, server int, block string) string {
 	}
 	s.say("%s: %s\n%s", s.servers[server].Name(), block, out)
 	return out
+}
+
+// runJob follows the tutorial's last two commands. Without KVM on this machine, three nested guests that boot at once
+// starve the hosts. The cluster then has one autoscaled worker, which boots after the frontend.
+func (s *firstSite) runJob(t *testing.T) {
+	t.Helper()
+	accel, _, err := facts.Accel(facts.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, workers := s.page, []string{"compute-0", "compute-1"}
+	if accel == facts.TCG {
+		page, workers = page.With(t, "--workers 2", "--workers 0 --up-to 1", "srun -N2", "srun -N1"), workers[:1]
+	}
+	out := s.follow(t, 0, page.Block(t, "Run a job", 0))
+	for _, name := range workers {
+		if !strings.Contains(out, "\n"+name) {
+			t.Errorf("the job does not print %s:\n%s", name, out)
+		}
+	}
 }
 
 func (s *firstSite) useTerminal(t *testing.T, link string) {

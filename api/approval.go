@@ -22,9 +22,9 @@ const (
 	ApprovalExpired   ApprovalState = "expired"
 )
 
-// ApprovalRequest asks an operator for a cluster that the project's quota or budget refuses.
+// ApprovalRequest asks an operator for a cluster or a series that the project's quota or budget refuses.
 type ApprovalRequest struct {
-	Spec   Spec   `json:"spec" doc:"of one cluster in one slot"`
+	Spec   Spec   `json:"spec" doc:"of one cluster, of a series, or of a cluster for each of several people"`
 	Reason string `json:"reason" doc:"one line for the operator"`
 	Home   bool   `json:"home,omitempty" doc:"the volume of spec.atEnd.keepHomes becomes the private home of the person who asks"`
 }
@@ -56,15 +56,29 @@ type Approval struct {
 	Answer      string        `json:"answer,omitempty" doc:"the reason of the decision"`
 	Reservation string        `json:"reservation,omitempty" doc:"id of the reservation that the approval has booked"`
 	MayWithdraw bool          `json:"mayWithdraw,omitempty" doc:"the caller has asked for it, or manages its project"`
+
+	Series *SeriesExtent `json:"series,omitempty" doc:"if it asks for several clusters. start, end and workers are then those of the first"`
+}
+
+// SeriesExtent says how many clusters a request for a series has.
+type SeriesExtent struct {
+	Clusters int       `json:"clusters"`
+	Each     bool      `json:"each,omitempty" doc:"they are for several people in one slot, and no dates"`
+	End      time.Time `json:"end" doc:"of the last one"`
+}
+
+// Text returns a phrase such as "each of 12 dates until END".
+func (s SeriesExtent) Text() Text {
+	if s.Each {
+		return Textf("each of %d people", s.Clusters)
+	}
+	return Textf("each of %d dates until %s", s.Clusters, s.End)
 }
 
 // Validate checks what is not checked of every specification.
 func (r ApprovalRequest) Validate() []FieldError {
 	var c checker
 	c.justification(r.Reason, "why the project needs more than its limits allow")
-	if r.Spec.Several() {
-		c.bad("spec", "", "one cluster in one slot, and neither a series nor a cluster for each person")
-	}
 	if r.Home && r.Spec.KeptHomes() == "" {
 		c.want("home", "true", "a name for the home in %s", Field("atEnd.keepHomes"))
 	}

@@ -10,10 +10,14 @@ import (
 // PathAudit is the audit trail: GET AuditList (?from= &until= &project= &who= &refused=true &lost=true &limit= &before=).
 const PathAudit = "/v1/audit"
 
-// Bounds of the entries in one AuditList.
+// PathAuditExport is the same as text/csv. Without a limit it has all entries that match.
+const PathAuditExport = "/v1/audit.csv"
+
+// Bounds of the entries in one AuditList, and in one export.
 const (
 	AuditLimitDefault = 100
 	AuditLimitMax     = 1000
+	AuditExportMax    = 100_000
 )
 
 // AuditQuery selects entries of the audit trail. Its zero value selects the latest.

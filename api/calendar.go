@@ -102,6 +102,12 @@ type Change struct {
 
 	Reach     *[]string `json:"reach,omitempty" doc:"all that it may connect to, as in the specification; an empty list: the default"`
 	ReachFrom *[]string `json:"reachFrom,omitempty" doc:"all who may connect to it, as in the specification; an empty list: the default"`
+
+	// These fields leave alone what they do not name, so one change suits occurrences that differ. See [Change.Resolve].
+
+	AddUsers  []User     `json:"addUsers,omitempty" doc:"accounts to add. A cluster that has the account of the same person keeps it as it is"`
+	EditUsers []UserEdit `json:"editUsers,omitempty" doc:"changes of single fields of accounts"`
+	Only      []string   `json:"only,omitempty" doc:"the fields of atEnd and notify that change, such as atEnd.grace or notify.mail; default: all"`
 }
 
 // How a change of one field is made.
@@ -179,6 +185,9 @@ type SeriesDate struct {
 	End     time.Time `json:"end"`
 	Reasons []string  `json:"reasons,omitempty"`
 	Causes  []Cause   `json:"causes,omitempty" doc:"reasons as data, in the same order"`
+
+	Changes     []FieldChange `json:"changes,omitempty" doc:"only in the dry run of a change: the first fields that would differ. None: the date stays as it is"`
+	MoreChanges int           `json:"moreChanges,omitempty" doc:"how many fields are left out"`
 }
 
 // Explanation says why a placement is where it is, or why there is none.

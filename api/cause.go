@@ -11,16 +11,18 @@ type CauseKind string
 
 // The kinds of causes.
 const (
-	CauseField        CauseKind = "field"     // a field is wrong
-	CauseShortage     CauseKind = "shortage"  // the hosts lack room at that time
-	CauseTooLarge     CauseKind = "too_large" // no host is that large, at any time
-	CauseHeld         CauseKind = "held"      // others hold the room for a later end
-	CauseLimit        CauseKind = "limit"     // a limit of the project
-	CauseChanged      CauseKind = "changed"   // the object is no longer as it was read
-	CauseClosed       CauseKind = "closed"    // a course cannot be opened now
-	CauseBusy         CauseKind = "busy"      // the asker's other access to files is at work
-	CauseNameTaken    CauseKind = "name_taken"
-	CauseWaitlistFull CauseKind = "waitlist_full"
+	CauseField           CauseKind = "field"       // a field is wrong
+	CauseShortage        CauseKind = "shortage"    // the hosts lack room at that time
+	CauseTooLarge        CauseKind = "too_large"   // no host is that large, at any time
+	CauseHeld            CauseKind = "held"        // others hold the room for a later end
+	CauseLimit           CauseKind = "limit"       // a limit of the project
+	CauseChanged         CauseKind = "changed"     // the object is no longer as it was read
+	CauseClosed          CauseKind = "closed"      // a course cannot be opened now
+	CauseBusy            CauseKind = "busy"        // the asker's other access to files is at work
+	CauseInterrupted     CauseKind = "interrupted" // the frontend has broken off the work, and another try may succeed
+	CauseSeriesNameTaken CauseKind = "series_name_taken"
+	CauseNameTaken       CauseKind = "name_taken"
+	CauseWaitlistFull    CauseKind = "waitlist_full"
 )
 
 // Cause is one reason for a refusal, as data.

@@ -77,7 +77,10 @@ func (c Change) Validate() []FieldError {
 	k.schedule("homeSnapshots", c.HomeSnapshots)
 	k.schedule("homeBackups", c.HomeBackups)
 	c.accounts(&k)
-	k.atEnd("atEnd", c.AtEnd)
+	c.partialFields(&k)
+	if len(c.Only) == 0 { // else the fields can be judged only after Resolve
+		k.atEnd("atEnd", c.AtEnd)
+	}
 	k.notify("notify", c.Notify)
 	return k.errs
 }

@@ -25,6 +25,8 @@ type Course struct {
 	Dates   []CourseDate `json:"dates" doc:"the earliest first. In a list, the first 8 that are left"`
 	Users   []User       `json:"users,omitempty" doc:"the accounts of all dates that are left, each once; not in a list"`
 
+	OnSomeDates []string `json:"onSomeDates,omitempty" doc:"the names of those accounts that not all of these dates have"`
+
 	OwnerName string  `json:"ownerName,omitempty" doc:"of the owner of the current date: the person's name, or the token's note"`
 	Cores     int     `json:"cores,omitempty" doc:"of all nodes of the current date"`
 	CoreHours float64 `json:"coreHours,omitempty" doc:"only in a list: what its dates were charged, and will be if they run to their ends"`

@@ -96,4 +96,14 @@ type JobOutput struct {
 	Path         string `json:"path" doc:"of the file on the frontend"`
 	Text         string `json:"text" doc:"its last 64 KiB"`
 	SkippedBytes int64  `json:"skippedBytes,omitempty" doc:"how much comes before that"`
+
+	Errors *JobErrors `json:"errors,omitempty" doc:"its standard error, if that goes to another file"`
+}
+
+// JobErrors is the end of the file to which a job writes its standard error.
+type JobErrors struct {
+	Path         string `json:"path" doc:"of the file on the frontend"`
+	Text         string `json:"text" doc:"its last 64 KiB"`
+	SkippedBytes int64  `json:"skippedBytes,omitempty" doc:"how much comes before that"`
+	Unread       string `json:"unread,omitempty" doc:"why the file cannot be read"`
 }

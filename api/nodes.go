@@ -110,18 +110,18 @@ func (r ReinstallRequest) Validate() []FieldError {
 	return c.errs
 }
 
-// nodes checks the names of nodes in a request about them.
+// nodes checks the node names in a request. A repeated name is reported once.
 func (c *checker) nodes(names []string) {
 	if len(names) == 0 || len(names) > powerNodesMax {
 		c.bad("nodes", fmt.Sprintf("%d nodes", len(names)), fmt.Sprintf("1 to %d names of nodes, such as compute-1", powerNodesMax))
 		return
 	}
-	seen := make(map[string]bool, len(names))
+	times := make(map[string]int, len(names))
 	for i, n := range names {
-		if seen[n] {
+		times[n]++
+		if times[n] == 2 {
 			c.bad(fmt.Sprintf("nodes[%d]", i), n, "each node once")
 		}
-		seen[n] = true
 	}
 }
 

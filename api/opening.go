@@ -52,6 +52,8 @@ type CourseAccess struct {
 
 // DateRequest asks for one more date of a series.
 type DateRequest struct {
-	Start string `json:"start" doc:"asap, or a time; without an offset it is of the series' zone"`
+	Start string `json:"start,omitempty" doc:"asap, or a time; without an offset it is of the series' zone"`
 	For   string `json:"for,omitempty" doc:"its length; default: that of the last date"`
+
+	Restore string `json:"restore,omitempty" doc:"instead of start and for: a cancelled date to book again, by its id, its name or its day"`
 }

@@ -106,5 +106,6 @@ type PersonRefusal struct {
 	Project string    `json:"project,omitempty"`
 	Object  string    `json:"object,omitempty" doc:"name of what it was for"`
 	Login   bool      `json:"login,omitempty" doc:"it had no valid token: a login was refused, or had ended"`
+	DryRun  bool      `json:"dryRun,omitempty" doc:"the person only asked whether it fits, as the booking form does. The leader remembers the last such refusal until it changes"`
 	AuditRefusal
 }

@@ -182,6 +182,9 @@ type Reservation struct {
 	Dropped   *int64   `json:"droppedPackets,omitempty" doc:"what the gateway of a closed cluster has dropped since the frontend started there. Absent in lists, with wait, and while the gateway does not say"`
 
 	Inherited Inherited `json:"inherited,omitzero" doc:"only in the answer to adding an occurrence to a series: where its accounts come from"`
+
+	CoreHours float64 `json:"coreHours,omitempty" doc:"only in the list of reservations: what it was charged, and will be if it runs to its end"`
+	Money     Money   `json:"money,omitempty" doc:"the price of that, as decimal amounts by currency; none without prices"`
 }
 
 // Wait is a place in the waitlist.

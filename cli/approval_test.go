@@ -22,7 +22,7 @@ func TestReserveAsksForApprovalAndShowsTheDecision(t *testing.T) {
 		}{
 			{reserve + "2d big", app.ExitNoFit, "--ask-approval"},
 			{reserve + "2d big --ask-approval=", app.ExitUsage, "--ask-approval: want why"},
-			{reserve + "2d big --ask-approval deadline --wait", app.ExitUsage, "one cluster in one slot"},
+			{reserve + "2d big --ask-approval deadline --wait", app.ExitUsage, "which an operator makes later"},
 			{reserve + "1h small --ask-approval deadline", 0, "Reserved small"},
 			{reserve + "2d big --ask-approval deadline", 0, "It keeps its place"},
 			{reserve + "2d big --ask-approval again", app.ExitError, "has a pending request for big"},

@@ -12,7 +12,7 @@ import (
 // singleChanges are the commands that have no plan to show, and whose first change decides whether they are refused.
 // They get --dry-run from [app.App.AddDryRun].
 var singleChanges = []string{
-	"park", "keep", "patch", "node restart", "node stop", "node start", "offer release", "series access",
+	"park", "keep", "patch", "node restart", "node stop", "node start", "offer release", "series access", "user edit",
 	"approval approve", "approval deny", "approval withdraw",
 	"volume create", "volume clone", "volume snapshot", "volume backup", "volume restore", "volume move", "volume cancel", "volume resize",
 	"volume keep", "volume share", "volume unshare", "volume hand-over", "volume undelete", "volume adopt", "volume open", "storage check",

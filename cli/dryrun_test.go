@@ -116,6 +116,7 @@ func TestDryRunsAgreeWithTheirCommands(t *testing.T) {
 			{operator, refused, "snapshot seal " + key + "2"}, {operator, accepted, "snapshot seal " + key + "2 --replace"},
 			{member, accepted, "user links class anna-muster --replace"}, {member, accepted, "user links class anna-muster ben-bauer --revoke"},
 			{member, refused, "user links class nobody --revoke"},
+			{member, accepted, "user edit class anna-muster --mail anna@example.org"}, {member, refused, "user edit class nobody --name N"},
 			{member, accepted, "user kill mine carol"}, {member, refused, "user kill mine nobody"}, {member, refused, "user kill class anna-muster"},
 			{member, refused, "user remove mine dave nobody"}, {member, accepted, "user remove mine dave erin"},
 			{member, refused, "series open nothing"},

@@ -83,7 +83,7 @@ var editors = []struct {
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--keep-homes-as kept", "keepHomes", "--keep-homes-as="}}},
 	{"change", "mine", "list", `spec\.`, "", []edit{{"--rename mine2", "name", final}}},
 	{"series change", "course", "show course-20261209", specFields, "--from --dry-run --keep-homes-as", append([]edit{
-		{"--start 10:00", "start|end", "--start 09:00"}, {"--for 3h", "end", "--for 2h"}}, dateEdits...)},
+		{"--start 10:00", "start|end", "--start 09:00"}, {"--for 3h", "end", "--for 2h"}, {"--end 12:30", "end", "--end 13:00"}}, dateEdits...)},
 	{"member add", "ana --project studio", "member list --project studio", "", "--project --issuer", []edit{
 		{"--role manager", "role|added", "--role member"}, {"--budget 5h/week", "budgets", "--budget unlimited"}}},
 	{"profile set", "", "profile", "", "", []edit{{"--account ben", "account", "--account="}, {"--add-key KEY", "keys", "--key="}}},
@@ -106,8 +106,8 @@ var otherCommands = strings.Split(`vcnctl, apply, approval approve, approval den
 	files collect, files copy, files download, files hand-out, files rename, host pprof, host peer allow, host peer bar, host peer only, job cancel, job list, job output, job start,
 	image build, image import, image packages, image remove, image updates, inventory, key set, list, login, logout, member invitations, member invite, member leave, member list, member remove,
 	node console, node reinstall, node restart, node start, node stop, open, package search, park, patch, person remove, pool add, pool remove, pool retire, pool set, price set,
-	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series cancel, series open, shrink, simulate,
-	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user key, user links, user remove,
+	project apply, project create, project remove, project suspend, relay, release, reserve, resume, roll check, run, series access, series add, series cancel, series open, series restore, shrink, simulate,
+	snapshot seal, snapshot show, ssh, ssh-config, token create, top, upgrade, usage, user add, user edit, user key, user links, user remove,
 	storage check, volume adopt, volume backups, volume cancel, volume clone, volume create, volume delete, volume discard, volume erase, volume list, volume move,
 	co-owner add, co-owner remove, hand-over, member orphans, volume co-owner add, volume co-owner remove,
 	volume hand-over, volume open, volume restore, volume share, volume show, volume undelete, volume unshare, waste, when`, ",")
@@ -200,7 +200,8 @@ func TestAFlagChangesOnlyItsFieldAndCanBeTakenBack_NoRace(t *testing.T) {
 				e := newEditing(t, h)
 				var read atomic.Bool
 				h.trouble.Store(new(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
-					if isWrite(r) && read.Load() && r.Header.Get(api.HeaderIfRevision) == "" {
+					// A change of a series takes only the names of groups from what was read. It copies no setting.
+					if isWrite(r) && read.Load() && c.command != "series change" && r.Header.Get(api.HeaderIfRevision) == "" {
 						t.Errorf("%s %s follows a read, and has no condition", r.Method, r.URL)
 					}
 					next.ServeHTTP(w, r)

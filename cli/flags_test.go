@@ -74,7 +74,9 @@ func TestEveryFlagOfAnAmountTakesEverySpelling(t *testing.T) {
 func TestAValueThatWouldBeLostIsRefusedOrNamed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveLater, reserveCourse, "change course-20261209 --grace 5m")
-		h.says(t, "series change course --at-end park", 1, "course-20261209 has settings of its own")
+		h.says(t, "series change course --at-end park", 0)
+		h.says(t, "show course-20261209 -o yaml", 0, "action: park", "grace: 5m")
+		h.says(t, "show course-20261202 -o yaml", 0, "action: park", "grace: 0s")
 		h.says(t, "series change course --at-end park --grace 1m", 0)
 		h.says(t, "project change studio --devices a100=4 --devices h100=0 --budget device:gpu=5h/week", 0, "4 a100, 0 h100", "no host has a pool of devices a100", "devices gpu")
 		h.says(t, "project change studio --devices h100=1 --budget 500h/week", 0, "a100=4 is removed", "device:gpu=5h/week is removed")

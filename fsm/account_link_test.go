@@ -36,7 +36,7 @@ func (h *history) links(*rapid.T) {
 	}
 	name := rapid.SampledFrom([]string{"anna", "ben"}).Draw(h.rt, "account")
 	l, _ := h.f.View().Link(r.Course(), name)
-	switch deed := rapid.IntRange(0, 7).Draw(h.rt, "deed"); {
+	switch deed := rapid.IntRange(0, 8).Draw(h.rt, "deed"); {
 	case deed == 0 || !r.HasAccount(name):
 		c := unchanged(&r)
 		c.Spec.Users = rapid.SampledFrom([][]api.User{{annaAdler, linkedBen}, {annaAmsel}, {linkedBen}}).Draw(h.rt, "users")
@@ -52,6 +52,10 @@ func (h *history) links(*rapid.T) {
 		h.do(LinkUsed{r.Course(), name, l.Created})
 	case deed == 5:
 		h.do(LinkMailed{r.Course(), name, l.Mail.Asked, rapid.SampledFrom([]string{"", "why"}).Draw(h.rt, "why"), rapid.Bool().Draw(h.rt, "later")})
+	case deed == 8:
+		u, _ := r.Account(name)
+		person := rapid.SampledFrom([]api.Identity{annaAdler.Person, annaAmsel.Person, {}}).Draw(h.rt, "person")
+		h.do(PeopleEdit{Course: r.Course(), People: []NewIdentity{{HolderOf(u), person, h.newLinks(name)[0].Code}}})
 	default:
 		u, _ := r.Account(name)
 		h.do(AccountKeysSet{Course: r.Course(), Holder: HolderOf(u), Keys: []string{fmt.Sprint("k", deed)}})
@@ -182,4 +186,42 @@ func TestKeysChangeOnAllDatesOfTheirPersonOrOnNone(t *testing.T) {
 	w.refusedWith(ErrInvalid, AccountKeysSet{Course: "s", Holder: HolderOf(linkedBen)})
 	w.refusedWith(ErrNotFound, AccountKeysSet{Course: "s", Holder: model.Holder{Account: "anna"}, Keys: []string{"k"}})
 	w.refusedWith(ErrTooLarge, AccountKeysSet{Course: "s", Holder: HolderOf(linkedBen), Keys: []string{strings.Repeat("k", keysBytesMax)}})
+}
+
+func TestALinkFollowsAnEditedPersonUnlessTheAddressIsLost(t *testing.T) {
+	for name, c := range map[string]struct {
+		person   api.Identity
+		revoked  bool
+		replaced bool
+	}{
+		"another name":                     {person: api.Identity{Name: "Anna Falk", Mail: "adler@example.org"}},
+		"the address in capitals":          {person: api.Identity{Name: "Anna Adler", Mail: "Adler@example.org"}},
+		"another address":                  {person: api.Identity{Name: "Anna Adler", Mail: "anna@example.org"}, replaced: true},
+		"no address":                       {person: api.Identity{Name: "Anna Adler"}, replaced: true},
+		"another address of a revoked one": {person: api.Identity{Mail: "anna@example.org"}, revoked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := linkedCourse(t)
+			w.setUsers("d2", annaAmsel, linkedBen)
+			if c.revoked {
+				w.must(LinksChange{Course: "s", Revoke: []string{"anna"}})
+			}
+			old, fresh := w.link("anna").Code, w.newLinks("anna")[0].Code
+			edit := PeopleEdit{Course: "s", People: []NewIdentity{{HolderOf(annaAdler), c.person, fresh}}}
+			w.must(edit)
+			for date, want := range map[string]api.Identity{"d0": c.person, "d1": c.person, "d2": annaAmsel.Person} {
+				if got := w.get(date).Spec.Users[0].Person; got != want {
+					t.Errorf("on %s anna is %+v, want %+v", date, got, want)
+				}
+			}
+			want := old
+			if c.replaced {
+				want = fresh
+			}
+			if l := w.link("anna"); l.Code != want || l.Person != c.person {
+				t.Errorf("the link is %+v, want the code %q", l, want)
+			}
+			w.refusedWith(ErrChanged, edit)
+		})
+	}
 }

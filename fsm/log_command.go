@@ -155,6 +155,7 @@ const (
 	TypeHandOver            Type = 180
 	TypeCoOwnersChange      Type = 181
 	TypeJobUseNote          Type = 190
+	TypePeopleEdit          Type = 191
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

@@ -258,6 +258,7 @@ func samples() []Command {
 		LinksChange{Course: "s", Make: []NewLink{{"anna", "c"}}, Replace: []NewLink{{"ben", "d"}}, Revoke: []string{"carl"}, Mail: []string{"anna"}, Again: true, By: "op"},
 		LinkUsed{Course: "s", Account: "anna", Created: at},
 		LinkMailed{Course: "s", Account: "anna", Asked: at, Why: "w", Later: true},
+		PeopleEdit{Course: "s", People: []NewIdentity{{Holder: model.Holder{Account: "anna", Person: code.Person, Member: "p"}, Person: code.Person, Code: "c"}}, By: "op"},
 		AccountKeysSet{Course: "s", Holder: model.Holder{Account: "anna", Person: code.Person, Member: "p"}, Keys: []string{"k"}, By: "op"},
 		OutageNote{},
 		PriceSet{Change: api.PriceList{From: at, Currency: "EUR", Rates: map[string]string{"cores": "0.02"}}, By: "op"},

@@ -80,7 +80,7 @@ func (t *tx) ask(h *model.Hold, q model.Asking) error {
 	for i := range q.Beyond { // decoded for this apply alone
 		q.Beyond[i] = clip(q.Beyond[i])
 	}
-	h.Approval, h.Seatless = true, !t.requestsMayHold(h)
+	h.Approval, h.Seatless = true, q.Series != nil || !t.requestsMayHold(h)
 	t.put(tabApprovals, &model.Approval{ID: h.ID, Project: h.Project, Owner: h.Owner, Asking: q, Offer: offer, Held: !h.Seatless,
 		State: api.ApprovalPending, Created: t.now, Expires: h.Expires})
 	t.emitForProject(h.Project, event.ApprovalRequested{Cluster: offer.Name, Project: h.Project, Reason: q.Reason, By: actorOf(q.By)})

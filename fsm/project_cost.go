@@ -110,44 +110,44 @@ type Spending struct {
 	Bill      Bill
 }
 
-// Spendings returns the spending of each course that some dates belong to. It counts only these dates.
-func (v *View) Spendings(dates []*model.Reservation, now time.Time) map[string]Spending {
+// Spendings returns the spending of some reservations, summed by the keys that groupOf gives them.
+func (v *View) Spendings(reservations []*model.Reservation, groupOf func(*model.Reservation) string, now time.Time) map[string]Spending {
 	type part struct {
-		course, pool string
-		pricesFrom   int64
+		group, pool string
+		pricesFrom  int64
 	}
 	prices, charged := v.Prices(), map[part]Sum{}
-	courseOf, since := map[string]string{}, map[string]time.Time{}
+	groups, since := map[string]string{}, map[string]time.Time{}
 	seconds, bills := map[string]int64{}, map[string]Bill{}
-	for _, r := range dates {
-		course, share := r.Course(), r.Share()
-		if bills[course] == nil {
-			bills[course] = Bill{}
+	for _, r := range reservations {
+		group, share := groupOf(r), r.Share()
+		if bills[group] == nil {
+			bills[group] = Bill{}
 		}
-		seconds[course] += sumWithin(share.Line, now, Forever).Of(calendar.Cores)
-		prices.charge(bills[course], share, now)
+		seconds[group] += sumWithin(share.Line, now, Forever).Of(calendar.Cores)
+		prices.charge(bills[group], share, now)
 		if first, ok := since[r.Project]; !ok || r.Created.Before(first) {
 			since[r.Project] = r.Created
 		}
-		courseOf[r.ID] = course
+		groups[r.ID] = group
 	}
 	for _, project := range slices.Sorted(maps.Keys(since)) {
 		for a, s := range v.Ledger(project, since[project].Truncate(24*time.Hour), Forever, now) {
-			if course, ok := courseOf[a.ID]; ok && !a.Volume {
-				k := part{course, a.Pool, a.PricesFrom}
+			if group, ok := groups[a.ID]; ok && !a.Volume {
+				k := part{group, a.Pool, a.PricesFrom}
 				charged[k] = charged[k].Plus(s.Charged(), 1)
 			}
 		}
 	}
 	for k, sum := range charged {
 		if k.pool == "" {
-			seconds[k.course] += sum.Of(calendar.Cores)
+			seconds[k.group] += sum.Of(calendar.Cores)
 		}
-		bills[k.course].Add(prices.At(k.pricesFrom), k.pool, sum)
+		bills[k.group].Add(prices.At(k.pricesFrom), k.pool, sum)
 	}
 	out := make(map[string]Spending, len(bills))
-	for course, bill := range bills {
-		out[course] = Spending{inHours(api.Budget{}, seconds[course]), bill}
+	for group, bill := range bills {
+		out[group] = Spending{inHours(api.Budget{}, seconds[group]), bill}
 	}
 	return out
 }

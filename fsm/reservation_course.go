@@ -57,6 +57,16 @@ func (r reader) Course(id string) (c Course) {
 	return c
 }
 
+// LiveSeries returns the series of a project that has this name, and a reservation that is not over.
+func (v *View) LiveSeries(project, name string) (model.Series, bool) {
+	for s := range scan[model.Series](v.reader, tabSeries, "id", "") {
+		if s.Project == project && s.Name == name && slices.ContainsFunc(v.datesEver(s.ID), (*model.Reservation).Live) {
+			return *s, true
+		}
+	}
+	return model.Series{}, false
+}
+
 // isCurrent reports whether a date has not begun to end.
 func isCurrent(r *model.Reservation) bool { return r.Live() && r.State != api.StateEnding }
 

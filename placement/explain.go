@@ -348,3 +348,12 @@ func when(from, until time.Time) string {
 // moment is the format of times in texts. Programs find times by it, and show them in their
 // reader's zone.
 const moment = "2006-01-02T15:04Z07:00"
+
+// WithMissing returns the text of a shortage with another number of nodes that have no host.
+func WithMissing(text string, missing int) string {
+	_, rest, _ := strings.Cut(text, " of ")
+	if missing == 1 {
+		rest = strings.Replace(rest, " have no host", " has no host", 1)
+	}
+	return fmt.Sprintf("%d of %s", missing, rest)
+}

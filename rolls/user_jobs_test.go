@@ -97,3 +97,16 @@ func TestTheOutputOfAForgottenJobIsFoundByAccounting(t *testing.T) {
 		t.Errorf("an unknown job gives %+v", a)
 	}
 }
+
+func TestAJobsErrorsAreReadFromTheirOwnFile(t *testing.T) {
+	s := jobsShell(t, "")
+	s.stub("scontrol", `printf 'JobId=3\n   StdErr=/home/ada/%s\n   StdOut=/home/ada/out\n' "$([ "$3" = 3 ] && echo err || echo out)"`)
+	s.write("home/ada/out", "result")
+	s.write("home/ada/err", "no such file")
+	if a := s.askAboutJobs(guestapi.JobsRequest{Output: "3"}); a.Text != "result" || a.Errors == nil || a.Errors.Text != "no such file" {
+		t.Errorf("a job with a file of errors gives %+v", a)
+	}
+	if a := s.askAboutJobs(guestapi.JobsRequest{Output: "4"}); a.Text != "result" || a.Errors != nil {
+		t.Errorf("a job with one file gives %+v", a)
+	}
+}

@@ -11,7 +11,7 @@ import (
 // Audit returns entries of the audit trail, the latest first. It asks as often as it takes to find
 // q.Limit of them, which may be more than api.AuditLimitMax.
 func (c *Client) Audit(ctx context.Context, q api.AuditQuery) (api.AuditList, error) {
-	query := params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "who": q.Who, "refused": flag(q.Refused), "lost": flag(q.Lost)}
+	query := auditFilters(q)
 	all, limit := api.AuditList{Items: []api.AuditEntry{}, Next: q.Before}, cmp.Or(q.Limit, api.AuditLimitDefault)
 	for {
 		query["before"] = all.Next
@@ -25,4 +25,15 @@ func (c *Client) Audit(ctx context.Context, q api.AuditQuery) (api.AuditList, er
 			return all, nil
 		}
 	}
+}
+
+// ExportAudit returns entries of the audit trail as CSV, the latest first. With a limit of 0 it returns all that match.
+func (c *Client) ExportAudit(ctx context.Context, q api.AuditQuery) (string, error) {
+	query := auditFilters(q)
+	query["before"], query["limit"] = q.Before, number(q.Limit)
+	return get[string](ctx, c, api.PathAuditExport, given(query))
+}
+
+func auditFilters(q api.AuditQuery) params {
+	return params{"from": instant(q.From), "until": instant(q.Until), "project": q.Project, "who": q.Who, "refused": flag(q.Refused), "lost": flag(q.Lost)}
 }

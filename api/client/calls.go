@@ -41,11 +41,12 @@ type Find struct {
 	Brief   bool   // without their accounts, which are most of a course's answer
 	Mine    bool   // only courses that the caller has booked, or has an own account on
 	Over    bool   // only courses that are over, the latest first
+	Sort    string // name, project, owner, state, start, cores or cost, descending after a "-"
 }
 
 func (f Find) query() url.Values {
 	return given(params{"project": f.Project, "search": f.Search, "all": flag(f.All), "brief": flag(f.Brief),
-		"mine": flag(f.Mine), "over": flag(f.Over), "limit": number(max(f.Limit, 0))})
+		"mine": flag(f.Mine), "over": flag(f.Over), "sort": f.Sort, "limit": number(max(f.Limit, 0))})
 }
 
 // FindReservations lists reservations, and says how many there are beyond the limit.

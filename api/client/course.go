@@ -14,7 +14,6 @@ import (
 type CourseQuery struct {
 	Find
 	States []api.State // of the current date; empty: any
-	Sort   string      // name, project, owner, state, start, cores or cost, descending after a "-"; empty: the most urgent first
 	Offset int         // how many of the first are left out
 }
 
@@ -24,7 +23,7 @@ func (c *Client) ListCourses(ctx context.Context, q CourseQuery) (found []api.Co
 	for _, s := range q.States {
 		states = append(states, string(s))
 	}
-	query := given(params{"state": strings.Join(states, ","), "sort": q.Sort, "offset": number(max(q.Offset, 0))})
+	query := given(params{"state": strings.Join(states, ","), "offset": number(max(q.Offset, 0))})
 	maps.Copy(query, q.query())
 	l, err := get[api.List[api.Course]](ctx, c, api.PathCourses, query)
 	return l.Items, max(l.Total, len(l.Items)), err
@@ -51,7 +50,12 @@ func (c *Client) SetCourseAccess(ctx context.Context, ref string, ch api.AccessC
 	return ask[api.Course](ctx, c, call{method: http.MethodPatch, path: api.PathCourses + "/" + url.PathEscape(ref) + "/access", body: ch, repeatable: true})
 }
 
-// AddDate books one more date of a series, like its last one. key is the idempotency key.
+// EditPeople corrects the names, addresses and numbers that a course records of its people. It returns the course's links.
+func (c *Client) EditPeople(ctx context.Context, ref string, edits ...api.PersonEdit) (api.Links, error) {
+	return ask[api.Links](ctx, c, call{method: http.MethodPatch, path: api.PathCourses + "/" + url.PathEscape(ref) + "/people", body: api.PeopleEdit{People: edits}, repeatable: true})
+}
+
+// AddDate books one more date of a series, or a cancelled one again. key is the idempotency key.
 func (c *Client) AddDate(ctx context.Context, series string, r api.DateRequest, key string) (api.Reservation, error) {
 	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathSeries + "/" + url.PathEscape(series) + "/dates", body: r, key: key, repeatable: key != ""})
 }

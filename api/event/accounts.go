@@ -6,7 +6,7 @@ import (
 
 var _ = register(
 	CodesCreated{}, CodesRevoked{}, AccountKeysSet{}, AccountsChanged{}, AccountsSynced{}, AccountsOfLeaverRemoved{},
-	LinksChanged{}, ShareWithdrawn{}, OwnerLeft{},
+	LinksChanged{}, PeopleEdited{}, ShareWithdrawn{}, OwnerLeft{},
 )
 
 // CodesCreated says that accounts have got one-time codes.
@@ -45,6 +45,19 @@ func (AccountKeysSet) Kind() string { return "accounts.changed" }
 
 func (e AccountKeysSet) Text() api.Text {
 	return api.Textf("In cluster %s, the keys of %s were set%s.", e.Cluster, e.Account, e.By)
+}
+
+// PeopleEdited says that the names, addresses or numbers of some people of a course were corrected.
+type PeopleEdited struct {
+	Cluster  string
+	Accounts Names
+	By       Actor
+}
+
+func (PeopleEdited) Kind() string { return "accounts.changed" }
+
+func (e PeopleEdited) Text() api.Text {
+	return api.Textf("In the course of cluster %s, the personal details of %s were corrected%s.", e.Cluster, e.Accounts, e.By)
 }
 
 // AccountsChanged says that somebody has changed the accounts of an on-demand cluster.

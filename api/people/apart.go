@@ -35,6 +35,9 @@ func (r *reader) separate(all holders, own []*holder, size int) {
 	})
 	var told []string
 	for _, p := range namesakes {
+		if sharing[p.Account] == 1 {
+			r.noteOtherAddress(p, all.byAccount[p.Account])
+		}
 		p.Account = cmp.Or(s.account(p), p.Account) // without one the list is refused
 		s.taken[p.Account] = true
 		told = append(told, fmt.Sprintf("%s (%s) gets %s", p.Label(), cmp.Or(p.Mail, p.Number, fmt.Sprint("line ", p.Line)), p.Account))

@@ -120,7 +120,7 @@ var (
 
 // fold makes titles and names comparable: small letters and digits of ASCII, with single spaces.
 func fold(s string) string {
-	s = strings.ToLower(unidecode.Unidecode(s))
+	s = strings.ToLower(unidecode.Unidecode(strings.ReplaceAll(s, lineBreak, " ")))
 	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), " ")
 }
 

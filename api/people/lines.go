@@ -128,6 +128,8 @@ func isOptions(text string) bool {
 func (r *reader) addNamed(p Person, text string) {
 	parts := partsOf(brackets.ReplaceAllString(text, ""))
 	switch {
+	case r.refuseLines(p.Line, parts...):
+		return
 	case len(parts) > 1, len(parts) == 1 && (strings.Count(parts[0], ",") > 1 || strings.Count(parts[0], ",") > strings.Count(parts[0], ", ")):
 		r.bad(p.Line, strings.Join(parts, "; "), wantColumns)
 		return

@@ -1,7 +1,6 @@
 package people
 
 import (
-	"encoding/csv"
 	"io"
 	"slices"
 	"strings"
@@ -27,8 +26,8 @@ func Separator(language string) rune {
 	return ';'
 }
 
-// WriteLinks writes the people who have a link as CSV, for a mail merge. site is the address of the
-// pages, such as https://vcn.example.org. The byte-order mark tells Excel that the file is UTF-8.
+// WriteLinks writes the people who have a link as CSV, for a mail merge. site is the URL of the web UI, such as
+// https://vcn.example.org.
 func WriteLinks(w io.Writer, site string, links []api.Link, separator rune) error {
 	lines := [][]string{{"name", "mail", "account", "link", "state"}}
 	for _, l := range links {
@@ -36,10 +35,5 @@ func WriteLinks(w io.Writer, site string, links []api.Link, separator rune) erro
 			lines = append(lines, []string{plaintext.Cell(l.Person.Name), plaintext.Cell(l.Person.Mail), l.Account, site + l.Path, string(l.State)})
 		}
 	}
-	if _, err := io.WriteString(w, "\uFEFF"); err != nil {
-		return err
-	}
-	out := csv.NewWriter(w)
-	out.Comma, out.UseCRLF = separator, true
-	return out.WriteAll(lines)
+	return plaintext.CSV{Separator: separator, CRLF: true}.Write(w, slices.Values(lines))
 }

@@ -130,6 +130,9 @@ func (r *reader) settle(p *Person, h *holder, sure, rekey bool) {
 	case otherKeys && present && !(said && rekey && h.kind == ofUser):
 		p.Place = Taken
 	case present:
+		if h.kind == ofUser && h.Member == "" {
+			p.Recorded = h.Person
+		}
 		if p.Place = Has; shared < len(p.Keys) && !(rekey && h.kind == ofUser) {
 			r.note("%s (line %d) has a key that the account %s does not have, and it is left out; vcnctl user key sets the keys of an account", p.Label(), p.Line, p.Account)
 		}

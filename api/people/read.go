@@ -25,6 +25,9 @@ type Person struct {
 	Place   Place    // beside the accounts that were known
 	Link    bool     // the list was read with [Known.Links]
 
+	// Recorded is the identity that the account of a person who [Has] one records. It is zero if the list cannot correct it.
+	Recorded api.Identity
+
 	former former
 	beside bool // the row has another person further left
 }

@@ -142,9 +142,9 @@ func (r *reader) readRow(t table, x row) {
 		r.skipRow(x, isTest)
 	case t.isSetting(x, p):
 		r.skipRow(x, isTotal)
+	case r.refuseLines(x.line, slices.Concat(v[given].cells, v[family].cells, v[whole].cells, v[identifier].cells, v[login].cells, []string{p.Name})...):
 	case p.Label() != "":
 		r.add(p)
-		r.noteLinesOfName(x, v, p)
 		t.markUnused(x, p)
 	case keyCells == x.filled():
 		r.addKeys(x.line, p.Keys)
@@ -155,12 +155,13 @@ func (r *reader) readRow(t table, x row) {
 	}
 }
 
-// noteLinesOfName notes a name that a cell has on several lines. That may be a long name, or two people.
-func (r *reader) noteLinesOfName(x row, v *values, p Person) {
-	cells := slices.Concat(v[given].cells, v[family].cells, v[whole].cells, v[identifier].cells)
-	if p.Name != "" && slices.ContainsFunc(cells, func(c string) bool { return strings.ContainsAny(c, "\n\r") }) {
-		r.note("line %d: a cell has several lines, and %q is read as one person; for several people, give each a row", x.line, shorten(p.Name))
+// refuseLines refuses a name whose cell has several lines, and reports whether it has. The cell may name two people.
+func (r *reader) refuseLines(line int, cells ...string) bool {
+	i := slices.IndexFunc(cells, func(c string) bool { return strings.ContainsAny(c, "\n\r"+lineBreak) })
+	if i >= 0 {
+		r.bad(line, shorten(squeezed(cells[i])), "one name on one line, but the cell has several lines. Give each person a row, or remove the line break")
 	}
+	return i >= 0
 }
 
 // overflow returns a cell beyond the header that a separator inside a field may have pushed there. No field

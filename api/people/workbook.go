@@ -27,6 +27,9 @@ const WorkbookSizeMax = 32 * api.MiB
 // unsaved stands for a formula without a value. It is a fault only in a column that is used.
 const unsaved = "#FORMULA!"
 
+// lineBreak stands for a line break within a cell. It is visible, because people correct the text in the web UI.
+const lineBreak = "↵"
+
 // IsWorkbook reports whether a file begins like a workbook.
 func IsWorkbook(b []byte) bool { return bytes.HasPrefix(b, []byte("PK\x03\x04")) }
 
@@ -150,10 +153,13 @@ func cellText(text string) string {
 			text = strings.Join(keys, " ")
 		}
 	}
-	between := " "
-	if !isKeyText(text) && strings.Contains(text, ".pub") {
+	between := " " + lineBreak + " "
+	if isKeyText(text) {
+		between = " "
+	} else if strings.Contains(text, ".pub") {
 		between = ","
 	}
+	text = strings.ReplaceAll(strings.TrimSpace(text), "\t", " ")
 	text = strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r < ' ' }), between)
 	if strings.HasPrefix(strings.TrimSpace(text), `"`) {
 		return `"` + strings.ReplaceAll(text, `"`, `""`) + `"`

@@ -75,3 +75,16 @@ func TestHostileWorkbooksAreRefusedWithinBounds_Slow(t *testing.T) {
 		t.Errorf("temporary files: %v, %v", files, err)
 	}
 }
+
+func TestTwoNamesInOneCellAreRefused(t *testing.T) {
+	for name, rows := range map[string]string{
+		"below a header":   xlsxtest.Row(1, "Name", "Mail") + xlsxtest.Row(2, "Anna Berg\nBen Roth", "anna@uni.example"),
+		"without a header": xlsxtest.Row(1, "Mara Lind") + xlsxtest.Row(2, "Anna Berg\nBen Roth"),
+	} {
+		file := xlsxtest.Workbook(t, xlsxtest.Parts{}, xlsxtest.Sheet{Name: "7b", XML: rows})
+		l, err := Known{Links: true}.Read(t.Context(), file, os.DirFS(t.TempDir()), AccountSizeMax)
+		if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "several lines") {
+			t.Errorf("%s: got %+v and %v", name, l.People, err)
+		}
+	}
+}

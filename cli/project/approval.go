@@ -82,6 +82,9 @@ func ShowApproval(a *app.App, r api.Approval) {
 	say := func(format string, args ...any) { fmt.Fprintln(a.Stdout, app.OneLine(fmt.Sprintf(format, args...))) }
 	say("The request for %s of project %s (%s) is %s.", r.Name, r.Project, r.ID, r.State)
 	say("  Cluster:  %s of %s, %s to %s", wording.Count(r.Workers, "worker"), app.ShapeText(r.Shape, r.Devices), a.ClockTime(r.Start), a.ClockTime(r.End))
+	if r.Series != nil {
+		say("  Series:   such a cluster for %s", a.Reader().Format(r.Series.Text()))
+	}
 	say("  Asked by: %s: %s", r.By, r.Reason)
 	for _, why := range r.Beyond {
 		say("  Beyond:   %s", a.InReaderZone(why))
@@ -92,9 +95,13 @@ func ShowApproval(a *app.App, r api.Approval) {
 		say("  Decided:  by %s", r.DecidedBy)
 	}
 	switch {
+	case r.State == api.ApprovalApproved && r.Series != nil:
+		say("See its dates: vcnctl series show %s", r.Name)
 	case r.State == api.ApprovalApproved:
 		say("Watch it come up: vcnctl watch %s", r.Reservation)
 	case r.State != api.ApprovalPending:
+	case r.Series != nil:
+		say("It waits for an operator until %s. No hosts are kept for a series.", a.ClockTime(r.Expires))
 	case r.Held:
 		say("It keeps its place until an operator decides, or until %s. See the decision: vcnctl approval show %s", a.ClockTime(r.Expires), r.Name)
 	default:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +16,9 @@ import (
 	"vcn/cli/app"
 )
 
-const auditLastMax = 100_000
-
 func AuditCommand(a *app.App) *cobra.Command {
 	var q api.AuditQuery
-	var from, until string
+	var from, until, format string
 	var details bool
 	c := &cobra.Command{
 		Use: "audit", Short: "Show who did what, and who was refused (operators and managers)",
@@ -30,23 +29,30 @@ all entries, and managers those of their projects. With -o json the latest entry
 			"What Ana did in a project in March, with before and after", "vcnctl audit --project physics --who ana --from 2030-03-01 --until 2030-04-01 --details",
 			"Who was refused", "vcnctl audit --refused",
 			"What a restored snapshot did not have", "vcnctl audit --lost --details",
+			"March for a spreadsheet", "vcnctl audit --from 2030-03-01 --until 2030-04-01 --format csv > march.csv",
 			"For an archive", "vcnctl audit --from 2030-03-01 --until 2030-03-02 --last 100000 -o json"),
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			var err1, err2 error
-			q.From, err1 = app.Moment("--from", from, a.Zone)
-			q.Until, err2 = app.Moment("--until", until, a.Zone)
-			if err := cmp.Or(err1, err2); err != nil {
-				return err
-			}
-			if q.Limit < 1 || q.Limit > auditLastMax {
-				return app.Usage("invalid flag value", "", api.FieldError{Field: "--last", Value: strconv.Itoa(q.Limit), Want: fmt.Sprintf("a number from 1 to %d", auditLastMax)})
-			}
-			ask := func(c *client.Client) (api.AuditList, error) { return c.Audit(ctx, q) }
-			return app.Show(ctx, a, "the audit trail", ask, func(list api.AuditList) { showAudit(a, list, details) })
-		}),
 	}
 	f := c.Flags()
+	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		var err1, err2 error
+		q.From, err1 = app.Moment("--from", from, a.Zone)
+		q.Until, err2 = app.Moment("--until", until, a.Zone)
+		if err := cmp.Or(err1, err2); err != nil {
+			return err
+		}
+		if q.Limit < 1 || q.Limit > api.AuditExportMax {
+			return app.Usage("invalid flag value", "", api.FieldError{Field: "--last", Value: strconv.Itoa(q.Limit), Want: fmt.Sprintf("a number from 1 to %d", api.AuditExportMax)})
+		}
+		if format != "" {
+			if !f.Changed("last") {
+				q.Limit = 0
+			}
+			return exportAudit(ctx, a, q, format)
+		}
+		ask := func(c *client.Client) (api.AuditList, error) { return c.Audit(ctx, q) }
+		return app.Show(ctx, a, "the audit trail", ask, func(list api.AuditList) { showAudit(a, list, details) })
+	})
 	f.StringVar(&from, "from", "", "only entries at or after this date or time")
 	f.StringVar(&until, "until", "", "only entries before this date or time")
 	f.StringVar(&q.Project, "project", "", "only entries of this project")
@@ -56,7 +62,19 @@ all entries, and managers those of their projects. With -o json the latest entry
 	f.IntVar(&q.Limit, "last", api.AuditLimitDefault, "so many of the latest")
 	f.StringVar(&q.Before, "before", "", "only entries before the one with this id")
 	f.BoolVar(&details, "details", false, "show each entry whole, with the fields before and after")
+	f.StringVar(&format, "format", "", "csv: write a file for a spreadsheet, with all entries unless --last is given")
 	return c
+}
+
+func exportAudit(ctx context.Context, a *app.App, q api.AuditQuery, format string) error {
+	if format != "csv" || a.Flags.Output != app.OutputTable {
+		return app.Usage("invalid flag value", "", api.FieldError{Field: "--format", Value: format, Want: "csv, without -o; for JSON use -o json alone"})
+	}
+	text, err := app.Ask(ctx, a, "the audit trail", func(c *client.Client) (string, error) { return c.ExportAudit(ctx, q) })
+	if err == nil {
+		_, err = io.WriteString(a.Stdout, text)
+	}
+	return err
 }
 
 func showAudit(a *app.App, list api.AuditList, details bool) {

@@ -63,5 +63,8 @@ func loginText(a *app.App, l api.PersonLogin) string {
 }
 
 func refusalText(a *app.App, r api.PersonRefusal) string {
+	if r.DryRun {
+		r.What = "try to " + r.What
+	}
 	return fmt.Sprintf("%s %s: %s", a.ClockTime(r.Time), strings.TrimSpace(r.What+" "+r.Object), a.Zoned(r.Detail))
 }

@@ -29,7 +29,7 @@ func JobCommand(a *app.App) *cobra.Command {
 
 func jobOutputCommand(a *app.App) *cobra.Command {
 	return onFrontend(a, &cobra.Command{
-		Use: "output CLUSTER JOB", Short: "Print the end of a job's output", Long: "Prints the last 64 KiB of a job's standard output. vcnctl cp fetches the whole file.",
+		Use: "output CLUSTER JOB", Short: "Print the end of a job's output", Long: "Prints the last 64 KiB of a job's standard output. If its errors go to another file, the end of\nthat file follows on standard error. vcnctl cp fetches the whole files.",
 		Example: app.Examples("Of job 12", "vcnctl job output lab 12"), Args: app.ExactArgs(2, "a CLUSTER and a JOB"), ValidArgsFunction: a.CompleteReservation(),
 	}, func(ctx context.Context, f frontendFiles, args []string) error {
 		stop := a.Patience("the frontend")
@@ -43,6 +43,10 @@ func jobOutputCommand(a *app.App) *cobra.Command {
 				a.Note("this is the end of %s", app.OneLine(out.Path))
 			}
 			fmt.Fprint(a.Stdout, app.Printable(out.Text))
+			if e := out.Errors; e != nil && e.Text+e.Unread != "" {
+				a.Note("%s", app.OneLine(cmp.Or(e.Unread, "its errors, in "+e.Path+":")))
+				fmt.Fprint(a.Stderr, app.Printable(e.Text))
+			}
 		})
 	})
 }

@@ -165,7 +165,7 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec 
 		case how.dryRun:
 			return a.Print(applyPlan{Action: "nothing"}, func() { showChangePlan(a, api.ChangePlan{Name: r.Name}) })
 		}
-		if err := giveLinks(ctx, a, c, r.ID, r.Name); err != nil {
+		if err := settleList(ctx, a, c, r.ID, r.Name); err != nil {
 			return err
 		}
 		r, err := progress.AwaitChange(ctx, a, c, how.WaitFlags, r, false) // an earlier change may be under way

@@ -50,7 +50,7 @@ func howToChange(ctx context.Context, a *app.App, c *client.Client, spec api.Spe
 // changesAccounts is true of a change that adds, changes or removes accounts. The flags of vcnctl
 // change cannot say that.
 func changesAccounts(ch api.Change) bool {
-	return len(ch.Users)+len(ch.RemoveUsers) > 0 || ch.AllMembers != nil
+	return len(ch.Users)+len(ch.AddUsers)+len(ch.EditUsers)+len(ch.RemoveUsers) > 0 || ch.AllMembers != nil
 }
 
 // changeArgs are the flags of vcnctl change for a change. Addresses are left out, as

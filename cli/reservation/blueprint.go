@@ -242,9 +242,6 @@ users:
 
 // reserveKeepingHomes books a specification together with a new data volume for its homes.
 func reserveKeepingHomes(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec, set *pflag.FlagSet) error {
-	if set.Changed("ask-approval") {
-		return app.Usage("--keep-homes and --ask-approval exclude each other", "Make the data volume first: vcnctl volume create")
-	}
 	req, with := api.VolumeRequest{Name: spec.Name, Project: spec.Project, Size: f.keepHomes}, spec
 	with.Volumes = append(slices.Clone(spec.Volumes), api.VolumeMount{Name: req.Name, Mount: api.HomeMount})
 	errs := toFlags(with.Validate())

@@ -1,7 +1,6 @@
 package reservation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,7 +53,7 @@ type changeFlags struct {
 	given           api.Spec // the values of the options of the table
 	slot            SlotFlags
 	extend, shorten string
-	timeOfDay       string // a series' start
+	ofSeries        bool // the change is for several dates; its --start and --end are times of day
 	workers, upTo   []string
 	remove          []string
 	deadline        string
@@ -146,16 +145,6 @@ func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
 	f.WaitFlags.Register(fl, "3m, and with --wait as long as it takes")
 }
 
-// registerSeries makes the flags of what all dates of a series can have in
-// common.
-func (f *changeFlags) registerSeries(c *cobra.Command) {
-	fl := c.Flags()
-	fl.StringVar(&f.timeOfDay, "start", "", "move each date to this time of day, such as 09:30, in the series' zone")
-	f.registerLength(fl)
-	f.registerOptions(fl)
-	fl.BoolVar(&f.dryRun, "dry-run", false, "say which dates could be changed, and change nothing")
-}
-
 // check refuses what can be seen to be wrong without asking. A size of 0 would
 // silently mean that it stays.
 func (f *changeFlags) check(set *pflag.FlagSet) error {
@@ -218,11 +207,11 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, f.slot.Length}, "extend": {&ch.Extend, f.extend},
 		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename},
 	} {
-		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
+		if set.Changed(name) && !(f.ofSeries && (name == "start" || name == "end")) {
 			*to.to = &to.from
 		}
 	}
-	f.addOptions(&ch, spec, optionsIn(set))
+	f.addOptions(&ch, optionsIn(set))
 	if len(f.remove) > 0 { // the flag has cut ranges at their commas
 		if ch.Remove, err = progress.ExpandNodes("--remove", []string{strings.Join(f.remove, ",")}); err != nil {
 			return ch, err
@@ -240,8 +229,8 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	if err := f.addShapes(&ch, spec, set); err != nil {
 		return ch, err
 	}
-	if ch.AtEnd != nil && ch.AtEnd.Action == api.EndRelease && !set.Changed("park-for") {
-		ch.AtEnd.ParkFor = "" // what was said of parking says nothing now
+	if !f.ofSeries { // else the hosts resolve it for each date
+		ch, _ = ch.Resolve(spec) // it edits no accounts, so this cannot fail
 	}
 	errs := ch.Validate()
 	for i, e := range errs {
@@ -250,18 +239,14 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	return ch, app.UsageIf("invalid change", errs)
 }
 
-// addOptions puts the options of the table into a change. A change replaces AtEnd and Notify whole, so these
-// begin as the cluster has them now.
-func (f changeFlags) addOptions(ch *api.Change, now api.Spec, options givenOptions) {
+// addOptions puts the options of the table into a change.
+func (f changeFlags) addOptions(ch *api.Change, options givenOptions) {
 	var next api.Spec
-	if options.under("atEnd") {
-		next.AtEnd = new(*cmp.Or(now.AtEnd, &api.AtEnd{}))
-	}
-	if options.under("notify") {
-		next.Notify = new(*cmp.Or(now.Notify, &api.Notify{}))
-	}
 	options.overlay(&next, f.given)
 	for _, o := range options {
+		if o.Under("atEnd") || o.Under("notify") {
+			ch.Only = append(ch.Only, o.Path)
+		}
 		if o.Value != nil {
 			o.Value.ToChange(ch, next)
 		}

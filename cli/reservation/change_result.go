@@ -54,7 +54,7 @@ func carryOut(ctx context.Context, a *app.App, c *client.Client, f changeFlags, 
 	if err := changeCodes(ctx, a, c, r); err != nil {
 		return err
 	}
-	if err := giveLinks(ctx, a, c, r.ID, r.Name); err != nil {
+	if err := settleList(ctx, a, c, r.ID, r.Name); err != nil {
 		return err
 	}
 	if progress.Runs(r) && r.End.Before(f.endBefore) {

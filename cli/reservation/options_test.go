@@ -67,7 +67,7 @@ func TestEachFlagOfAChangeIsSentAndCanBeProposed(t *testing.T) {
 			t.Fatal(err)
 		}
 		var ch api.Change
-		if f.addOptions(&ch, api.Spec{}, optionsIn(c.Flags())); !hasField(t, ch, o.Path) {
+		if f.addOptions(&ch, optionsIn(c.Flags())); !hasField(t, ch, o.Path) {
 			t.Errorf("change --%s does not fill %s; does its row lack inChange?", o.Flag, o.Path)
 		}
 		if args := strings.Join(changeArgs(ch), " "); !strings.Contains(args, "--"+o.Flag+" ") {

@@ -39,7 +39,7 @@ whoever has no key gets a one-time code instead, with which they set it themselv
 --offer takes what vcnctl when has held; the offer says what it is. --wait-for
 puts it on the waitlist if it does not fit: it is booked by itself as soon as
 something comes free, in order of arrival. --ask-approval asks an operator for a
-cluster that the project's quota or budget refuses; see vcnctl approval.
+cluster or a series that the project's quota or budget refuses; see vcnctl approval.
 
 Without --wait it returns as soon as the reservation is booked. With --wait it
 shows the progress until the cluster can be used; Ctrl-C then ends the waiting,
@@ -152,6 +152,11 @@ func reserveSpec(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec,
 	if set.Changed("ask-approval") {
 		return reserveOrAsk(ctx, a, f, spec)
 	}
+	return reserveNow(ctx, a, f, spec)
+}
+
+// reserveNow books a specification, or plans it, without asking for approval.
+func reserveNow(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec) error {
 	if spec.Several() {
 		return reserveSeries(ctx, a, f, spec)
 	}
@@ -417,19 +422,16 @@ func expectedText(a *app.App, at time.Time) string {
 	return "Usable in about " + api.FormatDuration(max(d.Round(time.Second), time.Second)) + "."
 }
 
-// reserveOrAsk books a cluster, or asks for approval if only the project's limits refuse it.
+// reserveOrAsk books a cluster or a series, or asks for approval if only the project's limits refuse it.
 func reserveOrAsk(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec) error {
 	req := api.ApprovalRequest{Spec: spec, Reason: f.askApproval}
 	switch errs := req.Validate(); {
-	case spec.Several() || f.codes || f.waitFor != "" || f.wait || f.dryRun:
-		return app.Usage("--ask-approval is for one cluster in one slot", "Leave out --repeat, --each, --codes, --wait-for, --wait and --dry-run")
+	case f.codes || f.partial || f.fitting || f.waitFor != "" || f.wait || f.dryRun:
+		return app.Usage("--ask-approval asks for the whole booking, which an operator makes later", "Leave out --codes, --partial, --those-that-fit, --wait-for, --wait and --dry-run")
 	case len(errs) > 0:
 		return project.ReasonFlag(app.Usage("invalid flag value", "Try: vcnctl reserve --help", errs...), "--ask-approval")
 	}
-	err := book(ctx, a, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
-		r, err := c.Reserve(ctx, spec, key)
-		return r, howToChange(ctx, a, c, spec, err)
-	})
+	err := reserveNow(ctx, a, f, spec)
 	if p, ok := errors.AsType[*api.Problem](err); !ok || p.Limit == "" {
 		return err
 	}

@@ -3,14 +3,11 @@ package reservation
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -26,7 +23,7 @@ func SeriesCommand(a *app.App) *cobra.Command {
 reservation of its own, NAME-YYYYMMDD or NAME-ACCOUNT, that can also be changed or
 released by itself.`,
 		app.Examples("All dates of one", "vcnctl series show course"),
-		seriesListCommand(a), seriesShowCommand(a), seriesChangeCommand(a), seriesAddCommand(a), seriesOpenCommand(a), seriesAccessCommand(a), seriesCancelCommand(a))
+		seriesListCommand(a), seriesShowCommand(a), seriesChangeCommand(a), seriesAddCommand(a), seriesRestoreCommand(a), seriesOpenCommand(a), seriesAccessCommand(a), seriesCancelCommand(a))
 }
 
 func seriesListCommand(a *app.App) *cobra.Command {
@@ -53,29 +50,6 @@ func nextOf(a *app.App, s api.Series) (next *api.Reservation) {
 		}
 	}
 	return next
-}
-
-// firstToChange returns the first date that a change reaches; nil if there is none. from is the value of --from.
-func firstToChange(a *app.App, s api.Series, from string) (first *api.Reservation) {
-	if from == "" {
-		return nextOf(a, s)
-	}
-	zone, err := api.LoadZone(s.Zone)
-	if err != nil {
-		zone = time.UTC
-	}
-	start, _ := time.ParseInLocation(time.DateOnly, from, zone) // zero unless it is a day
-	for _, r := range s.Reservations {
-		if r.ID == from || r.Name == from {
-			start = r.Start
-		}
-	}
-	for i, r := range s.Reservations {
-		if !app.IsOver(r.State) && r.State != api.StateEnding && !r.Start.Before(start) && (first == nil || r.Start.Before(first.Start)) {
-			first = &s.Reservations[i]
-		}
-	}
-	return first
 }
 
 // completeSeries offers the names of the series for which may is true to the shell.
@@ -189,116 +163,6 @@ func cancelQuestion(a *app.App, s api.Series) string {
 	return question
 }
 
-func seriesChangeCommand(a *app.App) *cobra.Command {
-	var f changeFlags
-	var from string
-	c := &cobra.Command{
-		Use: "change NAME", Short: "Change what has not begun of a series",
-		Long: `Changes all reservations of a series, by name or id, that have not begun. With
---dry-run it says which dates could be changed, and changes nothing. To change
-one date only: vcnctl change NAME-YYYYMMDD.
-
-With --from it changes that date and all that follow, also one that runs. If one of
-them refuses, none is changed.`,
-		Example: app.Examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12",
-			"From a day on, all or none", "vcnctl series change course --workers compute=12 --from 2030-12-02"),
-		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayChange),
-	}
-	f.registerSeries(c)
-	c.Flags().StringVar(&from, "from", "", fromFlagText)
-	groupFlags(c, app.CommonFlags("from", "start", "extend", "for", "workers", "cpus", "memory", "rolls", "packages", "dry-run"))
-	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		return seriesChange(ctx, a, f, args[0], from, c.Flags())
-	})
-	return c
-}
-
-const fromFlagText = "change this `date` and all that follow, also one that runs, or else none: its name, a day such as 2030-12-02, or now"
-
-func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from string, set *pflag.FlagSet) error {
-	if err := f.check(set); err != nil {
-		return err
-	}
-	if _, err := time.Parse("15:04", f.timeOfDay); set.Changed("start") && err != nil {
-		return app.Usage("invalid change", "Nothing was changed.",
-			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
-	}
-	return changeDates(ctx, a, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
-		ch, err := changeOf(a, f, spec, set)
-		if set.Changed("start") {
-			ch.Start = &f.timeOfDay
-		}
-		return ch, err
-	})
-}
-
-// changeDates changes all dates of a series that have not begun, or those from a date on. of makes
-// the change from the specification of the first of them.
-func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool, of func(api.Spec) (api.Change, error)) error {
-	result, err := app.Ask(ctx, a, "the change", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.SeriesResult, error) {
-		s, err := c.Series(ctx, ref)
-		if err != nil {
-			return api.SeriesResult{}, seriesGone(err)
-		}
-		spec := api.Spec{}
-		if r := firstToChange(a, s, from); r != nil {
-			spec = r.Spec
-		} else if len(s.Reservations) > 0 {
-			spec = s.Reservations[len(s.Reservations)-1].Spec
-		}
-		ch, err := of(spec)
-		if err == nil {
-			err = sameForAllDates(a, s, from, ch, of)
-		}
-		if err != nil {
-			return api.SeriesResult{}, err
-		}
-		result, err := c.ChangeSeries(ctx, s.ID, from, ch, dryRun)
-		if err == nil && !dryRun && len(result.Booked) > 0 {
-			err = giveLinks(ctx, a, c, s.ID, s.Name)
-		}
-		return result, err
-	}))
-	if err != nil {
-		if ctx.Err() != nil && !dryRun {
-			a.Note("whether %s was changed is not known; see: vcnctl series show %s", ref, ref)
-		}
-		return err
-	}
-	did := "Changed"
-	if dryRun {
-		did = "Would change"
-	}
-	if err := a.Print(result, func() { showSeriesResult(a, result, did); showCostChange(a, result.Cost) }); err != nil {
-		return err
-	}
-	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {
-		return &app.SilentExit{Code: app.ExitNoFit}
-	}
-	return nil
-}
-
-// sameForAllDates refuses a change that would copy settings of the first date over those of a later one.
-// A change replaces atEnd, notify and an account as a whole.
-func sameForAllDates(a *app.App, s api.Series, from string, ch api.Change, of func(api.Spec) (api.Change, error)) error {
-	first := firstToChange(a, s, from)
-	if first == nil || ch.AtEnd == nil && ch.Notify == nil && len(ch.Users) != 1 {
-		return nil
-	}
-	for _, r := range s.Reservations {
-		if r.Start.Before(first.Start) || app.IsOver(r.State) || from == "" && r.State != api.StateBooked {
-			continue
-		}
-		own, err := of(r.Spec)
-		if err == nil && (!reflect.DeepEqual(own.Defaults().AtEnd, ch.Defaults().AtEnd) || !reflect.DeepEqual(own.Notify, ch.Notify) ||
-			len(own.Users) == 1 && len(ch.Users) == 1 && own.Users[0].Admin != ch.Users[0].Admin) {
-			return app.Conflict(fmt.Sprintf("%s has settings of its own, which this change would replace by those of %s", r.Name, first.Name),
-				"Nothing was changed. Also give the flags in which they differ, or change single dates. See: vcnctl show "+r.Name+" -o yaml")
-		}
-	}
-	return nil
-}
-
 // showSeriesResult says what became of each date.
 func showSeriesResult(a *app.App, r api.SeriesResult, did string) {
 	all := len(r.Booked) + len(r.Missing)
@@ -312,7 +176,7 @@ func showSeriesResult(a *app.App, r api.SeriesResult, did string) {
 	}
 	var rows [][]string
 	for _, d := range r.Booked {
-		rows = append(rows, []string{d.Name, a.ClockTime(d.Start), a.ClockTime(d.End), a.InReaderZone(strings.Join(d.Reasons, "; "))})
+		rows = append(rows, []string{d.Name, a.ClockTime(d.Start), a.ClockTime(d.End), a.InReaderZone(strings.Join(append(changesOf(d), d.Reasons...), "; "))})
 	}
 	for _, d := range r.Missing {
 		why := a.InReaderZone(strings.Join(d.Reasons, "; "))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -49,25 +50,48 @@ back; vcnctl series access keeps them after the last date.`,
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a, app.MayChange),
 	}
 	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
-		if err := progress.CheckWait(cmd.Flags(), f.wait, f.dryRun); err != nil {
-			return err
-		}
-		if f.dryRun {
-			return app.Show(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) {
-				plan, err := c.PlanDate(ctx, args[0], when)
-				return plan, inFlags(a, specFlags{}, err)
-			}, func(plan api.Plan) { showPlan(a, "The date", plan) })
-		}
-		return book(ctx, a, f, args[0], func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
-			r, err := c.AddDate(ctx, args[0], when, key)
-			return r, inFlags(a, specFlags{}, err)
-		})
+		return addDate(ctx, a, f, args[0], when, cmd.Flags())
 	})
 	waitFlags(cmd.Flags(), &f.wait, &f.waitMax)
 	cmd.Flags().StringVar(&when.Start, "start", "", "asap, or a time, such as 2030-12-01T09:00 in the series' zone")
 	app.LengthVar(cmd.Flags(), &when.For, "for", "", "length of the date, such as 90m (default: that of the last one)")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "say what would be booked and what it costs, and book nothing")
 	return cmd
+}
+
+func seriesRestoreCommand(a *app.App) *cobra.Command {
+	var f reserveFlags
+	cmd := &cobra.Command{
+		Use: "restore NAME DATE", Short: "Book a cancelled date of a series again",
+		Long: `Books a cancelled date again, with its former hours, nodes and software. DATE is its
+name or its day. It gets the people of the dates that follow, and their links stay. It
+gets no sudo, reach, port or volume that the series has lost since.`,
+		Example: app.Examples("It takes place after all", "vcnctl series restore course 2030-11-05"),
+		Args:    app.ExactArgs(2, "a NAME and a DATE"), ValidArgsFunction: completeSeries(a, app.MayChange),
+	}
+	cmd.RunE = a.Run(func(ctx context.Context, args []string) error {
+		return addDate(ctx, a, f, args[0], api.DateRequest{Restore: args[1]}, cmd.Flags())
+	})
+	waitFlags(cmd.Flags(), &f.wait, &f.waitMax)
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "say what would be booked and what it costs, and book nothing")
+	return cmd
+}
+
+// addDate books one more date of a series, or shows its plan.
+func addDate(ctx context.Context, a *app.App, f reserveFlags, series string, when api.DateRequest, set *pflag.FlagSet) error {
+	if err := progress.CheckWait(set, f.wait, f.dryRun); err != nil {
+		return err
+	}
+	if f.dryRun {
+		return app.Show(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) {
+			plan, err := c.PlanDate(ctx, series, when)
+			return plan, inFlags(a, specFlags{}, err)
+		}, func(plan api.Plan) { showPlan(a, "The date", plan) })
+	}
+	return book(ctx, a, f, series, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
+		r, err := c.AddDate(ctx, series, when, key)
+		return r, inFlags(a, specFlags{}, err)
+	})
 }
 
 func seriesAccessCommand(a *app.App) *cobra.Command {

@@ -21,24 +21,36 @@ import (
 
 func ListCommand(a *app.App) *cobra.Command {
 	var all bool
-	var project, search string
+	var project, search, sort string
 	c := &cobra.Command{
-		Use: "list", Short: "List reservations", Long: "Lists the reservations that the token may see.",
-		Example: app.Examples("Live ones", "vcnctl list", "Those that are over too, of one project", "vcnctl list --all --project studio", "Those with a text in their name", "vcnctl list --search render"),
-		Args:    app.NoArgsBut("show"),
+		Use: "list", Short: "List reservations",
+		Long: "Lists the reservations that the token may see. The cost is what each was charged, and will be if\nit runs to its end: money if the site has prices, and else core hours.",
+		Example: app.Examples("Live ones", "vcnctl list", "Those that are over too, of one project", "vcnctl list --all --project studio", "Those with a text in their name", "vcnctl list --search render",
+			"The most expensive first", "vcnctl list --sort -cost"),
+		Args: app.NoArgsBut("show"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			return app.ShowList(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
-				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Brief: a.Flags.Output == "table"})
+				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Sort: sort, Brief: a.Flags.Output == "table"})
 				return found, err
-			}, []string{"NAME", "PROJECT", "STATE", "START", "END", "NODES", "FRONTEND", "ID", "NOTE"}, func(r api.Reservation) []string {
-				return []string{r.Name, r.Project, stateText(r), a.ClockTime(r.Start), a.ClockTime(r.End), nodesText(r), addressOf(r), r.ID, noteOf(a, r)}
+			}, []string{"NAME", "PROJECT", "STATE", "START", "END", "NODES", "FRONTEND", "ID", "OWNER", "COST", "NOTE"}, func(r api.Reservation) []string {
+				return []string{r.Name, r.Project, stateText(r), a.ClockTime(r.Start), a.ClockTime(r.End), nodesText(r), addressOf(r), r.ID,
+					ownership.OfReservation(r).Owner(), costText(r), noteOf(a, r)}
 			})
 		}),
 	}
 	c.Flags().BoolVar(&all, "all", false, "also those that are over")
 	c.Flags().StringVar(&project, "project", "", "of this project only")
 	c.Flags().StringVar(&search, "search", "", "only those with this text in their name, project or id")
+	c.Flags().StringVar(&sort, "sort", "", "name, project, owner, state, start, cores or cost; descending after a minus (default: as they were booked)")
 	return c
+}
+
+// costText returns the money of a listed reservation, or else its core hours.
+func costText(r api.Reservation) string {
+	if len(r.Money) > 0 || r.CoreHours == 0 {
+		return r.Money.String()
+	}
+	return fmt.Sprintf("%.1f core h", r.CoreHours)
 }
 
 // stateText is the state with its conditions.

@@ -3,7 +3,6 @@ package reservation
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
@@ -26,7 +25,7 @@ work in a browser by their personal links. There are no passwords.
 
 `+progress.WaitLong,
 		app.Examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who is there?", "vcnctl user list mine", "She has left", "vcnctl user remove mine carol"),
-		userListCommand(a), userAddCommand(a), userKeyCommand(a), userLinksCommand(a), userTopCommand(a), userKillCommand(a), userRemoveCommand(a))
+		userListCommand(a), userAddCommand(a), userEditCommand(a), userKeyCommand(a), userLinksCommand(a), userTopCommand(a), userKillCommand(a), userRemoveCommand(a))
 }
 
 func userListCommand(a *app.App) *cobra.Command {
@@ -125,9 +124,10 @@ the keys of the profiles, and end when their people leave the project. Only the 
 owner, its co-owners and managers add accounts.
 
 With --users it adds everybody on a list who has no account yet: run it again when
-the list has grown. The list is a table in .xlsx or CSV with a header (name, first name,
-last name, mail, login, key, in many languages) or has a person on each line. Keys stand
-in the list, or in .pub files beside it. Each row that gives nobody an account is named.
+the list has grown or was corrected. Another name, address or number on it replaces the
+one that an account has. The list is a table in .xlsx or CSV with a header (name, first
+name, last name, mail, login, key, in many languages) or has a person on each line. Keys
+stand in the list, or in .pub files beside it. Each row that gives nobody an account is named.
 A table shows which column was read as what; --column and --header correct that.
 
 With --links nobody needs a key: each person gets a link, and works in a browser. Links
@@ -190,11 +190,11 @@ func addUsers(ctx context.Context, a *app.App, f userFlags, args []string) error
 	}
 	given := f.givenKeys(a)
 	return changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
-		if slices.ContainsFunc(had, func(u api.User) bool { return u.Name == args[1] }) {
+		if userNamed(had, args[1]) >= 0 {
 			return ch, accountExists(args[0], args[1])
 		}
 		keys, err := given()
-		ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: f.admin}}
+		ch.AddUsers = []api.User{{Name: args[1], Keys: keys, Admin: f.admin}}
 		return ch, err
 	})
 }
@@ -203,8 +203,15 @@ func addUsers(ctx context.Context, a *app.App, f userFlags, args []string) error
 // have no key get codes.
 func addList(ctx context.Context, a *app.App, f userFlags, args []string) error {
 	var r api.Reservation
+	var course api.Course // zero unless a series is changed
 	known, err := app.Ask(ctx, a, "the accounts", func(c *client.Client) (_ people.Known, err error) {
-		if r, err = clusterOrNextDate(ctx, a, c, args[0], f); err != nil {
+		if f.series {
+			course, r, err = seriesAndLastDate(ctx, c, args[0])
+			r.Spec.Users = course.Users
+		} else {
+			r, _, err = c.Reservation(ctx, args[0], 0, 0)
+		}
+		if err != nil {
 			return people.Known{}, err
 		}
 		return people.OfCluster(ctx, c, r)
@@ -217,6 +224,7 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 	if err != nil {
 		return err
 	}
+	add = append(add, givenList(a).read.Absent(course)...)
 	if f.list != "" {
 		tellPeople(a, f.dryRun)
 	}
@@ -225,14 +233,9 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 	}
 	switch {
 	case len(add) > 0:
-		return changeUsers(ctx, a, f, args[0], func(had []api.User) (api.Change, error) {
-			if i := slices.IndexFunc(add, func(u api.User) bool { return userNamed(had, u.Name) >= 0 }); i >= 0 {
-				return api.Change{}, accountExists(args[0], add[i].Name) // since the list was read
-			}
-			return api.Change{Users: add}, nil
-		})
-	case f.links && !f.dryRun:
-		if err := a.WithClient(ctx, func(c *client.Client) error { return giveLinks(ctx, a, c, r.ID, args[0]) }); err != nil {
+		return changeUsers(ctx, a, f, args[0], func([]api.User) (api.Change, error) { return api.Change{AddUsers: add}, nil })
+	case !f.codes && !f.newCodes && !f.dryRun && (f.links || len(givenList(a).read.Corrections()) > 0):
+		if err := a.WithClient(ctx, func(c *client.Client) error { return settleList(ctx, a, c, r.ID, args[0]) }); err != nil {
 			return err
 		}
 		return a.Print(struct{}{}, func() { fmt.Fprintln(a.Stdout, "Everybody on the list has an account.") })
@@ -242,22 +245,6 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 		return a.Print(struct{}{}, func() { fmt.Fprintln(a.Stdout, "Nothing was changed.") })
 	}
 	return a.WithClient(ctx, func(c *client.Client) error { return changeOnlyCodes(ctx, a, c, r, struct{}{}) })
-}
-
-// clusterOrNextDate returns a cluster, or the date of a series whose accounts count.
-func clusterOrNextDate(ctx context.Context, a *app.App, c *client.Client, ref string, f userFlags) (api.Reservation, error) {
-	if !f.series {
-		r, _, err := c.Reservation(ctx, ref, 0, 0)
-		return r, err
-	}
-	s, err := c.Series(ctx, ref)
-	if err != nil {
-		return api.Reservation{}, seriesGone(err)
-	}
-	if next := firstToChange(a, s, f.from); next != nil {
-		return *next, nil
-	}
-	return api.Reservation{}, app.Usage(s.Name+" has no date that has not begun", "Add the people to a date that runs: vcnctl user add NAME-YYYYMMDD --users FILE")
 }
 
 // newcomers reads the people who are to be added, and returns the accounts of those with keys or links.
@@ -323,12 +310,11 @@ func userKeyCommand(a *app.App) *cobra.Command {
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		given := f.givenKeys(a)
 		return changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
-			i := slices.IndexFunc(had, func(u api.User) bool { return u.Name == args[1] })
-			if i < 0 {
+			if !f.series && userNamed(had, args[1]) < 0 {
 				return ch, app.Usage(args[0]+" has no account "+args[1], "See those there are: vcnctl user list "+args[0])
 			}
 			keys, err := given()
-			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin, Link: had[i].Link, Person: had[i].Person}}
+			ch.EditUsers = []api.UserEdit{{Name: args[1], Keys: keys}}
 			return ch, err
 		})
 	})
@@ -359,11 +345,11 @@ the code ends. Members can remove their own account from any cluster.`,
 	return c
 }
 
-// changeUsers changes the accounts of a cluster or of a series. of makes the change from the
-// accounts that are there.
+// changeUsers changes the accounts of a cluster or of a series. of makes the change from the accounts of the cluster. For a
+// series it gets none: the hosts compare the change with each date.
 func changeUsers(ctx context.Context, a *app.App, f userFlags, ref string, of func(had []api.User) (api.Change, error)) error {
 	if f.series {
-		return changeDates(ctx, a, ref, f.from, f.dryRun, func(spec api.Spec) (api.Change, error) { return of(spec.Users) })
+		return changeDates(ctx, a, ref, f.from, f.dryRun, func(api.Spec) (api.Change, error) { return of(nil) })
 	}
 	c, err := a.Connect(ctx)
 	if err != nil {
@@ -382,6 +368,10 @@ func tryChangeUsers(ctx context.Context, a *app.App, c *client.Client, f userFla
 	}
 	ch, err := of(r.Spec.Users)
 	if err != nil {
+		return err
+	}
+	ch, errs := ch.Resolve(r.Spec)
+	if err := app.UsageIf("invalid change", errs); err != nil {
 		return err
 	}
 	if f.dryRun {

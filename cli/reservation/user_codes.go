@@ -103,7 +103,7 @@ func bookWithCodes(ctx context.Context, a *app.App, c *client.Client, reserve fu
 		return made, err
 	}})
 	if err == nil {
-		err = giveLinks(ctx, a, c, course, givenList(a).spec.Name)
+		err = settleList(ctx, a, c, course, givenList(a).spec.Name)
 	}
 	for _, k := range codes {
 		givenList(a).give(k.KeyCode, c.Current())

@@ -52,6 +52,7 @@ func (p listed) user() api.User {
 type userList struct {
 	file    string
 	people  []listed
+	read    people.List // as it was read
 	skipped []people.SkippedRow
 	notes   []string
 	columns []people.Column
@@ -113,7 +114,7 @@ func readList(ctx context.Context, a *app.App, file string, accountSize int, kno
 	} else if err != nil {
 		return out, err
 	}
-	out.skipped, out.notes, out.columns = list.Skipped, list.Notes, list.Columns
+	out.read, out.skipped, out.notes, out.columns = list, list.Skipped, list.Notes, list.Columns
 	noteUnused(a, out)
 	for _, n := range list.Notes {
 		a.Note("%s: %s", out.file, app.OneLine(n))
@@ -122,8 +123,12 @@ func readList(ctx context.Context, a *app.App, file string, accountSize int, kno
 		a.Note("%s: %s", out.file, s)
 	}
 	for _, p := range list.People {
+		note := placeNotes[p.Place]
+		if differences := p.Differences(); len(differences) > 0 {
+			note = "is corrected: " + strings.Join(differences, "; ")
+		}
 		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: append([]string{}, p.Keys...), Line: p.Line,
-			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place, linked: p.Link, existing: p.Place == people.Has})
+			Note: note, identity: p.Identity(), place: p.Place, linked: p.Link, existing: p.Place == people.Has})
 	}
 	return out, nil
 }

@@ -46,13 +46,16 @@ func addMembers(ctx context.Context, a *app.App, f userFlags, ref string) error 
 		return app.Usage("--admin is for members by their names", "Name those who may use sudo: --members NAMES --admin")
 	}
 	return changeUsers(ctx, a, f, ref, func(had []api.User) (api.Change, error) {
-		ch := api.Change{Users: f.members.with(nil)}
-		for i, u := range ch.Users {
-			j := userNamed(had, u.Name)
-			if j >= 0 && had[j].Member == "" {
+		var ch api.Change
+		for _, u := range f.members.with(nil) {
+			if j := userNamed(had, u.Name); j >= 0 && had[j].Member == "" {
 				return ch, accountExists(ref, u.Name)
 			}
-			ch.Users[i].Admin = f.admin || !f.adminGiven && j >= 0 && had[j].Admin
+			if u.Admin = f.admin; f.adminGiven { // an account that exists gets it too
+				ch.Users = append(ch.Users, u)
+			} else {
+				ch.AddUsers = append(ch.AddUsers, u)
+			}
 		}
 		if f.members.all {
 			ch.AllMembers = new(true)

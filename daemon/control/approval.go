@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -14,7 +16,7 @@ import (
 	"vcn/internal/caller"
 )
 
-// AskApproval asks the operators for a cluster that only the project's limits refuse.
+// AskApproval asks the operators for a cluster or a series that only the project's limits refuse.
 func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (model.Approval, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return model.Approval{}, api.Invalid("", errs)
@@ -32,7 +34,11 @@ func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.Ap
 	}
 	defer done()
 	return commit(c, q, c.approvalOf, func() (model.Approval, error) {
-		_, err := c.preview(ctx, &plan.Reserve{Spec: req.Spec, Owner: who.Owner()})
+		var booking plan.Ask = &plan.Reserve{Spec: req.Spec, Owner: who.Owner()}
+		if req.Spec.Several() {
+			booking = &plan.Series{Spec: req.Spec, Owner: who.Owner()}
+		}
+		_, err := c.preview(ctx, booking)
 		if err == nil {
 			return model.Approval{}, refuse(api.CodeConflict, req.Spec.Name+" is within the limits of its project, and needs no approval", "reserve it")
 		}
@@ -105,6 +111,36 @@ func (c *Control) bookApproved(ctx context.Context, a *model.Approval, decision 
 	if err := rights.CheckMounts(v, v.AsOwner(a.Project, a.Owner), a.Project, offer.Spec.Volumes); err != nil {
 		return err
 	}
-	_, err := c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})
+	var booking plan.Ask = &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision}
+	if a.Series != nil {
+		release, err := c.claimSeriesName(ctx, a.Project, a.Offer.Name, false)
+		if err != nil {
+			return err
+		}
+		defer release()
+		booking = &plan.Series{Spec: offer.Spec, Owner: a.Owner, Request: a.ID, Approved: decision}
+	}
+	r, err := c.commitAsk(ctx, request{}, booking)
+	if err == nil {
+		c.makeApprovedLinks(ctx, r.Course(), decision.By)
+	}
 	return err
+}
+
+// makeApprovedLinks makes the personal links of an approved booking, because the client that asked for it is gone. If that
+// fails, the booking stays, and the course's page offers to make them.
+func (c *Control) makeApprovedLinks(ctx context.Context, course, by string) {
+	cmd := fsm.LinksChange{Course: course, By: by}
+	accounts := c.cfg.State.View().CourseAccounts(course)
+	for _, name := range slices.Sorted(maps.Keys(accounts)) {
+		if accounts[name].User.Link {
+			cmd.Make = append(cmd.Make, newLink(name))
+		}
+	}
+	if len(cmd.Make) == 0 {
+		return
+	}
+	if _, err := c.apply(context.WithoutCancel(ctx), cmd); err != nil {
+		c.cfg.Log.Warn("cannot make the links of an approved booking", "course", course, "err", err)
+	}
 }

@@ -83,7 +83,7 @@ func TestCostOfADryRunIsWhatUsageShowsLater_NoRace(t *testing.T) {
 			}
 			for _, until := range []string{"01-31T19", "01-31T20", "02-01T01", "02-05T00"} {
 				s.passTo(in2000(until))
-				for _, spent := range s.FSM.View().Spendings(slices.Collect(s.FSM.View().EachReservation()), time.Now()) {
+				for _, spent := range s.FSM.View().Spendings(slices.Collect(s.FSM.View().EachReservation()), (*model.Reservation).Course, time.Now()) {
 					if !maps.Equal(spent.Bill.Money(), cost.Money) || spent.CoreHours != cost.CoreHours {
 						t.Errorf("seed %d, %s: lists show %v core hours for %v, and the dry run said %+v", seed, until, spent.CoreHours, spent.Bill.Money(), cost)
 					}

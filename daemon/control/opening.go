@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,16 +76,21 @@ func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, c
 	return problem(err)
 }
 
-// AddDate books one more date of a series.
+// AddDate books one more date of a series, or a cancelled one again.
 func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (*model.Reservation, error) {
 	if err := c.checkNewDate(who, s); err != nil {
 		return nil, err
 	}
-	q, done, err := c.begin(ctx, who.Key, s.Project, []string{s.ID, when.Start, when.For})
+	q, done, err := c.begin(ctx, who.Key, s.Project, []string{s.ID, cmp.Or(when.Restore, when.Start), when.For})
 	if err != nil {
 		return nil, err
 	}
 	defer done()
+	release, err := c.claimSeriesName(ctx, s.Project, s.Name, false)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Asked: q.Requested})
 }
 

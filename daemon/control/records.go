@@ -82,6 +82,10 @@ func growthOf(v *fsm.View, cmd fsm.Command) growth {
 		if len(cmd.Make) > 0 {
 			return changeOfCourse(cmd.Course)
 		}
+	case fsm.PeopleEdit: // a full project must still be able to end a link that has gone astray
+		if dates := v.Dates(cmd.Course); len(dates) > 0 {
+			return growth{project: dates[0].Project, reserve: reserveForRemovals}
+		}
 	case fsm.AccountKeysSet:
 		if len(cmd.Keys) > 0 {
 			return changeOfCourse(cmd.Course)

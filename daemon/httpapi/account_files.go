@@ -266,8 +266,10 @@ func fileProblem(err error, at entrance, name string) error {
 	case errors.Is(err, files.ErrFailed):
 		return conflict("the frontend could not do this with "+name, "the name may be too long, or the disk read-only; a terminal tells more")
 	case errors.Is(err, files.ErrBroken):
-		return newProblem(http.StatusConflict, api.CodeConflict, "the frontend of "+at.Cluster+" has broken off the work on "+name,
-			"try again. If this lasts, see that the account's .bashrc prints nothing")
+		p := newProblem(http.StatusConflict, api.CodeConflict, "the frontend of "+at.Cluster+" has broken off the work on "+name,
+			"try again; it may be overloaded. If this lasts, see that the account's .bashrc prints nothing")
+		p.Kind = api.CauseInterrupted
+		return p
 	}
 	return err
 }

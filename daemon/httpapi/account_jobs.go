@@ -143,7 +143,7 @@ func (s entranceRoutes) sendJobOutput(w http.ResponseWriter, r *http.Request, at
 	}
 	answer, err := s.askAboutJobs(r.Context(), at, guestapi.JobsRequest{Output: in.Job})
 	if err == nil {
-		s.reply(w, r, api.JobOutput{Path: answer.Path, Text: answer.Text, SkippedBytes: answer.SkippedBytes}, nil)
+		s.reply(w, r, api.JobOutput{Path: answer.Path, Text: answer.Text, SkippedBytes: answer.SkippedBytes, Errors: (*api.JobErrors)(answer.Errors)}, nil)
 	}
 	return err
 }

@@ -21,6 +21,7 @@ type linkControl interface {
 	Links(course string) api.Links
 	MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error
 	RevokeLink(ctx context.Context, who caller.Caller, course, account string) error
+	EditPeople(ctx context.Context, who caller.Caller, course string, req api.PeopleEdit) error
 	NoteLinkUsed(ctx context.Context, course, account string)
 	SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder model.Holder, keys []string) error
 }
@@ -30,6 +31,9 @@ func (s linkRoutes) registerLinks() {
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listLinks", http.MethodGet, links, "The accounts of a course, with their personal links",
 		"A course is a series, or a reservation outside any series. A date stands for its series. The answer has the links' secrets.", 200, caller.ManageLinks, byName...), s.listLinks)
+	addRequest(s, repeats(always, operation("editPeople", http.MethodPatch, api.PathCourses+"/{id}/people", "Correct the names, addresses and numbers of people",
+		"On all dates of the course, wholly or not at all. An account that loses its address gets a new link, and its old one ends. The answer is that of listLinks.",
+		200, caller.ManageLinks, byName...)), s.editPeople)
 	addRequest(s, repeats(never, operation("makeLinks", http.MethodPost, links, "Make, replace or mail personal links",
 		"Links that exist stay, unless replace is set. An account whose link was revoked gets another one only if it is named. "+
 			fmt.Sprintf("Mails are sent in the background, at most %d a day for a project. The answer has all accounts of the course.", fsm.LinkMailsMax),
@@ -111,4 +115,15 @@ func authenticateLink(v *fsm.View, code string) (bearer, *api.Problem) {
 			"copy the whole link, or ask whoever invited you for a new one")
 	}
 	return bearer{TokenID: api.WorkspaceID(l.Course, l.Account), Kind: api.TokenLink, Project: l.Project, Note: l.Account}, nil
+}
+
+func (s linkRoutes) editPeople(ctx context.Context, in *findBodyIn, req api.PeopleEdit) (*oneOf[api.Links], error) {
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+	if err == nil {
+		err = s.control.EditPeople(ctx, callerOf(ctx), course.id, req)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.listLinks(ctx, &FindIn{ID: course.id})
 }

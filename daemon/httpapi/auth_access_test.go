@@ -156,6 +156,7 @@ var calls = map[string][]call{
 	"DELETE /v1/courses/{id}/links/{account}": {{by: owners, path: "/v1/courses/{lab}/links/alice", status: 204, foreign: 404}},
 	"POST /v1/courses/{id}/open":              {{by: owners, path: "/v1/courses/{series}/open", status: 409, foreign: 404, shows: "nothing to open"}},
 	"PATCH /v1/courses/{id}/access":           {{by: owners, path: "/v1/courses/{series}/access", body: `{"weekly":"2h"}`, status: 409, foreign: 404, shows: "nothing to open"}},
+	"PATCH /v1/courses/{id}/people":           {{by: owners, path: "/v1/courses/{series}/people", body: `{"people":[{"account":"alice"}]}`, status: 200, foreign: 404, shows: "alice"}},
 	"POST /v1/courses/{id}/hand-over": {
 		{by: owners, path: "/v1/courses/{lab}/hand-over", body: `{"to":"{project}-person"}`, status: 200, foreign: 404},
 		{by: owners, path: "/v1/courses/{series}/hand-over", body: `{"toProject":true}`, status: 200, foreign: 404},
@@ -320,6 +321,7 @@ var calls = map[string][]call{
 	"PUT /v1/snapshot/key":                            {{by: operators, path: "/v1/snapshot/key", body: `{"publicKey":"` + publicKey + `"}`, status: 200}},
 	"GET /v1/snapshots":                               {{by: operators, path: "/v1/snapshots", status: 200}},
 	"GET /v1/audit":                                   {{by: operators, path: "/v1/audit", status: 200}},
+	"GET /v1/audit.csv":                               {{by: operators, path: "/v1/audit.csv", status: 200}},
 	"GET /v1/waste":                                   {{by: operators, path: "/v1/waste", status: 200}},
 	"GET /v1/host-checks":                             {{by: operators, path: "/v1/host-checks", status: 200}},
 	"POST /v1/host-checks":                            {{by: operators, path: "/v1/host-checks", body: `{"hosts":["h2"]}`, status: 202}},

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
 	"fmt"
 	"net/http"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/plaintext"
 	"vcn/internal/spelling"
 )
 
@@ -38,7 +38,7 @@ func (s wasteRoutes) registerLedger() {
 			return &oneOf[api.LedgerReport]{at(v.Index()), report}, err
 		})
 	export := operation("exportLedger", http.MethodGet, api.PathLedgerExport, "The same report as a file",
-		"In hours. A text that a spreadsheet would take for a formula begins with an apostrophe.", 200, caller.Read)
+		"In hours. The file begins with a byte-order mark. A text that a spreadsheet would take for a formula begins with an apostrophe.", 200, caller.Read)
 	export.Responses["200"].Content = map[string]*huma.MediaType{"text/csv": {Schema: &huma.Schema{Type: huma.TypeString}}}
 	add(s, export, s.exportLedger)
 	add(s, operation("getWaste", http.MethodGet, api.PathWaste, "What was booked, used and refused",
@@ -148,12 +148,6 @@ func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*str
 		lines = present.LedgerFOCUS(report, site.Name, v.Prices())
 	}
 	return &streamedFile{at(v.Index()), "text/csv; charset=utf-8", func(c huma.Context) {
-		w := csv.NewWriter(c.BodyWriter())
-		defer w.Flush()
-		for line := range lines {
-			if w.Write(line) != nil { // the client has gone
-				return
-			}
-		}
+		_ = plaintext.CSV{}.Write(c.BodyWriter(), lines) // the client has gone
 	}}, nil
 }

@@ -108,8 +108,9 @@ func TestLedgerReportSaysWhichMonthsAreSummed(t *testing.T) {
 func (w *world) export(query string, columns ...string) (out []string) {
 	w.t.Helper()
 	a := w.op("GET", api.PathLedgerExport+query, nil)
-	lines, err := csv.NewReader(bytes.NewReader(a.body)).ReadAll()
-	if err != nil || a.status != 200 || !strings.HasPrefix(a.header.Get("Content-Type"), "text/csv") {
+	text, isMarked := bytes.CutPrefix(a.body, []byte("\uFEFF"))
+	lines, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	if err != nil || !isMarked || a.status != 200 || !strings.HasPrefix(a.header.Get("Content-Type"), "text/csv") {
 		w.t.Fatalf("%d %s: %v", a.status, a.body, err)
 	}
 	for _, line := range lines[1:] {

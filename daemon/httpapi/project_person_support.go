@@ -72,10 +72,12 @@ func (s *Server) quotaUsed(ctx context.Context, v *fsm.View, reservation, person
 	return 0
 }
 
-// lastRefusals returns a person's latest refusals from the audit trail. The detail does without a trail that cannot be read.
-func (s *Server) lastRefusals(person string) (refusals []api.PersonRefusal) {
+// lastRefusals returns a person's latest refusals: those in the audit trail, and the last one of a dry run. If the trail
+// cannot be read, it is left out.
+func (s *Server) lastRefusals(person string) []api.PersonRefusal {
+	refusals := s.refusedDryRuns.of(person)
 	if s.cfg.Audit == nil {
-		return nil
+		return refusals
 	}
 	entries, err := s.cfg.Audit.RefusalsOf(person, time.Now().Add(-api.PersonRefusalsFor), api.PersonRefusalsMax)
 	if err != nil {
@@ -85,5 +87,6 @@ func (s *Server) lastRefusals(person string) (refusals []api.PersonRefusal) {
 		refusals = append(refusals, api.PersonRefusal{Time: e.Time, What: e.What, Project: e.Project, Object: e.Object,
 			Login: e.Token == "", AuditRefusal: *e.Refusal})
 	}
-	return refusals
+	slices.SortStableFunc(refusals, func(a, b api.PersonRefusal) int { return b.Time.Compare(a.Time) })
+	return refusals[:min(len(refusals), api.PersonRefusalsMax)]
 }

@@ -125,6 +125,7 @@ func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut,
 	}
 	if in.DryRun {
 		plan, err := s.control.DryRun(ctx, who, spec)
+		s.refusedDryRuns.note(who, spec, err)
 		plan.Warn(s.condaWarning(plan.Rolls))
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
@@ -220,6 +221,10 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 	}
 	who := callerOf(ctx)
 	res, series, err := s.control.ReserveSeries(ctx, who.WithKey(in.Key), spec, in.Partial, in.DryRun)
+	if in.DryRun {
+		s.refusedDryRuns.note(who, spec, err)
+		s.refusedDryRuns.noteMissing(who, spec, res)
+	}
 	if err != nil {
 		return nil, err
 	}

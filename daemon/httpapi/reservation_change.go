@@ -6,6 +6,7 @@ import (
 	"context"
 	"net/http"
 	"reflect"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -83,7 +84,7 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 	now, err := s.control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss)
 	out, err := s.changed(ctx, now, err)
 	if err == nil {
-		out.Warned = s.warnOfAccounts(now, ch.Users)
+		out.Warned = s.warnOfAccounts(now, slices.Concat(ch.Users, ch.AddUsers))
 		if len(ch.Workers)+len(ch.UpTo)+len(ch.Shapes)+len(ch.AddGroups) > 0 {
 			out.addWarning(now.Spec.SizeWarning().String())
 		}

@@ -44,7 +44,7 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	l.sort(all)
 	page := all[min(in.Offset, len(all)):]
 	page = page[:min(cmp.Or(in.Limit, len(page)), len(page))]
-	spent := l.spendings(page)
+	spent := l.order().spendings(page)
 	list := listShown(v.Index(), slices.Values(page), func(rows present.CourseRows) api.Course {
 		c, cost := l.show.Course(&rows, who), spent[rows.Current.Course()]
 		c.Dates = slices.DeleteFunc(c.Dates, func(d api.CourseDate) bool { return !d.Left() })
@@ -123,64 +123,9 @@ func (l courseList) sort(all []*present.CourseRows) {
 		}
 		return cmp.Or(cmp.Compare(courseUrgency(a), courseUrgency(b)), a.Current.Start.Compare(b.Current.Start))
 	})
-	by, descending := strings.CutPrefix(l.Sort, "-")
-	switch by {
-	case "name":
-		sortByKey(all, descending, func(c *present.CourseRows) string { return strings.ToLower(c.Title()) })
-	case "project":
-		sortByKey(all, descending, func(c *present.CourseRows) string { return c.Current.Project })
-	case "owner":
-		sortByKey(all, descending, func(c *present.CourseRows) string { return strings.ToLower(l.show.OwnerName(c.Current.Owner, l.who)) })
-	case "state":
-		sortByKey(all, descending, courseUrgency)
-	case "start":
-		sortByKey(all, descending, func(c *present.CourseRows) int64 { return c.Current.Start.Unix() })
-	case "cores":
-		sortByKey(all, descending, (*present.CourseRows).Cores)
-	case "cost":
-		spent := l.spendings(all)
-		sortByKey(all, descending, func(c *present.CourseRows) float64 { return spent[c.Current.Course()].CoreHours })
-		sortByKey(all, descending, func(c *present.CourseRows) float64 { return roughTotal(spent[c.Current.Course()].Bill) })
-	}
+	l.order().sort(all, l.Sort)
 }
 
-// courseUrgency is the urgency of the current date. A booking that has only moved to other hosts needs no look, and a
-// full site has many of them.
-func courseUrgency(c *present.CourseRows) int {
-	if slices.ContainsFunc(c.Current.Conditions, func(x api.Condition) bool { return x.Type != model.CondChanged }) {
-		return urgency(c.Current)
-	}
-	return stateUrgency(c.Current.State)
-}
-
-func (l courseList) spendings(courses []*present.CourseRows) map[string]fsm.Spending {
-	var dates []*model.Reservation
-	for _, c := range courses {
-		dates = append(dates, c.Dates...)
-	}
-	return l.v.Spendings(dates, present.Now(l.v))
-}
-
-// roughTotal adds the amounts of all currencies. That is good enough for an order: only a site that changes its
-// currency has more than one.
-func roughTotal(bill fsm.Bill) (total float64) {
-	for _, amount := range bill {
-		rounded, _ := amount.Float64()
-		total += rounded
-	}
-	return total
-}
-
-// sortByKey sorts stably, and asks for each key once.
-func sortByKey[T comparable, K cmp.Ordered](all []T, descending bool, key func(T) K) {
-	keys := make(map[T]K, len(all))
-	for _, x := range all {
-		keys[x] = key(x)
-	}
-	slices.SortStableFunc(all, func(a, b T) int {
-		if descending {
-			a, b = b, a
-		}
-		return cmp.Compare(keys[a], keys[b])
-	})
+func (l courseList) order() listOrder {
+	return listOrder{v: l.v, who: l.who, show: l.show, nameOf: (*present.CourseRows).Title, keyOf: (*model.Reservation).Course}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 )
 
@@ -16,6 +17,7 @@ type listReservationsIn struct {
 	State   string `query:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked,ended,failed,cancelled" doc:"only those in this state"`
 	Search  string `query:"search" maxLength:"100" doc:"only those with this text in their name, project or id"`
 	Limit   int    `query:"limit" minimum:"0" maximum:"1000" doc:"at most so many: first those with conditions, then those that run, are booked, parked and over, each by start. total says how many there are. Default: all, by id"`
+	Sort    string `query:"sort" enum:"name,-name,project,-project,owner,-owner,state,-state,start,-start,cores,-cores,cost,-cost" doc:"the order, descending after a minus; it comes before limit. Cost is money, or else core hours"`
 	BriefIn
 }
 
@@ -48,11 +50,19 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 		slices.SortStableFunc(rows, func(a, b *model.Reservation) int {
 			return cmp.Or(cmp.Compare(urgency(a), urgency(b)), a.Start.Compare(b.Start))
 		})
-		rows = rows[:min(in.Limit, total)]
 	}
 	show := s.presenter(v).For(who)
 	show.Brief = in.Brief
-	list := listShown(v.Index(), slices.Values(rows), show.Reservation)
+	if in.Sort != "" {
+		sortReservations(v, who, show, rows, in.Sort)
+	}
+	rows = rows[:min(cmp.Or(in.Limit, total), total)]
+	spent := v.Spendings(rows, reservationID, present.Now(v))
+	list := listShown(v.Index(), slices.Values(rows), func(r model.Reservation) api.Reservation {
+		shown := show.Reservation(r)
+		shown.CoreHours, shown.Money = spent[r.ID].CoreHours, spent[r.ID].Bill.Money()
+		return shown
+	})
 	if total > len(rows) {
 		list.Body.Total = total
 	}

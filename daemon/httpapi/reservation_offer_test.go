@@ -193,7 +193,7 @@ func TestWrongRequestsOfTimeAreRefusedByField(t *testing.T) {
 		"resume: unknown field":      {"POST", one + "/resume", `{"begin":"asap"}`, "begin"},
 		"series: not a time of day":  {"PATCH", series, `{"start":"2030-01-01T00:00Z"}`, "start"},
 		"series: unknown field":      {"PATCH", series, `{"strat":"09:00"}`, "strat"},
-		"series: an end":             {"PATCH", series, `{"end":"2030-01-01T00:00Z"}`, "end"},
+		"series: an end":             {"PATCH", series, `{"end":"noon"}`, "end"},
 		"calendar: from":             {"GET", api.PathCalendar + "?from=yesterday", nil, "from"},
 		"calendar: without a zone":   {"GET", api.PathCalendar + "?until=2030-01-01T00:00", nil, "until"},
 		"calendar: ends before":      {"GET", api.PathCalendar + "?from=2030-01-02T00:00Z&until=2030-01-01T00:00Z", nil, "until"},

@@ -28,11 +28,13 @@ func (s seriesRoutes) registerSeries() {
 	add(s, operation("listSeries", http.MethodGet, api.PathSeries, "The series there are", "A project's token sees its own project's.", 200, caller.Read), s.listSeries)
 	add(s, operation("getSeries", http.MethodGet, one, "One series with its reservations", "", 200, caller.Read, byName...), s.getSeries)
 	addRequest(s, repeats(withKey, operation("changeSeries", http.MethodPatch, one, "Change all dates that have not begun",
-		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
+		"One after another; those for which it is not possible stay as they are and are named. With dryRun=true nothing is changed, and the answer lists what would differ on each date. "+
+			"start and end are times of day, or the new times of the first date. A start alone keeps each date's length, and with the end keep each date keeps its end. "+
+			"A date whose hours do not overlap the usual ones keeps them, unless from names it. addUsers, editUsers and only leave alone in what the dates differ. "+
 			"With from, it changes that date and all that follow, also one that runs, and none if one of them refuses; the answer has no series then. "+
 			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, byName...)), s.changeSeries)
-	addDate := repeats(withKey, operation("addDate", http.MethodPost, one+"/dates", "Book one more date",
-		"It is like the last date, and has the same accounts, homes and links.", 201, caller.Book, byName...))
+	addDate := repeats(withKey, operation("addDate", http.MethodPost, one+"/dates", "Book one more date, or a cancelled one again",
+		"It is like the last date, and has the same accounts, homes and links. A restored date has its former slot, nodes and software.", 201, caller.Book, byName...))
 	addDate.Responses = map[string]*huma.Response{
 		"200": jsonAnswer(s, "With dryRun=true: what would be booked", reflect.TypeFor[api.Plan]()),
 		"201": jsonAnswer(s, "Created", reflect.TypeFor[api.Reservation]()),
@@ -116,7 +118,10 @@ func (s seriesRoutes) addDate(ctx context.Context, in *findBookingIn, when api.D
 	if err != nil {
 		return nil, err
 	}
-	_, inherited := v.OccurrenceTemplate(x.ID)
+	var inherited api.Inherited
+	if when.Restore == "" {
+		_, inherited = v.OccurrenceTemplate(x.ID)
+	}
 	if in.DryRun {
 		plan, err := s.control.PlanDate(ctx, callerOf(ctx), x, when)
 		plan.Inherited = inherited

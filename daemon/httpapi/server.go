@@ -193,10 +193,12 @@ type Server struct {
 	frontends *sshpool.Pool // opens channels for entrances
 	apps      appproxy.Gate
 	importers importers
-	relayed   sshCounts
-	sent      sentViews
-	reports   reportBatches
-	encoders  chan struct{} // taken while an assignment is encoded
+
+	refusedDryRuns refusedDryRuns
+	relayed        sshCounts
+	sent           sentViews
+	reports        reportBatches
+	encoders       chan struct{} // taken while an assignment is encoded
 }
 
 // New makes a server. It starts nothing.

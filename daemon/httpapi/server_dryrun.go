@@ -42,7 +42,7 @@ var (
 		"addRoll", "removeRoll", "wantImages", "removeImage", "setKey", "setSnapshotKey", "checkHosts", "stopHostCheck",
 	})
 	// makeSecrets are the operations that answer with a new secret. That of a dry run would not work, so it is not sent.
-	makeSecrets = []string{"createToken", "createFeed", "invite", "createCodes", "makeLinks"}
+	makeSecrets = []string{"createToken", "createFeed", "invite", "createCodes", "makeLinks", "editPeople"}
 )
 
 // serveDryRun is the middleware that answers the dry runs of triedOnCopy. The inputs of these operations do not have the

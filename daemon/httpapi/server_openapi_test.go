@@ -169,7 +169,7 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 					if path == api.PathFeed && status == "200" && form == "text/calendar" && c.Schema.Type == "string" {
 						continue // its schema is RFC 5545, which JSON Schema cannot say
 					}
-					if path == api.PathLedgerExport && status == "200" && form == "text/csv" && c.Schema.Type == "string" {
+					if (path == api.PathLedgerExport || path == api.PathAuditExport) && status == "200" && form == "text/csv" && c.Schema.Type == "string" {
 						continue // a file for spreadsheets
 					}
 					isFile := path == api.PathSnapshot || path == api.PathHosts+"/{id}/pprof"

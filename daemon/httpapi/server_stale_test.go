@@ -19,7 +19,7 @@ import (
 // sensitiveReads are the GET routes that only a verified leader answers, beside those that enter a frontend.
 // The list is written by hand, and must not be derived from the product's.
 var sensitiveReads = []string{
-	"/v1/snapshot", "/v1/audit", "/v1/tokens", "/v1/doctor/report", "/v1/hosts/{id}/pprof", "/v1/installs", "/v1/join",
+	"/v1/snapshot", "/v1/audit", "/v1/audit.csv", "/v1/tokens", "/v1/doctor/report", "/v1/hosts/{id}/pprof", "/v1/installs", "/v1/join",
 	"/v1/courses/{id}/links", "/v1/key", "/v1/reservations/{id}/codes", "/v1/projects/{name}/invitations",
 	"/v1/me/devices/{code}", "/v1/people", "/v1/people/self", "/v1/people/{who}",
 	"/v1/reservations/{id}/nodes/{node}/console", "/v1/reservations/{id}/nodes/{node}/terminal", "/v1/reservations/{id}/ssh",

@@ -108,24 +108,21 @@ func (a *Change) workOutMoving(w *changePlan, why error) (*changePlan, error) {
 // workOut plans the change after the moves m. If it does not fit, workOut also returns the plan, with
 // a search for moves.
 func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
-	errs := a.Change.Validate()
-	if len(errs) == 0 {
-		errs = r.untellable(a.Change.Notify)
-	}
+	v := r.state.View()
+	was, ok := v.Reservation(a.ID)
+	ch, errs := a.resolved(r, was.Spec)
 	if len(errs) > 0 {
 		return nil, invalid("", errs)
 	}
-	v := r.state.View()
-	was, ok := v.Reservation(a.ID)
 	if !ok {
 		return nil, NoReservation(a.ID)
 	}
-	w := &changePlan{round: r, v: v, r: was, ch: a.Change.Defaults(), sees: a.Sees, times: timesOf(&was), moves: m, proposal: r.keep(nil, nil)}
+	w := &changePlan{round: r, v: v, r: was, ch: ch.Defaults(), sees: a.Sees, times: timesOf(&was), moves: m, proposal: r.keep(nil, nil)}
 	w.confirmed = a.LossOf == was.Name
 	if !was.Live() && !(was.Lingers() && w.onlyAccounts()) || was.State == api.StateEnding {
 		return nil, w.conflict("it is "+string(was.State), wording.Do("only what has not ended can be changed"))
 	}
-	for _, u := range a.Change.Users {
+	for _, u := range ch.Users {
 		if a.NewAccounts && was.HasAccount(u.Name) {
 			return nil, w.conflict("the account "+u.Name+" has a key already", wording.Run("its owner can change the key", "user key "+was.Name+" "+u.Name+" --key FILE"))
 		}
@@ -162,6 +159,22 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		}
 	}
 	return w, nil
+}
+
+// resolved returns the change for a reservation with this specification, or what is wrong with it.
+func (a *Change) resolved(r *round, spec api.Spec) (ch api.Change, errs []api.FieldError) {
+	if errs = a.Change.Validate(); len(errs) > 0 {
+		return ch, errs
+	}
+	if ch, errs = a.Change.Resolve(spec); len(errs) > 0 {
+		return ch, errs
+	}
+	if len(a.Change.AddUsers)+len(a.Change.EditUsers)+len(a.Change.Only) > 0 {
+		if errs = ch.Validate(); len(errs) > 0 {
+			return ch, errs
+		}
+	}
+	return ch, r.untellable(a.Change.Notify)
 }
 
 func (w *changePlan) leaves(worker string) bool {

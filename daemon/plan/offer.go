@@ -144,6 +144,7 @@ func (a *offerSearch) answer(r *round) (api.OfferList, error) {
 		if a.out, err = r.bookable(a, a.out); err != nil && len(a.out) == 0 {
 			return list, err
 		}
+		list.Causes = a.withBookableCount(list.Causes)
 		a.help(r, &list)
 		list.Reasons = wording.Reasons(list.Causes)
 	default:

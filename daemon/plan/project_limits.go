@@ -14,8 +14,7 @@ import (
 // LimitRefusal says to a person which limit of the project refuses a request.
 func LimitRefusal(e *fsm.LimitError) *Refusal {
 	reason := "it " + e.Reason
-	approval := wording.Run("an operator can approve a new cluster beyond them", "reserve --ask-approval REASON")
-	approval.Kind = api.RemedyApproval
+	approval := askApproval("an operator can approve a new cluster beyond them")
 	r := &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit, storage: e.Storage,
 		Causes: []api.Cause{{Kind: api.CauseLimit, Text: reason}}, short: &placement.NoFit{Reasons: []string{reason}},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
@@ -26,6 +25,13 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 		r.Remedies = advice{r.Remedies[0], wording.Do("a manager of the project can raise it")}
 	}
 	return r
+}
+
+// askApproval returns the remedy of asking an operator.
+func askApproval(text string) api.Remedy {
+	approval := wording.Run(text, "reserve --ask-approval REASON")
+	approval.Kind = api.RemedyApproval
+	return approval
 }
 
 // UndeleteRefusal is LimitRefusal for a deleted volume, whose size and time are not the asker's choice.

@@ -31,6 +31,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 		a.out, _ = r.bookable(a, a.out)
 	}
 	p := *no
+	p.Causes = a.withBookableCount(p.Causes)
 	if closed := closureCauses(v, no.short); closed != nil {
 		p.Causes = closed
 	}
@@ -43,6 +44,33 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 		p.Nearest = append(p.Nearest, o.offer)
 	}
 	return p.withFewer()
+}
+
+// withBookableCount returns the causes of a shortage with the number of workers that could be booked. Placement counts the
+// workers that had a host when it gave up, and a smaller cluster may be placed better.
+func (a offerSearch) withBookableCount(causes []api.Cause) []api.Cause {
+	all := workers(a.d.spec)
+	i := slices.IndexFunc(causes, func(c api.Cause) bool {
+		return c.Shortage != nil && c.Class == string(api.ClassCompute) && c.Shortage.Wanted == all
+	})
+	if i < 0 {
+		return causes
+	}
+	isFewer := func(c candidate) bool { return c.offer.Kind == api.OfferFewer }
+	if !slices.ContainsFunc(a.out, isFewer) {
+		a.out, a.req.WorkersMin = nil, 1
+		_ = a.fewer() // without an offer the count stays
+	}
+	j := slices.IndexFunc(a.out, isFewer)
+	if j < 0 || all-a.out[j].offer.Workers >= causes[i].Shortage.Missing {
+		return causes
+	}
+	causes = slices.Clone(causes)
+	short := *causes[i].Shortage
+	short.Missing = all - a.out[j].offer.Workers
+	causes[i].Text = placement.WithMissing(causes[i].Text, short.Missing)
+	causes[i].Shortage = &short
+	return causes
 }
 
 // ownOffers names the offers of the draft's own project that take its room, and says how to

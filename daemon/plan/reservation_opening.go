@@ -199,48 +199,6 @@ func nameWithSuffix(v *fsm.View, project, base, suffix string) string {
 	}
 }
 
-// ExtraDate asks for one more date of a series, like its last one.
-type ExtraDate struct {
-	Series model.Series
-	When   api.DateRequest
-	Asked  model.Requested
-}
-
-func (a *ExtraDate) propose(r *round) (*Proposal, error) {
-	v := r.state.View()
-	c := v.Course(a.Series.ID)
-	switch m, _ := v.Meta(); {
-	case a.Series.Spec.Slot.Repeat == "" || len(c.Dates) == 0:
-		return nil, &Refusal{Code: api.CodeConflict, Detail: a.Series.Name + " is no series of dates", Remedies: advice{wording.Do("reserve it again")}}
-	case len(c.Current) >= m.Policy.OrDefault().SeriesMax:
-		return nil, fmt.Errorf("%s has %d dates to come: %w", a.Series.Name, len(c.Current), fsm.ErrQuota)
-	case c.Homes == nil && c.Last().Spec.HomeVolume() != "":
-		return nil, &Refusal{Code: api.CodeConflict, Detail: "the homes of " + a.Series.Name + " are deleted", Remedies: advice{wording.Do("book a new course")}}
-	}
-	last, inherited := v.OccurrenceTemplate(a.Series.ID)
-	if len(last.Spec.Users) == 0 && !last.Spec.AllMembers {
-		return nil, &Refusal{Code: api.CodeConflict, Detail: "the new date would have no accounts; they are " + inherited.String(), Remedies: advice{wording.Do("book a new course")}}
-	}
-	spec := last.Spec
-	spec.Slot = api.Slot{Start: a.When.Start, For: cmp.Or(a.When.For, api.FormatDuration(last.End.Sub(last.Start).Round(grain))), Zone: a.Series.Spec.Slot.Zone}
-	w, err := spec.ResolveWindow(r.now)
-	if err != nil {
-		return nil, SlotRefusal(err)
-	}
-	spec.Name, spec.Rolls = nameInCourse(v, last, w.Earliest.In(w.Zone).Format("20060102")), last.Rolls
-	asked := last.Spec.Rolls
-	if model.ExposesKernels(last.Rolls, last.Spec.Packages) {
-		asked = model.WithLatestUsers(asked)
-		spec.Rolls = asked
-	}
-	d, err := r.draftLike(last, spec, last.Spec.Users)
-	if err != nil {
-		return nil, err
-	}
-	d.spec.Rolls = asked
-	return r.book([]*draft{d}, &a.Series, a.Asked)
-}
-
 // courseOf returns the course to which an ask gives a date, or "".
 func courseOf(v *fsm.View, ask Ask) string {
 	var date model.Reservation

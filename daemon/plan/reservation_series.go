@@ -26,13 +26,23 @@ type Series struct {
 	Asked   model.Requested
 	Dates   *api.SeriesResult // which of them fitted last
 	Short   bool              // the last plan was refused because of the dates that Dates lists as missing
+
+	// Request is the id of the request for approval that the booking answers with Approved. No limit of the project binds it then.
+	Request  string
+	Approved *model.Decision
 }
 
 func (a *Series) propose(r *round) (*Proposal, error) {
 	a.Dates, a.Short = nil, false
 	drafts, skipped, err := r.several(a.Spec, a.Owner)
+	if err == nil && a.Joins == nil {
+		err = seriesNameFree(r.state.View(), a.Spec.Project, a.Spec.Name)
+	}
 	if err != nil {
 		return nil, err
+	}
+	for _, d := range drafts {
+		d.exempt = a.Approved != nil
 	}
 	found, err := r.fitting(drafts)
 	if err != nil {
@@ -43,7 +53,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	a.Dates = &result
 	a.adviseSize(r)
 	if a.Short = len(result.Missing) > 0 && !a.Partial || len(fit) == 0; a.Short {
-		return nil, missing(result, a.Spec, found.storage)
+		return nil, missing(result, a.Spec, found)
 	}
 	s := a.Joins
 	if s == nil {
@@ -53,7 +63,21 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	if shortage(err) != nil {
 		return nil, errSlotTaken // another booking was faster: look again which of them fit
 	}
+	if err == nil && a.Approved != nil {
+		cmd := p.Steps[len(p.Steps)-1].Command.(fsm.ReservationBook)
+		cmd.Hold, cmd.Approved = a.Request, a.Approved
+		p.with(cmd)
+	}
 	return p, err
+}
+
+// seriesNameFree refuses the name of a series that is not over.
+func seriesNameFree(v *fsm.View, project, name string) error {
+	if _, taken := v.LiveSeries(project, name); !taken {
+		return nil
+	}
+	return &Refusal{Code: api.CodeConflict, Kind: api.CauseSeriesNameTaken, Detail: fmt.Sprintf("project %s has a series named %s already", project, name),
+		Remedies: advice{wording.Do("for another series choose another name"), wording.Run("to give that one more dates", "series add "+name+" --start TIME")}}
 }
 
 // adviseSize adds to the first refusal by a limit with how many workers everything would fit.
@@ -124,6 +148,7 @@ type seriesFit struct {
 	result  api.SeriesResult
 	fit     []*draft
 	storage *fsm.StorageShortage // of the first draft that the quota of storage refuses
+	limit   string               // the first limit of the project that refuses a draft
 }
 
 // fitting finds the drafts that fit, each beside those before it.
@@ -138,6 +163,7 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 	var fit []*draft
 	var left *quota
 	var storage *fsm.StorageShortage
+	var limit string
 	for i, d := range drafts {
 		if d.quota = left; i == 0 {
 			r.limit(v, d)
@@ -149,7 +175,8 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 		if err == nil {
 			lead := r.leadOf(v, d, r.now)
 			earlier.addTo(inv, firstHeld(d, lead, r.now))
-			times, plan, why := findFirst(inv, d, lead, r.now, append(d.behind(v, v.Waitlist()), own...))
+			ahead := append(d.behind(v, v.Waitlist()), own...)
+			times, plan, why := findFirst(inv, d, lead, r.now, ahead)
 			if why == nil {
 				for _, m := range d.spec.Volumes {
 					own = append(own, heldVolume(fsm.VolumeClash{Volume: m.Name, Reservation: d.spec.Name, From: times.provision, Until: times.until()}))
@@ -160,6 +187,10 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 				continue
 			}
 			err = noFit(why)
+			if short := shortage(err); short != nil && short.Limit == "" {
+				s := &offerSearch{v: v, inv: inv, d: d, now: r.now, lead: lead, ahead: ahead, why: short.short, req: api.OfferRequest{WorkersMin: 1}}
+				short.Causes = s.withBookableCount(short.Causes)
+			}
 		}
 		var p *Refusal
 		if !errors.As(err, &p) {
@@ -168,15 +199,15 @@ func (r *round) fitting(drafts []*draft) (seriesFit, error) {
 		if p.Pools {
 			p = p.WithPromisedAddresses(v)
 		}
-		storage = cmp.Or(storage, p.storage)
+		storage, limit = cmp.Or(storage, p.storage), cmp.Or(limit, p.Limit)
 		date.Causes, date.Reasons = p.Why(), wording.Reasons(p.Why())
 		result.Missing = append(result.Missing, date)
 	}
-	return seriesFit{result, fit, storage}, nil
+	return seriesFit{result, fit, storage, limit}, nil
 }
 
 // missing refuses what does not fit as a whole.
-func missing(r api.SeriesResult, spec api.Spec, storage *fsm.StorageShortage) error {
+func missing(r api.SeriesResult, spec api.Spec, found seriesFit) error {
 	what, next := "dates", api.Remedy{Kind: api.RemedyPartial, Action: "book those that fit, leave dates out, or ask for less",
 		Text: "book those that fit with --partial, leave dates out with --except, or ask for less"}
 	if len(spec.Each) > 0 {
@@ -184,7 +215,10 @@ func missing(r api.SeriesResult, spec api.Spec, storage *fsm.StorageShortage) er
 		next.Text = "book those that fit with --partial, or ask for less or for another time"
 	}
 	p := &Refusal{Code: api.CodeNoFit, Detail: fmt.Sprintf("%d of %d %s do not fit, and nothing was booked", len(r.Missing), len(r.Missing)+len(r.Booked), what),
-		Remedies: advice{next}, storage: storage}
+		Remedies: advice{next}, storage: found.storage, Limit: found.limit}
+	if found.limit != "" {
+		p.Remedies = append(p.Remedies, askApproval("an operator can approve a series beyond the limits"))
+	}
 	for i, d := range wording.LimitsOnce(r.Missing) {
 		if i == blockersMax {
 			p.Causes = append(p.Causes, api.Cause{Text: fmt.Sprintf("and %d more", len(r.Missing)-blockersMax)})

@@ -78,7 +78,7 @@ func CheckChange(v *fsm.View, who caller.Caller, r *model.Reservation, ch api.Ch
 	}
 	if o := v.OwnershipOf(r); !who.Entitled(caller.Change, o) {
 		p := notOwn(v, who, caller.Change, r.Name, o)
-		if len(ch.Users) > 0 {
+		if len(ch.Users)+len(ch.AddUsers) > 0 {
 			p.Advise(askOwner(v, o, "add the account"))
 		}
 		return p
@@ -135,6 +135,7 @@ func isEmpty(ch api.Change) bool { return reflect.DeepEqual(ch, api.Change{}) }
 // changesHomes reports whether a change resizes or renames the homes that a cluster has made, has them deleted at
 // its end, or sets their schedules.
 func changesHomes(r *model.Reservation, ch api.Change) bool {
+	ch, _ = ch.Resolve(r.Spec) // the planner reports the errors
 	if ch.AtEnd != nil && ch.AtEnd.KeepHomes != r.Spec.KeptHomes() {
 		return true
 	}

@@ -5,7 +5,9 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"vcn/api"
 	"vcn/daemon/control/controltest"
 )
 
@@ -22,5 +24,20 @@ func TestAuditPageShowsWhatABrowserDidWithItsAddress(t *testing.T) {
 	op.get("/audit?from=March").wants(t, "a date, such as")
 	if page := s.visitor(s.token("studio")).get("/audit"); page.status != http.StatusForbidden {
 		t.Errorf("a member gets %d, want 403", page.status)
+	}
+}
+
+func TestTheAuditTrailOfOneDayIsAFileWhoseTextStaysText(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	if _, err := s.api.Cordon(t.Context(), controltest.HostID(0), api.CordonRequest{Reason: "Lüfter;=HYPERLINK(1)"}); err != nil {
+		t.Fatal(err)
+	}
+	today := time.Now().UTC().Format(time.DateOnly)
+	filters := "?from=" + today + "&until=" + today
+	op := s.visitor(s.Operator)
+	op.get("/audit"+filters).wants(t, "Host cordon", `href="/audit.csv?from=`+today)
+	file := op.get("/audit.csv" + filters)
+	if !strings.HasPrefix(file.text, "\uFEFFtime_utc,") || !strings.Contains(file.text, "Lüfter;'=HYPERLINK(1)") {
+		t.Errorf("the file is\n%s", file.text)
 	}
 }

@@ -28,7 +28,7 @@ type zoom struct {
 	add     func(t time.Time, n int) time.Time // n such lengths later
 	begin   time.Duration                      // the page begins at a multiple of this; of days and longer: at midnight
 	steps   int                                // of a row of a class
-	cells   int                                // that can be clicked
+	cell    func(time.Time) time.Time          // the start of the next part that can be clicked
 	snap    time.Duration                      // by which reservations are dragged
 	tick    func(time.Time) time.Time          // the next mark
 	label   string                             // of a mark
@@ -69,12 +69,12 @@ func midnightOf(t time.Time) time.Time {
 const daily = 24 * time.Hour
 
 var zooms = []zoom{
-	{Name: "hour", add: later(time.Hour), begin: 10 * time.Minute, steps: 60, cells: 12, snap: 5 * time.Minute, tick: next(10 * time.Minute), label: "15:04"},
-	{Name: "day", add: dates(0, 0, 1), begin: time.Hour, steps: 96, cells: 24, snap: 15 * time.Minute, tick: next(4 * time.Hour), label: "15:04"},
-	{Name: "week", add: dates(0, 0, 7), begin: daily, steps: 168, cells: 56, snap: time.Hour, tick: nextDay, label: "Mon 2"},
-	{Name: "timetable", add: dates(0, 0, 7), begin: daily, steps: 168, cells: 56, snap: time.Hour, tick: nextDay, label: "Mon 2", columns: true},
-	{Name: "month", add: dates(0, 1, 0), begin: daily, steps: 248, cells: 31, snap: daily, tick: nextMonday, label: "2 Jan"},
-	{Name: "year", add: dates(1, 0, 0), begin: daily, steps: 365, cells: 52, snap: daily, tick: nextMonth, label: "Jan", ZoomsTo: "month"},
+	{Name: "hour", add: later(time.Hour), begin: 10 * time.Minute, steps: 60, cell: next(5 * time.Minute), snap: 5 * time.Minute, tick: next(10 * time.Minute), label: "15:04"},
+	{Name: "day", add: dates(0, 0, 1), begin: time.Hour, steps: 96, cell: next(time.Hour), snap: 15 * time.Minute, tick: next(4 * time.Hour), label: "15:04"},
+	{Name: "week", add: dates(0, 0, 7), begin: daily, steps: 168, cell: next(3 * time.Hour), snap: time.Hour, tick: nextDay, label: "Mon 2"},
+	{Name: "timetable", add: dates(0, 0, 7), begin: daily, steps: 168, cell: next(3 * time.Hour), snap: time.Hour, tick: nextDay, label: "Mon 2", columns: true},
+	{Name: "month", add: dates(0, 1, 0), begin: daily, steps: 248, cell: nextDay, snap: daily, tick: nextMonday, label: "2 Jan"},
+	{Name: "year", add: dates(1, 0, 0), begin: daily, steps: 365, cell: nextMonday, snap: daily, tick: nextMonth, label: "Jan", ZoomsTo: "month"},
 }
 
 const (

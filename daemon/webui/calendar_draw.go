@@ -130,13 +130,15 @@ func amounts(r api.OverviewRow, s api.OverviewStep) string {
 	return strings.Join(parts, ", ")
 }
 
-// cells are the times to click on: each opens the form with its start, or a closer view.
+// cells returns the parts of the calendar that can be clicked. Each begins at a round time, and opens the booking form with
+// that start, or a closer view.
 func cells(c calendarView, s scale, v *visit) []cell {
 	var out []cell
-	part := s.until.Sub(s.from) / time.Duration(c.cells)
-	for i := range c.cells {
-		from := s.from.Add(time.Duration(i) * part).Truncate(time.Minute)
-		until := from.Add(part)
+	for from := s.from; from.Before(s.until); from = c.cell(from) {
+		until := c.cell(from)
+		if until.After(s.until) {
+			until = s.until
+		}
 		if !until.After(v.Now) || c.open(from, v) == "" {
 			continue
 		}

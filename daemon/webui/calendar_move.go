@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -22,6 +23,7 @@ type moveBody struct {
 	Back             string // the page that shows the result
 	Fits             string // the new time in words, if it is possible
 	Notes            []api.Text
+	Dates            []datePreview
 	Cost             *api.Cost
 	Problem          *api.Problem
 	Command          string
@@ -35,7 +37,7 @@ func (s *Server) showMove(w http.ResponseWriter, r *http.Request, v *visit) erro
 	}
 	if ch.Start != nil || ch.End != nil {
 		if err := b.preview(r.Context(), v, ch); err != nil {
-			b.Problem = problemOf(err)
+			b.Problem = withoutWaitlist(problemOf(err))
 		}
 	}
 	if r.Header.Get("HX-Request") != "" {
@@ -58,12 +60,17 @@ func (s *Server) move(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if ch.Start == nil && ch.End == nil {
 		http.Redirect(w, r, b.Back, http.StatusSeeOther)
 	} else if err := changeDates(r.Context(), v, b.Reservation, r.PostForm, ch); err != nil {
-		b.Problem = problemOf(err)
+		b.Problem = withoutWaitlist(problemOf(err))
 		s.renderMove(w, v, b)
 	} else {
 		leadBack(w, r, "time", b.Back)
 	}
 	return nil
+}
+
+// withoutWaitlist returns a refusal without the advice to wait, because only a new booking can.
+func withoutWaitlist(p *api.Problem) *api.Problem {
+	return new(*p).Advise(slices.DeleteFunc(slices.Clone(p.Steps()), func(step api.Remedy) bool { return step.Kind == api.RemedyWaitlist })...)
 }
 
 func (s *Server) renderMove(w http.ResponseWriter, v *visit, b moveBody) {
@@ -93,11 +100,18 @@ func moveOf(r *http.Request, v *visit, typed url.Values) (b moveBody, ch api.Cha
 			b.NewEnd = t.Add(had.End.Sub(had.Start)).In(v.Zone).Format(typedTime)
 		}
 	}
-	if b.NewEnd != end || ch.Start != nil {
+	if ch.Start == nil && b.NewEnd != end || ch.Start != nil && !b.keepsLength(v.Zone) {
 		ch.End = absolute(b.NewEnd, v.Zone)
 	}
 	b.Which, err = askWhichDates(r.Context(), v, had, typed)
 	return b, ch, err
+}
+
+// keepsLength reports whether the new start and end only move the slot. The dates that follow then keep their own lengths.
+func (b moveBody) keepsLength(zone *time.Location) bool {
+	start, err1 := api.ParseTimeIn(b.NewStart, zone)
+	end, err2 := api.ParseTimeIn(b.NewEnd, zone)
+	return err1 == nil && err2 == nil && end.Sub(start) == b.End.Sub(b.Start)
 }
 
 // askWhichDates returns the question about the dates that follow a cluster, with the answer of a form.
@@ -119,10 +133,7 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 	}
 	words := []string{"vcnctl", "change", b.Name}
 	if b.Which.Following {
-		if ch, err = changeOfDates(b.Reservation, ch, v.Zone); err != nil {
-			return err
-		}
-		b.Notes = []api.Text{api.Textf("The time of day and the length change for %s.", count(plan.Dates, "date"))}
+		b.Dates = plan.Dates
 		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
 	}
 	b.Cost = plan.Cost
@@ -139,7 +150,6 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 	}
 	flag("--start", ch.Start)
 	flag("--end", ch.End)
-	flag("--for", ch.For)
 	b.Command = command(words...)
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -140,5 +142,17 @@ func TestReservationsMoveAfterAPreview(t *testing.T) {
 	page.wants(t, "2001-01-01")
 	if page = v.get("/calendar/nothing"); page.status != http.StatusNotFound {
 		t.Errorf("a reservation that is not there is answered with %d", page.status)
+	}
+}
+
+func TestTheCalendarProposesRoundStarts(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	for _, span := range []string{"day", "week", "month"} {
+		from := time.Date(time.Now().Year()+1, time.February, 1, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+		starts := regexp.MustCompile(`start=[0-9-]+T[0-9]+%3[Aa]([0-9]+)`).FindAllStringSubmatch(v.get("/calendar?span="+span+"&from="+from).text, -1)
+		if len(starts) < 24 || slices.ContainsFunc(starts, func(m []string) bool { return m[1] != "00" }) {
+			t.Errorf("a %s proposes %q", span, starts)
+		}
 	}
 }

@@ -47,6 +47,7 @@ type clusterBody struct {
 	Events   []api.Event // the latest first
 	Refused  refusal
 	Done     string // what a form has just done
+	Cost     string // what it was charged, and will be if it runs to its end; empty if that is nothing
 
 	Ownership    ownerSection
 	DeletedHomes *api.Volume       // once it is over, while they can be taken back
@@ -150,7 +151,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 			return nil, err
 		}
 	}
-	body.Restorable = restorable(ctx, v, c)
+	body.Restorable, body.Cost = restorable(ctx, v, c), costOfCluster(ctx, v, c)
 	if body.Ownership, err = ownerOfCourse(ctx, v, c, "/clusters/"+c.ID, body.Live); err != nil {
 		return nil, err
 	}

@@ -25,7 +25,10 @@ var done = map[string]string{
 	"added": "They are added. Hand out their links; all other links stay as they are.", "known": "Nobody is new. All links stay as they are.",
 	"removed": "The person is removed.", "nobody": "This person is not in the course any more.", "changed": "The change is made.", "cancelled": "It is cancelled.", "date": "The date is booked.",
 	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
-	"programs": "The programs have ended.", "job": "The job is cancelled.",
+	"edited": "The person is corrected.", "readdressed": "The person is corrected, and has a new link. Hand it out: the old one has ended.",
+	"corrected": "The list is applied. Whoever has another address has a new link, and the old one has ended. Hand out the new links.",
+	"no-date":   "That date is no longer part of the course, or is booked again.",
+	"programs":  "The programs have ended.", "job": "The job is cancelled.",
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",

@@ -43,8 +43,7 @@ func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values)
 	}
 	ch := api.Change{Home: changed("home", c.HomeDisk), HomeQuota: changed("homeQuota", c.Spec.HomeQuota)}
 	if name := strings.TrimSpace(f.Get("keepHomes")); name != "" {
-		ch.AtEnd = new(*orNew(&c.Spec.AtEnd))
-		ch.AtEnd.KeepHomes = name
+		endField(&ch, "keepHomes").KeepHomes = name
 	}
 	switch {
 	case len(errs) > 0:

@@ -6,7 +6,9 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -23,8 +25,8 @@ const (
 // changePreview is that page. It is an error, because it ends the form's work as a refusal does.
 type changePreview struct {
 	api.ChangePlan
-	Dates int        // of a series that change; 0 for one cluster
-	Form  url.Values // to send again
+	Dates []datePreview // of a series; nil for one cluster
+	Form  url.Values    // to send again
 	Back  string
 }
 
@@ -33,14 +35,46 @@ func (*changePreview) Error() string { return "the change is not confirmed" }
 // Label names a field of the specification for people.
 func (*changePreview) Label(field string) string { return wording.Capital(wording.FieldLabel(field)) }
 
+// datePreview is what a change does to one date of a series.
+type datePreview struct {
+	Day      string
+	Hours    string // after the change
+	WasHours string // empty if they stay
+	Fields   []api.FieldChange
+	More     int // fields that are left out
+	Notes    []string
+}
+
+// Stays reports whether nothing of the date changes.
+func (d datePreview) Stays() bool { return d.WasHours == "" && len(d.Fields) == 0 }
+
+// Changing counts the dates that change.
+func (p *changePreview) Changing() int {
+	return len(slices.DeleteFunc(slices.Clone(p.Dates), datePreview.Stays))
+}
+
+// changeDates makes a change of one cluster, and of the dates that follow it if the form says so. The hosts decide what it
+// means for these. For a form with previewField it returns a *changePreview instead.
+func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Values, ch api.Change) (err error) {
+	switch following := c.Series != "" && form.Get(datesField) == datesFollowing; {
+	case form.Has(previewField):
+		var preview *changePreview
+		if preview, err = planDates(ctx, v, c, following, ch); err == nil {
+			return preview
+		}
+	case following:
+		_, err = v.ChangeSeries(ctx, c.Series, c.ID, ch, false)
+	default:
+		_, err = v.Change(ctx, c.ID, ch, form.Get(dataLossField))
+	}
+	return err
+}
+
 // planDates says what changeDates would do.
 func planDates(ctx context.Context, v *visit, c api.Reservation, following bool, ch api.Change) (*changePreview, error) {
-	plan, err := v.PlanChange(ctx, c.ID, ch, "")
 	if !following {
+		plan, err := v.PlanChange(ctx, c.ID, ch, "")
 		return &changePreview{ChangePlan: plan}, err
-	}
-	if ch, err = changeOfDates(c, ch, v.Zone); err != nil { // the dates that follow may have been in the way of the first plan
-		return nil, err
 	}
 	all, err := v.ChangeSeries(ctx, c.Series, c.ID, ch, true)
 	if err != nil {
@@ -54,8 +88,30 @@ func planDates(ctx context.Context, v *visit, c api.Reservation, following bool,
 		}
 		return nil, &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Causes: causes}
 	}
-	plan.Name, plan.Start, plan.End, plan.Cost = c.Name, all.Booked[0].Start, all.Booked[0].End, all.Cost
-	return &changePreview{ChangePlan: plan, Dates: len(all.Booked)}, nil
+	p := &changePreview{ChangePlan: api.ChangePlan{Name: c.Name, Start: all.Booked[0].Start, End: all.Booked[0].End, Cost: all.Cost}}
+	for _, d := range all.Booked {
+		p.Dates = append(p.Dates, datePreviewOf(d, v))
+	}
+	return p, nil
+}
+
+func datePreviewOf(d api.SeriesDate, v *visit) datePreview {
+	now := api.CourseDate{Start: d.Start, End: d.End}
+	out, was := datePreview{Day: courseDay(d.Start, v.Zone, v.Now), Hours: courseHours(now, v.Zone), More: d.MoreChanges, Notes: d.Reasons}, now
+	for _, f := range d.Changes {
+		switch t, _ := time.Parse(time.RFC3339, f.From); f.Field {
+		case "start":
+			was.Start = t
+		case "end":
+			was.End = t
+		default:
+			out.Fields = append(out.Fields, f)
+		}
+	}
+	if was != now {
+		out.WasHours = courseHours(was, v.Zone)
+	}
+	return out
 }
 
 // showPreview shows the preview that a form has ended with, and reports whether it has.

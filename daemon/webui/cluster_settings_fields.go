@@ -47,12 +47,16 @@ func setWords(at func(*api.Change) *[]string) setter {
 	return func(r *formReader, field string, ch *api.Change) { *at(ch) = append([]string{}, r.words(field)...) }
 }
 
-// orCopy is orNew for the parts that a change replaces whole: a new one begins as the cluster has it.
-func orCopy[T any](p **T, now T) *T {
-	if *p == nil {
-		*p = &now
-	}
-	return *p
+// endField returns the AtEnd of a change, of which one more field is to be set. The other fields stay as each date has them.
+func endField(ch *api.Change, name string) *api.AtEnd {
+	ch.Only = append(ch.Only, "atEnd."+name)
+	return orNew(&ch.AtEnd)
+}
+
+// notifyField is endField for Notify.
+func notifyField(ch *api.Change, name string) *api.Notify {
+	ch.Only = append(ch.Only, "notify."+name)
+	return orNew(&ch.Notify)
 }
 
 // optionSetting returns the field of an option that is a field of its own in a change. An empty one resets it.
@@ -175,24 +179,23 @@ func scheduleSettings(kind string, now api.Schedule, at func(*api.Change) *api.S
 }
 
 func endSettings(now api.AtEnd) settingsSection {
-	at := func(ch *api.Change) *api.AtEnd { return orCopy(&ch.AtEnd, now) }
 	action := textInput("atend", wording.KnownField("atEnd.action"), "only parking keeps the disks", cmp.Or(now.Action, "release"))
 	return settingsSection{"The end", "release or park, and warnings", "", []setting{
 		{action.choosing(choice{"release", "release"}, choice{"park", "park"}),
-			setText(func(ch *api.Change) *string { return &at(ch).Action })},
+			setText(func(ch *api.Change) *string { return &endField(ch, "action").Action })},
 		{textInput("parkfor", wording.KnownField("atEnd.parkFor"), "if it is parked", now.ParkFor).proposing("7d", "30d", "90d"),
-			setLength(func(ch *api.Change) *string { return &at(ch).ParkFor })},
+			setLength(func(ch *api.Change) *string { return &endField(ch, "parkFor").ParkFor })},
 		{textInput("grace", wording.KnownField("atEnd.grace"), "after the end, up to 1 hour", now.Grace).proposing("5m", "15m", "1h"),
-			setLength(func(ch *api.Change) *string { return &at(ch).Grace })},
+			setLength(func(ch *api.Change) *string { return &endField(ch, "grace").Grace })},
 		{textInput("warn", wording.KnownField("atEnd.warn"), "empty: 1d 1h 10m", strings.Join(now.Warn, " ")),
-			setWords(func(ch *api.Change) *[]string { return &at(ch).Warn })},
+			setWords(func(ch *api.Change) *[]string { return &endField(ch, "warn").Warn })},
 	}}
 }
 
 func notifySettings(now api.Notify) settingsSection {
 	return settingsSection{"Notifications", "mail and webhook", "", []setting{
-		{textInput("mail", wording.KnownField("notify.mail"), "", now.Mail), setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Mail })},
+		{textInput("mail", wording.KnownField("notify.mail"), "", now.Mail), setText(func(ch *api.Change) *string { return &notifyField(ch, "mail").Mail })},
 		{textInput("webhook", wording.KnownField("notify.webhook"), "an https URL", now.Webhook),
-			setText(func(ch *api.Change) *string { return &orCopy(&ch.Notify, now).Webhook })},
+			setText(func(ch *api.Change) *string { return &notifyField(ch, "webhook").Webhook })},
 	}}
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,8 @@ func TestThePagesCanSendEachFieldOfAChange(t *testing.T) {
 		{page(running) + "/homes", "home=20GiB&homeQuota=1GiB"},
 		{course + "/people/add?way=members", "members=ana"},
 		{course + "/people/ana/remove", ""},
+		{course + "/people/add?way=members", "allmembers=yes"},
+		{course + "/people/alice/edit", "name=Alice"},
 		{page(running) + "/sure", "do=leave&of=compute-1"},
 		{page(running) + "/settings", "name=film&snapshots=1d&packages=gfortran&deadline=1h"},
 	} {
@@ -72,8 +75,8 @@ func TestThePagesCanSendEachFieldOfAChange(t *testing.T) {
 	v.post(page(running)+"/settings", url.Values{"backups": {"1d"}, "mail": {"ana@example.org"}}) // this site has neither
 	for field := range reflect.TypeFor[api.Change]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		spellsEnd := name == "extend" || name == "shorten"
-		if _, sent := s.changedFields.Load(name); !sent && !spellsEnd {
+		hasEquivalent := slices.Contains([]string{"for", "extend", "shorten", "users"}, name) // end, or addUsers and editUsers
+		if _, sent := s.changedFields.Load(name); !sent && !hasEquivalent {
 			t.Errorf("no form has sent the field %s of a change", name)
 		}
 	}

@@ -285,7 +285,7 @@ func TestADateOfACourseAsksAboutThoseThatFollow(t *testing.T) {
 	v.post(second+"/workers", url.Values{"count-compute": {"3"}, "dates": {"following"}})
 	v.post(page(dates[2])+"/workers", url.Values{"count-compute": {"1"}, "dates": {"this"}})
 	moved := url.Values{"start": {dates[1].Start.Add(time.Hour).UTC().Format("2006-01-02T15:04")}, "end": {dates[1].End.UTC().Format("2006-01-02T15:04")}, "dates": {"following"}}
-	v.get("/calendar/"+dates[1].ID+"?"+moved.Encode()).wants(t, "This fits", "change for 3 dates", "--start 11:00 --for 1h")
+	v.get("/calendar/"+dates[1].ID+"?"+moved.Encode()).wants(t, "This fits", "11:00 to 12:00, instead of 10:00 to 12:00", "vcnctl series change")
 	v.post("/calendar/"+dates[1].ID, moved).wants(t, "The booking has its new time.")
 	for i, want := range []struct{ workers, hour int }{{2, 10}, {3, 11}, {1, 11}, {3, 11}} {
 		if now := s.now(dates[i].ID); now.Spec.Workers[0].Count != want.workers || now.Start.UTC().Hour() != want.hour || !now.End.Equal(dates[i].End) {

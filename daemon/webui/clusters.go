@@ -60,7 +60,7 @@ func clustersData(r *http.Request, v *visit) (any, error) {
 	if state == clustersOver {
 		t.defaultSort = "-start"
 	}
-	q := client.CourseQuery{States: clusterStates[state], Sort: t.order(), Offset: t.offset(), Find: client.Find{Project: t.Value("project"),
+	q := client.CourseQuery{States: clusterStates[state], Offset: t.offset(), Find: client.Find{Sort: t.order(), Project: t.Value("project"),
 		Search: t.Value("search"), Mine: t.Value("whose") == "mine", Over: state == clustersOver, All: state == clustersAll, Limit: t.rowsMax}}
 	list, total, err := v.ListCourses(r.Context(), q)
 	if err == nil && t.setTotal(total) {

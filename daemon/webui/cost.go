@@ -2,10 +2,12 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 // costView is an api.Cost as the pages show it: one line, and a bar for each budget.
@@ -88,4 +90,18 @@ func (b budgetBar) Period() string {
 		return b.From.UTC().Format("January 2006")
 	}
 	return "the " + b.Per + " from " + b.From.UTC().Format("2 January 2006")
+}
+
+// costOfCluster returns what a cluster was charged, and will be if it runs to its end. It is empty if that is nothing, or
+// cannot be had.
+func costOfCluster(ctx context.Context, v *visit, c api.Reservation) string {
+	found, _, _ := v.FindReservations(ctx, client.Find{Project: c.Project, Search: c.ID, All: true, Brief: true})
+	if len(found) != 1 || found[0].CoreHours == 0 {
+		return ""
+	}
+	hours := briefCost(&api.Cost{CoreHours: found[0].CoreHours, CoreHoursMax: found[0].CoreHours})
+	if price := money(found[0].Money); price != "" {
+		return price + " (" + hours + ")"
+	}
+	return hours
 }

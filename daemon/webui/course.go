@@ -33,6 +33,7 @@ type courseBody struct {
 type courseRow struct {
 	api.CourseDate
 	Day, Hours string
+	Restorable bool
 }
 
 func (s *Server) courseRoutes(mux *http.ServeMux) {
@@ -97,7 +98,8 @@ func courseData(r *http.Request, v *visit) (courseBody, error) {
 		dates = dates[min(first, len(dates)-courseDatesShown):][:courseDatesShown]
 	}
 	for _, d := range dates {
-		b.Shown = append(b.Shown, courseRow{d, courseDay(d.Start, v.Zone, v.Now), courseHours(d, v.Zone)})
+		restorable := c.Repeat != "" && d.State == api.StateCancelled && d.End.After(v.Now)
+		b.Shown = append(b.Shown, courseRow{d, courseDay(d.Start, v.Zone, v.Now), courseHours(d, v.Zone), restorable})
 	}
 	return b, nil
 }
@@ -154,8 +156,9 @@ func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, c
 		}
 		at := courseAt{courseCard: courseCardOf(c, v), Cluster: c.Current}
 		if id := r.URL.Query().Get("date"); id != "" {
-			if dateIn(c, id).ID == "" {
-				return &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Detail: at.Label() + " has no such date."}
+			if dateIn(c, id).ID == "" { // such as a cancelled date that is booked again
+				leadBack(w, r, "no-date", "/courses/"+c.ID)
+				return nil
 			}
 			at.Chosen = at.Several()
 			if at.Cluster, _, err = v.Reservation(r.Context(), id, 0, 0); err != nil {
@@ -192,18 +195,20 @@ func (s *Server) showCourseForm(w http.ResponseWriter, v *visit, page, title str
 	return nil
 }
 
-// courseQuestion asks before something that cannot be taken back. Its form is sent to the page's own address.
+// courseQuestion asks before an action. Its form is sent to the page's own address.
 type courseQuestion struct {
-	Title   string
-	Follows []string // what happens, a sentence each
-	Which   whichDates
-	Begun   *begunChoice
-	Wider   string // address of the same question for the whole course
-	Button  string
-	Back    string
-	Command string
-	Problem *api.Problem
-	Refused bool // the action would be refused, so the page does not ask
+	Title    string
+	Follows  []string // what happens, a sentence each
+	Which    whichDates
+	Begun    *begunChoice
+	Wider    string // address of the same question for the whole course
+	Cost     *api.Cost
+	Button   string
+	Harmless bool // the action loses nothing
+	Back     string
+	Command  string
+	Problem  *api.Problem
+	Refused  bool // the action would be refused, so the page does not ask
 
 	onlyThis func(context.Context) error // the action for one date, if the visitor may choose it instead of all that follow
 }

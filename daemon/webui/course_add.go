@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/people"
+	"vcn/api/wording"
 )
 
 // newcomersFound is the most newcomers whom a long table shows alone after they were added.
@@ -22,20 +23,36 @@ const newcomersFound = 10
 // addPeopleBody is the forms that add people to a course.
 type addPeopleBody struct {
 	courseAt
-	Way     string // list, person or members
-	Typed   url.Values
-	Listed  []people.Person // of a list that is looked at, the new ones first
-	New     int
-	Columns listColumns
-	Notes   []string // what the author of the list may not expect
-	Problem *api.Problem
+	Way       string // list, person or members
+	Typed     url.Values
+	Listed    []people.Person // of a list that is looked at: first the new ones, then the corrected ones
+	New       int
+	Corrected int
+	Columns   listColumns
+	Notes     []string // what the author of the list may not expect
+	Problem   *api.Problem
 }
 
 // Has is true of a person who has an account already.
 func (addPeopleBody) Has(p people.Person) bool { return p.Place == people.Has }
 
-// Adding counts the newcomers.
-func (b addPeopleBody) Adding() string { return persons(b.New) }
+// Action says what the list does, such as "Add 2 people and correct 1 person". It is empty if nothing differs.
+func (b addPeopleBody) Action() string {
+	var parts []string
+	if b.New > 0 {
+		parts = append(parts, "add "+persons(b.New))
+	}
+	if b.Corrected > 0 {
+		parts = append(parts, "correct "+persons(b.Corrected))
+	}
+	return wording.Capital(strings.Join(parts, " and "))
+}
+
+// GetsNewLink reports whether a person's correction replaces an address.
+func (addPeopleBody) GetsNewLink(p people.Person) bool {
+	e, _ := p.Correction()
+	return p.Recorded.LosesAddress(e.Over(p.Recorded))
+}
 
 func (s *Server) addPeople(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) error {
 	b := addPeopleBody{courseAt: c, Way: r.URL.Query().Get("way")}
@@ -75,6 +92,8 @@ func (b *addPeopleBody) showAdded(w http.ResponseWriter, r *http.Request, added 
 	done, search := "added", ""
 	if b.Way == "members" {
 		done = "changed"
+	} else if b.Corrected > 0 {
+		done = "corrected"
 	} else if len(added) == 0 {
 		done = "known"
 	}
@@ -86,83 +105,85 @@ func (b *addPeopleBody) showAdded(w http.ResponseWriter, r *http.Request, added 
 
 // addMembers gives members of the project accounts. Accounts that are there stay as they are.
 func (b *addPeopleBody) addMembers(r *http.Request, v *visit, names []string) error {
-	ch := api.Change{AllMembers: new(b.Typed.Get("allmembers") != "")}
+	var ch api.Change
+	if all := b.Typed.Get("allmembers") != ""; all != b.Cluster.Spec.AllMembers {
+		ch.AllMembers = &all
+	}
 	for _, name := range names {
 		u := api.User{Name: name}
 		if i := slices.IndexFunc(b.Users, func(u api.User) bool { return u.Name == name }); i >= 0 {
 			u = b.Users[i]
 		}
-		ch.Users = append(ch.Users, u)
+		ch.AddUsers = append(ch.AddUsers, u)
 	}
 	return b.changePeople(r, v, ch)
 }
 
-// addList adds the people of the form, and returns the accounts that some date did not have. If the
-// visitor wants to look first, or the list has remarks that were not shown yet, it only sets Listed.
-func (b *addPeopleBody) addList(r *http.Request, v *visit) ([]string, error) {
-	ctx := r.Context()
-	list, err := b.readPeople(ctx, v)
+// addList applies the list of the form, and returns the accounts that it has added or corrected. If the visitor wants to
+// look first, or the list has corrections or remarks that were not shown yet, it only sets Listed.
+func (b *addPeopleBody) addList(r *http.Request, v *visit) (accounts []string, err error) {
+	list, err := b.readPeople(r.Context(), v)
 	b.Columns = columnsOf(list, b.Typed)
 	if err != nil {
 		return nil, err
 	}
 	var add []api.User
-	var had []people.Person
+	var fresh, corrected, same []people.Person
 	for _, p := range list.People {
-		switch u := p.User(); p.Place {
-		case people.Has:
-			had = append(had, p)
-		case people.Taken:
+		switch u := p.User(); {
+		case p.Place == people.Taken:
 			return nil, api.Invalid("The account "+p.Account+" is somebody else's. Give "+p.Label()+" another login.", nil)
-		default:
+		case p.Place != people.Has:
 			u.Admin = b.Each || b.Typed.Get("admin") != ""
-			add, b.Listed = append(add, u), append(b.Listed, p)
+			add, fresh = append(add, u), append(fresh, p)
+		case len(p.Differences()) > 0:
+			corrected = append(corrected, p)
+		default:
+			same = append(same, p)
 		}
 	}
-	b.New, b.Notes = len(add), append(b.Notes, remarks(list)...)
-	if do := b.Typed.Get("do"); do == "look" || do != "sure" && (len(b.Notes) > 0 || b.Way == "list" && needsPreview(list)) {
-		b.Listed = append(b.Listed, had...)
+	b.New, b.Corrected, b.Notes = len(add), len(corrected), append(b.Notes, remarks(list)...)
+	needsLook := len(b.Notes) > 0 || b.Corrected > 0 || b.Way == "list" && needsPreview(list)
+	if do := b.Typed.Get("do"); do == "look" || do != "sure" && needsLook {
+		b.Listed = slices.Concat(fresh, corrected, same)
 		return nil, nil
 	}
-	b.Listed = nil
-	var fresh []string
-	for _, u := range add {
-		fresh = append(fresh, u.Name)
+	absent := list.Absent(b.Course)
+	if err := b.addAccounts(r, v, add, absent); err != nil {
+		return nil, err
 	}
-	if b.Each && len(add) > 0 {
-		spec := b.eachSpec(v.Now)
-		spec.Each = add
-		_, err = v.ReserveSeries(ctx, spec, false, "")
-	} else if !b.Each {
-		if add, err = b.withAbsent(ctx, v, add, had); err == nil && len(add) > 0 {
-			err = b.changePeople(r, v, api.Change{Users: add})
-		}
+	for _, u := range slices.Concat(add, absent) {
+		accounts = append(accounts, u.Name)
 	}
-	if err == nil && len(fresh) > 0 {
-		_, err = v.MakeLinks(context.WithoutCancel(ctx), b.ID, api.LinksRequest{Accounts: fresh})
+	for _, p := range corrected {
+		accounts = append(accounts, p.Account)
 	}
-	for _, u := range add[min(len(fresh), len(add)):] {
-		fresh = append(fresh, u.Name)
+	if b.Corrected > 0 {
+		_, err = v.EditPeople(context.WithoutCancel(r.Context()), b.ID, list.Corrections()...)
 	}
-	return fresh, err
+	return accounts, err
 }
 
-// withAbsent appends the accounts of people whom only some dates have, with the keys that they have there.
-func (b *addPeopleBody) withAbsent(ctx context.Context, v *visit, add []api.User, had []people.Person) ([]api.User, error) {
-	links, err := v.Links(ctx, b.ID)
-	listed, dates := map[string]bool{}, map[string]int{}
-	for _, p := range had {
-		listed[p.Account] = true
+// addAccounts gives newcomers accounts and links, and adds existing accounts to the dates that lack them.
+func (b *addPeopleBody) addAccounts(r *http.Request, v *visit, newcomers, absent []api.User) (err error) {
+	switch {
+	case len(newcomers)+len(absent) == 0:
+		return nil
+	case b.Each:
+		spec := b.eachSpec(v.Now)
+		spec.Each = newcomers
+		_, err = v.ReserveSeries(r.Context(), spec, false, "")
+	default:
+		err = b.changePeople(r, v, api.Change{AddUsers: slices.Concat(newcomers, absent)})
 	}
-	for _, l := range links.Items {
-		dates[l.Account] = l.Dates
+	var links api.LinksRequest
+	for _, u := range newcomers {
+		links.Accounts = append(links.Accounts, u.Name)
 	}
-	for _, u := range b.Users {
-		if listed[u.Name] && dates[u.Name] < b.Left {
-			add = append(add, u)
-		}
+	if err == nil && len(newcomers) > 0 {
+		_, err = v.MakeLinks(context.WithoutCancel(r.Context()), b.ID, links)
 	}
-	return add, err
+	return err
 }
 
 // readPeople reads the list, or the one person, beside the accounts and homes of the whole course.

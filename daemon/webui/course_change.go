@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ func (s *Server) courseChangeRoutes(mux *http.ServeMux) {
 	}
 }
 
-// courseChangeBody is the form for the hours and the workers of dates.
+// courseChangeBody is the form for the day, the hours and the workers of dates.
 type courseChangeBody struct {
 	courseAt
 	Zone    *time.Location // of the series, in which its time of day holds
@@ -38,6 +39,7 @@ func (s *Server) changeCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 		b.Zone = zone
 	}
 	if date.State == api.StateBooked {
+		b.Was.Set("day", date.Start.In(b.Zone).Format(time.DateOnly))
 		b.Was.Set("from", date.Start.In(b.Zone).Format(timeOfDay))
 	}
 	if date.End.Sub(date.Start) < daily && date.State != api.StateParked {
@@ -84,7 +86,8 @@ func (b courseChangeBody) change() (ch api.Change, err error) {
 			ch.Workers[g.Name] = n
 		}
 	}
-	if !differs("from") && !differs("until") {
+	movesStart := differs("from") || b.Typed.Has("day") && differs("day")
+	if !movesStart && !differs("until") {
 		if ch.Workers == nil {
 			err = api.Invalid("These are the hours and the workers that this date has already.", nil)
 		}
@@ -98,8 +101,12 @@ func (b courseChangeBody) change() (ch api.Change, err error) {
 		}
 		return t.In(b.Zone), err
 	}
-	if differs("from") {
-		if start, err = on(start, "from"); err != nil {
+	if movesStart {
+		day, err := time.Parse(time.DateOnly, cmp.Or(b.Typed.Get("day"), b.Was.Get("day")))
+		if err != nil {
+			return ch, api.Invalid(fmt.Sprintf("%q is not a day. Write it as in 2030-10-08.", b.Typed.Get("day")), nil)
+		}
+		if start, err = on(day, "from"); err != nil {
 			return ch, err
 		}
 		ch.Start = new(start.Format(time.RFC3339))

@@ -8,7 +8,7 @@ import (
 	"vcn/api"
 )
 
-// changeInvitee asks, and then replaces or revokes the link of one person, ends their programs, or removes the person.
+// changeInvitee asks, and then edits or removes one person, replaces or revokes their link, or ends their programs.
 func (s *Server) changeInvitee(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) error {
 	all, _, err := inviteesOf(r, v, c)
 	if err != nil {
@@ -34,6 +34,8 @@ func (s *Server) changeInvitee(w http.ResponseWriter, r *http.Request, v *visit,
 		q.Title, q.Button = "Revoke the link of "+p.Label()+"?", "Revoke the link"
 		q.Follows = []string{"The link stops working now, and what was opened with it closes.", stays, "You can make a new link later."}
 		return s.askOrDo(w, r, v, q, "revoked", func(ctx context.Context) error { return v.RevokeLink(ctx, c.ID, account) })
+	case "edit":
+		return s.editInvitee(w, r, v, c, p)
 	case "end":
 		return s.endPrograms(w, r, v, c, p)
 	case "remove":

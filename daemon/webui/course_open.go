@@ -21,6 +21,8 @@ func (s *Server) courseOpenRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /courses/{id}/access", s.coursePage(setAccess))
 	mux.HandleFunc("GET /courses/{id}/add", s.coursePage(s.addDate))
 	mux.HandleFunc("POST /courses/{id}/add", s.coursePage(s.addDate))
+	mux.HandleFunc("GET /courses/{id}/restore", s.coursePage(s.restoreDate))
+	mux.HandleFunc("POST /courses/{id}/restore", s.coursePage(s.restoreDate))
 }
 
 func openCourse(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) error {
@@ -122,4 +124,29 @@ func previewDate(ctx context.Context, v *visit, c courseAt, when api.DateRequest
 		fields = append(fields, api.FieldChange{Field: "its accounts", To: accounts})
 	}
 	return &changePreview{ChangePlan: api.ChangePlan{Name: c.Label(), Fields: fields, Cost: plan.Cost}}
+}
+
+// restoreDate asks, and then books a cancelled date again.
+func (s *Server) restoreDate(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) error {
+	when := api.DateRequest{Restore: c.Cluster.ID}
+	q := courseQuestion{Title: "Restore " + c.Day + "?", Button: "Restore this date", Back: "/courses/" + c.ID, Harmless: true,
+		Command: command("vcnctl", "series", "restore", c.Name, c.Cluster.Name)}
+	if r.Method == http.MethodPost {
+		_, err := v.AddDate(r.Context(), c.ID, when, client.NewKey())
+		if err == nil {
+			leadBack(w, r, "date", q.Back)
+			return nil
+		}
+		q.Problem = problemOf(err)
+	} else if plan, err := v.PlanDate(r.Context(), c.ID, when); err != nil {
+		q.Problem = problemOf(err)
+	} else {
+		q.Cost, q.Follows = plan.Cost, []string{"It is booked again for " + slotText(plan.Start, plan.End, v) + ", with the cluster that it had.",
+			"It has the people of the dates that follow. If the site sends mail, those who know of the course are told."}
+		if !c.HasPeople() {
+			q.Follows = append(q.Follows, "The links have ended, so hand out new ones.")
+		}
+	}
+	q.Refused = q.Problem != nil
+	return s.showCourseForm(w, v, "course-sure", q.Title, q.Problem, q)
 }

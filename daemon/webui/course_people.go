@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gosimple/unidecode"
+
 	"vcn/api"
 	"vcn/api/people"
 )
@@ -67,10 +69,11 @@ func (p invitee) Status() inviteeState {
 	return inviteeState{"No link yet", "warn"}
 }
 
-// matches is true if a search finds the person. Commas separate what may be found.
+// matches reports whether a search finds the person. Commas separate its terms. Case and accents do not count.
 func (p invitee) matches(search string) bool {
-	text := strings.ToLower(strings.Join([]string{p.Account, p.Person.Name, p.Person.Mail, p.Person.Login, p.Person.Number}, "\n"))
-	for term := range strings.SplitSeq(strings.ToLower(search), ",") {
+	plain := func(text string) string { return strings.ToLower(unidecode.Unidecode(text)) }
+	text := plain(strings.Join([]string{p.Account, p.Person.Name, p.Person.Mail, p.Person.Login, p.Person.Number}, " , "))
+	for term := range strings.SplitSeq(plain(search), ",") {
 		if term = strings.TrimSpace(term); term != "" && (strings.Contains(text, term) || strings.HasPrefix(strings.ToLower(p.Status().Text), term)) {
 			return true
 		}

@@ -105,7 +105,7 @@ func TestLinksLastUntilSomebodyReplacesThem(t *testing.T) {
 	c := s.course(controltest.Spec("numerik", 1), 2, false)
 	v, table := s.visitor(s.token("studio")), "/courses/"+c.ID+"/people"
 	add := func(do, list string) shown { return v.post(table+"/add", url.Values{"do": {do}, "people": {list}}) }
-	add("look", classList).wants(t, "This adds 2 people", "juergen-mueller")
+	add("look", classList).wants(t, "Add 2 people?", "juergen-mueller")
 	add("add", classList+"Total;2\n").wants(t, "Nothing is changed yet", "is skipped: it is a total")
 	add("add", classList+"Max Schmidt;max@b.example\n").wants(t, "Nothing is changed yet", "amesakes get accounts of their own")
 	add("add", "").wants(t, "names nobody")
@@ -265,4 +265,27 @@ func TestEachPersonHasAClusterInOneCourse(t *testing.T) {
 	if p := v.get(table); p.has("person-ben") || !p.has("person-cleo") {
 		t.Errorf("the table is\n%s", p.text)
 	}
+}
+
+func TestAPreviewShowsEachDateAndACancellationIsTakenBack(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.course(controltest.Spec("numerik", 1), 3, false)
+	v, path := s.visitor(s.token("studio")), "/courses/"+c.ID
+	link := v.post(path+"/people/add", url.Values{"do": {"add"}, "people": {classList}}).personalLinks()["max-schmidt"]
+	v.post(path+"/change?date="+c.Dates[2].ID, url.Values{"from": {"10:00"}, "until": {"16:00"}, "count-compute": {"1"}})
+	later := url.Values{"from": {"10:15"}, "until": {"12:00"}, "count-compute": {"1"}, "dates": {"following"}, "preview": {"yes"}}
+	v.post(path+"/change", later).wants(t, "Change 3 dates?", "10:15 to 16:00</strong>, instead of 10:00 to 16:00")
+
+	student := func() shown { return s.visitor("").get(link[strings.Index(link, api.PathPersonal):]) }
+	v.post(path+"/cancel?date="+c.Dates[1].ID, url.Values{})
+	student().wants(t, "Cancelled: ")
+	restore := path + "/restore?date=" + c.Dates[1].ID
+	v.get(path).wants(t, restore)
+	v.post(restore, url.Values{}).wants(t, "The date is booked", "3 dates")
+	v.post(restore, url.Values{}).wants(t, "is booked again")
+	s.wantDates(c, "3 3 3", accountsOfDate)
+	if student().has("Cancelled") {
+		t.Error("the student still reads of the cancellation")
+	}
+	v.get("/clusters/"+c.Dates[0].ID).wants(t, `id="cluster-cost"`, "core hours")
 }

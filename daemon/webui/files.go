@@ -123,7 +123,7 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 		return cmp.Or(wrong, err)
 	}
 	q, status := r.URL.Query(), http.StatusOK
-	b := filesBody{workspaceVisit: v, Path: dir, Find: q.Get("find"), Sort: q.Get("sort"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
+	b := filesBody{workspaceVisit: v, Path: dir, Find: q.Get("find"), Sort: q.Get("sort"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(takeOnce(w, r)),
 		Command: command("vcnctl", "cp", "FILE", v.Account+"@"+date.Name+":"+folder.Path)}
 	b.locate(folder.Path)
 	if err := b.loadRoom(r, folder, space()); err != nil {
@@ -214,8 +214,9 @@ func crumbsOf(top, at, dir string) []fileRow {
 	return crumbs
 }
 
-// doneOf words what the form before has done.
-func doneOf(q url.Values) string {
+// doneOf words what the form before has done, as backToFiles has noted it.
+func doneOf(note string) string {
+	q, _ := url.ParseQuery(note) // anything else says nothing
 	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
 		return "You have uploaded " + count(n, "file") + "."
 	}
@@ -226,12 +227,14 @@ func doneOf(q url.Values) string {
 		"copy": "Your copy is in your home.", "copy-to-volume": "Your copy is on this volume."}[q.Get("done")]
 }
 
-// backToFiles leads to a folder after a form, or shows the folder with the form's error.
-func (s *Server) backToFiles(w http.ResponseWriter, r *http.Request, v *workspaceVisit, dir string, err error, done ...string) error {
+// backToFiles leads to a folder after a form, or shows the folder with the form's error. The folder's page says once what
+// was done; see doneOf for key and value.
+func (s *Server) backToFiles(w http.ResponseWriter, r *http.Request, v *workspaceVisit, dir string, err error, key, value string) error {
 	if err != nil {
 		return s.showFiles(w, r, v, dir, err)
 	}
-	http.Redirect(w, r, filesAddress(v, "", dir, append(done, "all", r.URL.Query().Get("all"), "sort", r.URL.Query().Get("sort"))...), http.StatusSeeOther)
+	showOnce(w, v.Base+"/files", url.Values{key: {value}}.Encode())
+	http.Redirect(w, r, filesAddress(v, "", dir, "all", r.URL.Query().Get("all"), "sort", r.URL.Query().Get("sort")), http.StatusSeeOther)
 	return nil
 }
 

@@ -78,7 +78,14 @@ func (b hostBody) ToMove() int { return len(b.Drain.Nodes) - b.Drain.Stay }
 func (s *Server) hostRoutes(mux *http.ServeMux) {
 	p := formPage[hostBody]{s, mux, "host", "hosts", func(b hostBody) string { return b.Name },
 		func(r *http.Request, v *visit) (hostBody, error) { return new(hostWatch).load(r, v) }}
-	p.serve("/hosts/{id}")
+	mux.HandleFunc("GET /hosts/{id}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		err := p.show(w, r, v, formBody[hostBody]{typed: r.URL.Query()})
+		if err != nil && problemOf(err).Status == http.StatusNotFound && isForgotten(r, v) { // events and mails still link to it
+			http.Redirect(w, r, hostAddress(r)+"/forget", http.StatusSeeOther)
+			return nil
+		}
+		return err
+	}))
 	mux.HandleFunc("GET /live/hosts/{id}", func(w http.ResponseWriter, r *http.Request) {
 		stream := p
 		stream.load = new(hostWatch).load

@@ -34,3 +34,9 @@ func (s *Server) hostForgetRoutes(mux *http.ServeMux) {
 		return "/hosts/" + url.PathEscape(r.PathValue("id")) + "/forget", err
 	})
 }
+
+// isForgotten reports whether the host of a page's path was forgotten.
+func isForgotten(r *http.Request, v *visit) bool {
+	loss, err := v.Forget(r.Context(), r.PathValue("id"), api.ForgetRequest{}, true)
+	return err == nil && loss.Forgotten
+}

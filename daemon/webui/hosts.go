@@ -187,6 +187,8 @@ func troubles(found []api.Finding) (out []trouble) {
 		switch f.Kind {
 		case api.FindingUnknown:
 			t.Link, t.LinkText = "/volumes#unknown", "Show the volumes"
+		case api.FindingLost:
+			t.Link, t.LinkText = cmp.Or(t.Link, "/volumes"), cmp.Or(t.LinkText, "Show the volumes")
 		case api.FindingImage:
 			t.Finding = t.WithProblem("%s", sentenceOf(f.ProblemText()))
 			t.Link, t.LinkText = "/images", "Show the images"

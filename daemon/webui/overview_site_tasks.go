@@ -70,6 +70,11 @@ func siteTasks(v *visit, health hostsBody, plans sitePlans, projects []projectUs
 			limits = append(limits, siteTask{kind, "", text, "Show the project", "/projects/" + url.PathEscape(p.Name)})
 		}
 	}
+	for _, h := range health.Hosts {
+		if h.Status == "alive" && (hostBody{Host: h}).OperatorsCordon() {
+			planned = append(planned, siteTask{"Cordoned", "", h.Name + " takes no new nodes until you uncordon it", "Show the host", "/hosts/" + url.PathEscape(h.Name)})
+		}
+	}
 	if len(plans.reboots) > 0 {
 		first := plans.reboots[0]
 		text := count(len(plans.reboots), "host") + " to reboot; " + first.Host + " is " + string(first.State) + ", from " + wording.Clock(first.Start, v.Zone, v.Now)

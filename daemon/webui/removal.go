@@ -2,6 +2,7 @@ package webui
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"encoding/base64"
 	"encoding/json"
@@ -24,10 +25,12 @@ const (
 	removalBytesMax       = 1 << 20 // unpacked
 )
 
-// removalReport is the page after a person has lost a role, or was removed from the site.
+// removalReport is the page after a person has lost a role or was removed from the site, and after a volume was erased.
 type removalReport struct {
 	Token          string // id of the token that may see it
+	Section        string // of the menu; empty: projects
 	Heading, Lead  string
+	EndedTitle     string // empty: Ended
 	Ended          []string
 	Left           []api.Text
 	Omitted        int    // lines for which the cookie had no room
@@ -58,7 +61,7 @@ func (s *Server) showRemoval(w http.ResponseWriter, r *http.Request, v *visit) e
 			return !slices.ContainsFunc(orphans, func(o api.Orphan) bool { return o.Project == project })
 		})
 	}
-	return s.show(w, v, "removal", report.Heading, "projects", b)
+	return s.show(w, v, "removal", report.Heading, cmp.Or(report.Section, "projects"), b)
 }
 
 // leadToRemoval leads to the page of a report.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/api/wording"
@@ -56,7 +57,7 @@ func formAgain(r api.Reservation) reserveForm {
 		if err != nil {
 			end = r.End
 		}
-		f.Set("for", api.FormatDuration(end.Sub(r.Start)))
+		f.Set("for", api.FormatDuration(max(end.Sub(r.Start).Round(time.Minute), api.SlotLengthMin)))
 	}
 	if f.Set("name", s.Name); r.Series != "" {
 		f.Set("name", wording.WithoutDate(s.Name))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/wording"
 )
 
@@ -27,6 +28,7 @@ type reserveAnswer struct {
 	Smaller  []smallerChoice
 	CanWait  bool         // it may wait for room
 	CanAsk   bool         // it may ask for approval
+	Namesake *namesake    // a series has the name already
 	Memory   api.Quantity // what the frontend should have, if it has too little for its people
 	Notes    []string
 	Spec     string   // the same as YAML
@@ -37,6 +39,28 @@ type reserveAnswer struct {
 // refuses reports whether the answer says why the form cannot be booked.
 func (a *reserveAnswer) refuses() bool {
 	return len(a.Flaws) > 0 || a.Refused != nil || a.OldHomes.Open() || a.Dates != nil && a.Dates.Missing > 0
+}
+
+// namesake is a series that has the name which the form asks for.
+type namesake struct {
+	ID   string
+	Free string // another name
+}
+
+// namesakeOf returns the series of a name, or nil if it cannot be found.
+func namesakeOf(ctx context.Context, v *visit, spec api.Spec) *namesake {
+	all, _, _ := v.ListCourses(ctx, client.CourseQuery{Find: client.Find{Project: spec.Project}}) // the refusal stands without it
+	named := func(name string) int { return slices.IndexFunc(all, func(c api.Course) bool { return c.Name == name }) }
+	i := named(spec.Name)
+	if i < 0 {
+		return nil
+	}
+	found := &namesake{ID: all[i].ID, Free: spec.Name}
+	for n := 2; named(found.Free) >= 0; n++ {
+		suffix := "-" + strconv.Itoa(n)
+		found.Free = strings.TrimRight(spec.Name[:min(len(spec.Name), api.SeriesNameMax-len(suffix))], "-") + suffix
+	}
+	return found
 }
 
 // flaw is what is wrong with one field of the form.
@@ -120,6 +144,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 		var dates api.SeriesResult
 		dates, err = v.PlanSeries(ctx, spec, true)
 		a.Dates, a.Cost, a.sizes = datesOf(webReader(v.Zone, v.Now), dates), dates.Cost, dates.Sizes
+		a.CanAsk = slices.ContainsFunc(dates.Missing, wording.BeyondLimit)
 	default:
 		var plan api.Plan
 		plan, err = v.DryRun(ctx, spec)
@@ -138,6 +163,9 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 		return a
 	}
 	a.Refused = p
+	if p.Kind == api.CauseSeriesNameTaken {
+		a.OldHomes, a.Namesake = nil, namesakeOf(ctx, v, spec)
+	}
 	if p.Code == api.CodeNoFit && !spec.Several() {
 		a.Offers, a.CanAsk = askOffers(ctx, v, spec, p), p.Limit != ""
 		a.CanWait = !p.WaitsInVain && !fitsSoon(a.Offers, spec.Slot, v)

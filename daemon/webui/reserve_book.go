@@ -30,20 +30,10 @@ func bookForm(ctx context.Context, v *visit, f reserveForm, want wanted) (page s
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bookTimeMax)
 	defer cancel()
 	var course string
-	book := func() (err error) {
+	err = withNewVolume(ctx, v, f, want, func() (err error) {
 		course, err = bookSpec(ctx, v, f, want.Spec)
 		return err
-	}
-	if want.NewVolume == nil {
-		err = book()
-	} else {
-		err = blueprint.WithVolume(ctx, v, *want.NewVolume, formKey(f, fmt.Append(nil, *want.NewVolume)), func() error {
-			if err := want.scheduleNewVolume(ctx, v); err != nil {
-				return err
-			}
-			return book()
-		})
-	}
+	})
 	if err != nil {
 		return "", err
 	}
@@ -56,6 +46,19 @@ func bookForm(ctx context.Context, v *visit, f reserveForm, want wanted) (page s
 		return "/courses/" + course, nil
 	}
 	return "/clusters/" + course, nil
+}
+
+// withNewVolume makes the form's data volume, if it has a new one, and then calls book. A refusal deletes the volume again.
+func withNewVolume(ctx context.Context, v *visit, f reserveForm, want wanted, book func() error) error {
+	if want.NewVolume == nil {
+		return book()
+	}
+	return blueprint.WithVolume(ctx, v, *want.NewVolume, formKey(f, fmt.Append(nil, *want.NewVolume)), func() error {
+		if err := want.scheduleNewVolume(ctx, v); err != nil {
+			return err
+		}
+		return book()
+	})
 }
 
 // bookSpec books a cluster or a series, and returns its id.

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm/model"
 )
 
 const namesakesExport = "Nachname;Vorname;E-Mail;Matrikelnummer\nSchmidt;Max;m.schmidt@uni.example;4101\nSchmidt;Max;;4207\nMüller;Anna;anna@uni.example;4300\n"
@@ -182,4 +183,41 @@ func TestAnEndedLoginLeadsBackToTheForm(t *testing.T) {
 	if page := nobody.post("/reserve/course", form); page.path != login || page.status != http.StatusOK {
 		t.Errorf("the form leads to %s", page.path)
 	}
+}
+
+func TestACourseLeavesOutItsDaysOffAndEndsOnItsLastDate(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	form, first := courseForm(t, v), time.Now().UTC().AddDate(0, 0, 3)
+	day := func(days int, layout string) string { return first.AddDate(0, 0, days).Format(layout) }
+	form.Set("weekday", "")
+	form.Set("first", day(0, time.DateOnly))
+	form.Set("last", day(38, time.DateOnly))
+	form.Set("daysoff", "Christmas")
+	v.post("/reserve/answer", form).wants(t, "Days off", "days or periods")
+	form.Set("daysoff", day(1, time.DateOnly)+", "+day(7, "2.1.2006")+"; "+day(19, time.DateOnly)+" to "+day(28, time.DateOnly))
+	s.wantLinks(v.post("/reserve/course", form), "teacher")
+	s.wantDates(s.courseNow("numerik-uebung"), day(0, "0102 ")+day(14, "0102 ")+day(35, "0102"), func(d api.CourseDate) any { return d.Start.UTC().Format("0102") })
+}
+
+func TestEachCountOfFreeWorkersCanBeBooked(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 3, CPUs: 32})
+	held := controltest.Spec("held", 9)
+	held.Frontend.CPUs, held.Workers[0].CPUs = 2, 8
+	s.reserve(held)
+	v := s.visitor(s.token("studio"))
+	form := formOf(t, v.get("/reserve/full"))
+	form["key"], form["workers"], form["cpus"], form["for"] = []string{controltest.Key}, []string{"8"}, []string{"8"}, []string{"30m"}
+	v.post("/reserve/answer", form).wants(t, "Only 2 of 8 workers are free", "Reserve 2 workers")
+}
+
+func TestTheHelpdeskSeesARefusalThatOnlyTheFormHasShown(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	rita := s.newcomer(t, api.RoleMember)
+	form := courseForm(t, rita)
+	form.Set("workers", "100")
+	rita.post("/reserve/answer", form).wants(t, "No date fits.")
+	all := s.FSM.View().AllPeople()
+	asker := all[slices.IndexFunc(all, func(p model.Person) bool { return p.Issuer == api.IssuerInvited })]
+	s.visitor(s.helpdesk()).get("/people/"+asker.ID).wants(t, "try to reserve numerik-uebung", "of 100 workers")
 }

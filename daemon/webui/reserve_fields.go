@@ -58,7 +58,7 @@ func adapted(f formField) formField {
 	case "for":
 		f.binding = bindValue("for", option.Field[string]{InSpec: func(s *api.Spec) *string { return &s.Slot.For }}, readLength)
 	case "repeat":
-		f.label, f.flags = "Repeat", func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }
+		f.label, f.flags = "Repeat", repeatFlags
 	case "volumes":
 		f.flags = volumeFlags
 	case "key":
@@ -229,6 +229,10 @@ func startFlags(w wanted) []string {
 		return nil
 	}
 	return append(flagWith("start", w.Slot.Start), flagWith("zone", w.Slot.Zone)...)
+}
+
+func repeatFlags(w wanted) []string {
+	return append(flagWith("repeat", w.Slot.Repeat), flagWith("except", strings.Join(w.Slot.Except, ","))...)
 }
 
 func volumeFlags(w wanted) (out []string) {

@@ -62,7 +62,7 @@ func (f reserveForm) take(offer string) {
 	if err != nil {
 		return // somebody else's text: the form stays as it is
 	}
-	for _, name := range []string{"start", "for", "workers", "cpus", "memory", "disk", "fmemory", "size"} {
+	for _, name := range []string{"name", "start", "for", "workers", "cpus", "memory", "disk", "fmemory", "size"} {
 		if v := changes.Get(name); v != "" {
 			f.Set(name, v)
 		}

@@ -106,6 +106,7 @@ func (s *Server) pageRoutes() *http.ServeMux {
 	s.jobRoutes(pages)
 	s.accountRoutes(pages)
 	pages.HandleFunc("GET /audit", s.page(s.audit))
+	pages.HandleFunc("GET /audit.csv", s.page(downloadAudit))
 	return pages
 }
 

@@ -219,8 +219,13 @@ func downloadUsage(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if format == api.LedgerFOCUS {
 		name = "usage-focus.csv"
 	}
+	sendCSV(w, name, text)
+	return nil
+}
+
+// sendCSV answers with a file to save.
+func sendCSV(w http.ResponseWriter, name, text string) {
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
 	_, _ = io.WriteString(w, text) // the browser has left
-	return nil
 }

@@ -43,7 +43,7 @@ func TestUsagePageDrawsListsAndDownloads(t *testing.T) {
 	v.get("/usage?by=day&from="+monthsAgo(6).Format(time.DateOnly)).wants(t, "Core hours by month", "has sums of months")
 	v.get("/usage?until=2001-01").wants(t, "Nothing was booked")
 	file := v.get("/usage/download?format=focus")
-	if !strings.HasPrefix(file.text, "BillingAccountId,") || file.has("\np1,") || file.header.Get("Content-Disposition") != `attachment; filename="usage-focus.csv"` {
+	if !strings.HasPrefix(file.text, "\uFEFFBillingAccountId,") || file.has("\np1,") || file.header.Get("Content-Disposition") != `attachment; filename="usage-focus.csv"` {
 		t.Errorf("the download is %v: %.300s", file.header, file.text)
 	}
 	if page := v.get("/usage?from=soon"); page.status != 422 {

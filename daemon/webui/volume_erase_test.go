@@ -32,5 +32,5 @@ func TestAManagerErasesAVolumeAndReadsWhatIsLeft(t *testing.T) {
 	erase := "/volumes/dv-gone/erase"
 	manager.get("/backups").wants(t, erase)
 	manager.post(erase, url.Values{"sure": {"course"}}).refused(t, 422, "backup aaaaaaaa", "type the name study")
-	manager.post(erase, url.Values{"sure": {"study"}}).wants(t, "study is not wholly erased", "<h2>Gone</h2>\n<ul><li>backup aaaaaaaa", "restic prune", "Erase the rest")
+	manager.post(erase, url.Values{"sure": {"study"}}).wants(t, "study is not wholly erased", "<h2>Gone</h2><ul><li>backup aaaaaaaa", "restic prune", "Erase the rest")
 }

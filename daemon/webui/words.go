@@ -60,7 +60,7 @@ var functions = template.FuncMap{
 	"sentenceOf":  sentenceOf,
 	"statusLine":  warning.StatusLine,
 	"checkLine":   warning.CheckLine,
-	"withCode":    func(line, code string) api.Text { return api.Stored(line).With(api.Verbatim("%s", code)) },
+	"withCode":    withCode,
 }
 
 // Reader returns the reader who formats messages for the page.
@@ -117,3 +117,6 @@ func stateWord(s api.State) string {
 
 // command joins words to a command that a shell reads as they are.
 func command(words ...string) string { return shellescape.QuoteCommand(words) }
+
+// withCode returns a stored line in which one command is marked as code.
+func withCode(line, code string) api.Text { return api.Stored(line).With(api.Verbatim("%s", code)) }

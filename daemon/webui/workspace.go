@@ -160,11 +160,15 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 			p = &api.Problem{Status: http.StatusUnauthorized, Code: api.CodeUnauthorized, Detail: "Your login has ended.", Next: "Load the page again to log in."}
 		}
 		reader := webReader(v.Zone, s.cfg.Now())
-		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: wording.Sentence(reader.Format(p.Description())), Next: wordsOf(reader, p).Next})
+		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Kind: p.Kind, Detail: wording.Sentence(reader.Format(p.Description())), Next: wordsOf(reader, p).Next})
 		return
 	}
 	if errors.Is(err, errClosed) && r.Method == http.MethodGet && r.Header.Get("Upgrade") == "" {
 		http.Redirect(w, r, v.Base, http.StatusSeeOther)
+		return
+	}
+	if page := pageOfEndedCourse(r, v); page != "" && p.Status == http.StatusNotFound {
+		http.Redirect(w, r, page, http.StatusSeeOther)
 		return
 	}
 	if r.PathValue("code") == "" && (v.ID == "" || p.Status == http.StatusUnauthorized) {
@@ -183,4 +187,18 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 		s.cfg.Log.Error("page failed", "route", r.Pattern, "err", err)
 	}
 	s.render(w, p.Status, "problem", page)
+}
+
+// pageOfEndedCourse returns the URL of the cluster or the course of a workspace that has ended with it. It is empty unless a
+// visitor who may see that page has followed a link to the workspace.
+func pageOfEndedCourse(r *http.Request, v *workspaceVisit) string {
+	if v.Who == nil || v.ID != "" || r.Method != http.MethodGet || r.Header.Get("Upgrade") != "" {
+		return ""
+	}
+	id, _, _ := strings.Cut(r.PathValue("workspace"), "_")
+	c, err := v.Who.Course(r.Context(), id)
+	if err != nil || c.Left > 0 || c.Current.Files != nil { // the refusal of an access to files says where they are
+		return ""
+	}
+	return courseCard{Course: c}.Page()
 }

@@ -128,6 +128,8 @@ type Asking struct {
 	By, Reason string
 	Beyond     []string // what the limits lack
 	Home       bool     `json:",omitzero"` // the homes that the cluster keeps become the asker's home
+	// Series is set if the request is for several clusters. Its hold then has the first one, and books no hosts.
+	Series *api.SeriesExtent `json:",omitempty"`
 }
 
 // Decision is an operator's word on a request.

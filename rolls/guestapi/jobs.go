@@ -53,6 +53,15 @@ type JobsAnswer struct {
 
 	Path, Text   string `json:",omitempty"` // of a job's output
 	SkippedBytes int64  `json:",omitempty"`
+
+	Errors *JobErrors `json:",omitempty"` // if the job's standard error goes to another file
+}
+
+// JobErrors has the fields of api.JobErrors.
+type JobErrors struct {
+	Path, Text   string
+	SkippedBytes int64  `json:",omitempty"`
+	Unread       string `json:",omitempty"`
 }
 
 // JobState has the values of api.JobState.

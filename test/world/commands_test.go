@@ -17,6 +17,7 @@ var commandsFlag = flag.Bool("commands", false, "compare the commands that no wo
 // neverCommitted lists the commands that the state takes in none of the worlds of make test-world, each with its reason.
 var neverCommitted = map[string]string{
 	"AccountKeysSet":     "no user changes the keys of an account",
+	"PeopleEdit":         "no teacher corrects a class list",
 	"GoneVolumesForget":  "a record stays for 30 days; a scenario lasts that long",
 	"TransferTimeout":    "no simulated copy hangs for hours",
 	"CodesChange":        "no owner hands out codes for accounts",

@@ -68,6 +68,9 @@ var changes = map[string]api.Change{
 	"HomeBackups":   {HomeBackups: &api.Schedule{Every: "2h", Keep: 1}},
 	"Reach":         {Reach: &[]string{api.ReachNone}},
 	"ReachFrom":     {ReachFrom: &[]string{api.ReachNone}},
+	"AddUsers":      {AddUsers: []api.User{rudiWithSudo}},
+	"EditUsers":     {EditUsers: []api.UserEdit{{Name: "alice", Admin: new(false)}}},
+	"Only":          {AtEnd: &api.AtEnd{KeepHomes: "taken"}, Only: []string{"atEnd.keepHomes"}},
 	// Everybody may leave a cluster. That must carry no other change.
 	"leave and extend":  {RemoveUsers: []string{rudisAccount}, Extend: new("1h")},
 	"leave and return":  {RemoveUsers: []string{rudisAccount}, Users: []api.User{rudiWithSudo}},
@@ -152,6 +155,9 @@ var courseAttempts = append(withOwnership("Course",
 	{"SetAccess", "", ofControllers, func(t *target) error { return t.c.SetAccess(t.ctx, t.who, t.id, api.AccessChange{Weekly: "5h"}) }},
 	{"MakeLinks", "", ofControllers, func(t *target) error {
 		return t.c.MakeLinks(t.ctx, t.who, t.id, api.LinksRequest{Accounts: []string{"alice"}, Replace: true})
+	}},
+	{"EditPeople", "", ofControllers, func(t *target) error {
+		return t.c.EditPeople(t.ctx, t.who, t.id, api.PeopleEdit{People: []api.PersonEdit{{Account: "alice", Mail: new("rudi@example.org")}}})
 	}},
 	{"RevokeLink", "", ofControllers, func(t *target) error { return t.c.RevokeLink(t.ctx, t.who, t.id, "alice") }},
 }...)

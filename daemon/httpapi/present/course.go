@@ -61,9 +61,10 @@ func moreCurrent(a, b *model.Reservation) bool {
 	return a.Start.After(b.Start)
 }
 
-// Course returns a course without its accounts. It sorts the rows as the answer's dates are sorted.
+// Course returns a course without its accounts. Afterwards the rows are the answer's dates, in their order.
 func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	r := rows.Current
+	rows.Dates = slices.DeleteFunc(slices.Clone(rows.Dates), func(d *model.Reservation) bool { return d != r && pr.v.IsRebooked(d) })
 	c := api.Course{ID: r.ID, Name: r.Name, Title: r.Spec.Title, Project: r.Project, Total: len(rows.Dates),
 		People: len(r.Spec.Users) + len(r.Codes), Current: pr.Reservation(*r), OwnerName: pr.OwnerName(r.Owner, who), Cores: rows.Cores()}
 	if x, ok := pr.v.Series(r.Series); ok {
@@ -126,16 +127,25 @@ func (pr *Presenter) access(out *api.Course) {
 // CourseWithUsers returns a course with the accounts of the dates that are left.
 func (pr *Presenter) CourseWithUsers(rows *CourseRows, who caller.Caller) api.Course {
 	c := pr.Course(rows, who)
-	seen := map[string]bool{}
+	dates, datesWith := 0, map[string]int{}
 	for i, r := range rows.Dates {
+		if !c.Dates[i].Left() && !r.Lingers() {
+			continue
+		}
+		dates++
 		for _, u := range r.Spec.Users {
-			if (c.Dates[i].Left() || r.Lingers()) && !seen[u.Name] {
-				seen[u.Name], c.Users = true, append(c.Users, u)
+			if datesWith[u.Name]++; datesWith[u.Name] == 1 {
+				c.Users = append(c.Users, u)
 			}
 		}
 	}
 	if pr.hidesPeople(c.Project) {
 		c.Users = withoutPeople(c.Users)
+	}
+	for _, u := range c.Users {
+		if datesWith[u.Name] < dates && !c.Each {
+			c.OnSomeDates = append(c.OnSomeDates, u.Name)
+		}
 	}
 	return c
 }
@@ -162,7 +172,7 @@ func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone stri
 	c := v.Course(out.Course)
 	for _, d := range c.Dates {
 		concernsUser := d.Trimmed || d.HasAccount(u.Name) // a trimmed occurrence no longer says whom it was for
-		if d.State == api.StateCancelled && d.End.After(Now(v)) && concernsUser {
+		if d.State == api.StateCancelled && d.End.After(Now(v)) && concernsUser && !v.IsRebooked(d) {
 			out.Cancelled = append(out.Cancelled, d.Start)
 		}
 	}

@@ -220,10 +220,10 @@ func (pr *Presenter) Series(x model.Series) api.Series {
 func Approval(v *fsm.View, who caller.Caller, a *model.Approval) api.Approval {
 	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
 		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
-		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
+		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation, Series: a.Series}
 	out.Closed = timeOrNil(a.Closed)
 	out.MayWithdraw = who.MayDo(caller.Book, caller.Ownership{Project: a.Project, Owner: a.Owner})
-	if h, pending := v.Hold(a.ID); pending { // the project may have booked more since
+	if h, pending := v.Hold(a.ID); pending && a.Series == nil { // the project may have booked more since
 		if now := v.Beyond(&h, Now(v)); len(now) > 0 {
 			out.Beyond = now
 		}

@@ -171,7 +171,8 @@ class Transfer {
       const answer = await this.attempt(item, signal);
       if (item.sent > furthest) [furthest, failures, refusals] = [item.sent, 0, 0];
       const isBreak = [0, 408, 429, 502, 503, 504].includes(answer.status);
-      const mayPass = item.hasBegun && [400, 404, 409].includes(answer.status) && answer.body?.code !== 'data_loss';
+      const isInterrupted = answer.status === 500 || answer.body?.kind === 'interrupted';
+      const mayPass = isInterrupted || item.hasBegun && [400, 404, 409].includes(answer.status) && answer.body?.code !== 'data_loss';
       if (signal.aborted || !(isBreak || mayPass && ++refusals <= refusalsMax)) return answer;
       this.show('', `${answer.body?.detail ?? 'The connection broke.'} Trying again`);
       await pause(Math.min(500 * 2 ** failures, 30000), signal);

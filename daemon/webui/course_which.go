@@ -1,8 +1,6 @@
 package webui
 
 import (
-	"context"
-	"net/url"
 	"time"
 
 	"vcn/api"
@@ -54,51 +52,6 @@ func dateIn(c api.Course, id string) api.CourseDate {
 		}
 	}
 	return api.CourseDate{}
-}
-
-// changeDates makes a change of one cluster, and of the dates that follow it if the form says so. For a
-// form with previewField it returns a *changePreview instead.
-func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Values, ch api.Change) error {
-	following := c.Series != "" && form.Get(datesField) == datesFollowing
-	if form.Has(previewField) {
-		preview, err := planDates(ctx, v, c, following, ch)
-		if err != nil {
-			return err
-		}
-		return preview
-	}
-	if !following {
-		_, err := v.Change(ctx, c.ID, ch, form.Get(dataLossField))
-		return err
-	}
-	ch, err := changeOfDates(c, ch, v.Zone)
-	if err == nil {
-		_, err = v.ChangeSeries(ctx, c.Series, c.ID, ch, false)
-	}
-	return err
-}
-
-// changeOfDates turns the change of one date into that of several: they get its time of day, and its length.
-func changeOfDates(c api.Reservation, ch api.Change, typedIn *time.Location) (api.Change, error) {
-	start := c.Start
-	if ch.Start != nil {
-		zone, err := api.LoadZone(c.Zone)
-		if err == nil {
-			start, err = api.ParseTimeIn(*ch.Start, zone)
-		}
-		if err != nil || start.In(zone).Format(time.DateOnly) != c.Start.In(zone).Format(time.DateOnly) {
-			return ch, api.Invalid("Several dates can get another time of day, but only a single date can move to another day.", nil)
-		}
-		ch.Start = new(start.In(zone).Format(timeOfDay))
-	}
-	if ch.End != nil {
-		end, err := api.ParseTimeIn(*ch.End, typedIn)
-		if err != nil || !end.After(start) {
-			return ch, api.Invalid("The end must be after the start.", nil)
-		}
-		ch.End, ch.For = nil, new(api.FormatDuration(end.Sub(start)))
-	}
-	return ch, nil
 }
 
 // timeOfDay is how people read a time, and how browsers send one.

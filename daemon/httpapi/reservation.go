@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -85,6 +86,13 @@ func (s *Server) warnOfAccounts(r *model.Reservation, asked []api.User) Warned {
 // warnOfShutdowns adds the shutdowns of the site that would interrupt some slots.
 func (w *Warned) warnOfShutdowns(v *fsm.View, slots ...fsm.Slot) {
 	w.addWarning(v.ShutdownWarning(slots...))
+}
+
+// warnOfNAT says that a cluster behind NAT gets neither the open ports nor the public address that it asks for.
+func (w *Warned) warnOfNAT(v *fsm.View, r *model.Reservation) {
+	if (len(r.Spec.Expose) > 0 || r.Spec.KeepAddress) && present.IsBehindNAT(v, r) {
+		w.addWarning(r.Name + " is behind NAT, so it has no public address and nobody outside reaches its open ports")
+	}
 }
 
 func (w *Warned) addWarning(text string) {
@@ -168,6 +176,7 @@ func (s bookingRoutes) created(ctx context.Context, r *model.Reservation, asked 
 	out := &reserveOut{Status: http.StatusCreated, Indexed: index, Location: api.PathReservations + "/" + r.ID, Warned: s.warnOfAccounts(r, asked), Body: body}
 	out.addWarning(r.Spec.SizeWarning().String())
 	out.addWarning(s.condaWarning(r.Rolls).Message)
+	out.warnOfNAT(s.cfg.State.View(), r)
 	out.warnOfShutdowns(s.cfg.State.View(), fsm.SlotOf(r))
 	return out, nil
 }
@@ -236,6 +245,7 @@ func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec ap
 		if dates := v.Dates(series.ID); len(dates) > 0 {
 			out.Warned = s.warnOfAccounts(dates[0], spec.Users)
 			out.addWarning(dates[len(dates)-1].Spec.SizeWarning().String())
+			out.warnOfNAT(v, dates[0])
 		}
 	} else if res.Cost != nil { // a dry run that fits
 		out.addWarning(spec.WithSizes(res.Sizes).SizeWarning().String())

@@ -88,6 +88,9 @@ func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch ap
 		if len(ch.Workers)+len(ch.UpTo)+len(ch.Shapes)+len(ch.AddGroups) > 0 {
 			out.addWarning(now.Spec.SizeWarning().String())
 		}
+		if ch.Expose != nil {
+			out.warnOfNAT(v, now)
+		}
 		if ch.MovesSlot() {
 			out.warnOfShutdowns(v, fsm.SlotOf(now))
 		}

@@ -74,7 +74,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	if pr.Brief {
 		out.Accounts, out.Spec.Users, out.Removed = len(r.Spec.Users), []api.User{}, nil
 	}
-	if a, ok := pr.v.PromisedAddress(&r); ok {
+	if a, ok := pr.v.PromisedAddress(&r); ok && !pr.v.BehindNAT(a.Value) {
 		out.KeptAddress = a.Value
 	}
 	pr.hideSecrets(&out, &r)
@@ -246,6 +246,9 @@ func IsBehindNAT(v *fsm.View, r *model.Reservation) bool {
 	meta, _ := v.Meta()
 	if meta.Pools.NAT == "" {
 		return false
+	}
+	if a, ok := v.PromisedAddress(r); ok {
+		return meta.Pools.BehindNAT(a.Value)
 	}
 	return !meta.Pools.NeedPublicBridge() || len(r.Nodes) > 0 && meta.Pools.BehindNAT(r.Nodes[0].PublicIP)
 }

@@ -166,7 +166,7 @@ func (p Pools) Check() error {
 	}
 	// A frontend is in both networks. If they overlapped, it could not tell them apart.
 	if all, err := netip.ParsePrefix(p.Subnets); err != nil || all.Overlaps(public) {
-		return wrongPool("subnets", p.Subnets, fmt.Sprintf("a network that does not overlap the public one, %s", public))
+		return wrongPool("subnets", p.Subnets, fmt.Sprintf("a network that does not overlap that of the frontends, %s", public))
 	}
 	_, err = p.macs()
 	return err

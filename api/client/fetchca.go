@@ -105,6 +105,9 @@ func pickCA(chain []*x509.Certificate, fingerprint, host string) ([]byte, error)
 	if n := len(chain); n > 0 {
 		shown = Fingerprint(chain[n-1])
 	}
+	if len(shown) >= 16 && strings.HasPrefix(fingerprint, shown[:16]) {
+		return nil, fmt.Errorf("fetch CA: the token is damaged: only the start of its fingerprint is that of %s. Copy the token again", host)
+	}
 	return nil, fmt.Errorf("fetch CA: %w: the token belongs to the cluster whose CA has fingerprint %.16s…, and %s shows %.16s…",
 		ErrWrongCluster, fingerprint, host, shown)
 }

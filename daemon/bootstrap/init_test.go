@@ -79,7 +79,7 @@ func TestInitRefusesAWrongFlagAndWritesNothing(t *testing.T) {
 		{"too few addresses for one subnet", subnets("10.64.0.0/30", 20), `--subnets: "10.64.0.0/30": want an IPv4 network of /8 to /28`},
 		{"a subnet larger than all", subnets("10.64.0.0/24", 20), `--subnet-bits: "20": want 24-28, because they are cut from 10.64.0.0/24`},
 		{"a subnet too small", subnets("10.64.0.0/10", 29), `--subnet-bits: "29": want 10-28`},
-		{"subnets that hold the public network", subnets("192.0.0.0/16", 20), `--subnets: "192.0.0.0/16": want a network that does not overlap the public one, 192.0.2.0/24`},
+		{"subnets that hold the public network", subnets("192.0.0.0/16", 20), `--subnets: "192.0.0.0/16": want a network that does not overlap that of the frontends, 192.0.2.0/24`},
 		{"subnets within the public network", subnets("192.0.2.128/25", 28), `--subnets: "192.0.2.128/25": want a network that does not overlap`},
 
 		{"neither public addresses nor a network behind NAT", pool(""), `--nat-network: want an IPv4 network`},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -22,6 +23,9 @@ const (
 	tokenTimeMax        = 30 * time.Second
 	tokenAnswerBytesMax = 64 << 10
 )
+
+// ErrRefused says that this host may not have an operator's token, so that trying again is useless.
+var ErrRefused = errors.New("no operator's token for this host")
 
 // TokenOptions are those of an operator whose token is lost.
 type TokenOptions struct {
@@ -86,6 +90,8 @@ func askForToken(ctx context.Context, c config.Config, req api.TokenRequest) (t 
 		return t, answer.Decode(&t)
 	case answer.Decode(&p) != nil || p.Detail == "":
 		return t, fmt.Errorf("vcnd answers %s: try again in a moment", res.Status)
+	case p.Code == api.CodeForbidden:
+		return t, fmt.Errorf("%w: %s; %s", ErrRefused, p.Detail, p.Next)
 	}
 	return t, fmt.Errorf("%s; %s", p.Detail, p.Next)
 }

@@ -101,6 +101,14 @@ func findGuestProgram(initPath string) string {
 	return path
 }
 
+// CheckPublicBridge returns an error if a configuration names a public bridge that this machine lacks.
+func CheckPublicBridge(c config.Config) error {
+	if c.Network.PublicBridge == "" {
+		return nil
+	}
+	return checkBridge(sysClassNet, c.Network.PublicBridge)
+}
+
 // checkBridge looks for the public network's bridge, which vcnd does not make.
 func checkBridge(links, name string) error {
 	if _, err := os.Stat(filepath.Join(links, name)); err != nil {

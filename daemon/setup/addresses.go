@@ -66,10 +66,13 @@ func (s Server) hostsAddress(all addresses, given string, likely func(netlink.Ad
 	return found[0], nil
 }
 
-// userAddress returns the name or address that users reach. It is empty if the server has no link beside that of the
-// network between hosts.
+// userAddress returns the name or address that users reach. It is empty if they come over the link between hosts,
+// because that is the only link or the only one with a default route.
 func (s Server) userAddress(all addresses, given string, hosts netlink.Address) (string, error) {
-	others := all.where(func(a netlink.Address) bool { return a.Link != hosts.Link })
+	if ip, _ := netip.ParseAddr(given); ip.IsLoopback() || given == "localhost" {
+		return "", api.FieldError{Field: "--user-address", Value: given, Want: "a name or address that users reach from their own computers"}
+	}
+	others := all.where(func(a netlink.Address) bool { return a.Link != hosts.Link && (a.Default || !hosts.Default) })
 	if given != "" || len(others) == 0 {
 		return given, nil
 	}
@@ -77,12 +80,21 @@ func (s Server) userAddress(all addresses, given string, hosts netlink.Address) 
 	return chosen.Prefix.Addr().String(), err
 }
 
-// sharesNetwork reports whether users would come over the link or the network that the hosts use among themselves.
-func sharesNetwork(all addresses, hosts netlink.Address, userAddress string) bool {
+// checkNetworksApart returns an error if users would come over the link or the network that the hosts use among themselves.
+func checkNetworksApart(all addresses, hosts netlink.Address, userAddress string) error {
 	users, _ := netip.ParseAddr(userAddress) // it may be a name
 	others := all.where(func(a netlink.Address) bool { return a.Link != hosts.Link })
 	onHostsLink := slices.ContainsFunc(all, func(a netlink.Address) bool { return a.Link == hosts.Link && a.Prefix.Addr() == users })
-	return len(others) == 0 || onHostsLink || hosts.Prefix.Contains(users)
+	if len(others) > 0 && userAddress != "" && !onHostsLink && !hosts.Prefix.Contains(users) {
+		return nil
+	}
+	remedy := "Give each server an address in a second network, on a NIC or a VLAN that only the hosts have, and run the command again."
+	if len(others) > 0 {
+		remedy = fmt.Sprintf("Name an address in a network that only the hosts have with --address, and one in another network with --user-address. This server has %s.", all)
+	}
+	return fmt.Errorf("users and hosts would share the network %s on %s, and nothing was changed\n"+
+		"Disks and the networks of clusters travel between hosts unencrypted, so any machine there could read and change them.\n%s\n"+
+		"If you trust every machine in this network, add --trust-network. Frontends behind NAT will not reach those machines", hosts.Prefix.Masked(), hosts.Link, remedy)
 }
 
 // choose returns the only candidate, or asks the operator for one. Without a terminal it names the flag.

@@ -1,10 +1,12 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,10 +16,12 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/config"
+	"vcn/daemon/machine"
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/hostops/images"
 	"vcn/hostops/netlink"
+	"vcn/internal/qemupath"
 )
 
 const (
@@ -65,6 +69,9 @@ func (s Server) runChecks(ctx context.Context, p plan, skipped []string) error {
 			return api.FieldError{Field: "--skip-check", Value: name, Want: "some of " + strings.Join(CheckNames(), ", ")}
 		}
 	}
+	if err := cmp.Or(checkDataDir(p.config.DataDir), machine.CheckPublicBridge(p.config)); err != nil {
+		return err
+	}
 	var passed, failed, failures []string
 	for _, c := range checks {
 		if slices.Contains(skipped, c.name) {
@@ -84,6 +91,19 @@ func (s Server) runChecks(ctx context.Context, p plan, skipped []string) error {
 			strings.Join(failures, "\n"), strings.Join(failed, ","))
 	}
 	return ctx.Err()
+}
+
+// checkDataDir refuses a directory that QEMU could not reach. vcnd opens its data directory for QEMU, which would
+// expose the files of a private one.
+func checkDataDir(dir string) error {
+	blocked, err := qemupath.Blocked(dir)
+	if err != nil || blocked == "" {
+		return err
+	}
+	if files, err := os.ReadDir(dir); blocked == filepath.Clean(dir) && err == nil && len(files) == 0 {
+		return nil
+	}
+	return api.FieldError{Field: "--data-dir", Value: dir, Want: "a new directory that QEMU's user can reach, such as /srv/vcn; " + blocked + " is private"}
 }
 
 func checkKVM(_ context.Context, p plan) error {

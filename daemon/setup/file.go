@@ -57,14 +57,15 @@ func (s Server) writeSettings(c config.Config) error {
 		mode = old.Mode().Perm()
 	}
 	if own, _ := readSettings(s.ConfigFile); !reflect.ValueOf(own).IsZero() && !isOurs(s.ConfigFile) {
+		kept := unusedName(s.ConfigFile + ".orig")
 		old, err := os.ReadFile(s.ConfigFile)
 		if err == nil {
-			err = durable.WriteFile(s.ConfigFile+".orig", old, mode)
+			err = durable.WriteFile(kept, old, mode)
 		}
 		if err != nil {
 			return fmt.Errorf("keep a copy of the configuration: %w", err)
 		}
-		s.say("Your settings in %s stay. The file as it was is %[1]s.orig.", s.ConfigFile)
+		s.say("Your settings in %s stay. The file as it was is %s.", s.ConfigFile, kept)
 	}
 	const intro = header + " You may edit it; \"man vcnd.yaml\" has every key.\n"
 	if err := durable.WriteFile(s.ConfigFile, append([]byte(intro), text...), mode); err != nil {
@@ -72,4 +73,15 @@ func (s Server) writeSettings(c config.Config) error {
 	}
 	s.say("Wrote %s.", s.ConfigFile)
 	return nil
+}
+
+// unusedName returns a path that no file has: the given one, or else that with a number.
+func unusedName(path string) string {
+	name := path
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("%s.%d", path, n)
+	}
 }

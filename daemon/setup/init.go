@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"vcn/api"
 	"vcn/daemon/bootstrap"
@@ -19,9 +18,7 @@ type InitOptions struct {
 	Site bootstrap.InitOptions
 	// TaggedVLANs says that the operator has named VLANs, which her switches carry.
 	TaggedVLANs bool
-	// TrustNetwork accepts that users and hosts share a network.
-	TrustNetwork bool
-	Project      string
+	Project     string
 }
 
 // Init makes the server the first host of a new site, starts it, and says how to go on.
@@ -36,7 +33,7 @@ func (s Server) Init(ctx context.Context, o InitOptions) error {
 	case errors.Is(err, identity.ErrNone):
 		token, err = s.found(ctx, draft, o)
 	case err == nil:
-		s.say("This server is a host already. Its settings and those of the site stay as they are, whatever the flags say.")
+		s.sayUnchanged("This server is a host already.")
 	}
 	if err != nil {
 		return err
@@ -90,17 +87,15 @@ func (o InitOptions) check(draft config.Config) error {
 // planFirstHost fills in the settings that a draft lacks.
 func (s Server) planFirstHost(draft *config.Config, all addresses, o InitOptions) (p plan, err error) {
 	p.all = all
-	if p.hosts, err = s.hostsAddress(p.all, draft.Address, func(a netlink.Address) bool { return !a.Default }); err != nil {
+	likely := func(a netlink.Address) bool { return !a.Default && !a.Prefix.IsSingleIP() } // a VPN has a single address
+	if p.hosts, err = s.hostsAddress(p.all, draft.Address, likely); err != nil {
 		return p, err
 	}
 	if draft.UserAddress, err = s.userAddress(p.all, draft.UserAddress, p.hosts); err != nil {
 		return p, err
 	}
-	if sharesNetwork(p.all, p.hosts, draft.UserAddress) && !o.TrustNetwork {
-		return p, fmt.Errorf("users and hosts would share the network %s on %s, and nothing was changed\n"+
-			"Disks and the networks of clusters travel between hosts unencrypted, so any machine there could read and change them.\n"+
-			"Give each server an address in a second network, on a NIC or a VLAN that only the hosts have, and run the command again.\n"+
-			"If you trust every machine in this network, add --trust-network", p.hosts.Prefix.Masked(), p.hosts.Link)
+	if err := checkNetworksApart(p.all, p.hosts, draft.UserAddress); err != nil && !o.TrustNetwork {
+		return p, err
 	}
 	draft.Address = p.hosts.Prefix.Addr().String()
 	if len(draft.Classes) == 0 {

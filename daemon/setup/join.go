@@ -47,9 +47,10 @@ func (s Server) Join(ctx context.Context, o JoinOptions) error {
 	case errors.Is(err, identity.ErrNone):
 		err = s.prepareToJoin(ctx, draft, o, info, asked.Sub(info.Time))
 	case err == nil && id.ClusterID != info.ClusterID:
-		err = fmt.Errorf("join %s: %w, which is another one", info.Name, identity.ErrExists)
+		err = fmt.Errorf("join %s: %w, which is another one\n"+
+			"Only the first server runs vcnd init. To give up this server's own site, run apt-get purge vcn and install the package again", info.Name, identity.ErrExists)
 	case err == nil:
-		s.say("This server is a host of %s already. Its settings stay as they are, whatever the flags say.", info.Name)
+		s.sayUnchanged("This server is a host of " + info.Name + " already.")
 	}
 	if err != nil {
 		return err
@@ -74,7 +75,7 @@ func (s Server) prepareToJoin(ctx context.Context, draft config.Config, o JoinOp
 	if err != nil {
 		return err
 	}
-	p, err := s.planFurtherHost(&draft, all, info)
+	p, err := s.planFurtherHost(&draft, all, info, o.Options)
 	if err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (s Server) prepareToJoin(ctx context.Context, draft config.Config, o JoinOp
 }
 
 // planFurtherHost fills in the settings that a draft lacks. Those of the networks must be the site's.
-func (s Server) planFurtherHost(draft *config.Config, all addresses, info api.JoinInfo) (p plan, err error) {
+func (s Server) planFurtherHost(draft *config.Config, all addresses, info api.JoinInfo, o Options) (p plan, err error) {
 	p.all = all
 	other, _ := netip.ParseAddr(info.Address) // no network contains an invalid one
 	beside := func(a netlink.Address) bool { return a.Prefix.Contains(other) }
@@ -104,6 +105,10 @@ func (s Server) planFurtherHost(draft *config.Config, all addresses, info api.Jo
 		return p, err
 	}
 	if draft.UserAddress, err = s.userAddress(p.all, draft.UserAddress, p.hosts); err != nil {
+		return p, err
+	}
+	// The operator has judged the site's own network when she made the site.
+	if err := checkNetworksApart(all, p.hosts, draft.UserAddress); err != nil && !beside(p.hosts) && !o.TrustNetwork {
 		return p, err
 	}
 	draft.Address = p.hosts.Prefix.Addr().String()

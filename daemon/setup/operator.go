@@ -124,7 +124,7 @@ func (s Server) ensureContext(ctx context.Context, c config.Config, token string
 	hosts := strings.Join(slices.Compact([]string{"https://" + c.UserAPIAddress(), "https://" + c.APIAddress()}), ",")
 	saved, err = vcnctl[savedContext](ctx, token, "context", "add", name, "--use", "--host", hosts, "--token", "-", "--project", o.Project)
 	if err == nil {
-		s.say("Made the project %s, and the operator's context %s for vcnctl.", o.Project, name)
+		s.say("Made the operator's context %s for vcnctl, in the project %s.", name, o.Project)
 	}
 	return saved, err
 }

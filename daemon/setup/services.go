@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/daemon/bootstrap"
 	"vcn/internal/pause"
 	"vcn/internal/subprocess"
 )
@@ -36,12 +37,12 @@ func (s Server) startServices(ctx context.Context) error {
 	return err
 }
 
-// await repeats a step until it succeeds. After startTimeMax it returns the step's last error.
+// await repeats a step until it succeeds or the site refuses it. After startTimeMax it returns the step's last error.
 func await(ctx context.Context, step func(context.Context) error) error {
 	for deadline := time.Now().Add(startTimeMax); ; {
 		err := step(ctx)
-		if err == nil {
-			return nil
+		if err == nil || errors.Is(err, bootstrap.ErrRefused) {
+			return err
 		}
 		if time.Now().After(deadline) || !pause.For(ctx, pollEvery) {
 			return fmt.Errorf("%w\nSee why with: journalctl -u vcnd\nThen run this command again, and it goes on from here", err)

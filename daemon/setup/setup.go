@@ -20,6 +20,7 @@ type Options struct {
 	DataDir      string
 	PublicBridge string
 	SkipChecks   []string
+	TrustNetwork bool // accepts that users and hosts share a network
 }
 
 // Server is the machine that becomes a host, and its operator's terminal.
@@ -67,4 +68,9 @@ func forgetProxy() {
 		os.Unsetenv(name)
 		os.Unsetenv(strings.ToUpper(name))
 	}
+}
+
+// sayUnchanged says that a second run changes no settings, and how to change them.
+func (s Server) sayUnchanged(because string) {
+	s.say("%s This run changes no setting. To change one, edit %s and restart vcnd.", because, s.ConfigFile)
 }

@@ -25,7 +25,6 @@ host's credentials. It then checks nothing, and you start the services.`
 func initCommand(conf *string) *cobra.Command {
 	var o setup.InitOptions
 	serverFlags := newServerFlags(&o.Options)
-	serverFlags.BoolVar(&o.TrustNetwork, "trust-network", false, "accept that users and hosts share one network, in which disks travel unencrypted")
 	serverFlags.StringVar(&o.Project, "project", "main", "name of the first project")
 	cmd := &cobra.Command{
 		Use:   "init",
@@ -144,6 +143,7 @@ func newServerFlags(o *setup.Options) *pflag.FlagSet {
 	f.StringVar(&o.UserAddress, "user-address", "", "name or address at which users reach this server (default: found, or asked for)")
 	f.StringVar(&o.DataDir, "data-dir", "", "directory for images, disks and the host's state (default "+config.DataDirDefault+")")
 	f.StringVar(&o.PublicBridge, "public-bridge", "", "bridge into the public network, for a site with public addresses")
+	f.BoolVar(&o.TrustNetwork, "trust-network", false, "accept that users and hosts share one network, in which disks travel unencrypted")
 	f.StringSliceVar(&o.SkipChecks, "skip-check", nil, "checks to leave out: "+strings.Join(setup.CheckNames(), ", "))
 	return f
 }

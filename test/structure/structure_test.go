@@ -131,7 +131,7 @@ var ours = map[string][]string{
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/agent", "daemon/config", "daemon/control", "daemon/identity", "daemon/snapshots", "internal"},
 	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "hostops", "internal"},
-	"daemon/setup":       {"api", "hostops", "daemon/bootstrap", "daemon/config", "daemon/identity", "internal"},
+	"daemon/setup":       {"api", "hostops", "daemon/bootstrap", "daemon/config", "daemon/identity", "daemon/machine", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process", "internal"},
 	"daemon/transfer":    {"hostops", "daemon/agent", "internal/hostroute"},
 	"daemon/webcert":     {"daemon/config", "internal"},

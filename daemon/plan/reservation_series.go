@@ -77,7 +77,7 @@ func seriesNameFree(v *fsm.View, project, name string) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Kind: api.CauseSeriesNameTaken, Detail: fmt.Sprintf("project %s has a series named %s already", project, name),
-		Remedies: advice{wording.Do("for another series choose another name"), wording.Run("to give that one more dates", "series add "+name+" --start TIME")}}
+		Remedies: advice{wording.Do("choose another name"), wording.Run("or add dates to that series", "series add "+name+" --start TIME")}}
 }
 
 // adviseSize adds to the first refusal by a limit with how many workers everything would fit.

@@ -21,6 +21,7 @@ const (
 	CauseBusy            CauseKind = "busy"        // the asker's other access to files is at work
 	CauseInterrupted     CauseKind = "interrupted" // the frontend has broken off the work, and another try may succeed
 	CauseSeriesNameTaken CauseKind = "series_name_taken"
+	CauseKeySpent        CauseKind = "key_spent" // what an earlier request with this idempotency key has made is gone
 	CauseNameTaken       CauseKind = "name_taken"
 	CauseWaitlistFull    CauseKind = "waitlist_full"
 )

@@ -66,6 +66,7 @@ func TestEachKindOfCauseIsRenderedForEachReader(t *testing.T) {
 			"the course is closed until 2030-01-08T18:06:00+01:00", "The course is closed until 18:06.", "The course is closed until Tue 8 Jan 2030 18:06 CET."}},
 		api.CauseBusy:            {api.Words("a copy is running"), api.Cause{}, rendered{"a copy is running", "A copy is running.", "A copy is running."}},
 		api.CauseInterrupted:     {api.Words("it broke off"), api.Cause{}, rendered{"it broke off", "It broke off.", "It broke off."}},
+		api.CauseKeySpent:        {api.Words("it is deleted"), api.Cause{}, rendered{"it is deleted", "It is deleted.", "It is deleted."}},
 		api.CauseSeriesNameTaken: {api.Words("a series has the name"), api.Cause{}, rendered{"a series has the name", "A series has the name.", "A series has the name."}},
 		api.CauseNameTaken: {api.Words("lab-20300108 exists"), api.Cause{Name: "lab-20300108"}, rendered{
 			"lab-20300108 exists", "The project has a cluster named lab already.", "The project has a cluster named lab already."}},

@@ -67,7 +67,9 @@ func (c *Control) volumeOfKey(q request) (d model.DataVolume, ok bool, err error
 		return d, false, err
 	}
 	if d, ok = v.DataVolume(id); !ok || d.Deleted != nil {
-		return d, false, refuse(api.CodeConflict, "the data volume that this request made is deleted by now", "use a new Idempotency-Key for a new one")
+		spent := refuse(api.CodeConflict, "the data volume that this request made is deleted by now", "use a new Idempotency-Key for a new one")
+		spent.Kind = api.CauseKeySpent
+		return d, false, spent
 	}
 	return d, true, nil
 }

@@ -2,13 +2,11 @@ package webui
 
 import (
 	"context"
-	"crypto/rand"
-	"errors"
+	"encoding/json"
 	"net/http"
 	"slices"
 
 	"vcn/api"
-	"vcn/api/blueprint"
 )
 
 func (s *Server) approvalRoutes(mux *http.ServeMux) {
@@ -65,32 +63,32 @@ func closeApproval(w http.ResponseWriter, r *http.Request, v *visit) (err error)
 // askApproval asks for what the form of a reservation says. If that fails, it shows the form again.
 func (s *Server) askApproval(w http.ResponseWriter, r *http.Request, v *visit, f reserveForm, want wanted) error {
 	err := sendForApproval(r.Context(), v, f, want)
-	if errors.Is(err, blueprint.ErrVolumeRemoved) {
-		f.Set("id", rand.Text()) // the old one would be answered with what was deleted
-	}
 	if err == nil {
 		http.Redirect(w, r, "/approvals", http.StatusSeeOther)
 		return nil
 	}
-	body := reserveBody{Form: f, Sent: true, Problem: problemOf(err), Answer: askReserve(r.Context(), v, f)}
+	body := reserveBody{Form: f, Sent: true, Problem: f.failed(err), Answer: askReserve(r.Context(), v, f)}
 	return s.showReserveForm(w, r, v, body, body.Problem.Status)
 }
 
-// sendForApproval makes the request. The approval of a single cluster makes its volume for the homes. The dates of a series
-// can only mount a volume that exists, so that one is made now.
+// sendForApproval makes the request, once for each form. The approval of a single cluster makes its volume for the homes.
+// The dates of a series can only mount a volume that exists, so that one is made now.
 func sendForApproval(ctx context.Context, v *visit, f reserveForm, want wanted) error {
-	if !want.Several() {
-		_, err := v.AskApproval(ctx, want.forApproval(f.text("reason")), "")
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bookTimeMax)
+	defer cancel()
+	send := func(req api.ApprovalRequest) error {
+		text, err := json.Marshal(req)
+		if err == nil {
+			_, err = v.AskApproval(ctx, req, formKey(f, text))
+		}
 		return err
+	}
+	if !want.Several() {
+		return send(want.forApproval(f.text("reason")))
 	}
 	req := api.ApprovalRequest{Spec: want.Spec, Reason: f.text("reason")}
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), bookTimeMax)
-	defer cancel()
-	return withNewVolume(ctx, v, f, want, func() error {
-		_, err := v.AskApproval(ctx, req, "")
-		return err
-	})
+	return withNewVolume(ctx, v, f, want, func() error { return send(req) })
 }

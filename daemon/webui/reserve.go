@@ -177,10 +177,7 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 			http.Redirect(w, r, next, http.StatusSeeOther)
 			return nil
 		}
-		if errors.Is(err, blueprint.ErrVolumeRemoved) {
-			f.Set("id", rand.Text()) // the old one would be answered with what was deleted
-		}
-		body.Problem = notBooked(err)
+		body.Problem = f.failed(err)
 		status = body.Problem.Status
 	}
 	body.Answer = askReserve(r.Context(), v, f)

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -89,11 +90,18 @@ func formKey(f reserveForm, request []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// notBooked says why a form has failed, and what it has left behind.
-func notBooked(err error) *api.Problem {
+// failed says why a form has failed, and what it has left behind. If what the form has made is gone, the form gets a new
+// id. With the old one, it would be answered with the same things again.
+func (f reserveForm) failed(err error) *api.Problem {
 	const once = "Send the form again in a few seconds. It is not booked twice."
 	p := *problemOf(err)
+	isSpent := p.Kind == api.CauseKeySpent || errors.Is(err, errNoLinks) && p.Code == api.CodeConflict
+	if isSpent || errors.Is(err, blueprint.ErrVolumeRemoved) {
+		f.Set("id", rand.Text())
+	}
 	switch {
+	case isSpent:
+		return &api.Problem{Status: http.StatusConflict, Detail: "This form was sent before, and nothing is booked by it now.", Next: "Check it, and send it again."}
 	case errors.Is(err, errNoLinks):
 		return &api.Problem{Status: http.StatusServiceUnavailable, Detail: "It is booked, but the personal links could not be made.", Reasons: []string{p.Detail}, Next: once}
 	case p.Code == api.CodeNoLeader: // the answer may have been lost, and not the request

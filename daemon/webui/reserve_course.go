@@ -111,6 +111,8 @@ func (r *formReader) daysOff(first time.Time, weeks int) (except []string) {
 		from, until, ok := parsePeriod(text)
 		if !ok {
 			r.bad("daysoff", text, errors.New("days or periods with commas between them, such as 2030-11-01, 2030-12-23 to 2031-01-06"))
+		} else if until.Before(first.AddDate(0, -6, 0)) || from.After(first.AddDate(0, 6, 7*weeks)) {
+			r.bad("daysoff", text, errors.New("a day of this term. Check the year"))
 		}
 		for week := range weeks {
 			if day := first.AddDate(0, 0, 7*week); ok && !day.Before(from) && !day.After(until) {

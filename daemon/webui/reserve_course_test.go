@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -195,6 +196,8 @@ func TestACourseLeavesOutItsDaysOffAndEndsOnItsLastDate(t *testing.T) {
 	form.Set("last", day(38, time.DateOnly))
 	form.Set("daysoff", "Christmas")
 	v.post("/reserve/answer", form).wants(t, "Days off", "days or periods")
+	form.Set("daysoff", day(7-364, time.DateOnly))
+	v.post("/reserve/answer", form).wants(t, "Check the year")
 	form.Set("daysoff", day(1, time.DateOnly)+", "+day(7, "2.1.2006")+"; "+day(19, time.DateOnly)+" to "+day(28, time.DateOnly))
 	s.wantLinks(v.post("/reserve/course", form), "teacher")
 	s.wantDates(s.courseNow("numerik-uebung"), day(0, "0102 ")+day(14, "0102 ")+day(35, "0102"), func(d api.CourseDate) any { return d.Start.UTC().Format("0102") })
@@ -220,4 +223,37 @@ func TestTheHelpdeskSeesARefusalThatOnlyTheFormHasShown(t *testing.T) {
 	all := s.FSM.View().AllPeople()
 	asker := all[slices.IndexFunc(all, func(p model.Person) bool { return p.Issuer == api.IssuerInvited })]
 	s.visitor(s.helpdesk()).get("/people/"+asker.ID).wants(t, "try to reserve numerik-uebung", "of 100 workers")
+}
+
+func (s *stage) wantVolume(name string) {
+	s.t.Helper()
+	if !slices.ContainsFunc(s.FSM.View().DataVolumes("studio"), func(d model.DataVolume) bool { return d.Name == name && d.Deleted == nil }) {
+		s.t.Errorf("the volume %s is gone", name)
+	}
+}
+
+func TestAnOldFormDeletesNoHomes(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	form := courseForm(t, v)
+	course := v.post("/reserve/course", form).path
+	v.post(course+"/cancel", nil)
+	v.post("/reserve/course", form).wants(t, "Nothing is booked yet", "Which homes do you want?")
+	form.Set("workers", "100")
+	v.post("/reserve/course", form).wants(t, "No date fits.")
+	s.wantVolume("numerik-uebung")
+}
+
+func TestACourseThatIsSentForApprovalTwiceKeepsItsRequestAndItsHomes(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio", Quota: api.Quota{Cores: new(1)}}})
+	v := s.visitor(s.token("studio"))
+	form := courseForm(t, v)
+	form["do"], form["reason"] = []string{"ask"}, []string{"a large class"}
+	for range 2 {
+		if page := v.post("/reserve/course", form); page.path != "/approvals" {
+			t.Fatalf("the form leads to %s: %s", page.path, page.text)
+		}
+	}
+	s.wantVolume("numerik-uebung")
 }

@@ -10,7 +10,7 @@ import (
 // An added occurrence is a copy of the last one. When the last one is cancelled or moved, an earlier one takes its place,
 // and that one may have a guest, a replaced key or an open network. So the series keeps the access of the former last
 // occurrence as a ceiling. The ceiling is lowered to what the present last occurrence has, and it is removed when a new
-// last occurrence is booked.
+// last occurrence is booked. It rises only by the accounts of people who join the series.
 
 // updateCeilings runs after each command, before occurrences are trimmed.
 func (t *tx) updateCeilings() {
@@ -79,7 +79,24 @@ func ceilingAfter(ceiling *model.Ceiling, c Course, before map[string]*model.Res
 		}
 		ceiling = ceilingOf(formerLast)
 	}
-	return lowerCeiling(*ceiling, &lastBefore.Spec, &last.Spec)
+	lowered := lowerCeiling(*ceiling, &lastBefore.Spec, &last.Spec)
+	lowered.Users = append(lowered.Users, joiners(c, &lastBefore.Spec, lowered)...)
+	return lowered
+}
+
+// joiners returns the accounts that a command has added to the last occurrence, and that the one before it has too. A
+// guest of a single occurrence is none of them. was is the specification of the last occurrence before the command.
+func joiners(c Course, was *api.Spec, ceiling *model.Ceiling) []api.User {
+	if len(c.Current) < 2 {
+		return nil
+	}
+	last, had, known := &c.Last().Spec, byName(was.Users), byName(ceiling.Users)
+	onBoth := lowerCeiling(*ceilingOf(c.Current[len(c.Current)-2]), last, last).Users
+	return slices.DeleteFunc(onBoth, func(u api.User) bool {
+		_, isOld := had[u.Name]
+		_, isKnown := known[u.Name]
+		return isOld || isKnown
+	})
 }
 
 // ceilingOf returns the access that an occurrence gives. Shares are not part of it, because they never change.

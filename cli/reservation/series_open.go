@@ -64,8 +64,8 @@ func seriesRestoreCommand(a *app.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "restore NAME DATE", Short: "Book a cancelled date of a series again",
 		Long: `Books a cancelled date again, with its former hours, nodes and software. DATE is its
-name or its day. It gets the people of the dates that follow, and their links stay. It
-gets no sudo, reach, port or volume that the series has lost since.`,
+name or its day. It gets the people who stay until the last date, but no guest of a single
+date. Their links stay. It gets no sudo, reach, port or volume that the series has lost since.`,
 		Example: app.Examples("It takes place after all", "vcnctl series restore course 2030-11-05"),
 		Args:    app.ExactArgs(2, "a NAME and a DATE"), ValidArgsFunction: completeSeries(a, app.MayChange),
 	}

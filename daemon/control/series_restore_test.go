@@ -40,3 +40,23 @@ func TestARestoredDateUndoesNoRestrictionAndItsStudentsAreTold(t *testing.T) {
 		s.wantText(s.wantMails("ida reservation.changed")[0], "other hours", "It ends on ")
 	})
 }
+
+func TestARestoredLastDateHasWhoHasJoinedSince(t *testing.T) {
+	onMailSite(t, func(t *testing.T, s *mailSite) {
+		id, _ := s.bookCourse()
+		series, _ := s.FSM.View().Series(id)
+		dates := s.FSM.View().Course(id).Dates
+		before, last := dates[len(dates)-2], dates[len(dates)-1]
+		add := func(name string) api.Change { return api.Change{AddUsers: []api.User{{Name: name, Link: true}}} }
+		granted(s.Control.ChangeSeries(s.request(s.ana), s.ana, id, add("leaves"), false))(t)
+		granted(s.Control.Change(s.request(s.ana), s.ana, last.ID, api.Change{RemoveUsers: []string{"leaves"}}, ""))(t)
+		granted(s.Control.Release(s.request(s.ana), s.ana, last.ID))(t)
+		granted(s.Control.ChangeSeries(s.request(s.ana), s.ana, id, add("late"), false))(t)
+		granted(s.Control.Change(s.request(s.ana), s.ana, before.ID, add("guest"), ""))(t)
+
+		r := granted(s.Control.AddDate(s.request(s.ana), s.ana, series, api.DateRequest{Restore: last.ID}))(t)
+		if !r.HasAccount("late") || !r.HasAccount("ida") || r.HasAccount("guest") || r.HasAccount("leaves") {
+			t.Errorf("the restored date has %+v", r.Spec.Users)
+		}
+	})
+}

@@ -142,7 +142,7 @@ func (s *Server) restoreDate(w http.ResponseWriter, r *http.Request, v *visit, c
 		q.Problem = problemOf(err)
 	} else {
 		q.Cost, q.Follows = plan.Cost, []string{"It is booked again for " + slotText(plan.Start, plan.End, v) + ", with the cluster that it had.",
-			"It has the people of the dates that follow. If the site sends mail, those who know of the course are told."}
+			"It has the people who stay until the last date, but no guest of a single date. If the site sends mail, those who know of the course are told."}
 		if !c.HasPeople() {
 			q.Follows = append(q.Follows, "The links have ended, so hand out new ones.")
 		}

@@ -39,6 +39,20 @@ type Links struct {
 	Mails bool   `json:"mails" doc:"the site can mail links"`
 }
 
+// SharedAddresses maps each account whose mail address another account has too to such an account.
+func (l Links) SharedAddresses() map[string]string {
+	first, shared := map[string]string{}, map[string]string{}
+	for _, link := range l.Items {
+		address := strings.ToLower(link.Person.Mail)
+		if other, ok := first[address]; ok && address != "" {
+			shared[link.Account], shared[other] = other, link.Account
+		} else {
+			first[address] = link.Account
+		}
+	}
+	return shared
+}
+
 // LinksRequest gives accounts of a course their links.
 type LinksRequest struct {
 	Accounts []string `json:"accounts,omitempty" doc:"default: all that have never had a link, or with mail, all whose link was neither mailed nor used"`

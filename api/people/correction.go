@@ -54,3 +54,14 @@ func (r *reader) noteOtherAddress(p *Person, h *holder) {
 			p.Line, h.Account, h.Person.Mail, p.Mail)
 	}
 }
+
+// noteSharedMarks notes a person who has the address or the number of somebody who has an account and is not on the list.
+func (r *reader) noteSharedMarks(p *Person, all holders, listed map[string]int) {
+	for _, mark := range marksOf(api.Identity{Mail: p.Mail, Number: p.Number}, nil) {
+		for _, h := range all.byMark[mark] {
+			if _, isListed := listed[h.Account]; h.kind == ofUser && !isListed {
+				r.note("%s (line %d) has %s, as the account %s has", p.Label(), p.Line, mark, h.Account)
+			}
+		}
+	}
+}

@@ -207,6 +207,9 @@ func (h *holder) is(p *Person, byKeys bool) bool {
 	if m.login == equal {
 		return m.alike || m.mail == equal || m.number == equal
 	}
+	if h.kind == ofUser && m.mail == equal && m.login == unknown && p.Name != "" && p.Name == h.Person.Name {
+		return true // the list may correct the number
+	}
 	return m.alike && (m.number == equal || m.number == unknown && m.login == unknown && (m.mail == equal || byKeys))
 }
 

@@ -60,6 +60,7 @@ func (r *reader) place(k Known, accountSize int) {
 			r.refuseTwo(p, &r.people[j], k.HomesUnknown)
 		} else if own[i] != nil || r.checkDoubt(p, all, first) {
 			r.settle(p, all.byAccount[p.Account], own[i] != nil, k.Rekey)
+			r.noteSharedMarks(p, all, first)
 		}
 	}
 }

@@ -157,7 +157,7 @@ func (r *reader) readRow(t table, x row) {
 
 // refuseLines refuses a name whose cell has several lines, and reports whether it has. The cell may name two people.
 func (r *reader) refuseLines(line int, cells ...string) bool {
-	i := slices.IndexFunc(cells, func(c string) bool { return strings.ContainsAny(c, "\n\r"+lineBreak) })
+	i := slices.IndexFunc(cells, func(c string) bool { return strings.ContainsAny(c, "\n\r\v\u2028\u2029"+lineBreak) })
 	if i >= 0 {
 		r.bad(line, shorten(squeezed(cells[i])), "one name on one line, but the cell has several lines. Give each person a row, or remove the line break")
 	}

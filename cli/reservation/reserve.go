@@ -317,7 +317,7 @@ func reserveSeries(ctx context.Context, a *app.App, f reserveFlags, spec api.Spe
 	if f.dryRun {
 		did = "Would book"
 	}
-	show := func() { showSeriesResult(a, result, did) }
+	show := func() { showSeriesResult(a, result, did, len(result.Booked)) }
 	if len(spec.Each) > 0 {
 		show = func() {
 			showEach(a, result, did, spec.Name)

@@ -37,7 +37,8 @@ func seriesListCommand(a *app.App) *cobra.Command {
 			if r := nextOf(a, s); r != nil {
 				next = a.ClockTime(r.Start)
 			}
-			return []string{s.Name, s.Project, s.Repeat, s.Zone, strconv.Itoa(len(s.Reservations)), next, s.ID}
+			dates := slices.DeleteFunc(slices.Clone(s.Reservations), func(r api.Reservation) bool { return r.State == api.StateCancelled })
+			return []string{s.Name, s.Project, s.Repeat, s.Zone, strconv.Itoa(len(dates)), next, s.ID}
 		})
 }
 
@@ -163,14 +164,14 @@ func cancelQuestion(a *app.App, s api.Series) string {
 	return question
 }
 
-// showSeriesResult says what became of each date.
-func showSeriesResult(a *app.App, r api.SeriesResult, did string) {
+// showSeriesResult says what became of each date. did applies to count of them.
+func showSeriesResult(a *app.App, r api.SeriesResult, did string, count int) {
 	all := len(r.Booked) + len(r.Missing)
 	of := ""
 	if r.Series != nil {
 		of = fmt.Sprintf(" of %s (%s)", r.Series.Name, r.Series.ID)
 	}
-	fmt.Fprintf(a.Stdout, "%s %d of %d dates%s.\n", did, len(r.Booked), all, app.Printable(of))
+	fmt.Fprintf(a.Stdout, "%s %d of %d dates%s.\n", did, count, all, app.Printable(of))
 	if r.Series != nil {
 		showAddress(a, api.Reservation{KeptAddress: keptAddress(*r.Series)})
 	}

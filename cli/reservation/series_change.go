@@ -98,11 +98,12 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 		}
 		return err
 	}
-	did := "Changed"
+	did, count := "Changed", len(result.Booked)
 	if dryRun {
-		did = "Would change"
+		differing := slices.DeleteFunc(slices.Clone(result.Booked), func(d api.SeriesDate) bool { return len(d.Changes) == 0 })
+		did, count = "Would change", len(differing)
 	}
-	if err := a.Print(result, func() { showSeriesResult(a, result, did); showCostChange(a, result.Cost) }); err != nil {
+	if err := a.Print(result, func() { showSeriesResult(a, result, did, count); showCostChange(a, result.Cost) }); err != nil {
 		return err
 	}
 	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {

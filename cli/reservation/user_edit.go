@@ -63,6 +63,9 @@ func editPerson(ctx context.Context, a *app.App, course string, e api.PersonEdit
 	was, now := linkOf(before, e.Account), linkOf(after, e.Account)
 	return a.Print(now, func() {
 		fmt.Fprintf(a.Stdout, "%s: %s.\n", e.Account, app.OneLine(cmp.Or(strings.Join(e.Differences(was.Person), "; "), "nothing differs")))
+		if other := after.SharedAddresses()[e.Account]; other != "" {
+			a.Note("%s has the same address, so both links go there", other)
+		}
 		if now.Path != was.Path {
 			fmt.Fprintf(a.Stdout, "The old link has ended. The new one is %s\n", linkURL(after.Site, now))
 			noteNewLink(a, course, was, after.Mails && now.Person.Mail != "")

@@ -125,6 +125,9 @@ func readList(ctx context.Context, a *app.App, file string, accountSize int, kno
 	for _, p := range list.People {
 		note := placeNotes[p.Place]
 		if differences := p.Differences(); len(differences) > 0 {
+			if e, _ := p.Correction(); p.Recorded.LosesAddress(e.Over(p.Recorded)) {
+				differences = append(differences, "a new link replaces the old one")
+			}
 			note = "is corrected: " + strings.Join(differences, "; ")
 		}
 		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: append([]string{}, p.Keys...), Line: p.Line,

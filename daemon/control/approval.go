@@ -132,12 +132,12 @@ func (c *Control) bookApproved(ctx context.Context, a *model.Approval, decision 
 func (c *Control) makeApprovedLinks(ctx context.Context, course, by string) {
 	cmd := fsm.LinksChange{Course: course, By: by}
 	accounts := c.cfg.State.View().CourseAccounts(course)
+	wanted := false
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
-		if accounts[name].User.Link {
-			cmd.Make = append(cmd.Make, newLink(name))
-		}
+		wanted = wanted || accounts[name].User.Link
+		cmd.Make = append(cmd.Make, newLink(name))
 	}
-	if len(cmd.Make) == 0 {
+	if !wanted {
 		return
 	}
 	if _, err := c.apply(context.WithoutCancel(ctx), cmd); err != nil {

@@ -44,7 +44,7 @@ func (r *refusedDryRuns) note(who caller.Caller, spec api.Spec, err error) {
 func (r *refusedDryRuns) noteMissing(who caller.Caller, spec api.Spec, result api.SeriesResult) {
 	if len(result.Missing) > 0 {
 		r.note(who, spec, &api.Problem{Status: http.StatusConflict, Reasons: result.Missing[0].Reasons,
-			Detail: "no capacity for " + wording.Count(len(result.Missing), "cluster") + " of the series, first for " + result.Missing[0].Name})
+			Detail: wording.Count(len(result.Missing), "cluster") + " of the series cannot be booked, first " + result.Missing[0].Name})
 	}
 }
 

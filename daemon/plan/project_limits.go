@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -74,3 +75,16 @@ func (e *limitError) Error() string { return e.limit.Error() }
 
 // Unwrap makes it a refusal like any other of placement, so that another slot is looked for.
 func (e *limitError) Unwrap() error { return LimitRefusal(e.limit).short }
+
+// withoutApproval replaces the advice to ask for approval, for a request that cannot be sent for one.
+func withoutApproval(err error) error {
+	if limit, ok := errors.AsType[*fsm.LimitError](err); ok {
+		err = LimitRefusal(limit)
+	}
+	if r, ok := errors.AsType[*Refusal](err); ok {
+		if i := slices.IndexFunc(r.Remedies, func(x api.Remedy) bool { return x.Kind == api.RemedyApproval }); i >= 0 {
+			r.Remedies[i] = wording.Do("ask an operator to raise the limit for that time")
+		}
+	}
+	return err
+}

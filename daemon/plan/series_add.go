@@ -45,7 +45,8 @@ func (a *ExtraDate) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	d.spec.Rolls = asked
-	return r.book([]*draft{d}, &a.Series, a.Asked)
+	p, err := r.book([]*draft{d}, &a.Series, a.Asked)
+	return p, withoutApproval(err)
 }
 
 // admit refuses a series that can get no further occurrence.

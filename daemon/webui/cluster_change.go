@@ -342,6 +342,9 @@ func lostByRelease(c api.Reservation, v *visit, keep time.Duration) []string {
 			out = append(out, "The data volume "+m.Name+" stays.")
 		}
 	}
+	if c.Series != "" && c.State == api.StateBooked && c.ParkedUntil == nil {
+		return out // the course's page may restore it
+	}
 	return append(out, lastWord(keep))
 }
 

@@ -97,7 +97,11 @@ func (b courseChangeBody) change() (ch api.Change, err error) {
 	on := func(day time.Time, field string) (time.Time, error) {
 		t, err := api.ParseTimeIn(day.Format(time.DateOnly)+"T"+b.Typed.Get(field), b.Zone)
 		if err != nil {
-			err = api.Invalid(fmt.Sprintf("%q is not a time of that day. Write it as in 09:30.", b.Typed.Get(field)), nil)
+			advice := "Write it as in 09:30."
+			if _, wrong := time.Parse("15:04", b.Typed.Get(field)); wrong == nil {
+				advice = "The clocks change then, so choose another time."
+			}
+			err = api.Invalid(fmt.Sprintf("%q is not a time of that day. %s", b.Typed.Get(field), advice), nil)
 		}
 		return t.In(b.Zone), err
 	}
@@ -153,7 +157,11 @@ func (s *Server) cancelCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 		return err
 	}
 	q := cancelQuestion(c, ahead, begun, homes, v)
-	q.Follows = append(q.Follows, lastWord(keep))
+	if c.Chosen && c.Repeat != "" && len(begun) == 0 {
+		q.Follows = append(q.Follows, "The course's page can restore this date, if its time is still free then.")
+	} else {
+		q.Follows = append(q.Follows, lastWord(keep))
+	}
 	endsBegun := r.PostFormValue("begun") == "end"
 	if r.Method != http.MethodPost { // the form begins with "keep", if it has that choice
 		endsBegun = len(ahead) == 0

@@ -35,12 +35,13 @@ type peopleBody struct {
 // invitee is one person of a course.
 type invitee struct {
 	api.Link
-	Address string // of the personal page
-	Keys    string // what the ssh keys are called
-	Member  bool
-	Code    bool // has a one-time code, and no account yet
-	Absent  bool // from the chosen date
-	Mailto  string
+	Address  string // of the personal page
+	Keys     string // what the ssh keys are called
+	Member   bool
+	Code     bool // has a one-time code, and no account yet
+	Absent   bool // from the chosen date
+	Mailto   string
+	SameMail string // another account with this address
 }
 
 // Label is what people call the person.
@@ -149,9 +150,10 @@ func inviteesOf(r *http.Request, v *visit, c courseAt) ([]invitee, api.Links, er
 		present[u.Name] = true
 	}
 	var all []invitee
+	shared := links.SharedAddresses()
 	for _, l := range links.Items {
 		u := users[l.Account]
-		p := invitee{Link: l, Keys: keyNames(u.Keys), Member: u.Member != "", Absent: !present[l.Account] && !c.Each}
+		p := invitee{Link: l, Keys: keyNames(u.Keys), Member: u.Member != "", Absent: !present[l.Account] && !c.Each, SameMail: shared[l.Account]}
 		if l.Path != "" {
 			p.Address = links.Site + l.Path
 		}

@@ -148,7 +148,8 @@ func hasLostNodes(v *fsm.View, id string) bool {
 	return r.Running() && slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.State == model.NodeLost })
 }
 
-// coresIn counts the cores of a reservation's nodes that are on a host at some time of a maintenance.
+// coresIn counts the cores that a reservation has booked on a host at some time of a maintenance. A resize counts from its
+// booking on, not from the restart that applies it.
 func coresIn(v *fsm.View, id, host string, m *model.Maintenance) (cores int) {
 	r, ok := v.Reservation(id)
 	if !ok || !r.Running() && r.State != api.StateBooked || !m.Meets(&r) {
@@ -156,7 +157,7 @@ func coresIn(v *fsm.View, id, host string, m *model.Maintenance) (cores int) {
 	}
 	for _, n := range r.Nodes {
 		if (n.Host == host || n.Destination() == host) && endOf(n, fsm.Forever).After(m.Start) {
-			cores += n.CPUs
+			cores += n.BookedSize().CPUs
 		}
 	}
 	return cores

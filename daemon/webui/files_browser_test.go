@@ -17,6 +17,17 @@ import (
 	"vcn/test/browser"
 )
 
+// twoPassingFaults answers the page's next two requests for uploads as an overloaded frontend and a failing host do.
+const twoPassingFaults = `(() => {
+  const faults = [[409, { kind: 'interrupted' }], [500, {}]], send = XMLHttpRequest.prototype.send;
+  XMLHttpRequest.prototype.send = function (body) {
+    if (!this.upload.onprogress || faults.length === 0) return send.call(this, body);
+    const [status, response] = faults.shift();
+    Object.defineProperties(this, { status: { value: status }, response: { value: response } }).onloadend();
+  };
+  return true;
+})()`
+
 func TestUploadsGoOnAfterBreaksAndAReload(t *testing.T) {
 	s, page, home := thesisFiles(t)
 	here, content := t.TempDir(), make([]byte, 24<<20)
@@ -35,6 +46,7 @@ func TestUploadsGoOnAfterBreaksAndAReload(t *testing.T) {
 		b.Do(chromedp.SetUploadFiles(chromedp.CSS(field), []string{filepath.Join(here, name)}))
 	}
 	b.Go(page)
+	b.Must(twoPassingFaults, "the faults are not planted")
 	choose("#chosen-folder", "run 1")
 	b.Until(`document.querySelector('#uploads .good')?.textContent.includes('Uploaded 2 files') && document.querySelector('#listing .folder')`)
 

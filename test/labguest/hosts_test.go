@@ -74,6 +74,7 @@ func (b *bed) foundSite(t *testing.T, conf string) {
 		return err == nil, fmt.Sprint(err)
 	})
 	b.say("host-a answers")
+	b.ctl(t, "project", "create", "lab")
 }
 
 // formHosts makes a site of both machines.

@@ -62,17 +62,10 @@ func (w *World) checkOpenings(before, v *fsm.View, e *entry) error {
 		if len(r.Nodes) != 1 || v.Course(r.Course()).Running != r {
 			return fmt.Errorf("%s has workers, or runs beside another opening", r.Name)
 		}
-		hasSudo := r.IsFileAccess() && slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Admin })
-		if hasSudo && w.log.format < fsm.FormatReads && !slices.Contains(w.visits.sudoBeforeUpgrade, r.ID) {
-			w.visits.sudoBeforeUpgrade = append(w.visits.sudoBeforeUpgrade, r.ID)
-		}
 	}
 	for old := range before.Openings() {
 		hasLeft := old.IsFileAccess() && (len(old.Spec.Users) == 0 || v.RoleIn(old.Project, old.Files.Asker) == "")
 		inUse := !w.idling.forsaken[old.ID] && old.Nodes[0].State != model.NodeStopped && !hasLeft
-		if slices.Contains(w.visits.sudoBeforeUpgrade, old.ID) && v.RoleIn(old.Project, old.Files.Asker) == api.RoleMember {
-			continue // the upgrade takes sudo on the volumes of others from a plain member
-		}
 		r, _ := v.Reservation(old.ID)
 		if e.by == "openings" && !r.Running() && inUse && !w.excuseIf(slices.Contains(w.gaps.doubted, r.ID), unknownLastUse) {
 			return fmt.Errorf("%s is in use, and is ended", r.Name)

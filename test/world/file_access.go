@@ -26,11 +26,10 @@ var (
 
 // visits are the people of the attic, and what they have asked for.
 type visits struct {
-	sudoBeforeUpgrade []string // ids of the accesses that had sudo under an older log format
-	w                 *World
-	askedClosed       map[string]bool      // by the name of a cluster
-	wardFiles         map[string]bool      // the ids of volumes whose last cluster was closed
-	transferring      map[string]time.Time // by access: until when
+	w            *World
+	askedClosed  map[string]bool      // by the name of a cluster
+	wardFiles    map[string]bool      // the ids of volumes whose last cluster was closed
+	transferring map[string]time.Time // by access: until when
 }
 
 // introduce writes the project and its members, in one world of eleven.

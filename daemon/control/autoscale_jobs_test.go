@@ -201,7 +201,7 @@ func TestWorkerThatIsOutOfServiceIsReplacedAndNotProlonged(t *testing.T) {
 		if w.pass(time.Minute); !w.now().Nodes[2].Until.Equal(first.Until) {
 			t.Errorf("it was prolonged until %s", w.now().Nodes[2].Until)
 		}
-		w.pass(time.Minute)
+		w.pass(90 * time.Second) // a new worker has two minutes to settle, and an unchanged queue is planned every 15 s
 		if next := w.wantExtras("jobs 1 1 1 0 0 14400\nbusy compute-0", 1)[0]; next.Volume == first.Volume {
 			t.Errorf("%s is still there", next.Name)
 		}

@@ -116,10 +116,10 @@ func newBed(t *testing.T) *bed {
 	if *installs {
 		disks = append(disks, lab.Disk{SizeBytes: bareDisk, Cache: "unsafe"}) // as the second host's
 	}
-	m := b.start(t, lab.Config{
-		Name: "host-a", System: *systemA, MemoryBytes: machineMemory, CPUs: machineCPUs, Disks: disks,
+	m := b.start(t, withServerFlags(lab.Config{
+		Name: "host-a", System: *systemA, MemoryBytes: machineMemory, Disks: disks,
 		NICs: []lab.NIC{{Cable: b.trunk, Capture: b.capture()}, {Cable: b.public}},
-	})
+	}))
 	b.a = labHost(m)
 	b.giveImages(t, store, m, imagesDir)
 	if *installs {
@@ -128,14 +128,21 @@ func newBed(t *testing.T) *bed {
 	deb = b.uncompressed(t, deb)
 	b.unpack(t, m, deb)
 	if !*installs {
-		m := b.start(t, lab.Config{
-			Name: "host-b", System: *systemB, MemoryBytes: machineMemory, CPUs: machineCPUs,
+		m := b.start(t, withServerFlags(lab.Config{
+			Name: "host-b", System: *systemB, MemoryBytes: machineMemory,
 			NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}},
-		})
+		}))
 		b.b = labHost(m)
 		b.unpack(t, m, deb)
 	}
 	return b
+}
+
+// withServerFlags gives a machine a processor with two cores, of which its kernel uses one. Only a processor with
+// several cores has the flag cmp_legacy, which QEMU 10 needs from an AMD host for a guest with several cores.
+func withServerFlags(c lab.Config) lab.Config {
+	c.CPUs, c.KernelArgs = 2, []string{"nr_cpus=1"}
+	return c
 }
 
 // plugCables makes the trunk and the public LAN, with this machine on both.

@@ -28,6 +28,7 @@ require (
 	github.com/gosimple/unidecode v1.0.1
 	github.com/gostor/gotgt v0.2.2
 	github.com/guptarohit/asciigraph v0.10.0
+	github.com/hanwen/go-fuse/v2 v2.12.1
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/memberlist v0.6.0
 	github.com/hashicorp/raft v1.7.3

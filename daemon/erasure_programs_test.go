@@ -3,20 +3,20 @@
 package daemon
 
 import (
-	"context"
 	"errors"
-	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/machine"
 	"vcn/hostops"
+	"vcn/hostops/hosttest"
 	"vcn/hostops/restic"
 	"vcn/internal/caller"
 )
@@ -40,25 +40,18 @@ func TestAnErasureLeavesNoPieceInARealRepository_Slow(t *testing.T) {
 	}
 	must(os.WriteFile(repository.PasswordFile, []byte("secret"), 0o600))
 	must(os.CopyFS(repository.Location, os.DirFS("../hostops/restic/testdata/empty"))) // its key is quick to open
-	disk := make([]byte, 64<<20)
+	disk := make([]byte, 32<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(disk) // it never fails
 	save := func(id, beginning string, meanwhile func()) {
 		copy(disk, beginning)
 		b := hostops.Backup{Site: "here", Project: "studio", Volume: "study", VolumeID: id, SizeBytes: int64(len(disk)), Time: time.Now()}
-		_, _, err := repository.Save(ctx, b, func(_ context.Context, w io.WriterAt) error {
-			_, err := w.WriteAt(disk, 0) // restic has its lock before it reads
-			meanwhile()
-			return err
-		})
+		var once sync.Once // restic has its lock before it reads
+		_, _, err := repository.Save(ctx, b, hosttest.Disk{Data: disk, Offsets: []int64{0}, OnRead: func() error { once.Do(meanwhile); return nil }})
 		must(err)
 	}
 	const secret = "the patient's name"
 	save("dv-old", secret, func() {})
-	var piece string
-	for line := range strings.Lines(run("cat", "blob", treeOfLatest(t, run))) {
-		_, content, _ := strings.Cut(line, `"content":["`)
-		piece += content[:min(len(content), 64)]
-	}
+	piece := firstBlob(t, run)
 	if !strings.Contains(run("cat", "blob", piece), secret) {
 		t.Fatalf("piece %s does not have the secret", piece)
 	}
@@ -86,11 +79,18 @@ func TestAnErasureLeavesNoPieceInARealRepository_Slow(t *testing.T) {
 	run("check", "--read-data")
 }
 
-// treeOfLatest returns the id of the directory in a repository's only backup.
-func treeOfLatest(t *testing.T, run func(...string) string) string {
-	_, rest, found := strings.Cut(run("snapshots", "--json"), `"tree":"`)
-	if !found {
-		t.Fatal("restic names no tree")
+// firstBlob returns the id of the first blob of the disk in a repository's only backup.
+func firstBlob(t *testing.T, run func(...string) string) string {
+	idAfter := func(key, text string) string {
+		_, rest, found := strings.Cut(text, key)
+		if !found {
+			t.Fatalf("restic's answer has no %s: %s", key, text)
+		}
+		return rest[:64]
 	}
-	return rest[:64]
+	tree := idAfter(`"tree":"`, run("snapshots", "--json"))
+	for range 2 { // the directory of the disk, and its first group
+		tree = idAfter(`"subtree":"`, run("cat", "blob", tree))
+	}
+	return idAfter(`"content":["`, run("cat", "blob", tree))
 }

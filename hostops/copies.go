@@ -12,6 +12,26 @@ import (
 // It may write no bytes, to show how far it has come while it reads zeros.
 type Content func(ctx context.Context, w io.WriterAt) error
 
+// Piece is a range of a disk that may have data.
+type Piece struct {
+	At, Bytes int64
+	// Version identifies the content. Two pieces of copies of one volume have the same bytes if they have the same range
+	// and version. It is 0 if the store cannot tell.
+	Version uint64
+}
+
+// End returns the offset that follows the piece.
+func (p Piece) End() int64 { return p.At + p.Bytes }
+
+// DiskReader reads a disk in any order, and from several goroutines. Offsets, lengths and the addresses of buffers
+// must be multiples of 4096.
+type DiskReader interface {
+	io.ReaderAt
+	io.Closer
+	// Pieces returns the disk's pieces in ascending order. Everything between them is zero.
+	Pieces() []Piece
+}
+
 // MirrorState is how far the mirrors of a machine are.
 type MirrorState struct {
 	Disks       int  // that are being mirrored; a mirror that breaks is gone
@@ -71,8 +91,6 @@ type Backup struct {
 	Scheduled             bool
 	// KeptUntil is the end of a scheduled backup's retention. It is zero for those of releases up to 0.6.
 	KeptUntil time.Time `json:",omitzero"`
-	// Sparse says that its holes are not stored. Save ignores it: only backups of earlier releases are raw images.
-	Sparse bool
 }
 
 // StateBackup is a snapshot of the control state in a repository.
@@ -109,8 +127,8 @@ type Damage struct {
 // Backups is a repository that several hosts use at a time.
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
-	// It waits for a Prune, and may then call content again.
-	Save(ctx context.Context, b Backup, content Content) (id string, addedBytes int64, err error)
+	// It need not read the pieces whose versions the volume's last backup has. It waits for a Prune.
+	Save(ctx context.Context, b Backup, disk DiskReader) (id string, addedBytes int64, err error)
 	// Forget removes backups. An absent one is success. It may fail while a backup is being saved.
 	Forget(ctx context.Context, ids []string) error
 	// Prune frees room that only forgotten backups take. A Load may fail meanwhile. It is safe to interrupt.

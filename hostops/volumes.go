@@ -18,6 +18,9 @@ type VolumeSpec struct {
 	// Copy is the ID of a volume of this store whose content the new one gets, instead of Base's.
 	// Nobody may write to that one meanwhile, unless the store SharesBlocks.
 	Copy string
+	// ForBackup says that the new volume is a Copy that will be backed up and removed. The store may keep what it needs
+	// to tell the changes since the last such copy.
+	ForBackup bool
 	// Fill gives the new volume its content, instead of both.
 	Fill Content `json:"-"`
 	// MayOverlay lets the store make an overlay on Base, if it cannot share blocks with it.
@@ -47,6 +50,8 @@ type Volumes interface {
 	SetLabel(ctx context.Context, id, label string) error
 	// Read is the Content of a volume to which nobody writes.
 	Read(ctx context.Context, id string, w io.WriterAt) error
+	// Open opens a copy of a volume, to which nobody writes, for a backup. Reads may fail once ctx has ended.
+	Open(ctx context.Context, id string) (DiskReader, error)
 	// Flush makes durable what anybody has written to a volume.
 	Flush(ctx context.Context, id string) error
 	// SharesBlocks reports whether a VolumeSpec.Copy is that of one instant.

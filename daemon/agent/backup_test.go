@@ -32,7 +32,7 @@ func TestReferenceSiteBackupThatMovesIsNotCalledStalled(t *testing.T) {
 		advance int64
 		takes   time.Duration
 	}{
-		"data":  {extents.BufferBytes, extents.MemberBytesMax, time.Second * extents.MemberBytesMax / refsite.SlowRepositoryBytesPerSecond},
+		"data":  {extents.BufferBytes, extents.WindowBytes, time.Second * extents.WindowBytes / refsite.SlowRepositoryBytesPerSecond},
 		"zeros": {0, zerosPerSecond, time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"vcn/api"
@@ -166,7 +167,7 @@ func makeCopy(x model.TransferWork, c model.CopyWork) runFunc {
 		switch x.Way {
 		case model.WayClone, model.WayFreeze:
 			progress("copying")
-			spec.Copy = c.Source
+			spec.Copy, spec.ForBackup = c.Source, x.Kind == model.TransferBackup
 		case model.WayPull:
 			spec.Fill = func(ctx context.Context, w io.WriterAt) error {
 				stream, err := a.cfg.Source.Disk(ctx, x.From, c.Source, x.Try)
@@ -238,19 +239,32 @@ func (a *Agent) receives(id string, try uint64) bool {
 	})
 }
 
+// progressMeter returns a function that counts n bytes of data at an offset, and reports the progress now and then.
+// Several goroutines may call it.
+func progressMeter(sizeBytes int64, doing string, progress func(string)) func(n int, at int64) {
+	progress(doing)
+	var mu sync.Mutex
+	told, done := time.Now(), int64(0)
+	return func(n int, at int64) {
+		mu.Lock()
+		defer mu.Unlock()
+		if done += int64(n); time.Since(told) <= progressEvery {
+			return
+		}
+		told = time.Now()
+		text := fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, done>>20)
+		if n == 0 { // a hundredth of a large disk takes minutes, and would look like a stall
+			text += fmt.Sprintf(", passing zeros at %d MiB", at>>20)
+		}
+		progress(text)
+	}
+}
+
 // paced returns a writer that reports its progress, and takes at most rate bytes a second. A rate of 0 is no bound.
 func paced(ctx context.Context, w io.WriterAt, rate, sizeBytes int64, doing string, progress func(string)) io.WriterAt {
-	progress(doing)
-	due, told, written := time.Now(), time.Now(), int64(0)
+	count, due := progressMeter(sizeBytes, doing, progress), time.Now()
 	return extents.WriterAt(func(b []byte, at int64) (int, error) {
-		if written += int64(len(b)); time.Since(told) > progressEvery {
-			told = time.Now()
-			text := fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, written>>20)
-			if len(b) == 0 { // a hundredth of a large disk takes minutes, and would look like a stall
-				text += fmt.Sprintf(", passing zeros at %d MiB", at>>20)
-			}
-			progress(text)
-		}
+		count(len(b), at)
 		if len(b) == 0 {
 			return 0, nil
 		}
@@ -337,11 +351,15 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 		}
 		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, VolumeID: c.Source,
 			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Scheduled(), KeptUntil: x.Save.KeptUntil(x.Copied)}
+		progress("looking for data and changes")
+		disk, err := a.cfg.Volumes.Open(ctx, v.ID)
+		if err != nil {
+			return err
+		}
+		defer disk.Close()
 		progress, stop := noteStalls(progress, "saving")
 		defer stop()
-		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {
-			return a.cfg.Volumes.Read(ctx, v.ID, paced(ctx, w, 0, v.SizeBytes, "saving", progress))
-		})
+		id, added, err := a.cfg.Backups.Save(ctx, b, meteredDisk{disk, progressMeter(v.SizeBytes, "saving", progress)})
 		if err == nil {
 			err = a.refuseDamaged(ctx, x.Try, id)
 		}
@@ -353,6 +371,17 @@ func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 		a.transfers.saved[v.ID] = saved{id, added}
 		return nil
 	}
+}
+
+// meteredDisk counts what is read of a disk.
+type meteredDisk struct {
+	hostops.DiskReader
+	count func(n int, at int64)
+}
+
+func (d meteredDisk) ReadAt(b []byte, at int64) (int, error) {
+	d.count(len(b), at)
+	return d.DiskReader.ReadAt(b, at)
 }
 
 // refuseDamaged returns an error if a new backup shares data that is known to be damaged, and forgets the backup then.

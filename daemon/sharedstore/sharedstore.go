@@ -144,10 +144,15 @@ func (k *Keeper) work(ctx context.Context) error {
 // tidy frees the room that no disk needs, until ctx ends.
 func (k *Keeper) tidy(ctx context.Context, id string, store *rbd.Store, files *notes) {
 	for ok := true; ok; ok = pause.For(ctx, lookEvery) {
-		if h, _ := k.State.View().Host(id); h.Room.Level == api.RoomFull {
+		h, _ := k.State.View().Host(id)
+		if h.Room.Level == api.RoomFull {
 			store.PruneImages(ctx, 0)
 		}
-		if err := errors.Join(files.catchUp(), store.Sweep(ctx)); err != nil && ctx.Err() == nil {
+		expired := time.Now().Add(-rbd.BaselineAgeMax)
+		if h.Room.Level == api.RoomLow || h.Room.Level == api.RoomFull {
+			expired = time.Now()
+		}
+		if err := errors.Join(store.DropBaselines(ctx, expired), files.catchUp(), store.Sweep(ctx)); err != nil && ctx.Err() == nil {
 			k.Log.Warn("tidy the pool of Ceph; it is tried again", "pool", k.Pool.Pool, "err", err)
 		}
 	}

@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -228,6 +229,25 @@ func (f volumes) Read(ctx context.Context, id string, w io.WriterAt) error {
 	_, err := w.WriteAt(binary.LittleEndian.AppendUint64(nil, uint64(f.h.Records(id))), 0)
 	return err
 }
+
+func (f volumes) Open(ctx context.Context, id string) (hostops.DiskReader, error) {
+	if err := f.there(ctx, "Read", id); err != nil {
+		return nil, err
+	}
+	return Bytes(binary.LittleEndian.AppendUint64(nil, uint64(f.h.Records(id)))), nil
+}
+
+// Bytes is a disk that begins with these bytes, as one piece.
+type Bytes []byte
+
+// ReadAt is io.ReaderAt.
+func (d Bytes) ReadAt(b []byte, at int64) (int, error) { return bytes.NewReader(d).ReadAt(b, at) }
+
+// Pieces is hostops.DiskReader.
+func (d Bytes) Pieces() []hostops.Piece { return []hostops.Piece{{Bytes: int64(len(d))}} }
+
+// Close is io.Closer.
+func (Bytes) Close() error { return nil }
 
 func (f volumes) Flush(ctx context.Context, id string) error {
 	if err := f.there(ctx, "Flush", id); err != nil {

@@ -102,9 +102,9 @@ type Repository struct {
 }
 
 // Save is hostops.Backups.
-func (r *Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (string, int64, error) {
+func (r *Repository) Save(_ context.Context, b hostops.Backup, disk hostops.DiskReader) (string, int64, error) {
 	var data first
-	if err := content(ctx, &data); err != nil {
+	if _, err := disk.ReadAt(data[:], 0); err != nil {
 		return "", 0, err
 	}
 	r.mu.Lock()
@@ -112,7 +112,7 @@ func (r *Repository) Save(ctx context.Context, b hostops.Backup, content hostops
 	if r.content == nil {
 		r.content = map[string]first{}
 	}
-	b.ID, b.Sparse = fmt.Sprintf("%08x%056d", len(r.content)+1, 0), true
+	b.ID = fmt.Sprintf("%08x%056d", len(r.content)+1, 0)
 	r.backups, r.content[b.ID] = append(r.backups, b), data
 	return b.ID, int64(len(data)), nil
 }

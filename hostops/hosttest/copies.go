@@ -44,6 +44,44 @@ func checkSample(t *testing.T, ctx context.Context, content hostops.Content, siz
 	}
 }
 
+// Disk is a hostops.DiskReader that has the same data in each of its pieces.
+type Disk struct {
+	Data    []byte
+	Offsets []int64      // of the pieces
+	OnRead  func() error // is called before each read, if it is set
+}
+
+// ReadAt reads from one piece.
+func (d Disk) ReadAt(b []byte, at int64) (int, error) {
+	if d.OnRead != nil {
+		if err := d.OnRead(); err != nil {
+			return 0, err
+		}
+	}
+	for _, p := range d.Pieces() {
+		if at >= p.At && at < p.End() {
+			return bytes.NewReader(d.Data).ReadAt(b, at-p.At)
+		}
+	}
+	return 0, fmt.Errorf("a read at %d is in no piece", at)
+}
+
+// Pieces returns pieces without versions.
+func (d Disk) Pieces() (pieces []hostops.Piece) {
+	for _, at := range d.Offsets {
+		pieces = append(pieces, hostops.Piece{At: at, Bytes: int64(len(d.Data))})
+	}
+	return pieces
+}
+
+// Close does nothing.
+func (Disk) Close() error { return nil }
+
+// SampleDisk returns a disk with a few bytes at its beginning. onRead may be nil.
+func SampleDisk(onRead func() error) Disk {
+	return Disk{Data: []byte("a record"), Offsets: []int64{0}, OnRead: onRead}
+}
+
 var errBroken = errors.New("the source breaks off")
 
 func brokenSample(ctx context.Context, w io.WriterAt) error {
@@ -64,6 +102,21 @@ func volumeFill(t *testing.T, ctx context.Context, e VolumesEnv) {
 		t.Errorf("Flush: %v", err)
 	}
 	checkSample(t, ctx, func(ctx context.Context, w io.WriterAt) error { return e.Volumes.Read(ctx, s.ID, w) }, v.SizeBytes)
+	disk, err := e.Volumes.Open(ctx, s.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer disk.Close()
+	checkSample(t, ctx, func(_ context.Context, w io.WriterAt) error {
+		for _, p := range disk.Pieces() {
+			b := extents.Buffer(int(p.Bytes))
+			_, unread := disk.ReadAt(b, p.At)
+			if _, err := w.WriteAt(b, p.At); unread != nil || err != nil {
+				return errors.Join(unread, err)
+			}
+		}
+		return nil
+	}, v.SizeBytes)
 }
 
 func domainMirror(t *testing.T, ctx context.Context, e DomainsEnv) {
@@ -105,7 +158,7 @@ func domainMirror(t *testing.T, ctx context.Context, e DomainsEnv) {
 func TestBackups(t *testing.T, r hostops.Backups) {
 	ctx, began := t.Context(), time.Date(2030, 10, 8, 9, 0, 0, 0, time.UTC)
 	b := hostops.Backup{Site: "here", Project: "studio", Volume: "mine.homes", SizeBytes: 4 * mib, Time: began}
-	if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
+	if _, _, err := r.Save(ctx, b, SampleDisk(func() error { return errBroken })); !errors.Is(err, errBroken) {
 		t.Errorf("a content that breaks off: %v", err)
 	}
 	var ids []string
@@ -114,7 +167,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 		if scheduled {
 			b.KeptUntil = b.Time.AddDate(0, 0, 7)
 		}
-		id, _, err := r.Save(ctx, b, sample)
+		id, _, err := r.Save(ctx, b, SampleDisk(nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -129,7 +182,7 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 	if err != nil || len(all) != 2 || all[0].ID[:8] != ids[0][:8] || all[0].Scheduled || all[0].VolumeID != "" {
 		t.Fatalf("of %v, the first and the last stay: %+v, %v", ids, all, err)
 	}
-	if b.ID, b.Sparse = all[1].ID, true; all[1] != b || b.ID[:8] != ids[2][:8] {
+	if b.ID = all[1].ID; all[1] != b || b.ID[:8] != ids[2][:8] {
 		t.Errorf("the last is %+v, want %+v", all[1], b)
 	}
 	if others, err := r.List(ctx, "forge"); err != nil || len(others) != 0 {

@@ -70,13 +70,18 @@ func clientAddr(client string) netip.Addr {
 	return addr.Addr().Unmap()
 }
 
-// run runs one of Ceph's programs. Their exit status is the number of the error.
-func (c Client) run(ctx context.Context, stdin io.Reader, stdout io.Writer, program string, args ...string) error {
+// monitorList returns the value of Ceph's option mon_host.
+func (c Client) monitorList() string {
 	monitors := make([]string, len(c.Monitors))
 	for i, m := range c.Monitors {
 		monitors[i] = m.String()
 	}
-	options := []string{"--conf", "/dev/null", "--mon-host", strings.Join(monitors, ","), "--id", c.User, "--keyring", c.Keyring, "--client-mount-timeout", "20"}
+	return strings.Join(monitors, ",")
+}
+
+// run runs one of Ceph's programs. Their exit status is the number of the error.
+func (c Client) run(ctx context.Context, stdin io.Reader, stdout io.Writer, program string, args ...string) error {
+	options := []string{"--conf", "/dev/null", "--mon-host", c.monitorList(), "--id", c.User, "--keyring", c.Keyring, "--client-mount-timeout", "20"}
 	if program != "ceph" {
 		options = append(options, "--pool", c.Pool)
 	}

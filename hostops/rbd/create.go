@@ -41,6 +41,8 @@ func (s *Store) create(ctx context.Context, spec hostops.VolumeSpec) error {
 		switch {
 		case spec.Fill != nil:
 			return s.fill(ctx, part, spec)
+		case spec.Copy != "" && spec.ForBackup:
+			err = s.cloneForBackup(ctx, part, volumePrefix+spec.Copy)
 		case spec.Copy != "":
 			err = s.cloneVolume(ctx, part, spec)
 		case spec.Base == "":

@@ -11,5 +11,8 @@
 //	a living host    strip the key ─▶ blocklist the clients that watch or lock the image ─▶ delete the key
 //	a lost host      blocklist its address first, without an end (Bar)
 //
+// A backup reads a clone through qemu-nbd. The clone's snapshot stays as a baseline, from which Ceph lists the changes
+// for the next backup.
+//
 // Only one Store changes the pool at a time, so it remembers what is there. Decisions: docs/design/ceph.md.
 package rbd

@@ -47,6 +47,8 @@ type Store struct {
 	images  map[string]image    // by name
 	labels  map[string]string   // by the ID of the image
 	users   map[string][]string // by volume
+
+	baselines map[baseline]bool
 }
 
 var _ hostops.Volumes = (*Store)(nil)
@@ -54,7 +56,7 @@ var _ hostops.Volumes = (*Store)(nil)
 // Open reads a pool, and marks it as its owner's. leads is asked before each
 // change, and returns an error unless this is still the only Store of the pool.
 func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
-	s := &Store{client: c, leads: leads, images: map[string]image{}, labels: map[string]string{}, users: map[string][]string{}}
+	s := &Store{client: c, leads: leads, images: map[string]image{}, labels: map[string]string{}, users: map[string][]string{}, baselines: map[baseline]bool{}}
 	s.hasRoom, s.filled = context.WithCancel(context.Background())
 	if err := c.checkKeyType(ctx); err != nil {
 		return nil, err
@@ -149,7 +151,7 @@ func (s *Store) volume(id string, im image) hostops.Volume {
 type image struct {
 	ID     string
 	Size   int64
-	Parent *struct{ ID string }
+	Parent *struct{ ID, Image, Snapshot string }
 }
 
 // look asks Ceph for an image, and remembers the answer. A command that has failed may have done its work.
@@ -215,6 +217,9 @@ func (s *Store) Remove(ctx context.Context, id string) error {
 }
 
 func (s *Store) remove(ctx context.Context, name string) error {
+	if err := s.dropBaselines(ctx, func(b baseline) bool { return b.image == name }); err != nil {
+		return err
+	}
 	err := s.rbd(ctx, "snap", "purge", "--no-progress", name)
 	if err == nil || errors.Is(err, hostops.ErrNotFound) { // a removal that was interrupted leaves a name without an image
 		err = s.rbd(ctx, "rm", "--no-progress", name)

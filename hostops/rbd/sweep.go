@@ -30,6 +30,8 @@ func (s *Store) readImages(ctx context.Context) error {
 	for _, im := range images {
 		if im.Snapshot == "" && im.ID != "" && ours(im.Image) {
 			s.images[im.Image] = image{ID: im.ID, Size: im.Size}
+		} else if strings.HasPrefix(im.Snapshot, baselinePrefix) && ours(im.Image) {
+			s.baselines[baseline{image: im.Image, name: im.Snapshot}] = true
 		}
 	}
 	for _, name := range names {

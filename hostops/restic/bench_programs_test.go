@@ -61,6 +61,41 @@ func BenchmarkSparseVolume(b *testing.B) {
 	}
 }
 
+func saveVolume(ctx context.Context, r Repository, store hostops.Volumes, volume string, sizeBytes int64) (id string, err error) {
+	disk, err := store.Open(ctx, volume)
+	if err != nil {
+		return "", err
+	}
+	defer disk.Close()
+	id, _, err = r.Save(ctx, hostops.Backup{SizeBytes: sizeBytes, Time: time.Now()}, disk)
+	return id, err
+}
+
+// BenchmarkFirstBackup saves a full volume of random data, beside restic reading the same disk as one file.
+func BenchmarkFirstBackup(b *testing.B) {
+	sizeBytes := int64(2 << 30)
+	if testing.Short() {
+		sizeBytes = 16 << 20
+	}
+	ctx := b.Context()
+	store, err := volume.NewFile(volume.FileConfig{Dir: b.TempDir(), Owner: "bench"})
+	must(b, err)
+	v, err := store.Ensure(ctx, hostops.VolumeSpec{ID: "full", SizeBytes: sizeBytes, Fill: func(ctx context.Context, w io.WriterAt) error {
+		return extents.Sparsify(ctx, w, rand.NewChaCha8([32]byte{}), sizeBytes)
+	}})
+	must(b, err)
+	for b.Loop() {
+		ours, theirs := made(b, ""), made(b, "")
+		plain := measure(b, func() error { _, err := theirs.run(ctx, "backup", "--quiet", v.Path); return err })
+		pieces := measure(b, func() error { _, err := saveVolume(ctx, ours, store, v.ID, sizeBytes); return err })
+		b.ReportMetric(pieces.clock, "vcn-s")
+		b.ReportMetric(pieces.cpu, "vcn-cpu-s")
+		b.ReportMetric(plain.clock, "restic-s")
+		b.ReportMetric(plain.cpu, "restic-cpu-s")
+		b.ReportMetric(plain.clock/pieces.clock, "speed-x-restic")
+	}
+}
+
 // costsOfVolume takes a file with 1 MiB at each place through a new repository.
 func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
 	ctx, r, dir := b.Context(), made(b, ""), b.TempDir()
@@ -88,8 +123,7 @@ func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
 	var id string
 	costs := map[string]cost{}
 	costs["save"] = measure(b, func() (err error) {
-		id, _, err = r.Save(ctx, hostops.Backup{SizeBytes: sizeBytes, Time: time.Now()},
-			func(ctx context.Context, w io.WriterAt) error { return store.Read(ctx, "original", w) })
+		id, err = saveVolume(ctx, r, store, "original", sizeBytes)
 		return err
 	})
 	must(b, store.Remove(ctx, "original"))
@@ -104,8 +138,8 @@ func costsOfVolume(b *testing.B, places, sizeBytes int64) map[string]cost {
 	return costs
 }
 
-// BenchmarkSecondBackup writes a hundredth of a disk, in runs of some size, and reports what the next backup stores
-// as a sparse one and as a raw image. The disk is full, or has holes in which the runs become new extents.
+// BenchmarkSecondBackup writes a hundredth of a disk, in runs of some size, and reports what the next backup stores.
+// The disk is full, or has holes in which the runs become new extents.
 func BenchmarkSecondBackup(b *testing.B) {
 	size, layouts, runs := 1<<30, []string{"full", "holes"}, []int{2, 10, 100}
 	if testing.Short() {
@@ -137,11 +171,15 @@ func packBytes(b *testing.B, r Repository) (sum int64) {
 func benchmarkChanges(b *testing.B, disk []byte, random *rand.ChaCha8, counts []int) {
 	size := len(disk)
 	r := made(b, "")
+	store, err := volume.NewFile(volume.FileConfig{Dir: b.TempDir(), Owner: "bench"})
+	must(b, err)
 	save := func(b *testing.B) float64 {
 		before := packBytes(b, r)
-		_, _, err := r.Save(b.Context(), hostops.Backup{SizeBytes: int64(size), Time: time.Now()},
-			func(_ context.Context, w io.WriterAt) error { return extents.WriteData(w, disk, 0) })
+		_, err := store.Ensure(b.Context(), hostops.VolumeSpec{ID: "copy", SizeBytes: int64(size),
+			Fill: func(_ context.Context, w io.WriterAt) error { return extents.WriteData(w, disk, 0) }})
 		must(b, err)
+		_, err = saveVolume(b.Context(), r, store, "copy", int64(size))
+		must(b, errors.Join(err, store.Remove(b.Context(), "copy")))
 		return 100 * float64(packBytes(b, r)-before) / float64(size)
 	}
 	save(b)

@@ -114,12 +114,17 @@ func (r Repository) describe(ctx context.Context, f faults) (hostops.Damage, err
 	packs := sortedSet(f.packs)
 	out := hostops.Damage{Cause: f.cause, Packs: packs[:min(len(packs), packsMax)]}
 	users, findErr := r.usersOf(ctx, out.Packs)
+	trees := sortedSet(f.trees)
+	if len(trees) > 0 { // this finds the directories below a snapshot's root
+		owners, err := r.find(ctx, append([]string{"--tree", "--"}, trees[:min(len(trees), idsPerCommand)]...))
+		users, findErr = append(users, owners...), errors.Join(findErr, err)
+	}
 	all, listErr := r.snapshots(ctx)
 	if err := ctx.Err(); err != nil {
 		return out, err
 	}
 	// restic cannot search a pack whose header is damaged. The damage is certain all the same.
-	out.Partial = findErr != nil || listErr != nil || len(packs) > packsMax || len(packs)+len(f.trees) == 0
+	out.Partial = findErr != nil || listErr != nil || len(packs) > packsMax || len(trees) > idsPerCommand || len(packs)+len(trees) == 0
 	for _, s := range all {
 		if !slices.Contains(users, s.ID[:shortID]) && !slices.ContainsFunc(f.trees, func(id string) bool { return strings.HasPrefix(s.Tree, id) }) {
 			continue

@@ -4,9 +4,7 @@ package restic
 
 import (
 	"bytes"
-	"context"
 	"errors"
-	"io"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -19,6 +17,7 @@ import (
 
 	"vcn/hostops"
 	"vcn/hostops/extents"
+	"vcn/hostops/hosttest"
 )
 
 const diskBytes = 2 << 20
@@ -31,11 +30,8 @@ func diskOf(volume string) []byte {
 
 func backUp(t *testing.T, r Repository, volume string) string {
 	t.Helper()
-	size := int64(diskBytes + len(volume)*extents.Align) // archives of one size may share their last piece
-	id, _, err := r.Save(t.Context(), hostops.Backup{Project: "lab", Volume: volume, SizeBytes: size, Time: time.Now()}, func(_ context.Context, w io.WriterAt) error {
-		_, err := w.WriteAt(diskOf(volume), 0)
-		return err
-	})
+	b := hostops.Backup{Project: "lab", Volume: volume, SizeBytes: diskBytes, Time: time.Now()}
+	id, _, err := r.Save(t.Context(), b, hosttest.Disk{Data: diskOf(volume), Offsets: []int64{0}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +157,7 @@ func TestKnownDamageIsFoundAgainOutsideThePartUntilItsBackupIsForgotten_Slow(t *
 func TestACheckRunsBesideABackup(t *testing.T) {
 	t.Parallel()
 	r := emptyRepository(t)
-	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}, func(context.Context, io.WriterAt) error {
+	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}, hosttest.SampleDisk(func() error {
 		for len(locks(r)) == 0 && t.Context().Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -169,7 +165,7 @@ func TestACheckRunsBesideABackup(t *testing.T) {
 			t.Errorf("it finds %+v", found)
 		}
 		return nil
-	})
+	}))
 	if err != nil {
 		t.Error(err)
 	}

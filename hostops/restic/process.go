@@ -45,6 +45,12 @@ func newProcess(ctx context.Context, args ...string) (*process, error) {
 	return p, nil
 }
 
+// workIn has restic run in an open directory that has no path.
+func (p *process) workIn(dir *os.File) {
+	p.ExtraFiles = []*os.File{dir}
+	p.Args[2] = "cd /proc/self/fd/3 && export PWD && " + p.Args[2] // restic asks for its directory, and finds it in PWD
+}
+
 // killedFromOutside reports whether the error of Wait is a SIGKILL that this program has not sent.
 func (p *process) killedFromOutside(err error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](err)

@@ -2,7 +2,6 @@ package restic
 
 import (
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,10 +33,7 @@ snapshots) echo '[{"id":"12345678","tags":["size=4096","sparse"]}]' ;;
 *) echo "loading the index" >&2; kill -KILL $$ ;;
 esac`)
 	var r Repository
-	_, _, saved := r.saveFile(t.Context(), "disk.tar", time.Now(), tagOurs, func(w io.Writer) error {
-		_, err := w.Write(make([]byte, 1<<20)) // more than the pipe holds
-		return err
-	})
+	_, saved := r.saveFile(t.Context(), stateFileName, time.Now(), tagState, make([]byte, 1<<20)) // more than the pipe holds
 	for command, err := range map[string]error{"backup": saved, "dump": r.Load(t.Context(), "12345678", nil), "prune": r.Prune(t.Context())} {
 		if !errors.Is(err, errKilled) || !strings.HasPrefix(err.Error(), "restic "+command+": it was killed, most likely because the host ran out of memory") {
 			t.Errorf("%s ends with %v", command, err)

@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,15 +17,16 @@ import (
 	"time"
 
 	"vcn/hostops"
-	"vcn/hostops/extents"
 )
 
 const (
 	tagOurs       = "vcn"
 	tagScheduled  = "scheduled"
 	tagKeptUntil  = "kept-until" // its value is a time in RFC 3339
-	tagSparse     = "sparse"
-	idsPerCommand = 1000 // a command line is bounded
+	tagFiles      = "files"      // its value is the number of files in /disk
+	tagRun        = "run"        // its value counts the backups of a volume
+	tagSparse     = "sparse"     // the disk is in /disk.tar
+	idsPerCommand = 1000         // a command line is bounded
 	// repackMax bounds what one prune rewrites, and so how long it locks the repository. Packs that are wholly unused all go.
 	repackMax = "20G"
 )
@@ -48,7 +49,13 @@ func (r Repository) command(ctx context.Context, args ...string) (*process, erro
 	if err != nil {
 		return nil, err
 	}
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "RESTIC_REPOSITORY=" + r.Location, "RESTIC_PASSWORD_FILE=" + r.PasswordFile, "RESTIC_CACHE_DIR=" + r.CacheDir}
+	location := r.Location
+	if !strings.Contains(location, ":") { // a backup runs in another directory
+		if location, err = filepath.Abs(location); err != nil {
+			return nil, err
+		}
+	}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "RESTIC_REPOSITORY=" + location, "RESTIC_PASSWORD_FILE=" + r.PasswordFile, "RESTIC_CACHE_DIR=" + r.CacheDir}
 	if r.EnvironmentFile != "" {
 		text, err := os.ReadFile(r.EnvironmentFile)
 		if err != nil {
@@ -155,69 +162,7 @@ func tagsOf(b hostops.Backup) string {
 	if !b.KeptUntil.IsZero() {
 		tags += "," + tagKeptUntil + "=" + b.KeptUntil.UTC().Format(time.RFC3339)
 	}
-	return tags + "," + tagSparse
-}
-
-// The file that holds the disk in a snapshot. Earlier releases wrote raw images.
-const (
-	fileSparse = "disk.tar"
-	fileRaw    = "disk.raw"
-)
-
-// Save is hostops.Backups.
-func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
-	return r.saveFile(ctx, fileSparse, b.Time, tagsOf(b), func(w io.Writer) error { return extents.Archive(ctx, w, content, b.SizeBytes) })
-}
-
-// saveFile stores a snapshot with one file, unless write fails. It waits for a prune.
-func (r Repository) saveFile(ctx context.Context, name string, at time.Time, tags string, write func(io.Writer) error) (id string, addedBytes int64, err error) {
-	err = r.retryWhileLocked(ctx, func() error {
-		id, addedBytes, err = r.trySaveFile(ctx, name, at, tags, write)
-		return err
-	})
-	return id, addedBytes, err
-}
-
-func (r Repository) trySaveFile(ctx context.Context, name string, at time.Time, tags string, write func(io.Writer) error) (id string, addedBytes int64, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", name, "--host", tagOurs,
-		"--time", at.UTC().Format(time.DateTime), "--tag", tags)
-	if err != nil {
-		return "", 0, err
-	}
-	var out bytes.Buffer
-	cmd.Stdout = &out
-	image, err := cmd.StdinPipe()
-	if err == nil {
-		err = start(cmd)
-	}
-	if err != nil {
-		return "", 0, err
-	}
-	read := write(image)
-	if read != nil {
-		cancel() // with its input open, so that it stores no snapshot
-	} else {
-		read = image.Close()
-	}
-	err = explain(cmd, cmd.Wait())
-	if read != nil && (err == nil || !errors.Is(read, syscall.EPIPE)) { // after a broken pipe, restic knows the cause
-		err = read
-	}
-	if err != nil {
-		return "", 0, err
-	}
-	for line := range bytes.Lines(out.Bytes()) {
-		var summary struct {
-			ID    string `json:"snapshot_id"`
-			Added int64  `json:"data_added"`
-		}
-		if json.Unmarshal(line, &summary) == nil && summary.ID != "" {
-			return summary.ID, summary.Added, nil
-		}
-	}
-	return "", 0, fmt.Errorf("restic backup names no snapshot: %.200s", out.Bytes())
+	return tags
 }
 
 // idPattern keeps out the other ways in which restic names snapshots, such as "latest".
@@ -280,10 +225,12 @@ func (r Repository) prune(ctx context.Context, limits ...string) error {
 
 // List is hostops.Backups.
 func (r Repository) List(ctx context.Context, project string) ([]hostops.Backup, error) {
-	if project == "" {
-		return r.list(ctx, "--tag", tagOurs)
+	tags := tagOurs
+	if project != "" {
+		tags += ",project=" + project
 	}
-	return r.list(ctx, "--tag", tagOurs+",project="+project)
+	snapshots, err := r.snapshots(ctx, "--tag", tags)
+	return backupsAmong(snapshots), err
 }
 
 // snapshot is an entry of restic's list.
@@ -315,57 +262,16 @@ func (r Repository) snapshots(ctx context.Context, filter ...string) (out []snap
 	return out, nil
 }
 
-func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.Backup, err error) {
-	snapshots, err := r.snapshots(ctx, filter...)
-	if err != nil {
-		return nil, err
-	}
+// backupsAmong returns the backups of volumes, the oldest first.
+func backupsAmong(snapshots []snapshot) (out []hostops.Backup) {
 	for _, s := range snapshots {
 		tags := s.tagValues()
 		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
 			keptUntil, _ := time.Parse(time.RFC3339, tags[tagKeptUntil]) // without a valid tag it is zero
 			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], VolumeID: tags["id"], SizeBytes: size,
-				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled), KeptUntil: keptUntil.UTC(), Sparse: slices.Contains(s.Tags, tagSparse)})
+				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled), KeptUntil: keptUntil.UTC()})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b hostops.Backup) int { return a.Time.Compare(b.Time) })
-	return out, nil
-}
-
-// Load is hostops.Backups.
-func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
-	found, err := r.list(ctx, "--", id)
-	if err != nil {
-		return err
-	} else if len(found) != 1 {
-		return fmt.Errorf("backup %s: %w", id, hostops.ErrNotFound)
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	file, read := fileSparse, extents.Unarchive
-	if !found[0].Sparse {
-		file, read = fileRaw, extents.Sparsify
-	}
-	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+file)
-	if err != nil {
-		return err
-	}
-	image, err := cmd.StdoutPipe()
-	if err == nil {
-		err = start(cmd)
-	}
-	if err != nil {
-		return err
-	}
-	if err = read(ctx, w, image, found[0].SizeBytes); err != nil {
-		cancel()
-	}
-	ended := explain(cmd, cmd.Wait())
-	if errors.Is(ended, errKilled) { // that is also why its output ends early
-		return ended
-	}
-	if failed, ok := errors.AsType[*failure](ended); ok && saysUnreadable.MatchString(failed.stderr) {
-		return fmt.Errorf("backup %.8s %w; restore another one, and tell an operator. restic says: %s", id, hostops.ErrDamaged, failed.said)
-	}
-	return errors.Join(err, ended)
+	return out
 }

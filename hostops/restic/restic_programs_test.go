@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -98,7 +97,7 @@ func TestARepositoryThatIsNotThereIsNamedInTheError(t *testing.T) {
 	if err := os.WriteFile(r.PasswordFile, []byte("secret"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 30}, func(context.Context, io.WriterAt) error { return nil })
+	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 30}, hosttest.SampleDisk(nil))
 	if err == nil || !strings.Contains(err.Error(), "absent") || errors.Is(err, context.Canceled) {
 		t.Errorf("Save: %v", err)
 	}
@@ -134,17 +133,17 @@ func TestOnlyTheLocksOfLivingProcessesCount(t *testing.T) {
 		_, _ = forget.Process.Kill(), forget.Wait()
 	}
 	b := hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}
-	first, _, err := r.Save(ctx, b, func(context.Context, io.WriterAt) error { return nil })
+	first, _, err := r.Save(ctx, b, hosttest.SampleDisk(nil))
 	if err != nil {
 		t.Fatalf("Save after a killed forget: %v", err)
 	}
-	second, _, err := r.Save(ctx, b, func(context.Context, io.WriterAt) error {
+	second, _, err := r.Save(ctx, b, hosttest.SampleDisk(func() error {
 		awaitLock()
 		if err := r.Forget(ctx, []string{first}); err == nil || strings.Contains(err.Error(), ".go:") {
 			t.Errorf("Forget beside a backup: %v", err)
 		}
 		return nil
-	})
+	}))
 	if err := errors.Join(err, r.Forget(ctx, []string{first})); err != nil {
 		t.Fatal(err)
 	}

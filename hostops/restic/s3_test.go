@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http/httptest"
 	"net/netip"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -137,19 +137,17 @@ func checkSaveWaitsForALock(t *testing.T, r Repository) {
 	for countFiles(t, r, "locks") == 0 {
 		succeeds(t, ctx.Err())
 	}
-	tries := 0
-	_, _, err = r.Save(ctx, hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}, func(context.Context, io.WriterAt) error {
-		tries++
-		if tries != 2 {
-			return nil
-		}
+	var killed atomic.Bool
+	timer := time.AfterFunc(10*time.Second, func() { // several tries take less
+		killed.Store(true)
 		_ = holder.Process.Kill() // its lock stays behind
 		_ = holder.Wait()
-		return nil
 	})
+	defer timer.Stop()
+	_, _, err = r.Save(ctx, hostops.Backup{SizeBytes: 1 << 20, Time: time.Now()}, hosttest.SampleDisk(nil))
 	password.Close()
-	if err != nil || tries < 2 {
-		t.Errorf("after %d tries: %v", tries, err)
+	if err != nil || !killed.Load() {
+		t.Errorf("Save: %v; it has waited for the lock: %t", err, killed.Load())
 	}
 }
 
@@ -166,7 +164,7 @@ func checkFailsSoon(t *testing.T, r Repository, cause string) {
 		})
 	}
 	calls.Go(func() {
-		_, _, err := r.Save(ctx, hostops.Backup{SizeBytes: 1 << 20}, func(context.Context, io.WriterAt) error { return nil })
+		_, _, err := r.Save(ctx, hostops.Backup{SizeBytes: 1 << 20}, hosttest.SampleDisk(nil))
 		wantError(t, err, cause)
 	})
 	calls.Go(func() { wantError(t, r.Forget(ctx, []string{"0123abcd"}), cause) })

@@ -3,8 +3,8 @@
 package restic
 
 import (
+	"archive/tar"
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"maps"
@@ -18,17 +18,22 @@ import (
 
 	"vcn/hostops"
 	"vcn/hostops/extents"
+	"vcn/hostops/hosttest"
 	"vcn/test/refsite"
 )
 
-// scattered has the data of diskOf in four parts, spread over a disk. The disk ends with a hole.
-func scattered(sizeBytes int64) hostops.Content {
-	return func(_ context.Context, w io.WriterAt) (err error) {
-		for i := range int64(4) {
-			_, failed := w.WriteAt(diskOf("course")[i*diskBytes/4:][:diskBytes/4], i*sizeBytes/4+extents.PieceBytes)
-			err = errors.Join(err, failed)
-		}
-		return err
+// scattered returns a disk with data in four places. It ends with a hole.
+func scattered(sizeBytes int64) hosttest.Disk {
+	disk := hosttest.Disk{Data: diskOf("course")[:diskBytes/4]}
+	for i := range int64(4) {
+		disk.Offsets = append(disk.Offsets, i*sizeBytes/4+extents.PieceBytes)
+	}
+	return disk
+}
+
+func writeDisk(disk hosttest.Disk, w io.WriterAt) {
+	for _, at := range disk.Offsets {
+		_, _ = w.WriteAt(disk.Data, at) // the writers here never fail
 	}
 }
 
@@ -42,10 +47,11 @@ func (p pieces) WriteAt(b []byte, at int64) (int, error) {
 	return len(b), nil
 }
 
-func wantRestored(t *testing.T, r Repository, id string, content hostops.Content) {
+func wantRestored(t *testing.T, r Repository, id string, disk hosttest.Disk) {
 	t.Helper()
 	want, got := pieces{}, pieces{}
-	if err := errors.Join(content(t.Context(), want), r.Load(t.Context(), id, got)); err != nil || !maps.Equal(got, want) {
+	writeDisk(disk, want)
+	if err := r.Load(t.Context(), id, got); err != nil || !maps.Equal(got, want) {
 		t.Errorf("%d pieces come back as %d, or differ: %v", len(want), len(got), err)
 	}
 }
@@ -61,52 +67,66 @@ func TestReferenceSiteVolumeIsSavedAndRestoredWithoutItsHoles(t *testing.T) {
 	wantRestored(t, r, id, content)
 }
 
-// saveRaw stores a backup as releases up to 0.5 did.
-func saveRaw(t *testing.T, r Repository, sizeBytes int64) (id string) {
-	t.Helper()
-	image := make([]byte, sizeBytes)
-	if err := scattered(sizeBytes)(t.Context(), writerTo(image)); err != nil {
-		t.Fatal(err)
+func TestADiskWithMorePiecesThanOneListingHoldsIsRestored(t *testing.T) {
+	t.Parallel()
+	r, disk := emptyRepository(t), hosttest.Disk{Data: diskOf("course")[:extents.PieceBytes]}
+	for i := range int64(200) {
+		disk.Offsets = append(disk.Offsets, i*groupBytes/150/extents.PieceBytes*extents.PieceBytes)
 	}
-	tags := "vcn,site=here,project=lab,volume=course,size=" + strconv.FormatInt(sizeBytes, 10) + ",id=dv-1,scheduled"
-	id, _, err := r.saveFile(t.Context(), "disk.raw", time.Now(), tags, func(w io.Writer) error { _, err := w.Write(image); return err })
+	id, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 2 * groupBytes, Time: time.Now()}, disk)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return id
+	wantRestored(t, r, id, disk)
 }
 
-func TestABackupOfTheFifthReleaseIsRestored(t *testing.T) {
-	t.Parallel()
-	const size = 16 << 20
-	r := emptyRepository(t)
-	saveRaw(t, r, size)
-	all, err := r.List(t.Context(), "lab")
-	if err != nil || len(all) != 1 {
-		t.Fatalf("it has %+v: %v", all, err)
+// saveOldFormats stores a disk as a raw image, as releases up to 0.5 did, and as the archive of release 0.6.
+func saveOldFormats(t *testing.T, r Repository, image []byte, disk hosttest.Disk) (raw, sparse string) {
+	t.Helper()
+	var archive bytes.Buffer
+	members := tar.NewWriter(&archive)
+	add := func(at int64, data []byte) {
+		err := members.WriteHeader(&tar.Header{Name: strconv.FormatInt(at, 10), Size: int64(len(data)), Mode: 0o600, Format: tar.FormatUSTAR})
+		if _, unwritten := members.Write(data); errors.Join(err, unwritten) != nil {
+			t.Fatal(err, unwritten)
+		}
 	}
-	wantRestored(t, r, all[0].ID, scattered(size))
+	for _, at := range disk.Offsets {
+		add(at, disk.Data)
+	}
+	add(int64(len(image)), nil)
+	unclosed := members.Close()
+	tags := "vcn,site=here,project=lab,volume=course,size=" + strconv.Itoa(len(image)) + ",id=dv-1,scheduled"
+	raw, rawErr := r.saveFile(t.Context(), "disk.raw", time.Now(), tags, image)
+	sparse, err := r.saveFile(t.Context(), "disk.tar", time.Now(), tags+",sparse", archive.Bytes())
+	if err := errors.Join(unclosed, rawErr, err); err != nil {
+		t.Fatal(err)
+	}
+	return raw, sparse
 }
 
 func writerTo(image []byte) io.WriterAt {
 	return extents.WriterAt(func(b []byte, at int64) (int, error) { return copy(image[at:], b), nil })
 }
 
-func TestTheManualGetsADiskBackWithoutVcn(t *testing.T) {
+func TestEachFormatIsRestoredByVcnAndByTheManual(t *testing.T) {
 	t.Parallel()
 	const size = 40 << 20
-	r, want := emptyRepository(t), make([]byte, size)
-	sparse, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: size, Time: time.Now()}, scattered(size))
-	if err := errors.Join(err, scattered(size)(t.Context(), writerTo(want))); err != nil {
+	r, disk, want := emptyRepository(t), scattered(size), make([]byte, size)
+	writeDisk(disk, writerTo(want))
+	raw, sparse := saveOldFormats(t, r, want, disk)
+	files, _, err := r.Save(t.Context(), hostops.Backup{Site: "here", VolumeID: "dv-1", SizeBytes: size, Time: time.Now()}, disk)
+	if err != nil {
 		t.Fatal(err)
 	}
-	for comment, id := range map[string]string{"a backup with the tag sparse": sparse, "a backup without it": saveRaw(t, r, size)} {
+	for comment, id := range map[string]string{"a backup with the tag files": files, "a backup with the tag sparse": sparse, "a backup with neither tag": raw} {
+		wantRestored(t, r, id, disk)
 		path := filepath.Join(followManual(t, r, "backups.md", comment, strings.NewReplacer("ID", id)), "disk.raw")
 		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: the image has %d bytes, or others: %v", comment, len(got), err)
 		}
 		var st syscall.Stat_t
-		if err := syscall.Stat(path, &st); err != nil || id == sparse && st.Blocks*512 > 2*diskBytes {
+		if err := syscall.Stat(path, &st); err != nil || id != raw && st.Blocks*512 > 2*diskBytes {
 			t.Errorf("%s: the image takes %d blocks: %v", comment, st.Blocks, err)
 		}
 	}

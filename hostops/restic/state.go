@@ -1,10 +1,11 @@
 package restic
 
 import (
+	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"strconv"
+	"time"
 
 	"vcn/hostops"
 )
@@ -18,11 +19,29 @@ const (
 // SaveState is hostops.Backups.
 func (r Repository) SaveState(ctx context.Context, b hostops.StateBackup, file []byte) (string, error) {
 	tags := fmt.Sprintf("%s,site=%s,index=%d,content=%s", tagState, b.Site, b.Index, b.Content)
-	id, _, err := r.saveFile(ctx, stateFileName, b.Time, tags, func(w io.Writer) error {
-		_, err := w.Write(file)
-		return err
+	return r.saveFile(ctx, stateFileName, b.Time, tags, file)
+}
+
+// saveFile stores a snapshot with one file. It waits for a prune.
+func (r Repository) saveFile(ctx context.Context, name string, at time.Time, tags string, content []byte) (id string, err error) {
+	var out bytes.Buffer
+	err = r.retryWhileLocked(ctx, func() error {
+		cmd, err := r.command(ctx, append(backupArgs(at, tags), "--stdin", "--stdin-filename", name)...)
+		if err != nil {
+			return err
+		}
+		out.Reset()
+		cmd.Stdin, cmd.Stdout = bytes.NewReader(content), &out
+		if err := start(cmd); err != nil {
+			return err
+		}
+		return explain(cmd, cmd.Wait())
 	})
-	return id, err
+	if err != nil {
+		return "", err
+	}
+	saved, err := readSummary(out.Bytes())
+	return saved.ID, err
 }
 
 // ListStates is hostops.Backups.

@@ -33,6 +33,32 @@ func (f *File) Read(ctx context.Context, id string, w io.WriterAt) error {
 	}), src)
 }
 
+// openDisk is a file or a device with its pieces.
+type openDisk struct {
+	*os.File
+	*extents.Layout
+}
+
+// Open is hostops.Volumes. A file system does not tell what has changed, so the pieces have no versions.
+func (f *File) Open(ctx context.Context, id string) (hostops.DiskReader, error) {
+	v, err := f.find(id)
+	if err != nil {
+		return nil, fmt.Errorf("open volume %s: %w", id, err)
+	}
+	if v.Base != "" {
+		return nil, fmt.Errorf("open volume %s: it is an overlay, and no copy: %w", id, hostops.ErrInvalid)
+	}
+	src, err := os.Open(v.Path)
+	if err != nil {
+		return nil, err
+	}
+	layout := new(extents.Layout)
+	if err := segments(ctx, src, func(data, hole int64) error { return layout.Add(data, hole, 0) }); err != nil {
+		return nil, errors.Join(fmt.Errorf("open volume %s: %w", id, err), src.Close())
+	}
+	return openDisk{src, layout}, nil
+}
+
 // Flush is hostops.Volumes.
 func (f *File) Flush(_ context.Context, id string) error {
 	v, err := f.find(id)
@@ -92,11 +118,12 @@ func flush(path string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// Read is hostops.Volumes. It reads all of the device unless the pool says for certain where its holes are.
-func (l *LVM) Read(ctx context.Context, id string, w io.WriterAt) error {
+// Open is hostops.Volumes. If the pool does not say for certain which blocks the volume has, the pieces cover all of
+// the device and have no versions.
+func (l *LVM) Open(ctx context.Context, id string) (hostops.DiskReader, error) {
 	st, err := l.observe(ctx)
 	if err != nil {
-		return fmt.Errorf("read volume %s: %w", id, err)
+		return nil, fmt.Errorf("open volume %s: %w", id, err)
 	}
 	v, err := l.mine(st, lvName(volumePrefix, id))
 	if err == nil && v == nil {
@@ -105,24 +132,35 @@ func (l *LVM) Read(ctx context.Context, id string, w io.WriterAt) error {
 		err = l.activate(ctx, v)
 	}
 	if err != nil {
-		return fmt.Errorf("read volume %s: %w", id, err)
+		return nil, fmt.Errorf("open volume %s: %w", id, err)
+	}
+	layout, err := l.mappedBlocks(ctx, st, v)
+	if err != nil && ctx.Err() == nil {
+		l.cfg.Log.Warn("cannot find the holes and changes of a volume, and reads all of it", "volume", id, "error", err)
+		layout = new(extents.Layout)
+		err = layout.Add(0, v.sizeBytes, 0)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open volume %s: %w", id, err)
 	}
 	src, err := os.OpenFile(l.devPath(v.name), os.O_RDONLY|unix.O_DIRECT, 0) // guests write past the page cache
+	if err != nil {
+		return nil, err
+	}
+	return openDisk{src, layout}, nil
+}
+
+// Read is hostops.Volumes.
+func (l *LVM) Read(ctx context.Context, id string, w io.WriterAt) error {
+	src, err := l.Open(ctx, id)
 	if err != nil {
 		return err
 	}
 	defer src.Close()
-	mapped, err := l.mappedBlocks(ctx, st, v)
-	if err != nil && ctx.Err() == nil {
-		l.cfg.Log.Warn("cannot find the holes of a volume, and reads all of it", "volume", id, "error", err)
-	}
-	if mapped == nil {
-		return extents.Sparsify(ctx, w, src, v.sizeBytes)
-	}
 	buffer := extents.Buffer(extents.BufferBytes)
-	for at, end := range mapped.ranges(v.sizeBytes) {
-		if err := extents.CopyRange(ctx, w, io.NewSectionReader(src, at, end-at), buffer, at, end-at); err != nil {
-			return fmt.Errorf("read volume %s at %d: %w", id, at, err)
+	for _, p := range src.Pieces() {
+		if err := extents.CopyRange(ctx, w, io.NewSectionReader(src, p.At, p.Bytes), buffer, p.At, p.Bytes); err != nil {
+			return fmt.Errorf("read volume %s at %d: %w", id, p.At, err)
 		}
 	}
 	return nil

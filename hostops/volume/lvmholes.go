@@ -2,19 +2,28 @@ package volume
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/hostops/extents"
 )
 
-// A thin device does not tell its holes, but its pool's metadata does. A wrong hole is lost data, so the output of
-// thin_dump counts only if all of it is understood and agrees with the kernel.
+// A thin pool's metadata tells where a volume has holes, and what has changed in it. A wrong answer loses data, so the
+// output of thin_dump counts only if all of it is understood and agrees with the kernel.
+//
+// The pool has a clock that advances with each snapshot, and each mapping has the time at which it was made. The kernel
+// never writes to a block whose mapping is older than its device's last snapshot, even after that snapshot has been
+// removed. It maps a new block instead. So the block and the time of such a mapping identify its content, and no
+// snapshot has to be kept between two backups.
 
 const (
 	sectorBytes = 512
@@ -30,30 +39,15 @@ type thinDevice struct {
 	id                      int64 // in its pool
 	blockBytes, sizeBytes   int64
 	mappedBytes, mappedUpTo int64
+	clock                   uint64 // identifies the pool's clock, see clockOf
 }
 
-// blockMap has a bit for each block of a thin device that may have data.
-type blockMap struct {
-	blockBytes int64
-	words      []uint64
-}
-
-func (m *blockMap) has(block int64) bool { return m.words[block/64]&(1<<(block%64)) != 0 }
-
-// ranges yields the beginning and the end of each run of mapped blocks, in bytes.
-func (m *blockMap) ranges(sizeBytes int64) iter.Seq2[int64, int64] {
-	return func(yield func(at, end int64) bool) {
-		blocks := int64(len(m.words)) * 64
-		for block := int64(0); block < blocks; block++ {
-			first := block
-			for block < blocks && m.has(block) {
-				block++
-			}
-			if block > first && !yield(first*m.blockBytes, min(block*m.blockBytes, sizeBytes)) {
-				return
-			}
-		}
-	}
+// clockOf identifies a period in which a pool's clock cannot have gone back. That period ends with the host's boot,
+// because the host may have lost writes or may have been restored from an image.
+func clockOf(pool *lv) (uint64, error) {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	sum := sha256.Sum256(append(boot, pool.uuid...))
+	return binary.LittleEndian.Uint64(sum[:]), err
 }
 
 func (l *LVM) dmName(lv string) string { return dmEscape(l.cfg.VolumeGroup) + "-" + dmEscape(lv) }
@@ -63,11 +57,13 @@ func (l *LVM) tellPool(ctx context.Context, message string) error {
 	return err
 }
 
-// mappedBlocks returns the map of an active volume to which nobody writes. It returns nil if the volume has too few
-// holes to be worth the search.
-func (l *LVM) mappedBlocks(ctx context.Context, st *lvmState, v *lv) (*blockMap, error) {
+// mappedBlocks returns the layout of an active volume to which nobody writes.
+func (l *LVM) mappedBlocks(ctx context.Context, st *lvmState, v *lv) (*extents.Layout, error) {
 	d, err := l.readThinDevice(ctx, st, v)
-	if err != nil || d.mappedBytes > d.sizeBytes/2 {
+	if err != nil {
+		return nil, err
+	}
+	if d.clock, err = clockOf(st.pool); err != nil {
 		return nil, err
 	}
 	if used := st.status.metaPercent(); used >= float64(l.cfg.WarnPercent) { // each change takes more while there is a snapshot
@@ -137,7 +133,7 @@ func twoWordsAfter(prefix, line string) []string {
 }
 
 // dumpMappings reads the snapshot of the metadata. The output can take gigabytes, so it is parsed as it comes.
-func (l *LVM) dumpMappings(ctx context.Context, d thinDevice) (*blockMap, error) {
+func (l *LVM) dumpMappings(ctx context.Context, d thinDevice) (*extents.Layout, error) {
 	ctx, cancel := context.WithTimeout(ctx, dumpTimeMax)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, findCommand("thin_dump"), "--metadata-snap", "--dev-id", strconv.FormatInt(d.id, 10),
@@ -162,10 +158,8 @@ func (l *LVM) dumpMappings(ctx context.Context, d thinDevice) (*blockMap, error)
 }
 
 // parseMappings reads the XML of thin_dump for one device.
-func parseMappings(dump io.Reader, d thinDevice) (*blockMap, error) {
-	blocks := (d.sizeBytes + d.blockBytes - 1) / d.blockBytes
-	m := &blockMap{blockBytes: d.blockBytes, words: make([]uint64, (blocks+63)/64)}
-	var count, end int64
+func parseMappings(dump io.Reader, d thinDevice) (*extents.Layout, error) {
+	p := mappingParser{device: d}
 	for in := xml.NewDecoder(dump); ; {
 		token, err := in.Token()
 		if errors.Is(err, io.EOF) {
@@ -173,56 +167,75 @@ func parseMappings(dump io.Reader, d thinDevice) (*blockMap, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		element, ok := token.(xml.StartElement)
-		if !ok {
-			continue
+		if element, ok := token.(xml.StartElement); ok {
+			if err := p.take(element); err != nil {
+				return nil, err
+			}
 		}
-		first, n, err := mappingOf(element, d)
-		switch {
-		case err != nil:
-			return nil, err
-		case n == 0:
-			continue
-		case first < end, n < 0, n > blocks-first:
-			return nil, fmt.Errorf("%d blocks at %d come after %d, of %d in all", n, first, end, blocks)
-		}
-		for block := first; block < first+n; block++ {
-			m.words[block/64] |= 1 << (block % 64)
-		}
-		count, end = count+n, first+n
 	}
-	if count*d.blockBytes != d.mappedBytes || end*d.blockBytes != d.mappedUpTo {
-		return nil, fmt.Errorf("it maps %d bytes up to %d, but the kernel says %d up to %d", count*d.blockBytes, end*d.blockBytes, d.mappedBytes, d.mappedUpTo)
+	if p.count*d.blockBytes != d.mappedBytes || p.end*d.blockBytes != d.mappedUpTo {
+		return nil, fmt.Errorf("it maps %d bytes up to %d, but the kernel says %d up to %d", p.count*d.blockBytes, p.end*d.blockBytes, d.mappedBytes, d.mappedUpTo)
 	}
-	return m, nil
+	return &p.layout, nil
 }
 
-// mappingOf returns the blocks that an element maps. It refuses one that is unknown, or of another pool or device.
-func mappingOf(e xml.StartElement, d thinDevice) (first, n int64, err error) {
+// mappingParser collects the mappings of one device.
+type mappingParser struct {
+	device       thinDevice
+	snapshotTime int64 // of the device's last snapshot
+	count, end   int64 // in blocks
+	layout       extents.Layout
+}
+
+// mapping maps blocks of a device to consecutive blocks of the pool.
+type mapping struct{ first, blocks, poolBlock, time int64 }
+
+// take reads an element. It refuses one that is unknown, or that belongs to another pool or device.
+func (p *mappingParser) take(e xml.StartElement) (err error) {
 	number := func(name string) int64 {
 		for _, a := range e.Attr {
-			if value, bad := strconv.ParseInt(a.Value, 10, 64); a.Name.Local == name && bad == nil {
+			if a.Name.Local != name {
+				continue
+			}
+			if value, bad := strconv.ParseInt(a.Value, 10, 64); bad == nil && value >= 0 {
 				return value
 			}
 		}
 		err = fmt.Errorf("element %s has no number %s", e.Name.Local, name)
 		return 0
 	}
+	var m mapping
 	expected := true
 	switch e.Name.Local {
 	case "superblock":
-		expected = number("data_block_size")*sectorBytes == d.blockBytes
+		expected = number("data_block_size")*sectorBytes == p.device.blockBytes
 	case "device":
-		expected = number("dev_id") == d.id
+		expected, p.snapshotTime = number("dev_id") == p.device.id, number("snap_time")
 	case "single_mapping":
-		first, n = number("origin_block"), 1
+		m = mapping{first: number("origin_block"), blocks: 1, poolBlock: number("data_block"), time: number("time")}
 	case "range_mapping":
-		first, n = number("origin_begin"), number("length")
+		m = mapping{first: number("origin_begin"), blocks: number("length"), poolBlock: number("data_begin"), time: number("time")}
 	default:
 		expected = false
 	}
 	if !expected {
-		return 0, 0, fmt.Errorf("element %s %v is not expected", e.Name.Local, e.Attr)
+		return fmt.Errorf("element %s %v is not expected", e.Name.Local, e.Attr)
 	}
-	return first, n, err
+	if err != nil || m.blocks == 0 {
+		return err
+	}
+	return p.add(m)
+}
+
+func (p *mappingParser) add(m mapping) error {
+	d := p.device
+	if blocks := (d.sizeBytes + d.blockBytes - 1) / d.blockBytes; m.blocks > blocks-m.first {
+		return fmt.Errorf("%d blocks at %d lie beyond the %d blocks of the device", m.blocks, m.first, blocks)
+	}
+	var stamp uint64
+	if m.time < p.snapshotTime { // a younger block may have been overwritten in place
+		stamp = extents.Digest(d.clock, uint64(m.poolBlock-m.first), uint64(m.time))
+	}
+	p.count, p.end = p.count+m.blocks, m.first+m.blocks
+	return p.layout.Add(m.first*d.blockBytes, min(p.end*d.blockBytes, d.sizeBytes), stamp)
 }

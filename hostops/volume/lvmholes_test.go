@@ -1,9 +1,11 @@
 package volume
 
 import (
-	"maps"
+	"slices"
 	"strings"
 	"testing"
+
+	"vcn/hostops"
 )
 
 // thinDump is what thin_dump writes of a device with 100 blocks of 64 KiB.
@@ -25,15 +27,36 @@ func dumpedDevice(t *testing.T) thinDevice {
 	return d
 }
 
-func TestTheMappingsOfAThinVolumeGiveItsRanges(t *testing.T) {
-	d := dumpedDevice(t)
-	m, err := parseMappings(strings.NewReader(thinDump), d)
+func dumpedPieces(t *testing.T, d thinDevice, edits ...string) []hostops.Piece {
+	t.Helper()
+	layout, err := parseMappings(strings.NewReader(strings.NewReplacer(edits...).Replace(thinDump)), d)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[int64]int64{0: chunkBytes, 62 * chunkBytes: 66 * chunkBytes, 99 * chunkBytes: 100 * chunkBytes}
-	if got := maps.Collect(m.ranges(d.sizeBytes)); !maps.Equal(got, want) {
+	return layout.Pieces()
+}
+
+func TestTheMappingsOfAThinVolumeGiveItsPieces(t *testing.T) {
+	d := dumpedDevice(t)
+	// Block 65 is younger than the last snapshot.
+	if got, want := dumpedPieces(t, d), []hostops.Piece{{Bytes: 100 * chunkBytes}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+	snapshot := []string{`snap_time="1"`, `snap_time="2"`}
+	before := dumpedPieces(t, d, snapshot...)
+	if later := dumpedPieces(t, d, `snap_time="1"`, `snap_time="9"`); before[0].Version == 0 || !slices.Equal(before, later) {
+		t.Errorf("a snapshot has %v, and a later one without changes %v", before, later)
+	}
+	rebooted := d
+	rebooted.clock++
+	for change, after := range map[string][]hostops.Piece{
+		"another block":  dumpedPieces(t, d, append(snapshot, `data_block="9"`, `data_block="10"`)...),
+		"a reused block": dumpedPieces(t, d, append(snapshot, `data_block="9" time="0"`, `data_block="9" time="1"`)...),
+		"a reboot":       dumpedPieces(t, rebooted, snapshot...),
+	} {
+		if slices.Equal(before, after) {
+			t.Errorf("%s leaves the version as it is", change)
+		}
 	}
 }
 

@@ -47,7 +47,7 @@ var labRecipe = recipe{labScript, []string{
 	"linux-image-cloud-amd64", "tiny-initramfs", // the kernel wants one that makes an initrd: this is the smallest
 	"systemd", "systemd-sysv", "udev", "dbus", "kmod", "procps", "strace", "mount", "e2fsprogs", "xfsprogs",
 	"iproute2", "iputils-ping", "nftables", "tcpdump", "openssh-client", "ca-certificates",
-	"lvm2", "thin-provisioning-tools", "open-iscsi", "libiscsi-bin", "tgt", "sg3-utils",
+	"lvm2", "thin-provisioning-tools", "restic", "open-iscsi", "libiscsi-bin", "tgt", "sg3-utils",
 	"qemu-utils", "qemu-block-extra", "qemu-system-x86", "ovmf",
 	"libvirt-daemon", "libvirt-daemon-system", "libvirt-daemon-driver-qemu", "libvirt-clients",
 }}

@@ -28,17 +28,16 @@ type repository struct {
 	w *World
 }
 
-func (r repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (string, int64, error) {
+func (r repository) Save(ctx context.Context, b hostops.Backup, disk hostops.DiskReader) (string, int64, error) {
 	r.w.copied["backup"]++
-	source := r.w.sourceOf(b)
-	return r.Repository.Save(ctx, b, func(ctx context.Context, to io.WriterAt) error {
-		return content(ctx, extents.WriterAt(func(data []byte, at int64) (int, error) {
-			if data[len(data)-1] >= 0x80 && !r.w.disks.lost[source] { // the sign of its number of records
-				r.w.fail("a backup of %s is damaged", b.Volume)
-			}
-			return to.WriteAt(data, at)
-		}))
-	})
+	var records [8]byte
+	if _, err := disk.ReadAt(records[:], 0); err != nil {
+		return "", 0, err
+	}
+	if int64(binary.LittleEndian.Uint64(records[:])) < 0 && !r.w.disks.lost[r.w.sourceOf(b)] {
+		r.w.fail("a backup of %s is damaged", b.Volume)
+	}
+	return r.Repository.Save(ctx, b, disk)
 }
 
 func (r repository) Load(ctx context.Context, id string, to io.WriterAt) error {

@@ -1,9 +1,7 @@
 package world
 
 import (
-	"context"
 	"encoding/binary"
-	"io"
 	"math"
 	"testing"
 	"time"
@@ -14,10 +12,7 @@ import (
 
 func TestOnlyTheLossOfItsSourceExcusesADamagedBackup(t *testing.T) {
 	b := hostops.Backup{Project: "studio", Volume: "course", SizeBytes: 8, Time: time.Unix(1, 0)}
-	damaged := func(_ context.Context, to io.WriterAt) error {
-		_, err := to.WriteAt(binary.LittleEndian.AppendUint64(nil, math.MaxUint64), 0)
-		return err
-	}
+	damaged := fake.Bytes(binary.LittleEndian.AppendUint64(nil, math.MaxUint64))
 	for lost, fails := range map[string]bool{"source": false, "another": true} {
 		w := &World{copied: map[string]int{}}
 		w.disks = disks{lost: map[string]bool{lost: true}, sources: map[backupKey]string{{b.Project, b.Volume, b.Time.UnixNano()}: "source"}}

@@ -62,10 +62,11 @@ func (w *World) checkOpenings(before, v *fsm.View, e *entry) error {
 		if len(r.Nodes) != 1 || v.Course(r.Course()).Running != r {
 			return fmt.Errorf("%s has workers, or runs beside another opening", r.Name)
 		}
+		w.visits.noteSudo(r)
 	}
 	for old := range before.Openings() {
 		hasLeft := old.IsFileAccess() && (len(old.Spec.Users) == 0 || v.RoleIn(old.Project, old.Files.Asker) == "")
-		inUse := !w.idling.forsaken[old.ID] && old.Nodes[0].State != model.NodeStopped && !hasLeft
+		inUse := !w.idling.forsaken[old.ID] && old.Nodes[0].State != model.NodeStopped && !hasLeft && !w.visits.losesSudoByUpgrade(before, old)
 		r, _ := v.Reservation(old.ID)
 		if e.by == "openings" && !r.Running() && inUse && !w.excuseIf(slices.Contains(w.gaps.doubted, r.ID), unknownLastUse) {
 			return fmt.Errorf("%s is in use, and is ended", r.Name)

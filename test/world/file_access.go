@@ -30,6 +30,26 @@ type visits struct {
 	askedClosed  map[string]bool      // by the name of a cluster
 	wardFiles    map[string]bool      // the ids of volumes whose last cluster was closed
 	transferring map[string]time.Time // by access: until when
+	earlySudo    []string             // the ids of accesses that had sudo before volumes had owners
+}
+
+func (x *visits) noteSudo(r *model.Reservation) {
+	hasSudo := r.IsFileAccess() && slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Admin })
+	if hasSudo && x.w.log.format < fsm.FormatReads && !slices.Contains(x.earlySudo, r.ID) {
+		x.earlySudo = append(x.earlySudo, r.ID)
+	}
+}
+
+// losesSudoByUpgrade reports whether an access from before the upgrade has sudo on a volume that is private now.
+// The changelog says that such an access ends.
+func (x *visits) losesSudoByUpgrade(v *fsm.View, r *model.Reservation) bool {
+	if !slices.Contains(x.earlySudo, r.ID) || x.w.log.format < fsm.FormatReads {
+		return false
+	}
+	return slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool {
+		d, ok := v.DataVolumeByName(r.Project, m.Name)
+		return ok && d.Private()
+	})
 }
 
 // introduce writes the project and its members, in one world of eleven.

@@ -9,6 +9,7 @@ import (
 	"hash/crc64"
 	"io"
 	"os"
+	"os/exec"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -120,5 +121,28 @@ func TestABackupThatLacksAFileIsNotRestored(t *testing.T) {
 	}
 	if _, err := restore(t, r, all[0].ID); !errors.Is(err, hostops.ErrDamaged) || !strings.Contains(err.Error(), "2 of its 3 files") {
 		t.Errorf("Load: %v", err)
+	}
+}
+
+// A program that held the FUSE device would keep restic waiting after a crash of vcnd.
+func TestProgramsInheritNoDescriptorOfABackup(t *testing.T) {
+	t.Parallel()
+	list := func() string {
+		out, err := exec.Command("find", "/proc/self/fd/", "-lname", "/dev/*", "-printf", "%f %l\n").Output()
+		if err != nil {
+			t.Error(err)
+		}
+		return string(out)
+	}
+	before := list()
+	compare := func() error {
+		if now := list(); now != before {
+			t.Errorf("a program has the devices %q, want %q", now, before)
+		}
+		return nil
+	}
+	disk := hosttest.Disk{Data: diskOf("course"), Offsets: []int64{0, 2 * diskBytes}, OnRead: compare}
+	if _, _, err := emptyRepository(t).Save(t.Context(), hostops.Backup{SizeBytes: 4 * diskBytes, Time: time.Now()}, disk); err != nil {
+		t.Error(err)
 	}
 }

@@ -65,32 +65,50 @@ type readBuffer struct {
 	data []byte
 }
 
-// mount serves the file system, and returns a descriptor of its root. The mount is detached at once. So nobody else
+// mount serves the file system, and returns a descriptor of its root. The mount has no mount point. So nobody else
 // sees a tenant's data, and the file system ends when the last process closes the descriptor, also after a crash.
-func (fs *pieceFS) mount(workDir string) (*os.File, error) {
-	if err := os.MkdirAll(workDir, 0o700); err != nil {
-		return nil, err
-	}
-	dir, err := os.MkdirTemp(workDir, "mount")
+func (fs *pieceFS) mount() (*os.File, error) {
+	device, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("a backup needs FUSE: open /dev/fuse: %w", err)
 	}
-	defer os.Remove(dir)
+	root, err := mountDetached(device)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("a backup needs the right to mount FUSE: %w", err), unix.Close(device))
+	}
 	fs.RawFileSystem, fs.buffers, fs.mounted = fuse.NewDefaultRawFileSystem(), map[uint64]*readBuffer{}, time.Now()
-	server, err := fuse.NewServer(fs, dir, &fuse.MountOptions{
-		FsName: "vcn", Name: "vcn", DirectMountStrict: true, MaxWrite: extents.BufferBytes, DisableXAttrs: true, DisableReadDirPlus: true,
-	})
+	// The server takes the device over. With splice it would open a descriptor that all programs of vcnd inherit.
+	server, err := fuse.NewServer(fs, "/dev/fd/"+strconv.Itoa(device),
+		&fuse.MountOptions{MaxWrite: extents.BufferBytes, DisableXAttrs: true, DisableReadDirPlus: true, DisableSplice: true})
 	if err != nil {
-		return nil, fmt.Errorf("a backup needs FUSE, which is /dev/fuse and the right to mount: %w", err)
+		return nil, errors.Join(fmt.Errorf("serve FUSE: %w", err), root.Close())
 	}
 	go server.Serve()
-	// O_PATH sends no request. A process that waits for its own file system can deadlock when it starts a program.
-	fd, err := unix.Open(dir, unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err := errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH)); err != nil {
-		_ = unix.Close(fd) // it is -1 if Open has failed
-		return nil, fmt.Errorf("detach %s: %w", dir, err)
+	return root, nil
+}
+
+// mountDetached mounts the file system of a FUSE device outside of any directory tree.
+func mountDetached(device int) (*os.File, error) {
+	config, err := unix.Fsopen("fuse", unix.FSOPEN_CLOEXEC)
+	if err != nil {
+		return nil, err
 	}
-	return os.NewFile(uintptr(fd), dir), nil
+	defer unix.Close(config)
+	for key, value := range map[string]string{
+		"fd": strconv.Itoa(device), "rootmode": "40000", "user_id": strconv.Itoa(os.Geteuid()), "group_id": strconv.Itoa(os.Getegid()),
+	} {
+		if err := unix.FsconfigSetString(config, key, value); err != nil {
+			return nil, err
+		}
+	}
+	if err := unix.FsconfigCreate(config); err != nil {
+		return nil, err
+	}
+	root, err := unix.Fsmount(config, unix.FSMOUNT_CLOEXEC, unix.MOUNT_ATTR_RDONLY|unix.MOUNT_ATTR_NOSUID|unix.MOUNT_ATTR_NODEV|unix.MOUNT_ATTR_NOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(root), "pieces"), nil
 }
 
 // search returns the index of the first file at or behind an offset.

@@ -95,7 +95,7 @@ func (r Repository) saveDisk(ctx context.Context, b hostops.Backup, disk hostops
 		unreadable.CompareAndSwap(nil, &err)
 		_ = cmd.Process.Kill() // it may have ended already
 	}}
-	root, err := fs.mount(r.CacheDir)
+	root, err := fs.mount()
 	if err != nil {
 		return summary{}, err
 	}

@@ -1,26 +1,18 @@
-// Package api is the contract between vcn's surfaces: the types that cross the wire
-// under /v1, the error codes, and the strict reading of quantities, times and reservation
-// specifications. Its sub-packages are client (calls a host), recur (turns a slot that
-// repeats into dates), ical (writes slots for calendar programs), people (reads lists of
-// people) and blueprint (ready specifications).
+// Package api defines the types and error codes of the HTTP API under /v1. It also parses and validates
+// specifications, sizes and times, so that clients and servers apply the same rules. Package client calls the API.
 //
-//	YAML / JSON ──ReadStrict──▶ Spec, Change, OfferRequest, … ──Defaults──▶ Validate ──▶ POST, PATCH ──▶ Reservation, …
-//	flags ────────────────────▶  │                                              │
-//	                             ├─ ResolveWindow(now), NodeNames               └── Problem{code, field errors}
-//	   zoneinfo.zip ──LoadZone──▶┘   Change.Apply(Spec), Change.ResolveSlot
+//	YAML or JSON ─▶ ReadStrict ─▶ Spec, Change, … ─▶ Defaults ─▶ Validate ─▶ request ─▶ Reservation or Problem
 //
-// What callers may rely on:
+// Callers can rely on the following:
 //
-//   - Reading reports all faults at once, each as a [FieldError] with its path, its value
-//     and what would be right.
-//   - What an answer repeats of a request has gone through [Hide].
-//   - Nothing reads a clock, and zones are built in: the same text means the same moment on
-//     every machine.
+//   - Parsing reports all errors at once. Each [FieldError] names the field, its value and what would be valid.
+//   - If an answer quotes part of a request, [Hide] has removed secrets from the quote.
+//   - The package reads no clock and has its own copy of the time zone database. The same text therefore means the
+//     same instant on every machine.
 //
-// Bounds: texts are read up to a size that the caller gives (specifications: 1 MiB). An
-// answer carries at most 50 field errors. Each list, name and number has its limit as a
-// constant beside its check. Slots last 1 minute to 5 years and start at most 10 years
-// ahead; series have at most 400 dates within 5 years.
+// All input is bounded. The caller limits the size of a document, and a specification may have 1 MiB. An answer lists
+// at most 50 field errors. A slot lasts between 1 minute and 5 years, and starts within 10 years. A series has at
+// most 400 occurrences within 5 years. Other limits are constants next to the code that checks them.
 //
-// Decisions: docs/design/api.md.
+// See docs/design/access.md.
 package api

@@ -1,21 +1,17 @@
-// Package cli is vcnctl, the command of owners, users and operators. Whatever it does, any
-// program can do over /v1, except simulation.
+// Package cli implements vcnctl. It is an ordinary client of the public API, so any other program can do what
+// vcnctl does. The exception is "vcnctl simulate", which runs the planner locally.
 //
-//	args, env, config.yaml ──▶ settings{hosts, CA, token} ──▶ api/client ──▶ any host
-//	spec.yaml / blueprint + flags ──▶ api.Spec ──Validate──▶ reserve ──▶ progress until ready
-//	question with ranges ──▶ when ──▶ offers ──▶ reserve --offer ID
-//	flags of a change + what is there ──▶ api.Change ──▶ plan (--dry-run), or change until done (--wait)
-//	calendar ──▶ chart{row per host, column per step} ──▶ blocks in colour | letters
-//	simulate ──▶ cli/simulate ──▶ report
-//	answer ──▶ table | json | yaml on stdout      errors ──▶ text | problem object on stderr
+//	arguments, environment, config.yaml ─▶ command ─▶ api/client ─▶ any host
+//	                                          ├─▶ stdout: the result, as a table, JSON or YAML
+//	                                          └─▶ stderr: progress and errors
 //
-// [Main] takes everything that it touches (arguments, streams, environment) and returns
-// the exit code. Only the answer to a command goes to stdout.
+// [Main] receives the arguments, the streams and the environment as parameters, and returns the exit code. Tests can
+// therefore run whole commands without starting a process.
 //
-// This package builds the command tree and tests it whole. The commands are in one package for each
-// subject, over cli/app.
+// This package only builds the tree of commands. The commands themselves are in one package for each subject, such
+// as reservation, volume and site. Package app has the code that they share.
 //
-// A test writes the reference docs/reference/cli.md from the command tree, and fails when it is stale.
+// "make update" generates docs/reference/cli.md from the tree of commands, and a test fails if that page is outdated.
 //
-// Decisions: docs/design/cli.md.
+// See docs/design/access.md for the design, and docs/developing.md for how to add a command.
 package cli

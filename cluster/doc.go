@@ -1,36 +1,25 @@
-// Package cluster makes many hosts one: gossip says who is here, a small Raft group
-// among them keeps the replicated log, and one mutually authenticated listener carries
-// Raft and the internal HTTP. Commands are bytes, and the state machine is a raft.FSM that
-// the caller hands in.
+// Package cluster joins the hosts of a site. In this package, "cluster" means the hosts, not a tenant's cluster.
 //
-//	                 every host
-//	┌───────────────────────────────────────────────────────────┐
-//	│ gossip (memberlist, own key)                              │
-//	│   liveness ─▶ members ◀─ adverts (chunks + push/pull)     │
-//	│                  │            ▲ leader hint, term, role   │
-//	│                  ▼            │                           │
-//	│   Members, WatchMembers, Leader        RunAsLeader        │
-//	│                  │                          ▲ term ctx    │
-//	│   ┌──────────────▼──────── only at peers ───┴──────────┐  │
-//	│   │ raft: boltdb log, file snapshots, Apply            │  │
-//	│   │ leader: autopilot (our promoter) + grow and shrink │  │
-//	│   └──────────────┬─────────────────────────────────────┘  │
-//	│                  │  vcn-raft/1         h2, http/1.1       │
-//	│   ┌──────────────▼─────────────────────────▼───────────┐  │
-//	│   │ one TCP listener: TLS 1.3, both ends show a host   │  │
-//	│   │ certificate vcn://<cluster>/host/<host>            │  │
-//	│   └────────────────────────────────────────────────────┘  │
-//	└───────────────────────────────────────────────────────────┘
+// Gossip tells every host which other hosts are alive. A few of the hosts form a Raft group and replicate a log.
+// The package treats commands as opaque bytes, and passes them to the raft.FSM that the caller provides.
 //
-// What callers may rely on:
+//	all hosts    gossip (memberlist) ─▶ Members, WatchMembers, Leader
+//	                │ the leader chooses voters and spares
+//	                ▼
+//	Raft peers   log and snapshots ─▶ Apply, RunAsLeader
+//	                │
+//	                ▼
+//	all hosts    one TLS listener for Raft and internal HTTP; both ends present host certificates
 //
-//   - Exactly one host is ever started with Config.Bootstrap. All others start as followers.
-//   - Several commands of one batch may share a log index.
-//   - The leader compares the peers' states, and gossips a difference in its vitals. Resync repairs a peer.
-//   - Each peer takes a snapshot, and drops its earlier entries, after Config.Format has risen.
-//   - VerifyLeader and StateAge say whether this host's state is, or lately was, up to date.
-//   - A connection reaches the host whose id was asked for, or fails.
-//   - Only a Granter hears from hosts whose certificates are not believed.
+// Callers must start exactly one host with Config.Bootstrap. They can rely on the following:
 //
-// Decisions: docs/design/cluster.md.
+//   - A connection reaches the host with the requested ID, or it fails.
+//   - A host whose certificate is not trusted can reach only the Granter, which renews credentials.
+//   - VerifyLeader confirms that this host still leads. StateAge tells how recently its state was known to be current.
+//   - The leader regularly compares the states of all peers, and reports a difference by gossip. Resync repairs a peer.
+//   - After Config.Format has risen, each peer takes a snapshot and drops the earlier log entries.
+//
+// Concurrent commands may be packed into one log entry, so a log index does not identify a single command.
+//
+// See docs/design/raft.md.
 package cluster

@@ -1,21 +1,23 @@
-// Package daemon wires the rooms of one host together and runs them: it is "vcnd run". It holds
-// adapters between rooms and the loops that join them. Rules belong into the rooms.
+// Package daemon implements "vcnd run". It creates the components of one host, connects them and runs them.
+// It contains only adapters and start-up code. Rules and decisions belong in the packages below it.
 //
-//	config, identity ──▶ admission ──▶ machine (drivers) ──▶ build.go ──▶ run.go
+//	config, identity ─▶ admission ─▶ machine (opens the drivers) ─▶ build.go ─▶ run.go
 //
-//	cluster.Node ◀─▶ fsm ◀─ control, snapshots, hostcheck (leader only)
-//	   │                      ▲
-//	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots, audit
-//	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1); webcert has the browsers' certificate
-//	   │                └▶ appproxy, under the names of clusters' web applications
-//	   │  DNS           ─▶ names (addresses of clusters)
-//	   │  gossip        ◀─ advert
-//	   └─ agent ──▶ machine: libvirt, netlink, volume, images, target process
+// These are the main components of a running host:
 //
-// The other commands of vcnd have rooms of their own: bootstrap (init, join, token), rescue
-// (recover, restore, resync), admission (adopt), target and dev.
+//	cluster.Node     gossip, Raft, and the TLS listener for other hosts
+//	fsm              the control state, on Raft peers
+//	control          requests and background tasks, on the leader
+//	httpapi, webui   the API and the web UI
+//	appproxy         the proxy for web applications in clusters
+//	names            DNS for the addresses of clusters
+//	agent            makes this host match its assignment
 //
-// The order of stopping matters: the API stops taking requests, the agent ends its
-// steps, Raft's own shutdown hands leadership over, the state closes. Guests, links and
-// disks stay, and so does the target process: SIGTERM does not mean leave.
+// The other commands of vcnd have their own packages, such as setup, bootstrap, rescue, target and dev.
+//
+// The daemon stops its components in a fixed order. The API stops accepting requests, the agent ends its steps,
+// Raft hands over the leadership, and the state is closed. Virtual machines, networks and the iSCSI target keep
+// running, unless the host itself is shutting down.
+//
+// See docs/design/overview.md.
 package daemon

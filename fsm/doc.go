@@ -1,36 +1,34 @@
-// Package fsm is the replicated truth: hosts, reservations and their states, leases of identifiers,
-// volumes, placements with generations, images, tokens, events and idempotency keys, as one
-// deterministic state machine under Raft.
+// Package fsm is the deterministic state machine that holds the control state: hosts, reservations, volumes,
+// images, people and events. Raft delivers the same commands to every peer. Package model defines the rows.
 //
-//	leader: plan on View ──▶ Encode(Command, now) ──Raft──▶ Apply: check everything again, then change
-//	                                                          │
-//	agents ◀── AssignmentFor(host) ◀── WatchHost ◀── store ◀──┤
-//	   └── HostReport ──Raft──▶ Apply ──▶ settle ─────────────┘
+//	leader ─▶ Encode(Command, now) ─▶ Raft ─▶ Apply ─▶ View ─▶ AssignmentFor(host) ─▶ agent
 //
-// Callers may rely on this:
+// Callers can rely on the following, and new code must preserve it:
 //
-//   - A command is applied whole or not at all. Apply checks every invariant again.
-//   - Nothing here reads a clock, random numbers, the environment or the network. Time and random
-//     values arrive inside commands. No order of a map reaches the state.
-//   - A log entry always does what it did when it was written, also after an upgrade.
-//   - A View is one version of the state. It never changes, and costs nothing.
+//   - Apply checks each command again, and applies it either completely or not at all.
+//   - The package reads no clock, random numbers, environment or network. The time and all random values arrive
+//     inside commands. The iteration order of a map never affects the state.
+//   - A log entry keeps the effect that it had when it was written, even after an upgrade.
+//   - A View is an immutable version of the state, and is cheap to take.
 //
-// Package model has the rows. The name of a file here begins with its subject, and SUBJECT_cmd_NAME.go is a command:
+// After each command, hooks enforce the rules that concern many commands. One table lists the hooks in their order.
 //
-//	access_        what a command gives and takes away, and how that is repeated after a restore
-//	account_       the users of a cluster: their names, uids, homes, codes and links
-//	assignment_    the work that each host is told
-//	calendar_      the bookings of hosts over time, and whether there is room
-//	disk_          disks, data volumes and their copies; only disk_deletion.go lets data go
+// A file's name begins with its subject, and a file named SUBJECT_cmd_NAME.go contains a command:
+//
+//	access_        grants and revocations, which a restore has to repeat
+//	account_       the accounts in clusters, with their names, UIDs and personal links
+//	assignment_    what each host is told to run
+//	calendar_      booked capacity over time
+//	disk_          disks, data volumes and copies; only disk_deletion.go deletes data
 //	host_, image_  hosts and stores; images and rolls
-//	log_, store_   entries, formats and their rules; tables, transactions, events and snapshots
+//	log_, store_   log entries and formats; tables, transactions and snapshots
 //	network_       VLANs, subnets and addresses
-//	node_          the operations of a node, one file each
-//	ownership_     owners, co-owners and sharing; ownership.go says whose each object is
-//	project_       people, roles, quotas, budgets and the ledger; only project_limits.go refuses by a limit
-//	recovery_      a restored state, until it has caught up with its hosts
-//	reservation_   from booking to the end; reservation_settle.go brings a record up to the rest of the state
+//	node_          the operations on a node
+//	ownership_     owners, co-owners and sharing
+//	project_       people, roles, quotas, budgets and the ledger
+//	recovery_      the mode in which a restored state catches up with the hosts
+//	reservation_   a reservation from booking to end; start with reservation_settle.go
 //	site_          settings, keys and the clock
 //
-// view.go is for readers, and tests call invariants.go after each command. docs/design/fsm.md has the decisions.
+// See docs/design/state.md for the design, and docs/developing.md for how to add a command.
 package fsm

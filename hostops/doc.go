@@ -1,18 +1,23 @@
-// Package hostops says what vcn does to a physical host, as narrow interfaces: domains
-// (virtual machines), guests (commands inside them), serials (their consoles), networks,
-// volumes, targets (iSCSI exports), initiators (exports of other hosts attached here),
-// images, devices, shares, neighbours, connections and facts. Real drivers are in the sub-packages, hostops/fake is a stateful fake host, and
-// hostops/hosttest is the conformance suite that both must pass.
+// Package hostops defines the interfaces through which vcn changes a physical host. The main ones are:
 //
-//	agent ──▶ Images ──▶ Volumes ──▶ Targets ─ ─iSCSI─ ─▶ Domains ◀── Networks
-//	                                          └ ─ ─▶ Initiators ──▶ ┘ (or the domain's own)
+//	Domains      virtual machines
+//	Guests       commands inside virtual machines
+//	Networks     bridges, VLANs and filters
+//	Images       building and fetching images
+//	Volumes      the disks that this host stores
+//	Targets      iSCSI exports of these disks
+//	Initiators   iSCSI connections to the disks of other hosts
 //
-// Every driver keeps the same contract:
+// The real drivers are in the packages below this one. Package fake simulates a whole host in memory, and package
+// hosttest is the conformance suite that both the real drivers and the fake must pass.
 //
-//   - Ensure and Publish make an object so. They can be repeated, and compare and repair
-//     all fields.
-//   - Remove and Withdraw succeed if the object is absent.
-//   - List returns only objects with our mark. A partial read is an error, never a short list.
+// Every driver follows the same rules:
 //
-// Decisions: docs/design/hostops.md.
+//   - Ensure and Publish create an object, or repair any field of an existing object that differs. They can be
+//     called repeatedly.
+//   - Remove and Withdraw succeed if the object does not exist.
+//   - List returns only objects that vcn has marked as its own. If it cannot read all of them, it returns an error
+//     instead of an incomplete list.
+//
+// See docs/design/agent.md, docs/design/storage.md and docs/design/network.md.
 package hostops

@@ -1,31 +1,23 @@
-// Package placement decides which host carries which node and which volume of a reservation, over
-// time.
+// Package placement chooses a host for each node and disk of a reservation.
 //
-//	hosts + bookings ──New──────┐
-//	SetHosts SetSteps Add Remove┴▶ Inventory ──Clone──▶ another, sharing the bookings
-//	                                  │
-//	     Plan      where does it fit in this slot            ──▶ Plan, or *NoFit{Reasons, Shortages}
-//	     Earliest  when does it fit                          ──▶ first start, Plan
-//	     Longest   until when does it fit from here          ──▶ last end, Plan
-//	     Most      how much of it fits                       ──▶ largest n, Plan
-//	     Extend    how far can bookings be prolonged         ──▶ instant, Blocks
-//	     FreeOver  what do all hosts together have free      ──▶ FreeSteps
-//	     Why       why is a node on its host                 ──▶ sentences
+// An Inventory contains the hosts and their bookings over time. It answers these questions:
 //
-// A node keeps its host for the whole slot. So a host has room for it if the node fits beside the
-// peak of the slot: the most that is booked of each resource at any instant (package calendar).
+//	Plan       Where does a request fit in a given slot? If it does not fit, *NoFit says why.
+//	Earliest   What is the first start at which it fits?
+//	Longest    How long can it last from a given start?
+//	Most       How many of its nodes fit?
+//	Extend     How far can existing bookings be extended?
+//	FreeOver   How much capacity is free on all hosts together?
+//	Why        Why was a node placed on its host?
 //
-// A node may also need kinds that the site has named, such as two a100. Then it must fit into the host's
-// stock of each kind, too (kinds.go).
+// A node stays on one host for its whole slot. It fits on a host if there is enough of each resource at every
+// instant of the slot. That includes the host's devices, such as GPUs (kinds.go). A long slot may span a short
+// shutdown of the whole site (pause.go).
 //
-// A long slot goes on across a short pause of all hosts (pause.go).
+// The package reads no clock, random numbers or files, so the same input always gives the same answer.
 //
-// The package is pure: it reads no clock, no random numbers and no files. Equal inventories and
-// requests give equal answers.
+// If all nodes for each class of host have the same size, a request is refused only if it cannot fit. With mixed
+// sizes, a request may in rare cases be refused although another arrangement would fit.
 //
-// A request of one node, or of nodes of one shape for each class, is refused only if it does not
-// fit. A request of mixed shapes may, rarely, be refused although a cleverer order of laying
-// exists.
-//
-// How Earliest searches, with an example, and all decisions are in docs/design/placement.md.
+// See docs/design/planning.md, which has an example of how Earliest searches.
 package placement

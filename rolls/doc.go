@@ -1,20 +1,18 @@
-// Package rolls is software and configuration as data: the roll format and its strict
-// reader, the resolver from names to an ordered recipe, the secrets that a cluster needs,
-// and the seed that gives one node its identity. The built-in rolls are embedded here.
+// Package rolls reads rolls, which are bundles of packages and configuration, and embeds the built-in ones.
+// From a set of rolls it produces the recipe for an image, and the seed that configures one node.
 //
-//	roll directories ──Load──▶ Catalog
-//	names ──Catalog.Resolve──▶ Recipe{appliance, rolls} ──(hostops/images)──▶ image + Manifest
-//	recipes + nodes + users ──MakeSecrets──▶ Secrets
-//	Cluster (with Secrets) + node + Recipe + Manifest ──Render──▶ seed tar ──SeedISO──▶ seed ISO
-//	                                                 └─RenderLive─▶ live tar ─(guest agent)─▶ running node
+//	roll directories ── Load ─────────────▶ Catalog
+//	names of rolls ──── Catalog.Resolve ──▶ Recipe, from which hostops/images builds an image
+//	cluster ─────────── MakeSecrets ──────▶ Secrets
+//	cluster and node ── Render, SeedISO ──▶ the seed, which the node reads at boot
+//	cluster and node ── RenderLive ───────▶ the files that are updated in a running node
 //
-// What callers may rely on:
+// Callers can rely on the following:
 //
-//   - The package runs nothing. hostops/images builds an image from a recipe.
-//   - One set of rolls and one appliance give one recipe, whatever the order of the names.
-//   - An image never holds a secret; a seed holds all of one node's.
-//   - An unknown field of a roll, or of a template's data, is an error.
+//   - The package only processes data, and never runs a roll's scripts.
+//   - The same rolls give the same recipe for an appliance, in whatever order they are named.
+//   - An image contains no secrets. A node receives all its secrets in its seed.
+//   - An unknown field in a roll or in a template is an error.
 //
-// The roll format and the templates: docs/reference/rolls.md. The seed's format and the decisions:
-// docs/design/rolls.md.
+// See docs/reference/rolls.md for the format of a roll, and docs/design/images.md for the design.
 package rolls

@@ -1,19 +1,20 @@
-// Package agent makes one host hold what the replicated state assigns to it. Whatever
-// woke it, it reads all of vcn's objects on the host, compares them with the assignment,
-// starts steps for the differences, and reports what it sees.
+// Package agent makes one host match its assignment, which lists the nodes, networks, disks and images that the host
+// should have. In each round, the agent reads all of vcn's objects on the host and compares them with the assignment.
+// It starts a step for each difference, and reports what it has found.
 //
-//	Source.Assignment (long poll) ─┐                      ┌─▶ steps: one goroutine per object,
-//	domain events ─────────────────┼─▶ observe ─▶ diff ───┤    bounded, cancelled when unwanted,
-//	a step ended, resync tick ─────┘   (drivers)  (pure)  │    retried with backoff; those in
-//	                                                      │    nodes go through hostops.Guests
-//	                                                      └─▶ report ─▶ Source.Report
+//	new assignment ──────┐
+//	event of a VM ───────┼─▶ observe ─▶ diff ─┬─▶ steps
+//	end of a step, timer ┘                    └─▶ Source.Report
 //
-// What callers may rely on:
+// The comparison is a pure function in diff.go. Each step runs in its own goroutine. A step that fails is retried with
+// backoff, and a step that the assignment no longer needs is cancelled.
 //
-//   - Nothing is removed before a Raft peer has answered since the start.
-//   - Each object has at most one step at a time, and every step can be repeated.
-//   - An object is reported as held as long as a step for it runs.
-//   - Ending the agent leaves guests, links and disks as they are. Only BeginShutdown powers them off.
+// Callers can rely on the following:
 //
-// Decisions: docs/design/agent.md.
+//   - After a start, the agent removes nothing until a Raft peer has answered.
+//   - At most one step runs for each object, and every step can be repeated safely.
+//   - The agent reports an object as present while a step for it runs, so the leader does not reuse its resources.
+//   - Stopping the agent leaves nodes, networks and disks as they are. Only BeginShutdown powers the nodes off.
+//
+// See docs/design/agent.md.
 package agent

@@ -1,40 +1,34 @@
-// Package httpapi is the HTTP server of a host: the public API /v1 with its OpenAPI
-// document and documentation, health and metrics, and the internal routes that agents
-// and other hosts use. A file's prefix is its subject:
+// Package httpapi is the HTTP server of a host. It serves the public API under /v1, the API's documentation, health
+// checks and metrics. It also serves the internal routes that agents and other hosts call.
 //
-//	server_       routes and their groups, forwarding     auth_     tokens, logins, rights
-//	reservation_  booking, offers, changes, series        calendar  free room, feeds, policy
-//	node_         power, consoles, usage                  host_     agents, drains, installs
-//	account_      shells, files, applications, links      disk_     data volumes, backups
-//	project_      members, approvals, ledger              image_    images, rolls, packages
-//	site_         doctor, events, audit, CA, snapshots    network_  pools, DNS names
+//	request ─▶ does this host lead? ── yes ─▶ check token and action ─▶ operation ─▶ package present
+//	              └─ no ─▶ is a leader known within 5 s? ── yes ─▶ forward the request to it
+//	                          └─ no ─▶ answer a read from this host's own state (X-Vcn-Stale), or 503
 //
-//	public TLS listener                         internal mTLS listener
-//	  │                                           │
-//	  ├─ /docs /openapi.json /healthz /metrics    ├─ /internal/… agents: assignment, report, register
-//	  └─ /v1/… ── route                           └─ /v1/…  forwarded by another host
-//	       │ body read whole, bounded                  │ sender's certificate = X-Vcn-Forwarded
-//	       ├─ this host leads ─────────┐               ├─ this host leads ──┐
-//	       ├─ a leader is known ── forward, one hop ──▶│                    │
-//	       ├─ none: held ≤ 5 s         │               └─ else: 503, not    ▼
-//	       └─ still none: GET at a peer├──▶ guard ──▶ operation ──▶ Control │ View ──▶ present
-//	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
-//	          else 503 no_leader
+// Terminals and file transfers are not forwarded. The leader only authorises them, and the host that received the
+// request connects to the frontend by ssh.
 //
-// server_flight.go bounds each caller's requests. Code that waits during a request calls limit.Yield.
-// server_dryrun.go serves a dry run with the operation's own handler, on a copy of the state.
-// server_stale.go says what a host answers without a leader. Shells and files of accounts are not forwarded:
-// the leader only decides, and the host that was asked enters the frontend by ssh (docs/design/way-in.md).
+// Clients can rely on the following:
 //
-// What clients may rely on:
+//   - Any host accepts any request, and a client sees its own changes.
+//   - 429 and 503 mean that nothing was done. 504 means that the outcome is unknown. A request with an
+//     Idempotency-Key can then be repeated safely.
+//   - An object of another project is treated as if it did not exist.
+//   - A secret appears only in the answer that creates it, and never in the log. Personal links are the exception:
+//     they can be read again.
 //
-//   - Any host answers, and a client that has written reads its own writes.
-//   - 429 and 503 mean that nothing was done. 504 means that the outcome is unknown; with an
-//     Idempotency-Key the request can be repeated.
-//   - Each route names an action, and internal/caller says who may do it. An object of
-//     another project is answered as if it did not exist.
-//   - No answer and no log line contains a secret, except the answer that creates it. Personal
-//     links can be read again.
+// server_flight.go limits the concurrent requests of each caller. A handler must call limit.Yield when it waits, so
+// that other requests can run. server_dryrun.go implements dry runs, and server_stale.go lists the reads that work
+// without a leader.
 //
-// Decisions: docs/design/httpapi.md.
+// The name of a file begins with its subject:
+//
+//	server_       routing and forwarding               auth_     tokens, logins and rights
+//	reservation_  bookings, offers and changes         calendar  free capacity and feeds
+//	node_         power, consoles and usage            host_     agents, drains and installation
+//	account_      terminals, files and applications    disk_     data volumes and backups
+//	project_      members, approvals and the ledger    image_    images, rolls and packages
+//	site_         doctor, events, audit trail, CA      network_  pools and DNS names
+//
+// See docs/design/access.md for the design, and docs/developing.md for how to add a route.
 package httpapi

@@ -1,28 +1,28 @@
-// Package plan decides what is booked where and when. It knows neither Raft nor HTTP, and starts no
-// goroutine. It draws ids and secrets at random, so two plans of one Ask differ in these.
+// Package plan turns a request into the commands that carry it out, and decides what is booked where and when.
+// It knows nothing of Raft or HTTP, and starts no goroutines.
 //
-//	Ask ──Propose──▶ Proposal{Steps} ──▶ the caller applies each Command ──Land──▶ Planner
-//	                    ▲
-//	       latest state + plans that are pending
+//	Ask ─▶ Planner.Propose ─▶ Proposal with Steps ─▶ the caller commits each command ─▶ Planner.Land
 //
-// An Ask is something that somebody wants. People ask for Reserve, Change, Resume, Series, Offers,
-// Take, AskApproval, NewVolume, Undelete and Restore; the leader's tasks for Claim, Bind, Reseat, Elsewhere
-// and SyncAccounts; both for Images, DiskMove and NewBackup. Other packages ask with Decide or Allocate.
-// Propose plans an Ask on the latest state and returns the commands that make it so. Promises of
-// others that have to move are the first of these commands.
-// Until a Step has landed, other plans leave its room alone. Preview plans in the same way and
-// keeps no room: that is a dry run.
+// An Ask is a request from a user or from a task of the leader, such as Reserve, Change or Bind. Other packages
+// supply their own planning logic through Decide or Allocate.
 //
-// An error for which Stale is true means that the state moved under the plan: propose again.
-// A *Refusal says why something is not possible, to the person who asked.
+// Propose plans an Ask on the latest state. If future bookings have to move to other hosts first, those moves are the
+// first steps of the proposal. The capacity of a step counts as taken until the caller reports the outcome with Land.
+// Preview plans in the same way but holds no capacity, which suits a dry run. IDs and secrets are random, so two plans
+// for the same Ask are not identical.
 //
-// planner.go and propose.go have that loop, and amounts.go converts resources. Other files begin with their subject:
+// A *Refusal explains to the user why a request is impossible. If Stale reports true for an error, the state has
+// changed during planning, and the caller should propose again.
 //
-//	reservation  new and resumed ones, series, waitlist   node       hardware, moves, the check of upTo
-//	change       changes of a reservation                 disk       data volumes, homes, stores
-//	offer        alternatives and their holds             image      recipes, packages, builds
-//	reseat       moves of promises                        host       drain, maintenance, loss
-//	refusal      causes, and what would fit               project    quotas, limits, approvals
-//	inventory    what each host holds over time           account    the accounts of clusters
-//	calendar     what people see of the inventory
+// planner.go and propose.go contain this mechanism. The names of most other files begin with their subject:
+//
+//	reservation  booking, resuming, the waitlist     node     hardware and moves of nodes
+//	change       changes to a reservation            disk     data volumes, homes and stores
+//	offer        alternatives to a request           image    recipes, packages and builds
+//	reseat       moving future bookings              host     drains, maintenance and loss
+//	refusal      reasons, and what would fit         project  quotas, limits and approvals
+//	inventory    the bookings of each host           account  the accounts in clusters
+//	calendar     what users see of the bookings      series   repeating reservations
+//
+// See docs/design/planning.md.
 package plan

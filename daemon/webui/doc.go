@@ -1,28 +1,25 @@
-// Package webui serves the pages that people use in a browser.
+// Package webui serves the web UI.
 //
-//	browser ──GET /clusters──▶ visit (whose token is in the cookie?) ──▶ handler of the page
-//	   ▲                                                                   │ api/client
-//	   │                                                                   ▼ in this process
-//	   └─ HTML ◀── template + data ◀──────────── answers ◀── httpapi: /v1, rights, leader
-//	   └─ event stream: the page's "live" part again whenever something happened
+//	browser ─▶ token from the cookie ─▶ page handler ─▶ api/client ─▶ httpapi, in the same process
+//	   ▲                                     │
+//	   └───────── HTML from a template ◀─────┘
 //
-// A page is a client of the public API like vcnctl: it can do exactly what the token of its
-// visitor may do, on any host, and while the leader changes.
+// The web UI is a client of the public API, like vcnctl. A page can therefore do exactly what its visitor's token
+// allows, and it works on any host.
 //
-// To add a page: a template in pages/ that defines "main" (and "live" for the part that
-// follows events), and a file of its own with what it shows and its routes, which server.go
-// calls. followed serves a page that only shows something, and formPage one that has forms too.
+// Each page has a template in the directory pages, and a Go file with its routes. The template defines "main". It may
+// also define "live", which is the part that the server sends again after each event. Use followed for a page that
+// only displays data, and formPage for a page with forms.
 //
-// What holds for every page:
+// Every page follows these rules:
 //
-//   - Reading works without scripts, and so does each action that is a form. Scripts only
-//     save steps. There is no script and no style inside the HTML: the content policy
-//     refuses both. Attributes of htmx that need eval are refused by a test.
-//   - Text of users and of the API reaches the page through html/template only.
-//   - Times are in the visitor's zone, which a cookie tells, and the zone is written beside them.
-//   - Amounts are written by the functions of numbers.go, and a full bar means that much is used.
-//   - Each action has the vcnctl command that does the same. One switch shows these lines.
-//   - A form that changes something ends in a redirect, so that a reload repeats nothing.
+//   - Reading the page and submitting its forms work without JavaScript.
+//   - The HTML contains no inline scripts or styles, because the content security policy forbids them.
+//   - Text from users or from the API reaches the page only through html/template.
+//   - Times are shown in the visitor's time zone, and name that zone.
+//   - Amounts are formatted by the functions in numbers.go. A bar shows how much is used, not how much is free.
+//   - Each action can show the vcnctl command that does the same.
+//   - A form that changes something ends in a redirect, so that reloading the page does not repeat the change.
 //
-// Decisions: docs/design/webui.md.
+// See docs/design/access.md.
 package webui

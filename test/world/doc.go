@@ -1,22 +1,22 @@
-// Package world plays whole clusters of hosts with their users, one after the other, in one thread
-// and in virtual time. A seed decides all that happens, so that whatever goes wrong can be played
-// again.
+// Package world simulates whole sites with their users and faults, in virtual time. One simulated site is called a
+// world. A seed determines everything that happens in a world, so every failure can be replayed.
 //
-//	seed ─▶ sched ─▶ the next event ─▶ people   reserve, change, park, resume, release …
-//	                                   faults   crashes, power, cables, disks, clocks, upgrades …
-//	                                   host     agent.Look ─▶ steps ─▶ drivers ─▶ hostops/fake
-//	                                   duties   control.Task ─▶ log ─▶ fsm
-//	                                     │
-//	                    after each step  ▼          when faults are over
-//	                     safety: what must never be ─▶ liveness: what must come true
-//	                     every five minutes: the doctor has a finding while a reservation stands still,
-//	                     and the leader has no old debt
+// The state machine, the planner, the leader's tasks and the agents are the real code. The Raft log, gossip, files,
+// hypervisors, storage and clocks are simulated.
 //
-// Real are the replicated state, the planner, the leader's tasks, and the agent.
-// The log, gossip, files, hypervisors, storage and clocks are simulated.
+//	seed ─▶ scheduler ─┬─▶ users    reserve, change, park, release, …
+//	                   ├─▶ faults   crashes, power cuts, broken links, full disks, wrong clocks, …
+//	                   ├─▶ hosts    agent.Look ─▶ hostops/fake
+//	                   └─▶ leader   control.Task ─▶ log ─▶ fsm
 //
-// Everything that waits is an actor: a goroutine that stands still until its event comes. Between
-// two of its waits nobody else runs. The process that it belongs to may end at each of them.
+// A world makes three kinds of checks:
 //
-// docs/design/testing.md has the reasons, docs/developing.md says how to run it.
+//   - After each step, no safety rule is broken. For example, no disk has two writers.
+//   - Every five minutes, the leader has no overdue work, and the doctor reports each reservation that is stuck.
+//   - After the faults have ended, every reservation reaches the state that it should have at that time.
+//
+// Code that waits runs in a goroutine called an actor. Only one actor runs at a time, until it waits again. At each such
+// wait, the world may kill the simulated process to which the actor belongs.
+//
+// See docs/design/testing.md for the design, and docs/developing.md for how to run and debug a world.
 package world

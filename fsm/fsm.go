@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -122,43 +121,25 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		err = cmd.apply(t)
 	}
 	if err == nil {
-		t.dropFormerCoOwners(cmd)
-		t.reconcileLeavers() // it closes reservations, which the hooks below must see
+		err = t.runHooks(stageMembers, cmd)
 	}
 	if err == nil && !t.inRecovery() {
-		t.reconcileKept()
-		t.reconcileTransfers()
-		t.reconcileDeleted()
-		err = t.reconcileAddresses()
-		t.reconcileRetiring()
+		err = t.runHooks(stageResources, cmd)
 	}
 	if err == nil {
-		err = cmp.Or(t.illegal, t.enforce())
+		err = t.runHooks(stageChecks, cmd)
 	}
 	if t.has(storedFormat) {
 		t.state.Format = max(t.state.Format, t.format)
 	}
 	if err == nil {
-		t.reconcileOffLimits()
-		t.reconcileRoles()
-		t.updateCeilings()
-		t.reconcileLingering()
-		t.forgetOldCancellations()
-		t.reconcileLinks()
-		t.reconcileLastUse()
-		t.reconcileReviews()
-		t.reconcileJobRecords()
-		t.flagReclaimed()
-		t.ease()
-		t.refreshRecords(cmd)
+		_ = t.runHooks(stageAccepted, cmd) // from here on, no hook refuses the command
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)
 		if f.witness != nil {
 			b.applied = t.applied(b.applied, cmd, l.Data)
 		}
-		// Trimming comes after the witness, which would take the dropped accounts for revocations.
-		t.trimCancelledOccurrences()
-		t.trimLargeCancellations()
+		_ = t.runHooks(stageAudited, cmd)
 		b.awake = t.watched(b.awake)
 		b.writes = append(b.writes, t.writes...)
 		b.spare = t.writes[:0]

@@ -99,7 +99,7 @@ func TestAFindingKeepsItsSubjectAndCauseWithoutNames(t *testing.T) {
 }
 
 func TestThePhrasesOfFindingsAreThoseOfTheManual(t *testing.T) {
-	text, err := os.ReadFile("../../docs/howto/doctor.md")
+	text, err := os.ReadFile("../../docs/reference/doctor.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,14 @@ import (
 
 // Advise returns what an operator may want to change although nothing is wrong. followsExtraFor reports whether that
 // policy binds a cluster.
+//
+// Findings of the kind advice:
+//   - "extra workers are booked without a bound": The policy `extraFor` is not set, so one job without a time limit can
+//     keep an autoscaled worker booked until its cluster ends.
+//   - "does not bind … without the roll slurm": The listed clusters have an old `slurm` roll or another scheduler. They
+//     ignore `extraFor`, and book autoscaled workers until their slots end.
+//   - "extra workers may take the last core": The policy `keepFree` is not set, so autoscaled workers can use all the
+//     capacity of the site.
 func Advise(v *fsm.View, followsExtraFor func(*model.Reservation) bool) (advice []api.Finding) {
 	m, _ := v.Meta()
 	autoscale, unbound := 0, []api.Text{}

@@ -23,6 +23,10 @@ const (
 )
 
 // findSourceFaults finds hosts that build images from old lists of packages.
+//
+// Findings of the kind image:
+//   - "it cannot read the package sources of": The host cannot read its mirror. It builds images from old package
+//     lists, so these images get no updates.
 func (e *exam) findSourceFaults() {
 	for i := range e.hosts {
 		h := &e.hosts[i]
@@ -35,6 +39,11 @@ func (e *exam) findSourceFaults() {
 }
 
 // findUncheckedImages finds the images in use whose updates nobody knows, because no later edition is built.
+//
+// Findings of the kind image:
+//   - "vcn has not looked for updates of": vcn does not know which updates the listed images lack. The limit is 90
+//     days, or longer if the policy `freshImages` allows that. If the policy `patchWithin` is set, its value is the
+//     limit.
 func (e *exam) findUncheckedImages() {
 	m, _ := e.View.Meta()
 	limit, counts := max(uncheckedMax, m.Policy.FreshImages+rebuildMax), (*model.Reservation).Live
@@ -97,6 +106,11 @@ func (e *exam) lastChecks(counts func(*model.Reservation) bool) map[string]time.
 }
 
 // findUnpatchedNodes finds the running nodes that have lacked a known update for too long. Parked clusters run nothing.
+//
+// Findings of the kind image:
+//   - "have lacked updates for more than": Running nodes have lacked a known update for 14 days, and the policy
+//     `patchWithin` is not set.
+//   - "are overdue for updates": Running nodes have missed the deadline of the policy `patchWithin`.
 func (e *exam) findUnpatchedNodes() {
 	pace := e.View.PatchPace()
 	due := func(r *model.Reservation, known time.Time) time.Time {

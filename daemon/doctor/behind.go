@@ -13,6 +13,10 @@ const behindMax = 20
 
 // behind finds the clusters whose nodes have lacked a change for long. The cause is mostly inside a node,
 // where its owner decides. So the status of the hosts stays as it is.
+//
+// Findings of the kind behind:
+//   - "the latest change of … has not reached": The listed nodes could not apply a change of their cluster. The cause
+//     is usually inside the node, such as a full disk, so notify the owner of the cluster.
 func (e *exam) behind() {
 	for r := range e.View.EachReservation() {
 		var nodes []*model.Node

@@ -8,6 +8,10 @@ import (
 )
 
 // checks repeats what the probes of clusters' networks and the last check of each host have found.
+//
+// Findings of the kind check:
+//   - "its last check has failed": The last `vcnctl host check` has found a problem on this host. The finding stays
+//     until the host is checked again.
 func (e *exam) checks() {
 	for _, f := range e.NetworkFaults {
 		e.warn(f.WithRemedy("%s", warning.CheckLine(f.Remedy)))

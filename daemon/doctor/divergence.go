@@ -13,6 +13,10 @@ import (
 var resyncCommands = api.Verbatim("systemctl stop vcnd; vcnd resync; systemctl start vcnd")
 
 // findDivergence reports the Raft peers whose states differed at the leader's last comparison.
+//
+// Findings of the kind diverged:
+//   - "its control state differs from that of the majority": The copy on this host is different from the copies of most
+//     voters, and must be replaced with `vcnd resync`.
 func (e *exam) findDivergence() {
 	d := e.vitals(e.Leader).Divergence
 	if d == nil {
@@ -38,6 +42,10 @@ func (e *exam) findDivergence() {
 }
 
 // findingWithoutMajority proposes to keep the leader's state, because users got their answers from it.
+//
+// Findings of the kind diverged:
+//   - "the control states differ, and no majority agrees": vcn cannot tell which copy is right. The remedy keeps the
+//     copy of the leader, because users got their answers from it.
 func (e *exam) findingWithoutMajority(d *vitals.Divergence) api.Finding {
 	var groups, others []string
 	for _, group := range d.Groups {

@@ -24,5 +24,8 @@
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever
 // it can. Every limit of time is long enough for a machine that is merely busy.
 //
+// The comment of each check describes its findings for operators, in a list that begins with "Findings of the kind".
+// test/reference generates docs/reference/doctor.md from these lists, and fails if a finding is not described.
+//
 // Decisions: docs/design/health.md.
 package doctor

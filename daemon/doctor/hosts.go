@@ -29,6 +29,28 @@ var (
 )
 
 // host finds what is wrong with one host.
+//
+// Findings of the kind host:
+//   - "which is too old for this site": The vcnd on this host cannot read the format of the site's Raft log.
+//   - "it reboots since": The host is down for a reboot that `vcnctl host reboot` has planned.
+//   - "this host cannot reach it": The host that you asked reaches neither a leader nor the named host. The host that
+//     you asked may be the one that is cut off.
+//   - "it is … since", "it does not answer": The host is dead, has left, or does not answer gossip. The finding begins
+//     as soon as gossip misses the host, so it also appears while vcnd restarts.
+//   - "it answers gossip, and has not reported on its assignment": The host is up, but the leader has had no current
+//     report from it for 150 seconds. Check TCP port 7444 in the firewall first.
+//   - "and the host that leads runs": The host runs another version of vcnd than the leader.
+//   - "vcn is not tested with that system": The host runs an operating system other than Debian 12 or 13.
+//   - "it takes no new nodes or disks, because it has no KVM": Other hosts have KVM, and this host could only emulate
+//     nodes, which is slow.
+//   - "it takes no frontends, because the site has public addresses": The host has the class `gateway`, but no
+//     `network.publicBridge`.
+//   - "it builds no images": The host lacks something that image builds need, such as a working bubblewrap. Other hosts
+//     build the images if they can.
+//   - "it does not offer the share": The host cannot use the directory of a share.
+//   - "has lost the share": The `virtiofsd` process that served a share to a node has ended. The node gets the share
+//     back when it restarts.
+//   - "its clock is": The clock of the host differs from the clock of the leader by more than a minute.
 func (e *exam) host(h *model.Host) {
 	m := e.Members[h.ID]
 	about := func(problem, remedy string, args ...any) api.Finding {
@@ -105,6 +127,10 @@ func (e *exam) host(h *model.Host) {
 }
 
 // unobserved says that a host cannot read its nodes and disks, and why if it has said so.
+//
+// Findings of the kind host:
+//   - "it cannot see its nodes and disks": The host gets no answer from libvirtd or from its volume store. The finding
+//     quotes the last error.
 func unobserved(v vitals.Vitals) string {
 	if v.Unobserved == "" {
 		return "it cannot see its nodes and disks"
@@ -114,6 +140,17 @@ func unobserved(v vitals.Vitals) string {
 
 // own returns what keeps a host from its work, and what soon will. lags says that the leader misses it
 // in the log.
+//
+// Findings of the kind host:
+//   - "it cannot write to its data directory": The disk of the data directory is full or broken. `vcnctl volume move`
+//     and `vcnctl volume delete --purge` still work on a full disk, because 32 MiB are set aside for the Raft log.
+//     Btrfs and ZFS do not keep that reserve.
+//   - "it answers gossip, and does not follow the log", "its reports do not reach the state": The host is up, but its
+//     connection to the leader does not work. Check TCP port 7444 in the firewall first.
+//   - "its iSCSI target does not answer": Nodes with disks on this host may hang until vcnd has replaced the target
+//     process. If the finding lasts longer than a minute, the process is blocked in the kernel, which points to the
+//     disks of the store or of the data directory.
+//   - "the file system of its data directory has": Less than a tenth of that file system is free, and less than 1 GiB.
 func own(v vitals.Vitals, lags bool) (faults, warnings []api.Finding) {
 	switch {
 	case v.Unwritable != "":
@@ -138,6 +175,12 @@ func own(v vitals.Vitals, lags bool) (faults, warnings []api.Finding) {
 
 // Health returns why the host with this id cannot serve, and warnings of what does not keep it from serving.
 // It needs no replicated state, so every host can call it about itself.
+//
+// Findings of the kind mtu:
+//   - "packets from this host to": `/healthz` says this when packets of full size from its host are lost.
+//
+// Findings of the kind leader:
+//   - "changes do not commit": `/healthz` says this when too few voters can write the Raft log.
 func Health(id, leader string, members map[string]Member) (faults, warnings []string) {
 	v, lead := members[id].Vitals, members[leader].Vitals
 	bad, soon := own(v, slices.Contains(lead.Lagging, id))
@@ -163,6 +206,10 @@ func Health(id, leader string, members map[string]Member) (faults, warnings []st
 }
 
 // copies finds machines that were refused because they have the data directory of a host.
+//
+// Findings of the kind copy:
+//   - "has a copy of its data directory, and was refused": In the last 15 minutes, a second machine has tried to
+//     connect with the identity of this host. That happens after a disk or a virtual machine was cloned.
 func (e *exam) copies() {
 	var told []vitals.Copy
 	for _, h := range e.hosts {

@@ -6,6 +6,12 @@ import (
 )
 
 // KeyFile finds that the operator's key file does not name the hosts' present CA.
+//
+// Findings of the kind snapshot:
+//   - "the key file of snapshots does not name the site's CA": A restore on a new machine cannot check that a snapshot
+//     comes from this site.
+//   - "the key file of snapshots names a CA that was replaced": A restore on a new machine would accept a snapshot from
+//     anybody who has the key of the old CA.
 func KeyFile(v *fsm.View, ca api.CA) []api.Finding {
 	m, _ := v.Meta()
 	if m.SnapshotKey == "" {

@@ -13,6 +13,15 @@ const remedyNoLeader = "check this host's network, and ask another host first: t
 	"If none of them reaches a leader, bring a majority of the voters back to work; if they are lost for good, see docs/howto/recover.md"
 
 // leader finds what keeps every change from being made.
+//
+// Findings of the kind leader:
+//   - "this host reaches no leader": Either the site has no leader, or the host that you asked is cut off from the
+//     other hosts. Run the doctor on another host to find out which.
+//   - "changes do not commit: no majority": Too few voters can write the Raft log, so nothing can be booked or changed.
+//     Running clusters continue to work.
+//   - "leads and serves no requests": A leader is elected, but the host that you asked has got no answer from it.
+//   - "the wall clock of this host says": The clock of the leader is more than ten minutes off. vcn uses the time on
+//     which most hosts agree. If they do not agree, time stands still for reservations.
 func (e *exam) leader() {
 	f := api.Finding{Kind: api.FindingLeader}.
 		WithRemedy("bring a majority of the voters back to work; if they are lost for good, run %s on one that is left", api.Verbatim("vcnd recover"))

@@ -7,6 +7,10 @@ import (
 )
 
 // findLostVolumes finds the data volumes and homes that were lost with a host, until they have content again or are deleted.
+//
+// Findings of the kind lost:
+//   - "the site has lost": Data volumes or homes were stored on a host that has been forgotten. Each line says whether
+//     the volume has a backup. The finding ends when each volume is restored or deleted.
 func (e *exam) findLostVolumes() {
 	var hosts []string
 	lost := map[string][]api.Text{}

@@ -11,6 +11,10 @@ import (
 
 // findOccupiedMaintenances finds the hosts whose maintenance has begun while nodes still depend on them. It ignores
 // the maintenance of a reboot, because vcn itself decides when that host goes down.
+//
+// Findings of the kind maintenance:
+//   - "its maintenance has begun at": The listed nodes still run on the host, or have their disks there. They would
+//     fail if you switched the host off. Free capacity on other hosts, or ask the owners to stop the nodes.
 func (e *exam) findOccupiedMaintenances() {
 	for _, h := range e.hosts {
 		i := slices.IndexFunc(h.Maintenance, func(m model.Maintenance) bool {

@@ -9,6 +9,12 @@ import (
 )
 
 // findExposedKernels finds the clusters whose accounts can read each other's notebooks, now or when they start.
+//
+// Findings of the kind roll:
+//   - "accounts can read each other's notebooks": The listed clusters have the roll `users` 1.4 or older together with
+//     Jupyter kernels, which come from the roll `jupyter` or `conda`, or from a package. The clusters continue to work,
+//     but vcn refuses this combination in a new booking or a change. The doctor cannot see a Jupyter that users have
+//     installed themselves, so renew such clusters in the same way.
 func (e *exam) findExposedKernels() {
 	var exposed []api.Text
 	for r := range e.View.EachReservation() {

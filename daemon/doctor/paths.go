@@ -16,6 +16,10 @@ const namedMax = 3
 // paths finds the hosts that lose packets of full size. One wrong switch port narrows the paths between
 // its host and all others. So the host with the most narrow paths gets a finding for all of them, and then
 // the same is done with the paths that are left.
+//
+// Findings of the kind mtu:
+//   - "packets between it and": Small packets pass between this host and the named hosts, but packets of full size are
+//     lost. A switch port on the way usually has too small an MTU.
 func (e *exam) paths() {
 	narrow := map[string]map[string]vitals.Path{} // by both ends
 	for _, h := range e.hosts {

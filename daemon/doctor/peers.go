@@ -13,6 +13,13 @@ import (
 const replacedWithin = time.Minute
 
 // findPeerBars finds barred hosts that still vote, and those whose configuration no longer asks for their bar.
+//
+// Findings of the kind peer:
+//   - "it is barred from the Raft group, and still votes": The host is excluded from the Raft group, but vcn cannot
+//     remove it, because the other voters have no majority without it.
+//   - "its vcnd.yaml no longer has": The host was excluded by `raft.neverPeer`, and that setting has been removed. The
+//     host stays excluded until an operator decides. If no operator has removed the setting, somebody may have broken
+//     into the host.
 func (e *exam) findPeerBars() {
 	for _, h := range e.hosts {
 		bar, barred := e.View.PeerBar(h.ID)
@@ -34,6 +41,10 @@ func (e *exam) findPeerBars() {
 
 // findMissingVoters finds a Raft group that has fewer voters than the site was set up with. A voter that is merely
 // down keeps its seat, and has its own finding.
+//
+// Findings of the kind peer:
+//   - "the site has … of its … voters": A voter was forgotten, and no other host can replace it. A site that has never
+//     had more than two hosts has one voter, and does not get this finding.
 func (e *exam) findMissingVoters() {
 	meta, _ := e.View.Meta()
 	if !meta.Formed || e.Trouble == troubleChanges {
@@ -63,6 +74,9 @@ func (e *exam) findMissingVoters() {
 }
 
 // findUnformedSite finds a new site that still waits for its voters.
+//
+// Findings of the kind peer:
+//   - "the site is still forming": A new site accepts no bookings until it has the number of voters that it expects.
 func (e *exam) findUnformedSite() {
 	if m, ok := e.View.Meta(); ok && !m.Formed {
 		e.find(api.Finding{Kind: api.FindingPeer, Problem: fmt.Sprintf("the site is still forming, and books nothing until it has %d voters", m.Expect)}.

@@ -11,6 +11,11 @@ import (
 // findRunsWithoutPerson finds the runs that will start although their person is no member any more. Nobody fetches the
 // results, and each run costs its project a cluster. Runs stay after a lapse or a lost group, and if they belong to
 // somebody else than the person whose account they use.
+//
+// Findings of the kind left:
+//   - "the person who booked or runs it is no member any more": Runs stay booked if the person's role has lapsed, if
+//     the person has lost their group at the identity provider, or if somebody else owns the runs. Each run still gets
+//     its cluster, and fails if its account was removed.
 func (e *exam) findRunsWithoutPerson() {
 	for _, b := range e.View.BookedWhere(e.hasLostItsPerson) {
 		r, end := b.Next(), "release"

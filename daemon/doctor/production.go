@@ -6,16 +6,25 @@ import "vcn/api"
 type Lacks struct{ Backups, Mail, Certificate, AppsDomain bool }
 
 // Advice returns what is lacking, each with the page of the manual that sets it up.
+//
+// Findings of the kind advice:
+//   - "the site has no backups": No backup repository is configured.
+//   - "the site has no certificate that browsers trust": Browsers show a warning when they open the web UI.
+//   - "the site has no domain for notebooks": Browsers cannot open the web applications of clusters.
 func (l Lacks) Advice() (advice []api.Finding) {
 	for _, need := range []struct {
 		lacking           bool
 		problem, settings string
 		manual            string
 	}{
-		{l.Backups, "the site has no backups, so a lost disk loses homes and volumes", "backup", "docs/howto/backups.md"},
-		{l.Mail, MailProblem, "notify.mailCommand", "docs/howto/notifications.md#setting-it-up-as-an-operator"},
-		{l.Certificate, "the site has no certificate that browsers trust, so they warn of it", "pages.acme", "docs/howto/publish-web.md#a-certificate-that-browsers-trust"},
-		{l.AppsDomain, "the site has no domain for notebooks and other web applications, so browsers cannot open them", "pages.apps", "docs/howto/publish-web.md#a-domain-for-web-applications"},
+		{lacking: l.Backups, problem: "the site has no backups, so a lost disk loses homes and volumes",
+			settings: "backup", manual: "docs/howto/backups.md"},
+		{lacking: l.Mail, problem: MailProblem,
+			settings: "notify.mailCommand", manual: "docs/howto/notifications.md#setting-it-up-as-an-operator"},
+		{lacking: l.Certificate, problem: "the site has no certificate that browsers trust, so they warn of it",
+			settings: "pages.acme", manual: "docs/howto/publish-web.md#a-certificate-that-browsers-trust"},
+		{lacking: l.AppsDomain, problem: "the site has no domain for notebooks and other web applications, so browsers cannot open them",
+			settings: "pages.apps", manual: "docs/howto/publish-web.md#a-domain-for-web-applications"},
 	} {
 		if need.lacking {
 			advice = append(advice, api.Finding{Kind: api.FindingAdvice, Problem: need.problem, Manual: need.manual}.

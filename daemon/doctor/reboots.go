@@ -9,6 +9,10 @@ import (
 )
 
 // findFailedReboot finds the reboot that has stopped the latest plan.
+//
+// Findings of the kind reboot:
+//   - "its reboot has failed": The failure has cancelled the remaining reboots of the plan. The finding ends when you
+//     plan reboots again, or run `vcnctl host reboot --cancel`.
 func (e *exam) findFailedReboot() {
 	hosts := e.View.RebootHosts()
 	var left []string
@@ -36,6 +40,10 @@ func (e *exam) findFailedReboot() {
 }
 
 // findRebootsBehindJobs finds the hosts that may miss the deadline of their reboot, because a job may run longer.
+//
+// Findings of the kind reboot:
+//   - "its reboot waits for a job of": A job on this host may run past the deadline of the reboot. vcn does not end
+//     jobs for a reboot.
 func (e *exam) findRebootsBehindJobs() {
 	for _, h := range e.View.RebootHosts() {
 		if until, cluster := e.View.JobsBeforeReboot(&h); until.After(h.Reboot.Deadline) {
@@ -47,6 +55,10 @@ func (e *exam) findRebootsBehindJobs() {
 }
 
 // findPendingUpdates finds the hosts that need a reboot, unless one is planned.
+//
+// Findings of the kind reboot:
+//   - "is not the running one on": The listed hosts have installed a newer kernel or microcode than they run. If the
+//     finding stays after a reboot, check the default entry of the boot loader.
 func (e *exam) findPendingUpdates() {
 	var names, things []string
 	var kernel, microcode bool

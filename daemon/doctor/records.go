@@ -13,6 +13,11 @@ type RecordsMeter interface {
 }
 
 // Records finds the projects whose records are near the site's limit, or beyond it. Projects with the same remedy share a finding.
+//
+// Findings of the kind records:
+//   - "the records of projects are near or beyond the limit": The listed projects use at least four fifths of the space
+//     that a project may take in the control state. A project at the limit can book nothing new. You can raise the
+//     limit for all projects, but each Raft peer then needs more memory.
 func Records(projects []string, meter RecordsMeter) (found []api.Finding) {
 	for _, name := range projects {
 		use := meter.RecordsUse(name)

@@ -30,6 +30,24 @@ func Recovery(v *fsm.View, members map[string]Member) (api.Recovery, bool) {
 }
 
 // recovery tells of a restored state that is not merged yet: whom it waits for, what differs, and what --fix will do.
+//
+// Findings of the kind kept:
+//   - "the control state was restored from": The site is in recovery. Clusters continue to run, but nothing can be
+//     booked or changed. Read the findings of the kind `recovery` before you end the recovery with `vcnctl doctor
+//     --fix`.
+//
+// Findings of the kind recovery:
+//   - "cannot answer the recovery": The listed hosts are up, but cannot see their nodes, for example because libvirtd
+//     does not run. Such a host gives no answer, because the merge would treat its nodes as stopped.
+//   - "the recovery waits for the answer of": The listed hosts are up, and have not yet reported what they know. That
+//     normally takes some seconds.
+//   - "the recovery lacks the answer of": The listed hosts are down. They may know of changes that the restored state
+//     lacks, so start them if you can.
+//   - "the hosts know of": The hosts have reported differences from the restored state. Each line says what `vcnctl
+//     doctor --fix` will do.
+//   - "the merge turns these defaults on": The snapshot was saved before the site was upgraded. The merge changes the
+//     listed settings of the policy, as an upgrade does.
+//   - If the recovery cannot continue, a finding says why.
 func (e *exam) recovery(r api.Recovery) {
 	e.Trouble = cmp.Or(e.Trouble, troubleRecovery)
 	e.warn(api.Finding{Kind: api.FindingKept, Fixable: true,

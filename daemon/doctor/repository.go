@@ -12,6 +12,13 @@ import (
 const unreadMax = 14 * 24 * time.Hour
 
 // findRepositoryFaults repeats what the checks of the repository of backups have found.
+//
+// Findings of the kind backup:
+//   - "the repository of backups is damaged": A check has found damaged data. Backups that need this data are likely to
+//     fail when you restore them.
+//   - "the check of the repository of backups has failed": vcn could not complete a check, so it does not know whether
+//     the repository is intact.
+//   - "no check of the repository of backups has ended": A check is due each week, and none has finished for 14 days.
 func (e *exam) findRepositoryFaults() {
 	if !slices.ContainsFunc(e.hosts, func(h model.Host) bool { return !h.NoBackups }) { // what is known is of a former repository
 		return

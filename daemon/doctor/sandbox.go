@@ -6,6 +6,12 @@ var remedyBubblewrap = api.Textf("run %s there. In a container, also let vcnd mo
 
 // findUnconfinedBuilds finds hosts that build images without the limit on memory, and hosts of release 0.6 that build
 // them without the sandbox. A later host registers with NoBuilds in that case.
+//
+// Findings of the kind image:
+//   - "it builds images without a sandbox": The host has no working bubblewrap, and has not been upgraded yet. The
+//     scripts of packages run there with all the rights of root. An upgraded host builds no images in that case.
+//   - "it builds images without a limit on memory": vcnd cannot use the memory controller of the kernel, so a build can
+//     use up the memory of the host.
 func (e *exam) findUnconfinedBuilds() {
 	for i := range e.hosts {
 		h := &e.hosts[i]

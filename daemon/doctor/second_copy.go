@@ -14,6 +14,11 @@ const soleCopiesNamed = 10
 
 // findSoleCopies says how much data would be lost with one host, once some of it is old enough to have had a backup.
 // Data that somebody wants without backups is no fault, and nor is a single host without a repository.
+//
+// Findings of the kind sole:
+//   - "have no second copy": The listed volumes and homes are neither in Ceph nor in a recent backup, so the loss of
+//     one host would destroy them. If a project needs no backups, `vcnctl project change NAME --site-backups off`
+//     removes its volumes from the finding.
 func (e *exam) findSoleCopies() {
 	hasRepository := HasRepository(e.hosts)
 	if len(e.hosts) == 1 && !hasRepository {

@@ -10,6 +10,10 @@ import (
 
 // findDifferentACR finds hosts that disagree on the second factor. The leader's setting decides on each login,
 // and any host may come to lead. Only operators are told, because the finding names a way around the second factor.
+//
+// Findings of the kind host:
+//   - "hosts differ in login.provider.acr": The leader's setting decides whether a login needs a second factor, and any
+//     voter can become the leader.
 func (e *exam) findDifferentACR() {
 	var settings []string // in the order of their first hosts
 	hosts := map[string][]string{}

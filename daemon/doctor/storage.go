@@ -12,6 +12,13 @@ import (
 )
 
 // stores finds stores that are down or nearly full, and hosts that cannot use the shared one.
+//
+// Findings of the kind store:
+//   - "cannot be reached, so none of its disks": The leader gets no answer from Ceph.
+//   - "it cannot use the store": The site uses Ceph, and the `vcnd.yaml` of this host has no section `ceph`.
+//   - "it opens no disk in Ceph": The host must reach all Ceph monitors from one source address, because vcn fences a
+//     lost host by that address.
+//   - "it votes and lacks the key of Ceph": If this host becomes the leader, it cannot manage the disks in Ceph.
 func (e *exam) stores() {
 	for store := range e.View.SharedStores() {
 		switch store.Status {
@@ -42,6 +49,13 @@ func (e *exam) stores() {
 	}
 }
 
+// room finds a store that is low on disk space, or that reports a warning.
+//
+// Findings of the kind store:
+//   - "has only … left": The store has less than a tenth of its disk space free, and less than 200 GiB.
+//   - "is nearly full": The store has less than a fiftieth of its disk space free, and less than 20 GiB. It accepts no
+//     new disks.
+//   - "the store … warns": The finding quotes a warning of the store, such as the health of Ceph.
 func (e *exam) room(h *model.Host) {
 	f := api.Finding{Kind: api.FindingStore}.
 		WithRemedy("make room in its file system or pool, or move disks away: %s", api.Verbatim("vcnctl volume move"))
@@ -61,6 +75,10 @@ func (e *exam) room(h *model.Host) {
 }
 
 // unknownVolumes finds the data that a restored state does not know.
+//
+// Findings of the kind unknown:
+//   - "that the restored control state does not know": The listed volumes exist in a store, but the restored state has
+//     no record of them. vcn keeps each one until you adopt or discard it.
 func (e *exam) unknownVolumes() {
 	var things []api.Text
 	for _, o := range e.View.UnknownVolumes() {
@@ -73,6 +91,10 @@ func (e *exam) unknownVolumes() {
 }
 
 // backups finds owners' schedules that are not kept, and backups that the repository has lost.
+//
+// Findings of the kind backup:
+//   - "the backups of … are behind", "the last snapshot of … was not made": vcn could not keep the schedule of a
+//     volume. Check the free disk space and the quota of the project.
 func (e *exam) backups() {
 	before := len(e.Findings)
 	for _, d := range e.View.Scheduled() {
@@ -100,6 +122,11 @@ func (e *exam) backups() {
 	}
 }
 
+// missingBackup returns the finding for a backup that is missing or damaged.
+//
+// Findings of the kind backup:
+//   - "the backup … of", "is not in the repository any more": The latest backup of a volume is missing from the
+//     repository, or needs damaged data.
 func missingBackup(v *fsm.View, d *model.DataVolume, id string) api.Finding {
 	remedy := "make a new one"
 	if v.RepositoryCheck().Damage.Hits(id) {
@@ -110,6 +137,9 @@ func missingBackup(v *fsm.View, d *model.DataVolume, id string) api.Finding {
 }
 
 // Repository returns the findings of a look at the repository of backups: its error, or the volumes whose latest backup it lacks.
+//
+// Findings of the kind backup:
+//   - "the repository of backups cannot be read": The leader cannot list the backups. The finding quotes the error.
 func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
 	if err != nil {
 		return []api.Finding{api.Finding{Kind: api.FindingBackup, Problem: "the repository of backups cannot be read: " + err.Error()}.
@@ -124,6 +154,10 @@ func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
 }
 
 // Prune returns the finding for the error of the last prune, if it had one.
+//
+// Findings of the kind backup:
+//   - "the repository of backups cannot be pruned": Deleted backups still take disk space. If pruning needs more than
+//     an hour, run `restic prune` yourself. The finding stays until vcn tries again.
 func Prune(err error) []api.Finding {
 	if err == nil {
 		return nil

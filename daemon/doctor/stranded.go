@@ -9,6 +9,12 @@ import (
 )
 
 // stranded finds frontends that cannot leave their lost hosts, and workers that have lent a frontend their room.
+//
+// Findings of the kind stranded:
+//   - "has no frontend": The host of the frontend is lost, and vcn cannot start the frontend on another host. The
+//     finding says why.
+//   - "runs without": The host of the frontend was lost, and no other host had free capacity. vcn has stopped the named
+//     workers to start the frontend in their place.
 func (e *exam) stranded() {
 	for r := range e.View.EachReservation() {
 		if !r.Running() || r.Halted() {

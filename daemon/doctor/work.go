@@ -28,6 +28,10 @@ const (
 )
 
 // images finds images whose last build failed.
+//
+// Findings of the kind image:
+//   - "the image of … failed": An image could not be built. The finding lists the reservations that wait for it. If
+//     none needs the image, the finding ends after a day.
 func (e *exam) images() {
 	failed := 0
 	for _, img := range e.View.Images() {
@@ -76,6 +80,18 @@ func remedyOfFailure(o *model.Object) string {
 }
 
 // objects finds what hosts cannot do, and what they keep since a restore.
+//
+// Findings of the kind kept:
+//   - "the control state was restored and knows nothing of the time": Hosts delete nothing that they had during the gap
+//     in the state, even when a cluster ends, until you run `vcnctl doctor --fix`.
+//   - "things that no reservation names": The host has nodes or disks that the restored state does not know, usually
+//     because the host missed the recovery. `vcnctl doctor --fix` deletes them, but it keeps data volumes and homes.
+//
+// Findings of the kind failed:
+//   - A host cannot create or remove a node, a volume, a network or an image. The finding names the object, and quotes
+//     the error.
+//   - "it has no public network", "it has no private network": The bridge or the link of a running node has disappeared
+//     from its host. When you bring it back, the node continues without a restart.
 func (e *exam) objects() {
 	v := e.View
 	if v.KeepsBack() {
@@ -119,6 +135,10 @@ func (e *exam) objects() {
 }
 
 // reservations finds those that do not go on, whatever the cause is.
+//
+// Findings of the kind held:
+//   - "is held back until hosts report that nothing of it runs": A cluster has ended or was parked, but the listed
+//     hosts have not confirmed that its nodes have stopped. Until they do, no other cluster gets its VLAN.
 func (e *exam) reservations() {
 	still, late := 0, 0
 	for r := range e.View.EachReservation() {
@@ -155,6 +175,10 @@ func (e *exam) reservations() {
 }
 
 // bookings finds those that lack a host or a data volume, and for which the leader has found no other.
+//
+// Findings of the kind booking:
+//   - "cannot be kept as things are": The listed bookings need a host or a data volume that is lost, and vcn has found
+//     no replacement.
 func (e *exam) bookings() {
 	lacking := map[string][]string{}
 	for r := range e.View.EachReservation() {
@@ -170,6 +194,11 @@ func (e *exam) bookings() {
 
 // late returns the end of a sentence about a cluster that is not ready when it was promised, or has nodes that
 // do not boot. It is empty for any other.
+//
+// Findings of the kind late:
+//   - "was to be usable": The cluster should have been ready more than two minutes ago. The finding names the nodes
+//     that are not ready.
+//   - "has nodes that do not boot": Read the consoles of these nodes, and then restart or reinstall them.
 func (e *exam) late(r *model.Reservation) string {
 	overdue := r.State == api.StateProvisioning && e.Now.Sub(r.Due()) > lateMax
 	var names []string
@@ -188,6 +217,10 @@ func (e *exam) late(r *model.Reservation) string {
 }
 
 // standsStill returns the end of a sentence about a reservation that has long made no step, or "".
+//
+// Findings of the kind still:
+//   - "was to be provisioned", "was to begin", "was to end", "does not end": The next step of the reservation is more
+//     than 15 minutes overdue.
 func (e *exam) standsStill(r *model.Reservation) string {
 	late := func(t time.Time) bool { return e.Now.Sub(t) > StillMax }
 	switch {
@@ -210,6 +243,16 @@ func (e *exam) standsStill(r *model.Reservation) string {
 
 // nodesStandStill is standsStill for the nodes of a cluster. Nodes wait for each other, so a step of any
 // node counts for all.
+//
+// Findings of the kind still:
+//   - "has made no step": No node of the cluster has made progress for 15 minutes, or for 75 minutes while a node waits
+//     for an image.
+//   - "stands still": A node has been paused for more than a minute, or cannot reach its disk. Check whether its
+//     storage host is down or full.
+//   - "cannot reach the portal": The host of the node cannot connect to the iSCSI target of the storage host. Check the
+//     target, and TCP port 3260 in the firewall.
+//   - "the portal of its disk has changed": The storage host has a new iSCSI address. The node restarts as soon as that
+//     address answers.
 func (e *exam) nodesStandStill(r *model.Reservation) string {
 	var stuck *model.Node
 	moved, patience := r.Provision, StillMax

@@ -9,6 +9,13 @@ import (
 
 // findNodesWithoutJobs finds the clusters with nodes that are ready, and take no jobs. The cause is inside the cluster,
 // where its owner decides. So the status of the hosts stays as it is.
+//
+// Findings of the kind jobs:
+//   - "gives no jobs to": The listed workers are ready, but Slurm does not use them. The finding has Slurm's reason for
+//     each worker. If a person has drained a worker, ask the owner whether that is still intended. If a worker is down,
+//     restart it.
+//   - "does not answer, so no job starts there": `slurmctld` does not answer on the frontend. A full disk or a mistake
+//     in `slurm.conf` can keep it from starting.
 func (e *exam) findNodesWithoutJobs() {
 	for r := range e.View.EachReservation() {
 		why := e.View.WhyNoJobs(r, e.Now)

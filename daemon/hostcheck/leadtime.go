@@ -62,6 +62,10 @@ func hostsOf(r model.Reservation) (ids []string) {
 }
 
 // probeCluster leaves out hosts that are away or older, and paths that cannot be probed. The doctor has other findings for them.
+//
+// Findings of the kind network:
+//   - "a cluster's network has a fault": The VLAN of a cluster does not pass between two of its hosts. The finding ends
+//     within half a minute after the repair. `vcnctl host check HOST --quick` tests the other VLANs.
 func (c *Checker) probeCluster(ctx context.Context, v *fsm.View, r model.Reservation) probed {
 	p := probed{hosts: hostsOf(r)}
 	able, _ := c.greet(ctx, only(machines(v), func(h model.Host) bool { return len(p.hosts) > 1 && slices.Contains(p.hosts, h.ID) }))

@@ -122,6 +122,9 @@ func add(lines *[]string, format string, a ...any) {
 }
 
 // fail adds a problem to a host's result. That of a host which the check is not about goes to the first result.
+//
+// Findings of the kind check:
+//   - Each problem that a check has found is a separate finding, in the words of the check.
 func (r *run) fail(h model.Host, problem, remedy string) {
 	if !r.covers(h) {
 		h = r.hosts[0]

@@ -46,6 +46,12 @@ func expiryWarning(v *fsm.View, who caller.Caller, now time.Time) string {
 
 // siteTokenFinding says that tokens of the site need replacing. Every project may read its problem and its remedy, so
 // only its things name tokens.
+//
+// Findings of the kind warning:
+//   - "no operator's token is valid", "the last operator's token ends": All operator tokens have expired, or will
+//     expire soon.
+//   - "to replace, or to revoke": The listed tokens of the site will expire soon, or have expired, and have no
+//     replacement.
 func siteTokenFinding(v *fsm.View, now time.Time) (f api.Finding, found bool) {
 	var last time.Time
 	var things []api.Text

@@ -17,6 +17,10 @@ type entryChecker interface {
 }
 
 // catalogue returns the entries that the site offers now, and a finding for each one of its own that is left out.
+//
+// Findings of the kind warning:
+//   - "of catalogue.add is left out": Users are not offered one of the site's blueprints, because the site cannot
+//     provide the rolls that it names.
 func (s *Server) catalogue(checker entryChecker) (offered []api.CatalogueEntry, leftOut []api.Finding) {
 	builtin := blueprint.Catalogue()
 	all := s.cfg.Catalogue

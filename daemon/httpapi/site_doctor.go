@@ -99,6 +99,13 @@ func (s doctorRoutes) isHealthy(ctx context.Context) bool {
 }
 
 // localFindings returns the findings that follow from what this host knows. They do not depend on the caller.
+//
+// Findings of the kind mail:
+//   - "the site cannot send mail": The leader has no `notify.mailCommand`, so owners are not warned before their
+//     clusters and volumes are deleted.
+//
+// Findings of the kind warning:
+//   - Each warning of `vcnctl status` is also a finding.
 func (s doctorRoutes) localFindings(v *fsm.View, stalled bool) []api.Finding {
 	out := s.examine(v, stalled).Findings
 	for _, w := range s.plainStatus(v).AllWarnings() {
@@ -228,6 +235,12 @@ func (s doctorRoutes) serveHealth(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
+// snapshotFindings finds snapshots of the control state that are too few, too old or not sealed.
+//
+// Findings of the kind snapshot:
+//   - "hosts have a copy of the control state": Fewer than two hosts have a snapshot that is current or younger than
+//     two hours. A site with one Raft peer must seal its snapshots to get a second copy.
+//   - "it is not known whether hosts have copies": The snapshots on the hosts could not be listed.
 func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {
 	remedy := api.Textf("%s makes one now; the log of the host that leads says why hosts have none", api.Verbatim("vcnctl snapshot save FILE"))
 	bad := func(format string, a ...any) []api.Finding {

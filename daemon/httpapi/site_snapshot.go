@@ -68,6 +68,10 @@ func (s snapshotRoutes) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.Sna
 }
 
 // backupFindings says why the snapshots in the backup repository are not up to date.
+//
+// Findings of the kind snapshot:
+//   - "the backup of the control state fails": vcn cannot save a snapshot in the backup repository, or cannot delete
+//     old snapshots there. The finding quotes the error of restic.
 func (s Snapshots) backupFindings() []api.Finding {
 	if s.BackupFailure == nil {
 		return nil
@@ -81,6 +85,14 @@ func (s Snapshots) backupFindings() []api.Finding {
 }
 
 // sealFindings says which copies of the control state can be read without a key. peers are the names of the Raft peers.
+//
+// Findings of the kind snapshot:
+//   - "snapshots are not sealed": The site has no snapshot key, so anybody who can read a snapshot has every secret.
+//     Only Raft peers get such snapshots, and the backup repository gets none.
+//   - "it is no Raft peer, and keeps snapshots that are not sealed": The host still has unencrypted snapshots, although
+//     only Raft peers should have them.
+//   - "it keeps snapshots that are not sealed": The site has a snapshot key, and the host still has unencrypted
+//     snapshots.
 func sealFindings(publicKey string, copies []api.SnapshotCopy, peers []string) (out []api.Finding) {
 	problem := "it keeps snapshots that are not sealed"
 	remedy := api.Words("the leader has them sealed within an hour, and its log says why that fails; you may also remove them")

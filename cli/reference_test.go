@@ -18,8 +18,18 @@ import (
 
 const referenceFile = "../docs/reference/cli.md"
 
+const referenceIntro = `# vcnctl
+
+Written by ` + "`make update`" + `; do not edit.
+
+This page describes each command of vcnctl. A command takes the flags in its own table, the [global flags](#global-flags),
+and the [shared flags](#shared-flags) that its section names. ` + "`vcnctl COMMAND --help`" + ` prints all the flags of a command
+in one list.
+
+`
+
 func TestReferenceIsFresh(t *testing.T) {
-	want := reference()
+	want := reference(t)
 	if *updateGolden {
 		if err := os.WriteFile(referenceFile, want, 0o644); err != nil {
 			t.Fatal(err)
@@ -62,16 +72,18 @@ func TestHelpListsEachCommandUnderATask(t *testing.T) {
 
 // reference returns docs/reference/cli.md: every command of the tree, with its text, flags and examples,
 // in Markdown. cobra's own generator would bring a Markdown parser along for its manual pages.
-func reference() []byte {
+func reference(t *testing.T) []byte {
 	a := &app.App{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now, Zone: time.UTC}
 	root := rootCommand(a)
 	root.InitDefaultCompletionCmd() // which running the tree does by itself
+	shared := sharedFlags(t, root)
 	var b bytes.Buffer
-	b.WriteString("# vcnctl\n\nWritten by `make update`; do not edit.\n\n")
+	b.WriteString(referenceIntro)
 	contents(&b, root)
-	b.WriteString("\n## Global flags\n\n")
-	flagTable(&b, root.PersistentFlags())
-	section(&b, root)
+	b.WriteString("\n## Global flags\n\nEvery command takes these flags.\n\n")
+	flagTable(&b, flagRows(root.PersistentFlags()))
+	section(&b, root, shared)
+	shared.write(&b)
 	return b.Bytes()
 }
 
@@ -95,7 +107,7 @@ func contents(b *bytes.Buffer, c *cobra.Command) {
 	}
 }
 
-func section(b *bytes.Buffer, c *cobra.Command) {
+func section(b *bytes.Buffer, c *cobra.Command, shared flagIndex) {
 	fmt.Fprintf(b, "\n## %s\n\n", c.CommandPath())
 	text := c.Long
 	if text == "" {
@@ -105,9 +117,15 @@ func section(b *bytes.Buffer, c *cobra.Command) {
 	if c.Runnable() && (len(commands(c)) == 0 || c.HasParent() && c.HasAvailableLocalFlags()) {
 		fmt.Fprintf(b, "\n```\n%s\n```\n", c.UseLine())
 	}
-	if c.HasParent() && c.HasAvailableLocalFlags() {
-		b.WriteString("\n")
-		flagTable(b, c.LocalFlags())
+	if c.HasParent() {
+		own, links := shared.split(flagRows(c.LocalFlags()))
+		if len(own) > 0 {
+			b.WriteString("\n")
+			flagTable(b, own)
+		}
+		if len(links) > 0 {
+			fmt.Fprintf(b, "\nShared flags: %s.\n", strings.Join(links, ", "))
+		}
 	}
 	if c.Example != "" {
 		var plain []string
@@ -121,12 +139,21 @@ func section(b *bytes.Buffer, c *cobra.Command) {
 		return
 	}
 	for _, s := range commands(c) {
-		section(b, s)
+		section(b, s, shared)
 	}
 }
 
-func flagTable(b *bytes.Buffer, flags *pflag.FlagSet) {
+// flagRow is a flag's row in a table. Two commands share a flag if their rows are equal.
+type flagRow struct{ name, line string }
+
+func flagTable(b *bytes.Buffer, rows []flagRow) {
 	b.WriteString("| flag | |\n|---|---|\n")
+	for _, row := range rows {
+		b.WriteString(row.line)
+	}
+}
+
+func flagRows(flags *pflag.FlagSet) (rows []flagRow) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden || f.Name == "help" {
 			return
@@ -143,6 +170,7 @@ func flagTable(b *bytes.Buffer, flags *pflag.FlagSet) {
 		if d := f.DefValue; d != "" && d != "0" && d != "false" && d != "[]" && !strings.Contains(usage, "(default") {
 			usage += fmt.Sprintf(" (default %s)", d)
 		}
-		fmt.Fprintf(b, "| %s | %s |\n", name, usage)
+		rows = append(rows, flagRow{f.Name, fmt.Sprintf("| %s | %s |\n", name, usage)})
 	})
+	return rows
 }

@@ -33,7 +33,7 @@ the earlier ones. No host can open them.
 snapshots: without it no snapshot can be restored.
 
 The file also names the site's CA, by which "vcnd restore" tells a forged snapshot. Repeat
-the command after the CA was replaced. A file from before vcn 0.6 names no CA, and gets it
+the command after the CA was replaced. If a key file names no CA, add the CA to it
 with --add-ca.`,
 		Example: app.Examples("Once", "vcnctl snapshot seal lab.key", "If the key was lost or stolen", "vcnctl snapshot seal new.key --replace",
 			"For a file that names no CA", "vcnctl snapshot seal lab.key --add-ca"),

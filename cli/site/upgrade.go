@@ -61,7 +61,7 @@ Hosts take some seconds to notice the package. This command waits for that, so a
 It restarts the daemons one at a time, that of the leader last. It waits until each is well, and stops at the
 first that is not. No guest stops. Ctrl-C leaves the remaining hosts as they are; the same command goes on later.
 
-Hosts of a release before ` + version.Previous + ` cannot run beside upgraded ones. The command then asks you to restart all daemons
+Hosts that are more than one release behind cannot run beside upgraded ones. The command then asks you to restart all daemons
 together, and waits until they are back.
 
 It first shows which settings of the policy the upgrade changes, and ends with the steps that are left for you.

@@ -131,5 +131,5 @@ type ReservationLoss struct {
 	State   State    `json:"state"`
 	Disks   []string `json:"disks" doc:"nodes whose disks are lost"`
 	Effect  string   `json:"effect" doc:"what happens, for people"`
-	Fails   bool     `json:"fails" doc:"the cluster is lost with the disk of its frontend; always false since release 0.6, which rebuilds the frontend"`
+	Fails   bool     `json:"fails" doc:"always false: if the disk of a frontend is lost, vcn rebuilds the frontend, and the cluster does not fail"`
 }

@@ -55,7 +55,7 @@ type Imported struct {
 	Project  string   `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
 	By       string   `json:"by,omitempty" doc:"who has imported it"`
 	Disk     Quantity `json:"disk" doc:"the smallest disk that holds it"`
-	Firmware Firmware `json:"firmware,omitempty" doc:"what it has a boot loader for: bios, uefi or both; an image that an older release has imported has none, and boots by BIOS"`
+	Firmware Firmware `json:"firmware,omitempty" doc:"what it has a boot loader for: bios, uefi or both; if it is absent, the image boots by BIOS"`
 }
 
 // Firmware says what an imported image has a boot loader for.

@@ -50,7 +50,7 @@ type MaintenancePlan struct {
 	Moves           []string    `json:"moves" doc:"reservations that move to other hosts, as PROJECT/NAME"`
 	Stays           []string    `json:"stays" doc:"booked reservations without room elsewhere, as PROJECT/NAME"`
 	Runs            []string    `json:"runs" doc:"clusters that run on the host now and will then, as PROJECT/NAME; their owners are told"`
-	Drain           *Drain      `json:"drain,omitempty" doc:"what a drain would do now to the nodes and disks that are on the host until then; absent from a leader of release 0.6"`
+	Drain           *Drain      `json:"drain,omitempty" doc:"what a drain would do now to the nodes and disks that are on the host until then. It may be absent during an upgrade"`
 	DisplacesReboot bool        `json:"displacesReboot,omitempty" doc:"the host's planned reboot has to wait. Its plan fails if that takes it past its deadline"`
 }
 

@@ -243,9 +243,9 @@ type Backup struct {
 	Site      string    `json:"site" doc:"id of the installation that made it"`
 	Damaged   bool      `json:"damaged,omitempty" doc:"it needs damaged data of the repository, so a restore is likely to fail"`
 
-	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 0.3 have none"`
+	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume, because a name can be used again. Absent if the backup has no record of the id"`
 
-	KeptUntil *time.Time `json:"keptUntil,omitempty" doc:"of a scheduled backup: only an erasure deletes it before this time. Backups of releases up to 0.6 have none"`
+	KeptUntil *time.Time `json:"keptUntil,omitempty" doc:"of a scheduled backup: only an erasure deletes it before this time. Absent if the backup has no record of such a time"`
 	Expires   *time.Time `json:"expires,omitempty" doc:"when vcn will delete it. None: it was made by hand, it is among the latest ones of a volume that exists, or its volume is lost or unknown"`
 	Purged    bool       `json:"purged,omitempty" doc:"its volume was deleted for good, which has ended its sharing"`
 

@@ -167,16 +167,20 @@ const metricsIntro = `# Metrics
 
 Written by ` + "`make update`" + `; do not edit.
 
-Each host answers ` + "`GET https://HOST:7443/metrics`" + ` in the Prometheus format. [Monitoring](../howto/monitor.md#monitoring) shows how to
-collect it, and links to alert rules. Beside these there are the metrics of Go programs (` + "`go_…`, `process_…`" + `).
+Each host serves metrics in the Prometheus format at ` + "`https://HOST:7443/metrics`" + `.
+[Monitoring](../howto/monitor.md) shows how to collect them, and links to alert rules.
+Besides the metrics on this page, vcnd exports the standard metrics of Go programs, whose names begin with
+` + "`go_`" + ` or ` + "`process_`" + `.
 
-| asked with | answers |
+The token of the request decides which metrics a host returns:
+
+| token | metrics |
 |---|---|
-| no token | what the table marks "anybody" |
-| a project's token | also the nodes of that project on this host; and at the host that leads, the updates of all its nodes |
-| an operator's token | also all nodes on this host; and at the host that leads, the cluster of hosts and the updates of all nodes |
+| none | The host returns only the metrics that are marked "anybody". |
+| a project's token | The host also returns the metrics of the project's nodes that run on it. The leader adds the update metrics of all the project's nodes. |
+| an operator's token | The host also returns the metrics of all nodes that run on it. The leader adds the metrics of the whole site, and the update metrics of all nodes. |
 
-| metric | type | labels | for | |
+| metric | type | labels | visible to | meaning |
 |---|---|---|---|---|
 `
 

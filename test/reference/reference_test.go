@@ -19,7 +19,7 @@ import (
 	"vcn/daemon/config"
 )
 
-var update = flag.Bool("update", false, "write docs/reference/specification.md and docs/reference/vcnd.yaml.md anew")
+var update = flag.Bool("update", false, "rewrite the generated pages in docs/reference")
 
 // reference is one generated page.
 type reference struct {
@@ -44,31 +44,32 @@ const specIntro = `# The specification of a reservation
 
 Written by ` + "`make update`" + `; do not edit.
 
-` + "`vcnctl reserve -f FILE`" + ` reads this document, in YAML or JSON. ` + "`vcnctl apply -f FILE`" + ` also changes an existing reservation to what
-it says. An unknown field or a wrong value is refused with the field, the value and what would be right.
+A specification describes a cluster and its slot, in YAML or JSON. ` + "`vcnctl reserve -f FILE`" + ` books it.
+` + "`vcnctl apply -f FILE`" + ` books it too, or changes the existing reservation to match the file.
+vcn refuses a file with an unknown field or a wrong value. The error names the field and says which values are valid.
 
-A size is a whole number with KiB, MiB, GiB or TiB. A length is a number with m, h, d, w or y.
+A size is a whole number with the unit KiB, MiB, GiB or TiB. A duration is a number with the unit m, h, d, w or y.
 
-The column "while it runs" says what changing a field does to a running cluster ([changing a reservation](changes.md) has the
-other states):
+The column "while it runs" says what happens if you change a field of a running cluster.
+[Changing a reservation](../howto/change.md) also covers clusters that are booked or parked.
 
-| | |
+| while it runs | meaning |
 |---|---|
-| in place | nothing restarts |
-| rolling | workers join, or are drained and then leave or get new disks |
-| no | refused while it runs; possible before provisioning, some of it while parked |
-| never | refused in every state |
+| in place | The change takes effect, and no node restarts. |
+| rolling | New workers join. Existing workers are drained first, and are then removed or get new disks. |
+| no | vcn refuses the change. You can make it before the cluster is provisioned, and in some cases while it is parked. |
+| never | vcn refuses the change in every state of the reservation. |
 
 ## Example
 
 %s
-A series:
+This specification books a series:
 
 %s
-A cluster for each of several people:
+This specification books one cluster for each of several people:
 
 %s
-A cluster of [an imported image](../howto/own-images.md):
+This specification uses [an imported image](../howto/software.md):
 
 %s`
 
@@ -76,17 +77,19 @@ const configIntro = `# vcnd.yaml
 
 Written by ` + "`make update`" + `; do not edit.
 
-vcnd reads ` + "`/etc/vcn/vcnd.yaml`" + `, or the file that ` + "`--config`" + ` names, at its start. Only ` + "`address`" + ` is required. An unknown key or a wrong
-value is an error that names the key, the value and what would be right. [Installing](../howto/install.md) explains which keys a host needs.
+This file configures one host. When vcnd starts, it reads ` + "`/etc/vcn/vcnd.yaml`" + `, or the file that ` + "`--config`" + ` names.
+Only the key ` + "`address`" + ` is required. [The installation guide](../howto/install.md) explains which other keys a host needs.
+vcnd refuses a file with an unknown key or a wrong value. The error names the key and says which values are valid.
 
-After a change run ` + "`systemctl restart vcnd`" + `; guests go on. After a change of ` + "`storage.engine`, `storage.portal` or `storage.writeThrough`" + `
-also restart ` + "`vcnd-target`" + `.
+After you change the file, run ` + "`systemctl restart vcnd`" + `. The nodes on the host keep running.
+If you change ` + "`storage.engine`" + `, ` + "`storage.portal`" + ` or ` + "`storage.writeThrough`" + `,
+also restart the service ` + "`vcnd-target`" + `.
 
-A size is a whole number with KiB, MiB, GiB or TiB. A length is a number with s, m or h.
+A size is a whole number with the unit KiB, MiB, GiB or TiB. A duration is a number with the unit s, m or h.
 
 ## Example with every key
 
-Write only the keys that you need.
+Copy only the keys that you need.
 
 %s`
 

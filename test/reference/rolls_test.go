@@ -15,8 +15,9 @@ const rollsIntro = `# Built-in rolls
 
 <!-- written by make update, from each roll.yaml -->
 
-This page lists what each roll puts on each kind of node. [Software](../howto/software.md) says how to use the rolls, and
-[Rolls](rolls.md) explains their parts.
+This page lists the packages, services and files that each built-in roll adds to each kind of node.
+[The guide to software](../howto/software.md) shows how to choose rolls for a cluster.
+[The reference of rolls](rolls.md) explains the parts that the tables name.
 `
 
 func TestPageOfBuiltinRollsIsFresh(t *testing.T) {

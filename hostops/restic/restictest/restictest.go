@@ -1,4 +1,3 @@
-// Package restictest makes repositories for the tests of other packages.
 package restictest
 
 import (

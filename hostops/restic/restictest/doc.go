@@ -1,0 +1,2 @@
+// Package restictest makes repositories for the tests of other packages.
+package restictest

@@ -2,7 +2,7 @@
 importScripts("search/lunr.js");
 
 const pagesShown = 12;
-const forContributors = /^(CONTRIBUTING|docs\/(design\/|developing|howto\/checklists))/;
+const forContributors = /^(CONTRIBUTING|docs\/(design\/|developing))/;
 
 // ownWords has the manual's words for what people call otherwise.
 const ownWords = {
